@@ -79,7 +79,7 @@ func TestStatusKeepsSecrets(t *testing.T) {
 			top := n.Status(t.Context()).Top
 			all, _ := json.Marshal(top)
 			has := func(text string) bool { return strings.Contains(string(all), text) }
-			if len(top.Refused) != 1 || !has("plan=free,user=") || !has(`"remaining":1}`) || has("sk_key") != c.shown || has("sk_value") != c.shown {
+			if len(top.Refused) != 1 || !has("plan=free,user=") || !has(`"remaining":1,`) || has("sk_key") != c.shown || has("sk_value") != c.shown {
 				t.Errorf("%s: %s", name, all)
 			}
 		})
