@@ -125,7 +125,7 @@ func TestLookupShowsBlocksAndOwnRules(t *testing.T) {
 		n := cluster(t, newMemory(), 1, parseRules(t, usageRules))[0]
 		defer stop(t, n)
 		found, err := n.Lookup(t.Context(), limit.Request{Key: "alice"})
-		if err != nil || len(found.Blocks) != 1 || found.Blocks[0] != (status.Block{Client: "alice", Route: "POST /a", Entry: "client=alice&route=POST /a", Source: "rule_file"}) {
+		if err != nil || len(found.Blocks) != 1 || found.Blocks[0] != (status.Block{Client: "alice", Route: "POST /a", Entry: "client=alice&route=POST /a", Source: "rule_file", ETag: found.Blocks[0].ETag}) {
 			t.Errorf("a block on one route: %+v, %v", found, err)
 		}
 		found, err = n.Lookup(t.Context(), limit.Request{Key: "acme"})
