@@ -60,3 +60,17 @@ func TestReadableEntriesKeepTheirNames(t *testing.T) {
 		t.Errorf("an address in a network of the tier paid: %d remain", v.Remaining)
 	}
 }
+
+func TestLocatingAKeyWithAHashedEntry(t *testing.T) {
+	n := startHashing(t)
+	for key, secret := range map[string]bool{"sk_live": true, "alice": false} {
+		n.expect(201, "PUT", "/v1/clients/"+key, `{"tier":"paid"}`)
+		if at := n.expect(200, "GET", "/v1/keys/"+key, ""); strings.Contains(at, key) {
+			t.Errorf("%s without usage is not located by its hash: %s", key, at)
+		}
+		n.check(ringlimit.Request{Key: key, Secret: secret})
+		if at := n.expect(200, "GET", "/v1/keys/"+key, ""); !strings.Contains(at, `"remaining":999,`) {
+			t.Errorf("%s after one check: %s", key, at)
+		}
+	}
+}

@@ -112,8 +112,13 @@ func (a cluster) Locate(ctx context.Context, req limit.Request) (adminfront.Loca
 	if err := checkKey(ctx, n, req); err != nil {
 		return adminfront.Location{}, err
 	}
-	req.Secret = hasSecretEntry(n, req) // otherwise, both forms of the key are tried below
-	readings := reader.Read(req)
+	var readings []limit.Request
+	if hasHashedEntry(n, req) { // the key is probably a secret, so its hash is shown if neither form was used
+		req.Secret = true
+		readings = reader.Read(req)
+	}
+	req.Secret = false // the reader then returns both forms of the key
+	readings = append(readings, reader.Read(req)...)
 	for _, tier := range otherTiers(ctx, n, req) {
 		req.Tier = tier
 		readings = append(readings, reader.Read(req)...)
@@ -132,8 +137,8 @@ func (a cluster) Locate(ctx context.Context, req limit.Request) (adminfront.Loca
 	return best, nil
 }
 
-// hasSecretEntry reports whether the request matches an entry of clients, blocked or exempt by the hash of its key.
-func hasSecretEntry(n *ringlimit.Node, req limit.Request) bool {
+// hasHashedEntry reports whether the request matches an entry of clients, blocked or exempt by the hash of its key.
+func hasHashedEntry(n *ringlimit.Node, req limit.Request) bool {
 	if n.Rules().EntryOf(req.Key).Name != req.Key {
 		return true
 	}
