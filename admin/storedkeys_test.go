@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // Nothing tells whether an idle key is a secret, so its hashed entries must apply to both kinds of request.
@@ -71,6 +72,56 @@ func TestLocatingAKeyWithAHashedEntry(t *testing.T) {
 		n.check(ringlimit.Request{Key: key, Secret: secret})
 		if at := n.expect(200, "GET", "/v1/keys/"+key, ""); !strings.Contains(at, `"remaining":999,`) {
 			t.Errorf("%s after one check: %s", key, at)
+		}
+	}
+}
+
+// With two entries for one client, the file would change one of them and the admin API the other.
+func TestTheRuleFileReplacesAHashedEntry(t *testing.T) {
+	n := startHashing(t)
+	n.expect(201, "PUT", "/v1/clients/alice", `{"overrides":{"monthly":{"limit":7}}}`)
+	n.expect(201, "PUT", "/v1/clients/bob", `{"tier":"paid"}`)
+	set, err := rules.Parse("rules.yaml", []byte(hashingRules+"clients: {alice: {tier: paid}}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := n.ConfigureRules(set); err != nil {
+		t.Fatal(err)
+	}
+	n.expectLimit("after the edit of the file", "alice", 1000)
+	n.expect(200, "GET", "/v1/clients/bob", "")
+	n.expect(200, "PUT", "/v1/clients/alice", `{"overrides":{"monthly":{"limit":8}}}`)
+	n.expectLimit("after PUT", "alice", 8)
+	n.expect(204, "DELETE", "/v1/clients/alice", "")
+	n.expectLimit("after DELETE", "alice", 100)
+}
+
+func TestAChangeReachesBothEntriesOfAClient(t *testing.T) {
+	n := startHashing(t)
+	n.expect(201, "PUT", "/v1/clients/alice", `{"secret":false,"tier":"paid"}`)
+	backup := n.expect(200, "GET", "/v1/backup", "")
+	n.expect(204, "DELETE", "/v1/clients/alice", "")
+	n.expect(201, "PUT", "/v1/clients/alice", `{"tier":"paid"}`)
+	n.expect(200, "POST", "/v1/restore", backup)
+	if all := n.expect(200, "GET", "/v1/limits", ""); !strings.Contains(all, "alice") || !strings.Contains(all, "~") {
+		t.Fatalf("the restore has not left two entries: %s", all)
+	}
+	n.expect(200, "PUT", "/v1/dry-run/clients/alice", `{"overrides":{"monthly":{"limit":6}}}`)
+	n.expectLimit("after a dry run", "alice", 1000)
+	n.expect(200, "PUT", "/v1/clients/alice", `{"overrides":{"monthly":{"limit":7}}}`)
+	n.expectLimit("after PUT", "alice", 7)
+	n.expect(200, "PATCH", "/v1/clients/alice", `{"overrides":{"monthly":{"limit":8}}}`)
+	n.expectLimit("after PATCH", "alice", 8)
+	n.expect(204, "DELETE", "/v1/clients/alice", "")
+	n.expectLimit("after DELETE", "alice", 100)
+}
+
+// expectLimit checks the limit of a key, both with and without Secret.
+func (n *hashingNode) expectLimit(when, key string, want int64) {
+	n.t.Helper()
+	for _, secret := range []bool{true, false} {
+		if v := n.check(ringlimit.Request{Key: key, Secret: secret}); v.Limit != want {
+			n.t.Errorf("%s, secret %t: the limit is %d, want %d", when, secret, v.Limit, want)
 		}
 	}
 }

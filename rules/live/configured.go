@@ -192,6 +192,9 @@ func (s *Store) changedBy(c, was *configured) map[rules.EntityName][]byte {
 		if said != nil || s.entries.Get(name).Body != nil {
 			changes[name], _ = c.set.Entity(name)
 		}
+		if said != nil && name.Kind == rules.ClientEntity {
+			s.replaceHashedEntry(changes, c, name)
+		}
 	}
 	if was != nil {
 		s.keepOtherRows(changes, was.set, c.set)
@@ -199,6 +202,15 @@ func (s *Store) changedBy(c, was *configured) map[rules.EntityName][]byte {
 	s.addTiersNeeded(c, changes)
 	s.keepTiersInUse(changes)
 	return changes
+}
+
+// replaceHashedEntry deletes the entry that the admin API has stored under the hash of a client's key, because the
+// configured rules now write that client. The hashed entry would otherwise hide their entry. s.mu is held.
+func (s *Store) replaceHashedEntry(changes map[rules.EntityName][]byte, c *configured, client rules.EntityName) {
+	hashed := s.Rules().EntryOf(client.Name)
+	if hashed != client && c.said(hashed) == nil {
+		changes[hashed] = nil
+	}
 }
 
 // addTiersNeeded adds the tiers of changed clients and accounts that somebody has deleted meanwhile.

@@ -41,13 +41,29 @@ func (b *Book) PutClient(id string, body []byte, p live.Precondition) (Written, 
 		if err != nil {
 			return Written{}, err
 		}
-		return b.putHere(name, body, p)
+		return b.writeClient(id, name, p, func(name rules.EntityName, p live.Precondition) (Written, error) {
+			return b.putHere(name, body, p)
+		})
 	})
 }
 
 // DeleteClient deletes a client's entry.
 func (b *Book) DeleteClient(id string, p live.Precondition) (Written, error) {
-	return b.write(p, func() (Written, error) { return b.deleteHere(b.Rules().EntryOf(id), p) })
+	return b.write(p, func() (Written, error) { return b.writeClient(id, b.Rules().EntryOf(id), p, b.deleteHere) })
+}
+
+// writeClient changes the entry of the client with this key. A restore or an older node can leave a client with both a
+// hashed and a readable entry. The change then goes to both, because requests that are not secret use the readable one.
+func (b *Book) writeClient(key string, name rules.EntityName, p live.Precondition, change func(rules.EntityName, live.Precondition) (Written, error)) (Written, error) {
+	readable := rules.EntityName{Kind: rules.ClientEntity, Name: key}
+	_, _, hasReadable := b.rules.Entity(readable)
+	written, err := change(name, p)
+	if err != nil || name == readable || !hasReadable {
+		return written, err
+	}
+	p.IfMatch, p.IfNoneMatch = "", "" // the caller's condition is about the hashed entry
+	_, err = change(readable, p)
+	return written, err
 }
 
 // Account returns an account's entry and its entity tag. It returns false if there is none.
