@@ -144,6 +144,7 @@ var actionsWithAKey = []action{
 	{"DELETE /v1/blocked/client=KEY", "", 204},
 	{"PUT /v1/blocked/client=KEY&route=%2Flogin", `{}`, 201},
 	{"PUT /v1/blocked/KEY", `{}`, 400},
+	{"PUT /v1/blocked/ip=KEY", `{}`, 400},
 	{"PATCH /v1/blocked", `{"add":["KEY"]}`, 400},
 	{"PUT /v1/exempt/client=KEY", `{}`, 201},
 	{"GET /v1/exempt/client=KEY", "", 200},

@@ -12,9 +12,11 @@ import (
 func TestHashedNamesAllocateNothing(t *testing.T) {
 	s := parse(t, secretClients).HashingNames(NewNamer(HashedNames, namingKey))
 	for _, key := range []string{"sk_live_1", "cust_42", "nobody"} {
-		req, m := limit.Request{Key: key, Secret: true}, new(Matches)
-		if n := testing.AllocsPerRun(100, func() { _ = s.Match(&req, m) }); n > 0 {
-			t.Errorf("%s: %v allocations", key, n)
+		for _, secret := range []bool{true, false} {
+			req, m := limit.Request{Key: key, Secret: secret}, new(Matches)
+			if n := testing.AllocsPerRun(100, func() { _ = s.Match(&req, m) }); n > 0 {
+				t.Errorf("%s, secret %t: %v allocations", key, secret, n)
+			}
 		}
 	}
 }

@@ -80,9 +80,9 @@ func entryForLog(entry string, storedKey func(string) string) string {
 	parts := strings.Split(entry, "&")
 	for i, part := range parts {
 		switch field, value, _ := strings.Cut(part, "="); field {
-		case "ip", "account", "route", "rule":
-		case "client":
-			parts[i] = "client=" + storedKey(value)
+		case "account", "route", "rule":
+		case "client", "ip": // an address stays readable, but the value need not be an address
+			parts[i] = field + "=" + storedKey(value)
 		default:
 			parts[i] = storedKey(part)
 		}
