@@ -4997,7 +4997,7 @@ components:
         sentence:
           description: Who did what, as text for people. Times in it are in RFC 3339 and UTC.
           type: string
-          examples: ['ann banned the key mallory until 2027-01-02T10:00:00Z: scraping']
+          example: 'ann banned the key mallory until 2027-01-02T10:00:00Z: scraping'
         by:
           description: The admin token or certificate that made the change, and the caller's address.
           type: string
