@@ -31,7 +31,7 @@ func (s *Set) GlobalRuleOf(counter []byte, idsByHash map[string]string) *limit.R
 	for i, r := range e.rules {
 		n := len(r.nameParts)
 		if e.limits[i].Scope == limit.ScopeGlobal && r.shared == nil && len(rest) >= n && string(rest[:n]) == r.nameParts {
-			return s.raisedVersion(counter, s.versionFor(counter, &e.limits[i], idsByHash), idsByHash)
+			return s.versionFor(counter, &e.limits[i], idsByHash)
 		}
 	}
 	return nil
@@ -56,9 +56,6 @@ func (s *Set) globalRuleNamedIn(counter []byte, id limit.RuleID, idsByHash map[s
 	name, err := DescribeCounter(counter)
 	if err != nil || name.ByAddress {
 		return nil
-	}
-	if raised := s.raisedGlobalRule(counter, name.Rule, id, idsByHash); raised != nil {
-		return raised
 	}
 	if version := s.globalVersionOf(counter, name.Rule, id, idsByHash); version != nil {
 		return version
@@ -260,7 +257,7 @@ func (e entity) sharesCounter(counter []byte) bool {
 }
 
 // IDsByHash maps hashed names to the plain ids of the clients that have global rules of their own, overrides or
-// a billing day, a raise, or a tier if rules share counters. If names are hashed, it visits every client.
+// a billing day, or a tier if rules share counters. If names are hashed, it visits every client.
 func (s *Set) IDsByHash() map[string]string {
 	if s.namer == nil {
 		return nil
@@ -271,11 +268,6 @@ func (s *Set) IDsByHash() map[string]string {
 		needed := e.hasTerms || s.sharing && e.tierName() != "" || slices.ContainsFunc(e.limits, isGlobal)
 		if needed && !strings.HasPrefix(id, HashedPrefix) {
 			ids[s.namer.Hash(id)] = id
-		}
-	}
-	for _, r := range s.raises.all() {
-		if r.Client != "" && !strings.HasPrefix(r.Client, HashedPrefix) {
-			ids[s.namer.Hash(r.Client)] = r.Client
 		}
 	}
 	return ids

@@ -31,6 +31,8 @@ import (
 //	Expired(now time.Time) bool   // whether it has ended
 //	Entity() (EntityName, []byte) // the name under which it is stored, and its canonical body
 //
+// A raise does not apply to a rule with scope: global.
+//
 // A Set applies its raises, but they are not among its entities. So they are in no rule file and in no [Diff].
 type Raise = schema.Raise
 
@@ -45,7 +47,6 @@ const (
 type raise struct {
 	Raise
 	subject      subjects // the one that the Raise names
-	key, digest  uint64   // see GlobalLimit
 	versionCache          // of the rules that it has been applied to
 }
 
@@ -60,9 +61,7 @@ type raiseTable struct {
 }
 
 func newRaise(r Raise) *raise {
-	text := appendPart([]byte(RaiseEntity), r.Name())
-	numbers := schema.Encode([]int64{r.Limit, r.Burst, r.Until.Unix()})
-	added := &raise{Raise: r, subject: ofClient, key: shortHash(text)>>1 | 1<<63, digest: shortHash(append(text, numbers...))}
+	added := &raise{Raise: r, subject: ofClient}
 	switch {
 	case r.Account != "":
 		added.subject = ofAccount

@@ -139,6 +139,18 @@ func TestRaiseOfCounterNamesARaiseThatApplies(t *testing.T) {
 	}
 }
 
+// The rule may have become global after the raise was made.
+func TestARaiseLeavesAGlobalLimitAlone(t *testing.T) {
+	set := parseRaised(t, `
+regions: {eu: {connect: ["127.0.0.1:7705"]}, us: {connect: ["127.0.0.1:7715"]}}
+tiers: {default: [{name: quota, scope: global, algorithm: fixed_window, limit: 20, window: day}]}
+`)
+	raised := withRaise(t, set, "client=a&rule=quota", `"limit":21`)
+	if got := changedByRaise(t, set, raised, limit.Request{Key: "a"}); got != "" || raised.GlobalDigest() != set.GlobalDigest() {
+		t.Errorf("the raise changes %q, or what the regions compare", got)
+	}
+}
+
 func TestARaiseLiftsTheBackstopOfItsKey(t *testing.T) {
 	set := parseRaised(t, "tiers: {default: [{name: all, algorithm: fixed_window, limit: 1, window: 1h}]}")
 	set = withRaise(t, set, "client=a&rule=all", `"limit":50`)

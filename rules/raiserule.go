@@ -20,6 +20,9 @@ func (r *raise) versionOf(base *limit.Rule, isExact bool) *limit.Rule {
 // compile returns a rule with the raise, or the rule itself if the raise is not higher. For isExact, see
 // [counterHead.isExact].
 func (r *raise) compile(base *limit.Rule, isExact bool) *limit.Rule {
+	if base.Scope == limit.ScopeGlobal { // regions lend each other quota only under equal rules, and each has its own raises
+		return base
+	}
 	spec := base.Spec
 	if isExact && r.Limit > limit.MaxExact {
 		spec.Algorithm = limit.SlidingWindowCounter
@@ -76,7 +79,7 @@ func raisedBurst(base *limit.Rule, newLimit, burst int64) int64 {
 // A RaisedLimit is a limit of the rules that a raise applies to.
 type RaisedLimit struct {
 	Base   *limit.Rule // with the customer's overrides
-	Raised *limit.Rule // Base itself if the raise is not higher
+	Raised *limit.Rule // Base itself if the raise is not higher, or if the rule is global
 }
 
 // LimitsRaisedBy returns the limits of the rules that a raise applies to. If the rules give the customer a tier, only

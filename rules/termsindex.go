@@ -178,19 +178,11 @@ func (s *Set) globalTermsDigest() (digest uint64) {
 	for kind := range s.globalTargets() {
 		digest += s.index.terms.byKind.Get(kind).Remaining(s.endings.passed).Digest
 	}
-	for r := range s.globalRaises {
-		digest += r.digest
-	}
 	return digest
 }
 
-// globalTerms yields the raises, overrides and billing days that change global rules.
+// globalTerms yields the overrides and billing days that change global rules.
 func (s *Set) globalTerms(yield func(GlobalLimit) bool) {
-	for r, base := range s.globalRaises {
-		if !yield(r.globalLimit(base)) {
-			return
-		}
-	}
 	targets := s.globalTargets()
 	if len(targets) == 0 {
 		return

@@ -139,34 +139,18 @@ func TestRaisesInABackup(t *testing.T) {
 	})
 }
 
-func TestARaiseOfAGlobalLimit(t *testing.T) {
+// Regions with different limits lend each other nothing, so a raise in one region would cut the customer to its share.
+func TestAGlobalLimitCannotBeRaised(t *testing.T) {
 	longtest.Skip(t)
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		p := newPlanet(t)
 		a, b := p.start(0, p.rules(2)), p.start(1, p.rules(2))
 		defer stop(t, append(a, b...)...)
+		_, err := a[0].PutRaise("client=acme&rule=quota", []byte(`{"limit":900,"until":"2099-01-01"}`), live.Precondition{})
+		if err == nil || !strings.Contains(err.Error(), "has scope: global") {
+			t.Errorf("the error is %v", err)
+		}
 		wantAdmitted(t, a, "acme", 600)
-		end := time.Now().Add(30 * time.Minute)
-		raiseUntil(t, a[0], "client=acme&rule=quota", 900, end)
-		time.Sleep(reportedAfter)
-		if got := disagreementsAt(t, b[0]); !strings.Contains(got, `"quota" of client "acme"`) {
-			t.Errorf("a raise in one region is reported as %q", got)
-		}
-		raiseUntil(t, b[0], "client=acme&rule=quota", 900, end)
-		time.Sleep(reportedAfter)
-		admitted := 0
-		for i := range 1600 { // half of it must be borrowed from the other region
-			if check(t, a[i%2], limit.Request{Key: "acme"}).Allowed {
-				admitted++
-			}
-			time.Sleep(5 * time.Millisecond)
-		}
-		if admitted != 300 || check(t, b[0], limit.Request{Key: "acme"}).Allowed {
-			t.Errorf("%d more requests were admitted, or the other region has quota left", admitted)
-		}
-		if got := disagreementsAt(t, b[0]); got != "" {
-			t.Error(got)
-		}
 	})
 }

@@ -135,6 +135,9 @@ tiers:
 	}
 	limits := w.find(key("alice"), limit.Request{}).Limits
 	expect(t, "the lookup", describeLimits(limits), "global 5/10 used_up", "local 5/10 open")
+	if limits[0].CanRaise || !limits[1].CanRaise {
+		t.Errorf("only the local limit can be raised, but got %+v", limits)
+	}
 	if !reflect.DeepEqual(limits[0].RegionShare, new(int64(5))) || limits[1].RegionShare != nil {
 		t.Errorf("the lookup has %+v", limits)
 	}

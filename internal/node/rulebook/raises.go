@@ -2,8 +2,10 @@ package rulebook
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/base/sorting"
+	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/rules/live"
 	"github.com/ringlimit/ringlimit/status"
@@ -50,9 +52,8 @@ func (b *Book) PutRaise(name string, body []byte, p live.Precondition) (Written,
 		if err != nil {
 			return Written{}, err
 		}
-		if raise.Expired(b.now()) { // it would silently end an active raise
-			text := "is in the past; give a later time, or delete the raise"
-			return Written{}, &rules.Error{Problems: []rules.Problem{{File: string(rules.RaiseEntity), Line: 1, Column: 1, Field: "until", Text: text}}}
+		if err := b.checkRaise(raise); err != nil {
+			return Written{}, err
 		}
 		raise.Author = p.Author
 		was, is, err := b.rules.PutRaise(raise, p, b.now())
@@ -61,6 +62,23 @@ func (b *Book) PutRaise(name string, body []byte, p live.Precondition) (Written,
 		}
 		return Written{Was: was.Body, Is: is.Body, ETag: is.ETag(), Name: raise.Name()}, nil
 	})
+}
+
+// checkRaise refuses a raise that cannot take effect.
+func (b *Book) checkRaise(raise rules.Raise) error {
+	if raise.Expired(b.now()) { // it would silently end an active raise
+		return raiseError("until", "is in the past; give a later time, or delete the raise")
+	}
+	limits, _ := b.Rules().LimitsRaisedBy(raise)
+	isRegional := func(l rules.RaisedLimit) bool { return l.Base.Scope != limit.ScopeGlobal }
+	if len(limits) > 0 && !slices.ContainsFunc(limits, isRegional) {
+		return raiseError("rule", "has scope: global, so one region cannot raise it; set the same temporary override in every region")
+	}
+	return nil
+}
+
+func raiseError(field, text string) error {
+	return &rules.Error{Problems: []rules.Problem{{File: string(rules.RaiseEntity), Line: 1, Column: 1, Field: field, Text: text}}}
 }
 
 // DeleteRaise ends a raise.

@@ -25,9 +25,12 @@ func OfRaise(set *rules.Set, was, is *rules.Raise, now time.Time) Report {
 	r.say("The limit %q of %s will be at least %s until %s. Usage so far still counts.",
 		clip(is.Rule), customerOf(is), numbersOf(is), is.Until.UTC().Format(time.RFC3339))
 	for _, l := range limits[:min(len(limits), maxLines)] {
-		if l.Raised == l.Base {
+		switch {
+		case isGlobal(l):
+			r.warn("%s, the limit stays at %s, because it has scope: global.", placeOf(l.Base), describeNumbers(l.Base))
+		case l.Raised == l.Base:
 			r.say("%s, the limit stays at %s, because the raise is not higher.", placeOf(l.Base), describeNumbers(l.Base))
-		} else {
+		default:
 			r.say("%s, the limit rises from %s to %s.", placeOf(l.Base), describeNumbers(l.Base), describeNumbers(l.Raised))
 		}
 	}
@@ -55,9 +58,6 @@ func ofEndedRaise(set *rules.Set, was *rules.Raise) (r Report) {
 			r.say("%s, the limit returns from %s to %s.", placeOf(l.Base), describeNumbers(l.Raised), describeNumbers(l.Base))
 		}
 	}
-	if slices.ContainsFunc(limits, isGlobal) {
-		r.warn("The rule has scope: global. End the raise in every region.")
-	}
 	return r
 }
 
@@ -69,9 +69,6 @@ func (r *Report) checkRaisedLimits(limits []rules.RaisedLimit) {
 	}
 	if slices.ContainsFunc(limits, func(l rules.RaisedLimit) bool { return l.Base.Block() != nil }) {
 		r.say("A block that the rule's block_for has started goes on. A reset ends it.")
-	}
-	if slices.ContainsFunc(limits, isGlobal) {
-		r.warn("The rule has scope: global. Make the same raise in every region; until then, each region allows only its own share.")
 	}
 }
 
