@@ -177,13 +177,13 @@ func TestLawARaiseOnlyRaises(t *testing.T) {
 		raised := winnersOf(t, withRaise(t, new(Set), "client=a&rule=sms", fmt.Sprint(`"limit":`, raisedTo)), req)[0].Rule
 
 		want := max(own.Limit, raisedTo)
-		if own.Algorithm == limit.SlidingWindowLog {
+		if base.Algorithm == limit.SlidingWindowLog {
 			want = min(want, limit.MaxLogLimit)
 		}
 		if raised.Limit != want || raised.Capacity() < base.Capacity() {
 			t.Fatalf("%+v became %+v", base.Spec, raised.Spec)
 		}
-		if own.Algorithm == limit.SlidingWindowCounter && (raised.Algorithm == limit.SlidingWindowLog) != (want <= limit.MaxExact) {
+		if raised.Algorithm != base.Algorithm {
 			t.Fatalf("a limit of %d counts by %v", want, raised.Algorithm)
 		}
 		now := raiseEnd.Add(-time.Minute).UnixNano()
@@ -193,6 +193,22 @@ func TestLawARaiseOnlyRaises(t *testing.T) {
 			t.Fatalf("after %+v became %+v: %+v", base.Spec, raised.Spec, v)
 		}
 	})
+}
+
+// A customer who stays within the lower limit is never denied, during the raise or after it.
+func TestARaiseOfAnExactLimitDeniesNothingNew(t *testing.T) {
+	own := limit.CallerLimit{Name: "sms", Algorithm: limit.SlidingWindowCounter, Exact: true, Limit: limit.MaxExact, Window: time.Hour}
+	req := limit.Request{Key: "a", Limit: &own}
+	base := winnersOf(t, new(Set), req)[0].Rule
+	raised := winnersOf(t, withRaise(t, new(Set), "client=a&rule=sms", `"limit":21`), req)[0].Rule
+	used, _ := raised.Take(limit.State{}, raiseEnd.Add(-time.Hour).UnixNano(), own.Limit)
+	now := raiseEnd.Add(time.Second).UnixNano()
+	if v := raised.Peek(used, now, own.Limit); !v.Allowed {
+		t.Errorf("during the raise: %+v", v)
+	}
+	if v := base.Peek(base.Carry(raised, used, now), now, own.Limit); !v.Allowed {
+		t.Errorf("after the raise: %+v", v)
+	}
 }
 
 func TestTheBurstOfARaise(t *testing.T) {

@@ -24,9 +24,8 @@ const (
 
 // counterHead is what a raise needs to know from the name of a counter.
 type counterHead struct {
-	rule      []byte // the name of the rule, or of its `counter`
-	algorithm []byte
-	subjects  subjects
+	rule     []byte // the name of the rule, or of its `counter`
+	subjects subjects
 }
 
 // headOf reads the name of a counter without allocating.
@@ -40,7 +39,7 @@ func headOf(counter []byte) (head counterHead) {
 		head.subjects = ofClient
 	}
 	head.rule, rest = nextPart(rest)
-	head.algorithm, rest = nextPart(rest)
+	_, rest = nextPart(rest) // the algorithm
 	for label, rest := nextPart(rest); len(label) > 0; label, rest = nextPart(rest) {
 		switch string(label) {
 		case "client":
@@ -63,11 +62,6 @@ func nextPart(name []byte) (part, rest []byte) {
 		return nil, nil
 	}
 	return name[size:][:n], name[size:][n:]
-}
-
-// isExact reports whether a rule is a small limit in code that counts like a log; see [limit.CallerLimit].Exact.
-func (h *counterHead) isExact(rule *limit.Rule) bool {
-	return rule.Algorithm == limit.SlidingWindowLog && string(h.algorithm) == limit.SlidingWindowCounter.String()
 }
 
 // customerRaises has the raises of the customers of one request or counter.
@@ -122,13 +116,13 @@ func (s *Set) applyRaises(q *search, hashed []byte) {
 }
 
 // raise returns the rule with all raises that apply to the counter and have not ended. apply applies one of them.
-func (s *Set) raise(found *customerRaises, counter []byte, rule *limit.Rule, apply func(*raise, *limit.Rule, bool) *limit.Rule) *limit.Rule {
+func (s *Set) raise(found *customerRaises, counter []byte, rule *limit.Rule, apply func(*raise, *limit.Rule) *limit.Rule) *limit.Rule {
 	head := headOf(counter)
 	applyAll := func(list []*raise, subject subjects) {
 		for _, r := range list {
 			isNamed := r.Rule == rule.Name || r.Rule == string(head.rule)
 			if isNamed && head.subjects&subject != 0 && !r.Expired(s.endings.passed) {
-				rule = apply(r, rule, head.isExact(rule))
+				rule = apply(r, rule)
 			}
 		}
 	}
@@ -182,7 +176,7 @@ func (s *Set) RaisedDescriptorRule(rule *limit.Rule, value string) *limit.Rule {
 	found := s.raisesFor(value, nil, "", netip.Addr{}, new(Matches))
 	for _, r := range slices.Concat(found.byKey, found.byHash) {
 		if r.Rule == rule.Name && !r.Expired(s.endings.passed) {
-			rule = r.versionOf(rule, false)
+			rule = r.versionOf(rule)
 		}
 	}
 	return rule

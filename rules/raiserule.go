@@ -10,23 +10,22 @@ import (
 )
 
 // versionOf is like compile, but only the first call for a rule allocates.
-func (r *raise) versionOf(base *limit.Rule, isExact bool) *limit.Rule {
+func (r *raise) versionOf(base *limit.Rule) *limit.Rule {
 	if known := r.find(base); known != nil {
 		return known
 	}
-	return r.remember(ruleVersion{base, r.compile(base, isExact)})
+	return r.remember(ruleVersion{base, r.compile(base)})
 }
 
-// compile returns a rule with the raise, or the rule itself if the raise is not higher. For isExact, see
-// [counterHead.isExact].
-func (r *raise) compile(base *limit.Rule, isExact bool) *limit.Rule {
+// compile returns a rule with the raise, or the rule itself if the raise is not higher.
+//
+// The algorithm stays, even if a limit in code passes [limit.MaxExact]. A sliding counter only estimates when
+// requests were made, so it could deny a request that the lower limit allows.
+func (r *raise) compile(base *limit.Rule) *limit.Rule {
 	if base.Scope == limit.ScopeGlobal { // regions lend each other quota only under equal rules, and each has its own raises
 		return base
 	}
 	spec := base.Spec
-	if isExact && r.Limit > limit.MaxExact {
-		spec.Algorithm = limit.SlidingWindowCounter
-	}
 	spec.Limit = max(base.Limit, min(r.Limit, highestLimit(spec.Algorithm, base.Tier)))
 	if spec.Algorithm == limit.TokenBucket || spec.Algorithm == limit.LeakyBucket {
 		spec.Burst = raisedBurst(base, spec.Limit, r.Burst)
@@ -100,7 +99,7 @@ func (s *Set) LimitsRaisedBy(of Raise) (limits []RaisedLimit, isNamed bool) {
 			if customer.exists() && customer.hasTerms && !e.client {
 				base = s.versionOf(customer.terms, base)
 			}
-			limits = append(limits, RaisedLimit{base, r.compile(base, false)})
+			limits = append(limits, RaisedLimit{base, r.compile(base)})
 		}
 	}
 	if customer.exists() {
@@ -118,7 +117,7 @@ func (s *Set) LimitsRaisedBy(of Raise) (limits []RaisedLimit, isNamed bool) {
 			if e.Name() == r.Rule && e.Limit != nil && !e.Limit.Unlimited {
 				isNamed = true
 				if r.subject != ofAccount && e.CountsByValue() {
-					limits = append(limits, RaisedLimit{e.Limit.Rule, r.compile(e.Limit.Rule, false)})
+					limits = append(limits, RaisedLimit{e.Limit.Rule, r.compile(e.Limit.Rule)})
 				}
 			}
 		}
