@@ -122,9 +122,27 @@ func TestFileLosesPlainKeysOnceNamesAreHashed(t *testing.T) {
 	}
 }
 
+func TestDamagedFileFallsBackToItsPreviousVersion(t *testing.T) {
+	dir := t.TempDir()
+	restart(dir, false, itemAt(1, "ann", Ban))
+	restart(dir, false, itemAt(2, "bob", Ban))
+	path := filepath.Join(dir, "history")
+	content, err := os.ReadFile(path)
+	if err != nil || !strings.HasPrefix(string(content), "ringlimit-history/1 ") {
+		t.Fatalf("the file has %s (%v)", content, err)
+	}
+	if err := os.WriteFile(path, []byte(strings.Replace(string(content), "bob", "eve", 1)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	want := []Item{itemAt(3, "ann", Ban), itemAt(1, "ann", Ban)}
+	if items := restart(dir, false, want[0]); !reflect.DeepEqual(items, want) {
+		t.Errorf("the history is %+v", items)
+	}
+}
+
 func TestDamagedFileIsReplaced(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, fileName), []byte(`{"items":[{`), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "history"), []byte("ringlimit-history/1 "), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	restart(dir, false, itemAt(1, "ann", Ban))

@@ -3,7 +3,6 @@ package history
 import (
 	"context"
 	"log/slog"
-	"path/filepath"
 	"sync"
 	"time"
 
@@ -54,7 +53,7 @@ type process struct {
 func NewKeeper(cfg KeeperConfig) *Keeper {
 	k := &Keeper{cfg: cfg, membersChanged: make(chan struct{}, 1)}
 	if cfg.Dir != "" {
-		k.file = &file{path: filepath.Join(cfg.Dir, fileName), hashed: cfg.Log.hashed}
+		k.file = newFile(cfg.Dir, cfg.Log.hashed)
 	}
 	return k
 }
@@ -66,7 +65,7 @@ func (k *Keeper) Load() {
 	}
 	items, err := k.file.load()
 	if err != nil {
-		k.cfg.Logger.Warn("cannot read the history of changes; continuing with the history of the other nodes", "error", err)
+		k.cfg.Logger.Warn("cannot read the latest history of changes; the other nodes will supply what they have", "error", err)
 	}
 	k.cfg.Log.Merge(items)
 }

@@ -28,7 +28,7 @@ var layers = map[string]layer{
 		"the types that say how a cluster is"},
 	"internal/observe/watch": {[]string{"internal/history", "internal/listing", "internal/level", "limit", "membership", "status"},
 		"notes and sums up what it is told; it asks no node"},
-	"internal/history": {[]string{"internal/files/hungdisk", "internal/files/wholefile", "membership", "status"},
+	"internal/history": {[]string{"internal/files/hungdisk", "internal/files/keptfile", "membership", "status"},
 		"keeps and merges the descriptions of changes; it does not know the rules"},
 	"front/adminfront/dashboard": {nil,
 		"files for the browser, which fetches all that they show"},

@@ -136,6 +136,16 @@ func (f File) CopyAside() error {
 	return nil
 }
 
+// RemoveEarlierVersions removes the previous version and a damaged version of the file, if there are any.
+func (f File) RemoveEarlierVersions() error {
+	for _, suffix := range []string{beforeSuffix, badSuffix} {
+		if err := os.Remove(f.Path() + suffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
+}
+
 func copyFile(from, to string) error {
 	source, err := os.Open(from)
 	if err != nil {
