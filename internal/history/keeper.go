@@ -3,6 +3,7 @@ package history
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -40,6 +41,7 @@ type Keeper struct {
 	// Only Run uses these fields.
 	saved      uint64             // the revision of the log that is in the file
 	saveFailed bool               // the last save failed, and that was logged
+	seen       map[process]bool   // the members at the last round
 	told       map[process]uint64 // the news of the log that each member has; a member is missing until they have met
 }
 
@@ -77,7 +79,7 @@ func (k *Keeper) MembersChanged() { signal(k.membersChanged) }
 func (k *Keeper) Run(ctx context.Context) {
 	defer k.save()
 	var retry <-chan time.Time
-	for {
+	for ctx.Err() == nil {
 		select {
 		case <-k.cfg.Log.changed:
 		case <-k.membersChanged:
@@ -91,14 +93,32 @@ func (k *Keeper) Run(ctx context.Context) {
 		if !allTold || k.saveFailed {
 			retry = time.After(retryPause)
 		}
+		k.pause(ctx)
+	}
+}
+
+// pause waits between two rounds. A new member ends the pause, because the only node with the history may be about to
+// leave. Other changes of the members do not: their gossip changes with each change of the rules.
+func (k *Keeper) pause(ctx context.Context) {
+	end := time.After(roundPause)
+	for {
 		select {
-		case <-time.After(roundPause):
-		case <-k.membersChanged: // the only node with the history may be about to leave
-			signal(k.cfg.Log.changed)
+		case <-k.membersChanged:
+			signal(k.cfg.Log.changed) // the next round follows the pause
+			if k.seesNewMember() {
+				return
+			}
+		case <-end:
+			return
 		case <-ctx.Done():
 			return
 		}
 	}
+}
+
+// seesNewMember reports whether a member has appeared since the last round.
+func (k *Keeper) seesNewMember() bool {
+	return slices.ContainsFunc(k.cfg.Others(), func(m membership.Member) bool { return !k.seen[process{m.ID, m.Boot}] })
 }
 
 func (k *Keeper) save() {
@@ -122,8 +142,10 @@ func (k *Keeper) tellMembers(ctx context.Context) (allTold bool) {
 	told := map[process]uint64{}
 	var due []membership.Member
 	members := k.cfg.Others()
+	k.seen = map[process]bool{}
 	for _, m := range members {
 		p := process{m.ID, m.Boot}
+		k.seen[p] = true
 		if news, met := k.told[p]; met && news == log.news {
 			told[p] = news
 		} else {
