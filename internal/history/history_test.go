@@ -56,6 +56,26 @@ func TestScriptsDoNotPushPeopleOut(t *testing.T) {
 	}
 }
 
+func TestScriptDoesNotPushOutAnotherHostWithTheSameToken(t *testing.T) {
+	log := NewLog(false)
+	for second := 1; second <= 2*MaxItems; second++ {
+		item := itemAt(second, "", Ban)
+		item.By = fmt.Sprintf("admin token from 10.0.0.9:%d", second)
+		if second <= reservedPerHost {
+			item.By = fmt.Sprintf("admin token from [2001:db8::7]:%d", second)
+		}
+		log.Add(item)
+	}
+	items := log.Items()
+	counts := map[string]int{}
+	for _, item := range items {
+		counts[item.host()]++
+	}
+	if counts["[2001:db8::7]"] != reservedPerHost || len(items) != MaxPerQuota || items[0].Version != 2*MaxItems {
+		t.Errorf("the history has %v, and the latest version is %d", counts, items[0].Version)
+	}
+}
+
 func TestLawMergeDoesNotDependOnOrderOrRepetition(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var all, a, b []Item

@@ -80,6 +80,12 @@ func (it *Item) author() string {
 	return it.By
 }
 
+// host returns the author's address without its port, or "".
+func (it *Item) host() string {
+	address := it.By[strings.LastIndexByte(it.By, ' ')+1:]
+	return address[:max(0, strings.LastIndexByte(address, ':'))]
+}
+
 // identity is equal for all copies of an item.
 type identity struct {
 	version uint64

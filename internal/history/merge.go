@@ -17,6 +17,8 @@ const (
 	MaxPerQuota = 100
 	// reservedPerQuota is how many of those items are kept in preference to the further items of other quotas.
 	reservedPerQuota = 20
+	// reservedPerHost is how many items from one host are kept in preference to the further items of their quota.
+	reservedPerHost = 10
 )
 
 type quota struct {
@@ -57,11 +59,32 @@ func newestFirst(a, b Item) int {
 	return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(b.Version, a.Version), cmp.Compare(b.Node, a.Node), cmp.Compare(b.By, a.By))
 }
 
+// byPreference returns the positions of items that are sorted newest first, in the order in which they fill their
+// quotas. The latest items from each host come first, because a script and a person may share a token.
+func byPreference(items []Item) []int {
+	type origin struct {
+		quota quota
+		host  string
+	}
+	used := map[origin]int{}
+	var reserved, further []int
+	for i := range items {
+		o := origin{items[i].quota(), items[i].host()}
+		used[o]++
+		if used[o] <= reservedPerHost {
+			reserved = append(reserved, i)
+		} else {
+			further = append(further, i)
+		}
+	}
+	return slices.Concat(reserved, further)
+}
+
 // trim applies the bounds to items that are sorted newest first.
 func trim(items []Item) []Item {
 	used := map[quota]int{}
 	var reserved, further []int
-	for i := range items {
+	for _, i := range byPreference(items) {
 		q := items[i].quota()
 		used[q]++
 		switch {
@@ -71,6 +94,8 @@ func trim(items []Item) []Item {
 			further = append(further, i)
 		}
 	}
+	slices.Sort(reserved)
+	slices.Sort(further)
 	chosen := slices.Concat(reserved, further)
 	chosen = chosen[:min(len(chosen), MaxItems)]
 	slices.Sort(chosen)
