@@ -136,6 +136,16 @@ tests:
       - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
         eval_time: 25m
         exp_samples: [{labels: '{alertname="RinglimitSplit"}', value: 1}]
+  - name: Split with rare scrapes
+    interval: 3m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x10}
+      - {series: 'ringlimit_members{job="ringlimit",instance="a"}', values: 1x10}
+      - {series: 'ringlimit_members{job="ringlimit",instance="b"}', values: 1x10}
+    promql_expr_test:
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 26m
+        exp_samples: [{labels: '{alertname="RinglimitSplit"}', value: 1}]
   - name: NoOwner
     interval: 1m
     input_series:

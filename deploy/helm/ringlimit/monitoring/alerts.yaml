@@ -25,7 +25,10 @@ groups:
           runbook: "Run ringlimit status to see which nodes are lost or waiting, and why. After scaling down, lower the expect setting and restart the nodes."
       - alert: RinglimitSplit
         # During a rollout, each node is scraped at another stage of it, so compare over a minute.
-        expr: min by (job) (max_over_time(ringlimit_members[1m]) and ringlimit_members) < min_over_time(count by (job) (ringlimit_members)[1m:15s])
+        # With rare scrapes, that minute may have no sample, and the latest sample counts.
+        expr: >-
+          min by (job) ((max_over_time(ringlimit_members[1m]) and ringlimit_members) or ringlimit_members)
+          < min_over_time(count by (job) (ringlimit_members)[1m:15s])
         for: 1m
         labels: {severity: critical}
         annotations:
