@@ -63,22 +63,43 @@ func (f *findings) membersAreChanging() bool {
 	})
 }
 
-// rulesAreSpreading reports whether the rules have just changed, and no member lacks an earlier change.
-func (f *findings) rulesAreSpreading(answers []Answer) bool {
-	isNew := func(c status.Change) bool { return f.Time.Sub(c.Time) < spreadTime }
-	if !slices.ContainsFunc(f.History, isNew) {
-		return false
+// madeWithin reports whether a change was made at about this time. The history outlasts restarts, so a change that a
+// wrong clock has dated far ahead must not count as new until then.
+func (f *findings) madeWithin(span time.Duration, c status.Change) bool {
+	return f.Time.Sub(c.Time).Abs() < span
+}
+
+// isSpreading reports whether a change may still be on its way to some members.
+func (f *findings) isSpreading(c status.Change) bool { return f.madeWithin(spreadTime, c) }
+
+// dueVersion returns the version of the rules that each member should have reached by now, or 0.
+func (f *findings) dueVersion() uint64 {
+	if len(f.History) == 0 {
+		return 0
 	}
 	// With very many changes, the history has only new ones. Each member must then have reached the oldest of those.
 	due := slices.MinFunc(f.History, func(a, b status.Change) int { return cmp.Compare(a.Version, b.Version) }).Version - 1
 	for _, c := range f.History {
-		if !isNew(c) {
+		if !f.isSpreading(c) {
 			due = max(due, c.Version)
 		}
 	}
-	return !slices.ContainsFunc(answers, func(a Answer) bool {
-		return a.Report != nil && a.Report.Health.Waiting == "" && max(a.Report.RulesVersion, a.Member.Rules.Version) < due
-	})
+	return due
+}
+
+// memberIsBehind reports whether a member lacks a change that has had the time to spread.
+func (f *findings) memberIsBehind(answers []Answer) bool {
+	var versions []uint64
+	for _, a := range answers {
+		if a.Report != nil && a.Report.Health.Waiting == "" {
+			versions = append(versions, max(a.Report.RulesVersion, a.Member.Rules.Version))
+		}
+	}
+	if len(versions) == 0 {
+		return false
+	}
+	due := min(f.dueVersion(), slices.Max(versions)) // the history may be older than the cluster's rules
+	return slices.Min(versions) < due
 }
 
 // judgeDenials returns the severity and the advice for a rule that denies many clients. Denying is what a rule is
@@ -86,7 +107,7 @@ func (f *findings) rulesAreSpreading(answers []Answer) bool {
 func (f *findings) judgeDenials(rule string) (status.Severity, string) {
 	tightens := func(line string) bool { return mayTighten(line, rule) }
 	for _, c := range f.History {
-		if f.Time.Sub(c.Time) < recently && slices.ContainsFunc(c.Lines, tightens) {
+		if f.madeWithin(recently, c) && slices.ContainsFunc(c.Lines, tightens) {
 			return status.Warning, fmt.Sprintf("The rules were changed %s: %.200s", f.ago(c.Time), strings.Join(c.Lines, "; "))
 		}
 	}

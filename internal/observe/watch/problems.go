@@ -191,9 +191,13 @@ func headingOf(warning string) string {
 func (f *findings) ofAgreement(answers []Answer) {
 	severity := noticeIf(f.membersAreChanging())
 	f.differing(severity, "The ring differs on", func(n *status.Node) string { return n.Ring })
-	if !f.rulesAreSpreading(answers) {
-		f.differing(severity, "The rules differ on", func(n *status.Node) string { return n.Rules })
+	switch {
+	case f.memberIsBehind(answers): // the members of an elastic cluster change all the time
+		severity = status.Warning
+	case slices.ContainsFunc(f.History, f.isSpreading):
+		return
 	}
+	f.differing(severity, "The rules differ on", func(n *status.Node) string { return n.Rules })
 }
 
 // differing names the nodes that serve with another value than most.

@@ -126,6 +126,12 @@ func TestEachFaultIsOneProblem(t *testing.T) {
 		{"", behind(8, time.Second)},
 		{"warning: The rules differ on n0", behind(8, time.Minute)},
 		{"warning: The rules differ on n0", behind(7, time.Second)},
+		{"warning: The rules differ on n0", behind(8, -time.Hour)},
+		{"warning: The rules differ on n0", func(s *Survey, r *Report) {
+			behind(8, time.Minute)(s, r)
+			s.Answers[1].Report.Health.Started = began
+		}},
+		{"notice: " + denying, crowdAfter(-time.Hour, "tier/free: all.limit: 100 -> 10")},
 		{"notice: 20 clients are near the limit of free/all", func(_ *Survey, r *Report) { *r = crowd(20, 2, true) }},
 		{`notice: "c0" was denied 1000 times in the last minute`, func(_ *Survey, r *Report) { *r = crowd(1, 1000, false) }},
 	} {
