@@ -142,6 +142,10 @@ func (v *View) findCustomer(ctx context.Context, set *rules.Set, subject status.
 	if subject.Kind != status.AddressSubject || found.Subject.Kind != status.AddressSubject {
 		found.Subject = subject
 	}
+	if subject.Kind == status.AddressSubject { // the lookup may have read the address as a key
+		isCovered := func(l status.ClientLimit) bool { return l.CanReset && isResetWith(subject, &l) }
+		found.CanReset = found.CanReset || slices.ContainsFunc(found.Limits, isCovered)
+	}
 	found.Keys, found.KeyCount = keysOf(set, found.Account)
 	found.Known = found.Known || found.KeyCount > 0
 	return found, nil

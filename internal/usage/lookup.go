@@ -48,6 +48,9 @@ func (v *View) lookUp(ctx context.Context, set *rules.Set, req limit.Request, f 
 	}
 	v.addBans(&found, set, names)
 	v.addRaises(&found, set, names)
+	if len(found.Raises) > 0 && len(client.lastTiers) > 1 { // a raise gives the smaller tiers the same limit
+		found.PlanUnknown = true
+	}
 	addTerms(&found, &client.plan)
 	if !client.exempt {
 		found.Omitted = omittedRules(set, client, !f.isIncomplete())
