@@ -1,6 +1,7 @@
 // The changes that support staff can make. The node decides what each one would do, in a dry run.
-/** @import {Action, Ban, Customer, Field, Limit, Override, Preview, Subject} from "./types.js" */
-import {ask, ipv6Prefix, needsToken} from "./api.js";
+/** @import {Action, Ban, Customer, Field, Limit, Override, Preview, Raise, RaiseTarget, Reset} from "./types.js" */
+import {ask, needsToken} from "./api.js";
+import {belongsTo, entryFor, escaped, ifUnchanged, pathOf} from "./entries.js";
 import {exact, zone} from "./format.js";
 
 /**
@@ -13,13 +14,19 @@ export function labelOf(limit) {
 }
 
 /**
+ * Reports whether the node only counts, as it does for a store whose library compares the count with its own limit.
+ * @param {Limit} limit
+ */
+export const onlyCounts = limit => limit.limit >= Number.MAX_SAFE_INTEGER;
+
+/**
  * Resets one limit of a customer, or all of them.
- * @param {Required<Subject>} subject
+ * @param {Reset} request
  * @param {Limit} [limit]
  * @returns {Action}
  */
-export function reset(subject, limit) {
-  const request = {subject, rule: limit?.name, tier: limit?.tier, by: limit?.by};
+export function reset(request, limit) {
+  const {subject} = request;
   return {
     title: `Reset ${limit ? labelOf(limit) : "all quotas"} of the ${subject.kind} ${subject.name}`,
     confirm: "Reset",
@@ -40,67 +47,97 @@ function describeReset(limit) {
   const held = limit.in_use ?? 0;
   const from = limit.used + (limit.over ?? 0);
   const block = limit.state === "blocked" ? " Its block will end." : "";
-  return `The usage of ${labelOf(limit)} will go from ${exact(from)} to ${exact(held)} of ${exact(limit.limit)}.${block}`;
+  const whole = onlyCounts(limit) ? "" : ` of ${exact(limit.limit)}`;
+  return `The usage of ${labelOf(limit)} will go from ${exact(from)} to ${exact(held)}${whole}.${block}`;
 }
 
-/** Returns this time tomorrow, rounded up to a full hour, as the value of a datetime-local input. */
-function tomorrow() {
-  const now = new Date();
-  const local = Date.UTC(now.getFullYear(), now.getMonth(), now.getDate() + 1, now.getHours() + 1);
-  return new Date(local).toISOString().slice(0, 16);
-}
+/**
+ * Returns a time as the value of a datetime-local input.
+ * @param {Date} time
+ */
+const inputValueOf = time => new Date(time.getTime() - time.getTimezoneOffset() * 60000).toISOString().slice(0, 16);
 
 /** @param {string} value of a datetime-local input */
 const timeOf = value => value ? new Date(value).toISOString() : undefined;
 
-/**
- * Sets or ends the temporary override of one rule.
- * @param {Subject} subject
- * @param {string} rule
- * @param {object | null} temporary
- * @param {boolean} dryRun
- */
-function patchOverride(subject, rule, temporary, dryRun) {
-  const path = `${subject.kind === "account" ? "accounts" : "clients"}/${encodeURIComponent(subject.name ?? "")}`;
-  const answer = ask("PATCH", dryRun ? `v1/dry-run/${path}` : `v1/${path}`, {overrides: {[rule]: {temporary}}});
-  return /** @type {Promise<Preview>} */ (answer);
+/** Returns this time tomorrow, rounded up to a full hour. */
+function tomorrow() {
+  const now = new Date();
+  return new Date(now.getFullYear(), now.getMonth(), now.getDate() + 1, now.getHours() + 1);
 }
 
 /**
- * @param {Required<Subject>} subject
- * @param {Limit} limit
- * @returns {Action}
+ * @param {string | undefined} value
+ * @returns {Field}
  */
-export function raise(subject, limit) {
-  const rate = limit.rate ?? limit.limit; // for a token bucket with its own burst, limit.limit is the burst
+const reasonField = value => ({name: "reason", label: "Reason (the customer never sees it)", type: "text", value: value ?? ""});
+
+/**
+ * @param {Limit} limit
+ * @param {Raise | undefined} earlier
+ * @returns {Field[]}
+ */
+function raiseFields(limit, earlier) {
   const used = limit.used + (limit.over ?? 0);
   const doubled = String(2 * Math.max(limit.limit, used));
   /** @type {Field[]} */
-  const amounts = limit.rate
-    ? [{name: "limit", label: `New limit (now ${exact(rate)})`, type: "number", value: String(2 * rate), required: true},
+  const amounts = limit.rate // for a token bucket with its own burst, limit.limit is the burst
+    ? [{name: "limit", label: `New limit (now ${exact(limit.rate)})`, type: "number", value: String(2 * limit.rate), required: true},
       {name: "burst", label: `New burst (now ${exact(limit.limit)})`, type: "number", value: doubled, required: true}]
-    : [{name: "limit", label: `New limit (now ${exact(rate)})`, type: "number", value: doubled, required: true}];
-  /** @param {Record<string, string>} values */
-  const override = values =>
-    ({limit: Number(values.limit), burst: values.burst ? Number(values.burst) : undefined, until: timeOf(values.until)});
+    : [{name: "limit", label: `New limit (now ${exact(limit.limit)})`, type: "number", value: doubled, required: true}];
+  const until = inputValueOf(earlier ? new Date(earlier.until) : tomorrow());
+  return [...amounts, {name: "until", label: `Until (${zone})`, type: "datetime-local", value: until, required: true}, reasonField(earlier?.reason)];
+}
+
+/**
+ * @param {Customer} customer
+ * @param {Limit} limit
+ * @param {RaiseTarget} target
+ * @returns {Action}
+ */
+export function raise(customer, limit, {subject, rule}) {
+  const earlier = customer.raises?.find(other => other.rule === rule && belongsTo(other, customer, subject));
+  const entry = earlier?.entry ?? `${entryFor(customer, subject)}&rule=${escaped(rule)}`;
+  const used = limit.used + (limit.over ?? 0);
+  /** @type {(collection: string, values: Record<string, string>) => Promise<unknown>} */
+  const put = (collection, values) => ask("PUT", pathOf(collection, entry), {
+    limit: Number(values.limit),
+    burst: values.burst ? Number(values.burst) : undefined,
+    until: timeOf(values.until),
+    reason: values.reason || undefined,
+  }, ifUnchanged(earlier));
   return {
     title: `Raise ${limit.name} for the ${subject.kind} ${subject.name}`,
     confirm: "Raise limit",
-    done: "The limit was changed.",
-    fields: [...amounts, {name: "until", label: `Until (${zone})`, type: "datetime-local", value: tomorrow(), required: true}],
+    done: "The raise was stored.",
+    fields: raiseFields(limit, earlier),
     async preview(values) {
-      const wanted = override(values);
-      const {effects, warnings} = await patchOverride(subject, limit.name, wanted, true);
-      if (effects.length === 0) { // the node cannot tell the effect if requests name their own tier
-        effects.push(`The limit of ${limit.name} will be ${exact(wanted.limit)} until ${wanted.until ?? ""}.`);
-      }
-      if (wanted.burst) effects.push(`The burst changes from ${exact(limit.limit)} to ${exact(wanted.burst)} for the same time.`);
+      const {effects, warnings} = /** @type {Preview} */ (await put("dry-run/raises", values));
+      const capacity = Number(values.burst || values.limit);
+      const isHigher = Number(values.limit) > (limit.rate ?? limit.limit) || capacity > limit.limit;
+      if (!isHigher && !earlier) return {effects: ["A raise must be higher than the current limit."], warnings: [], possible: false};
       if (labelOf(limit) !== limit.name) effects.push(`This applies to all of the ${subject.kind}'s counters of ${limit.name}, not only to ${labelOf(limit)}.`);
-      if (wanted.limit < rate) warnings.push("This lowers the limit.");
-      if ((wanted.burst ?? wanted.limit) <= used) warnings.push(`The usage is already ${exact(used)}, so requests will be denied.`);
+      if (capacity <= used) warnings.push(`The usage is already ${exact(used)}, so requests will be denied.`);
+      if (limit.state === "blocked") warnings.push("A raise does not end the block. To end it, reset the limit.");
       return {effects, warnings};
     },
-    apply: values => patchOverride(subject, limit.name, override(values), false),
+    apply: values => put("raises", values),
+  };
+}
+
+/**
+ * @param {Raise} active
+ * @returns {Action}
+ */
+export function endRaise(active) {
+  /** @param {string} collection */
+  const remove = collection => ask("DELETE", pathOf(collection, active.entry), undefined, ifUnchanged(active));
+  return {
+    title: `End the raise of ${active.rule} for ${active.client ?? active.account ?? active.ip ?? ""}`,
+    confirm: "End raise",
+    done: "The raise has ended.",
+    preview: () => /** @type {Promise<Preview>} */ (remove("dry-run/raises")),
+    apply: () => remove("raises"),
   };
 }
 
@@ -108,53 +145,57 @@ export function raise(subject, limit) {
  * @param {Override} override
  * @returns {Action}
  */
-export const endOverride = override => ({
-  title: `End the override of ${override.rule} for the ${override.of.kind} ${override.of.name ?? ""}`,
-  confirm: "End override",
-  done: "The override has ended.",
-  async preview() {
-    const preview = await patchOverride(override.of, override.rule, null, true);
-    if (preview.effects.length === 0) preview.effects.push(`The usual limit of ${override.rule} will apply again.`);
-    return preview;
-  },
-  apply: () => patchOverride(override.of, override.rule, null, false),
-});
-
-/** @param {string} entry */
-const banPath = entry => `v1/blocked/${encodeURIComponent(entry)}`;
+export function endOverride({of, rule}) {
+  const collection = of.kind === "account" ? "accounts" : "clients";
+  /** @param {string} where */
+  const patch = where => ask("PATCH", pathOf(where, of.name ?? ""), {overrides: {[rule]: {temporary: null}}});
+  return {
+    title: `End the override of ${rule} for the ${of.kind} ${of.name ?? ""}`,
+    confirm: "End override",
+    done: "The override has ended.",
+    async preview() {
+      const preview = /** @type {Preview} */ (await patch(`dry-run/${collection}`));
+      if (preview.effects.length === 0) preview.effects.push(`The usual limit of ${rule} will apply again.`);
+      return preview;
+    },
+    apply: () => patch(collection),
+  };
+}
 
 /** @param {{action: "block" | "unblock", entry: string, until?: string}} change */
 const previewBan = change => /** @type {Promise<Preview>} */ (ask("POST", "v1/preview/blocked", change));
 
 /**
- * Returns the name of the list entry that bans a customer. An IPv6 client has a whole network, and a secret key is
- * banned by its hash.
+ * Returns the ban that the customer already has, unless it is from a published list or also matches something else.
  * @param {Customer} customer
  */
-function entryFor({subject: {kind, name}, hash}) {
-  if (kind === "address") return /:[^/]*$/.test(name) ? `ip=${name}/${ipv6Prefix}` : `ip=${name}`;
-  const entry = kind === "account" ? `account=${name}` : `client=${hash ?? name}`;
-  return entry.replaceAll("%", "%25").replaceAll("&", "%26");
+export function ownBan(customer) {
+  const {subject} = customer;
+  /** @param {Ban} other */
+  const isOwn = other => subject.kind === "address"
+    ? other.entry === entryFor(customer, subject)
+    : belongsTo(other, customer, subject) && !other.entry.includes("&");
+  return customer.blocks.find(other => other.source !== "list" && isOwn(other));
 }
 
 /**
+ * Bans a customer, or changes the reason and the end of its ban.
  * @param {Customer} customer
  * @returns {Action}
  */
 export function ban(customer) {
   const {subject} = customer;
-  const entry = entryFor(customer);
+  const earlier = ownBan(customer);
+  const entry = earlier?.entry ?? entryFor(customer, subject);
+  const until = earlier?.until ? inputValueOf(new Date(earlier.until)) : "";
   return {
-    title: `Ban the ${subject.kind} ${subject.name}`,
-    confirm: "Ban",
-    done: `The ${subject.kind} was banned.`,
+    title: `${earlier ? "Change the ban of" : "Ban"} the ${subject.kind} ${subject.name}`,
+    confirm: earlier ? "Change ban" : "Ban",
+    done: earlier ? "The ban was changed." : `The ${subject.kind} was banned.`,
     dangerous: true,
-    fields: [
-      {name: "reason", label: "Reason (the customer never sees it)", type: "text"},
-      {name: "until", label: `Until (${zone}, optional)`, type: "datetime-local"},
-    ],
+    fields: [reasonField(earlier?.reason), {name: "until", label: `Until (${zone}, optional)`, type: "datetime-local", value: until}],
     preview: values => previewBan({action: "block", entry, until: timeOf(values.until)}),
-    apply: values => ask("PUT", banPath(entry), {reason: values.reason || undefined, until: timeOf(values.until)}),
+    apply: values => ask("PUT", pathOf("blocked", entry), {reason: values.reason || undefined, until: timeOf(values.until)}, ifUnchanged(earlier)),
   };
 }
 
@@ -162,19 +203,23 @@ export function ban(customer) {
  * @param {Ban} active
  * @returns {Action}
  */
-export const unban = ({entry}) => ({
-  title: `Lift the ban of ${entry}`,
-  confirm: "Unban",
-  done: "The ban was lifted.",
-  async preview() {
-    const preview = await previewBan({action: "unblock", entry});
-    try {
-      if (preview.possible) await ask("DELETE", `v1/dry-run/blocked/${encodeURIComponent(entry)}`);
-    } catch (error) {
-      if (!needsToken(error)) throw error;
-      throw new Error("This ban covers more than one customer. Lift it with ringlimit unblock and a token with the role full.");
-    }
-    return preview;
-  },
-  apply: () => ask("DELETE", banPath(entry)),
-});
+export function unban(active) {
+  /** @param {string} collection */
+  const remove = collection => ask("DELETE", pathOf(collection, active.entry), undefined, ifUnchanged(active));
+  return {
+    title: `Lift the ban of ${active.entry}`,
+    confirm: "Unban",
+    done: "The ban was lifted.",
+    async preview() {
+      const preview = await previewBan({action: "unblock", entry: active.entry});
+      try {
+        if (preview.possible) await remove("dry-run/blocked");
+      } catch (error) {
+        if (!needsToken(error)) throw error;
+        throw new Error("This ban covers more than one customer. Lift it with ringlimit unblock and a token with the role full.");
+      }
+      return preview;
+    },
+    apply: () => remove("blocked"),
+  };
+}

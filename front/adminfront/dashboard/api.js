@@ -3,6 +3,7 @@
 
 const readKey = `ringlimit session ${location.pathname}`;
 const supportKey = `ringlimit support session ${location.pathname}`; // this session ends sooner
+const tokenHeader = "Ringlimit-Token"; // Authorization is left to a proxy with basic authentication
 
 /** An error with the node's own words. */
 export class APIError extends Error {
@@ -25,6 +26,12 @@ export const messageOf = error => error instanceof Error ? error.message : Strin
  */
 export const needsToken = error => error instanceof APIError && (error.status === 401 || error.status === 403);
 
+/**
+ * Reports whether a change has failed because somebody else was faster.
+ * @param {unknown} error
+ */
+export const isConflict = error => error instanceof APIError && error.status === 412;
+
 /** How many bits of an IPv6 address identify a client, according to the node's latest response. */
 export let ipv6Prefix = "128";
 
@@ -34,11 +41,13 @@ const session = () => localStorage.getItem(supportKey) ?? localStorage.getItem(r
  * @param {string} method
  * @param {string} path is relative, because a proxy may serve the page under a prefix.
  * @param {object} [body]
+ * @param {Record<string, string>} [extraHeaders]
  * @returns {Promise<unknown>}
  */
-export async function ask(method, path, body, token = session()) {
-  const headers = new Headers();
-  if (token) headers.set("Authorization", `Bearer ${token}`);
+export async function ask(method, path, body, extraHeaders) {
+  const headers = new Headers(extraHeaders);
+  const token = session();
+  if (token && !headers.has(tokenHeader)) headers.set(tokenHeader, token);
   if (body) headers.set("Content-Type", "application/json");
   const signal = AbortSignal.timeout(method === "GET" ? 4000 : 30000);
   const response = await fetch(path, {method, headers, body: body && JSON.stringify(body), signal});
@@ -66,7 +75,7 @@ export async function currentUser() {
 
 /** @param {string} token */
 export async function signIn(token) {
-  const user = /** @type {User} */ (await ask("POST", "v1/session", undefined, token));
+  const user = /** @type {User} */ (await ask("POST", "v1/session", undefined, {[tokenHeader]: token}));
   signOut();
   if (user.session) localStorage.setItem(readKey, user.session);
   if (user.support_session) localStorage.setItem(supportKey, user.support_session);

@@ -92,21 +92,23 @@ def test_support_raises_the_limit_of_a_denied_customer(page: Page, node: Node) -
 
     dialog = start(row(page, "#usage", "pooled"), "Raise")
     dialog.get_by_label("New limit").fill("20")
-    expect(dialog).to_contain_text("from 2 to 20 until")
+    expect(dialog.locator(".outcome")).to_contain_text(re.compile("20.* until"))
     assert not node.allows("member"), "the preview has changed the limit"
     confirm(dialog, "Raise limit")
     assert node.allows("member")
     expect(page.locator("#summary .badge")).to_have_text("Allowed")
-    expect(row(page, "#overrides", "pooled")).to_contain_text("20")
-    expect(page.locator("#changes")).to_contain_text("by sam")
-    until = json.loads(send("GET", f"{node.admin}/v1/accounts/globex")[1])["overrides"]["pooled"]["until"]
+    expect(row(page, "#raises", "pooled")).to_contain_text("to 20")
+    expect(page.locator("#changes")).to_contain_text("sam raised")
+    until = json.loads(send("GET", f"{node.admin}/v1/raises")[1])["raises"][0]["until"]
     hours = (datetime.datetime.fromisoformat(until) - datetime.datetime.now(datetime.UTC)) / datetime.timedelta(hours=1)
     assert 23.9 < hours <= 25, until
 
+    page.get_by_role("link", name="ringlimit").click()
+    row(page, "#all-raises", "pooled").get_by_role("link", name="globex").click()
     page.locator("#plan").get_by_role("link", name="member").click()
     expect(page.locator("#summary h1")).to_have_text("member")
     page.reload()
-    confirm(start(row(page, "#overrides", "pooled"), "End now"), "End override")
+    confirm(start(row(page, "#raises", "pooled"), "End now"), "End raise")
     assert not node.allows("member")
 
 
@@ -134,7 +136,8 @@ def test_usage_and_own_rules(page: Page, node: Node) -> None:
     expect(row(page, "#usage", "trial")).to_contain_text("shadow mode")
     expect(page.locator("#usage")).to_contain_text("logins (counted per ip)")
     expect(find(page, " monitoring ")).to_contain_text("Exempt")
-    expect(find(page, "nobody")).to_contain_text("Not seen")
+    expect(find(page, "nobody").locator(".badge")).to_have_text("Unknown")
+    expect(page.locator("#customer").get_by_role("button", name="Reset")).to_have_count(0)
     page.go_back()
     expect(page.locator("#summary h1")).to_have_text("monitoring")
 
@@ -205,12 +208,56 @@ def test_previews_when_requests_name_their_tier(page: Page, node: Node) -> None:
     assert node.allows("zed", tier="free")
     find(page, "zed")
     dialog = start(row(page, "#usage", "hourly"), "Raise")
-    expect(dialog.locator(".outcome")).to_contain_text("2 until")
-    confirm(dialog, "Raise limit")
+    dialog.get_by_label("New limit").fill("1")
+    expect(dialog.locator(".outcome")).to_contain_text("must be higher")
+    expect(dialog.get_by_role("button", name="Raise limit")).to_be_disabled()
+    dialog.get_by_role("button", name="Cancel").click()
+
+    override = {"overrides": {"hourly": {"temporary": {"limit": 5, "until": "2999-01-01T00:00:00Z"}}}}
+    assert send("PATCH", f"{node.admin}/v1/clients/zed", override, FULL)[0] < 300
     assert node.allows("zed", tier="free")
+    page.get_by_role("button", name="Refresh").click()
     dialog = start(row(page, "#overrides", "hourly"), "End now")
     expect(dialog.locator(".outcome")).to_contain_text("hourly")
     confirm(dialog, "End override")
+    assert not node.allows("zed", tier="free")
+
+
+def test_a_stale_dialog_keeps_the_change_of_a_colleague(page: Page, node: Node) -> None:
+    raising = ("raises/client=gus&rule=daily", {"limit": 50, "until": "2999-01-01T00:00:00Z"}, "#raises")
+    banning = ("blocked/client=gus", {}, "#bans")
+    cases = [
+        ("#usage", "Raise", "Raise limit", raising),  # the page has seen no raise
+        ("#usage", "Raise", "Raise limit", raising),  # it has seen an earlier raise
+        ("#raises", "End now", "End raise", raising),
+        ("#summary", "Ban", "Ban", banning),
+        ("#summary", "Change ban", "Change ban", banning),
+        ("#bans", "Unban", "Unban", banning),
+    ]
+    node.allows("gus")
+    find(page, "gus")
+    for ticket, (place, label, confirmation, (path, body, section)) in enumerate(cases, start=1):
+        dialog = start(page.locator(place), label)
+        expect(dialog.get_by_role("button", name=confirmation, exact=True)).to_be_enabled()
+        assert send("PUT", f"{node.admin}/v1/{path}", body | {"reason": f"ticket {ticket}"}, FULL)[0] < 300
+        confirm(dialog, confirmation)
+        expect(page.get_by_role("alert")).to_contain_text("somebody else has changed this")
+        expect(page.locator(section)).to_contain_text(f"ticket {ticket}")
+
+    dialog = start(page.locator("#summary"), "Change ban")
+    expect(dialog.get_by_label("Reason")).to_have_value("ticket 6")
+    dialog.get_by_label("Until").fill("2999-01-02T10:00")
+    confirm(dialog, "Change ban")
+    expect(page.locator("#bans")).to_contain_text("Jan 2, 2999")
+
+
+def test_the_list_of_bans_omits_published_lists(page: Page, node: Node) -> None:
+    addresses = [f"203.0.113.{i}" for i in range(10, 250, 2)]
+    assert send("PATCH", f"{node.admin}/v1/blocked", {"add": addresses, "reason": "drop"}, FULL)[0] < 300
+    page.get_by_role("link", name="ringlimit").click()
+    expect(page.locator("#all-bans-note")).to_have_text("without 120 from published lists")
+    expect(row(page, "#all-bans", "192.0.2.0/24")).to_contain_text("from the rule file")
+    expect(page.locator("#all-bans")).not_to_contain_text("203.0.")
 
 
 def test_bad_input(page: Page, _: Node) -> None:
@@ -326,6 +373,8 @@ def run_tests(browser: Browser, with_tokens: Node, without_tokens: Node) -> None
                 test_addresses,
                 test_denials_that_a_lookup_cannot_explain,
                 test_previews_when_requests_name_their_tier,
+                test_a_stale_dialog_keeps_the_change_of_a_colleague,
+                test_the_list_of_bans_omits_published_lists,
                 test_bad_input,
                 refresh_test.test_a_refresh_loses_no_click,
                 refresh_test.test_a_refresh_keeps_focus_and_selection,

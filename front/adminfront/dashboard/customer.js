@@ -1,11 +1,13 @@
-// Shows one customer: a key, an account or an address. The node decides whether and why it is denied.
-/** @import {Action, Ban, Change, Content, Customer, Limit, Subject} from "./types.js" */
+// Shows one customer: a key, an account, an address, an attribute or one of Envoy's descriptors.
+// The node decides whether and why it is denied.
+/** @import {Action, Change, Content, Customer, Limit, Subject} from "./types.js" */
 import * as actions from "./actions.js";
 import {bar} from "./charts.js";
 import {html, table} from "./elements.js";
 import {age, exact, plural, timeOfDay, when, withLocalTimes} from "./format.js";
 import {changeText} from "./history.js";
 import {link} from "./links.js";
+import {banColumns, endColumn, raiseColumns} from "./lists.js";
 
 /**
  * Returns a button for an action, or nothing if the user may only read.
@@ -31,13 +33,15 @@ const states = {
 
 /** @param {Customer} c */
 function stateOf(c) {
-  if (c.state !== "allowed") return {...states[c.state], reasons: c.reasons?.map(reason => withLocalTimes(reason.text)) ?? []};
+  const reasons = c.reasons?.map(reason => withLocalTimes(reason.text)) ?? [];
+  const wasDenied = c.denials?.some(denial => !denial.shadow); // a lookup cannot see every cause, such as a large cost
+  if (c.state_text) reasons.push(c.state_text);
+  if (c.state === "unknown" && wasDenied) reasons.push("Some requests were denied in the last minute.");
+  if (c.state !== "allowed") return {...states[c.state], reasons};
   if (c.exempt) return {tone: "good", label: "Exempt", reasons: ["No limit applies."]};
-  // A lookup cannot see every cause of a denial, such as a large cost.
-  if (c.denials?.some(denial => !denial.shadow)) {
+  if (wasDenied) {
     return {...states.allowed, reasons: ["The limits below allow a request of cost 1 now, but requests were denied in the last minute."]};
   }
-  if (!c.known) return {tone: "notice", label: "Not seen", reasons: [`This ${c.subject.kind} has no entry, usage or ban. Check the spelling.`]};
   return {...states.allowed, reasons: ["The limits below allow the next request."]};
 }
 
@@ -54,13 +58,18 @@ function summary(c, offer, refresh) {
       html("div.name", html("h1", c.subject.name), html("span.badge", label)),
       reasons.map(text => html("p", text)),
       c.also?.map(other => html("p.faint", `There is also the ${other.kind} `, link(other), "."))),
-    html("div.buttons", refresh, offer("Reset all…", actions.reset(c.subject)), offer("Ban…", actions.ban(c)))), {id: "summary"});
+    html("div.buttons",
+      refresh,
+      c.can_reset && offer("Reset all…", actions.reset({subject: c.subject})),
+      c.can_ban && offer(actions.ownBan(c) ? "Change ban…" : "Ban…", actions.ban(c)))), {id: "summary"});
 }
 
 /** @param {Limit} limit */
 function ruleCell(limit) {
   const notes = [
-    limit.terms, limit.route_pattern,
+    actions.onlyCounts(limit) ? "the application compares the count with its own limit" : limit.terms,
+    limit.route_pattern,
+    limit.origin === "code" && !actions.onlyCounts(limit) && "limit in code",
     limit.own && "own rule",
     limit.tier && `for requests that name the tier ${limit.tier}`,
     limit.shadow && "shadow mode, not enforced",
@@ -85,9 +94,9 @@ function usedCell(limit) {
   const whole = limit.region_share ?? limit.limit;
   const held = limit.in_use ?? 0;
   const notes = [held > 0 && `${exact(held)} in use`, limit.used > held && limit.reset_at && `resets ${when(limit.reset_at)}`];
+  const used = exact(limit.used + (limit.over ?? 0));
   return [
-    `${exact(limit.used + (limit.over ?? 0))} of ${exact(whole)}`,
-    bar(whole > 0 ? limit.used / whole : 1, toneOf(limit)),
+    actions.onlyCounts(limit) ? `${used} counted` : [`${used} of ${exact(whole)}`, bar(whole > 0 ? limit.used / whole : 1, toneOf(limit))],
     html("small", notes.filter(Boolean).join(" · ")),
   ];
 }
@@ -98,12 +107,9 @@ function usedCell(limit) {
  */
 function usage(c, offer) {
   /** @param {Limit} limit */
-  const buttons = limit => {
-    if (!limit.subject?.name) return undefined;
-    const owner = {kind: limit.subject.kind, name: limit.subject.name};
-    const canRaise = limit.state !== "inactive";
-    return html("div.buttons", canRaise && offer("Raise…", actions.raise(owner, limit)), offer("Reset…", actions.reset(owner, limit)));
-  };
+  const buttons = limit => html("div.buttons",
+    limit.can_raise && limit.raise && offer("Raise…", actions.raise(c, limit, limit.raise)),
+    limit.can_reset && limit.reset && offer("Reset…", actions.reset(limit.reset, limit)));
   const omitted = c.omitted.filter(rule => !c.limits.some(limit => limit.name === rule.name)).map(rule => `${rule.name} (counted per ${rule.needs})`);
   const element = section("usage", ["Usage ", html("small", `as of ${timeOfDay(c.time)}`)],
     c.limits.length === 0 ? note("No limit to show.") : table(c.limits, limit => [limit.rule, limit.by], [
@@ -121,49 +127,40 @@ function plan(c) {
   const unlisted = (c.key_count ?? 0) - keys.length;
   /** @type {[string, Content][]} */
   const facts = [
-    ["Tier", c.plan_unknown ? "unknown, because the rules assign none and requests name their own" : html("b", c.tier)],
+    ["Tier", c.plan_unknown ? "unknown, because requests name their own tier and the usage fits several" : c.tier && html("b", c.tier)],
     ["Billing day", c.subject.kind === "account" ? c.account_billing_day : c.billing_day],
     ["Counted as", c.hash && c.hash !== c.subject.name && html("code", c.hash)],
     ["Account", ownAccount && [link({kind: "account", name: ownAccount}), c.account_tier && `, in the tier ${c.account_tier}`]],
     ["Account's billing day", ownAccount && c.account_billing_day],
     ["Keys", keys.length > 0 && html("div.keys", keys.map(key => link(key, key.name ?? "(hidden)")), unlisted > 0 && `and ${exact(unlisted)} more`)],
   ];
-  return section("plan", "Plan", html("dl", facts.map(([name, value]) => Boolean(value) && [html("dt", name), html("dd", value)])));
+  const known = facts.filter(([, value]) => Boolean(value));
+  return section("plan", "Plan", known.length === 0 ? note("No plan.") : html("dl", known.map(([name, value]) => [html("dt", name), html("dd", value)])));
 }
-
-/** @param {string} [time] */
-const endCell = time => time ? when(time) : html("span.faint", "never");
 
 /**
  * @param {Customer} c
  * @param {Offer} offer
  */
-const overrides = (c, offer) => section("overrides", "Overrides", !c.overrides?.length ? note("No overrides.") : table(c.overrides, o => [o.of, o.rule], [
+const raises = (c, offer) => section("raises", "Raises", !c.raises?.length ? note("No raises.") : table(c.raises, raise => raise.entry, [
+  ...raiseColumns,
+  ["", "actions", raise => offer("End now…", actions.endRaise(raise))]]));
+
+/**
+ * @param {Customer} c
+ * @param {Offer} offer
+ */
+const overrides = (c, offer) => c.overrides?.length ? section("overrides", "Overrides", table(c.overrides, o => [o.of, o.rule], [
   ["Override", "text", o => [html("span", html("b", o.rule), `: ${o.text}`), html("small", `of the ${o.of.kind} `, link(o.of))]],
-  ["Ends", "number", o => endCell(o.until)],
-  ["", "actions", o => Boolean(o.until) && offer("End now…", actions.endOverride(o))]]));
-
-const sources = {manual: "banned by hand", list: "from a published list", rule_file: "from the rule file"};
-
-/** @param {Ban} ban */
-function banCell(ban) {
-  const isNetwork = ban.ip?.includes("/");
-  const parts = [
-    ban.client && ["key ", link({kind: "key", name: ban.client}), " "],
-    ban.account && ["account ", link({kind: "account", name: ban.account}), " "],
-    ban.ip && (isNetwork ? ["network ", html("code", ban.ip), " "] : ["address ", link({kind: "address", name: ban.ip}), " "]),
-    ban.route && ["route ", html("code", ban.route)],
-  ];
-  return [html("span", parts), html("small", [ban.source && sources[ban.source], ban.reason].filter(Boolean).join(": "))];
-}
+  endColumn,
+  ["", "actions", o => Boolean(o.until) && offer("End now…", actions.endOverride(o))]])) : undefined;
 
 /**
  * @param {Customer} c
  * @param {Offer} offer
  */
 const bans = (c, offer) => section("bans", "Bans", c.blocks.length === 0 ? note("No bans.") : table(c.blocks, ban => [ban.entry, ban.source], [
-  ["Ban", "text", banCell],
-  ["Ends", "number", ban => endCell(ban.until)],
+  ...banColumns,
   ["", "actions", ban => ban.source !== "list" && offer("Unban…", actions.unban(ban))]]));
 
 /** @param {Customer} c */
@@ -196,4 +193,4 @@ function changes(c, history) {
  * @returns {Content}
  */
 export const customerView = (c, history, offer, refresh) =>
-  [summary(c, offer, refresh), usage(c, offer), plan(c), denials(c), overrides(c, offer), bans(c, offer), changes(c, history)];
+  [summary(c, offer, refresh), usage(c, offer), plan(c), denials(c), raises(c, offer), bans(c, offer), overrides(c, offer), changes(c, history)];

@@ -11,6 +11,8 @@ import {show} from "./render.js";
 /** @param {object} request */
 const lookUp = request => /** @type {Promise<Customer>} */ (ask("POST", "v1/lookup", request));
 
+const conflict = "Your change was not made, because somebody else has changed this in the meantime. Check the customer's current state below.";
+
 export class CustomerPage {
   /** @type {Customer | undefined} */
   #customer;
@@ -21,6 +23,12 @@ export class CustomerPage {
   #mayChange = false;
   /** @type {Map<string, Subject>} */
   #searched = new Map(); // by fragment; with names: both, a reset needs the key that the URL hides
+  #onChange;
+
+  /** @param {() => void} onChange is called when the history has something new to show. */
+  constructor(onChange) {
+    this.#onChange = onChange;
+  }
 
   /** Shows the customer of the URL, after the URL has changed. */
   async open() {
@@ -76,10 +84,17 @@ export class CustomerPage {
   /** @param {Action} action */
   #start(action) {
     show("message");
-    openDialog(action, notes => {
-      show("message", html("p.good", [action.done, ...notes].join(" ")));
-      void this.#load();
+    openDialog(action, {
+      onDone: notes => this.#report(html("p.good", [action.done, ...notes].join(" "))),
+      onConflict: () => this.#report(alertOf(conflict)),
     });
+  }
+
+  /** @param {HTMLElement} message says how an action has ended. */
+  #report(message) {
+    show("message", message);
+    this.#onChange();
+    void this.#load();
   }
 
   #render() {

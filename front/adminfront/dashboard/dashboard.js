@@ -1,15 +1,15 @@
 // Starts the page: signs the user in, polls the status, and switches between the overview and a customer.
 /** @import {Status, User} from "./types.js" */
-import {APIError, ask, currentUser, messageOf, needsToken, signIn, signOut} from "./api.js";
+import {ask, currentUser, messageOf, needsToken, signIn, signOut} from "./api.js";
 import {CustomerPage} from "./customerpage.js";
 import {alertOf, byId, html} from "./elements.js";
 import {timeOfDay} from "./format.js";
 import {changesOf} from "./history.js";
 import {subjectOf} from "./links.js";
-import {showOverview, showVerdict} from "./overview.js";
+import {loadEntries, showOverview, showVerdict} from "./overview.js";
 import {show} from "./render.js";
 
-const customerPage = new CustomerPage();
+const customerPage = new CustomerPage(() => void refresh());
 const tokenInput = /** @type {HTMLInputElement} */ (byId("token"));
 const searchInput = /** @type {HTMLInputElement} */ (byId("search-text"));
 
@@ -49,6 +49,7 @@ async function loadStatus() {
   customerPage.update(user, changesOf(status));
   show("where", `${status.kind} cluster ${status.cluster}, reported by ${status.node} at ${timeOfDay(status.time)}`);
   byId("overview").classList.remove("stale");
+  if (!subjectOf(location.hash)) void loadEntries();
 }
 
 /** @param {unknown} error */
@@ -99,8 +100,7 @@ function onSubmit(form, errorId, submit) {
     event.preventDefault();
     show(errorId);
     submit().catch((/** @type {unknown} */ error) => {
-      const isRejected = error instanceof APIError && error.status === 401;
-      show(errorId, alertOf(isRejected ? "This node does not accept that admin token." : messageOf(error)));
+      show(errorId, alertOf(needsToken(error) ? "This node does not accept that admin token." : messageOf(error)));
     });
   };
 }

@@ -1,6 +1,6 @@
 // Shows what an action will do, and makes the change only after that.
-/** @import {Action, Field, Preview} from "./types.js" */
-import {messageOf} from "./api.js";
+/** @import {Action, DialogEvents, Field, Preview} from "./types.js" */
+import {isConflict, messageOf} from "./api.js";
 import {alertOf, button, html} from "./elements.js";
 import {withLocalTimes} from "./format.js";
 
@@ -27,11 +27,11 @@ class ActionDialog {
 
   /**
    * @param {Action} action
-   * @param {(notes: string[]) => void} onDone
+   * @param {DialogEvents} events
    */
-  constructor(action, onDone) {
+  constructor(action, events) {
     this.action = action;
-    this.onDone = onDone;
+    this.events = events;
     this.confirm.textContent = action.confirm;
     this.confirm.className = action.dangerous ? "primary critical" : "primary";
     this.form.autocomplete = "off";
@@ -72,7 +72,7 @@ class ActionDialog {
       this.outcome.replaceChildren(describe(preview));
       this.confirm.disabled = preview.possible === false;
     } catch (error) {
-      if (edit === this.edits) this.outcome.replaceChildren(alertOf(messageOf(error)));
+      if (edit === this.edits) this.fail(error);
     }
   }
 
@@ -81,19 +81,32 @@ class ActionDialog {
     try {
       const answer = /** @type {{notes?: string[]} | undefined} */ (await this.action.apply(this.values()));
       this.dialog.close();
-      this.onDone(answer?.notes ?? []);
+      this.events.onDone(answer?.notes ?? []);
     } catch (error) {
-      this.outcome.replaceChildren(alertOf(messageOf(error)), button("Check again", () => void this.preview(0)));
+      this.fail(error, button("Check again", () => void this.preview(0)));
     }
+  }
+
+  /**
+   * @param {unknown} error
+   * @param {HTMLElement[]} remedies
+   */
+  fail(error, ...remedies) {
+    if (isConflict(error)) {
+      this.dialog.close();
+      this.events.onConflict();
+      return;
+    }
+    this.outcome.replaceChildren(alertOf(messageOf(error)), ...remedies);
   }
 }
 
 /**
  * @param {Action} action
- * @param {(notes: string[]) => void} onDone is called after the change has been made, with what the node has to say about it.
+ * @param {DialogEvents} events
  */
-export function openDialog(action, onDone) {
-  const view = new ActionDialog(action, onDone);
+export function openDialog(action, events) {
+  const view = new ActionDialog(action, events);
   document.body.append(view.dialog);
   view.dialog.showModal();
   void view.preview(0);

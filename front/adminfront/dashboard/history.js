@@ -1,5 +1,6 @@
 /** @import {Change, Status} from "./types.js" */
 import {html} from "./elements.js";
+import {withLocalTimes} from "./format.js";
 import {withLinks} from "./links.js";
 
 /**
@@ -16,6 +17,7 @@ export const changesOf = status => [...status.history, ...status.resets ?? []].s
 
 /** @param {Change} change */
 export const changeText = change => [
-  change.lines.map(line => html("code", withLinks(line, change.subjects))),
+  html("span.sentence", withLinks(withLocalTimes(change.sentence), change.subjects)),
+  change.lines.length > 1 && change.lines.map(line => html("small", html("code", withLinks(withLocalTimes(line), change.subjects)))),
   html("small", change.by && `by ${change.by}, `, `on ${change.node}`, change.version ? `, version ${change.version}` : ""),
 ];

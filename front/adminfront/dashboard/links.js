@@ -2,6 +2,8 @@
 /** @import {Content, Subject} from "./types.js" */
 import {html, keyed} from "./elements.js";
 
+const kinds = /** @type {const} */ (["key", "account", "address", "descriptor", "attribute"]);
+
 /** @param {Subject} subject */
 export const fragmentOf = subject => `#${subject.kind}/${encodeURIComponent(subject.name ?? "")}`;
 
@@ -11,8 +13,9 @@ export const fragmentOf = subject => `#${subject.kind}/${encodeURIComponent(subj
  * @returns {Required<Subject> | undefined}
  */
 export function subjectOf(fragment) {
-  const [, kind, encoded] = /^#(\w+)\/(.+)$/.exec(fragment) ?? [];
-  if (kind !== "key" && kind !== "account" && kind !== "address") return undefined;
+  const [, prefix, encoded] = /^#(\w+)\/(.+)$/.exec(fragment) ?? [];
+  const kind = kinds.find(known => known === prefix);
+  if (!kind) return undefined;
   try {
     return {kind, name: decodeURIComponent(encoded)};
   } catch {

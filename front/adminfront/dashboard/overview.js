@@ -1,10 +1,12 @@
-// Shows /v1/status. The node decides what is wrong, so that the command says the same.
-/** @import {ClusterNode, Column, Content, Counts, ListedClient, Problem, Status} from "./types.js" */
+// Shows /v1/status, the bans and the raises. The node decides what is wrong, so that the command says the same.
+/** @import {BanList, ClusterNode, Column, Content, Counts, ListedClient, Problem, RaiseList, Status} from "./types.js" */
+import {ask, messageOf} from "./api.js";
 import * as charts from "./charts.js";
-import {button, byId, html, keyed, table} from "./elements.js";
-import {age, number, plural} from "./format.js";
+import {alertOf, button, byId, html, keyed, table} from "./elements.js";
+import {age, exact, number, plural} from "./format.js";
 import {changesOf, changeText, newestFirst} from "./history.js";
 import {link, withLinks} from "./links.js";
+import {banColumns, raiseColumns} from "./lists.js";
 import {region} from "./region.js";
 import {show} from "./render.js";
 
@@ -122,7 +124,7 @@ function showCluster(status) {
   const cards = status.nodes.toSorted((a, b) => order.compare(a.zone ?? "", b.zone ?? "") || order.compare(a.id, b.id)).map(n => n.silent
     ? card(n.id, "silent", zoneOf(n), n.silent)
     : card(n.id, stateOf(n), zoneOf(n), brokenLinksOf(n),
-      `${number((n.latest.allowed + n.latest.denied + n.latest.shadow_denied) / charts.step)} checks/s · ${number(n.counters)} counters`,
+      `${number((n.latest.allowed + n.latest.denied + n.latest.shadow_denied) / charts.step)} checks/s · ${number(n.counters)} ${n.counters === 1 ? "counter" : "counters"}`,
       `memory ${Math.round(100 * n.bytes / n.max_bytes)}% · up ${age(n.started, status.time)}`,
       n.leases > 0 ? `${plural(n.leases, "lease")} · ${number((n.latest.leased ?? 0) / charts.step)} checks/s from leases` : "",
       n.holds + n.held > 0 ? `${plural(n.holds, "hold")} · ${n.held} on this node's counters` : "", mixed ? n.version : ""));
@@ -162,4 +164,30 @@ function showHistory(status) {
 /** @param {Status} status */
 export function showOverview(status) {
   for (const part of [showProblems, showTraffic, showClients, showCluster, showRegion, showRules, showHistory]) part(status);
+}
+
+/**
+ * @param {number} shown
+ * @param {number} total
+ */
+const excerptNote = (shown, total) => shown < total && `${exact(shown)} of ${exact(total)}`;
+
+async function loadBans() {
+  const {bans, total, published} = /** @type {BanList} */ (await ask("GET", "v1/bans"));
+  const notes = [excerptNote(bans.length, total), published > 0 && `without ${exact(published)} from published lists`];
+  show("all-bans-note", notes.filter(Boolean).join(", "));
+  list("all-bans", bans, ban => [ban.entry, ban.source], "No bans.", banColumns);
+}
+
+async function loadRaises() {
+  const {raises, total} = /** @type {RaiseList} */ (await ask("GET", "v1/raises?max=100"));
+  show("all-raises-note", excerptNote(raises.length, total));
+  list("all-raises", raises, raise => raise.entry, "No raises.", raiseColumns);
+}
+
+/** Lists the current bans and raises. */
+export function loadEntries() {
+  /** @type {(id: string) => (error: unknown) => void} */
+  const reportIn = id => error => show(id, alertOf(messageOf(error)));
+  return Promise.all([loadBans().catch(reportIn("all-bans")), loadRaises().catch(reportIn("all-raises"))]);
 }

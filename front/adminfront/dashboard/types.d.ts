@@ -4,7 +4,7 @@
 export type Severity = "good" | "notice" | "warning" | "critical";
 
 export interface Subject {
-  kind: "key" | "account" | "address";
+  kind: "key" | "account" | "address" | "descriptor" | "attribute";
   name?: string;
 }
 
@@ -77,6 +77,7 @@ export interface Change {
   node: string;
   version?: number;
   by?: string;
+  sentence: string;
   lines: string[];
   subjects?: Subject[];
 }
@@ -128,17 +129,58 @@ export interface Limit {
   in_use?: number;
   region_share?: number;
   reset_at?: string;
+  origin?: "rules" | "code" | "envoy";
+  can_reset?: boolean;
+  reset?: Reset;
+  can_raise?: boolean;
+  raise?: RaiseTarget;
 }
 
-export interface Ban {
+export interface Reset {
+  subject: Required<Subject>;
+  rule?: string;
+  tier?: string;
+  by?: Record<string, string>;
+}
+
+export interface RaiseTarget {
+  subject: Required<Subject>;
+  rule: string;
+}
+
+/** What bans and raises have in common. */
+export interface Entry {
   entry: string;
+  etag?: string;
   ip?: string;
   client?: string;
   account?: string;
   route?: string;
   until?: string;
   reason?: string;
+}
+
+export interface Ban extends Entry {
   source?: "manual" | "list" | "rule_file";
+}
+
+export interface Raise extends Entry {
+  rule: string;
+  limit: number;
+  burst?: number;
+  until: string;
+  author?: string;
+}
+
+export interface BanList {
+  bans: Ban[];
+  total: number;
+  published: number;
+}
+
+export interface RaiseList {
+  raises: Raise[];
+  total: number;
 }
 
 export interface Override {
@@ -151,7 +193,6 @@ export interface Override {
 export interface Customer {
   time: string;
   subject: Required<Subject>;
-  known?: boolean;
   also?: Subject[];
   hash?: string;
   tier: string;
@@ -165,10 +206,14 @@ export interface Customer {
   exempt?: boolean;
   incomplete?: boolean;
   state: "allowed" | "denied" | "partly_denied" | "unknown";
+  state_text?: string;
+  can_ban?: boolean;
+  can_reset?: boolean;
   reasons?: {kind: string; text: string}[];
   limits: Limit[];
   omitted: {name: string; needs: string}[];
   overrides?: Override[];
+  raises?: Raise[];
   blocks: Ban[];
   denials?: ListedClient[];
 }
@@ -197,6 +242,13 @@ export interface Action {
   fields?: Field[];
   preview: (values: Record<string, string>) => Promise<Preview>;
   apply: (values: Record<string, string>) => Promise<unknown>;
+}
+
+export interface DialogEvents {
+  /** The change has been made. The notes are what the node has to say about it. */
+  onDone: (notes: string[]) => void;
+  /** The change was not made, because what it would replace is no longer what the user saw. */
+  onConflict: () => void;
 }
 
 export type Content = Node | string | number | boolean | undefined | Content[];
