@@ -12,6 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
 	"github.com/ringlimit/ringlimit/rules/live"
+	"github.com/ringlimit/ringlimit/status"
 )
 
 func raiseUntil(t *testing.T, n *Node, entry string, to int, until time.Time) {
@@ -62,6 +63,27 @@ func TestARaiseServesADeniedCustomerAndKeepsTheUsage(t *testing.T) {
 		time.Sleep(11 * time.Second)
 		if s.nodes[0].Rules().HasRaises() || s.nodes[1].Rules().HasRaises() {
 			t.Error("the raise was not deleted")
+		}
+	})
+}
+
+// The counter keeps the raised rule, because the denied request does not change it.
+func TestALookupShowsTheLimitInCodeThatDeniesAfterARaise(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		s := newSite(t, "secret", 1, rules.PlainNames, raisableRules)
+		defer s.stop()
+		n := s.nodes[0]
+		req := limit.Request{Key: "a", Limit: &limit.CallerLimit{Name: "sms", Algorithm: limit.FixedWindow, Limit: 1, Window: 720 * time.Hour}}
+		raiseUntil(t, n, "client=a&rule=sms", 10, time.Now().Add(time.Second))
+		check(t, n, req)
+		time.Sleep(time.Second)
+		if check(t, n, req).Allowed {
+			t.Fatal("the raise has not ended")
+		}
+		found, err := n.Lookup(t.Context(), limit.Request{Key: "a"})
+		if err != nil || found.State != status.CustomerDenied {
+			t.Errorf("got %+v, %v", found, err)
 		}
 	})
 }
