@@ -165,6 +165,25 @@ func TestAResetThatCannotConcernTheAccountCausesNoListing(t *testing.T) {
 	}
 }
 
+func TestAnAccountDoesNotHideThatAResetLacksAValue(t *testing.T) {
+	w := newWorld(t, rules.PlainNames, `
+tiers:
+  default:
+    - {name: login, by: [client, ip], algorithm: fixed_window, limit: 5, window: day}
+    - {name: seats, by: [attribute org], algorithm: fixed_window, limit: 5, window: day}
+clients: {k: {account: acme}}
+`)
+	for _, req := range []limit.Request{{Key: "k"}, limit.ForAccount("acme")} {
+		for _, rule := range []string{"login", "seats"} {
+			_, err := w.Reset(t.Context(), req, rule)
+			expectInputError(t, err, "rule", "")
+		}
+	}
+	if w.listings != 0 {
+		t.Errorf("there were %d searches", w.listings)
+	}
+}
+
 func TestAFailedResetOfARuleByModelIsReported(t *testing.T) {
 	w := newWorld(t, rules.PlainNames, `
 tiers:

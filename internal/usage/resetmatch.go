@@ -70,7 +70,8 @@ func openRules(set *rules.Set, account limit.Request) (names []string) {
 	for _, account.Tier = range tiers {
 		x, _ := set.Explain(&account) // the callers refuse an invalid request when they match it
 		for _, c := range x.Rules {
-			if !c.Unlimited && c.Lacks(&account) != "" {
+			isAccountRule := slices.Contains(c.By, byAccount) && !slices.Contains(c.By, byClient)
+			if isAccountRule && !c.Unlimited && c.Lacks(&account) != "" {
 				names = appendNew(names, c.Name)
 			}
 		}
