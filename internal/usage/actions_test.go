@@ -66,3 +66,21 @@ func TestNoRaiseIsOfferedForAnAttribute(t *testing.T) {
 		t.Errorf("got %+v", l)
 	}
 }
+
+func TestALimitInCodeIsLowerAgainAfterItsRaise(t *testing.T) {
+	for _, algorithm := range []limit.Algorithm{limit.FixedWindow, limit.SlidingWindowLog, limit.TokenBucket} {
+		w := newWorld(t, rules.PlainNames, everySetup)
+		req := limit.Request{Key: "ann", Limit: &limit.CallerLimit{Name: "sms", Algorithm: algorithm, Limit: 1, Window: 24 * time.Hour}}
+		w.check(req)
+		w.raise(&status.RaiseTarget{Subject: key("ann"), Rule: "sms"})
+		w.check(req)
+		w.check(req)
+		w.set = w.set.WithRaises(map[rules.EntityName][]byte{{Kind: rules.RaiseEntity, Name: (&rules.Raise{Client: "ann", Rule: "sms"}).Name()}: nil})
+		if v := w.check(req); v.Allowed {
+			t.Fatalf("%v: after the raise, the verdict is %+v", algorithm, v)
+		}
+		if found := w.searchFor("ann"); found.State != status.CustomerDenied {
+			t.Errorf("%v: the state is %s, with %q", algorithm, found.State, describeLimits(found.Limits))
+		}
+	}
+}
