@@ -6,6 +6,7 @@ import (
 	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/internal/search"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -38,7 +39,10 @@ func (n *Node) newEngine() *engine.Engine {
 // newView connects a view of the usage to a node that has its engine.
 func newView(n *Node) *usage.View {
 	cfg := n.ViewConfig()
-	cfg.Search = n.searchCluster
+	searches := search.NewQueue()
+	cfg.Search = func(ctx context.Context, q *search.Query) (search.Result, error) {
+		return searches.Run(ctx, newListedCluster(n), q)
+	}
 	cfg.Bans = n.Bans
 	cfg.ListEntry = n.ListEntry
 	cfg.Raise = n.Raise

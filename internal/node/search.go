@@ -13,11 +13,6 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// searchCluster finds the counters of a customer on all owners; see package search.
-func (n *Node) searchCluster(ctx context.Context, q *search.Query) (search.Result, error) {
-	return search.Run(ctx, newListedCluster(n), q)
-}
-
 // searchOwn searches this node's counters for a caller that places counters by the given seed.
 func (n *Node) searchOwn(ctx context.Context, seed owner.Seed, q *search.Query) search.Answer {
 	before := n.place.Seed()
