@@ -28,8 +28,8 @@ const (
 // FindCustomer is Lookup for a subject. It adds the keys of the account and the recent denials. req may have a tier, a
 // route, an IP address and attributes.
 //
-// If the subject has no Kind, its name may be a key, an address, an account, an attribute or a value in Envoy's
-// descriptors. The result is then for the first of these that the cluster knows.
+// If the subject has no Kind, its name may be a key, an address, an account, an attribute, a value in Envoy's
+// descriptors, or a key without the prefix of a store. The result is then for the first of these that the cluster knows.
 func (v *View) FindCustomer(ctx context.Context, subject status.Subject, req limit.Request) (status.Lookup, error) {
 	set := v.cfg.Rules()
 	f := &findings{patience: lookupSearchTime}
@@ -94,6 +94,9 @@ func (v *View) readingsOf(ctx context.Context, set *rules.Set, subject status.Su
 	q := v.queryFor(set, v.namesOf(set, req))
 	q.Add(&search.Query{Accounts: []string{name}, Attributes: []string{name, value}})
 	q.Add(v.descriptorQuery(name))
+	for _, key := range storeKeys(name) {
+		q.Add(&search.Query{Clients: v.storedNames(set, key)})
+	}
 	v.search(ctx, f, q)
 
 	readings := append([]status.Subject{first, {Kind: status.AccountSubject, Name: name}}, f.attributesWith(name)...)
@@ -103,7 +106,7 @@ func (v *View) readingsOf(ctx context.Context, set *rules.Set, subject status.Su
 	if len(set.Domains()) > 0 {
 		readings = append(readings, status.Subject{Kind: status.DescriptorSubject, Name: name})
 	}
-	return readings, nil
+	return append(readings, v.foundStoreKeys(set, name, f)...), nil
 }
 
 func isAddress(text string) bool {

@@ -1,0 +1,33 @@
+package usage
+
+import (
+	"slices"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// storeKeys returns the keys under which the stores for express-rate-limit, rate-limiter-flexible and
+// @fastify/rate-limit count a name by default. A search cannot match the end of a key instead, because keys may be hashed.
+func storeKeys(name string) []string {
+	return []string{"rl:" + name, "rlflx:" + name, "fastify-rate-limit-" + name}
+}
+
+// storedNames returns what stands for a store's key in the names of counters. Stores mark their keys as secrets.
+func (v *View) storedNames(set *rules.Set, key string) []string {
+	isHashed := v.cfg.Namer != nil && v.cfg.NamerReady()
+	return v.countedNames(set, &limit.Request{Key: key, Secret: isHashed})
+}
+
+// foundStoreKeys returns those of [storeKeys] for which the search has found a limit in code.
+func (v *View) foundStoreKeys(set *rules.Set, name string, f *findings) (keys []status.Subject) {
+	for _, key := range storeKeys(name) {
+		names := v.storedNames(set, key)
+		isOfKey := func(c foundCounter) bool { return c.isInCode() && slices.Contains(names, c.Client) }
+		if slices.ContainsFunc(f.counters, isOfKey) {
+			keys = append(keys, status.Subject{Kind: status.KeySubject, Name: key})
+		}
+	}
+	return keys
+}
