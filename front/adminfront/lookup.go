@@ -103,7 +103,7 @@ func (l *lookupRequest) subject() (status.Subject, error) {
 	case l.Key != "" || l.Search != nil && l.Subject != nil:
 		return status.Subject{}, &limit.InputError{Field: "body", Problem: "must have only one of key, search and subject"}
 	case l.Subject != nil && l.Subject.Kind == "":
-		return status.Subject{}, &limit.InputError{Field: "subject", Problem: "has no kind; use key, account or address"}
+		return status.Subject{}, &limit.InputError{Field: "subject", Problem: "has no kind; use key, account, address, attribute or descriptor"}
 	case l.Subject != nil:
 		return *l.Subject, nil
 	case strings.TrimSpace(*l.Search) == "":

@@ -43,8 +43,6 @@ func doubtAbout(found *status.Lookup) string {
 		return "There is no usage, entry or ban under this name. Check the spelling, and include any prefix that the application adds, such as rl:."
 	case slices.ContainsFunc(found.Limits, isOnlyCounted):
 		return "The application compares the count with a limit of its own, which the cluster does not know."
-	case wasDeniedByLowerLimit(found):
-		return "A lower limit than the one shown has denied requests in the last minute. The limit has changed, for example because a raise has ended."
 	case found.Subject.Kind == status.AddressSubject, usesOnlyCode(found):
 		return ""
 	}
@@ -56,23 +54,6 @@ func doubtAbout(found *status.Lookup) string {
 		}
 	}
 	return ""
-}
-
-// wasDeniedByLowerLimit reports whether a limit in code may be lower than its counter says. The counter has the limit of
-// the last allowed request, which may have had a raise that has ended since.
-func wasDeniedByLowerLimit(found *status.Lookup) bool {
-	for _, l := range found.Limits {
-		isRaised := slices.ContainsFunc(found.Raises, func(r status.Raise) bool { return r.Rule == l.Name })
-		if l.Origin != status.OriginCode || isRaised {
-			continue
-		}
-		for _, d := range found.Denials {
-			if d.Rule == l.Rule && d.Limit < l.Limit && d.Limit <= l.Used {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // usesOnlyCode reports whether all of a customer's usage is under limits in code, which take the place of the rules.
