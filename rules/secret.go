@@ -104,7 +104,7 @@ func (s *Set) EntryOf(key string) EntityName {
 func (s *Set) PlaceClient(key string, body []byte) (EntityName, []byte, error) {
 	canonical, err := ParseClientBody(key, body)
 	if err != nil {
-		return s.placeOf(key, body), body, nil
+		return s.placeOf(key, body), body, nil //nolint:nilerr // the write reports what is wrong with the body
 	}
 	canonical, secret := cutSecret(canonical)
 	switch {
