@@ -101,7 +101,7 @@ func TestAClockThatJumpsAheadDeletesNothing(t *testing.T) {
 	put(t, s, client("c"), []byte(`{"overrides":{"day":{"limit":9,"until":"2090-01-02"}}}`))
 	start := startOfYear(2090)
 	for elapsed, want := range map[time.Duration]int{time.Hour: 0, 24 * time.Hour: 1} {
-		if writes := s.endedOverrides(withoutJumps(startOfYear(2091), start, elapsed)); len(writes) != want {
+		if writes := s.endedOverrides(newSteadyClock(start).read(startOfYear(2091), elapsed)); len(writes) != want {
 			t.Errorf("after %v, the writes are %v", elapsed, writes)
 		}
 	}

@@ -22,12 +22,13 @@ const (
 // expire deletes expired entries until ctx ends.
 func (r *Rules) expire(ctx context.Context) {
 	start := time.Now()
+	clock := newSteadyClock(start)
 	again := time.NewTicker(expiryInterval)
 	defer again.Stop()
 	for {
 		select {
 		case <-again.C:
-			now := withoutJumps(time.Now(), start, time.Since(start))
+			now := clock.read(time.Now(), time.Since(start))
 			r.mergeOwn(r.store.expired(now))
 			r.deleteEndedOverrides(now)
 			if err := r.store.forgetTombstones(time.Now()); err != nil {
@@ -37,16 +38,6 @@ func (r *Rules) expire(ctx context.Context) {
 			return
 		}
 	}
-}
-
-// withoutJumps returns the time now, or an earlier time if the system clock has jumped ahead since start. elapsed
-// comes from the monotonic clock. Deletions spread to all nodes, so one wrong clock must not cause them.
-func withoutJumps(now, start time.Time, elapsed time.Duration) time.Time {
-	steady := start.Round(0).Add(elapsed) // without its monotonic reading, so that the wall times are compared
-	if now.After(steady) {
-		return steady
-	}
-	return now
 }
 
 // repairLists restores the entries of blocked and exempt that one source has overwritten. It waits for the
