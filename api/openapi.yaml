@@ -4346,6 +4346,7 @@ components:
         limit: {type: integer, format: int64}
         text: {type: string, description: All that the override changes.}
         until: {type: string, format: date-time, description: Absent if the override is permanent.}
+        etag: {type: string, description: 'The ETag of the entry of the key or account, for `If-Match`.'}
 
     CustomerReset:
       description: All limits of a customer, or the one that `rule`, `tier` and `by` select.

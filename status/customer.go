@@ -53,6 +53,8 @@ type Override struct {
 	Limit *int64    `json:"limit,omitzero"` // nil if the override keeps the rule's limit
 	Text  string    `json:"text"`           // all that it changes, such as "limit 2000, burst 50"
 	Until time.Time `json:"until,omitzero"` // zero if it is permanent
+	// ETag is the entity tag of the key's or account's entry with its quotes, for If-Match. Only the admin API sets it.
+	ETag string `json:"etag,omitempty"`
 }
 
 // ResetRequest selects the limits of a customer to reset. Rule, Tier and By select one [ClientLimit].

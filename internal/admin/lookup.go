@@ -29,6 +29,7 @@ func (a cluster) Lookup(ctx context.Context, req limit.Request) (status.Lookup, 
 		return status.Lookup{}, err
 	}
 	addCommands(&found, req, reader)
+	tagOverrides(&found, n)
 	return found, nil
 }
 
@@ -50,6 +51,7 @@ func (a cluster) FindCustomer(ctx context.Context, subject status.Subject, req l
 	reader := a.nameReader(n)
 	reader.DefaultIP(&req)
 	addCommands(&found, req, reader)
+	tagOverrides(&found, n)
 	return found, err
 }
 

@@ -145,10 +145,11 @@ export function endRaise(active) {
  * @param {Override} override
  * @returns {Action}
  */
-export function endOverride({of, rule}) {
+export function endOverride(override) {
+  const {of, rule} = override;
   const collection = of.kind === "account" ? "accounts" : "clients";
   /** @param {string} where */
-  const patch = where => ask("PATCH", pathOf(where, of.name ?? ""), {overrides: {[rule]: {temporary: null}}});
+  const patch = where => ask("PATCH", pathOf(where, of.name ?? ""), {overrides: {[rule]: {temporary: null}}}, ifUnchanged(override));
   return {
     title: `End the override of ${rule} for the ${of.kind} ${of.name ?? ""}`,
     confirm: "End override",

@@ -52,7 +52,7 @@ def dashboard(browser: Browser, node: Node, token: str = "") -> Iterator[Page]:
     """Opens the dashboard, and signs in if there is a token. No key may be sent in a URL that only reads."""
     urls: list[str] = []
     errors: list[Exception] = []
-    with browser.new_context(timezone_id="Asia/Tokyo") as context:
+    with browser.new_context(locale="en-US", timezone_id="Asia/Tokyo") as context:
         page = context.new_page()
         page.on(
             "request",
@@ -218,6 +218,12 @@ def test_previews_when_requests_name_their_tier(page: Page, node: Node) -> None:
     assert node.allows("zed", tier="free")
     page.get_by_role("button", name="Refresh").click()
     dialog = start(row(page, "#overrides", "hourly"), "End now")
+    expect(dialog.locator(".outcome")).to_contain_text("hourly")
+    override["overrides"]["hourly"]["temporary"]["limit"] = 6  # a colleague's change
+    assert send("PATCH", f"{node.admin}/v1/clients/zed", override, FULL)[0] < 300
+    confirm(dialog, "End override")
+    expect(page.get_by_role("alert")).to_contain_text("somebody else has changed this")
+    dialog = start(row(page, "#overrides", "limit 6"), "End now")
     expect(dialog.locator(".outcome")).to_contain_text("hourly")
     confirm(dialog, "End override")
     assert not node.allows("zed", tier="free")

@@ -47,7 +47,7 @@ export const pathOf = (collection, name) => `v1/${collection}/?name=${encodeURIC
 
 /**
  * Returns the headers that make a change fail unless the entry is still as the user saw it.
- * @param {Entry | undefined} seen is undefined if there was no entry.
+ * @param {{etag?: string} | undefined} seen is undefined if there was no entry.
  * @returns {Record<string, string>}
  */
 export function ifUnchanged(seen) {

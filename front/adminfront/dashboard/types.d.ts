@@ -188,6 +188,7 @@ export interface Override {
   rule: string;
   text: string;
   until?: string;
+  etag?: string;
 }
 
 export interface Customer {

@@ -1,0 +1,39 @@
+package admin
+
+import (
+	"slices"
+
+	"github.com/ringlimit/ringlimit"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// staleTag is an entity tag that no entry has.
+const staleTag = `"stale"`
+
+// tagOverrides gives each override of a lookup the entity tag of its client or account.
+func tagOverrides(found *status.Lookup, n *ringlimit.Node) {
+	for i := range found.Overrides {
+		found.Overrides[i].ETag = tagOfOverride(&found.Overrides[i], n)
+	}
+}
+
+// tagOfOverride returns staleTag if the override has changed since it was looked up. The current tag would let the
+// reader overwrite a change that they have not seen.
+func tagOfOverride(seen *status.Override, n *ringlimit.Node) string {
+	name := rules.EntityName{Kind: rules.ClientEntity, Name: seen.Of.Name}
+	read := n.Client
+	if seen.Of.Kind == status.AccountSubject {
+		name.Kind = rules.AccountEntity
+		read = n.Account
+	}
+	_, etag, _ := read(name.Name) // first, so that the tag is not newer than the overrides below
+	customer, _ := rules.CustomerOf(n.Rules(), name)
+	isUnchanged := slices.ContainsFunc(customer.Overrides(), func(o rules.CustomerOverride) bool {
+		return o.Rule == seen.Rule && o.Text == seen.Text && o.Until.Equal(seen.Until)
+	})
+	if !isUnchanged {
+		return staleTag
+	}
+	return etag
+}
