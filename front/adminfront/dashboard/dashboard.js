@@ -20,6 +20,8 @@ let user;
 let signingIn = false;
 let paused = false;
 let timer = 0;
+let latestRequest = 0;
+let shownRequest = 0; // a late status must not replace a newer one
 
 /** Shows the parts of the page that fit the URL and the user. */
 function arrange() {
@@ -44,7 +46,11 @@ function askForToken() {
 
 async function loadStatus() {
   user = await currentUser();
-  status = /** @type {Status} */ (await ask("GET", "v1/status"));
+  const request = ++latestRequest;
+  const answer = /** @type {Status} */ (await ask("GET", "v1/status"));
+  if (request < shownRequest) return;
+  shownRequest = request;
+  status = answer;
   showOverview(status);
   customerPage.update(user, changesOf(status));
   show("where", `${status.kind} cluster ${status.cluster}, reported by ${status.node} at ${timeOfDay(status.time)}`);

@@ -18,18 +18,21 @@ REFRESH_UNTIL_TITLE = """text => new Promise((resolve, reject) => {
 })"""
 
 
+def problem(text: str) -> dict[str, str]:
+    return {"severity": "critical", "text": text, "advice": "Do nothing."}
+
+
 def refresh_with(page: Page, change: Callable[[Any], None]) -> None:
     """Waits until the page has handled a status, which the function may change on its way to the page."""
 
     def answer(route: Route) -> None:
         status = route.fetch(url=route.request.url.replace("dashboard.test", "127.0.0.1")).json()
+        status["problems"] = [problem(marker)]  # real problems come and go, which moves the page
         change(status)
-        status["problems"].insert(0, {"severity": "critical", "text": marker, "advice": "This moves the page down."})
         route.fulfill(json=status)
 
     marker = str(uuid.uuid4())
-    page.unroute_all(behavior="wait")
-    page.route("**/v1/status", answer)
+    page.route("**/v1/status", answer)  # the earlier routes stay, so that no real status gets through in between
     page.evaluate(REFRESH_UNTIL_TITLE, marker)
 
 
@@ -49,9 +52,10 @@ def denied(*names: str) -> Callable[[Any], None]:
 def test_a_refresh_loses_no_click(page: Page, node: Node) -> None:
     assert node.allows("fay", cost=4)
     find(page, "fay")
+    refresh_with(page, denied())
     row(page, "#usage", "daily").get_by_role("button", name="Reset").hover()
     page.mouse.down()
-    refresh_with(page, denied())
+    refresh_with(page, lambda status: status["problems"].extend([problem("This moves the page down")] * 3))
     page.mouse.up()
     page.get_by_role("dialog").get_by_role("button", name="Cancel").click()
 
