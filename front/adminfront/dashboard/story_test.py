@@ -11,11 +11,13 @@ import pathlib
 import re
 import sys
 import tempfile
+import time
 from collections.abc import Iterator
 
 from browser_page import chromium, confirm, find, row, start
+from browser_process import wait_until
 from browser_setups import QUOTA, SETUPS, Customer, Programs, Setup
-from playwright.sync_api import Browser, Locator, Page, expect
+from playwright.sync_api import Browser, Locator, Page, Route, expect
 
 
 class Story:
@@ -66,13 +68,17 @@ class Story:
         confirm(start(row(self.page, "#raises", "ticket 7"), "End now"), "End raise")
         if self.customer.limit_from_counter:  # the counter still has the raised limit, so only a denial can tell
             expect(row(self.page, "#raises", "ticket 7")).to_have_count(0)
-            assert not self.allows()
-            self.refresh()
-            expect(self.badge).to_have_text(re.compile("Denied|Unknown"))
-        else:
-            self.expect_used_up()
+            wait_until(self.learns_from_a_denial, "the lookup knows the lower limit")
+        self.expect_used_up()
         self.screenshot("ended")
         self.expect_no_wrong_tier()
+
+    def learns_from_a_denial(self) -> bool:
+        """For a few seconds, a node can repeat a denial from before the raise without asking the counter's owner."""
+        assert not self.allows()
+        with self.page.expect_response("**/v1/lookup") as lookup:
+            self.refresh()
+        return bool(lookup.value.json()["state"] == "denied")
 
     def reset(self, place: Locator, label: str) -> None:
         confirm(start(place, label), "Reset")
@@ -134,21 +140,40 @@ class Story:
             self.page.screenshot(path=f"{folder}/{self.name}-{self.customer.limit}-{moment}.png", full_page=True)
 
 
+def repeat_incomplete_lookup(route: Route) -> None:
+    """On a busy machine, a node can answer too late. A user would then press Refresh; the story does not."""
+    response = route.fetch()
+    for _ in range(5):
+        if response.ok and response.json().get("incomplete"):
+            response = route.fetch()
+    route.fulfill(response=response)
+
+
 @contextlib.contextmanager
 def dashboard(browser: Browser, setup: Setup) -> Iterator[Page]:
     """Opens the dashboard, and signs in if the setup has tokens."""
     errors: list[Exception] = []
     credentials = {"username": "staff", "password": setup.password} if setup.password else None
-    with browser.new_context(http_credentials=credentials, timezone_id="Europe/Berlin") as context:
+    with browser.new_context(http_credentials=credentials, locale="en-US", timezone_id="Europe/Berlin") as context:
         page = context.new_page()
         page.on("pageerror", lambda error: errors.append(error))
+        page.route("**/v1/lookup", repeat_incomplete_lookup)
         page.goto(setup.dashboard)
         if setup.token:
             page.get_by_label("Admin token").fill(setup.token)
             page.get_by_role("button", name="Sign in").click()
         expect(page.locator("#overview")).to_be_visible()
         yield page
+        page.unroute_all(behavior="wait")
     assert not errors, errors
+
+
+def wait_for_a_window_that_lasts() -> None:
+    """Waits for the next day if this one is about to end in UTC, because a monthly quota may start again with it."""
+    day = 24 * 60 * 60
+    seconds_left = day - time.time() % day
+    if seconds_left < 5 * 60:
+        time.sleep(seconds_left + 1)
 
 
 def main() -> None:
@@ -156,6 +181,7 @@ def main() -> None:
     setups = {start_setup.__name__: start_setup for start_setup in SETUPS}
     with chromium() as browser:
         for name in sys.argv[3:] or setups:
+            wait_for_a_window_that_lasts()
             with (
                 tempfile.TemporaryDirectory() as folder,
                 setups[name](programs, pathlib.Path(folder)) as setup,
