@@ -86,10 +86,11 @@ func TestEveryNodeSettingIsAnOption(t *testing.T) {
 
 // A setting outside of settings.Node is not offered in Caddy. This list keeps a new setting of the node from being added
 // there by mistake. Secret and OldSecret have no option, because Caddy reads them from the environment.
+// AdminRequireToken has none, because Caddy always requires a token if it has any; see TestAdminAPIRequiresAToken.
 func TestOtherSettingsAreForTheClientPorts(t *testing.T) {
 	known := strings.Fields(`Node Origins Spell SecretOptional Secret OldSecret embedded
 		HTTP GRPC SPOE TLSCert TLSKey ClientCA ClientCerts TokenFile AdminNames TrustedNetwork EnvoyDeadline ShutdownDelay Identity
-		IdentityAttributes TrustedProxies MaxRetryWait`)
+		IdentityAttributes TrustedProxies MaxRetryWait AdminRequireToken`)
 	for field := range reflect.TypeFor[settings.Settings]().Fields() {
 		if !slices.Contains(known, field.Name) {
 			t.Errorf("%s: move it to settings.Node, or list it here if it is about ports that Caddy does not have", field.Name)
