@@ -77,7 +77,7 @@ func (s *Set) raisesFor(key string, hashed []byte, account string, ip netip.Addr
 	t := s.raises
 	found.byKey = t.byClient[key]
 	if t.hasHashes && s.namer != nil {
-		if hashed == nil { // whoever raises a key cannot know whether its requests call it a secret
+		if hashed == nil { // a hashed raise also applies to requests that do not mark the key as secret
 			m.raisedKey = s.namer.appendHash(m.raisedKey[:0], key)
 			hashed = m.raisedKey
 		}
