@@ -12,7 +12,7 @@ func (c *Core) ChargeAsync(p int, id owner.ID) Due {
 		return NotDue
 	}
 	if len(l.dirty) == 0 {
-		l.onlyAsync = true
+		l.unhurried = true
 	}
 	l.touch(id)
 	if !l.pending {
@@ -25,7 +25,3 @@ func (c *Core) ChargeAsync(p int, id owner.ID) Due {
 	}
 	return NotDue
 }
-
-// awaitsFlush reports whether the changed counters are to be left for the next flush. Otherwise each confirmation
-// would send a busy async counter again, at the cost of two messages per round trip. The caller holds mu.
-func (l *ledger) awaitsFlush() bool { return l.onlyAsync && len(l.waits) == 0 }

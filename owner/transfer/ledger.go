@@ -64,7 +64,7 @@ type ledger struct {
 	crowded bool // it has had crowdedAt changed counters since it was put there
 	urgent  bool // somebody was told Now, or an acknowledgement has to come first
 
-	onlyAsync bool // all changes since the last flush came from ChargeAsync
+	unhurried bool // the changed counters are newer than the last flush, and none of them is urgent
 
 	_ [64]byte // keeps the next ledger's lock off the same cache line
 }
@@ -90,15 +90,17 @@ func (c *Core) Charge(p int, id owner.ID, cost, slack int64, r Reply) (waits boo
 	if l.strict {
 		slack = 0
 	}
-	l.onlyAsync = false
+	othersCanWait := len(l.dirty) == 0 || l.unhurried
 	missing := l.charge(id, cost, slack, r)
+	urgent := isUrgent(missing, cost, slack)
+	l.unhurried = othersCanWait && !urgent
 	if !l.pending {
 		l.pending = true
 		c.pending.add(p)
 	}
 	switch {
 	case l.urgent:
-	case isUrgent(missing, cost, slack):
+	case urgent:
 		l.urgent = true
 		c.pending.addUrgent(p)
 		due = Now
@@ -183,7 +185,7 @@ func (c *Core) sendPending() {
 
 func (l *ledger) unlist() {
 	l.mu.Lock()
-	l.pending, l.crowded, l.onlyAsync = false, false, false
+	l.pending, l.crowded, l.unhurried = false, false, false
 	l.mu.Unlock()
 }
 
@@ -247,6 +249,10 @@ func (l *ledger) batch(now int64) (b batch, ok bool) {
 	l.urgent = len(l.sent) >= batchesAhead
 	return b, ok
 }
+
+// awaitsFlush reports whether the changed counters are to be left for the next flush. Otherwise each confirmation
+// would send a busy counter again, at the cost of two messages per round trip. The caller holds mu.
+func (l *ledger) awaitsFlush() bool { return l.unhurried && len(l.waits) == 0 }
 
 func (l *ledger) cut(number uint64, n int) {
 	l.mu.Lock()

@@ -184,6 +184,8 @@ func (c *Core) resend(p int) {
 	hurried := c.hurried(p)
 	if hurried {
 		trip = latest // the longest round trip stays high for seconds after a pause
+	} else {
+		trip += c.Starvation() // the confirmation may be waiting to be read
 	}
 	late := func(b *batch) bool {
 		due := b.at + trip

@@ -320,3 +320,55 @@ func TestTheLastOneIsNotFenced(t *testing.T) {
 		t.Error("it does not decide any more")
 	}
 }
+
+func TestAConfirmationSendsOnlyChargesThatAreDue(t *testing.T) {
+	const slack = 100
+	for name, test := range map[string]struct {
+		cost    int64
+		flushed bool
+		due     bool
+	}{
+		"well within the slack":  {cost: 1},
+		"over half of the slack": {cost: slack / 2, due: true},
+		"a reply waits":          {cost: slack, due: true},
+		"it has missed a flush":  {cost: 1, flushed: true, due: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p, mine := settled(t)
+			for range batchesAhead {
+				charge(p, mine[0], 1, 1, slack, nil)
+				p.Replicate(p.now)
+			}
+			charge(p, mine[0], 1, test.cost, slack, nil)
+			if test.flushed {
+				p.Replicate(p.now)
+			}
+			charge(p, mine[0], 2, 1, slack, nil) // must not delay the other counter
+			p.drain()
+			p.confirm("b")
+			sent := len(p.confirm("b")) > 0
+			if sent != test.due {
+				t.Errorf("sent after the confirmation: %v, want %v", sent, test.due)
+			}
+			p.pass(time.Duration(flushEvery))
+			sent = len(p.confirm("b")) > 0
+			if sent == test.due {
+				t.Errorf("sent with the next flush: %v, want %v", sent, !test.due)
+			}
+		})
+	}
+}
+
+func TestAStarvedNodeRepeatsABatchSoonOnlyIfAReplyWaits(t *testing.T) {
+	for slack, want := range map[int64]int{0: 2, 100: 1} {
+		p, mine := settled(t)
+		p.starve()
+		p.confirm("b")
+		charge(p, mine[0], 1, 1, slack, nil)
+		p.Replicate(p.now)
+		p.pass(time.Duration(batchAgain + ms))
+		if got := len(p.confirm("b")); got != want {
+			t.Errorf("slack %d: the batch was sent %d times, want %d", slack, got, want)
+		}
+	}
+}
