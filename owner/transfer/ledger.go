@@ -210,6 +210,7 @@ func (l *ledger) requeue() {
 	defer l.mu.Unlock()
 	for _, b := range l.sent {
 		l.backlog.cut(b.number, 0)
+		l.unhurried = false
 	}
 	l.sent = nil
 }
@@ -237,8 +238,8 @@ func (l *ledger) next() uint64 {
 	return l.backlog.next()
 }
 
-// batch takes what is to be sent, if there is anything and not too much is on its way.
-// If there is, a charge is not urgent: it leaves with the next acknowledgement.
+// batch takes the changed counters if they are due. If too many batches are in flight, the counters leave with the
+// next acknowledgement instead, so Charge need not return Now.
 func (l *ledger) batch(now int64) (b batch, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -258,6 +259,7 @@ func (l *ledger) cut(number uint64, n int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.backlog.cut(number, n)
+	l.unhurried = false // these counters were due
 }
 
 func (l *ledger) acked(number uint64, release func(Reply)) {

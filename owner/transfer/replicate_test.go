@@ -372,3 +372,39 @@ func TestAStarvedNodeRepeatsABatchSoonOnlyIfAReplyWaits(t *testing.T) {
 		}
 	}
 }
+
+func TestAStarvedNodeRepeatsABatchBeforeItBypassesTheStandby(t *testing.T) {
+	p, mine := settled(t)
+	p.starve()
+	p.confirm("b")
+	charge(p, mine[0], 1, 1, 100, nil)
+	p.Replicate(p.now)
+	sent := 0
+	for until := p.now + maxStarvation + batchAgain; sent < 2 && p.now < until; {
+		p.pass(time.Duration(batchAgain))
+		sent += len(said[*Replicate](p, "b"))
+	}
+	if p.stalled("b") {
+		t.Error("the standby counts as stalled")
+	}
+	if sent != 2 {
+		t.Errorf("the batch was sent %d times, want 2", sent)
+	}
+}
+
+func TestCountersThatAreTakenBackStayDue(t *testing.T) {
+	for name, takeBack := range map[string]func(*ledger){
+		"for a new standby":     (*ledger).requeue,
+		"from too long a batch": func(l *ledger) { l.cut(l.sent[0].number, 0) },
+	} {
+		p, mine := settled(t)
+		charge(p, mine[0], 1, 1, 100, nil)
+		p.Replicate(p.now)
+		charge(p, mine[0], 2, 1, 100, nil)
+		l := &p.ledgers[mine[0]]
+		takeBack(l)
+		if _, ok := l.batch(p.now); !ok {
+			t.Errorf("a counter that was taken back %s waits for another flush", name)
+		}
+	}
+}

@@ -75,7 +75,7 @@ func (c *Core) silent(p int) bool {
 	}
 	r.ticks++
 	trip, _ := c.roundTrips(r.recipient)
-	silence := unhurriedAfter + unhurriedTrips*trip
+	silence := unhurriedAfter + unhurriedTrips*trip + c.Starvation()
 	if c.ledgers[p].repliesWait() {
 		silence = silentAfter + trip
 	}
