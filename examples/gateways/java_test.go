@@ -1,8 +1,14 @@
 package gateways
 
 import (
+	"context"
 	"flag"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"slices"
+	"strings"
+	"testing"
 )
 
 var javaClassPath = flag.String("java", "", "test the Java filters on this `class path` instead of the other gateways; see .ci/nightly-steps/java")
@@ -20,4 +26,73 @@ func javaGateways() []gateway {
 		"--spring.cloud.gateway.server.webflux.websocket.allowed-origins=*")
 	spring.noHints = true
 	return []gateway{spring, describe("servlet", "example.ServletFixture", "DIR")}
+}
+
+// javaServlet returns the servlet filter, which shares its client with the Spring filter and starts faster.
+func javaServlet(t *testing.T) *gateway {
+	t.Helper()
+	needReal(t)
+	if *javaClassPath == "" {
+		t.Skip("needs -java")
+	}
+	t.Parallel()
+	return &javaGateways()[1]
+}
+
+func TestJavaRefusesBadSettings(t *testing.T) {
+	g := javaServlet(t)
+	example, err := os.ReadFile(g.file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, test := range []struct{ text, replacement, want string }{
+		{"when-gone:", "# when-gone:", "needs the settings nodes, when-gone and timeout"},
+		{"X-Org-Id", "x-tier", "must not have x-tier"},
+		{"X-API-Key, ", "X-API-Key ", "not a header name"},
+		{"TOKEN", `two\nlines`, "Ringlimit-Token"},
+	} {
+		dir := t.TempDir()
+		edits := strings.NewReplacer(test.text, test.replacement, g.listens, "port: 0\n  address: 127.0.0.1")
+		settings := edits.Replace(string(example))
+		if err := os.WriteFile(filepath.Join(dir, "main.yaml"), []byte(settings), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		output, err := exec.CommandContext(ctx, "java", "-cp", *javaClassPath, "example.ServletFixture", dir).CombinedOutput()
+		cancel()
+		if err == nil || !strings.Contains(string(output), test.want) {
+			t.Errorf("with %q: got %v, want an error with %q:\n%s", test.replacement, err, test.want, output)
+		}
+	}
+}
+
+func TestJavaSendsTheToken(t *testing.T) {
+	g := javaServlet(t)
+	for _, test := range []struct {
+		name        string
+		edits, want []string
+	}{
+		{"no optional settings", []string{"token:", "# token:", "client-headers:", "# client-headers:"}, nil},
+		{"trailing newline", []string{"TOKEN", token + `\n`}, []string{token}},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			g.edits = test.edits
+			s := g.stage(t, newLand(t), closed)
+			s.settles(t)
+			got := s.asked()[0].Header.Values("Ringlimit-Token")
+			if !slices.Equal(got, test.want) {
+				t.Errorf("got the tokens %q, want %q", got, test.want)
+			}
+		})
+	}
+}
+
+func TestJavaHidesForgedHeadersFromAsyncServlets(t *testing.T) {
+	g := javaServlet(t)
+	s := g.stage(t, newLand(t), closed)
+	s.settles(t)
+	a := s.client.get(t, s.url+"/async-account", "X-Account: 42")
+	if a.status != 200 || a.body != "-1" {
+		t.Errorf("got %v, want the account -1, which means none", a)
+	}
 }

@@ -37,8 +37,12 @@ public final class Ringlimit {
       if (nodes == null || nodes.isEmpty() || whenGone == null || timeout == null) {
         throw new IllegalArgumentException("ringlimit needs the settings nodes, when-gone and timeout");
       }
+      token = token == null ? null : token.strip(); // a secret's file often ends with a newline
       clientHeaders = clientHeaders == null ? List.of() : clientHeaders;
       for (String name : clientHeaders) {
+        if (!name.matches("[\\w.-]+")) {
+          throw new IllegalArgumentException("client-headers has \"" + name + "\", which is not a header name");
+        }
         if (RESERVED_HEADERS.stream().anyMatch(name::equalsIgnoreCase)) {
           throw new IllegalArgumentException("client-headers must not have " + name + ", which clients could forge");
         }
@@ -66,6 +70,7 @@ public final class Ringlimit {
 
   public Ringlimit(Settings settings) throws SSLException {
     this.settings = settings;
+    describe(new Request("GET", "", "/", null, "", name -> List.of())); // throws if the token cannot be sent
     var pool = ConnectionProvider.builder("ringlimit").maxConnections(MAX_CHECKS).maxIdleTime(Duration.ofSeconds(10));
     var http = HttpClient.create(pool.build())
         .runOn(LoopResources.create("ringlimit"), false) // a flood keeps the server's threads busy
@@ -82,7 +87,7 @@ public final class Ringlimit {
   /** Reports whether to hide a client's header from the application, which may read "_" as "-". */
   boolean isForged(String name) {
     String dashed = name.replace('_', '-');
-    return RESERVED_HEADERS.stream().anyMatch(dashed::equalsIgnoreCase)
+    return RESERVED_HEADERS.stream().map(reserved -> reserved.replace('_', '-')).anyMatch(dashed::equalsIgnoreCase)
         || (name.contains("_") && settings.clientHeaders().stream().anyMatch(dashed::equalsIgnoreCase));
   }
 

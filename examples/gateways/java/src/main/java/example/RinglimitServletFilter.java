@@ -1,5 +1,6 @@
 package example;
 
+import jakarta.servlet.AsyncContext;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpFilter;
@@ -27,7 +28,8 @@ public final class RinglimitServletFilter extends HttpFilter {
         request.getRemoteAddr(), name -> Collections.list(request.getHeaders(name)))).join();
     verdict.headers().forEach(response::setHeader);
     if (verdict.allowed()) {
-      chain.doFilter(withoutForgedHeaders(request), keepingHeaders(response, verdict));
+      var wrappedResponse = keepingHeaders(response, verdict);
+      chain.doFilter(withoutForgedHeaders(request, wrappedResponse), wrappedResponse);
     } else if (verdict.deniesGrpc(request.getContentType()) && request.getProtocol().startsWith("HTTP/2")) {
       response.setContentType("application/grpc");
       response.setTrailerFields(() -> Verdict.GRPC_DENIAL);
@@ -37,11 +39,16 @@ public final class RinglimitServletFilter extends HttpFilter {
     }
   }
 
-  private HttpServletRequest withoutForgedHeaders(HttpServletRequest request) {
+  private HttpServletRequest withoutForgedHeaders(HttpServletRequest request, HttpServletResponse response) {
     return new HttpServletRequestWrapper(request) {
       @Override
       public String getHeader(String name) {
         return ringlimit.isForged(name) ? null : super.getHeader(name);
+      }
+
+      @Override
+      public int getIntHeader(String name) {
+        return ringlimit.isForged(name) ? -1 : super.getIntHeader(name);
       }
 
       @Override
@@ -54,6 +61,11 @@ public final class RinglimitServletFilter extends HttpFilter {
         var names = Collections.list(super.getHeaderNames());
         names.removeIf(ringlimit::isForged);
         return Collections.enumeration(names);
+      }
+
+      @Override
+      public AsyncContext startAsync() {
+        return startAsync(this, response); // the default would continue with the original request
       }
     };
   }

@@ -50,11 +50,16 @@ public final class ServletFixture extends HttpServlet {
     tomcat.setBaseDir(directory);
     tomcat.setConnector(connector);
     var context = tomcat.addContext("", null);
-    Tomcat.addServlet(context, "relay", new ServletFixture(settings)).addMapping("/");
+    var servlet = Tomcat.addServlet(context, "relay", new ServletFixture(settings));
+    servlet.addMapping("/");
+    servlet.setAsyncSupported(true);
     if (!settings.bind("test.unlimited", Boolean.class).orElse(false)) {
       var filter = new RinglimitServletFilter(new Ringlimit(settings.bind("ringlimit", Ringlimit.Settings.class).get()));
-      context.addServletContainerInitializer(
-          (classes, servlets) -> servlets.addFilter("ringlimit", filter).addMappingForUrlPatterns(null, false, "/*"), null);
+      context.addServletContainerInitializer((classes, servlets) -> {
+        var registration = servlets.addFilter("ringlimit", filter);
+        registration.addMappingForUrlPatterns(null, false, "/*");
+        registration.setAsyncSupported(true);
+      }, null);
     }
     tomcat.start();
     tomcat.getServer().await();
@@ -67,6 +72,11 @@ public final class ServletFixture extends HttpServlet {
     } else if ("websocket".equals(request.getHeader("Upgrade"))) {
       response.setHeader("Upgrade", "websocket");
       request.upgrade(Greeting.class);
+    } else if (request.getRequestURI().equals("/async-account")) {
+      var async = request.startAsync();
+      var continued = (HttpServletRequest) async.getRequest();
+      response.getWriter().print(continued.getIntHeader("X-Account"));
+      async.complete();
     } else {
       relay(request, response);
     }
