@@ -82,7 +82,7 @@ func modelLimit(m *ringlimitv1.CallerLimit) (_ *limit.CallerLimit, valid bool) {
 	}
 	l := &limit.CallerLimit{
 		Name: m.Name, Limit: m.GetLimit(), Window: m.Window.AsDuration(), Timezone: m.Timezone, Burst: m.Burst, Estimate: m.Estimate,
-		Exact: m.Exact,
+		Exact: m.Exact, NominalLimit: m.NominalLimit,
 	}
 	parse := func(value encoding.TextUnmarshaler, name string) error {
 		if name == "" {
