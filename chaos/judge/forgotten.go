@@ -17,7 +17,11 @@ import (
 // must not find 23.
 func (c *Case) forgotten() []Line {
 	allowed := map[uint32][]*history.Record{}
+	deniedByFallback := map[uint32][]*history.Record{}
 	for r := range c.History.Records() {
+		if r.Source == history.Fallback && !r.Allowed {
+			deniedByFallback[r.Key] = append(deniedByFallback[r.Key], r)
+		}
 		if r.ByOwner() && r.Allowed && !c.Keys.Class(r.Key).Holds() {
 			allowed[r.Key] = append(allowed[r.Key], r)
 		}
@@ -26,7 +30,7 @@ func (c *Case) forgotten() []Line {
 	keys := map[*scenario.Class]int{}
 	for key, checks := range allowed {
 		class := c.Keys.Class(key)
-		lost := largestRise(checks) - c.refillDuring(class, checks)
+		lost := largestRise(Capacity(class), checks, deniedByFallback[key]) - c.refillDuring(class, checks)
 		if lost > 0 {
 			worst[class] = max(worst[class], lost)
 			keys[class]++
@@ -53,18 +57,36 @@ func (c *Case) refillDuring(class *scenario.Class, checks []*history.Record) int
 
 // largestRise returns the most that an allowed check found beyond what an earlier check had left. It does not compare
 // checks that overlap, because the owner may have decided them in either order.
-func largestRise(checks []*history.Record) (rise int64) {
+//
+// An owner may count a request that on_failure denies, and gets a refund for it later. Such a refund explains a rise only
+// if the earlier check showed more usage than owners had confirmed.
+func largestRise(capacity int64, checks, deniedByFallback []*history.Record) (rise int64) {
 	answers := slices.SortedFunc(slices.Values(checks), byReturn)
 	left := int64(math.MaxInt64)
+	var confirmed int64
 	for _, r := range slices.SortedFunc(slices.Values(checks), byCall) {
 		for answers[0].Return < r.Call { // ends at r itself, if not before
-			left = min(left, int64(answers[0].Remaining))
+			remaining := int64(answers[0].Remaining)
+			confirmed += int64(answers[0].Cost)
+			unconfirmed := max(0, capacity-remaining-confirmed)
+			refundable := min(unconfirmed, costBefore(answers[0].Return, deniedByFallback))
+			left = min(left, remaining+refundable)
 			answers = answers[1:]
 		}
 		found := int64(r.Remaining) + int64(r.Cost)
 		rise = max(rise, found-left)
 	}
 	return rise
+}
+
+// costBefore returns the cost of the checks that began before the given time.
+func costBefore(at int64, checks []*history.Record) (cost int64) {
+	for _, r := range checks {
+		if r.Call < at {
+			cost += int64(r.Cost)
+		}
+	}
+	return cost
 }
 
 func byCall(a, b *history.Record) int   { return cmp.Compare(a.Call, b.Call) }

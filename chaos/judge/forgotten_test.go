@@ -38,3 +38,28 @@ func TestForgottenUsage(t *testing.T) {
 		})
 	}
 }
+
+func TestTheRefundOfADeniedRequestIsNotForgottenUsage(t *testing.T) {
+	for _, tt := range []struct {
+		name          string
+		deniedAt      int64
+		first, second uint32 // what two allowed checks left of 100
+		forgotten     float64
+	}{
+		{"the denied request was counted and refunded", 0, 98, 98, 0},
+		{"an allowed request is lost too", 0, 98, 99, 1},
+		{"the denied request was never counted", 0, 99, 99, 1},
+		{"more comes back than was denied", 0, 90, 92, 2},
+		{"the denied request came later", 15 * ms, 98, 98, 1},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			hourly := class("sliding_window_log", 100)
+			hourly.Window = time.Hour
+			c := newCase(hourly)
+			c.Bounds = scenario.Bounds{KeepsUsage: true}
+			c.History.Add(verdict(0, tt.deniedAt, false, history.Fallback))
+			c.History.Add(leaving(tt.first, 10*ms, history.Owner), leaving(tt.second, 20*ms, history.Owner))
+			expect(t, find(t, Judge(c), "forgotten"), tt.forgotten, tt.forgotten > 0)
+		})
+	}
+}
