@@ -24,7 +24,6 @@ func javaGateways() []gateway {
 	}
 	spring := describe("spring", "example.Gateway", "--spring.config.location=DIR/main.yaml",
 		"--spring.cloud.gateway.server.webflux.websocket.allowed-origins=*")
-	spring.noHints = true
 	return []gateway{spring, describe("servlet", "example.ServletFixture", "DIR")}
 }
 
