@@ -63,6 +63,7 @@ func (c *Case) refillDuring(class *scenario.Class, checks []*history.Record) int
 func largestRise(capacity int64, checks, deniedByFallback []*history.Record) (rise int64) {
 	answers := slices.SortedFunc(slices.Values(checks), byReturn)
 	left := int64(math.MaxInt64)
+	leftAfterRefunds := left
 	var confirmed int64
 	for _, r := range slices.SortedFunc(slices.Values(checks), byCall) {
 		for answers[0].Return < r.Call { // ends at r itself, if not before
@@ -70,11 +71,12 @@ func largestRise(capacity int64, checks, deniedByFallback []*history.Record) (ri
 			confirmed += int64(answers[0].Cost)
 			unconfirmed := max(0, capacity-remaining-confirmed)
 			refundable := min(unconfirmed, costBefore(answers[0].Return, deniedByFallback))
-			left = min(left, remaining+refundable)
+			left = min(left, remaining)
+			leftAfterRefunds = min(leftAfterRefunds, remaining+refundable, capacity-confirmed)
 			answers = answers[1:]
 		}
 		found := int64(r.Remaining) + int64(r.Cost)
-		rise = max(rise, found-left)
+		rise = max(rise, found-max(left, leftAfterRefunds))
 	}
 	return rise
 }

@@ -63,3 +63,15 @@ func TestTheRefundOfADeniedRequestIsNotForgottenUsage(t *testing.T) {
 		})
 	}
 }
+
+func TestAnswersOutOfOrderExcuseNoForgottenUsage(t *testing.T) {
+	hourly := class("sliding_window_log", 100)
+	hourly.Window = time.Hour
+	c := newCase(hourly)
+	c.Bounds = scenario.Bounds{KeepsUsage: true}
+	slow := leaving(99, 5*ms, history.Owner)
+	slow.Return = 15 * ms
+	c.History.Add(verdict(0, 0, false, history.Fallback))
+	c.History.Add(slow, leaving(98, 10*ms, history.Owner), leaving(98, 20*ms, history.Owner))
+	expect(t, find(t, Judge(c), "forgotten"), 1, true)
+}
