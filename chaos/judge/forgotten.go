@@ -58,7 +58,7 @@ func (c *Case) refillDuring(class *scenario.Class, checks []*history.Record) int
 // largestRise returns the most that an allowed check found beyond what an earlier check had left. It does not compare
 // checks that overlap, because the owner may have decided them in either order.
 //
-// An owner may count a request that on_failure denies, and gets a refund for it later. Such a refund explains a rise only
+// An owner may count a request that on_failure denies. The request is refunded later. Such a refund explains a rise only
 // if the earlier check showed more usage than owners had confirmed.
 func largestRise(capacity int64, checks, deniedByFallback []*history.Record) (rise int64) {
 	answers := slices.SortedFunc(slices.Values(checks), byReturn)
