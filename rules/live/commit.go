@@ -156,7 +156,7 @@ func (r *Rules) spread(timeout time.Duration) (c Confirmation) {
 	for _, m := range unreached {
 		c.UnreachedNodes = append(c.UnreachedNodes, string(m.Name()))
 	}
-	hasOthers := len(unreached) > 0 || r.cfg.Expect > 1 || r.roster.missesNode(time.Now())
+	hasOthers := len(unreached) > 0 || r.cfg.Expect > 1 || r.roster.hasOthers(time.Now())
 	c.Unconfirmed = len(stored) == 0 && hasOthers
 	return c
 }

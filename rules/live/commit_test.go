@@ -90,6 +90,22 @@ func TestAWriteThatChangesNothingIsConfirmedToo(t *testing.T) {
 	}
 }
 
+// lostPeer is a member that has just been declared dead.
+type lostPeer struct{ onePeer }
+
+func (lostPeer) Others() []membership.Member { return nil }
+
+func TestAWriteIsUnconfirmedAsSoonAsTheLastPeerIsLost(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		r := besideOnePeer(t, onePeer{level.Current, NewStore("b")}, time.Now())
+		r.MembersChanged()
+		r.cfg.Peers = lostPeer{}
+		if _, c := commitPut(t, r); !c.Unconfirmed {
+			t.Error("the write was confirmed before MembersChanged reported the loss")
+		}
+	})
+}
+
 func TestANodeIsMissedForALimitedTime(t *testing.T) {
 	for state, limit := range map[membership.State]time.Duration{membership.Draining: missDrainedFor, membership.Serving: missLostFor} {
 		now := time.Now()
@@ -97,7 +113,7 @@ func TestANodeIsMissedForALimitedTime(t *testing.T) {
 		ro.see([]membership.Member{{ID: "b", State: state}}, now)
 		ro.see(nil, now)
 		ro.see(nil, now.Add(time.Minute))
-		if !ro.missesNode(now.Add(limit-1)) || ro.missesNode(now.Add(limit)) {
+		if !ro.hasOthers(now.Add(limit-1)) || ro.hasOthers(now.Add(limit)) {
 			t.Errorf("a node that was %v is not missed for exactly %v", state, limit)
 		}
 	}

@@ -77,11 +77,12 @@ func (ro *roster) names() []membership.NodeID {
 	return slices.AppendSeq(slices.Collect(maps.Keys(ro.away)), maps.Keys(ro.present))
 }
 
-// missesNode reports whether a node is away and still expected back.
-func (ro *roster) missesNode(now time.Time) bool {
+// hasOthers reports whether another node is present, or is away and still expected back. A node that has just been lost
+// counts as present until the next call of see.
+func (ro *roster) hasOthers(now time.Time) bool {
 	ro.mu.Lock()
 	defer ro.mu.Unlock()
-	return slices.ContainsFunc(slices.Collect(maps.Values(ro.away)), now.Before)
+	return len(ro.present) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(ro.away)), now.Before)
 }
 
 // recordMembers adds a record for each node that this one meets, until ctx ends.
