@@ -82,7 +82,10 @@ func (r *restore) run(ctx context.Context) error {
 		return fmt.Errorf("the counters are only partly restored, and it is safe to try again: %w", err)
 	}
 	r.result.Expired = r.upload.Counters - merged
-	_, err = n.CommitRules(nil, n.rules.NoteRestoreEnded)
+	confirmation, err := n.CommitRules(nil, n.rules.NoteRestoreEnded)
+	if confirmation.Unconfirmed {
+		r.result.Warnings = append(r.result.Warnings, "no other node has stored the restore; it may be lost if this node fails")
+	}
 	return err
 }
 

@@ -160,6 +160,18 @@ func TestDryRunOfARestoreChangesNothing(t *testing.T) {
 	})
 }
 
+func TestRestoreWarnsIfNoOtherNodeHasStoredIt(t *testing.T) {
+	withPlansBackup(t, func(target *site, file []byte) {
+		stop(target.t, target.nodes[1:]...)
+		target.nodes = target.nodes[:1]
+		time.Sleep(5 * time.Second)
+		warnings := strings.Join(target.restore(file).Warnings, "\n")
+		if !strings.Contains(warnings, "no other node has stored") {
+			target.t.Errorf("got the warnings %q, want a warning that only one node has the restored data", warnings)
+		}
+	})
+}
+
 func TestDryRunNamesTheCustomersThatARestoreBansAgain(t *testing.T) {
 	withPlansBackup(t, func(target *site, file []byte) {
 		wantBanned := func(options RestoreOptions, want string) {
