@@ -46,7 +46,7 @@ type Restored struct {
 	Skipped  []rules.EntityName // the items that differ from the backup, but were left alone
 	Banned   []rules.EntityName // the entries of blocked among Added and Replaced that ban anew or for longer
 	Effects  []string           // what the change of the rules means for clients, in sentences
-	Warnings []string           // the effects that are probably not intended, and a warning if no other node has stored the restore
+	Warnings []string           // the effects that are probably not intended, and a warning if no other node has confirmed the restore
 }
 
 // Restore merges a backup from [Node.Backup] into the cluster, and never lowers a counter. It checks the whole backup

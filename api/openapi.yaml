@@ -4180,7 +4180,7 @@ components:
         banned: {type: array, items: {type: string}, maxItems: 100, description: 'The first entries that the restore bans anew or for longer, such as `client=mallory`. Accounts and keys come before IP addresses.'}
         more_banned: {type: integer, description: The number of further entries that the restore bans.}
         effects: {type: array, items: {type: string}, description: What the change of the rules means for clients.}
-        warnings: {type: array, items: {type: string}, description: 'The effects that are probably not intended, and a warning if no other node has stored the restore.'}
+        warnings: {type: array, items: {type: string}, description: 'The effects that are probably not intended, and a warning if no other node has confirmed the restore.'}
 
     Begun:
       description: The cluster that has started.

@@ -84,7 +84,7 @@ func (r *restore) run(ctx context.Context) error {
 	r.result.Expired = r.upload.Counters - merged
 	confirmation, err := n.CommitRules(nil, n.rules.NoteRestoreEnded)
 	if confirmation.Unconfirmed {
-		r.result.Warnings = append(r.result.Warnings, "no other node has stored the restore; it may be lost if this node fails")
+		r.result.Warnings = append(r.result.Warnings, "no other node has confirmed the restore; the restored data may be lost if this node fails")
 	}
 	return err
 }

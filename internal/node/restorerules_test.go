@@ -160,13 +160,13 @@ func TestDryRunOfARestoreChangesNothing(t *testing.T) {
 	})
 }
 
-func TestRestoreWarnsIfNoOtherNodeHasStoredIt(t *testing.T) {
+func TestRestoreWarnsIfNoOtherNodeConfirmsIt(t *testing.T) {
 	withPlansBackup(t, func(target *site, file []byte) {
 		stop(target.t, target.nodes[1:]...)
 		target.nodes = target.nodes[:1]
 		time.Sleep(5 * time.Second)
 		warnings := strings.Join(target.restore(file).Warnings, "\n")
-		if !strings.Contains(warnings, "no other node has stored") {
+		if !strings.Contains(warnings, "no other node has confirmed") {
 			target.t.Errorf("got the warnings %q, want a warning that only one node has the restored data", warnings)
 		}
 	})
