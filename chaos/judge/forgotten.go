@@ -55,28 +55,36 @@ func (c *Case) refillDuring(class *scenario.Class, checks []*history.Record) int
 	return Admits(class, c.wall(first), c.wall(last)) - Capacity(class)
 }
 
-// largestRise returns the most that an allowed check found beyond what an earlier check had left. It does not compare
-// checks that overlap, because the owner may have decided them in either order.
+// largestRise returns the most that an allowed check found beyond what it should have found. It counts down from the
+// whole capacity, and also from what each earlier check had left.
 //
-// An owner may count a request that on_failure denies. The request is refunded later. Such a refund explains a rise only
-// if the earlier check showed more usage than owners had confirmed.
-func largestRise(capacity int64, checks, deniedByFallback []*history.Record) (rise int64) {
+// An owner may count a request that on_failure denies. The request is refunded later, so its cost may come back once.
+func largestRise(capacity int64, checks, deniedByFallback []*history.Record) int64 {
+	calls := slices.SortedFunc(slices.Values(checks), byCall)
 	answers := slices.SortedFunc(slices.Values(checks), byReturn)
-	left := int64(math.MaxInt64)
-	leftAfterRefunds := left
-	var confirmed int64
-	for _, r := range slices.SortedFunc(slices.Values(checks), byCall) {
+	rise := riseSince(math.MinInt64, capacity, calls, answers)
+	for i, earlier := range answers {
+		left := int64(earlier.Remaining) + costBefore(earlier.Return, deniedByFallback)
+		rise = max(rise, riseSince(earlier.Return, left, calls, answers[i:]))
+	}
+	return rise
+}
+
+// riseSince counts down from what was left at the start, and returns the most that a later check found beyond that
+// count. It does not compare checks that overlap, because the owner may have decided them in either order.
+func riseSince(start, left int64, calls, answers []*history.Record) (rise int64) {
+	for _, r := range calls {
+		if r.Call <= start {
+			continue
+		}
 		for answers[0].Return < r.Call { // ends at r itself, if not before
-			remaining := int64(answers[0].Remaining)
-			confirmed += int64(answers[0].Cost)
-			unconfirmed := max(0, capacity-remaining-confirmed)
-			refundable := min(unconfirmed, costBefore(answers[0].Return, deniedByFallback))
-			left = min(left, remaining)
-			leftAfterRefunds = min(leftAfterRefunds, remaining+refundable, capacity-confirmed)
+			if answers[0].Call > start {
+				left -= int64(answers[0].Cost)
+			}
 			answers = answers[1:]
 		}
 		found := int64(r.Remaining) + int64(r.Cost)
-		rise = max(rise, found-max(left, leftAfterRefunds))
+		rise = max(rise, found-left)
 	}
 	return rise
 }

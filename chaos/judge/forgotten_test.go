@@ -65,13 +65,33 @@ func TestTheRefundOfADeniedRequestIsNotForgottenUsage(t *testing.T) {
 }
 
 func TestAnswersOutOfOrderExcuseNoForgottenUsage(t *testing.T) {
+	slow := leaving(99, 5*ms, history.Owner)
+	slow.Return = 15 * ms
+	c := caseWithOneDenial()
+	c.History.Add(slow, leaving(98, 10*ms, history.Owner), leaving(98, 20*ms, history.Owner))
+	expect(t, find(t, Judge(c), "forgotten"), 1, true)
+}
+
+func TestASlowAnswerExcusesNoForgottenUsage(t *testing.T) {
+	slow := leaving(99, 5*ms, history.Owner)
+	slow.Return = 30 * ms
+	c := caseWithOneDenial()
+	c.History.Add(slow, leaving(98, 10*ms, history.Owner), leaving(98, 20*ms, history.Owner), leaving(97, 40*ms, history.Owner))
+	expect(t, find(t, Judge(c), "forgotten"), 1, true)
+}
+
+func TestADeniedRequestIsRefundedOnlyOnce(t *testing.T) {
+	c := caseWithOneDenial()
+	c.History.Add(leaving(97, 10*ms, history.Owner), leaving(97, 20*ms, history.Owner), leaving(97, 30*ms, history.Owner))
+	expect(t, find(t, Judge(c), "forgotten"), 1, true)
+}
+
+// caseWithOneDenial returns a case with a limit of 100 per hour, whose first request was denied by on_failure.
+func caseWithOneDenial() *Case {
 	hourly := class("sliding_window_log", 100)
 	hourly.Window = time.Hour
 	c := newCase(hourly)
 	c.Bounds = scenario.Bounds{KeepsUsage: true}
-	slow := leaving(99, 5*ms, history.Owner)
-	slow.Return = 15 * ms
 	c.History.Add(verdict(0, 0, false, history.Fallback))
-	c.History.Add(slow, leaving(98, 10*ms, history.Owner), leaving(98, 20*ms, history.Owner))
-	expect(t, find(t, Judge(c), "forgotten"), 1, true)
+	return c
 }
