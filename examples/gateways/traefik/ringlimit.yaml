@@ -97,6 +97,7 @@ http:
       rule: PathPrefix(`/`)
       entryPoints: [web]
       middlewares: [clear, ringlimit] # put your authentication between these two
+      # ringlimit never sees a request that fails authentication, so limit each IP address before it.
       service: app
     ringlimit:
       rule: PathPrefix(`/`)

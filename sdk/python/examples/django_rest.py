@@ -1,8 +1,9 @@
-"""Django REST framework with a limit for each user. A 429 has CORS headers, because the view raises it.
+"""Django REST framework with a limit for each user, and a limit for each IP address before authentication.
 
     RINGLIMIT_ADDRESSES=127.0.0.1:7700 gunicorn --workers 3 --bind unix:app.sock django_rest:application
 
-In a project, the arguments of settings.configure go into settings.py.
+In a project, the arguments of settings.configure go into settings.py, and the middleware goes into wsgi.py.
+The throttle's 429 has CORS headers, because the view raises it. django_site.py adds them to the middleware's 429 too.
 """
 
 import os
@@ -11,6 +12,9 @@ from typing import Any
 from django.conf import settings
 from django.core.wsgi import get_wsgi_application
 from django.urls import path
+
+from ringlimit import Client, Identity, Limit
+from ringlimit.wsgi import RateLimitMiddleware
 
 settings.configure(
     RINGLIMIT={
@@ -31,7 +35,16 @@ settings.configure(
     ALLOWED_HOSTS=["localhost"],
     ROOT_URLCONF=__name__,
 )
-application = get_wsgi_application()
+
+# No throttle sees a request that fails authentication. This limit counts all requests, so set it above what your
+# busiest address sends. The rate limit headers of a response describe this limit, not the user's.
+PER_ADDRESS = Limit(name="addresses", algorithm="sliding_window_counter", limit=6000, window="1m")
+application = RateLimitMiddleware(
+    get_wsgi_application(),
+    Client(settings.RINGLIMIT["addresses"], deadline=float(settings.RINGLIMIT["deadline"])),
+    identity=Identity(key=["ip"], trusted_proxies=["unix"]),
+    fields=lambda environ: {"limit": PER_ADDRESS},
+)
 
 # The framework reads the settings when it is imported.
 from rest_framework.response import Response  # noqa: E402

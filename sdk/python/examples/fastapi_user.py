@@ -1,4 +1,4 @@
-"""A FastAPI dependency that applies the cluster's rules to the authenticated user.
+"""FastAPI with a limit for each IP address, and a dependency that applies the cluster's rules to each user.
 
 RINGLIMIT_ADDRESSES=127.0.0.1:7700 uvicorn fastapi_user:app
 """
@@ -13,15 +13,25 @@ from fastapi import Depends, FastAPI, HTTPException, Request
 from fastapi.middleware.cors import CORSMiddleware
 from fastapi.security import HTTPAuthorizationCredentials, HTTPBearer
 
-from ringlimit import AsyncClient
-from ringlimit.asgi import refund_outer_limits
+from ringlimit import AsyncClient, Identity, Limit
+from ringlimit.asgi import RateLimitMiddleware, refund_outer_limits
 
 USERS = {"token-of-alice": "alice", "token-of-bob": "bob"}
+# Valid requests count too, so set this limit above what your busiest address sends.
+PER_ADDRESS = Limit(name="addresses", algorithm="sliding_window_counter", limit=6000, window="1m")
 
 client = AsyncClient(os.environ["RINGLIMIT_ADDRESSES"], deadline=float(os.environ.get("RINGLIMIT_TIMEOUT", "1")))
 
 app = FastAPI()
-# If you also use RateLimitMiddleware, add it before this line, so that its denials get CORS headers too.
+# This limit applies before authentication, so that bad tokens cannot flood it.
+# The rate limit headers of a response describe this limit, not the user's.
+app.add_middleware(
+    RateLimitMiddleware,
+    client=client,
+    identity=Identity(key=["ip"], trusted_proxies=["127.0.0.1"]),  # list your own proxies
+    fields=lambda scope: {"limit": PER_ADDRESS},
+)
+# Add CORS last, so that denials get its headers too.
 app.add_middleware(
     CORSMiddleware,
     allow_origins=["https://app.example.com"],
@@ -43,7 +53,7 @@ async def rate_limit(request: Request, user: Annotated[str, Depends(current_user
     if decision.allowed:
         await asyncio.sleep(decision.delay)
         return
-    await refund_outer_limits(request.scope, key)  # does nothing unless you also use RateLimitMiddleware
+    await refund_outer_limits(request.scope, key)  # also keeps the middleware's headers out of this denial
     if decision.error or decision.reason == "unavailable":
         raise HTTPException(503)
     headers = {"Retry-After": str(math.ceil(decision.retry_after))} if decision.retry_after else None

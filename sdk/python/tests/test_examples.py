@@ -13,6 +13,8 @@ import pytest
 from cluster import free_address, wait_until
 from starlette.testclient import TestClient
 
+from ringlimit import Limit
+
 PACKAGE = Path(__file__).parent.parent
 ORIGIN = "https://app.example.com"
 
@@ -47,6 +49,9 @@ def test_django_on_a_unix_socket(module: str, limit: int, network: str, addresse
             assert_browser_can_read(get(f"{network}.201"))
             assert get(f"{network}.202").headers.get_list("Access-Control-Allow-Origin") == [ORIGIN]
             assert get(f"{network}.202").status_code == 200
+            bad_credentials = {"Authorization": "Basic", "X-Forwarded-For": f"{network}.203"}
+            counted = http.get("http://localhost/", headers=bad_credentials).headers
+            assert int(counted["X-RateLimit-Remaining"]) == int(counted["X-RateLimit-Limit"]) - 1
         finally:
             server.terminate()
 
@@ -61,9 +66,24 @@ def start_fastapi(addresses: list[str], monkeypatch: pytest.MonkeyPatch) -> Test
 def test_fastapi_limits_each_user(addresses: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
     with start_fastapi(addresses, monkeypatch) as http:
         assert [http.get("/orders").status_code for _ in range(3)] == [200, 200, 200]
-        assert_browser_can_read(http.get("/orders"))
+        denial = http.get("/orders")
+        assert_browser_can_read(denial)
+        assert "RateLimit" not in denial.headers  # the limit per address still has room
         assert http.get("/orders", headers={"Authorization": "Bearer token-of-bob"}).status_code == 200
         assert http.get("/orders", headers={"Authorization": "Bearer guess"}).status_code == 401
+
+
+def test_fastapi_limits_bad_tokens(addresses: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("RINGLIMIT_ADDRESSES", ",".join(addresses))
+    monkeypatch.setenv("RINGLIMIT_TIMEOUT", "60")
+    example = runpy.run_path(str(PACKAGE / "examples/fastapi_user.py"))
+    small = Limit(name="few-per-address", algorithm="sliding_window_log", limit=5, window="1h")
+    example["rate_limit"].__globals__["PER_ADDRESS"] = small
+    headers = {"Origin": ORIGIN, "Authorization": "Bearer revoked"}
+    for address in ["203.0.113.201", "203.0.113.202"]:
+        with TestClient(example["app"], headers=headers, client=(address, 1234)) as http:
+            assert [http.get("/orders").status_code for _ in range(5)] == [401] * 5
+            assert_browser_can_read(http.get("/orders"))
 
 
 def test_fastapi_without_a_cluster(monkeypatch: pytest.MonkeyPatch) -> None:
