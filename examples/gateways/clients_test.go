@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 )
 
@@ -229,9 +230,16 @@ func refusedCall(t *testing.T, l *land, r running) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	_, err = healthpb.NewHealthClient(conn).Check(t.Context(), &healthpb.HealthCheckRequest{})
+	var header, trailer metadata.MD
+	_, err = healthpb.NewHealthClient(conn).Check(t.Context(), &healthpb.HealthCheckRequest{}, grpc.Header(&header), grpc.Trailer(&trailer))
 	if status.Code(err) != codes.ResourceExhausted {
 		t.Errorf("a refused call ends with %v, want %v", err, codes.ResourceExhausted)
+	}
+	received := metadata.Join(header, trailer)
+	for _, name := range []string{"Retry-After", "RateLimit", "RateLimit-Policy", "X-RateLimit-Limit", "X-RateLimit-Remaining", "X-RateLimit-Reset"} {
+		if values := received.Get(name); len(values) != 1 {
+			t.Errorf("a refused call has %s: %q, want one value", name, values)
+		}
 	}
 }
 

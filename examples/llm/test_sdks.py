@@ -214,3 +214,4 @@ def test_used_up_month_fails_at_once(customer, call, monkeypatch):
         call(customer)
     assert error.value.response.headers["x-should-retry"] == "false"
     assert int(error.value.response.headers["retry-after"]) > 120
+    assert "x-ratelimit-remaining" in error.value.response.headers

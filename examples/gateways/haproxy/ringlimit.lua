@@ -61,16 +61,16 @@ local function refuse(txn, answer)
     local values = answer.headers[name:lower()]
     if values then reply:add_header(name, values[0]) end
   end
-  reply:set_body(answer.body or "")
-  txn:done(reply)
-end
-
--- gRPC clients treat a 429 as UNAVAILABLE and retry immediately, so send a gRPC status.
-local function refuse_grpc(txn)
-  local reply = txn:reply{ status = 200 }
-  reply:add_header("Content-Type", "application/grpc")
-  reply:add_header("grpc-status", "8") -- RESOURCE_EXHAUSTED
-  reply:add_header("grpc-message", "rate limit exceeded")
+  if answer.status == 429 and txn.sf:req_hdr("content-type"):find("^application/grpc") then
+    -- gRPC clients treat a 429 as UNAVAILABLE and retry immediately, so send a gRPC status.
+    reply:set_status(200)
+    reply:del_header("Content-Type")
+    reply:add_header("Content-Type", "application/grpc")
+    reply:add_header("grpc-status", "8") -- RESOURCE_EXHAUSTED
+    reply:add_header("grpc-message", "rate limit exceeded")
+  else
+    reply:set_body(answer.body or "")
+  end
   txn:done(reply)
 end
 
@@ -93,8 +93,6 @@ core.register_action("ringlimit", { "http-req" }, function(txn)
       local values = answer.headers[name]
       if values then txn:set_var(variable, values[0]) end
     end
-  elseif answer.status == 429 and txn.sf:req_hdr("content-type"):find("^application/grpc") then
-    refuse_grpc(txn)
   else
     refuse(txn, answer)
   end

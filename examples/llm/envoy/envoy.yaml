@@ -47,6 +47,7 @@ static_resources:
               domain: llm
               timeout: 60s   # a flood can exceed a short timeout, which fails open; see connection_keepalive
               enable_retry_after_header: true
+              enable_x_ratelimit_headers: DRAFT_VERSION_03   # only in this filter, so that they describe the customer's limit
               rate_limit_service: *ringlimit
           - name: envoy.filters.http.lua
             typed_config:
