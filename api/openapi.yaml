@@ -3202,10 +3202,9 @@ components:
         The decision for a request. If several limits apply, the top-level fields describe the most restrictive limit.
         If no rule applies, the decision is `{"allowed":true}`.
       allOf:
-        - $ref: '#/components/schemas/LimitState'
+        - $ref: '#/components/schemas/BaseDecision'
         - type: object
           properties:
-            source: {$ref: '#/components/schemas/Source'}
             owner:
               description: >-
                 The number of the node that allowed the request, if that was another node. To save a hop, send the
@@ -3214,6 +3213,14 @@ components:
               format: int64
               minimum: 1
               maximum: 4294967295
+
+    BaseDecision:
+      description: The fields that `Decision` and `Location` have in common.
+      allOf:
+        - $ref: '#/components/schemas/LimitState'
+        - type: object
+          properties:
+            source: {$ref: '#/components/schemas/Source'}
             delay_ms:
               description: How long the caller must delay the request. Only `leaky_bucket` rules set it.
               type: integer
@@ -3978,7 +3985,7 @@ components:
     Location:
       description: Where a key is counted, and the decision that a check would get.
       allOf:
-        - $ref: '#/components/schemas/Decision'
+        - $ref: '#/components/schemas/BaseDecision'
         - type: object
           required: [key]
           properties:

@@ -2,7 +2,6 @@
 package conformance
 
 import (
-	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -33,7 +32,7 @@ func loadDescription(t *testing.T) *openapi3.T {
 	}
 	for _, ref := range doc.Components.Schemas {
 		schema := ref.Value
-		flatten(schema)
+		flatten(t, schema)
 		if len(schema.Properties) > 0 {
 			schema.AdditionalProperties.Has = new(false)
 		}
@@ -42,15 +41,20 @@ func loadDescription(t *testing.T) *openapi3.T {
 }
 
 // flatten merges the parts of an allOf into one object. Otherwise each part would reject the fields of the others.
-func flatten(schema *openapi3.Schema) {
+func flatten(t testing.TB, schema *openapi3.Schema) {
 	if len(schema.AllOf) == 0 {
 		return
 	}
 	schema.Type = &openapi3.Types{openapi3.TypeObject}
 	schema.Properties = openapi3.Schemas{}
 	for _, part := range schema.AllOf {
-		flatten(part.Value)
-		maps.Copy(schema.Properties, part.Value.Properties)
+		flatten(t, part.Value)
+		for name, property := range part.Value.Properties {
+			if schema.Properties[name] != nil { // a value must match both definitions, but only one would be tested
+				t.Errorf("two parts of the schema %q define the field %s", schema.Description, name)
+			}
+			schema.Properties[name] = property
+		}
 		schema.Required = append(schema.Required, part.Value.Required...)
 	}
 	schema.AllOf = nil
