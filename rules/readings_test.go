@@ -117,10 +117,19 @@ func FuzzPath(f *testing.F) {
 	for _, seed := range []string{"/a/b/", "/a%2Fb", `/a\b`, "/a/x/%2e%2e/b", "/a/x/..;/b", "/a;v=1/b#c", "//host/a/b", "/a/b//..", `/%5C;%2f..\/%`, "/%zz/%u0061"} {
 		f.Add(seed)
 	}
+	const alwaysAccepted = 128 // a longer path may be refused because it has too many interpretations
+	const tangled = `/%5C;%2f..\/`
+	f.Add(tangled + strings.Repeat("a", alwaysAccepted-len(tangled)))
+	f.Add(tangled + strings.Repeat("a", alwaysAccepted))
 	f.Fuzz(func(t *testing.T, path string) {
-		if strings.HasPrefix(path, "/") && !strings.Contains(path, "?") && len(path) < 200 {
-			checkNoDodge(t, s, path)
+		if !strings.HasPrefix(path, "/") || strings.Contains(path, "?") || len(path) >= 200 {
+			return
 		}
+		err := s.Match(&limit.Request{Key: "client", Route: "GET " + path}, new(Matches))
+		if err != nil && len(path) > alwaysAccepted && strings.Contains(err.Error(), "too many ways") {
+			return // a refused request avoids no limit
+		}
+		checkNoDodge(t, s, path)
 	})
 }
 
