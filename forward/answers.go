@@ -54,7 +54,7 @@ func (r *round) waitsForAnswers() bool {
 	if r.ctx.Done() == nil {
 		return true
 	}
-	wait := time.Duration(r.deadline - r.began) // longer than Config.Deadline after a pause
+	wait := time.Duration(r.deadline - r.began) // longer than Config.Deadline after a pause or under overload
 	return max(wait, r.router.cfg.Deadline) <= maxLinger
 }
 

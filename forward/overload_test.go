@@ -262,3 +262,38 @@ func (cs *corrections) isWaiting() bool {
 	defer cs.mu.Unlock()
 	return cs.waitingLooks > 0
 }
+
+func TestAQueuedCheckWaitsForABusyOwner(t *testing.T) {
+	const ms = time.Millisecond
+	for _, test := range []struct {
+		name                string
+		queued, owner, took time.Duration
+		source              limit.Source
+	}{
+		{"a burst", 10 * ms, 150 * ms, DefaultDeadline, limit.SourceFallback},
+		{"an overload", 500 * ms, 150 * ms, 150 * ms, limit.SourceForwarded},
+		{"an overload and a frozen owner", 500 * ms, time.Hour, admission.MaxExtendedWait, limit.SourceFallback},
+	} {
+		bubble.Test(t, func(t *testing.T) {
+			f := newFixture(t, nil)
+			defer f.Close()
+			f.publish(t, map[membership.NodeID]Peer{other: readAfter(test.owner)})
+			charge := limit.Charge{Counter: f.nameOf(t, other), Rule: withFailure(daily(t, 10), limit.FailDeny), Cost: 1}
+			began := time.Now()
+			ctx := admission.Extend(t.Context(), began.Add(-test.queued), began)
+			var awaited atomic.Int64 // by a node that begins to leave meanwhile
+			time.AfterFunc(ms, func() {
+				f.AwaitAnswers()
+				awaited.Store(int64(time.Since(began)))
+			})
+			v, err := f.Decide(ctx, &charge)
+			if took := time.Since(began); err != nil || v.Source != test.source || took != test.took {
+				t.Errorf("%s: got %v, %v after %v, want %v after %v", test.name, v.Source, err, took, test.source, test.took)
+			}
+			time.Sleep(time.Second)
+			if got := time.Duration(awaited.Load()); got < test.took {
+				t.Errorf("%s: AwaitAnswers returned after %v, before the check did", test.name, got)
+			}
+		})
+	}
+}

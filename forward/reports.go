@@ -74,7 +74,9 @@ func (r *Router) AwaitAnswers() {
 	const step = time.Millisecond
 	ticker := time.NewTicker(step)
 	defer ticker.Stop()
-	for waited := time.Duration(0); r.openRounds.Load() > 0 && waited < r.cfg.Deadline+10*step; waited += step {
+	extended := time.Duration(r.extendedUntil.Load() - r.cfg.Now())
+	longest := max(r.cfg.Deadline, extended) + 10*step
+	for waited := time.Duration(0); r.openRounds.Load() > 0 && waited < longest; waited += step {
 		<-ticker.C
 	}
 }

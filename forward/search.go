@@ -79,8 +79,8 @@ func (r *round) lookElsewhere(k int, why error) bool {
 	return true
 }
 
-// searchDeadline is when the search for a counter ends. After a pause, a call may use its extra time to follow a hint.
-// It may not use that time to poll, because more attempts would only keep the node from catching up.
+// searchDeadline is when the search for a counter ends. After a pause or under overload, a call may use its extra time
+// to follow a hint. It may not use that time to poll, because more attempts would only keep the node from catching up.
 func (r *round) searchDeadline(hinted bool) int64 {
 	if hinted {
 		return r.deadline

@@ -11,7 +11,7 @@ type CheckID uint32
 func NewCheckID(random uint32) CheckID { return CheckID(max(2, random)) }
 
 // keptChecks is how many ids a partition remembers. An id is needed for about half of a deadline, so that is enough
-// for 10,000 checks per second in one partition.
+// for 10,000 checks per second in one partition, or 1,400 if a pause or an overload has extended the deadline.
 const keptChecks = 256
 
 // countedChecks has the ids of a partition's latest counted checks. The zero value is empty.

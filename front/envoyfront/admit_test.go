@@ -83,3 +83,22 @@ func TestAQueuedCallIsDecidedWithinEnvoysTimeout(t *testing.T) {
 		})
 	}
 }
+
+func TestAQueuedCallUsesALongTimeoutToWaitForOwners(t *testing.T) {
+	const ms = time.Millisecond
+	for queued, want := range map[time.Duration]time.Duration{0: DefaultDeadline, 20 * ms: 80 * ms, 90 * ms: 30 * ms} {
+		bubble.Test(t, func(t *testing.T) {
+			var got budgets
+			s := New(Config{Checker: &got, Admit: func(context.Context, int) (func(), error) {
+				time.Sleep(queued)
+				return func() {}, nil
+			}})
+			ctx, cancel := context.WithTimeout(t.Context(), 200*ms)
+			defer cancel()
+			s.ShouldRateLimit(ctx, &rls.RateLimitRequest{})
+			if got[0] != want {
+				t.Errorf("after %v in the queue, owners had %v, want %v", queued, got[0], want)
+			}
+		})
+	}
+}

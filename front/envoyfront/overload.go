@@ -8,6 +8,7 @@ import (
 	rls "github.com/envoyproxy/go-control-plane/envoy/service/ratelimit/v3"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
@@ -46,6 +47,15 @@ func (s *Service) reject(req *descriptor.Request, err error) (*rls.RateLimitResp
 	return out, nil
 }
 
+// extendWait gives a call whose start was delayed more time for owners. If Envoy has not sent its timeout,
+// the timeout may be the default, which leaves no time to spare.
+func extendWait(call context.Context, began time.Time) context.Context {
+	if _, has := call.Deadline(); !has {
+		return call
+	}
+	return admission.Extend(call, began, time.Now())
+}
+
 // ownersTime returns how long a call may wait for owners. Time in the queue shortens that only if the answer
 // would otherwise miss Envoy's timeout.
 func (s *Service) ownersTime(call context.Context, began time.Time) time.Duration {
@@ -55,5 +65,6 @@ func (s *Service) ownersTime(call context.Context, began time.Time) time.Duratio
 	}
 	spare := max(0, deadline.Sub(began)-s.cfg.Deadline-wayBack)
 	overrun := max(0, time.Since(began)-spare)
-	return max(s.cfg.Deadline-overrun, s.cfg.Deadline/3) // owners always get a chance
+	usual := max(s.cfg.Deadline-overrun, s.cfg.Deadline/3) // owners always get a chance
+	return max(usual, admission.ExtendedWait(call))
 }

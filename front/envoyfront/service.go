@@ -152,6 +152,7 @@ func (s *Service) answer(ctx context.Context, began time.Time, in *rls.RateLimit
 			return s.decided(ctx, in, req, recalled), nil
 		}
 		defer done()
+		ctx = extendWait(ctx, began)
 	}
 	asking, cancel := context.WithTimeout(ctx, s.ownersTime(ctx, began))
 	defer cancel()

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -35,6 +36,14 @@ func (p *NodeProxy) admit(ctx context.Context, checks int) (*ringlimit.Node, adm
 		err = front.NewOverloadProblem(wire.OverloadedMessage)
 	}
 	return n, ticket, err
+}
+
+// checkContext returns the context in which the node decides an admitted request.
+func (p *NodeProxy) checkContext(ctx context.Context, ticket admission.Ticket) context.Context {
+	if !ticket.Queued.IsZero() {
+		ctx = admission.Extend(ctx, ticket.Queued, time.Now())
+	}
+	return p.markIfBusy(ctx)
 }
 
 // markIfBusy tells the node if it is short of CPU time, so that it spends less on checks that are late.

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	common "github.com/envoyproxy/go-control-plane/envoy/extensions/common/ratelimit/v3"
 	rls "github.com/envoyproxy/go-control-plane/envoy/service/ratelimit/v3"
@@ -21,6 +22,7 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/admission"
+	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -201,4 +203,16 @@ func TestOnlyKnownDenialsSkipTheQueue(t *testing.T) {
 			t.Errorf("step %d: queued %v, verdict %+v, error %v", i, queued, v, err)
 		}
 	}
+}
+
+func TestOnlyAQueuedCheckGetsMoreTime(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		p := &NodeProxy{queue: new(busyQueue)}
+		queued := admission.Ticket{Queued: time.Now().Add(-time.Second)}
+		for ticket, want := range map[admission.Ticket]time.Duration{{}: 0, queued: admission.MaxExtendedWait} {
+			if got := admission.ExtendedWait(p.checkContext(t.Context(), ticket)); got != want {
+				t.Errorf("with the ticket %+v, owners get %v, want %v", ticket, got, want)
+			}
+		}
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -17,18 +18,19 @@ func (p *NodeProxy) Reserve(ctx context.Context, req limit.Request) (*limit.Hold
 	if err != nil {
 		return nil, limit.Verdict{}, err
 	}
+	var ticket admission.Ticket
 	if !req.Resume { // a resumed request is already running
 		if v, ok := p.skipQueue(&req); ok {
 			return nil, v, nil
 		}
-		_, ticket, err := p.admit(ctx, 1)
+		_, ticket, err = p.admit(ctx, 1)
 		if err != nil {
 			v, err := notAdmitted(n, &req, err)
 			return nil, v, err
 		}
 		defer p.queue.Leave(ticket)
 	}
-	h, v, err := n.Reserve(p.markIfBusy(ctx), req)
+	h, v, err := n.Reserve(p.checkContext(ctx, ticket), req)
 	return h, v, translateLeft(err)
 }
 

@@ -135,7 +135,7 @@ func (p *NodeProxy) Check(ctx context.Context, req limit.Request) (limit.Verdict
 		return notAdmitted(n, &req, err)
 	}
 	defer p.queue.Leave(ticket)
-	v, err := n.Check(p.markIfBusy(ctx), req)
+	v, err := n.Check(p.checkContext(ctx, ticket), req)
 	return v, translateLeft(err)
 }
 
@@ -151,7 +151,7 @@ func (p *NodeProxy) CheckAll(ctx context.Context, reqs []limit.Request, answer f
 		return
 	}
 	defer p.queue.Leave(ticket)
-	n.CheckAll(p.markIfBusy(ctx), reqs, func(i int, v *limit.Verdict, err error) { answer(i, v, translateLeft(err)) })
+	n.CheckAll(p.checkContext(ctx, ticket), reqs, func(i int, v *limit.Verdict, err error) { answer(i, v, translateLeft(err)) })
 }
 
 // CheckDescriptors implements envoyfront.Checker. The call has already passed admitEnvoy.
@@ -230,7 +230,7 @@ func (p *NodeProxy) CheckExplained(ctx context.Context, req limit.Request) (limi
 		return v, explanation, err
 	}
 	defer p.queue.Leave(ticket)
-	v, explanation, err := n.CheckExplained(p.markIfBusy(ctx), req)
+	v, explanation, err := n.CheckExplained(p.checkContext(ctx, ticket), req)
 	return v, explanation, translateLeft(err)
 }
 

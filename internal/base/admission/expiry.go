@@ -63,15 +63,20 @@ func (g gatewayRequest) Value(key any) any {
 // expiry returns when a request that is queued now must be rejected. It may wait for half of its caller's
 // time, so that the rejection still arrives. A caller that times out assumes an outage, and may fail open.
 func expiry(ctx context.Context, now time.Time) time.Time {
-	wait := maxWait
+	return now.Add(callersTimeout(ctx, now) / 2)
+}
+
+// callersTimeout returns how long the caller of a request that arrives now will wait, up to twice maxWait.
+func callersTimeout(ctx context.Context, now time.Time) time.Duration {
+	timeout := 2 * maxWait
 	if deadline, ok := ctx.Deadline(); ok {
-		wait = min(wait, deadline.Sub(now)/2)
+		timeout = min(timeout, deadline.Sub(now))
 	}
 	if deadline, ok := ctx.Value(answerByKey{}).(time.Time); ok {
-		wait = min(wait, deadline.Sub(now)/2)
+		timeout = min(timeout, deadline.Sub(now))
 	}
 	if ctx.Value(gatewayKey{}) != nil {
-		wait = min(wait, gatewayTimeout/2)
+		timeout = min(timeout, gatewayTimeout)
 	}
-	return now.Add(wait)
+	return timeout
 }

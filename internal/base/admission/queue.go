@@ -63,6 +63,8 @@ type Stats struct {
 
 // A Ticket stands for an admitted request.
 type Ticket struct {
+	Queued time.Time // when the request began to wait; zero if it started at once
+
 	epoch  uint64
 	weight int
 }
@@ -171,12 +173,18 @@ func (q *Queue) take(weight int) Ticket {
 	return Ticket{epoch: q.epoch, weight: weight}
 }
 
+func (q *Queue) takeFor(w *waiter) Ticket {
+	t := q.take(w.weight)
+	t.Queued = w.since
+	return t
+}
+
 // startOverdue admits a request although there may be no room. The ticket is the one that woke it.
 func (q *Queue) startOverdue(w *waiter, t Ticket) Ticket {
 	if t.weight > 0 {
 		return t
 	}
-	return q.take(w.weight)
+	return q.takeFor(w)
 }
 
 func (q *Queue) release(t Ticket) {
@@ -223,7 +231,7 @@ func (q *Queue) noteExpiry(w *waiter) {
 func (q *Queue) admitWaiting() {
 	for len(q.waiting) > 0 && q.used < q.capacity {
 		w := q.pop()
-		w.turn <- q.take(w.weight)
+		w.turn <- q.takeFor(w)
 	}
 }
 
