@@ -68,6 +68,14 @@ func (r *Router) Refunded(id owner.ID) {
 	r.decider.NoteRefunded(r.cfg.Now(), id)
 }
 
+// noteExtended records the extended deadline of a round for AwaitAnswers.
+func (r *Router) noteExtended(deadline int64) {
+	latest := r.extendedUntil.Load()
+	for latest < deadline && !r.extendedUntil.CompareAndSwap(latest, deadline) {
+		latest = r.extendedUntil.Load()
+	}
+}
+
 // AwaitAnswers waits until the calls that are under way have their answers, so that Reports and Refunds have all that
 // they need. It waits no longer than the deadline of a check. The caller must have stopped new checks.
 func (r *Router) AwaitAnswers() {

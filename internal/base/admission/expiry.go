@@ -21,7 +21,7 @@ type (
 )
 
 // AnswerBy returns a context for a request whose caller gives up at the given time. Unlike a
-// deadline, this needs no timer and does not affect a request that has started.
+// deadline, this needs no timer and does not cancel a request that has started.
 func AnswerBy(ctx context.Context, deadline time.Time) context.Context {
 	return context.WithValue(ctx, answerByKey{}, deadline)
 }

@@ -24,6 +24,7 @@ func TestTimeInTheQueueExtendsTheWaitForOwners(t *testing.T) {
 		{"a long wait", plain, time.Second, 350 * ms},
 		{"the longest wait", plain, 1500 * ms, 250 * ms},
 		{"a gateway", FromGateway, 200 * ms, 100 * ms},
+		{"a gateway's longest wait", FromGateway, 250 * ms, 50 * ms},
 		{"a short timeout", within(20 * ms), 10 * ms, 2 * ms},
 		{"no time left", within(time.Second), 800 * ms, 0},
 	} {
