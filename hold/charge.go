@@ -62,6 +62,7 @@ func (r *Registry) enterCharge(charge *part) *Hold {
 	if p.state == asking { // otherwise DropCharges has removed it
 		s.startSettling(p, now)
 		p.due = now + int64(shortStallPause)
+		s.answered = false
 	}
 	return h
 }
@@ -160,9 +161,37 @@ func (r *Registry) DropCharges(id owner.ID, partition int) {
 	}
 }
 
-// dueCharges appends the Settles of the shard's charges that are due, and removes the charges that have expired.
-// The caller holds the shard's lock.
-func (r *Registry) dueCharges(again []owner.Call, s *shard, now int64) []owner.Call {
+// repeatLimits says how many charges are repeated in one round.
+type repeatLimits struct {
+	total          int
+	perSilentShard int // for a partition whose latest attempts have no answer
+}
+
+// dueCharges returns the Settles of the charges that are due. If there are too many, the partitions take turns.
+func (r *Registry) dueCharges(now int64, limits repeatLimits) (again []owner.Call) {
+	first := int(r.nextDue.Load())
+	for i := 0; i < len(r.shards) && r.Len() > 0; i++ {
+		partition := (first + i) % len(r.shards)
+		again = r.appendDueCharges(again, &r.shards[partition], now, limits)
+		if len(again) >= limits.total {
+			r.nextDue.Store(int64(partition + 1))
+			break
+		}
+	}
+	return again
+}
+
+// appendDueCharges appends the Settles of a shard's charges that are due, and removes the charges that have expired.
+func (r *Registry) appendDueCharges(again []owner.Call, s *shard, now int64, limits repeatLimits) []owner.Call {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.settling == 0 {
+		return again
+	}
+	most := limits.perSilentShard
+	if s.answered {
+		most = chargesPerShard
+	}
 	repeated := 0
 	for _, p := range s.parts {
 		switch {
@@ -171,8 +200,9 @@ func (r *Registry) dueCharges(again []owner.Call, s *shard, now int64) []owner.C
 			r.remove(s, p)
 		case p.refund != NoRefund && now-p.ended > int64(owner.RepeatRefund):
 			r.giveUp(s, p)
-		case repeated < chargesPerShard:
+		case repeated < most && len(again) < limits.total:
 			repeated++
+			s.answered = false
 			p.due = now + int64(p.chargePause(now))
 			again = append(again, r.settleOf(p))
 		}

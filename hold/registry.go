@@ -59,6 +59,8 @@ type Registry struct {
 	misplaced  atomic.Bool   // a hold was admitted across a change of the seed, and Report has to move it
 
 	reportedAt, busyAt int64 // see Report
+
+	nextDue atomic.Int64 // the shard at which dueCharges begins
 }
 
 type shard struct {
@@ -68,6 +70,7 @@ type shard struct {
 	reported uint64           // the last one at the latest report
 	settling int
 	counts   map[owner.ID]int64 // how many parts each counter has
+	answered bool               // an owner has acknowledged a Settle since a charge was last entered or repeated
 
 	_ [64]byte // keeps the next lock off this cache line
 }
@@ -395,17 +398,28 @@ func (r *Registry) removeSettling(serial uint64) *part {
 	if p == nil || p.state != settling {
 		return nil
 	}
+	s.answered = true
 	r.remove(s, p)
 	return p
 }
 
 // Due returns the Settles that are to be sent again, and how many it has given up that had something to charge.
 func (r *Registry) Due(now int64) (again []owner.Call, lost int) {
+	return r.due(now, repeatLimits{total: math.MaxInt, perSilentShard: chargesPerShard})
+}
+
+// DueUpTo is like Due, but returns at most the given number of fallback reports. The other reports stay due.
+// A partition gets one report at a time until its owner answers, so that the other partitions soon get their turn.
+func (r *Registry) DueUpTo(now int64, reports int) (again []owner.Call, lost int) {
+	return r.due(now, repeatLimits{total: reports, perSilentShard: 1})
+}
+
+func (r *Registry) due(now int64, limits repeatLimits) (again []owner.Call, lost int) {
+	again = r.dueCharges(now, limits)
 	r.eachShard(func(_ int, s *shard) {
 		if s.settling == 0 {
 			return
 		}
-		again = r.dueCharges(again, s, now)
 		for _, p := range s.parts {
 			switch {
 			case p.charge || p.state != settling || now < p.due:

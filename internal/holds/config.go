@@ -58,6 +58,8 @@ type Driver interface {
 	Records() []transfer.Record
 	Life(now int64, id membership.NodeID) transfer.Life
 	HasOwner() bool
+	// Patience is positive while this node is short of CPU time.
+	Patience() time.Duration
 }
 
 // Router delivers the costs of holds to the owners of their counters. *forward.Router implements it.

@@ -21,6 +21,7 @@ type Holder struct {
 	registry *hold.Registry
 	kept     *kept
 	reporter *reporter
+	repeats  repeatBudget
 	answers  *batch.Inbox // to the first attempts of Settles
 	offers   int          // the calls of AdoptHolds for these holds that were not canceled; guarded by Keeper.mu
 
@@ -133,9 +134,20 @@ func (h *Holder) refundWithoutID(serial uint64) {
 	}
 }
 
+// due returns the Settles to repeat. The budget does not apply while the node leaves, because the node has no more
+// checks to protect, and this may be its last chance to send the reports.
+func (h *Holder) due(now int64) (again []owner.Call, lost int) {
+	budget := h.repeats.take(now)
+	starved := h.cfg.Driver.Patience() > 0
+	if starved && !h.cfg.Holders.leaving.Load() {
+		return h.registry.DueUpTo(now, budget)
+	}
+	return h.registry.Due(now)
+}
+
 // Repeat sends the unanswered Settles again, and gives up those that are too old.
 func (h *Holder) Repeat(now int64) {
-	again, lost := h.registry.Due(now)
+	again, lost := h.due(now)
 	if lost > 0 {
 		h.cfg.Lost(lost)
 		h.cfg.Logger.Warn("could not settle some holds because no owner answered for a minute; their cost is not counted", "holds", lost)
@@ -144,6 +156,11 @@ func (h *Holder) Repeat(now int64) {
 		return
 	}
 	h.sending.Go(func() {
-		h.cfg.Router.DecideEach(h.ctx, again, func(i int, _ *limit.Verdict, err error) { h.acknowledge(again[i].Hold.Serial, err) })
+		h.cfg.Router.DecideEach(h.ctx, again, func(i int, _ *limit.Verdict, err error) {
+			if err == nil && again[i].IsReport() {
+				h.repeats.answered()
+			}
+			h.acknowledge(again[i].Hold.Serial, err)
+		})
 	})
 }

@@ -14,6 +14,7 @@ import (
 // The zero value is an empty list. Readers take no lock, and Keeper.mu serializes changes.
 type List struct {
 	holders atomic.Pointer[[]*Holder] // the slice is replaced, never changed
+	leaving atomic.Bool               // Service.Leave has begun
 }
 
 // Has reports whether any holder has holds in a partition.

@@ -118,6 +118,7 @@ func (s *Service) Relocate() {
 // The holds of callers in other processes go to another node. If no node adopts them, they end too. Each step
 // has its own time limit.
 func (s *Service) Leave(ctx context.Context) {
+	s.cfg.Holders.leaving.Store(true)
 	s.Envoy.flush(ctx)
 	s.flushReports(ctx)
 	s.Keeper.leave(ctx)
