@@ -6,7 +6,8 @@
 // the owner's answer has not begun yet.
 //
 // A fixed limit would also hold checks back when those in progress are just waiting for a slow peer or
-// disk. So whenever a CPU is idle, the queue stops counting the checks in progress.
+// disk. So whenever a CPU is idle, the queue stops counting the checks in progress, unless the process
+// has just been throttled.
 package admission
 
 import (
@@ -51,7 +52,9 @@ type Queue struct {
 	used       int    // the weight of this epoch's requests in progress
 	waiting    []*waiter
 	nextExpiry time.Time // no waiter expires earlier
+	nextPoll   time.Time
 	backlog    backlog
+	throttling throttling
 	stats      Stats
 }
 
@@ -134,7 +137,7 @@ func (q *Queue) admitOrEnqueue(ctx context.Context, weight int) (Ticket, *waiter
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.used >= q.capacity && len(q.waiting) == 0 {
-		q.forgetIfIdle()
+		q.forgetIfIdle(time.Now())
 	}
 	if q.used < q.capacity {
 		return q.take(weight), nil, nil
@@ -154,16 +157,19 @@ func (q *Queue) admitOrEnqueue(ctx context.Context, weight int) (Ticket, *waiter
 
 // poll keeps the queue moving if no request leaves.
 func (q *Queue) poll() {
+	fired := time.Now() // waiting for the lock is no sign of throttling
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.dropExpired(time.Now())
-	q.forgetIfIdle()
+	now := time.Now()
+	q.throttling.observe(q.nextPoll, fired)
+	q.dropExpired(now)
+	q.forgetIfIdle(now)
 	q.admitWaiting()
 	if len(q.waiting) == 0 {
 		q.polling.Store(false)
 		return
 	}
-	time.AfterFunc(pollInterval, q.poll)
+	q.startPollTimer()
 }
 
 // The remaining methods of Queue require q.mu.
@@ -195,8 +201,8 @@ func (q *Queue) release(t Ticket) {
 }
 
 // forgetIfIdle stops counting the requests in progress if they leave a CPU idle.
-func (q *Queue) forgetIfIdle() {
-	if q.hasIdleCPU() {
+func (q *Queue) forgetIfIdle(now time.Time) {
+	if !q.throttling.isActive(now) && q.hasIdleCPU() {
 		q.epoch++
 		q.used = 0
 	}
@@ -245,8 +251,13 @@ func (q *Queue) pop() *waiter {
 func (q *Queue) schedulePoll() {
 	if !q.polling.Load() {
 		q.polling.Store(true)
-		time.AfterFunc(pollInterval, q.poll)
+		q.startPollTimer()
 	}
+}
+
+func (q *Queue) startPollTimer() {
+	q.nextPoll = time.Now().Add(pollInterval)
+	time.AfterFunc(pollInterval, q.poll)
 }
 
 // expired returns the reason why the request must not start any more, or nil.
