@@ -74,7 +74,7 @@ var layers = map[string]layer{
 		"matches routes with patterns, whatever rules they belong to"},
 	"rules/descriptor": {[]string{"limit"},
 		"what Envoy's requests mean, without files, protobuf or a cluster"},
-	"front/envoyfront": {[]string{"internal/base/logqueue", "front", "front/access", "front/envoyfront/stats", "internal/transport/grpcguard", "internal/base/logonce", "internal/files/textfile", "limit", "rules/descriptor"},
+	"front/envoyfront": {[]string{"internal/base/admission", "internal/base/logqueue", "front", "front/access", "front/envoyfront/stats", "internal/transport/grpcguard", "internal/base/logonce", "internal/files/textfile", "limit", "rules/descriptor"},
 		"says decisions in Envoy's words, and makes none"},
 	"front/envoyfront/stats": {[]string{"internal/transport/dial", "rules/descriptor"},
 		"counts decisions, whoever has made them"},
