@@ -7,7 +7,7 @@ const (
 	minThrottle = 5 * time.Millisecond
 	// throttleFactor is how many times as long as such a delay the process counts as throttled.
 	throttleFactor = 4
-	// maxThrottleStep limits the effect of one delay, so that a single pause makes no gateway's request overdue.
+	// maxThrottleStep limits the effect of one delay, so that a gateway's request is not shed for an earlier pause.
 	maxThrottleStep = 100 * time.Millisecond
 )
 
