@@ -10,7 +10,7 @@ import (
 // decides by on_failure, and reports the decision. With a fixed deadline, that work would make the next checks late as
 // well, and one garbage collection could keep owners from deciding until the load ended.
 const (
-	// extensionFactor is how many times as long a request may wait for owners as it has waited in the queue.
+	// A request may wait for owners for extensionFactor times its time in the queue.
 	// A short burst therefore changes no deadline.
 	extensionFactor = 4
 	// MaxExtendedWait is the longest wait for owners that time in the queue can justify.

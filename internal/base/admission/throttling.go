@@ -5,7 +5,7 @@ import "time"
 const (
 	// minThrottle is how late a timer must fire to show that the process was denied CPU time.
 	minThrottle = 5 * time.Millisecond
-	// throttleFactor is how many times as long as such a delay the process counts as throttled.
+	// After a late timer, the process counts as throttled for throttleFactor times the delay.
 	throttleFactor = 4
 	// maxThrottleStep limits the effect of one delay, so that a gateway's request is not shed for an earlier pause.
 	maxThrottleStep = 100 * time.Millisecond
