@@ -6,12 +6,13 @@ import (
 	"errors"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// maxLinger is how much later than its caller gives up a check may return.
+// maxLinger is how long a check may go on after its caller has given up, unless the check was queued.
 const maxLinger = 250 * time.Millisecond
 
 // wait goes on when answers have come, or at the time given. Other nodes' answers come by
@@ -27,7 +28,7 @@ func (r *round) wait(until int64) {
 		until = min(until, r.halfway())
 	}
 	defer r.lookIfSlow()
-	if until == never && (r.ctx.Done() == nil || len(r.calls) == 1 && r.waitsForAnswers()) {
+	if until == never && (len(r.calls) == 1 && r.waitsForAnswers() || r.ctx.Done() == nil) {
 		<-r.inbox.Rung()
 		r.receive()
 		return
@@ -48,14 +49,19 @@ func (r *round) wait(until int64) {
 	}
 }
 
-// waitsForAnswers says whether the caller of one call waits for nothing else. To watch for a
-// caller that gives up, too, takes a sixth of what the whole check does.
+// waitsForAnswers reports whether a round with one call waits only for the answer, and not also for its caller to give
+// up. Watching the caller takes a sixth of a check's CPU time, so it is done only if the deadline is far away.
 func (r *round) waitsForAnswers() bool {
-	if r.ctx.Done() == nil {
+	wait := time.Duration(r.deadline - r.began) // longer than Config.Deadline after a pause or under overload
+	wait = max(wait, r.router.cfg.Deadline)
+	if wait <= maxLinger {
 		return true
 	}
-	wait := time.Duration(r.deadline - r.began) // longer than Config.Deadline after a pause or under overload
-	return max(wait, r.router.cfg.Deadline) <= maxLinger
+	// An overloaded node has no CPU time to spare, and the caller of a queued check is in another process.
+	if wait <= admission.MaxExtendedWait && admission.ExtendedWait(r.ctx) > 0 {
+		return true
+	}
+	return r.ctx.Done() == nil
 }
 
 // cancelled is context.Canceled when the caller has given up. A deadline that has passed is a

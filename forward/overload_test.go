@@ -297,3 +297,45 @@ func TestAQueuedCheckWaitsForABusyOwner(t *testing.T) {
 		})
 	}
 }
+
+// Watching a context is expensive, so an overloaded node must not start to do that for every check.
+func TestAQueuedCheckWaitsOnlyForItsAnswer(t *testing.T) {
+	const ownerTakes = 10 * time.Millisecond
+	for _, test := range []struct {
+		name             string
+		deadline, queued time.Duration
+		wantWatched      bool
+	}{
+		{"not queued", DefaultDeadline, 0, false},
+		{"a burst", DefaultDeadline, 30 * time.Millisecond, false},
+		{"an overload", DefaultDeadline, 500 * time.Millisecond, false},
+		{"an overload and a long deadline", 2 * time.Second, 500 * time.Millisecond, true},
+	} {
+		bubble.Test(t, func(t *testing.T) {
+			f := newFixture(t, func(cfg *Config) { cfg.Deadline = test.deadline })
+			defer f.Close()
+			f.publish(t, map[membership.NodeID]Peer{other: readAfter(ownerTakes)})
+			charge := limit.Charge{Counter: f.nameOf(t, other), Rule: daily(t, 10), Cost: 1}
+			caller := &watchedContext{Context: t.Context()}
+			now := time.Now()
+			v, err := f.Decide(admission.Extend(caller, now.Add(-test.queued), now), &charge)
+			if err != nil || v.Source != limit.SourceForwarded {
+				t.Errorf("%s: got %v, %v, want the owner's verdict", test.name, v.Source, err)
+			}
+			if caller.watched != test.wantWatched {
+				t.Errorf("%s: the context was watched: %v, want %v", test.name, caller.watched, test.wantWatched)
+			}
+		})
+	}
+}
+
+// A watchedContext notes whether Done has been called.
+type watchedContext struct {
+	context.Context
+	watched bool
+}
+
+func (c *watchedContext) Done() <-chan struct{} {
+	c.watched = true
+	return c.Context.Done()
+}
