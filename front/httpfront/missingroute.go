@@ -13,7 +13,20 @@ func (id *Identity) lacksRoute(r *http.Request, checked string) bool {
 	}
 	// The client of a correct gateway can request /v1/authorize too, and must not raise an alarm that way.
 	forwarded, _ := id.forwardedRoute(r.Header)
-	return forwarded == "" && id.describesClient(r.Header)
+	if forwarded != "" {
+		return false
+	}
+	return id.describesClient(r.Header) || hasGatewayOption(r)
+}
+
+// hasGatewayOption reports whether the query has an option that only a gateway or a middleware needs. By default,
+// nginx's auth_request sends no header about its client, so deny_status is the only sign of it.
+func hasGatewayOption(r *http.Request) bool {
+	if r.URL.RawQuery == "" {
+		return false
+	}
+	query := r.URL.Query()
+	return query.Has("deny_status") || query.Has("unidentified_status")
 }
 
 // describesClient reports whether the headers have the address of a client or a part of its route. Health checks have
