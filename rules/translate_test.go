@@ -25,6 +25,9 @@ var elsewhere = []struct{ pattern, right, route string }{
 	{"POST /*", "POST /", "POST /x/y"},
 	{"/api*", "/api/", ""},
 	{"/api/v*", "/api/v/", ""},
+	{"POST /login.*", "POST /login{.format}", ""},
+	{`^/users/sign_in\..*$`, "/users/sign_in{.format}", ""},
+	{`location ~ ^/login.*`, "/login{.format}", ""},
 	{"/users/:id", "/users/{id}", "GET /users/7"},
 	{"/users/:id?", "/users/{id}", "GET /users/7"},
 	{"GET /users/:id/cards/:id", "GET /users/{id}/cards/{id_}", "GET /users/7/cards/8"},
@@ -239,6 +242,9 @@ func routeFor(pattern string) string {
 	if !strings.Contains(pattern, "/") {
 		return pattern
 	}
+	if stem, ok := strings.CutSuffix(pattern, "{.format}"); ok {
+		return routeFor(stem) + ".json"
+	}
 	method, path, ok := strings.Cut(strings.TrimSpace(pattern), " ")
 	if !ok || strings.Contains(method, "/") {
 		method, path = "PUT", strings.TrimSpace(pattern)
@@ -281,7 +287,7 @@ func checkAccepted(t failer, pattern string) {
 }
 
 func TestLawAcceptedPatternsMatch(t *testing.T) {
-	piece := rapid.SampledFrom([]string{"/", "/", "a", "b", "GET ", "post ", "* ", "*", "**", ":id", "{id}", "{x...}", "{$}", "<id>", "[id]", ".*", `\d+`, "[^/]+", "^", "$", "?", "?a=b", " ", "%2F", "%61", ".", ";a", "+", "(", ")", "|", ","})
+	piece := rapid.SampledFrom([]string{"/", "/", "a", "b", "GET ", "post ", "* ", "*", "**", ":id", "{id}", "{x...}", "{$}", "{.format}", "<id>", "[id]", ".*", `\d+`, "[^/]+", "^", "$", "?", "?a=b", " ", "%2F", "%61", ".", ";a", "+", "(", ")", "|", ","})
 	rapid.Check(t, func(t *rapid.T) {
 		checkAccepted(t, strings.Join(rapid.SliceOfN(piece, 1, 7).Draw(t, "pattern"), ""))
 	})

@@ -40,7 +40,8 @@ func Translate(text string) *Translation {
 	if !ok {
 		return spaceBehind(text)
 	}
-	if path = f.path(path); open && !strings.HasSuffix(path, "/") {
+	path = f.path(path)
+	if open && !strings.HasSuffix(path, "/") && !strings.HasSuffix(path, formatSuffix) {
 		path += "/"
 	}
 	f.Pattern = strings.TrimSpace(method + " " + path)
@@ -185,6 +186,7 @@ var (
 	anyRest     = regexp.MustCompile(`^(\*\w*|\*\*|\(?\.[*+]\)?|:\w+[*+]|<path:\w+>|\{\*+\w+\}|\{\w+[+*]\}|\{\w+=\*\*\}|\{\w+:(?:\.[*+]|path)\}|\[\[?\.\.\.\w+\]\]?)$`)
 	anySegment  = regexp.MustCompile(`^(?:\*|\(?\[\^/\][*+]\)?|:(\w+)\??|<(\w+)>|<string:(\w+)>|\{([\w.-]+)(?:\?|=\*|:\[\^/\]\+)?\}|\[(\w+)\])$`)
 	someSegment = regexp.MustCompile(`^(?:\(?(?:\\[dw]|\[[^\]]+\])(?:[*+]|\{[\d,]+\})\)?|:(\w+)\(.+\)|<\w+(?:\(.*\))?:(\w+)>|\{(\w+):.+\}|\(\?P?<(\w+)>.+\))$`)
+	anySuffix   = regexp.MustCompile(`^([\w~-]+)\.\.?\*$`) // login.*, or the regular expression login\..*
 	unclear     = regexp.MustCompile(`\[.+\]|\*|\\|\.\+|\[\^|\||[?#]|^:|^<.*>$`)
 )
 
@@ -202,6 +204,10 @@ func (f *Translation) segment(s string, last bool, names *[]string) string {
 	case someSegment.MatchString(s):
 		f.Problem, f.Exact = "matches specific characters, which patterns do not support", false
 		return wildcard(someSegment.FindStringSubmatch(s), names)
+	case last && anySuffix.MatchString(s):
+		f.Problem = "ends in a wildcard that patterns do not support (a final / matches every path below, and {.format} matches any suffix)"
+		f.Exact = false
+		return anySuffix.FindStringSubmatch(s)[1] + formatSuffix
 	case last && strings.Trim(s, "*") != "" && !unclear.MatchString(strings.TrimRight(s, "*")) && strings.HasSuffix(s, "*"):
 		f.Problem, f.Exact = "has a wildcard inside a segment, which patterns do not support", false
 		return strings.TrimRight(s, "*") + "/"
