@@ -48,7 +48,7 @@ func (s *server) admitBackup(w http.ResponseWriter, r *http.Request, method stri
 	}
 	author, err := s.guard.checkWrite(r)
 	if err == nil && s.guard.open {
-		err = front.NewProblem(http.StatusForbidden, "", "backups need an admin token; start the node with --admin-token-file")
+		err = front.NewProblem(http.StatusForbidden, "", "backups need an admin token; start the node with --admin-token-file or RINGLIMIT_ADMIN_TOKEN_FILE")
 	}
 	if err != nil {
 		refuse(w, err)

@@ -58,7 +58,7 @@ func (h *Holder) leave(ctx context.Context) {
 	}
 	unacknowledged := h.registry.Unacknowledged()
 	if unacknowledged > 0 {
-		h.cfg.Logger.Warn("this node is leaving, and no owner has accepted the cost of some holds", "holds", unacknowledged)
+		h.cfg.Logger.Warn("this node is leaving, and no owner has accepted the cost of some holds or of some requests that on_failure allowed", "holds", unacknowledged)
 	}
 }
 
