@@ -1,7 +1,7 @@
 // Package ringlimit is a distributed rate limiter that needs no shared store. Most Go services should
 // start with package limiter, which puts limits beside their routes:
 //
-//	rl, err := limiter.Open(ctx) // alone, or a member of a cluster, as the RINGLIMIT_ variables say
+//	rl, err := limiter.Open(ctx) // runs alone, or joins a cluster if RINGLIMIT_JOIN is set
 //	if err != nil {
 //		return err
 //	}

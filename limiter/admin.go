@@ -15,8 +15,8 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Admin returns a handler for the dashboard, /metrics and every command of the ringlimit program.
-// Mount it at the root of a server of its own:
+// Admin returns a handler for the dashboard, /metrics and every command of the ringlimit program
+// except ready. Mount it at the root of a server of its own:
 //
 //	go http.ListenAndServe("127.0.0.1:7704", rl.Admin())
 //

@@ -27,7 +27,7 @@ func Example_chi() {
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	rl, err := limiter.Open(ctx) // alone, or a member of a cluster, as the RINGLIMIT_ variables say
+	rl, err := limiter.Open(ctx) // runs alone, or joins a cluster if RINGLIMIT_JOIN is set
 	if err != nil {
 		log.Fatal(err)
 	}
