@@ -27,7 +27,7 @@ var elsewhere = []struct{ pattern, right, route string }{
 	{"/api/v*", "/api/v/", ""},
 	{"POST /login.*", "POST /login{.format}", ""},
 	{`^/users/sign_in\..*$`, "/users/sign_in{.format}", ""},
-	{`location ~ ^/login.*`, "/login{.format}", ""},
+	{`location ~ ^/api.*`, "/api/", ""},
 	{"/users/:id", "/users/{id}", "GET /users/7"},
 	{"/users/:id?", "/users/{id}", "GET /users/7"},
 	{"GET /users/:id/cards/:id", "GET /users/{id}/cards/{id_}", "GET /users/7/cards/8"},

@@ -41,8 +41,8 @@ func Translate(text string) *Translation {
 		return spaceBehind(text)
 	}
 	path = f.path(path)
-	if open && !strings.HasSuffix(path, "/") && !strings.HasSuffix(path, formatSuffix) {
-		path += "/"
+	if open && !strings.HasSuffix(path, "/") {
+		path = strings.TrimSuffix(path, formatSuffix) + "/" // ^/api.* means a prefix, and not a format suffix
 	}
 	f.Pattern = strings.TrimSpace(method + " " + path)
 	if text == strings.TrimRight(text, " ") && strings.Join(strings.Fields(text), " ") == f.Pattern {
