@@ -41,8 +41,8 @@ func Translate(text string) *Translation {
 		return spaceBehind(text)
 	}
 	path = f.path(path)
-	if open && !strings.HasSuffix(path, "/") {
-		path = strings.TrimSuffix(path, formatSuffix) + "/" // ^/api.* means a prefix, and not a format suffix
+	if open && !strings.HasSuffix(path, "/") && !strings.HasSuffix(path, formatSuffix) {
+		path += "/"
 	}
 	f.Pattern = strings.TrimSpace(method + " " + path)
 	if text == strings.TrimRight(text, " ") && strings.Join(strings.Fields(text), " ") == f.Pattern {
@@ -94,6 +94,10 @@ var matchers = map[string]bool{"location": true, "path_beg": true, "prefix": tru
 // such as those of a Kubernetes Ingress.
 var allBelow = regexp.MustCompile(`(?:/?\(/\|\$\)|/?\(\$\|/\))(?:\(?\.\*\)?)?$|\(/\.\*\)\??$|([^/])\(\.\*\)$`)
 
+// anyEnding matches a literal last segment that is followed by .* or .+, as in /api.*. It does not
+// match /login\..*, which requires a dot and therefore means a format suffix.
+var anyEnding = regexp.MustCompile(`(/(?:[\w.~-]|\\\.)*[\w~-])\.[*+]$`)
+
 // unanchor removes the anchors of a regular expression, and the modifiers of an nginx location.
 // open means that the pattern matches every path that begins like this one.
 func unanchor(before, path string) (_, _ string, open bool) {
@@ -112,9 +116,11 @@ func unanchor(before, path string) (_, _ string, open bool) {
 	if begins, ok := matchers[strings.ToLower(before)]; ok {
 		before, path, open = "", strings.TrimRight(path, " {"), begins && !exact
 	}
-	if p, ok := strings.CutSuffix(path, "$"); ok {
-		path, open = p, false
+	path, closed := strings.CutSuffix(path, "$")
+	if open || closed {
+		path = anyEnding.ReplaceAllString(path, "${1}*") // ^/api.* means the same as /api*
 	}
+	open = open && !closed
 	if p, ok := strings.CutSuffix(path, "/?"); ok && p != "" { // with or without a slash
 		path = p
 	}
