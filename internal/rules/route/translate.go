@@ -117,15 +117,15 @@ func unanchor(before, path string) (_, _ string, open bool) {
 		before, path, open = "", strings.TrimRight(path, " {"), begins && !exact
 	}
 	path, closed := strings.CutSuffix(path, "$")
-	if open || closed {
-		path = anyEnding.ReplaceAllString(path, "${1}*") // ^/api.* means the same as /api*
-	}
 	open = open && !closed
 	if p, ok := strings.CutSuffix(path, "/?"); ok && p != "" { // with or without a slash
 		path = p
 	}
 	if p := allBelow.ReplaceAllString(path, "$1"); p != path {
 		path, open = cmp.Or(p, "/"), true
+	}
+	if open || closed {
+		path = anyEnding.ReplaceAllString(path, "${1}*") // ^/api.* means the same as /api*
 	}
 	return strings.TrimSpace(before), path, open
 }
