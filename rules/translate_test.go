@@ -15,6 +15,8 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
+const noTranslation = "a rule for each path, or a prefix that ends in /"
+
 // elsewhere lists patterns in the syntax of other gateways and frameworks: how to write them here,
 // and a route that the rule must match before its file is corrected (none if the meaning is not
 // certain).
@@ -39,6 +41,11 @@ var elsewhere = []struct{ pattern, right, route string }{
 	{"^/api.*(/.*)?$", "/api/", ""},
 	{"^/api.*(/|$)", "/api/", ""},
 	{"^/api.+", "/api/", ""},
+	{`^/api.*\/?$`, "/api/", ""},
+	{"^/api.*(/)?$", "/api/", ""},
+	{"^/api.+?$", "/api/", ""},
+	{"^/api.*?$", "/api/", ""},
+	{"^/api.*?", "/api/", ""},
 	{"^/v1.0.*", "/v1.0/", ""},
 	{`^/v1\.0.*`, "/v1.0/", ""},
 	{"/users/:id", "/users/{id}", "GET /users/7"},
@@ -67,6 +74,23 @@ var elsewhere = []struct{ pattern, right, route string }{
 	{"/a/**/b", "/a/{id}/b", ""},
 	{"^/x$", "/x", "GET /x"},
 	{"^/x/?$", "/x", "GET /x"},
+	{`^/x\/?$`, "/x", "GET /x"},
+	{"^/x(/)?$", "/x", "GET /x"},
+	{"^/x(/?)$", "/x", "GET /x"},
+	{"^/x(?:/)?$", "/x", "GET /x"},
+	{"^/x[/]?$", "/x", "GET /x"},
+	{`^/x\/y\/.*?$`, "/x/y/", "GET /x/y/z"},
+	{"^/x(?:/.*)?$", "/x/", "GET /x/y"},
+	{"^/x(/.+)?$", "/x/", "GET /x/y"},
+	{`^/users/[^\/]+?/cards$`, "/users/{id}/cards", "GET /users/7/cards"},
+	{"/files/.*?page=1", "/files/", "GET /files/a"},
+	{"^/Products(1)$", "/Products(1)", "GET /Products(1)"},
+	{"^/x(/y)?$", noTranslation, ""},
+	{"^/x/(y)/z$", noTranslation, ""},
+	{"^/x/(?:y)$", noTranslation, ""},
+	{`^/x(\.json)?$`, noTranslation, ""},
+	{"^/x/+$", noTranslation, ""},
+	{`/^\/x$/`, noTranslation, ""},
 	{"^/x", "/x/", "GET /x/y"},
 	{"^/x/", "/x/", "GET /x/y"},
 	{`^/x\.json$`, "/x.json", "GET /x.json"},
@@ -158,7 +182,7 @@ func TestListOfUnusualMethods(t *testing.T) {
 // A corrected pattern needs no further correction.
 func TestWhatIsRightIsRight(t *testing.T) {
 	for _, tt := range elsewhere {
-		if strings.HasPrefix(tt.right, "the whole name") {
+		if strings.HasPrefix(tt.right, "the whole name") || tt.right == noTranslation {
 			continue
 		}
 		s := parse(t, tierOf(fmt.Sprintf("route_pattern: %q", tt.right)))

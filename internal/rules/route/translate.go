@@ -35,7 +35,8 @@ func Translate(text string) *Translation {
 	}
 	before, path := splitForeign(trimmed)
 	f, apart := &Translation{Problem: foreignSyntax, Exact: true}, strings.HasSuffix(before, " ")
-	before, path, open := unanchor(before, path)
+	anchored := strings.HasSuffix(before, "^") || strings.HasPrefix(path, "/^")
+	before, path, open := unanchor(before, usualSpelling(path))
 	method, ok := f.method(before, apart)
 	if !ok {
 		return spaceBehind(text)
@@ -48,8 +49,17 @@ func Translate(text string) *Translation {
 	if text == strings.TrimRight(text, " ") && strings.Join(strings.Fields(text), " ") == f.Pattern {
 		return nil
 	}
+	if anchored && leftoverSyntax.MatchString(path) {
+		return &Translation{Problem: "is a regular expression, which patterns do not support", Pattern: noTranslation}
+	}
 	return f
 }
+
+// leftoverSyntax matches what remains of a regular expression that has no translation, such as the
+// group in /api(/v1)?. Brackets inside a segment, as in /Products(1), may be part of the path.
+var leftoverSyntax = regexp.MustCompile(`/[(+^]|\([/.]|/\{\d*,?\d+\}`)
+
+const noTranslation = "a rule for each path, or a prefix that ends in /"
 
 // translateName checks a pattern without a path. It may be the name of a route that is not HTTP,
 // but some names are probably mistakes.
@@ -92,11 +102,26 @@ var matchers = map[string]bool{"location": true, "path_beg": true, "prefix": tru
 
 // allBelow matches the ends of regular expressions that also match everything below a path,
 // such as those of a Kubernetes Ingress.
-var allBelow = regexp.MustCompile(`(?:/?\(/\|\$\)|/?\(\$\|/\))(?:\(?\.\*\)?)?$|\(/\.\*\)\??$|([^/])\(\.\*\)$`)
+var allBelow = regexp.MustCompile(`(?:/?\(/\|\$\)|/?\(\$\|/\))(?:\(?\.\*\)?)?$|\(/\.\*\)\??$|\(/\.\+\)\?$|([^/])\(\.\*\)$`)
 
 // anyEnding matches a literal last segment that is followed by .* or .+, as in /api.*. It does not
 // match /login\..*, which requires a dot and therefore means a format suffix.
 var anyEnding = regexp.MustCompile(`(/(?:[\w.~-]|\\\.)*[\w~-])\.[*+]$`)
+
+// Regular expressions have several spellings for the same thing.
+var (
+	plainSyntax   = strings.NewReplacer(`\/`, "/", "[/]", "/", "(?:", "(")
+	optionalSlash = strings.NewReplacer("(/)?", "/?", "(/?)", "/?")
+	lazyRepeat    = regexp.MustCompile(`((?:[.\]]|\\[dw])[*+])\?($|[$/()\\])`) // not the ? of a query
+)
+
+// usualSpelling rewrites a regular expression in the spelling that the rest of this file expects.
+// For example, /api.*?(\/)? becomes /api.*/?.
+func usualSpelling(path string) string {
+	path = plainSyntax.Replace(path)
+	path = optionalSlash.Replace(path)
+	return lazyRepeat.ReplaceAllString(path, "${1}${2}")
+}
 
 // unanchor removes the anchors of a regular expression, and the modifiers of an nginx location.
 // open means that the pattern matches every path that begins like this one.
