@@ -21,8 +21,8 @@ func (c *customer) askListed() {
 	for route, reason := range map[string]limit.Reason{"closed": limit.Blocked, "free": limit.NoReason} {
 		req.Route = route
 		h, v, err := m.Reserve(c.fleet.t.Context(), req)
-		if !m.answers() {
-			return // the node was killed or has left since it was picked, so its answer means nothing
+		if err != nil && !m.answers() {
+			return // the node was killed or has left since it was picked
 		}
 		if err != nil || h != nil || v.Reason != reason || v.Allowed != (reason == limit.NoReason) {
 			c.errorf("a request for the route %s got %+v, hold %v, error %v", route, v, h, err)
