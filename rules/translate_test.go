@@ -15,7 +15,7 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-const noTranslation = "a rule for each path, or a prefix that ends in /"
+const noTranslation = "each path as a pattern of its own, or a prefix that ends in /"
 
 // elsewhere lists patterns in the syntax of other gateways and frameworks: how to write them here,
 // and a route that the rule must match before its file is corrected (none if the meaning is not
@@ -84,13 +84,21 @@ var elsewhere = []struct{ pattern, right, route string }{
 	{"^/x(/.+)?$", "/x/", "GET /x/y"},
 	{`^/users/[^\/]+?/cards$`, "/users/{id}/cards", "GET /users/7/cards"},
 	{"/files/.*?page=1", "/files/", "GET /files/a"},
-	{"^/Products(1)$", "/Products(1)", "GET /Products(1)"},
+	{`^/x[\/]?$`, "/x", "GET /x"},
+	{`^/x\/*$`, "/x", "GET /x"},
+	{"^/$", "/{$}", "GET /"},
+	{"^/?$", "/{$}", "GET /"},
+	{`^/\/?$`, "/{$}", "GET /"},
+	{"/^x/*", "/^x/", "GET /^x/y"},
+	{"^/Products(1)$", noTranslation, "GET /Products(1)"},
+	{"^/tel/+1555$", noTranslation, "GET /tel/+1555"},
+	{"location ~ /x(/y)?$", noTranslation, ""},
+	{"^/x(s)?$", noTranslation, ""},
 	{"^/x(/y)?$", noTranslation, ""},
 	{"^/x/(y)/z$", noTranslation, ""},
-	{"^/x/(?:y)$", noTranslation, ""},
+	{"^/x(?:/y)?$", noTranslation, ""},
 	{`^/x(\.json)?$`, noTranslation, ""},
 	{"^/x/+$", noTranslation, ""},
-	{`/^\/x$/`, noTranslation, ""},
 	{"^/x", "/x/", "GET /x/y"},
 	{"^/x/", "/x/", "GET /x/y"},
 	{`^/x\.json$`, "/x.json", "GET /x.json"},
@@ -163,6 +171,11 @@ func TestPatternsOfOthers(t *testing.T) {
 		_, err = ParseClientBody("c", []byte(`{"rules":[`+rule+`]}`))
 		checkRefused(t, err, "; write "+tt.right)
 	}
+}
+
+// A file from an earlier release may have overrides of a rule whose pattern has no translation.
+func TestOverrideOfUntranslatedPattern(t *testing.T) {
+	parse(t, tierOf(`route_pattern: "^/api(/v1)?$"`)+"\nclients: {c: {tier: default, overrides: {r0: {limit: 5}}}}")
 }
 
 // Version 0.4.0 accepts a list that includes an unusual method, so it only gets a warning.

@@ -12,7 +12,19 @@ import (
 type Translation struct {
 	Problem string // what is wrong, to follow the pattern in a message
 	Pattern string // the pattern in our syntax
-	Exact   bool   // Pattern matches exactly what the author means
+	Exact   bool   // Pattern matches exactly what the author means, unless it is unfinished
+
+	// unfinished means that Pattern has parts of a regular expression as literal text. A node still
+	// applies it, because they may really be part of a path, as in ^/Products(1)$.
+	unfinished bool
+}
+
+// Advice returns what the author should write instead.
+func (f *Translation) Advice() string {
+	if f.unfinished {
+		return "each path as a pattern of its own, or a prefix that ends in /"
+	}
+	return f.Pattern
 }
 
 const foreignSyntax = "is not valid pattern syntax in ringlimit"
@@ -35,7 +47,7 @@ func Translate(text string) *Translation {
 	}
 	before, path := splitForeign(trimmed)
 	f, apart := &Translation{Problem: foreignSyntax, Exact: true}, strings.HasSuffix(before, " ")
-	anchored := strings.HasSuffix(before, "^") || strings.HasPrefix(path, "/^")
+	isRegexp := strings.ContainsAny(before, "^~") || strings.HasSuffix(path, "$")
 	before, path, open := unanchor(before, usualSpelling(path))
 	method, ok := f.method(before, apart)
 	if !ok {
@@ -49,17 +61,15 @@ func Translate(text string) *Translation {
 	if text == strings.TrimRight(text, " ") && strings.Join(strings.Fields(text), " ") == f.Pattern {
 		return nil
 	}
-	if anchored && leftoverSyntax.MatchString(path) {
-		return &Translation{Problem: "is a regular expression, which patterns do not support", Pattern: noTranslation}
+	if isRegexp && leftoverSyntax.MatchString(path) {
+		f.Problem, f.unfinished = "is a regular expression, which patterns do not support", true
 	}
 	return f
 }
 
 // leftoverSyntax matches what remains of a regular expression that has no translation, such as the
-// group in /api(/v1)?. Brackets inside a segment, as in /Products(1), may be part of the path.
-var leftoverSyntax = regexp.MustCompile(`/[(+^]|\([/.]|/\{\d*,?\d+\}`)
-
-const noTranslation = "a rule for each path, or a prefix that ends in /"
+// group in /api(/v1)?.
+var leftoverSyntax = regexp.MustCompile(`[(+]|\{\d*,\d*\}`)
 
 // translateName checks a pattern without a path. It may be the name of a route that is not HTTP,
 // but some names are probably mistakes.
@@ -110,9 +120,11 @@ var anyEnding = regexp.MustCompile(`(/(?:[\w.~-]|\\\.)*[\w~-])\.[*+]$`)
 
 // Regular expressions have several spellings for the same thing.
 var (
-	plainSyntax   = strings.NewReplacer(`\/`, "/", "[/]", "/", "(?:", "(")
+	plainSyntax   = strings.NewReplacer(`\/*`, "/?", "[/]*", "/?", `\/`, "/", "[/]", "/", `[\/]`, "/", "(?:/", "(/", `(?:\/`, "(/")
 	optionalSlash = strings.NewReplacer("(/)?", "/?", "(/?)", "/?")
-	lazyRepeat    = regexp.MustCompile(`((?:[.\]]|\\[dw])[*+])\?($|[$/()\\])`) // not the ? of a query
+
+	// lazyRepeat matches .*? and the like, but not the start of a query, as in /files/.*?page=1.
+	lazyRepeat = regexp.MustCompile(`((?:[.\]]|\\[dw])[*+])\?($|[$/()\\])`)
 )
 
 // usualSpelling rewrites a regular expression in the spelling that the rest of this file expects.
@@ -148,6 +160,9 @@ func unanchor(before, path string) (_, _ string, open bool) {
 	}
 	if p := allBelow.ReplaceAllString(path, "$1"); p != path {
 		path, open = cmp.Or(p, "/"), true
+	}
+	if closed && !open && (path == "/" || path == "/?") {
+		path = "/{$}" // a lone slash would match every path
 	}
 	if open || closed {
 		path = anyEnding.ReplaceAllString(path, "${1}*") // ^/api.* means the same as /api*
