@@ -411,6 +411,7 @@ func (c *customer) settleUnsureHolds() {
 func (c *customer) settleAgain(e *ledgerEntry) {
 	for range 5 {
 		m := c.pick(c.settlingHosts())
+		c.fleet.awaitContact(m, e.holder)
 		_, err := c.api.settle(m, e.id, e.cost)
 		e.what += fmt.Sprintf("; again by %s at %v: %v", m.Name(), time.Since(c.fleet.start), err)
 		if err == nil || errors.Is(err, limit.ErrNoHold) {

@@ -189,6 +189,19 @@ func (f *fleet) awaitOwners(owners int, nodes ...*fleetMember) {
 	}
 }
 
+// awaitContact waits until a node no longer takes a running peer for dead. After a partition, that can be a second
+// later than gossip agrees. Until then, the node answers that the peer's holds do not exist.
+func (f *fleet) awaitContact(m, peer *fleetMember) {
+	deadline := time.Now().Add(3 * time.Second)
+	for peer.answers() && m.driver.Life(m.clock.Now(), membership.NodeID(peer.Name())).Gone {
+		if time.Now().After(deadline) {
+			f.t.Errorf("%s still takes %s for dead", m.Name(), peer.Name())
+			return
+		}
+		time.Sleep(50 * time.Millisecond)
+	}
+}
+
 // kill ends processes without warning. A later process on the same host gets a copy of the data directory as it was
 // at that moment.
 func (f *fleet) kill(hosts ...int) {
