@@ -45,7 +45,7 @@ func (g *Group) AddForeign(text, where string) Foreign {
 		if p, conflict := g.meant.Add(t.Pattern, where); conflict == "" {
 			f.Pattern, f.Effect = p, "until you change it, it is read as that pattern"
 			if t.unfinished {
-				f.Effect = "until you change it, it is read as the literal path " + t.Pattern
+				f.Effect = "until you change it, it is read literally, as " + t.Pattern
 			}
 			return f
 		}

@@ -139,9 +139,8 @@ func usualSpelling(path string) string {
 // open means that the pattern matches every path that begins like this one.
 func unanchor(before, path string) (_, _ string, open bool) {
 	before = strings.TrimRight(before, " ")
-	if b, ok := strings.CutSuffix(before, "^"); ok {
-		before, open = strings.TrimRight(b, " "), true
-	}
+	before, anchored := strings.CutSuffix(before, "^")
+	before, open = strings.TrimRight(before, " "), anchored
 	exact := false
 	for _, modifier := range []string{"^~", "~*", "~", "="} {
 		if b, ok := strings.CutSuffix(before, modifier); ok {
@@ -152,6 +151,7 @@ func unanchor(before, path string) (_, _ string, open bool) {
 	}
 	if begins, ok := matchers[strings.ToLower(before)]; ok {
 		before, path, open = "", strings.TrimRight(path, " {"), begins && !exact
+		exact = !open
 	}
 	path, closed := strings.CutSuffix(path, "$")
 	open = open && !closed
@@ -161,7 +161,8 @@ func unanchor(before, path string) (_, _ string, open bool) {
 	if p := allBelow.ReplaceAllString(path, "$1"); p != path {
 		path, open = cmp.Or(p, "/"), true
 	}
-	if closed && !open && (path == "/" || path == "/?") {
+	whole := !open && (exact || anchored && closed)
+	if whole && (path == "/" || path == "/?") {
 		path = "/{$}" // a lone slash would match every path
 	}
 	if open || closed {
