@@ -87,14 +87,13 @@ func (o Options) readRules(log *slog.Logger) (*rulefile.File, *rules.Set, error)
 		set, err := rules.Parse("examples/rules.yaml", []byte(examples.Rules))
 		return nil, set, err
 	}
-	file, set, err := nodeconfig.OpenRules(settings.Default(), rulefile.Source{Name: o.Rules, IgnoreRegions: true}, log)
+	file, set, err := nodeconfig.OpenRules(settings.Default(), rulefile.Source{Name: o.Rules}, log)
 	if err != nil {
 		return nil, nil, err
 	}
-	for _, warning := range rulefile.Omissions(set) { // other warnings could be about the ignored regions
-		log.Warn(warning)
-	}
-	return file, set, nil
+	rulefile.LogWarnings(set, log) // first, because each global rule seems to be a mistake without the regions
+	file.IgnoreRegions = true
+	return file, rulefile.WithoutRegions(set), nil
 }
 
 // settings returns the settings of node n.

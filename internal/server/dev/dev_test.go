@@ -4,6 +4,9 @@ import (
 	"context"
 	"log/slog"
 	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -54,6 +57,24 @@ func TestDevBelievesGateways(t *testing.T) {
 	}
 	if again := remaining("203.0.113.9"); again == first {
 		t.Errorf("%q left, and %q afterwards", first, again)
+	}
+}
+
+// A rule that limits nobody must not go unnoticed while its author tries it.
+func TestDevWarnsOfPatterns(t *testing.T) {
+	const file = `tiers: {default: [{name: a, route_pattern: "^/api/(v1|v2)$", algorithm: token_bucket, limit: 1, window: 1s}]}`
+	o := Options{Rules: filepath.Join(t.TempDir(), "rules.yaml")}
+	err := os.WriteFile(o.Rules, []byte(file), 0o600)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var log strings.Builder
+	_, _, err = o.readRules(slog.New(slog.NewTextHandler(&log, nil)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(log.String(), "route_pattern") || !strings.Contains(log.String(), "the rule is ignored") {
+		t.Errorf("the log has no warning about the pattern:\n%s", &log)
 	}
 }
 

@@ -153,10 +153,19 @@ func (s Source) parse(text *content) (*rules.Set, error) {
 		return rules.ParseDomains(text.files, s.Folder.Merge)
 	}
 	set, err := rules.Parse(s.Name, text.files[0].Data)
-	if err == nil && s.IgnoreRegions && set.Regions() != nil {
-		set, _ = set.WithLenient(map[rules.EntityName][]byte{{Kind: rules.RegionsEntity, Name: rules.RegionList}: nil})
+	if err == nil && s.IgnoreRegions {
+		set = WithoutRegions(set)
 	}
 	return set, err
+}
+
+// WithoutRegions returns the set without its list of regions.
+func WithoutRegions(set *rules.Set) *rules.Set {
+	if set.Regions() == nil {
+		return set
+	}
+	set, _ = set.WithLenient(map[rules.EntityName][]byte{{Kind: rules.RegionsEntity, Name: rules.RegionList}: nil})
+	return set
 }
 
 func (c *content) sum() watch.Sum {

@@ -11,11 +11,11 @@ const unlistedKeysWarning = `the tier "default" is missing or empty, so a key th
 
 // Warnings returns the warnings of the set, and those that apply only if the set is all that a cluster has.
 func Warnings(set *rules.Set) []string {
-	return append(set.Warnings(), Omissions(set)...)
+	return append(set.Warnings(), omissions(set)...)
 }
 
-// Omissions returns the warnings about what a complete rule file lacks.
-func Omissions(set *rules.Set) []string {
+// omissions returns the warnings about what a complete rule file lacks.
+func omissions(set *rules.Set) []string {
 	if !hasDefaultRules(set) && hasTiersOrClients(set) {
 		return []string{unlistedKeysWarning}
 	}
