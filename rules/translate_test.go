@@ -88,6 +88,7 @@ var elsewhere = []struct{ pattern, right, route string }{
 	{`^/x\/*$`, "/x", "GET /x"},
 	{"location = /", "/{$}", "GET /"},
 	{"Exact /", "/{$}", "GET /"},
+	{"path ~ ^/", "/", "GET /x"},
 	{"location /", "/", "GET /x"},
 	{"^/$", "/{$}", "GET /"},
 	{"^/?$", "/{$}", "GET /"},

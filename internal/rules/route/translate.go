@@ -150,8 +150,8 @@ func unanchor(before, path string) (_, _ string, open bool) {
 		}
 	}
 	if begins, ok := matchers[strings.ToLower(before)]; ok {
+		exact = exact || !begins && !open
 		before, path, open = "", strings.TrimRight(path, " {"), begins && !exact
-		exact = !open
 	}
 	path, closed := strings.CutSuffix(path, "$")
 	open = open && !closed
