@@ -15,8 +15,6 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-const noTranslation = "each path as a pattern of its own, or a prefix that ends in /"
-
 // elsewhere lists patterns in the syntax of other gateways and frameworks: how to write them here,
 // and a route that the rule must match before its file is corrected (none if the meaning is not
 // certain).
@@ -41,11 +39,6 @@ var elsewhere = []struct{ pattern, right, route string }{
 	{"^/api.*(/.*)?$", "/api/", ""},
 	{"^/api.*(/|$)", "/api/", ""},
 	{"^/api.+", "/api/", ""},
-	{`^/api.*\/?$`, "/api/", ""},
-	{"^/api.*(/)?$", "/api/", ""},
-	{"^/api.+?$", "/api/", ""},
-	{"^/api.*?$", "/api/", ""},
-	{"^/api.*?", "/api/", ""},
 	{"^/v1.0.*", "/v1.0/", ""},
 	{`^/v1\.0.*`, "/v1.0/", ""},
 	{"/users/:id", "/users/{id}", "GET /users/7"},
@@ -74,35 +67,6 @@ var elsewhere = []struct{ pattern, right, route string }{
 	{"/a/**/b", "/a/{id}/b", ""},
 	{"^/x$", "/x", "GET /x"},
 	{"^/x/?$", "/x", "GET /x"},
-	{`^/x\/?$`, "/x", "GET /x"},
-	{"^/x(/)?$", "/x", "GET /x"},
-	{"^/x(/?)$", "/x", "GET /x"},
-	{"^/x(?:/)?$", "/x", "GET /x"},
-	{"^/x[/]?$", "/x", "GET /x"},
-	{`^/x\/y\/.*?$`, "/x/y/", "GET /x/y/z"},
-	{"^/x(?:/.*)?$", "/x/", "GET /x/y"},
-	{"^/x(/.+)?$", "/x/", "GET /x/y"},
-	{`^/users/[^\/]+?/cards$`, "/users/{id}/cards", "GET /users/7/cards"},
-	{"/files/.*?page=1", "/files/", "GET /files/a"},
-	{`^/x[\/]?$`, "/x", "GET /x"},
-	{`^/x\/*$`, "/x", "GET /x"},
-	{"location = /", "/{$}", "GET /"},
-	{"Exact /", "/{$}", "GET /"},
-	{"path ~ ^/", "/", "GET /x"},
-	{"location /", "/", "GET /x"},
-	{"^/$", "/{$}", "GET /"},
-	{"^/?$", "/{$}", "GET /"},
-	{`^/\/?$`, "/{$}", "GET /"},
-	{"/^x/*", "/^x/", "GET /^x/y"},
-	{"^/Products(1)$", noTranslation, "GET /Products(1)"},
-	{"^/tel/+1555$", noTranslation, "GET /tel/+1555"},
-	{"location ~ /x(/y)?$", noTranslation, ""},
-	{"^/x(s)?$", noTranslation, ""},
-	{"^/x(/y)?$", noTranslation, ""},
-	{"^/x/(y)/z$", noTranslation, ""},
-	{"^/x(?:/y)?$", noTranslation, ""},
-	{`^/x(\.json)?$`, noTranslation, ""},
-	{"^/x/+$", noTranslation, ""},
 	{"^/x", "/x/", "GET /x/y"},
 	{"^/x/", "/x/", "GET /x/y"},
 	{`^/x\.json$`, "/x.json", "GET /x.json"},
@@ -177,9 +141,24 @@ func TestPatternsOfOthers(t *testing.T) {
 	}
 }
 
-// A file from an earlier release may have overrides of a rule whose pattern has no translation.
-func TestOverrideOfUntranslatedPattern(t *testing.T) {
-	parse(t, tierOf(`route_pattern: "^/api(/v1)?$"`)+"\nclients: {c: {tier: default, overrides: {r0: {limit: 5}}}}")
+// Version 0.5.0 applies the named rule of each file. A different translation could drop that rule,
+// and its override would then keep the node from starting.
+func TestTranslationsKeepReleasedFilesWorking(t *testing.T) {
+	for _, tt := range []struct{ first, second, rule, route string }{
+		{"^/$", "POST /", "r0", "GET /"},
+		{"location = /", "POST /", "r0", "GET /"},
+		{"^/users/$", "POST /users/", "r0", "GET /users/"},
+		{`^/api/login\/?$`, "POST ^/api/", "r1", "POST /api/orders"},
+		{"^/tel/+1555$", "/other", "r0", "GET /tel/+1555"},
+	} {
+		file := tierOf(fmt.Sprintf("route_pattern: %q", tt.first), fmt.Sprintf("route_pattern: %q", tt.second))
+		file += fmt.Sprintf("\nclients: {c: {tier: default, overrides: {%s: {limit: 5}}}}", tt.rule)
+		s := parse(t, file)
+		got := ruleName(match(t, s, limit.Request{Route: tt.route}))
+		if got != "default/"+tt.rule {
+			t.Errorf("with %s and %s, %s gets the rule %q, want %s", tt.first, tt.second, tt.route, got, tt.rule)
+		}
+	}
 }
 
 // Version 0.4.0 accepts a list that includes an unusual method, so it only gets a warning.
@@ -199,7 +178,7 @@ func TestListOfUnusualMethods(t *testing.T) {
 // A corrected pattern needs no further correction.
 func TestWhatIsRightIsRight(t *testing.T) {
 	for _, tt := range elsewhere {
-		if strings.HasPrefix(tt.right, "the whole name") || tt.right == noTranslation {
+		if strings.HasPrefix(tt.right, "the whole name") {
 			continue
 		}
 		s := parse(t, tierOf(fmt.Sprintf("route_pattern: %q", tt.right)))

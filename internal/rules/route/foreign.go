@@ -44,9 +44,6 @@ func (g *Group) AddForeign(text, where string) Foreign {
 	if t.Exact {
 		if p, conflict := g.meant.Add(t.Pattern, where); conflict == "" {
 			f.Pattern, f.Effect = p, "until you change it, it is read as that pattern"
-			if t.unfinished {
-				f.Effect = "until you change it, it is read literally, as " + t.Pattern
-			}
 			return f
 		}
 	}

@@ -12,19 +12,7 @@ import (
 type Translation struct {
 	Problem string // what is wrong, to follow the pattern in a message
 	Pattern string // the pattern in our syntax
-	Exact   bool   // Pattern matches exactly what the author means, unless it is unfinished
-
-	// unfinished means that Pattern has parts of a regular expression as literal text. A node still
-	// applies it, because they may really be part of a path, as in ^/Products(1)$.
-	unfinished bool
-}
-
-// Advice returns what the author should write instead.
-func (f *Translation) Advice() string {
-	if f.unfinished {
-		return "each path as a pattern of its own, or a prefix that ends in /"
-	}
-	return f.Pattern
+	Exact   bool   // Pattern matches exactly what the author means
 }
 
 const foreignSyntax = "is not valid pattern syntax in ringlimit"
@@ -40,6 +28,9 @@ func isAnyMethod(s string) bool {
 
 // Translate translates a pattern from the syntax of a framework or another gateway. It
 // returns nil for a pattern in our syntax, and for one that no known syntax explains.
+//
+// Nodes apply exact translations, so a release must not add or change any. The new pattern could
+// conflict with another rule of an existing file, and one of the two rules would be dropped.
 func Translate(text string) *Translation {
 	trimmed := withoutVersion(strings.TrimSpace(text))
 	if !strings.Contains(trimmed, "/") {
@@ -47,8 +38,7 @@ func Translate(text string) *Translation {
 	}
 	before, path := splitForeign(trimmed)
 	f, apart := &Translation{Problem: foreignSyntax, Exact: true}, strings.HasSuffix(before, " ")
-	isRegexp := strings.ContainsAny(before, "^~") || strings.HasSuffix(path, "$")
-	before, path, open := unanchor(before, usualSpelling(path))
+	before, path, open := unanchor(before, path)
 	method, ok := f.method(before, apart)
 	if !ok {
 		return spaceBehind(text)
@@ -61,15 +51,8 @@ func Translate(text string) *Translation {
 	if text == strings.TrimRight(text, " ") && strings.Join(strings.Fields(text), " ") == f.Pattern {
 		return nil
 	}
-	if isRegexp && leftoverSyntax.MatchString(path) {
-		f.Problem, f.unfinished = "is a regular expression, which patterns do not support", true
-	}
 	return f
 }
-
-// leftoverSyntax matches what remains of a regular expression that has no translation, such as the
-// group in /api(/v1)?.
-var leftoverSyntax = regexp.MustCompile(`[(+]|\{\d*,\d*\}`)
 
 // translateName checks a pattern without a path. It may be the name of a route that is not HTTP,
 // but some names are probably mistakes.
@@ -112,35 +95,19 @@ var matchers = map[string]bool{"location": true, "path_beg": true, "prefix": tru
 
 // allBelow matches the ends of regular expressions that also match everything below a path,
 // such as those of a Kubernetes Ingress.
-var allBelow = regexp.MustCompile(`(?:/?\(/\|\$\)|/?\(\$\|/\))(?:\(?\.\*\)?)?$|\(/\.\*\)\??$|\(/\.\+\)\?$|([^/])\(\.\*\)$`)
+var allBelow = regexp.MustCompile(`(?:/?\(/\|\$\)|/?\(\$\|/\))(?:\(?\.\*\)?)?$|\(/\.\*\)\??$|([^/])\(\.\*\)$`)
 
 // anyEnding matches a literal last segment that is followed by .* or .+, as in /api.*. It does not
 // match /login\..*, which requires a dot and therefore means a format suffix.
 var anyEnding = regexp.MustCompile(`(/(?:[\w.~-]|\\\.)*[\w~-])\.[*+]$`)
 
-// Regular expressions have several spellings for the same thing.
-var (
-	plainSyntax   = strings.NewReplacer(`\/*`, "/?", "[/]*", "/?", `\/`, "/", "[/]", "/", `[\/]`, "/", "(?:/", "(/", `(?:\/`, "(/")
-	optionalSlash = strings.NewReplacer("(/)?", "/?", "(/?)", "/?")
-
-	// lazyRepeat matches .*? and the like, but not the start of a query, as in /files/.*?page=1.
-	lazyRepeat = regexp.MustCompile(`((?:[.\]]|\\[dw])[*+])\?($|[$/()\\])`)
-)
-
-// usualSpelling rewrites a regular expression in the spelling that the rest of this file expects.
-// For example, /api.*?(\/)? becomes /api.*/?.
-func usualSpelling(path string) string {
-	path = plainSyntax.Replace(path)
-	path = optionalSlash.Replace(path)
-	return lazyRepeat.ReplaceAllString(path, "${1}${2}")
-}
-
 // unanchor removes the anchors of a regular expression, and the modifiers of an nginx location.
 // open means that the pattern matches every path that begins like this one.
 func unanchor(before, path string) (_, _ string, open bool) {
 	before = strings.TrimRight(before, " ")
-	before, anchored := strings.CutSuffix(before, "^")
-	before, open = strings.TrimRight(before, " "), anchored
+	if b, ok := strings.CutSuffix(before, "^"); ok {
+		before, open = strings.TrimRight(b, " "), true
+	}
 	exact := false
 	for _, modifier := range []string{"^~", "~*", "~", "="} {
 		if b, ok := strings.CutSuffix(before, modifier); ok {
@@ -150,7 +117,6 @@ func unanchor(before, path string) (_, _ string, open bool) {
 		}
 	}
 	if begins, ok := matchers[strings.ToLower(before)]; ok {
-		exact = exact || !begins && !open
 		before, path, open = "", strings.TrimRight(path, " {"), begins && !exact
 	}
 	path, closed := strings.CutSuffix(path, "$")
@@ -160,10 +126,6 @@ func unanchor(before, path string) (_, _ string, open bool) {
 	}
 	if p := allBelow.ReplaceAllString(path, "$1"); p != path {
 		path, open = cmp.Or(p, "/"), true
-	}
-	whole := !open && (exact || anchored && closed)
-	if whole && (path == "/" || path == "/?") {
-		path = "/{$}" // a lone slash would match every path
 	}
 	if open || closed {
 		path = anyEnding.ReplaceAllString(path, "${1}*") // ^/api.* means the same as /api*
