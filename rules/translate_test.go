@@ -67,6 +67,19 @@ var elsewhere = []struct{ pattern, right, route string }{
 	{"/a/**/b", "/a/{id}/b", ""},
 	{"^/x$", "/x", "GET /x"},
 	{"^/x/?$", "/x", "GET /x"},
+	{"^/$", "/{$}", "GET /"},
+	{"^/?$", "/{$}", "GET /"},
+	{"^/x/$", "/x/{$}", "GET /x/"},
+	{`POST ^/x/(?P<pk>\d+)/$`, "POST /x/{pk}/{$}", ""},
+	{"location = /", "/{$}", "GET /"},
+	{"location = /x/ {", "/x/{$}", "GET /x/"},
+	{"Exact /x/", "/x/{$}", "GET /x/"},
+	{"location /", "/", "GET /x"},
+	{"path ~ ^/", "/", "GET /x"},
+	{"^/(login|signup)$", noTranslation, ""},
+	{"^/(login|signup)/$", noTranslation, ""},
+	{"^/x(/y)?$", noTranslation, ""},
+	{`^/x\/?$`, noTranslation, ""},
 	{"^/x", "/x/", "GET /x/y"},
 	{"^/x/", "/x/", "GET /x/y"},
 	{`^/x\.json$`, "/x.json", "GET /x.json"},
@@ -115,6 +128,16 @@ var elsewhere = []struct{ pattern, right, route string }{
 	{"**", "*", "job"},
 	{"charge.*", "the whole name, or * for every request", ""},
 	{"job ", "job", "job"},
+}
+
+const noTranslation = "a pattern for each path, or a prefix that ends in /"
+
+func TestWarningNamesThePatternThatApplies(t *testing.T) {
+	const want = "; write /users/{$}; until you change it, it is read as /users/"
+	warnings := parse(t, tierOf(`route_pattern: "^/users/$"`)).Warnings()
+	if len(warnings) != 1 || !strings.HasSuffix(warnings[0], want) {
+		t.Errorf("the warnings are %q, want one that ends in %q", warnings, want)
+	}
 }
 
 func TestPatternsOfOthers(t *testing.T) {
@@ -178,7 +201,7 @@ func TestListOfUnusualMethods(t *testing.T) {
 // A corrected pattern needs no further correction.
 func TestWhatIsRightIsRight(t *testing.T) {
 	for _, tt := range elsewhere {
-		if strings.HasPrefix(tt.right, "the whole name") {
+		if strings.HasPrefix(tt.right, "the whole name") || tt.right == noTranslation {
 			continue
 		}
 		s := parse(t, tierOf(fmt.Sprintf("route_pattern: %q", tt.right)))

@@ -44,6 +44,9 @@ func (g *Group) AddForeign(text, where string) Foreign {
 	if t.Exact {
 		if p, conflict := g.meant.Add(t.Pattern, where); conflict == "" {
 			f.Pattern, f.Effect = p, "until you change it, it is read as that pattern"
+			if t.Advice() != t.Pattern {
+				f.Effect = "until you change it, it is read as " + t.Pattern
+			}
 			return f
 		}
 	}

@@ -12,8 +12,16 @@ import (
 type Translation struct {
 	Problem string // what is wrong, to follow the pattern in a message
 	Pattern string // the pattern in our syntax
-	Exact   bool   // Pattern matches exactly what the author means
+	Exact   bool   // nodes apply Pattern in place of the original
+
+	advice string // what to write, if Pattern is not what the author means
 }
+
+// Advice returns what the author should write instead.
+func (f *Translation) Advice() string { return cmp.Or(f.advice, f.Pattern) }
+
+// noTranslation is the advice if we cannot tell which pattern the author means.
+const noTranslation = "a pattern for each path, or a prefix that ends in /"
 
 const foreignSyntax = "is not valid pattern syntax in ringlimit"
 
@@ -51,8 +59,18 @@ func Translate(text string) *Translation {
 	if text == strings.TrimRight(text, " ") && strings.Join(strings.Fields(text), " ") == f.Pattern {
 		return nil
 	}
+	switch {
+	case strings.Contains(path, "("): // a group remains, as in ^/api(/v1)?$
+		f.advice = noTranslation
+	case f.advice == "" && strings.HasSuffix(path, "/") && exactWithSlash.MatchString(trimmed):
+		f.advice = f.Pattern + "{$}" // a final slash would also match every path below
+	}
 	return f
 }
+
+// exactWithSlash matches a pattern for a single path that ends in a slash, such as ^/users/$
+// or "location = /".
+var exactWithSlash = regexp.MustCompile(`/\$$|\^/\?\$$|^(?i:(?:location *)?=|exact|path) *(?:/\S*)?/[ {]*$`)
 
 // translateName checks a pattern without a path. It may be the name of a route that is not HTTP,
 // but some names are probably mistakes.
@@ -222,6 +240,9 @@ func (f *Translation) segment(s string, last bool, names *[]string) string {
 		return strings.TrimRight(s, "*") + "/"
 	case unclear.MatchString(s):
 		f.Problem, f.Exact = "has a kind of wildcard that patterns do not support", false
+		if strings.ContainsAny(s, `|\(`) { // in place of (login|signup), a wildcard would match every page
+			f.advice = noTranslation
+		}
 		return wildcard(nil, names)
 	}
 	return s

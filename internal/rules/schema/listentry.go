@@ -169,7 +169,7 @@ func (r *reader) readListRoute(ed *entityDraft, v *document.Value, path string) 
 		return
 	}
 	if foreign := route.Translate(text); foreign != nil {
-		r.report(v.At, path, "%.200q %s; write %s", text, foreign.Problem, foreign.Pattern)
+		r.report(v.At, path, "%.200q %s; write %s", text, foreign.Problem, foreign.Advice())
 		return
 	}
 	p, problem := route.NewPatternSet().Add(text, "")

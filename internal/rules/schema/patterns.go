@@ -51,7 +51,7 @@ func (ed *entityDraft) readPatterns() {
 func (ed *entityDraft) readForeign(d *ruleDraft, patterns *route.Group) route.Pattern {
 	at := d.at["route_pattern"]
 	f := patterns.AddForeign(d.RoutePattern, d.where(at, d.path))
-	problem := d.problem(at, document.Join(d.path, "route_pattern"), "%.200q %s; write %s", d.RoutePattern, f.Translation.Problem, f.Translation.Pattern)
+	problem := d.problem(at, document.Join(d.path, "route_pattern"), "%.200q %s; write %s", d.RoutePattern, f.Translation.Problem, f.Translation.Advice())
 	ed.ForeignPatterns = append(ed.ForeignPatterns, ForeignPattern{problem, f.Effect})
 	d.RoutePattern = f.Stored
 	return f.Pattern
@@ -110,7 +110,7 @@ func (r *reader) readCostPattern(m document.Member, path string, others *route.P
 		return route.Pattern{}
 	}
 	if foreign := route.Translate(m.Key); foreign != nil {
-		r.report(m.At, path, "%.200q %s; write %s", m.Key, foreign.Problem, foreign.Pattern)
+		r.report(m.At, path, "%.200q %s; write %s", m.Key, foreign.Problem, foreign.Advice())
 		return route.Pattern{}
 	}
 	p, problem := others.Add(m.Key, r.where(m.At, path))
