@@ -73,6 +73,7 @@ var elsewhere = []struct{ pattern, right, route string }{
 	{`POST ^/x/(?P<pk>\d+)/$`, "POST /x/{pk}/{$}", ""},
 	{"location = /", "/{$}", "GET /"},
 	{"location = /x/ {", "/x/{$}", "GET /x/"},
+	{"location ~ ^/x/$ {", "/x/{$}", "GET /x/"},
 	{"Exact /x/", "/x/{$}", "GET /x/"},
 	{"location /", "/", "GET /x"},
 	{"path ~ ^/", "/", "GET /x"},
@@ -130,7 +131,7 @@ var elsewhere = []struct{ pattern, right, route string }{
 	{"job ", "job", "job"},
 }
 
-const noTranslation = "a pattern for each path, or a prefix that ends in /"
+const noTranslation = "a pattern for each path, with {id} for any one segment or a final / for every path below"
 
 func TestWarningNamesThePatternThatApplies(t *testing.T) {
 	const want = "; write /users/{$}; until you change it, it is read as /users/"

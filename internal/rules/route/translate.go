@@ -21,7 +21,7 @@ type Translation struct {
 func (f *Translation) Advice() string { return cmp.Or(f.advice, f.Pattern) }
 
 // noTranslation is the advice if we cannot tell which pattern the author means.
-const noTranslation = "a pattern for each path, or a prefix that ends in /"
+const noTranslation = "a pattern for each path, with {id} for any one segment or a final / for every path below"
 
 const foreignSyntax = "is not valid pattern syntax in ringlimit"
 
@@ -70,7 +70,7 @@ func Translate(text string) *Translation {
 
 // exactWithSlash matches a pattern for a single path that ends in a slash, such as ^/users/$
 // or "location = /".
-var exactWithSlash = regexp.MustCompile(`/\$$|\^/\?\$$|^(?i:(?:location *)?=|exact|path) *(?:/\S*)?/[ {]*$`)
+var exactWithSlash = regexp.MustCompile(`(?:/\$|\^/\?\$|^(?i:(?:location *)?=|exact|path) *(?:/\S*)?/)[ {]*$`)
 
 // translateName checks a pattern without a path. It may be the name of a route that is not HTTP,
 // but some names are probably mistakes.
