@@ -60,13 +60,17 @@ func Translate(text string) *Translation {
 		return nil
 	}
 	switch {
-	case strings.Contains(path, "("): // a group remains, as in ^/api(/v1)?$
+	case strings.Contains(path, "(") && mayHaveGroup.MatchString(trimmed):
 		f.advice = noTranslation
 	case f.advice == "" && strings.HasSuffix(path, "/") && exactWithSlash.MatchString(trimmed):
 		f.advice = f.Pattern + "{$}" // a final slash would also match every path below
 	}
 	return f
 }
+
+// mayHaveGroup matches a pattern whose parentheses may not be part of the path, such as /(api)/.* or
+// /users/:id/edit(.:format). It does not match /Products(1)/:id.
+var mayHaveGroup = regexp.MustCompile(`^[^/]*[~^]|[/.]\(|\([^)]*[/:.]|\)\?|\$$`)
 
 // exactWithSlash matches a pattern for a single path that ends in a slash, such as ^/users/$
 // or "location = /".
@@ -117,7 +121,7 @@ var allBelow = regexp.MustCompile(`(?:/?\(/\|\$\)|/?\(\$\|/\))(?:\(?\.\*\)?)?$|\
 
 // anyEnding matches a literal last segment that is followed by .* or .+, as in /api.*. It does not
 // match /login\..*, which requires a dot and therefore means a format suffix.
-var anyEnding = regexp.MustCompile(`(/(?:[\w.~-]|\\\.)*[\w~-])\.[*+]$`)
+var anyEnding = regexp.MustCompile(`(/(?:[\w.~-]|\\\.)*[\w~-])\.[*+]\??$`)
 
 // unanchor removes the anchors of a regular expression, and the modifiers of an nginx location.
 // open means that the pattern matches every path that begins like this one.
@@ -237,11 +241,15 @@ func (f *Translation) segment(s string, last bool, names *[]string) string {
 		return anySuffix.FindStringSubmatch(s)[1] + formatSuffix
 	case last && strings.Trim(s, "*") != "" && !unclear.MatchString(strings.TrimRight(s, "*")) && strings.HasSuffix(s, "*"):
 		f.Problem, f.Exact = "has a wildcard inside a segment, which patterns do not support", false
+		if strings.HasSuffix(s, ".*") { // in v1.0.*, the dot is not the end of a prefix
+			f.advice = noTranslation
+		}
 		return strings.TrimRight(s, "*") + "/"
 	case unclear.MatchString(s):
 		f.Problem, f.Exact = "has a kind of wildcard that patterns do not support", false
-		if strings.ContainsAny(s, `|\(`) { // in place of (login|signup), a wildcard would match every page
-			f.advice = noTranslation
+		parameter := strings.ContainsAny(s[:1], ":<[") // such as :user-id
+		if last && !parameter || strings.ContainsAny(s, `|\(`) {
+			f.advice = noTranslation // in place of *.php or (login|signup), a wildcard would match every page
 		}
 		return wildcard(nil, names)
 	}
