@@ -32,6 +32,13 @@ func newMachine() *machine {
 	return &machine{out: make(chan []byte), closed: make(chan struct{}), began: time.Now()}
 }
 
+// send sends a frame and waits until the switch has handled the frame. Each machine has its own reader, so
+// without the wait, a later frame of another machine could reach the fabric first.
+func (m *machine) send(frame []byte) {
+	m.out <- frame
+	synctest.Wait()
+}
+
 func (m *machine) Read(b []byte) (int, error) {
 	select {
 	case frame, ok := <-m.out:
@@ -76,7 +83,7 @@ func plugged(t *testing.T) (*Switch, []*machine) {
 		if n := s.Plug(m); n != i {
 			t.Errorf("port %d, want %d", n, i)
 		}
-		m.out <- makeFrame(mac(i), mac(i), noIP, 0) // to itself: nobody gets it
+		m.send(makeFrame(mac(i), mac(i), noIP, 0)) // to itself: nobody gets it
 	}
 	return s, all
 }
@@ -86,14 +93,14 @@ func TestSwitch(t *testing.T) {
 		s, all := plugged(t)
 		s.Set(0, 2, Link{Delay: time.Second})
 		s.Set(1, 2, Link{Delay: 40 * time.Millisecond})
-		all[0].out <- makeFrame(mac(2), mac(0), 1, 1)
-		all[0].out <- makeFrame(everybody, mac(0), noIP, 2)
-		all[1].out <- makeFrame(mac(2), mac(1), datagram, 3) // the writer sleeps for a second by now
-		all[2].out <- makeFrame(mac(0), mac(2), datagram, 4)
+		all[0].send(makeFrame(mac(2), mac(0), 1, 1))
+		all[0].send(makeFrame(everybody, mac(0), noIP, 2))
+		all[1].send(makeFrame(mac(2), mac(1), datagram, 3)) // the writer sleeps for a second by now
+		all[2].send(makeFrame(mac(0), mac(2), datagram, 4))
 		time.Sleep(500 * time.Millisecond)
 		s.Clear()
-		all[0].out <- makeFrame(mac(2), mac(0), 1, 5) // in 1's connection: not before it
-		all[0].out <- makeFrame(mac(2), mac(0), datagram, 6)
+		all[0].send(makeFrame(mac(2), mac(0), 1, 5)) // in 1's connection: not before it
+		all[0].send(makeFrame(mac(2), mac(0), datagram, 6))
 		time.Sleep(time.Minute)
 		all[0].expect(t, "4 at 0s")
 		all[1].expect(t, "2 at 0s")
@@ -112,7 +119,7 @@ func TestClose(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		s, all := plugged(t)
 		s.Set(0, 1, Link{Delay: 40 * time.Millisecond})
-		all[0].out <- makeFrame(mac(1), mac(0), datagram, 1)
+		all[0].send(makeFrame(mac(1), mac(0), datagram, 1))
 		time.Sleep(39 * time.Millisecond)
 		if err := s.Close(); err != nil {
 			t.Error(err)
@@ -127,11 +134,9 @@ func TestRefused(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		s, all := plugged(t)
 		all[1].bad = errors.New("is down")
-		all[0].out <- makeFrame(mac(1), mac(0), datagram, 1)
-		synctest.Wait()
+		all[0].send(makeFrame(mac(1), mac(0), datagram, 1))
 		all[1].bad = nil
-		all[0].out <- makeFrame(mac(1), mac(0), datagram, 2)
-		synctest.Wait()
+		all[0].send(makeFrame(mac(1), mac(0), datagram, 2))
 		all[1].expect(t, "2 at 0s")
 		if got, want := s.Stats(), (Stats{In: 5, Out: 1, Lost: 1}); got != want {
 			t.Errorf("counted %+v, want %+v", got, want)
