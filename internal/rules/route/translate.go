@@ -60,17 +60,13 @@ func Translate(text string) *Translation {
 		return nil
 	}
 	switch {
-	case strings.Contains(path, "(") && mayHaveGroup.MatchString(trimmed):
+	case strings.ContainsAny(path, "( "): // a group or other syntax may be left, as in /(api)/.*
 		f.advice = noTranslation
 	case f.advice == "" && strings.HasSuffix(path, "/") && exactWithSlash.MatchString(trimmed):
 		f.advice = f.Pattern + "{$}" // a final slash would also match every path below
 	}
 	return f
 }
-
-// mayHaveGroup matches a pattern whose parentheses may not be part of the path, such as /(api)/.* or
-// /users/:id/edit(.:format). It does not match /Products(1)/:id.
-var mayHaveGroup = regexp.MustCompile(`^[^/]*[~^]|[/.]\(|\([^)]*[/:.]|\)\?|\$$`)
 
 // exactWithSlash matches a pattern for a single path that ends in a slash, such as ^/users/$
 // or "location = /".
@@ -179,6 +175,7 @@ func (f *Translation) path(path string) string {
 	if i := indexOutside(path, "?#"); i >= 0 {
 		if query := path[i+1:]; query != "" && !strings.Contains(query, "=") { // colou?r
 			f.Problem, f.Exact = "has a query or an optional character, which patterns do not support", false
+			f.advice = noTranslation
 		}
 		path = path[:i]
 	}
@@ -247,10 +244,7 @@ func (f *Translation) segment(s string, last bool, names *[]string) string {
 		return strings.TrimRight(s, "*") + "/"
 	case unclear.MatchString(s):
 		f.Problem, f.Exact = "has a kind of wildcard that patterns do not support", false
-		parameter := strings.ContainsAny(s[:1], ":<[") // such as :user-id
-		if last && !parameter || strings.ContainsAny(s, `|\(`) {
-			f.advice = noTranslation // in place of *.php or (login|signup), a wildcard would match every page
-		}
+		f.advice = noTranslation // in place of *.php or (login|signup), a wildcard would match every page
 		return wildcard(nil, names)
 	}
 	return s
