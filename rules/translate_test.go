@@ -97,6 +97,8 @@ var elsewhere = []struct{ pattern, right, route string }{
 	{"^/[Ll]ogin$", noTranslation, ""},
 	{`^/.*?\.php$`, noTranslation, ""},
 	{"^/users/.*?/posts$", noTranslation, ""},
+	{`^/.*?\.php\?id=1`, noTranslation, ""},
+	{"^/.+?id=", noTranslation, ""},
 	{"/api(v1)/.*", noTranslation, "GET /api(v1)/x"},
 	{"~ ^/x/$ {", noTranslation, ""},
 	{`^/v1\.0\..*`, noTranslation, ""},

@@ -173,11 +173,16 @@ func (f *Translation) method(before string, apart bool) (method string, ok bool)
 // path translates a path segment by segment.
 func (f *Translation) path(path string) string {
 	if i := indexOutside(path, "?#"); i >= 0 {
-		if query := path[i+1:]; query != "" && !strings.Contains(query, "=") { // colou?r
+		query := path[i+1:]
+		path = path[:i]
+		switch {
+		case query == "":
+		case !strings.Contains(query, "="): // colou?r
 			f.Problem, f.Exact = "has a query or an optional character, which patterns do not support", false
 			f.advice = noTranslation
+		case strings.HasSuffix(path, "*") || strings.HasSuffix(path, "+"): // a lazy wildcard, as in /.*?id=1
+			f.advice = noTranslation
 		}
-		path = path[:i]
 	}
 	var segments, names []string
 	for rest, more := path[1:], true; more; {
