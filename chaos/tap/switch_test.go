@@ -32,8 +32,8 @@ func newMachine() *machine {
 	return &machine{out: make(chan []byte), closed: make(chan struct{}), began: time.Now()}
 }
 
-// send sends a frame and waits until the switch has handled the frame. Each machine has its own reader, so
-// without the wait, a later frame of another machine could reach the fabric first.
+// send sends a frame and waits until the switch has handled it. Each machine has its own reader, so
+// without the wait, a later frame from another machine could reach the fabric first.
 func (m *machine) send(frame []byte) {
 	m.out <- frame
 	synctest.Wait()

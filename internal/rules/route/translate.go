@@ -60,7 +60,7 @@ func Translate(text string) *Translation {
 		return nil
 	}
 	switch {
-	case strings.ContainsAny(path, "( "): // a group or other syntax may be left, as in /(api)/.*
+	case strings.ContainsAny(path, "( "): // the path may still contain foreign syntax, as in /(api)/.*
 		f.advice = noTranslation
 	case f.advice == "" && strings.HasSuffix(path, "/") && exactWithSlash.MatchString(trimmed):
 		f.advice = f.Pattern + "{$}" // a final slash would also match every path below
@@ -172,18 +172,7 @@ func (f *Translation) method(before string, apart bool) (method string, ok bool)
 
 // path translates a path segment by segment.
 func (f *Translation) path(path string) string {
-	if i := indexOutside(path, "?#"); i >= 0 {
-		query := path[i+1:]
-		path = path[:i]
-		switch {
-		case query == "":
-		case !strings.Contains(query, "="): // colou?r
-			f.Problem, f.Exact = "has a query or an optional character, which patterns do not support", false
-			f.advice = noTranslation
-		case strings.HasSuffix(path, "*") || strings.HasSuffix(path, "+"): // a lazy wildcard, as in /.*?id=1
-			f.advice = noTranslation
-		}
-	}
+	path = f.cutQuery(path)
 	var segments, names []string
 	for rest, more := path[1:], true; more; {
 		segment := rest
@@ -195,6 +184,27 @@ func (f *Translation) path(path string) string {
 		segments = append(segments, f.segment(segment, !more, &names))
 	}
 	return "/" + strings.Join(segments, "/")
+}
+
+// cutQuery removes the query or fragment from a path. In a regular expression, a question mark has
+// other meanings, and then the text before it is not the path that the author means.
+func (f *Translation) cutQuery(path string) string {
+	i := indexOutside(path, "?#")
+	if i < 0 {
+		return path
+	}
+	path, query := path[:i], path[i+1:]
+	if query == "" {
+		return path
+	}
+	if !strings.Contains(query, "=") { // an optional character, as in /colou?r
+		f.Problem, f.Exact = "has a query or an optional character, which patterns do not support", false
+		f.advice = noTranslation
+	}
+	if strings.HasSuffix(path, "*") || strings.HasSuffix(path, "+") { // a lazy wildcard, as in /.*?id=1
+		f.advice = noTranslation
+	}
+	return path
 }
 
 // indexOutside returns the index of the first of some characters that is not in brackets.
@@ -249,7 +259,7 @@ func (f *Translation) segment(s string, last bool, names *[]string) string {
 		return strings.TrimRight(s, "*") + "/"
 	case unclear.MatchString(s):
 		f.Problem, f.Exact = "has a kind of wildcard that patterns do not support", false
-		f.advice = noTranslation // in place of *.php or (login|signup), a wildcard would match every page
+		f.advice = noTranslation // replacing *.php or (login|signup) with {id} would match every page
 		return wildcard(nil, names)
 	}
 	return s
