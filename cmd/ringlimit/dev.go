@@ -28,7 +28,7 @@ To change the rules, edit the rule file or use any node's admin API.`,
 		Args:    exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c.queueOutput()
-			log, err := c.logger(slog.LevelWarn)
+			log, err := c.logger(devLogLevel{stopping: cmd.Context().Done()})
 			if err != nil {
 				return err
 			}
@@ -57,6 +57,22 @@ To change the rules, edit the rule file or use any node's admin API.`,
 	settings.AcceptSpellings(f)
 	c.addLogFormat(cmd)
 	return cmd
+}
+
+// devLogLevel shows warnings until the cluster is told to stop, and only errors after that. All nodes stop at once, so
+// each node would otherwise warn that it has lost its peers.
+type devLogLevel struct {
+	stopping <-chan struct{}
+}
+
+// Level implements [slog.Leveler].
+func (l devLogLevel) Level() slog.Level {
+	select {
+	case <-l.stopping:
+		return slog.LevelError
+	default:
+		return slog.LevelWarn
+	}
 }
 
 const maxDevNodes = 50

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -34,5 +35,26 @@ func TestColdStop(t *testing.T) {
 	t.Logf("three nodes stopped in %v", took)
 	if took > settings.Default().DrainTimeout/3 {
 		t.Errorf("the nodes wait for each other: %v\n%s", took, &stderr)
+	}
+}
+
+// The warnings of nodes that stop together are not shown, but earlier warnings and all errors are.
+func TestDevStopsQuietly(t *testing.T) {
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	var stderr strings.Builder
+	c := &command{stderr: &stderr, logFormat: "text"}
+	log, err := c.logger(devLogLevel{stopping: ctx.Done()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	log.Warn("early warning")
+	stop()
+	log.Warn("late warning")
+	log.Error("late error")
+	for message, want := range map[string]bool{"early warning": true, "late warning": false, "late error": true} {
+		if got := strings.Contains(stderr.String(), message); got != want {
+			t.Errorf("%s: logged is %t, want %t", message, got, want)
+		}
 	}
 }

@@ -196,7 +196,7 @@ func asksForDetailedExit(args []string) bool {
 }
 
 // logger returns a logger that writes to stderr, so that stdout only has results.
-func (c *command) logger(level slog.Level) (*slog.Logger, error) {
+func (c *command) logger(level slog.Leveler) (*slog.Logger, error) {
 	options := &slog.HandlerOptions{Level: level}
 	switch c.logFormat {
 	case "text":
