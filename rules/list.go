@@ -13,6 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
 	"github.com/ringlimit/ringlimit/internal/rules/listtable"
+	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
@@ -325,8 +326,22 @@ func (s *Set) listWarnings() (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("%s: client: %q matches only a key with exactly that text; "+
 				"to match requests from that network, write ip in place of client", kind, network))
 		}
+		for _, warning := range s.list(kind).routeWarnings() {
+			warnings = append(warnings, fmt.Sprintf("%s: route: %s", kind, warning))
+		}
 	}
 	return append(warnings, s.lockoutWarnings()...)
+}
+
+// routeWarnings returns one warning for each route of the list that is probably a mistake, in sorted order.
+func (l *list) routeWarnings() (warnings []string) {
+	for name := range l.entries.Keys() { // the table has no routes
+		if warning := route.Warning(l.entries.Get(name).Route); warning != "" {
+			warnings = append(warnings, warning)
+		}
+	}
+	slices.Sort(warnings)
+	return slices.Compact(warnings)
 }
 
 // firstNetworkAsClient returns the first client, in sorted order, that is written like a network, a

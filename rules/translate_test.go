@@ -209,18 +209,29 @@ func TestTranslationsKeepReleasedFilesWorking(t *testing.T) {
 	}
 }
 
-// Version 0.4.0 accepts a list that includes an unusual method, so it only gets a warning.
-func TestListOfUnusualMethods(t *testing.T) {
-	for _, field := range []string{`route_pattern: "GET|PURGE /x"`, `route_pattern: "| /x"`, `costs: {"GET|PURGE /x": 5}`} {
-		s := parse(t, tierOf(field))
-		if w := s.Warnings(); len(w) != 1 || !strings.Contains(w[0], "matches no request") {
-			t.Errorf("%s: warnings %q", field, w)
-		}
-		if err := s.Check(); err != nil {
-			t.Errorf("%s is refused: %v", field, err)
+// Released versions accept these mistakes wherever a pattern can stand, so they only get a warning.
+func TestValidPatternsThatAreMistakes(t *testing.T) {
+	for pattern, want := range map[string]string{
+		"GET|PURGE /x":          "matches no request",
+		"| /x":                  "matches no request",
+		"/login(.:format)":      "write {.format} in place of (.:format)",
+		"POST /a%20b(.:format)": `"POST /a%20b(.:format)" is taken as a literal path`,
+	} {
+		for _, file := range []string{
+			tierOf(fmt.Sprintf("route_pattern: %q", pattern)),
+			tierOf(fmt.Sprintf("costs: {%q: 5}", pattern)),
+			fmt.Sprintf("exempt: [{route: %q}]", pattern),
+			fmt.Sprintf("blocked: [{client: a, route: %[1]q}, {client: b, route: %[1]q}]", pattern),
+		} {
+			s := parse(t, file)
+			if w := s.Warnings(); len(w) != 1 || !strings.Contains(w[0], want) {
+				t.Errorf("%s: warnings %q, want one with %q", file, w, want)
+			}
+			if err := s.Check(); err != nil {
+				t.Errorf("%s is refused: %v", file, err)
+			}
 		}
 	}
-	parse(t, `exempt: [{route: "GET|PURGE /x"}]`)
 }
 
 // A corrected pattern needs no further correction.

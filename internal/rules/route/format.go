@@ -9,6 +9,9 @@ import (
 // ServeMux refuses this syntax, so it cannot change the meaning of a pattern of an earlier release.
 const formatSuffix = "{.format}"
 
+// railsFormatSuffix is how `rails routes` prints a format suffix. It has no special meaning in a pattern.
+const railsFormatSuffix = "(.:format)"
+
 // HasFormatSuffix reports whether a pattern ends in {.format}.
 func HasFormatSuffix(pattern string) bool { return strings.HasSuffix(pattern, formatSuffix) }
 

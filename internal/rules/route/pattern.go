@@ -108,9 +108,17 @@ func splitPattern(text string) Pattern {
 	return p
 }
 
-// HasMethodList reports whether the method looks like a list, as in "GET|PURGE /x". A bar is valid in the name
-// of a method, so the pattern is accepted, but no real request matches it.
-func (p Pattern) HasMethodList() bool { return strings.Contains(p.method, "|") }
+// Warning explains why a valid pattern, such as "GET|PURGE /x", does not match the requests that it is meant for.
+// It returns "" for other patterns. Released versions accept these mistakes everywhere, so they cannot be refused.
+func Warning(pattern string) string {
+	switch {
+	case strings.Contains(splitPattern(pattern).method, "|"): // a bar is valid in the name of a method
+		return fmt.Sprintf("%.200q matches no request; a pattern can have one method, or none to match all methods", pattern)
+	case strings.HasSuffix(pattern, railsFormatSuffix):
+		return fmt.Sprintf("%.200q is taken as a literal path; write %s in place of %s", pattern, formatSuffix, railsFormatSuffix)
+	}
+	return ""
+}
 
 // ToLower returns the pattern for paths that are lower-cased too.
 func (p Pattern) ToLower() Pattern {

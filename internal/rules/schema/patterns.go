@@ -62,16 +62,15 @@ func (ed *entityDraft) dropUnreadable() {
 	ed.rules = slices.DeleteFunc(ed.rules, func(d *ruleDraft) bool { return d.Pattern.Kind == route.Dropped })
 }
 
-// warnOfMethodLists warns of patterns such as "GET|PURGE /x", in the rule and in its costs. It does not refuse
-// them, because released versions accept them everywhere.
-func (d *ruleDraft) warnOfMethodLists() {
-	const warning = "%.200q matches no request; a pattern can have one method, or none to match all methods"
-	if d.Pattern.HasMethodList() && route.Translate(d.RoutePattern) == nil { // a translation has its own warning
-		d.warn(d.at["route_pattern"], document.Join(d.path, "route_pattern"), warning, d.RoutePattern)
+// warnOfPatterns warns of valid patterns that are probably mistakes, in the rule and in its costs.
+func (d *ruleDraft) warnOfPatterns() {
+	warning := route.Warning(d.RoutePattern)
+	if warning != "" && route.Translate(d.RoutePattern) == nil { // a translation has its own warning
+		d.warn(d.at["route_pattern"], document.Join(d.path, "route_pattern"), "%s", warning)
 	}
 	for _, c := range d.Costs {
-		if c.Pattern.HasMethodList() {
-			d.warn(c.at, document.Join(d.path, "costs"), warning, c.Text)
+		if warning := route.Warning(c.Text); warning != "" {
+			d.warn(c.at, document.Join(d.path, "costs"), "%s", warning)
 		}
 	}
 }

@@ -174,7 +174,7 @@ func (ed *entityDraft) warnOfRules() {
 	for _, d := range ed.rules {
 		d.warnOfSmallCounter()
 		d.warnOfHighCosts()
-		d.warnOfMethodLists()
+		d.warnOfPatterns()
 		for _, other := range ed.rules {
 			if why := d.whyWithoutEffect(other); why != "" {
 				d.warn(d.start, d.path, "%s", why)
