@@ -13,8 +13,9 @@ type costTable struct {
 	paths    route.Tree[limit.Weight]
 	byName   map[string]limit.Weight
 	anyRoute limit.Weight
-	hasPaths bool   // see selectsPaths
-	key      string // equal for equal costs
+	hasPaths bool     // see selectsPaths
+	key      string   // equal for equal costs
+	patterns []string // as written
 }
 
 // compileCosts returns nil for a rule without costs.
@@ -26,6 +27,7 @@ func compileCosts(costs []schema.RouteCost) *costTable {
 	weights := make(map[string]limit.Weight, len(costs))
 	for _, c := range costs {
 		weights[c.Text] = c.Weight
+		t.patterns = append(t.patterns, c.Text)
 		switch c.Pattern.Kind {
 		case route.AnyRoute:
 			t.anyRoute = c.Weight

@@ -326,22 +326,21 @@ func (s *Set) listWarnings() (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("%s: client: %q matches only a key with exactly that text; "+
 				"to match requests from that network, write ip in place of client", kind, network))
 		}
-		for _, warning := range s.list(kind).routeWarnings() {
+		for _, warning := range route.Warnings(s.list(kind).routePatterns()) {
 			warnings = append(warnings, fmt.Sprintf("%s: route: %s", kind, warning))
 		}
 	}
 	return append(warnings, s.lockoutWarnings()...)
 }
 
-// routeWarnings returns one warning for each route of the list that is probably a mistake, in sorted order.
-func (l *list) routeWarnings() (warnings []string) {
+// routePatterns returns the routes of the entries, in no particular order.
+func (l *list) routePatterns() (patterns []string) {
 	for name := range l.entries.Keys() { // the table has no routes
-		if warning := route.Warning(l.entries.Get(name).Route); warning != "" {
-			warnings = append(warnings, warning)
+		if pattern := l.entries.Get(name).Route; pattern != "" {
+			patterns = append(patterns, pattern)
 		}
 	}
-	slices.Sort(warnings)
-	return slices.Compact(warnings)
+	return patterns
 }
 
 // firstNetworkAsClient returns the first client, in sorted order, that is written like a network, a

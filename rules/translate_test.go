@@ -215,7 +215,10 @@ func TestValidPatternsThatAreMistakes(t *testing.T) {
 		"GET|PURGE /x":          "matches no request",
 		"| /x":                  "matches no request",
 		"/login(.:format)":      "write {.format} in place of (.:format)",
-		"POST /a%20b(.:format)": `"POST /a%20b(.:format)" is taken as a literal path`,
+		"POST /a%20b(.:format)": `"POST /a%20b(.:format)" is taken literally`,
+		"/a/(.:format)":         "matches only a route that ends in the text (.:format)",
+		"/feed.xml(.:format)":   "matches only a route that ends in the text (.:format)",
+		"login(.:format)":       "matches only a route that ends in the text (.:format)",
 	} {
 		for _, file := range []string{
 			tierOf(fmt.Sprintf("route_pattern: %q", pattern)),
@@ -226,6 +229,11 @@ func TestValidPatternsThatAreMistakes(t *testing.T) {
 			s := parse(t, file)
 			if w := s.Warnings(); len(w) != 1 || !strings.Contains(w[0], want) {
 				t.Errorf("%s: warnings %q, want one with %q", file, w, want)
+			}
+			for name := range s.Entities() {
+				if w := s.WarningsAbout(name); len(w) != 1 || !strings.Contains(w[0], want) {
+					t.Errorf("%s: warnings about %s: %q, want one with %q", file, name, w, want)
+				}
 			}
 			if err := s.Check(); err != nil {
 				t.Errorf("%s is refused: %v", file, err)

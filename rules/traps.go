@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
@@ -21,11 +22,32 @@ const (
 // WarningsAbout returns the [Set.Warnings] about a tier or client that switches off other rules, or that has
 // overrides, counters or bans that do not work as intended. The warnings about a tier include the warnings
 // about its clients. For a client, the Set needs only that client, its tier and the default tier.
+// It also warns of route patterns that are valid but probably mistakes, including the route of a list entry.
 func (s *Set) WarningsAbout(name EntityName) []string {
 	e := s.get(name)
-	switch {
-	case !e.exists():
+	if !e.exists() {
 		return nil
+	}
+	return append(e.patternWarnings(), s.entityTraps(name, e)...)
+}
+
+// patternWarnings returns a warning for each of the entity's route patterns that is probably a mistake.
+func (e entity) patternWarnings() []string {
+	var patterns []string
+	if e.listed != nil {
+		patterns = append(patterns, e.listed.Route)
+	}
+	for _, r := range e.rules {
+		patterns = append(patterns, r.pattern)
+		if r.costs != nil {
+			patterns = append(patterns, r.costs.patterns...)
+		}
+	}
+	return route.Warnings(patterns)
+}
+
+func (s *Set) entityTraps(name EntityName, e entity) []string {
+	switch {
 	case name.Kind == ClientEntity:
 		only := func(yield func(string, entity) bool) { yield(name.Name, e) }
 		describe := s.clientTraps

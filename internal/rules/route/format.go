@@ -15,6 +15,18 @@ const railsFormatSuffix = "(.:format)"
 // HasFormatSuffix reports whether a pattern ends in {.format}.
 func HasFormatSuffix(pattern string) bool { return strings.HasSuffix(pattern, formatSuffix) }
 
+// railsFormatWarning returns the warning about a pattern that ends in (.:format). It suggests {.format} only where
+// that is valid. For example, {.format} cannot follow a slash.
+func railsFormatWarning(pattern string) string {
+	warning := fmt.Sprintf("%.200q is taken literally", pattern)
+	corrected := strings.TrimSuffix(pattern, railsFormatSuffix) + formatSuffix
+	_, problem := NewPatternSet().Add(corrected, "")
+	if problem != "" {
+		return warning + ", so it matches only a route that ends in the text " + railsFormatSuffix
+	}
+	return fmt.Sprintf("%s; write %s in place of %s", warning, formatSuffix, railsFormatSuffix)
+}
+
 // withoutFormat returns a path segment up to its first dot.
 func withoutFormat(segment string) string {
 	name, _, _ := strings.Cut(segment, ".")

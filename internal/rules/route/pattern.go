@@ -110,14 +110,28 @@ func splitPattern(text string) Pattern {
 
 // Warning explains why a valid pattern, such as "GET|PURGE /x", does not match the requests that it is meant for.
 // It returns "" for other patterns. Released versions accept these mistakes everywhere, so they cannot be refused.
-func Warning(pattern string) string {
+func Warning(pattern string) (warning string) {
 	switch {
 	case strings.Contains(splitPattern(pattern).method, "|"): // a bar is valid in the name of a method
-		return fmt.Sprintf("%.200q matches no request; a pattern can have one method, or none to match all methods", pattern)
+		warning = fmt.Sprintf("%.200q matches no request; a pattern can have one method, or none to match all methods", pattern)
 	case strings.HasSuffix(pattern, railsFormatSuffix):
-		return fmt.Sprintf("%.200q is taken as a literal path; write %s in place of %s", pattern, formatSuffix, railsFormatSuffix)
+		warning = railsFormatWarning(pattern)
 	}
-	return ""
+	if warning != "" && Translate(pattern) != nil { // a translation has its own warning
+		return ""
+	}
+	return warning
+}
+
+// Warnings returns the [Warning] about each pattern that has one, sorted and without duplicates.
+func Warnings(patterns []string) (warnings []string) {
+	for _, pattern := range patterns {
+		if warning := Warning(pattern); warning != "" {
+			warnings = append(warnings, warning)
+		}
+	}
+	slices.Sort(warnings)
+	return slices.Compact(warnings)
 }
 
 // ToLower returns the pattern for paths that are lower-cased too.

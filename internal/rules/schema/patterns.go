@@ -64,8 +64,7 @@ func (ed *entityDraft) dropUnreadable() {
 
 // warnOfPatterns warns of valid patterns that are probably mistakes, in the rule and in its costs.
 func (d *ruleDraft) warnOfPatterns() {
-	warning := route.Warning(d.RoutePattern)
-	if warning != "" && route.Translate(d.RoutePattern) == nil { // a translation has its own warning
+	if warning := route.Warning(d.RoutePattern); warning != "" {
 		d.warn(d.at["route_pattern"], document.Join(d.path, "route_pattern"), "%s", warning)
 	}
 	for _, c := range d.Costs {
