@@ -216,9 +216,9 @@ func TestValidPatternsThatAreMistakes(t *testing.T) {
 		"| /x":                  "matches no request",
 		"/login(.:format)":      "write {.format} in place of (.:format)",
 		"POST /a%20b(.:format)": `"POST /a%20b(.:format)" is taken literally`,
-		"/a/(.:format)":         "matches only a route that ends in the text (.:format)",
-		"/feed.xml(.:format)":   "matches only a route that ends in the text (.:format)",
-		"login(.:format)":       "matches only a route that ends in the text (.:format)",
+		"/a/(.:format)":         "write a pattern for each path",
+		"/feed.xml(.:format)":   "write a pattern for each path",
+		"login(.:format)":       "write a pattern for each path",
 	} {
 		for _, file := range []string{
 			tierOf(fmt.Sprintf("route_pattern: %q", pattern)),
@@ -239,6 +239,18 @@ func TestValidPatternsThatAreMistakes(t *testing.T) {
 				t.Errorf("%s is refused: %v", file, err)
 			}
 		}
+	}
+}
+
+func TestPatternWarningsAreBounded(t *testing.T) {
+	var costs []string
+	for i := range 100 {
+		costs = append(costs, fmt.Sprintf(`"/page%d(.:format)": 1`, i))
+	}
+	s := parse(t, tierOf("costs: {"+strings.Join(costs, ", ")+"}"))
+	w := s.WarningsAbout(tierName("default"))
+	if len(w) != 11 || !strings.HasSuffix(w[10], "not shown: 90") {
+		t.Errorf("got %q, want ten warnings and a count of the rest", w)
 	}
 }
 

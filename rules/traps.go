@@ -28,10 +28,10 @@ func (s *Set) WarningsAbout(name EntityName) []string {
 	if !e.exists() {
 		return nil
 	}
-	return append(e.patternWarnings(), s.entityTraps(name, e)...)
+	return append(s.entityTraps(name, e), e.patternWarnings()...)
 }
 
-// patternWarnings returns a warning for each of the entity's route patterns that is probably a mistake.
+// patternWarnings warns of the entity's route patterns that are probably mistakes.
 func (e entity) patternWarnings() []string {
 	var patterns []string
 	if e.listed != nil {

@@ -22,7 +22,7 @@ func railsFormatWarning(pattern string) string {
 	corrected := strings.TrimSuffix(pattern, railsFormatSuffix) + formatSuffix
 	_, problem := NewPatternSet().Add(corrected, "")
 	if problem != "" {
-		return warning + ", so it matches only a route that ends in the text " + railsFormatSuffix
+		return fmt.Sprintf("%s; %s does not stand for a suffix, so write a pattern for each path", warning, railsFormatSuffix)
 	}
 	return fmt.Sprintf("%s; write %s in place of %s", warning, formatSuffix, railsFormatSuffix)
 }

@@ -123,7 +123,11 @@ func Warning(pattern string) (warning string) {
 	return warning
 }
 
-// Warnings returns the [Warning] about each pattern that has one, sorted and without duplicates.
+// maxWarnings keeps a pasted table of routes from flooding the log.
+const maxWarnings = 10
+
+// Warnings returns the [Warning] about each pattern that has one, sorted and without duplicates. After the first
+// ten warnings, it only counts the rest.
 func Warnings(patterns []string) (warnings []string) {
 	for _, pattern := range patterns {
 		if warning := Warning(pattern); warning != "" {
@@ -131,7 +135,11 @@ func Warnings(patterns []string) (warnings []string) {
 		}
 	}
 	slices.Sort(warnings)
-	return slices.Compact(warnings)
+	warnings = slices.Compact(warnings)
+	if more := len(warnings) - maxWarnings; more > 0 {
+		return append(warnings[:maxWarnings], fmt.Sprintf("more warnings about route patterns are not shown: %d", more))
+	}
+	return warnings
 }
 
 // ToLower returns the pattern for paths that are lower-cased too.
