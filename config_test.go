@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/leakcheck"
 	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/internal/testkit/leakcheck"
 	"github.com/ringlimit/ringlimit/rules"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"google.golang.org/grpc/test/bufconn"
 
-	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 	"github.com/ringlimit/ringlimit/membership/gossip/memnet"
 	"github.com/ringlimit/ringlimit/ring"

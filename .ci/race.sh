@@ -99,9 +99,9 @@ concurrent_packages() {
   done
 }
 
-# race_packages prints the packages that the race step runs whole. internal/doctest and internal/typecheck only look
+# race_packages prints the packages that the race step runs whole. The packages doctest and typecheck only look
 # concurrent, because they run the go command.
 race_packages() {
-  local left_out="internal/doctest internal/typecheck $simulations ${passive[*]}"
+  local left_out="internal/repocheck/doctest internal/repocheck/typecheck $simulations ${passive[*]}"
   concurrent_packages | grep -vxE "$module/(${left_out// /|})"
 }

@@ -14,8 +14,8 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/ringlimit/ringlimit/chaos/fault"
-	"github.com/ringlimit/ringlimit/internal/base/hosttest"
-	"github.com/ringlimit/ringlimit/internal/longtest"
+	"github.com/ringlimit/ringlimit/internal/testkit/hosttest"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 )
 
 func TestMain(m *testing.M) {

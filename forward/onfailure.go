@@ -7,8 +7,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/base/localonly"
-	"github.com/ringlimit/ringlimit/internal/copies"
 	"github.com/ringlimit/ringlimit/internal/fallback"
+	"github.com/ringlimit/ringlimit/internal/fallback/copies"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/admission"
-	"github.com/ringlimit/ringlimit/internal/bubble"
-	"github.com/ringlimit/ringlimit/internal/copies"
 	"github.com/ringlimit/ringlimit/internal/fallback"
+	"github.com/ringlimit/ringlimit/internal/fallback/copies"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"

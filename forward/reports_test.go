@@ -10,7 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/base/localonly"
-	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"

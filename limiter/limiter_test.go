@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/leakcheck"
+	"github.com/ringlimit/ringlimit/internal/testkit/leakcheck"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 	"github.com/ringlimit/ringlimit/rules"

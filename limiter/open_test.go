@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 var releasedSource = flag.String("released-source", "", "the absolute `path` of the previous release's source")

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 )

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/lease"
-	"github.com/ringlimit/ringlimit/internal/longtest"
-	"github.com/ringlimit/ringlimit/internal/simkit"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
+	"github.com/ringlimit/ringlimit/internal/testkit/simkit"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/borrow"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 	"github.com/ringlimit/ringlimit/rules"

@@ -7,9 +7,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 )
 
 func drawScalar(t *rapid.T) string {

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/leakcheck"
+	"github.com/ringlimit/ringlimit/internal/testkit/leakcheck"
 
 	"github.com/ringlimit/ringlimit/limit"
 )

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 func TestReadVerdict(t *testing.T) {

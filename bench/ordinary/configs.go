@@ -7,7 +7,7 @@ import (
 	"regexp"
 
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // addresses replace those in an example configuration. Without nodes, the gateway has no limiter.

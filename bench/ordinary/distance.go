@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // farHost is the loopback address at which servers are far away. See delayConnections.

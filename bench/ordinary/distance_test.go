@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 func TestDelayedConnectionsLoseNothingAndAreNeverEarly(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"net/http"
 
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // startNginx starts nginx as one process, which does the work of one worker.

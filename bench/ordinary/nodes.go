@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 const nodeCount = 3

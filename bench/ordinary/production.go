@@ -8,7 +8,7 @@ import (
 	"net/http"
 
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // The quotas of the production workload. No client reaches them.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/internal/luabucket"
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // startRedisAlone gives each caller its own connection, and sends one EVALSHA for each check.

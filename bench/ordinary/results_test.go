@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // withCosts returns a side whose rounds took so many microseconds of CPU time per check.

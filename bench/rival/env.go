@@ -10,7 +10,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/bench/profile"
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // Env is where a rival's processes live. Its owner calls Close.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // envoyText has Envoy send each request to a backend that is itself. It takes the port for clients, that of

@@ -9,7 +9,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/profile"
 	routing "github.com/ringlimit/ringlimit/forward"
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // Fleet is real nodes of ringlimit, a process each, as `ringlimit serve` makes them.

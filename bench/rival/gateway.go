@@ -8,7 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/bench/load"
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // gatewayClient sends requests through a gateway, with their key in the path and in X-API-Key.

@@ -6,7 +6,7 @@ import (
 
 	pb "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/bench/load"
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // grpcService is three real nodes asked by unary gRPC; callers take them in turn.

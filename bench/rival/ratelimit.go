@@ -10,7 +10,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/bench/load"
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // reference is Envoy's own rate limit service.

@@ -9,7 +9,7 @@ import (
 	pb "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/bench/baseline"
 	"github.com/ringlimit/ringlimit/bench/load"
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // nodesInside is n nodes of ringlimit in the caller's process, each with every n-th

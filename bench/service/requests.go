@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // A replica is one process of a service, with the connections that a load balancer would keep to it.

@@ -11,7 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/bench/cpu"
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // A side is a running service with one limiter: its replicas, and the servers that they call.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // Await waits until holds finds no fault, and says which it found last when ctx

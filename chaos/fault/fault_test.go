@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/longtest"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 )
 
 // Each edit still finds its place in the source, and what it makes of it compiles.

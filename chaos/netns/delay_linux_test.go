@@ -8,7 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/chaos/cluster"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
-	"github.com/ringlimit/ringlimit/internal/longtest"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 )
 
 // What is sent to and fro takes at least what both ways take; after healing, as

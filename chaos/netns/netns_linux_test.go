@@ -14,7 +14,7 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/holder"
 	"github.com/ringlimit/ringlimit/chaos/process"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
-	"github.com/ringlimit/ringlimit/internal/longtest"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 )
 
 func TestRules(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/cluster"
 	"github.com/ringlimit/ringlimit/chaos/holder"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
-	"github.com/ringlimit/ringlimit/internal/longtest"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 )
 
 // pods makes two pods. The second pod tells each caller on port 80 from which IP address its connection came.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 
 // slowLoad can send 200 checks a second, half of which fail.

@@ -4,7 +4,7 @@
 // client (to call a cluster) and ringlimittest (in tests) instead.
 package process
 
-import "github.com/ringlimit/ringlimit/internal/launch"
+import "github.com/ringlimit/ringlimit/internal/testkit/launch"
 
 type (
 	// Process is a program that was started. It is safe for concurrent use.

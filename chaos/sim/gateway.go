@@ -4,9 +4,9 @@ import (
 	"errors"
 
 	"github.com/ringlimit/ringlimit/hold"
-	"github.com/ringlimit/ringlimit/internal/base/sharers"
-	"github.com/ringlimit/ringlimit/internal/copies"
 	"github.com/ringlimit/ringlimit/internal/fallback"
+	"github.com/ringlimit/ringlimit/internal/fallback/copies"
+	"github.com/ringlimit/ringlimit/internal/fallback/sharers"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"

@@ -3,7 +3,7 @@ package sim
 import (
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/longtest"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 )
 
 // Two clusters whose counters lie at different places become one, and lose no counter. That admits no

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/longtest"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 )
 
 const refundDisk = 500 * ms

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/hold"
-	"github.com/ringlimit/ringlimit/internal/reports"
+	"github.com/ringlimit/ringlimit/internal/fallback/reports"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"

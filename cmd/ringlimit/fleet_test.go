@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/launch"
-	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/internal/server/dev"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 )
 
 // fleet is a cluster of `serve` processes. The ports of node i begin at base + 10·i, like those

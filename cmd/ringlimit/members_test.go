@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 )
 
 // A running node takes a new secret from its folder, and goes on with what it has when the folder is

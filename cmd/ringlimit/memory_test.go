@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 
 // GOMEMLIMIT is not changed, and the log warns if the counters may take more than it leaves.

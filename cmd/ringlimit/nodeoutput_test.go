@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 
 func TestAClosedLogDoesNotKillTheNode(t *testing.T) {

@@ -15,9 +15,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/ringlimit/ringlimit/internal/base/hosttest"
-	"github.com/ringlimit/ringlimit/internal/launch"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
+	"github.com/ringlimit/ringlimit/internal/testkit/hosttest"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile/testca"
 )
 

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile/testca"
 	"github.com/ringlimit/ringlimit/rules"
 )

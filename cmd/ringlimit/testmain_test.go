@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/leakcheck"
+	"github.com/ringlimit/ringlimit/internal/testkit/leakcheck"
 )
 
 // TestMain lets this binary also run as the ringlimit command, so that scripts can start real processes and send them

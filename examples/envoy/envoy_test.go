@@ -20,7 +20,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/chaos/process"
 	"github.com/ringlimit/ringlimit/examples/internal/suite"
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 var real = flag.Bool("real", false, "run the envoy that is on the PATH")

@@ -3,7 +3,7 @@ package envoy
 import (
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile/testca"
 )
 

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 var realProcesses = flag.Bool("real", false, "run the tests with three processes, which take up to a minute")

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/examples/llm/fakemodel"
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 var runSDKs = flag.Bool("sdks", false, "run test_sdks.py; needs envoy and the packages of requirements.txt on the PATH")

@@ -13,7 +13,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/rulesrpc"
-	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/rules/live"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
-	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 
 // anybody is TLS that proves nothing, for both ends.

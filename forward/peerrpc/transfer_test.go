@@ -20,8 +20,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/transferrpc"
-	"github.com/ringlimit/ringlimit/internal/bubble"
-	"github.com/ringlimit/ringlimit/internal/longtest"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"

@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 
 // store keeps bodies without checking them. done lists the calls.

@@ -16,7 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
-	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
 )

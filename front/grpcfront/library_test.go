@@ -18,7 +18,7 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
-	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 )
 

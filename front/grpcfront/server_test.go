@@ -17,7 +17,7 @@ import (
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
 )

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
-	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 
 // Stop sends a goaway on all streams. Calls that were sent before, or are on their way, are

@@ -19,7 +19,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/grpclimit"
-	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )

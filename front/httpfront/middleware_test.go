@@ -15,7 +15,7 @@ import (
 	"testing/iotest"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 
 func TestWarnsOfASharedAddressAlthoughSomeProxiesAreTrusted(t *testing.T) {

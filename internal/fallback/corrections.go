@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/hold"
-	"github.com/ringlimit/ringlimit/internal/copies"
+	"github.com/ringlimit/ringlimit/internal/fallback/copies"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"

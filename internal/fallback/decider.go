@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/hold"
-	"github.com/ringlimit/ringlimit/internal/copies"
-	"github.com/ringlimit/ringlimit/internal/countercache"
+	"github.com/ringlimit/ringlimit/internal/fallback/copies"
+	"github.com/ringlimit/ringlimit/internal/fallback/countercache"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"

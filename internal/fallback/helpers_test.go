@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/hold"
-	"github.com/ringlimit/ringlimit/internal/copies"
+	"github.com/ringlimit/ringlimit/internal/fallback/copies"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"

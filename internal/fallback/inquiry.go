@@ -4,7 +4,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/copies"
+	"github.com/ringlimit/ringlimit/internal/fallback/copies"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/copies"
+	"github.com/ringlimit/ringlimit/internal/fallback/copies"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )

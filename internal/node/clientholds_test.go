@@ -10,8 +10,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/front/grpcfront"
-	"github.com/ringlimit/ringlimit/internal/bubble"
-	"github.com/ringlimit/ringlimit/internal/longtest"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ring"
 )

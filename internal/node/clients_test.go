@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules/live"
 )

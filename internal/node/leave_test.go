@@ -14,7 +14,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/owner/disk"
 )
 

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/internal/listing"
-	"github.com/ringlimit/ringlimit/internal/longtest"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/ring"
 	"github.com/ringlimit/ringlimit/status"
 )

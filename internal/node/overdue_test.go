@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/wait"
-	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/membership"
 )
 

@@ -17,7 +17,7 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/grpcfront"
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )

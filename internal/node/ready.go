@@ -8,7 +8,7 @@ import (
 	"weak"
 
 	"github.com/ringlimit/ringlimit/forward"
-	"github.com/ringlimit/ringlimit/internal/base/sharers"
+	"github.com/ringlimit/ringlimit/internal/fallback/sharers"
 )
 
 // ErrServing is found in the error of Begin if a member serves already.

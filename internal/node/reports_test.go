@@ -9,8 +9,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/base/localonly"
-	"github.com/ringlimit/ringlimit/internal/bubble"
-	"github.com/ringlimit/ringlimit/internal/longtest"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 )
 
 func loadText(t *testing.T, text string, o accesslog.Options) *Traffic {

@@ -22,8 +22,8 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/admission"
-	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

@@ -23,7 +23,7 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/grpclimit"
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/longtest"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

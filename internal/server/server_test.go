@@ -21,10 +21,10 @@ import (
 	"github.com/ringlimit/ringlimit"
 	streams "github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/front/grpcfront"
-	"github.com/ringlimit/ringlimit/internal/bubble"
-	"github.com/ringlimit/ringlimit/internal/leakcheck"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/leakcheck"
 )
 
 func TestMain(m *testing.M) {

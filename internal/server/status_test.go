@@ -4,8 +4,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 )
 
 func TestStatusShowsARefusedRuleFile(t *testing.T) {

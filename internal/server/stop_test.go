@@ -19,9 +19,9 @@ import (
 
 	"github.com/ringlimit/ringlimit"
 	streams "github.com/ringlimit/ringlimit/client"
-	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner/disk"

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/leakcheck"
-	"github.com/ringlimit/ringlimit/internal/longtest"
+	"github.com/ringlimit/ringlimit/internal/testkit/leakcheck"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/membership"
 )
 

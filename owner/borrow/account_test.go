@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/simkit"
+	"github.com/ringlimit/ringlimit/internal/testkit/simkit"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/internal/rules/replicated"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/rules"
 )
 

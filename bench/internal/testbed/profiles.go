@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/ringlimit/ringlimit/bench/profile"
-	"github.com/ringlimit/ringlimit/internal/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // StartProfiles saves CPU profiles of the nodes in dir/row, unless dir is empty. The returned function waits for the files.

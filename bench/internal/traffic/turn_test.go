@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/bench/load"
-	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 
 // A fakeServer answers after a fixed time, and uses 5 µs of CPU time for each check.

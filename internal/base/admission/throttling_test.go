@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 
 // delayNextPoll makes the next poll seem late, and waits for it. In virtual time, no timer is really late.

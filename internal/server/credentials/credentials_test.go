@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/bubble"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 
 func TestAHungFileHoldsUpNeitherOtherFilesNorTheStop(t *testing.T) {

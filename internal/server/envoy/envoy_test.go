@@ -24,11 +24,11 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 
-	"github.com/ringlimit/ringlimit/internal/base/hosttest"
-	"github.com/ringlimit/ringlimit/internal/leakcheck"
-	"github.com/ringlimit/ringlimit/internal/longtest"
 	"github.com/ringlimit/ringlimit/internal/server"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
+	"github.com/ringlimit/ringlimit/internal/testkit/hosttest"
+	"github.com/ringlimit/ringlimit/internal/testkit/leakcheck"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile/testca"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/ringlimit/ringlimit/internal/base/hosttest"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
+	"github.com/ringlimit/ringlimit/internal/testkit/hosttest"
 )
 
 func TestNodeName(t *testing.T) {

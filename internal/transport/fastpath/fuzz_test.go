@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 
 // ordinary has requests as real callers send them. They must stay on the fast path.

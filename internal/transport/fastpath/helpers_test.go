@@ -12,7 +12,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/ringlimit/ringlimit/internal/leakcheck"
+	"github.com/ringlimit/ringlimit/internal/testkit/leakcheck"
 )
 
 func TestMain(m *testing.M) {

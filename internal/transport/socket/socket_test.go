@@ -13,7 +13,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/ringlimit/ringlimit/internal/longtest"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

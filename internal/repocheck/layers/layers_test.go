@@ -11,7 +11,7 @@ import (
 )
 
 func TestLayers(t *testing.T) {
-	problems := check(t, os.DirFS("../.."))
+	problems := check(t, os.DirFS("../../.."))
 	for _, p := range problems {
 		t.Error(p)
 	}
@@ -49,7 +49,7 @@ func TestTableHasNoDeadLines(t *testing.T) {
 		}
 	}
 	for folder, l := range layers {
-		if _, err := os.Stat("../../" + folder); err != nil {
+		if _, err := os.Stat("../../../" + folder); err != nil {
 			t.Errorf("the table names %s: %v", folder, err)
 		}
 		for _, below := range l.imports {
@@ -88,8 +88,8 @@ func TestOffenders(t *testing.T) {
 		{"unknown dependency in a test", "ring/a_test.go", `import _ "example.com/x"`, "not in the table; add it"},
 		{"test package in code", "internal/node/a.go", us + `/membership/gossip/memnet"`, "it is for tests"},
 		{"test package in a test", "internal/node/a_test.go", us + `/membership/gossip/memnet"`, ""},
-		{"a bubble in a test", "limit/a_test.go", us + `/internal/bubble"`, ""},
-		{"a bubble in code", "limit/a.go", us + `/internal/bubble"`, "no layer below limit"},
+		{"a bubble in a test", "limit/a_test.go", us + `/internal/testkit/bubble"`, ""},
+		{"a bubble in code", "limit/a.go", us + `/internal/testkit/bubble"`, "no layer below limit"},
 		{"test library in a test", "limit/a_test.go", `import _ "pgregory.net/rapid"`, ""},
 		{"standard library", "limit/a.go", `import _ "encoding/json"`, ""},
 

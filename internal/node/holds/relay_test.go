@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
-	"github.com/ringlimit/ringlimit/internal/bubble"
-	"github.com/ringlimit/ringlimit/internal/leakcheck"
-	"github.com/ringlimit/ringlimit/internal/reports"
+	"github.com/ringlimit/ringlimit/internal/fallback/reports"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/leakcheck"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"

@@ -16,7 +16,7 @@ import (
 	"github.com/yuin/goldmark/text"
 )
 
-const root = "../.."
+const root = "../../.."
 
 // A page is a parsed Markdown file.
 type page struct {

@@ -48,7 +48,7 @@ func TestReferencesInCode(t *testing.T) {
 	pages := readPages(t)
 	reference := regexp.MustCompile(`(?:^|[^/\w]|\.\./)(docs/[\w/-]+\.md)(?:#([\w-]+))?`)
 	for _, name := range files(t, "") {
-		if path.Dir(name) == "internal/doctest" || pages[name] != nil {
+		if path.Dir(name) == "internal/repocheck/doctest" || pages[name] != nil {
 			continue
 		}
 		for line := range strings.Lines(string(read(t, name))) {

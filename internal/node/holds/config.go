@@ -7,8 +7,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/hold"
-	"github.com/ringlimit/ringlimit/internal/reports"
-	"github.com/ringlimit/ringlimit/internal/shares"
+	"github.com/ringlimit/ringlimit/internal/fallback/reports"
+	"github.com/ringlimit/ringlimit/internal/fallback/shares"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"

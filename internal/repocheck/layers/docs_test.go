@@ -14,7 +14,7 @@ func TestArchitectureNamesFiles(t *testing.T) {
 }
 
 func checkNamedFiles(t *testing.T, path string) {
-	page, err := os.ReadFile("../../" + path)
+	page, err := os.ReadFile("../../../" + path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -23,7 +23,7 @@ func checkNamedFiles(t *testing.T, path string) {
 		t.Error("it names no files")
 	}
 	for _, name := range named {
-		if _, err := os.Stat("../../" + string(name[1])); err != nil {
+		if _, err := os.Stat("../../../" + string(name[1])); err != nil {
 			t.Error(err)
 		}
 	}

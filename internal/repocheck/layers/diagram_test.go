@@ -27,7 +27,7 @@ var (
 )
 
 func readDiagram(t *testing.T) diagram {
-	page, err := os.ReadFile("../../docs/architecture.md")
+	page, err := os.ReadFile("../../../docs/architecture.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +79,7 @@ func (d diagram) violations(s source) []string {
 
 func TestImportsFollowTheDiagram(t *testing.T) {
 	d := readDiagram(t)
-	sources, err := readSources(os.DirFS("../.."), token.NewFileSet())
+	sources, err := readSources(os.DirFS("../../.."), token.NewFileSet())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +90,7 @@ func TestImportsFollowTheDiagram(t *testing.T) {
 	}
 	for _, l := range d {
 		for _, folder := range l.folders {
-			if _, err := os.Stat("../../" + strings.TrimSuffix(folder, "/*")); err != nil {
+			if _, err := os.Stat("../../../" + strings.TrimSuffix(folder, "/*")); err != nil {
 				t.Errorf("the layer %s: %v", l.id, err)
 			}
 		}

@@ -10,7 +10,7 @@ import (
 // versionsIn returns the pattern's group for each match in a file of the repository. There must be at least one match.
 func versionsIn(t *testing.T, file, pattern string) (versions []string) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("..", "..", file))
+	text, err := os.ReadFile(filepath.Join(root, file))
 	if err != nil {
 		t.Fatal(err)
 	}
