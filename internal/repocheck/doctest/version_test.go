@@ -39,3 +39,17 @@ func TestPackagesHaveTheVersionOfTheLatestRelease(t *testing.T) {
 		}
 	}
 }
+
+func TestManualHasTheMinimumVersions(t *testing.T) {
+	for inManual, inGoMod := range map[string]string{
+		"Go":                                    "go ",
+		"`google.golang.org/grpc`":              "\tgoogle.golang.org/grpc v",
+		"`github.com/prometheus/client_golang`": "\tgithub.com/prometheus/client_golang v",
+	} {
+		stated := versionsIn(t, "docs/go.md", `(?m)^\| `+inManual+` \| (\S+) \|$`)[0]
+		required := versionsIn(t, "go.mod", `(?m)^`+inGoMod+`(\S+)$`)[0]
+		if stated != required {
+			t.Errorf("docs/go.md says that %s must be %s, but go.mod requires %s", inManual, stated, required)
+		}
+	}
+}
