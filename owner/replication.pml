@@ -2,7 +2,7 @@
  * A Spin model of how one counter with "durability: sync" is replicated and moves between nodes. DESIGN.md describes
  * the protocol. Names in parentheses are the corresponding functions in owner/transfer.
  *
- * ".ci/run model" checks the promises at the end of this file in every reachable state. It also plants each of the
+ * ".ci/spin" checks the promises at the end of this file in every reachable state. It also plants each of the
  * faults below, and expects a broken promise. To see how a fault does harm, copy this file to an empty directory and run:
  *
  *	spin -DFAULT=obey_late_drop -DREPLACEMENTS=2 -search replication.pml

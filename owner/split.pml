@@ -3,7 +3,7 @@
  * wait, repaired losses, the fence and fallback reports. DESIGN.md describes the protocol, and replication.pml models
  * its messages.
  *
- * ".ci/run model" checks the promises at the end of this file in every reachable state. It also plants each of the
+ * ".ci/spin" checks the promises at the end of this file in every reachable state. It also plants each of the
  * faults below, and expects a broken promise. To see how a fault does harm, copy this file to an empty directory and run:
  *
  *	spin -DFAULT=forwarder_is_witness -DFORWARDERS=1 -search split.pml
