@@ -25,7 +25,7 @@ type CallerLimit struct {
 	Durability Durability
 	// Exact makes a SlidingWindowCounter count like a SlidingWindowLog while Limit is at most [MaxExact]. The counter
 	// stays the same, so usage carries over when Limit or Exact changes. Requests from before such a change can count for up to
-	// two windows. Exact has no effect on other algorithms, or while the cluster has a node of version 0.5.0.
+	// two windows. Exact has no effect on other algorithms.
 	Exact bool
 	// NominalLimit is for a caller that only counts here, with a FixedWindow whose Limit is [MaxLimit], and compares the
 	// count with its own limit. It is that limit, which lookups then show. It never affects a decision. Zero means unknown.

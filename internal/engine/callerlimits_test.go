@@ -107,11 +107,11 @@ func TestCallerLimitsCanBeUnavailable(t *testing.T) {
 	expectRefusal(t, err, "limit", words)
 }
 
-func TestNumbersAreBoundedAndFreedBesideAnOlderNode(t *testing.T) {
+func TestCallerLimitsAreBoundedAndFreed(t *testing.T) {
 	clock := now
-	c := newCallerLimits(&Config{Now: func() int64 { return clock }, AllHave: func(uint8) bool { return false }})
+	c := newCallerLimits(&Config{Now: func() int64 { return clock }})
 	use := func(n int) error {
-		_, err := c.compile(limit.CallerLimit{Name: "n", Algorithm: limit.FixedWindow, Limit: int64(1 + n), Window: time.Hour})
+		_, err := c.compile(limit.CallerLimit{Name: "n", Algorithm: limit.FixedWindow, Limit: 5, Window: time.Hour + time.Duration(n)*time.Second})
 		return err
 	}
 	useAll := func(from, to int) {
@@ -132,15 +132,9 @@ func TestNumbersAreBoundedAndFreedBesideAnOlderNode(t *testing.T) {
 	expectRefusal(t, use(1), "limit", "1024 different limits") // limit 0 is still in use
 
 	clock += int64(callerLimitIdle)
-	useAll(2*maxCallerLimits, 2*maxCallerLimits+1)
-	clock += int64(callerLimitIdle)
-	expectRefusal(t, use(1e6), "limit", "have not expired")
-	useAll(0, 10)
-
-	clock += int64(time.Hour)
-	useAll(1e6, 1e6+1)
-	if len(c.inUse) != 1 || len(c.lingering) != 0 {
-		t.Errorf("%d limits are in use and %d linger, want 1 and 0", len(c.inUse), len(c.lingering))
+	useAll(1, 2)
+	if len(c.inUse) != 1 {
+		t.Errorf("%d limits are in use, want 1", len(c.inUse))
 	}
 }
 

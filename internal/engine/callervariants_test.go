@@ -34,20 +34,6 @@ func TestNumbersTakeNoSlots(t *testing.T) {
 	}
 }
 
-func TestUpgradeFreesTheSlotsOfNumbers(t *testing.T) {
-	upgraded := false
-	c := newCallerLimits(&Config{Now: func() int64 { return now }, AllHave: func(uint8) bool { return upgraded }})
-	var err error
-	for n := range maxCallerLimits + 1 {
-		_, err = c.compile(credits(1 + n))
-	}
-	expectRefusal(t, err, "limit", "until all nodes are upgraded")
-	upgraded = true
-	if _, err := c.compile(credits(1e6)); err != nil {
-		t.Error(err)
-	}
-}
-
 func TestRefusalIsReportedAndEndsWithinMinutes(t *testing.T) {
 	clock := now
 	e := newEngine()

@@ -79,9 +79,6 @@ type Config struct {
 
 	// NoCallerLimits refuses requests that have their own limit.
 	NoCallerLimits bool
-	// AllHave reports whether every member of the cluster has a capability of package level. It must be quick.
-	// If it is nil, there are no other members.
-	AllHave func(capability uint8) bool
 
 	Metrics Metrics
 	Tracer  trace.Tracer

@@ -62,7 +62,7 @@ const (
 	// Current is the level that this version announces.
 	Current = ExactWindows
 	// Minimum is the lowest level that this version accepts in its cluster: the level of the previous release.
-	Minimum = ResetMarks
+	Minimum = ExactWindows
 	// Highest is the highest level that fits into the four bits which gossip has for it.
 	Highest = 15
 )

@@ -5,7 +5,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/internal/engine"
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/search"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
@@ -32,7 +31,6 @@ func (n *Node) newEngine() *engine.Engine {
 		Privacy:     usage.Privacy{Names: n.cfg.Names, Hide: n.showValue, LogClients: n.cfg.LogClients},
 
 		NoCallerLimits: n.cfg.NoCallerLimits,
-		AllHave:        func(capability uint8) bool { return level.Has(uint8(n.lowestLevel.Load()), capability) },
 	})
 }
 

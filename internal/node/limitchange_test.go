@@ -5,25 +5,19 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// A node of version 0.5.0 would start a counter from zero whenever its algorithm changes.
-func TestSmallLimitsBecomeExactWhenTheLastOlderNodeLeaves(t *testing.T) {
+func TestALimitThatBecomesExactKeepsItsUsageThroughAFailover(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
-		set := parseRules(t, reportRules)
-		nodes := cluster(t, m, 3, set)
-		cfg := m.config(t, 3, set)
-		cfg.Level = level.Minimum
-		older := start(t, cfg)
-		settle(t, append(nodes, older)...)
+		nodes := cluster(t, m, 3, parseRules(t, reportRules))
+		settle(t, nodes...)
 
-		sms := limit.CallerLimit{Name: "sms", Algorithm: limit.SlidingWindowCounter, Exact: true, Limit: 3, Window: time.Hour}
+		sms := limit.CallerLimit{Name: "sms", Algorithm: limit.SlidingWindowCounter, Limit: 3, Window: time.Hour}
 		sendAll := func(algorithm limit.Algorithm, allowed bool, remaining int64) {
 			t.Helper()
 			for i := range 12 {
@@ -34,8 +28,7 @@ func TestSmallLimitsBecomeExactWhenTheLastOlderNodeLeaves(t *testing.T) {
 			}
 		}
 		sendAll(limit.SlidingWindowCounter, true, 2)
-		stop(t, older)
-		settle(t, nodes...)
+		sms.Exact = true
 		sendAll(limit.SlidingWindowLog, true, 1)
 		time.Sleep(2 * time.Second) // until there are replicas
 

@@ -27,13 +27,6 @@ func (n *Node) followMembers(ctx context.Context) {
 	}
 }
 
-func lowestLevel(own uint8, members []membership.Member) uint8 {
-	for i := range members {
-		own = min(own, members[i].Level)
-	}
-	return own
-}
-
 // adopt tells all parts who is in the cluster. The pool comes first, because the driver sends
 // messages to the members and publishes the ring before it returns. Connections are closed
 // last, when the router does not use them any more.
@@ -42,7 +35,6 @@ func (n *Node) adopt(v membership.View) {
 		n.rename()
 	}
 	n.chooseSecret(v.Members)
-	n.lowestLevel.Store(uint32(lowestLevel(n.cfg.Level, v.Members)))
 	n.poolView.Store(&v)
 	n.pool.SetMembers(v.Members)
 	n.view.Store(&v)

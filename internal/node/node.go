@@ -89,7 +89,6 @@ type Node struct {
 
 	view          atomic.Pointer[membership.View]
 	poolView      atomic.Pointer[membership.View] // like view, but stored before the pool learns the members' addresses
-	lowestLevel   atomic.Uint32                   // of all members; 0 until the node has seen them
 	showing       sync.Mutex                      // held to show the driver its members
 	moving        sync.Mutex                      // held to move to another cluster
 	formerNames   map[owner.Seed]time.Time        // guarded by moving; see noteFormerNames

@@ -128,7 +128,7 @@ func TestBothSidesOfAPartitionForget(t *testing.T) {
 
 func TestTombstonesStayForAnOlderMember(t *testing.T) {
 	a, _ := twoNodes(t)
-	a.peers = leveledPeers{level: level.Minimum}
+	a.peers = leveledPeers{level: level.ResetMarks}
 	rotate(t, a, 1, 4)
 	if a.deleted.count != 40 || len(a.customerFingerprints.batches) > 0 {
 		t.Errorf("%d of 40 tombstones are left", a.deleted.count)
@@ -143,7 +143,7 @@ func TestTombstonesStayForAnOlderMember(t *testing.T) {
 func TestAnOlderMemberGetsTombstonesForWhatItBringsBack(t *testing.T) {
 	a, older := twoNodes(t)
 	rotate(t, a, 1, 3)
-	a.peers = leveledPeers{level: level.Minimum}
+	a.peers = leveledPeers{level: level.ResetMarks}
 	copyAll(t, a, older)
 	a.forgetCustomers(time.Now())
 	a.forgetTombstones(time.Now().Add(longAfter))
@@ -153,11 +153,11 @@ func TestAnOlderMemberGetsTombstonesForWhatItBringsBack(t *testing.T) {
 
 func TestDroppedTombstonesAreFetchedFromAnOlderMember(t *testing.T) {
 	a, older := twoNodes(t)
-	older.peers = leveledPeers{level: level.Minimum} // so that it keeps its tombstones
+	older.peers = leveledPeers{level: level.ResetMarks} // so that it keeps its tombstones
 	rotate(t, older, 1, 2)
 	copyAll(t, a, older)
 	a.forgetCustomers(time.Now()) // while the older node is down
-	a.peers = leveledPeers{level: level.Minimum}
+	a.peers = leveledPeers{level: level.ResetMarks}
 	if _, known := older.Latest(a.Included()); known || a.Includes(older.Summary().Digest) {
 		t.Error("node a would not ask for the tombstones")
 	}
@@ -243,7 +243,7 @@ func TestLawForgettingChangesNoCustomer(t *testing.T) {
 				rotate(t, writer(rt), rotation, rotation)
 			},
 			"an older member joins or leaves": func(rt *rapid.T) {
-				announced := rapid.SampledFrom([]uint8{level.Minimum, level.Current}).Draw(rt, "level")
+				announced := rapid.SampledFrom([]uint8{level.ResetMarks, level.Current}).Draw(rt, "level")
 				anyStore(rt).peers = leveledPeers{level: announced}
 			},
 			"forget":         func(rt *rapid.T) { anyStore(rt).forgetCustomers(time.Now()) },

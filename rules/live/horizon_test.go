@@ -56,7 +56,7 @@ func TestAHorizonSparesAnotherCluster(t *testing.T) {
 // A node of 0.5.0 keeps a customer whose write the horizon has missed, so it needs the tombstone.
 func TestAHorizonKeepsATombstoneFromAFingerprint(t *testing.T) {
 	a, away := withHorizon(t)
-	a.peers = leveledPeers{level: level.Minimum}
+	a.peers = leveledPeers{level: level.ResetMarks}
 	unseen := put(t, away, client("unseen"), []byte(proKey))
 	deletion := fingerprint{hashOfName(unseen.Name), 4}
 	mergeAll(t, a, a.customerFingerprints.newBatches([]fingerprint{deletion}, blockEnd))

@@ -87,7 +87,7 @@ func TestBesideAnOldNodeRaisesCanOnlyEnd(t *testing.T) {
 	if err := putRaise(s, raise, Precondition{}, time.Now()); err != nil {
 		t.Fatal(err)
 	}
-	s.peers = leveledPeers{level: level.Minimum}
+	s.peers = leveledPeers{level: level.ResetMarks}
 	if err := putRaise(s, raise, Precondition{DryRun: true}, time.Now()); err == nil || !strings.Contains(err.Error(), "not supported by node b") {
 		t.Errorf("the error is %v", err)
 	}
