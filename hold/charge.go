@@ -110,6 +110,8 @@ func (r *Registry) IsOver(charge *Hold) bool {
 
 // Withdraw removes a refund that no owner has applied, and returns it as a Refund without an id. It reports false if
 // the serial is not that of a refund.
+//
+// Deprecated: It served owners of version 0.5.0, and nodes no longer run beside that version.
 func (r *Registry) Withdraw(serial uint64) (refund owner.Call, ok bool) {
 	s := r.shard(serial)
 	s.mu.Lock()

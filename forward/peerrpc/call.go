@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -62,7 +61,7 @@ func (c *conn) add(e *batch.Entry, calls []owner.Call, rules bool, to *batch.Inb
 	var r record // used for one after the other: it is large
 	size := 0
 	for i := range calls {
-		r.describe(calls, i, rules, c.peer.Level)
+		r.describe(calls, i, rules)
 		if !r.valid() || len(r.name) > maxName || len(r.body) > maxBody {
 			return forward.ErrRejected
 		}
@@ -84,7 +83,7 @@ func (c *conn) add(e *batch.Entry, calls []owner.Call, rules bool, to *batch.Inb
 		return nil
 	}
 	for i := range calls {
-		r.describe(calls, i, rules, c.peer.Level)
+		r.describe(calls, i, rules)
 		e.Add(to, first+i, appendRecord(e.Bytes(), &r))
 	}
 	return nil
@@ -92,13 +91,9 @@ func (c *conn) add(e *batch.Entry, calls []owner.Call, rules bool, to *batch.Inb
 
 // describe makes r the i-th of calls that are decided together. Whether a call is a shadow matters only to
 // the other calls.
-func (r *record) describe(calls []owner.Call, i int, rules bool, peerLevel uint8) {
+func (r *record) describe(calls []owner.Call, i int, rules bool) {
 	c := &calls[i]
-	rule := c.Rule
-	if !level.Has(peerLevel, level.NominalRules) {
-		rule = rule.WithoutNominal()
-	}
-	r.mode, r.rule, r.cost, r.name, r.age = c.Mode, rule.ID(), c.Cost, c.Counter, c.Age
+	r.mode, r.rule, r.cost, r.name, r.age = c.Mode, c.Rule.ID(), c.Cost, c.Counter, c.Age
 	r.joined, r.shadow, r.hold = i > 0, c.Look || c.Shadow && len(calls) > 1, c.Hold
 	r.window = c.Window
 	r.async = c.Rule.Durability == limit.DurabilityAsync
@@ -113,6 +108,6 @@ func (r *record) describe(calls []owner.Call, i int, rules bool, peerLevel uint8
 		r.age = time.Duration(c.Check)
 	}
 	if rules {
-		r.body = rule.Encode()
+		r.body = c.Rule.Encode()
 	}
 }

@@ -79,7 +79,7 @@ func identify(ctx context.Context, self membership.NodeID, boot membership.BootI
 		return caller{}, status.Errorf(codes.FailedPrecondition, "%s: the call is for %s, but this address now belongs to %s", nodeKey, to, printable(self))
 	}
 	// Nodes of two services may have the same secret and the same names, and get each other's addresses.
-	if to := single(md, nodeBootKey); to != "" && boot != 0 && to != boot.String() {
+	if boot != 0 && single(md, nodeBootKey) != boot.String() {
 		return caller{}, errOtherProcess
 	}
 	c, err := callerOf(md)

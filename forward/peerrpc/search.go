@@ -25,7 +25,7 @@ func (s *Server) Search(ctx context.Context, in *peerpb.SearchRequest) (*peerpb.
 	return s.cfg.Search(ctx, in), nil
 }
 
-// Search asks a member for the counters of a customer. A member of version 0.5.0 answers with an error.
+// Search asks a member for the counters of a customer.
 func (p *Pool) Search(ctx context.Context, m membership.Member, in *peerpb.SearchRequest) (out *peerpb.SearchResponse, err error) {
 	err = p.shared(ctx, m, func(ctx context.Context, cc *grpc.ClientConn) (err error) {
 		out, err = peerpb.NewPeerClient(cc).Search(ctx, in, grpc.MaxCallRecvMsgSize(maxSearchResponse))

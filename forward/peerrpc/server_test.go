@@ -39,7 +39,7 @@ func rawStream(t *testing.T, addr string, md metadata.MD, opts ...grpc.DialOptio
 }
 
 func greeting(changes ...string) metadata.MD {
-	md := metadata.Pairs(versionKey, strconv.Itoa(version), nodeKey, `"owner"`, tokenKey, "secret",
+	md := metadata.Pairs(versionKey, strconv.Itoa(version), nodeKey, `"owner"`, nodeBootKey, ownerMember.Boot.String(), tokenKey, "secret",
 		fromKey, `"caller"`, bootKey, "7", levelKey, strconv.Itoa(level.Minimum))
 	for i := 0; i < len(changes); i += 2 {
 		md.Set(changes[i], changes[i+1])
@@ -49,7 +49,9 @@ func greeting(changes ...string) metadata.MD {
 
 func TestHandshake(t *testing.T) {
 	l := loopback(t)
-	serve(t, serverConfig("owner", holding(testPartitions)), l)
+	cfg := serverConfig("owner", holding(testPartitions))
+	cfg.Boot = ownerMember.Boot
+	serve(t, cfg, l)
 	for _, c := range []struct {
 		what string
 		md   metadata.MD
@@ -59,12 +61,13 @@ func TestHandshake(t *testing.T) {
 		{"the same version", greeting(), codes.OK, ""},
 		{"the next version", greeting(versionKey, strconv.Itoa(version+1)), codes.OK, ""},
 		{"version 0.1.0", greeting(versionKey, "4"), codes.FailedPrecondition, versionKey},
-		{"version 0.3.0", greeting(levelKey, ""), codes.FailedPrecondition, "upgrade it to 0.5.0 first"},
+		{"version 0.3.0", greeting(levelKey, ""), codes.FailedPrecondition, "upgrade it to 0.6.0 first"},
 		{"a level below the minimum", greeting(levelKey, strconv.Itoa(level.Minimum-1)), codes.FailedPrecondition, "too old"},
 		{"the next level", greeting(levelKey, strconv.Itoa(level.Current+1)), codes.OK, ""},
 		{"a far version", greeting(versionKey, strconv.Itoa(version+2)), codes.FailedPrecondition, versionKey},
 		{"no version", greeting(versionKey, ""), codes.FailedPrecondition, versionKey},
 		{"another node", greeting(nodeKey, `"x"`), codes.FailedPrecondition, `the call is for "x", but this address now belongs to "owner"`},
+		{"no boot id of the node", greeting(nodeBootKey, ""), codes.FailedPrecondition, nodeBootKey},
 		{"a wrong token", greeting(tokenKey, "guess"), codes.Unauthenticated, "secret"},
 		{"no name", greeting(fromKey, `""`), codes.FailedPrecondition, fromKey},
 		{"a bare name", greeting(fromKey, "caller"), codes.FailedPrecondition, fromKey},

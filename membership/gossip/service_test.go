@@ -70,7 +70,7 @@ func TestALostAddressLeadsOnlyToItsMember(t *testing.T) {
 	}
 }
 
-// A node without a name, as of version 0.5.0, accepts both services. That must not make a new node give up its name.
+// A node without a name accepts both services. That must not make a new node give up its name.
 func TestAStrangerInOurClusterChangesNothing(t *testing.T) {
 	withWorld(t, func(w *world) {
 		named := func(name string) func(*Config) { return func(c *Config) { c.Self.JoinName = name } }

@@ -70,8 +70,8 @@ func (c *Core) revokeUnsafeRepairs(repaired, silent []silence) (revoked []silenc
 	return revoked
 }
 
-// revokeUnsharedRepairs revokes the repairs that a new owner's records lack. That owner is not wary, probably because it
-// runs version 0.5.0. The sender is nil if it is unknown.
+// revokeUnsharedRepairs revokes the repairs that a new owner's records lack. That owner is not wary, because it
+// has not learned of the repair or has revoked it. The sender is nil if it is unknown.
 func (c *Core) revokeUnsharedRepairs(sender *member, records []Record) {
 	if !c.wary() || sender == nil || !sender.Owner || sender.repairedSum != 0 {
 		return

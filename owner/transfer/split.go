@@ -158,7 +158,7 @@ func (c *Core) postpone(p int) {
 }
 
 // leftWithWaitingOwner reports whether an owner that waits has pulled this node's copy of a partition. That owner sends
-// no Ack before the wait ends, and version 0.5.0 sends no Drop either, so a leaving node must not wait for them.
+// no Ack before the wait ends, and may send no Drop either, so a leaving node must not wait for them.
 func (c *Core) leftWithWaitingOwner(p int) bool {
 	pt := &c.parts[p]
 	if c.split.until == 0 || !c.ownerHasPulled(p) || c.now-pt.pulledAt < 2*bulkAgain { // it asks again for a lost chunk

@@ -17,7 +17,7 @@
 //	ringlimit-from          its name, quoted, as all names here: they may have any bytes
 //	ringlimit-boot          its boot id, in hexadecimal: another process has another one
 //	ringlimit-node          the name of the node that it means to reach
-//	ringlimit-node-boot     the boot id of that node; version 0.5.0 neither sends nor checks it
+//	ringlimit-node-boot     the boot id of that node
 //	ringlimit-level         its level (see package level)
 //	ringlimit-stream        on a stream of Checks, a random id by which it can ask for Receipts
 //
@@ -2118,7 +2118,7 @@ type Frame struct {
 	//	uvarint  only with bit 7, to a node of level 5: the nanoseconds of the window that the call opens
 	//	17 bytes only with bit 6: 1 the cost is held, 2 it is a guess, 3 the request runs already;
 	//	         the holder and the serial, little-endian. A call of mode 2 with a hold is a fallback
-	//	         report; see owner.Call.IsReport. Version 0.5.0 rejects it.
+	//	         report; see owner.Call.IsReport.
 	//	uvarint  the length of the counter's name, and the name
 	//	uvarint  only with bit 2: the length of the rule, and the rule in JSON
 	//
@@ -2298,7 +2298,6 @@ type TransferMessage struct {
 	RuleIds []uint64 `protobuf:"fixed64,14,rep,packed,name=rule_ids,json=ruleIds,proto3" json:"rule_ids,omitempty"`
 	Rules   [][]byte `protobuf:"bytes,15,rep,name=rules,proto3" json:"rules,omitempty"`
 	// The sender has forgotten the rules of all earlier messages, and will send them again if it needs them.
-	// Version 0.5.0 ignores this field, and ends a stream that has carried 65,536 different rules.
 	ForgetRules   bool `protobuf:"varint,19,opt,name=forget_rules,json=forgetRules,proto3" json:"forget_rules,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4469,7 +4468,7 @@ func (x *ReachResponse) GetError() string {
 type ReportRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The caller's history of changes, which the member merges into its own: a JSON array of the items of package
-	// internal/history. It may be empty. Version 0.5.0 ignores it.
+	// internal/history. It may be empty.
 	History       []byte `protobuf:"bytes,1,opt,name=history,proto3" json:"history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -17,7 +17,7 @@
 //	ringlimit-from          its name, quoted, as all names here: they may have any bytes
 //	ringlimit-boot          its boot id, in hexadecimal: another process has another one
 //	ringlimit-node          the name of the node that it means to reach
-//	ringlimit-node-boot     the boot id of that node; version 0.5.0 neither sends nor checks it
+//	ringlimit-node-boot     the boot id of that node
 //	ringlimit-level         its level (see package level)
 //	ringlimit-stream        on a stream of Checks, a random id by which it can ask for Receipts
 //

@@ -114,23 +114,8 @@ func (h *Holder) receive() {
 		}
 		arrived = h.answers.Take(arrived[:0])
 		for i := range arrived {
-			serial, err := uint64(arrived[i].Index), arrived[i].Err
-			if errors.Is(err, forward.ErrRejected) {
-				h.refundWithoutID(serial)
-			}
-			h.acknowledge(serial, err)
+			h.acknowledge(uint64(arrived[i].Index), arrived[i].Err)
 		}
-	}
-}
-
-// refundWithoutID sends a refund to an owner that has rejected the first attempt, as version 0.5.0 does. That owner
-// would not recognize a repeated refund, so it is sent only once.
-func (h *Holder) refundWithoutID(serial uint64) {
-	refund, ok := h.registry.Withdraw(serial)
-	if ok {
-		h.cfg.Router.Settle(refund, false, batch.NewInbox())
-		id, _ := h.cfg.Locate(refund.Counter)
-		h.cfg.Router.Refunded(id)
 	}
 }
 
