@@ -1456,7 +1456,7 @@ paths:
       summary: Give a customer a higher limit for a while
       description: |
         Each request gets the higher of the raise and the limit that would otherwise apply. The role `support` is enough.
-        The status is 400 for a rule with `scope: global`, while the cluster has a node of version 0.5.0, or if it has 10,000 raises.
+        The status is 400 for a rule with `scope: global`, or if the cluster has 10,000 raises.
       security: [{}, {adminToken: []}, {session: []}]
       parameters:
         - $ref: '#/components/parameters/If-Match'

@@ -115,7 +115,6 @@ func (e *Editor) Change(c adminfront.Change) (adminfront.Outcome, error) {
 		return failed, e.problemOf(n, adminfront.Entity{Kind: c.Entity.Kind, Name: cmp.Or(written.Name, c.Entity.Name)}, err)
 	}
 	outcome := outcomeOf(n.Rules(), c, written)
-	outcome.Warnings = append(outcome.Warnings, warningsAboutHash(n.Members(), c, written)...)
 	if !c.DryRun {
 		consequence.LogWarnings(e.log, c.Author.String(), outcome.Warnings)
 	}

@@ -23,8 +23,8 @@ const (
 	Expiry Kind = "expiry" // something that had ended was deleted; nobody is its author
 )
 
-// Item is one rule change or reset. Its JSON form is part of the peer protocol and of the data directory. Version 0.5.0
-// sends and reads only the fields of the Change.
+// Item is one rule change or reset. Its JSON form is part of the peer protocol and of the data directory. A stored
+// item that dates from version 0.5.0 has only the fields of the Change.
 type Item struct {
 	status.Change
 
@@ -107,7 +107,7 @@ func combine(a, b Item) Item {
 	if isBetter(&b, &a) {
 		a, b = b, a
 	}
-	if a.Action == "" && b.Action != "" { // a node of version 0.5.0 made the change
+	if a.Action == "" && b.Action != "" { // a stored item from version 0.5.0
 		b.Time, b.By = a.Time, a.By
 		return b
 	}

@@ -30,7 +30,7 @@ func (it *Item) quota() quota {
 	if it.Kind == Expiry {
 		return quota{kind: Expiry}
 	}
-	if it.IsReset() { // version 0.5.0 sends no kind
+	if it.IsReset() { // a stored item from version 0.5.0 has no kind
 		return quota{it.author(), Reset}
 	}
 	return quota{it.author(), it.Kind}

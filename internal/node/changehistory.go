@@ -50,7 +50,7 @@ func (n *Node) exchangeHistory(ctx context.Context, with membership.Member, item
 	if err != nil {
 		return nil, err
 	}
-	return report.Items(with.ID), nil
+	return report.Items(), nil
 }
 
 // mergeHistory takes the history that a member has sent.

@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/search"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -39,9 +38,7 @@ func (n *Node) answerSearch(ctx context.Context, in *peerpb.SearchRequest) *peer
 func (c *listedCluster) Members() []membership.NodeID {
 	ids := []membership.NodeID{c.node.id()}
 	for _, m := range c.node.others() {
-		if level.Has(m.Level, level.Searches) {
-			ids = append(ids, m.ID)
-		}
+		ids = append(ids, m.ID)
 	}
 	return ids
 }

@@ -2,7 +2,7 @@
 //
 // A customer's counters are spread over all owners, and there is no index. So every member scans the names of the
 // counters that it decides for, and returns those that a [Query] selects. It also says which partitions it has scanned.
-// Any other partition, such as one that is moving or that a node of version 0.5.0 owns, is read page by page.
+// Any other partition, such as one that is moving or whose owner has not answered, is read page by page.
 //
 // The name of a counter does not always tell who has used it. So each node also remembers whom such counters have
 // denied; see [Denials].

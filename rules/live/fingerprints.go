@@ -25,8 +25,8 @@ const (
 
 	// fingerprintAuthor is the Node of a tombstone that was made from a horizon, or from the fingerprint of a list entry.
 	fingerprintAuthor = "(deleted)"
-	// forgottenAuthor is the Node of a tombstone that was made from the fingerprint of a customer. With
-	// fingerprintAuthor, a horizon would discard the tombstone before a node of 0.5.0 could get it.
+	// forgottenAuthor is the Node of a tombstone that was made from the fingerprint of a customer. It must stay
+	// as version 0.6.0 writes it, because nodes compare the digests of their entries.
 	forgottenAuthor = "(forgotten)"
 
 	fingerprintBytes    = 16

@@ -5,15 +5,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
 // Keys are rotated without end, so the tombstones of clients and accounts cannot stay forever. Once there are many,
-// fingerprints replace the older ones. These tombstones have no date, because version 0.5.0 would drop them by it.
-//
-// A member of version 0.5.0 stores and passes on the fingerprints of customers, but does not apply them. So while
-// there is such a member, a store keeps all tombstones, including those that it derives from fingerprints.
+// fingerprints replace the older ones. These tombstones have no date, so that they are not dropped by age like those
+// of blocks.
 
 // keptTombstones is how many of the latest tombstones of customers always stay. The older ones are replaced once they
 // are as many.
@@ -47,18 +44,6 @@ func (d *deletedCustomers) remove(e Entry) {
 	}
 }
 
-// allApplyCustomerFingerprints reports whether every member applies the fingerprints of customers.
-func (s *Store) allApplyCustomerFingerprints() bool {
-	lowest, found := s.lowestMember()
-	return !found || level.Has(lowest.Level, level.CustomerFingerprints)
-}
-
-// mayLackTombstones reports whether the store may have dropped tombstones that an older member keeps. The store has to
-// fetch them again, or the digests would never agree. So it must not rely on its earlier digests. s.mu is held.
-func (s *Store) mayLackTombstones() bool {
-	return len(s.customerFingerprints.batches) > 0 && !s.allApplyCustomerFingerprints()
-}
-
 // noteCustomerFingerprints keeps s.customerFingerprints and s.deleted.covered up to date. s.mu is held.
 func (s *Store) noteCustomerFingerprints(changed []Entry) {
 	hasNewBatch := s.customerFingerprints.update(changed)
@@ -69,7 +54,7 @@ func (s *Store) noteCustomerFingerprints(changed []Entry) {
 // no use for. Nodes would otherwise hand the tombstones that they have just dropped back to each other. s.mu is held.
 func (s *Store) applyCustomerFingerprints(later []Entry, now time.Time) []Entry {
 	later, known := s.applyFingerprints(s.customerFingerprints, later, now)
-	if len(known.batches) == 0 || !s.allApplyCustomerFingerprints() {
+	if len(known.batches) == 0 {
 		return later
 	}
 	return slices.DeleteFunc(later, func(e Entry) bool {
@@ -86,9 +71,6 @@ func (s *Store) forgetCustomers(now time.Time) error {
 	if s.deleted.replaced {
 		s.dropAll(s.horizons.replaces)
 		s.deleted.replaced = false
-	}
-	if !s.allApplyCustomerFingerprints() {
-		return nil
 	}
 	if s.deleted.covered {
 		s.dropAll(s.customerFingerprints.covers)

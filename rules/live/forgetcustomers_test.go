@@ -9,7 +9,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -126,44 +125,6 @@ func TestBothSidesOfAPartitionForget(t *testing.T) {
 	wantRules(t, a, keyFile(t, 7), "made_by_a", "made_by_b")
 }
 
-func TestTombstonesStayForAnOlderMember(t *testing.T) {
-	a, _ := twoNodes(t)
-	a.peers = leveledPeers{level: level.ResetMarks}
-	rotate(t, a, 1, 4)
-	if a.deleted.count != 40 || len(a.customerFingerprints.batches) > 0 {
-		t.Errorf("%d of 40 tombstones are left", a.deleted.count)
-	}
-	a.peers = leveledPeers{level: level.Current}
-	a.forgetCustomers(time.Now())
-	if a.deleted.count != 2 {
-		t.Errorf("after the upgrade, %d tombstones are left, want 2", a.deleted.count)
-	}
-}
-
-func TestAnOlderMemberGetsTombstonesForWhatItBringsBack(t *testing.T) {
-	a, older := twoNodes(t)
-	rotate(t, a, 1, 3)
-	a.peers = leveledPeers{level: level.ResetMarks}
-	copyAll(t, a, older)
-	a.forgetCustomers(time.Now())
-	a.forgetTombstones(time.Now().Add(longAfter))
-	mergeAll(t, older, slices.DeleteFunc(allEntries(a), func(e Entry) bool { return isBatch(e.Name) })) // it ignores them
-	wantRules(t, older, keyFile(t, 3))
-}
-
-func TestDroppedTombstonesAreFetchedFromAnOlderMember(t *testing.T) {
-	a, older := twoNodes(t)
-	older.peers = leveledPeers{level: level.ResetMarks} // so that it keeps its tombstones
-	rotate(t, older, 1, 2)
-	copyAll(t, a, older)
-	a.forgetCustomers(time.Now()) // while the older node is down
-	a.peers = leveledPeers{level: level.ResetMarks}
-	if _, known := older.Latest(a.Included()); known || a.Includes(older.Summary().Digest) {
-		t.Error("node a would not ask for the tombstones")
-	}
-	converge(t, a, older)
-}
-
 func TestBlocksDoNotUseUpTheFingerprintsOfCustomers(t *testing.T) {
 	a, away := twoNodes(t)
 	rotate(t, a, 1, 2)
@@ -242,15 +203,10 @@ func TestLawForgettingChangesNoCustomer(t *testing.T) {
 				rotation = rapid.IntRange(0, 3).Draw(rt, "rotation")
 				rotate(t, writer(rt), rotation, rotation)
 			},
-			"an older member joins or leaves": func(rt *rapid.T) {
-				announced := rapid.SampledFrom([]uint8{level.ResetMarks, level.Current}).Draw(rt, "level")
-				anyStore(rt).peers = leveledPeers{level: announced}
-			},
 			"forget":         func(rt *rapid.T) { anyStore(rt).forgetCustomers(time.Now()) },
 			"a node leaves":  func(rt *rapid.T) { copies = append(copies, allEntries(anyStore(rt))) },
 			"a node returns": func(rt *rapid.T) { mergeAll(t, anyStore(rt), rapid.SampledFrom(copies).Draw(rt, "copy")) },
 		})
-		a.peers, b.peers = nil, nil
 		for _, old := range copies {
 			mergeAll(t, b, old)
 		}

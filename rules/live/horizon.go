@@ -11,8 +11,8 @@ import (
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-// Version 0.5.0 replaces the tombstones of customers with horizons. This version makes none, but applies those that
-// it finds in its file or gets from a node of 0.5.0.
+// Version 0.5.0 replaced the tombstones of customers with horizons. This version makes none, but applies those that
+// are stored in its own file or in that of another node.
 //
 // A horizon says: "Of the customers written up to count 70, only these still exist." It replaces all their tombstones
 // up to that count, and deletes what a node brings back, however long that node was away.

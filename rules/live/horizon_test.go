@@ -8,7 +8,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -50,19 +49,6 @@ func TestAHorizonSparesAnotherCluster(t *testing.T) {
 	converge(t, other, a)
 	if _, exists := a.Get(client("theirs")); !exists {
 		t.Errorf("the entries are\n%s", encode(allEntries(a)))
-	}
-}
-
-// A node of 0.5.0 keeps a customer whose write the horizon has missed, so it needs the tombstone.
-func TestAHorizonKeepsATombstoneFromAFingerprint(t *testing.T) {
-	a, away := withHorizon(t)
-	a.peers = leveledPeers{level: level.ResetMarks}
-	unseen := put(t, away, client("unseen"), []byte(proKey))
-	deletion := fingerprint{hashOfName(unseen.Name), 4}
-	mergeAll(t, a, a.customerFingerprints.newBatches([]fingerprint{deletion}, blockEnd))
-	copyAll(t, a, away)
-	if e, exists := a.entries.Find(unseen.Name); !exists || e.Body != nil {
-		t.Errorf("the entry is %+v, want a tombstone", e.Entry)
 	}
 }
 

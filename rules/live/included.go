@@ -18,9 +18,6 @@ type memberDigests struct{ announced, pulled uint64 }
 func (s *Store) Included() []uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.mayLackTombstones() {
-		return nil
-	}
 	digests := s.entries.EarlierDigests(recentDigests)
 	for _, d := range s.included {
 		digests = append(digests, d.announced, d.pulled)

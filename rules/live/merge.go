@@ -141,8 +141,5 @@ func (s *Store) Since(theirs uint64) (entries []Entry, digest uint64, ok bool) {
 func (s *Store) Includes(digest uint64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.mayLackTombstones() {
-		return digest == s.Summary().Digest
-	}
 	return s.entries.Had(digest)
 }

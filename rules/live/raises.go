@@ -4,12 +4,11 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-// A raise is a record, so the configured rules never change it, and version 0.5.0 keeps it without applying it. Its
-// tombstone is dropped like that of a block; see forget.go.
+// A raise is a record, so the configured rules never change it. Its tombstone is dropped like that of a block; see
+// forget.go.
 
 func isRaise(name rules.EntityName) bool { return name.Kind == rules.RaiseEntity }
 
@@ -83,33 +82,22 @@ func (s *Store) withRaises(set *rules.Set, changed []Entry) *rules.Set {
 	return set.WithRaises(bodies)
 }
 
-// checkRaises refuses raises that a member would ignore, and more than [rules.MaxRaises]. s.mu is held.
+// checkRaises refuses more than [rules.MaxRaises] raises. s.mu is held.
 func (s *Store) checkRaises(changes map[rules.EntityName][]byte, now time.Time) error {
-	written, added := 0, 0
+	added := 0
 	for name, body := range changes {
-		if !isRaise(name) || body == nil {
-			continue
-		}
-		written++
-		if s.activeRaise(name, now).Body == nil {
+		if isRaise(name) && body != nil && s.activeRaise(name, now).Body == nil {
 			added++
 		}
 	}
-	if written == 0 {
+	if added == 0 {
 		return nil
 	}
-	if lowest, found := s.lowestMember(); found && !level.Has(lowest.Level, level.Raises) {
-		return refuseRaise("raises are not supported by node %s, which runs a version before %s; upgrade that node first",
-			lowest.Name(), level.Release(level.Raises))
-	}
-	if total := s.countRaises(now) + added; added > 0 && total > rules.MaxRaises {
-		return refuseRaise("there would be %d raises; at most %d are allowed, so end some, or move those customers to a tier", total, rules.MaxRaises)
+	if total := s.countRaises(now) + added; total > rules.MaxRaises {
+		text := fmt.Sprintf("there would be %d raises; at most %d are allowed, so end some, or move those customers to a tier", total, rules.MaxRaises)
+		return &rules.Error{Problems: []rules.Problem{{File: string(rules.RaiseEntity), Line: 1, Column: 1, Text: text}}}
 	}
 	return nil
-}
-
-func refuseRaise(format string, args ...any) error {
-	return &rules.Error{Problems: []rules.Problem{{File: string(rules.RaiseEntity), Line: 1, Column: 1, Text: fmt.Sprintf(format, args...)}}}
 }
 
 // countRaises returns how many raises have not ended.

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -78,22 +77,6 @@ func TestRaisesSurviveTheConfiguredRules(t *testing.T) {
 	_, applyErr := s.Apply(edited, newConfigured(edited))
 	if err := errors.Join(initErr, applyErr); err != nil || !s.Rules().HasRaises() || s.Differs(edited) {
 		t.Errorf("has raises: %v, differs: %v, error %v", s.Rules().HasRaises(), s.Differs(edited), err)
-	}
-}
-
-func TestBesideAnOldNodeRaisesCanOnlyEnd(t *testing.T) {
-	s := NewStore("a")
-	raise := raiseOf("alice", time.Now().Add(time.Hour))
-	if err := putRaise(s, raise, Precondition{}, time.Now()); err != nil {
-		t.Fatal(err)
-	}
-	s.peers = leveledPeers{level: level.ResetMarks}
-	if err := putRaise(s, raise, Precondition{DryRun: true}, time.Now()); err == nil || !strings.Contains(err.Error(), "not supported by node b") {
-		t.Errorf("the error is %v", err)
-	}
-	name, _ := raise.Entity()
-	if _, err := (&Rules{store: s}).DeleteRaise(name, Precondition{}, time.Now()); err != nil {
-		t.Error(err)
 	}
 }
 

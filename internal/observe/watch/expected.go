@@ -92,7 +92,7 @@ func (f *findings) memberIsBehind(answers []Answer) bool {
 	var versions []uint64
 	for _, a := range answers {
 		if a.Report != nil && a.Report.Health.Waiting == "" {
-			versions = append(versions, max(a.Report.RulesVersion, a.Member.Rules.Version))
+			versions = append(versions, a.Report.RulesVersion)
 		}
 	}
 	if len(versions) == 0 {

@@ -7,8 +7,8 @@ import (
 	"github.com/ringlimit/ringlimit/membership"
 )
 
-// History is a node's history in its [Report]. The resets are divided because version 0.5.0 attributes each item of
-// OwnResets to the reporting node, and would show a reset once for each node that has a copy.
+// History is a node's history in its [Report]. The resets are divided because version 0.6.0 sends them in
+// two lists.
 type History struct {
 	Changes     []history.Item `json:"history"`
 	OwnResets   []history.Item `json:"resets,omitempty"`
@@ -30,13 +30,9 @@ func NewHistory(items []history.Item, self membership.NodeID) (h History) {
 	return h
 }
 
-// Items returns all items of a history that the node reporter has sent.
-func (h *History) Items(reporter membership.NodeID) []history.Item {
-	items := slices.Concat(h.OwnResets, h.OtherResets, h.Changes)
-	for i := range h.OwnResets {
-		items[i].Node = string(reporter) // version 0.5.0 leaves it empty
-	}
-	return items
+// Items returns all items of the history.
+func (h *History) Items() []history.Item {
+	return slices.Concat(h.OwnResets, h.OtherResets, h.Changes)
 }
 
 // history merges the histories of all members.
@@ -44,7 +40,7 @@ func (s *Survey) history() []history.Item {
 	var lists [][]history.Item
 	for _, a := range s.Answers {
 		if a.Report != nil {
-			lists = append(lists, a.Report.Items(a.Member.ID))
+			lists = append(lists, a.Report.Items())
 		}
 	}
 	return history.Merge(lists...)

@@ -12,12 +12,12 @@ import (
 
 func TestResetsOfAllMembersAreMerged(t *testing.T) {
 	s := survey(t, newNode(), newNode(), newNode())
-	const ofVersion050 = `{"resets":[{"time":"1970-01-01T00:00:02Z","node":"","lines":["reset r of \"bob\""],"by":"sam at 10.0.0.7:1"}]}`
-	if err := json.Unmarshal([]byte(ofVersion050), s.Answers[1].Report); err != nil {
+	const ofVersion060 = `{"resets":[{"time":"1970-01-01T00:00:02Z","node":"n1","lines":["reset r of \"bob\""],"by":"sam at 10.0.0.7:1"}]}`
+	if err := json.Unmarshal([]byte(ofVersion060), s.Answers[1].Report); err != nil {
 		t.Fatal(err)
 	}
 	own := history.Item{Change: status.Change{Time: time.Unix(3, 0), Node: "n0", By: "ann"}, Action: "reset something"}
-	s.Answers[0].Report.History = NewHistory(append(s.Answers[1].Report.Items("n1"), own), "n0")
+	s.Answers[0].Report.History = NewHistory(append(s.Answers[1].Report.Items(), own), "n0")
 	s.Answers[2].Report = nil
 	s.Answers[2].Err = errors.New("no answer")
 
@@ -27,8 +27,5 @@ func TestResetsOfAllMembersAreMerged(t *testing.T) {
 	}
 	if want := "n0: ann reset something\nn1: sam reset r of \"bob\"\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
-	}
-	if seen := s.Answers[0].Report.OwnResets; len(seen) != 1 {
-		t.Errorf("version 0.5.0 would attribute these resets to n0: %+v", seen)
 	}
 }

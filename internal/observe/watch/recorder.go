@@ -171,7 +171,7 @@ type Report struct {
 	Listing    listing.Report           `json:"listing"`
 	History
 
-	// RulesVersion is the version of the rules that Health.Rules identifies. Version 0.5.0 does not send it.
+	// RulesVersion is the version of the rules that Health.Rules identifies.
 	RulesVersion uint64 `json:"rules_version,omitempty"`
 }
 

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/level"
-	"github.com/ringlimit/ringlimit/internal/rules/route"
 )
 
 // A node drops a whole tier or client that has a field which it does not know, so a cluster refuses to store such a
@@ -45,7 +44,7 @@ type Need struct {
 // list. If the node does not know the kind of entity, the body is nil.
 //
 // A rule loses a field that is too new. If a value is too new, the whole rule is left out, because the field's
-// default would make it a different limit. The same goes for an entry of a list or of costs whose pattern is too new.
+// default would make it a different limit.
 func Downgrade(kind EntityKind, body []byte, announced uint8) (known []byte, missing []Need) {
 	if body == nil || level.HasAll(announced) {
 		return body, nil
@@ -56,10 +55,6 @@ func Downgrade(kind EntityKind, body []byte, announced uint8) (known []byte, mis
 	var entity object
 	if json.Unmarshal(body, &entity) != nil {
 		return body, nil // it has no fields
-	}
-	missing = entity.newPattern("", "route", announced)
-	if len(missing) > 0 {
-		return nil, missing
 	}
 	missing = entity.removeNewFields("", entityFieldLevel, announced)
 	var rules []object
@@ -79,9 +74,7 @@ func downgradeRules(rules []object, announced uint8) (kept []object, missing []N
 	for i, rule := range rules {
 		path := fmt.Sprintf("rules[%d].", i)
 		missing = append(missing, rule.removeNewFields(path, ruleFieldLevel, announced)...)
-		missing = append(missing, rule.removeNewCosts(path, announced)...)
 		newValues := rule.newValues(path, announced)
-		newValues = append(newValues, rule.newPattern(path, "route_pattern", announced)...)
 		missing = append(missing, newValues...)
 		if len(newValues) == 0 {
 			kept = append(kept, rule)
@@ -117,34 +110,4 @@ func (o object) newValues(path string, announced uint8) (found []Need) {
 		}
 	}
 	return found
-}
-
-// newPattern returns the route pattern in a field if it needs more than the announced level.
-func (o object) newPattern(path, field string, announced uint8) []Need {
-	var pattern string
-	if json.Unmarshal(o[field], &pattern) != nil || level.Has(announced, patternLevel(pattern)) {
-		return nil
-	}
-	return []Need{{path + field + ": " + string(o[field]), patternLevel(pattern)}}
-}
-
-// removeNewCosts deletes the costs of a rule whose patterns need more than the announced level, and returns them.
-func (o object) removeNewCosts(path string, announced uint8) (removed []Need) {
-	var costs object
-	if json.Unmarshal(o["costs"], &costs) != nil {
-		return nil
-	}
-	removed = costs.removeNewFields(path+"costs.", patternLevel, announced)
-	o["costs"] = Encode(costs)
-	if len(costs) == 0 {
-		delete(o, "costs")
-	}
-	return removed
-}
-
-func patternLevel(pattern string) uint8 {
-	if route.HasFormatSuffix(pattern) {
-		return level.FormatSuffixes
-	}
-	return level.Original
 }

@@ -78,24 +78,3 @@ func TestAnyEntityMayBeDeleted(t *testing.T) {
 		}
 	}
 }
-
-func TestDowngradeRemovesFormatSuffixes(t *testing.T) {
-	for _, c := range []struct {
-		kind        EntityKind
-		body, known string
-	}{
-		{TierEntity, `{"rules":[{"route_pattern":"/a{.format}"},{"route_pattern":"/a.json"}]}`, `{"rules":[{"route_pattern":"/a.json"}]}`},
-		{ClientEntity, `{"rules":[{"costs":{"/a{.format}":2,"/b":3}}]}`, `{"rules":[{"costs":{"/b":3}}]}`},
-		{TierEntity, `{"rules":[{"name":"a","costs":{"/a{.format}":2}}]}`, `{"rules":[{"name":"a"}]}`},
-		{BlockedEntity, `{"ip":"192.0.2.1","route":"/a{.format}"}`, ""},
-		{ExemptEntity, `{"route":"/a{.format}"}`, ""},
-	} {
-		known, missing := Downgrade(c.kind, []byte(c.body), level.FormatSuffixes-1)
-		if string(known) != c.known || len(missing) != 1 || missing[0].Capability != level.FormatSuffixes {
-			t.Errorf("%s became %s without %v, want %s", c.body, known, missing, c.known)
-		}
-		if _, missing := Downgrade(c.kind, []byte(c.body), level.FormatSuffixes); missing != nil {
-			t.Errorf("with the capability, %s loses %v", c.body, missing)
-		}
-	}
-}
