@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -12,6 +14,7 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ring"
 	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
 )
 
 // A recording is the data that a release has written for the script testdata/released/record. The script shows where
@@ -31,12 +34,17 @@ func withEachRecording(t *testing.T, test func(t *testing.T, r recording, cfg Co
 	for _, r := range []recording{
 		{"0.4.0", level.Accounts, time.Date(2026, 12, 31, 4, 0, 0, 0, time.UTC), `"1258399075-018c384b4aa08baf"`},
 		{"0.5.0", level.ResetMarks, time.Date(2027, 1, 1, 13, 0, 0, 0, time.UTC), `"1263238110-2f0eda15c0421dde"`},
+		{"0.6.0", level.ExactWindows, time.Date(2027, 1, 4, 4, 0, 0, 0, time.UTC), `"1272321346-ba8fe0188b83a6ea"`},
 	} {
 		t.Run(r.version, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
 				time.Sleep(time.Until(r.shortlyAfter))
 				cfg := newMemoryWithRing(ring.Defaults()).config(t, 0, new(rules.Set))
 				cfg.Secrets = nil
+				if level.Has(r.level, level.HashedEntries) {
+					cfg.Secrets = [][]byte{[]byte("a secret of the cluster, for the test data")}
+					cfg.Names = rules.HashedNames
+				}
 				cfg.DataDir = t.TempDir()
 				test(t, r, cfg)
 			})
@@ -90,11 +98,48 @@ func (r recording) expectEverything(t *testing.T, n *Node) {
 			t.Errorf("raised had used 4 of its temporary limit of 50 under an async rule, but gets %+v", v)
 		}
 	}
+	if level.Has(r.level, level.Raises) {
+		expectAdditionsOf060(t, n)
+	}
 	for key, allowed := range map[string]bool{"guesser": false, "mallory": false, "b1001": false, "b7": true, "pardoned": true} {
 		v := check(t, n, limit.Request{Key: key, Tier: "login"})
 		if v.Allowed != allowed {
 			t.Errorf("%s gets %+v", key, v)
 		}
+	}
+}
+
+// expectAdditionsOf060 fails unless the node has the raises and the kinds of counters that version 0.6.0 has added.
+func expectAdditionsOf060(t *testing.T, n *Node) {
+	t.Helper()
+	sms := limit.CallerLimit{Name: "sms", Algorithm: limit.SlidingWindowCounter, Exact: true, Limit: 10, Window: 300 * 24 * time.Hour}
+	for _, c := range []struct {
+		req       limit.Request
+		remaining int64
+	}{
+		{limit.Request{Key: "sk_live_1", Secret: true, Tier: "log"}, 25},
+		{limit.Request{Key: "visitor", Tier: "suffix", Route: "POST /login.xml"}, 25},
+		{limit.Request{Key: "exact", Limit: &sms}, 6},
+		{limit.Request{Key: "lucky", Tier: "fixed"}, 39},
+		{limit.Request{Key: "unlucky", Tier: "fixed"}, 29},
+		{limit.Request{Key: "forgiven", Tier: "log"}, 29},
+	} {
+		if v := check(t, n, c.req); v.Remaining != c.remaining {
+			t.Errorf("%s gets %+v, want %d remaining", c.req.Key, v, c.remaining)
+		}
+	}
+	if raises := n.Raises(); len(raises) != 1 || raises[0].Reason != "ticket 81" {
+		t.Errorf("the raises are %+v", raises)
+	}
+}
+
+// expectHistory fails unless the node shows the changes and the reset of the recording. Backups have no history.
+func expectHistory(t *testing.T, n *Node) {
+	t.Helper()
+	shown := n.Status(t.Context())
+	isBan := func(c status.Change) bool { return strings.HasSuffix(c.Sentence, ": card testing") }
+	if len(shown.History) != 8 || !slices.ContainsFunc(shown.History, isBan) || len(shown.Resets) != 1 {
+		t.Errorf("the history has the changes %+v and the resets %+v", shown.History, shown.Resets)
 	}
 }
 
@@ -107,6 +152,9 @@ func TestRecordedDataOpensWhole(t *testing.T) {
 		n := start(t, cfg)
 		defer stop(t, n)
 		r.expectEverything(t, n)
+		if level.Has(r.level, level.Raises) {
+			expectHistory(t, n)
+		}
 		// The ETag has the digest, by which members of different versions tell that they have the same rules.
 		if got := n.RulesETag(); got != r.rulesETag {
 			t.Errorf("the ETag of the rules is %s, want %s", got, r.rulesETag)
