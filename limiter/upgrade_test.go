@@ -165,7 +165,7 @@ func TestServiceOfThePreviousReleaseIsReplaced(t *testing.T) {
 				d.visit(deployUsers, 1)
 			}
 
-			// Now the small limit's counters are a mixture of both algorithms. They must also return from disk.
+			// The counters that both versions have charged must also return from disk.
 			for replica := range size {
 				d.stop(replica)
 			}

@@ -1,7 +1,7 @@
 about: >-
-  Under load a cluster of version 0.5.0 is upgraded, requires TLS, and goes
+  Under load a cluster of version 0.6.0 is upgraded, requires TLS, and goes
   over to certificates of its own.
-from: ad6f8023
+from: ca80eb04
 serve: [--deadline=500ms]
 nodes: 3
 needs: 2

@@ -1,7 +1,7 @@
 about: >-
-  Nodes of version 0.5.0 are replaced by this version, one after the other, under load, and back.
+  Nodes of version 0.6.0 are replaced by this version, one after the other, under load, and back.
   Then all are stopped, and each version starts from the counters that the other has written.
-from: ad6f8023
+from: ca80eb04
 serve: [--deadline=500ms]
 nodes: 3
 needs: 2
