@@ -126,6 +126,9 @@ func (t *raiseTable) around(now time.Time) (period endings) {
 
 // WithRaises returns a copy of the Set with some raises changed. The map has the results of Raise.Entity. A body
 // that is nil or cannot be read removes the raise. Sets that are derived from the result have the same raises.
+//
+// Deprecated: Only ringlimit itself needs it. To change raises, use Node.PutRaise and Node.DeleteRaise
+// in package ringlimit.
 func (s *Set) WithRaises(changes map[EntityName][]byte) *Set {
 	byName := cloneMap(s.raises.all())
 	for name, body := range changes {
@@ -139,6 +142,9 @@ func (s *Set) WithRaises(changes map[EntityName][]byte) *Set {
 }
 
 // WithRaisesOf returns the Set with the raises of another Set in place of its own.
+//
+// Deprecated: Only ringlimit itself needs it. To change raises, use Node.PutRaise and Node.DeleteRaise
+// in package ringlimit.
 func (s *Set) WithRaisesOf(other *Set) *Set { return s.withRaiseTable(other.raises) }
 
 func (s *Set) withRaiseTable(t *raiseTable) *Set {
@@ -176,6 +182,8 @@ func (s *Set) Raises() iter.Seq2[EntityName, Raise] {
 
 // FindRaise reads a name such as "client=alice&rule=monthly". The result has only the customer and the rule, in the
 // form in which they are stored. The error is an *[Error].
+//
+// Deprecated: Only ringlimit itself needs it. To read raises, use [Set.Raises].
 func (s *Set) FindRaise(name string) (Raise, error) {
 	r, err := schema.ReadRaiseName(name, s.networks.ipv6Prefix())
 	if err != nil {
@@ -197,6 +205,9 @@ func (s *Set) FindRaise(name string) (Raise, error) {
 
 // PlaceRaise reads a request to write a raise, and returns the raise to store. The body has the fields limit and
 // until, and may have burst and reason. The error is an *[Error].
+//
+// Deprecated: Only ringlimit itself needs it. To change raises, use Node.PutRaise and Node.DeleteRaise
+// in package ringlimit.
 func (s *Set) PlaceRaise(name string, body []byte) (Raise, error) {
 	r, err := s.FindRaise(name)
 	if err != nil {

@@ -149,6 +149,8 @@ func (s *Set) raisesOfCounter(counter []byte, keysByHash map[string]string) cust
 
 // RaisedRule returns a rule with the raises of the customer whose counter this is. It returns the rule itself if no
 // raise is higher.
+//
+// Deprecated: Only ringlimit itself needs it. [Set.Match] returns rules with their raises applied.
 func (s *Set) RaisedRule(counter []byte, rule *limit.Rule) *limit.Rule {
 	if s.raises == nil {
 		return rule
@@ -169,6 +171,8 @@ func (s *Set) raisedVersion(counter []byte, rule *limit.Rule, keysByHash map[str
 
 // RaisedDescriptorRule returns the rule of an Envoy descriptor with the raises of one of its values. It returns the
 // rule itself if no raise is higher.
+//
+// Deprecated: Only ringlimit itself needs it. A node applies raises to descriptors by itself.
 func (s *Set) RaisedDescriptorRule(rule *limit.Rule, value string) *limit.Rule {
 	if s.raises == nil {
 		return rule
@@ -183,6 +187,8 @@ func (s *Set) RaisedDescriptorRule(rule *limit.Rule, value string) *limit.Rule {
 }
 
 // RaisesOf returns the raises of a request's key, account and address. Some may have ended.
+//
+// Deprecated: Only ringlimit itself needs it. To read raises, use [Set.Raises].
 func (s *Set) RaisesOf(req *limit.Request) (all []Raise) {
 	if s.raises == nil {
 		return nil
@@ -198,6 +204,8 @@ func (s *Set) RaisesOf(req *limit.Request) (all []Raise) {
 
 // RaiseOfCounter returns a Raise with the customer and the rule by which a counter's limit can be raised. It returns
 // false if the counter belongs to no single key, account or address.
+//
+// Deprecated: Only ringlimit itself needs it. The admin API says how each limit of a lookup can be raised.
 func RaiseOfCounter(counter []byte) (Raise, bool) {
 	head := headOf(counter)
 	r := Raise{Rule: string(head.rule)}

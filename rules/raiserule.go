@@ -79,6 +79,8 @@ func raisedBurst(base *limit.Rule, newLimit, burst int64) int64 {
 }
 
 // A RaisedLimit is a limit of the rules that a raise applies to.
+//
+// Deprecated: Only ringlimit itself needs it. [Set.Match] returns rules with their raises applied.
 type RaisedLimit struct {
 	Base   *limit.Rule // with the customer's overrides
 	Raised *limit.Rule // Base itself if the raise is not higher, or if the rule is global
@@ -86,6 +88,8 @@ type RaisedLimit struct {
 
 // LimitsRaisedBy returns the limits of the rules that a raise applies to. If the rules give the customer a tier, only
 // that tier's limits are included. isNamed reports whether any rule has the raise's name, even one that it cannot raise.
+//
+// Deprecated: Only ringlimit itself needs it. [Set.Match] returns rules with their raises applied.
 func (s *Set) LimitsRaisedBy(of Raise) (limits []RaisedLimit, isNamed bool) {
 	r := newRaise(of)
 	customer, tier := s.planOf(r)

@@ -34,6 +34,7 @@ func (e *Engine) CheckDescriptors(ctx context.Context, req *descriptor.Request) 
 	set := e.rules()
 	if set.HasRaises() {
 		withRaises := *req
+		//lint:ignore SA1019 deprecated only for other modules
 		withRaises.Raise = set.RaisedDescriptorRule
 		req = &withRaises
 	}

@@ -58,6 +58,7 @@ func raiseOf(r *row) *status.RaiseTarget {
 	if r.inactive || r.isOnlyCounted() || r.winner.Rule.Quiet || r.winner.Rule.Scope == limit.ScopeGlobal {
 		return nil
 	}
+	//lint:ignore SA1019 deprecated only for other modules
 	raise, ok := rules.RaiseOfCounter(r.winner.Counter)
 	if !ok {
 		return nil

@@ -21,6 +21,7 @@ func (w *world) raise(target *status.RaiseTarget) {
 	}
 	body, err := json.Marshal(raise)
 	w.must(err)
+	//lint:ignore SA1019 deprecated only for other modules
 	w.set = w.set.WithRaises(map[rules.EntityName][]byte{{Kind: rules.RaiseEntity, Name: raise.Name()}: body})
 }
 
@@ -75,6 +76,7 @@ func TestALimitInCodeIsLowerAgainAfterItsRaise(t *testing.T) {
 		w.raise(&status.RaiseTarget{Subject: key("ann"), Rule: "sms"})
 		w.check(req)
 		w.check(req)
+		//lint:ignore SA1019 deprecated only for other modules
 		w.set = w.set.WithRaises(map[rules.EntityName][]byte{{Kind: rules.RaiseEntity, Name: (&rules.Raise{Client: "ann", Rule: "sms"}).Name()}: nil})
 		if v := w.check(req); v.Allowed {
 			t.Fatalf("%v: after the raise, the verdict is %+v", algorithm, v)

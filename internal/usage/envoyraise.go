@@ -14,6 +14,7 @@ import (
 func (v *View) applyRaises(set *rules.Set, l *tierLimit, name string) {
 	own := v.ownValues(set, l, name)
 	for _, value := range own {
+		//lint:ignore SA1019 deprecated only for other modules
 		l.Rule = set.RaisedDescriptorRule(l.Rule, value)
 	}
 	customer := name

@@ -253,6 +253,7 @@ func codeLimits(set *rules.Set, counters []foundCounter) (limits []rules.Winner)
 		}
 		rule.Tier = limit.CallerTier
 		rule.Name = c.Name
+		//lint:ignore SA1019 deprecated only for other modules
 		limits = append(limits, rules.Winner{Rule: set.RaisedRule(c.Counter, rule), Counter: c.Counter})
 	}
 	sorting.Stable(limits, func(a, b rules.Winner) int { return cmp.Compare(a.Rule.Name, b.Rule.Name) })

@@ -71,6 +71,7 @@ func tierEvidence(counters []foundCounter) []foundCounter {
 func (c *foundCounter) fittingTiers(set *rules.Set, req limit.Request, match matchFunc) (fitting []string, isShared bool) {
 	var charging, applied []string
 	var first *limit.Rule
+	//lint:ignore SA1019 deprecated only for other modules
 	last := set.RaisedRule(c.Counter, c.last)
 	for _, req.Tier = range allTiers(set) {
 		winners := c.winners(set, req, match)

@@ -12,6 +12,7 @@ func (v *View) addRaises(found *status.Lookup, set *rules.Set, names []limit.Req
 		return
 	}
 	for _, req := range names {
+		//lint:ignore SA1019 deprecated only for other modules
 		for _, r := range set.RaisesOf(&req) {
 			if raise, isActive := v.cfg.Raise(r.Name()); isActive {
 				found.Raises = appendNew(found.Raises, raise)

@@ -69,6 +69,7 @@ func (s *Store) activeRaise(name rules.EntityName, now time.Time) Entry {
 
 // withRaises returns set with the store's raises after the changed entries. s.mu is held.
 func (s *Store) withRaises(set *rules.Set, changed []Entry) *rules.Set {
+	//lint:ignore SA1019 deprecated only for other modules
 	set = set.WithRaisesOf(s.Rules())
 	bodies := map[rules.EntityName][]byte{}
 	for _, e := range changed {
@@ -79,6 +80,7 @@ func (s *Store) withRaises(set *rules.Set, changed []Entry) *rules.Set {
 	if len(bodies) == 0 {
 		return set
 	}
+	//lint:ignore SA1019 deprecated only for other modules
 	return set.WithRaises(bodies)
 }
 

@@ -21,6 +21,7 @@ func OfRaise(set *rules.Set, was, is *rules.Raise, now time.Time) Report {
 		return ofEndedRaise(set, was)
 	}
 	var r Report
+	//lint:ignore SA1019 deprecated only for other modules
 	limits, isNamed := set.LimitsRaisedBy(*is)
 	r.say("The limit %q of %s will be at least %s until %s. Usage so far still counts.",
 		clip(is.Rule), customerOf(is), numbersOf(is), is.Until.UTC().Format(time.RFC3339))
@@ -52,6 +53,7 @@ func OfRaise(set *rules.Set, was, is *rules.Raise, now time.Time) Report {
 
 func ofEndedRaise(set *rules.Set, was *rules.Raise) (r Report) {
 	r.say("This ends the raise of the limit %q of %s to %s. Usage so far still counts.", clip(was.Rule), customerOf(was), numbersOf(was))
+	//lint:ignore SA1019 deprecated only for other modules
 	limits, _ := set.LimitsRaisedBy(*was)
 	for _, l := range limits[:min(len(limits), maxLines)] {
 		if l.Raised != l.Base {
@@ -61,12 +63,16 @@ func ofEndedRaise(set *rules.Set, was *rules.Raise) (r Report) {
 	return r
 }
 
+//lint:ignore SA1019 deprecated only for other modules
 func isGlobal(l rules.RaisedLimit) bool { return l.Base.Scope == limit.ScopeGlobal }
 
+//lint:ignore SA1019 deprecated only for other modules
 func (r *Report) checkRaisedLimits(limits []rules.RaisedLimit) {
+	//lint:ignore SA1019 deprecated only for other modules
 	if !slices.ContainsFunc(limits, func(l rules.RaisedLimit) bool { return l.Raised != l.Base }) {
 		r.warn("The raise has no effect now, because the limit is already at least as high.")
 	}
+	//lint:ignore SA1019 deprecated only for other modules
 	if slices.ContainsFunc(limits, func(l rules.RaisedLimit) bool { return l.Base.Block() != nil }) {
 		r.say("A block that the rule's block_for has started goes on. A reset ends it.")
 	}
