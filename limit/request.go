@@ -58,9 +58,13 @@ type Request struct {
 	// limit the client's IP address across all its keys.
 	Claimed bool
 
-	// Preflight means that the request is a CORS preflight. It then counts only toward rules by IP address
-	// and, if Claimed is set, toward the per-IP backstops of its other rules. If it skips all of its enforced
-	// rules and has no backstop, it counts toward a limit of 100 preflights per second for its IP address.
+	// Preflight means that the request is a CORS preflight, which must not use a client's quota. A rule that
+	// counts by key, account or attribute counts it separately from other requests, with the same numbers. Rules
+	// by IP address, concurrency limits and, if Claimed is set, the per-IP backstops count it as usual.
+	//
+	// A preflight skips the other rules that all clients share. If Key is only its IP address, such as
+	// "ip:192.0.2.1", it also skips the rules that count by that key alone. If it has enforced rules and none limits
+	// its IP address, it counts toward a limit of 100 preflights per second for that address.
 	Preflight bool
 
 	// Secret means that Key is a secret, such as an API key. Nodes that hash names then count the

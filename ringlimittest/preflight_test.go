@@ -52,7 +52,7 @@ func countAllowed(h http.Handler, method, target string) (n int) {
 	return n
 }
 
-func TestPreflightsCountOnlyByAddress(t *testing.T) {
+func TestAnonymousPreflightsCountOnlyByAddress(t *testing.T) {
 	const ownRule = `{name: preflights, route_pattern: "OPTIONS /", priority: 1, algorithm: token_bucket, limit: 7, window: 1s}`
 	const needsOrg = "{name: org, by: [attribute org], on_missing: deny, algorithm: fixed_window, limit: 1, window: 1h}"
 	for name, test := range map[string]struct {

@@ -127,11 +127,17 @@ func setLength(winners []Winner, length time.Duration) {
 
 // explainCaller is Explain for a request that has its own limit.
 func explainCaller(req *limit.Request) (Explanation, error) {
-	if _, err := CompileCallerLimit(*req.Limit); err != nil {
+	compiled, err := CompileCallerLimit(*req.Limit)
+	if err != nil {
 		return Explanation{}, err
 	}
-	return Explanation{Tier: limit.CallerTier, Rules: []Consideration{{
+	c := Consideration{
 		Level: string(CallerEntity), Of: string(CallerEntity), Name: req.Limit.Name, By: []string{"client"},
 		Applies: true, Outcome: "applies in place of the rules",
-	}}}, nil
+	}
+	if req.Preflight {
+		concurrency := req.Limit.Algorithm == limit.Concurrency
+		countingOf(compiled.tier.rules[0].by, false, concurrency, isAnonymous(req)).explain(&c)
+	}
+	return Explanation{Tier: limit.CallerTier, Rules: []Consideration{c}}, nil
 }

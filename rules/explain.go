@@ -40,15 +40,6 @@ type Consideration struct {
 // A rule applies if it applies under any interpretation of the path. The request must have passed
 // Validate. Explain returns the same errors as [Set.Match].
 func (s *Set) Explain(req *limit.Request) (Explanation, error) {
-	x, err := s.explainRules(req)
-	if req.Preflight {
-		x.skipForPreflight()
-	}
-	return x, err
-}
-
-// explainRules is Explain for a request that is not a preflight.
-func (s *Set) explainRules(req *limit.Request) (Explanation, error) {
 	if req.Limit != nil {
 		return explainCaller(req)
 	}
@@ -145,6 +136,9 @@ func (x *explainer) level(e *entity, i int) {
 			c.Outcome += t.explain(e, r)
 		}
 		x.weigh(&c, r)
+		if c.Applies && x.q.req.Preflight {
+			x.explainPreflight(&c, e, r)
+		}
 		x.Rules = append(x.Rules, c)
 	}
 	for track := range leaders {

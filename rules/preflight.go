@@ -1,20 +1,26 @@
 package rules
 
 import (
+	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/base/preflight"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// A browser sends a CORS preflight without the client's key, and drops the real request if the preflight is
+// A browser sends a CORS preflight without the client's credentials, and drops the real request if the preflight is
 // denied. If preflights used the anonymous quota, that quota would limit every paying customer too. Anybody
 // can forge a preflight, however, so it still counts toward the limits of its IP address.
+//
+// A preflight can also have a key, for example an account in its path. Limits per address do not protect that account
+// from a client with many addresses. Such a preflight counts toward a second counter with the rule's numbers.
 
-// preflightBackstop returns the limit for a preflight that skips all of its enforced rules.
+// preflightBackstop returns the limit for a preflight that has enforced rules, none of which limits its IP address.
 var preflightBackstop = sync.OnceValue(func() *CallerRule {
 	c, err := CompileCallerLimit(limit.CallerLimit{
 		Name:       "preflight" + addressSuffix,
@@ -42,9 +48,9 @@ func (s *Set) matchPreflight(req *limit.Request, m *Matches) error {
 	if err != nil {
 		return err
 	}
-	wasLimited := slices.ContainsFunc(m.Winners, isEnforced)
-	m.Winners = slices.DeleteFunc(m.Winners, skipsPreflights)
-	if wasLimited && req.IP.IsValid() && !slices.ContainsFunc(m.Winners, isEnforced) {
+	needsBackstop := slices.ContainsFunc(m.Winners, isEnforced) && !slices.ContainsFunc(m.Winners, limitsAddress)
+	m.keepForPreflight(isAnonymous(req))
+	if needsBackstop && req.IP.IsValid() && len(m.Winners) < limit.MaxLimits {
 		m.addPreflightBackstop(address.KeyPrefix + req.IP.String())
 	}
 	return nil
@@ -52,7 +58,84 @@ func (s *Set) matchPreflight(req *limit.Request, m *Matches) error {
 
 func isEnforced(w Winner) bool { return !w.Rule.Shadow }
 
-func skipsPreflights(w Winner) bool { return !w.Rule.PerAddress && !w.Rule.Quiet }
+// limitsAddress reports whether w is an enforced rule by IP address, or a per-IP backstop.
+func limitsAddress(w Winner) bool { return isEnforced(w) && (w.Rule.PerAddress || w.Rule.Quiet) }
+
+// isAnonymous reports whether the request's key only stands for the IP address that the request came from.
+func isAnonymous(req *limit.Request) bool {
+	if rest, found := strings.CutPrefix(req.Key, address.KeyPrefix); found {
+		return !strings.HasPrefix(rest, address.KeyPrefix) // the middleware doubles the prefix in a program's key
+	}
+	addr, err := netip.ParseAddr(req.Key) // from a header such as X-Real-IP
+	return err == nil && (addr == req.IP || addr == req.FullIP)
+}
+
+// preflightCounting says how a rule counts a preflight.
+type preflightCounting uint8
+
+const (
+	notCounted        preflightCounting = iota
+	countedAsUsual                      // like any other request
+	countedSeparately                   // by a counter that only preflights use
+)
+
+// countingOf returns how a rule counts a preflight that has all the properties in by. ofClient reports whether the
+// counter belongs to a client's own rule.
+func countingOf(by []schema.Property, ofClient, concurrency, anonymous bool) preflightCounting {
+	byClient := ofClient || slices.ContainsFunc(by, isClient)
+	hasKey := byClient && !anonymous || slices.ContainsFunc(by, isAccountOrAttribute)
+	switch {
+	case schema.IsAddressRule(by):
+		return countedAsUsual
+	case byClient && !hasKey:
+		return notCounted // this is the quota of anonymous clients
+	case concurrency:
+		return countedAsUsual // the preflight returns its slot, so it uses up nothing
+	case hasKey:
+		return countedSeparately
+	}
+	return notCounted // the counter is shared, so one client could deny the preflights of all others
+}
+
+func isAccountOrAttribute(p schema.Property) bool {
+	return p.Kind == schema.ByAccount || p.Kind == schema.ByAttribute
+}
+
+// preflightCounting returns how the winner counts a preflight.
+func (w *Winner) preflightCounting(anonymous bool) preflightCounting {
+	if w.Missing != "" {
+		return notCounted // the real request may have the header that its preflight lacks
+	}
+	if w.Rule.Quiet {
+		return countedAsUsual // a per-IP backstop
+	}
+	of, by := w.countsBy()
+	counting := countingOf(by, of.Kind == ClientEntity, w.Rule.Algorithm == limit.Concurrency, anonymous)
+	if counting == countedSeparately && (w.Hashed || w.Former) {
+		return notCounted // one name is enough to bound preflights
+	}
+	return counting
+}
+
+// keepForPreflight replaces the winners of an ordinary request with those of a preflight.
+func (m *Matches) keepForPreflight(anonymous bool) {
+	kept := m.Winners[:0]
+	for _, w := range m.Winners {
+		counting := w.preflightCounting(anonymous)
+		if counting == notCounted {
+			continue
+		}
+		if counting == countedSeparately {
+			start := len(m.counterNames)
+			m.counterNames = preflight.AppendCounter(m.counterNames, w.Counter)
+			w.Counter = slices.Clip(m.counterNames[start:])
+			w.Rule = preflight.Rule(w.Rule)
+		}
+		kept = append(kept, w)
+	}
+	clear(m.Winners[len(kept):])
+	m.Winners = kept
+}
 
 func (m *Matches) addPreflightBackstop(addressKey string) {
 	backstop := preflightBackstop()
@@ -62,22 +145,25 @@ func (m *Matches) addPreflightBackstop(addressKey string) {
 	m.Winners = append(m.Winners, Winner{Rule: backstop.Rule(), Counter: slices.Clip(m.counterNames[start:])})
 }
 
-// skipForPreflight marks the rules that do not count a preflight.
-func (x *Explanation) skipForPreflight() {
-	for i := range x.Rules {
-		c := &x.Rules[i]
-		if c.Applies && !schema.IsAddressRule(propertiesOf(c.By)) {
-			c.Applies = false
-			c.Cost = 0
-			c.Outcome = "skipped: the request is a CORS preflight"
-		}
+// explainPreflight corrects the consideration of a rule that would apply to an ordinary request.
+func (x *explainer) explainPreflight(c *Consideration, e *entity, r *rule) {
+	counting := notCounted
+	if x.q.firstMissing(r) == "" && !r.unlimited {
+		concurrency := e.limits[r.index].Algorithm == limit.Concurrency
+		counting = countingOf(r.by, e.client && r.shared == nil, concurrency, isAnonymous(x.q.req))
 	}
+	counting.explain(c)
 }
 
-func propertiesOf(labels []string) []schema.Property {
-	by := make([]schema.Property, len(labels))
-	for i, label := range labels {
-		by[i], _ = schema.ParseProperty(label) // the labels come from a compiled rule
+// explain corrects the consideration of a rule that would apply to an ordinary request.
+func (p preflightCounting) explain(c *Consideration) {
+	switch p {
+	case notCounted:
+		c.Applies = false
+		c.Cost = 0
+		c.Outcome = "skipped: the request is a CORS preflight"
+	case countedSeparately:
+		c.Outcome += "; CORS preflights have a separate counter"
+	case countedAsUsual:
 	}
-	return by
 }

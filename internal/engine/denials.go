@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/base/preflight"
 	"github.com/ringlimit/ringlimit/internal/search"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
@@ -25,7 +26,8 @@ func (e *Engine) noteDenial(req *limit.Request, winners []rules.Winner, v *limit
 // the key, or after the address in the key.
 func (e *Engine) noteDenyingCounter(req *limit.Request, counter []byte, v *limit.Verdict) {
 	isOwnAddress := v.Rule.PerAddress && strings.HasPrefix(req.Key, address.KeyPrefix)
-	if req.Peek || isOwnAddress || !rules.IsGroupCounter(counter) {
+	_, isForPreflights := preflight.CutCounter(counter) // lookups do not show such counters
+	if req.Peek || isOwnAddress || isForPreflights || !rules.IsGroupCounter(counter) {
 		return
 	}
 	e.cfg.Denials.Note(e.cfg.Now(), req.Key, counter, v.RetryAfter, func() search.Denial {

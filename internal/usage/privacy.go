@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/base/preflight"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/status"
@@ -38,6 +39,10 @@ func (p *Privacy) showCounted(value string) string {
 
 // ListedAs returns how the lists of denied clients name a counter, and the customer that the counter belongs to.
 func (p *Privacy) ListedAs(counter []byte) (text string, subject status.Subject) {
+	if ordinary, found := preflight.CutCounter(counter); found {
+		text, subject = p.ListedAs(ordinary)
+		return Clip(text + " (CORS preflights)"), subject
+	}
 	name, _ := rules.DescribeCounter(counter) // cannot fail: the rules have just made the name
 	if name.Of.Kind == rules.ClientEntity && !slices.Contains(name.Values, name.Of.Name) {
 		name.Values = slices.Insert(name.Values, 0, name.Of.Name)

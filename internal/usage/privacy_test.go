@@ -49,6 +49,16 @@ clients:
 	}
 }
 
+func TestPreflightsAreListedApart(t *testing.T) {
+	w := newWorld(t, rules.PlainNames, dailyLimit)
+	_, counter, err := w.engine.Inspect(t.Context(), limit.Request{Key: "alice", Preflight: true})
+	w.must(err)
+	var privacy usage.Privacy
+	if text, subject := privacy.ListedAs(counter); text != "alice (CORS preflights)" || subject != key("alice") {
+		t.Errorf("got %q and %v", text, subject)
+	}
+}
+
 func TestAnAddressIsListedEvenIfKeysAreHidden(t *testing.T) {
 	var privacy usage.Privacy
 	if got := privacy.ListedKey("ip:192.0.2.1", "hidden"); got != address("192.0.2.1") {

@@ -7,23 +7,39 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/preflight"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-// countersOf returns the counters of the rows, and their blocks.
+// countersOf returns the counters of the rows, those of their CORS preflights, and the blocks of both.
 func countersOf(rows []row) (counters []limit.Charge) {
+	var winners []rules.Winner
 	for _, r := range rows {
-		counters = append(counters, limit.Charge{Counter: r.winner.Counter, Rule: r.winner.Rule})
+		winners = append(winners, r.winner)
+		if r.mayCountPreflightsSeparately() {
+			name := preflight.AppendCounter(nil, r.winner.Counter)
+			winners = append(winners, rules.Winner{Counter: name, Rule: preflight.Rule(r.winner.Rule)})
+		}
+	}
+	for _, w := range winners {
+		counters = append(counters, limit.Charge{Counter: w.Counter, Rule: w.Rule})
 	}
 	// Blocks come last. A request that found no block and a full counter would start a new block.
-	for _, r := range rows {
-		if block, ok := r.winner.Block(); ok {
+	for _, w := range winners {
+		if block, ok := w.Block(); ok {
 			counters = append(counters, limit.Charge{Counter: block.Counter, Rule: block.Rule})
 		}
 	}
 	return counters
+}
+
+// mayCountPreflightsSeparately reports whether the row's limit may have a second counter for CORS preflights.
+// If a reset left that counter full, the customer's browser could still not send requests.
+func (r *row) mayCountPreflightsSeparately() bool {
+	rule := r.winner.Rule
+	return r.envoy == nil && !rule.Quiet && !rule.PerAddress && r.winner.Sharing() == rules.NotShared
 }
 
 // Reset empties the counters of the client that req describes, under all its names: those of req.Route, or

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/base/author"
+	"github.com/ringlimit/ringlimit/internal/base/preflight"
 	"github.com/ringlimit/ringlimit/internal/history"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
@@ -44,6 +45,9 @@ func (w *world) joinCluster() *fakeCluster {
 		step := "empty " + call.Rule.FullName()
 		if bytes.HasPrefix(call.Counter, []byte("receipt")) {
 			step += " receipt"
+		}
+		if _, found := preflight.CutCounter(call.Counter); found {
+			step += " preflights"
 		}
 		c.steps = append(c.steps, fmt.Sprint(step, " of ", call.Rule.Capacity()))
 		return nil
@@ -85,8 +89,11 @@ tiers:
 	report, err := w.ResetCustomer(author.With(t.Context(), "ann"), status.ResetRequest{Subject: key("alice")})
 	w.must(err)
 	expect(t, "the steps", cluster.steps,
-		"empty used/r of 40", "empty global/r of 10", "empty global/r receipt of 10", "empty default/r of 10", "empty idle/r of 30",
-		"forget 4", "count, failed: false", "tell the regions of 1")
+		"empty used/r of 40", "empty used/r preflights of 40",
+		"empty global/r of 10", "empty global/r preflights of 20", "empty global/r receipt of 10",
+		"empty default/r of 10", "empty default/r preflights of 10",
+		"empty idle/r of 30", "empty idle/r preflights of 30",
+		"forget 8", "count, failed: false", "tell the regions of 1")
 	expect(t, "the notes", report.Notes, global,
 		"These nodes did not answer, and may deny the customer for 5 more seconds: b.",
 		"These regions did not confirm the reset, so repeat it: us.")
@@ -118,7 +125,7 @@ func TestNodesForgetTheirDenialsAfterAFailedReset(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "safe to retry") {
 		t.Errorf("got %v", err)
 	}
-	expect(t, "the steps", cluster.steps, "forget 1", "count, failed: true")
+	expect(t, "the steps", cluster.steps, "forget 2", "count, failed: true")
 	if log := cluster.log.String(); !strings.HasPrefix(log, `msg="a reset failed"`) {
 		t.Errorf("the log has %s", log)
 	}
@@ -136,7 +143,11 @@ func TestAResetStartsWithTheOwnersThatAnswer(t *testing.T) {
 	w.isLate = func(call *owner.Call) bool { return call.Rule.Tier == "gold" }
 	result, err := w.Reset(t.Context(), limit.Request{Key: "alice"}, "")
 	w.must(err)
-	expect(t, "the steps", cluster.steps, "empty default/r of 10", "empty pro/r of 30", "empty gold/r of 20", "forget 3", "count, failed: false")
+	expect(t, "the steps", cluster.steps,
+		"empty default/r of 10", "empty default/r preflights of 10",
+		"empty pro/r of 30", "empty pro/r preflights of 30",
+		"empty gold/r of 20", "empty gold/r preflights of 20",
+		"forget 6", "count, failed: false")
 	expect(t, "the log", takeLines(&cluster.log), `msg="a client was reset" rules="[default/r gold/r pro/r]"`)
 	if want := []limit.ClearedLimit{{Rule: "r", Tier: "gold"}, {Rule: "r", Tier: "pro"}}; !slices.Equal(result.Cleared, want) {
 		t.Errorf("got %+v, want %+v", result.Cleared, want)
