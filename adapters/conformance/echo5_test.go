@@ -48,7 +48,7 @@ func serveEcho5(t *testing.T, h handler, limits ...httpfront.Config) string {
 	for _, cfg := range limits {
 		e.Use(echo5limit.Middleware(cfg))
 	}
-	e.POST(route, func(c *echo.Context) error {
+	e.Any(route, func(c *echo.Context) error {
 		in := callOf(c.Response(), c.Request(), func(n int64) { echo5limit.Spent(c, n) })
 		status, err := h(in)
 		if err != nil {

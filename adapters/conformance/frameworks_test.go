@@ -159,7 +159,7 @@ func serveHTTP(t *testing.T, h handler, limits ...httpfront.Config) string {
 		next = httpfront.Middleware(limits[i])(next)
 	}
 	mux := http.NewServeMux()
-	mux.HandleFunc("POST "+route, func(w http.ResponseWriter, r *http.Request) {
+	mux.HandleFunc(route, func(w http.ResponseWriter, r *http.Request) {
 		var err error
 		defer func() {
 			if recover() != nil || err != nil {
@@ -182,7 +182,7 @@ func serveGin(t *testing.T, h handler, limits ...httpfront.Config) string {
 	for _, cfg := range limits {
 		r.Use(ginlimit.Middleware(cfg))
 	}
-	r.POST(route, func(c *gin.Context) {
+	r.Any(route, func(c *gin.Context) {
 		in := callOf(c.Writer, c.Request, func(n int64) { ginlimit.Spent(c, n) })
 		status, err := h(in)
 		if err != nil {
@@ -210,7 +210,7 @@ func serveEcho(t *testing.T, h handler, limits ...httpfront.Config) string {
 	for _, cfg := range limits {
 		e.Use(echolimit.Middleware(cfg))
 	}
-	e.POST(route, func(c echo.Context) error {
+	e.Any(route, func(c echo.Context) error {
 		in := callOf(c.Response(), c.Request(), func(n int64) { echolimit.Spent(c, n) })
 		status, err := h(in)
 		if err != nil {
@@ -229,7 +229,7 @@ func serveFiber(t *testing.T, h handler, limits ...httpfront.Config) string {
 	for _, cfg := range limits {
 		app.Use(fiberlimit.Middleware(cfg))
 	}
-	app.Post(route, func(c fiber.Ctx) error {
+	app.All(route, func(c fiber.Ctx) error {
 		status, err := h(call{
 			body:      string(c.Body()),
 			header:    func(name string) string { return c.Get(name) },

@@ -78,7 +78,7 @@ func (g *gate) admit(w http.ResponseWriter, r *http.Request, via entrypoint, pat
 			return nil
 		}
 		return g.deny(w.Header(), &a.verdict, g.Now())
-	case a.Preflight || g.Identity.allowMissing:
+	case g.Identity.allowMissing:
 		return nil
 	}
 	front.SetShouldRetry(w.Header(), &limit.Verdict{Reason: limit.MissingDimension}, g.MaxRetryWait)
@@ -93,8 +93,11 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a 
 			return g.refuseUnusable(err)
 		}
 	}
+	if req.Preflight {
+		dropUnannouncedBody(r)
+	}
 	g.watchAttributes(&req.Request)
-	if req.Key == unknownAddressKey {
+	if req.Key == unknownAddressKey && !req.Preflight {
 		g.warnOfUnknownAddress()
 	} else if req.sharing == shared {
 		g.warnOfUnknownProxy(req)

@@ -137,7 +137,7 @@ func (id *Identity) useKey(key *key, client *clientAddress, req *headerRequest) 
 
 func (id *Identity) readRoute(r *http.Request, client *clientAddress, path string, req *headerRequest) (err error) {
 	req.Route, err = id.route(r, client.believed, path)
-	req.Preflight = isPreflight(req.Route, r.Header)
+	req.Preflight = isPreflight(req.Route, r)
 	return err
 }
 

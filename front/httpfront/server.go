@@ -98,8 +98,8 @@ type Config struct {
 	//
 	// If Request sets q.Limit, all requests with neither a key nor an IP address share the key "ip:unknown".
 	//
-	// q.Preflight is set for a CORS preflight, which counts only toward rules by IP address and the per-IP
-	// backstop. Clear it to count the preflight like any other request.
+	// q.Preflight is set for a CORS preflight, which does not use the client's quota; see
+	// [limit.Request]. Clear it to count the preflight like any other request.
 	//
 	// If Request returns an error, nothing is counted, and [front.ProblemOf] determines the response.
 	// For example, return front.NewProblem(401, …) for an unauthenticated caller.
