@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import type { IncomingMessage, ServerResponse } from "node:http";
+import http2 from "node:http2";
 import net from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -177,6 +178,45 @@ for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
     }
     assert.deepEqual(statuses, [...Array<number>(20).fill(200), 429]);
     assert.equal(await statusOf(app, "GET /log", [from]), 200);
+  });
+
+  test(`${name}: preflights for a key are bounded from many addresses, and use no quota`, async (t) => {
+    const app = await start(t, { ...behindProxy, request: () => ({ key: `login-${name}` }) });
+    const statuses: number[] = [];
+    for (let i = 0; i < 4; i++) {
+      statuses.push(await statusOf(app, "OPTIONS /log", [...preflight, `X-Forwarded-For: 198.18.0.${i}`]));
+    }
+    assert.deepEqual(statuses, [200, 200, 429, 429]);
+    assert.equal(await statusOf(app, "GET /log", []), 200);
+  });
+
+  test(`${name}: preflights for an attribute are bounded, even behind an unknown proxy`, async (t) => {
+    const request = () => ({ attributes: { org: `preflights-${name}` } });
+    const app = await start(t, { trustedProxies: [], request });
+    const statuses: number[] = [];
+    for (let i = 0; i < 6; i++) {
+      const via = i % 2 === 0 ? [] : ["Via: 1.1 proxy"];
+      statuses.push(await statusOf(app, "OPTIONS /organization", [...preflight, ...via]));
+    }
+    assert.deepEqual(statuses, [200, 200, 200, 200, 200, 429]);
+    assert.equal(await statusOf(app, "GET /organization", []), 200);
+  });
+
+  test(`${name}: a preflight respects a concurrency limit`, async (t) => {
+    const fields = { key: `busy-${name}`, limit: { name: "jobs", algorithm: "concurrency", limit: 1 } } as const;
+    const app = await start(t, { request: () => fields });
+    const hold = await cluster.client().reserve(fields);
+    assert.equal(await statusOf(app, "OPTIONS /", preflight), 429);
+    await hold.settle();
+    assert.equal(await statusOf(app, "OPTIONS /", preflight), 200);
+  });
+
+  test(`${name}: a request with a body is not a preflight`, async (t) => {
+    const app = await start(t, behindProxy);
+    const send = (header: string) => statusOf(app, "OPTIONS /never", [...preflight, header]);
+    assert.equal(await send("Content-Length: 0"), 200);
+    assert.equal(await send("Content-Length: 5"), 429);
+    assert.equal(await send("Transfer-Encoding: chunked"), 429);
   });
 
   test(`${name}: a preflight is checked again for a node of version 0.5.0`, async (t) => {
@@ -427,6 +467,27 @@ test("Fastify: a semicolon ends the path only if it does so for the router", asy
   }
 });
 
+test("an HTTP/2 request with a body of unknown length is not a preflight", async (t) => {
+  const app = fastify({ http2: true });
+  app.addHook("onRequest", forFastify(cluster.client()) as never);
+  app.options("/never", () => "ok");
+  const session = http2.connect(await app.listen({ host: "127.0.0.1" }));
+  t.after(() => {
+    session.destroy();
+    return app.close();
+  });
+  const send = async (body?: string): Promise<unknown> => {
+    const headers = { origin: "http://example.com", "access-control-request-method": "GET" };
+    const endStream = body === undefined;
+    const stream = session.request({ ":method": "OPTIONS", ":path": "/never", ...headers }, { endStream });
+    stream.end(body);
+    const [response] = (await once(stream, "response")) as [http2.IncomingHttpHeaders];
+    return response[":status"];
+  };
+  assert.equal(await send(), 200);
+  assert.equal(await send("guess"), 429);
+});
+
 test("which limit counts a preflight", async (t) => {
   const limit = { name: "code", algorithm: "sliding_window_log", limit: 2, window: "48h" } as const;
   const direct = (i: number) => ({ "x-forwarded-for": `203.0.113.${100 + i}` });
@@ -438,7 +499,7 @@ test("which limit counts a preflight", async (t) => {
     ["unknown proxy", {}, unknownProxy, null],
     ["API key", {}, (i) => ({ ...direct(i), "x-api-key": "forger" }), "2"],
     ["address header", { keyHeader: "X-Real-IP" }, () => ({ "x-real-ip": "203.0.113.99" }), "20"],
-    ["own key", { request: () => ({ key: "shop", claimed: false }) }, direct, "20"],
+    ["own key", { request: () => ({ key: "shop", claimed: false }) }, direct, "2"],
     ["own key with a cookie", { request: () => ({ key: "cookie" }) }, (i) => ({ ...direct(i), cookie: "a=b" }), "2"],
     ["own secret key", { request: () => ({ key: "secret", secret: true }) }, direct, "2"],
     ["own key behind an unknown proxy", { request: () => ({ key: "hidden" }) }, unknownProxy, "2"],

@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import type { IncomingMessage, Server } from "node:http";
+import type { Http2ServerRequest } from "node:http2";
 import { isIP } from "node:net";
 import { invalid } from "../errors.js";
 import { fitKey, maxKeyBytes } from "../key.js";
@@ -26,7 +27,7 @@ export interface ClientFields {
   secret?: boolean;
   /** Whether `ip` is known, and is not the address of an unknown proxy. */
   hasOwnAddress?: boolean;
-  /** Marks a CORS preflight, which counts only toward the limits of its IP address. */
+  /** Marks a CORS preflight, which does not use the client's quota. */
   preflight?: boolean;
 }
 
@@ -127,14 +128,19 @@ export class Identity {
     { secret, hasLimit, perAddress }: PreflightContext,
   ): ClientFields | undefined {
     const { ip } = client;
-    // Behind an unknown proxy, a preflight has no key. It is then free of rules, but not of a limit in code.
+    // Behind an unknown proxy, a preflight has no key. A limit in code then counts it by the proxy's address.
     const key = client.key ?? (hasLimit && ip !== undefined ? `ip:${this.#networkOf(ip)}` : undefined);
+    if (key === undefined) {
+      // All browsers behind the proxy would share the limits of its address, so the check has no `ip`.
+      // The preflight must still be checked, because a rule may count it by an attribute.
+      return { key: `ip:${ip ?? "unknown"}`, ip: undefined, secret: false, preflight: true };
+    }
     const counted = { key, ip, secret: false };
     const preflight = { ...counted, claimed: this.#addressLimit, preflight: true };
     // Browsers send no credentials in a preflight, so a request that has them is forged.
     const { authorization, cookie } = request.headers;
     const hasCredentials = authorization !== undefined || cookie !== undefined;
-    if (key?.startsWith("ip:")) {
+    if (key.startsWith("ip:")) {
       return hasCredentials || (hasLimit && perAddress) ? counted : preflight;
     }
     const isForged = (client.secret ?? secret) || hasCredentials;
@@ -238,8 +244,24 @@ function keyHeaderOption(value: string | false): string | false {
 }
 
 /** Browsers send a CORS preflight without the application's headers, so a preflight needs no key. */
-export function isPreflight({ method, headers }: IncomingMessage): boolean {
-  return method === "OPTIONS" && Boolean(headers.origin) && Boolean(headers["access-control-request-method"]);
+export function isPreflight(request: IncomingMessage): boolean {
+  const { method, headers } = request;
+  if (method !== "OPTIONS" || hasBody(request)) {
+    return false;
+  }
+  return Boolean(headers.origin) && Boolean(headers["access-control-request-method"]);
+}
+
+function hasBody(request: IncomingMessage | Http2ServerRequest): boolean {
+  const { "content-length": length, "transfer-encoding": encoding } = request.headers;
+  if (encoding !== undefined) {
+    return true;
+  }
+  if (length !== undefined) {
+    return Number(length) !== 0;
+  }
+  // In HTTP/2, a body needs neither header.
+  return request.httpVersionMajor === 2 && "stream" in request && !request.stream.endAfterHeaders;
 }
 
 /** Node.js silently drops headers beyond a maximum. A client could use that to drop the headers that a proxy adds. */

@@ -50,6 +50,8 @@ class HttpRequest(NamedTuple):
     """The address of the connection. For a Unix socket, it is one of _UNIX_PEERS."""
     headers: Mapping[str, Sequence[str]]
     """The values of each header, decoded as Latin-1. The names are in lowercase."""
+    has_body: bool = False
+    """Whether the server has found a body that the headers may not announce."""
 
 
 class _KeySource(NamedTuple):
@@ -104,7 +106,7 @@ class Identity:
 
     def read_preflight(self, request: HttpRequest, own_key: str | None, own_fields: Fields | None) -> Json | None:
         """Return the key and the fields for a CORS preflight, or None if the result of read applies to the request."""
-        if not _is_preflight(request):
+        if not is_preflight(request):
             return None
         origin, overrides = self._locate(request, own_fields)
         key, fields = self._read(request, own_key, origin)
@@ -117,21 +119,24 @@ class Identity:
             proxy_names_address = not own_key and origin.via_trusted_proxy
             has_own_address = "ip" in fields and (proxy_names_address or not origin.via_unknown_proxy)
             return preflight if has_own_address and not is_forged else None
-        if not origin.address:
-            return None
-        preflight["key"] = f"ip:{self._network(origin.address)}"
         sources = self._sources if own_key is None else self._fallback_sources
-        if all(source.header for source in sources):  # anonymous clients have no quota, and so no backstop
-            return None if origin.via_unknown_proxy or self._allow_missing else preflight | {"claimed": False}
+        needs_header = all(source.header for source in sources)
+        if self._allow_missing and (needs_header or not origin.address):
+            return None
+        if not origin.address or (origin.via_unknown_proxy and (needs_header or "limit" not in overrides)):
+            return _without_address_limits(preflight)
+        preflight["key"] = f"ip:{self._network(origin.address)}"
+        if needs_header:  # anonymous clients have no quota, and so no backstop
+            return preflight | {"claimed": False}
         if "limit" not in overrides:
-            return None if origin.via_unknown_proxy or has_credentials else preflight
+            return None if has_credentials else preflight
         if has_credentials or (own_key is None and self.uses_only_address()):
             return {**fields, **overrides, "key": preflight["key"]}
         return preflight
 
     def needs_key(self, request: HttpRequest) -> bool:
         """Report whether to deny the request if it has no key."""
-        return not self._allow_missing and not _is_preflight(request)
+        return not self._allow_missing and not is_preflight(request)
 
     def uses_only_address(self) -> bool:
         return self._sources[0].header is None
@@ -205,7 +210,7 @@ class Identity:
                 if key := _header_key(request, source.header):
                     return self._describe_header_key(key, source.header, source.secret, origin, fields), fields
             elif origin.address:
-                is_shared_preflight = origin.via_unknown_proxy and _is_preflight(request)
+                is_shared_preflight = origin.via_unknown_proxy and is_preflight(request)
                 return "" if is_shared_preflight else f"ip:{self._network(origin.address)}", fields
         return "", fields
 
@@ -334,6 +339,26 @@ def _usable_key(field: str, value: bytes) -> str:
         raise InputError(f"{field}: is not valid UTF-8", field) from None
 
 
-def _is_preflight(request: HttpRequest) -> bool:
+def is_preflight(request: HttpRequest) -> bool:
+    if request.method != "OPTIONS" or _has_body(request):
+        return False
     required = ("origin", "access-control-request-method")
-    return request.method == "OPTIONS" and all(request.headers.get(name, [""])[0] for name in required)
+    return all(request.headers.get(name, [""])[0] for name in required)
+
+
+def _has_body(request: HttpRequest) -> bool:
+    if request.has_body or "transfer-encoding" in request.headers:
+        return True
+    return any(length.lstrip("0") for length in request.headers.get("content-length", []))
+
+
+def _without_address_limits(preflight: Json) -> Json:
+    """Adjust an anonymous preflight whose own IP address is unknown.
+
+    All browsers behind a proxy would share the limits of its address, so the address moves into the key, where only
+    the blocked and exempt lists use it. The preflight must still be checked, because a rule may count it by an
+    attribute.
+    """
+    check = dict(preflight)
+    address = check.pop("ip", "unknown")
+    return check | {"key": f"ip:{address}", "claimed": False, "secret": False}

@@ -13,7 +13,7 @@ from ._async_client import AsyncClient, AsyncHold
 from ._errors import InputError
 from ._gate import Gate, Headers, OwnKey, PreflightsUnsupported, Refusal, Subject, problem
 from ._holds import DEFAULT_TTL
-from ._identity import HttpRequest, Identity
+from ._identity import HttpRequest, Identity, is_preflight
 from ._nesting import MAX_REFUND_WAIT_SECONDS, Layer, take_outer_layers
 from ._options import check_function
 from ._types import Decision, Fields, Json
@@ -70,8 +70,13 @@ class RateLimitMiddleware:
         if scope["type"] not in ("http", "websocket"):
             await self._app(scope, receive, send)
             return
+        request = _http_request(scope, self._own_prefix)
+        # From HTTP/2 on, a request can have a body that no header announces.
+        if is_preflight(request) and scope.get("http_version", "1.1") not in ("1.0", "1.1"):
+            has_body, receive = await _peek_at_body(receive)
+            request = request._replace(has_body=has_body)
         try:
-            layer = await self._admit(scope)
+            layer = await self._admit(scope, request)
         except Refusal as refusal:
             await _undo_outer_layers(scope, refusal.subject)
             await _refuse(scope, send, refusal)
@@ -83,8 +88,7 @@ class RateLimitMiddleware:
             layer.close()
             await layer.hold.settle()
 
-    async def _admit(self, scope: Scope) -> Layer[AsyncHold]:
-        request = _http_request(scope, self._own_prefix)
+    async def _admit(self, scope: Scope, request: HttpRequest) -> Layer[AsyncHold]:
         own_key = await _resolve(self._key(scope)) if self._key else None
         own_fields = await _resolve(self._fields(scope)) if self._fields else None
         check = self._gate.read(request, own_key, own_fields)
@@ -128,6 +132,19 @@ async def _undo_outer_layers(scope: Scope, denied: Subject) -> None:
 
 async def _resolve(result: T | Awaitable[T]) -> T:
     return await result if inspect.isawaitable(result) else result
+
+
+async def _peek_at_body(receive: Receive) -> tuple[bool, Receive]:
+    """Return whether the request has a body, and a replacement for receive that still delivers all of it."""
+    first = await receive()
+    while first.get("more_body") and not first.get("body"):
+        first = await receive()
+    unread = [first]
+
+    async def replay() -> Message:
+        return unread.pop() if unread else await receive()
+
+    return bool(first.get("body")), replay
 
 
 def _own_prefix(app: Application) -> str:

@@ -123,6 +123,8 @@ def _http_request(environ: WSGIEnvironment) -> HttpRequest:
         for name, value in environ.items()
         if name.startswith("HTTP_")
     }
+    if length := environ.get("CONTENT_LENGTH"):
+        headers["content-length"] = [str(length)]
     # Flask routes //a like /a, so extra leading slashes must not avoid a rule.
     path_info = "/" + environ.get("PATH_INFO", "").lstrip("/")
     # SCRIPT_NAME is left out, because some servers take it from a request header.
