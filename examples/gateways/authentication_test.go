@@ -44,8 +44,7 @@ AuthUserFile `+tempFile(t, user)+`
 Require valid-user
 </Location>`)
 	case "traefik":
-		const router = "  routers:\n    app:\n      rule: PathPrefix(`/`)\n      entryPoints: [web]\n      middlewares: [clear,"
-		return [2]string{router, `    login: {basicAuth: {users: ["` + user + "\"]}}\n" + router + " login,"}
+		return [2]string{"[clear] # add", "[clear, login]\n" + `    login: {basicAuth: {users: ["` + user + `"]}} # add`}
 	case "envoy":
 		const filter = "type.googleapis.com/envoy.extensions.filters.http.basic_auth.v3.BasicAuth"
 		return before("# Put authentication", `- {name: login, typed_config: {"@type": `+filter+`, users: {inline_string: "`+user+`"}}}`)

@@ -58,6 +58,8 @@ func TestClients(t *testing.T) {
 			t.Run("made-up headers", func(t *testing.T) { madeUp(t, l.client(t), r, g) })
 			t.Run("proxy in front", func(t *testing.T) { proxied(t, clientAt(t, l.proxy), r, l.host(t), l.host(t)) })
 			t.Run("attributes", func(t *testing.T) { attributes(t, l.client(t), r) })
+			t.Run("preflights with a key", func(t *testing.T) { preflightsWithAKey(t, l, r, g) })
+			t.Run("preflights with a body", func(t *testing.T) { preflightsWithABody(t, l, r, g) })
 			t.Run("its own 403", func(t *testing.T) { ownRefusals(t, l.client(t), r, g) })
 			t.Run("invalid input", func(t *testing.T) { invalidInput(t, l.client(t), r) })
 			t.Run("forged identity", func(t *testing.T) { forgedIdentity(t, l.client(t), r) })

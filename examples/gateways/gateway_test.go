@@ -41,11 +41,12 @@ type gateway struct {
 	setsOrg [2]string // the same, to make the gateway set X-Org-Id to HOST; empty: no single line does that
 	forbids []string  // paths that the gateway itself answers with 403
 
-	silent  bool // cannot add headers to an admitted request's response, nor respond with a gRPC status
-	only429 bool // responds with 429 to a denial by on_failure
-	strict  bool // refuses requests that list X-Forwarded-For in Connection
-	noHints bool // takes an application's 103 for the final response
-	repeats bool // Go's HTTP client always repeats a GET if a kept connection breaks
+	silent      bool // cannot add headers to an admitted request's response, nor respond with a gRPC status
+	only429     bool // responds with 429 to a denial by on_failure
+	strict      bool // refuses requests that list X-Forwarded-For in Connection
+	noHints     bool // takes an application's 103 for the final response
+	noHTTP2Body bool // cannot tell that an HTTP/2 request without Content-Length has a body
+	repeats     bool // Go's HTTP client always repeats a GET if a kept connection breaks
 }
 
 // The ports of a node.
@@ -67,7 +68,7 @@ func all() []gateway {
 			file: "nginx/ringlimit.conf", listens: "listen 80;", at: "listen HTTP; listen GRPC http2;",
 			adds:    [2]string{"proxy_pass http://app;", "root DIR; if ($uri != /body/) { proxy_pass http://app; }"},
 			edits:   []string{"location / {", "location /denied/ { deny all; try_files /dev/null @limited; } location / { client_max_body_size 4m;"},
-			forbids: []string{"/denied/", "/body/"}, noHints: true, only429: true,
+			forbids: []string{"/denied/", "/body/"}, noHints: true, only429: true, noHTTP2Body: true,
 			setsOrg: [2]string{"default $http_x_org_id;", "default HOST;"},
 			around: `daemon off; master_process off; pid DIR/pid; error_log DIR/error.log;
 events { worker_connections 8192; }

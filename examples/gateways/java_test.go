@@ -24,7 +24,9 @@ func javaGateways() []gateway {
 	}
 	spring := describe("spring", "example.Gateway", "--spring.config.location=DIR/main.yaml",
 		"--spring.cloud.gateway.server.webflux.websocket.allowed-origins=*")
-	return []gateway{spring, describe("servlet", "example.ServletFixture", "DIR")}
+	servlet := describe("servlet", "example.ServletFixture", "DIR")
+	servlet.noHTTP2Body = true
+	return []gateway{spring, servlet}
 }
 
 // javaServlet returns the servlet filter, which shares its client with the Spring filter and starts faster.

@@ -72,6 +72,10 @@ local function ask(r, headers)
   end
 end
 
+local function has_body(r)
+  return r.headers_in["Transfer-Encoding"] ~= nil or tonumber(r.headers_in["Content-Length"] or "0") ~= 0
+end
+
 -- Send only these headers, so that clients cannot forge others that ringlimit trusts.
 local function question(r)
   local hops = r.headers_in["X-Forwarded-For"] -- ringlimit decides which proxies to trust
@@ -89,9 +93,9 @@ local function question(r)
     ["x-forwarded-for"]    = (hops and hops .. ", " or "") .. r.useragent_ip,
     ["x-forwarded-method"] = r.method,
     ["x-forwarded-uri"]    = r.unparsed_uri,
-    -- These headers identify a CORS preflight request, which needs no API key.
+    -- These headers identify a CORS preflight request, which needs no API key and has no body.
     ["origin"]             = r.headers_in["Origin"],
-    ["access-control-request-method"] = r.headers_in["Access-Control-Request-Method"],
+    ["access-control-request-method"] = not has_body(r) and r.headers_in["Access-Control-Request-Method"] or nil,
   }
 end
 

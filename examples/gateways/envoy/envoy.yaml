@@ -129,6 +129,20 @@ static_resources:
                           - remove_on_match: # Envoy limits the size of one expression
                               key_matcher:
                                 safe_regex: { regex: "x_org[-_]id|x-org_id|x_api[-_]key|x-api_key" }
+                  # A request with a body is not a CORS preflight. ringlimit cannot see the body, so it must not get this header.
+                  - name: check_preflight
+                    typed_config:
+                      "@type": type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua
+                      default_source_code:
+                        inline_string: |
+                          function envoy_on_request(request)
+                            local name = "access-control-request-method"
+                            if request:headers():get(":method") ~= "OPTIONS" or not request:headers():get(name) then
+                              return
+                            end
+                            local body = request:body()
+                            if body and body:length() > 0 then request:headers():remove(name) end
+                          end
                   # Put authentication here, as a filter of its own. It may set those headers, and X-Org-Id.
                   # ringlimit never sees a request that fails authentication, so limit each IP address before it.
                   - name: flood_guard

@@ -36,8 +36,12 @@ http:
         servers: []
 
   middlewares:
+    identify:
+      chain:
+        # ringlimit never sees a request that fails authentication, so limit each IP address before it.
+        middlewares: [clear] # add your authentication to the end of this list
     ringlimit:
-      forwardAuth:
+      forwardAuth: &check
         # deny_status turns every denial into a 429. A 503 then always means that the node
         # counted nothing, so a retry is safe.
         address: http://127.0.0.1:7709/v1/authorize?deny_status=429&unidentified_status=400
@@ -52,6 +56,12 @@ http:
           # These headers identify a CORS preflight request, which needs no API key.
           - Origin
           - Access-Control-Request-Method
+    # A request with a body is not a CORS preflight, and ringlimit can tell only if it gets the body.
+    ringlimit-preflight:
+      forwardAuth:
+        <<: *check
+        forwardBody: true
+        maxBodySize: 65536
     token: # only for the check, so that the application never sees the token
       headers:
         customRequestHeaders:
@@ -96,8 +106,12 @@ http:
     app:
       rule: PathPrefix(`/`)
       entryPoints: [web]
-      middlewares: [clear, ringlimit] # put your authentication between these two
-      # ringlimit never sees a request that fails authentication, so limit each IP address before it.
+      middlewares: [identify, ringlimit]
+      service: app
+    app-preflight: # the longer rule takes precedence
+      rule: PathPrefix(`/`) && Method(`OPTIONS`) && HeaderRegexp(`Access-Control-Request-Method`, `.`)
+      entryPoints: [web]
+      middlewares: [identify, ringlimit-preflight]
       service: app
     ringlimit:
       rule: PathPrefix(`/`)

@@ -105,14 +105,21 @@ public final class Ringlimit {
     return verdict.doFinally(signal -> inFlight.decrementAndGet()).toFuture();
   }
 
+  private static boolean hasBody(Request request) {
+    boolean isChunked = !request.headers().apply("Transfer-Encoding").isEmpty();
+    return isChunked || request.headers().apply("Content-Length").stream().anyMatch(length -> !length.matches("0+"));
+  }
+
   /** Copies only known headers, so that clients cannot forge others that ringlimit trusts. */
   private HttpHeaders describe(Request request) {
     var headers = new DefaultHttpHeaders();
     for (String name : settings.clientHeaders()) {
       headers.add(name, request.headers().apply(name));
     }
-    for (String name : List.of("Origin", "Access-Control-Request-Method")) {
-      headers.add(name, request.headers().apply(name));
+    if (!hasBody(request)) { // a request with a body is not a CORS preflight
+      for (String name : List.of("Origin", "Access-Control-Request-Method")) {
+        headers.add(name, request.headers().apply(name));
+      }
     }
     var hops = new ArrayList<>(request.headers().apply("X-Forwarded-For"));
     hops.add(request.peer());
