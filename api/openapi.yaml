@@ -2703,8 +2703,11 @@ components:
 
     Preflight:
       description: >-
-        Marks the request as a CORS preflight. It counts only toward rules by IP address and, with `claimed`, toward
-        the per-IP backstop. A refund needs the same value as its check.
+        Marks the request as a CORS preflight, which uses no client's quota. Limits by key, account or attribute count
+        it separately from other requests, with the same numbers. Rules by IP address, concurrency limits and, with
+        `claimed`, the per-IP backstop count it as usual. If the key is only the IP address, as in `ip:192.0.2.1`, it
+        skips the limits by that key. Do not set this field for a request with a body. A refund needs the same value
+        as its check.
       type: boolean
       nullable: true
 

@@ -441,8 +441,11 @@ type CheckRequest struct {
 	// REASON_TURN_TOO_LATE. Zero accepts any delay, and a negative value accepts none. Nodes of
 	// version 0.4.0 and earlier ignore this field.
 	MaxDelayNs int64 `protobuf:"varint,19,opt,name=max_delay_ns,json=maxDelayNs,proto3" json:"max_delay_ns,omitempty"`
-	// The request is a CORS preflight. It counts only toward rules by IP address and, with
-	// claimed, toward the per-IP backstop. Nodes of version 0.5.0 and earlier ignore this field.
+	// The request is a CORS preflight, which uses no client's quota. Limits by key, account or
+	// attribute count it separately from other requests, with the same numbers. Rules by IP address,
+	// concurrency limits and, with claimed, the per-IP backstop count it as usual. If the key is only
+	// the IP address, as in "ip:192.0.2.1", it skips the limits by that key.
+	// Nodes of version 0.5.0 and earlier ignore this field.
 	Preflight     bool `protobuf:"varint,20,opt,name=preflight,proto3" json:"preflight,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
