@@ -205,9 +205,9 @@ for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
   test(`${name}: a preflight respects a concurrency limit`, async (t) => {
     const fields = { key: `busy-${name}`, limit: { name: "jobs", algorithm: "concurrency", limit: 1 } } as const;
     const app = await start(t, { request: () => fields });
-    const hold = await cluster.client().reserve(fields);
+    const { hold } = await cluster.client().reserve(fields);
     assert.equal(await statusOf(app, "OPTIONS /", preflight), 429);
-    await hold.settle();
+    await hold?.settle();
     assert.equal(await statusOf(app, "OPTIONS /", preflight), 200);
   });
 
@@ -471,7 +471,7 @@ test("an HTTP/2 request with a body of unknown length is not a preflight", async
   const app = fastify({ http2: true });
   app.addHook("onRequest", forFastify(cluster.client()) as never);
   app.options("/never", () => "ok");
-  const session = http2.connect(await app.listen({ host: "127.0.0.1" }));
+  const session = http2.connect(await app.listen(listenOptions(0)));
   t.after(() => {
     session.destroy();
     return app.close();
