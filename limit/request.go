@@ -63,8 +63,9 @@ type Request struct {
 	// by IP address, concurrency limits and, if Claimed is set, the per-IP backstops count it as usual.
 	//
 	// A preflight skips the other rules that all clients share. If Key is only its IP address, such as
-	// "ip:192.0.2.1", it also skips the rules that count by that key alone. If it has enforced rules and none limits
-	// its IP address, it counts toward a limit of 100 preflights per second for that address.
+	// "ip:192.0.2.1", it also skips the rules that count by client. If it has enforced rules and none limits
+	// its IP address, it counts toward a limit of 100 preflights per second for that address. That limit applies
+	// only if Claimed is set or Key is the address, because IP may otherwise be that of a proxy.
 	Preflight bool
 
 	// Secret means that Key is a secret, such as an API key. Nodes that hash names then count the

@@ -44,7 +44,7 @@ func TestPreflightsAndLimitsInCode(t *testing.T) {
 		"an anonymous client":            {[]Option{By(userOf)}, "/", nil, 20, 2},
 		"an anonymous client of a proxy": {[]Option{By(userOf)}, "/", via, 20, 2},
 		"a key in the URL":               {[]Option{By(userOf)}, "/?user=ann", nil, 2, 2},
-		"a key in the URL, and a proxy":  {[]Option{By(userOf)}, "/?user=ann", via, 2, 0},
+		"a key in the URL, and a proxy":  {[]Option{By(userOf)}, "/?user=ann", via, 2, 2},
 		"a forgery with a session":       {[]Option{By(userOf)}, "/?user=ann", []string{"Cookie", "s=1"}, 2, 0},
 		"a forgery with a password":      {[]Option{By(userOf)}, "/", []string{"Authorization", "Basic x"}, 2, 0},
 		"a forgery with an API key":      {[]Option{ByHeader("X-Key")}, "/", []string{"X-Key", "ann"}, 2, 0},
@@ -127,7 +127,8 @@ func TestARequestWithABodyIsNotAPreflight(t *testing.T) {
 	}{
 		"Content-Length":         {1, 5, 1, "guess"},
 		"chunked":                {1, -1, 1, "guess"},
-		"HTTP/2, unknown length": {2, -1, 1, "guess"},
+		"HTTP/2, unknown length": {2, -1, 2, ""},
+		"HTTP/2, known length":   {2, 5, 1, "guess"},
 		"HTTP/3, known length":   {3, 5, 1, "guess"},
 		"HTTP/3, unknown length": {3, -1, 2, ""},
 	} {
@@ -141,4 +142,15 @@ func TestARequestWithABodyIsNotAPreflight(t *testing.T) {
 		expect(t, name+": the body", string(body), test.body)
 		expect(t, name+": requests", passed(hourly(ok()), "/?user=ann"), test.requests)
 	}
+}
+
+func TestACopyOfAPreflightHasNoBodyEither(t *testing.T) {
+	l := httpfront.NewLimiter(New(ringlimittest.New(nil)).Config("hourly", 2, time.Hour, By(userOf)))
+	body, client := io.Pipe()
+	r := preflightFrom(1, "/?user=ann", body)
+	r.ProtoMajor = 2
+	expect(t, "the error", l.Admit(http.Header{}, r.WithContext(t.Context())), nil)
+	client.Close()
+	_, err := r.Body.Read(make([]byte, 1))
+	expect(t, "reading the original", err, io.ErrClosedPipe)
 }

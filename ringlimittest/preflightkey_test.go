@@ -104,29 +104,89 @@ func TestPreflightsAndConcurrencyLimits(t *testing.T) {
 // Any client can make its address look like that of an unknown proxy.
 func TestPreflightsBehindAnUnknownProxy(t *testing.T) {
 	const byUser = "{name: login, by: [attribute user], algorithm: fixed_window, limit: 3, window: 1h}"
+	const ownRule = "clients: {192.0.2.0/24: {rules: [{name: own, by: [ip], algorithm: fixed_window, limit: 1, window: 1h}]}}"
+	const withAddressRule = "," + addressRule
+	onlyAPIKeys := []string{"header:X-API-Key"}
 	for name, test := range map[string]struct {
-		target, more string
-		keys         []string
-		want         int
+		target, rules, more string
+		header              string
+		keys                []string
+		want                int
 	}{
-		"an attribute":        {target: "/?user=ann", want: 3},
-		"only API keys":       {target: "/?user=ann", keys: []string{"header:X-API-Key"}, want: 3},
+		"an attribute":        {target: "/?user=ann", rules: withAddressRule, want: 3},
+		"only API keys":       {target: "/?user=ann", rules: withAddressRule, keys: onlyAPIKeys, want: 3},
 		"no attribute":        {target: "/", want: 110},
+		"a rule by address":   {target: "/", rules: withAddressRule, want: 5},
+		"a network's rule":    {target: "/", rules: withAddressRule, more: ownRule, want: 1},
+		"a session":           {target: "/", header: "Cookie", want: 2},
+		"a password":          {target: "/", header: "Authorization", want: 2},
+		"a session, no key":   {target: "/", header: "Cookie", keys: onlyAPIKeys, want: 0},
 		"a blocked address":   {target: "/", more: "blocked: [{ip: 192.0.2.1}]", want: 0},
-		"an exempted address": {target: "/?user=ann", more: "exempt: [{ip: 192.0.2.1}]", want: 110},
+		"an exempted address": {target: "/?user=ann", rules: withAddressRule, more: "exempt: [{ip: 192.0.2.1}]", want: 110},
 	} {
 		identity, err := httpfront.NewIdentity(httpfront.IdentityConfig{Key: test.keys, Attributes: map[string]string{"user": "query:user"}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		l := limiterWithDefaults(t, anonymousQuota+","+addressRule+","+byUser, test.more)
+		l := limiterWithDefaults(t, anonymousQuota+","+byUser+test.rules, test.more)
 		limited := httpfront.Middleware(httpfront.Config{Checker: l, Identity: identity})(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 		proxy := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			r.Header.Set("Via", "1.1 proxy")
+			if test.header != "" {
+				r.Header.Set(test.header, "x")
+			}
 			limited.ServeHTTP(w, r)
 		})
 		if n := countAllowed(proxy, http.MethodOptions, test.target); n != test.want {
 			t.Errorf("%s: allowed %d preflights, want %d", name, n, test.want)
+		}
+	}
+}
+
+func TestPreflightsWithAKeyBehindAnUnknownProxy(t *testing.T) {
+	const quota = "{name: r, algorithm: fixed_window, limit: 105, window: 1h}" // more than preflight-by-address allows
+	for tier, want := range map[string][2]int{quota: {105, 105}, quota + "," + addressRule: {5, 0}} {
+		cfg := httpfront.Config{Checker: limiterWithDefaults(t, tier, "")}
+		cfg.Request = func(_ *http.Request, q *limit.Request) error {
+			q.Key = "ann"
+			return nil
+		}
+		limited := httpfront.Middleware(cfg)(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+		proxy := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			r.Header.Set("X-Forwarded-For", "198.51.100.7")
+			limited.ServeHTTP(w, r)
+		})
+		preflights := countAllowed(proxy, http.MethodOptions, "/")
+		requests := countAllowed(proxy, http.MethodPost, "/")
+		if got := [2]int{preflights, requests}; got != want {
+			t.Errorf("%s: allowed %d preflights and requests, want %d", tier, got, want)
+		}
+	}
+}
+
+func TestAnonymousPreflightsSkipARuleByClientAndAttribute(t *testing.T) {
+	l := limiterWithDefaults(t, "{name: site, by: [client, attribute host], algorithm: fixed_window, limit: 3, window: month}", "")
+	identity, err := httpfront.NewIdentity(httpfront.IdentityConfig{Attributes: map[string]string{"host": "host"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	h := httpfront.Middleware(httpfront.Config{Checker: l, Identity: identity})(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	if n := countAllowed(h, http.MethodOptions, "/"); n != 30 {
+		t.Errorf("allowed %d preflights, want the 30 of the backstop", n)
+	}
+}
+
+// The gateway forwards the body, whatever ringlimit does with its own copy.
+func TestAuthorizeTakesNoUnknownLengthForAPreflight(t *testing.T) {
+	for _, proto := range []int{1, 2, 3} {
+		server := httpfront.New(httpfront.Config{Checker: limiterWithDefaults(t, anonymousQuota, "")})
+		gateway := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			r.ProtoMajor = proto
+			r.ContentLength = -1
+			server.ServeHTTP(w, r)
+		})
+		if n := countAllowed(gateway, http.MethodOptions, "/v1/authorize"); n != 2 {
+			t.Errorf("HTTP/%d: allowed %d requests, want 2", proto, n)
 		}
 	}
 }

@@ -238,6 +238,9 @@ func (n *networks) find(req *limit.Request) (id string, ok bool) {
 // chosen by the caller. It counts only if the request comes from that address, or from no
 // known one: otherwise a client could choose the rules of any network.
 func (n *networks) keyAddress(req *limit.Request) (netip.Addr, bool) {
+	if req.Preflight && req.Key == address.UnknownKey {
+		return req.IP, req.IP.IsValid() // a client must not escape the rules of its network by posing as a proxy
+	}
 	text, byDoor := strings.CutPrefix(req.Key, address.KeyPrefix)
 	if !address.IsPossible(text) {
 		return netip.Addr{}, false

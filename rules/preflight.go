@@ -50,7 +50,7 @@ func (s *Set) matchPreflight(req *limit.Request, m *Matches) error {
 	}
 	needsBackstop := slices.ContainsFunc(m.Winners, isEnforced) && !slices.ContainsFunc(m.Winners, limitsAddress)
 	m.keepForPreflight(isAnonymous(req))
-	if needsBackstop && req.IP.IsValid() && len(m.Winners) < limit.MaxLimits {
+	if needsBackstop && hasOwnAddress(req) && len(m.Winners) < limit.MaxLimits {
 		m.addPreflightBackstop(address.KeyPrefix + req.IP.String())
 	}
 	return nil
@@ -60,6 +60,15 @@ func isEnforced(w Winner) bool { return !w.Rule.Shadow }
 
 // limitsAddress reports whether w is an enforced rule by IP address, or a per-IP backstop.
 func limitsAddress(w Winner) bool { return isEnforced(w) && (w.Rule.PerAddress || w.Rule.Quiet) }
+
+// hasOwnAddress reports whether a preflight's IP address stands for one client. Behind an unknown proxy, the middleware
+// clears Claimed and does not use the address as the key, because all browsers there would share its backstop.
+func hasOwnAddress(req *limit.Request) bool {
+	if !req.IP.IsValid() || req.Key == address.UnknownKey {
+		return false
+	}
+	return req.Claimed || req.Key == "" || isAnonymous(req)
+}
 
 // isAnonymous reports whether the request's key only stands for the IP address that the request came from.
 func isAnonymous(req *limit.Request) bool {
@@ -83,15 +92,14 @@ const (
 // counter belongs to a client's own rule.
 func countingOf(by []schema.Property, ofClient, concurrency, anonymous bool) preflightCounting {
 	byClient := ofClient || slices.ContainsFunc(by, isClient)
-	hasKey := byClient && !anonymous || slices.ContainsFunc(by, isAccountOrAttribute)
 	switch {
 	case schema.IsAddressRule(by):
 		return countedAsUsual
-	case byClient && !hasKey:
+	case byClient && anonymous:
 		return notCounted // this is the quota of anonymous clients
 	case concurrency:
 		return countedAsUsual // the preflight returns its slot, so it uses up nothing
-	case hasKey:
+	case byClient || slices.ContainsFunc(by, isAccountOrAttribute):
 		return countedSeparately
 	}
 	return notCounted // the counter is shared, so one client could deny the preflights of all others

@@ -46,6 +46,7 @@ type gateway struct {
 	strict      bool // refuses requests that list X-Forwarded-For in Connection
 	noHints     bool // takes an application's 103 for the final response
 	noHTTP2Body bool // cannot tell that an HTTP/2 request without Content-Length has a body
+	dropsBody   bool // takes such a request for a preflight, and drops its body
 	repeats     bool // Go's HTTP client always repeats a GET if a kept connection breaks
 }
 
@@ -91,7 +92,7 @@ FILE}
 			setsOrg: [2]string{"# http-request set-header X-Org-Id ORG", "http-request set-header X-Org-Id HOST"},
 		},
 		{
-			name: "caddy-module", program: "caddy-ringlimit", port: grpcPort,
+			name: "caddy-module", program: "caddy-ringlimit", port: grpcPort, dropsBody: true,
 			command: []string{"env", "HOME=DIR", "PROGRAM", "run", "--adapter", "caddyfile", "--config", "DIR/main.yaml"},
 			file:    "caddy-module/Caddyfile", listens: "api.example.com", at: "http://HTTP, http://GRPC",
 			adds:   [2]string{"\t\twhen_gone", "max_retry_wait 1m\nattributes {\norg header:X-Org-Id\nhost host\nteam query:team\n}\nwhen_gone"},

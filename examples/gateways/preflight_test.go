@@ -53,6 +53,9 @@ func preflightsWithABody(t *testing.T, l *land, r running, g *gateway) {
 		if g.noHTTP2Body && test.name == "HTTP/2 without Content-Length" {
 			continue
 		}
+		if g.dropsBody && test.name == "HTTP/2 without Content-Length" {
+			test.want = 200
+		}
 		c := l.client(t)
 		useUp(t, c, r)
 		url := r.url

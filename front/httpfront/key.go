@@ -56,7 +56,7 @@ func addressKeyOf(addr netip.Addr) string {
 }
 
 // unknownAddressKey is the key that all requests without an IP address share under a limit in code.
-const unknownAddressKey = address.KeyPrefix + "unknown"
+const unknownAddressKey = address.UnknownKey
 
 // isOwnAddressKey reports whether text is the key that a client at addr has anyway.
 func isOwnAddressKey(text string, addr netip.Addr) bool {

@@ -78,7 +78,8 @@ func NewLimiter(cfg Config) *Limiter {
 
 // Admit returns nil if the request may continue, after waiting for any delay. It reads the request's
 // method, path, headers, address and context, and adds the rate limit headers to response. The error
-// comes from [Config].Request, or is a *[front.Problem].
+// comes from [Config].Request, or is a *[front.Problem]. If a CORS preflight has a body of unknown length,
+// Admit closes that body and replaces it with an empty one.
 //
 // Admit does not know when the request ends, so it performs a plain check and holds nothing.
 func (l *Limiter) Admit(response http.Header, r *http.Request) error {

@@ -41,7 +41,7 @@ func (id *Identity) readRequest(r *http.Request, via entrypoint, path string) (h
 	client := id.clientAddress(r, via, path)
 	req := client.request()
 	req.MaskIP(id.Network(client.addr))
-	routeErr := id.readRoute(r, &client, path, &req)
+	routeErr := id.readRoute(r, via, &client, path, &req)
 	if err := id.readKey(r.Header, &client, id.keys, &req); err != nil || req.Key == "" {
 		return req, err // without a key, checkLists deals with a bad route
 	}
@@ -60,7 +60,7 @@ func (id *Identity) readCompleted(r *http.Request, via entrypoint, path string, 
 	req := client.request()
 	req.MaskIP(addr)
 	req.Claimed = id.addressLimit
-	if err := id.readRoute(r, &client, path, &req); err != nil {
+	if err := id.readRoute(r, via, &client, path, &req); err != nil {
 		return req, err
 	}
 	if err := id.readTier(r.Header, &client, &req); err != nil {
@@ -135,9 +135,9 @@ func (id *Identity) useKey(key *key, client *clientAddress, req *headerRequest) 
 	}
 }
 
-func (id *Identity) readRoute(r *http.Request, client *clientAddress, path string, req *headerRequest) (err error) {
+func (id *Identity) readRoute(r *http.Request, via entrypoint, client *clientAddress, path string, req *headerRequest) (err error) {
 	req.Route, err = id.route(r, client.believed, path)
-	req.Preflight = isPreflight(req.Route, r)
+	req.Preflight = isPreflight(req.Route, r, via)
 	return err
 }
 

@@ -173,7 +173,7 @@ func (g *gate) warnOfAddressLimit(req *headerRequest, v *limit.Verdict) {
 	case !due:
 	case req.Preflight:
 		g.Logger.Warn("denied a CORS preflight because its IP address has used up the per-IP backstop, so browsers there "+
-			"cannot call the API; add a rule for OPTIONS requests, or let browsers cache preflights with Access-Control-Max-Age",
+			"cannot call the API; answer preflights before the limits, or let browsers cache preflights with Access-Control-Max-Age",
 			"requests", n, "address", req.IP, "rule", v.Rule.Name)
 	default:
 		g.Logger.Warn("denied an IP address that used more than the quota of ten clients across many keys; if it is a gateway, "+

@@ -91,11 +91,11 @@ func TestSharedAddress(t *testing.T) {
 	}
 }
 
-// exceptSharedPreflights allows anonymous preflights that have no IP address, as a rule by client does.
+// exceptSharedPreflights allows anonymous preflights whose own IP address is unknown, as a rule by client does.
 type exceptSharedPreflights struct{ *counters }
 
 func (c exceptSharedPreflights) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	if req.Preflight && req.Key == "ip:10.0.0.1" && !req.IP.IsValid() {
+	if req.Preflight && req.Key == unknownAddressKey && !req.Claimed {
 		return limit.Verdict{Allowed: true}, nil
 	}
 	return c.counters.Check(ctx, req)

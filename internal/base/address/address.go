@@ -10,6 +10,9 @@ import (
 // KeyPrefix is the start of the keys that servers make of their clients' addresses: "ip:192.0.2.1".
 const KeyPrefix = "ip:"
 
+// UnknownKey is the key of an anonymous client whose own IP address is unknown.
+const UnknownKey = KeyPrefix + "unknown"
+
 // CutKeyPrefix returns the key without the prefix, in any letter case.
 func CutKeyPrefix(key string) string {
 	if n := len(KeyPrefix); len(key) >= n && strings.EqualFold(key[:n], KeyPrefix) {
