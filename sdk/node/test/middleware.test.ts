@@ -488,6 +488,22 @@ test("an HTTP/2 request with a body of unknown length is not a preflight", async
   assert.equal(await send("guess"), 429);
 });
 
+test("a preflight behind an unknown proxy keeps its address, and has no backstop", async (t) => {
+  const headers = { origin: "http://example.com", "access-control-request-method": "GET", via: "1.1 proxy" };
+  for (const key of [undefined, "proxied"]) {
+    const client = cluster.client();
+    const decide = t.mock.method(client, "decideForMiddleware");
+    const port = await freePort();
+    await frameworks.Express?.(t, port, client, { request: () => ({ key }) }, () => Promise.resolve());
+    await fetch(`http://127.0.0.1:${port}/log`, { method: "OPTIONS", headers });
+    const check = decide.mock.calls[0]?.arguments[0];
+    assert.deepEqual(
+      [check?.key, check?.ip, check?.preflight, Boolean(check?.claimed)],
+      [key ?? "ip:unknown", "127.0.0.1", true, false],
+    );
+  }
+});
+
 test("which limit counts a preflight", async (t) => {
   const limit = { name: "code", algorithm: "sliding_window_log", limit: 2, window: "48h" } as const;
   const direct = (i: number) => ({ "x-forwarded-for": `203.0.113.${100 + i}` });
@@ -497,6 +513,7 @@ test("which limit counts a preflight", async (t) => {
     ["anonymous", {}, direct, "20"],
     ["no backstop", { addressLimit: false }, direct, "100"],
     ["unknown proxy", {}, unknownProxy, null],
+    ["unknown proxy and a cookie", {}, () => ({ ...unknownProxy(), cookie: "a=b" }), "2"],
     ["API key", {}, (i) => ({ ...direct(i), "x-api-key": "forger" }), "2"],
     ["address header", { keyHeader: "X-Real-IP" }, () => ({ "x-real-ip": "203.0.113.99" }), "20"],
     ["own key", { request: () => ({ key: "shop", claimed: false }) }, direct, "2"],

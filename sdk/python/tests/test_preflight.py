@@ -52,6 +52,8 @@ def test_preflight_counts_toward_the_backstop_only(protocol: str, addresses: lis
     [
         ({}, {}, "30"),
         ({}, UNKNOWN_PROXY, None),
+        ({}, UNKNOWN_PROXY | {"Cookie": "a=b"}, "3"),
+        ({}, UNKNOWN_PROXY | {"Authorization": "Basic x"}, "3"),
         ({}, {"X-API-Key": "forger"}, "3"),
         ({}, {"Authorization": "Basic x"}, "3"),
         ({"key": lambda _: None, "fields": lambda _: {"limit": LIMIT}}, {"Authorization": "Basic x"}, "3"),
@@ -77,6 +79,30 @@ def test_which_limit_counts_a_preflight(
     with browser("wsgi", addresses, **options) as http:
         response = http.options("/hello", headers=PREFLIGHT | headers)
     assert (response.status_code, response.headers.get("RateLimit-Limit")) == (200, limit)
+
+
+def test_preflight_with_credentials_needs_a_key(protocol: str, addresses: list[str]) -> None:
+    with browser(protocol, addresses, identity=Identity(key=["header:X-API-Key"])) as http:
+        assert http.options("/hello", headers=PREFLIGHT | {"Cookie": "a=b"}).status_code == 429
+
+
+@pytest.mark.parametrize("own_key", [None, "ann"])
+def test_preflight_behind_an_unknown_proxy_keeps_its_address(protocol: str, own_key: str | None) -> None:
+    def answer(_: Request) -> Reply:
+        return 200, {"verdicts": [{"allowed": True, "response": {"headers": {}}}]}
+
+    with fake_node(answer) as (node, requests), browser(protocol, [node], key=lambda _: own_key) as http:
+        http.options("/hello", headers=PREFLIGHT | UNKNOWN_PROXY)
+    check = requests[0]["checks"][0]
+    assert (check["key"], check["preflight"], check["claimed"]) == (own_key or "ip:unknown", True, False)
+    assert check["ip"].startswith("10.2.0.")
+
+
+def test_preflights_behind_an_unknown_proxy_use_no_quota(protocol: str, addresses: list[str]) -> None:
+    with browser(protocol, addresses, key=lambda _: f"proxied-{protocol}") as http:
+        denials = [http.options("/hello", headers=PREFLIGHT | UNKNOWN_PROXY).status_code == 429 for _ in range(4)]
+        assert denials == [False] * 3 + [True]
+        assert http.get("/hello", headers=UNKNOWN_PROXY).headers["RateLimit-Remaining"] == "2"
 
 
 def test_preflights_for_a_key_are_bounded_from_many_addresses(protocol: str, addresses: list[str]) -> None:

@@ -128,10 +128,10 @@ export class Gate<Request> {
 
   /** Returns undefined if the preflight is to be checked like any other request. */
   async #checkPreflight(call: Call, client: ClientFields): Promise<Outcome | undefined> {
-    const { exchange, fields } = call;
+    const { fields } = call;
     const perAddress = !call.subject.namesUsers && this.#identity.usesOnlyAddress;
     const context = { secret: Boolean(fields.secret), hasLimit: Boolean(fields.limit), perAddress };
-    const preflight = this.#identity.identifyPreflight(exchange.request, client, context);
+    const preflight = this.#identity.identifyPreflight(client, context);
     try {
       return preflight && (await this.#check(call, preflight));
     } catch (error) {

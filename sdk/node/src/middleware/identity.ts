@@ -123,7 +123,6 @@ export class Identity {
 
   /** Adjusts the result of `identify` for a CORS preflight. It returns undefined if that result stays as it is. */
   identifyPreflight(
-    request: IncomingMessage,
     client: ClientFields,
     { secret, hasLimit, perAddress }: PreflightContext,
   ): ClientFields | undefined {
@@ -131,20 +130,19 @@ export class Identity {
     // Behind an unknown proxy, a preflight has no key. A limit in code then counts it by the proxy's address.
     const key = client.key ?? (hasLimit && ip !== undefined ? `ip:${this.#networkOf(ip)}` : undefined);
     if (key === undefined) {
-      // All browsers behind the proxy would share the limits of its address, so the check has no `ip`.
-      // The preflight must still be checked, because a rule may count it by an attribute.
-      return { key: `ip:${ip ?? "unknown"}`, ip: undefined, secret: false, preflight: true };
+      // All browsers behind the proxy would share the backstops of its address, so the address is not the key.
+      // The check keeps `ip` for the lists and for rules by IP address, because any client can pose as a proxy.
+      return { key: "ip:unknown", ip, secret: false, preflight: true };
     }
     const counted = { key, ip, secret: false };
-    const preflight = { ...counted, claimed: this.#addressLimit, preflight: true };
-    // Browsers send no credentials in a preflight, so a request that has them is forged.
-    const { authorization, cookie } = request.headers;
-    const hasCredentials = authorization !== undefined || cookie !== undefined;
     if (key.startsWith("ip:")) {
-      return hasCredentials || (hasLimit && perAddress) ? counted : preflight;
+      return hasLimit && perAddress ? counted : { ...counted, claimed: this.#addressLimit, preflight: true };
     }
-    const isForged = (client.secret ?? secret) || hasCredentials;
-    return client.hasOwnAddress && !isForged ? preflight : undefined;
+    if (client.secret ?? secret) {
+      return undefined; // browsers send no API key in a preflight
+    }
+    const claimed = this.#addressLimit && client.hasOwnAddress === true;
+    return { ...counted, claimed, preflight: true };
   }
 
   /**
@@ -248,6 +246,9 @@ export function isPreflight(request: IncomingMessage): boolean {
   const { method, headers } = request;
   if (method !== "OPTIONS" || hasBody(request)) {
     return false;
+  }
+  if (headers.authorization !== undefined || headers.cookie !== undefined) {
+    return false; // browsers send no credentials in a preflight
   }
   return Boolean(headers.origin) && Boolean(headers["access-control-request-method"]);
 }

@@ -111,26 +111,25 @@ class Identity:
         origin, overrides = self._locate(request, own_fields)
         key, fields = self._read(request, own_key, origin)
         preflight = {**fields, **overrides, "key": key, "claimed": self._address_limit, "preflight": True}
-        # Browsers send no credentials in a preflight.
-        has_credentials = "authorization" in request.headers or "cookie" in request.headers
         if key and not key.startswith("ip:"):
-            # Only a key from a header such as X-API-Key sets "secret".
-            is_forged = has_credentials or "secret" in fields or overrides.get("secret")
+            # Only a key from a header such as X-API-Key sets "secret". Browsers send no such header in a preflight.
+            if "secret" in fields or overrides.get("secret"):
+                return None
             proxy_names_address = not own_key and origin.via_trusted_proxy
             has_own_address = "ip" in fields and (proxy_names_address or not origin.via_unknown_proxy)
-            return preflight if has_own_address and not is_forged else None
+            return preflight | {"claimed": self._address_limit and has_own_address}
         sources = self._sources if own_key is None else self._fallback_sources
         needs_header = all(source.header for source in sources)
         if self._allow_missing and (needs_header or not origin.address):
             return None
         if not origin.address or (origin.via_unknown_proxy and (needs_header or "limit" not in overrides)):
-            return _without_address_limits(preflight)
+            # All browsers behind a proxy would share the backstops of its address, so the address is not the key.
+            # The check keeps "ip" for the lists and for rules by IP address, because any client can pose as a proxy.
+            return preflight | {"key": "ip:unknown", "claimed": False, "secret": False}
         preflight["key"] = f"ip:{self._network(origin.address)}"
         if needs_header:  # anonymous clients have no quota, and so no backstop
             return preflight | {"claimed": False}
-        if "limit" not in overrides:
-            return None if has_credentials else preflight
-        if has_credentials or (own_key is None and self.uses_only_address()):
+        if "limit" in overrides and own_key is None and self.uses_only_address():
             return {**fields, **overrides, "key": preflight["key"]}
         return preflight
 
@@ -342,6 +341,8 @@ def _usable_key(field: str, value: bytes) -> str:
 def is_preflight(request: HttpRequest) -> bool:
     if request.method != "OPTIONS" or _has_body(request):
         return False
+    if "authorization" in request.headers or "cookie" in request.headers:
+        return False  # browsers send no credentials in a preflight
     required = ("origin", "access-control-request-method")
     return all(request.headers.get(name, [""])[0] for name in required)
 
@@ -350,15 +351,3 @@ def _has_body(request: HttpRequest) -> bool:
     if request.has_body or "transfer-encoding" in request.headers:
         return True
     return any(length.lstrip("0") for length in request.headers.get("content-length", []))
-
-
-def _without_address_limits(preflight: Json) -> Json:
-    """Adjust an anonymous preflight whose own IP address is unknown.
-
-    All browsers behind a proxy would share the limits of its address, so the address moves into the key, where only
-    the blocked and exempt lists use it. The preflight must still be checked, because a rule may count it by an
-    attribute.
-    """
-    check = dict(preflight)
-    address = check.pop("ip", "unknown")
-    return check | {"key": f"ip:{address}", "claimed": False, "secret": False}
