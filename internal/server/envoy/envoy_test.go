@@ -92,16 +92,28 @@ func (c *controlPlane) start() (stop func()) {
 	c.address, c.snapshots = l.Addr().String(), cache.NewSnapshotCache(false, cache.IDHash{}, nil)
 	s := grpc.NewServer(grpc.Creds(credentials.NewTLS(&tls.Config{
 		Certificates: []tls.Certificate{c.ca.Pair("control.test")}, ClientCAs: c.ca.Pool(), ClientAuth: tls.RequireAndVerifyClientCert,
-	})))
-	discovery.RegisterAggregatedDiscoveryServiceServer(s, ads.NewServer(c.t.Context(), c.snapshots, ads.CallbackFuncs{
-		StreamRequestFunc: func(_ context.Context, _ int64, r *discovery.DiscoveryRequest) error {
-			c.answers.Store(fmt.Sprint(r.VersionInfo, " ", strings.Contains(r.ErrorDetail.GetMessage(), "unit: is missing")), nil)
-			return nil
-		},
+	})), grpc.StreamInterceptor(func(server any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
+		return handle(server, recordedStream{stream, &c.answers})
 	}))
+	discovery.RegisterAggregatedDiscoveryServiceServer(s, ads.NewServer(c.t.Context(), c.snapshots, ads.CallbackFuncs{}))
 	go s.Serve(l)
 	c.t.Cleanup(s.Stop)
 	return s.Stop
+}
+
+// recordedStream stores the answers of a client. The library's own callback has another signature in each of its versions.
+type recordedStream struct {
+	grpc.ServerStream
+	answers *sync.Map
+}
+
+func (s recordedStream) RecvMsg(message any) error {
+	if err := s.ServerStream.RecvMsg(message); err != nil {
+		return err
+	}
+	r := message.(*discovery.DiscoveryRequest)
+	s.answers.Store(fmt.Sprint(r.VersionInfo, " ", strings.Contains(r.ErrorDetail.GetMessage(), "unit: is missing")), nil)
+	return nil
 }
 
 // set has a domain with this limit, or none for nil.
