@@ -114,9 +114,15 @@ func (r *row) needsReset() bool {
 	return r.unanswered || r.total() > r.InUse || !r.BlockedUntil.IsZero()
 }
 
-// EmptyCounters has the owners empty the counters. It stops at the first failure.
+// EmptyCounters has the owners empty the counters. It stops at the first failure, unless that counter is for
+// CORS preflights. Such a counter rarely exists and usually has another owner, so it must not keep a quota from being reset.
 func (v *View) EmptyCounters(ctx context.Context, counters []limit.Charge) error {
+	skipPreflights := false // after one failure, so that a silent owner delays the reset only once
 	for _, c := range counters {
+		_, isPreflight := preflight.CutCounter(c.Counter)
+		if isPreflight && skipPreflights {
+			continue
+		}
 		call := owner.Call{Charge: limit.Charge{Counter: c.Counter, Rule: c.Rule, Mode: limit.Refund, Cost: limit.MaxCost}}
 		v.useRegionShare(&call)
 		if v.cfg.Counters.Decide(ctx, &call, new(limit.Verdict)) == nil {
@@ -124,6 +130,10 @@ func (v *View) EmptyCounters(ctx context.Context, counters []limit.Charge) error
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()
+		}
+		if isPreflight {
+			skipPreflights = true
+			continue
 		}
 		return front.NewProblem(http.StatusServiceUnavailable, "", "the owner of a counter did not confirm the reset; it is safe to retry")
 	}
