@@ -145,7 +145,8 @@ func TestPreflightsBehindAnUnknownProxy(t *testing.T) {
 
 func TestPreflightsWithAKeyBehindAnUnknownProxy(t *testing.T) {
 	const quota = "{name: r, algorithm: fixed_window, limit: 105, window: 1h}" // more than preflight-by-address allows
-	for tier, want := range map[string][2]int{quota: {105, 105}, quota + "," + addressRule: {5, 0}} {
+	const shared = "{name: r, by: [everyone], algorithm: fixed_window, limit: 105, window: 1h}"
+	for tier, want := range map[string][2]int{quota: {105, 105}, quota + "," + addressRule: {5, 0}, shared: {100, 105}} {
 		cfg := httpfront.Config{Checker: limiterWithDefaults(t, tier, "")}
 		cfg.Request = func(_ *http.Request, q *limit.Request) error {
 			q.Key = "ann"

@@ -50,7 +50,8 @@ func (s *Set) matchPreflight(req *limit.Request, m *Matches) error {
 	}
 	needsBackstop := slices.ContainsFunc(m.Winners, isEnforced) && !slices.ContainsFunc(m.Winners, limitsAddress)
 	m.keepForPreflight(isAnonymous(req))
-	if needsBackstop && hasOwnAddress(req) && len(m.Winners) < limit.MaxLimits {
+	isCounted := slices.ContainsFunc(m.Winners, isEnforced)
+	if needsBackstop && usesAddressLimit(req, isCounted) && len(m.Winners) < limit.MaxLimits {
 		m.addPreflightBackstop(address.KeyPrefix + req.IP.String())
 	}
 	return nil
@@ -61,13 +62,14 @@ func isEnforced(w Winner) bool { return !w.Rule.Shadow }
 // limitsAddress reports whether w is an enforced rule by IP address, or a per-IP backstop.
 func limitsAddress(w Winner) bool { return isEnforced(w) && (w.Rule.PerAddress || w.Rule.Quiet) }
 
-// hasOwnAddress reports whether a preflight's IP address stands for one client. Behind an unknown proxy, the middleware
-// clears Claimed and does not use the address as the key, because all browsers there would share its backstop.
-func hasOwnAddress(req *limit.Request) bool {
+// usesAddressLimit reports whether a preflight may count toward the built-in limit of its IP address. Behind an unknown
+// proxy, the middleware clears Claimed and does not use the address as the key, because all browsers there would share that
+// limit. A preflight with such a key skips the limit only if another rule counts it.
+func usesAddressLimit(req *limit.Request, isCounted bool) bool {
 	if !req.IP.IsValid() || req.Key == address.UnknownKey {
 		return false
 	}
-	return req.Claimed || req.Key == "" || isAnonymous(req)
+	return req.Claimed || req.Key == "" || isAnonymous(req) || !isCounted
 }
 
 // isAnonymous reports whether the request's key only stands for the IP address that the request came from.
