@@ -6,6 +6,8 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/binary"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -22,6 +24,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/internal/transport/trust"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
@@ -171,6 +174,16 @@ func (c grpcCall) with(message []byte) func(*cappedNode) string {
 	}
 }
 
+// boot returns the boot id that the node's peers name in their calls.
+func (n *cappedNode) boot() string {
+	body, err := launch.Get(n.t.Context(), "http://"+n.Admin+"/v1/members", http.StatusOK)
+	var list struct{ Members []struct{ Boot string } }
+	if err := errors.Join(err, json.Unmarshal([]byte(body), &list)); err != nil {
+		n.t.Fatal(err)
+	}
+	return list.Members[0].Boot
+}
+
 func (c grpcCall) connect(n *cappedNode) (context.Context, *grpc.ClientConn) {
 	address := n.GRPC
 	transport := insecure.NewCredentials()
@@ -179,7 +192,7 @@ func (c grpcCall) connect(n *cappedNode) (context.Context, *grpc.ClientConn) {
 	case "peer":
 		address = n.Peer
 		md = metadata.Pairs("ringlimit-token", trust.Derive([]byte(testSecret)).Token, "ringlimit-peer-version", "5", "ringlimit-level", "15",
-			"ringlimit-node", strconv.Quote(n.Name), "ringlimit-from", `"other"`, "ringlimit-boot", "1")
+			"ringlimit-node", strconv.Quote(n.Name), "ringlimit-node-boot", n.boot(), "ringlimit-from", `"other"`, "ringlimit-boot", "1")
 	case "region":
 		address = n.Region
 		md = metadata.Pairs("ringlimit-region", "us")
