@@ -70,12 +70,12 @@ class RateLimitMiddleware:
         if scope["type"] not in ("http", "websocket"):
             await self._app(scope, receive, send)
             return
-        request = _http_request(scope, self._own_prefix)
-        # From HTTP/2 on, a request can have a body that no header announces.
-        if is_preflight(request) and scope.get("http_version", "1.1") not in ("1.0", "1.1"):
-            has_body, receive = await _peek_at_body(receive)
-            request = request._replace(has_body=has_body)
         try:
+            request = _http_request(scope, self._own_prefix)
+            # From HTTP/2 on, a request can have a body that no header announces.
+            if is_preflight(request) and scope.get("http_version", "1.1") not in ("1.0", "1.1"):
+                has_body, receive = await _peek_at_body(receive)
+                request = request._replace(has_body=has_body)
             layer = await self._admit(scope, request)
         except Refusal as refusal:
             await _undo_outer_layers(scope, refusal.subject)
