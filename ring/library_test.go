@@ -77,6 +77,56 @@ func TestLawRingsHaveNoPast(t *testing.T) {
 	})
 }
 
+func TestLawSubsetsArePlacedAsByTheLibrary(t *testing.T) {
+	longtest.Checks(t, 30)
+	rapid.Check(t, func(t *rapid.T) {
+		p := Params{
+			Partitions:   rapid.IntRange(30, 1100).Draw(t, "partitions"),
+			VirtualNodes: rapid.IntRange(1, 60).Draw(t, "virtual nodes"),
+			Load:         rapid.OneOf(rapid.Just(1.0), rapid.Float64Range(1, 1.5), rapid.Float64Range(1, 10)).Draw(t, "load"),
+		}
+		all := ids(rapid.IntRange(1, 30).Draw(t, "members"))
+		subset := rapid.Permutation(all).Draw(t, "order")[:rapid.IntRange(1, len(all)).Draw(t, "subset")]
+		ownerOf := fresh(p, subset)
+		for part, got := range build(t, p, all).OwnersAmong(append(subset, "stranger")) {
+			if want := ownerOf(part); got != want {
+				t.Fatalf("partition %d: owner %q, want %q", part, got, want)
+			}
+		}
+	})
+}
+
+func TestOwnersAmongNoMembers(t *testing.T) {
+	for _, members := range []int{0, 3} {
+		owners := build(t, Defaults(), ids(members)).OwnersAmong([]membership.NodeID{"stranger"})
+		if !slices.Equal(owners, make([]membership.NodeID, Defaults().Partitions)) {
+			t.Errorf("with %d members, the owners are %q; want none", members, slices.Compact(owners))
+		}
+	}
+}
+
+// A late check looks up standbys. It must neither compute them nor wait for a Builder that is making the next ring.
+func TestStandbysAreReadyWhileTheBuilderIsBusy(t *testing.T) {
+	b := NewBuilder(Defaults())
+	r, err := b.Ring(ids(6))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r = r.WithCohorts(func(id membership.NodeID) int { return r.Index(id) % 2 })
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	part := 0
+	allocations := testing.AllocsPerRun(r.Partitions()-1, func() {
+		if r.Standby(part) == none || r.PreferredStandby(part) == none {
+			t.Errorf("partition %d has no standby", part)
+		}
+		part++
+	})
+	if allocations != 0 {
+		t.Errorf("a lookup allocates %v times", allocations)
+	}
+}
+
 // Rings of one Builder share what the library has computed, and answer while it makes others.
 func TestStandbyWhileOtherRingsAreMade(t *testing.T) {
 	b, all := NewBuilder(Params{Partitions: 64, VirtualNodes: 10, Load: 1.25}), ids(6)

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/membership"
-	"github.com/ringlimit/ringlimit/ring"
 )
 
 // placement says where this node keeps the replicas of the partitions that it holds.
@@ -14,7 +13,7 @@ type placement struct {
 	// elders are the candidates that a young owner prefers. They are nil if it has no preference.
 	elders []membership.NodeID
 	// standbys assigns each partition to one of the candidates.
-	standbys *ring.Ring
+	standbys []membership.NodeID
 	// hasOtherZone reports whether any owner is in another zone, even if this node cannot reach that owner.
 	hasOtherZone bool
 }
@@ -35,7 +34,7 @@ func (c *Core) placement() *placement {
 		standbys = elders
 	}
 	hasOtherZone := slices.ContainsFunc(c.view.owners, func(id membership.NodeID) bool { return c.zoneOf(id) != c.cfg.Zone })
-	c.view.placement = &placement{candidates: candidates, elders: elders, standbys: c.cfg.Ring(standbys), hasOtherZone: hasOtherZone}
+	c.view.placement = &placement{candidates: candidates, elders: elders, standbys: reachable.OwnersAmong(standbys), hasOtherZone: hasOtherZone}
 	return c.view.placement
 }
 
@@ -64,15 +63,15 @@ func (c *Core) failsSeparately(id membership.NodeID) bool {
 
 // standby returns the node that should keep the replica of a partition, or "" if there is no other owner.
 // Unless a node is stalled or the elders are full, the choice is the same as that of [ring.Ring.PreferredStandby].
-func (c *Core) standby(p int) membership.NodeID { return ownerIn(c.placement().standbys, p) }
+func (c *Core) standby(p int) membership.NodeID { return c.placement().standbys[p] }
 
 // successor returns the node that would own a partition if this node were gone.
 func (c *Core) successor(p int) membership.NodeID {
 	if c.view.successors == nil {
 		isSelf := func(id membership.NodeID) bool { return id == c.cfg.Self.ID }
-		c.view.successors = c.cfg.Ring(slices.DeleteFunc(slices.Clone(c.view.owners), isSelf))
+		c.view.successors = c.view.ring.OwnersAmong(slices.DeleteFunc(slices.Clone(c.view.owners), isSelf))
 	}
-	return ownerIn(c.view.successors, p)
+	return c.view.successors[p]
 }
 
 // chooseRecipient returns the node that should get the partition's batches. It is the standby, or a substitute while the

@@ -99,7 +99,7 @@ type view struct {
 
 	// These are computed when they are first needed, and are nil until then.
 	placement  *placement
-	successors *ring.Ring // the ring without this node
+	successors []membership.NodeID // by partition, the owner in a ring without this node
 }
 
 func (v *view) find(id membership.NodeID) *member {
