@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"errors"
+	"net"
 	"strings"
 	"time"
 
@@ -29,19 +30,17 @@ func create(mc *memberlist.Config, d *delegate, patience func() time.Duration) (
 }
 
 // listen opens the sockets. If any port will do, it takes one that is free for both TCP and UDP.
-func listen(mc *memberlist.Config) (*memberlist.NetTransport, error) {
+func listen(mc *memberlist.Config) (*sockets, error) {
 	const attempts = 10
 	for attempt := 1; ; attempt++ {
-		t, err := memberlist.NewNetTransport(&memberlist.NetTransportConfig{
-			BindAddrs: []string{mc.BindAddr}, BindPort: mc.BindPort, Logger: mc.Logger,
-		})
+		t, err := openSockets(net.ParseIP(mc.BindAddr), mc.BindPort, mc.Logger)
 		switch {
 		case err != nil && (mc.BindPort != 0 || attempt == attempts):
 			return nil, err
 		case err != nil:
 			continue
 		case mc.BindPort == 0:
-			mc.BindPort = t.GetAutoBindPort()
+			mc.BindPort = t.addr().Port
 			mc.AdvertisePort = mc.BindPort
 		}
 		return t, nil
