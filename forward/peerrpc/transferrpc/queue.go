@@ -19,7 +19,7 @@ const (
 
 // queue is the messages that wait for one stream.
 type queue struct {
-	messages chan queued
+	messages chan *queued // pointers, because the channel has its full size even for an idle peer
 	bytes    atomic.Int64 // of the counters in messages
 
 	mu   sync.Mutex // held to add a message
@@ -31,7 +31,7 @@ type queued struct {
 	bytes   int64
 }
 
-func newQueue() *queue { return &queue{messages: make(chan queued, maxWaiting), room: fewWaiting} }
+func newQueue() *queue { return &queue{messages: make(chan *queued, maxWaiting), room: fewWaiting} }
 
 // add never blocks.
 func (q *queue) add(m transfer.Message) {
@@ -45,11 +45,11 @@ func (q *queue) add(m transfer.Message) {
 		return
 	}
 	q.bytes.Add(bytes)
-	q.messages <- queued{m, bytes} // which has room for it
+	q.messages <- &queued{m, bytes} // which has room for it
 }
 
 // taken is to be called with what was received from messages.
-func (q *queue) taken(m queued) transfer.Message {
+func (q *queue) taken(m *queued) transfer.Message {
 	q.bytes.Add(-m.bytes)
 	return m.message
 }

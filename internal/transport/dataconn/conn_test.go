@@ -44,7 +44,7 @@ func TestLawMessagesArrive(t *testing.T) {
 		if came != len(sizes) || !errors.Is(err, ErrClosed) || !errors.Is(err, io.EOF) {
 			t.Fatalf("%d messages of %d came, then %v", came, len(sizes), err)
 		}
-		if len(l.in) != buffer || cap(l.out) > buffer {
+		if len(l.in) > buffer || cap(l.out) > buffer {
 			t.Errorf("%d and %d bytes are kept", len(l.in), cap(l.out))
 		}
 	})

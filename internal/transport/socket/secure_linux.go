@@ -20,8 +20,8 @@ func secure(ctx context.Context, c net.Conn, cfg *tls.Config, as func(net.Conn, 
 		conn, t := overOther(Unread(c, begin), cfg, as)
 		return conn, t.HandshakeContext(ctx)
 	}
-	r := &records{quick: q}
-	r.to = copy(r.buf[:], begin)
+	r := &records{quick: q, buf: make([]byte, max(firstBuffer, len(begin)))}
+	r.to = copy(r.buf, begin)
 	s := &quickSecured{secured{Conn: as(r, cfg), below: q}, r}
 	return s, s.HandshakeContext(ctx)
 }
@@ -72,13 +72,20 @@ const (
 	longestRecord = 16<<10 + 256
 )
 
+// A node has four connections for each peer, and most of them carry only small records. So the buffer of a connection
+// starts small, and doubles whenever a read fills it.
+const (
+	firstBuffer   = 2 << 10
+	largestBuffer = 2 * longestRecord
+)
+
 // records is what TLS reads from and writes to. It gives TLS no byte of a record before the one
 // before was read whole, and so knows when TLS has nothing left.
 type records struct {
 	*quick
 	fd       uintptr // 0: Read may wait, as any connection's; else it reads what is there
 	drained  bool    // there was nothing more to read
-	buf      [2 * longestRecord]byte
+	buf      []byte
 	from, to int // what of buf TLS has not read
 	left     int // bytes of the record that TLS is reading
 }
@@ -112,7 +119,11 @@ func (r *records) Read(p []byte) (int, error) {
 func (r *records) over() bool { return r.drained && r.from == r.to && r.left == 0 }
 
 func (r *records) more() error {
-	r.from, r.to = 0, copy(r.buf[:], r.buf[r.from:r.to])
+	unread := r.buf[r.from:r.to]
+	if r.to == len(r.buf) && len(r.buf) < largestBuffer {
+		r.buf = make([]byte, min(2*len(r.buf), largestBuffer))
+	}
+	r.from, r.to = 0, copy(r.buf, unread)
 	room := r.buf[r.to:]
 	if r.fd == 0 {
 		n, err := r.quick.Read(room)
