@@ -217,20 +217,20 @@ func TestSilenceIsNoRefusal(t *testing.T) {
 
 // An attempt is one connection: gRPC makes no other behind it.
 func TestDialerConnectsOnce(t *testing.T) {
-	dials := 0
-	d := dialer{dial: func(context.Context, string) (net.Conn, error) {
-		if dials++; dials == 1 {
-			return nil, io.ErrNoProgress
+	for first, later := range map[error]error{nil: errMade, io.ErrNoProgress: io.ErrNoProgress} {
+		dials := 0
+		d := dialer{dial: func(context.Context, string) (net.Conn, error) {
+			dials++
+			return nil, first
+		}}
+		for i, want := range []error{first, later, later} {
+			if _, err := d.connect(context.Background(), "x"); err != want {
+				t.Errorf("attempt %d returned %v, want %v", i, err, want)
+			}
 		}
-		return nil, nil
-	}}
-	for i, want := range []error{io.ErrNoProgress, nil, errMade, errMade} {
-		if _, err := d.connect(context.Background(), "x"); err != want {
-			t.Errorf("attempt %d: %v", i, err)
+		if dials != 1 {
+			t.Errorf("dialed %d times", dials)
 		}
-	}
-	if dials != 2 {
-		t.Errorf("dialled %d times", dials)
 	}
 }
 

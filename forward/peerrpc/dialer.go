@@ -1,6 +1,7 @@
 package peerrpc
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,25 +16,23 @@ import (
 type dialer struct {
 	dial func(context.Context, string) (net.Conn, error)
 
-	mu      sync.Mutex
-	made    bool
-	refused error
+	mu    sync.Mutex
+	ended error // the result of further dials; nil before the first dial has returned
 }
 
 // errMade keeps gRPC from making another connection behind our back: a stream of transfer
 // messages that is opened when the first has just ended would wait for it.
 var errMade = errors.New("the connection has ended")
 
+// connect dials only once. After a failure, gRPC would otherwise dial again at once, until the attempt has closed it.
 func (d *dialer) connect(ctx context.Context, addr string) (net.Conn, error) {
-	if d.hasMade() {
-		return nil, errMade
+	if err := d.result(); err != nil {
+		return nil, err
 	}
 	c, err := d.dial(ctx, addr)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.made = err == nil; isRefused(err) {
-		d.refused = err
-	}
+	d.ended = cmp.Or(err, errMade)
 	return c, err
 }
 
@@ -53,18 +52,16 @@ func (c *PoolConfig) dialInTime(ctx context.Context, addr string) (net.Conn, err
 // timeout is connectTimeout, and more while this node is short of CPU.
 func (c *PoolConfig) timeout() time.Duration { return connectTimeout + c.Patience() }
 
-func (d *dialer) hasMade() bool {
+func (d *dialer) result() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.made
+	return d.ended
 }
 
 // reason is why there is no connection: the refusal, if there was one, else err.
 func (d *dialer) reason(err error) error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.refused != nil {
-		return d.refused
+	if dialed := d.result(); isRefused(dialed) {
+		return dialed
 	}
 	return err
 }
