@@ -49,8 +49,8 @@ const Expired = math.MinInt64
 type Registry struct {
 	cfg    Config
 	shards []shard // by partition
-	parts  atomic.Int64
-	used   atomic.Bool // there was a hold since Report was last called
+
+	holds, charges activity
 
 	// relocating keeps Relocate from moving a hold while SettleAll or another Relocate looks for it.
 	// It is taken before a shard's lock.
@@ -58,7 +58,7 @@ type Registry struct {
 	seeds      atomic.Uint64 // how often the seed has changed
 	misplaced  atomic.Bool   // a hold was admitted across a change of the seed, and Report has to move it
 
-	reportedAt, busyAt int64 // see Report
+	reportedAt int64 // see Report
 
 	nextDue atomic.Int64 // the shard at which dueCharges begins
 }
@@ -142,7 +142,7 @@ func NewRegistry(cfg Config) *Registry {
 }
 
 // Len is how many holds of counters there are, with those whose Settle has no answer yet.
-func (r *Registry) Len() int { return int(r.parts.Load()) }
+func (r *Registry) Len() int { return int(r.holds.parts.Load() + r.charges.parts.Load()) }
 
 // block is how many serials in a row belong to one partition, so that its owner remembers them in one word.
 const block = 64
@@ -210,10 +210,7 @@ func (r *Registry) insert(s *shard, p *part) {
 	}
 	s.parts[p.serial] = p
 	r.count(s, p, 1)
-	r.parts.Add(1)
-	if !r.used.Load() {
-		r.used.Store(true)
-	}
+	r.activityOf(p).add()
 }
 
 // drop removes a part that needs no Settle. If the part has been settled already, it stays until it is acknowledged.
@@ -237,7 +234,7 @@ func (r *Registry) remove(s *shard, p *part) {
 	}
 	delete(s.parts, p.serial)
 	r.count(s, p, -1)
-	r.parts.Add(-1)
+	r.activityOf(p).parts.Add(-1)
 }
 
 // Conclude takes the verdicts of the calls that Begin has numbered, and reports whether the request is admitted.
@@ -405,13 +402,14 @@ func (r *Registry) removeSettling(serial uint64) *part {
 
 // Due returns the Settles that are to be sent again, and how many it has given up that had something to charge.
 func (r *Registry) Due(now int64) (again []owner.Call, lost int) {
-	return r.due(now, repeatLimits{total: math.MaxInt, perSilentShard: chargesPerShard})
+	return r.DueUpTo(now, math.MaxInt)
 }
 
 // DueUpTo is like Due, but returns at most the given number of fallback reports. The other reports stay due.
-// A partition gets one report at a time until its owner answers, so that the other partitions soon get their turn.
+// Until its owner answers, a partition gets only its share of that number, so that the other partitions soon get their turn.
 func (r *Registry) DueUpTo(now int64, reports int) (again []owner.Call, lost int) {
-	return r.due(now, repeatLimits{total: reports, perSilentShard: 1})
+	share := min(max(1, reports/len(r.shards)), chargesPerShard)
+	return r.due(now, repeatLimits{total: reports, perSilentShard: share})
 }
 
 func (r *Registry) due(now int64, limits repeatLimits) (again []owner.Call, lost int) {

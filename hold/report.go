@@ -1,6 +1,7 @@
 package hold
 
 import (
+	"sync/atomic"
 	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
@@ -15,6 +16,11 @@ const (
 	// linger is how long a node goes on reporting when it holds nothing any more, so that owners strike what
 	// they have too many. Then it is silent, and they drop it.
 	linger = 3 * time.Second
+
+	// A report goes to every owner. Charges hold nothing, so a node that has only charges reports less often: its
+	// reports merely let the owners forget the serials of the charges.
+	chargeReportEvery = 5 * time.Second
+	chargeLinger      = 3 * chargeReportEvery
 )
 
 // Report is what a holder says to an owner: first its sums, and then the lists of partitions where they differ.
@@ -69,16 +75,49 @@ func (r *Registry) List(partition int, now int64) owner.HoldList {
 	return list
 }
 
+// activity counts the parts of one kind, and remembers when a registry last had any.
+type activity struct {
+	parts  atomic.Int64
+	used   atomic.Bool // a part was added since the last call of within
+	busyAt int64
+}
+
+func (a *activity) add() {
+	a.parts.Add(1)
+	if !a.used.Load() {
+		a.used.Store(true)
+	}
+}
+
+// within reports whether there was a part within the given time. One goroutine calls it regularly.
+func (a *activity) within(d time.Duration, now int64) bool {
+	if a.used.Swap(false) || a.parts.Load() > 0 {
+		a.busyAt = now
+	}
+	return a.busyAt != 0 && now-a.busyAt <= int64(d)
+}
+
+func (r *Registry) activityOf(p *part) *activity {
+	if p.charge {
+		return &r.charges
+	}
+	return &r.holds
+}
+
+func (r *Registry) reportIsDue(now int64) bool {
+	hadHolds := r.holds.within(linger, now)
+	hadCharges := r.charges.within(chargeLinger, now)
+	elapsed := time.Duration(now - r.reportedAt)
+	return hadHolds && elapsed >= reportEvery || hadCharges && elapsed >= chargeReportEvery
+}
+
 // Report returns what is to be sent to all owners, this node included, or nil if nothing is due. One goroutine
 // calls it.
 func (r *Registry) Report(now int64) *Report {
 	if r.misplaced.Swap(false) {
 		r.relocate()
 	}
-	if r.used.Swap(false) || r.Len() > 0 {
-		r.busyAt = now
-	}
-	if r.busyAt == 0 || now-r.busyAt > int64(linger) || now-r.reportedAt < int64(reportEvery) {
+	if !r.reportIsDue(now) {
 		return nil
 	}
 	r.reportedAt = now

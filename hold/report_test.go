@@ -39,6 +39,24 @@ func TestANodeReportsEachSecondAndThenFallsSilent(t *testing.T) {
 	}
 }
 
+func TestANodeWithOnlyChargesReportsLessOften(t *testing.T) {
+	f := newFixture()
+	var got []float64
+	for passed := time.Duration(0); passed < time.Minute; passed += TendEvery {
+		f.now = start + int64(passed)
+		if passed >= 2*time.Second && passed < 10*time.Second {
+			charge := f.Charge([]byte("late"), budget, 1, f.now)
+			f.Acknowledge(charge.parts[0].serial)
+		}
+		if f.Report(f.now) != nil {
+			got = append(got, passed.Seconds())
+		}
+	}
+	if want := []float64{2, 7, 12, 17, 22}; !slices.Equal(got, want) {
+		t.Errorf("reports after %v seconds, want %v", got, want)
+	}
+}
+
 func TestListsSayHowFarEachHoldHasCome(t *testing.T) {
 	f := newFixture()
 	mustBegin(t, f.Registry, []owner.Call{take("asking", slots, 1)})
