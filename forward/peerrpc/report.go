@@ -38,14 +38,20 @@ func (s *Server) Report(ctx context.Context, req *peerpb.ReportRequest) (*peerpb
 // Report asks a member for its report, on a connection of its own. The error is errors.ErrUnsupported if the
 // member serves no reports.
 func (p *Pool) Report(ctx context.Context, m membership.Member) ([]byte, error) {
-	return p.ExchangeHistory(ctx, m, nil)
+	return askForReport(m, nil, func(ask unaryCall) error { return p.once(ctx, m, ask) })
 }
 
 // ExchangeHistory is like [Pool.Report], but first gives the member this node's history of changes. The report has
-// the member's history.
+// the member's history. Every pair of members exchanges histories, so the call uses the pool's connection.
 func (p *Pool) ExchangeHistory(ctx context.Context, m membership.Member, history []byte) ([]byte, error) {
+	p.connTo(m) // starts to connect, if the member is new
+	return askForReport(m, history, func(ask unaryCall) error { return p.shared(ctx, m, ask) })
+}
+
+// askForReport sends a request for a report, on the connection that the given function chooses.
+func askForReport(m membership.Member, history []byte, onConnection func(unaryCall) error) ([]byte, error) {
 	var r *peerpb.ReportResponse
-	err := p.once(ctx, m, func(ctx context.Context, cc *grpc.ClientConn) (err error) {
+	err := onConnection(func(ctx context.Context, cc *grpc.ClientConn) (err error) {
 		r, err = peerpb.NewPeerClient(cc).Report(ctx, &peerpb.ReportRequest{History: history}, grpc.MaxCallRecvMsgSize(maxReport))
 		return err
 	})

@@ -13,9 +13,12 @@ import (
 	"github.com/ringlimit/ringlimit/membership"
 )
 
+// A unaryCall makes one call on a connection. Its context has the handshake.
+type unaryCall func(context.Context, *grpc.ClientConn) error
+
 // shared calls ask with the pool's connection to a member, which saves a TLS handshake. If that
 // connection is down, it uses once, so that the error says what is wrong now.
-func (p *Pool) shared(ctx context.Context, m membership.Member, ask func(context.Context, *grpc.ClientConn) error) error {
+func (p *Pool) shared(ctx context.Context, m membership.Member, ask unaryCall) error {
 	p.mu.Lock()
 	c := p.conns[m.ID]
 	p.mu.Unlock()
@@ -38,7 +41,7 @@ func (p *Pool) shared(ctx context.Context, m membership.Member, ask func(context
 
 // once calls ask with a connection of its own to a member, and with a context that has the
 // handshake.
-func (p *Pool) once(ctx context.Context, m membership.Member, ask func(context.Context, *grpc.ClientConn) error) error {
+func (p *Pool) once(ctx context.Context, m membership.Member, ask unaryCall) error {
 	p.mu.Lock()
 	cfg, c := p.cfg, p.conns[m.ID]
 	over := p.closed || c != nil && m.Boot < c.peer.Boot // the pool's time, or that run's
