@@ -56,8 +56,19 @@ func (r *rememberer) run(ctx context.Context) {
 		if !r.pause(ctx) {
 			return
 		}
-		_ = n.gossip.Load().Update(func(m *membership.Member) { m.List = n.list.Load().Count })
+		r.announce()
 	}
+}
+
+// announce gossips the list's count, so that any later list gets a higher count. The counts only order the lists that
+// nodes find on their disks after a restart. An elastic cluster has no disks, and it saves itself the cost: after each
+// join or leave, every member would send its announcement to every other member.
+func (r *rememberer) announce() {
+	n := r.node
+	if n.cfg.elastic() {
+		return
+	}
+	_ = n.gossip.Load().Update(func(m *membership.Member) { m.List = n.list.Load().Count }) // fails only when the node leaves
 }
 
 // pause waits until the next list may be written, and reports false if ctx ends first. It keeps observing the members,
