@@ -42,7 +42,6 @@ type conn struct {
 	turn    *turn         // for the first attempt
 	tried   chan struct{} // closed when the first attempt has succeeded or failed
 	endTurn func()        // closes tried, and lets the pool connect to the next peer
-	urgent  chan struct{} // signals a message that checks may depend on
 
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
@@ -60,7 +59,6 @@ func connect(peer membership.Member, cfg *PoolConfig, turn *turn) *conn {
 		keeper:   dataconn.NewKeeper("a peer", firstPause, log),
 		stands:   make(chan struct{}),
 		tried:    make(chan struct{}),
-		urgent:   make(chan struct{}, 1),
 		ran:      make(chan struct{}),
 	}
 	c.endTurn = sync.OnceFunc(func() {
@@ -68,6 +66,7 @@ func connect(peer membership.Member, cfg *PoolConfig, turn *turn) *conn {
 		close(c.tried)
 	})
 	c.keeper.Spread = true
+	c.keeper.Expected = func() bool { return cfg.HasLeft(peer) }
 	ctx, cancel := context.WithCancel(context.Background())
 	c.cancel = cancel
 	c.wg.Go(func() { defer close(c.ran); c.run(ctx) })
@@ -75,7 +74,7 @@ func connect(peer membership.Member, cfg *PoolConfig, turn *turn) *conn {
 }
 
 // send queues a transfer message. While the connection waits for its turn, heartbeats would only
-// pile up. Any message that checks may depend on ends that wait, and the wait before a retry.
+// pile up. Any message that checks may depend on ends that wait.
 func (c *conn) send(msg transfer.Message) {
 	waiting := !c.turn.hasBegun()
 	switch msg.(type) {
@@ -87,10 +86,6 @@ func (c *conn) send(msg transfer.Message) {
 	default:
 		if waiting {
 			c.turn.skipQueue()
-		}
-		select {
-		case c.urgent <- struct{}{}:
-		default:
 		}
 	}
 	c.transfer.Send(msg)
@@ -132,6 +127,10 @@ func (c *conn) run(ctx context.Context) {
 		switch {
 		case c.calls.Retired():
 			return false
+		case c.hasExited(err):
+			c.refusals.Store(goneAfterRefusals) // nobody is left to ask for receipts
+			c.cfg.Exited(c.peer.ID, c.peer.Boot)
+			return false
 		case atOnce:
 			c.fail(ctx, batch.Connecting)
 			return true
@@ -140,10 +139,19 @@ func (c *conn) run(ctx context.Context) {
 		}
 		c.fail(ctx, batch.Down)
 		if !isRefused(err) && err != dataconn.ErrGoaway {
-			c.turn.of.waitToRetry(ctx, c.urgent)
+			c.cfg.Redials.Wait(ctx) // a refusal costs little, and is how the core knows that the process is still gone
 		}
 		return true
 	})
+}
+
+// hasExited reports whether the error of an attempt shows that the peer's process has exited in order. A server sends a
+// goaway only when it stops for good.
+func (c *conn) hasExited(err error) bool {
+	if c.cfg.Exited == nil {
+		return false
+	}
+	return err == dataconn.ErrGoaway || isRefused(err) && c.cfg.HasLeft(c.peer)
 }
 
 // fail ends what is under way.
@@ -177,6 +185,7 @@ func (c *conn) attempt(ctx context.Context) (stood bool, err error) {
 		return false, d.reason(err)
 	}
 	defer s.End()
+	c.cfg.Redials.Answered()
 	staying, leave := context.WithCancel(ctx)
 	var sending sync.WaitGroup
 	sending.Go(func() { c.transfer.Run(ctx, staying, cc) })

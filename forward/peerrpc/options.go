@@ -34,6 +34,10 @@ const RenewEvery = 15 * time.Minute
 // maxReceived is the size of the largest message to the server. The size of a frame is checked later.
 const maxReceived = max(transferrpc.MaxMessage, maxFrame+32)
 
+// readBuffer replaces gRPC's 32 KiB for each connection. Checks and replicas have connections of their own, and gRPC
+// reads a longer message without the buffer.
+const readBuffer = 2 << 10
+
 // maxStreams is how many calls a peer can have in progress. Further calls wait, so the limit must be out of reach. A
 // settle waits up to 0.8 seconds for a hung owner, so this is enough for 20,000 such settles per second from each peer.
 // A call without the cluster's token is refused before its message is read.
@@ -49,6 +53,7 @@ func serverOptions() []grpc.ServerOption {
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: pingAfter / 2, PermitWithoutStream: true}),
 		grpc.StaticStreamWindowSize(dataconn.Window),
 		grpc.StaticConnWindowSize(dataconn.Window),
+		grpc.ReadBufferSize(readBuffer),
 		grpc.MaxRecvMsgSize(maxReceived),
 		grpc.ForceServerCodecV2(serverCodec()),
 		grpc.MaxConcurrentStreams(maxStreams),

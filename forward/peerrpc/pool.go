@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/base/recovery"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
@@ -23,7 +24,7 @@ import (
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
-// PoolConfig is what a Pool needs. All fields but Dial, Patience and those of TLS are required.
+// PoolConfig is what a Pool needs. All fields but Dial, Patience, Redials, HasLeft, Exited and those of TLS are required.
 type PoolConfig struct {
 	Self  membership.NodeID
 	Boot  membership.BootID
@@ -36,11 +37,18 @@ type PoolConfig struct {
 	RequireTLS bool
 	// Patience returns how much longer to wait for a peer because this node is short of CPU.
 	Patience func() time.Duration
+	// Redials limits the attempts to connect to a peer that has not answered the previous attempt.
+	Redials recovery.Calls
 	// Refused is called each time that a peer's machine refuses a connection, since no
 	// process listens there, and not when a peer just does not answer. It is called from
 	// goroutines of the pool, and may call all methods of the Pool but Close.
 	Refused func(membership.NodeID)
-	Logger  *slog.Logger
+	// HasLeft reports whether gossip has shown a member draining, and has then dropped it.
+	HasLeft func(membership.Member) bool
+	// Exited is called like Refused, but only once, when a peer's process exits in order. The pool then stops dialing that
+	// process. If Exited is nil, the pool keeps dialing.
+	Exited func(membership.NodeID, membership.BootID)
+	Logger *slog.Logger
 
 	cork *dataconn.Cork // set by NewPool
 }
@@ -73,7 +81,7 @@ func (c *PoolConfig) client(to membership.Member, timeout time.Duration, dial fu
 	if cfg == nil && c.RequireTLS {
 		return nil, fmt.Errorf("%s %w", to.ID, errNoTLS)
 	}
-	options := append(dataconn.DialOptions(timeout, cfg, grpc.MaxCallRecvMsgSize(maxReply)), grpc.WithContextDialer(dial))
+	options := append(dataconn.DialOptions(timeout, cfg, grpc.MaxCallRecvMsgSize(maxReply)), grpc.WithContextDialer(dial), grpc.WithReadBufferSize(readBuffer))
 	options = append(options, more...)
 	// passthrough: dial resolves names, each time anew.
 	return grpc.NewClient("passthrough:///"+to.Peer, options...)
@@ -95,6 +103,9 @@ func NewPool(cfg PoolConfig) *Pool {
 	}
 	if cfg.Patience == nil {
 		cfg.Patience = func() time.Duration { return 0 }
+	}
+	if cfg.HasLeft == nil {
+		cfg.HasLeft = func(membership.Member) bool { return false }
 	}
 	cfg.cork = new(dataconn.Cork)
 	p := &Pool{cfg: &cfg, conns: map[membership.NodeID]*conn{}, probed: map[membership.NodeID]struct{}{}}

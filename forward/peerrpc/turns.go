@@ -123,20 +123,6 @@ func (ts *turns) release() {
 	ts.fill()
 }
 
-// waitToRetry adds a random pause after a failed attempt, while this node is starved. An urgent
-// message ends the pause.
-func (ts *turns) waitToRetry(ctx context.Context, urgent <-chan struct{}) {
-	patience := ts.patience()
-	if !ts.large.Load() || patience == 0 {
-		return
-	}
-	select {
-	case <-time.After(patience/2 + rand.N(patience/2+1)):
-	case <-urgent:
-	case <-ctx.Done():
-	}
-}
-
 // newTurn returns the turn for a new connection.
 func (p *Pool) newTurn() *turn {
 	t := p.turns.add()

@@ -2,6 +2,7 @@ package peerrpc
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"sync"
@@ -103,32 +104,11 @@ func TestASlowHandshakeIsFinishedAndItsConnectionIsShared(t *testing.T) {
 		if err := pool.Reach(t.Context(), ownerMember); err != nil {
 			t.Error(err)
 		}
+		if _, err := pool.ExchangeHistory(t.Context(), ownerMember, nil); !errors.Is(err, errors.ErrUnsupported) {
+			t.Errorf("the exchange with a server without reports returned %v", err)
+		}
 		if dials.Load() != 2 {
 			t.Errorf("dialed %d times, want once for gRPC and once for checks", dials.Load())
-		}
-	})
-}
-
-func TestAStarvedNodePausesBeforeARetryUnlessAMessageIsUrgent(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		const patience = 4 * time.Second
-		ts := &turns{patience: func() time.Duration { return patience }}
-		urgent := make(chan struct{}, 1)
-		pause := func() time.Duration {
-			began := time.Now()
-			ts.waitToRetry(t.Context(), urgent)
-			return time.Since(began)
-		}
-		if got := pause(); got != 0 {
-			t.Errorf("paused for %v in a small cluster", got)
-		}
-		ts.large.Store(true)
-		if got := pause(); got < patience/2 || got > patience {
-			t.Errorf("paused for %v, want 2s to 4s", got)
-		}
-		urgent <- struct{}{}
-		if got := pause(); got != 0 {
-			t.Errorf("paused for %v with an urgent message", got)
 		}
 	})
 }

@@ -282,3 +282,28 @@ func TestStartKeepsItsTimeLimitWhileTheNodeAcquires(t *testing.T) {
 		}
 	})
 }
+
+func TestAnInstanceLeavesWithoutWarningsOrAnnouncementsOfTheOthers(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		p, log := newPlatform(), new(logged)
+		p.list("peers", []int{0, 1, 2})
+		watcher := p.pod(t, 0, "peers")
+		watcher.Logger = log.logger()
+		nodes := startAll(t, watcher, p.pod(t, 1, "peers"), p.pod(t, 2, "peers"))
+		defer stop(t, nodes[:2]...)
+		settle(t, nodes...)
+		time.Sleep(3 * rememberEvery)
+		warnings := log.count("level=WARN")
+		before, _ := nodes[1].view.Load().Find(nodes[0].id())
+
+		stop(t, nodes[2])
+		time.Sleep(3 * rememberEvery)
+		if added := log.count("level=WARN") - warnings; added > 0 {
+			t.Errorf("the leave caused %d warnings", added)
+		}
+		if after, _ := nodes[1].view.Load().Find(nodes[0].id()); after != before {
+			t.Errorf("the leave changed another member's announcement from %+v to %+v", before, after)
+		}
+	})
+}

@@ -19,6 +19,7 @@ func (n *Node) newHolds(holders *holds.List) *holds.Service {
 		Peers:      n.pool,
 		SplitWait:  max(n.cfg.SplitWait, 0),
 		NoPeers:    n.cfg.NoPorts,
+		Budget:     &n.recovery,
 		Holders:    holders,
 		Reports:    n.reports,
 		Table:      n.table,

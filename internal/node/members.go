@@ -50,6 +50,16 @@ func (n *Node) adopt(v membership.View) {
 	signal(n.joiner.changed)
 }
 
+// hasLeft reports whether a member has announced that it drains, and has then vanished from gossip.
+func (n *Node) hasLeft(m membership.Member) bool {
+	g, view := n.gossip.Load(), n.poolView.Load()
+	if g == nil || view == nil {
+		return false
+	}
+	shown, isShown := view.Find(m.ID)
+	return (!isShown || shown.Boot != m.Boot) && g.Drained(m)
+}
+
 // signal wakes the reader of c, unless it is to wake up anyway.
 func signal(c chan<- struct{}) {
 	select {

@@ -14,6 +14,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/base/recovery"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/fallback/reports"
@@ -69,6 +70,7 @@ type Node struct {
 	holds      *holds.Service
 	reports    *reports.Queue
 	pool       *peerrpc.Pool
+	recovery   recovery.Budget // for all that the node repeats
 	server     *peerrpc.Server
 	peer       net.Listener // nil with Config.NoPorts
 	regions    *region.Regions

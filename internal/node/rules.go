@@ -60,6 +60,7 @@ func (n *Node) newRules() *live.Rules {
 		Birth:      n.newborn,
 		Peers:      rulePeers{n},
 		Push:       func(ctx context.Context, to membership.Member) error { return n.pool.StoreRules(ctx, to) },
+		Retries:    n.repeatedCalls(),
 		Expect:     n.cfg.Expect,
 		Now:        time.Now,
 		Announce:   n.announceRules,

@@ -82,7 +82,7 @@ func TestASlowHandoffIsNotStuck(t *testing.T) {
 		a.filterMessages(func(msg transfer.Message, send func()) {
 			delay := time.Duration(0)
 			if _, ok := msg.(*transfer.AcquireReply); ok {
-				delay = 150 * time.Millisecond
+				delay = 400 * time.Millisecond
 			}
 			time.AfterFunc(delay, send)
 		})

@@ -42,24 +42,24 @@ func TestNobodyBeginsWithoutAsking(t *testing.T) {
 	}
 }
 
-// Large moves must not hold up all else: a node sends four partitions at a time,
+// Large moves must not hold up all else: a node sends two large partitions at a time,
 // first those that checks wait for.
 func TestFewPartitionsAreOnTheWayTheWantedFirst(t *testing.T) {
 	p := newPeer(t, record("b", membership.Serving))
 	mine := owned(t, "a", "b")
-	if len(mine) <= pullsAtOnce {
+	if len(mine) <= chunksAtOnce {
 		t.Fatal("a owns too little; choose other names")
 	}
 	last := mine[len(mine)-1]
 	p.wantRoute(last, Wait, "")
 	held := &AcquireReply{}
 	for i, a := range p.asked("b") {
-		held.Answers = append(held.Answers, Answer{Partition: i, Attempt: a.Attempt, Status: Held})
+		held.Answers = append(held.Answers, Answer{Partition: i, Attempt: a.Attempt, Status: Held, Chunk: Chunk{Counters: p.cfg.Chunk}})
 	}
 	p.hear("b", held)
 	asks := p.asked("b")
 	first := pulls(asks)
-	if len(first) != pullsAtOnce || !slices.Contains(first, last) {
+	if len(first) != chunksAtOnce || !slices.Contains(first, last) {
 		t.Errorf("of %v it pulls %v at first, and %d is waited for", mine, first, last)
 	}
 	p.hear("b", &AcquireReply{Answers: []Answer{{Partition: last, Attempt: asks[last].Attempt, Status: Held, Pulled: true, Release: 7}}})
@@ -324,5 +324,24 @@ func TestAHalfPulledReplicaStartsOverWhenTheHolderIsLost(t *testing.T) {
 	p.drain()
 	if ask := p.asked("c")[i]; !ask.Pull || ask.From != 0 {
 		t.Errorf("the pull continues with %+v", ask)
+	}
+}
+
+func TestSmallPartitionsShareTheirMessages(t *testing.T) {
+	p := newPeer(t, record("b", membership.Serving))
+	mine := owned(t, "a", "b")
+	held, pulled := &AcquireReply{}, &AcquireReply{}
+	for i, a := range p.asked("b") {
+		held.Answers = append(held.Answers, Answer{Partition: i, Attempt: a.Attempt, Status: Held, Chunk: Chunk{Counters: 3}})
+		pulled.Answers = append(pulled.Answers, Answer{Partition: i, Attempt: a.Attempt, Status: Held, Pulled: true, Release: 7})
+	}
+	p.hear("b", held)
+	if sent := said[*Acquire](p, "b"); len(sent) != 1 || len(sent[0].Asks) != len(mine) {
+		t.Fatalf("the pulls of %d partitions are %+v, want one message", len(mine), sent)
+	}
+	p.hear("b", pulled)
+	p.want(owner.Holding, mine...)
+	if sent := said[*Replicate](p, "b"); len(sent) != 1 || len(sent[0].Batches) != len(mine) {
+		t.Errorf("the snapshots of %d partitions are %+v, want one message", len(mine), sent)
 	}
 }

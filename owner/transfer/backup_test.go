@@ -5,14 +5,20 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner"
 )
+
+// largePartitions says that every partition fills a chunk, so that their snapshots have to take turns.
+type largePartitions struct{ *owner.Table }
+
+func (largePartitions) Size(int) (counters, names int) { return 100, 0 }
 
 // waitingPeer is node a, which postpones all its takeovers because x and y are silent. The other members have answered
 // with the status that is given for them.
 func waitingPeer(t *testing.T, answers map[membership.NodeID]Status) *peer {
 	p := newPeer(t)
 	self := record("a", membership.Joining)
-	p.Core = New(Config{Self: self, Partitions: partitions, Ring: ringOf, Store: p.table, Chunk: 100, SplitWait: MaxSplitWait}, p.now)
+	p.Core = New(Config{Self: self, Partitions: partitions, Ring: ringOf, Store: largePartitions{p.table}, Chunk: 100, SplitWait: MaxSplitWait}, p.now)
 	records := []Record{record("x", Dead), record("y", Dead)}
 	for id := range answers {
 		records = append(records, record(id, membership.Serving))

@@ -10,6 +10,22 @@ import "github.com/ringlimit/ringlimit/membership"
 // take longer gets shorter pauses, so that no timeout depends on the pace.
 const LongestPacing = 60_000 * ms
 
+const (
+	// chunksAtOnce is how many full chunks one node sends to another at a time. Nobody decides for a partition that is
+	// being pulled, and with more chunks in transit, each takes longer.
+	chunksAtOnce = 2
+	// partitionsPerChunk is how many small partitions count as one chunk. They travel together, because most of the cost
+	// of a small partition is in its messages.
+	partitionsPerChunk = 8
+	// maxLoad bounds the sum of the loads of the copies that one node sends to another.
+	maxLoad = chunksAtOnce * partitionsPerChunk
+)
+
+// load returns the share of maxLoad that the copy of a partition with so many counters takes.
+func (c *Core) load(counters int) int {
+	return min(1+counters*partitionsPerChunk/c.cfg.Chunk, partitionsPerChunk)
+}
+
 // A pacer spaces out the starts of copies, by their sizes.
 type pacer struct {
 	next int64 // when the next copy may start
@@ -57,7 +73,7 @@ func (r *round) canWait() bool {
 // startPull reports whether a source may begin to send its counters, and records that it does.
 func (c *Core) startPull(r *round, s *source) bool {
 	switch {
-	case c.pulling[s.node] >= pullsAtOnce:
+	case c.pulling[s.node]+c.load(s.counters) > maxLoad:
 		return false
 	case c.draining || !r.canWait():
 	case c.fenceAtRisk() && c.isCopying():
@@ -68,7 +84,7 @@ func (c *Core) startPull(r *round, s *source) bool {
 		}
 		c.pullPacer.start(c.now, c.cfg.Pace, s.counters, c.countersToPull())
 	}
-	c.pulling[s.node]++
+	c.pulling[s.node] += c.load(s.counters)
 	return true
 }
 
@@ -132,21 +148,29 @@ func (c *Core) pacesSnapshot(s *snapshot) bool {
 }
 
 // snapshotMayStart reports whether it is the turn of a pending snapshot.
-func (c *Core) snapshotMayStart(r *replica) bool {
+func (c *Core) snapshotMayStart(p int) bool {
+	r := &c.parts[p].replica
 	if c.pacesSnapshot(&r.snapshot) {
 		return c.snapshots[r.to] == 0 && c.isDue(&c.snapshotPacer)
 	}
-	return c.snapshots[r.to] < pullsAtOnce
+	return c.snapshots[r.to] < maxLoad && c.snapshots[r.to]+c.snapshotLoad(p) <= maxLoad
+}
+
+func (c *Core) snapshotLoad(p int) int {
+	counters, _ := c.cfg.Store.Size(p)
+	return c.load(counters)
 }
 
 // startSnapshot gives a snapshot its turn.
-func (c *Core) startSnapshot(r *replica) {
+func (c *Core) startSnapshot(p int) {
+	r := &c.parts[p].replica
 	if c.pacesSnapshot(&r.snapshot) {
 		senders := int64(max(1, len(c.view.owners)-1)) // they all send to a node that joins
 		c.snapshotPacer.start(c.now, c.cfg.Pace*senders, r.snapshot.former.counters, c.countersToSend(r))
 	}
 	r.snapshot.step = sending
-	c.snapshots[r.to]++
+	r.snapshot.load = c.snapshotLoad(p)
+	c.snapshots[r.to] += r.snapshot.load
 }
 
 // countersToSend returns the size of the snapshot that is starting, and of the paced snapshots that wait.

@@ -139,7 +139,22 @@ func (c *Core) Refused(now int64, id membership.NodeID) {
 			c.reportRefusal(id)
 			c.suspectLink(m)
 		}
-		m.refused, m.presumedCrashed = now+refusedFor, true
+		m.refused, m.presumedCrashed = max(m.refused, now+refusedFor), true
+		if m.State == Dead {
+			c.markStopped(m)
+		}
+	}
+	c.settle()
+}
+
+// Exited is the event that a member's process has closed its connections in order to exit. It is like a refusal that
+// never ends, so nobody has to dial the process again.
+func (c *Core) Exited(now int64, id membership.NodeID, boot membership.BootID) {
+	c.at(now)
+	m := c.view.find(id)
+	if m != nil && m.Boot == boot && id != c.cfg.Self.ID {
+		c.changed = c.changed || !m.gone(now)
+		m.refused, m.presumedCrashed = neverThis, true
 		if m.State == Dead {
 			c.markStopped(m)
 		}
@@ -257,7 +272,7 @@ func (c *Core) mergeDetails(m *member, r Record) {
 // it serves, for example after a firewall has opened. Refusals expire at a different time on each
 // node, and until the last has expired, checks would wait for partitions that the member cannot get.
 func (c *Core) endRefusal(m *member) {
-	if m.State != membership.Serving || c.now >= m.refused {
+	if m.State != membership.Serving || c.now >= m.refused || m.refused == neverThis {
 		return
 	}
 	if c.standIn.stopping {

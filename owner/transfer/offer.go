@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"github.com/ringlimit/ringlimit/internal/base/recovery"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -15,6 +16,10 @@ func (c *Core) offer() {
 	if !c.inPlace {
 		c.keepLater()
 	}
+	if !c.mayOffer() {
+		return
+	}
+	c.offeredAt = c.now
 	if !joining {
 		c.offerReplicas()
 	}
@@ -47,6 +52,7 @@ func (c *Core) offerHeld() {
 			out.add(to, Release{p, c.cfg.Self.Boot, c.parts[p].release.number})
 		}
 	}
+	c.cfg.Budget.Spend(c.now, recovery.Cost(len(out))*recovery.Message)
 	out.drain(func(to membership.NodeID, releases []Release) {
 		c.send(to, &Offer{Records: c.view.list(c.now), Releases: releases})
 	})
@@ -82,6 +88,7 @@ func (c *Core) offerReplicas() {
 			out.add(to, p)
 		}
 	}
+	c.cfg.Budget.Spend(c.now, recovery.Cost(len(out))*recovery.Message)
 	out.drain(func(to membership.NodeID, partitions []int) {
 		c.send(to, &Offer{Records: c.view.list(c.now), Replicas: partitions, At: c.now})
 	})

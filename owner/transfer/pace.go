@@ -20,24 +20,15 @@ func (c *Core) large() bool { return len(c.gossip.Members) > smallCluster }
 func (c *Core) askPause(s *source) int64 {
 	m := c.view.find(s.node)
 	extra := int64(len(c.gossip.Members) - smallCluster)
-	if m == nil || m.State == Dead {
+	if m == nil || m.State == Dead || extra <= 0 {
 		return askAgain
 	}
-	if extra <= 0 {
-		return askAgain + c.Starvation()
-	}
 	longest := min((1+extra)*askAgain, longestAskPause)
-	if c.congested() {
-		return longest
-	}
 	return min(max(askAgain+2*m.trip, 4*s.pause), longest)
 }
 
 // nextOffer returns when to repeat the offers.
 func (c *Core) nextOffer() int64 {
-	if c.congested() {
-		return c.now + longestAskPause
-	}
 	next := nextMultiple(c.now, offerEvery)
 	if c.inPlace {
 		return max(next, c.heartbeats.next) // it is not worth waking up for
@@ -45,13 +36,11 @@ func (c *Core) nextOffer() int64 {
 	return next
 }
 
-// offerSoon makes the offers at once, unless this node is congested. A new owner asks for its
-// partitions without an offer.
-func (c *Core) offerSoon() {
-	if !c.congested() {
-		c.offerAt = c.now
-		c.arm(c.now)
-	}
+// mayOffer reports whether the budget allows a round of offers. Offers can wait, because a
+// new owner asks for its partitions without an offer. They are made once a second in any case, since only an offer repairs
+// a lost Ack.
+func (c *Core) mayOffer() bool {
+	return c.cfg.Budget.Available(c.now) > 0 || c.now-c.offeredAt >= longestAskPause
 }
 
 // canWait reports whether a partition's standby gets more time than usual. A substitute means more messages,

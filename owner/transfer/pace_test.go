@@ -243,3 +243,47 @@ func TestACongestedNodeKeepsItsCountersForANewMember(t *testing.T) {
 		t.Error("a starved node gives up on a member that it may not have dialed")
 	}
 }
+
+func TestAStarvedNodeRepeatsQuestionsWithinItsBudget(t *testing.T) {
+	p, others := fleet(t, 6)
+	ask := func(d time.Duration) (questions int) {
+		for end := p.now + int64(d); p.now < end; {
+			p.now = p.Next() + 2*usualLateness
+			p.Tick(p.now)
+			for _, id := range others {
+				p.hear(id, &HeartbeatReply{At: p.now})
+				questions += len(said[*Acquire](p, id))
+			}
+		}
+		return questions
+	}
+	ask(4 * time.Second)
+	if n := ask(4 * time.Second); n < len(others) || n > 35 {
+		t.Errorf("%d questions in 4 s without an answer, want %d to 35", n, len(others))
+	}
+	p.hear("c", &AcquireReply{})
+	if n := ask(time.Second); n < 35 {
+		t.Errorf("%d questions in the second after an answer, want at least 35", n)
+	}
+}
+
+func TestAMemberThatHasExitedStaysOutOfTheRing(t *testing.T) {
+	p, others := settledFleet(t, 4)
+	p.Exited(p.now, "c", 2)
+	if p.Ring().Index("c") < 0 {
+		t.Fatal("the exit of another process has removed the member")
+	}
+	p.Exited(p.now, "c", 1)
+	p.Refused(p.now, "c")
+	late := record("c", membership.Serving)
+	late.Seq++
+	p.Learn(p.now, []Record{late})
+	if sent := p.converse(2*time.Duration(refusedFor), others...); sent.heartbeats["c"]+sent.acquires["c"] > 0 || p.Ring().Index("c") >= 0 {
+		t.Errorf("the ring has %v, and the traffic is %v", p.Ring().Nodes(), sent)
+	}
+	late.Boot++
+	p.Learn(p.now, []Record{late})
+	if p.Ring().Index("c") < 0 {
+		t.Error("the member's next process is not in the ring")
+	}
+}

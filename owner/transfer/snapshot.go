@@ -10,6 +10,7 @@ import (
 // gets all counters of the partition. After a stall, the standby gets only the counters that it has missed.
 type snapshot struct {
 	step   snapshotStep
+	load   int    // while it is being sent; see Core.load
 	queued bool   // the partition is in Core.waiting
 	part   uint64 // the number of the part in transit; 0 if it has yet to be sent
 	left   int64  // when that part was sent
@@ -60,8 +61,8 @@ func (c *Core) advanceSnapshot(p int) {
 	case r.snapshot.step == sent:
 	case !c.standbyAvailable(p):
 		c.suspendSnapshot(p)
-	case r.snapshot.step == pending && c.snapshotMayStart(r):
-		c.startSnapshot(r)
+	case r.snapshot.step == pending && c.snapshotMayStart(p):
+		c.startSnapshot(p)
 	case r.snapshot.step == pending && !r.snapshot.queued:
 		r.snapshot.queued = true
 		c.waiting = append(c.waiting, p)
@@ -76,7 +77,7 @@ func (c *Core) suspendSnapshot(p int) {
 	r := &c.parts[p].replica
 	if r.snapshot.step == sending {
 		r.snapshot.step = pending
-		c.snapshots[r.to]--
+		c.snapshots[r.to] -= r.snapshot.load
 		c.freed = true
 	}
 }
@@ -148,7 +149,7 @@ func (c *Core) nextSnapshots() {
 	c.freed = false
 	c.waiting = slices.DeleteFunc(c.waiting, func(p int) bool {
 		r := &c.parts[p].replica
-		if r.to != "" && r.snapshot.step == pending && !c.snapshotMayStart(r) {
+		if r.to != "" && r.snapshot.step == pending && !c.snapshotMayStart(p) {
 			return false
 		}
 		r.snapshot.queued = false

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/recovery"
 	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
@@ -36,10 +37,11 @@ const (
 // once, and again while that fails. So what is written anywhere gets everywhere, along any
 // path that is left.
 type puller struct {
-	store  *Store
-	others Peers
-	came   func() // called each time that no member has to be asked, if any has given rules
-	log    *slog.Logger
+	store   *Store
+	others  Peers
+	came    func() // called each time that no member has to be asked, if any has given rules
+	log     *slog.Logger
+	retries recovery.Calls
 
 	news    chan struct{} // members have changed
 	results chan pulled
@@ -66,6 +68,7 @@ func (p progress) even() bool { return p.lacking == 0 || p.gained && p.pending =
 type source struct {
 	busy     bool
 	tried    bool
+	failed   bool      // the latest attempt
 	included [2]uint64 // digests of the member's that are included here
 	retry    time.Time // not before, after a failure
 	told     string    // what was last logged
@@ -114,7 +117,7 @@ func (p *puller) look(ctx context.Context) progress {
 	is := progress{lacking: len(differ), gained: p.gained() && !p.store.Empty()}
 	for _, m := range differ {
 		s := p.source(m.ID)
-		if !s.busy && p.busy < pullsAtOnce && !time.Now().Before(s.retry) {
+		if !s.busy && p.busy < pullsAtOnce && p.mayAsk(s) {
 			s.busy, s.tried = true, true
 			p.busy++
 			p.work.Go(func() { p.pull(ctx, m) })
@@ -124,6 +127,14 @@ func (p *puller) look(ctx context.Context) progress {
 		}
 	}
 	return is
+}
+
+// mayAsk reports whether the pause after a failure is over, and the budget allows another attempt.
+func (p *puller) mayAsk(s *source) bool {
+	if !s.failed {
+		return true
+	}
+	return !time.Now().Before(s.retry) && p.retries.Take()
 }
 
 // differing lists the members that may have what this node lacks, and forgets
@@ -213,7 +224,9 @@ func (p *puller) take(r pulled) {
 	s := p.source(r.from)
 	p.busy--
 	s.busy = false
+	s.failed = r.err != nil
 	if r.err == nil {
+		p.retries.Answered()
 		s.included, s.told = [2]uint64{r.asked, r.digest}, ""
 		return
 	}

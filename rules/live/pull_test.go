@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/recovery"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/membership"
 )
@@ -257,6 +258,28 @@ func TestPullAsksFewAtOnce(t *testing.T) {
 			if id := membership.NodeID(fmt.Sprint("m", i)); p.times(id) == 0 {
 				t.Errorf("%s was never asked: those that hang take all turns", id)
 			}
+		}
+	})
+}
+
+func TestOnlyRepeatedAttemptsWaitForTheBudget(t *testing.T) {
+	play(t, func(t *testing.T, p *pulling) {
+		now := func() int64 { return time.Now().UnixNano() }
+		budget := new(recovery.Budget)
+		budget.SetStarved(now(), true)
+		budget.Spend(now(), 500)
+		p.retries = recovery.Calls{Budget: budget, Now: now}
+		p.join("a", Summary{Version: 1, Digest: 1}, func(context.Context) ([]Entry, uint64, error) { return nil, 0, errors.New("no answer") })
+		time.Sleep(5 * pullRetry)
+		synctest.Wait()
+		if n := p.times("a"); n != 1 {
+			t.Errorf("asked %d times while the budget was overdrawn, want 1", n)
+		}
+		budget.Answered(now(), 0)
+		time.Sleep(5 * pullRetry)
+		synctest.Wait()
+		if n := p.times("a"); n < 2 {
+			t.Errorf("asked %d times after the budget had recovered, want more", n)
 		}
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/recovery"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/files/keptfile"
 	"github.com/ringlimit/ringlimit/internal/history"
@@ -43,6 +44,8 @@ type Config struct {
 	Peers Peers
 	// Push has a member call [Rules.StoreFrom] for this node, and returns the result.
 	Push func(ctx context.Context, to membership.Member) error
+	// Retries limits the repeated attempts to get a member's rules.
+	Retries recovery.Calls
 	// Expect is the least number of nodes that the cluster should have, or 0.
 	Expect int
 	// Now is the clock that orders writes while a node cannot be reached.
@@ -88,6 +91,7 @@ func New(cfg Config) *Rules {
 	r.roster = newRoster(membership.NodeID(cfg.Node), cfg.Remembered, time.Now())
 	r.commits = committer{turn: make(chan struct{}, 1), timedOut: map[membership.NodeID]time.Time{}}
 	r.puller = newPuller(store, cfg.Peers, r.rulesCame, cfg.Logger)
+	r.puller.retries = cfg.Retries
 	r.provisional.Store(cfg.Initial)
 	signal(r.changed)
 	return r

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/internal/base/recovery"
 	"github.com/ringlimit/ringlimit/internal/fallback/reports"
 	"github.com/ringlimit/ringlimit/internal/fallback/shares"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
@@ -26,10 +27,11 @@ type Config struct {
 	SplitWait time.Duration // see hold.Config
 	NoPeers   bool          // the node never meets another node
 
-	Holders    *List          // an empty list, which the Service fills
-	Reports    *reports.Queue // what on_failure has allowed, and the refunds for denied requests
-	Table      *owner.Table   // the counters that this node owns
-	Fallback   *shares.Table  // the counters of on_failure
+	Budget     *recovery.Budget // limits the repeated reports
+	Holders    *List            // an empty list, which the Service fills
+	Reports    *reports.Queue   // what on_failure has allowed, and the refunds for denied requests
+	Table      *owner.Table     // the counters that this node owns
+	Fallback   *shares.Table    // the counters of on_failure
 	Partitions int
 	Locate     func(counter []byte) (id owner.ID, partition int)
 	Partition  func(hash uint64) int

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/internal/base/recovery"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -21,7 +22,6 @@ type Holder struct {
 	registry *hold.Registry
 	kept     *kept
 	reporter *reporter
-	repeats  repeatBudget
 	answers  *batch.Inbox // to the first attempts of Settles
 	offers   int          // the calls of AdoptHolds for these holds that were not canceled; guarded by Keeper.mu
 
@@ -122,12 +122,17 @@ func (h *Holder) receive() {
 // due returns the Settles to repeat. The budget does not apply while the node leaves, because the node has no more
 // checks to protect, and this may be its last chance to send the reports.
 func (h *Holder) due(now int64) (again []owner.Call, lost int) {
-	budget := h.repeats.take(now)
-	starved := h.cfg.Driver.Patience() > 0
-	if starved && !h.cfg.Holders.leaving.Load() {
-		return h.registry.DueUpTo(now, budget)
+	if h.cfg.Holders.leaving.Load() {
+		return h.registry.Due(now)
 	}
-	return h.registry.Due(now)
+	allowed := int(h.cfg.Budget.Available(now) / recovery.Report)
+	again, lost = h.registry.DueUpTo(now, max(1, allowed)) // one report finds out whether the owners answer again
+	for i := range again {
+		if again[i].IsReport() {
+			h.cfg.Budget.Spend(now, recovery.Report)
+		}
+	}
+	return again, lost
 }
 
 // Repeat sends the unanswered Settles again, and gives up those that are too old.
@@ -143,7 +148,7 @@ func (h *Holder) Repeat(now int64) {
 	h.sending.Go(func() {
 		h.cfg.Router.DecideEach(h.ctx, again, func(i int, _ *limit.Verdict, err error) {
 			if err == nil && again[i].IsReport() {
-				h.repeats.answered()
+				h.cfg.Budget.Answered(h.cfg.Now(), recovery.Report)
 			}
 			h.acknowledge(again[i].Hold.Serial, err)
 		})

@@ -12,7 +12,7 @@ import (
 // because the next owner gets the tallies when it takes over.
 const (
 	hurryEvery = 5 * time.Millisecond
-	// A node with more reports or holds than this may be overloaded, and keeps its usual pace.
+	// A node with more reports or holds than this may be overloaded. It keeps its usual pace, as a starved node does.
 	mostHurriedBytes = 256 << 10
 	mostHurriedHolds = 2048
 )
@@ -40,7 +40,7 @@ func (s *Service) hurry(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		isBusy := queue.Bytes() > mostHurriedBytes || registry.Len() > mostHurriedHolds
+		isBusy := s.cfg.Driver.Patience() > 0 || queue.Bytes() > mostHurriedBytes || registry.Len() > mostHurriedHolds
 		if isBusy || queue.IsEmpty() && registry.Unacknowledged() == 0 {
 			return
 		}

@@ -8,18 +8,12 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/internal/base/recovery"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
 const testPartitions = 64
-
-type driverWithPatience struct {
-	Driver
-	patience time.Duration
-}
-
-func (d driverWithPatience) Patience() time.Duration { return d.patience }
 
 // slowOwners lets all calls of a round time out if there are too many of them.
 type slowOwners struct {
@@ -50,20 +44,21 @@ func TestRepeatedReportsArrive(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, test := range []struct {
-		name     string
-		patience time.Duration
-		owners   slowOwners
-		within   time.Duration
-		leaving  bool
+		name    string
+		starved bool
+		owners  slowOwners
+		within  time.Duration
+		leaving bool
 	}{
-		{"a healthy node", 0, slowOwners{capacity: reports}, 2 * hold.TendEvery, false},
-		{"a starved node that leaves", time.Second, slowOwners{capacity: reports}, 2 * hold.TendEvery, true},
-		{"a starved node after an outage", time.Second, slowOwners{capacity: reports}, time.Second, false},
-		{"a starved node and overloaded owners", time.Second, slowOwners{capacity: 100}, 10 * time.Second, false},
-		{"a starved node and a dead owner", time.Second, slowOwners{capacity: reports, dead: testPartitions - 4}, 2 * time.Second, false},
+		{"a healthy node", false, slowOwners{capacity: reports}, 2 * hold.TendEvery, false},
+		{"a starved node that leaves", true, slowOwners{capacity: reports}, 2 * hold.TendEvery, true},
+		{"a starved node after an outage", true, slowOwners{capacity: reports}, time.Second, false},
+		{"a starved node and overloaded owners", true, slowOwners{capacity: 100}, 10 * time.Second, false},
+		{"a starved node and a dead owner", true, slowOwners{capacity: reports, dead: testPartitions - 4}, 2 * time.Second, false},
 	} {
 		now := int64(1000 * time.Hour)
-		h := &Holder{cfg: &Config{Driver: driverWithPatience{patience: test.patience}, Router: test.owners, Holders: new(List)}}
+		h := &Holder{cfg: &Config{Budget: new(recovery.Budget), Router: test.owners, Holders: new(List), Now: func() int64 { return now }}}
+		h.cfg.Budget.SetStarved(now, test.starved)
 		h.registry = hold.NewRegistry(hold.Config{Holder: 7, Partitions: testPartitions, Locate: locate, Now: func() int64 { return now }})
 		h.cfg.Holders.leaving.Store(test.leaving)
 		undeliverable := 0

@@ -25,7 +25,10 @@ const (
 type Keeper struct {
 	// Spread makes pauses differ: many callers may lose the other side at the same time.
 	Spread bool
-	Log    *slog.Logger
+	// Expected, if not nil, reports whether the other side is known to be shutting down. A failure is then no reason
+	// for a warning.
+	Expected func() bool
+	Log      *slog.Logger
 
 	to         string // what the log calls the other side
 	firstPause time.Duration
@@ -94,7 +97,7 @@ func (k *Keeper) Heard() { k.told = nil }
 
 // tell logs why an attempt ended, unless the log has that reason already. A goaway is no fault.
 func (k *Keeper) tell(now time.Time, err error) {
-	if err == ErrGoaway {
+	if err == ErrGoaway || k.Expected != nil && k.Expected() {
 		k.told = nil
 		k.Log.Debug(k.to + " is shutting down")
 		return
