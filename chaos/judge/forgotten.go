@@ -17,10 +17,10 @@ import (
 // must not find 23.
 func (c *Case) forgotten() []Line {
 	allowed := map[uint32][]*history.Record{}
-	deniedByFallback := map[uint32][]*history.Record{}
+	byFallback := map[uint32][]*history.Record{}
 	for r := range c.History.Records() {
-		if r.Source == history.Fallback && !r.Allowed {
-			deniedByFallback[r.Key] = append(deniedByFallback[r.Key], r)
+		if r.Source == history.Fallback {
+			byFallback[r.Key] = append(byFallback[r.Key], r)
 		}
 		if r.ByOwner() && r.Allowed && !c.Keys.Class(r.Key).Holds() {
 			allowed[r.Key] = append(allowed[r.Key], r)
@@ -30,7 +30,7 @@ func (c *Case) forgotten() []Line {
 	keys := map[*scenario.Class]int{}
 	for key, checks := range allowed {
 		class := c.Keys.Class(key)
-		lost := largestRise(Capacity(class), checks, deniedByFallback[key]) - c.refillDuring(class, checks)
+		lost := largestRise(Capacity(class), checks, byFallback[key]) - c.refillDuring(class, checks)
 		if lost > 0 {
 			worst[class] = max(worst[class], lost)
 			keys[class]++
@@ -59,12 +59,15 @@ func (c *Case) refillDuring(class *scenario.Class, checks []*history.Record) int
 // whole capacity, and also from what each earlier check had left.
 //
 // An owner may count a request that on_failure denies. The request is refunded later, so its cost may come back once.
-func largestRise(capacity int64, checks, deniedByFallback []*history.Record) int64 {
+func largestRise(capacity int64, checks, byFallback []*history.Record) int64 {
 	calls := slices.SortedFunc(slices.Values(checks), byCall)
 	answers := slices.SortedFunc(slices.Values(checks), byReturn)
+	fallbacks := slices.SortedFunc(slices.Values(byFallback), byReturn)
 	rise := riseSince(math.MinInt64, capacity, calls, answers)
 	for i, earlier := range answers {
-		left := int64(earlier.Remaining) + costBefore(earlier.Return, deniedByFallback)
+		left := int64(earlier.Remaining)
+		confirmed := int64(earlier.Cost) + costAnsweredBefore(earlier.Call, answers)
+		left += refundable(earlier.Return, capacity-left-confirmed, fallbacks)
 		rise = max(rise, riseSince(earlier.Return, left, calls, answers[i:]))
 	}
 	return rise
@@ -89,10 +92,37 @@ func riseSince(start, left int64, calls, answers []*history.Record) (rise int64)
 	return rise
 }
 
-// costBefore returns the cost of the checks that began before the given time.
-func costBefore(at int64, checks []*history.Record) (cost int64) {
+// refundable returns how much of the usage at a given time may be refunded later. Unconfirmed is the part of that usage
+// that no owner's answer explains. The fallbacks are in the order of their answers.
+//
+// A node reports the requests that on_failure allowed before it refunds those that it denied. So by the time a refund
+// arrives, the node's earlier allowed requests are counted, and that much of the unconfirmed usage stays.
+func refundable(at, unconfirmed int64, fallbacks []*history.Record) (total int64) {
+	type sums struct{ allowed, denied, refundable int64 }
+	nodes := map[uint16]sums{}
+	for _, r := range fallbacks {
+		if r.Call >= at {
+			continue
+		}
+		node := nodes[r.Node]
+		if r.Allowed {
+			node.allowed += int64(r.Cost)
+		} else {
+			node.denied += int64(r.Cost)
+			node.refundable = max(node.refundable, min(node.denied, unconfirmed-node.allowed))
+		}
+		nodes[r.Node] = node
+	}
+	for _, node := range nodes {
+		total += node.refundable
+	}
+	return total
+}
+
+// costAnsweredBefore returns the cost of the checks that were answered before the given time.
+func costAnsweredBefore(at int64, checks []*history.Record) (cost int64) {
 	for _, r := range checks {
-		if r.Call < at {
+		if r.Return < at {
 			cost += int64(r.Cost)
 		}
 	}

@@ -86,6 +86,36 @@ func TestADeniedRequestIsRefundedOnlyOnce(t *testing.T) {
 	expect(t, find(t, Judge(c), "forgotten"), 1, true)
 }
 
+// In each history, on_failure allows 30 requests and then denies 30. The owner allows two later checks.
+func TestReportedUsageIsNotTakenForARefund(t *testing.T) {
+	for _, tt := range []struct {
+		name          string
+		denyingNode   uint16
+		first, second uint32 // what the two checks left of 100
+		forgotten     float64
+	}{
+		{"the reported requests are lost", 0, 69, 98, 30},
+		{"one reported request is lost", 0, 69, 69, 1},
+		{"the denied requests were counted and refunded", 0, 39, 68, 0},
+		{"a reported request is lost with the refunds", 0, 39, 69, 1},
+		{"another node's refunds overtake the reports", 1, 69, 98, 0},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			hourly := class("sliding_window_log", 100)
+			hourly.Window = time.Hour
+			c := newCase(hourly)
+			c.Bounds = scenario.Bounds{KeepsUsage: true}
+			for i := range int64(30) {
+				denied := verdict(0, (40+i)*ms, false, history.Fallback)
+				denied.Node = tt.denyingNode
+				c.History.Add(verdict(0, i*ms, true, history.Fallback), denied)
+			}
+			c.History.Add(leaving(tt.first, 100*ms, history.Owner), leaving(tt.second, 200*ms, history.Owner))
+			expect(t, find(t, Judge(c), "forgotten"), tt.forgotten, tt.forgotten > 0)
+		})
+	}
+}
+
 // caseWithOneDenial returns a case with a limit of 100 per hour, whose first request was denied by on_failure.
 func caseWithOneDenial() *Case {
 	hourly := class("sliding_window_log", 100)
