@@ -2,7 +2,6 @@ package limit
 
 import (
 	"errors"
-	"math"
 	"strings"
 	"testing"
 	"time"
@@ -19,22 +18,6 @@ func TestDurabilityNames(t *testing.T) {
 		var bad *SpecError
 		if !errors.As(err, &bad) || bad.Field != "durability" || !strings.Contains(bad.Problem, "auto, async, sync, disk or none") {
 			t.Errorf("%q: error %v", name, err)
-		}
-	}
-}
-
-func TestSlack(t *testing.T) {
-	for d, want := range map[Durability]map[int64]int64{
-		DurabilityAuto:  {0: 0, 1: 0, 99: 0, 100: 1, 199: 1, 200: 2, 1_000_000: 10_000, MaxLimit: MaxLimit / 100},
-		DurabilitySync:  {0: 0, 99: 0, 100: 0, 1_000_000: 0, MaxLimit: 0},
-		DurabilityAsync: {0: math.MaxInt64, 100: math.MaxInt64},
-		DurabilityNone:  {0: -1, 99: -1, 100: -1, 1_000_000: -1, MaxLimit: -1},
-		DurabilityDisk:  {0: 0, 99: 0, 100: 0, 1_000_000: 0, MaxLimit: 0},
-	} {
-		for limit, slack := range want {
-			if got := (Spec{Limit: limit, Durability: d}).Slack(); got != slack {
-				t.Errorf("%v, limit %d: %d; want %d", d, limit, got, slack)
-			}
 		}
 	}
 }

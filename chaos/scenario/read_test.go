@@ -212,6 +212,45 @@ func TestShipped(t *testing.T) {
 	}
 }
 
+// A short window has so much slack that a bound which excuses crashes would hide lost counts.
+func TestShippedBoundsExcuseOnlyOnePercentPerCrash(t *testing.T) {
+	files, _ := filepath.Glob("../scenarios/*.yaml")
+	for _, f := range files {
+		data, err := os.ReadFile(f)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := Read(f, data)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if s.Bounds.Slack == 0 && !s.Bounds.Extra.ByEvents {
+			continue
+		}
+		for _, c := range s.Counts {
+			if c.Slack() > c.Limit/100 {
+				t.Errorf("%s: %s has a slack of %d; give it a longer window", f, c.Name, c.Slack())
+			}
+		}
+	}
+}
+
+func TestSlack(t *testing.T) {
+	for _, tt := range []struct {
+		class Class
+		want  int64
+	}{
+		{Class{Limit: 1000, Window: time.Hour}, 10},
+		{Class{Limit: 60, Window: time.Minute}, 5},
+		{Class{Limit: 5, Window: time.Minute}, 0},
+		{Class{Limit: 60, Window: time.Minute, Durability: "sync"}, 0},
+	} {
+		if got := tt.class.Slack(); got != tt.want {
+			t.Errorf("%+v: the slack is %d, want %d", tt.class, got, tt.want)
+		}
+	}
+}
+
 func FuzzRead(f *testing.F) {
 	f.Add(good)
 	f.Add("")

@@ -121,7 +121,11 @@ func (c *Class) Slack() int64 {
 	if c.Durability == "sync" || c.Durability == OnDisk || c.Durability == Async {
 		return 0
 	}
-	return c.Limit / 100
+	if c.Window == 0 { // a concurrency limit
+		return c.Limit / 100
+	}
+	inFiveSeconds := c.Limit * 5000 / max(1, c.Window.Milliseconds())
+	return max(c.Limit/100, inFiveSeconds)
 }
 
 // Step is one thing to do; exactly one field is set. Steps run one after the

@@ -76,7 +76,7 @@ func (w *world) startHolds() {
 
 func (o *holding) add(spec limit.Spec) {
 	k := &counter{key: key{name: fmt.Sprintf("h%d", len(o.counters)), old: mustRule(spec)}}
-	k.new, k.slack = k.old, k.old.Slack()
+	k.new, k.slack = k.old, k.old.TightSlack()
 	k.id, k.partition = o.w.locate([]byte(k.name))
 	o.counters = append(o.counters, k)
 }

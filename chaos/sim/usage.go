@@ -81,7 +81,7 @@ func meterSpec(algorithm int) limit.Spec {
 }
 
 func (o *metering) addMeter(name string, rule *limit.Rule) *meter {
-	m := &meter{key: key{name: name, old: rule, new: rule, slack: rule.Slack()}, resetFor: map[*holder]bool{}}
+	m := &meter{key: key{name: name, old: rule, new: rule, slack: rule.TightSlack()}, resetFor: map[*holder]bool{}}
 	m.meter = m
 	m.charged = newHistory(rule)
 	m.id, m.partition = o.w.locate([]byte(name))

@@ -122,10 +122,11 @@ func TestFastRestart(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
-		set := parseRules(t, eachAlgorithm)
+		// A crash loses nothing of this limit.
+		set := parseRules(t, "tiers: {default: [{name: all, algorithm: sliding_window_log, limit: 99, window: 1h}]}")
 		nodes := cluster(t, m, 3, set)
 		key := ownedBy(t, nodes[0], "", "node-2")
-		for range 100 {
+		for range 99 {
 			check(t, nodes[0], limit.Request{Key: key})
 		}
 		nodes[2].close(t.Context()) // without leaving

@@ -13,7 +13,7 @@ import (
 // client that keeps trying would use up its quota without a single allowed request. Other checks are still counted
 // first, so that the counter stops the client at its limit.
 func (d *Driver) blocked(now int64, c *owner.Call) bool {
-	if !c.FailsClosed || c.Mode != limit.Take || c.Hold.Kind != limit.NoHold || isAsync(c) {
+	if !c.FailsClosed || !isCheck(c) || isAsync(c) {
 		return false
 	}
 	slack := c.Rule.Slack()

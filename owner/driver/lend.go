@@ -20,7 +20,8 @@ func (d *Driver) Lend(now int64, c *owner.Call, r *borrow.Request) (reply borrow
 		return reply, nil, err
 	}
 	lent, done := *c, make(closer)
-	lent.Mode, lent.Cost = limit.Take, reply.Right-r.Spent
+	lent.Mode = limit.Settle // a loan must not get the slack of a check, or the next owner would rarely know of it
+	lent.Cost = reply.Right - r.Spent
 	lent.Rule = c.Rule.Stored() // even with durability: async, because a loan is spent long after it is made
 	waits, due := d.charge(&lent, &limit.Verdict{Allowed: true}, slot{to: done})
 	if d.replicate(due); !waits {
@@ -48,7 +49,9 @@ func (c closer) Answer(uint64, int, owner.Result) { close(c) }
 // Replicate has the standby and the disk get a charge that the table made by itself. Nobody waits for them.
 func (d *Driver) Replicate(c *owner.Call) {
 	if d.guarded(c) {
-		_, due := d.charge(c, &limit.Verdict{Allowed: true}, slot{to: make(closer)})
+		settled := *c
+		settled.Mode = limit.Settle // it is not a check
+		_, due := d.charge(&settled, &limit.Verdict{Allowed: true}, slot{to: make(closer)})
 		d.replicate(due)
 	}
 }
