@@ -8,11 +8,14 @@ import (
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
+// earlyFlushFor is how long an async charge waits for its flush at most.
+const earlyFlushFor = 200 * ms
+
 // Among stalls and lost messages, a holder can be without a working replica until its fence closes.
 func TestAsyncAmongMixedFaults(t *testing.T) {
 	each(t, max(1, *seeds/10), func(seed uint64) Config {
 		cfg := mixedWithStalls(seed)
-		cfg.AsyncLag = flushFor + transfer.FenceAfter
+		cfg.AsyncLag = earlyFlushFor + transfer.FenceAfter
 		return cfg
 	})
 }
@@ -20,7 +23,7 @@ func TestAsyncAmongMixedFaults(t *testing.T) {
 // busyAsyncKeys returns a calm cluster in which a few async keys are charged all the time, and never used up.
 func busyAsyncKeys() *world {
 	const transit = 5 * ms // from the decision to the ledger, and on to the replica
-	w := newWorld(Config{Seed: 1, Nodes: 3, Partitions: 7, Keys: 6, Calm: true, AsyncLag: flushFor + transit})
+	w := newWorld(Config{Seed: 1, Nodes: 3, Partitions: 7, Keys: 6, Calm: true, AsyncLag: earlyFlushFor + transit})
 	w.makeKeys()
 	for _, k := range w.keys {
 		k.old = mustRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: 10_000, Window: time.Hour, Durability: limit.DurabilityAsync})
@@ -34,7 +37,7 @@ func busyAsyncKeys() *world {
 func TestACrashLosesOnlyTheLatestAsyncCharges(t *testing.T) {
 	t.Parallel()
 	lost := int64(0)
-	for at := int64(0); at < flushFor; at += 33 * ms {
+	for at := int64(0); at < earlyFlushFor; at += 33 * ms {
 		w := busyAsyncKeys()
 		w.runUntil(w.now + 400*ms + at)
 		w.closed = true
@@ -62,17 +65,19 @@ func TestAsyncChargesLeaveOnlyWithTheFlush(t *testing.T) {
 	t.Parallel()
 	w := busyAsyncKeys()
 	w.runUntil(w.now + 400*ms)
-	sent := map[link]int{}
-	w.spy = func(from, to *node, m transfer.Message) {
-		if _, ok := m.(*transfer.Replicate); ok {
-			sent[link{from, to}]++
+	sent := map[int]int{} // batches, by partition
+	w.spy = func(_, _ *node, m transfer.Message) {
+		if m, ok := m.(*transfer.Replicate); ok {
+			for _, b := range m.Batches {
+				sent[b.Partition]++
+			}
 		}
 	}
 	const flushes = 5
-	w.runUntil(w.now + flushes*flushFor)
+	w.runUntil(w.now + flushes*earlyFlushFor)
 	for _, n := range sent {
 		if n > flushes {
-			t.Errorf("a node sent a peer %d messages in the time of %d flushes", n, flushes)
+			t.Errorf("a partition had %d batches in the time of %d flushes", n, flushes)
 		}
 	}
 	if len(sent) == 0 {

@@ -179,6 +179,7 @@ func (n *node) replyWhenReplicated(c *check, cost int64, reply lateReply) {
 	n.later(n.w.hesitation(), func() {
 		waits, due := n.core.Charge(c.key.partition, c.key.id, cost, c.key.slack, reply)
 		if !waits {
+			n.core.FlushEarly()
 			reply()
 		}
 		n.replicateWhen(due)
