@@ -103,3 +103,9 @@ test("@nestjs/throttler: the durability applies to requests, but not to blocks",
   const limits = sent.map(({ window, durability }) => `${window} ${String(durability)}`);
   assert.deepEqual(limits, ["1000ms async", "1000ms async", "5000ms sync"]);
 });
+
+test("@nestjs/throttler: the durability is sync by default", async (t) => {
+  const { client, sent } = await startRecorder(t);
+  await new RinglimitThrottlerStorage(client).increment("alice", 60_000, 5, 60_000, "default");
+  assert.deepEqual(new Set(sent.map((limit) => limit.durability)), new Set(["sync"]));
+});

@@ -29,10 +29,10 @@ const maxUnits = 100;
 export class SlidingLog {
   readonly #client: Client;
   readonly #name: string;
-  readonly #durability: Durability | undefined;
+  readonly #durability: Durability;
   readonly #pendingRefunds = new Map<string, { cost: number; done: Promise<void> }>();
 
-  constructor(client: Client, name: string, durability?: Durability) {
+  constructor(client: Client, name: string, durability: Durability = "sync") {
     this.#client = client;
     this.#name = name;
     this.#durability = durability;
@@ -83,7 +83,7 @@ export class SlidingLog {
       algorithm: "sliding_window_log",
       limit: capacityFor(rate.limit),
       window: `${roundWindow(rate.windowMs)}ms`,
-      durability: this.#durability,
+      durability: this.#durability, // the nodes' default would go by the capacity, and could lose a small limit's whole count
       onFailure: "deny", // the store decides what a failure means
     };
     return storeRequest(key, limit, cost);
