@@ -27,7 +27,7 @@ func parseOptions(args []string, usage io.Writer) (*options, error) {
 	flags.SetOutput(usage)
 	flags.Func("only", "the `rows` to measure, separated by commas (default "+strings.Join(o.only, ",")+")", cli.Subset(&o.only))
 	flags.IntVar(&o.rounds, "rounds", 6, "the number of turns of each side")
-	flags.DurationVar(&o.slice, "slice", 600*time.Millisecond, "the measured time of a turn")
+	flags.DurationVar(&o.slice, "slice", time.Second, "the measured time of a turn")
 	flags.StringVar(&o.profiles, "profile", "", "save CPU profiles of the nodes in this `directory`")
 	if err := flags.Parse(args); err != nil {
 		return nil, err
