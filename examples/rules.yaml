@@ -31,7 +31,7 @@ tiers:
       window: 60s
       burst: 20
       on_failure: local              # if the counter's owner is unreachable, its replica decides
-      durability: auto               # if the owner crashes, it loses usage of at most 1% of the limit
+      durability: auto               # if the owner crashes, it loses at most 1% of the limit or 5 seconds' worth
 
     - name: user-reads
       route_pattern: "GET /v1/users/{id}"   # also matches HEAD, as in Go's http.ServeMux

@@ -114,7 +114,7 @@ func (s *Server) handOver(ctx context.Context, node drainableNode) error {
 	began := time.Now()
 	if err := node.Drain(ctx); err != nil {
 		timeout := s.settings.DrainTimeout
-		s.log.Error("stopping before all counters were handed off; other nodes continue from replicas, which may lag by 1% of a limit, and counters without a replica reset",
+		s.log.Error("stopping before all counters were handed off; other nodes continue from replicas, which may lack the latest usage, and counters without a replica reset",
 			"drain_timeout", timeout, "error", err)
 		return s.settings.Errorf("drain-timeout", "not all counters were handed off in %v: %w", timeout, err)
 	}
