@@ -56,6 +56,7 @@ func (w *world) requireUsualStandbys() {
 
 func startTogether(w *world) {
 	w.requireUsualStandbys()
+	w.pass(s) // until the first charges have been flushed
 	w.spy = func(from, _ *node, m transfer.Message) {
 		if batches, ok := m.(*transfer.Replicate); ok && len(batches.Batches) > 0 {
 			w.wrong("%s moves a replica", from.id)
