@@ -18,11 +18,17 @@ import (
 const (
 	watchEvery   = 500 * time.Millisecond
 	watchTimeout = 400 * time.Millisecond
+	// Pods may have so little CPU time that frequent scrapes would take a large part of it.
+	watchPodsEvery = 10 * time.Second
 )
 
 // Watch samples the nodes' own metrics until ctx ends.
 func (c *Cluster) Watch(ctx context.Context) {
-	tick := time.NewTicker(watchEvery)
+	interval := watchEvery
+	if c.Service != nil {
+		interval = watchPodsEvery
+	}
+	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for {
 		select {

@@ -42,6 +42,9 @@ func (c *Case) expected(e *Expected, t *tally) (lines []Line) {
 	if e.Leased > 0 {
 		lines = append(lines, e.leased())
 	}
+	if e.Unanswered != nil {
+		lines = append(lines, c.unansweredIn(e))
+	}
 	if e.OwnedWithin > 0 {
 		lines = append(lines, c.recovery(e))
 	}
@@ -64,6 +67,25 @@ func (c *Case) admittedIn(e *Expected) map[string]int64 {
 		}
 	}
 	return admitted
+}
+
+// unansweredIn judges the checks of the stretch that no owner decided.
+func (c *Case) unansweredIn(e *Expected) Line {
+	var checks, unanswered int64
+	for r := range c.History.Records() {
+		if r.Call < e.From || r.Call >= e.to() {
+			continue
+		}
+		checks++
+		if !r.ByOwner() {
+			unanswered++
+		}
+	}
+	name := e.name("checks without an owner's verdict")
+	if checks == 0 {
+		return bound(name, 0, 1, "there was no check, which proves nothing")
+	}
+	return bound(name, e.Unanswered.Of(checks), unanswered, "of %d", checks)
 }
 
 func (e *Expected) leased() Line {

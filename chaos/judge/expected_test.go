@@ -68,3 +68,19 @@ func TestLatencyBound(t *testing.T) {
 		t.Error("checks of a millisecond pass")
 	}
 }
+
+func TestExpectedAnswers(t *testing.T) {
+	for fallbacks, broken := range map[int64]bool{1: false, 2: true} {
+		c := newCase(class("sliding_window_log", 1000))
+		c.History.Add(verdict(0, 0, true, history.Fallback)) // before the stretch
+		for i := range int64(100) {
+			source := history.Owner
+			if i < fallbacks {
+				source = history.Fallback
+			}
+			c.History.Add(verdict(0, (10+i)*ms, true, source))
+		}
+		c.Expected = []Expected{{Line: 7, From: 10 * ms, Expect: &scenario.Expect{For: time.Second, Unanswered: &scenario.Share{Percent: 1}}}}
+		expect(t, find(t, Judge(c), "line 7: checks without"), float64(fallbacks), broken)
+	}
+}

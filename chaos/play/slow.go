@@ -9,7 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/scenario"
 )
 
-// throttle limits the CPU time of nodes for a while.
+// throttle limits the CPU time of nodes.
 func (st *stage) throttle(ctx context.Context, t *scenario.Throttle) error {
 	nodes, err := st.choose(ctx, t.Nodes)
 	if err != nil {
@@ -18,6 +18,9 @@ func (st *stage) throttle(ctx context.Context, t *scenario.Throttle) error {
 	st.history.Mark(history.Event{Kind: history.Note, Node: history.NoNode, Text: describeThrottle(t)})
 	if err := limitCPU(nodes, t.Percent); err != nil {
 		return err
+	}
+	if t.For == 0 {
+		return nil
 	}
 	if err := wait(ctx, t.For); err != nil {
 		return err
@@ -35,7 +38,11 @@ func limitCPU(nodes []*cluster.Node, percent int) error {
 }
 
 func describeThrottle(t *scenario.Throttle) string {
-	return fmt.Sprintf("limit %s to %d %% of a core for %v", t.Nodes, t.Percent, t.For)
+	text := fmt.Sprintf("limit %s to %d %% of a core", t.Nodes, t.Percent)
+	if t.For > 0 {
+		text += fmt.Sprint(" for ", t.For)
+	}
+	return text
 }
 
 // fill uses up the keys. If the step says so, it does that through each node in turn, so that

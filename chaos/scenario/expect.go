@@ -15,6 +15,7 @@ type Expect struct {
 	Exact       bool          // no key so far was admitted beyond A, whatever the bounds of the whole run excuse
 	Free        time.Duration // as Bounds.Free, of the refusals meanwhile
 
+	Unanswered  *Share        // of the checks that begin meanwhile; nil: not judged
 	OwnedWithin time.Duration // from then on, a majority of the nodes has an owner for every key
 	RingChanges *int          // how often the number of owners may change at a majority of the nodes; nil: not judged
 }
@@ -34,16 +35,21 @@ func (c *compiler) expect(at string, e *expect) *Expect {
 	if e.RingChanges != nil {
 		c.number(at+".ring_changes", *e.RingChanges, 0, maxTimes)
 	}
-	measures := len(e.Least)+len(e.Most) > 0 || e.Leased != "" || e.Free != "" || e.OwnedWithin != "" || e.RingChanges != nil
+	if e.Unanswered != "" {
+		made.Unanswered = new(c.share(at+".unanswered", e.Unanswered))
+	}
+	measures := made.Unanswered != nil || len(e.Least)+len(e.Most) > 0 || e.Leased != "" || e.Free != "" || e.OwnedWithin != "" || e.RingChanges != nil
 	switch {
 	case e.Leased != "" && (made.Leased == 0 || made.Leased > 100):
 		c.wrong(at+".leased", "is %q; it must be a percentage such as 90%%", e.Leased)
+	case made.Unanswered != nil && made.Unanswered.Unbounded:
+		c.wrong(at+".unanswered", "is no bound; leave it out")
 	case measures && e.For == "":
 		c.wrong(at+".for", "is missing; say for how long to measure, such as 10s")
 	case made.OwnedWithin > 0 && made.OwnedWithin >= made.For:
 		c.wrong(at+".owned_within", "must be shorter than for (%v), or it could never be exceeded", made.For)
 	case !measures && !e.Exact:
-		c.wrong(at, "expects nothing; give it least, most, leased, free, owned_within, ring_changes or exact")
+		c.wrong(at, "expects nothing; give it least, most, leased, free, unanswered, owned_within, ring_changes or exact")
 	}
 	return made
 }

@@ -39,6 +39,9 @@ type platform struct {
 	TTL      string `yaml:"dns_ttl"`
 }
 
+// maxPods is the size of the largest cluster that ringlimit supports.
+const maxPods = 60
+
 // maxCrashes keeps a crashing release within the time for one step.
 const maxCrashes = 10
 
@@ -53,7 +56,7 @@ func platformCounterFields() []string {
 
 func platformSteps() []string {
 	return []string{"scale", "rollout", "crashing_release", "vanish", "load", "fill", "fill_at_each_node", "flood", "fresh_keys",
-		"wait", "settle", "await", "expect", "repeat"}
+		"pause", "throttle", "wait", "settle", "await", "expect", "repeat"}
 }
 
 func (c *compiler) platform(f *file) *Platform {
@@ -99,7 +102,7 @@ func (c *compiler) deploy(at string, s *step) *Deploy {
 	case s.Vanish != 0:
 		return &Deploy{Vanish: c.number(at+".vanish", s.Vanish, 1, MaxNodes)}
 	}
-	return &Deploy{Replicas: c.number(at+".scale", s.Scale, 1, MaxNodes)}
+	return &Deploy{Replicas: c.number(at+".scale", s.Scale, 1, maxPods)}
 }
 
 func (c *compiler) surge(at, text string) int {

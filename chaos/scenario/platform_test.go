@@ -45,7 +45,7 @@ func TestReadPlatformErrors(t *testing.T) {
 		{"keys: 1", "keys: 1, durability: disk", "counters[0].durability: cannot be combined with platform"},
 		{"window: 1h", "algorithm: concurrency", "counters[0].algorithm: cannot be concurrency"},
 		{"vanish: 1", "kill: owner", "steps[3].kill: cannot be combined with platform"},
-		{"scale: 4", "scale: -1", "steps[0].scale: must be from 1 to 16"},
+		{"scale: 4", "scale: -1", "steps[0].scale: must be from 1 to 60"},
 		{"25%", "0%", `steps[1].rollout: is "0%"`},
 		{", crashes: 3", "", "steps[2].crashing_release.crashes: must be from 1 to 10"},
 	} {

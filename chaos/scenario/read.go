@@ -125,6 +125,7 @@ type (
 		Exact  bool              `yaml:"exact"`
 		Free   string            `yaml:"free"`
 
+		Unanswered  string `yaml:"unanswered"`
 		OwnedWithin string `yaml:"owned_within"`
 		RingChanges *int   `yaml:"ring_changes"`
 	}

@@ -213,11 +213,11 @@ type Pause struct {
 	For   time.Duration
 }
 
-// Throttle limits the CPU time of each of the nodes for a while.
+// Throttle limits the CPU time of each of the nodes.
 type Throttle struct {
 	Nodes   Target
-	Percent int // of one core
-	For     time.Duration
+	Percent int           // of one core
+	For     time.Duration // 0: the limit stays during the following steps
 }
 
 // Restart ends and starts each of the nodes in turn, under its old name and

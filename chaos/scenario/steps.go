@@ -147,7 +147,7 @@ func (c *compiler) throttle(at string, t *throttle) *Throttle {
 	return &Throttle{
 		Nodes:   c.target(at+".nodes", t.Nodes),
 		Percent: c.number(at+".percent", t.Percent, 1, 100),
-		For:     c.span(at+".for", t.For, 0, maxSpan),
+		For:     c.optional(at+".for", t.For),
 	}
 }
 
