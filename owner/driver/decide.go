@@ -61,6 +61,9 @@ func (d *Driver) Decide(now int64, c *owner.Call, v *limit.Verdict) (late *batch
 // their caller has given up, and they are not counted any more. Late has the answers to
 // those that were counted before, unless their charges are still on their way.
 func (d *Driver) Cancel(partition int, late owner.Late) {
+	if !d.hasParked.Load() {
+		return
+	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.parked.cancel(partition, late)
@@ -161,11 +164,7 @@ func (d *Driver) ResumeReports() {}
 
 // NotMine is the refusal of a call that was not counted. It names nobody who might
 // decide instead.
-func (d *Driver) NotMine() error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.notMine("")
-}
+func (d *Driver) NotMine() error { return &transfer.NotMine{Ring: d.ringFingerprint.Load()} }
 
 func (d *Driver) notMine(hint membership.NodeID) error {
 	return &transfer.NotMine{Hint: hint, Ring: d.core.Ring().Fingerprint()}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"strings"
 	"sync"
 	"testing"
@@ -549,6 +550,20 @@ func TestFalselyDeadReturns(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		if n := a.table.Stats().Holding + b.table.Stats().Holding; n != 1024 || a.Fingerprint() != b.Fingerprint() {
 			t.Errorf("%d partitions are held, want each by one", n)
+		}
+	})
+}
+
+func TestALateCheckDoesNotWaitForTheCore(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		m := newMesh(t)
+		defer m.stop()
+		a := m.join("a")
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.Cancel(0, nil)
+		if got, want := a.NotMine(), a.notMine(""); !reflect.DeepEqual(got, want) {
+			t.Errorf("the refusal is %#v, want %#v", got, want)
 		}
 	})
 }
