@@ -19,12 +19,13 @@ import (
 
 const (
 	seedNodes = 3 // every node joins the first few
-	rules     = "tiers: {default: [{name: r, algorithm: fixed_window, limit: 1000, window: 1h}]}\n"
+	rules     = "tiers: {default: [{name: r, algorithm: sliding_window_counter, limit: 100, window: 1m}]}\n"
 )
 
 // These addresses are fixed, because all nodes start at once and have to find each other.
-func gossipAddress(node int) string { return fmt.Sprint("127.0.0.1:", 20000+2*node) }
-func adminAddress(node int) string  { return fmt.Sprint("127.0.0.1:", 20001+2*node) }
+func gossipAddress(node int) string { return fmt.Sprint("127.0.0.1:", 20000+3*node) }
+func adminAddress(node int) string  { return fmt.Sprint("127.0.0.1:", 20001+3*node) }
+func httpAddress(node int) string   { return fmt.Sprint("127.0.0.1:", 20002+3*node) }
 
 // fleet is the processes of one run.
 type fleet struct {
@@ -51,13 +52,23 @@ func (f *fleet) start() error {
 func (f *fleet) startNode(i int) error {
 	command := launch.Serve(f.binary, "--name", fmt.Sprint("n", i),
 		"--rules", f.file("rules.yaml"), "--secret-file", f.file("secret"),
-		"--gossip", gossipAddress(i), "--admin", adminAddress(i))
+		"--gossip", gossipAddress(i), "--admin", adminAddress(i), "--http", httpAddress(i))
 	for seed := range seedNodes {
 		command.Args = append(command.Args, "--join", gossipAddress(seed))
 	}
 	command.Log = f.logFile(i)
 	_, err := f.group.Launch(command.With(os.Environ()...)) //nolint:forbidigo // so that a run can try other settings
 	return err
+}
+
+// awaitRing waits until the nodes have settled.
+func (f *fleet) awaitRing(ctx context.Context) error {
+	for !f.settled(ctx) {
+		if err := sleep(ctx, pollInterval); err != nil {
+			return fmt.Errorf("the nodes have not formed one ring: %w", err)
+		}
+	}
+	return nil
 }
 
 // settled reports whether every node's ring has all members, and no partition is moving.

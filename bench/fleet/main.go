@@ -1,5 +1,6 @@
 // Fleet starts many nodes at once on loopback, with TLS. It reports how long they take to form one
-// ring, what the start costs, and how much CPU time they use when idle. It needs Linux.
+// ring, what the start costs, what a node needs when it is idle and under light load, and what one more node costs.
+// It needs Linux.
 //
 //	go run ./fleet --binary ../bin/ringlimit --nodes 20
 package main
@@ -18,7 +19,8 @@ import (
 const (
 	pollInterval = 500 * time.Millisecond
 	calmDown     = 15 * time.Second // for the nodes to drop surplus replicas
-	idleTime     = 10 * time.Second
+	measuredTime = 10 * time.Second
+	joinTime     = 3 * time.Second // after a join has settled, for gossip and replicas
 )
 
 func main() {
@@ -61,10 +63,8 @@ func measure(ctx context.Context, f *fleet) error {
 	if err := f.start(); err != nil {
 		return err
 	}
-	for !f.settled(ctx) {
-		if err := sleep(ctx, pollInterval); err != nil {
-			return fmt.Errorf("the nodes have not formed one ring: %w", err)
-		}
+	if err := f.awaitRing(ctx); err != nil {
+		return err
 	}
 	settled, err := f.sample(ctx, 0)
 	if err != nil {
@@ -72,17 +72,56 @@ func measure(ctx context.Context, f *fleet) error {
 	}
 	fmt.Printf("%d nodes: one ring after %.1f s, %.1f s of CPU time and %d TCP connections\n",
 		f.size, settled.at.Sub(before.at).Seconds(), settled.cpu, settled.connections-before.connections)
-	calm, err := f.sample(ctx, calmDown)
+	if err := sleep(ctx, calmDown); err != nil {
+		return err
+	}
+	idle, err := measureUsage(ctx, f, "idle", func(ctx context.Context) error { return sleep(ctx, measuredTime) })
 	if err != nil {
 		return err
 	}
-	end, err := f.sample(ctx, idleTime)
+	if _, err := measureUsage(ctx, f, fmt.Sprintf("at %d checks/s", checksPerSecond), f.sendChecks); err != nil {
+		return err
+	}
+	return measureJoin(ctx, f, idle)
+}
+
+// measureUsage reports what each node uses while a function runs. It returns the number of cores that all nodes use.
+func measureUsage(ctx context.Context, f *fleet, title string, during func(context.Context) error) (cores float64, err error) {
+	before, err := f.sample(ctx, 0)
+	if err != nil {
+		return 0, err
+	}
+	if err := during(ctx); err != nil {
+		return 0, err
+	}
+	after, err := f.sample(ctx, 0)
+	if err != nil {
+		return 0, err
+	}
+	cores = (after.cpu - before.cpu) / after.at.Sub(before.at).Seconds()
+	fmt.Printf("%s, per node: %.2f%% of a core and %d MiB\n", title, 100*cores/float64(f.size), (after.memory/f.size)>>20)
+	return cores, nil
+}
+
+// measureJoin reports the CPU time that one more node costs the whole fleet, beyond what the idle nodes use anyway.
+func measureJoin(ctx context.Context, f *fleet, idleCores float64) error {
+	before, err := f.sample(ctx, joinTime)
 	if err != nil {
 		return err
 	}
-	idle := (end.cpu - calm.cpu) / end.at.Sub(calm.at).Seconds() / float64(f.size)
-	fmt.Printf("idle, per node: %.2f%% of a core and %d MiB\n", 100*idle, (end.memory/f.size)>>20)
-	fmt.Printf("false deaths: %d\n", end.deaths)
+	if err := f.startNode(f.size); err != nil {
+		return err
+	}
+	f.size++
+	if err := f.awaitRing(ctx); err != nil {
+		return err
+	}
+	after, err := f.sample(ctx, joinTime)
+	if err != nil {
+		return err
+	}
+	fmt.Printf("one more node: %.2f s of CPU time in all\n", after.cpu-before.cpu-idleCores*after.at.Sub(before.at).Seconds())
+	fmt.Printf("false deaths: %d\n", after.deaths)
 	return nil
 }
 
