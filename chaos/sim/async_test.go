@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -66,8 +67,11 @@ func TestAsyncChargesLeaveOnlyWithTheFlush(t *testing.T) {
 	w := busyAsyncKeys()
 	w.runUntil(w.now + 400*ms)
 	sent := map[int]int{} // batches, by partition
-	w.spy = func(_, _ *node, m transfer.Message) {
+	// A flush with many checks takes several messages, which leave at the same time.
+	times := map[link][]int64{}
+	w.spy = func(from, to *node, m transfer.Message) {
 		if m, ok := m.(*transfer.Replicate); ok {
+			times[link{from, to}] = append(times[link{from, to}], m.At)
 			for _, b := range m.Batches {
 				sent[b.Partition]++
 			}
@@ -78,6 +82,11 @@ func TestAsyncChargesLeaveOnlyWithTheFlush(t *testing.T) {
 	for _, n := range sent {
 		if n > flushes {
 			t.Errorf("a partition had %d batches in the time of %d flushes", n, flushes)
+		}
+	}
+	for _, at := range times {
+		if n := len(slices.Compact(at)); n > flushes {
+			t.Errorf("a node sent a peer messages %d times in the time of %d flushes", n, flushes)
 		}
 	}
 	if len(sent) == 0 {

@@ -272,7 +272,7 @@ func (c *Core) mergeDetails(m *member, r Record) {
 // it serves, for example after a firewall has opened. Refusals expire at a different time on each
 // node, and until the last has expired, checks would wait for partitions that the member cannot get.
 func (c *Core) endRefusal(m *member) {
-	if m.State != membership.Serving || c.now >= m.refused || m.refused == neverThis {
+	if m.State != membership.Serving || c.now >= m.refused || m.hasExited() {
 		return
 	}
 	if c.standIn.stopping {

@@ -1,7 +1,6 @@
 package transfer
 
 import (
-	"github.com/ringlimit/ringlimit/internal/base/recovery"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -52,7 +51,7 @@ func (c *Core) offerHeld() {
 			out.add(to, Release{p, c.cfg.Self.Boot, c.parts[p].release.number})
 		}
 	}
-	c.cfg.Budget.Spend(c.now, recovery.Cost(len(out))*recovery.Message)
+	c.payForOffers(len(out))
 	out.drain(func(to membership.NodeID, releases []Release) {
 		c.send(to, &Offer{Records: c.view.list(c.now), Releases: releases})
 	})
@@ -88,7 +87,7 @@ func (c *Core) offerReplicas() {
 			out.add(to, p)
 		}
 	}
-	c.cfg.Budget.Spend(c.now, recovery.Cost(len(out))*recovery.Message)
+	c.payForOffers(len(out))
 	out.drain(func(to membership.NodeID, partitions []int) {
 		c.send(to, &Offer{Records: c.view.list(c.now), Replicas: partitions, At: c.now})
 	})

@@ -1,5 +1,7 @@
 package transfer
 
+import "github.com/ringlimit/ringlimit/internal/base/recovery"
+
 // A late answer is usually slow rather than lost, and repeating the question makes it slower. That
 // hardly matters among a few nodes, but the number of questions grows with the square of the
 // cluster's size. Larger clusters therefore repeat their messages less often.
@@ -36,11 +38,16 @@ func (c *Core) nextOffer() int64 {
 	return next
 }
 
-// mayOffer reports whether the budget allows a round of offers. Offers can wait, because a
-// new owner asks for its partitions without an offer. They are made once a second in any case, since only an offer repairs
-// a lost Ack.
+// mayOffer reports whether a round of offers may be made. Offers can wait for the budget, because a new owner asks for its
+// partitions without an offer. They are made once a second in any case, since only an offer repairs a lost Ack.
 func (c *Core) mayOffer() bool {
 	return c.cfg.Budget.Available(c.now) > 0 || c.now-c.offeredAt >= longestAskPause
+}
+
+// payForOffers charges the budget for offers, but never overdraws it. Otherwise the offers that are made in any case
+// could keep the budget overdrawn for ever.
+func (c *Core) payForOffers(messages int) {
+	c.cfg.Budget.SpendAvailable(c.now, recovery.Cost(messages)*recovery.Message)
 }
 
 // canWait reports whether a partition's standby gets more time than usual. A substitute means more messages,

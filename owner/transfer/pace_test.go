@@ -267,6 +267,28 @@ func TestAStarvedNodeRepeatsQuestionsWithinItsBudget(t *testing.T) {
 	}
 }
 
+func TestUnansweredOffersDoNotOverdrawTheBudget(t *testing.T) {
+	p, others := settledFleet(t, 3)
+	p.Become(p.now, membership.Draining)
+	p.starve()
+	offers := 0
+	for end := p.now + 20_000*ms; p.now < end; {
+		p.now = p.Next() + 2*usualLateness
+		p.Tick(p.now)
+		for _, id := range others {
+			p.hear(id, &HeartbeatReply{At: p.now})
+			offers += len(said[*Offer](p, id))
+		}
+		p.cfg.Budget.SpendAvailable(p.now, 1000) // reports take the rest
+		if !p.cfg.Budget.Allows(p.now) {
+			t.Fatal("the offers hold up urgent repeats")
+		}
+	}
+	if offers < 20 {
+		t.Errorf("%d offers in 20 s, want at least one each second", offers)
+	}
+}
+
 func TestAMemberThatHasExitedStaysOutOfTheRing(t *testing.T) {
 	p, others := settledFleet(t, 4)
 	p.Exited(p.now, "c", 2)

@@ -76,7 +76,7 @@ func (c *Core) handleProbeReply(from membership.NodeID, boot membership.BootID, 
 	}
 	c.links.Answered(c.now, from, direct)
 	c.updateCutOff(m)
-	if !direct && c.now < m.refused { // a firewall has refused the connection, and the process is alive
+	if !direct && c.now < m.refused && !m.hasExited() { // a firewall has refused the connection, and the process is alive
 		m.refused, m.presumedCrashed = 0, false
 		c.changed, c.joined = true, true
 	}

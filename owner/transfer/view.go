@@ -86,6 +86,9 @@ func (m *member) answered(left, now int64) {
 // gone says that no process answers under this record.
 func (m *member) gone(now int64) bool { return m.State == Dead || now < m.refused || m.cutOff != 0 }
 
+// hasExited reports whether the process has exited in order; see [Core.Exited].
+func (m *member) hasExited() bool { return m.refused == neverThis }
+
 // view is the members as this node sees them, itself included.
 type view struct {
 	members []member            // sorted by ID

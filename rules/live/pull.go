@@ -134,7 +134,8 @@ func (p *puller) mayAsk(s *source) bool {
 	if !s.failed {
 		return true
 	}
-	return !time.Now().Before(s.retry) && p.retries.Take()
+	waited := time.Since(s.retry)
+	return waited >= 0 && p.retries.Take(waited)
 }
 
 // differing lists the members that may have what this node lacks, and forgets

@@ -267,19 +267,18 @@ func TestOnlyRepeatedAttemptsWaitForTheBudget(t *testing.T) {
 		now := func() int64 { return time.Now().UnixNano() }
 		budget := new(recovery.Budget)
 		budget.SetStarved(now(), true)
-		budget.Spend(now(), 500)
+		budget.Spend(now(), 5000)
 		p.retries = recovery.Calls{Budget: budget, Now: now}
 		p.join("a", Summary{Version: 1, Digest: 1}, func(context.Context) ([]Entry, uint64, error) { return nil, 0, errors.New("no answer") })
-		time.Sleep(5 * pullRetry)
+		time.Sleep(3 * pullRetry)
 		synctest.Wait()
 		if n := p.times("a"); n != 1 {
 			t.Errorf("asked %d times while the budget was overdrawn, want 1", n)
 		}
-		budget.Answered(now(), 0)
-		time.Sleep(5 * pullRetry)
+		time.Sleep(2 * pullRetry)
 		synctest.Wait()
-		if n := p.times("a"); n < 2 {
-			t.Errorf("asked %d times after the budget had recovered, want more", n)
+		if n := p.times("a"); n != 2 {
+			t.Errorf("asked %d times after the longest wait, want 2", n)
 		}
 	})
 }

@@ -2,7 +2,7 @@
 //
 // A missing answer is usually late rather than lost. If nodes that are short of CPU repeated their messages at the usual
 // pace, they would make each other later still, and the cluster would never catch up. So all repeats of a node share one
-// [Budget]. Checks, heartbeats and first attempts do not use the budget, and never wait for it.
+// [Budget]. Checks, heartbeats and first attempts do not use the budget.
 package recovery
 
 import (
@@ -78,15 +78,27 @@ func (b *Budget) Allows(now int64) bool {
 	return b.balance > -burst(b.fullRate())
 }
 
-// Spend records repeats that were made.
+// Spend records urgent repeats that [Budget.Allows] has allowed.
 func (b *Budget) Spend(now int64, cost Cost) {
-	if cost == 0 {
-		return
-	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.update(now)
-	b.balance -= float64(cost)
+	b.spend(now, float64(cost))
+}
+
+// SpendAvailable records repeats that can wait. They never overdraw the budget, so they cannot hold up urgent repeats.
+func (b *Budget) SpendAvailable(now int64, cost Cost) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.update(now)
+	b.spend(now, min(float64(cost), max(0, b.balance)))
+}
+
+func (b *Budget) spend(now int64, cost float64) {
+	if cost == 0 {
+		return
+	}
+	b.balance -= cost
 	if !b.silent {
 		b.silent = true
 		b.silentSince = now

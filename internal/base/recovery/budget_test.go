@@ -56,10 +56,13 @@ func TestAnswersSpeedUpTheRepeats(t *testing.T) {
 
 func TestRepeatsThatCanWaitLeaveRoomForUrgentRepeats(t *testing.T) {
 	b := starvedBudget()
-	b.Spend(start, b.Available(start))
+	b.SpendAvailable(start, 1000)
 	calls := Calls{Budget: b, Now: func() int64 { return start }}
-	if first, second := calls.Take(), calls.Take(); !first || second {
+	if first, second := calls.Take(0), calls.Take(0); !first || second {
 		t.Errorf("two calls returned %v and %v, want only the first to be allowed", first, second)
+	}
+	if !calls.Take(longestWait) {
+		t.Error("a call that has waited for long is still not allowed")
 	}
 }
 
@@ -76,7 +79,7 @@ func TestLawAStarvedNodeKeepsToItsRate(t *testing.T) {
 				spent += cost
 			},
 			"a call": func(*rapid.T) {
-				if (Calls{Budget: b, Now: func() int64 { return now }}).Take() {
+				if (Calls{Budget: b, Now: func() int64 { return now }}).Take(0) {
 					spent += Call
 				}
 			},

@@ -11,14 +11,18 @@ type Calls struct {
 	Now    func() int64
 }
 
-// Take reports whether a call may be repeated now. If so, the call's cost is spent.
-func (c Calls) Take() bool {
+// longestWait is how long a call waits for the budget at most. Other repeats could otherwise use up the budget for ever,
+// although they get no answer only because this call is missing, as when a connection is down.
+const longestWait = 3 * time.Second
+
+// Take reports whether a call that has waited for the given time may be repeated now. If so, it pays for the call.
+func (c Calls) Take(waited time.Duration) bool {
 	if c.Budget == nil {
 		return true
 	}
 	now := c.Now()
 	if !c.Budget.Allows(now) {
-		return false
+		return waited >= longestWait
 	}
 	c.Budget.Spend(now, Call)
 	return true
@@ -26,7 +30,8 @@ func (c Calls) Take() bool {
 
 // Wait returns when Take has succeeded, or when ctx ends.
 func (c Calls) Wait(ctx context.Context) {
-	for !c.Take() {
+	began := time.Now()
+	for !c.Take(time.Since(began)) {
 		select {
 		case <-time.After(burstTime):
 		case <-ctx.Done():

@@ -129,7 +129,7 @@ func (h *Holder) due(now int64) (again []owner.Call, lost int) {
 	again, lost = h.registry.DueUpTo(now, max(1, allowed)) // one report finds out whether the owners answer again
 	for i := range again {
 		if again[i].IsReport() {
-			h.cfg.Budget.Spend(now, recovery.Report)
+			h.cfg.Budget.SpendAvailable(now, recovery.Report)
 		}
 	}
 	return again, lost
