@@ -36,12 +36,12 @@ var faults = []Fault{
 	}}},
 	{"standby", []Edit{{ // copies lie beside the node that will own the partition
 		File: "owner/transfer/placement.go",
-		Old:  "return ownerIn(c.placement().standbys, p)",
-		New: `others := c.placement().standbys.Nodes()
+		Old:  "return c.placement().standbys[p]",
+		New: `others := c.placement().candidates
 	if len(others) == 0 {
 		return ""
 	}
-	return others[(c.placement().standbys.Owner(p)+1)%len(others)]`,
+	return others[(slices.Index(others, c.placement().standbys[p])+1)%len(others)]`,
 	}}},
 	{"ack", []Edit{{ // an acknowledgement that was lost is not asked for again
 		File: "owner/transfer/offer.go",
