@@ -69,6 +69,7 @@ type shard struct {
 	last     uint64           // serial; see partitionOf
 	reported uint64           // the last one at the latest report
 	settling int
+	charges  int                // how many of the parts are charges
 	counts   map[owner.ID]int64 // how many parts each counter has
 	answered bool               // an owner has acknowledged a Settle since a charge was last entered or repeated
 

@@ -50,6 +50,19 @@ func (r *Registry) Has(partition int) bool {
 	return len(s.parts) > 0
 }
 
+// PartitionsWithHolds returns the partitions in which requests have holds. Unlike [Registry.Has], it ignores charges.
+func (r *Registry) PartitionsWithHolds() (partitions []int) {
+	if r.holds.parts.Load() == 0 {
+		return nil
+	}
+	r.eachShard(func(partition int, s *shard) {
+		if len(s.parts) > s.charges {
+			partitions = append(partitions, partition)
+		}
+	})
+	return partitions
+}
+
 // In implements transfer.Registry.
 func (r *Registry) In(partition int, now int64) []owner.Hold { return r.List(partition, now).Holds }
 

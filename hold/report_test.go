@@ -57,6 +57,19 @@ func TestANodeWithOnlyChargesReportsLessOften(t *testing.T) {
 	}
 }
 
+func TestAChargeDoesNotCountAsAHold(t *testing.T) {
+	f := newFixture()
+	f.Charge([]byte("late"), budget, 1, f.now)
+	if got := f.PartitionsWithHolds(); got != nil {
+		t.Errorf("with only a charge, there are holds in partitions %v", got)
+	}
+	f.admit(t, take("running", slots, 1))
+	_, partition := locate(f.seed, []byte("running"))
+	if got := f.PartitionsWithHolds(); !slices.Equal(got, []int{partition}) {
+		t.Errorf("there are holds in partitions %v, want only %d", got, partition)
+	}
+}
+
 func TestListsSayHowFarEachHoldHasCome(t *testing.T) {
 	f := newFixture()
 	mustBegin(t, f.Registry, []owner.Call{take("asking", slots, 1)})

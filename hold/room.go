@@ -56,6 +56,9 @@ func (r *Registry) count(s *shard, p *part, change int64) {
 	} else {
 		delete(s.counts, p.id)
 	}
+	if p.charge {
+		s.charges += int(change)
+	}
 	if r.cfg.Memory != nil {
 		r.cfg.Memory.CountHoldBytes(change * bytesOfPart(p.counter))
 	}

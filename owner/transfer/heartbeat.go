@@ -185,14 +185,12 @@ func (c *Core) isPrompt(m *member) bool {
 // ownersOfHolds returns the owners of the counters on which this node has holds. They need a
 // heartbeat at every beat, or they would end the holds if gossip declared this node dead by mistake.
 func (c *Core) ownersOfHolds() map[membership.NodeID]bool {
-	if counted, ok := c.cfg.Registry.(interface{ Len() int }); ok && counted.Len() == 0 {
+	partitions := c.partitionsWithHolds()
+	if len(partitions) == 0 {
 		return nil
 	}
 	owners := map[membership.NodeID]bool{}
-	for p := range c.parts {
-		if !c.cfg.Registry.Has(p) {
-			continue
-		}
+	for _, p := range partitions {
 		owners[c.view.owner(p)] = true
 		for _, former := range c.formerRings {
 			if c.now < former.until {
@@ -204,6 +202,20 @@ func (c *Core) ownersOfHolds() map[membership.NodeID]bool {
 		}
 	}
 	return owners
+}
+
+// partitionsWithHolds returns the partitions in which this node has holds. If the registry can tell them apart, fallback
+// reports do not count: an owner has nothing to end for them, and a node that is late has reports for every owner.
+func (c *Core) partitionsWithHolds() (partitions []int) {
+	if registry, ok := c.cfg.Registry.(interface{ PartitionsWithHolds() []int }); ok {
+		return registry.PartitionsWithHolds()
+	}
+	for p := range c.parts {
+		if c.cfg.Registry.Has(p) {
+			partitions = append(partitions, p)
+		}
+	}
+	return partitions
 }
 
 // sumToTell is 0 now and then: the sum does not contain the ages of the dead, and

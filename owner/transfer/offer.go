@@ -18,7 +18,7 @@ func (c *Core) offer() {
 	if !c.mayOffer() {
 		return
 	}
-	c.offeredAt = c.now
+	c.offerRound = offerRound{at: c.now}
 	if !joining {
 		c.offerReplicas()
 	}
@@ -75,12 +75,13 @@ func (c *Core) offerTo(p int) membership.NodeID {
 func (c *Core) offerReplicas() {
 	if c.view.ring.Index(c.cfg.Self.ID) < 0 {
 		c.replicaOffers.soon() // all of them should be elsewhere
-	} else if c.congested() && c.ringIsNew() {
-		return // the replicas may be needed again after the next change
+	} else if c.congested() && c.now < max(c.ringAt, c.replicasOfferedAt)+longestPause {
+		return // spare replicas cost only memory, and may be needed again after the next change
 	}
 	if !c.replicaOffers.due(c.now) {
 		return
 	}
+	c.replicasOfferedAt = c.now
 	var out outgoing[int]
 	for p := range c.parts {
 		if to := c.view.owner(p); to != "" && to != c.cfg.Self.ID && c.parts[p].phase == owner.Replica && !c.unread(p) {

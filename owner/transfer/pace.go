@@ -38,16 +38,25 @@ func (c *Core) nextOffer() int64 {
 	return next
 }
 
-// mayOffer reports whether a round of offers may be made. Offers can wait for the budget, because a new owner asks for its
-// partitions without an offer. They are made once a second in any case, since only an offer repairs a lost Ack.
+// An offerRound describes the latest round of offers.
+type offerRound struct {
+	at   int64
+	cost recovery.Cost
+}
+
+// mayOffer reports whether the budget covers another round of offers like the latest round. Offers can wait for the budget,
+// because a new owner asks for its partitions without an offer. They are made once a second in any case, since only an
+// offer repairs a lost Ack.
 func (c *Core) mayOffer() bool {
-	return c.cfg.Budget.Available(c.now) > 0 || c.now-c.offeredAt >= longestAskPause
+	return c.cfg.Budget.Available(c.now) > c.offerRound.cost || c.now-c.offerRound.at >= longestAskPause
 }
 
 // payForOffers charges the budget for offers, but never overdraws it. Otherwise the offers that are made in any case
 // could keep the budget overdrawn for ever.
 func (c *Core) payForOffers(messages int) {
-	c.cfg.Budget.SpendAvailable(c.now, recovery.Cost(messages)*recovery.Message)
+	cost := recovery.Cost(messages) * recovery.Message
+	c.offerRound.cost += cost
+	c.cfg.Budget.SpendAvailable(c.now, cost)
 }
 
 // canWait reports whether a partition's standby gets more time than usual. A substitute means more messages,

@@ -168,6 +168,25 @@ func TestTheOwnerOfAHoldGetsEveryHeartbeat(t *testing.T) {
 	}
 }
 
+// onlyCharges is a registry with fallback reports in every partition, and without holds.
+type onlyCharges struct{}
+
+func (onlyCharges) Has(int) bool               { return true }
+func (onlyCharges) In(int, int64) []owner.Hold { return nil }
+func (onlyCharges) PartitionsWithHolds() []int { return nil }
+
+func TestFallbackReportsCauseNoHeartbeats(t *testing.T) {
+	p, others := settledFleet(t, 30)
+	p.cfg.Registry = onlyCharges{}
+	heartbeats := 0
+	for _, n := range p.converse(time.Second, others...).heartbeats {
+		heartbeats += n
+	}
+	if heartbeats > 10 {
+		t.Errorf("%d heartbeats in a second, want at most 10", heartbeats)
+	}
+}
+
 func TestLargeClustersRepeatQuestionsWithBackoff(t *testing.T) {
 	for size, want := range map[int][2]int{3: {250, 251}, 60: {6, 9}} {
 		p, others := fleet(t, size)
@@ -286,6 +305,27 @@ func TestUnansweredOffersDoNotOverdrawTheBudget(t *testing.T) {
 	}
 	if offers < 20 {
 		t.Errorf("%d offers in 20 s, want at least one each second", offers)
+	}
+}
+
+func TestOffersWaitUntilTheBudgetCoversThem(t *testing.T) {
+	p, others := settledFleet(t, 30)
+	p.Become(p.now, membership.Draining)
+	p.starve()
+	rounds := 0
+	for end := p.now + 10_000*ms; p.now < end; {
+		p.now = p.Next() + 2*usualLateness
+		p.cfg.Budget.SpendAvailable(p.now, max(0, p.cfg.Budget.Available(p.now)-1)) // reports leave very little
+		p.Tick(p.now)
+		offers := 0
+		for _, id := range others {
+			p.hear(id, &HeartbeatReply{At: p.now})
+			offers += len(said[*Offer](p, id))
+		}
+		rounds += min(1, offers)
+	}
+	if rounds < 5 || rounds > 11 {
+		t.Errorf("%d rounds of offers in 10 s, want about one each second", rounds)
 	}
 }
 

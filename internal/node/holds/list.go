@@ -22,7 +22,16 @@ func (l *List) Has(partition int) bool {
 	return slices.ContainsFunc(l.all(), func(h *Holder) bool { return h.registry.Has(partition) })
 }
 
-// Len returns the number of holds of all holders. It lets an idle node skip a look at every partition.
+// PartitionsWithHolds returns the partitions in which any holder has a hold that is not just a charge. A partition may
+// appear more than once.
+func (l *List) PartitionsWithHolds() (partitions []int) {
+	for _, h := range l.all() {
+		partitions = append(partitions, h.registry.PartitionsWithHolds()...)
+	}
+	return partitions
+}
+
+// Len returns the number of holds of all holders.
 func (l *List) Len() int {
 	n := 0
 	for _, h := range l.all() {
