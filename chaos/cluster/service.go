@@ -25,7 +25,7 @@ func (n *Node) serviceCommand() []string {
 	}
 	// The harness runs all sidecars. With only a pod's share of the CPU, it would delay the whole network.
 	program := []string{"nice", "-n", "15", c.Service.Binary}
-	return slices.Concat(n.place.Through, n.view.Through(), withHostName, withVariables, program, n.Flags, c.Service.Args)
+	return slices.Concat(n.place.Through, n.view.Through(), n.group.Through(), withHostName, withVariables, program, n.Flags, c.Service.Args)
 }
 
 // variable turns a flag such as --split-wait=1m into RINGLIMIT_SPLIT_WAIT=1m.
