@@ -97,7 +97,8 @@ var errGoaway = errors.New("the peer is shutting down")
 
 // stream sends the messages of a queue on one stream, and returns why it ended.
 func (s *Sender) stream(ctx context.Context, cc grpc.ClientConnInterface, q *queue) error {
-	stream, err := peerpb.NewPeerClient(cc).Transfer(ctx)
+	// gRPC keeps the sent messages for a retry until the peer answers, and the peer answers only when it stops.
+	stream, err := peerpb.NewPeerClient(cc).Transfer(ctx, grpc.MaxRetryRPCBufferSize(0))
 	if err != nil {
 		return err
 	}

@@ -5,10 +5,13 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
+	"weak"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
@@ -78,30 +81,37 @@ func (p *peer) Transfer(stream grpc.BidiStreamingServer[peerpb.TransferMessage, 
 	return Receive(stream, stranger(), p.receive)
 }
 
+// runSender returns a Sender that is connected to a peer until the test ends.
+func runSender(t *testing.T, receive func(transfer.Message), options ...grpc.DialOption) *Sender {
+	server, listener := grpc.NewServer(), bufconn.Listen(1<<20)
+	peerpb.RegisterPeerServer(server, &peer{receive: receive})
+	go func() { _ = server.Serve(listener) }()
+	t.Cleanup(server.Stop)
+	options = append(options, grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return listener.DialContext(ctx) }))
+	cc, err := grpc.NewClient("passthrough:///peer", options...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = cc.Close() })
+	sender := NewSender(slog.New(slog.NewTextHandler(io.Discard, nil)))
+	var running sync.WaitGroup
+	running.Go(func() { sender.Run(t.Context(), t.Context(), cc) })
+	t.Cleanup(running.Wait)
+	synctest.Wait()
+	return sender
+}
+
 // A node that receives slowly costs the sender no time and bounded memory: what
 // is sent when too much waits is lost, and nothing else.
 func TestFullQueueLosesTheNewest(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		var got []int64
 		thaw := make(chan struct{})
-		s, l := grpc.NewServer(), bufconn.Listen(1<<20)
-		peerpb.RegisterPeerServer(s, &peer{receive: func(m transfer.Message) {
+		sender := runSender(t, func(m transfer.Message) {
 			<-thaw
 			got = append(got, m.(*transfer.HeartbeatReply).At)
-		}})
-		go s.Serve(l)
-		defer s.Stop()
-		cc, err := grpc.NewClient("passthrough:///peer", grpc.WithTransportCredentials(insecure.NewCredentials()),
-			grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return l.DialContext(ctx) }))
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer cc.Close()
-		sender := NewSender(slog.New(slog.NewTextHandler(io.Discard, nil)))
-		ctx, cancel := context.WithCancel(t.Context())
-		ran := make(chan struct{})
-		go func() { defer close(ran); sender.Run(ctx, ctx, cc) }()
-		synctest.Wait()
+		})
 		long, posted := membership.NodeID(strings.Repeat("n", maxNode)), int64(0)
 		send := func(n int) {
 			for range n {
@@ -130,7 +140,41 @@ func TestFullQueueLosesTheNewest(t *testing.T) {
 		if n := int64(len(got)); n != fits+1 || got[n-1] != posted-1 {
 			t.Errorf("%d received, the last %d; want %d", n, got[n-1], fits+1)
 		}
-		cancel()
-		<-ran
+	})
+}
+
+// watchedStream remembers the messages of a stream without keeping them alive.
+type watchedStream struct {
+	grpc.ClientStream
+	sent *[]weak.Pointer[peerpb.TransferMessage]
+}
+
+func (s watchedStream) SendMsg(m any) error {
+	*s.sent = append(*s.sent, weak.Make(m.(*peerpb.TransferMessage)))
+	return s.ClientStream.SendMsg(m)
+}
+
+func TestSentMessagesTakeNoMemory(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		var sent []weak.Pointer[peerpb.TransferMessage]
+		watch := func(ctx context.Context, desc *grpc.StreamDesc, cc *grpc.ClientConn, method string, open grpc.Streamer,
+			options ...grpc.CallOption) (grpc.ClientStream, error) {
+			stream, err := open(ctx, desc, cc, method, options...)
+			return watchedStream{stream, &sent}, err
+		}
+		sender := runSender(t, func(transfer.Message) {}, grpc.WithStreamInterceptor(watch))
+		for i := range int64(10) {
+			sender.Send(&transfer.Heartbeat{At: i + 1})
+		}
+		synctest.Wait()
+		runtime.GC()
+		if len(sent) != 10 {
+			t.Fatalf("%d messages were sent, want 10", len(sent))
+		}
+		for i, message := range sent {
+			if message.Value() != nil {
+				t.Errorf("message %d is still in memory", i)
+			}
+		}
 	})
 }
