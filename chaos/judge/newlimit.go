@@ -48,7 +48,11 @@ func describeFirst(checks []*history.Record) string {
 		return ""
 	}
 	first := slices.MinFunc(checks, byCall)
-	return fmt.Sprintf("; first at node %d, at %s", first.Node, moment(first.Call))
+	decider := "on_failure"
+	if first.ByOwner() {
+		decider = "an owner"
+	}
+	return fmt.Sprintf("; first by %s at node %d, at %s", decider, first.Node, moment(first.Call))
 }
 
 // allowedAfterDenial returns the checks of one key that were sent after an owner's denial, and were allowed. It

@@ -33,9 +33,9 @@ func TestNewLimits(t *testing.T) {
 		note           string
 	}{
 		{"denied for good", "OOocfo", time.Hour, 0, 0, "of 1"},
-		{"a lost counter", "OOoFOo", time.Hour, 1, 0, "of 1; first at node 4, at second 4.0"},
+		{"a lost counter", "OOoFOo", time.Hour, 1, 0, "of 1; first by an owner at node 4, at second 4.0"},
 		{"a new pod's share", "OOcFo", time.Hour, 0, 1, "of 1"},
-		{"shares that add up to the limit", "OOoFoF", time.Hour, 1, 0, "of 1; first at node 5, at second 5.0"},
+		{"shares that add up to the limit", "OOoFoF", time.Hour, 1, 0, "of 1; first by on_failure at node 5, at second 5.0"},
 		{"the fallback cannot use a key up", "fOOo", time.Hour, 0, 0, "of 1"},
 		{"the window has passed", "OOoO", 3 * time.Second, 0, 0, "of 1"},
 	} {
