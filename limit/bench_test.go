@@ -35,6 +35,7 @@ func benchSpecs() []Spec {
 		{Algorithm: FixedWindow, Limit: 100, Window: time.Second},
 		{Algorithm: SlidingWindowLog, Limit: 100, Window: time.Second},
 		{Algorithm: SlidingWindowCounter, Limit: 100, Window: time.Second},
+		{Algorithm: SlidingWindow, Limit: 100, Window: time.Second},
 	}
 }
 

@@ -5,7 +5,8 @@ import "time"
 // CallerLimit is a limit that a request brings along, and that applies in place of the rules; see
 // [Request].Limit. Its fields mean the same as those of a rule, and their zero values select the defaults.
 //
-// Requests share a counter if they have the same key, Name and Algorithm. The other fields may change
+// Requests share a counter if they have the same key, Name and Algorithm. SlidingWindow and SlidingWindowCounter
+// count as one algorithm for that purpose. The other fields may change
 // without resetting the counter. The numbers may differ for each client. A node accepts only a limited
 // number of combinations of the other fields, so anything else that varies by client belongs in the key.
 //
@@ -23,9 +24,8 @@ type CallerLimit struct {
 	Estimate   int64
 	OnFailure  OnFailure
 	Durability Durability
-	// Exact makes a SlidingWindowCounter count like a SlidingWindowLog while Limit is at most [MaxExact]. The counter
-	// stays the same, so usage carries over when Limit or Exact changes. Requests from before such a change can count for up to
-	// two windows. Exact has no effect on other algorithms.
+	// Exact turns a SlidingWindowCounter into a [SlidingWindow]. Unlike that algorithm's name, it is accepted by nodes of
+	// earlier versions. Exact has no effect on other algorithms.
 	Exact bool
 	// NominalLimit is for a caller that only counts here, with a FixedWindow whose Limit is [MaxLimit], and compares the
 	// count with its own limit. It is that limit, which lookups then show. It never affects a decision. Zero means unknown.

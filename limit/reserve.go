@@ -193,6 +193,7 @@ func (l *slidingLog) add(s State, now, cost int64) State {
 	if cost = min(cost, maxCount-c.used); cost > 0 {
 		s.A, s.B, s.C = c.used+cost, c.oldest, c.stamps
 		l.stamp(&s, Stamp{now, cost})
+		l.keepShort(&s)
 	}
 	return s
 }
@@ -208,6 +209,7 @@ func (l *slidingLog) addHeld(s State, now, cost int64, h Held) State {
 	for i := s.C - 1; i > 0 && at(i-1).At > at(i).At; i-- {
 		*at(i - 1), *at(i) = *at(i), *at(i - 1)
 	}
+	l.keepShort(&s)
 	return s
 }
 

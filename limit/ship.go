@@ -41,7 +41,7 @@ func (r *Rule) Receive(w Shipped, now int64) State { return r.strategy.receive(w
 
 // Merge combines two states of one counter that come from different owners or replicas and were both
 // counted under r. The stricter state wins. Merge is idempotent, and the order of merges does not
-// matter. Neither a nor b may be used afterwards.
+// matter, except for how a [SlidingWindow] is shortened. Neither a nor b may be used afterwards.
 //
 // The merged counter's time never goes back before the later of the two states' times.
 func (r *Rule) Merge(a, b State, now int64) State { return r.strategy.merge(a, b, now) }
@@ -204,12 +204,17 @@ func (l *slidingLog) ship(s State, now int64) Shipped {
 		log[i] = Stamp{now - e.At, e.Cost}
 		c.oldest = nextIndex(s.Log, c.oldest)
 	}
-	return Shipped{Log: log}
+	shipped := l.shipCounts(s, now)
+	shipped.Log = log
+	return shipped
 }
 
 func (l *slidingLog) receive(w Shipped, now int64) State {
 	log := make([]Stamp, 0, min(len(w.Log), MaxLogLimit))
 	age, room := l.window, int64(MaxLogLimit)
+	if l.short {
+		room = maxCount
+	}
 	for _, e := range w.Log {
 		age = min(age, max(0, e.At)) // keep the stamps in order, whatever w says
 		if cost := clamp(e.Cost, 0, room); cost > 0 {
@@ -217,15 +222,20 @@ func (l *slidingLog) receive(w Shipped, now int64) State {
 			room -= cost
 		}
 	}
+	if l.short {
+		log = shorten(log, MaxExact, sumOfCosts)
+	}
 	return stateOf(log)
 }
 
 // merge returns a log that admits, at any later time, only what both logs would. After each
-// moment, it has as much left to expire as the log that has more.
+// moment, it has as much left to expire as the log that has more. A short log may have a little more, because it does not
+// grow by a merge.
 func (l *slidingLog) merge(x, y State, now int64) State {
 	a, _ := l.liveAt(&x, now)
 	b, _ := l.liveAt(&y, now)
 	log := make([]Stamp, 0, a.stamps+b.stamps) // newest first
+	longer := int(max(a.stamps, b.stamps))
 	var usedA, usedB, used int64
 	for a.stamps > 0 || b.stamps > 0 {
 		at := max(a.last(x.Log), b.last(y.Log))
@@ -237,6 +247,9 @@ func (l *slidingLog) merge(x, y State, now int64) State {
 		}
 	}
 	slices.Reverse(log)
+	if l.short {
+		log = shorten(log, longer, addedDelay)
+	}
 	return stateOf(log)
 }
 

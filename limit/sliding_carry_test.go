@@ -115,3 +115,73 @@ func TestLawUsageExpiresWhileACounterMovesBetweenTheAlgorithms(t *testing.T) {
 		}
 	})
 }
+
+// A client sends evenly at up to 85% of its limit while a deploy changes the algorithm. Old and new instances take turns for a while.
+func TestLawASteadyClientIsAllowedWhileACounterBecomesASlidingWindow(t *testing.T) {
+	const window = time.Hour
+	rapid.Check(t, func(t *rapid.T) {
+		n := rapid.Int64Range(100, 300).Draw(t, "limit")
+		counter, sliding := slidingRule(t, SlidingWindowCounter, n, window), slidingRule(t, SlidingWindow, n, window)
+		perWindow := rapid.Int64Range(n/2, n*85/100).Draw(t, "requests per window")
+		deployAt := rapid.Int64Range(0, 2*perWindow).Draw(t, "first request of the deploy")
+		deployEnd := deployAt + rapid.Int64Range(0, perWindow).Draw(t, "requests during the deploy")
+		var state State
+		stored := counter
+		for i := range 5 * perWindow {
+			rule := sliding
+			if i < deployAt || i < deployEnd && rapid.Bool().Draw(t, "old instance") {
+				rule = counter
+			}
+			var v Verdict
+			now := start + i*(int64(window)/perWindow+1)
+			if !rule.ApplyCarried(stored, &Charge{Cost: 1}, &state, &v, now) {
+				t.Fatalf("request %d was denied by %v: %+v", i, rule.Algorithm, v)
+			}
+			stored = rule
+			if used := n - v.Remaining; i >= perWindow && used < perWindow*8/10 {
+				t.Fatalf("only %d of %d requests are counted at request %d", used, perWindow, i)
+			}
+		}
+	})
+}
+
+// A counter that becomes a SlidingWindow never has more quota than it would have as a counter, and names the exact wait. If its
+// limit was used up within one of its windows, it allows nothing until a whole window has passed.
+func TestLawACounterThatBecomesASlidingWindowAllowsNothingEarly(t *testing.T) {
+	const window = time.Minute
+	rapid.Check(t, func(t *rapid.T) {
+		n := rapid.SampledFrom([]int64{1, 2, 5, 20, 21, 100, 5_000_000, MaxLimit}).Draw(t, "limit")
+		counter, sliding := slidingRule(t, SlidingWindowCounter, n, window), slidingRule(t, SlidingWindow, n, window)
+		var state State
+		now := start
+		var usedUpAt int64
+		for range rapid.IntRange(1, 4).Draw(t, "requests") {
+			now += rapid.Int64Range(0, int64(window)).Draw(t, "pause")
+			cost := min(n, rapid.Int64Range(1, 2*n).Draw(t, "cost"))
+			var v Verdict
+			if state, v = counter.Take(state, now, cost); v.Allowed && cost == n {
+				usedUpAt = now
+			}
+		}
+		now += rapid.Int64Range(0, int64(window)).Draw(t, "pause")
+		if now%int64(window) >= int64(window)-MaxExact { // too close to the end of a window to be divided
+			now += MaxExact
+		}
+
+		peek := &Charge{Mode: Peek, Cost: rapid.Int64Range(1, n).Draw(t, "cost")}
+		var v Verdict
+		sliding.ApplyCarried(counter, peek, &state, &v, now)
+		if v.Remaining > counter.Peek(state, now, 1).Remaining || v.Allowed && now-usedUpAt < int64(window) {
+			t.Fatalf("%+v has the verdict %+v", state, v)
+		}
+		if v.Allowed {
+			return
+		}
+		var early, timely Verdict
+		sliding.ApplyCarried(counter, peek, &state, &early, now+int64(v.RetryAfter)-MaxExact)
+		sliding.ApplyCarried(counter, peek, &state, &timely, now+int64(v.RetryAfter))
+		if early.Allowed && v.RetryAfter > MaxExact || !timely.Allowed {
+			t.Fatalf("the wait is not exact: %+v", v)
+		}
+	})
+}

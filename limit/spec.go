@@ -51,12 +51,12 @@ type SpecError struct {
 func (e *SpecError) Error() string { return e.Field + ": " + e.Problem }
 
 // Encode returns the Spec as JSON. Equal Specs produce equal bytes. [DurabilityAsync] is encoded as [DurabilityAuto];
-// see [Rule.Stored].
+// see [Rule.Stored]. A [SlidingWindow] is encoded in a form that version 0.6.0 can read too.
 func (s Spec) Encode() []byte {
 	if s.Durability == DurabilityAsync {
 		s.Durability = DurabilityAuto
 	}
-	data, _ := json.Marshal(s) // cannot fail: it has only numbers, strings and names of constants
+	data, _ := json.Marshal(s.encodable()) // cannot fail: it has only numbers, strings and names of constants
 	return data
 }
 
@@ -73,6 +73,7 @@ func ParseSpec(data []byte) (Spec, error) {
 	if err := dec.Decode(&s); err != nil {
 		return Spec{}, fmt.Errorf("rule: %w", err)
 	}
+	s = s.decoded()
 	if canonical := s.Encode(); !bytes.Equal(data, canonical) {
 		return Spec{}, fmt.Errorf("rule: is %q; its canonical form is %q", data, canonical)
 	}
@@ -94,7 +95,7 @@ func (s Spec) normalized() Spec {
 }
 
 func (s Spec) validate() error {
-	if s.Algorithm < TokenBucket || s.Algorithm > Concurrency {
+	if s.Algorithm < TokenBucket || s.Algorithm > SlidingWindow {
 		_, err := ParseAlgorithm(s.Algorithm.String())
 		return err
 	}
@@ -115,7 +116,7 @@ func (s Spec) checkLimit() *SpecError {
 	case s.Limit < 0 || s.Limit > MaxLimit:
 		return &SpecError{"limit", fmt.Sprintf("is %d; it must be an integer from 0 (deny all) to %d", s.Limit, int64(MaxLimit))}
 	case s.Algorithm == SlidingWindowLog && s.Limit > MaxLogLimit:
-		return &SpecError{"limit", fmt.Sprintf("is %d; sliding_window_log stores every allowed request, so its limit is at most %d: use sliding_window_counter", s.Limit, MaxLogLimit)}
+		return &SpecError{"limit", fmt.Sprintf("is %d; sliding_window_log stores every allowed request, so its limit is at most %d: use sliding_window", s.Limit, MaxLogLimit)}
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ func TestNewRuleRefuses(t *testing.T) {
 		{Spec{Algorithm: FixedWindow, Limit: MaxLimit + 1, Window: minute}, "limit", "9007199254740991"},
 		{Spec{Algorithm: FixedWindow, Limit: math.MaxInt64, Window: minute}, "limit", "9007199254740991"},
 		{Spec{Algorithm: FixedWindow, Limit: math.MinInt64, Window: minute}, "limit", "from 0"},
-		{Spec{Algorithm: SlidingWindowLog, Limit: 1_000_001, Window: minute}, "limit", "sliding_window_counter"},
+		{Spec{Algorithm: SlidingWindowLog, Limit: 1_000_001, Window: minute}, "limit", "use sliding_window"},
 		{Spec{Algorithm: TokenBucket, Limit: 1}, "window", "from 1ms"},
 		{Spec{Algorithm: TokenBucket, Limit: 1, Window: MinWindow - 1}, "window", "from 1ms"},
 		{Spec{Algorithm: TokenBucket, Limit: 1, Window: MaxWindow + 1}, "window", "100 years"},

@@ -7,7 +7,7 @@ import (
 // State is the stored state of a counter. The zero State is a fresh counter. The meaning of A, B and C
 // depends on the rule's algorithm, and is documented in that algorithm's source file.
 //
-// Only sliding_window_log uses Log, a ring buffer of allowed requests. Take may write to unused parts
+// Only sliding_window and sliding_window_log use Log, a ring buffer of allowed requests. Take may write to unused parts
 // of the buffer or return a larger buffer. Do not use a State after passing it to Take or Refund.
 type State struct {
 	A, B, C int64

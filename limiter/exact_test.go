@@ -41,16 +41,18 @@ func TestLawASmallDefaultLimitIsAnExactLog(t *testing.T) {
 
 func TestUsageCarriesOverBetweenTheLogAndTheCounter(t *testing.T) {
 	rl := New(ringlimittest.New(nil))
+	counter := []Option{Algorithm(limit.SlidingWindowCounter)} // as earlier versions counted
 	var used int64
 	for _, step := range []struct {
 		n    int64
 		opts []Option
 		want limit.Algorithm
 	}{
-		{10, []Option{Algorithm(limit.SlidingWindowCounter)}, limit.SlidingWindowCounter}, // as version 0.5.0 counted
-		{10, nil, limit.SlidingWindowLog},
-		{limit.MaxExact + 1, nil, limit.SlidingWindowCounter},
-		{limit.MaxExact, nil, limit.SlidingWindowLog},
+		{10, counter, limit.SlidingWindowCounter},
+		{10, nil, limit.SlidingWindow},
+		{100, counter, limit.SlidingWindowCounter},
+		{100, []Option{Algorithm(limit.SlidingWindow)}, limit.SlidingWindow},
+		{limit.MaxLimit, nil, limit.SlidingWindow},
 	} {
 		used++
 		v, err := rl.Allow(t.Context(), "sms", step.n, time.Hour, "alice", step.opts...)

@@ -175,6 +175,14 @@ func TestServiceOfThePreviousReleaseIsReplaced(t *testing.T) {
 			d.awaitReady()
 			d.visit(deployUsers, serviceLimits["/large"]+1)
 
+			// After a rollback, the previous release reads what this version has handed off and written.
+			for replica := range size {
+				d.stop(replica)
+				d.start(replica, released)
+				d.awaitReady()
+				d.visit(deployUsers, 1)
+			}
+
 			expect(t, "counters", len(d.allowed), deployUsers*len(serviceLimits))
 			for v, allowed := range d.allowed {
 				expect(t, fmt.Sprint(v), allowed, serviceLimits[v.route])

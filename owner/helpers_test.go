@@ -3,7 +3,6 @@ package owner
 import (
 	"encoding/binary"
 	"fmt"
-	"testing"
 	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
@@ -12,11 +11,11 @@ import (
 // start is when tests begin: away from the boundary of any usual window.
 const start = int64(1_700_000_007_000_000_000)
 
-func mustRule(t testing.TB, s limit.Spec) *limit.Rule {
+func mustRule(t fataler, s limit.Spec) *limit.Rule {
 	t.Helper()
 	r, err := limit.NewRule(s)
 	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("%v", err)
 	}
 	return r
 }
@@ -229,7 +228,7 @@ func checkLogs(t fataler, tab *Table, p *partition) {
 	p.walk(0, func(_ *segment, s *slot) bool {
 		if b := logOf(s, tab.rules.at(s.rule.number())); b != 0 {
 			blocks++
-			if owner := *p.logs.classes[b.class()].owner(b.class(), b.index()); owner != s.id {
+			if owner := *p.logs.owner(b); owner != s.id {
 				t.Fatalf("the log of %v belongs to another", s.id)
 			}
 		}

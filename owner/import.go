@@ -131,7 +131,7 @@ func (t *Table) receive(p *partition, now int64, e *Entry) error {
 	if at, found := p.find(e.ID); found {
 		held, until = t.chargeInherited(p, at.slot(), now)
 		t.mergeCopy(p, now, at.slot(), &theirs, e)
-	} else if t.layout.makeRoom(p, e.ID, e.Name, state.Log, beyondBound) {
+	} else if t.layout.makeRoom(p, e.ID, e.Name, shapeOf(&state), beyondBound) {
 		t.insertCopy(p, now, e, &theirs)
 	} else {
 		return ErrFull // of names: a slot could not point at this one
@@ -175,7 +175,7 @@ func (t *Table) mergeState(p *partition, now int64, s *slot, theirs *limit.Rule,
 		state = ours.Carry(theirs, state, now)
 	}
 	merged := rule.Merge(own, state, now)
-	p.limitLog(rule, &merged, max(log.length(), len(state.Log))) // the sender has limited its own log
+	p.limitLog(rule, &merged, largerShape(log, shapeOf(&state))) // the sender has limited its own log
 	p.store(s, log, rule, &merged)
 }
 
@@ -191,7 +191,7 @@ func outlasts(ra *limit.Rule, a limit.State, rb *limit.Rule, b limit.State, now 
 	if bothUsed && ra.Capacity() != rb.Capacity() {
 		return ra.Capacity() > rb.Capacity()
 	}
-	aIsLog, bIsLog := ra.Algorithm == limit.SlidingWindowLog, rb.Algorithm == limit.SlidingWindowLog
+	aIsLog, bIsLog := keepsLog(ra), keepsLog(rb)
 	if bothUsed && aIsLog != bIsLog { // a sliding counter has become a log, which is exact
 		return aIsLog
 	}

@@ -117,7 +117,7 @@ func (m *model) list(t *rapid.T, tab *Table, now int64) {
 
 // equal compares what states say, not where in its ring a log begins.
 func equal(a, b limit.State, r *limit.Rule) bool {
-	if r.Algorithm != limit.SlidingWindowLog {
+	if !keepsLog(r) {
 		return a.A == b.A && a.B == b.B && a.C == b.C
 	}
 	return a.A == b.A && slices.Equal(stamps(a), stamps(b))
@@ -221,11 +221,15 @@ func (m *model) copy(t *rapid.T, tab *Table, now int64, c *copying) *copying {
 // verdicts are those of a map that drops nothing.
 func TestTableEqualsMap(t *testing.T) {
 	longtest.Checks(t, 20)
-	allRules := rulesFor(t)
+	allRules := append(rulesFor(t), []*limit.Rule{
+		mustRule(t, per(100, time.Second, limit.SlidingWindow)),
+		mustRule(t, per(30, 2*time.Second, limit.SlidingWindow)),
+		mustRule(t, per(100, time.Second, limit.SlidingWindowCounter)),
+	})
 	// A full table coarsens longer logs; see TestLogsStayWithinTheMargin.
 	shortLogs := slices.Clone(allRules)
 	for i, rules := range shortLogs {
-		if a := rules[0].Algorithm; a == limit.SlidingWindowLog {
+		if a := rules[0].Algorithm; keepsLog(rules[0]) {
 			shortLogs[i] = []*limit.Rule{mustRule(t, per(minStamps, time.Second, a)), mustRule(t, per(3, 2*time.Second, a))}
 		}
 	}

@@ -1,7 +1,5 @@
 package owner
 
-import "github.com/ringlimit/ringlimit/limit"
-
 // layout makes, splits and merges the segments of a table's partitions. Its methods require the partition's lock,
 // unless they say otherwise.
 type layout struct {
@@ -9,9 +7,9 @@ type layout struct {
 	maxText int // bytes of names in a segment: slots have 32 bits to point at them
 }
 
-// makeRoom sees to it that a counter with that name and log fits.
-func (l layout) makeRoom(p *partition, id ID, name []byte, log []limit.Stamp, may admission) bool {
-	return l.roomInSegment(p, id, name, may) && p.memory.reserve(p.logs.need(len(log)), may)
+// makeRoom sees to it that a counter fits that has that name, and a log of that shape.
+func (l layout) makeRoom(p *partition, id ID, name []byte, log block, may admission) bool {
+	return l.roomInSegment(p, id, name, may) && p.memory.reserve(p.logs.need(log), may)
 }
 
 func (l layout) roomInSegment(p *partition, id ID, name []byte, may admission) bool {

@@ -7,12 +7,14 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// logs holds the stamps of the partition's sliding_window_log counters in
-// blocks. A block of class k has places for 2^k stamps. The blocks of a class
-// stand without gaps: when one is freed, the last moves into its place. So memory shrinks
-// as counters go, and no free list can fragment.
+// logs holds the logs of a partition's counters, each in a block. The blocks of a class have the same size, and stand
+// without gaps: when one is freed, the last moves into its place. So memory shrinks as counters go, and no free list can
+// fragment.
+//
+// A block is either packed (see packedlog.go), or is a ring buffer that the algorithm changes in place.
 type logs struct {
-	classes []class
+	classes  []class
+	unpacked []limit.Stamp // the buffer for the packed log that was read last
 }
 
 // class keeps its blocks in chunks, because one large array would have to be
@@ -27,132 +29,177 @@ type chunk struct {
 	owners []ID // the counter of each block
 }
 
-// block names a block and the length of the log in it: index<<32 | length. The
-// zero block is no log.
+// A block has its class in the low half, and its index within the class in the high half. The zero block is no log.
+// A block's *shape* is the first block of its class.
 type block uint64
 
+// The packed classes come first, with room for 4, 8, 12, 16 and 20 stamps. The rings have room for 4, 8, 16 and so on.
 const (
-	stampSize  = int64(unsafe.Sizeof(limit.Stamp{}))
-	ownerSize  = int64(unsafe.Sizeof(ID{}))
-	chunkSize  = int64(unsafe.Sizeof(chunk{}))
-	minStamps  = 4 // in a block, so that a coarsened log stays useful
-	chunkClass = 7 // blocks of 2^7 stamps (2 KiB) or more have a chunk each
+	noClass     = 0
+	firstPacked = 1
+	firstRing   = firstPacked + maxPacked/minStamps
+
+	minStamps = 4 // no log is shortened further, so that its error stays within half of its usage
+	maxPacked = limit.MaxExact
 )
 
-func newBlock(index, length int) block { return block(index)<<32 | block(length) }
+const (
+	stampSize = int64(unsafe.Sizeof(limit.Stamp{}))
+	ownerSize = int64(unsafe.Sizeof(ID{}))
+	chunkSize = int64(unsafe.Sizeof(chunk{}))
+)
 
-func (b block) length() int { return int(uint32(b)) }
-func (b block) index() int  { return int(b >> 32) }
-func (b block) class() int  { return classOf(b.length()) }
+func newBlock(class, index int) block { return block(index)<<32 | block(class) }
 
-// classOf is the class for logs of that length.
-func classOf(length int) int { return bits.Len(uint(max(length, minStamps) - 1)) }
+// packedShape returns the smallest packed shape for so many stamps.
+func packedShape(stamps int) block { return block(firstPacked + (max(stamps, 1)-1)/minStamps) }
 
-// blockStamps returns how many stamps fit into the block for a log of that length.
-func blockStamps(length int) int { return 1 << classOf(length) }
-
-// shared is how many blocks of class k share a chunk, as a power of two.
-func shared(k int) int { return max(0, chunkClass-k) }
-
-func chunkBytes(k int) int64 { return chunkSize + (stampSize<<k+ownerSize)<<shared(k) }
-
-// place is the whole block.
-func (c *class) place(k, index int) []limit.Stamp {
-	start := index & (1<<shared(k) - 1) << k
-	return c.chunks[index>>shared(k)].stamps[start : start+1<<k]
+// ringShape returns the smallest ring for so many stamps.
+func ringShape(stamps int) block {
+	return block(firstRing + bits.Len(uint((max(stamps, 1)-1)/minStamps)))
 }
 
-// owner is the counter whose block has that index.
-func (c *class) owner(k, index int) *ID {
-	return &c.chunks[index>>shared(k)].owners[index&(1<<shared(k)-1)]
+func largerShape(a, b block) block {
+	if a.size() < b.size() {
+		a = b
+	}
+	return block(a.class())
 }
 
-// at is the log in the block. An append to it cannot reach the next block.
+func (b block) class() int     { return int(uint32(b)) }
+func (b block) index() int     { return int(b >> 32) }
+func (b block) isPacked() bool { return b != 0 && b.class() < firstRing }
+
+// capacity returns how many stamps the block has room for.
+func (b block) capacity() int {
+	if b.class() < firstRing {
+		return b.class() * minStamps
+	}
+	return minStamps << (b.class() - firstRing)
+}
+
+// size returns how much memory the block takes, in units of stampSize.
+func (b block) size() int {
+	if b.isPacked() {
+		return b.capacity() / 2
+	}
+	return b.capacity()
+}
+
+// shared returns how many blocks of b's class share a chunk, as a power of two. Chunks are small, because each of 1,024
+// partitions has a partly used chunk for each class.
+func (b block) shared() int {
+	switch size := b.size(); {
+	case size <= 32:
+		return 2
+	case size == 64:
+		return 1
+	}
+	return 0
+}
+
+func (b block) chunkBytes() int64 {
+	return chunkSize + (stampSize*int64(b.size())+ownerSize)<<b.shared()
+}
+
+// place returns the chunk that has a block, and the block's position in it.
+func (l *logs) place(b block) (*chunk, int) {
+	shared := b.shared()
+	return &l.classes[b.class()].chunks[b.index()>>shared], b.index() & (1<<shared - 1)
+}
+
+// at returns the memory of a block. An append to it cannot reach the next block.
 func (l *logs) at(b block) []limit.Stamp {
 	if b == 0 {
 		return nil
 	}
-	k, n := b.class(), b.length()
-	return l.classes[k].place(k, b.index())[:n:n]
+	c, i := l.place(b)
+	size := b.size()
+	return c.stamps[i*size : (i+1)*size : (i+1)*size]
 }
 
-// need is how many bytes put would allocate for a log of that length.
-func (l *logs) need(length int) int64 {
-	if length == 0 {
-		return 0
-	}
-	k := classOf(length)
-	if k < len(l.classes) && !l.classes[k].full(k) {
-		return 0
-	}
-	return chunkBytes(k)
+// owner returns the counter that has a block.
+func (l *logs) owner(b block) *ID {
+	c, i := l.place(b)
+	return &c.owners[i]
 }
 
-func (c *class) full(k int) bool { return c.blocks == len(c.chunks)<<shared(k) }
+// last returns the last block of a class, or false if the class has none.
+func (l *logs) last(class int) (block, bool) {
+	if class >= len(l.classes) || l.classes[class].blocks == 0 {
+		return 0, false
+	}
+	return newBlock(class, l.classes[class].blocks-1), true
+}
 
-// put copies a log of that counter into a block of its own.
-func (l *logs) put(id ID, log []limit.Stamp) block {
-	if len(log) == 0 {
+// longestClass returns the class of the longest logs, or noClass if no log can be shortened.
+func (l *logs) longestClass() int {
+	for class := len(l.classes) - 1; class > firstPacked; class-- {
+		if l.classes[class].blocks > 0 && class != firstRing {
+			return class
+		}
+	}
+	return noClass
+}
+
+// need returns how many bytes allocate would take for a block of that shape.
+func (l *logs) need(shape block) int64 {
+	if shape == 0 {
 		return 0
 	}
-	k := classOf(len(log))
-	for len(l.classes) <= k {
+	if k := shape.class(); k < len(l.classes) && l.classes[k].blocks < len(l.classes[k].chunks)<<shape.shared() {
+		return 0
+	}
+	return shape.chunkBytes()
+}
+
+// allocate returns a block of the given shape for a counter.
+func (l *logs) allocate(id ID, shape block) block {
+	if shape == 0 {
+		return 0
+	}
+	for len(l.classes) <= shape.class() {
 		l.classes = append(l.classes, class{})
 	}
-	c := &l.classes[k]
-	if c.full(k) {
-		c.chunks = append(c.chunks, chunk{make([]limit.Stamp, 1<<(k+shared(k))), make([]ID, 1<<shared(k))})
+	c := &l.classes[shape.class()]
+	if l.need(shape) > 0 {
+		blocks := 1 << shape.shared()
+		c.chunks = append(c.chunks, chunk{make([]limit.Stamp, blocks*shape.size()), make([]ID, blocks)})
 	}
-	b := newBlock(c.blocks, len(log))
+	b := newBlock(shape.class(), c.blocks)
 	c.blocks++
-	*c.owner(k, b.index()) = id
-	copy(l.at(b), log)
-	return b
-}
-
-// rewrite puts another log, of the same class, into the block.
-func (l *logs) rewrite(b block, log []limit.Stamp) block {
-	b = newBlock(b.index(), len(log))
-	copy(l.at(b), log)
+	*l.owner(b) = id
 	return b
 }
 
 // free gives a block back. When another counter's block moves into its place,
-// that counter's ID is returned: its block now has the index of b. released
-// counts the bytes that went with empty chunks.
+// that counter's ID is returned: its block is now b. released
+// counts the bytes of a chunk that has become empty.
 func (l *logs) free(b block) (moved ID, ok bool, released int64) {
 	if b == 0 {
 		return ID{}, false, 0
 	}
-	k, hole := b.class(), b.index()
-	c := &l.classes[k]
-	last := c.blocks - 1
-	if hole != last {
-		copy(c.place(k, hole), c.place(k, last))
-		moved, ok = *c.owner(k, last), true
-		*c.owner(k, hole) = moved
+	if last, _ := l.last(b.class()); b != last {
+		copy(l.at(b), l.at(last))
+		moved, ok = *l.owner(last), true
+		*l.owner(b) = moved
 	}
-	c.blocks = last
-	return moved, ok, c.shrink(k)
-}
-
-// shrink drops empty chunks and returns their bytes. One is kept while there
-// are blocks, so that a counter that comes and goes does not allocate each time.
-func (c *class) shrink(k int) (released int64) {
-	for n := len(c.chunks); n > 0 && c.blocks <= max(0, n-2)<<shared(k); n-- {
-		c.chunks[n-1] = chunk{}
-		c.chunks = c.chunks[:n-1]
-		released += chunkBytes(k)
+	c := &l.classes[b.class()]
+	c.blocks--
+	if lastChunk := len(c.chunks) - 1; c.blocks == lastChunk<<b.shared() {
+		c.chunks[lastChunk] = chunk{}
+		c.chunks = c.chunks[:lastChunk]
+		released = b.chunkBytes()
 	}
 	if c.blocks == 0 {
 		*c = class{}
 	}
-	return released
+	return moved, ok, released
 }
 
 func (l *logs) bytes() (sum int64) {
 	for k := range l.classes {
-		sum += int64(len(l.classes[k].chunks)) * chunkBytes(k)
+		sum += int64(len(l.classes[k].chunks)) * block(k).chunkBytes()
 	}
 	return sum
 }

@@ -10,43 +10,32 @@ import (
 )
 
 // Law: logs give back what was put, whichever blocks are freed and moved, and
-// hold no chunk but what the blocks need and one spare of each class.
+// hold no chunk but what the blocks need.
 func TestLogsEqualMap(t *testing.T) {
 	type held struct {
 		b   block
 		log []limit.Stamp
 	}
+	shapes := []block{packedShape(1), packedShape(5), packedShape(maxPacked), ringShape(4), ringShape(5), ringShape(64), ringShape(300)}
 	rapid.Check(t, func(t *rapid.T) {
 		var l logs
 		m := map[ID]*held{}
 		next := uint64(0)
-		draw := func(t *rapid.T) []limit.Stamp {
-			log := make([]limit.Stamp, rapid.SampledFrom([]int{1, 2, 3, 4, 5, 7, 8, 100, 128, 129, 300}).Draw(t, "length"))
-			for i := range log {
-				next++
-				log[i] = limit.Stamp{At: int64(next), Cost: 1}
-			}
-			return log
-		}
 		t.Repeat(map[string]func(*rapid.T){
-			"put": func(t *rapid.T) {
+			"allocate": func(t *rapid.T) {
 				for range rapid.IntRange(1, 40).Draw(t, "n") {
-					log := draw(t)
+					shape := rapid.SampledFrom(shapes).Draw(t, "shape")
 					next++
 					id := ID{Lo: next}
-					before, need := l.bytes(), l.need(len(log))
-					m[id] = &held{l.put(id, log), log}
+					before, need := l.bytes(), l.need(shape)
+					b := l.allocate(id, shape)
 					if got := l.bytes() - before; got != need {
-						t.Fatalf("put took %d bytes; need says %d", got, need)
+						t.Fatalf("allocate took %d bytes; need says %d", got, need)
 					}
-				}
-			},
-			"rewrite": func(t *rapid.T) {
-				for _, h := range m {
-					if log := draw(t); classOf(len(log)) == h.b.class() {
-						h.b, h.log = l.rewrite(h.b, log), log
+					for i := range l.at(b) {
+						l.at(b)[i] = limit.Stamp{At: int64(next), Cost: int64(i)}
 					}
-					break
+					m[id] = &held{b, slices.Clone(l.at(b))}
 				}
 			},
 			"free": func(t *rapid.T) {
@@ -56,7 +45,7 @@ func TestLogsEqualMap(t *testing.T) {
 					before := l.bytes()
 					moved, ok, released := l.free(h.b)
 					if ok {
-						m[moved].b = newBlock(h.b.index(), m[moved].b.length())
+						m[moved].b = h.b
 					}
 					if got := before - l.bytes(); got != released {
 						t.Fatalf("free gave back %d bytes and says %d", got, released)
@@ -72,17 +61,49 @@ func TestLogsEqualMap(t *testing.T) {
 					if got := l.at(h.b); !slices.Equal(got, h.log) || cap(got) != len(got) {
 						t.Fatalf("the log of %v is %v with capacity %d; want %v", id, got, cap(got), h.log)
 					}
-					useful += chunkBytes(h.b.class())>>shared(h.b.class()) + 1
+					useful += h.b.chunkBytes()>>h.b.shared() + 1
 				}
-				var spare int64
-				for k := range l.classes {
-					spare += 2 * chunkBytes(k)
+				var unused int64
+				for _, shape := range shapes {
+					unused += shape.chunkBytes() - shape.chunkBytes()>>shape.shared()
 				}
-				if l.bytes() > useful+spare || len(m) == 0 && l.bytes() != 0 {
+				if l.bytes() > useful+unused || len(m) == 0 && l.bytes() != 0 {
 					t.Fatalf("%d bytes are held for %d", l.bytes(), useful)
 				}
 			},
 		})
+	})
+}
+
+// Law: a slot gives back the log that was kept in it, with any times and costs, wherever the log begins in its ring buffer.
+func TestLawALogIsStoredWithoutLoss(t *testing.T) {
+	rule := mustRule(t, per(limit.MaxLimit, limit.MaxWindow, limit.SlidingWindow))
+	rapid.Check(t, func(t *rapid.T) {
+		tab := holding(Config{Partitions: 1})
+		c := on(tab, "client", rule)
+		decide(t, tab, start, c)
+		p := &tab.partitions[0]
+		at, _ := p.find(c.ID)
+		for range 5 {
+			stamps := rapid.IntRange(1, 40).Draw(t, "stamps")
+			ring := make([]limit.Stamp, stamps+rapid.IntRange(0, 3).Draw(t, "spare"))
+			state := limit.State{B: int64(rapid.IntRange(0, len(ring)-1).Draw(t, "oldest")), C: int64(stamps), Log: ring}
+			timeBits, costBits := rapid.IntRange(0, 55).Draw(t, "time bits"), rapid.IntRange(0, 47).Draw(t, "cost bits")
+			var want []limit.Stamp
+			now := start
+			for i := range stamps {
+				now += rapid.Int64Range(1, 1<<timeBits).Draw(t, "pause")
+				want = append(want, limit.Stamp{At: now, Cost: rapid.Int64Range(1, 1<<costBits).Draw(t, "cost")})
+				ring[(int(state.B)+i)%len(ring)] = want[i]
+				state.A += want[i].Cost
+			}
+			p.keep(at.slot(), logOf(at.slot(), rule), rule, &state)
+			got := p.state(at.slot(), rule)
+			if log := slices.Concat(stampsOf(&got)); !slices.Equal(log, want) || got.A != state.A {
+				t.Fatalf("got %v with the sum %d, want %v", log, got.A, want)
+			}
+		}
+		check(t, tab)
 	})
 }
 

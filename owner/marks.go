@@ -119,7 +119,7 @@ func (p *partition) highestCopy(id ID, rule *limit.Rule, state limit.State, now,
 	switch {
 	case excess == 0:
 		return 0, rule.FreshAt(state)
-	case rule.Algorithm == limit.SlidingWindowLog: // withHeld would copy the whole log
+	case keepsLog(rule): // withHeld would copy the whole log
 		return excess, max(rule.FreshAt(state), now+int64(rule.Window))
 	}
 	freshAt = rule.FreshAt(withHeld(rule, state, now, excess))

@@ -11,8 +11,9 @@ type admission uint8
 
 const (
 	withinBound  admission = iota // a new counter, which can be refused
-	withinMargin                  // usage that has been allowed already, such as another stamp in a log
+	withinMargin                  // usage that has been allowed already
 	beyondBound                   // a counter that another node has counted, and that a refusal would lose
+	belowBound                    // a longer log, which has to leave room for new counters
 )
 
 // memory counts the bytes of a table against a bound.
@@ -79,10 +80,13 @@ func (m *memory) withRules(counters int64) int64 {
 // committed returns how many bytes are used, or are kept free for a failure.
 func (m *memory) committed() int64 { return max(m.used.Load(), m.afterFailure(0)) }
 
-// limit returns how many bytes may be committed with withinBound or withinMargin.
+// limit returns how many bytes may be committed with any admission but beyondBound.
 func (m *memory) limit(may admission) int64 {
-	if may == withinMargin {
+	switch may {
+	case withinMargin:
 		return m.max + m.max/marginShare/2
+	case belowBound:
+		return m.max - m.max/marginShare/2
 	}
 	return m.max
 }

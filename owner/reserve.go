@@ -93,7 +93,7 @@ func (t *Table) slotFor(p *partition, now int64, c *Call, may admission) (*slot,
 	switch {
 	case !t.Places(c.ID, c.Counter):
 		return nil, ErrNotHolder
-	case may != withinBound && t.layout.makeRoom(p, c.ID, c.Counter, nil, may):
+	case may != withinBound && t.layout.makeRoom(p, c.ID, c.Counter, 0, may):
 		t.insert(p, c.ID, c.Counter, c.Rule, &fresh)
 	case !t.create(p, now, c, &fresh):
 		t.noteRefusal()

@@ -26,21 +26,29 @@ func (t *Table) noteRefusal() {
 	}
 }
 
-// roomNow is makeRoom, if need be in place of counters that equal fresh ones.
+// roomNow is makeRoom. If need be, it first drops counters that equal fresh ones, and then shortens logs.
 func (t *Table) roomNow(p *partition, now int64, c *Call, state *limit.State) bool {
-	if now < p.fullUntil && !p.fits(c.ID, maxStoredSize(c.Counter)) {
+	if now < p.fullUntil && !p.fits(c.ID, maxStoredSize(c.Counter)) && p.logs.longestClass() == noClass {
 		return false
 	}
 	if t.makeRoom(p, c, state) {
 		return true
 	}
-	return t.reclaim(p, c.ID, now) && t.makeRoom(p, c, state)
+	if t.reclaim(p, c.ID, now) && t.makeRoom(p, c, state) {
+		return true
+	}
+	for t.shortenLogs(p, now, p.logs.longestClass()) {
+		if t.makeRoom(p, c, state) {
+			return true
+		}
+	}
+	return false
 }
 
 // makeRoom reports whether a new counter and its rule fit.
 func (t *Table) makeRoom(p *partition, c *Call, state *limit.State) bool {
 	ruleFits := t.rules.isFree(c.Rule) || p.memory.fits(bytesOfRule(c.Rule), withinBound)
-	return ruleFits && t.layout.makeRoom(p, c.ID, c.Counter, state.Log, withinBound)
+	return ruleFits && t.layout.makeRoom(p, c.ID, c.Counter, shapeOf(state), withinBound)
 }
 
 // refusesRule reports whether a Take has to fail with ErrFull, because not even the margin has room for its rule.
@@ -64,7 +72,7 @@ func (t *Table) refusesRule(now int64, c *Call) bool {
 func (t *Table) insert(p *partition, id ID, name []byte, rule *limit.Rule, state *limit.State) {
 	s := p.segment(id.Lo)
 	c := slot{id: id, rule: changedLabel(t.rules.acquire(rule)), name: t.prefixes.store(&s.names, name)}
-	c.write(state, rule, p.logs.put(id, state.Log))
+	p.write(&c, rule, state, p.logs.allocate(id, shapeOf(state)))
 	s.slots.insert(c)
 	p.used++
 }

@@ -24,7 +24,7 @@ func (d *desk) move(crash bool) {
 	state, holds := d.rule.Receive(d.stored(), d.now), d.ExportHolds(0, d.now)
 	d.Table = newDesk(d.rule).Table
 	p := &d.partitions[0]
-	if id := Seed(1).ID([]byte("c")); d.layout.makeRoom(p, id, []byte("c"), state.Log, beyondBound) {
+	if id := Seed(1).ID([]byte("c")); d.layout.makeRoom(p, id, []byte("c"), shapeOf(&state), beyondBound) {
 		d.insert(p, id, []byte("c"), d.rule, &state)
 	}
 	for i := range holds {

@@ -2,7 +2,14 @@ package owner
 
 import "github.com/ringlimit/ringlimit/limit"
 
-// state unpacks a slot. A log's stamps are not copied: they stay in the partition's logs.
+// The three words of a slot are the A, B and C of its state, unless its rule keeps a log. Then the last word is the log's
+// block. Before a ring come A, and B and C in half a word each. Before a packed log comes its packing.
+
+func keepsLog(rule *limit.Rule) bool {
+	return rule.Algorithm == limit.SlidingWindow || rule.Algorithm == limit.SlidingWindowLog
+}
+
+// state unpacks a slot. The state's log belongs to the partition, and is valid until a slot is read or written again.
 func (p *partition) state(s *slot, rule *limit.Rule) (state limit.State) {
 	p.read(s, rule, &state)
 	return state
@@ -11,76 +18,88 @@ func (p *partition) state(s *slot, rule *limit.Rule) (state limit.State) {
 // read unpacks a slot into a State that is zero. It sets word by word, as write does: to
 // copy a State that has just been written takes longer than to decide.
 func (p *partition) read(s *slot, rule *limit.Rule, to *limit.State) {
-	to.A = s.words[0]
-	if rule.Algorithm != limit.SlidingWindowLog {
-		to.B, to.C = s.words[1], s.words[2]
+	if !keepsLog(rule) {
+		to.A, to.B, to.C = s.words[0], s.words[1], s.words[2]
 		return
 	}
-	to.B, to.C = int64(uint64(s.words[1])>>32), int64(uint32(s.words[1]))
-	to.Log = p.logs.at(block(s.words[2]))
+	b := block(s.words[2])
+	high, low := s.words[1]>>32, int64(uint32(s.words[1]))
+	if b.isPacked() {
+		p.logs.unpack(b, packing{oldest: s.words[0], costBits: int(high), stamps: int(low)}, to)
+		return
+	}
+	to.A, to.B, to.C = s.words[0], high, low
+	to.Log = p.logs.at(b)
 }
 
-// write is the reverse of read. The log itself has to be in the block already.
-// B and C of a log are places in it and fit into half a word each.
-func (s *slot) write(state *limit.State, rule *limit.Rule, b block) {
-	s.words[0] = state.A
-	if rule.Algorithm != limit.SlidingWindowLog {
-		s.words[1], s.words[2] = state.B, state.C
-		return
+// write is the reverse of read. The block b has room for the state's log.
+func (p *partition) write(s *slot, rule *limit.Rule, state *limit.State, b block) {
+	switch {
+	case !keepsLog(rule):
+		s.words[0], s.words[1], s.words[2] = state.A, state.B, state.C
+	case b.isPacked():
+		how, _ := packingOf(state)
+		p.writePacked(s, state, b, how)
+	case p.isInRing(state, b):
+		s.words[0], s.words[1], s.words[2] = state.A, state.B<<32|state.C, int64(b)
+	default:
+		ring := p.logs.at(b)
+		older, newer := stampsOf(state)
+		copy(ring, older)
+		copy(ring[len(older):], newer)
+		s.words[0], s.words[1], s.words[2] = state.A, state.C, int64(b)
 	}
-	s.words[1], s.words[2] = state.B<<32|int64(uint32(state.C)), int64(b)
+}
+
+func (p *partition) writePacked(s *slot, state *limit.State, b block, how packing) {
+	p.logs.pack(b, how, state)
+	s.words[0], s.words[1], s.words[2] = how.oldest, int64(how.costBits)<<32|int64(how.stamps), int64(b)
+}
+
+// isInRing reports whether b is a ring, and the state's log is that very memory.
+func (p *partition) isInRing(state *limit.State, b block) bool {
+	return b.class() >= firstRing && len(state.Log) == b.capacity() && &state.Log[0] == &p.logs.at(b)[0]
 }
 
 // logOf is the slot's block; the zero block under a rule that keeps no log.
 func logOf(s *slot, rule *limit.Rule) block {
-	if rule.Algorithm != limit.SlidingWindowLog {
+	if !keepsLog(rule) {
 		return 0
 	}
 	return block(s.words[2])
 }
 
-// keep writes a state back into a slot whose log is in block b.
+// keep writes a state back into a slot whose log is in block b. If the log has outgrown b and memory is short, the log is
+// shortened.
 func (p *partition) keep(s *slot, b block, rule *limit.Rule, state *limit.State) {
-	if len(state.Log) > b.length() {
-		p.limitLog(rule, state, b.length())
+	if b.isPacked() && len(state.Log) > 0 { // the usual check of a log needs no other block
+		if how, ok := packingOf(state); ok && packedShape(how.stamps).class() == b.class() {
+			p.writePacked(s, state, b, how)
+			s.rule |= changed
+			return
+		}
+	}
+	if state.Log != nil && !p.isInRing(state, b) {
+		p.limitLog(rule, state, b)
 	}
 	p.store(s, b, rule, state)
 }
 
-// limitLog coarsens a log if it has outgrown the block for a log of the given length, and if there is no room for a
-// larger block. The count stays exact, but some of it expires later.
-func (p *partition) limitLog(rule *limit.Rule, state *limit.State, length int) {
-	stamps := blockStamps(length)
-	if len(state.Log) > stamps && !p.memory.fits(p.logs.need(len(state.Log)), withinMargin) {
-		*state = rule.Coarsen(*state, stamps)
-	}
-}
-
 // store is like keep, but gives a log the memory that it needs, whatever the bound is.
 func (p *partition) store(s *slot, b block, rule *limit.Rule, state *limit.State) {
-	if (b != 0 || state.Log != nil) && !same(p.logs.at(b), state.Log) {
-		var grown int64
-		b, grown = p.replaceLog(s.id, b, state.Log)
-		p.memory.add(grown)
-	}
-	s.write(state, rule, b)
 	s.rule |= changed
-}
-
-// same reports whether two logs are the same slice.
-func same(a, b []limit.Stamp) bool {
-	return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0])
-}
-
-// replaceLog moves a log out of the block it has outgrown, or that no longer
-// fits its rule. It returns the new block and by how many bytes the arena grew.
-func (p *partition) replaceLog(id ID, old block, log []limit.Stamp) (b block, grown int64) {
-	if old != 0 && len(log) > 0 && old.class() == classOf(len(log)) {
-		return p.logs.rewrite(old, log), 0
+	if b == 0 && state.Log == nil || p.isInRing(state, b) {
+		p.write(s, rule, state, b)
+		return
 	}
-	grown = p.logs.need(len(log))
-	b = p.logs.put(id, log) // before the old block goes: log may lie in it
-	return b, grown - p.freeLog(old)
+	shape := shapeOf(state)
+	if shape.class() == b.class() {
+		p.write(s, rule, state, b)
+		return
+	}
+	grown := p.logs.need(shape)
+	p.write(s, rule, state, p.logs.allocate(s.id, shape))
+	p.memory.add(grown - p.freeLog(b))
 }
 
 // freeLog gives a block back and returns the bytes that went with it. The
@@ -89,8 +108,7 @@ func (p *partition) freeLog(b block) (released int64) {
 	moved, ok, released := p.logs.free(b)
 	if ok {
 		at, _ := p.find(moved)
-		s := at.slot()
-		s.words[2] = int64(newBlock(b.index(), block(s.words[2]).length()))
+		at.slot().words[2] = int64(b)
 	}
 	return released
 }

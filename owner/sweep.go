@@ -108,6 +108,7 @@ func (t *Table) sweep(p *partition, now int64) (dropped int) {
 			runtime.Gosched()
 		}
 	}
+	t.relieve(p, now)
 	return dropped
 }
 

@@ -15,7 +15,7 @@ var algorithms = []limit.Algorithm{
 }
 
 // decide fails the test on an error.
-func decide(t testing.TB, tab *Table, now int64, c *Call) limit.Verdict {
+func decide(t fataler, tab *Table, now int64, c *Call) limit.Verdict {
 	t.Helper()
 	v, err := answer(tab, now, c)
 	if err != nil {

@@ -24,7 +24,7 @@ type CallerRule struct {
 // the strings of l. The error is a *[limit.InputError] with a field such as "limit.window".
 func CompileCallerLimit(l limit.CallerLimit) (*CallerRule, error) {
 	written := Rule{
-		Name: l.Name, Algorithm: l.Algorithm, Limit: l.Limit, Window: l.Window, Calendar: l.Calendar, Timezone: l.Timezone,
+		Name: l.Name, Algorithm: algorithmOf(&l), Limit: l.Limit, Window: l.Window, Calendar: l.Calendar, Timezone: l.Timezone,
 		Starts: l.Starts, Burst: l.Burst, Estimate: l.Estimate, OnFailure: l.OnFailure, Durability: l.Durability,
 	}
 	body, _ := json.Marshal(written.fields()) // cannot fail: it has only numbers and strings
@@ -40,6 +40,14 @@ func CompileCallerLimit(l limit.CallerLimit) (*CallerRule, error) {
 	return newCallerRule(compileEntity(tier), &l), nil
 }
 
+// algorithmOf returns the algorithm by which a caller's limit counts.
+func algorithmOf(l *limit.CallerLimit) limit.Algorithm {
+	if l.Exact && l.Algorithm == limit.SlidingWindowCounter {
+		return limit.SlidingWindow
+	}
+	return l.Algorithm
+}
+
 func hasValidNominal(l *limit.CallerLimit) bool {
 	onlyCounts := l.Algorithm == limit.FixedWindow && l.Limit == limit.MaxLimit
 	return onlyCounts && l.NominalLimit > 0 && l.NominalLimit <= limit.MaxLimit
@@ -48,9 +56,6 @@ func hasValidNominal(l *limit.CallerLimit) bool {
 // newCallerRule completes the tier that was compiled from l.
 func newCallerRule(tier entity, l *limit.CallerLimit) *CallerRule {
 	c := &CallerRule{tier: tier}
-	if l.Exact && l.Algorithm == limit.SlidingWindowCounter && l.Limit <= limit.MaxExact {
-		countExactly(c.Rule())
-	}
 	if l.NominalLimit != 0 {
 		*c.Rule() = *c.Rule().WithNominal(limit.Nominal{Valid: true, Limit: l.NominalLimit})
 	}
@@ -59,14 +64,6 @@ func newCallerRule(tier entity, l *limit.CallerLimit) *CallerRule {
 		markAsCallers(&backstop.rule)
 	}
 	return c
-}
-
-// countExactly turns a compiled sliding counter into a log. Its counters keep their names, which contain the algorithm.
-func countExactly(r *limit.Rule) {
-	spec := r.Spec
-	spec.Algorithm = limit.SlidingWindowLog
-	log, _ := r.WithSpec(spec) // cannot fail: a log accepts the same windows, and the limit is small
-	*r = *log
 }
 
 func markAsCallers(r *limit.Rule) {

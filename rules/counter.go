@@ -25,6 +25,9 @@ import (
 // appendNameParts appends the parts from the rule's name to the end of the labels. Tiers and
 // clients with equal rules share them.
 func appendNameParts(dst []byte, rule string, algorithm limit.Algorithm, by []schema.Property) []byte {
+	if algorithm == limit.SlidingWindow { // so that a limit keeps its usage when it changes between the two
+		algorithm = limit.SlidingWindowCounter
+	}
 	dst = appendPart(dst, rule)
 	dst = appendPart(dst, algorithm.String())
 	for _, d := range by {

@@ -68,7 +68,7 @@ func TestParseProblems(t *testing.T) {
 		{"name not ASCII", rule("{name: ü, algorithm: token_bucket, limit: 1, window: 1s}"), []string{`rules.yaml:4:14: tiers.free[1].name: is "ü"; a name must be printable ASCII`}},
 		{"name a list", rule("{name: [b], algorithm: token_bucket, limit: 1, window: 1s}"), []string{"rules.yaml:4:14: tiers.free[1].name: is a list; it must be text"}},
 		{"name too long", rule("{name: " + strings.Repeat("x", 129) + ", algorithm: token_bucket, limit: 1, window: 1s}"), []string{"rules.yaml:4:14: tiers.free[1].name: is 129 bytes long; at most 128"}},
-		{"algorithm", rule("{name: b, algorithm: tokenbucket, limit: 1, window: 1s}"), []string{`rules.yaml:4:28: tiers.free[1].algorithm: "tokenbucket" is unknown; use token_bucket, `}},
+		{"algorithm", rule("{name: b, algorithm: tokenbucket, limit: 1, window: 1s}"), []string{`rules.yaml:4:28: tiers.free[1].algorithm: "tokenbucket" is unknown; use sliding_window, token_bucket, `}},
 		{"negative limit", rule("{name: b, algorithm: token_bucket, limit: -5, window: 1s}"), []string{"rules.yaml:4:49: tiers.free[1].limit: is -5; it must be an integer from 0"}},
 		{"limit of text", rule(`{name: b, algorithm: token_bucket, limit: "5k", window: 1s}`), []string{`rules.yaml:4:49: tiers.free[1].limit: is "5k"; it must be a whole number`}},
 		{"limit with a fraction", rule("{name: b, algorithm: token_bucket, limit: 1.5, window: 1s}"), []string{"rules.yaml:4:49: tiers.free[1].limit: is 1.5; it must be a whole number"}},

@@ -18,9 +18,6 @@ func (r *raise) versionOf(base *limit.Rule) *limit.Rule {
 }
 
 // compile returns a rule with the raise, or the rule itself if the raise is not higher.
-//
-// The algorithm stays, even if a limit in code passes [limit.MaxExact]. A sliding counter only estimates when
-// requests were made, so it could deny a request that the lower limit allows.
 func (r *raise) compile(base *limit.Rule) *limit.Rule {
 	if base.Scope == limit.ScopeGlobal { // regions lend each other quota only under equal rules, and each has its own raises
 		return base

@@ -19,7 +19,7 @@ import (
 
 const (
 	seedNodes = 3 // every node joins the first few
-	rules     = "tiers: {default: [{name: r, algorithm: sliding_window_counter, limit: 100, window: 1m}]}\n"
+	rules     = "tiers: {default: [{name: r, algorithm: sliding_window, limit: 100, window: 1m}]}\n"
 )
 
 // These addresses are fixed, because all nodes start at once and have to find each other.

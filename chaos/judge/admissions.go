@@ -90,7 +90,7 @@ func (c *Case) short(class *scenario.Class, a *account) int64 {
 	switch class.Algorithm {
 	case "token_bucket", "leaky_bucket":
 		tolerated = 1
-	case "sliding_window_counter":
+	case "sliding_window", "sliding_window_counter":
 		if windows(class, c.wall(a.first), c.wall(a.last)) > 1 {
 			return 0
 		}

@@ -16,7 +16,7 @@ func Admits(c *scenario.Class, from, to time.Time) int64 {
 	switch c.Algorithm {
 	case "token_bucket", "leaky_bucket":
 		return Capacity(c) + refilled(c, span)
-	case "sliding_window_log": // any span of one window holds at most the limit
+	case "sliding_window", "sliding_window_log": // any span of one window holds at most the limit
 		return c.Limit * (int64(span/c.Window) + 1)
 	}
 	return c.Limit * windows(c, from, to)

@@ -16,7 +16,7 @@ func (c *Case) everyWindow() (lines []Line) {
 	for r := range c.History.Records() {
 		// It was charged at some time between call and return, so it counts for the windows that hold both.
 		class := c.Keys.Class(r.Key)
-		if r.Allowed && r.ByOwner() && class.Algorithm == "sliding_window_log" && r.Latency() < class.Window {
+		if r.Allowed && r.ByOwner() && (class.Algorithm == "sliding_window" || class.Algorithm == "sliding_window_log") && r.Latency() < class.Window {
 			cost := int64(r.Cost)
 			edges[r.Key] = append(edges[r.Key], edge{r.Return - int64(class.Window) + 1, cost}, edge{r.Call + 1, -cost})
 		}

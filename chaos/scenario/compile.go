@@ -196,7 +196,7 @@ func (c *compiler) class(path string, k *counter) Class {
 	}
 	return Class{
 		Name:       k.Name,
-		Algorithm:  c.word(path+".algorithm", k.Algorithm, "sliding_window_log", "sliding_window_counter", "fixed_window", "token_bucket", "leaky_bucket", Concurrency),
+		Algorithm:  c.word(path+".algorithm", k.Algorithm, "sliding_window_log", "sliding_window", "sliding_window_counter", "fixed_window", "token_bucket", "leaky_bucket", Concurrency),
 		Limit:      k.Limit,
 		Window:     c.window(path, k),
 		Burst:      k.Burst,

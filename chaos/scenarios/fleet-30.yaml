@@ -5,7 +5,7 @@ platform: {dns: all}
 nodes: 1
 counters:
   - {name: daily, algorithm: sliding_window_log, limit: 10, window: 24h, keys: 200}
-  - {name: busy, algorithm: sliding_window_counter, limit: 1000, window: 1m, keys: 4000, never_full: true}
+  - {name: busy, algorithm: sliding_window, limit: 1000, window: 1m, keys: 4000, never_full: true}
 steps:
   - fill: 30s
   - load: {steady: 100}

@@ -6,7 +6,7 @@ nodes: 1
 patience: 10s
 counters:
   - {name: daily, algorithm: sliding_window_log, limit: 10, window: 24h, keys: 200}
-  - {name: busy, algorithm: sliding_window_counter, limit: 1000, window: 1m, keys: 4000, never_full: true}
+  - {name: busy, algorithm: sliding_window, limit: 1000, window: 1m, keys: 4000, never_full: true}
 steps:
   - fill: 30s
   - scale: 5

@@ -44,6 +44,8 @@ const (
 	Raises        = 8 // applies the records of raises
 
 	FormatSuffixes = 8 // route patterns that end in {.format}
+
+	SlidingWindows = 9 // the algorithm sliding_window in rules
 )
 
 // releases has the first release that announces each level.
@@ -56,11 +58,12 @@ var releases = [...]struct {
 	{Accounts, "0.4.0"},
 	{ResetMarks, "0.5.0"},
 	{ExactWindows, "0.6.0"},
+	{SlidingWindows, "0.7.0"},
 }
 
 const (
 	// Current is the level that this version announces.
-	Current = ExactWindows
+	Current = SlidingWindows
 	// Minimum is the lowest level that this version accepts in its cluster: the level of the previous release.
 	Minimum = ExactWindows
 	// Highest is the highest level that fits into the four bits which gossip has for it.

@@ -29,7 +29,7 @@ func TestALimitThatBecomesExactKeepsItsUsageThroughAFailover(t *testing.T) {
 		}
 		sendAll(limit.SlidingWindowCounter, true, 2)
 		sms.Exact = true
-		sendAll(limit.SlidingWindowLog, true, 1)
+		sendAll(limit.SlidingWindow, true, 1)
 		time.Sleep(2 * time.Second) // until there are replicas
 
 		m.kill(2)
@@ -37,8 +37,8 @@ func TestALimitThatBecomesExactKeepsItsUsageThroughAFailover(t *testing.T) {
 		nodes = nodes[:2]
 		defer stop(t, nodes...)
 		time.Sleep(10 * time.Second)
-		sendAll(limit.SlidingWindowLog, true, 0)
-		sendAll(limit.SlidingWindowLog, false, 0)
+		sendAll(limit.SlidingWindow, true, 0)
+		sendAll(limit.SlidingWindow, false, 0)
 	})
 }
 
@@ -46,9 +46,9 @@ func TestALimitThatBecomesExactKeepsItsUsageThroughAFailover(t *testing.T) {
 func TestAFailoverDeniesNobodyAfterALimitHasChangedItsAlgorithm(t *testing.T) {
 	longtest.Skip(t)
 	t.Parallel()
-	for name, numberAt := range map[string]func(round int) int64{
-		"lowered":     func(round int) int64 { return []int64{100, 10}[min(round, 1)] },
-		"alternating": func(round int) int64 { return []int64{100, 20}[round%2] },
+	for name, isWindowAt := range map[string]func(round int) bool{
+		"once":        func(round int) bool { return round > 0 },
+		"alternating": func(round int) bool { return round%2 == 1 },
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
@@ -62,7 +62,7 @@ func TestAFailoverDeniesNobodyAfterALimitHasChangedItsAlgorithm(t *testing.T) {
 						_ = nodes[2].close(t.Context())
 					}
 					time.Sleep(10 * time.Second)
-					sms := limit.CallerLimit{Name: "sms", Algorithm: limit.SlidingWindowCounter, Exact: true, Limit: numberAt(round), Window: time.Minute}
+					sms := limit.CallerLimit{Name: "sms", Algorithm: limit.SlidingWindowCounter, Exact: isWindowAt(round), Limit: 10, Window: time.Minute}
 					for user := range 12 {
 						if v := check(t, nodes[0], limit.Request{Key: fmt.Sprint(user), Limit: &sms}); !v.Allowed {
 							t.Errorf("round %d, user %d: %+v", round, user, v)

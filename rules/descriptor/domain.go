@@ -189,8 +189,12 @@ type counterName [2 + 16]byte
 // nameCounter leaves the number of requests out, so that a counter goes on when that changes. entry is
 // nil for an override.
 func nameCounter(domain string, pairs []Pair, entry *Entry, spec *limit.Spec) (name counterName) {
+	algorithm := spec.Algorithm
+	if algorithm == limit.SlidingWindow { // as in the names of other counters
+		algorithm = limit.SlidingWindowCounter
+	}
 	var room [256]byte
-	text := binary.AppendVarint(append(room[:0], byte(spec.Algorithm), byte(spec.Calendar)), int64(spec.Window))
+	text := binary.AppendVarint(append(room[:0], byte(algorithm), byte(spec.Calendar)), int64(spec.Window))
 	text = appendPart(text, domain)
 	for i, p := range pairs {
 		if entry != nil && entry.trail[i].ShareThreshold {

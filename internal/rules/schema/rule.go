@@ -181,6 +181,6 @@ const smallCounter = 20
 func (d *ruleDraft) warnOfSmallCounter() {
 	if l := d.Spec.Limit; d.Spec.Algorithm == limit.SlidingWindowCounter && 0 < l && l < smallCounter {
 		d.warn(d.at["limit"], document.Join(d.path, "limit"),
-			"%d is small for sliding_window_counter, whose estimate is typically off by 1/(2√limit); sliding_window_log is exact and costs little at such a limit", l)
+			"%d is small for sliding_window_counter, whose estimate is typically off by 1/(2√limit); sliding_window is exact at such a limit", l)
 	}
 }
