@@ -28,7 +28,7 @@ func (t *Table) noteRefusal() {
 
 // roomNow is makeRoom. If need be, it first drops counters that equal fresh ones, and then shortens logs.
 func (t *Table) roomNow(p *partition, now int64, c *Call, state *limit.State) bool {
-	if now < p.fullUntil && !p.fits(c.ID, maxStoredSize(c.Counter)) && p.logs.longestClass() == noClass {
+	if now < p.fullUntil && !p.fits(c.ID, maxStoredSize(c.Counter)) {
 		return false
 	}
 	if t.makeRoom(p, c, state) {
@@ -37,12 +37,11 @@ func (t *Table) roomNow(p *partition, now int64, c *Call, state *limit.State) bo
 	if t.reclaim(p, c.ID, now) && t.makeRoom(p, c, state) {
 		return true
 	}
-	for t.shortenLogs(p, now, p.logs.longestClass()) {
-		if t.makeRoom(p, c, state) {
-			return true
-		}
+	if !t.shortenUntil(p, now, func() bool { return t.makeRoom(p, c, state) }) {
+		return false
 	}
-	return false
+	p.fullUntil = 0 // the next counter can find room in the same way
+	return true
 }
 
 // makeRoom reports whether a new counter and its rule fit.

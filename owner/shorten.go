@@ -8,10 +8,12 @@ import (
 
 // A table that is short of memory shortens its logs before it refuses a new counter. A shortened log keeps its whole count,
 // but some of that count expires late. Logs stop growing a little below the bound, and the sweep shortens them to keep that
-// room free. If new counters come faster than the sweep, each of them shortens logs in its own partition.
+// room free. If new counters come faster than the sweep, they shorten logs themselves.
 
-// shortenBatch is how many logs are shortened before the memory is looked at again.
-const shortenBatch = 16
+const (
+	shortenBatch    = 16 // how many logs are shortened before the memory is looked at again
+	otherPartitions = 32 // how many other partitions a new counter searches for logs to shorten
+)
 
 // limitLog shortens a log that has outgrown a block of the given shape, unless there is room for a larger block.
 func (p *partition) limitLog(rule *limit.Rule, state *limit.State, shape block) {
@@ -54,6 +56,28 @@ func (t *Table) shortenLogs(p *partition, now int64, class int) (found bool) {
 		smaller := block(class - 1)
 		shortenLog(rule, &state, smaller.capacity(), smaller.size())
 		p.store(at.slot(), b, rule, &state)
+	}
+	return found
+}
+
+// shortenUntil shortens logs, the longest first, until hasRoom returns true. It begins with p, whose lock the caller holds.
+// It skips other partitions that are locked, because waiting for them could cause a deadlock.
+func (t *Table) shortenUntil(p *partition, now int64, hasRoom func() bool) (found bool) {
+	shortenIn := func(p *partition) bool {
+		for t.shortenLogs(p, now, p.logs.longestClass()) {
+			if hasRoom() {
+				return true
+			}
+		}
+		return false
+	}
+	found = shortenIn(p)
+	for tried := 0; !found && tried < otherPartitions; tried++ {
+		other := &t.partitions[t.lastShortened.Add(1)%uint32(len(t.partitions))]
+		if other.mu.TryLock() {
+			found = shortenIn(other)
+			other.mu.Unlock()
+		}
 	}
 	return found
 }

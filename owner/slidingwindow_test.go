@@ -151,11 +151,13 @@ func TestAStampTakesAboutEightBytes(t *testing.T) {
 func TestAFullTableShortensItsLogsBeforeItRefusesAClient(t *testing.T) {
 	for _, algorithm := range []limit.Algorithm{limit.SlidingWindow, limit.SlidingWindowLog} {
 		rule := mustRule(t, per(100, time.Hour, algorithm))
-		tab := holding(Config{Partitions: 1, Memory: 256 << 10})
+		tab := holding(Config{Partitions: 16, Memory: 256 << 10})
 		clients := addBusyClients(t, tab, rule, 10_000)
 		check(t, tab)
-		if class := tab.partitions[0].logs.longestClass(); class != noClass {
-			t.Errorf("%v: client %d was refused while logs had room for %d stamps", algorithm, clients, block(class).capacity())
+		for i := range tab.partitions {
+			if class := tab.partitions[i].logs.longestClass(); class != noClass {
+				t.Errorf("%v: client %d was refused while logs had room for %d stamps", algorithm, clients, block(class).capacity())
+			}
 		}
 		for i := range clients {
 			if v := decide(t, tab, start+limit.MaxExact, on(tab, key(i), rule)); v.Remaining != 100-limit.MaxExact-1 {

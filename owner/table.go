@@ -59,6 +59,8 @@ type Table struct {
 	cursor   int        // the partition to sweep next
 	pressed  chan struct{}
 
+	lastShortened atomic.Uint32 // the partition that shortenUntil has tried last
+
 	dropped, refused  atomic.Int64
 	struck, abandoned atomic.Int64
 	lostQuotaEvents   atomic.Int64
