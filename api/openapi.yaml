@@ -2727,7 +2727,7 @@ components:
         algorithm:
           description: How requests are counted.
           type: string
-          enum: [token_bucket, leaky_bucket, fixed_window, sliding_window_log, sliding_window_counter, concurrency]
+          enum: [token_bucket, leaky_bucket, fixed_window, sliding_window, sliding_window_log, sliding_window_counter, concurrency]
         limit: {description: The units allowed per window., type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
         window: {description: 'A duration such as `500ms`, or `day` or `month`.', type: string, nullable: true}
         window_s: {description: The window in seconds., type: integer, format: int64, minimum: 1, nullable: true}
@@ -3723,7 +3723,7 @@ components:
     Algorithm:
       description: How the limit is counted.
       type: string
-      enum: [token_bucket, leaky_bucket, fixed_window, sliding_window_log, sliding_window_counter, concurrency]
+      enum: [token_bucket, leaky_bucket, fixed_window, sliding_window, sliding_window_log, sliding_window_counter, concurrency]
 
     Window:
       description: A duration such as `500ms`, `24h` or `7d`. A `fixed_window` also accepts `day` and `month`.

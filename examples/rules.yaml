@@ -36,7 +36,7 @@ tiers:
     - name: user-reads
       route_pattern: "GET /v1/users/{id}"   # also matches HEAD, as in Go's http.ServeMux
       by: [client, route]
-      algorithm: sliding_window_counter
+      algorithm: sliding_window
       limit: 1000
       window: 1m
 
@@ -65,7 +65,7 @@ tiers:
       burst: 10
 
     - name: everything-else
-      algorithm: sliding_window_counter
+      algorithm: sliding_window
       limit: 600
       window: 60s
 
@@ -74,13 +74,15 @@ tiers:
     - name: per-ip
       by: [ip]
       on_missing: deny
-      algorithm: sliding_window_counter
+      algorithm: sliding_window
       limit: 30
       window: 60s
 
   # One tier for each algorithm, so that you can compare them. Each allows an initial burst of 100.
   log:                               # exact: at most 100 in any 60 seconds
     - {name: log, algorithm: sliding_window_log, limit: 100, window: 60s}
+  short:                             # at most 100 in any 60 seconds, and at least 90, with a log of only 20 entries
+    - {name: short, algorithm: sliding_window, limit: 100, window: 60s}
   counter:                           # approximates the log, but stores only three numbers per counter
     - {name: counter, algorithm: sliding_window_counter, limit: 100, window: 60s}
   window:                            # 100 per clock minute, so up to 200 around the start of a minute

@@ -614,7 +614,7 @@ type CallerLimit struct {
 	// Replaces the key of the request. A node of version 0.2.0 ignores the limit and applies
 	// its rules. If you send the key only here, such a node refuses the request instead.
 	Key string `protobuf:"bytes,12,opt,name=key,proto3" json:"key,omitempty"`
-	// Makes a sliding_window_counter count like a sliding_window_log while limit is at most 20.
+	// Turns a sliding_window_counter into a sliding_window. Nodes of earlier versions accept this too.
 	// The counter stays the same. Nodes of version 0.5.0 and earlier ignore this field.
 	Exact bool `protobuf:"varint,13,opt,name=exact,proto3" json:"exact,omitempty"`
 	// For a caller that only counts, with a fixed_window whose limit is 9007199254740991: the limit
@@ -1463,7 +1463,7 @@ type Rule struct {
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Tier string `protobuf:"bytes,3,opt,name=tier,proto3" json:"tier,omitempty"`
 	// token_bucket, leaky_bucket, fixed_window, sliding_window_log,
-	// sliding_window_counter or concurrency.
+	// sliding_window_counter, sliding_window or concurrency.
 	Algorithm string `protobuf:"bytes,4,opt,name=algorithm,proto3" json:"algorithm,omitempty"`
 	Limit     int64  `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
 	// Absent for a calendar window, and for concurrency.
