@@ -107,6 +107,7 @@ local function refuse(r, answer)
     r.err_headers_out["grpc-status"] = "8" -- RESOURCE_EXHAUSTED
     r.err_headers_out["grpc-message"] = "rate limit exceeded"
   end
+  r:add_output_filter("FIXUP_HEADERS_OUT") -- applies the site's Header directives, which DONE would skip
   r:write(answer.body)
   return apache2.DONE
 end

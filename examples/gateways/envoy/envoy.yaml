@@ -112,6 +112,9 @@ static_resources:
                           filters:
                             - status_code_filter: { comparison: { op: EQ, value: { default_value: 429, runtime_key: unused } } }
                             - header_filter: { header: { name: content-type, string_match: { prefix: application/grpc } } }
+                            - metadata_filter: # leaves a 429 from another filter as it is
+                                matcher: { filter: envoy.filters.http.ext_authz, path: [key: content-type], value: { present_match: true } }
+                                match_if_key_not_found: false
                       headers_to_add:
                         - header: { key: grpc-status, value: "8" } # RESOURCE_EXHAUSTED
                           append_action: OVERWRITE_IF_EXISTS_OR_ADD
@@ -140,11 +143,17 @@ static_resources:
                             if request:headers():get(":method") ~= "OPTIONS" or not request:headers():get(name) then
                               return
                             end
+                            local length = request:headers():get("content-length") or "0"
+                            if length:find("[1-9]") then
+                              request:headers():remove(name) -- reading the body would subject it to the buffer limit
+                              return
+                            end
                             local body = request:body()
                             if body and body:length() > 0 then request:headers():remove(name) end
                           end
                   # Put authentication here, as a filter of its own. It may set those headers, and X-Org-Id.
                   # ringlimit never sees a request that fails authentication, so limit each IP address before it.
+                  # A buffer filter belongs here too. After the check, it can stall large uploads.
                   - name: flood_guard
                     typed_config: { "@type": type.googleapis.com/envoy.extensions.filters.http.lua.v3.Lua }
                   - name: envoy.filters.http.ext_authz

@@ -38,13 +38,14 @@ http:
   middlewares:
     identify:
       chain:
+        # Put your site's own middlewares first in this list, so that they also apply to denials and preflights.
         # ringlimit never sees a request that fails authentication, so limit each IP address before it.
         middlewares: [clear] # add your authentication to the end of this list
     ringlimit:
-      forwardAuth: &check
+      forwardAuth:
         # deny_status turns every denial into a 429. A 503 then always means that the node
         # counted nothing, so a retry is safe.
-        address: http://127.0.0.1:7709/v1/authorize?deny_status=429&unidentified_status=400
+        address: &check http://127.0.0.1:7709/v1/authorize?deny_status=429&unidentified_status=400
         trustForwardHeader: true # the `web` entry point has already checked X-Forwarded-For
         authRequestHeaders: # Traefik adds the X-Forwarded headers
           - X-API-Key # RINGLIMIT: the header of identity.key
@@ -53,13 +54,12 @@ http:
           - X-Tier
           - X-Account
           - X-Auth-User
-          # These headers identify a CORS preflight request, which needs no API key.
-          - Origin
-          - Access-Control-Request-Method
-    # A request with a body is not a CORS preflight, and ringlimit can tell only if it gets the body.
+    # A CORS preflight needs no API key. ringlimit recognizes it by its headers, so this check sends them all.
+    # A request with a body is not a preflight, and without Content-Length ringlimit can tell only if it gets the body.
     ringlimit-preflight:
       forwardAuth:
-        <<: *check
+        address: *check
+        trustForwardHeader: true
         forwardBody: true
         maxBodySize: 65536
     token: # only for the check, so that the application never sees the token
@@ -109,17 +109,20 @@ http:
       middlewares: [identify, ringlimit]
       service: app
     app-preflight: # the longer rule takes precedence
-      rule: PathPrefix(`/`) && Method(`OPTIONS`) && HeaderRegexp(`Access-Control-Request-Method`, `.`)
+      rule: PathPrefix(`/`) && Method(`OPTIONS`) && HeaderRegexp(`Access-Control-Request-Method`, `.`) && !HeaderRegexp(`Content-Length`, `[1-9]`)
       entryPoints: [web]
       middlewares: [identify, ringlimit-preflight]
       service: app
+    # A router that lists no entry points uses these two as well. The priority keeps it from getting the checks.
     ringlimit:
       rule: PathPrefix(`/`)
+      priority: 1000000000
       entryPoints: [ringlimit]
       middlewares: [bounded, token]
       service: ringlimit
     pass:
       rule: PathPrefix(`/`)
+      priority: 1000000000
       entryPoints: [pass]
       service: ping@internal
 

@@ -17,8 +17,8 @@ entryPoints:
   pass: # always answers 200; used to fail open
     address: "127.0.0.1:7708"
 
-ping:
-  manualRouting: true
+ping: # answers for `pass`; if you already have this section for health probes, keep yours
+  entryPoint: pass
 
 providers:
   file:
