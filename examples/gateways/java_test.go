@@ -3,6 +3,7 @@ package gateways
 import (
 	"context"
 	"flag"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -84,6 +85,33 @@ func TestJavaSendsTheToken(t *testing.T) {
 			if !slices.Equal(got, test.want) {
 				t.Errorf("got the tokens %q, want %q", got, test.want)
 			}
+		})
+	}
+}
+
+// A site may let Spring apply forwarded headers, for example to learn the scheme. Clients still cannot escape the limit.
+func TestJavaIgnoresForwardHeadersStrategy(t *testing.T) {
+	servlet := *javaServlet(t)
+	spring := javaGateways()[0]
+	l := newLand(t)
+	n := newNodes(t, l, "--deadline", "400ms")
+	app := l.serve(t, &http.Server{Handler: http.HandlerFunc(application)})
+	for _, test := range []struct {
+		g        gateway
+		strategy string
+	}{{spring, "native"}, {spring, "framework"}, {servlet, "framework"}} {
+		t.Run(test.g.name+" "+test.strategy, func(t *testing.T) {
+			g := &test.g
+			g.edits = []string{"http2.enabled:", "forward-headers-strategy: " + test.strategy + "\n  http2.enabled:"}
+			r := g.start(t, l, closed, app, n.addresses(g)...)
+			c := l.client(t)
+			madeUp(t, c, r, g)
+			for _, line := range []string{"Forwarded: for=203.0.113.80", "X-Forwarded-Prefix: /echo"} {
+				if a := c.get(t, r.url, line); a.status != 429 {
+					t.Errorf("with %q: %v, want 429", line, a)
+				}
+			}
+			proxied(t, clientAt(t, l.proxy), r, l.host(t), l.host(t))
 		})
 	}
 }

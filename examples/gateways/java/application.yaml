@@ -10,7 +10,6 @@ ringlimit:
 server:
   port: 8000
   http2.enabled: true
-  forward-headers-strategy: none # ringlimit decides which proxies to trust
 
 spring.cloud.gateway.server.webflux.routes:
   - id: app

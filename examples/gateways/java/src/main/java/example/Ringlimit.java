@@ -50,9 +50,9 @@ public final class Ringlimit {
     }
   }
 
-  /** A client's request. The path and the query, which may be null, are not decoded. HTTP/2 needs the host. */
+  /** A client's request. The path and the query are not decoded. HTTP/2 needs the host. */
   public record Request(
-      String method, String host, String path, String query, String peer, Function<String, List<String>> headers) {}
+      String method, String host, String pathAndQuery, String peer, Function<String, List<String>> headers) {}
 
   private static final int MAX_CHECKS = 512;
   private static final int BUSY_CHECKS = 64;
@@ -70,7 +70,7 @@ public final class Ringlimit {
 
   public Ringlimit(Settings settings) throws SSLException {
     this.settings = settings;
-    describe(new Request("GET", "", "/", null, "", name -> List.of())); // throws if the token cannot be sent
+    describe(new Request("GET", "", "/", "", name -> List.of())); // throws if the token cannot be sent
     var pool = ConnectionProvider.builder("ringlimit").maxConnections(MAX_CHECKS).maxIdleTime(Duration.ofSeconds(10));
     var http = HttpClient.create(pool.build())
         .runOn(LoopResources.create("ringlimit"), false) // a flood keeps the server's threads busy
@@ -126,7 +126,7 @@ public final class Ringlimit {
     headers.set("X-Forwarded-For", String.join(", ", hops));
     headers.set("X-Forwarded-Host", request.headers().apply("Host").stream().findFirst().orElse(request.host()));
     headers.set("X-Forwarded-Method", request.method());
-    headers.set("X-Forwarded-Uri", request.path() + (request.query() == null ? "" : "?" + request.query()));
+    headers.set("X-Forwarded-Uri", request.pathAndQuery());
     if (settings.token() != null) {
       headers.set("Ringlimit-Token", settings.token());
     }

@@ -1,6 +1,8 @@
 package example;
 
+import java.net.InetSocketAddress;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import org.springframework.core.annotation.Order;
 import org.springframework.http.server.reactive.ServerHttpRequestDecorator;
 import org.springframework.web.server.ServerWebExchange;
@@ -10,10 +12,13 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 import reactor.netty.Connection;
+import reactor.netty.http.server.HttpServerRequest;
 
 /** Limits requests in Spring Cloud Gateway. Unlike a GlobalFilter, a WebFilter can run before authentication. */
 @Order(-101) // Spring Security has -100
 public final class RinglimitGatewayFilter implements WebFilter {
+  private static final Pattern SCHEME_AND_HOST = Pattern.compile("^[^/]+://[^/?]*/?");
+
   private final Ringlimit ringlimit;
 
   public RinglimitGatewayFilter(Ringlimit ringlimit) {
@@ -22,11 +27,7 @@ public final class RinglimitGatewayFilter implements WebFilter {
 
   @Override
   public Mono<Void> filter(ServerWebExchange exchange, WebFilterChain chain) {
-    var request = exchange.getRequest();
-    var check = ringlimit.check(new Ringlimit.Request(
-        request.getMethod().name(), Objects.toString(request.getURI().getHost(), ""),
-        request.getURI().getRawPath(), request.getURI().getRawQuery(),
-        request.getRemoteAddress().getAddress().getHostAddress(), request.getHeaders()::getOrEmpty));
+    var check = ringlimit.check(asReceived(exchange));
     // The check is not canceled if the client hangs up, because that would close the connection to the node.
     return Mono.fromFuture(check, true).publishOn(eventLoop(exchange)).flatMap(verdict -> {
       if (!verdict.allowed()) {
@@ -36,6 +37,16 @@ public final class RinglimitGatewayFilter implements WebFilter {
       response.beforeCommit(() -> Mono.fromRunnable(() -> response.getHeaders().setAll(verdict.headers())));
       return chain.filter(withoutForgedHeaders(exchange));
     });
+  }
+
+  /** Returns the request before Spring applied its forwarded headers, which a client can forge. */
+  private static Ringlimit.Request asReceived(ServerWebExchange exchange) {
+    HttpServerRequest request = ServerHttpRequestDecorator.getNativeRequest(exchange.getRequest());
+    String host = Objects.toString(exchange.getRequest().getURI().getHost(), "");
+    String pathAndQuery = SCHEME_AND_HOST.matcher(request.uri()).replaceFirst("/");
+    var peer = (InetSocketAddress) request.connectionRemoteAddress();
+    return new Ringlimit.Request(
+        request.method().name(), host, pathAndQuery, peer.getAddress().getHostAddress(), request.requestHeaders()::getAll);
   }
 
   /** Returns the connection's thread. A response from another thread can stall the connection's next request. */

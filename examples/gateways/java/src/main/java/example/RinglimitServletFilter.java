@@ -23,9 +23,7 @@ public final class RinglimitServletFilter extends HttpFilter {
   @Override
   protected void doFilter(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
       throws IOException, ServletException {
-    Verdict verdict = ringlimit.check(new Ringlimit.Request(
-        request.getMethod(), request.getServerName(), request.getRequestURI(), request.getQueryString(),
-        request.getRemoteAddr(), name -> Collections.list(request.getHeaders(name)))).join();
+    Verdict verdict = ringlimit.check(asReceived(request)).join();
     verdict.headers().forEach(response::setHeader);
     if (verdict.allowed()) {
       var wrappedResponse = keepingHeaders(response, verdict);
@@ -37,6 +35,16 @@ public final class RinglimitServletFilter extends HttpFilter {
       response.setStatus(verdict.status());
       response.getOutputStream().write(verdict.body());
     }
+  }
+
+  /** Returns the request before an earlier filter applied its forwarded headers, which a client can forge. */
+  private static Ringlimit.Request asReceived(HttpServletRequest request) {
+    if (request instanceof HttpServletRequestWrapper wrapper) {
+      return asReceived((HttpServletRequest) wrapper.getRequest());
+    }
+    String query = request.getQueryString() == null ? "" : "?" + request.getQueryString();
+    return new Ringlimit.Request(request.getMethod(), request.getServerName(), request.getRequestURI() + query,
+        request.getRemoteAddr(), name -> Collections.list(request.getHeaders(name)));
   }
 
   private HttpServletRequest withoutForgedHeaders(HttpServletRequest request, HttpServletResponse response) {

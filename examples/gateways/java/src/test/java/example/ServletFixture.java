@@ -20,6 +20,7 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.env.YamlPropertySourceLoader;
 import org.springframework.core.io.FileSystemResource;
+import org.springframework.web.filter.ForwardedHeaderFilter;
 
 /** Runs the servlet filter in Tomcat, in front of a servlet that relays requests to the Go tests' application. */
 public final class ServletFixture extends HttpServlet {
@@ -53,6 +54,10 @@ public final class ServletFixture extends HttpServlet {
     var servlet = Tomcat.addServlet(context, "relay", new ServletFixture(settings));
     servlet.addMapping("/");
     servlet.setAsyncSupported(true);
+    if (settings.bind("server.forward-headers-strategy", String.class).orElse("").equals("framework")) {
+      context.addServletContainerInitializer((classes, servlets) ->
+          servlets.addFilter("forwarded", new ForwardedHeaderFilter()).addMappingForUrlPatterns(null, false, "/*"), null);
+    }
     if (!settings.bind("test.unlimited", Boolean.class).orElse(false)) {
       var filter = new RinglimitServletFilter(new Ringlimit(settings.bind("ringlimit", Ringlimit.Settings.class).get()));
       context.addServletContainerInitializer((classes, servlets) -> {
