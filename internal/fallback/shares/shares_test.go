@@ -88,7 +88,7 @@ func TestLawAFloodCostsOneSharePerEmptying(t *testing.T) {
 // The manual states these numbers of keys.
 func TestOverflowIsEmptiedOnlyAfterManyKeys(t *testing.T) {
 	long := strings.Repeat("k", 200)
-	for algorithm, want := range map[limit.Algorithm]int64{limit.SlidingWindowCounter: 16_000, limit.SlidingWindowLog: 7000} {
+	for algorithm, want := range map[limit.Algorithm]int64{limit.SlidingWindowCounter: 16_000, limit.SlidingWindow: 8000} {
 		table := NewTable(Config{Memory: 1, OverflowMemory: 1 << 20, Now: func() int64 { return now }})
 		rule := perDay(t, algorithm, 10)
 		for i := 0; table.Forgotten() == 0; i++ {
