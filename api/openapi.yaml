@@ -2286,7 +2286,9 @@ components:
     X-Forwarded-For:
       name: X-Forwarded-For
       in: header
-      description: The client's IP address. It is used only if the caller is a trusted proxy.
+      description: >-
+        The client's IP address. It is used only if the caller is a trusted proxy. The settings `identity.proxy_count` and
+        `identity.client_ip_header` select another entry or another header.
       schema: {type: string}
     X-Forwarded-Method:
       name: X-Forwarded-Method

@@ -26,6 +26,7 @@ type gate struct {
 	overloaded     logThrottle // limits the log lines of refuseOverloaded
 	exemptProxy    logThrottle // limits the log lines of warnOfExemptProxy
 	possibleProxy  logThrottle // limits the log lines of warnOfPossibleProxy
+	missingSource  logThrottle // limits the log lines of warnOfMissingSource
 	lostRefunds    logThrottle
 	unusableCosts  logThrottle
 	adviceLogged   sync.Once // logs the advice of warnOfUnknownProxy
@@ -119,6 +120,7 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a 
 		g.warnOfAddressLimit(req, v)
 		g.warnOfAddressRule(req, v)
 		g.warnOfPossibleProxy(req, v)
+		g.warnOfMissingSource(req, v)
 		g.warnOfSidecar(req, v)
 		problem := g.deny(w.Header(), v, g.Now())
 		problem.Unidentified = whyUnidentified(req, v)

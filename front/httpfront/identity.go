@@ -2,12 +2,12 @@ package httpfront
 
 import (
 	"fmt"
+	"maps"
 	"net/http"
 	"net/netip"
 	"slices"
 	"strings"
-
-	"github.com/ringlimit/ringlimit/internal/base/address"
+	"sync"
 )
 
 // IdentityConfig configures how /v1/authorize and the middleware identify the client of a request. The
@@ -20,8 +20,8 @@ import (
 // The middleware sees the real request. It takes the route, the tier or the host from a header only if
 // this configuration names that header, and only from TrustedProxies.
 //
-// Both trust X-Forwarded-For only from TrustedProxies. If you identify clients by IP address, also list
-// the proxy that calls /v1/authorize.
+// Both take the client's IP address from a header only if the request comes from TrustedProxies. If you
+// identify clients by IP address, also list the proxy that calls /v1/authorize.
 type IdentityConfig struct {
 	// Key lists where to find the client's key: "header:NAME", or "ip" for the client's IP address.
 	// The first source that is present is used. An empty header counts as absent. The default is
@@ -36,8 +36,8 @@ type IdentityConfig struct {
 	// Authorization, the schemes are spelled Bearer and Basic. A value longer than 512 bytes is
 	// replaced by "sha256:" and its SHA-256 in hexadecimal.
 	//
-	// If an address header comes from a trusted proxy, rules that count by IP address also use the
-	// address in that header.
+	// If an address header comes from a trusted proxy that reports no other address, rules that count by IP
+	// address also use the address in that header. Prefer ClientIPHeader, which always has that effect.
 	//
 	// The key for a client's IP address has the form "ip:192.0.2.1". A header's value must not begin
 	// with "ip:", because a client could otherwise use up the quota of another address.
@@ -45,11 +45,21 @@ type IdentityConfig struct {
 	// Missing selects what happens to a request that has none of the sources in Key: "deny" (the
 	// default) or "allow".
 	Missing string `yaml:"missing"`
-	// TrustedProxies lists the IP addresses and CIDR ranges of your proxies. Use "unix" for
-	// connections over a Unix socket. X-Forwarded-For is read from right to left, and the first
+	// TrustedProxies lists the IP addresses and CIDR ranges of your proxies. Use "private" for all
+	// private, loopback and link-local addresses, and "unix" for connections over a Unix socket.
+	// Unless ClientIPHeader or ProxyCount is set, X-Forwarded-For is read from right to left, and the first
 	// address that is not a trusted proxy is the client's. By default no proxy is trusted, so the
 	// client's address is the connection's remote address.
 	TrustedProxies []string `yaml:"trusted_proxies"`
+	// ClientIPHeader names the header in which a CDN or platform sends the client's IP address, such as
+	// CF-Connecting-IP. It counts only in requests from TrustedProxies. If it has several values, the last
+	// one counts. If it has no valid address, the request is treated as if ClientIPHeader were not set.
+	ClientIPHeader string `yaml:"client_ip_header"`
+	// ProxyCount is the number of entries that your proxies append to X-Forwarded-For, usually one each. The
+	// client's address is that many entries from the right. It applies only to requests from TrustedProxies,
+	// and cannot be combined with ClientIPHeader. If that entry is missing or invalid, the request is treated
+	// as if ProxyCount were not set.
+	ProxyCount int `yaml:"proxy_count"`
 	// AddressLimit controls the per-IP backstop, which limits one IP address to ten times the limit of
 	// one client, across all the keys that it sends in headers. With "auto" (the default), the
 	// backstop applies if the address is known to be the client's, because a trusted proxy reported it
@@ -77,6 +87,10 @@ type IdentityConfig struct {
 	// An empty value counts as absent, and a long value is hashed like a key. A request with a repeated
 	// or invalid value is rejected. Clients can choose these values, unless your proxy sets them.
 	Attributes map[string]string `yaml:"attributes"`
+	// SettingNames is for programs that fill in this configuration from settings of their own. It maps
+	// "trusted_proxies", "client_ip_header", "proxy_count" and "address_limit" to the names that the
+	// program's users know, so that warnings can use those names.
+	SettingNames map[string]string `yaml:"-"`
 }
 
 // Identity is a compiled IdentityConfig. It is immutable.
@@ -86,7 +100,10 @@ type Identity struct {
 	keysGiven    bool        // keys is not the default
 	allowMissing bool
 	addressLimit bool
-	trusted      []netip.Prefix
+	trusted      []proxyRange
+	source       addressSource
+	names        settingNames
+	trustWarning *sync.Once // a pointer, because forMiddleware copies the Identity
 	ipv6Bits     int
 	tier         string // canonical name of the header; empty: none
 	routes       []routeSource
@@ -101,13 +118,14 @@ func defaultRouteHeaders() []string {
 }
 
 // forMiddleware returns id without the default route headers. A load balancer passes on the headers that
-// it does not know, so its clients could use them to choose their route.
+// it does not know, so its clients could use them to choose their route. The result's warnings name
+// settings as a Go program writes them.
 func (id *Identity) forMiddleware() *Identity {
-	if !id.defaultRoutes {
-		return id
-	}
 	direct := *id
-	direct.routes = nil
+	direct.names = id.names.withGoNames()
+	if id.defaultRoutes {
+		direct.routes = nil
+	}
 	return &direct
 }
 
@@ -144,8 +162,8 @@ func (id *Identity) Advice() string {
 	if !id.addressLimit || len(id.trusted) > 0 || id.keys[0] == addressKey || isAddressHeader(id.keys[0].header) {
 		return ""
 	}
-	return "behind a proxy, a client can get a fresh quota by changing its " + id.keys[0].header + " header; set identity.trusted_proxies to the addresses of your proxies, " +
-		"so that each client IP address is also limited"
+	return "behind a proxy, a client can get a fresh quota by changing its " + id.keys[0].header + " header; set " + id.names.of("trusted_proxies") +
+		" to the addresses of your proxies, so that each client IP address is also limited"
 }
 
 // missingSources names for an error what a request without a key lacks.
@@ -218,7 +236,9 @@ func NewIdentity(c IdentityConfig) (*Identity, error) {
 	if id.fallbackKeys = []keySource{addressKey}; keysGiven {
 		id.fallbackKeys = id.keys
 	}
-	if id.trusted, err = parseList(c.TrustedProxies, "trusted_proxies", parseProxy); err != nil {
+	id.trustWarning = new(sync.Once)
+	id.names = maps.Clone(c.SettingNames)
+	if err := id.setProxies(&c); err != nil {
 		return nil, err
 	}
 	if len(c.Route) == 0 {
@@ -271,25 +291,6 @@ func parseKey(text, field string) (keySource, error) {
 	}
 	name, err := headerName(strings.TrimSpace(name), field)
 	return keySource{name, marked}, err
-}
-
-// unixSocket stands in the list of trusted networks for connections without an address.
-var unixSocket = netip.Prefix{}
-
-// parseProxy accepts every spelling of an address or network. It refuses bits beyond the prefix
-// length, because it is not clear whether the address or its network should be trusted.
-func parseProxy(text, field string) (netip.Prefix, error) {
-	if strings.TrimSuffix(text, ":") == "unix" {
-		return unixSocket, nil
-	}
-	p, ok := address.ParsePrefix(text)
-	if !ok {
-		return p, errSetting(field, "%q is not a network; write it like 10.0.0.0/8 or 2001:db8::/32, or unix for a socket", text)
-	}
-	if written, err := netip.ParsePrefix(strings.TrimSpace(text)); err == nil && written != written.Masked() {
-		return p, errSetting(field, "%q has bits set beyond its prefix length; write %s for the network, or %s for the single address", text, p, address.Normal(written.Addr()))
-	}
-	return p, nil
 }
 
 func parseRoute(text, field string) (routeSource, error) {

@@ -90,7 +90,7 @@ func (id *Identity) headerKey(h http.Header, name string) (key, error) {
 	if text, err = usableKey(name, text); err != nil {
 		return key{}, err
 	}
-	return id.normalizeKey(text, isAddressHeader(name)), nil
+	return id.normalizeKey(text, name), nil
 }
 
 // usableKey is for a key that the client may have chosen. It checks what the Checker would otherwise
@@ -107,12 +107,12 @@ func usableKey(field, text string) (string, error) {
 
 // normalizeKey brings addresses into one spelling. Otherwise a client could get another key by
 // spelling its address differently and, with IPv6, another one for each of its addresses.
-func (id *Identity) normalizeKey(text string, inAddressHeader bool) key {
+func (id *Identity) normalizeKey(text, header string) key {
 	if len(text) > maxAddressBytes || !strings.ContainsAny(text, ".:") {
 		return key{text: text} // avoids the cost of a parser's error
 	}
-	if inAddressHeader {
-		if addr, ok := address.Parse(text); ok {
+	if header == id.source.header || isAddressHeader(header) {
+		if addr, ok := parseHeaderAddress(header, text); ok {
 			network := id.Network(addr)
 			return key{text: network.String(), kind: headerAddress, addr: network, fullAddr: addr}
 		}

@@ -69,6 +69,7 @@ type Limiter struct {
 func NewLimiter(cfg Config) *Limiter {
 	l := &Limiter{gate: gate{Config: cfg.withDefaults()}, via: viaMiddleware}
 	l.gate.Identity = l.gate.Identity.forMiddleware()
+	l.gate.Identity.warnIfAllAreTrusted(l.gate.Logger)
 	l.warnings.Logger = l.gate.Logger
 	if cfg.Edge {
 		l.via = viaEdge

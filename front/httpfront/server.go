@@ -224,6 +224,7 @@ type endpoint struct {
 // for holds return status 501 unless the Checker is a [front.Keeper].
 func New(cfg Config) http.Handler {
 	s := &server{gate: gate{Config: cfg.withDefaults()}, contentType: []string{"application/json"}}
+	s.Identity.warnIfAllAreTrusted(s.Logger)
 	s.keeper, _ = cfg.Checker.(front.Keeper)
 	s.pool.New = func() any { return s.newBuffers() }
 	post, get := []string{http.MethodPost}, []string{http.MethodGet, http.MethodHead}

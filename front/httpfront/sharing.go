@@ -20,6 +20,9 @@ const (
 	// viaSidecar is for a request from a sidecar that may be trusted, but names no client. The sidecar may be relaying
 	// a health probe, or all requests to a port that it treats as TCP.
 	viaSidecar
+	// sourceMissing is for a request from a trusted proxy that has no address where the operator has said it would be.
+	// It may be a health probe, or a proxy may be dropping the header.
+	sourceMissing
 	shared
 )
 

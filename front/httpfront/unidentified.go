@@ -1,6 +1,7 @@
 package httpfront
 
 import (
+	"cmp"
 	"log/slog"
 	"slices"
 	"sync/atomic"
@@ -63,10 +64,8 @@ func (g *gate) reportUnidentified(d unidentifiedReason, message string, attribut
 
 // trustYourProxy returns the advice for a proxy that is not trusted.
 func (g *gate) trustYourProxy() string {
-	if g.Edge {
-		return "add your proxy to this gateway's trusted proxies, and configure it to send X-Forwarded-For"
-	}
-	return "add your proxy to identity.trusted_proxies, and configure it to send X-Forwarded-For"
+	header := cmp.Or(g.Identity.source.header, forwardedFor)
+	return "add your proxy to " + g.Identity.names.of("trusted_proxies") + ", and configure it to send " + header
 }
 
 // warnOfUnknownProxy warns that an unknown proxy forwards requests without their client's address.
@@ -85,7 +84,7 @@ func (g *gate) warnOfUnknownProxy(req *headerRequest) {
 func (g *gate) warnOfUnknownAddress() {
 	g.noAddress.Do(func() {
 		g.Logger.Warn(`requests without an IP address share one limit; if a proxy connects through a Unix socket, ` +
-			`add "unix" to the trusted proxies, and configure the proxy to send X-Forwarded-For`)
+			`add "unix" to ` + g.Identity.names.of("trusted_proxies") + `, and configure the proxy to send X-Forwarded-For`)
 	})
 }
 
@@ -129,7 +128,21 @@ func (g *gate) warnOfPossibleProxy(req *headerRequest, v *limit.Verdict) {
 	}
 	if n, due := g.possibleProxy.count(g.Now()); due {
 		g.Logger.Warn("denied an IP address that sends X-Forwarded-For but is not a trusted proxy; if it is your proxy, "+
-			"its clients share one limit until you add it to identity.trusted_proxies", "requests", n, "address", req.fullIP())
+			"its clients share one limit until you add it to "+g.Identity.names.of("trusted_proxies"), "requests", n, "address", req.fullIP())
+	}
+}
+
+// warnOfMissingSource warns if requests that lack the configured address have used up the limit of the address that they
+// got instead. It waits for a denial, because health probes lack it too. A client that bypasses the CDN can cause this, so it
+// is not reported to the Observer.
+func (g *gate) warnOfMissingSource(req *headerRequest, v *limit.Verdict) {
+	if req.sharing != sourceMissing || !isDeniedForItsAddress(req, v) {
+		return
+	}
+	if n, due := g.missingSource.count(g.Now()); due {
+		source := g.Identity.source
+		g.Logger.Warn("denied a request that has no address where "+g.Identity.names.of(source.setting)+" expects it, so clients may share "+
+			"one limit; check that setting, and that every proxy passes the header on", "requests", n, "header", source.header, "address", req.fullIP())
 	}
 }
 
@@ -177,7 +190,7 @@ func (g *gate) warnOfAddressLimit(req *headerRequest, v *limit.Verdict) {
 			"requests", n, "address", req.IP, "rule", v.Rule.Name)
 	default:
 		g.Logger.Warn("denied an IP address that used more than the quota of ten clients across many keys; if it is a gateway, "+
-			"add it to identity.trusted_proxies and configure it to send X-Forwarded-For; if many clients share it, "+
-			"set identity.address_limit: off", "requests", n, "address", req.IP, "rule", v.Rule.Name)
+			g.trustYourProxy()+"; if many clients share it, set "+g.Identity.names.of("address_limit")+" to off",
+			"requests", n, "address", req.IP, "rule", v.Rule.Name)
 	}
 }

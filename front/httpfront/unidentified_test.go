@@ -162,7 +162,7 @@ func TestWarnsOfUnknownProxy(t *testing.T) {
 		for range 3 {
 			do(h, from("10.0.0.1:1", "GET", "/", "X-API-Key: a", "X-Forwarded-For: 192.0.2.1"))
 		}
-		if strings.Count(log.String(), "\n") != 1 || !strings.Contains(log.String(), "to identity.trusted_proxies") || !strings.Contains(log.String(), "proxy=10.0.0.1") {
+		if strings.Count(log.String(), "\n") != 1 || !strings.Contains(log.String(), "to IdentityConfig.TrustedProxies") || !strings.Contains(log.String(), "proxy=10.0.0.1") {
 			t.Errorf("%s", log.String())
 		}
 	})
@@ -185,7 +185,7 @@ func TestTellsOfCrowdedAddress(t *testing.T) {
 					t.Fatalf("%d %s", w.Code, w.Body)
 				}
 			}
-			told := strings.Count(log.String(), "\n") == 1 && strings.Contains(log.String(), "identity.address_limit: off") && strings.Contains(log.String(), "address=10.0.0.1")
+			told := strings.Count(log.String(), "\n") == 1 && strings.Contains(log.String(), "identity.address_limit to off") && strings.Contains(log.String(), "address=10.0.0.1")
 			if told != byAddress || !byAddress && log.Len() > 0 || strings.Contains(log.String(), "s3cret") {
 				t.Errorf("by address %v: %s", byAddress, log.String())
 			}

@@ -31,7 +31,8 @@ settings:
   memory: 512MiB # change resources with it
   # split_wait: 60s # how long to wait before taking over from two or more silent pods; 0s turns it off
   # identity:
-  #   trusted_proxies: [10.0.0.0/8, 127.0.0.6, "::6"] # your gateways, and the addresses of Istio's sidecar
+  #   trusted_proxies: [private] # your gateways; private also covers Istio's sidecar
+  #   client_ip_header: CF-Connecting-IP # only behind a CDN; docs/identity.md has the settings for each platform
 
 # Lets a pod borrow quota from the owner of a busy counter, and allow requests without a network hop (docs/leases.md).
 leases: false

@@ -40,7 +40,7 @@ var mistakes = [...]struct {
 	},
 	{
 		status.UntrustedProxy, status.Warning, "Clients shared the limit of their proxy's IP address",
-		"Add the proxy to identity.trusted_proxies, and make it send X-Forwarded-For. The node's log names the proxy.",
+		"Add the proxy to identity.trusted_proxies or RINGLIMIT_TRUSTED_PROXIES, and make it send X-Forwarded-For. The node's log names the proxy.",
 	},
 	{
 		status.MissingRoute, status.Warning, "Gateways sent checks without a route",

@@ -37,6 +37,7 @@ func loadAll(t *testing.T, args []string, env map[string]string, file string) (*
 	s := Default()
 	err := s.Load(flags, func(v string) (string, bool) { s, ok := env[v]; return s, ok }, name)
 	clear(s.Origins) // so that only the values are compared
+	s.Identity.SettingNames = nil
 	return s, err
 }
 
@@ -75,7 +76,8 @@ func TestPrecedence(t *testing.T) {
 // Every flag of serve is also a variable and a line of the file, with the same spellings.
 func TestEverySettingFromEverySource(t *testing.T) {
 	values := map[string]string{
-		"identity-attributes": "org=header:X-Org", "caller-limits": "false", "trusted-proxies": "::1", "log-quotas": "80%",
+		"identity-attributes": "org=header:X-Org", "caller-limits": "false", "trusted-proxies": "::1", "client-ip-header": "X-Real-IP", "log-quotas": "80%",
+		"proxy-count":         "0", // any other number conflicts with client-ip-header
 		"admin-require-token": "true",
 
 		"name": "n", "data-dir": "/d", "http": "localhost:1", "grpc": "localhost:2", "spoe": "localhost:7", "peer": "localhost:3",
@@ -91,8 +93,8 @@ func TestEverySettingFromEverySource(t *testing.T) {
 		},
 		HTTP: "localhost:1", GRPC: "localhost:2", SPOE: "localhost:7", TokenFile: "/u", TLSCert: "/v", TLSKey: "/w", ClientCA: "/x", ClientCerts: "require", AdminNames: []string{"o"},
 		MaxRetryWait: 9 * 24 * time.Hour, EnvoyDeadline: 6 * time.Millisecond, ShutdownDelay: 11 * time.Second, TrustedNetwork: true, Origins: map[string]string{},
-		IdentityAttributes: []string{"org=header:X-Org"}, TrustedProxies: []string{"::1"}, AdminRequireToken: true,
-		Identity: httpfront.IdentityConfig{Attributes: map[string]string{"org": "header:X-Org"}, TrustedProxies: []string{"::1"}},
+		IdentityAttributes: []string{"org=header:X-Org"}, TrustedProxies: []string{"::1"}, ClientIPHeader: "X-Real-IP", AdminRequireToken: true,
+		Identity: httpfront.IdentityConfig{Attributes: map[string]string{"org": "header:X-Org"}, TrustedProxies: []string{"::1"}, ClientIPHeader: "X-Real-IP"},
 	}
 	var args, lines []string
 	env := map[string]string{}

@@ -1,20 +1,35 @@
 package settings
 
 import (
-	"errors"
-
-	"github.com/ringlimit/ringlimit/front/httpfront"
+	"cmp"
+	"maps"
 )
 
-// trustedProxies lets the flag or its variable replace the trusted proxies in the identity section.
-func (v *validation) trustedProxies() {
-	if len(v.TrustedProxies) == 0 {
-		return
+// proxies lets flags and variables replace the proxy settings in the identity section. It also records where each
+// setting comes from, because a warning must not send the user to a value that has been replaced.
+func (v *validation) proxies() {
+	names := map[string]string{}
+	if !v.embedded {
+		for _, setting := range []string{"trusted_proxies", "client_ip_header", "proxy_count", "address_limit"} {
+			names[setting] = "identity." + setting
+		}
 	}
-	_, err := httpfront.NewIdentity(httpfront.IdentityConfig{TrustedProxies: v.TrustedProxies})
-	if invalid, ok := errors.AsType[*httpfront.SettingError](err); ok {
-		v.addf("trusted-proxies", "%s", invalid.Problem)
-		return
+	maps.Copy(names, v.Identity.SettingNames)
+	if len(v.TrustedProxies) > 0 {
+		v.Identity.TrustedProxies = v.TrustedProxies
+		names["trusted_proxies"] = v.originOf("trusted-proxies")
 	}
-	v.Identity.TrustedProxies = v.TrustedProxies
+	if v.ClientIPHeader != "" {
+		v.Identity.ClientIPHeader = v.ClientIPHeader
+		names["client_ip_header"] = v.originOf("client-ip-header")
+	}
+	if v.ProxyCount != 0 {
+		v.Identity.ProxyCount = v.ProxyCount
+		names["proxy_count"] = v.originOf("proxy-count")
+	}
+	v.Identity.SettingNames = names
+}
+
+func (v *validation) originOf(setting string) string {
+	return cmp.Or(v.Origins[setting], v.spell(setting))
 }

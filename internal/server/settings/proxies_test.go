@@ -27,3 +27,19 @@ func TestTrustedProxies(t *testing.T) {
 		t.Errorf("got %v, want an error that names the variable", err)
 	}
 }
+
+func TestProxySettingsAreNamedWhereTheyWereSet(t *testing.T) {
+	const file = "identity: {trusted_proxies: private, client_ip_header: CF-Connecting-IP}"
+	s, err := loadAll(t, []string{"--client-ip-header", "Fly-Client-IP"}, nil, file)
+	if err != nil || s.Identity.ClientIPHeader != "Fly-Client-IP" {
+		t.Errorf("got %+v, %v", s.Identity, err)
+	}
+	env := map[string]string{"RINGLIMIT_PROXY_COUNT": "2"}
+	for name, args := range map[string][]string{"identity.client_ip_header": nil, "--client-ip-header": {"--client-ip-header=X-Real-IP"}} {
+		_, err = loadAll(t, args, env, file)
+		want := "RINGLIMIT_PROXY_COUNT: cannot be combined with " + name
+		if err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}

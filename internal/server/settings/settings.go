@@ -65,8 +65,10 @@ type Settings struct {
 	Identity httpfront.IdentityConfig
 	// IdentityAttributes are pairs like org=header:X-Org-Id. If there are any, Validate replaces Identity.Attributes by them.
 	IdentityAttributes []string
-	// TrustedProxies, if there are any, replace Identity.TrustedProxies in the same way.
+	// TrustedProxies, ClientIPHeader and ProxyCount, if they are set, replace the fields of Identity in the same way.
 	TrustedProxies []string
+	ClientIPHeader string
+	ProxyCount     int
 
 	// Secret and OldSecret come from the environment. They are ignored if there are SecretFiles.
 	Secret, OldSecret string
@@ -168,7 +170,9 @@ func (s *Settings) Bind(fs *pflag.FlagSet) {
 	fs.Int64Var(&s.FallbackCapacity, "fallback-capacity", s.FallbackCapacity, "checks per second that the whole cluster may allow under on_failure: local (0 selects the default)")
 	fs.BoolVar(&s.IgnorePathCase, "ignore-path-case", s.IgnorePathCase, "match paths case-insensitively, so that /V1/Charges counts as /v1/charges; must be the same on every node")
 	fs.StringSliceVar(&s.IdentityAttributes, "identity-attributes", s.IdentityAttributes, "where gateway requests have an attribute, such as org=header:X-Org-Id; replaces identity.attributes (repeatable)")
-	fs.StringSliceVar(&s.TrustedProxies, "trusted-proxies", s.TrustedProxies, "IP address or CIDR range of a proxy whose X-Forwarded-For header is trusted; replaces identity.trusted_proxies (repeatable)")
+	fs.StringSliceVar(&s.TrustedProxies, "trusted-proxies", s.TrustedProxies, "IP address or CIDR range of a proxy that may report its client's address, or private for all private networks; replaces identity.trusted_proxies (repeatable)")
+	fs.StringVar(&s.ClientIPHeader, "client-ip-header", s.ClientIPHeader, "header in which trusted proxies send the client's IP address, such as CF-Connecting-IP; replaces identity.client_ip_header")
+	fs.IntVar(&s.ProxyCount, "proxy-count", s.ProxyCount, "number of entries that your proxies append to X-Forwarded-For; replaces identity.proxy_count")
 	fs.StringVar(&s.Names, "names", s.Names, "how to store secret client keys, such as API keys from headers: plain, hashed, or both (while switching between the two)")
 	fs.StringVar(&s.LogRefusals, "log-refusals", s.LogRefusals, "log up to three sampled denials every five seconds: rules (without client keys), clients (with client keys), or off")
 	fs.StringVar(&s.LogQuotas, "log-quotas", s.LogQuotas, "log when a client passes this share of a quota, such as 80%, and when it uses the quota up (default: off)")

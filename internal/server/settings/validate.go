@@ -46,7 +46,7 @@ func (s *Settings) Validate() error {
 	v.add("split-wait", v.check.SplitWait(s.SplitWait))
 	v.add("fallback-capacity", v.check.FallbackCapacity(s.FallbackCapacity))
 	v.identityAttributes()
-	v.trustedProxies()
+	v.proxies()
 	if _, err := httpfront.NewIdentity(s.Identity); err != nil {
 		v.problems = append(v.problems, s.locateIdentityError(err))
 	}

@@ -248,7 +248,9 @@ func isIdentityList(name string) bool {
 func identityFields() string {
 	var names []string
 	for f := range reflect.TypeFor[httpfront.IdentityConfig]().Fields() {
-		names = append(names, f.Tag.Get("yaml"))
+		if name := f.Tag.Get("yaml"); name != "-" {
+			names = append(names, name)
+		}
 	}
 	return strings.Join(names, ", ")
 }
