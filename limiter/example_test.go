@@ -6,6 +6,7 @@ import (
 	"log"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
@@ -19,7 +20,8 @@ func routes(rl *limiter.Limiter) http.Handler {
 	send := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "sent") })
 	mux := http.NewServeMux()
 	mux.Handle("POST /sms", rl.Limit("sms", 2, time.Hour, limiter.By(userID))(send))
-	return rl.Limit("ip", 100, time.Minute)(mux)
+	isProbe := func(r *http.Request) bool { return r.URL.Path == "/healthz" || r.URL.Path == "/readyz" }
+	return rl.Limit("ip", 100, time.Minute, limiter.Skip(isProbe))(mux)
 }
 
 func ExampleNew() {
@@ -54,10 +56,25 @@ func ExampleLimiter_Admin() {
 }
 
 func ExampleLimiter_Rules() {
-	rl := limiter.New(ringlimittest.New(nil))
+	rl := limiter.New(ringlimittest.New(nil), limiter.TrustedProxies("private"))
 	handler := routes(rl)
-	handler = httpfront.Middleware(rl.Rules())(handler)
-	log.Print(http.ListenAndServe("127.0.0.1:8080", handler))
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) {}) // probes stay outside the rules
+	mux.Handle("/", httpfront.Middleware(rl.Rules())(handler))
+	log.Print(http.ListenAndServe("127.0.0.1:8080", mux))
+}
+
+func ExampleByIP() {
+	ctx := context.Background()
+	rl, err := limiter.Open(ctx, limiter.TrustedProxies("private"), limiter.ClientIPHeader("CF-Connecting-IP"))
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer rl.Close()
+	byPage := limiter.ByIP(func(r *http.Request, ip netip.Addr) string { return ip.String() + " " + r.URL.Path })
+	mux := http.NewServeMux()
+	mux.Handle("GET /pages/", rl.Limit("pages", 10, time.Minute, byPage)(http.FileServer(http.Dir("site"))))
+	log.Print(http.ListenAndServe("127.0.0.1:8080", mux))
 }
 
 func ExampleLimiter_Allow() {

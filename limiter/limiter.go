@@ -32,7 +32,7 @@ type Limiter struct {
 // New returns a Limiter that counts through a node, the Go client, or the limiter of package
 // ringlimittest. The options are the defaults for all its limits.
 func New(checker front.Checker, defaults ...Option) *Limiter {
-	return &Limiter{checker: checker, defaults: options{}.with(defaults)}
+	return &Limiter{checker: checker, defaults: defaultOptions("limiter.TrustedProxies").with(defaults)}
 }
 
 // Limit returns a middleware that allows each client n requests in the given time, and answers
@@ -58,8 +58,9 @@ func (l *Limiter) Config(name string, n int64, per time.Duration, opts ...Option
 	o.watchPath(name)
 	callerLimit := o.callerLimit(name, n, per)
 	l.mustDeclare(callerLimit)
-	addresses := httpfront.IdentityConfig{TrustedProxies: o.identity.TrustedProxies, IPv6Prefix: o.identity.IPv6Prefix}
-	if o.key == nil {
+	addresses := o.addressSettings()
+	perAddress := o.key == nil && o.keyWithIP == nil
+	if perAddress {
 		addresses.Key = []string{"ip"} // nested middlewares treat a limit per address differently from an anonymous client
 	}
 	cfg := l.middlewareConfig(&o, addresses)
@@ -69,10 +70,13 @@ func (l *Limiter) Config(name string, n int64, per time.Duration, opts ...Option
 			return httpfront.ErrSkip
 		}
 		q.Claimed = false
-		if o.key == nil {
+		if perAddress {
 			q.Preflight = false // a limit per IP address counts preflights
 		}
 		o.describe(r, q)
+		if o.keyWithIP != nil && q.IP.IsValid() {
+			q.Key = o.keyWithIP(r, q.IP)
+		}
 		return nil
 	}
 	return cfg

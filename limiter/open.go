@@ -39,12 +39,12 @@ func Open(ctx context.Context, defaults ...Option) (*Limiter, error) {
 }
 
 func open(ctx context.Context, environ []string, defaults []Option) (*Limiter, error) {
-	o := options{}.with(defaults)
+	o := defaultOptions("limiter.TrustedProxies or RINGLIMIT_TRUSTED_PROXIES").with(defaults)
 	o.logger = logqueue.Wrap(o.log())
 	defer logqueue.Flush(o.logger)
 
 	s := settings.Default()
-	s.Identity.TrustedProxies = o.identity.TrustedProxies
+	s.Identity = o.identity
 	warnings, err := s.LoadEmbedded(environ)
 	if err != nil {
 		return nil, err

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
@@ -35,6 +36,7 @@ type options struct {
 	limit limit.CallerLimit // without the name, the number and the window
 
 	key         func(*http.Request) string
+	keyWithIP   func(*http.Request, netip.Addr) string // replaces key; only a middleware calls it
 	keyIsSecret bool
 	pathName    string // the parameter that key reads, if it comes from ByPath
 	skip        []func(*http.Request) bool
@@ -104,6 +106,7 @@ func By(key func(r *http.Request) string) Option {
 
 func (o *options) setKey(key func(*http.Request) string) {
 	o.key = key
+	o.keyWithIP = nil
 	o.keyIsSecret = false
 	o.pathName = ""
 }
@@ -152,7 +155,7 @@ func decodedPathValue(r *http.Request, name string) string {
 
 // ByHeader counts requests by a header, such as X-API-Key. The value is treated as a secret, so it is
 // hashed if RINGLIMIT_NAMES says so. A client gets a fresh quota for each value that it sends, so
-// authenticate the request first.
+// authenticate the request first. For a header with the client's IP address, use [ClientIPHeader] instead.
 func ByHeader(name string) Option {
 	return named("ByHeader", func(o *options) {
 		o.setKey(func(r *http.Request) string { return r.Header.Get(name) })
@@ -232,13 +235,6 @@ func OnFailure(onFailure limit.OnFailure) Option {
 // Durability selects how much usage may be lost if a replica crashes. The default is [limit.DurabilityAuto].
 func Durability(durability limit.Durability) Option {
 	return named("Durability", func(o *options) { o.limit.Durability = durability })
-}
-
-// TrustedProxies lists the IP addresses and CIDR ranges of your load balancers. The address of a
-// client is then taken from their X-Forwarded-For header. With [Open], RINGLIMIT_TRUSTED_PROXIES
-// replaces a list that was passed to Open.
-func TrustedProxies(proxies ...string) Option {
-	return named("TrustedProxies", func(o *options) { o.identity.TrustedProxies = proxies })
 }
 
 // Logger sets where warnings go. If it is passed to [Open], the node logs there too. The default is

@@ -1,0 +1,81 @@
+package limiter
+
+import (
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/netip"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
+	"github.com/ringlimit/ringlimit/ringlimittest"
+)
+
+// balancer is the address that send uses.
+const balancer = "192.0.2.1"
+
+func TestLimitsRulesAndBansUseTheSameAddress(t *testing.T) {
+	rules := writeFile(t, t.TempDir()+"/rules.yaml", `
+blocked: [{ip: 203.0.113.66}]
+tiers: {default: [{name: all, by: [ip], algorithm: sliding_window_log, limit: 3, window: 1h}]}`)
+	for _, variable := range []string{"RINGLIMIT_CLIENT_IP_HEADER=CF-Connecting-IP", "RINGLIMIT_PROXY_COUNT=2"} {
+		bubble.Test(t, func(t *testing.T) {
+			rl := mustOpen(t, variable, "RINGLIMIT_TRUSTED_PROXIES="+balancer, "RINGLIMIT_RULES="+rules)
+			for _, h := range []http.Handler{rl.Limit("ip", 3, time.Hour)(ok()), httpfront.Middleware(rl.Rules())(ok())} {
+				visit := func(ip string) int {
+					return passed(h, "/", "X-Forwarded-For", ip+", 192.0.2.9", "CF-Connecting-IP", ip)
+				}
+				expect(t, variable+": a visitor", visit("2001:db8::1"), 3)
+				expect(t, variable+": the same network", visit("2001:db8::2"), 0)
+				expect(t, variable+": a stranger", visit("198.51.100.7"), 3)
+				expect(t, variable+": a banned address", visit("203.0.113.66"), 0)
+			}
+		})
+	}
+}
+
+func TestByIP(t *testing.T) {
+	rl := New(ringlimittest.New(nil), TrustedProxies(balancer))
+	byPage := ByIP(func(r *http.Request, ip netip.Addr) string { return ip.String() + " " + r.URL.Path })
+	h := rl.Limit("pages", 2, time.Hour, byPage, ClientIPHeader("Fly-Client-IP"))(ok())
+	expect(t, "a visitor", passed(h, "/a", "Fly-Client-IP", "2001:db8::1"), 2)
+	expect(t, "the same network", passed(h, "/a", "Fly-Client-IP", "2001:db8::2"), 0)
+	expect(t, "another page", passed(h, "/b", "Fly-Client-IP", "2001:db8::1"), 2)
+	expect(t, "a stranger", passed(h, "/a", "Fly-Client-IP", "198.51.100.7"), 2)
+
+	h = rl.Limit("users", 2, time.Hour, byPage, By(userOf))(ok())
+	expect(t, "a later By", passed(h, "/a?user=ann")+passed(h, "/b?user=ann"), 2)
+}
+
+func TestWarningsAboutProxiesNameTheOption(t *testing.T) {
+	for want, opts := range map[string][]Option{
+		"add your proxy to limiter.TrustedProxies,":           nil,
+		"list only your proxies in limiter.TrustedProxies":    {TrustedProxies("0.0.0.0/0")},
+		"has no address where limiter.ClientIPHeader expects": {TrustedProxies(balancer), ClientIPHeader("CF-Connecting-IP")},
+		"has no address where limiter.ProxyCount expects":     {TrustedProxies(balancer), ProxyCount(2)},
+	} {
+		log := warnings(t, func(rl *Limiter) {
+			passed(rl.Limit("ip", 1, time.Hour, opts...)(ok()), "/", "X-Forwarded-For", "198.51.100.7")
+		})
+		if strings.Count(log, "\n") != 1 || !strings.Contains(log, want) {
+			t.Errorf("got the log %q, want one line with %q", log, want)
+		}
+	}
+}
+
+func TestOpenNamesConflictingProxySettings(t *testing.T) {
+	opts := []Option{Logger(slog.New(slog.DiscardHandler)), ClientIPHeader("Fly-Client-IP")}
+	for variable, want := range map[string]string{
+		"RINGLIMIT_PROXY_COUNT=2":        "RINGLIMIT_PROXY_COUNT: cannot be combined with limiter.ClientIPHeader",
+		"RINGLIMIT_CLIENT_IP_HEADER=a b": `RINGLIMIT_CLIENT_IP_HEADER: "a b" is not a valid header name`,
+		"OTHER=1":                        "also set limiter.TrustedProxies or RINGLIMIT_TRUSTED_PROXIES",
+	} {
+		_, err := open(t.Context(), []string{variable}, opts)
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: got %v, want %s", variable, err, want)
+		}
+	}
+}
