@@ -6,11 +6,17 @@ import { Client } from "ringlimit";
 import { ringlimit } from "ringlimit/http";
 
 const client = new Client({ addresses: (process.env.RINGLIMIT_ADDRESSES ?? "127.0.0.1:7700").split(",") });
-const admit = ringlimit(client, { trustedProxies: ["127.0.0.1"], lowercasePath: false }); // Hono's router respects case
+const admit = ringlimit(client, {
+  trustedProxies: ["private"], // your load balancer
+  lowercasePath: false, // Hono's router respects case
+});
 
 const app = new Hono();
 
-// CORS comes first. Otherwise a browser would hide a 429 from your page.
+// Health probes are answered before the limits.
+app.get("/healthz", (c) => c.text("ok\n"));
+
+// CORS comes before the limits. Otherwise a browser would hide a 429 from your page.
 app.use(cors({ origin: "https://app.example.com", exposeHeaders: ["Retry-After", "RateLimit-Remaining"] }));
 
 app.use(async (c, next) => {

@@ -5,11 +5,20 @@ import { Client } from "ringlimit";
 import { ringlimit } from "ringlimit/http";
 
 const client = new Client({ addresses: (process.env.RINGLIMIT_ADDRESSES ?? "127.0.0.1:7700").split(",") });
-const admit = ringlimit(client, { trustedProxies: ["127.0.0.1"] });
+const admit = ringlimit(client, { trustedProxies: ["private"] }); // your load balancer
 
 const app = new Koa();
 
-// CORS comes first. Otherwise a browser would hide a 429 from your page.
+// Health probes are answered before the limits.
+app.use(async (ctx, next) => {
+  if (ctx.path === "/healthz") {
+    ctx.body = "ok\n";
+    return;
+  }
+  await next();
+});
+
+// CORS comes before the limits. Otherwise a browser would hide a 429 from your page.
 app.use(cors({ origin: "https://app.example.com", exposeHeaders: ["Retry-After", "RateLimit-Remaining"] }));
 
 // Add this before anything that rewrites the path, such as koa-mount.

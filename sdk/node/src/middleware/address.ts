@@ -37,13 +37,21 @@ function groupsOf(address: string): number[] {
   return [...head, ...zeros, ...tail].map((group) => Number.parseInt(group, 16));
 }
 
-/** The proxies whose X-Forwarded-For header is believed. */
+/** The addresses that no client on the internet can have. Istio's sidecar uses ::6. */
+const privateNetworks = [
+  ...["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16"],
+  ...["fc00::/7", "fe80::/10", "::1", "::6"],
+];
+
+/** The proxies that may report their clients' addresses. */
 export class TrustedProxies {
   readonly #networks = { ipv4: new BlockList(), ipv6: new BlockList() }; // in one list, ::/0 would match IPv4
   readonly #unix: boolean;
   readonly #empty: boolean;
+  #trustsAll = false;
 
-  constructor(entries: readonly string[]) {
+  constructor(given: readonly string[]) {
+    const entries = given.flatMap((entry) => (entry.toLowerCase() === "private" ? privateNetworks : entry));
     this.#unix = entries.includes("unix");
     this.#empty = entries.length === 0;
     for (const entry of entries.filter((entry) => entry !== "unix")) {
@@ -52,18 +60,25 @@ export class TrustedProxies {
       const bits = address?.includes(":") ? 128 : 32;
       const prefix = Number(length ?? bits);
       if (address === undefined || prefix > bits) {
-        throw invalid("trustedProxies", `"${entry}" is not a network; write it like 10.0.0.0/8, or unix for a socket`);
+        const advice = "write it like 10.0.0.0/8, or private for all private networks, or unix for a socket";
+        throw invalid("trustedProxies", `"${entry}" is not a network; ${advice}`);
       }
       if (hasHostBits(address, prefix)) {
         throw invalid("trustedProxies", `"${entry}" has bits set beyond its prefix length`);
       }
       const family = familyOf(address);
       this.#networks[family].addSubnet(address, prefix, family);
+      this.#trustsAll ||= prefix === 0;
     }
   }
 
   get empty(): boolean {
     return this.#empty;
+  }
+
+  /** Whether the list includes all IPv4 or all IPv6 addresses. */
+  get trustsAll(): boolean {
+    return this.#trustsAll;
   }
 
   /** An undefined address stands for a Unix socket. */
@@ -76,10 +91,7 @@ export class TrustedProxies {
   }
 }
 
-const internalNetworks = new TrustedProxies([
-  ...["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16"],
-  ...["fc00::/7", "fe80::/10", "::1", "::6"],
-]);
+const internalNetworks = new TrustedProxies(["private"]);
 
 /** Reports whether no client on the internet can have this address. */
 export function isInternal(address: string): boolean {

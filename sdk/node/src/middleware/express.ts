@@ -3,7 +3,7 @@ import type { Client } from "../client.js";
 import { booleanOption } from "../options.js";
 import { Gate, type MiddlewareOptions } from "./gate.js";
 
-export type { MiddlewareOptions, RequestFields } from "./gate.js";
+export type { MiddlewareOptions, RequestClient, RequestFields } from "./gate.js";
 
 /** Returns Express middleware that applies the cluster's rules. A request's hold is in `res.locals.ringlimitHold`. */
 export function ringlimit(client: Client, options: MiddlewareOptions<Request> = {}): RequestHandler {

@@ -4,7 +4,7 @@ import type { Hold } from "../hold.js";
 import { booleanOption } from "../options.js";
 import { Gate, type MiddlewareOptions } from "./gate.js";
 
-export type { MiddlewareOptions, RequestFields } from "./gate.js";
+export type { MiddlewareOptions, RequestClient, RequestFields } from "./gate.js";
 
 declare module "fastify" {
   interface FastifyRequest {

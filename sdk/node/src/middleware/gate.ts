@@ -18,12 +18,21 @@ export interface RequestFields extends Omit<ReserveRequest, "key" | "ip"> {
   key?: string | number | bigint | null;
 }
 
+/** What the middleware knows about the client of a request. */
+export interface RequestClient {
+  /**
+   * The client's IP address, as `trustedProxies`, `clientIpHeader` and `proxyCount` determine it. An IPv6 address is cut
+   * to `ipv6Prefix`. It is undefined if the request has no address, as on a Unix socket.
+   */
+  readonly ip: string | undefined;
+}
+
 export interface MiddlewareOptions<Request> extends IdentityOptions {
   /**
    * Returns the key, cost, tier or other fields for a request. If it returns no key, the client is identified by its IP
    * address, or first by `keyHeader` if you have set that option.
    */
-  request?: (request: Request) => RequestFields | Promise<RequestFields>;
+  request?: (request: Request, client: RequestClient) => RequestFields | Promise<RequestFields>;
   /**
    * Whether to check the path in lowercase, so that `/Login` cannot avoid a rule for `/login`. The default is true in
    * Express. In Fastify, the default is true only if the router's option `caseSensitive` is false.
@@ -96,7 +105,7 @@ export class Gate<Request> {
   }
 
   async #decide(request: Request, exchange: Exchange): Promise<Outcome> {
-    const fields = (await this.#fieldsOf?.(request)) ?? {};
+    const fields = (await this.#fieldsOf?.(request, this.#clientOf(exchange))) ?? {};
     if (hasLostItsAddress(exchange.request)) {
       return { admission: ended(), subject: {} };
     }
@@ -115,6 +124,16 @@ export class Gate<Request> {
       }
       throw withoutStatus(error);
     }
+  }
+
+  /** The address is computed on demand, because most functions do not need it. */
+  #clientOf({ request }: Exchange): RequestClient {
+    const identity = this.#identity;
+    return {
+      get ip() {
+        return identity.clientIp(request);
+      },
+    };
   }
 
   #subjectOf(fields: RequestFields, ownKey: string, client: ClientFields): Subject {

@@ -3,7 +3,7 @@ import type { Client } from "../client.js";
 import { booleanOption } from "../options.js";
 import { type Admission, Gate, type MiddlewareOptions } from "./gate.js";
 
-export type { Admission, MiddlewareOptions, RequestFields } from "./gate.js";
+export type { Admission, MiddlewareOptions, RequestClient, RequestFields } from "./gate.js";
 
 /** Decides a request and waits for any delay. The `request` option receives `context`. */
 export type Admit<Context> = (

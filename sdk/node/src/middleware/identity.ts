@@ -5,12 +5,21 @@ import { isIP } from "node:net";
 import { invalid } from "../errors.js";
 import { fitKey, maxKeyBytes } from "../key.js";
 import { booleanOption, listOption, numberOption, parseBoolean } from "../options.js";
+import {
+  type AddressSource,
+  addressSourceOf,
+  type AddressSourceOptions,
+  entriesOf,
+  headerName,
+  parseHeaderAddress,
+  readAddress,
+} from "./address-source.js";
 import { isInternal, isSidecar, networkOf, parseAddress, TrustedProxies } from "./address.js";
 
-export interface IdentityOptions {
+export interface IdentityOptions extends AddressSourceOptions {
   /** The header that carries the client's key, or false to use only the IP address. The default is `X-API-Key`. */
   keyHeader?: string | false;
-  /** The IP addresses and CIDR ranges of your proxies. Use `unix` for connections over a Unix socket. */
+  /** The IP addresses and CIDR ranges of your proxies. Use `private` for all private networks, `unix` for a socket. */
   trustedProxies?: readonly string[] | string;
   /** Whether the per-IP backstop applies. The default is true. */
   addressLimit?: boolean | string;
@@ -48,6 +57,8 @@ interface ClientAddress {
   certain: boolean;
   /** A proxy did not say who its client is, or is not trusted, so all its clients may have this address. */
   shared: boolean;
+  /** The address is from the place that `clientIpHeader` or `proxyCount` names. */
+  fromSource?: boolean;
 }
 
 const proxyHeader = /^(forwarded$|via$|x-real-ip$|x-forwarded-|x-original-|x-envoy-)/;
@@ -55,7 +66,6 @@ const proxyHeader = /^(forwarded$|via$|x-real-ip$|x-forwarded-|x-original-|x-env
 // Proxies send their client's address in headers such as X-Real-IP. In other headers, an address may be a name.
 const addressHeader = /(^|-)(ip|ipv6|clientip|realip|remoteip|socketip|addr|remoteaddr|address)$/;
 
-const headerName = /^[\w!#$%&'*+.^`|~-]+$/;
 const defaultMaxHeaders = 1000;
 const defaultIpv6Prefix = 64;
 
@@ -63,6 +73,7 @@ const defaultIpv6Prefix = 64;
 export class Identity {
   readonly #keyHeader: string | false;
   readonly #proxies: TrustedProxies;
+  readonly #source: AddressSource | undefined;
   readonly #addressLimit: boolean;
   readonly #ipv6Prefix: number;
   #warned = false;
@@ -77,6 +88,21 @@ export class Identity {
     this.#proxies = new TrustedProxies(listOption("trustedProxies", options.trustedProxies));
     this.#addressLimit = booleanOption("addressLimit", options.addressLimit) ?? true;
     this.#ipv6Prefix = ipv6Prefix;
+    this.#source = addressSourceOf(options);
+    if (this.#source && this.#proxies.empty) {
+      const advice = 'also set trustedProxies, for example to "private"';
+      throw invalid(this.#source.option, `applies only to requests from a trusted proxy; ${advice}`);
+    }
+    if (this.#proxies.trustsAll) {
+      const problem = "every address is a trusted proxy, so a client can choose its own IP address";
+      process.emitWarning(`${problem}; list only your proxies in trustedProxies`, "RinglimitWarning");
+    }
+  }
+
+  /** Returns the part of the client's IP address that limits count by. */
+  clientIp(request: IncomingMessage): string | undefined {
+    const { address } = this.#addressOf(request);
+    return address && this.#networkOf(address);
   }
 
   /** Says what a request without a key lacks. */
@@ -103,7 +129,7 @@ export class Identity {
       // The proxy reports the address in this header.
       return { key: keyNetwork, ip: client.certain ? ip : this.#ipOf(keyAddress), secret: false, hasOwnAddress: true };
     }
-    if (!this.#warned && (client.shared || this.#isUntrustedProxy(request, client.address))) {
+    if (!this.#warned && !client.fromSource && (client.shared || this.#isUntrustedProxy(request, client.address))) {
       this.#warnOfSharedAddress(client.address);
     }
     if (key) {
@@ -153,8 +179,13 @@ export class Identity {
     if (this.#warned || this.#warnedOfDenial) {
       return;
     }
-    const { address, proxied } = this.#addressOf(request);
-    if (address !== undefined && isSidecar(address)) {
+    const { address, proxied, fromSource } = this.#addressOf(request);
+    if (this.#source && proxied && !fromSource) {
+      this.#warnedOfDenial = true;
+      const problem = `denied a request that has no address where ${this.#source.option} expects it`;
+      const advice = `check that option, and that every proxy passes on ${this.#source.header}`;
+      process.emitWarning(`${problem}, so clients may share one limit; ${advice}`, "RinglimitWarning");
+    } else if (address !== undefined && isSidecar(address)) {
       this.#warnedOfDenial = true;
       const problem = `clients share one limit because the sidecar at ${address} does not send X-Forwarded-For`;
       const advice = "declare the port as HTTP in your service mesh, and make your ingress send that header";
@@ -171,8 +202,13 @@ export class Identity {
     if (address === undefined) {
       return false;
     }
-    const forwards = request.headers["x-forwarded-for"] ? forwardsOther(request, address) : hasProxyHeader(request);
+    const { headers } = request;
+    const forwards = headers["x-forwarded-for"] ? forwardsOther(request, address) : this.#hasProxyHeader(request);
     return (isSidecar(address) || (forwards && isInternal(address))) && !this.#proxies.has(address);
+  }
+
+  #hasProxyHeader(request: IncomingMessage): boolean {
+    return Object.keys(request.headers).some((name) => name === this.#source?.header || proxyHeader.test(name));
   }
 
   #networkOf(address: string): string {
@@ -189,23 +225,28 @@ export class Identity {
 
   /** Returns the client's address if the key's header is meant for addresses and has an address. */
   #addressInKey(key: string): string | undefined {
-    return addressHeader.test(String(this.#keyHeader).toLowerCase()) ? parseAddress(key) : undefined;
+    const header = String(this.#keyHeader).toLowerCase();
+    const hasAddresses = header === this.#source?.header || addressHeader.test(header);
+    return hasAddresses ? parseHeaderAddress(header, key) : undefined;
   }
 
   #addressOf(request: IncomingMessage): ClientAddress {
     const peer = parseAddress(request.socket.remoteAddress ?? "");
     const proxied = this.#proxies.has(peer);
+    const reported = proxied && this.#source && readAddress(this.#source, headerValues(request, this.#source.header));
+    if (reported) {
+      return { address: reported, proxied, certain: true, shared: false, fromSource: true };
+    }
     // If the proxies are known, everybody else is a client.
     const { address, certain } = proxied
       ? this.#forwardedFor(request, peer)
       : { address: peer, certain: !this.#proxies.empty };
-    return { address, proxied, certain, shared: !certain && hasProxyHeader(request) };
+    return { address, proxied, certain, shared: !certain && this.#hasProxyHeader(request) };
   }
 
   /** Reads X-Forwarded-For from the right, because only the entries that trusted proxies have added prove anything. */
   #forwardedFor(request: IncomingMessage, peer: string | undefined): Pick<ClientAddress, "address" | "certain"> {
-    const entries = headerValues(request, "x-forwarded-for").flatMap((line) => line.split(","));
-    const hops = entries.map((entry) => entry.trim()).filter(Boolean);
+    const hops = entriesOf(headerValues(request, "x-forwarded-for"));
     let address = peer;
     for (const text of hops.toReversed()) {
       const hop = parseAddress(text);
@@ -222,7 +263,8 @@ export class Identity {
 
   #warnOfSharedAddress(proxy = "unix"): void {
     this.#warned = true;
-    const advice = `add ${proxy} to trustedProxies, and make the proxy send X-Forwarded-For`;
+    const header = this.#source?.header ?? "X-Forwarded-For";
+    const advice = `add ${proxy} to trustedProxies, and make the proxy send ${header}`;
     process.emitWarning(
       `a request came through a proxy, so its client's address is unknown; ${advice}`,
       "RinglimitWarning",
@@ -278,10 +320,6 @@ function refuseDroppedHeaders(request: IncomingMessage): void {
 function forwardsOther(request: IncomingMessage, address: string): boolean {
   const first = String(request.headers["x-forwarded-for"] ?? "").split(",", 1)[0]?.trim();
   return first ? parseAddress(first) !== address : false;
-}
-
-function hasProxyHeader(request: IncomingMessage): boolean {
-  return Object.keys(request.headers).some((name) => proxyHeader.test(name));
 }
 
 /** Returns each line of a header. `request.headers` would join the lines, or drop all but the first. */
