@@ -44,6 +44,7 @@ application = RateLimitMiddleware(
     Client(settings.RINGLIMIT["addresses"], deadline=float(settings.RINGLIMIT["deadline"])),
     identity=Identity(key=["ip"], trusted_proxies=["unix"]),
     fields=lambda environ: {"limit": PER_ADDRESS},
+    skip=lambda environ: environ.get("PATH_INFO") == "/healthz",  # health probes stay outside the limits
 )
 
 # The framework reads the settings when it is imported.

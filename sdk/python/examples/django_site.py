@@ -29,7 +29,12 @@ urlpatterns = [path("", lambda request: JsonResponse({"worker": os.getpid()}))]
 
 client = Client(os.environ["RINGLIMIT_ADDRESSES"], deadline=float(os.environ.get("RINGLIMIT_TIMEOUT", "1")))
 identity = Identity(key=["ip"], trusted_proxies=["unix"])
-limited = RateLimitMiddleware(get_wsgi_application(), client, identity=identity)
+limited = RateLimitMiddleware(
+    get_wsgi_application(),
+    client,
+    identity=identity,
+    skip=lambda environ: environ.get("PATH_INFO") == "/healthz",  # health probes stay outside the limits
+)
 
 
 def application(environ: WSGIEnvironment, start_response: StartResponse) -> Iterable[bytes]:

@@ -28,8 +28,9 @@ app = FastAPI()
 app.add_middleware(
     RateLimitMiddleware,
     client=client,
-    identity=Identity(key=["ip"], trusted_proxies=["127.0.0.1"]),  # list your own proxies
+    identity=Identity(key=["ip"], trusted_proxies=["private"]),  # your load balancer
     fields=lambda scope: {"limit": PER_ADDRESS},
+    skip=lambda scope: scope["path"] == "/healthz",  # health probes stay outside the limits
 )
 # Add CORS last, so that denials get its headers too.
 app.add_middleware(

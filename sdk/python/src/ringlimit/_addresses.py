@@ -15,15 +15,16 @@ _TRANSLATED = IPv6Network("64:ff9b::/96")
 SIDECARS = (ip_address("127.0.0.6"), ip_address("::6"))
 
 # Unlike is_private, these leave out the ranges for documentation, which examples use for clients.
-_INTERNAL: list[Network] = [
+PRIVATE_NETWORKS: list[Network] = [
     *map(IPv4Network, ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10"]),
-    IPv6Network("fc00::/7"),
+    *map(IPv4Network, ["127.0.0.0/8", "169.254.0.0/16"]),
+    *map(IPv6Network, ["fc00::/7", "fe80::/10", "::1", "::6"]),
 ]
 
 
 def is_internal(address: Address) -> bool:
     """Report whether no client on the internet can have this address."""
-    return address.is_loopback or address.is_link_local or any(address in network for network in _INTERNAL)
+    return any(address in network for network in PRIVATE_NETWORKS)
 
 
 def parse_address(text: str) -> Address | None:
@@ -38,6 +39,11 @@ def parse_bare_address(text: str) -> Address | None:
         return _normalize(ip_address(text))
     except ValueError:
         return None
+
+
+def parse_proxies(text: str) -> list[Network]:
+    """Return the networks that an entry of trusted_proxies stands for."""
+    return PRIVATE_NETWORKS if text.lower() == "private" else [parse_network(text)]
 
 
 def parse_network(text: str) -> Network:

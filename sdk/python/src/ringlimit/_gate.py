@@ -15,6 +15,7 @@ Headers = list[tuple[str, str]]
 OwnKey = str | int | UUID | None
 
 HOLD_KEY = "ringlimit.hold"
+IP_KEY = "ringlimit.ip"
 
 _MAX_TTL = 86400
 
@@ -67,6 +68,9 @@ class Gate:
         self._per_address = self._identity.uses_only_address()
         self._warned_of_socket = False
         self.hold_ttl = to_whole_seconds("hold_ttl", hold_ttl, _MAX_TTL)
+
+    def client_ip(self, request: HttpRequest) -> str | None:
+        return self._identity.client_ip(request)
 
     def read(self, request: HttpRequest, own_key: OwnKey, own_fields: Fields | None) -> Json:
         """Return the check for a request. Without a key, the check only applies the blocked and exempt lists."""

@@ -7,7 +7,8 @@ from collections.abc import Mapping, Sequence
 from ipaddress import IPv6Address
 from typing import Literal, NamedTuple
 
-from ._addresses import SIDECARS, Address, is_internal, parse_address, parse_bare_address, parse_network
+from ._address_source import parse_header_address, split_entries, to_address_source
+from ._addresses import SIDECARS, Address, is_internal, parse_address, parse_bare_address, parse_proxies
 from ._errors import InputError
 from ._options import to_bool, to_int, to_list
 from ._types import Fields, Json
@@ -28,7 +29,7 @@ _SPACES = " \t\n\v\f\r\x85\xa0\u1680\u2028\u2029\u202f\u205f\u3000" + "".join(ma
 
 _SHARED_ADDRESS = (
     "a request came through a proxy, so its client's address is unknown. Add %s to Identity's trusted_proxies, and "
-    "make the proxy send X-Forwarded-For."
+    "make the proxy send %s."
 )
 _POSSIBLE_PROXY = (
     "denied %s, which sends X-Forwarded-For. If it is your proxy, its clients share one limit until you add it to "
@@ -37,6 +38,14 @@ _POSSIBLE_PROXY = (
 _SILENT_SIDECAR = (
     "clients share one limit because the sidecar at %s does not send X-Forwarded-For. Declare the port as HTTP in your "
     "service mesh, and make your ingress send that header."
+)
+_MISSING_SOURCE = (
+    "denied a request whose address is not from where Identity's %s expects it, so clients may share one limit. Check "
+    "that every proxy passes on %s, and that your server does not replace the connection's address."
+)
+_ALL_TRUSTED = (
+    "every address is a trusted proxy, so a client can choose its own IP address. List only your proxies in Identity's "
+    "trusted_proxies."
 )
 
 _logger = logging.getLogger("ringlimit")
@@ -64,6 +73,7 @@ class _Origin(NamedTuple):
     via_trusted_proxy: bool
     certain: bool  # the address is the client's, and the client cannot change it
     via_unknown_proxy: bool  # all clients may share the address
+    from_source: bool = False  # the address is from the place that client_ip_header or proxy_count names
 
 
 class Identity:
@@ -75,6 +85,8 @@ class Identity:
         key: Sequence[str] | None = None,
         missing: Literal["deny", "allow"] = "deny",
         trusted_proxies: Sequence[str] = (),
+        client_ip_header: str | None = None,
+        proxy_count: int | str | None = None,
         address_limit: bool | str = True,
         ipv6_prefix: int | str = _DEFAULT_IPV6_PREFIX,
     ) -> None:
@@ -87,7 +99,14 @@ class Identity:
         self._fallback_sources = self._sources if key else [_parse_source("ip")]
         self._allow_missing = missing == "allow"
         self._trusts_unix = "unix" in trusted_proxies
-        self._trusted = [parse_network(text) for text in trusted_proxies if text != "unix"]
+        self._trusted = [network for text in trusted_proxies if text != "unix" for network in parse_proxies(text)]
+        self._source = to_address_source(client_ip_header, proxy_count)
+        self._address_header = self._source.header if self._source else "x-forwarded-for"
+        if self._source and not trusted_proxies:
+            advice = 'also set trusted_proxies, for example to ["private"]'
+            raise ValueError(f"{self._source.option} applies only to requests from a trusted proxy; {advice}")
+        if any(network.prefixlen == 0 for network in self._trusted):
+            _logger.warning(_ALL_TRUSTED)
         self._address_limit = to_bool("address_limit", address_limit)
         self._ipv6_prefix = to_int("ipv6_prefix", ipv6_prefix, 1, 128)
         self._warned_of_proxy = False
@@ -133,6 +152,11 @@ class Identity:
             return {**fields, **overrides, "key": preflight["key"]}
         return preflight
 
+    def client_ip(self, request: HttpRequest) -> str | None:
+        """Return the part of the client's IP address that limits count by."""
+        address = self._origin(request).address
+        return str(self._network(address)) if address else None
+
     def needs_key(self, request: HttpRequest) -> bool:
         """Report whether to deny the request if it has no key."""
         return not self._allow_missing and not is_preflight(request)
@@ -142,7 +166,7 @@ class Identity:
 
     def distrusts_socket(self, request: HttpRequest) -> bool:
         """Report whether the request has no address only because its Unix socket is not a trusted proxy."""
-        return request.peer in _UNIX_PEERS and not self._trusts_unix and "x-forwarded-for" in request.headers
+        return request.peer in _UNIX_PEERS and not self._trusts_unix and self._address_header in request.headers
 
     def note_denied_address(self, request: HttpRequest) -> None:
         """Warn if a denied address may be a proxy's.
@@ -154,7 +178,11 @@ class Identity:
             return
         origin = self._origin(request)
         forwards = "x-forwarded-for" in request.headers
-        if origin.address in SIDECARS:
+        proxied = origin.via_trusted_proxy or _is_set_by_server(request, origin)
+        if self._source and proxied and not origin.from_source:
+            self._warned_of_denial = True
+            _logger.warning(_MISSING_SOURCE, self._source.option, _canonical(self._source.header))
+        elif origin.address in SIDECARS:
             self._warned_of_denial = True
             _logger.warning(_SILENT_SIDECAR, origin.address)
         elif forwards and not origin.via_trusted_proxy and not _is_set_by_server(request, origin):
@@ -176,17 +204,17 @@ class Identity:
             origin = self._with_own_address(origin, own_ip)
         elif not self._warned_of_proxy and self._is_proxy(request, origin):
             self._warned_of_proxy = True
-            _logger.warning(_SHARED_ADDRESS, origin.address)
+            _logger.warning(_SHARED_ADDRESS, origin.address, _canonical(self._address_header))
         return origin, overrides
 
     def _is_proxy(self, request: HttpRequest, origin: _Origin) -> bool:
         """This leads only to a warning. A client must not be able to change how it is counted by posing as a proxy."""
         address = origin.address
-        if not address:
+        if not address or origin.from_source:
             return False
         if origin.via_unknown_proxy:
             return not _is_set_by_server(request, origin)
-        forwards = address in SIDECARS or (is_internal(address) and _forwards_other(request, address))
+        forwards = address in SIDECARS or (is_internal(address) and self._forwards_other(request, address))
         return forwards and not self._trusts(address) and not _is_set_by_server(request, origin)
 
     def _with_own_address(self, origin: _Origin, text: str) -> _Origin:
@@ -216,7 +244,8 @@ class Identity:
     def _describe_header_key(self, key: str, header: str, secret: bool, origin: _Origin, fields: Fields) -> str:
         """Set the fields that depend on a key from a header, and return the key in its usual spelling."""
         may_claim = self._address_limit and bool(origin.address)
-        address = parse_address(key) if _ADDRESS_HEADER.fullmatch(header) else None
+        has_addresses = _ADDRESS_HEADER.fullmatch(header) or (self._source and header == self._source.header)
+        address = parse_header_address(header, key) if has_addresses else None
         if not address:
             fields["secret"] = secret
             fields["claimed"] = may_claim and not origin.via_unknown_proxy
@@ -231,17 +260,27 @@ class Identity:
         via_trusted_socket = self._trusts_unix and request.peer in _UNIX_PEERS
         address = None if via_trusted_socket else parse_address(request.peer)
         trusted = self._trusts(address) if address else via_trusted_socket
+        if trusted and self._source and (reported := self._source.read(request.headers)):
+            return _Origin(reported, via_trusted_proxy=True, certain=True, via_unknown_proxy=False, from_source=True)
         if trusted:
             address, certain = self._follow_forwarded_for(address, request.headers.get("x-forwarded-for", ()))
         else:
             certain = self._trusts_unix or bool(self._trusted)  # if the proxies are known, any other peer is a client
-        via_unknown_proxy = not certain and any(map(_PROXY_HEADER.fullmatch, request.headers))
+        via_unknown_proxy = not certain and self._has_proxy_header(request)
         return _Origin(address, trusted, certain, via_unknown_proxy)
+
+    def _has_proxy_header(self, request: HttpRequest) -> bool:
+        return self._address_header in request.headers or any(map(_PROXY_HEADER.fullmatch, request.headers))
+
+    def _forwards_other(self, request: HttpRequest, address: Address) -> bool:
+        if entries := split_entries(request.headers.get("x-forwarded-for", ())):
+            return parse_address(entries[0]) != address
+        return self._has_proxy_header(request)
 
     def _follow_forwarded_for(self, nearest: Address | None, lines: Sequence[str]) -> tuple[Address | None, bool]:
         """Return the last address that is not a trusted proxy, and whether a proxy reported it."""
         reported = False
-        for entry in reversed(_split_entries(lines)):
+        for entry in reversed(split_entries(lines)):
             address = parse_address(entry)
             if not address:
                 return nearest, False
@@ -271,20 +310,10 @@ class Identity:
         return str(self._network(address) if self._ipv6_prefix < _DEFAULT_IPV6_PREFIX else address)
 
 
-def _split_entries(lines: Sequence[str]) -> list[str]:
-    return [entry for text in ",".join(lines).split(",") if (entry := text.strip())]
-
-
 def _is_set_by_server(request: HttpRequest, origin: _Origin) -> bool:
     """Report whether the server has taken the connection's address from X-Forwarded-For, as Uvicorn does."""
-    entries = _split_entries(request.headers.get("x-forwarded-for", ()))
+    entries = split_entries(request.headers.get("x-forwarded-for", ()))
     return not origin.via_trusted_proxy and origin.address in map(parse_address, entries)
-
-
-def _forwards_other(request: HttpRequest, address: Address) -> bool:
-    if entries := _split_entries(request.headers.get("x-forwarded-for", ())):
-        return parse_address(entries[0]) != address
-    return any(map(_PROXY_HEADER.fullmatch, request.headers))
 
 
 def _parse_source(text: str) -> _KeySource:

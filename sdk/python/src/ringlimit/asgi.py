@@ -11,7 +11,7 @@ from urllib.parse import quote
 
 from ._async_client import AsyncClient, AsyncHold
 from ._errors import InputError
-from ._gate import Gate, Headers, OwnKey, PreflightsUnsupported, Refusal, Subject, problem
+from ._gate import IP_KEY, Gate, Headers, OwnKey, PreflightsUnsupported, Refusal, Subject, problem
 from ._holds import DEFAULT_TTL
 from ._identity import HttpRequest, Identity, is_preflight
 from ._nesting import MAX_REFUND_WAIT_SECONDS, Layer, take_outer_layers
@@ -43,31 +43,36 @@ class RateLimitMiddleware:
         identity: Identity | None = None,
         key: Callable[[Scope], OwnKey | Awaitable[OwnKey]] | None = None,
         fields: Callable[[Scope], Fields | Awaitable[Fields]] | None = None,
+        skip: Callable[[Scope], bool | Awaitable[bool]] | None = None,
         hold_ttl: int | str = DEFAULT_TTL,
     ) -> None:
         """Check each HTTP request and WebSocket handshake against the cluster's rules.
 
-        The functions key and fields may be async.
+        The functions key, fields and skip may be async. The first two find the client's IP address in
+        scope["ringlimit.ip"].
 
         Args:
             identity: How to identify clients. The default is the X-API-Key header, or else the IP address.
             key: Returns the request's key. If it returns None, the client's IP address is the key.
             fields: Returns further fields of the check, such as tier, cost and attributes.
+            skip: Returns true for a request that passes without a check, such as a health probe.
             hold_ttl: The seconds after which a request's hold expires if this process dies.
         """
         if not isinstance(client, AsyncClient):
             raise TypeError("the ASGI middleware needs an AsyncClient")
         check_function("key", key)
         check_function("fields", fields)
+        check_function("skip", skip)
         self._app = app
         self._own_prefix = _own_prefix(app)
         self._client = client
         self._key = key
         self._fields = fields
+        self._skip = skip
         self._gate = Gate(identity, key is not None, hold_ttl)
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        if scope["type"] not in ("http", "websocket"):
+        if scope["type"] not in ("http", "websocket") or (self._skip and await _resolve(self._skip(scope))):
             await self._app(scope, receive, send)
             return
         try:
@@ -89,6 +94,8 @@ class RateLimitMiddleware:
             await layer.hold.settle()
 
     async def _admit(self, scope: Scope, request: HttpRequest) -> Layer[AsyncHold]:
+        if self._key or self._fields:
+            scope[IP_KEY] = self._gate.client_ip(request)
         own_key = await _resolve(self._key(scope)) if self._key else None
         own_fields = await _resolve(self._fields(scope)) if self._fields else None
         check = self._gate.read(request, own_key, own_fields)

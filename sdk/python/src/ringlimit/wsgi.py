@@ -12,7 +12,7 @@ from . import _clock
 from ._addresses import parse_address
 from ._client import Client, Hold
 from ._errors import InputError
-from ._gate import Gate, Headers, OwnKey, PreflightsUnsupported, Refusal, Subject
+from ._gate import IP_KEY, Gate, Headers, OwnKey, PreflightsUnsupported, Refusal, Subject
 from ._held_body import SelfClosingBody, settle_on_close
 from ._holds import DEFAULT_TTL
 from ._identity import HttpRequest, Identity
@@ -32,29 +32,37 @@ class RateLimitMiddleware:
         identity: Identity | None = None,
         key: Callable[[WSGIEnvironment], OwnKey] | None = None,
         fields: Callable[[WSGIEnvironment], Fields] | None = None,
+        skip: Callable[[WSGIEnvironment], bool] | None = None,
         hold_ttl: int | str = DEFAULT_TTL,
     ) -> None:
         """Check each request against the cluster's rules.
+
+        The functions key and fields find the client's IP address in environ["ringlimit.ip"].
 
         Args:
             identity: How to identify clients. The default is the X-API-Key header, or else the IP address.
             key: Returns the request's key. If it returns None, the client's IP address is the key.
             fields: Returns further fields of the check, such as tier, cost and attributes.
+            skip: Returns true for a request that passes without a check, such as a health probe.
             hold_ttl: The seconds after which a request's hold expires if this process dies.
         """
         if not isinstance(client, Client):
             raise TypeError("the WSGI middleware needs a Client")
-        if inspect.iscoroutinefunction(key) or inspect.iscoroutinefunction(fields):
-            raise TypeError("in the WSGI middleware, key and fields must not be async")
+        if any(map(inspect.iscoroutinefunction, (skip, key, fields))):
+            raise TypeError("in the WSGI middleware, skip, key and fields must not be async")
         check_function("key", key)
         check_function("fields", fields)
+        check_function("skip", skip)
         self._app = app
         self._client = client
         self._key = key
         self._fields = fields
+        self._skip = skip
         self._gate = Gate(identity, key is not None, hold_ttl)
 
     def __call__(self, environ: WSGIEnvironment, start_response: StartResponse) -> Iterable[bytes]:
+        if self._skip and self._skip(environ):
+            return self._app(environ, start_response)
         try:
             layer = self._admit(environ)
         except Refusal as refusal:
@@ -78,6 +86,8 @@ class RateLimitMiddleware:
 
     def _admit(self, environ: WSGIEnvironment) -> Layer[Hold]:
         request = _http_request(environ)
+        if self._key or self._fields:
+            environ[IP_KEY] = self._gate.client_ip(request)
         own_key = self._key(environ) if self._key else None
         own_fields = self._fields(environ) if self._fields else None
         check = self._gate.read(request, own_key, own_fields)
