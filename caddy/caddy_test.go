@@ -183,6 +183,25 @@ func TestWhoIsAsking(t *testing.T) {
 	s.expect(429, "/?user=10", "X-Forwarded-For", "192.0.2.3")
 }
 
+func TestProxySettingsOfTheDirective(t *testing.T) {
+	s := newSite(t)
+	global := s.embedded(1, "") + "\nservers {\ntrusted_proxies static 127.0.0.1/32\ntrusted_proxies_strict\n}"
+	s.mustLoad(global, "ringlimit {\ntrusted_proxies private\nclient_ip_header CloudFront-Viewer-Address\n}")
+	s.expect(200, "/", "X-Forwarded-For", "192.0.2.1", "CloudFront-Viewer-Address", "2001:db8::1:40001")
+	s.expect(429, "/", "X-Forwarded-For", "192.0.2.2", "CloudFront-Viewer-Address", "2001:db8::2:40002")
+	s.expect(200, "/", "X-Forwarded-For", "192.0.2.1", "CloudFront-Viewer-Address", "198.51.100.1:40001")
+
+	s.mustLoad(global, "ringlimit {\ntrusted_proxies private\nproxy_count 2\n}")
+	s.expect(200, "/", "X-Forwarded-For", "198.51.100.2, 192.0.2.1")
+	s.expect(200, "/", "X-Forwarded-For", "198.51.100.3, 192.0.2.1")
+	s.expect(429, "/", "X-Forwarded-For", "203.0.113.9, 198.51.100.3, 192.0.2.2")
+
+	const want = "also set trusted_proxies in the ringlimit directive"
+	if err := s.load(global, "ringlimit {\nproxy_count 2\n}"); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want %s", err, want)
+	}
+}
+
 func TestAttributes(t *testing.T) {
 	s := newSite(t)
 	global := s.embedded(1, "")

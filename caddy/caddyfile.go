@@ -57,6 +57,10 @@ func (h *Handler) UnmarshalCaddyfile(d *caddyfile.Dispenser) error {
 			return options{"ca": text(&h.TLS.CA), "cert": text(&h.TLS.Cert), "key": text(&h.TLS.Key)}.read(d)
 		},
 		"max_retry_wait": one(&h.MaxRetryWait, parseDuration),
+
+		"trusted_proxies":  list(&h.TrustedProxies),
+		"client_ip_header": text(&h.ClientIPHeader),
+		"proxy_count":      one(&h.ProxyCount, strconv.Atoi),
 	}.read(d)
 }
 

@@ -45,6 +45,11 @@ type Handler struct {
 	Missing      string            `json:"missing,omitempty"`
 	AddressLimit string            `json:"address_limit,omitempty"`
 	IPv6Prefix   int               `json:"ipv6_prefix,omitempty"`
+	// TrustedProxies, ClientIPHeader and ProxyCount mean the same as the identity settings with these names. If they are
+	// not set, the handler uses the client IP address that Caddy's server has determined.
+	TrustedProxies []string `json:"trusted_proxies,omitempty"`
+	ClientIPHeader string   `json:"client_ip_header,omitempty"`
+	ProxyCount     int      `json:"proxy_count,omitempty"`
 	// WhenGone selects what happens to a request if no node answers: "open" (the default) allows it,
 	// and "closed" denies it with status 503. If Caddy or the node is only overloaded, the request is
 	// always denied.
@@ -94,7 +99,10 @@ func (h *Handler) Provision(ctx caddy.Context) error {
 	if maxRetryWait < 0 {
 		return fmt.Errorf("max_retry_wait: is %v; want a positive duration such as 1m", maxRetryWait)
 	}
-	who := httpfront.IdentityConfig{Key: h.Key, Missing: h.Missing, AddressLimit: h.AddressLimit, IPv6Prefix: h.IPv6Prefix, Attributes: h.Attributes}
+	who := httpfront.IdentityConfig{
+		Key: h.Key, Missing: h.Missing, AddressLimit: h.AddressLimit, IPv6Prefix: h.IPv6Prefix, Attributes: h.Attributes,
+		TrustedProxies: h.TrustedProxies, ClientIPHeader: h.ClientIPHeader, ProxyCount: h.ProxyCount, SettingNames: h.settingNames(),
+	}
 	if h.User == "" {
 		who = who.WithDefaults()
 	}
@@ -116,6 +124,25 @@ func (h *Handler) Provision(ctx caddy.Context) error {
 	})
 	addErrorHeaders(ctx)
 	return nil
+}
+
+// hasProxySettings reports whether the handler finds the client's address itself, instead of asking Caddy's server.
+func (h *Handler) hasProxySettings() bool {
+	return len(h.TrustedProxies) > 0 || h.ClientIPHeader != "" || h.ProxyCount != 0
+}
+
+// settingNames returns the names of the identity settings in a Caddyfile.
+func (h *Handler) settingNames() map[string]string {
+	names := map[string]string{
+		"trusted_proxies":  "trusted_proxies in the global option servers",
+		"client_ip_header": "client_ip_header",
+		"proxy_count":      "proxy_count",
+		"address_limit":    "address_limit",
+	}
+	if h.hasProxySettings() {
+		names["trusted_proxies"] = "trusted_proxies in the ringlimit directive"
+	}
+	return names
 }
 
 func (h *Handler) checker(ctx caddy.Context) (c front.Checker, err error) {
@@ -180,7 +207,7 @@ func (h *Handler) complete(r *http.Request, q *limit.Request) error {
 	if original, ok := ctx.Value(caddyhttp.OriginalRequestCtxKey).(http.Request); ok {
 		q.Route = original.Method + " " + original.URL.EscapedPath() // rules are for what clients send, not for rewrites
 	}
-	if proxied, _ := caddyhttp.GetVar(ctx, caddyhttp.TrustedProxyVarKey).(bool); proxied {
+	if proxied, _ := caddyhttp.GetVar(ctx, caddyhttp.TrustedProxyVarKey).(bool); proxied && !h.hasProxySettings() {
 		h.warnOfLooseTrust(r)
 		text, _ := caddyhttp.GetVar(ctx, caddyhttp.ClientIPVarKey).(string)
 		if client, err := front.ParseIP("ip", text); err == nil && client.IsValid() {
