@@ -1,13 +1,13 @@
 // Package ringlimit is a distributed rate limiter that needs no shared store. Most Go services should
 // start with package limiter, which puts limits beside their routes:
 //
-//	rl, err := limiter.Open(ctx) // runs alone, or joins a cluster if RINGLIMIT_JOIN is set
+//	rl, err := limiter.Open(ctx, limiter.TrustedProxies("private")) // runs alone, or joins a cluster if RINGLIMIT_JOIN is set
 //	if err != nil {
 //		return err
 //	}
 //	defer rl.Close()
 //
-//	r.Use(rl.Limit("ip", 100, time.Minute))
+//	r.Use(rl.Limit("ip", 100, time.Minute, limiter.Skip(isProbe))) // health probes must not get 429
 //	r.With(auth, rl.Limit("sms", 2, time.Hour, limiter.By(userID))).Post("/sms", send)
 //
 // This package has the node underneath. Use it to configure a node and its rules in code:

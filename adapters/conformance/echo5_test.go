@@ -72,7 +72,7 @@ func Example_echo5() {
 	e := echo.New()
 
 	byUser := echo5limit.By(func(c *echo.Context) string { return c.Get("user").(string) })
-	e.Use(echo5limit.Limit(rl, "ip", 100, time.Minute))
+	e.Use(echo5limit.Limit(rl, "ip", 100, time.Minute, limiter.Skip(isProbe)))
 	e.POST("/sms", send, auth, echo5limit.Limit(rl, "sms", 2, time.Hour, byUser))
 
 	printStatuses("/sms", statusFrom(e))

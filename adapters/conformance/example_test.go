@@ -23,6 +23,8 @@ import (
 
 // docs/frameworks.md quotes these examples.
 
+func isProbe(r *http.Request) bool { return r.URL.Path == "/healthz" || r.URL.Path == "/readyz" }
+
 // printStatuses prints the statuses of three requests by one user, and of one request by another.
 func printStatuses(path string, status func(*http.Request) int) {
 	var statuses []int
@@ -44,13 +46,13 @@ func statusFrom(h http.Handler) func(*http.Request) int {
 }
 
 func Example_gin() {
-	rl := limiter.New(ringlimittest.New(nil))
+	rl := limiter.New(ringlimittest.New(nil), limiter.TrustedProxies("private"))
 	auth := func(c *gin.Context) { c.Set("user", c.GetHeader("X-User")) }
 	send := func(c *gin.Context) { c.String(http.StatusOK, "sent") }
 	r := gin.New()
 
 	byUser := ginlimit.By(func(c *gin.Context) string { return c.GetString("user") })
-	r.Use(ginlimit.Limit(rl, "ip", 100, time.Minute))
+	r.Use(ginlimit.Limit(rl, "ip", 100, time.Minute, limiter.Skip(isProbe)))
 	r.POST("/sms", auth, ginlimit.Limit(rl, "sms", 2, time.Hour, byUser), send)
 
 	printStatuses("/sms", statusFrom(r))
@@ -69,7 +71,7 @@ func Example_echo() {
 	e := echo.New()
 
 	byUser := echolimit.By(func(c echo.Context) string { return c.Get("user").(string) })
-	e.Use(echolimit.Limit(rl, "ip", 100, time.Minute))
+	e.Use(echolimit.Limit(rl, "ip", 100, time.Minute, limiter.Skip(isProbe)))
 	e.POST("/sms", send, auth, echolimit.Limit(rl, "sms", 2, time.Hour, byUser))
 
 	printStatuses("/sms", statusFrom(e))
@@ -86,7 +88,7 @@ func Example_fiber() {
 	app := fiber.New()
 
 	byUser := fiberlimit.By(func(c fiber.Ctx) string { return fiber.Locals[string](c, "user") })
-	app.Use(fiberlimit.Limit(rl, "ip", 100, time.Minute))
+	app.Use(fiberlimit.Limit(rl, "ip", 100, time.Minute, limiter.Skip(isProbe)))
 	app.Post("/sms", auth, fiberlimit.Limit(rl, "sms", 2, time.Hour, byUser), send)
 
 	printStatuses("/sms", func(r *http.Request) int {

@@ -27,13 +27,15 @@ func Example_chi() {
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	rl, err := limiter.Open(ctx) // runs alone, or joins a cluster if RINGLIMIT_JOIN is set
+	proxies := limiter.TrustedProxies("private") // your load balancer; without this, all its clients share one limit
+	rl, err := limiter.Open(ctx, proxies)        // runs alone, or joins a cluster if RINGLIMIT_JOIN is set
 	if err != nil {
 		log.Fatal(err)
 	}
 	defer rl.Close() // hands the counters over to the other replicas
 
-	r.Use(rl.Limit("ip", 100, time.Minute))
+	isProbe := func(r *http.Request) bool { return r.URL.Path == "/healthz" || r.URL.Path == "/readyz" }
+	r.Use(rl.Limit("ip", 100, time.Minute, limiter.Skip(isProbe)))
 	r.With(auth, rl.Limit("sms", 2, time.Hour, limiter.By(userID))).Post("/sms", send)
 
 	server := &http.Server{Addr: ":8080", Handler: r}

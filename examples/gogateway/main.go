@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"net/url"
+	"strings"
 
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front"
@@ -30,21 +31,31 @@ var limits = rules.MustNew(
 // users stands for your authentication.
 var users = map[string]string{"Bearer demo": "user-1"}
 
-func byAddress(_ *http.Request, q *limit.Request) error {
+// isProbe reports whether a request is a health probe. A probe that got 429 would take the gateway out of service.
+func isProbe(r *http.Request) bool { return r.URL.Path == "/healthz" }
+
+func byAddress(r *http.Request, q *limit.Request) error {
+	if isProbe(r) {
+		return httpfront.ErrSkip
+	}
 	q.Tier = "addresses"
 	return nil
 }
 
 func byUser(r *http.Request, q *limit.Request) error {
+	if isProbe(r) {
+		return httpfront.ErrSkip
+	}
 	q.Tier = "users"
 	q.Key = users[r.Header.Get("Authorization")] // strangers are counted by their address
 	return nil
 }
 
-func gateway(limiter front.Checker, backend http.Handler) http.Handler {
+func gateway(limiter front.Checker, identity *httpfront.Identity, backend http.Handler) http.Handler {
 	config := httpfront.Config{
-		Checker: limiter,
-		Edge:    true, // clients connect to this program
+		Checker:  limiter,
+		Identity: identity,
+		Edge:     true, // anybody but a trusted proxy is a client
 		Denied: func(w http.ResponseWriter, _ *http.Request, v *limit.Verdict) {
 			w.Header().Set("Content-Type", "application/json")
 			fmt.Fprintf(w, `{"error":"slow down","limit":%q}`, v.Rule.Name)
@@ -61,7 +72,16 @@ func gateway(limiter front.Checker, backend http.Handler) http.Handler {
 
 func main() {
 	to := flag.String("backend", "http://127.0.0.1:9000", "where admitted requests go")
+	proxies := flag.String("trusted-proxies", "", "addresses of your load balancers, with commas, or private")
 	flag.Parse()
+	isComma := func(r rune) bool { return r == ',' }
+	identity, err := httpfront.NewIdentity(httpfront.IdentityConfig{
+		TrustedProxies: strings.FieldsFunc(*proxies, isComma),
+		SettingNames:   map[string]string{"trusted_proxies": "-trusted-proxies"},
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
 	backend, err := url.Parse(*to)
 	if err != nil {
 		log.Fatal(err)
@@ -71,5 +91,5 @@ func main() {
 		log.Fatal(err)
 	}
 	defer node.Leave(context.Background())
-	log.Print(http.ListenAndServe("127.0.0.1:8080", gateway(node, httputil.NewSingleHostReverseProxy(backend))))
+	log.Print(http.ListenAndServe("127.0.0.1:8080", gateway(node, identity, httputil.NewSingleHostReverseProxy(backend))))
 }

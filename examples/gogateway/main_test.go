@@ -12,7 +12,7 @@ import (
 
 func TestGateway(t *testing.T) {
 	limiter, status := ringlimittest.New(limits), 0
-	handler := gateway(limiter, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))
+	handler := gateway(limiter, nil, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))
 	expect := func(times, code int, body string) {
 		t.Helper()
 		for range times {
@@ -33,7 +33,7 @@ func TestGateway(t *testing.T) {
 }
 
 func TestAddressesAreLimitedBeforeAuthentication(t *testing.T) {
-	handler := gateway(ringlimittest.New(limits), http.NotFoundHandler())
+	handler := gateway(ringlimittest.New(limits), nil, http.NotFoundHandler())
 	expect := func(times int, body string) {
 		t.Helper()
 		for i := range times {
@@ -47,4 +47,15 @@ func TestAddressesAreLimitedBeforeAuthentication(t *testing.T) {
 	expect(10, "not found")
 	expect(20, "per-user")
 	expect(1, "per-address")
+}
+
+func TestProbesAreNotLimited(t *testing.T) {
+	handler := gateway(ringlimittest.New(limits), nil, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	for range 50 {
+		w := httptest.NewRecorder()
+		handler.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/healthz", nil))
+		if w.Code != http.StatusOK {
+			t.Fatalf("a probe got status %d", w.Code)
+		}
+	}
 }

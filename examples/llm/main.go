@@ -47,13 +47,14 @@ func authenticate(r *http.Request, q *limit.Request) error {
 	return nil
 }
 
-func gateway(limiter front.Checker, model proxy) http.Handler {
+func gateway(limiter front.Checker, identity *httpfront.Identity, model proxy) http.Handler {
 	// This limit runs first, so that bad API keys cannot flood your authentication.
 	perAddress := limit.CallerLimit{Name: "per-address", Algorithm: limit.TokenBucket, Limit: callsPerAddress, Window: time.Minute}
 	limitAddresses := httpfront.Middleware(httpfront.Config{
-		Checker: limiter,
-		Edge:    true,       // behind a proxy, also set Identity with its trusted proxies
-		Headers: []string{}, // customers see only their own quotas
+		Checker:  limiter,
+		Identity: identity,
+		Edge:     true,       // anybody but a trusted proxy is a client
+		Headers:  []string{}, // customers see only their own quotas
 		Request: func(_ *http.Request, q *limit.Request) error {
 			q.Limit = &perAddress // replaces the rules, so that they count a call only once
 			return nil
@@ -61,6 +62,7 @@ func gateway(limiter front.Checker, model proxy) http.Handler {
 	})
 	limitCustomers := httpfront.Middleware(httpfront.Config{
 		Checker:  limiter,
+		Identity: identity,
 		Request:  authenticate,
 		RefundIf: func(status int) bool { return status >= http.StatusBadRequest },
 		// Without this, an SDK may sleep until the month ends.
@@ -70,6 +72,7 @@ func gateway(limiter front.Checker, model proxy) http.Handler {
 	for _, path := range []string{"/v1/chat/completions", "/v1/embeddings", "/v1/responses", "/v1/messages"} {
 		mux.Handle("POST "+path, limitAddresses(limitCustomers(model)))
 	}
+	mux.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) {}) // probes stay outside the limits
 	return mux
 }
 
@@ -80,7 +83,16 @@ func main() {
 	peer := flag.String("peer", "127.0.0.1:0", "where other gateways send their checks")
 	gossip := flag.String("gossip", "127.0.0.1:0", "where other gateways find this one")
 	join := flag.String("join", "", "the gossip addresses of all gateways, with commas")
+	proxies := flag.String("trusted-proxies", "", "addresses of your load balancers, with commas, or private")
 	flag.Parse()
+	isComma := func(r rune) bool { return r == ',' }
+	identity, err := httpfront.NewIdentity(httpfront.IdentityConfig{
+		TrustedProxies: strings.FieldsFunc(*proxies, isComma),
+		SettingNames:   map[string]string{"trusted_proxies": "-trusted-proxies"},
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
 	if *to == "" {
 		*to = httptest.NewServer(fakemodel.Handler()).URL
 	}
@@ -102,7 +114,7 @@ func main() {
 	defer node.Leave(context.Background()) // hands its counters to the others
 	server := &http.Server{
 		Addr:              *listen,
-		Handler:           gateway(node, proxy{model: model, apiKey: strings.TrimSpace(string(key))}),
+		Handler:           gateway(node, identity, proxy{model: model, apiKey: strings.TrimSpace(string(key))}),
 		ReadHeaderTimeout: 5 * time.Second,
 		WriteTimeout:      longestCall - time.Minute, // leaves time to read the usage if a customer stops reading
 	}

@@ -32,7 +32,7 @@ func chat(ctx context.Context, address, customer string, prompt, answer int) (*h
 func startGateway(t *testing.T, model *httptest.Server) (*httptest.Server, *ringlimittest.Limiter) {
 	to, _ := url.Parse(model.URL)
 	limiter := ringlimittest.New(limits)
-	server := httptest.NewServer(gateway(limiter, proxy{model: to, apiKey: modelKey}))
+	server := httptest.NewServer(gateway(limiter, nil, proxy{model: to, apiKey: modelKey}))
 	t.Cleanup(server.Close)
 	return server, limiter
 }
@@ -81,7 +81,7 @@ func TestGateway(t *testing.T) {
 }
 
 func TestAddressesAreLimitedBeforeAuthentication(t *testing.T) {
-	handler := gateway(ringlimittest.New(limits), proxy{})
+	handler := gateway(ringlimittest.New(limits), nil, proxy{})
 	expect := func(address, forwardedFor string, status int) {
 		t.Helper()
 		r := httptest.NewRequest("POST", "/v1/messages", nil)

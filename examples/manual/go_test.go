@@ -78,10 +78,17 @@ func Example_httpMiddleware() {
 	type completion struct{ Tokens int64 }
 	generate := func(*http.Request) completion { return completion{Tokens: 812} }
 
+	identity, err := httpfront.NewIdentity(httpfront.IdentityConfig{TrustedProxies: []string{"private"}})
+	if err != nil {
+		log.Panic(err)
+	}
 	limited := httpfront.Middleware(httpfront.Config{
-		Checker: node,
-		Edge:    true, // clients connect directly to this program
+		Checker:  node,
+		Identity: identity,
 		Request: func(r *http.Request, q *limit.Request) error { // q already has the IP address and the route
+			if r.URL.Path == "/healthz" {
+				return httpfront.ErrSkip
+			}
 			q.Key, q.Tier = userOf(r), planOf(r)
 			return nil
 		},
