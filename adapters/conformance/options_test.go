@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
@@ -51,6 +52,18 @@ func TestEachOptionHasItsEffect(t *testing.T) {
 			}
 			expect(t, name, passed, test.want)
 		}
+	})
+}
+
+func TestKeyFunctionsGetTheAddressFromTheNamedHeader(t *testing.T) {
+	byIP := limiter.ByIP(func(_ *http.Request, ip netip.Addr) string { return "calls of " + ip.String() })
+	inEachFramework(t, func(t *testing.T, f framework) {
+		rl := limiter.New(ringlimittest.New(nil), limiter.TrustedProxies("private"), limiter.ClientIPHeader("CF-Connecting-IP"))
+		url := f.serve(t, succeed, rl.Config("calls", 1, time.Hour, byIP))
+		allows := func(ip string) bool { return post(t, url+route, "CF-Connecting-IP", ip).status == http.StatusOK }
+		expect(t, "a visitor", allows("2001:db8::1"), true)
+		expect(t, "the same network", allows("2001:db8::2"), false)
+		expect(t, "a stranger", allows("198.51.100.7"), true)
 	})
 }
 

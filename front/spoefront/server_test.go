@@ -157,6 +157,22 @@ func (h *haproxy) ask(src, path string, lines ...string) map[string]string {
 	return variablesOf(h.receive(ack))
 }
 
+func TestClientIPHeader(t *testing.T) {
+	identity := httpfront.IdentityConfig{TrustedProxies: []string{"private"}, ClientIPHeader: "CF-Connecting-IP"}
+	_, address := serve(t, Config{Checker: oneAnHour(), Identity: identity})
+	h := connect(t, address)
+	for _, test := range []struct{ want, src, visitor string }{
+		{"200", "10.0.0.9", "192.0.2.1"},
+		{"200", "10.0.0.9", "192.0.2.2"},
+		{"429", "10.0.0.8", "192.0.2.1"},
+		{"429", "192.0.2.1", "192.0.2.3"},
+	} {
+		if v := h.ask(test.src, "/", "cf-connecting-ip: "+test.visitor); v["status"] != test.want {
+			t.Errorf("%+v: %v", test, v)
+		}
+	}
+}
+
 func TestVerdicts(t *testing.T) {
 	_, address := serve(t, Config{Checker: oneAnHour(), Identity: httpfront.IdentityConfig{TrustedProxies: []string{"10.0.0.9"}, Tier: "X-Tier"}})
 	h := connect(t, address)
