@@ -68,8 +68,10 @@ func (o *options) callerLimit(name string, n int64, per time.Duration) limit.Cal
 	if per == AtOnce {
 		return limit.CallerLimit{Name: name, Limit: n, Algorithm: limit.Concurrency, OnFailure: l.OnFailure}
 	}
-	l.Exact = l.Algorithm == 0
-	l.Algorithm = cmp.Or(l.Algorithm, limit.SlidingWindowCounter)
+	if l.Algorithm == 0 || l.Algorithm == limit.SlidingWindow {
+		l.Algorithm = limit.SlidingWindowCounter // a server of an earlier version accepts this form too
+		l.Exact = true
+	}
 	l.Window = per
 	if l.Algorithm == limit.LeakyBucket {
 		l.Burst = cmp.Or(l.Burst, n)
@@ -212,9 +214,9 @@ func Headers(names ...string) Option {
 	return named("Headers", func(o *options) { o.headers = chosen })
 }
 
-// Algorithm selects how requests are counted. The default is a sliding window, which is exact for limits of up to 20,
-// and a [limit.SlidingWindowCounter] for larger limits. For [Limiter.Transport], it is a [limit.LeakyBucket].
-// Changing to any other algorithm resets the limit's usage.
+// Algorithm selects how requests are counted. The default is [limit.SlidingWindow]. For [Limiter.Transport], it is
+// [limit.LeakyBucket]. A change of the algorithm resets the limit's usage, except between SlidingWindow and
+// [limit.SlidingWindowCounter].
 func Algorithm(algorithm limit.Algorithm) Option {
 	return named("Algorithm", func(o *options) { o.limit.Algorithm = algorithm })
 }

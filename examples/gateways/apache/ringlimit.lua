@@ -85,6 +85,7 @@ local function question(r)
     ["ringlimit-token"]    = token,
     ["x-api-key"]          = r.headers_in["X-API-Key"], -- RINGLIMIT: the header of identity.key
     ["x-org-id"]           = r.headers_in["X-Org-Id"], -- RINGLIMIT: the headers of identity.attributes
+    -- ["cf-connecting-ip"] = r.headers_in["CF-Connecting-IP"], -- RINGLIMIT: the header of identity.client_ip_header
     -- ringlimit.conf has removed the client's own copies of these three.
     ["x-tier"]             = r.headers_in["X-Tier"],
     ["x-account"]          = r.headers_in["X-Account"],

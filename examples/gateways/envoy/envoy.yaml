@@ -196,6 +196,7 @@ static_resources:
                         patterns:
                           - exact: x-api-key # RINGLIMIT: the header of identity.key
                           - exact: x-org-id # RINGLIMIT: the headers of identity.attributes
+                          # - exact: cf-connecting-ip # RINGLIMIT: the header of identity.client_ip_header
                           - exact: x-forwarded-for
                           # remove_forged_headers has removed the client's own copies of these three.
                           - exact: x-tier

@@ -22,6 +22,7 @@ local function question(txn)
     ["ringlimit-token"]    = { token },
     ["x-api-key"]          = list(sent["x-api-key"]), -- RINGLIMIT: the header of identity.key
     ["x-org-id"]           = list(sent["x-org-id"]), -- RINGLIMIT: the headers of identity.attributes
+    -- ["cf-connecting-ip"] = list(sent["cf-connecting-ip"]), -- RINGLIMIT: the header of identity.client_ip_header
     -- haproxy.cfg has removed the client's own copies of these three.
     ["x-tier"]             = list(sent["x-tier"]),
     ["x-account"]          = list(sent["x-account"]),

@@ -50,6 +50,7 @@ http:
         authRequestHeaders: # Traefik adds the X-Forwarded headers
           - X-API-Key # RINGLIMIT: the header of identity.key
           - X-Org-Id
+          # - CF-Connecting-IP # RINGLIMIT: the header of identity.client_ip_header
           # `clear` has removed the client's own copies of these three.
           - X-Tier
           - X-Account

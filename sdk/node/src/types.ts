@@ -4,7 +4,7 @@ import type { RinglimitError } from "./errors.js";
 export interface Limit {
   name: string;
   algorithm:
-    "token_bucket" | "leaky_bucket" | "fixed_window" | "sliding_window_log" | "sliding_window_counter" | "concurrency";
+    "token_bucket" | "leaky_bucket" | "fixed_window" | "sliding_window" | "sliding_window_log" | "sliding_window_counter" | "concurrency";
   limit: number;
   /** A duration such as `60s`. Every algorithm except `concurrency` needs a window. */
   window?: string;

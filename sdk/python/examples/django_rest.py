@@ -38,7 +38,7 @@ settings.configure(
 
 # No throttle sees a request that fails authentication. This limit counts all requests, so set it above what your
 # busiest address sends. The rate limit headers of a response describe this limit, not the user's.
-PER_ADDRESS = Limit(name="addresses", algorithm="sliding_window_counter", limit=6000, window="1m")
+PER_ADDRESS = Limit(name="addresses", algorithm="sliding_window", limit=6000, window="1m")
 application = RateLimitMiddleware(
     get_wsgi_application(),
     Client(settings.RINGLIMIT["addresses"], deadline=float(settings.RINGLIMIT["deadline"])),

@@ -18,7 +18,7 @@ from ringlimit.asgi import RateLimitMiddleware, refund_outer_limits
 
 USERS = {"token-of-alice": "alice", "token-of-bob": "bob"}
 # Valid requests count too, so set this limit above what your busiest address sends.
-PER_ADDRESS = Limit(name="addresses", algorithm="sliding_window_counter", limit=6000, window="1m")
+PER_ADDRESS = Limit(name="addresses", algorithm="sliding_window", limit=6000, window="1m")
 
 client = AsyncClient(os.environ["RINGLIMIT_ADDRESSES"], deadline=float(os.environ.get("RINGLIMIT_TIMEOUT", "1")))
 

@@ -20,6 +20,7 @@ class Limit(TypedDict, total=False):
             "token_bucket",
             "leaky_bucket",
             "fixed_window",
+            "sliding_window",
             "sliding_window_log",
             "sliding_window_counter",
             "concurrency",
