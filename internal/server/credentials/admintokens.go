@@ -26,7 +26,7 @@ func ReadToken(file string) ([]byte, error) {
 	if file == "" {
 		return nil, nil
 	}
-	data, err := textfile.ReadFile(file, maxAdminTokens)
+	data, err := textfile.ReadSecretFile(file, maxAdminTokens)
 	if err != nil {
 		return nil, err
 	}

@@ -69,7 +69,7 @@ func (c pipeCache) readFile(name string, limit int) ([]byte, error) {
 	if data, ok := c[name]; ok {
 		return data, nil
 	}
-	data, err := textfile.ReadFile(name, limit)
+	data, err := textfile.ReadSecretFile(name, limit)
 	if err != nil {
 		return nil, err
 	}

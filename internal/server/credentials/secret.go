@@ -27,6 +27,9 @@ func parseSecret(file string, data []byte, log *slog.Logger) ([]byte, error) {
 	if unseen := hiddenPart(secret); unseen != "" {
 		log.Warn("the secret file contains characters that are easy to miss; every node must have the same file, byte for byte", "file", file, "holds", unseen)
 	}
+	if why := whyGuessable(secret); why != "" {
+		log.Warn(guessableWarning, "file", file, "reason", why)
+	}
 	return secret, checkLength(file, secret)
 }
 
@@ -50,6 +53,9 @@ func SecretsFromVariables(s *settings.Settings, log *slog.Logger) (*Secrets, err
 		}
 		if unseen := hiddenPart(secret); unseen != "" {
 			log.Warn("the secret contains characters that are easy to miss; every node must have the same secret, byte for byte", "variable", variable.name, "holds", unseen)
+		}
+		if why := whyGuessable(secret); why != "" {
+			log.Warn(guessableWarning, "variable", variable.name, "reason", why)
 		}
 		secrets.current = append(secrets.current, secret)
 	}
