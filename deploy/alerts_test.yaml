@@ -185,6 +185,15 @@ tests:
       - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
         eval_time: 25m
         exp_samples: [{labels: '{alertname="RinglimitFenced"}', value: 1}]
+  - name: InstancesApart
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
+      - {series: 'ringlimit_discovery_failing{job="ringlimit",instance="a",reason="unreachable"}', values: 0x9 1x21}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitInstancesApart"}', value: 1}]
   - name: SplitWait
     interval: 1m
     input_series:

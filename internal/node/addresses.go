@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -19,7 +20,8 @@ const (
 
 // completeAddresses fills in the addresses that a node with a join list lacks, so that the nodes in that list can reach
 // it. It must run before setDefaults. A node without a secret keeps the default addresses, which are on loopback.
-func (c *Config) completeAddresses(ctx context.Context, thisMachine func() ownaddress.Machine) error {
+func (c *Config) completeAddresses(ctx context.Context) error {
+	c.setLookupDefaults()
 	lacksListener := c.Peer == "" || c.Gossip == ""
 	lacksAdvertise := c.Advertise == "" && (isWildcard(c.Peer) || isWildcard(c.Gossip))
 	if len(c.Join) == 0 || !lacksListener && !lacksAdvertise {
@@ -36,11 +38,10 @@ func (c *Config) completeAddresses(ctx context.Context, thisMachine func() ownad
 			c.confined = true
 			return nil
 		default:
-			ip, err := thisMachine().Choose(peers)
-			if err != nil {
-				return &StartError{"advertise", fmt.Errorf("%w; set it to the address at which they reach this node", err)}
+			if err := c.chooseAddress(peers); err != nil {
+				return err
 			}
-			host = ip.String()
+			host = c.chosen.String()
 		}
 	}
 	if hasSecret && !address.LoopbackHost(host) {
@@ -59,6 +60,28 @@ func (c *Config) completeAddresses(ctx context.Context, thisMachine func() ownad
 		c.HTTP = net.JoinHostPort(host, port)
 	}
 	return nil
+}
+
+// chooseAddress chooses the machine's address at which the peers most likely reach it.
+func (c *Config) chooseAddress(peers ownaddress.Peers) (err error) {
+	c.chosen, err = c.machine().Choose(peers)
+	if ambiguous, ok := errors.AsType[*ownaddress.AmbiguousError](err); ok {
+		c.chosen = ambiguous.Candidates[0]
+		c.otherAddresses = ambiguous.Candidates[1:]
+		return nil
+	}
+	if err != nil {
+		return &StartError{"advertise", fmt.Errorf("%w; set it to the address at which they reach this node", err)}
+	}
+	return nil
+}
+
+// logGuessedAddress says which address the node has taken, if several fit equally well.
+func (c *Config) logGuessedAddress() {
+	if len(c.otherAddresses) > 0 {
+		c.Logger.Info("this machine has several addresses that the other nodes may reach; set advertise to choose another",
+			"address", c.chosen, "others", c.otherAddresses)
+	}
 }
 
 // givenHost returns the host at which the configuration says that other nodes reach this node, or "".

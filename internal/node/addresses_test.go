@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 	"net/netip"
 	"strings"
 	"testing"
@@ -50,12 +49,12 @@ func TestAddressesComeFromTheRouteToThePeers(t *testing.T) {
 		{name: "every address", join: "peers",
 			given: addresses{":1", "0.0.0.0:2", "", "[::]:3"}, want: addresses{":1", "0.0.0.0:2", "10.0.0.5", "10.0.0.5:3"}},
 	} {
-		c := Config{Join: strings.Fields(test.join), Lookup: lookupPeers}
+		c := Config{Join: strings.Fields(test.join), Lookup: lookupPeers, machine: twoNetworks}
 		c.Peer, c.Gossip, c.Advertise, c.HTTP = test.given.peer, test.given.gossip, test.given.advertise, test.given.http
 		if !test.noSecret {
 			c.Secrets = [][]byte{[]byte("a secret of the cluster")}
 		}
-		err := c.completeAddresses(t.Context(), twoNetworks)
+		err := c.completeAddresses(t.Context())
 		c.setDefaults()
 		got := addresses{c.Peer, c.Gossip, c.Advertise, c.HTTP}
 		if err != nil || got != test.want {
@@ -64,14 +63,5 @@ func TestAddressesComeFromTheRouteToThePeers(t *testing.T) {
 		if want := test.noSecret && test.given.advertise == ""; c.confined != want {
 			t.Errorf("%s: confined is %v, want %v", test.name, c.confined, want)
 		}
-	}
-}
-
-func TestAnAmbiguousAddressIsAnError(t *testing.T) {
-	c := Config{Join: []string{"absent"}, Lookup: lookupPeers, Secrets: [][]byte{[]byte("a secret of the cluster")}}
-	err := c.completeAddresses(t.Context(), twoNetworks)
-	failure, ok := errors.AsType[*StartError](err)
-	if !ok || failure.Field != "advertise" || !strings.Contains(err.Error(), "[192.168.0.5 10.0.0.5]") {
-		t.Errorf("got %v, want an error about advertise that lists both addresses", err)
 	}
 }

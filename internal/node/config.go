@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"net"
+	"net/netip"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -15,6 +16,8 @@ import (
 	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/node/budget"
 	"github.com/ringlimit/ringlimit/internal/transport/dial"
+	"github.com/ringlimit/ringlimit/internal/transport/joinname"
+	"github.com/ringlimit/ringlimit/internal/transport/ownaddress"
 	"github.com/ringlimit/ringlimit/internal/transport/trust"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/gossip"
@@ -85,6 +88,12 @@ type Config struct {
 	derivedMemory uint16 // Memory in MiB if it is the default, or else 0
 	// confined says that the node listens only on loopback for lack of a secret, although Join leads elsewhere.
 	confined bool
+
+	machine        func() ownaddress.Machine
+	chosen         netip.Addr   // the address that the node has chosen for itself, if no setting names one
+	otherAddresses []netip.Addr // those that fit as well as the chosen address
+	// lookupSRV returns an answer for the join name that does not come from the same cache as that of Lookup.
+	lookupSRV func(ctx context.Context, name string) []string
 }
 
 const defaultCluster = "ringlimit"
@@ -98,7 +107,22 @@ const (
 	NoSplitWait      time.Duration = -1
 )
 
+// setLookupDefaults sets the defaults that completeAddresses needs.
+func (c *Config) setLookupDefaults() {
+	if c.machine == nil {
+		c.machine = ownaddress.ThisMachine
+	}
+	if c.Lookup == nil {
+		c.Lookup = joinname.System().Lookup
+		c.lookupSRV = joinname.System().LookupSRV
+	}
+	if c.lookupSRV == nil {
+		c.lookupSRV = func(context.Context, string) []string { return nil }
+	}
+}
+
 func (c *Config) setDefaults() {
+	c.setLookupDefaults()
 	if c.NoPorts {
 		c.Join, c.Expect, c.Forwarder = nil, 0, false
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/node/discovery"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 	"github.com/ringlimit/ringlimit/status"
 )
@@ -79,20 +80,39 @@ func mayServeAlone(search *gossip.Search, self string, waited time.Duration) boo
 	return waited >= needed
 }
 
-// warnIfDNSMayBeStale warns when a node starts alone, unless DNS lists it as the only node.
-func (j *joiner) warnIfDNSMayBeStale() {
+// logIfDNSMayBeStale reports that a node starts alone, unless DNS lists it as the only node. That becomes a warning only if it lasts.
+func (j *joiner) logIfDNSMayBeStale() {
 	if why := causes(j.gossip().Search().Errors); why != "" {
-		j.logger.Warn("this node is counting alone until DNS lists other nodes; that is normal for the first replica of a service",
+		j.logger.Info("this node is counting alone until DNS lists other nodes; that is normal for the first instance of a service",
 			"reason", "no member was found"+why)
 	}
 }
 
-// warnOfDiscardedCounters warns if the last node of an elastic cluster stops. If other replicas are running, it has
-// not found them.
-func (n *Node) warnOfDiscardedCounters() {
-	stats := n.table.Stats()
-	if n.cfg.elastic() && stats.Holding > 0 && stats.Counters > 0 && len(n.others()) == 0 {
-		n.cfg.Logger.Warn("this node knows no other node that could take its counters, so their usage is lost", "counters", stats.Counters)
+// sight returns what the node knows about the instances that DNS lists.
+func (n *Node) sight() *discovery.Sight {
+	g := n.gossip.Load()
+	sight := &discovery.Sight{Name: n.cfg.joinName(), Search: g.Search()}
+	sight.Self, _ = netip.ParseAddrPort(g.Addr()) // a node of an elastic cluster has ports
+	for _, m := range n.others() {
+		sight.Members = append(sight.Members, m.Gossip)
+	}
+	return sight
+}
+
+func (n *Node) observeDiscovery(now time.Time) discovery.Problem {
+	return n.discovery.Observe(now, n.sight())
+}
+
+// warnIfApart warns once a minute while a node of an elastic cluster fails to find the other instances.
+func (j *joiner) warnIfApart(now time.Time) {
+	problem := j.host.observeDiscovery(now)
+	switch {
+	case problem.Text == "" && !j.warnedAt.IsZero():
+		j.warnedAt = time.Time{}
+		j.logger.Info("DNS no longer shows instances that are apart from this node")
+	case problem.Text != "" && now.Sub(j.warnedAt) >= silenceTime:
+		j.warnedAt = now
+		j.logger.Warn("this node does not share its limits with all instances, so each may allow the whole limit", "reason", problem.Text)
 	}
 }
 

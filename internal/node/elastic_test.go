@@ -117,7 +117,7 @@ func TestTheOnlyReplicaAllowsTheWholeLimit(t *testing.T) {
 	}
 }
 
-func TestALoneReplicaWarnsOfStaleDNSAndLostUsage(t *testing.T) {
+func TestALoneReplicaLogsStaleDNSAndLostUsage(t *testing.T) {
 	t.Parallel()
 	for listed, warnings := range []int{0, 1} { // DNS lists this pod, or only a pod that has gone
 		bubble.Test(t, func(t *testing.T) {

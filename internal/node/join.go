@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/node/discovery"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 	"github.com/ringlimit/ringlimit/membership/gossip"
@@ -52,6 +53,7 @@ type joinHost interface {
 	fetchRules(ctx context.Context) error
 	learnBirth()
 	progressChanged()
+	observeDiscovery(now time.Time) discovery.Problem
 }
 
 // A joiner takes a node from its start to serving, and again whenever the node has to withdraw. That may
@@ -90,6 +92,7 @@ type joiner struct {
 	searched       bool      // all addresses had been tried at the last decision
 	onlySelfSince  time.Time // since when the addresses have led only to this node, or zero
 	aloneSince     time.Time // when the node last saw another member, or warned that it sees none
+	warnedAt       time.Time // when warnIfApart last warned of the present problem, or zero
 }
 
 // newJoiner returns the joiner of a node whose pool and driver exist.
@@ -194,7 +197,7 @@ func (j *joiner) join(ctx context.Context) error {
 		if decision.Serve {
 			j.logger.Info("this node can start serving", "because", decision.Reason)
 			if j.elastic && len(others) == 0 {
-				j.warnIfDNSMayBeStale()
+				j.logIfDNSMayBeStale()
 			}
 			return j.serve(ctx, others)
 		}
@@ -289,7 +292,11 @@ func (j *joiner) watch(ctx context.Context) {
 	failures := 0
 	for j.awaitNextCheck(ctx, failures) {
 		j.host.learnBirth()
-		j.warnIfAlone(time.Now())
+		if j.elastic {
+			j.warnIfApart(time.Now())
+		} else {
+			j.warnIfAlone(time.Now())
+		}
 		if j.host.outnumbered() {
 			j.logger.Warn("found another cluster with the same name and secret, a different counter placement and at least as many nodes; this node is leaving its cluster to join that cluster")
 			j.driver.Withdraw()

@@ -19,14 +19,15 @@ const (
 	looking   state = iota // for members
 	gathering              // others are here, but it may not serve beside them yet
 	sharing                // nobody else can be expected to answer soon
-	refused                // by the only nodes that answer, or by a cluster that serves
+	refused                // by the only nodes that answer
+	keptOut                // by a cluster that may serve; see joiner.keptOut
 	unreached              // by the members that it has found
 	acquiring              // it may serve, and takes over the counters that it owns
 	serving
 )
 
 func (s state) String() string {
-	return [...]string{"looking", "gathering", "sharing", "refused", "unreached", "acquiring", "serving"}[s]
+	return [...]string{"looking", "gathering", "sharing", "refused", "refused", "unreached", "acquiring", "serving"}[s]
 }
 
 // progress is a state and its details.

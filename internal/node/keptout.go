@@ -15,6 +15,19 @@ import (
 // howToOverride ends the reason of a node that is kept out of a cluster.
 const howToOverride = "; this node waits until it can join or those nodes are gone; to start without their counters, run ringlimit begin or call Node.Begin"
 
+// howToChangeSecret follows the refusal of a node that has another secret.
+const howToChangeSecret = "; to change the secret, give this node the old secret too, in RINGLIMIT_OLD_SECRET or as a second secret_file"
+
+// ErrKeptOut is found in the error of Ready and Serving while a cluster that may be serving refuses the node.
+var ErrKeptOut = errors.New("kept out of the cluster")
+
+// keptOutError is ErrKeptOut with the reason as its text.
+type keptOutError string
+
+func (e keptOutError) Error() string { return string(e) }
+
+func (keptOutError) Is(target error) bool { return target == ErrKeptOut }
+
 // keptOut returns why this node must not begin a cluster: its join addresses lead to a cluster that it
 // cannot join. A second cluster would give out every limit again, and once it was ready, a rollout would
 // stop the nodes that have the counters. The result is empty if nothing keeps the node from beginning.
@@ -27,15 +40,25 @@ func (j *joiner) keptOut(ctx context.Context, search *gossip.Search, s *bootstra
 	}
 	serving, refusing := j.probeListed(ctx, search)
 	if len(serving) > 0 {
-		return "a cluster is serving, but this node cannot join it" + causes(serving) + howToOverride
+		return "a cluster is serving, but this node cannot join it" + causes(serving) + advice(serving)
 	}
 	// A node that refuses may be waiting itself. Where a cluster needs several nodes to begin, one node with a
-	// wrong secret must not stop all the others.
-	outnumbered := s.Expect > 1 && len(refusing) <= len(s.Others)
+	// wrong secret must not stop all the others. In an elastic cluster, the new pods of a rollout may be the majority.
+	outnumbered := !j.elastic && s.Expect > 1 && len(refusing) <= len(s.Others)
 	if len(refusing) == 0 || outnumbered {
 		return ""
 	}
-	return "refused" + causes(refusing) + howToOverride
+	return "refused" + causes(refusing) + advice(refusing)
+}
+
+// advice tells an operator what to do about the errors of the addresses that keep this node out.
+func advice(errs map[string]error) string {
+	for _, err := range errs {
+		if errors.Is(err, gossip.ErrOtherSecret) {
+			return howToChangeSecret + howToOverride
+		}
+	}
+	return howToOverride
 }
 
 // probeListed returns the errors of the join addresses at which a node is known to serve, and of those at

@@ -78,6 +78,9 @@ func (n *Node) Leave(ctx context.Context) error {
 // shutDown does the work of Leave.
 func (n *Node) shutDown(ctx context.Context) error {
 	drainErr := n.drainForGood(ctx)
+	if drainErr == nil {
+		drainErr = n.drainToSuccessor(ctx)
+	}
 	n.warnOfDiscardedCounters()
 	served := n.joiner.progress.Load().state == serving
 	handedOver := drainErr == nil && served && n.table.Stats().Holding == 0 && n.driver.HasOwner() && n.driver.Stats().Acquiring == 0

@@ -19,6 +19,8 @@ func (n *Node) followMembers(ctx context.Context) {
 			}
 		case <-n.ignored:
 			n.giveUpName(ctx)
+		case ip := <-n.readdress:
+			n.moveToAddress(ctx, ip)
 		case <-n.secrets.reconsider:
 			n.adopt(*n.view.Load())
 		case <-ctx.Done():

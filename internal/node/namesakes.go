@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 )
@@ -27,6 +28,9 @@ func (n *Node) Warnings() []string {
 	}
 	if warning := n.warningOfNames(); warning != "" {
 		warnings = append(warnings, warning)
+	}
+	if problem := n.discovery.Problem(); problem.Text != "" {
+		warnings = append(warnings, watch.DiscoveryWarning+problem.Text)
 	}
 	if n.shares() {
 		warnings = append(warnings, n.Serving().Error())
@@ -60,6 +64,13 @@ func (n *Node) giveUpName(ctx context.Context) {
 // name. Gossip knows a process by its name, so this starts another gossip at the same
 // address, which joins by the known members.
 func (n *Node) gossipAnew(ctx context.Context, v membership.View) {
+	if g := n.replaceGossip(ctx, v); g != nil {
+		n.rejoin(ctx, g)
+	}
+}
+
+// replaceGossip closes the node's gossip, and starts another one that can join by the members of v. It returns nil if ctx ends first.
+func (n *Node) replaceGossip(ctx context.Context, v membership.View) *gossip.Gossip {
 	before := n.gossip.Load()
 	leaving, cancel := context.WithTimeout(ctx, leaveTime)
 	defer cancel()
@@ -74,7 +85,7 @@ func (n *Node) gossipAnew(ctx context.Context, v membership.View) {
 		select {
 		case <-time.After(time.Second):
 		case <-ctx.Done():
-			return
+			return nil
 		}
 	}
 	n.gossip.Store(g)
@@ -82,7 +93,7 @@ func (n *Node) gossipAnew(ctx context.Context, v membership.View) {
 	_ = g.Announce(self.State, self.Seq)
 	rules, list, secrets, seed := n.RulesSummary(), n.list.Load().Count, n.secrets.ids(), uint64(n.place.Seed())
 	_ = g.Update(func(m *membership.Member) { m.Rules, m.List, m.Secrets, m.Seed = rules, list, secrets, seed })
-	n.rejoin(ctx, g)
+	return g
 }
 
 // rejoin adopts the first view that has other members. An earlier one would tell the driver

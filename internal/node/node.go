@@ -6,6 +6,7 @@ package node
 import (
 	"net"
 	"net/http"
+	"net/netip"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -24,6 +25,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/history"
 	"github.com/ringlimit/ringlimit/internal/listing"
 	"github.com/ringlimit/ringlimit/internal/node/budget"
+	"github.com/ringlimit/ringlimit/internal/node/discovery"
 	"github.com/ringlimit/ringlimit/internal/node/holds"
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
 	"github.com/ringlimit/ringlimit/internal/node/rulebook"
@@ -72,7 +74,7 @@ type Node struct {
 	pool       *peerrpc.Pool
 	recovery   recovery.Budget // for all that the node repeats
 	server     *peerrpc.Server
-	peer       net.Listener // nil with Config.NoPorts
+	peer       net.Listener // the first peer port; nil with Config.NoPorts
 	regions    *region.Regions
 	regionPort net.Listener                  // nil: other regions connect to other nodes
 	gossip     atomic.Pointer[gossip.Gossip] // another one after a change of names
@@ -107,6 +109,11 @@ type Node struct {
 	learning    sync.Mutex // held to change the naming key
 	toldOfNames string     // see logNames
 
+	own       atomic.Pointer[ownAddresses]
+	readdress chan netip.Addr // has the address that the node should move to
+	discovery discovery.Watch
+	doubtsDNS atomic.Bool // see lookup
+
 	joiner        *joiner
 	beginRules    sync.Once     // see fetchRules
 	sharing       sync.Mutex    // held to tell the router of sharers
@@ -128,19 +135,18 @@ func (n *Node) id() membership.NodeID { return n.me().ID }
 
 // me is which member this process is.
 func (n *Node) me() membership.Member {
-	if n.superseded.Load() {
-		return n.self.Rename()
+	self := n.self
+	if own := n.own.Load(); own.listener != nil {
+		self.Peer, self.HTTP = own.peer, own.http
 	}
-	return n.self
+	if n.superseded.Load() {
+		return self.Rename()
+	}
+	return self
 }
 
 // PeerAddr is where other nodes send their checks. It is empty if the node has no ports.
-func (n *Node) PeerAddr() string {
-	if n.peer == nil {
-		return ""
-	}
-	return n.cfg.advertised(n.peer.Addr())
-}
+func (n *Node) PeerAddr() string { return n.own.Load().peer }
 
 // GossipAddr is what another node gives as Join. It is empty if the node has no ports.
 func (n *Node) GossipAddr() string { return n.gossip.Load().Addr() }

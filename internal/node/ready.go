@@ -62,6 +62,8 @@ func (n *Node) Serving() error {
 		return errors.New("draining")
 	case is.state == serving:
 		return n.faults.serving()
+	case is.state == keptOut:
+		return keptOutError(is.reason)
 	case is.state == sharing:
 		return fmt.Errorf("sharing: 1/%d of each limit until members are found: %s", n.sharers(), is.reason)
 	default:

@@ -267,12 +267,20 @@ func ReadJoin(join []string) ([]string, error) {
 	return members, err
 }
 
+// longestLabel is the length of the longest DNS name without a dot.
+const longestLabel = 63
+
+var errSecretAsName = errors.New("is too long for a host name; the value is not shown because it may be the secret")
+
 // parseJoin parses the entries. Templates and variables may leave an entry empty, or with
 // several addresses, separated by commas or spaces.
 func parseJoin(join []string) ([]joinAddress, error) {
 	var addresses []joinAddress
 	for _, entry := range join {
 		for _, text := range strings.FieldsFunc(entry, func(c rune) bool { return c == ',' || c <= ' ' }) {
+			if len(text) > longestLabel && !strings.ContainsAny(text, ".:") {
+				return nil, errSecretAsName
+			}
 			s, err := parseJoinAddress(text)
 			if err != nil {
 				return nil, fmt.Errorf("%q: %w", entry, err)

@@ -31,6 +31,9 @@ var ErrNoHost error = errNoHost
 // ErrNoGossip is the reason in Search.Errors at an address where another kind of service answers.
 var ErrNoGossip error = errNoGossip
 
+// ErrOtherSecret is the reason in Search.Errors at the address of a node that has none of this node's secrets.
+var ErrOtherSecret error = errOtherSecret
+
 var (
 	errNoHost       = &reason{text: "no such host", nobody: true}
 	errNoServer     = &reason{text: "the name server does not answer"}
@@ -60,6 +63,11 @@ var (
 func isNobody(err error) bool {
 	r, ok := errors.AsType[*reason](err)
 	return ok && r.nobody
+}
+
+// MayBeStarting reports whether an error in Search.Errors is normal for a pod whose program has not started yet.
+func MayBeStarting(err error) bool {
+	return isNobody(err) || errors.Is(err, errHungUp) || errors.Is(err, ErrUntried)
 }
 
 // IsRefusal reports whether an error in Search.Errors comes from a node that cannot be in one cluster with

@@ -21,6 +21,7 @@ type Node struct {
 	Network   func() status.Network
 	Members   func() []membership.Member
 	Namesakes func() []membership.Member // other processes that run under this node's name
+	Discovery func() string              // the kind of problem that keeps the node from finding the other instances, or ""
 	Rules     func() membership.RulesSummary
 	// RulesFile gives broken, waiting or applied, or nothing without configured rules; and the
 	// names of the nodes that they wait for.
@@ -45,6 +46,8 @@ func (n *Node) collectors() []prometheus.Collector {
 	}
 	return []prometheus.Collector{
 		newNamesakes(n.Namesakes),
+		newDiscoveryGauge(n.Discovery, "unlisted"),
+		newDiscoveryGauge(n.Discovery, "unreachable"),
 		rulesFile{n.RulesFile},
 		secrets{n.Members},
 		zones{n.Members},
@@ -126,6 +129,20 @@ func oneIf(b bool) float64 {
 type namesakes struct {
 	read func() []membership.Member
 	desc *prometheus.Desc
+}
+
+func newDiscoveryGauge(problem func() string, reason string) prometheus.Collector {
+	options := prometheus.GaugeOpts{
+		Name:        "ringlimit_discovery_failing",
+		Help:        "1 while a node of an elastic cluster fails to find the other instances: DNS does not list it (unlisted), or lists instances that it cannot reach (unreachable).",
+		ConstLabels: prometheus.Labels{"reason": reason},
+	}
+	return prometheus.NewGaugeFunc(options, func() float64 {
+		if problem() == reason {
+			return 1
+		}
+		return 0
+	})
 }
 
 func newNamesakes(read func() []membership.Member) namesakes {

@@ -86,7 +86,13 @@ func Resolve(ctx context.Context, join []string, lookup func(ctx context.Context
 		lookups.Go(func() { answers[i], _ = lookup(ctx, entry) })
 	}
 	lookups.Wait()
-	for _, text := range slices.Concat(answers...) {
+	peers.Resolved = Resolved(slices.Concat(answers...)).Resolved
+	return peers
+}
+
+// Resolved returns the peers in an answer of DNS.
+func Resolved(answer []string) (peers Peers) {
+	for _, text := range answer {
 		if ip, ok := address.Parse(text); ok && ip != ownHostName {
 			peers.Resolved = append(peers.Resolved, ip)
 		}
@@ -130,6 +136,18 @@ func (m Machine) Choose(peers Peers) (netip.Addr, error) {
 	}
 	if len(candidates) > 1 {
 		return netip.Addr{}, &AmbiguousError{candidates}
+	}
+	return best, nil
+}
+
+// Keep is like Choose for a node that has an address already. That address stays, unless the peers speak for another.
+func (m Machine) Keep(current netip.Addr, peers Peers) (netip.Addr, error) {
+	best, err := m.Choose(peers)
+	if ambiguous, ok := errors.AsType[*AmbiguousError](err); ok {
+		best, err = ambiguous.Candidates[0], nil
+	}
+	if scores := m.scores(peers); err != nil || scores[best] <= scores[current] {
+		return current, err
 	}
 	return best, nil
 }

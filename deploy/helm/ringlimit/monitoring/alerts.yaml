@@ -34,6 +34,13 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has a network partition, and each side may allow the full limit"
           runbook: "Compare the output of ringlimit members on several nodes. All nodes need the same secret and access to each other's ports 7702 (TCP) and 7703 (TCP and UDP)."
+      - alert: RinglimitInstancesApart
+        expr: ringlimit_discovery_failing == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not find the other instances ({{ $labels.reason }}), so each may allow the full limit"
+          runbook: "Read the instance's log, which names the likely cause. Check the name in RINGLIMIT_JOIN, that its Service is headless, and that ports 7702 (TCP) and 7703 (TCP and UDP) are open between the instances."
       - alert: RinglimitNoOwner
         expr: sum by (job) (rate(ringlimit_checks_total{source="fallback"}[2m])) / sum by (job) (rate(ringlimit_checks_total[2m])) > 0.01
         for: 3m
