@@ -5,8 +5,6 @@ import (
 	"errors"
 	"net/http"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/adminfront"
@@ -33,7 +31,7 @@ func (l *Limiter) Admin() http.Handler {
 		})
 	}
 	s := e.inputs.Settings
-	metrics := prometheus.Gatherers{e.metrics, prometheus.DefaultGatherer}
+	metrics := withDefaultRegistry(e.metrics)
 	cfg := adminfront.Config{Metrics: metricsHandler(metrics), IgnorePathCase: s.IgnorePathCase}
 	if s.AdminTokenFile != "" {
 		cfg.NamedTokens = e.inputs.Credentials.AdminTokens

@@ -118,8 +118,8 @@ func (l *Limiter) Node() *ringlimit.Node {
 // Close hands the counters over to the other replicas, or writes them to RINGLIMIT_DATA_DIR, and
 // stops the node. Shut your server down first, because later requests fail. Close takes at most
 // RINGLIMIT_DRAIN_TIMEOUT, by default 15 seconds, and returns an error if the node has not stopped by
-// then. With a shorter timeout, it may take up to 3 seconds more to write the counters to disk. Close
-// does nothing if the Limiter comes from [New].
+// then. With a shorter timeout, it may take up to 3 seconds more to write the counters to disk. The last
+// instance of a service may take 25 seconds by default, if DNS has not listed it yet. Close does nothing if the Limiter comes from [New].
 func (l *Limiter) Close() error {
 	if l.embedded == nil {
 		return nil

@@ -1,11 +1,41 @@
 package limiter
 
 import (
+	"errors"
 	"net/http"
+	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
+	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
 )
+
+// Metrics returns the node's metrics, so that a service can show them on its own /metrics:
+//
+//	prometheus.MustRegister(rl.Metrics())
+//
+// If the Limiter comes from [New], the collector has no metrics.
+func (l *Limiter) Metrics() prometheus.Collector {
+	if l.embedded == nil {
+		return prometheus.NewRegistry()
+	}
+	return l.embedded.metrics
+}
+
+// withDefaultRegistry adds the metrics of Prometheus's default registry, which may have the node's metrics too.
+func withDefaultRegistry(node prometheus.Gatherer) prometheus.GathererFunc {
+	return func() ([]*dto.MetricFamily, error) {
+		families, nodeErr := node.Gather()
+		others, othersErr := prometheus.DefaultGatherer.Gather()
+		for _, other := range others {
+			isSame := func(family *dto.MetricFamily) bool { return family.GetName() == other.GetName() }
+			if !slices.ContainsFunc(families, isSame) {
+				families = append(families, other)
+			}
+		}
+		return families, errors.Join(nodeErr, othersErr)
+	}
+}
 
 // metricsHandler serves the metrics in the format that the scraper asks for. Importing package promhttp instead would
 // add 300 kB to every program, even if the program never calls [Limiter.Admin].

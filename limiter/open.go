@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -18,6 +20,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/files/watch"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
+	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -71,6 +74,7 @@ type embeddedNode struct {
 	identity *httpfront.Identity
 	metrics  *prometheus.Registry
 	editor   *admin.Editor
+	wasReady atomic.Bool // see Limiter.Readiness
 
 	stopWatching context.CancelFunc
 	watching     sync.WaitGroup
@@ -127,7 +131,7 @@ func (f applyFunc) Apply(set *rules.Set, by string, everything bool) error {
 
 func (e *embeddedNode) close() error {
 	s := e.inputs.Settings
-	err := stopWithin(s.DrainTimeout, func(ctx context.Context) error {
+	err := stopWithin(e.closeTimeout(), func(ctx context.Context) error {
 		e.stopWatching()
 		e.watching.Wait()
 		return e.node.Leave(ctx)
@@ -136,6 +140,20 @@ func (e *embeddedNode) close() error {
 		return s.Locate("drain-timeout", err)
 	}
 	return err
+}
+
+// lastInstanceTimeout is the default timeout for closing the last instance, which may have to wait until DNS lists its
+// successors. It is a little less than the 30 seconds that Kubernetes and ECS allow a container for stopping.
+const lastInstanceTimeout = 25 * time.Second
+
+// closeTimeout returns how long Close may take.
+func (e *embeddedNode) closeTimeout() time.Duration {
+	s := e.inputs.Settings
+	isOtherOwner := func(m membership.Member) bool { return m.Owns() && string(m.ID) != e.node.Name() }
+	if s.IsGiven("drain-timeout") || s.DataDir != "" || slices.ContainsFunc(e.node.Members(), isOtherOwner) {
+		return s.DrainTimeout
+	}
+	return lastInstanceTimeout
 }
 
 // finalWriteTime is how long a node whose handoff has failed may take to write its counters to disk.
