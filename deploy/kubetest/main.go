@@ -64,7 +64,7 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	stories, err := choose(append(chartStories(*released), envoyStories(ca)...), flag.Args())
+	stories, err := choose(slices.Concat(chartStories(*released), envoyStories(ca), serviceStories()), flag.Args())
 	if err != nil {
 		log.Print(err)
 		os.Exit(2)
