@@ -2730,7 +2730,7 @@ components:
           description: How requests are counted.
           type: string
           enum: [token_bucket, leaky_bucket, fixed_window, sliding_window, sliding_window_log, sliding_window_counter, concurrency]
-        limit: {description: The units allowed per window., type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
+        limit: {description: The units allowed per window. A number above 9007199254740991 counts as that number., type: integer, format: int64, minimum: 0}
         window: {description: 'A duration such as `500ms`, or `day` or `month`.', type: string, nullable: true}
         window_s: {description: The window in seconds., type: integer, format: int64, minimum: 1, nullable: true}
         timezone: {description: The IANA time zone of a day or month., type: string, nullable: true}

@@ -8,7 +8,9 @@ import (
 
 // Number takes the limit's number from the request, such as the allowance of the customer's plan. If the function
 // returns false, the limit's own number applies. Each client may have a different number, and keeps its usage when the
-// number changes. The number 0 denies the request, and a negative number is an error.
+// number changes. The number 0 denies the request, and a negative number is an error. No number is too large, so
+// math.MaxInt64 can stand for "unlimited". Above 1,000,000, the default algorithm takes the place of a [limit.SlidingWindowLog].
+// With [AtOnce], a number above [limit.MaxConcurrency] counts as that number.
 //
 //	rl.Limit("api", 100, time.Hour, limiter.By(customerID), limiter.Number(func(r *http.Request) (int64, bool) {
 //		n, ok := allowances[customerID(r)]
@@ -29,7 +31,6 @@ func (o *options) setNumber(r *http.Request, q *limit.Request) {
 	if !ok {
 		return
 	}
-	n = min(n, limit.MaxLimit) // programs write math.MaxInt64 for "unlimited"
 	own := *q.Limit
 	own.Limit = n
 	if own.Algorithm == limit.LeakyBucket && o.limit.Burst == 0 {

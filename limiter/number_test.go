@@ -64,10 +64,25 @@ func TestNumberIsTheDefaultLengthOfAQueue(t *testing.T) {
 	}
 }
 
-func TestAHugeNumberAllowsRequests(t *testing.T) {
-	unlimited := Number(func(*http.Request) (int64, bool) { return math.MaxInt64, true })
-	for _, algorithm := range []limit.Algorithm{0, limit.FixedWindow, limit.TokenBucket} {
-		h := New(ringlimittest.New(nil)).Limit("api", 0, time.Hour, unlimited, Algorithm(algorithm))(ok())
-		expect(t, fmt.Sprint(algorithm), send(h, "/").Code, http.StatusOK)
-	}
+func TestNoNumberIsTooLarge(t *testing.T) {
+	algorithms := []limit.Algorithm{0, limit.TokenBucket, limit.LeakyBucket, limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter}
+	onEachChecker(t, nil, func(t *testing.T, rl *Limiter, _ func(time.Duration)) {
+		for _, algorithm := range algorithms {
+			for _, n := range []int64{limit.MaxLogLimit + 1, limit.MaxLimit, math.MaxInt64} {
+				name := fmt.Sprint(algorithm, n)
+				opt := Algorithm(algorithm)
+				w := send(rl.Limit(name, 0, time.Hour, Number(numberInQuery), opt)(ok()), fmt.Sprint("/?n=", n))
+				expect(t, name+": Number", w.Code, http.StatusOK)
+				v, err := rl.Allow(t.Context(), name, n, time.Hour, "ann", opt)
+				if err != nil || !v.Allowed || v.Limit < min(n, limit.MaxLimit) {
+					t.Errorf("%s: Allow returns %+v, %v", name, v, err)
+				}
+				_, err = rl.Peek(t.Context(), name, n, time.Hour, "ann", opt)
+				expect(t, name+": Peek", err, nil)
+				expect(t, name+": Wait", rl.Wait(t.Context(), name, n, time.Hour, "ann", opt), nil)
+			}
+		}
+		atOnce := rl.Limit("at once", 0, AtOnce, Number(numberInQuery))(ok())
+		expect(t, "AtOnce", send(atOnce, fmt.Sprint("/?n=", int64(math.MaxInt64))).Code, http.StatusOK)
+	})
 }

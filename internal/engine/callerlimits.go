@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/oversize"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -58,6 +59,7 @@ func (c *callerLimits) compile(l limit.CallerLimit) (*rules.CallerRule, error) {
 	if err := c.checkAvailable(); err != nil {
 		return nil, err
 	}
+	oversize.Fit(&l)
 	now := c.cfg.Now()
 	c.mu.RLock()
 	known := c.inUse[slotOf(l)]

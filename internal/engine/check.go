@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/ringlimit/ringlimit/internal/base/oversize"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -55,7 +56,12 @@ func (e *Engine) explain(set *rules.Set, req *limit.Request) ([]byte, error) {
 	if err := req.ValidateQuery(); err != nil {
 		return nil, err
 	}
-	explanation, err := set.ExplainAt(req, e.now())
+	explained := *req
+	if req.Limit != nil {
+		explained.Limit = new(*req.Limit)
+		oversize.Fit(explained.Limit)
+	}
+	explanation, err := set.ExplainAt(&explained, e.now())
 	if err != nil {
 		return nil, err
 	}

@@ -109,7 +109,7 @@ func (p *parser) member(l *limit.CallerLimit) error {
 func set(l *limit.CallerLimit, field, value string) (err error) {
 	switch field {
 	case "limit":
-		l.Limit, err = integer(value, 0, limit.MaxLimit)
+		l.Limit, err = number(value)
 	case "nominal_limit":
 		l.NominalLimit, err = integer(value, 1, limit.MaxLimit)
 	case "burst":
@@ -171,6 +171,14 @@ func (p *parser) checkGiven(l *limit.CallerLimit) error {
 }
 
 func (p *parser) has(field string) bool { return p.given[slices.Index(fields[:], field)] }
+
+// number reads the number of a limit. It may come from a customer's record, so no integer is too large.
+func number(value string) (int64, error) {
+	if n, _ := strconv.ParseInt(value, 10, 64); n > limit.MaxLimit { // n is math.MaxInt64 after an overflow
+		return limit.MaxLimit, nil
+	}
+	return integer(value, 0, limit.MaxLimit)
+}
 
 func integer(value string, least, most int64) (int64, error) {
 	n, err := strconv.ParseInt(value, 10, 64)

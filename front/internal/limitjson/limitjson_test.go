@@ -28,6 +28,15 @@ func TestParse(t *testing.T) {
 	}
 }
 
+func TestNoNumberIsTooLarge(t *testing.T) {
+	for _, number := range []string{"9007199254740992", "9223372036854776000"} {
+		l, err := Parse(strings.Replace(example, "5", number, 1))
+		if err != nil || l.Limit != limit.MaxLimit {
+			t.Errorf("%s: got %+v, %v", number, l, err)
+		}
+	}
+}
+
 func TestParseErrors(t *testing.T) {
 	with := func(old, replacement string) string { return strings.Replace(example, old, replacement, 1) }
 	for text, want := range map[string]string{

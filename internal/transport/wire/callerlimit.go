@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 
+	"github.com/ringlimit/ringlimit/internal/base/oversize"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -28,10 +29,11 @@ const (
 // appendKey appends a request's key, and its limit if it has one. The key is then inside the limit. A node
 // that skips the limit as an unknown field misses the key too, and refuses the request.
 func appendKey(b []byte, req *limit.Request) []byte {
-	l := req.Limit
-	if l == nil {
+	if req.Limit == nil {
 		return appendString(b, one, req.Key)
 	}
+	l := *req.Limit
+	oversize.Fit(&l) // nodes of 0.6.0 would refuse it
 	b, at := begin(b, n14)
 	b = appendString(b, lName, l.Name)
 	b = appendString(b, lAlgorithm, l.Algorithm.String())

@@ -1,0 +1,40 @@
+// Package oversize handles limits in code whose numbers are larger than their algorithm supports. Such a number often
+// comes from a customer's record, where math.MaxInt64 means "unlimited". An error would deny all of that customer's requests.
+package oversize
+
+import (
+	"math/bits"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Fit changes l to the closest limit that is not too large. Any other mistake in l remains.
+func Fit(l *limit.CallerLimit) {
+	l.Limit = min(l.Limit, limit.MaxLimit)
+	l.NominalLimit = min(l.NominalLimit, limit.MaxLimit)
+	if l.Algorithm == limit.Concurrency {
+		l.Limit = min(l.Limit, limit.MaxConcurrency) // a counter has no room for more holds
+	}
+	if l.Algorithm == limit.SlidingWindowLog && l.Limit > limit.MaxLogLimit {
+		// The longest log would deny a customer who is within the number.
+		l.Algorithm = limit.SlidingWindowCounter
+		l.Exact = true
+	}
+	if l.Burst > 1 && l.Limit > 0 && l.Window >= limit.MinWindow && l.Window <= limit.MaxWindow {
+		l.Burst = min(l.Burst, largestBurst(l))
+	}
+}
+
+// largestBurst returns the largest valid burst with which a bucket refills within limit.MaxWindow.
+func largestBurst(l *limit.CallerLimit) int64 {
+	capacity := uint64(limit.MaxLimit)
+	hi, lo := bits.Mul64(uint64(limit.MaxWindow), uint64(l.Limit))
+	if hi < uint64(l.Window) { // otherwise the quotient overflows
+		refilled, _ := bits.Div64(hi, lo, uint64(l.Window))
+		capacity = min(capacity, refilled)
+	}
+	if l.Algorithm == limit.LeakyBucket {
+		capacity-- // the request that is served is not in the queue
+	}
+	return min(int64(capacity), limit.MaxLimit-1)
+}

@@ -1,0 +1,61 @@
+package limiter
+
+import (
+	"context"
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ringlimit/ringlimit"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
+	"github.com/ringlimit/ringlimit/ringlimittest"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+// A checkerTest gets a Limiter, and a function that lets time pass for it.
+type checkerTest func(t *testing.T, rl *Limiter, pass func(time.Duration))
+
+// onEachChecker runs a test with ringlimittest, and with everything that onNodes uses. The rules may be nil.
+func onEachChecker(t *testing.T, set *rules.Set, test checkerTest) {
+	t.Run("ringlimittest", func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
+			clock := ringlimittest.New(set)
+			test(t, New(clock, quiet()), clock.Advance)
+		})
+	})
+	onNodes(t, set, test)
+}
+
+// onNodes runs a test in virtual time, with an embedded node and with the Go client.
+func onNodes(t *testing.T, set *rules.Set, test checkerTest) {
+	pass := func(d time.Duration) {
+		time.Sleep(d)
+		synctest.Wait()
+	}
+	t.Run("node", func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) { test(t, New(nodeWith(t, set), quiet()), pass) })
+	})
+	t.Run("client", func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) { test(t, New(clientOf(t, nodeWith(t, set)), quiet()), pass) })
+	})
+}
+
+func quiet() Option { return Logger(slog.New(slog.DiscardHandler)) }
+
+func nodeWith(t *testing.T, set *rules.Set) *ringlimit.Node {
+	node, err := ringlimit.Start(t.Context(), ringlimit.Config{Name: "a", NoPorts: true, Rules: set, Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { node.Leave(context.Background()) })
+	return node
+}
+
+func mustParse(t *testing.T, file string) *rules.Set {
+	set, err := rules.Parse("rules.yaml", []byte(file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return set
+}
