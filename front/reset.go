@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/ringlimit/ringlimit/internal/base/searching"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -31,7 +32,7 @@ func Reset(ctx context.Context, c Checker, req *ResetRequest) (limit.ResetResult
 	case !ok:
 		return limit.ResetResult{}, NewProblem(http.StatusNotImplemented, "", "this server does not support resets; send the request to a node")
 	case req.Domain == "" && len(req.Descriptors) == 0:
-		return resetter.Reset(ctx, req.Client, req.Rule)
+		return resetter.Reset(searching.OnlyIfWanted(ctx), req.Client, req.Rule)
 	case req.namesClient():
 		return limit.ResetResult{}, &limit.InputError{Field: "domain", Problem: "cannot be combined with key, route, tier, ip, attributes, limit, peek or rule; send only domain and descriptors"}
 	}

@@ -80,6 +80,7 @@ func TestNoNumberIsTooLarge(t *testing.T) {
 				_, err = rl.Peek(t.Context(), name, n, time.Hour, "ann", opt)
 				expect(t, name+": Peek", err, nil)
 				expect(t, name+": Wait", rl.Wait(t.Context(), name, n, time.Hour, "ann", opt), nil)
+				expect(t, name+": Reset", rl.Reset(t.Context(), name, n, time.Hour, "ann", opt), nil)
 			}
 		}
 		atOnce := rl.Limit("at once", 0, AtOnce, Number(numberInQuery))(ok())

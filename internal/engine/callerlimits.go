@@ -138,6 +138,13 @@ func (e *Engine) RefusedLimit() error {
 	return c.refusal
 }
 
+// any reports whether a caller has named a limit.
+func (c *callerLimits) any() bool {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return len(c.inUse) > 0
+}
+
 // checkRoom returns an error if there is no room for a new limit. The caller holds mu.
 func (c *callerLimits) checkRoom(name string, rule limit.RuleID) error {
 	if len(c.inUse) < maxCallerLimits {

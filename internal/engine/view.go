@@ -14,5 +14,7 @@ func (e *Engine) ViewConfig() usage.Config {
 		NamerReady:  e.cfg.NamerReady,
 		RegionShare: e.cfg.RegionShare,
 		Privacy:     e.cfg.Privacy,
+
+		HasCallerLimits: e.callers.any,
 	}
 }

@@ -37,6 +37,9 @@ func (n *Node) newEngine() *engine.Engine {
 // newView connects a view of the usage to a node that has its engine.
 func newView(n *Node) *usage.View {
 	cfg := n.ViewConfig()
+	if n.cfg.LimitsInCode { // other instances may have checked them
+		cfg.HasCallerLimits = func() bool { return true }
+	}
 	searches := search.NewQueue()
 	cfg.Search = func(ctx context.Context, q *search.Query) (search.Result, error) {
 		return searches.Run(ctx, newListedCluster(n), q)

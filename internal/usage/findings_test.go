@@ -172,7 +172,7 @@ func TestOnlyOperatorsSearch(t *testing.T) {
 	w.check(limit.Request{Key: "ann", Limit: sms(1)})
 	w.check(limit.Request{Key: "ann", IP: netip.MustParseAddr("192.0.2.1")})
 	w.report(ann)
-	_, err := w.Reset(t.Context(), ann, "")
+	_, err := w.Reset(searching.OnlyIfWanted(t.Context()), ann, "")
 	w.must(err)
 	if w.listings != 0 {
 		t.Errorf("a program's report and reset took %d searches", w.listings)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/preflight"
+	"github.com/ringlimit/ringlimit/internal/base/searching"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/rules"
@@ -56,6 +57,9 @@ func (v *View) Reset(ctx context.Context, req limit.Request, rule string) (limit
 		return limit.ResetResult{}, err
 	}
 	set := v.cfg.Rules()
+	if !searching.Decided(ctx) && v.mayMeanLimitInCode(set, req, rule) {
+		ctx = searching.With(ctx)
+	}
 	targets, err := v.findTargets(ctx, set, req, rule)
 	if err != nil {
 		return limit.ResetResult{}, err

@@ -50,6 +50,9 @@ type Config struct {
 	RegionShare func(*limit.Rule) *limit.Rule // nil if the whole of a global limit applies
 	Privacy     Privacy
 
+	// HasCallerLimits reports whether the node knows of any limit in code. It may be nil.
+	HasCallerLimits func() bool
+
 	// Search finds the counters of a customer. After an error, its result has the counters that it did find.
 	Search func(context.Context, *search.Query) (search.Result, error)
 	// Cluster is nil if one table has all counters.

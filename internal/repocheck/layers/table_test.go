@@ -218,7 +218,7 @@ var layers = map[string]layer{
 		"carries the messages of the core, whatever they say"},
 	"forward/peerrpc/peerpb": {nil,
 		"generated: the frame on the wire"},
-	"front": {[]string{"internal/base/address", "limit"},
+	"front": {[]string{"internal/base/searching", "internal/base/address", "limit"},
 		"the servers use verdicts, and do not know how a cluster decides"},
 	"front/access": {[]string{"front", "internal/files/textfile"},
 		"who may call; what is called does not matter to it"},

@@ -1,0 +1,65 @@
+package limiter
+
+import (
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/ringlimittest"
+)
+
+func TestResetCoversOneLimitOfOneKey(t *testing.T) {
+	onEachChecker(t, nil, func(t *testing.T, rl *Limiter, _ func(time.Duration)) {
+		sms := rl.Limit("sms", 2, time.Hour, By(userOf))(ok())
+		mail := rl.Limit("mail", 2, time.Hour, By(userOf))(ok())
+		for _, h := range []http.Handler{sms, mail} {
+			passed(h, "/?user=ann")
+			passed(h, "/?user=192.0.2.1")
+			passed(h, "/")
+		}
+		expect(t, "the error", rl.Reset(t.Context(), "sms", 2, time.Hour, "ann"), nil)
+		expect(t, "the error", rl.Reset(t.Context(), "sms", 2, time.Hour, "ip:192.0.2.1"), nil)
+		expect(t, "the key", passed(sms, "/?user=ann"), 2)
+		expect(t, "the address", passed(sms, "/"), 2)
+		expect(t, "another key", passed(sms, "/?user=192.0.2.1"), 0)
+		expect(t, "another limit", passed(mail, "/?user=ann"), 0)
+	})
+}
+
+func TestResetReportsWhatItCannotDo(t *testing.T) {
+	clock := ringlimittest.New(nil)
+	for name, err := range map[string]error{
+		"AtOnce":         New(clock).Reset(t.Context(), "exports", 2, AtOnce, "ann"),
+		"no key":         New(clock).Reset(t.Context(), "sms", 2, time.Hour, ""),
+		"a bare Checker": New(struct{ front.Checker }{clock}).Reset(t.Context(), "sms", 2, time.Hour, "ann"),
+	} {
+		if err == nil {
+			t.Errorf("%s: no error", name)
+		}
+	}
+}
+
+func TestEachResetCoversALimitInCodeUnderAnyName(t *testing.T) {
+	for _, names := range []string{"plain", "hashed", "both"} {
+		bubble.Test(t, func(t *testing.T) {
+			rl := mustOpen(t, "RINGLIMIT_NAMES="+names, "RINGLIMIT_SECRET="+secret)
+			h := rl.Limit("api", 2, time.Hour, ByHeader("X-API-Key"))(ok())
+			onNode := func(rule string) error {
+				_, err := rl.Node().Reset(t.Context(), limit.Request{Key: "key-1"}, rule)
+				return err
+			}
+			passed(h, "/", "X-API-Key", "key-1")
+			for name, reset := range map[string]func() error{
+				"Limiter.Reset":          func() error { return rl.Reset(t.Context(), "api", 2, time.Hour, "key-1") },
+				"Node.Reset":             func() error { return onNode("") },
+				"Node.Reset with a rule": func() error { return onNode("api") },
+			} {
+				expect(t, names+": "+name, reset(), nil)
+				expect(t, names+": after "+name, passed(h, "/", "X-API-Key", "key-1"), 2)
+			}
+		})
+	}
+}
