@@ -37,7 +37,8 @@ func (n *Node) Check(ctx context.Context, req Request) (v Verdict, err error) {
 //   - the error of ctx
 //   - an error of [Node.Check]
 //
-// If a caller gives up while it waits for its turn, the turn stays unused.
+// If a caller gives up while it waits for its turn, a later caller of this node's Wait with the same request
+// gets that turn.
 func (n *Node) Wait(ctx context.Context, req Request) error { return n.node.Wait(ctx, req) }
 
 // CheckAll decides each request as [Node.Check] does. It is cheaper than separate calls, because it

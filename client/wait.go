@@ -27,6 +27,7 @@ import (
 // verdict has no Delay left.
 //
 // If ctx ends or the client is closed during the wait, Wait returns that error and the last verdict.
+// A later caller of this Client with the same request gets the unused turn.
 // Any error from Check ends the wait, because a call that may have been counted is never retried.
 //
 // If the request's turn would come too late for the deadline of ctx, Wait immediately returns

@@ -181,7 +181,7 @@ func TestWaitDoesNotRepeatWhatMayHaveBeenCounted(t *testing.T) {
 }
 
 // An admitted request waits for its turn. This node ignores MaxDelay, as version 0.4.0 does, so a request
-// whose turn comes after its deadline keeps the turn, and fails at once.
+// whose turn comes after its deadline fails at once, and leaves the turn to the next caller.
 func TestWaitForATurn(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		n := newNodes(t)
@@ -202,11 +202,11 @@ func TestWaitForATurn(t *testing.T) {
 			t.Errorf("too late: %+v, %v after %v", v, err, time.Since(began))
 		}
 		ctx, cancel = context.WithCancel(t.Context())
-		time.AfterFunc(time.Second, cancel)
-		if v, err = c.Wait(ctx, limit.Request{Key: "k"}); !v.Allowed || err != context.Canceled || time.Since(began) != 2*time.Second {
+		time.AfterFunc(time.Second/2, cancel)
+		if v, err = c.Wait(ctx, limit.Request{Key: "k"}); !v.Allowed || err != context.Canceled || time.Since(began) != 1500*time.Millisecond {
 			t.Errorf("cancelled: %+v, %v after %v", v, err, time.Since(began))
 		}
-		if v, err := c.Check(t.Context(), limit.Request{Key: "k"}); err != nil || !v.Allowed || v.Delay != 2*time.Second {
+		if v, err := c.Check(t.Context(), limit.Request{Key: "k"}); err != nil || !v.Allowed || v.Delay != 1500*time.Millisecond {
 			t.Errorf("a check, which does not wait: %+v, %v", v, err)
 		}
 	})

@@ -64,6 +64,7 @@ func (l *Limiter) Peek(ctx context.Context, name string, n int64, per time.Durat
 // in order. Wait returns an error at once if waiting cannot help:
 // a *[limit.DeniedError] if the cost exceeds the limit or the quota returns after the deadline of ctx,
 // and [context.DeadlineExceeded] if the request's turn in a leaky bucket would come too late.
+// If ctx ends during the wait, a later caller of this process gets the turn.
 //
 //	err := rl.Wait(ctx, "tokens", 90_000, time.Minute, "model", limiter.Cost(func(*http.Request) int64 { return tokens }))
 func (l *Limiter) Wait(ctx context.Context, name string, n int64, per time.Duration, key string, opts ...Option) error {

@@ -81,7 +81,7 @@ func TestALongLineFailsLateCallersAtOnceAndForgetsThoseThatGiveUp(t *testing.T) 
 		giveUp()
 		all.Wait()
 		expect(t, "after they have given up", wait(ctx), nil)
-		expect(t, "the time", time.Since(began), 1500*time.Millisecond)
+		expect(t, "the time", time.Since(began), 500*time.Millisecond)
 	})
 }
 

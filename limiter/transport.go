@@ -16,7 +16,8 @@ import (
 //	client := &http.Client{Transport: rl.Transport(nil, "payments", 50, time.Second)}
 //
 // Requests wait for their turns in order. If a turn would come after the request's deadline, the request
-// fails at once and is not sent. [By] replaces the host as the key, and [Skip] and [Cost] apply too.
+// fails at once and is not sent. The turn of a canceled request goes to a later request of this process.
+// [By] replaces the host as the key, and [Skip] and [Cost] apply too.
 // Transport panics if the limit is invalid. It warns of an option for incoming requests, such as [Denied].
 func (l *Limiter) Transport(base http.RoundTripper, name string, n int64, per time.Duration, opts ...Option) http.RoundTripper {
 	if per == AtOnce {

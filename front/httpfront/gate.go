@@ -33,6 +33,8 @@ type gate struct {
 	noAddress      sync.Once // logs the line of warnOfUnknownAddress
 
 	attributeWatches sync.Map // of *attributeWatch, by the name of the attribute
+
+	turns wait.Turns // of the clients that have hung up
 }
 
 // admission is what was asked about a request, and the answer. Verdict.Rule is nil if no limit has answered.
@@ -42,6 +44,8 @@ type admission struct {
 
 	settles bool        // set by a caller that will settle hold; else the request is a plain check
 	hold    *limit.Hold // nil: nothing is held, as after any error
+
+	turn wait.Turn // in a leaky bucket
 
 	// These are zero unless the Checker has allowed the request.
 	headers   front.PinnedHeaders
@@ -109,7 +113,7 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a 
 		ctx = queuing.FromGatewayRequest(r)
 	}
 	isFree := free.Prepare(&req.Request)
-	if err = g.check(ctx, a); err != nil {
+	if err = g.takeTurn(ctx, a); err != nil {
 		*v = limit.Verdict{}
 		return g.withoutVerdict(w.Header(), r, err)
 	}
@@ -131,6 +135,7 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a 
 		if err := g.waitTurn(w, r, v); err != nil {
 			a.hold.Settle(0) // it has never run
 			a.hold = nil
+			g.turns.GiveBack(&a.Request, a.turn, g.clock().Now())
 			return g.problem(err)
 		}
 		a.waited = true
@@ -217,6 +222,25 @@ func (g *gate) refuseUnusable(err error) error {
 	}
 	g.reportUnidentified(unusableKey, "denied a request with an invalid header", "header", input.Field, "problem", input.Problem)
 	return g.problem(err)
+}
+
+// takeTurn checks a request, unless it can have the turn of a client that has hung up.
+func (g *gate) takeTurn(ctx context.Context, a *admission) error {
+	clock := g.clock()
+	if v, turn, ok := g.turns.Take(ctx, &a.Request, g.Checker.Check, clock.Now); ok {
+		a.verdict = v
+		a.turn = turn
+		a.waited = true // even without a delay, a refund would free another request's turn
+		return nil
+	}
+	sent := clock.Now()
+	if err := g.check(ctx, a); err != nil {
+		return err
+	}
+	if a.verdict.Delay > 0 {
+		a.turn = wait.TurnOf(&a.Request, &a.verdict, sent, clock.Now())
+	}
+	return nil
 }
 
 func (g *gate) check(ctx context.Context, a *admission) error {

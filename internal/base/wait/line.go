@@ -20,6 +20,8 @@ import (
 type Lines struct {
 	mu    sync.Mutex
 	lines map[lineKey]*line
+
+	turns Turns // of the callers that have given up
 }
 
 // lineKey has the fields of a request that select its counters.

@@ -9,16 +9,21 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
+// CheckFunc decides a request.
+type CheckFunc func(context.Context, limit.Request) (limit.Verdict, error)
+
 // Caller is the way in which one request is checked and waited for.
 type Caller struct {
 	Request limit.Request
-	Check   func(context.Context, limit.Request) (limit.Verdict, error)
+	Check   CheckFunc
 	Sleep   func(time.Duration) error // says what has ended it too soon
 	Retries Budget                    // nil: there may be any number
-	Lines   *Lines                    // nil: callers are served in no particular order
+	Lines   *Lines                    // nil: callers are served in no particular order, and the turns of those who give up stay unused
 	// BacksOff spreads the retries of a caller that waits alone, more with each denial. Set it if there may be
 	// any number of processes, whose Lines know nothing of each other.
 	BacksOff bool
+
+	turn Turn // of the latest check
 }
 
 // Budget bounds retries. One that was admitted, or never made, is given back.
@@ -43,11 +48,14 @@ func (c Caller) Wait(ctx context.Context) (limit.Verdict, error) {
 	if err == nil && v.Allowed && v.Delay > 0 {
 		err = c.awaitTurn(ctx, &v)
 	}
+	if err != nil && c.Lines != nil {
+		c.Lines.turns.GiveBack(&c.Request, c.turn, time.Now())
+	}
 	return v, err
 }
 
 // untilAllowed is Wait without the verdict's delay.
-func (c Caller) untilAllowed(ctx context.Context) (last limit.Verdict, _ error) {
+func (c *Caller) untilAllowed(ctx context.Context) (last limit.Verdict, _ error) {
 	place := c.Lines.placeFor(&c.Request)
 	defer place.leave(&last)
 	isBehind := place.joinExisting()
@@ -89,14 +97,29 @@ func (c Caller) untilAllowed(ctx context.Context) (last limit.Verdict, _ error) 
 
 // checkInTime checks the request without taking a turn that comes too late. Waiting would not bring that turn
 // any closer.
-func (c Caller) checkInTime(ctx context.Context) (limit.Verdict, error) {
+func (c *Caller) checkInTime(ctx context.Context) (limit.Verdict, error) {
 	req := c.Request
 	LimitDelay(ctx, &req)
-	v, err := c.Check(ctx, req)
+	v, err := c.takeTurn(ctx, &req)
 	boundByDeadline := req.MaxDelay != c.Request.MaxDelay
 	if err == nil && v.Reason == limit.TurnTooLate && boundByDeadline {
 		return v, context.DeadlineExceeded
 	}
+	return v, err
+}
+
+// takeTurn checks a request, unless it can have the turn of a caller that has given up.
+func (c *Caller) takeTurn(ctx context.Context, req *limit.Request) (limit.Verdict, error) {
+	if c.Lines == nil {
+		return c.Check(ctx, *req)
+	}
+	if v, turn, ok := c.Lines.turns.Take(ctx, req, c.Check, time.Now); ok {
+		c.turn = turn
+		return v, nil
+	}
+	sent := time.Now()
+	v, err := c.Check(ctx, *req)
+	c.turn = TurnOf(req, &v, sent, time.Now())
 	return v, err
 }
 
@@ -178,7 +201,7 @@ func untilEnd(ctx context.Context) time.Duration {
 }
 
 // awaitTurn waits the verdict's delay out; the verdict is then one of that moment.
-func (c Caller) awaitTurn(ctx context.Context, v *limit.Verdict) error {
+func (c *Caller) awaitTurn(ctx context.Context, v *limit.Verdict) error {
 	if v.Delay > untilEnd(ctx) {
 		return context.DeadlineExceeded
 	}

@@ -248,7 +248,7 @@ var layers = map[string]layer{
 		"changes a request and its verdict, and asks nobody"},
 	"internal/base/recovery": {nil,
 		"handoffs, reports, connections and rules share one budget for their repeats"},
-	"internal/base/wait": {[]string{"limit"},
+	"internal/base/wait": {[]string{"internal/base/free", "limit"},
 		"nodes and clients wait alike"},
 	"ringlimittest": {[]string{"internal/search", "internal/usage", "front/httpfront", "hold", "internal/engine", "internal/base/wait", "limit", "owner", "rules"},
 		"the real rules and counters, without what needs a network or a clock"},
