@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
+	"github.com/ringlimit/ringlimit/internal/base/refundable"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
@@ -138,11 +139,14 @@ func (c *Client) now() int64 { return int64(time.Since(c.began)) }
 // retried. A denial is a verdict, not an error. See the package's error variables for the errors that
 // Check returns.
 func (c *Client) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	if req.Holds != nil {
-		req.AsRuled = true
-		return req.Holds.Collect(c.Reserve(ctx, req))
+	if req.Holds == nil {
+		return c.call(ctx, &req, check)
 	}
-	return c.call(ctx, &req, check)
+	req.AsRuled = true
+	if refundable.Marked(ctx) {
+		return c.checkRefundable(ctx, req)
+	}
+	return req.Holds.Collect(c.Reserve(ctx, req))
 }
 
 func (c *Client) call(ctx context.Context, req *limit.Request, k kind) (v limit.Verdict, err error) {

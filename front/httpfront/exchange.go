@@ -63,6 +63,7 @@ type Exchange struct {
 func (l *Limiter) Begin(w http.ResponseWriter, r *http.Request, path string) *Exchange {
 	x := &Exchange{limiter: l, checked: r, header: w.Header()}
 	x.admission.settles = true
+	x.admission.refundable = l.mayHoldCharges()
 	earlier := front.PinHeaders(x.header)
 	x.err = l.admit(w, r, path, &x.admission)
 	earlier.Restore(x.header)
@@ -127,7 +128,7 @@ func (x *Exchange) prepareForCost() {
 // *[front.Problem].
 func (x *Exchange) Err() error { return x.err }
 
-// Holds reports whether the request holds a concurrency limit or an estimate.
+// Holds reports whether the request holds a concurrency limit, an estimate, or a cost that [Config].RefundIf may refund.
 func (x *Exchange) Holds() bool { return x.admission.hold != nil }
 
 func (x *Exchange) mayRefund() bool {
@@ -201,7 +202,7 @@ func (x *Exchange) End(status int) {
 			x.settle(true)
 			x.limiter.refundAll(x.ctx, &x.admission)
 		case x.denied:
-			x.settle(true)
+			x.settle(false)
 			x.limiter.refundDenied(x.ctx, &x.admission, x.denial)
 		}
 	})
@@ -212,6 +213,10 @@ func (x *Exchange) settle(refund bool) {
 		return
 	}
 	x.settled.Do(func() {
+		if a := &x.admission; a.holdsCharge() {
+			a.settleCharge(refund || x.denied && x.limiter.refundsAllHeld(a, x.denial))
+			return
+		}
 		cost, usable := x.cost.Units(x.costHeader)
 		if cost == limit.AsHeld && (refund || x.denied) {
 			cost = 0

@@ -45,7 +45,8 @@ type admission struct {
 	settles bool        // set by a caller that will settle hold; else the request is a plain check
 	hold    *limit.Hold // nil: nothing is held, as after any error
 
-	turn wait.Turn // in a leaky bucket
+	refundable bool      // set by a caller that applies Config.RefundIf; see holdsCharge
+	turn       wait.Turn // in a leaky bucket
 
 	// These are zero unless the Checker has allowed the request.
 	headers   front.PinnedHeaders
@@ -141,6 +142,9 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a 
 		a.waited = true
 	}
 	a.allowedAt = g.Now()
+	if a.holdsCharge() {
+		resetAsCharged(v, a.allowedAt)
+	}
 	a.headers = front.SetPinnedHeaders(w.Header(), v, a.allowedAt)
 	if g.Headers != nil && v.Rule != nil {
 		a.headers = front.KeepHeaders(w.Header(), g.Headers)
@@ -269,7 +273,7 @@ func (g *gate) ask(ctx context.Context, a *admission) (err error) {
 	}
 	req := a.Request
 	req.Holds = new(limit.Holds)
-	a.verdict, err = g.Checker.Check(ctx, req)
+	a.verdict, err = g.Checker.Check(a.checkContext(ctx), req)
 	a.hold = holdIfAllowed(req.Holds, &a.verdict, err)
 	return err
 }

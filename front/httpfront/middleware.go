@@ -123,6 +123,7 @@ func (l *Limiter) TryServe(w http.ResponseWriter, r *http.Request, next http.Han
 
 func (l *Limiter) serve(w http.ResponseWriter, r *http.Request, next http.Handler, a *admission) *front.Problem {
 	a.settles = true
+	a.refundable = l.mayHoldCharges()
 	ctx := r.Context()
 	header := w.Header()
 	var refund bool

@@ -53,21 +53,30 @@ func (l *Limiter) limitsAddresses(a *admission) bool {
 
 // refundDenied refunds an allowed request that an inner middleware has denied.
 func (l *Limiter) refundDenied(ctx context.Context, a *admission, inner nested.Denial) {
-	if inner.Key == "" || inner.Key != a.Key {
+	if !l.isSameClient(a, inner) {
 		return
-	}
-	if inner.Anonymous && !l.namesUsers() {
-		return // the keys may be equal only because a login has failed
 	}
 	elapsed := l.gate.Now().Sub(a.allowedAt)
 	keepsCharge := func(v *limit.Verdict) bool {
-		// A limit per address protects the authentication behind it. If it refunded the requests of anonymous
-		// clients, an attacker could try any number of passwords.
-		perAddress := l.limitsAddresses(a) || v.Rule.PerAddress
-		return perAddress && !inner.PerAddress || isTooLateToRefund(v, elapsed, a.waited)
+		return l.protectsLogin(a, v, inner) || isTooLateToRefund(v, elapsed, a.waited)
 	}
 	checked, complete := withoutCharges(a.verdict, keepsCharge)
 	l.refund(undo.Context(ctx, elapsed), a, checked, complete)
+}
+
+// isSameClient reports whether an inner middleware has denied the client that this middleware has counted.
+func (l *Limiter) isSameClient(a *admission, inner nested.Denial) bool {
+	if inner.Anonymous && !l.namesUsers() {
+		return false // the keys may be equal only because a login has failed
+	}
+	return inner.Key != "" && inner.Key == a.Key
+}
+
+// protectsLogin reports whether a limit keeps counting a denied request because it counts by address. If it refunded
+// the requests of anonymous clients, an attacker could try any number of passwords.
+func (l *Limiter) protectsLogin(a *admission, v *limit.Verdict, inner nested.Denial) bool {
+	perAddress := l.limitsAddresses(a) || v.Rule.PerAddress
+	return perAddress && !inner.PerAddress
 }
 
 // isTooLateToRefund reports whether a refund would allow an extra request. That is so if the charge has expired,

@@ -39,8 +39,12 @@ func (l *Limiter) serveHolding(w *responseWriter, r *http.Request, next http.Han
 	copied.hideHeader(name) // a handler might echo it
 	earlier := headerOrTrailer(response, name)
 	defer func() {
+		inner, denied := nested.Find(response)
+		if a.holdsCharge() {
+			a.settleCharge(refund || denied && l.refundsAllHeld(a, inner))
+			return
+		}
 		cost, usable := told.Units(unlessSame(headerOrTrailer(response, name), earlier))
-		_, denied := nested.Find(response)
 		if cost == limit.AsHeld && (refund || denied) {
 			cost = 0
 		}

@@ -21,6 +21,8 @@ type Terms struct {
 	// Reservation is nil for a plain check. Otherwise its Cost, Estimate, AsRuled and Resume say which
 	// limits hold units instead of being charged, and how many.
 	Reservation *limit.Request
+	// Refundable makes further limits hold the cost instead of charging it; see holdsRefundable.
+	Refundable bool
 }
 
 // holds reports whether the reservation applies to the rule.
@@ -40,6 +42,8 @@ func (t *Terms) fill(c *limit.Charge, w *rules.Winner) {
 	c.Cost = w.Weight.Times(w.Rule.CostOf(t.Cost))
 	if t.holds(w.Rule) {
 		c.Reserve(t.Reservation)
+	} else if t.Refundable && t.Mode == limit.Take && holdsRefundable(w.Rule) {
+		c.Hold.Kind = limit.Exact
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/internal/base/localonly"
+	"github.com/ringlimit/ringlimit/internal/base/refundable"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/rules"
@@ -50,6 +51,7 @@ func (e *Engine) release(s *scratch) {
 		s.terms.Refused = false
 	}
 	s.terms.Reservation = nil
+	s.terms.Refundable = false
 	s.terms.Age = 0
 	s.hold = nil
 	s.matches.Forget()
@@ -66,6 +68,9 @@ func (e *Engine) decide(ctx context.Context, set *rules.Set, req *limit.Request,
 	}
 	if s.terms.Reservation != nil && req.Resume {
 		s.dropCharged()
+	}
+	if req.Holds != nil && s.terms.Reservation != nil && refundable.Marked(ctx) {
+		s.terms.Refundable = mayHoldRefundable(s.matches.Winners)
 	}
 	if e.nameUnknown(req) {
 		ctx = localonly.Context(ctx)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/base/refundable"
 	"github.com/ringlimit/ringlimit/internal/base/undo"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
@@ -36,7 +37,8 @@ func (e *Engine) RefundCharged(ctx context.Context, req limit.Request, checked l
 	if err := e.match(e.rules(), &req, &s.matches); err != nil {
 		return limit.Verdict{}, err
 	}
-	s.matches.Winners = slices.DeleteFunc(s.matches.Winners, func(w rules.Winner) bool { return !wasCharged(w.Rule, charged) })
+	isHeld := refundable.IsHeld(&checked)
+	s.matches.Winners = slices.DeleteFunc(s.matches.Winners, func(w rules.Winner) bool { return !wasCharged(w.Rule, charged, isHeld) })
 	if err := e.ask(ctx, s); err != nil {
 		return limit.Verdict{}, err
 	}
@@ -46,10 +48,10 @@ func (e *Engine) RefundCharged(ctx context.Context, req limit.Request, checked l
 
 // wasCharged reports whether an allowed check has charged the rule, given the charged rules in its verdict.
 // Rules are compared by name, because a rule may have changed since the check, and because the Go client
-// knows only the names.
-func wasCharged(rule *limit.Rule, charged []*limit.Rule) bool {
-	if rule.Quiet && !rule.Holds() {
-		return true // verdicts leave out quiet limits that allow
+// knows only the names. isHeld says that the check was held as a refundable request.
+func wasCharged(rule *limit.Rule, charged []*limit.Rule, isHeld bool) bool {
+	if rule.Quiet && !rule.Holds() { // verdicts leave out quiet limits that allow
+		return !isHeld || !holdsRefundable(rule)
 	}
 	return slices.ContainsFunc(charged, func(r *limit.Rule) bool {
 		return r.Name == rule.Name && (r.Tier == rule.Tier || r.Tier == limit.AnyTier)

@@ -1,0 +1,58 @@
+package client
+
+import (
+	"context"
+	"slices"
+
+	"github.com/ringlimit/ringlimit/internal/base/refundable"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// checkRefundable is Check for a request that has Holds and may be refunded; see package refundable.
+func (c *Client) checkRefundable(ctx context.Context, req limit.Request) (limit.Verdict, error) {
+	holdsAll, err := c.holdsRefundable(ctx, req)
+	if err != nil {
+		return limit.Verdict{}, err
+	}
+	if holdsAll {
+		req.AsRuled = false
+		req.Cost = req.Units()
+	}
+	return req.Holds.Collect(c.Reserve(ctx, req))
+}
+
+// holdsRefundable reports whether a refundable request should be held instead of charged.
+// A node can be asked only to hold all limits of a request, so all of them must suit a hold. To learn which rules
+// apply, the client has to peek.
+func (c *Client) holdsRefundable(ctx context.Context, req limit.Request) (bool, error) {
+	if req.Peek || req.Estimate > 0 {
+		return false, nil
+	}
+	if l := req.Limit; l != nil {
+		spec := limit.Spec{Algorithm: l.Algorithm, Limit: l.Limit, Window: l.Window, Calendar: l.Calendar}
+		return l.Estimate == 0 && refundable.Suits(&spec), nil
+	}
+	req.Peek = true
+	req.MaxDelay = 0
+	v, err := c.call(ctx, &req, check)
+	if err != nil {
+		return false, err
+	}
+	limits := v.Limits()
+	if limits == nil {
+		limits = []limit.Verdict{v}
+	}
+	needsHold := func(l limit.Verdict) bool { return !l.Rule.Shadow && !l.Rule.Holds() }
+	return !slices.ContainsFunc(limits, forbidsHold) && slices.ContainsFunc(limits, needsHold), nil
+}
+
+// forbidsHold reports whether a limit would be harmed by a hold, or would be charged in spite of it.
+func forbidsHold(l limit.Verdict) bool {
+	switch {
+	case l.Rule == nil:
+		return true
+	case l.Rule.Algorithm == limit.Concurrency:
+		return false
+	}
+	return l.Rule.Estimate > 0 || l.Rule.PerRequest || !refundable.Suits(&l.Rule.Spec)
+}
