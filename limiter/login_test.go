@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
@@ -31,8 +30,7 @@ func logIn(limited func(http.Handler) http.Handler, statuses ...int) (verified, 
 	}
 	close(release)
 	all.Wait()
-	time.Sleep(time.Second)
-	synctest.Wait()
+	time.Sleep(time.Second) // for the holds to be settled
 	for _, w := range responses {
 		if w.Code != http.StatusTooManyRequests {
 			verified++
