@@ -96,7 +96,8 @@ export class Client {
    * waiting cannot help, so the request may always go ahead if it returns.
    */
   wait(request: CheckRequest, options: WaitOptions = {}): Promise<Decision> {
-    return this.#waiter.wait({ check: () => this.check(request), peek: () => this.peek(request) }, options);
+    const checker = { check: () => this.check(request), peek: () => this.peek(request) };
+    return this.#waiter.wait({ ...checker, name: () => encodeRequest(request) }, options);
   }
 
   /** Gives `cost` units back. Do not repeat a refund whose error has `mayHaveCounted`. */

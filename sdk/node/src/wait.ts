@@ -3,6 +3,7 @@ import { DeniedError } from "./hold.js";
 import { numberOption } from "./options.js";
 import { clearTimeout, performance, setTimeout } from "./real-time.js";
 import { RetryBudget } from "./retry-budget.js";
+import { SpareTurns } from "./turns.js";
 import type { Decision } from "./types.js";
 
 export interface WaitOptions {
@@ -16,6 +17,8 @@ export interface WaitOptions {
 export interface Checker {
   check: () => Promise<Decision>;
   peek: () => Promise<Decision>;
+  /** Returns a text that is equal for requests that may take each other's turns. */
+  name?: () => string;
 }
 
 type StartTimer = (wake: () => void, ms: number) => NodeJS.Timeout | undefined;
@@ -32,6 +35,7 @@ const lastHoldPauseMs = 1000;
 export class Waiter {
   readonly #budget: RetryBudget;
   readonly #sleepers = new Set<() => void>();
+  readonly #spareTurns = new SpareTurns();
   readonly #now: () => number;
   readonly #startTimer: StartTimer;
   #closed = false;
@@ -63,7 +67,15 @@ export class Waiter {
         this.#budget.giveBack();
       }
     }
-    return this.#awaitTurn(decision, deadline, signal);
+    const at = this.#now() + (decision.delayMs ?? 0);
+    try {
+      return await this.#awaitTurn(decision, deadline, signal);
+    } catch (error) {
+      if (checker.name) {
+        this.#spareTurns.giveBack(checker.name(), { at, decision }, this.#now());
+      }
+      throw error;
+    }
   }
 
   /** Ends every wait. */
@@ -74,9 +86,11 @@ export class Waiter {
     }
   }
 
-  /** Checks the request, unless its turn would come too late. A turn that was taken cannot be given back. */
-  async #checkInTime({ check, peek }: Checker, deadline: number): Promise<Decision> {
-    if (deadline === Infinity) {
+  /** Checks the request, unless its turn would come too late. It prefers the turn of a caller that has given up. */
+  async #checkInTime({ check, peek, name }: Checker, deadline: number): Promise<Decision> {
+    const request = this.#spareTurns.isEmpty ? undefined : name?.();
+    const hasSpareTurn = request !== undefined && this.#spareTurns.has(request, this.#now());
+    if (deadline === Infinity && !hasSpareTurn) {
       return check();
     }
     const preview = await peek();
@@ -85,8 +99,14 @@ export class Waiter {
     }
     // Under overload, every caller gets nearly the latest turn that it accepts. Without spare time, the time that the
     // check takes would make all of them too late.
-    const leftMs = deadline - this.#now();
-    if (preview.delayMs && preview.delayMs > leftMs - Math.min(leftMs / 10, maxSpareMs)) {
+    const now = this.#now();
+    const leftMs = deadline - now;
+    const maxDelayMs = leftMs - Math.min(leftMs / 10, maxSpareMs);
+    const turn = hasSpareTurn ? this.#spareTurns.take(request, preview, now, now + maxDelayMs) : undefined;
+    if (turn) {
+      return { ...turn.decision, delayMs: Math.ceil(turn.at - now) };
+    }
+    if (preview.delayMs && preview.delayMs > maxDelayMs) {
       throw lateTurn(preview.delayMs, false);
     }
     return check();

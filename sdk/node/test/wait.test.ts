@@ -54,6 +54,29 @@ test("maxWaitMs shortens the jitter, and refuses a late turn", async (t) => {
   assert.match(String((await play(t, [], { maxWaitMs: NaN })).outcome), /maxWaitMs/);
 });
 
+test("a later caller gets the turn of a caller that has given up", async () => {
+  const pauses: number[] = [];
+  const waiter = new Waiter(
+    undefined,
+    () => 0,
+    (wake, ms): undefined => {
+      pauses.push(ms);
+      queueMicrotask(wake);
+    },
+  );
+  let delayMs = 1000;
+  const peek = () => Promise.resolve<Decision>({ allowed: true, source: "owner", delayMs });
+  const check = () => peek().finally(() => (delayMs += 1000));
+  const checker = { check, peek, name: () => "mailer" };
+  const job = new AbortController();
+  const canceled = waiter.wait(checker, { signal: job.signal });
+  job.abort();
+  await assert.rejects(canceled);
+  await waiter.wait(checker, {});
+  await waiter.wait(checker, {});
+  assert.deepEqual(pauses, [1000, 2000]);
+});
+
 test("75 callers a second with a deadline use all turns of a limit of 50", async () => {
   const roundTripMs = 20;
   let nextTurn = 0;

@@ -1,3 +1,4 @@
+import asyncio
 import time
 from contextlib import suppress
 
@@ -5,7 +6,7 @@ import pytest
 from blocking import Connect
 from cluster import free_address
 
-from ringlimit import Decision, DeniedError, Limit, UnavailableError
+from ringlimit import AsyncClient, Decision, DeniedError, Limit, UnavailableError
 from ringlimit._wait import RetryBudget, Wait
 
 
@@ -22,6 +23,21 @@ def test_waits_for_its_turn(connect: Connect, addresses: list[str], key: str) ->
     start = time.monotonic()
     assert [client.wait(key, route="GET /paced").delay for _ in range(3)] == [0, 0, 0]
     assert time.monotonic() - start >= 0.2
+
+
+def test_later_caller_gets_the_turn_of_a_cancelled_caller(addresses: list[str], key: str) -> None:
+    limit = Limit(name="cancelled", algorithm="leaky_bucket", limit=1, window="1s", burst=60)
+
+    async def run() -> None:
+        async with AsyncClient(addresses) as client:
+            job = asyncio.gather(*(client.wait(key, limit=limit) for _ in range(40)), return_exceptions=True)
+            await asyncio.sleep(0.5)
+            job.cancel()
+            with suppress(asyncio.CancelledError):
+                await job
+            assert await client.wait(key, limit=limit, timeout=5)
+
+    asyncio.run(run())
 
 
 def test_gives_up_if_waiting_cannot_help(connect: Connect, addresses: list[str], key: str) -> None:

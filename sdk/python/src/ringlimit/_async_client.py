@@ -14,6 +14,7 @@ from ._errors import DeniedError, Error, InputError
 from ._exchange import OMITTED, Call, Omitted, key_field
 from ._holds import DEFAULT_TTL, BaseHold
 from ._refunds import Refund
+from ._turns import SpareTurns
 from ._types import Decision, Fields, Json, Reset, Usage, parse_decision, parse_reset, parse_usage
 from ._wait import Wait
 
@@ -40,8 +41,13 @@ class AsyncClient(BaseClient):
         while not (decision := await self._check_in_time(wait, key, fields)):
             for pause in wait.pauses_after(decision, _clock.now):
                 await asyncio.sleep(pause)
-        if delay := wait.time_until_turn(decision, _clock.now()):
-            await asyncio.sleep(delay)
+        turn = _clock.now() + decision.delay
+        try:
+            if delay := wait.time_until_turn(decision, _clock.now()):
+                await asyncio.sleep(delay)
+        except (asyncio.CancelledError, DeniedError):
+            self._spare_turns.give_back(key, fields, decision, turn, _clock.now())
+            raise
         return replace(decision, delay=0)
 
     async def refund(self, key: str, **fields: Unpack[Fields]) -> Decision:
@@ -99,6 +105,7 @@ class AsyncClient(BaseClient):
     def _init_connections(self) -> None:
         super()._init_connections()
         self._batchers: dict[asyncio.AbstractEventLoop, AsyncBatcher] = {}
+        self._spare_turns = SpareTurns()  # a forked process must not use its parent's turns
 
     def _batcher(self) -> AsyncBatcher:
         self._notice_fork()
@@ -114,12 +121,17 @@ class AsyncClient(BaseClient):
                 self._batchers.pop(loop, None)
 
     async def _check_in_time(self, wait: Wait, key: str, fields: Fields) -> Decision:
-        """Check a request, unless its turn would come too late. A turn that was taken cannot be given back."""
-        if wait.has_timeout:
+        """Check a request, unless its turn would come too late. Prefer the turn of a caller that has given up."""
+        self._notice_fork()
+        has_spare_turn = self._spare_turns.has(key, fields, _clock.now())
+        if wait.has_timeout or has_spare_turn:
             preview = await self.peek(key, **fields)
             if preview.error:
                 return preview
-            wait.refuse_late_turn(preview, _clock.now())
+            now = _clock.now()
+            if has_spare_turn and (turn := self._spare_turns.take(key, fields, preview, now, wait.latest_turn(now))):
+                return turn
+            wait.refuse_late_turn(preview, now)
         return await self.check(key, **fields)
 
     async def _check(self, request: Json) -> Decision:

@@ -69,9 +69,11 @@ class Wait:
         Under overload, every caller gets nearly the latest turn that it accepts. Without spare time, the time that the
         check takes would make all of them too late.
         """
-        left = self._end - now
-        if preview.delay and preview.delay > left - min(left / 10, _MAX_SPARE_TIME):
+        if preview.delay and now + preview.delay > self.latest_turn(now):
             raise _late_turn(preview)
+
+    def latest_turn(self, now: float) -> float:
+        return self._end - min((self._end - now) / 10, _MAX_SPARE_TIME)
 
     def pauses_after(self, denial: Decision, clock: Callable[[], float]) -> Iterator[float]:
         """Yield the times to sleep until the next check is due, and the budget permits it."""
