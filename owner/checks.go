@@ -3,7 +3,7 @@ package owner
 import "slices"
 
 // A CheckID identifies one forwarded Take. The owner remembers the ids of the checks that it has counted, and sends
-// them to the replica together with the charges. If the owner's answer is late, a copy can then tell that it contains
+// them along with the charges, to the replica and to the next owner. If the owner's answer is late, a copy can then tell that it contains
 // the check already, instead of denying the check because of its own charge. The zero value is no id.
 type CheckID uint32
 

@@ -103,9 +103,6 @@ func (t *Table) importLocked(p *partition, now int64, batch []Entry, skip func(I
 		if skip != nil && skip(batch[i].ID) {
 			continue
 		}
-		if batch[i].Origin == HandedOff {
-			p.tenures.forgetFormer()
-		}
 		if err := t.receive(p, now, &batch[i]); err != nil {
 			refuse(i, err)
 		} else if batch[i].Tallied > 0 {

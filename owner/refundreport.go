@@ -1,7 +1,7 @@
 package owner
 
 import (
-	"cmp"
+	"math"
 	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
@@ -13,15 +13,12 @@ const (
 
 	// promptRefund is for how long after its charge a bucket gets a refund in full, however fast it refills.
 	promptRefund = 50 * time.Millisecond
-
-	// quickestTakeover is the least time after a node's last decision until a peer takes over without a handoff.
-	quickestTakeover = int64(time.Second)
 )
 
 // applyRefundReport gives back what was charged at the given time, for requests that were then denied.
 func (t *Table) applyRefundReport(p *partition, now, chargedAt int64, c *Call) {
 	// If the previous owner failed before it replicated the charge, the refund would return other requests' usage.
-	mayLackCharge := c.Hold.Kind == limit.Guess && !p.tenures.include(chargedAt)
+	mayLackCharge := c.Hold.Kind == limit.Guess && chargedAt < p.intactSince
 	_, found := p.find(c.ID)
 	if mayLackCharge || !found && !c.Rule.IsPart() {
 		return
@@ -39,37 +36,22 @@ func (t *Table) applyRefundReport(p *partition, now, chargedAt int64, c *Call) {
 	p.followReport(now, &refund)
 }
 
-// tenures says when a node has held a partition, and so has every charge from that time. A node that stalls gives up its
-// partitions and acquires them again, so there are two periods. The former period is forgotten if another node may have
-// decided in between, because a merge with that node's counters can absorb this node's charges.
-type tenures struct {
-	since                    int64
-	formerSince, formerUntil int64
+// SetIntactSince tells the table that a partition's counters contain every charge that any node has counted since the
+// given time. Call it just before the partition is held. Without it, an acquired partition is intact from that moment on.
+func (t *Table) SetIntactSince(partition int, since int64) {
+	p := &t.partitions[partition]
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.intactSince = since
 }
 
-func (ts *tenures) include(at int64) bool {
-	return at >= ts.since || ts.formerSince <= at && at < ts.formerUntil
-}
-
-func (ts *tenures) forgetFormer() {
-	ts.formerSince, ts.formerUntil = 0, 0
-}
-
-// noteTenure is called before a partition enters another phase.
-func (t *Table) noteTenure(p *partition, to Phase) {
+// noteIntact is called before a partition enters another phase.
+func (t *Table) noteIntact(p *partition, to Phase) {
 	switch {
+	case to == Acquiring:
+		p.intactSince = math.MaxInt64
 	case p.phase == Acquiring && to == Holding:
-		p.tenures.since = t.now()
-		if p.tenures.since-p.tenures.formerUntil >= quickestTakeover {
-			p.tenures.forgetFormer()
-		}
-	case p.phase == Holding && to == Released:
-		p.tenures.formerSince = p.tenures.since
-		p.tenures.formerUntil = min(t.now(), cmp.Or(t.until.Load(), t.decidedUntil.Load()))
-	case to == Replica:
-		p.tenures.forgetFormer()
-	case to == None:
-		p.tenures = tenures{}
+		p.intactSince = min(p.intactSince, t.now())
 	}
 }
 

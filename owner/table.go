@@ -42,8 +42,7 @@ type Table struct {
 	partitions []partition
 	until      atomic.Int64 // no decision is made as of later
 
-	decidedUntil atomic.Int64 // the last bound before until became 0
-	quotaShare   int64
+	quotaShare int64
 
 	_ [64]byte // keeps what changes often off their cache line
 
@@ -108,9 +107,7 @@ func NewTable(cfg Config) *Table {
 // between that reading and the decision decides what was read: as many calls as
 // there are goroutines in that gap. A new table has no bound.
 func (t *Table) DecideUntil(until int64) {
-	if previous := t.until.Swap(until); until == 0 && previous != 0 {
-		t.decidedUntil.Store(previous)
-	}
+	t.until.Store(until)
 }
 
 // Places reports whether the counter of that name is to have this ID.
@@ -140,7 +137,7 @@ func (t *Table) SetPhase(p int, ph Phase) {
 	case pt.phase == Released && ph == Replica:
 		t.demote(pt)
 	}
-	t.noteTenure(pt, ph)
+	t.noteIntact(pt, ph)
 	if ph == Holding && len(pt.reports.byCounter) > 0 {
 		pt.reports.renew(t.now())
 	}

@@ -15,6 +15,9 @@ type fence struct {
 	ticked  int64  // the latest tick: a paused process has none
 	contact int64  // when the latest question left that a witness has answered
 
+	// replaceableAt is when other nodes may begin to take over. It is 0 while the fence is open, and once it has passed.
+	replaceableAt int64
+
 	witnesses witnesses
 }
 
@@ -48,6 +51,7 @@ func (c *Core) at(now int64) {
 	if now > c.DecideUntil() {
 		c.stop()
 	}
+	c.forgetIntactIfReplaceable()
 }
 
 // stop closes the fence because this node stood still or lost the others.
@@ -64,12 +68,14 @@ func (c *Core) stop() {
 func (c *Core) Suspended(now int64) {
 	c.at(now)
 	c.stop()
+	c.forgetIntact()
 	c.settle()
 }
 
 // close stops all deciding. All that this node holds is released: the owner, if it is
 // another by now, may take it.
 func (c *Core) close() {
+	c.fence.replaceableAt = min(c.now, c.DecideUntil()) + quickestTakeover
 	c.fence.closed, c.fence.since = true, c.now
 	for p := range c.parts {
 		pt := &c.parts[p]
@@ -92,6 +98,7 @@ func (c *Core) close() {
 // anew, from all, with the counters that are here.
 func (c *Core) open() {
 	c.fence.closed, c.fence.contact = false, c.now
+	c.fence.replaceableAt = 0
 	c.fence.epoch++
 	for i := range c.view.members {
 		c.view.members[i].missed = 0

@@ -27,6 +27,7 @@ type partition struct {
 	holder      membership.NodeID // who has it, as far as this node has heard
 	pulledAt    int64             // when an owner last pulled counters from this node
 	interrupted int64             // when the fence released it during a split wait; 0 once it is held or given away
+	intactSince int64             // from Holding until the Ack; 0 if another node may have decided since; see intact.go
 	tenure      tenure            // from Holding until the Ack
 	soleSender  soleSender        // of the replica; see hasNothingNew
 	// taken is the releases of others that the counters contain, or did when they left
@@ -72,6 +73,9 @@ func (c *Core) review(p int) {
 func (c *Core) hold(p int) {
 	c.parts[p].interrupted = 0
 	c.ledgers[p].open()
+	if store, ok := c.cfg.Store.(intactStore); ok {
+		store.SetIntactSince(p, c.parts[p].intactSince)
+	}
 	c.setPhase(p, owner.Holding)
 	c.appoint(p)
 	if r := &c.parts[p].replica; r.backup {
@@ -92,6 +96,7 @@ func (c *Core) setPhase(p int, ph owner.Phase) {
 	switch ph {
 	case owner.None, owner.Replica:
 		c.parts[p].tenure = tenure{}
+		c.parts[p].intactSince = 0
 	case owner.Acquiring, owner.Holding:
 		c.parts[p].soleSender = soleSender{}
 	}

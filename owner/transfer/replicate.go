@@ -133,9 +133,7 @@ func (c *Core) sendBatch(p int, b *batch) {
 		r.diverted = max(r.diverted, b.number)
 	}
 	chunk := Chunk{Entries: entries}
-	if store, ok := c.cfg.Store.(checkStore); ok {
-		chunk.Checks, r.checksSent = store.ExportChecks(p, r.checksSent)
-	}
+	chunk.Checks, r.checksSent = c.exportChecks(p, r.checksSent)
 	c.batches.add(r.recipient, Batch{Partition: p, Stream: r.stream, Number: b.number, Chunk: chunk})
 }
 

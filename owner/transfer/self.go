@@ -147,6 +147,7 @@ func (c *Core) rename() {
 	if !c.fence.closed {
 		c.close()
 	}
+	c.forgetIntact()
 	r := c.Self()
 	c.view.drop(r.ID)
 	r.ID = membership.Member{ID: r.ID, Boot: r.Boot}.Rename().ID

@@ -17,6 +17,9 @@ type snapshot struct {
 
 	former formerStandby
 
+	// These are positions among the partition's check ids: up to where the standby has them, and will with the part in transit.
+	checksAcked, checksSent uint64
+
 	copied bool         // the standby has received every counter once
 	from   owner.Cursor // until then, where the part in transit begins
 	rest   Chunk        // and where the next part begins
@@ -102,6 +105,7 @@ func (c *Core) sendSnapshot(p int) {
 		part.Chunk = c.exportNext(p, &r.snapshot)
 		part.Completes = !part.Chunk.More && !r.backup
 	}
+	part.Chunk.Checks, r.snapshot.checksSent = c.exportChecks(p, r.snapshot.checksAcked)
 	c.batches.add(r.to, part)
 }
 
@@ -132,6 +136,7 @@ func (c *Core) exportMissed(p int, s *snapshot) Chunk {
 func (c *Core) snapshotAcked(p int) {
 	s := &c.parts[p].replica.snapshot
 	s.part = 0
+	s.checksAcked = s.checksSent
 	if s.copied {
 		s.missed = s.missed[s.inTransit:]
 	} else {

@@ -54,7 +54,7 @@ type Chunk struct {
 	Counters, Names int
 	// With the last chunk for a new owner, the holds that the sender knows of: its own, and as an owner those of all.
 	Holds []owner.Hold
-	// With a batch, the checks that the sender has counted since the previous batch.
+	// The latest checks that the counters may contain, except those that earlier chunks have brought.
 	Checks []owner.CheckID
 	// SinceOlder is how many nanoseconds ago a version without marks last ran, as far as the sender
 	// knows. It is 0 if the sender knows of none.
@@ -86,6 +86,15 @@ type completionStore interface {
 type checkStore interface {
 	ExportChecks(partition int, from uint64) (ids []owner.CheckID, next uint64)
 	ImportChecks(partition int, ids []owner.CheckID)
+}
+
+// exportChecks is [checkStore.ExportChecks], for any Store.
+func (c *Core) exportChecks(p int, from uint64) (ids []owner.CheckID, next uint64) {
+	store, ok := c.cfg.Store.(checkStore)
+	if !ok {
+		return nil, from
+	}
+	return store.ExportChecks(p, from)
 }
 
 // reportStore is a Store that waits longer for fallback reports while a member may be unable to deliver them.

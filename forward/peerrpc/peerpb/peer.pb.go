@@ -2828,7 +2828,7 @@ type Chunks struct {
 	// counters of such a sender are firsthand.
 	Marks     *Marks       `protobuf:"bytes,9,opt,name=marks,proto3" json:"marks,omitempty"`
 	Fallbacks []*Fallbacks `protobuf:"bytes,10,rep,name=fallbacks,proto3" json:"fallbacks,omitempty"`
-	// With batches, the ids of the checks that the sender has counted, and how many of them each chunk has.
+	// The ids of the latest checks that the sender knows to be counted, and how many of them each chunk has.
 	Checks        []uint32 `protobuf:"fixed32,11,rep,packed,name=checks,proto3" json:"checks,omitempty"`
 	CheckCounts   []uint32 `protobuf:"varint,12,rep,packed,name=check_counts,json=checkCounts,proto3" json:"check_counts,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3376,7 +3376,10 @@ type AcquireReply struct {
 	At     int64  `protobuf:"fixed64,10,opt,name=at,proto3" json:"at,omitempty"` // as in Replicate
 	// The chunk has only the counters with a tally, because the receiver has all of the replica's charges. It is set only
 	// in answer to known_before.
-	OnlyTallied   []bool `protobuf:"varint,11,rep,packed,name=only_tallied,json=onlyTallied,proto3" json:"only_tallied,omitempty"`
+	OnlyTallied []bool `protobuf:"varint,11,rep,packed,name=only_tallied,json=onlyTallied,proto3" json:"only_tallied,omitempty"`
+	// With the counters of a release: they contain every charge that any node has counted in so many nanoseconds before
+	// this message. 0 means that the sender cannot be sure of that.
+	IntactFor     []int64 `protobuf:"varint,12,rep,packed,name=intact_for,json=intactFor,proto3" json:"intact_for,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3484,6 +3487,13 @@ func (x *AcquireReply) GetAt() int64 {
 func (x *AcquireReply) GetOnlyTallied() []bool {
 	if x != nil {
 		return x.OnlyTallied
+	}
+	return nil
+}
+
+func (x *AcquireReply) GetIntactFor() []int64 {
+	if x != nil {
+		return x.IntactFor
 	}
 	return nil
 }
@@ -5624,7 +5634,7 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\x05pulls\x18\x05 \x03(\bR\x05pulls\x12\x1a\n" +
 	"\breleases\x18\x06 \x03(\x04R\breleases\x12\x14\n" +
 	"\x05froms\x18\a \x03(\x06R\x05froms\x12!\n" +
-	"\fknown_before\x18\b \x03(\x04R\vknownBefore\"\xe4\x02\n" +
+	"\fknown_before\x18\b \x03(\x04R\vknownBefore\"\x83\x03\n" +
 	"\fAcquireReply\x124\n" +
 	"\arecords\x18\x01 \x01(\v2\x1a.ringlimit.peer.v1.RecordsR\arecords\x12\x1e\n" +
 	"\n" +
@@ -5639,7 +5649,9 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\x06doubts\x18\t \x03(\bR\x06doubts\x12\x0e\n" +
 	"\x02at\x18\n" +
 	" \x01(\x10R\x02at\x12!\n" +
-	"\fonly_tallied\x18\v \x03(\bR\vonlyTallied\"Z\n" +
+	"\fonly_tallied\x18\v \x03(\bR\vonlyTallied\x12\x1d\n" +
+	"\n" +
+	"intact_for\x18\f \x03(\x03R\tintactFor\"Z\n" +
 	"\bReleases\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\rR\n" +

@@ -120,8 +120,8 @@ func (d drawer) ask() transfer.Ask {
 func (d drawer) part() transfer.Answer {
 	p := transfer.Answer{
 		Partition: d.partition(), Attempt: d.number(), Release: d.number(), From: owner.Cursor(d.number()), Pulled: d.flag(), Doubt: d.flag(),
-		OnlyTallied: d.flag(),
-		Status:      transfer.Status(rapid.IntRange(0, int(transfer.Busy)).Draw(d.t, "status")),
+		OnlyTallied: d.flag(), IntactFor: int64(d.number()),
+		Status: transfer.Status(rapid.IntRange(0, int(transfer.Busy)).Draw(d.t, "status")),
 	}
 	p.Chunk = d.chunk(p.Partition)
 	return p

@@ -134,6 +134,7 @@ func (e *encoder) acquireReply(m *transfer.AcquireReply) *peerpb.AcquireReply {
 		Pulled:      column(m.Answers, func(a *transfer.Answer) bool { return a.Pulled }),
 		Doubts:      column(m.Answers, func(a *transfer.Answer) bool { return a.Doubt }),
 		OnlyTallied: column(m.Answers, func(a *transfer.Answer) bool { return a.OnlyTallied }),
+		IntactFor:   column(m.Answers, func(a *transfer.Answer) int64 { return a.IntactFor }),
 		Chunks:      e.chunks(keyColumn(m.Answers, func(a *transfer.Answer) *transfer.Chunk { return &a.Chunk })),
 		At:          m.At,
 	}
@@ -144,7 +145,7 @@ func (e *encoder) acquireReply(m *transfer.AcquireReply) *peerpb.AcquireReply {
 func (d *decoder) acquireReply(m *peerpb.AcquireReply) transfer.Message {
 	records, n := d.records(m.GetRecords()), len(m.GetAttempts())
 	if !d.about("answers", n, m.GetPartitions(), len(m.GetStatuses()), len(m.GetReleases()), len(m.GetFroms()), len(m.GetPulled()), len(m.GetDoubts()),
-		len(m.GetOnlyTallied())) {
+		len(m.GetOnlyTallied()), len(m.GetIntactFor())) {
 		return nil
 	}
 	chunks := d.chunks(m.GetChunks(), n)
@@ -154,7 +155,7 @@ func (d *decoder) acquireReply(m *peerpb.AcquireReply) transfer.Message {
 		*to = transfer.Answer{
 			Partition: int(at(m.GetPartitions(), i)), Attempt: m.GetAttempts()[i], Status: transfer.Status(status),
 			Release: at(m.GetReleases(), i), From: owner.Cursor(at(m.GetFroms(), i)), Pulled: at(m.GetPulled(), i),
-			Doubt: at(m.GetDoubts(), i), OnlyTallied: at(m.GetOnlyTallied(), i),
+			Doubt: at(m.GetDoubts(), i), OnlyTallied: at(m.GetOnlyTallied(), i), IntactFor: at(m.GetIntactFor(), i),
 			Chunk: chunks.next(i, at(m.GetPartitions(), i)),
 		}
 		return status <= uint32(transfer.Busy)

@@ -201,25 +201,26 @@ func TestARefundOfAnUnconfirmedChargeEndsWithItsOwner(t *testing.T) {
 	r.wantEmpty()
 }
 
-// The owner stalls, gives up its partitions and acquires them again. It has its own charges, but not those of a node
-// that decided meanwhile.
-func TestARefundOfAnUnconfirmedChargeSurvivesAStall(t *testing.T) {
+// The new owner has the charges of the old owner, but only those since that node took over from a failed one.
+func TestARefundOfAnUnconfirmedChargeSurvivesAHandoff(t *testing.T) {
 	r := newRig(t, 0)
-	rule := newRule(t, limit.FixedWindow, 10, time.Hour)
-	r.charge(rule, "k", 3)
+	rule := newRule(t, limit.FixedWindow, 10, 24*time.Hour)
 	r.down = true
-	r.deny(rule, "k", hold.Unconfirmed)
-	r.table.DecideUntil(r.now + int64(time.Second))
-	r.run(1200 * time.Millisecond)
 	r.queue.Refund(r.now, r.now, call(rule, "k", limit.Take, 2), known(hold.Unconfirmed))
-	r.run(400 * time.Millisecond)
-	r.table.DecideUntil(0)
+	r.run(time.Second)
+	tookOver := r.now
+	r.charge(rule, "k", 3)
+	r.run(time.Second)
+	r.deny(rule, "k", hold.Unconfirmed)
+	heir := r.newReplica()
+	r.copyTo(heir)
+	r.run(time.Second)
 	for p := range partitions {
-		r.table.SetPhase(p, owner.Released)
+		heir.SetPhase(p, owner.Acquiring)
+		heir.SetIntactSince(p, tookOver)
+		heir.SetPhase(p, owner.Holding)
 	}
-	r.takeOver(r.table)
-	r.table.DecideUntil(r.now + int64(time.Minute))
-	r.down = false
+	r.table, r.down = heir, false
 	r.run(time.Second)
 	r.wantUsed(rule, "k", 3)
 }
