@@ -12,6 +12,10 @@ import (
 // the owner's process has crashed, the doubt ends at once.
 const MaxDoubt = 30 * time.Second
 
+// MaxDoubtAtStop is the same for a node that stops. Only its own connections can bring the answers, so it cannot hand
+// these calls to another node. The time covers any stall that is too short for a takeover.
+const MaxDoubtAtStop = 2 * time.Second
+
 // A doubt is a call that was sent to an owner, which may still count it. If its request was allowed, the call is
 // reported unless the owner counts it. If its request was denied, the call is refunded if the owner counts it.
 type doubt struct {
@@ -38,6 +42,13 @@ func (q *Queue) AddUnlessCounted(now int64, c *owner.Call, outcome func() (count
 	if !q.addDoubt(&doubt{call: *c, since: now, allowed: c.Cost, chargedAt: now, outcome: asRefund}, q.memory) {
 		q.dropped.Add(c.Cost)
 	}
+}
+
+// HasDoubts reports whether the queue still waits for the outcome of a call.
+func (q *Queue) HasDoubts() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return len(q.doubts) > 0
 }
 
 // addDoubt reports whether the doubt fits into the given memory.
