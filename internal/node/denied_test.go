@@ -103,6 +103,31 @@ func TestALeavingNodeHandsOffItsRefunds(t *testing.T) {
 	})
 }
 
+// Only the node that sent a check can learn whether its owner has counted it.
+func TestALeavingNodeWaitsForLateAnswers(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		m := newMemory()
+		set := parseRules(t, deniedRules)
+		owners := cluster(t, m, 2, set)
+		defer stop(t, owners...)
+		cfg := m.config(t, 2, set)
+		cfg.Forwarder = true
+		gateway := start(t, cfg)
+		time.Sleep(2 * time.Second)
+
+		m.holdUp(0, 2, 900*time.Millisecond)
+		requests, verdicts := checkTogether(t, gateway, "closed")
+		stop(t, gateway)
+		time.Sleep(2 * time.Second)
+		for i, req := range requests {
+			if used := usageOf(t, owners[0], req); !verdicts[i].Allowed && used[0] != 0 {
+				t.Errorf("%s was denied, but has used %d", req.Key, used[0])
+			}
+		}
+	})
+}
+
 // nestedLimits returns a handler behind the tiers daily and burst. It calls between when the outer limit has counted.
 func nestedLimits(n *Node, key string, between func()) http.Handler {
 	limitBy := func(tier string) func(http.Handler) http.Handler {

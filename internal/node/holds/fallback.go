@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/fallback/reports"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -23,14 +24,19 @@ func (s *Service) ForgetReports(ids []owner.ID) {
 // flushTime is how long a leaving node goes on sending reports in small batches.
 const flushTime = 300 * time.Millisecond
 
-// flushReports gives the owners a moment to take the waiting reports. It enters the rest into the registry, which
-// hands them off together with the holds.
+// flushReports gives the owners a moment to take the waiting reports, and longer to answer late checks. It enters the
+// rest into the registry, which hands them off together with the holds.
 func (s *Service) flushReports(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, flushTime)
+	ctx, cancel := context.WithTimeout(ctx, reports.MaxDoubtAtStop)
 	defer cancel()
+	sending, cancel := context.WithTimeout(ctx, flushTime)
+	defer cancel()
+	mustWait := func() bool {
+		return s.cfg.Reports.HasDoubts() || !s.cfg.Reports.IsEmpty() && sending.Err() == nil
+	}
 	ticker := time.NewTicker(10 * time.Millisecond)
 	defer ticker.Stop()
-	for !s.cfg.Reports.IsEmpty() && s.cfg.Driver.HasOwner() && ctx.Err() == nil {
+	for mustWait() && s.cfg.Driver.HasOwner() && ctx.Err() == nil {
 		s.cfg.Reports.Send(s.cfg.Now())
 		<-ticker.C
 	}
