@@ -6,11 +6,12 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// With Config.Exact, messages are late and nodes stall, but nothing is lost and no node takes over. The usage of every
-// meter must then equal its allowed requests.
+// With Config.Exact, messages are late, and nodes stall, join and leave. But nothing is lost, and counters move only by
+// handoffs. The usage of every meter must then equal its allowed requests.
 
 // ExactResult says what a run with Config.Exact has exercised.
 type ExactResult struct {
@@ -67,7 +68,7 @@ func (w *world) someRule() *limit.Rule {
 func (o *metering) visit(meters []*meter) {
 	w := o.w
 	n := w.nodes[w.rand.IntN(len(w.nodes))]
-	if !n.running() {
+	if !n.takesRequests() {
 		return
 	}
 	v := &visit{}
@@ -83,6 +84,11 @@ func (o *metering) visit(meters []*meter) {
 	for _, c := range v.checks {
 		c.look()
 	}
+}
+
+// takesRequests reports whether a client can ask this node. A node that leaves does so until it has handed off its counters.
+func (n *node) takesRequests() bool {
+	return n.running() && n.core.Self().State != membership.Joining && n.holder.leaving == 0
 }
 
 func (v *visit) inquire() {
@@ -204,5 +210,17 @@ func (w *world) delayOnce() {
 		w.heldUntil[link{a, b}] = w.now + lasts
 	case a.running():
 		w.stall(a, lasts)
+	}
+}
+
+// Moves has a node join, leave or restart, one after the other, for as long as there are faults. Each move comes with
+// a delay, so that counters move while answers are late.
+func Moves(w *world) {
+	for at := w.now; at < calmFor+faultsFor-s; at += w.between(200*ms, 800*ms) {
+		w.after(at-w.now, func() {
+			w.delayOnce()
+			move := []Fault{Join, Leave, Restart, Restart}[w.rand.IntN(4)]
+			move(w)
+		})
 	}
 }

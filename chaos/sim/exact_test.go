@@ -16,13 +16,28 @@ func delayed(seed uint64) Config {
 	}
 }
 
-// After any delays, and any stalls that are too short for a takeover, the usage of each counter equals the cost of its
-// allowed requests exactly. No check is denied because of its own charge, and a share asks for an early retry.
+// moving is like delayed, while nodes also join, leave and restart.
+func moving(seed uint64) Config {
+	cfg := delayed(seed)
+	cfg.Partitions = 32 // more than there can be nodes
+	cfg.Faults = append(cfg.Faults, Moves)
+	return cfg
+}
+
+// After any delays, handoffs, and stalls that are too short for a takeover, the usage of each counter equals the cost of
+// its allowed requests exactly. No check is denied because of its own charge, and a share asks for an early retry.
 func TestLawADeniedRequestCostsNothing(t *testing.T) {
 	t.Parallel()
+	for name, config := range map[string]func(uint64) Config{"delays": delayed, "handoffs": moving} {
+		t.Run(name, func(t *testing.T) { runExact(t, config) })
+	}
+}
+
+func runExact(t *testing.T, config func(seed uint64) Config) {
+	t.Helper()
 	var sum ExactResult
 	for i := range max(4, *seeds/4) {
-		e := run(t, t.Name(), delayed(uint64(i+1))).Exact
+		e := run(t, t.Name(), config(uint64(i+1))).Exact
 		sum.Requests += e.Requests
 		sum.Uncounted += e.Uncounted
 		sum.LateRefunds += e.LateRefunds
@@ -38,17 +53,19 @@ func TestLawADeniedRequestCostsNothing(t *testing.T) {
 func TestRefundsOfDeniedRequestsConvict(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		flaw flaw
-		want string
+		flaw   flaw
+		config func(seed uint64) Config
+		want   string
 	}{
-		"denied requests are not refunded": {noRefundReports, "the usage is"},
-		"reports and refunds have no id":   {noTrace, "the usage is"},
-		"checks have no id":                {anonymousChecks, "denies the only request"},
+		"denied requests are not refunded": {noRefundReports, delayed, "the usage is"},
+		"reports and refunds have no id":   {noTrace, delayed, "the usage is"},
+		"checks have no id":                {anonymousChecks, delayed, "denies the only request"},
+		"a handoff drops refunds":          {distrustedHandoffs, moving, "the usage is"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			for i := range uint64(20) {
-				flawed := delayed(i + 1)
+				flawed := c.config(i + 1)
 				flawed.flaw = c.flaw
 				if strings.Contains(report(Run(flawed)), c.want) {
 					return

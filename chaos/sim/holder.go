@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/internal/fallback/reports"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -15,6 +16,7 @@ import (
 const (
 	reportTimeout = 2 * s
 	settleTime    = 1500 * ms
+	adoptTime     = 3 * s // for all attempts
 )
 
 // flaw is a mistake that is planted in what surrounds the real code, for the oracle to notice.
@@ -38,6 +40,9 @@ const (
 	keptReports     // a leaving node does not hand them on
 	timelessResets  // a mark loses the time of its reset when it moves
 	stubbornThaw    // a node that was frozen ignores the refunds of its successor
+
+	distrustedHandoffs // a new owner doubts that it has the charges of the old owner
+	trustedTakeovers   // or never doubts it
 
 	incompleteReplicas // no replica learns that it is complete
 	idleTallies        // looks add nothing to them
@@ -199,9 +204,10 @@ func (h *holder) ended() bool {
 	if h.n.w.metering != nil && h.n.w.now-h.leaving <= patience {
 		return false // its last checks may still fall back; see forward.Router.AwaitAnswers
 	}
-	if !h.hasReported() && h.n.w.now-h.leaving < settleTime {
+	waited := h.n.w.now - h.leaving
+	if h.queue.HasDoubts() && waited < int64(reports.MaxDoubtAtStop) || !h.hasReported() && waited < settleTime {
 		return false
 	}
 	h.handOn()
-	return true
+	return h.handedOn || h.n.w.metering == nil || h.hasReported() || waited >= settleTime+adoptTime
 }

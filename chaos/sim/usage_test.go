@@ -103,6 +103,7 @@ func TestReportsConvict(t *testing.T) {
 		"reports have no age":             {agelessReports, "gateway cut off", "before the reset"},
 		"a leaving node keeps its report": {keptReports, "gateway cut off", "the usage is"},
 		"a frozen owner undoes a reset":   {stubbornThaw, "pause", "the usage is"},
+		"a replica passes for intact":     {trustedTakeovers, "owner and replica", "for intact"},
 		"marks lose the time of a reset":  {timelessResets, "paused reporter", "before the reset"},
 	} {
 		t.Run(name, func(t *testing.T) {
