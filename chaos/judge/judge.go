@@ -30,6 +30,7 @@ type Case struct {
 
 	Overloaded []Overloaded
 	Audits     []Audit
+	Usage      map[string]int64 // at the end of a scenario with keeps_usage, by the name of the key
 }
 
 // Line is one line of the verdict: a bound, or a figure without a bound.
@@ -88,6 +89,7 @@ func Judge(c *Case) []Line {
 	lines := c.admissions(t, excusesOf(events))
 	if c.Bounds.KeepsUsage {
 		lines = append(lines, c.forgotten()...)
+		lines = append(lines, c.kept()...)
 	}
 	if c.Bounds.NoNewLimit {
 		lines = append(lines, c.newLimits()...)

@@ -67,6 +67,13 @@ func (s *Space) Forget() {
 	s.begin(all[len(all)-1])
 }
 
+// IsForgotten reports whether Forget has given a key's name to a later key.
+func (s *Space) IsForgotten(key uint32) bool {
+	all := *s.generations.Load()
+	generation := int(key) / s.size
+	return slices.Contains(all[generation+1:], all[generation])
+}
+
 func (s *Space) begin(names int) {
 	all := append(slices.Clone(*s.generations.Load()), names)
 	s.generations.Store(&all)

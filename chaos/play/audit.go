@@ -15,11 +15,43 @@ const (
 	// auditQuiet is how long the usage must stay exact. It can be exact for a moment while a report and a refund are
 	// both on their way, or just before one of them is applied a second time.
 	auditQuiet = 3 * time.Second
+
+	// finalUsageWithin is longer than a node waits for the outcome of a late check.
+	finalUsageWithin = 40 * time.Second
 )
 
 // audit ends the load, and reads the usage until it has settled at the cost of the allowed requests, or for at most d.
 // It notes the last reading for the judge.
 func (st *stage) audit(ctx context.Context, d time.Duration) error {
+	var reading judge.Audit
+	err := st.awaitUsage(ctx, d, func(usage map[string]int64) bool {
+		reading = judge.Audit{Requests: st.history.Requests(), Usage: usage}
+		return reading.Exact(st.keys)
+	})
+	if err != nil {
+		return err
+	}
+	strain, err := st.cluster.Strain()
+	if err != nil {
+		return stuck{err}
+	}
+	reading.Deaths = strain.Deaths
+	st.audits = append(st.audits, reading)
+	return nil
+}
+
+// readFinalUsage is like audit for the end of a scenario with keeps_usage, whose failures may have cost some usage.
+func (st *stage) readFinalUsage(ctx context.Context) error {
+	return st.awaitUsage(ctx, finalUsageWithin, func(usage map[string]int64) bool {
+		st.usage = usage
+		reading := judge.Case{Keys: st.keys, History: st.history, Bounds: st.Bounds, Usage: usage}
+		return reading.UsageKept()
+	})
+}
+
+// awaitUsage ends the load, and reads the usage until it has been right for a while, or for at most d. It fails only if
+// the last reading has failed.
+func (st *stage) awaitUsage(ctx context.Context, d time.Duration, isRight func(usage map[string]int64) bool) error {
 	st.load.Set(0, 0)
 	began := time.Now()
 	unsettled := began
@@ -27,8 +59,8 @@ func (st *stage) audit(ctx context.Context, d time.Duration) error {
 		if err := wait(ctx, auditEvery); err != nil {
 			return err
 		}
-		reading, err := st.readAudit(ctx)
-		if err != nil || !reading.Exact(st.keys) {
+		usage, err := st.readUsage(ctx)
+		if err != nil || !isRight(usage) {
 			unsettled = time.Now()
 		}
 		if time.Since(unsettled) < auditQuiet && time.Since(began) < d {
@@ -37,12 +69,11 @@ func (st *stage) audit(ctx context.Context, d time.Duration) error {
 		if err != nil {
 			return stuck{fmt.Errorf("cannot read the usage after %v: %w", d, err)}
 		}
-		st.audits = append(st.audits, *reading)
 		return nil
 	}
 }
 
-func (st *stage) readAudit(ctx context.Context) (*judge.Audit, error) {
+func (st *stage) readUsage(ctx context.Context) (map[string]int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, st.Client.Patience)
 	defer cancel()
 	if !st.load.Idle() {
@@ -52,14 +83,5 @@ func (st *stage) readAudit(ctx context.Context) (*judge.Audit, error) {
 	if len(nodes) == 0 {
 		return nil, errors.New("no node is running")
 	}
-	requests := st.history.Requests()
-	usage, err := nodes[0].Usage(ctx)
-	if err != nil {
-		return nil, err
-	}
-	strain, err := st.cluster.Strain()
-	if err != nil {
-		return nil, err
-	}
-	return &judge.Audit{Requests: requests, Usage: usage, Deaths: strain.Deaths}, nil
+	return nodes[0].Usage(ctx)
 }

@@ -97,6 +97,7 @@ type stage struct {
 
 	overloaded []judge.Overloaded
 	audits     []judge.Audit
+	usage      map[string]int64 // see readFinalUsage
 
 	noted map[uint32]time.Time // see scenario.NoteResets
 	moved time.Duration
@@ -138,6 +139,7 @@ func Play(ctx context.Context, s *scenario.Scenario, opts Options) (_ *Outcome, 
 		Keys: st.keys, History: st.history, Bounds: s.Bounds, Moved: st.moved,
 		Homeless: st.clients.Homeless(), Withheld: st.load.Withheld(), Stalled: st.load.Stalled(),
 		Expected: st.expected, Regions: st.regionsOfNodes(), Overloaded: st.overloaded, Audits: st.audits,
+		Usage: st.usage,
 	})
 	return o, nil
 }
@@ -250,6 +252,9 @@ func (st *stage) perform(ctx context.Context) error {
 	stalled := make(chan error, 1)
 	beside.Go(func() { stalled <- st.stallNodes(running) })
 	err := st.steps(ctx, st.Steps)
+	if err == nil && st.Bounds.KeepsUsage {
+		err = st.readFinalUsage(ctx)
+	}
 	stop()
 	return errors.Join(err, <-stalled)
 }

@@ -443,7 +443,7 @@ type Bounds struct {
 	EveryWindow bool          // Extra holds in every window of a sliding log, and not only over the life of a key
 	Latency     time.Duration // of 999 checks in 1,000
 	Free        time.Duration // for which a slot of a concurrency limit is taken by nobody
-	KeepsUsage  bool          // what owners report as remaining never rises by more than Extra and Slack allow
+	KeepsUsage  bool          // no more usage is lost than Extra and Slack allow, by the answers of owners and by the final counters
 
 	NoNewLimit bool          // after an owner has denied a key, no owner allows it, and on_failure allows less than its limit
 	Unowned    time.Duration // for which no node gets an owner's decision for a key

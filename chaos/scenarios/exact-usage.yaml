@@ -1,6 +1,7 @@
 about: >-
-  Requests and answers are late, and nodes stall, but never long enough for a takeover. The usage of every key then
-  equals the cost of its allowed requests exactly, no first request is over its limit, and no key with room waits long.
+  Requests and answers are late, nodes stall too briefly for a takeover, and every node restarts gracefully. The usage
+  of every key then equals the cost of its allowed requests exactly, no first request is over its limit, and no key with
+  room waits long.
 nodes: 4
 needs: 4
 network: switch
@@ -84,6 +85,20 @@ steps:
   - pause: {node: 1, for: 400ms}
   - heal: true
   - wait: 1s
+  # A rolling restart moves counters while answers are late, and while their refunds are on their way.
+  - cut: {from: [0], to: [1], one_way: true, delay: 100ms}
+  - cut: {from: [1], to: [2], one_way: true, delay: 100ms}
+  - cut: {from: [2], to: [3], one_way: true, delay: 100ms}
+  - cut: {from: [3], to: [0], one_way: true, delay: 100ms}
+  - fresh_keys: true
+  - restart: {nodes: 0, settle: 30s}
+  - fresh_keys: true
+  - restart: {nodes: 1, settle: 30s}
+  - fresh_keys: true
+  - restart: {nodes: 2, settle: 30s}
+  - fresh_keys: true
+  - restart: {nodes: 3, settle: 30s}
+  - heal: true
   - audit: 40s # a node waits up to 30 s for the outcome of a late check
 # The audit takes the place of missing and wrong_denials, which assume that a request has one rule and costs 1.
 bounds: {extra: 0, local: several_faults, unanswered: any, homeless: any, missing: any, wrong_denials: any}
