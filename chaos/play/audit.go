@@ -16,6 +16,9 @@ const (
 	// both on their way, or just before one of them is applied a second time.
 	auditQuiet = 3 * time.Second
 
+	// readingWithin bounds one reading. A node lists the partitions one by one, which takes seconds on a busy machine.
+	readingWithin = 30 * time.Second
+
 	// finalUsageWithin is longer than a node waits for the outcome of a late check.
 	finalUsageWithin = 40 * time.Second
 )
@@ -74,7 +77,7 @@ func (st *stage) awaitUsage(ctx context.Context, d time.Duration, isRight func(u
 }
 
 func (st *stage) readUsage(ctx context.Context) (map[string]int64, error) {
-	ctx, cancel := context.WithTimeout(ctx, st.Client.Patience)
+	ctx, cancel := context.WithTimeout(ctx, readingWithin)
 	defer cancel()
 	if !st.load.Idle() {
 		return nil, errors.New("checks are still under way")
