@@ -77,6 +77,7 @@ func countersIn(m transfer.Message) (bytes int64) {
 	case *transfer.AcquireReply:
 		for i := range m.Answers {
 			bytes += entriesBytes(m.Answers[i].Chunk.Entries) + min(96*int64(len(m.Answers[i].Chunk.Holds)), holdrpc.MaxBytes)
+			bytes += 4 * int64(len(m.Answers[i].Chunk.Checks))
 		}
 	case *transfer.Replicate:
 		for i := range m.Batches {
