@@ -12,7 +12,12 @@ import (
 // A check normally waits after it is counted. But a check that fails closed would then time out and be denied, and a
 // client that keeps trying would use up its quota without a single allowed request. Other checks are still counted
 // first, so that the counter stops the client at its limit.
+//
+// Every call waits while the counters of a second holder are on their way.
 func (d *Driver) blocked(now int64, c *owner.Call) bool {
+	if d.core.Merging(c.Partition) {
+		return true
+	}
 	if !c.FailsClosed || !isCheck(c) || isAsync(c) {
 		return false
 	}
@@ -33,6 +38,10 @@ func (d *Driver) anyBlocked(now int64, calls []owner.Call) bool {
 	return false
 }
 
+func (d *Driver) anyMerging(group []owner.Call) bool {
+	return slices.ContainsFunc(group, func(c owner.Call) bool { return d.core.Merging(c.Partition) })
+}
+
 // allFailClosed reports whether a group can be refused without harm. Its caller then sends each call alone, and a call
 // that does not fail closed would be counted although the request is denied.
 func allFailClosed(group []owner.Call) bool {
@@ -49,7 +58,7 @@ func (d *Driver) decideUnblocked(now int64, calls []owner.Call, results []owner.
 	for first := 0; first < len(calls); {
 		end := owner.GroupEnd(calls, first)
 		group := calls[first:end]
-		if d.anyBlocked(now, group) && allFailClosed(group) {
+		if d.anyMerging(group) || d.anyBlocked(now, group) && allFailClosed(group) {
 			for i := first; i < end; i++ {
 				results[i] = owner.Result{Err: owner.ErrNotHolder}
 			}

@@ -3,8 +3,8 @@
 // A [Core] is a state machine without goroutines, clock, network or chance: a
 // shell feeds it events (what gossip shows, messages, ticks, refused connections)
 // and carries out its actions. A run can therefore be replayed step by step;
-// package chaos/sim does. Only [Core.Charge], [Core.ChargeAsync], [Core.Guarded] and [Core.Blocked] are for many
-// goroutines: they touch nothing but one partition's ledger, which has a lock. DESIGN.md in the
+// package chaos/sim does. Only [Core.Charge], [Core.ChargeAsync], [Core.Guarded], [Core.Blocked] and [Core.Merging]
+// are for many goroutines: they touch nothing but one partition's ledger, which has a lock. DESIGN.md in the
 // folder above says why it is as it is.
 //
 //	core       events in, actions out
@@ -30,6 +30,7 @@
 //
 //	partition  the phases of a partition
 //	acquire    a new owner asks everybody and collects what they have
+//	merging    checks wait while the counters of a second holder are on their way
 //	release    the holder gives its counters away, once
 //	bulk       large copies that can wait are spaced out
 //	former     the earlier rings whose owners may still decide

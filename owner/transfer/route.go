@@ -61,8 +61,11 @@ func (c *Core) replacement(p int) membership.NodeID {
 	return successor
 }
 
-// deciding is a holder whose turn to be pulled has not come: it decides on.
+// deciding is a holder whose turn to be pulled has not come: it decides on. It is empty if there are two holders.
 func (r *round) deciding() membership.NodeID {
+	if r.hasSecondHolder() {
+		return ""
+	}
 	for i := range r.sources {
 		if s := &r.sources[i]; s.step == queued && s.status == Held {
 			return s.node
