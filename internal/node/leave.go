@@ -18,6 +18,7 @@ func (n *Node) Drain(ctx context.Context) error {
 	}
 	n.joiner.stop() // a node that still looks for members would begin to serve while it drains
 	n.adoptSeedToLeave()
+	defer n.abandonMerge() // the node needs owners for its last settles and reports
 	if n.disk != nil {
 		n.disk.PrepareStop(ctx)
 	}

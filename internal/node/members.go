@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/membership"
@@ -37,6 +38,7 @@ func (n *Node) adopt(v membership.View) {
 		n.rename()
 	}
 	n.chooseSecret(v.Members)
+	n.merger.see(time.Now(), v, n.mayHaveCounted)
 	n.poolView.Store(&v)
 	n.pool.SetMembers(v.Members)
 	n.view.Store(&v)
@@ -71,14 +73,15 @@ func signal(c chan<- struct{}) {
 }
 
 // publish is called by the driver, under its lock and so in order.
-func (n *Node) publish(r *ring.Ring) {
+func (n *Node) publish(all *ring.Ring) {
+	r := n.merger.route(time.Now(), all)
 	n.router.Publish(r, n.id(), func(id membership.NodeID) forward.Peer {
 		if r.Index(id) < 0 {
 			return n.hintedPeer(id)
 		}
 		return n.pool.Peer(id)
 	})
-	n.planMemory(r)
+	n.planMemory(all)
 }
 
 // zonesOf returns the zones of a ring's members. It leaves out the members that gossip does not show, because

@@ -24,6 +24,8 @@ type memory struct {
 	gossip *memnet.Network
 	ring   ring.Params // of every node
 
+	latency time.Duration // of the peer connections; set it before a node starts
+
 	mu    sync.Mutex
 	peers map[string]*pipeListener
 	down  map[string]bool // hosts that nobody reaches
@@ -316,6 +318,7 @@ func (w *wire) pump() {
 			}
 		}
 		if b := w.take(); len(b) > 0 {
+			time.Sleep(w.net.latency)
 			if _, err := w.Conn.Write(b); err != nil {
 				_ = w.Conn.Close()
 				return

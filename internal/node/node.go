@@ -81,6 +81,7 @@ type Node struct {
 	secrets    *secrets
 	place      *owner.Place               // where counters lie
 	birth      atomic.Pointer[live.Birth] // of the cluster, as far as this node has its record
+	merger     *merger
 	rules      *live.Rules
 	namer      *rules.Namer // nil: clients are counted by their keys
 	metrics    *metrics.Metrics

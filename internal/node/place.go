@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
@@ -129,6 +130,8 @@ func (n *Node) moveTo(seed owner.Seed) bool {
 	if seed == from {
 		return false
 	}
+	behind := n.ownersBehind(seed)
+	n.merger.beginMove(time.Now(), behind)
 	n.router.SetMoving(true)
 	began := n.clock.Now()
 	wasReset := func(id owner.ID) bool { return n.table.ResetSince(id, began) }
@@ -148,6 +151,10 @@ func (n *Node) moveTo(seed owner.Seed) bool {
 		n.cfg.Logger.Info("this node is moving its counters to the other cluster", "counters", counters)
 	}
 	n.router.SetMoving(false)
+	n.merger.endBy(time.Now().Add(longestArrival))
+	if nothingIsOnItsWay := counters == 0 && len(behind) == 0; nothingIsOnItsWay || !n.joiner.hasServed.Load() {
+		n.abandonMerge()
+	}
 	n.announceSeed()
 	return true
 }
