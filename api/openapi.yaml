@@ -2631,7 +2631,8 @@ components:
     Unavailable:
       description: >-
         The node cannot handle the request, for example because it is joining or has left its cluster. Try another
-        node. For `/v1/settle` and `/v1/renew`, this also means that the node with the hold did not answer.
+        node. For `/v1/settle` and `/v1/renew`, this also means that a node that may have the hold did not answer, for
+        example because it is paused or cut off. Retry these calls.
       headers:
         Ringlimit-Overloaded: {$ref: '#/components/headers/Ringlimit-Overloaded'}
         Retry-After: {$ref: '#/components/headers/Retry-After'}

@@ -14,10 +14,14 @@ import (
 	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
-// The node that keeps a hold is asked up to settleAttempts times. After that the hold ends when its ttl does.
 const (
-	settleAttempts = 4
+	// retrySettleFor is how long the node that keeps a hold is asked. After that the hold ends when its ttl does.
+	retrySettleFor = time.Minute
 	settlePause    = 500 * time.Millisecond
+	// While more than maxSettling settlements are under way, each has only minSettleAttempts. Clients can make up
+	// ids, and each of those would otherwise take a goroutine for a minute while a member is silent.
+	maxSettling       = 10_000
+	minSettleAttempts = 4
 )
 
 // Envoy keeps and settles holds for the Envoy proxy. It implements engine.Keeper. The proxy reports the end of a
@@ -76,12 +80,13 @@ func (e *Envoy) finish(done chan struct{}) {
 // settleWithRetries returns when the node that keeps the hold has the cost; it does not wait for the owners.
 // It treats an unknown id as settled: the hold has ended, or a client has made the id up.
 func (e *Envoy) settleWithRetries(ctx context.Context, s descriptor.Settlement) {
+	began := time.Now()
 	for attempt := 1; ; attempt++ {
 		err := e.relay.settle(ctx, peerrpc.HoldUpdate{IDs: []string{s.ID}, Cost: s.Cost})
 		if err == nil || errors.Is(err, limit.ErrNoHold) {
 			return
 		}
-		if attempt == settleAttempts {
+		if time.Since(began) >= retrySettleFor || attempt >= minSettleAttempts && e.isCrowded() {
 			e.logger.Debug("cannot settle the hold of an Envoy request", "error", err)
 			return
 		}
@@ -91,6 +96,12 @@ func (e *Envoy) settleWithRetries(ctx context.Context, s descriptor.Settlement) 
 			return
 		}
 	}
+}
+
+func (e *Envoy) isCrowded() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return len(e.running) > maxSettling
 }
 
 // flush gives the costs that the proxy has reported a last chance to reach their holds.

@@ -18,6 +18,7 @@ import (
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
+	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
 // The tests in this package script the answers of other nodes. The tests with whole clusters are in internal/node.
@@ -34,6 +35,7 @@ type pair struct {
 	joining bool             // a has not joined yet
 	state   membership.State // of b
 	seq     uint64           // of b
+	stopped bool             // b is known to have exited
 	run     string           // b keeps the holds of this run, if any
 	err     error            // b's answer to every call, if any
 
@@ -54,11 +56,11 @@ func (p *pair) Self() membership.Member { return membership.Member{ID: "a"} }
 func (p *pair) HasJoined() bool         { return !p.joining }
 
 func (p *pair) Records() []transfer.Record {
-	return []transfer.Record{{ID: "a", State: membership.Serving}, {ID: "b", State: p.state, Seq: p.seq}}
+	return []transfer.Record{{ID: "a", State: membership.Serving}, {ID: "b", State: p.state, Seq: p.seq, Stopped: p.stopped}}
 }
 
 func (p *pair) Life(_ int64, id membership.NodeID) transfer.Life {
-	return transfer.Life{Boot: 1, Gone: id != "a" && id != "b"}
+	return transfer.Life{Boot: 1, Gone: id != "a" && (id != "b" || p.state == transfer.Dead)}
 }
 
 func (p *pair) FindHolds(context.Context, membership.NodeID) (map[string]membership.NodeID, error) {
@@ -121,11 +123,14 @@ func TestAHoldIsUnknownOnlyIfNoNodeCanHaveIt(t *testing.T) {
 		pair  *pair
 		retry bool
 	}{
-		"all members answer":           {&pair{state: membership.Serving}, false},
-		"a serving member is silent":   {&pair{state: membership.Serving, err: silent}, true},
-		"a joining member is silent":   {&pair{state: membership.Joining, seq: 1, err: silent}, false},
-		"a withdrawn member is silent": {&pair{state: membership.Joining, seq: 3, err: silent}, true},
-		"this node has not joined":     {&pair{state: membership.Serving, joining: true}, true},
+		"all members answer":             {&pair{state: membership.Serving}, false},
+		"a serving member is silent":     {&pair{state: membership.Serving, err: silent}, true},
+		"a joining member is silent":     {&pair{state: membership.Joining, seq: 1, err: silent}, false},
+		"a withdrawn member is silent":   {&pair{state: membership.Joining, seq: 3, err: silent}, true},
+		"a silent member counts as dead": {&pair{state: transfer.Dead, seq: 2}, true},
+		"a dead member has stopped":      {&pair{state: transfer.Dead, seq: 2, stopped: true}, false},
+		"a dead member never served":     {&pair{state: transfer.Dead, seq: 1}, false},
+		"this node has not joined":       {&pair{state: membership.Serving, joining: true}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
@@ -135,6 +140,22 @@ func TestAHoldIsUnknownOnlyIfNoNodeCanHaveIt(t *testing.T) {
 					t.Errorf("got %v; want a retry: %v", err, test.retry)
 				}
 			})
+		})
+	}
+}
+
+func TestEnvoysSettlesAreRepeatedForAMinuteUnlessTheyAreTooMany(t *testing.T) {
+	for others, want := range map[int]time.Duration{0: retrySettleFor, maxSettling: (minSettleAttempts - 1) * settlePause} {
+		bubble.Test(t, func(t *testing.T) {
+			envoy := (&pair{state: transfer.Dead, seq: 2}).service().Envoy
+			for range others {
+				envoy.running[make(chan struct{})] = func() {}
+			}
+			began := time.Now()
+			envoy.SettleAll(t.Context(), []descriptor.Settlement{{ID: newID("b", newRunTag())}})
+			if took := time.Since(began); took != want {
+				t.Errorf("beside %d other settles, it gave up after %v, want %v", others, took, want)
+			}
 		})
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
 const (
@@ -17,7 +18,10 @@ const (
 	surveyEvery = 50 * time.Millisecond
 )
 
-var errNotJoined = errors.New("this node has not joined its cluster yet")
+var (
+	errNotJoined = errors.New("this node has not joined its cluster yet")
+	errSilent    = errors.New("it may be paused or cut off")
+)
 
 // A surveyor finds the nodes that have adopted holds, by asking all members.
 type surveyor struct {
@@ -75,26 +79,36 @@ func (s *surveyor) askAll(ctx context.Context) *survey {
 		found.missing = errNotJoined
 	}
 	var mu sync.Mutex
+	note := func(m transfer.Record, runs map[string]membership.NodeID, err error) {
+		mu.Lock()
+		defer mu.Unlock()
+		found.add(m.ID, runs)
+		if err != nil && !neverServed(m) {
+			found.missing = noAnswer(m.ID, err)
+		}
+	}
 	var asking sync.WaitGroup
 	for _, m := range s.cfg.Driver.Records() {
-		if m.ID == s.cfg.self() || !s.cfg.isAlive(m.ID) {
-			continue
+		switch {
+		case m.ID == s.cfg.self():
+		case s.cfg.isAlive(m.ID):
+			asking.Go(func() {
+				runs, err := s.cfg.Peers.FindHolds(ctx, m.ID)
+				note(m, runs, err)
+			})
+		case !m.Stopped: // a node that is paused or cut off counts as dead, but returns with its holds
+			note(m, nil, errSilent)
 		}
-		asking.Go(func() {
-			runs, err := s.cfg.Peers.FindHolds(ctx, m.ID)
-			mu.Lock()
-			defer mu.Unlock()
-			found.add(m.ID, runs)
-			// A member that has withdrawn is joining too, but it still keeps its holds.
-			neverServed := m.State == membership.Joining && m.Seq <= 1 // a node starts with 1
-			if err != nil && !neverServed {
-				found.missing = noAnswer(m.ID, err)
-			}
-		})
 	}
 	asking.Wait()
 	found.add(s.cfg.self(), s.local.FindHolds())
 	return found
+}
+
+// neverServed reports whether a member has announced nothing but its start, which has the number 1. A member that
+// has withdrawn is joining too, but it still keeps its holds.
+func neverServed(m transfer.Record) bool {
+	return m.Seq <= 1 && (m.State == membership.Joining || m.State == transfer.Dead)
 }
 
 // add enters the answer of a node. What a node says of itself takes precedence over what others say of it.
