@@ -202,6 +202,7 @@ class AsyncHold(BaseHold):
         """End the hold and count the cost, which defaults to the estimate. Report whether this call stored the cost.
 
         The work is already done, so a failure goes to on_error. The only error raised is InputError.
+        If no node gives a final answer, the client keeps trying in the background for a minute.
         """
         call = self._end(cost)
         if not call:
@@ -226,5 +227,5 @@ class AsyncHold(BaseHold):
             self._resume()
             raise
         except Error as error:
-            self._client._report(error)
+            self._client._settle_retries.failed(call, error)
             return False

@@ -19,6 +19,7 @@ from ._holds import Renewer
 from ._monitor import Monitor
 from ._nodes import Nodes
 from ._options import check_function, to_flag, to_list, to_seconds, to_tls, to_token
+from ._settle_retries import SettleRetries
 from ._transport import Transport
 from ._types import Decision, Fields
 from ._wait import RetryBudget
@@ -79,6 +80,7 @@ class BaseClient:
         self._monitor = Monitor(self._nodes, self._timeout)
         self._transport = Transport(self._monitor)
         self._renewer = Renewer(self._send_blocking, self._report)
+        self._settle_retries = SettleRetries(self._send_blocking, self._report)
 
     def _notice_fork(self) -> None:
         """Start afresh in a new process, which would otherwise read responses that are meant for its relatives.

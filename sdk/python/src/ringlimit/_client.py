@@ -165,6 +165,7 @@ class Hold(BaseHold):
         """End the hold and count the cost, which defaults to the estimate. Report whether this call stored the cost.
 
         The work is already done, so a failure goes to on_error. The only error raised is InputError.
+        If no node gives a final answer, the client keeps trying in the background for a minute.
         """
         call = self._end(cost)
         return self._send(call) if call else False
@@ -185,5 +186,5 @@ class Hold(BaseHold):
             self._resume()
             raise
         except Error as error:
-            self._client._report(error)
+            self._client._settle_retries.failed(call, error)
             return False
