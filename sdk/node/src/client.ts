@@ -207,7 +207,7 @@ export class Client {
   }
 
   #holdOf({ hold }: WireDecision, ttlSeconds: number): Hold | undefined {
-    return hold ? new Hold(hold, ttlSeconds, (path, body) => this.#postForHold(path, body)) : undefined;
+    return hold ? new Hold(hold, ttlSeconds, (path, body) => this.#postForHold(path, body), this.report) : undefined;
   }
 
   /** Works even after `close`, because the work that has the hold may still be running. */

@@ -4,21 +4,29 @@ import type { Decision } from "./types.js";
 /** Sends a call that is safe to repeat. */
 export type Post = <Body>(path: string, body: string) => Promise<Body>;
 
+// A node remembers a settled hold for 10 seconds, so a retry must come well before that.
+const retryPauseMs = 1000;
+const maxRetries = 60;
+
 /** Quota that a running request has reserved. */
 export class Hold {
   /** The real cost, for `settle`. If it is undefined, the reserved cost or estimate is counted. */
   cost: number | undefined;
 
   readonly #post: Post;
+  readonly #onError: (error: unknown) => void;
   #renewals: NodeJS.Timeout | undefined;
   #settled: Promise<unknown> | undefined;
+  #retry: NodeJS.Timeout | undefined;
 
   constructor(
     readonly id: string,
     readonly ttlSeconds: number,
     post: Post,
+    onError: (error: unknown) => void,
   ) {
     this.#post = post;
+    this.#onError = onError;
   }
 
   /** Restarts the hold's lifetime. It returns false if the hold has already ended. */
@@ -43,19 +51,44 @@ export class Hold {
   /**
    * Ends the hold and counts the real cost. After it has succeeded, further calls do nothing. If the cost is invalid,
    * it ends the hold as if there were no cost, and then throws.
+   *
+   * If no node gives a final answer, it throws too, but keeps trying in the background for at least a minute.
    */
   async settle(cost: number | undefined = this.cost): Promise<void> {
     const valid = cost === undefined || (Number.isSafeInteger(cost) && cost >= 0);
     const alreadyEnding = this.#settled !== undefined;
-    await this.#end(valid ? cost : undefined);
+    if (!alreadyEnding) {
+      this.cost = valid ? cost : undefined; // for the retries, and for the middleware's own call
+    }
+    try {
+      await this.#end();
+    } catch (error) {
+      this.#retryAfter(error, maxRetries);
+      throw error;
+    }
     if (!valid && !alreadyEnding) {
       throw invalid("cost", `is ${cost}; it must be an integer of at least 0, so the reserved amount was counted`);
     }
   }
 
-  async #end(cost: number | undefined): Promise<void> {
+  /** Repeats a failed settle after a pause, if that can help. It returns false otherwise. */
+  #retryAfter(error: unknown, retries: number): boolean {
+    if (retries === 0 || !mayPass(error)) {
+      return false;
+    }
+    const onFailure = (next: unknown) => {
+      if (!this.#retryAfter(next, retries - 1)) {
+        this.#onError(next);
+      }
+    };
+    clearTimeout(this.#retry);
+    this.#retry = setTimeout(() => void this.#end().catch(onFailure), retryPauseMs).unref();
+    return true;
+  }
+
+  async #end(): Promise<void> {
     this.#stopRenewing();
-    this.#settled ??= this.#post("/v1/settle", JSON.stringify({ hold: this.id, cost }));
+    this.#settled ??= this.#post("/v1/settle", JSON.stringify({ hold: this.id, cost: this.cost }));
     try {
       await this.#settled;
     } catch (error) {
@@ -68,6 +101,11 @@ export class Hold {
     clearInterval(this.#renewals);
     this.#renewals = undefined;
   }
+}
+
+/** Reports whether an error is a 503 or a missing response, rather than a node's final answer. */
+function mayPass(error: unknown): boolean {
+  return error instanceof RinglimitError && ["unavailable", "lost", "timeout"].includes(error.code);
 }
 
 export interface Reservation extends Decision {

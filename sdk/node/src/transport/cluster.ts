@@ -136,7 +136,8 @@ export class Cluster {
     } else if (timedOut) {
       suspect(endpoint, call);
       call.timedOut = true;
-    } else {
+    } else if (!call.idempotent || error.status !== 503) {
+      // Every node answers a settle with 503 while the hold's node is silent, so that says nothing about this node.
       endpoint.avoid();
     }
   }
