@@ -38,7 +38,7 @@ func (n *Node) adopt(v membership.View) {
 		n.rename()
 	}
 	n.chooseSecret(v.Members)
-	n.merger.see(time.Now(), v, n.mayHaveCounted)
+	n.noticeMerges(v)
 	n.poolView.Store(&v)
 	n.pool.SetMembers(v.Members)
 	n.view.Store(&v)
@@ -101,8 +101,12 @@ func zonesOf(r *ring.Ring, v *membership.View) []string {
 
 // hintedPeer returns the peer for a node that is not on the ring but is named in a hint. It returns nil if that node
 // is in another cluster. When two clusters merge, a peer that has already moved sends hints to the other cluster's
-// owners, which may not have received the counters yet.
+// owners, which may not have received the counters yet. A call that was under way while this node moved must not
+// follow such a hint either.
 func (n *Node) hintedPeer(id membership.NodeID) forward.Peer {
+	if m, _ := n.merger.pending(); m != nil && m.moved {
+		return nil
+	}
 	peer := n.pool.Peer(id) // first, so that poolView is at least as new
 	if m, known := n.poolView.Load().Find(id); known && !n.inCluster(m) {
 		return nil

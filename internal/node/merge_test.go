@@ -177,7 +177,7 @@ func TestAJoinOrAReturnIsNoMerge(t *testing.T) {
 	})
 }
 
-// A node that has moved must not wait forever for a former member that does not follow.
+// While only a part of a cluster has moved, neither part has all counters. But they must not wait for each other forever.
 func TestAMoveEndsWithoutAMemberThatStaysBehind(t *testing.T) {
 	longtest.Skip(t)
 	t.Parallel()
@@ -188,12 +188,19 @@ func TestAMoveEndsWithoutAMemberThatStaysBehind(t *testing.T) {
 		nodes := slices.Concat(s.smaller, s.larger, []*Node{s.introduce(t)})
 		defer stop(t, nodes...)
 		expectBirth(t, anotherBirth, moved)
-		if v := check(t, moved, keyed(0)); v.Source != limit.SourceFallback {
-			t.Errorf("an owner decided while counters were missing: %+v", v)
+		for _, n := range s.smaller {
+			if _, id, ok := n.router.Locate([]byte("a counter")); ok {
+				t.Errorf("%s asks %s while counters are missing", n.Name(), id)
+			}
+		}
+		if moved.hintedPeer(s.larger[0].id()) != nil {
+			t.Error("a call follows a hint while counters are missing")
 		}
 		time.Sleep(longestArrival)
-		if v := check(t, moved, keyed(1)); v.Source == limit.SourceFallback {
-			t.Errorf("the node still has no owners: %+v", v)
+		for _, n := range s.smaller {
+			if _, _, ok := n.router.Locate([]byte("a counter")); !ok {
+				t.Errorf("%s still has no owners", n.Name())
+			}
 		}
 	})
 }

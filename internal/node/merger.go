@@ -45,7 +45,7 @@ type familiarRun struct {
 // A merge lasts from the meeting of two clusters until all counters have reached their new owners.
 type merge struct {
 	former []membership.NodeID // the owners of this node's former cluster
-	moved  bool                // this node has taken another seed
+	moved  bool                // this node or one of those owners has taken another seed
 	until  time.Time           // guarded by merger.mu
 }
 
@@ -127,6 +127,15 @@ func (g *merger) beginMove(now time.Time, former []membership.NodeID) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.begin(&merge{former: former, moved: true, until: now.Add(longestMerge)})
+}
+
+// expectMove begins the merge of a node whose cluster has begun to move to another seed, unless the node is moving too.
+func (g *merger) expectMove(now time.Time, moved []membership.NodeID) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.current == nil || !g.current.moved {
+		g.begin(&merge{former: moved, moved: true, until: now.Add(longestArrival)})
+	}
 }
 
 // endBy limits the time of the current merge.

@@ -14,6 +14,28 @@ import (
 // mergeCheckEvery is how often a node asks whether a merge is complete.
 const mergeCheckEvery = 50 * time.Millisecond
 
+// noticeMerges looks for the signs of a merge in a view that this node is about to adopt.
+func (n *Node) noticeMerges(v membership.View) {
+	n.merger.see(time.Now(), v, n.mayHaveCounted)
+	// This node may not have heard of the other cluster yet. It would take over from replicas that lag behind the
+	// counters that have moved, and the merge would then lose what it had allowed.
+	if moved := n.ownersThatMoved(v); len(moved) > 0 && n.joiner.hasServed.Load() {
+		n.merger.expectMove(time.Now(), moved)
+	}
+}
+
+// ownersThatMoved returns the other owners that have this node's seed in the current view, and another seed in v.
+func (n *Node) ownersThatMoved(v membership.View) (ids []membership.NodeID) {
+	seed := uint64(n.place.Seed())
+	for _, before := range n.others() {
+		after, isShown := v.Find(before.ID)
+		if isShown && after.Boot == before.Boot && before.Owner && before.Seed == seed && !n.inCluster(after) {
+			ids = append(ids, before.ID)
+		}
+	}
+	return ids
+}
+
 // mayHaveCounted reports whether a member that this node sees for the first time may hold counters apart from this
 // node's cluster. A member with another seed has to join before it enters the ring.
 func (n *Node) mayHaveCounted(m membership.Member) bool {
