@@ -50,8 +50,8 @@ type Config struct {
 	// default is 127.0.0.1:7702. Port 0 picks a free port.
 	//
 	// If Join and a secret are set, the default host of Peer and Gossip is instead the address from which
-	// this machine reaches the nodes in Join. Start fails if several addresses fit equally well. If
-	// Advertise is set too, the default is to listen on every address.
+	// this machine reaches the nodes in Join. If the machine has several addresses, the node uses the
+	// address that DNS lists for it. If Advertise is set too, the default is to listen on every address.
 	//
 	// If the default ports are busy, and neither the Config nor DataDir implies other nodes, the node
 	// runs alone without ports.

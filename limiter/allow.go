@@ -121,7 +121,8 @@ func (l *Limiter) awaitTurn(ctx context.Context, req limit.Request) error {
 // directRequest returns the request of a call that names its key, and has no HTTP request.
 func (l *Limiter) directRequest(ctx context.Context, o *options, callerLimit limit.CallerLimit, key string) (limit.Request, error) {
 	l.ignored.warn(o, callerLimit.Name, "outside a middleware",
-		"By", "ByPath", "ByHeader", "Skip", "Number", "Estimate", "RefundIf", "Denied", "Headers", "TrustedProxies")
+		"By", "ByIP", "ByPath", "ByHeader", "Skip", "Number", "Estimate", "RefundIf", "Denied", "Headers",
+		"TrustedProxies", "ClientIPHeader", "ProxyCount")
 	if err := l.durations.check(callerLimit); err != nil {
 		return limit.Request{}, err
 	}

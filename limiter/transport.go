@@ -29,7 +29,8 @@ func (l *Limiter) Transport(base http.RoundTripper, name string, n int64, per ti
 	defaults.limit.OnFailure = l.defaults.limit.OnFailure
 	defaults.limit.Durability = l.defaults.limit.Durability
 	t := &transport{base: base, limiter: l, options: defaults.with(opts)}
-	l.ignored.warn(&t.options, name, "on outgoing requests", "Estimate", "RefundIf", "Denied", "Headers", "TrustedProxies")
+	l.ignored.warn(&t.options, name, "on outgoing requests",
+		"ByIP", "Estimate", "RefundIf", "Denied", "Headers", "TrustedProxies", "ClientIPHeader", "ProxyCount")
 	t.options.watchPath(name) // a reverse proxy's requests have path parameters
 	t.limit = t.options.callerLimit(name, n, per)
 	l.mustDeclare(t.limit)
