@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/oversize"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -69,7 +70,9 @@ func (d *durations) check(l limit.CallerLimit) error {
 
 // mustDeclare records a limit, and panics if it is invalid.
 func (l *Limiter) mustDeclare(callerLimit limit.CallerLimit) {
-	if _, err := rules.CompileCallerLimit(callerLimit); err != nil {
+	fitted := callerLimit
+	oversize.Fit(&fitted) // as each check does
+	if _, err := rules.CompileCallerLimit(fitted); err != nil {
 		panic(fmt.Sprintf("limiter: the limit %q is invalid: %v", callerLimit.Name, err))
 	}
 	mustSucceed(l.durations.check(callerLimit))

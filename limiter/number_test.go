@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"net/http"
+	"net/http/httptest"
 	"strconv"
 	"strings"
 	"testing"
@@ -85,5 +86,23 @@ func TestNoNumberIsTooLarge(t *testing.T) {
 		}
 		atOnce := rl.Limit("at once", 0, AtOnce, Number(numberInQuery))(ok())
 		expect(t, "AtOnce", send(atOnce, fmt.Sprint("/?n=", int64(math.MaxInt64))).Code, http.StatusOK)
+	})
+}
+
+// A program may read the number of each plan from its configuration, and declare a limit for each.
+func TestALimitMayBeDeclaredWithAnyLargeNumber(t *testing.T) {
+	algorithms := []limit.Algorithm{0, limit.TokenBucket, limit.LeakyBucket, limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter}
+	onEachChecker(t, nil, func(t *testing.T, rl *Limiter, _ func(time.Duration)) {
+		for _, algorithm := range algorithms {
+			for _, n := range []int64{limit.MaxLogLimit + 1, math.MaxInt64} {
+				name := fmt.Sprint(algorithm, n)
+				w := send(rl.Limit(name, n, time.Hour, Algorithm(algorithm))(ok()), "/")
+				expect(t, name+": Limit", w.Code, http.StatusOK)
+				transport := rl.Transport(new(countingTransport), name, n, time.Hour, Algorithm(algorithm))
+				_, err := transport.RoundTrip(httptest.NewRequest(http.MethodGet, "http://example.com/", nil))
+				expect(t, name+": Transport", err, nil)
+			}
+		}
+		expect(t, "AtOnce", send(rl.Limit("at once", math.MaxInt64, AtOnce)(ok()), "/").Code, http.StatusOK)
 	})
 }

@@ -300,7 +300,7 @@ var layers = map[string]layer{
 		"reads rule files; it does not know the node that applies them"},
 	"internal/server/nodeconfig": {[]string{root, "internal/base/buildinfo", "internal/files/textfile", "internal/files/wholefile", "internal/server/credentials", "internal/server/rulefile", "internal/server/settings", "owner/disk", "rules"},
 		"Caddy and limiter import it, so it must not import the protocols of the server"},
-	"limiter": {[]string{"internal/node", "membership", "internal/base/searching", "internal/base/applied", "internal/base/free", root, "front", "front/adminfront", "front/httpfront", "internal/admin", "internal/base/logqueue", "internal/base/wait", "internal/files/watch", "internal/server/nodeconfig", "internal/server/settings", "limit", "rules"},
+	"limiter": {[]string{"internal/node", "membership", "internal/base/searching", "internal/base/applied", "internal/base/free", "internal/base/oversize", root, "front", "front/adminfront", "front/httpfront", "internal/admin", "internal/base/logqueue", "internal/base/wait", "internal/files/watch", "internal/server/nodeconfig", "internal/server/settings", "limit", "rules"},
 		"it reads the server's settings, but programs that embed it must not link the server's protocols and exporters"},
 	"internal/server/tracing": {[]string{"internal/base/buildinfo", "internal/server/settings"},
 		"exports spans; it does not know which packages create them"},
