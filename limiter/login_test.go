@@ -178,3 +178,26 @@ func TestTheBackstopCountsOnlyFailedLogins(t *testing.T) {
 		}
 	})
 }
+
+func TestRefundIfDoesNotSlowDownSlowHandlers(t *testing.T) {
+	onNodes(t, nil, func(t *testing.T, rl *Limiter, pass func(time.Duration)) {
+		slow := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			time.Sleep(90 * time.Second)
+			w.WriteHeader(http.StatusOK)
+		})
+		limits := map[string][]Option{
+			"default": nil,
+			"bucket":  {Algorithm(limit.TokenBucket), Burst(1)},
+			"counter": {Algorithm(limit.SlidingWindowCounter)},
+		}
+		var running sync.WaitGroup
+		for range 20 { // eight requests per minute
+			for name, opts := range limits {
+				limited := rl.Limit(name, 10, time.Minute, append(opts, RefundIf(httpfront.ServerError))...)
+				running.Go(func() { expect(t, name, send(limited(slow), "/").Code, http.StatusOK) })
+			}
+			pass(7500 * time.Millisecond)
+		}
+		running.Wait()
+	})
+}

@@ -5,6 +5,7 @@
 package refundable
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -26,6 +27,9 @@ const (
 	fastestBucket = 5 * time.Second
 	// A window that allows requests more often than this may need leases, which holds cannot use.
 	fastestWindow = 10 * time.Millisecond
+	// A bucket or a sliding window counter forgets a hold later than a charge. That denies clients if their handlers
+	// run for about as long as the limit takes to refill. A limit that refills this quickly asks for no long wait.
+	quickRefill = time.Minute
 )
 
 // Suits reports whether a limit can hold a request in place of a charge, without allowing less.
@@ -34,10 +38,23 @@ func Suits(s *limit.Spec) bool {
 		return false
 	}
 	perUnit := s.Window / time.Duration(s.Limit)
-	if s.Algorithm == limit.TokenBucket || s.Algorithm == limit.LeakyBucket {
-		return perUnit >= fastestBucket
+	switch {
+	case s.Algorithm == limit.TokenBucket || s.Algorithm == limit.LeakyBucket:
+		return perUnit >= fastestBucket && capacity(s) > int64(quickRefill/perUnit)
+	case s.Calendar != limit.NoCalendar:
+		return true
+	case s.Algorithm == limit.SlidingWindowCounter && s.Window <= quickRefill:
+		return false
 	}
-	return s.Calendar != limit.NoCalendar || perUnit >= fastestWindow
+	return perUnit >= fastestWindow
+}
+
+// capacity returns how many units a bucket allows at once.
+func capacity(s *limit.Spec) int64 {
+	if s.Algorithm == limit.LeakyBucket {
+		return s.Burst + 1
+	}
+	return cmp.Or(s.Burst, s.Limit)
 }
 
 // IsQueue reports whether a limit gives its requests turns. Holds would let two requests share a turn.
