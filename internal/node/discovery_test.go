@@ -232,3 +232,34 @@ func TestInstancesMoveToTheNetworkThatDNSListsLater(t *testing.T) {
 		}
 	})
 }
+
+// A rollout has stopped at its first pod. Then the last old pod is evicted, and its replacement has the old settings.
+func TestAKeptOutInstanceKeepsNobodyOut(t *testing.T) {
+	t.Parallel()
+	for name, change := range map[string]func(*Config){
+		"another secret":       func(c *Config) { c.Secrets = [][]byte{[]byte("the secret after a change")} },
+		"another cluster name": func(c *Config) { c.Cluster = "other" },
+	} {
+		bubble.Test(t, func(t *testing.T) {
+			p := newPlatform()
+			p.list("peers", []int{0})
+			old := start(t, p.pod(t, 0, "peers"))
+			p.list("peers", []int{0, 1})
+			cfg := p.pod(t, 1, "peers")
+			change(&cfg)
+			stuck := start(t, cfg)
+
+			leaveAll(t, old)
+			p.list("peers", []int{1, 2})
+			replacement := start(t, p.pod(t, 2, "peers"))
+			defer stop(t, stuck, replacement)
+			if err := replacement.Serving(); err != nil {
+				t.Errorf("%s: the service has no instance: %v", name, err)
+			}
+			time.Sleep(time.Minute)
+			if err := stuck.Ready(); !errors.Is(err, ErrKeptOut) {
+				t.Errorf("%s: the rollout has not stayed stopped: %v", name, err)
+			}
+		})
+	}
+}

@@ -78,6 +78,7 @@ type joiner struct {
 
 	progress   atomic.Pointer[progress]
 	hasServed  atomic.Bool
+	wasKeptOut atomic.Bool
 	forceBegin atomic.Bool   // begin with the nodes that are here; see Node.Begin
 	changed    chan struct{} // signals that the next decision may differ
 	result     chan error    // Start receives the result of the first attempt

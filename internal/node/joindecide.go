@@ -31,6 +31,7 @@ func (j *joiner) decide(ctx context.Context) (bootstrap.Decision, []bootstrap.No
 	j.searched = search.Complete
 	if reason := j.keptOut(ctx, &search, &s); reason != "" {
 		j.waitingSince = time.Now()
+		j.wasKeptOut.Store(true)
 		j.setProgress(progress{keptOut, reason, s.Parts()})
 		return bootstrap.Decision{}, s.Others
 	}

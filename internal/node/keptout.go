@@ -79,7 +79,7 @@ func (j *joiner) probeListed(ctx context.Context, search *gossip.Search) (servin
 			switch {
 			case serves:
 				serving[address] = cause
-			case !known && gossip.IsRefusal(cause) && !errors.Is(cause, gossip.ErrNoGossip):
+			case !known && mayBeServing(cause):
 				refusing[address] = cause
 			}
 		})
@@ -87,6 +87,15 @@ func (j *joiner) probeListed(ctx context.Context, search *gossip.Search) (servin
 	probing.Wait()
 	return serving, refusing
 }
+
+// mayBeServing reports whether an address's error is a refusal by a node that may have counters.
+func mayBeServing(cause error) bool {
+	return gossip.IsRefusal(cause) && !errors.Is(cause, gossip.ErrNoGossip) && !errors.Is(cause, gossip.ErrKeptOutToo)
+}
+
+// yields reports whether this node lets other nodes begin a cluster without it. Otherwise the pod at which a rollout has
+// stopped and the replacement of the last old pod would keep each other out, and the service would have no instance.
+func (j *joiner) yields() bool { return j.elastic && j.wasKeptOut.Load() && !j.hasServed.Load() }
 
 func (j *joiner) probeAddress(ctx context.Context, address string) (serves, known bool) {
 	if j.probe == nil {

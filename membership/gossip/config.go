@@ -37,6 +37,9 @@ type Config struct {
 	// Elastic says that a platform keeps the name in Join up to date, and reuses addresses. The node then forgets
 	// an address when the name stops listing it.
 	Elastic bool
+	// KeptOut reports whether this node waits because another cluster refuses it. Nodes with another secret or cluster
+	// name then get ErrKeptOutToo, so that they do not wait for this node in turn. It may be nil.
+	KeptOut func() bool
 	// Remembered lists the gossip addresses of earlier members, ip:port each, which are tried like
 	// those in Join. One that is damaged is ignored.
 	Remembered []string

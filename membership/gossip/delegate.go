@@ -25,6 +25,7 @@ type delegate struct {
 	refusals *refusals
 	outdated *outdatedNodes
 	sleeper  *sleeper
+	keptOut  func() bool // see Config.KeptOut
 	log      *slog.Logger
 
 	mu      sync.Mutex

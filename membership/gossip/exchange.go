@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"bufio"
 	"bytes"
 	"crypto/aes"
 	"crypto/cipher"
@@ -46,6 +47,9 @@ type listEntry struct {
 // errNoList means that a message is not a member list that this node can read.
 var errNoList = errors.New("the message is not a member list")
 
+// errUnknownKey is errNoList for a message that none of this node's keys can decrypt.
+var errUnknownKey = fmt.Errorf("%w: it is encrypted with another key", errNoList)
+
 const (
 	encryptedHead     = 1 + 4 // encryptedMessage and the length of the rest
 	encryptionVersion = 1     // AES-GCM without padding
@@ -71,7 +75,28 @@ func (f streamFormat) askForMembers(t memberlist.Transport, addr netip.AddrPort,
 	if _, err := conn.Write(f.seal(emptyList)); err != nil {
 		return nil, err
 	}
-	return f.readMembers(io.LimitReader(conn, maxStreamBytes))
+	answer := bufio.NewReader(io.LimitReader(conn, maxStreamBytes))
+	kind, err := answer.Peek(1)
+	switch {
+	case err != nil:
+		return nil, err
+	case kind[0] == errorMessage:
+		return nil, readPlainError(answer)
+	}
+	return f.readMembers(answer)
+}
+
+// keptOutAnswer returns the message for ErrKeptOutToo. It is in plain text, because the caller may have another secret.
+func keptOutAnswer() []byte { return streamFormat{}.errorAnswer(ErrKeptOutToo.Error()) }
+
+// readPlainError reads an error message in plain text. It returns ErrKeptOutToo, or errNoList for any other error.
+func readPlainError(r *bufio.Reader) error {
+	_, _ = r.Discard(1) // the kind of message, which the caller has seen
+	var body struct{ Error string }
+	if err := codec.NewDecoder(r, new(codec.MsgpackHandle)).Decode(&body); err == nil && body.Error == ErrKeptOutToo.Error() {
+		return ErrKeptOutToo
+	}
+	return errNoList
 }
 
 // errorAnswer returns the message with which memberlist reports an error to a caller.
@@ -130,7 +155,7 @@ func (f streamFormat) open(r io.Reader) ([]byte, error) {
 			return plain, nil
 		}
 	}
-	return nil, errNoList
+	return nil, errUnknownKey
 }
 
 func (f streamFormat) authenticatedData(head []byte) []byte {

@@ -3,6 +3,7 @@ package gossip
 import (
 	"bufio"
 	"bytes"
+	"errors"
 	"io"
 	"net"
 	"strings"
@@ -26,6 +27,7 @@ type gate struct {
 	probePatience func() time.Duration
 	refusals      *refusals
 	outdated      *outdatedNodes
+	keptOut       func() bool   // see Config.KeptOut
 	streams       chan net.Conn // of this cluster
 	packets       chan *memberlist.Packet
 	sleeper       *sleeper
@@ -37,7 +39,7 @@ type gate struct {
 func newGate(t memberlist.Transport, mc *memberlist.Config, d *delegate, patience func() time.Duration) *gate {
 	g := &gate{
 		Transport: t, format: streamFormat{cluster: mc.Label, keys: mc.Keyring}, timeout: mc.TCPTimeout,
-		refusals: d.refusals, outdated: d.outdated, sleeper: d.sleeper, patience: patience,
+		refusals: d.refusals, outdated: d.outdated, keptOut: d.keptOut, sleeper: d.sleeper, patience: patience,
 		probePatience: scalePatience(patience, d.roster.size),
 		streams:       make(chan net.Conn), packets: make(chan *memberlist.Packet), done: make(chan struct{}),
 	}
@@ -83,9 +85,7 @@ func (g *gate) admit(c net.Conn) {
 	cluster, isGossip := peekCluster(r)
 	if isGossip && cluster != g.format.cluster {
 		g.refusals.tellOfCaller(c.RemoteAddr().String(), errOtherCluster)
-		// The answer is encrypted for a node that has our secret. A node with another secret learns that first.
-		theirs := streamFormat{cluster: cluster, keys: g.format.keys}
-		refuse(c, theirs.errorAnswer(errOtherCluster.text))
+		refuse(c, g.answerToOtherCluster(cluster))
 		return
 	}
 	if oversizedStream(r) {
@@ -100,6 +100,10 @@ func (g *gate) admit(c net.Conn) {
 			_ = c.Close()
 			return
 		}
+		if errors.Is(err, errUnknownKey) && g.isKeptOut() {
+			refuse(c, keptOutAnswer())
+			return
+		}
 		if g.outdated.refuseCaller(time.Now(), members) {
 			refuse(c, g.format.errorAnswer(answerToOutdated))
 			return
@@ -110,6 +114,17 @@ func (g *gate) admit(c net.Conn) {
 	case <-g.done:
 		_ = c.Close()
 	}
+}
+
+func (g *gate) isKeptOut() bool { return g.keptOut != nil && g.keptOut() }
+
+func (g *gate) answerToOtherCluster(cluster string) []byte {
+	if g.isKeptOut() {
+		return keptOutAnswer()
+	}
+	// The answer is encrypted for a node that has our secret. A node with another secret learns that first.
+	theirs := streamFormat{cluster: cluster, keys: g.format.keys}
+	return theirs.errorAnswer(errOtherCluster.text)
 }
 
 // answerToOutdated is what an outdated node writes into its log when it is turned away.

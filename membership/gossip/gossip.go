@@ -82,7 +82,7 @@ func Start(cfg Config) (*Gossip, error) {
 	mc.Keyring = keys.ring
 	r, refused := newRoster(cfg.Self), &refusals{log: cfg.Logger}
 	r.remembered = newRemembered(&cfg)
-	d := &delegate{roster: r, refusals: refused, outdated: newOutdatedNodes(&cfg, r), sleeper: newSleeper(mc), log: cfg.Logger}
+	d := &delegate{roster: r, refusals: refused, outdated: newOutdatedNodes(&cfg, r), sleeper: newSleeper(mc), keptOut: cfg.KeptOut, log: cfg.Logger}
 	mc.Delegate, mc.Events, mc.Alive, mc.Merge = d, d, d, d
 	list, gate, err := create(mc, d, cfg.Patience)
 	if err != nil {

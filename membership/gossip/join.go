@@ -160,7 +160,7 @@ func (g *Gossip) dial(ctx context.Context, addrs []netip.AddrPort, last bool) (a
 	for _, addr := range addrs {
 		if g.spawn(func() {
 			err := g.joinAt(addr)
-			if last || err != errOtherSecret {
+			if last || !mayWantAnotherKey(err) {
 				g.search.record(addr.String(), err, time.Now())
 			}
 			results <- result{addr, err}
@@ -171,10 +171,10 @@ func (g *Gossip) dial(ctx context.Context, addrs []netip.AddrPort, last bool) (a
 	for range pending {
 		select {
 		case r := <-results:
-			switch r.err {
-			case nil:
+			switch {
+			case r.err == nil:
 				return nil
-			case errOtherSecret:
+			case mayWantAnotherKey(r.err):
 				again = append(again, r.addr)
 			}
 		case <-ctx.Done():
@@ -182,6 +182,10 @@ func (g *Gossip) dial(ctx context.Context, addrs []netip.AddrPort, last bool) (a
 		}
 	}
 	return again
+}
+
+func mayWantAnotherKey(err error) bool {
+	return errors.Is(err, errOtherSecret) || errors.Is(err, ErrKeptOutToo)
 }
 
 // joinAt exchanges member lists with one address. A silent address takes TCPTimeout, and memberlist accepts

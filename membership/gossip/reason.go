@@ -34,6 +34,10 @@ var ErrNoGossip error = errNoGossip
 // ErrOtherSecret is the reason in Search.Errors at the address of a node that has none of this node's secrets.
 var ErrOtherSecret error = errOtherSecret
 
+// ErrKeptOutToo is the reason in Search.Errors at the address of a node that refuses this node, but has no counters,
+// because it is kept out itself. Nodes send its text to each other and recognize it, so the text must not change.
+var ErrKeptOutToo error = &reason{text: "has a different secret or cluster name, and is waiting to join a cluster", refused: true}
+
 var (
 	errNoHost       = &reason{text: "no such host", nobody: true}
 	errNoServer     = &reason{text: "the name server does not answer"}
