@@ -56,7 +56,9 @@ func TestTheLastInstanceWaitsUntilDNSListsItsSuccessors(t *testing.T) {
 		successors := startAll(t, p.pod(t, 2, "peers"), p.pod(t, 3, "peers"))
 		defer stop(t, successors...)
 		time.AfterFunc(10*time.Second, func() { p.list("peers", []int{1, 2, 3}) })
-		if err := old.Leave(t.Context()); err != nil {
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+		defer cancel()
+		if err := old.Leave(ctx); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(5 * time.Second)

@@ -47,6 +47,10 @@ func (n *Node) drainForGood(ctx context.Context) error {
 	defer cancel()
 	n.driver.AwaitPartitions(acquiring) // the others cannot leave before, so this is not part of outlastTime
 	n.relieveFailingDisks(acquiring)
+	if err := n.drainToSuccessor(ctx); err != nil { // before Outlast, after which a stand-in yields to nobody
+		n.driver.Outlast(ctx)
+		return err
+	}
 	waiting, cancel := atLeast(ctx, lastMoment)
 	defer cancel()
 	waiting, cancel = context.WithTimeout(waiting, outlastTime)
@@ -79,9 +83,6 @@ func (n *Node) Leave(ctx context.Context) error {
 // shutDown does the work of Leave.
 func (n *Node) shutDown(ctx context.Context) error {
 	drainErr := n.drainForGood(ctx)
-	if drainErr == nil {
-		drainErr = n.drainToSuccessor(ctx)
-	}
 	n.warnOfDiscardedCounters()
 	served := n.joiner.progress.Load().state == serving
 	handedOver := drainErr == nil && served && n.table.Stats().Holding == 0 && n.driver.HasOwner() && n.driver.Stats().Acquiring == 0

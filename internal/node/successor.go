@@ -33,7 +33,7 @@ func (n *Node) drainToSuccessor(ctx context.Context) error {
 	searching, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	for n.decidesCounters() && n.findSuccessor(searching) { // successors may also merge with each other during the handoff
-		if err := n.drainForGood(ctx); err != nil {
+		if err := n.Drain(ctx); err != nil {
 			return err
 		}
 	}
