@@ -274,7 +274,12 @@ func ReadJoin(join []string) ([]string, error) {
 // longestLabel is the length of the longest DNS name without a dot.
 const longestLabel = 63
 
-var errSecretAsName = errors.New("is too long for a host name; the value is not shown because it may be the secret")
+var errSecretAsName = errors.New("is not a host name; the value is not shown because it may be the secret")
+
+// mayBeSecret reports whether an entry looks like a secret in hex or base64, and cannot be an address.
+func mayBeSecret(text string) bool {
+	return !strings.ContainsAny(text, ".:") && (len(text) > longestLabel || strings.ContainsAny(text, "+="))
+}
 
 // parseJoin parses the entries. Templates and variables may leave an entry empty, or with
 // several addresses, separated by commas or spaces.
@@ -282,7 +287,7 @@ func parseJoin(join []string) ([]joinAddress, error) {
 	var addresses []joinAddress
 	for _, entry := range join {
 		for _, text := range strings.FieldsFunc(entry, func(c rune) bool { return c == ',' || c <= ' ' }) {
-			if len(text) > longestLabel && !strings.ContainsAny(text, ".:") {
+			if mayBeSecret(text) {
 				return nil, errSecretAsName
 			}
 			s, err := parseJoinAddress(text)

@@ -173,6 +173,14 @@ func TestJoinGoesOnInTheBackground(t *testing.T) {
 	})
 }
 
+func TestASecretInPlaceOfTheJoinNameIsNotShown(t *testing.T) {
+	for _, secret := range []string{strings.Repeat("0f", 32), strings.Repeat("Ab3", 14) + "c=", strings.Repeat("Ab/", 14) + "c="} {
+		if _, err := ReadJoin([]string{secret}); err == nil || strings.Contains(err.Error(), secret) {
+			t.Errorf("%s: %v", secret, err)
+		}
+	}
+}
+
 func TestJoinAddressesAreChecked(t *testing.T) {
 	for _, bad := range []string{"a b:0", ":7703", "host:", "host:0", "host:99999", "host:x", "n/host:7703", "a:b:c", "fe80::1", "[fe80::1%eth0]:7703", "fd00::1:7703", "http://10.0.0.1:7700"} {
 		if _, err := parseJoin([]string{"good:1", bad}); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("%q: ", bad)) {
