@@ -83,6 +83,7 @@ func (l *loader) set(setting, origin string, values []string) error {
 	value := l.flags.Lookup(setting).Value
 	for i := range values {
 		values[i] = strings.TrimSpace(values[i])
+		l.settings.noteIfSecretLike(values[i])
 	}
 	list, isList := value.(pflag.SliceValue)
 	old := value.String()

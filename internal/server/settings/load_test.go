@@ -2,6 +2,7 @@ package settings
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -386,5 +387,16 @@ func FuzzSettings(f *testing.F) {
 func TestEnvoyDeadlineHasTheDefaultOfItsService(t *testing.T) {
 	if got := Default().EnvoyDeadline; got != envoyfront.DefaultDeadline {
 		t.Errorf("got %v, want %v", got, envoyfront.DefaultDeadline)
+	}
+}
+
+func TestNoErrorShowsAMisplacedSecret(t *testing.T) {
+	for _, secret := range []string{strings.Repeat("0f", 32), strings.Repeat("Ab/", 14) + "c="} {
+		for _, variable := range knownVariables() {
+			warnings, err := Default().LoadEmbedded([]string{variable + "=" + secret})
+			if said := fmt.Sprint(warnings, err); strings.Contains(said, secret) {
+				t.Errorf("%s: %s", variable, said)
+			}
+		}
 	}
 }

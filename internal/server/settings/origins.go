@@ -13,7 +13,7 @@ import (
 
 // Locate puts the origin of a setting in front of the error. Settings are named like their flags: "data-dir".
 func (s *Settings) Locate(setting string, err error) error {
-	return fmt.Errorf("%s: %w", cmp.Or(s.Origins[setting], s.spell(setting)), err)
+	return fmt.Errorf("%s: %w", cmp.Or(s.Origins[setting], s.spell(setting)), s.hideSecrets(err))
 }
 
 // IsGiven reports whether a setting has a value from a file, a variable or a flag, even if that value is the default.
@@ -65,8 +65,8 @@ func (s *Settings) locateIdentityError(err error) error {
 	var setting *httpfront.SettingError
 	if errors.As(err, &setting) {
 		if origin, ok := s.Origins[setting.Field]; ok {
-			return fmt.Errorf("%s: %s", origin, setting.Problem)
+			return fmt.Errorf("%s: %w", origin, s.hideSecrets(errors.New(setting.Problem)))
 		}
 	}
-	return err
+	return s.hideSecrets(err)
 }

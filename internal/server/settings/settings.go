@@ -83,7 +83,8 @@ type Settings struct {
 	// the flag, such as "--data-dir".
 	Spell func(setting string) string
 
-	embedded bool // the node opens only its ports for other nodes
+	secretLike []string // the values of settings that may be a misplaced secret
+	embedded   bool     // the node opens only its ports for other nodes
 }
 
 // Default returns the settings that apply when none are given.

@@ -10,6 +10,7 @@ func (s *Settings) applyDefaultZone(env Env) {
 	zone, _ := env(defaultZoneVariable)
 	zone = strings.TrimSpace(zone)
 	if s.Zone == "" && zone != "" {
+		s.noteIfSecretLike(zone)
 		s.Zone = zone
 		s.Origins["zone"] = defaultZoneVariable
 	}
