@@ -16,6 +16,7 @@ import (
 
 // callAnyNode sends one call to any node, outside the streams, and returns the response.
 func (c *Client) callAnyNode(ctx context.Context, method string, ask wire.Out) (string, error) {
+	c.awaitThaw(ctx)
 	timely, cancel := context.WithTimeout(ctx, c.cfg.Timeout)
 	defer cancel()
 	defer context.AfterFunc(c.ctx, cancel)()

@@ -53,6 +53,7 @@ func (c *Client) CheckBatch(ctx context.Context, reqs []limit.Request) ([]Result
 
 // send sends the batch's message and reads the results.
 func (c *Client) send(ctx context.Context, b *checks) error {
+	c.awaitThaw(ctx)
 	timely, cancel := context.WithTimeout(ctx, c.cfg.Timeout)
 	defer cancel()
 	defer context.AfterFunc(c.ctx, cancel)()

@@ -17,6 +17,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/ringlimit/ringlimit/internal/base/failfast"
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/base/refundable"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
@@ -93,6 +94,7 @@ type Client struct {
 
 	retries *budget // of Wait
 	denied  *deniedKeys
+	freezes *freezes
 
 	latest atomic.Pointer[node] // that was picked
 	picks  atomic.Uint64
@@ -107,13 +109,14 @@ func New(cfg Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{cfg: cfg, began: time.Now(), retries: newBudget(cfg.RetryReserve), denied: newDeniedKeys()}
+	c := &Client{cfg: cfg, began: time.Now(), retries: newBudget(cfg.RetryReserve), denied: newDeniedKeys(), freezes: newFreezes()}
 	c.ctx, c.stop = context.WithCancel(context.Background())
 	for _, address := range cfg.Addresses {
 		c.nodes = append(c.nodes, newNode(address, &c.cfg, c.now, c.release))
 	}
 	c.homes, c.holds = newHomes(c.nodes), newHolds(c)
 	c.wg.Go(func() { c.holds.run(c.ctx) })
+	c.wg.Go(c.keepPulse)
 	for _, n := range c.nodes {
 		n.holds = c.holds
 		n.onBacklog = c.watchForFlood
@@ -150,6 +153,7 @@ func (c *Client) Check(ctx context.Context, req limit.Request) (limit.Verdict, e
 }
 
 func (c *Client) call(ctx context.Context, req *limit.Request, k kind) (v limit.Verdict, err error) {
+	c.awaitThaw(ctx)
 	if err := cmp.Or(validate(req), ctx.Err()); err != nil {
 		return v, err
 	}
@@ -161,7 +165,7 @@ func (c *Client) call(ctx context.Context, req *limit.Request, k kind) (v limit.
 		if n == nil {
 			n = c.pick()
 		}
-		if n == nil {
+		if n == nil || c.givesUpOn(ctx, n) {
 			break
 		}
 		if err = n.ask(ctx, req, k, deadline, &v); err == errNotSent {
@@ -206,7 +210,19 @@ func (c *Client) nobody() error {
 	if slices.ContainsFunc(c.nodes, (*node).lacksDescriptors) {
 		return busyError{err}
 	}
+	if slices.ContainsFunc(c.nodes, func(n *node) bool { return n.refuses.Load() }) {
+		return refusedError{err}
+	}
 	return err
+}
+
+// givesUpOn reports whether a call fails at once, although n is the best node to ask; see package failfast.
+func (c *Client) givesUpOn(ctx context.Context, n *node) bool {
+	if n.rank() != hangs || !failfast.Marked(ctx) {
+		return false
+	}
+	// A flood can delay the answers for a while, and must not look like an outage.
+	return n.liveness.silence(c.now()) >= floodSilence
 }
 
 // overdueError returns the error for a call that ran out of time before it was sent to n.
@@ -221,7 +237,7 @@ func (c *Client) overdueError(n *node) error {
 func (c *Client) because(err error) error {
 	var reasons []string
 	for _, n := range c.nodes {
-		if n.is(batch.Up) {
+		if n.answers() {
 			continue
 		}
 		if len(reasons) == maxReasons {

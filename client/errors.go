@@ -59,6 +59,12 @@ func (f *failure) Unwrap() error     { return f.is }
 func (f *failure) Unavailable() bool { return true } // so that servers answer 503, not 500
 func (f *failure) Overloaded() bool  { return f == ErrOverloaded }
 
+// refusedError is the ErrUnavailable of a client whose token or certificate a node has refused.
+type refusedError struct{ error }
+
+func (e refusedError) Unwrap() error { return e.error }
+func (refusedError) Refused()        {}
+
 // NodeError is an error that a node returned instead of a verdict.
 type NodeError struct {
 	Code    codes.Code

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
@@ -38,9 +39,15 @@ type node struct {
 	conn      conn                   // for batches
 	grpcUntil atomic.Int64           // until when gRPC carries all messages, by the client's clock
 	why       atomic.Pointer[string] // the last stream has ended, or could not be had
+	refuses   atomic.Bool            // the latest attempt has failed because of the client's credentials
 	liveness  liveness
 
+	stream     atomic.Pointer[dataconn.Stream] // the latest; nil: there was none
+	thawedAt   atomic.Int64                    // the end of the latest freeze, by the client's clock
+	failedFrom atomic.Int64                    // when the latest attempt that has ended began
+
 	// Only run uses these.
+	attemptAt   int64     // when the latest attempt began
 	replacement *link     // for the next attempt; see watch
 	successorBy time.Time // until when calls wait, although attempts fail
 }
@@ -50,6 +57,7 @@ func newNode(address string, cfg *Config, now func() int64, release func()) *nod
 	n.liveness.now = now
 	n.keeper = dataconn.NewKeeper("a node", firstPause, cfg.Logger.With("addr", address))
 	n.keeper.Spread = true
+	n.keeper.Expected = n.beganBeforeThaw
 	n.calls = batch.New(batch.Config{
 		Now:     now,
 		NotSent: errNotSent, Overloaded: ErrOverloaded, Overdue: errOverdue, Timeout: ErrTimeout, Lost: ErrLost,
@@ -93,6 +101,9 @@ func (n *node) run(ctx context.Context) {
 	n.keeper.Run(ctx, n.attempt, func(atOnce bool, err error) bool {
 		reason := status.Convert(err).Message()
 		n.why.Store(&reason)
+		code := status.Code(err)
+		n.refuses.Store(code == codes.Unauthenticated || code == codes.PermissionDenied)
+		defer n.failedFrom.Store(n.attemptAt)
 		switch {
 		case time.Now().Before(n.successorBy):
 			n.calls.Break(batch.Connecting)
@@ -114,6 +125,9 @@ func (n *node) fail(next batch.State) {
 
 // reason is why the node cannot be asked.
 func (n *node) reason() string {
+	if n.is(batch.Up) {
+		return "has stopped answering"
+	}
 	if why := n.why.Load(); why != nil {
 		return *why
 	}
@@ -122,6 +136,7 @@ func (n *node) reason() string {
 
 // attempt connects, and serves the stream until it ends. It reports whether the stream was opened, and why it ended.
 func (n *node) attempt(ctx context.Context) (opened bool, err error) {
+	n.attemptAt = n.liveness.now()
 	l := n.replacement
 	n.replacement = nil
 	if l == nil {
@@ -133,6 +148,8 @@ func (n *node) attempt(ctx context.Context) (opened bool, err error) {
 			return false, err
 		}
 	}
+	n.refuses.Store(false)
+	n.stream.Store(l.stream)
 	n.conn.set(l.cc)
 	defer n.conn.leave()
 	defer context.AfterFunc(ctx, l.stream.End)()

@@ -29,6 +29,7 @@ import (
 // support holds treats a request with AsRuled as a Check. It answers other requests with a
 // *[NodeError] whose code is Unimplemented.
 func (c *Client) Reserve(ctx context.Context, req limit.Request) (_ *limit.Hold, v limit.Verdict, err error) {
+	c.awaitThaw(ctx)
 	if err := cmp.Or(validate(&req), ctx.Err()); err != nil {
 		return nil, v, err
 	}
@@ -39,7 +40,7 @@ func (c *Client) Reserve(ctx context.Context, req limit.Request) (_ *limit.Hold,
 	}
 	for range len(c.nodes) + 1 { // as in call
 		n := c.holderOf(&req)
-		if n == nil {
+		if n == nil || c.givesUpOn(ctx, n) {
 			break
 		}
 		if err = n.ask(ctx, &req, kind{hold: number}, deadline, &v); err == errNotSent {
