@@ -50,10 +50,7 @@ func New(n Node) *Metrics {
 		duration: newHistogram("ringlimit_check_duration_seconds", "Duration of checks that had to wait, for example for the counter's owner or replica. Other checks take about a microsecond and are not timed."),
 		failures: counterBy("reason", forward.Reasons(), "ringlimit_forward_errors_total",
 			"Checks that the counter's owner failed to decide, so that the on_failure setting applied. The reason label is timeout, unreachable, absent (the owner is gone), overloaded, rejected, no_owner, full (no counter memory), not_holder (the counter moved) or other. A separate series, reason=refund, counts refunds that did not reach the owner."),
-		fallback: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "ringlimit_fallback_active",
-			Help: "1 while a counter's owner is unreachable and the on_failure setting decides checks instead.",
-		}),
+		fallback: newFallbackGauge(),
 		mismatches: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "ringlimit_ring_mismatches_total",
 			Help: "Checks forwarded between two nodes that disagreed about which node owns which counters. A few mismatches are normal when nodes join or leave.",
@@ -77,9 +74,20 @@ func New(n Node) *Metrics {
 			Name: "ringlimit_unauthorized_total",
 			Help: "Requests on the HTTP, gRPC and SPOE ports that were rejected for a missing or unknown token, a token that may not check, or a missing client certificate.",
 		}),
-		unidentified: counterBy("reason", httpfront.UnidentifiedReasons(), "ringlimit_unidentified_total",
-			"Requests for which /v1/authorize or the Go middleware could not identify the client. With reason=missing (no key) or reason=unusable (a repeated or invalid header), the request was rejected. With reason=shared_address, the request was counted under a proxy's IP address. This happens when the proxy is not in identity.trusted_proxies or does not send the client's address."),
+		unidentified: newUnidentified(),
 	}
+}
+
+func newFallbackGauge() prometheus.Gauge {
+	return prometheus.NewGauge(prometheus.GaugeOpts{
+		Name: "ringlimit_fallback_active",
+		Help: "1 while a counter's owner is unreachable and the on_failure setting decides checks instead.",
+	})
+}
+
+func newUnidentified() *prometheus.CounterVec {
+	return counterBy("reason", httpfront.UnidentifiedReasons(), "ringlimit_unidentified_total",
+		"Requests for which /v1/authorize or the Go middleware could not identify the client. With reason=missing (no key) or reason=unusable (a repeated or invalid header), the request was rejected. With reason=shared_address, the request was counted under a proxy's IP address. This happens when the proxy is not in identity.trusted_proxies or does not send the client's address.")
 }
 
 const (

@@ -1,0 +1,53 @@
+package metrics
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Remote has the metrics of a program that uses a separate cluster. It counts only the checks that no server has decided, under
+// the names that a node uses. A sum over the servers and the programs thus has each check once.
+type Remote struct {
+	checks       *checks
+	fallback     prometheus.Gauge
+	unidentified *prometheus.CounterVec
+}
+
+// NewRemote returns metrics that are not registered yet.
+func NewRemote() *Remote {
+	return &Remote{checks: newChecks(false), fallback: newFallbackGauge(), unidentified: newUnidentified()}
+}
+
+// Collectors lists what a registerer gets.
+func (m *Remote) Collectors() []prometheus.Collector {
+	return []prometheus.Collector{m.checks.series, &m.checks.callers, m.fallback, m.unidentified}
+}
+
+// Decided counts the verdict of a request under its most restrictive limit.
+func (m *Remote) Decided(req *limit.Request, v *limit.Verdict) {
+	if v.Rule == nil {
+		return
+	}
+	outcome := denied
+	if v.Allowed {
+		outcome = allowed
+	}
+	// The series is found by its labels, because each stream of the client has its own copies of the rules.
+	m.checks.series.of(m.checks.labelsOf(v.Rule, outcome, v.Source)).inc(0)
+	if req.Limit != nil && v.Rule.Tier == limit.CallerTier {
+		m.checks.callers.of(req.Limit.Name)[outcome].inc(0)
+	}
+}
+
+// SetFallback says whether on_failure decides because no server answers.
+func (m *Remote) SetFallback(active bool) {
+	if active {
+		m.fallback.Set(1)
+	} else {
+		m.fallback.Set(0)
+	}
+}
+
+// Unidentified counts a request whose client is unknown.
+func (m *Remote) Unidentified(reason string) { m.unidentified.WithLabelValues(reason).Inc() }

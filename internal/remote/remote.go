@@ -1,0 +1,193 @@
+// Package remote lets a program use a separate cluster as if it had an embedded node. It adds two things to the Go client.
+// It repeats denials for a moment, so that a flood does not reach the servers, and it applies on_failure if no server answers.
+package remote
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/failfast"
+	"github.com/ringlimit/ringlimit/internal/observe/metrics"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+// Config holds the parts of a Checker.
+type Config struct {
+	Client  *client.Client // the Checker closes it
+	Metrics *metrics.Remote
+	Log     *slog.Logger
+
+	// Rules returns the rules that apply while no server answers. If it is nil, a request without its own limit is then
+	// allowed, or gets an error if FailClosed is set.
+	Rules      func() *rules.Set
+	FailClosed bool
+
+	Memory   int64 // for the counters of on_failure: local
+	Capacity int64 // how many checks per second on_failure: local may allow; 0 selects the default
+}
+
+// A Checker decides requests through the servers. It is safe for concurrent use.
+type Checker struct {
+	cfg      Config
+	denials  *denials
+	local    *lazyLocal
+	inOutage atomic.Bool
+	warnedAt atomic.Int64 // when an outage was last logged
+}
+
+// New returns a Checker. Call Close when it is no longer needed.
+func New(cfg Config) *Checker {
+	return &Checker{cfg: cfg, denials: newDenials(), local: &lazyLocal{cfg: cfg}}
+}
+
+// Close settles the remaining holds, and closes the client.
+func (c *Checker) Close() {
+	c.cfg.Client.Close()
+	c.local.close()
+}
+
+func now() int64 { return time.Now().UnixNano() }
+
+// Check implements [front.Checker].
+func (c *Checker) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
+	if err := ctx.Err(); err != nil {
+		return limit.Verdict{}, err
+	}
+	sent := now()
+	keys := c.denials.keysOf(&req)
+	if v, found := c.denials.recent(sent, &keys); found && !req.Peek {
+		c.cfg.Metrics.Decided(&req, &v)
+		return v, nil
+	}
+	v, err := c.askServers(ctx, req)
+	if err == nil {
+		c.endOutage()
+		c.denials.learn(sent, now(), &keys, &req, &v)
+		return v, nil
+	}
+	if !isUnanswered(err) || ctx.Err() != nil {
+		return v, err
+	}
+	c.beginOutage(err)
+	v, err = c.decideLocally(ctx, req, &keys, err)
+	if err == nil {
+		c.cfg.Metrics.Decided(&req, &v)
+	}
+	return v, err
+}
+
+func (c *Checker) askServers(ctx context.Context, req limit.Request) (limit.Verdict, error) {
+	ctx = failfast.Context(ctx)
+	callers := req.Holds
+	if callers == nil {
+		return c.cfg.Client.Check(ctx, req)
+	}
+	req.Holds = new(limit.Holds)
+	v, err := c.cfg.Client.Check(ctx, req)
+	return callers.Collect(c.denials.forgetOnSettle(req.Key, req.Holds.Hold()), v, err)
+}
+
+// isUnanswered reports whether an error means that no server has decided a valid request.
+func isUnanswered(err error) bool {
+	temporary, ok := errors.AsType[interface {
+		error
+		Unavailable() bool
+	}](err)
+	return ok && temporary.Unavailable()
+}
+
+// decideLocally applies on_failure. cause says why no server has answered.
+func (c *Checker) decideLocally(ctx context.Context, req limit.Request, keys *denialKeys, cause error) (limit.Verdict, error) {
+	// A flood can overload the servers, and must not lift its own limit in that way.
+	failsOpen := req.Limit != nil && req.Limit.OnFailure == limit.FailAllow && !front.IsOverloaded(cause)
+	if v, found := c.denials.unexpired(now(), keys); found && !failsOpen {
+		return v, nil
+	}
+	if req.Limit == nil && c.cfg.Rules == nil {
+		if c.cfg.FailClosed || front.IsOverloaded(cause) {
+			return limit.Verdict{}, cause
+		}
+		return limit.Verdict{Allowed: true}, nil
+	}
+	local := c.local.start()
+	if local == nil {
+		return limit.Verdict{}, client.ErrClosed
+	}
+	return local.engine.Check(ctx, req)
+}
+
+// warnEvery is the shortest time between two warnings about outages.
+const warnEvery = time.Minute
+
+func (c *Checker) beginOutage(cause error) {
+	if c.inOutage.CompareAndSwap(false, true) {
+		c.cfg.Metrics.SetFallback(true)
+	}
+	at, last := now(), c.warnedAt.Load()
+	if at-last >= int64(warnEvery) && c.warnedAt.CompareAndSwap(last, at) {
+		c.cfg.Log.Warn("no server answers, so on_failure decides, and by default each instance allows the whole limit", "error", cause)
+	}
+}
+
+func (c *Checker) endOutage() {
+	if c.inOutage.Load() && c.inOutage.CompareAndSwap(true, false) {
+		c.cfg.Metrics.SetFallback(false)
+	}
+}
+
+// Refund implements [front.Checker].
+func (c *Checker) Refund(ctx context.Context, req limit.Request) (limit.Verdict, error) {
+	defer c.denials.forget(req.Key)
+	return c.cfg.Client.Refund(failfast.Context(ctx), req)
+}
+
+// RefundCharged refunds what a check has charged, in the place where the check was counted.
+func (c *Checker) RefundCharged(ctx context.Context, req limit.Request, checked limit.Verdict) (limit.Verdict, error) {
+	if local := c.local.running(); local != nil && isLocal(&checked) {
+		return local.engine.RefundCharged(ctx, req, checked)
+	}
+	defer c.denials.forget(req.Key)
+	return c.cfg.Client.RefundCharged(failfast.Context(ctx), req, checked)
+}
+
+// Reset implements [front.Resetter].
+func (c *Checker) Reset(ctx context.Context, req limit.Request, rule string) (limit.ResetResult, error) {
+	result, err := c.cfg.Client.Reset(ctx, req, rule)
+	c.denials.forget(req.Key)
+	if local := c.local.running(); local != nil && err == nil {
+		local.reset(ctx, req)
+	}
+	return result, err
+}
+
+// ResetDescriptors implements [front.Resetter].
+func (c *Checker) ResetDescriptors(ctx context.Context, domain string, descriptors ...string) (limit.ResetResult, error) {
+	return c.cfg.Client.ResetDescriptors(ctx, domain, descriptors...)
+}
+
+// Unidentified implements httpfront.Observer.
+func (c *Checker) Unidentified(reason string) { c.cfg.Metrics.Unidentified(reason) }
+
+// refusalWait is how long Refusal waits for a connection. Kubernetes gives a probe one second by default.
+const refusalWait = 700 * time.Millisecond
+
+// Refusal returns an error if the servers refuse this program's token. It returns nil if they cannot be reached.
+func (c *Checker) Refusal(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, refusalWait)
+	defer cancel()
+	_, err := c.cfg.Client.Check(ctx, limit.Request{Key: "ringlimit-readiness", Peek: true})
+	_, isRefusal := errors.AsType[interface {
+		error
+		Refused()
+	}](err)
+	if !isRefusal {
+		return nil
+	}
+	return err
+}
