@@ -22,8 +22,12 @@ import (
 // If it is set, every caller needs a token, except for /metrics and the dashboard's static files.
 // /metrics includes the program's own metrics in Prometheus's default registry.
 //
-// If the Limiter comes from [New], the handler answers with status 501.
+// With a separate cluster, the handler serves only /metrics. It answers other requests with status 501 and the
+// address of the servers' dashboard. If the Limiter comes from [New], it answers all requests with status 501.
 func (l *Limiter) Admin() http.Handler {
+	if l.servers != nil {
+		return l.servers.admin()
+	}
 	e := l.embedded
 	if e == nil {
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

@@ -8,6 +8,9 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit"
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/observe/metrics"
+	"github.com/ringlimit/ringlimit/internal/remote"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 	"github.com/ringlimit/ringlimit/rules"
@@ -27,7 +30,7 @@ func onEachChecker(t *testing.T, set *rules.Set, test checkerTest) {
 	onNodes(t, set, test)
 }
 
-// onNodes runs a test in virtual time, with an embedded node and with the Go client.
+// onNodes runs a test in virtual time, with an embedded node, with the Go client, and as with RINGLIMIT_SERVERS.
 func onNodes(t *testing.T, set *rules.Set, test checkerTest) {
 	pass := func(d time.Duration) {
 		time.Sleep(d)
@@ -39,6 +42,17 @@ func onNodes(t *testing.T, set *rules.Set, test checkerTest) {
 	t.Run("client", func(t *testing.T) {
 		bubble.Test(t, func(t *testing.T) { test(t, New(clientOf(t, nodeWith(t, set)), quiet()), pass) })
 	})
+	t.Run("servers", func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) { test(t, New(serversWith(t, nodeWith(t, set)), quiet()), pass) })
+	})
+}
+
+// serversWith returns the checker that Open uses with RINGLIMIT_SERVERS, on a network in memory.
+func serversWith(t *testing.T, node front.Checker) front.Checker {
+	cfg := remote.Config{Client: goClientOf(t, node), Metrics: metrics.NewRemote(), Log: slog.New(slog.DiscardHandler), Memory: outageMemory}
+	checker := remote.New(cfg)
+	t.Cleanup(checker.Close)
+	return checker
 }
 
 func quiet() Option { return Logger(slog.New(slog.DiscardHandler)) }

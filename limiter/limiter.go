@@ -3,6 +3,7 @@ package limiter
 import (
 	"math"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringlimit/ringlimit"
@@ -25,8 +26,12 @@ type Limiter struct {
 	defaults  options
 	durations durations
 	ignored   ignoredOptions
-	waiting   wait.Lines    // for a checker that has no Wait method
-	embedded  *embeddedNode // nil unless the Limiter comes from Open
+	waiting   wait.Lines  // for a checker that has no Wait method
+	wasReady  atomic.Bool // see Readiness
+
+	// Open sets one of these.
+	embedded *embeddedNode
+	servers  *separateCluster
 }
 
 // New returns a Limiter that counts through a node, the Go client, or the limiter of package
@@ -107,7 +112,7 @@ func (l *Limiter) middlewareConfig(o *options, clients httpfront.IdentityConfig)
 	}
 }
 
-// Node returns the node that [Open] has started, or nil if the Limiter comes from [New].
+// Node returns the node that [Open] has started. It returns nil if the Limiter uses a separate cluster, or comes from [New].
 func (l *Limiter) Node() *ringlimit.Node {
 	if l.embedded == nil {
 		return nil
@@ -119,8 +124,14 @@ func (l *Limiter) Node() *ringlimit.Node {
 // stops the node. Shut your server down first, because later requests fail. Close takes at most
 // RINGLIMIT_DRAIN_TIMEOUT, by default 15 seconds, and returns an error if the node has not stopped by
 // then. With a shorter timeout, it may take up to 3 seconds more to write the counters to disk. The last
-// instance of a service may take 25 seconds by default, if DNS has not listed it yet. Close does nothing if the Limiter comes from [New].
+// instance of a service may take 25 seconds by default, if DNS has not listed it yet.
+//
+// With a separate cluster, Close waits up to a second for the servers to learn the costs of the last requests.
+// Close does nothing if the Limiter comes from [New].
 func (l *Limiter) Close() error {
+	if l.servers != nil {
+		l.servers.close()
+	}
 	if l.embedded == nil {
 		return nil
 	}

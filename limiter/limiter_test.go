@@ -83,7 +83,7 @@ func TestAClientCannotChooseItsAddress(t *testing.T) {
 func TestAPreflightCounts(t *testing.T) {
 	h := New(ringlimittest.New(nil)).Limit("ip", 1, time.Hour)(ok())
 	for _, want := range []int{http.StatusOK, http.StatusTooManyRequests} {
-		got := call(h, remote, http.MethodOptions, "/", "", "Origin", "https://a.example", "Access-Control-Request-Method", "GET", "Via", "1.1 a")
+		got := call(h, elsewhere, http.MethodOptions, "/", "", "Origin", "https://a.example", "Access-Control-Request-Method", "GET", "Via", "1.1 a")
 		expect(t, "the status", got.Code, want)
 	}
 }

@@ -14,8 +14,12 @@ import (
 //
 //	prometheus.MustRegister(rl.Metrics())
 //
-// If the Limiter comes from [New], the collector has no metrics.
+// With a separate cluster, the metrics cover the checks that no server has decided. If the Limiter comes from [New],
+// the collector has no metrics.
 func (l *Limiter) Metrics() prometheus.Collector {
+	if l.servers != nil {
+		return l.servers.metrics
+	}
 	if l.embedded == nil {
 		return prometheus.NewRegistry()
 	}

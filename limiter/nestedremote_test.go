@@ -20,7 +20,9 @@ import (
 )
 
 // clientOf returns a Go client that reaches the node through its gRPC server.
-func clientOf(t *testing.T, node front.Checker) front.Checker {
+func clientOf(t *testing.T, node front.Checker) front.Checker { return goClientOf(t, node) }
+
+func goClientOf(t *testing.T, node front.Checker) *client.Client {
 	listener := bufconn.Listen(1 << 20)
 	server := grpcfront.New(grpcfront.Config{Checker: node})
 	var serving sync.WaitGroup

@@ -8,7 +8,6 @@ import (
 	"os"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -24,19 +23,26 @@ import (
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-// Open starts a node inside the program, and returns a Limiter that counts through it. The options
-// are the defaults for all its limits. The context bounds only the start; call [Limiter.Close] to stop
-// the node.
+// Open returns a Limiter that is configured by environment variables. The options are the defaults for
+// all its limits. The context bounds only the start; call [Limiter.Close] when the program ends.
 //
-// Open reads the same RINGLIMIT_ variables as "ringlimit serve", and refuses the same mistakes; see
-// docs/configuration.md. Without any variables, the node runs alone and opens no port. Two variables
-// make the replicas of a service a cluster, however many there are:
+// Without any variables, Open starts a node inside the program, which counts alone and opens no port.
+// Two variables make the instances of a service a cluster. That suits a service of a few instances, because
+// each instance pays for a connection to every other:
 //
-//	RINGLIMIT_JOIN=app-peers   # a DNS name that resolves to all replicas
+//	RINGLIMIT_JOIN=app-peers   # a DNS name that resolves to all instances
 //	RINGLIMIT_SECRET=...       # the same everywhere; or use RINGLIMIT_SECRET_FILE
 //
-// Open waits up to 10 seconds for the node to join the other replicas and take over its counters. If
+// Open then waits up to 10 seconds for the node to join the other instances and take over its counters. If
 // that takes longer, Open returns, and the node continues in the background.
+//
+// For a larger fleet, or on a serverless platform, one variable makes the program use a separate cluster.
+// Open then starts no node, and does not wait for the network:
+//
+//	RINGLIMIT_SERVERS=ringlimit   # a DNS name, or the addresses of the servers' gRPC ports
+//
+// Open also reads the other RINGLIMIT_ variables of "ringlimit serve", and refuses the same mistakes; see
+// docs/configuration.md.
 func Open(ctx context.Context, defaults ...Option) (*Limiter, error) {
 	return open(ctx, os.Environ(), defaults)
 }
@@ -58,12 +64,19 @@ func open(ctx context.Context, environ []string, defaults []Option) (*Limiter, e
 	if !s.CallerLimits {
 		return nil, s.Errorf("caller-limits", "is false, but the limits in this program's code are callers' limits; remove the setting")
 	}
+	o.identity = s.Identity
+	o.maxRetryWait = s.MaxRetryWait
+	if s.UsesServers() {
+		servers, err := connect(s, &o)
+		if err != nil {
+			return nil, err
+		}
+		return &Limiter{checker: servers.checker, defaults: o, servers: servers}, nil
+	}
 	embedded, err := startNode(ctx, s, o.logger)
 	if err != nil {
 		return nil, err
 	}
-	o.identity = s.Identity
-	o.maxRetryWait = s.MaxRetryWait
 	return &Limiter{checker: embedded.node, defaults: o, embedded: embedded}, nil
 }
 
@@ -74,7 +87,6 @@ type embeddedNode struct {
 	identity *httpfront.Identity
 	metrics  *prometheus.Registry
 	editor   *admin.Editor
-	wasReady atomic.Bool // see Limiter.Readiness
 
 	stopWatching context.CancelFunc
 	watching     sync.WaitGroup

@@ -170,7 +170,7 @@ func call(h http.Handler, from, method, path, body string, headers ...string) *h
 	return w
 }
 
-const local, remote = "127.0.0.1:1", "192.0.2.9:1"
+const local, elsewhere = "127.0.0.1:1", "192.0.2.9:1"
 
 func TestCommandsCoverTheLimitsInTheCode(t *testing.T) {
 	rl := mustOpen(t)
@@ -210,12 +210,12 @@ func TestWhoMayReset(t *testing.T) {
 	}
 	open := mustOpen(t)
 	expect(t, "a local caller", reset(open, local), http.StatusOK)
-	expect(t, "a remote caller", reset(open, remote), http.StatusForbidden)
+	expect(t, "a remote caller", reset(open, elsewhere), http.StatusForbidden)
 	expect(t, "another web site", reset(open, local, "Sec-Fetch-Site", "cross-site"), http.StatusForbidden)
 
 	guarded := mustOpen(t, "RINGLIMIT_ADMIN_TOKEN_FILE="+writeFile(t, filepath.Join(t.TempDir(), "token"), secret))
 	expect(t, "without the token", reset(guarded, local), http.StatusUnauthorized)
-	expect(t, "with the token", reset(guarded, remote, "Authorization", "Bearer "+secret), http.StatusOK)
+	expect(t, "with the token", reset(guarded, elsewhere, "Authorization", "Bearer "+secret), http.StatusOK)
 }
 
 func TestTheSecretMayComeFromAVariable(t *testing.T) {

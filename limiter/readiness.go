@@ -1,6 +1,7 @@
 package limiter
 
 import (
+	"context"
 	"errors"
 	"net/http"
 
@@ -12,27 +13,34 @@ import (
 //	mux.Handle("GET /readyz", rl.Readiness())
 //
 // The handler answers with status 503 while running instances refuse to let this instance join them, for example because
-// it has a new secret. The rollout then stops, instead of replacing the instances that have the counters. In every other
+// it has a new secret. The rollout then stops, instead of replacing the instances that have the counters. With a separate
+// cluster, it answers with status 503 while the servers refuse this instance's token. In every other
 // case it answers with status 200, even if on_failure has to decide. An instance that was ready once stays ready.
 //
 // If the Limiter comes from [New], the handler always answers with status 200.
 func (l *Limiter) Readiness() http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
-		if err := l.embedded.refusal(); err != nil {
+		if err := l.refusal(r.Context()); err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		}
 	})
 }
 
-// refusal returns why the other instances keep this one out, unless it has been ready before. e may be nil.
-func (e *embeddedNode) refusal() error {
-	if e == nil || e.wasReady.Load() {
+// refusal returns why the cluster keeps this instance out, unless the instance has been ready before.
+func (l *Limiter) refusal(ctx context.Context) error {
+	switch {
+	case l.wasReady.Load():
 		return nil
+	case l.servers != nil:
+		if err := l.servers.refusal(ctx); err != nil {
+			return err
+		}
+	case l.embedded != nil:
+		if err := l.embedded.node.Ready(); errors.Is(err, node.ErrKeptOut) {
+			return err
+		}
 	}
-	if err := e.node.Ready(); errors.Is(err, node.ErrKeptOut) {
-		return err
-	}
-	e.wasReady.Store(true)
+	l.wasReady.Store(true)
 	return nil
 }

@@ -51,7 +51,7 @@ func TestOnlyARefusalMakesANewInstanceUnready(t *testing.T) {
 	expect(t, "with another secret", response.Code, http.StatusServiceUnavailable)
 	expect(t, response.Body.String(), strings.Contains(response.Body.String(), "RINGLIMIT_OLD_SECRET"), true)
 
-	refused.embedded.wasReady.Store(true)
+	refused.wasReady.Store(true)
 	for name, rl := range map[string]*Limiter{
 		"serving":              old,
 		"ready before":         refused,

@@ -2,6 +2,7 @@ package settings
 
 import (
 	"errors"
+	"slices"
 	"strings"
 )
 
@@ -16,12 +17,21 @@ func (s *Settings) LoadEmbedded(environ []string) (warnings []error, err error) 
 		return nil, errors.New("RINGLIMIT_CONFIG: an embedded node reads no settings file; set a RINGLIMIT_ variable for each setting")
 	}
 	err = newLoader(s).fromEnvironment(env)
+	var serversErr error
+	s.Servers, serversErr = readServers(env)
+	if s.UsesServers() && len(s.Join) > 0 {
+		return nil, errServersAndJoin
+	}
 	s.applyDefaultZone(env)
 	s.ReadSecretVariables(env)
-	if err := errors.Join(err, s.Validate()); err != nil {
+	if err := errors.Join(err, serversErr, s.Validate()); err != nil {
 		return nil, err
 	}
 	warnings = append(UnknownVariables(environ), s.Warnings()...)
+	if s.UsesServers() {
+		return append(warnings, s.unusedWithServers()...), nil
+	}
+	warnings = slices.Concat(warnings, unusedWithoutServers(env), s.aloneOnServerless(env))
 	for _, setting := range serverSettings() {
 		if s.Origins[setting] != "" {
 			warnings = append(warnings, s.Errorf(setting, "has no effect, because an embedded node leaves its ports for clients and operators to the program"))

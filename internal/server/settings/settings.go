@@ -76,6 +76,9 @@ type Settings struct {
 	// because Envoy's service needs no secret.
 	SecretOptional bool
 
+	// Servers is set only by LoadEmbedded.
+	Servers Servers
+
 	// Origins maps the name of a setting's flag to where its value came from, such as "node.yaml:3:7: http" or
 	// "RINGLIMIT_HTTP". Errors about the setting begin with that text.
 	Origins map[string]string

@@ -50,7 +50,7 @@ func UnknownVariables(environ []string) []error {
 func knownVariables() []string {
 	var names []string
 	newLoader(Default()).flags.VisitAll(func(f *pflag.Flag) { names = append(names, Variable(f.Name)) })
-	return append(names, otherVariables...)
+	return slices.Concat(names, otherVariables, serversVariables)
 }
 
 // nearest returns the known variable that is most similar to name.

@@ -1,0 +1,191 @@
+package limiter
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/files/textfile"
+	"github.com/ringlimit/ringlimit/internal/files/watch"
+	"github.com/ringlimit/ringlimit/internal/observe/metrics"
+	"github.com/ringlimit/ringlimit/internal/remote"
+	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
+	"github.com/ringlimit/ringlimit/internal/server/rulefile"
+	"github.com/ringlimit/ringlimit/internal/server/settings"
+	"github.com/ringlimit/ringlimit/internal/transport/tlsfile"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+// outageMemory is the default memory for the counters of on_failure. It is used only while no server answers.
+const outageMemory = 16 << 20
+
+// A separateCluster is the connection to the servers that RINGLIMIT_SERVERS names.
+type separateCluster struct {
+	checker  *remote.Checker
+	settings *settings.Settings
+	metrics  *prometheus.Registry
+
+	stopWatching context.CancelFunc
+	watching     sync.WaitGroup
+}
+
+// connect reads the files that the settings name. It does not wait for the network.
+func connect(s *settings.Settings, o *options) (*separateCluster, error) {
+	clientConfig, err := clientConfigOf(s, o.logger)
+	if err != nil {
+		return nil, err
+	}
+	cfg := remote.Config{
+		Metrics:    metrics.NewRemote(),
+		Log:        o.logger,
+		FailClosed: o.limit.OnFailure == limit.FailDeny,
+		Memory:     outageMemory,
+		Capacity:   s.FallbackCapacity,
+	}
+	if s.IsGiven("memory") {
+		cfg.Memory = int64(s.Memory)
+	}
+	c := &separateCluster{settings: s, metrics: prometheus.NewRegistry(), stopWatching: func() {}}
+	c.metrics.MustRegister(cfg.Metrics.Collectors()...)
+	if s.Rules != "" {
+		if cfg.Rules, err = c.watchRules(o.logger); err != nil {
+			return nil, err
+		}
+	}
+	if cfg.Client, err = client.New(clientConfig); err != nil {
+		c.stopWatching()
+		return nil, fmt.Errorf("%s: %w", settings.ServersVariable, err)
+	}
+	c.checker = remote.New(cfg)
+	return c, nil
+}
+
+func clientConfigOf(s *settings.Settings, log *slog.Logger) (cfg client.Config, err error) {
+	cfg = client.Config{Addresses: s.Servers.Addresses, Logger: log}
+	if s.IsGiven("deadline") {
+		cfg.Timeout = s.Deadline
+	}
+	if cfg.Token, err = readToken(&s.Servers); err != nil {
+		return cfg, err
+	}
+	if s.Servers.TLS {
+		cfg.TLS, err = readTLS(&s.Servers)
+	}
+	return cfg, err
+}
+
+const maxTokenFile = 64 << 10
+
+// readToken returns the first token of the token file, which may be the servers' own file, or else the token of the variable.
+func readToken(servers *settings.Servers) (string, error) {
+	if servers.TokenFile == "" {
+		return servers.Token, nil
+	}
+	data, err := textfile.ReadSecretFile(servers.TokenFile, maxTokenFile)
+	if err == nil {
+		data, err = textfile.Decode(data)
+	}
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", settings.ServersTokenFileVariable, err)
+	}
+	for line := range strings.Lines(string(data)) {
+		if words := strings.Fields(line); len(words) > 0 && !strings.HasPrefix(words[0], "#") {
+			return words[0], nil
+		}
+	}
+	return "", fmt.Errorf("%s: the file has no token", settings.ServersTokenFileVariable)
+}
+
+func readTLS(servers *settings.Servers) (*tls.Config, error) {
+	cfg := &tls.Config{MinVersion: tls.VersionTLS12}
+	if servers.CA != "" {
+		var err error
+		if cfg.RootCAs, err = tlsfile.Authorities(servers.CA); err != nil {
+			return nil, fmt.Errorf("%s: %w", settings.ServersCAVariable, err)
+		}
+	}
+	if servers.Cert == "" {
+		return cfg, nil
+	}
+	first, err := tlsfile.KeyPair(servers.Cert, servers.Key)
+	if err != nil {
+		return nil, fmt.Errorf("%s and %s: %w", settings.ServersCertVariable, settings.ServersKeyVariable, err)
+	}
+	// Each connection reads the files again, because certificates are renewed while the program runs.
+	cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+		if renewed, err := tlsfile.KeyPair(servers.Cert, servers.Key); err == nil {
+			return &renewed, nil
+		}
+		return &first, nil
+	}
+	return cfg, nil
+}
+
+// watchRules reads the rule file, and returns a function that returns its latest rules.
+func (c *separateCluster) watchRules(log *slog.Logger) (func() *rules.Set, error) {
+	s := c.settings
+	file, first, err := nodeconfig.OpenRules(s, rulefile.Source{Name: s.Rules}, log)
+	if err != nil {
+		return nil, err
+	}
+	log.Info("the rule file applies only while no server answers; the servers need the same file", "file", s.Rules)
+	var current atomic.Pointer[rules.Set]
+	use := func(set *rules.Set) {
+		if s.IgnorePathCase {
+			set = set.IgnoringPathCase()
+		}
+		current.Store(set)
+	}
+	use(first)
+	apply := applyFunc(func(set *rules.Set, _ string, _ bool) error {
+		use(set)
+		return nil
+	})
+	var ctx context.Context
+	ctx, c.stopWatching = context.WithCancel(context.Background())
+	c.watching.Go(func() { watch.Run(ctx, log.With("setting", "rules"), func() { file.Poll(apply) }) })
+	return current.Load, nil
+}
+
+func (c *separateCluster) close() {
+	c.stopWatching()
+	c.watching.Wait()
+	c.checker.Close()
+}
+
+// refusal returns an error if the servers refuse this instance's token.
+func (c *separateCluster) refusal(ctx context.Context) error {
+	if err := c.checker.Refusal(ctx); err != nil {
+		return fmt.Errorf("the servers refuse this instance; check %s: %w", settings.ServersTokenVariable, err)
+	}
+	return nil
+}
+
+// admin serves the metrics to the same callers as an embedded node does, and says where everything else is.
+func (c *separateCluster) admin() http.Handler {
+	host, _, _ := net.SplitHostPort(c.settings.Servers.Addresses[0])
+	elsewhere := "this instance uses a separate cluster; the dashboard and the admin API are on the admin port of each server, by default http://" +
+		net.JoinHostPort(cmp.Or(host, "localhost"), "7704") + "/"
+	serveMetrics := metricsHandler(withDefaultRegistry(c.metrics))
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		caller, _, _ := net.SplitHostPort(r.RemoteAddr)
+		maySeeMetrics := c.settings.AdminTokenFile != "" || caller == "127.0.0.1" || caller == "::1"
+		if r.URL.Path == "/metrics" && maySeeMetrics {
+			serveMetrics(w, r)
+			return
+		}
+		front.NewProblem(http.StatusNotImplemented, "", elsewhere).Write(w)
+	})
+}
