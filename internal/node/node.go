@@ -137,7 +137,7 @@ func (n *Node) id() membership.NodeID { return n.me().ID }
 // me is which member this process is.
 func (n *Node) me() membership.Member {
 	self := n.self
-	if own := n.own.Load(); own != nil && own.listener != nil {
+	if own := n.own.Load(); own.listener != nil {
 		self.Peer, self.HTTP = own.peer, own.http
 	}
 	if n.superseded.Load() {

@@ -351,8 +351,10 @@ func announcing(t *testing.T, m *memory, i int, s membership.RulesSummary) *goss
 	n := &Node{cfg: cfg, self: cfg.self(cfg.Peer, cfg.Ring.Placement()), secrets: newSecrets(cfg.Secrets)}
 	n.self.Rules = s
 	n.list.Store(new(bootstrap.List))
+	n.own.Store(&ownAddresses{gossipBind: cfg.Gossip})
 	config := n.gossipConfig()
 	config.Patience = nil // this node has no driver
+	config.KeptOut = nil  // and no joiner
 	g, err := gossip.Start(config)
 	if err != nil {
 		t.Fatal(err)

@@ -63,7 +63,7 @@ func readServers(env Env) (Servers, error) {
 	if value := read(ServersTLSVariable); value != "" {
 		var err error
 		if s.TLS, err = strconv.ParseBool(value); err != nil {
-			return s, fmt.Errorf("%s: %q is not true or false", ServersTLSVariable, value)
+			return s, fmt.Errorf("%s: is not true or false", ServersTLSVariable)
 		}
 	}
 	if hasFiles && !s.TLS {
@@ -79,6 +79,9 @@ const defaultServerPort = "7701"
 func serverAddress(server string) (string, error) {
 	if strings.Contains(server, "@") { // the error must not show a password
 		return "", fmt.Errorf("has a user name or a password; write only host:port, and put the token into %s", ServersTokenVariable)
+	}
+	if generatedSecret.MatchString(server) {
+		return "", fmt.Errorf("is not a host name; the value is not shown because it may be the token, which goes into %s", ServersTokenVariable)
 	}
 	if strings.HasPrefix(server, "unix:") {
 		return server, nil
