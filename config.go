@@ -136,8 +136,9 @@ type Config struct {
 	// full, the rule's on_failure setting decides requests that need a new counter. Existing counters keep working.
 	//
 	// The default is an eighth of the container's memory limit, of GOMEMLIMIT or of the machine's memory,
-	// whichever is lowest, but at least 4 MiB and at most 1 GiB. Nodes with different defaults all use
-	// the smallest. If you set Memory, give all nodes the same value.
+	// whichever is lowest, but at least 4 MiB and at most 1 GiB. Owners with different defaults all use
+	// the smallest, so in an elastic cluster, a node that would shrink the cluster only forwards checks
+	// until the larger nodes leave. If you set Memory, give all nodes the same value.
 	//
 	// The node does not change the program's garbage collector. By default, Go lets the heap grow to
 	// twice the memory in use; set GOMEMLIMIT to prevent that.

@@ -46,6 +46,7 @@ const (
 	FormatSuffixes = 8 // route patterns that end in {.format}
 
 	SlidingWindows = 9 // the algorithm sliding_window in rules
+	Spares         = 9 // as the last owner, waits for a smaller node to take its counters before it leaves
 )
 
 // releases has the first release that announces each level.

@@ -43,6 +43,9 @@ type joinHost interface {
 	inCluster(membership.Member) bool
 	// outnumbered reports whether this node has met a cluster that it has to move to.
 	outnumbered() bool
+	// capacityKept returns the part of its capacity that the cluster keeps if this node owns counters, and the
+	// number of larger owners.
+	capacityKept() (ratio float64, larger int)
 
 	loadDisk(ctx context.Context)
 	// adoptSeed makes a node that does not serve place counters as the others do.
@@ -94,6 +97,8 @@ type joiner struct {
 	onlySelfSince  time.Time // since when the addresses have led only to this node, or zero
 	aloneSince     time.Time // when the node last saw another member, or warned that it sees none
 	warnedAt       time.Time // when warnIfApart last warned of the present problem, or zero
+	spare          bool      // the node owns nothing, because it would shrink the cluster
+	tooSmallSince  time.Time // since when this owner has had a reason to become a spare, or zero
 }
 
 // newJoiner returns the joiner of a node whose pool and driver exist.
@@ -255,7 +260,7 @@ func (j *joiner) serve(ctx context.Context, others []bootstrap.Node) error {
 	if err != nil {
 		return err
 	}
-	if err := j.driver.Serve(ctx); err != nil {
+	if err := j.ownOrStaySpare(ctx); err != nil {
 		return err
 	}
 	j.hasServed.Store(true)
@@ -304,6 +309,9 @@ func (j *joiner) watch(ctx context.Context) {
 			j.setProgress(progress{state: acquiring, reason: "joining another cluster"})
 			return
 		}
+		if j.reviewRole(ctx, time.Now()) != nil {
+			return // join reports the error if it lasts
+		}
 		var err error
 		otherOwner := slices.ContainsFunc(j.host.others(), membership.Member.Owns)
 		if otherOwner && j.driver.Fenced() { // the only owner keeps its counters, since nobody could take them
@@ -322,7 +330,7 @@ func (j *joiner) watch(ctx context.Context) {
 	}
 }
 
-// awaitNextCheck waits until the next check is due, or until this node is outnumbered. The nodes of a cluster
+// awaitNextCheck waits until the next check is due, or until this node is outnumbered or needed. The nodes of a cluster
 // should move together, since each has only some of the counters. It reports false if ctx ends.
 func (j *joiner) awaitNextCheck(ctx context.Context, failures int) bool {
 	pause := wait.UntilMultiple(time.Now(), decideEvery)
@@ -333,7 +341,7 @@ func (j *joiner) awaitNextCheck(ctx context.Context, failures int) bool {
 	for {
 		select {
 		case <-j.changed:
-			if j.host.outnumbered() {
+			if j.host.outnumbered() || j.isNeeded() {
 				return true
 			}
 		case <-due:

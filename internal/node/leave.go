@@ -47,7 +47,11 @@ func (n *Node) drainForGood(ctx context.Context) error {
 	defer cancel()
 	n.driver.AwaitPartitions(acquiring) // the others cannot leave before, so this is not part of outlastTime
 	n.relieveFailingDisks(acquiring)
-	if err := n.drainToSuccessor(ctx); err != nil { // before Outlast, after which a stand-in yields to nobody
+	err = n.drainToSpare(ctx) // before Outlast, after which a stand-in yields to nobody
+	if err == nil {
+		err = n.drainToSuccessor(ctx)
+	}
+	if err != nil {
 		n.driver.Outlast(ctx)
 		return err
 	}

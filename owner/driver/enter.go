@@ -59,6 +59,9 @@ func (d *Driver) Serve(ctx context.Context) error {
 // until Serve is called again. They go on without it.
 func (d *Driver) Withdraw() { d.become(membership.Joining) }
 
+// StepBack is like Withdraw, for a node that will not serve again soon; see [transfer.Core.StepBack].
+func (d *Driver) StepBack() { d.event(d.core.StepBack) }
+
 // GiveUpName makes this node continue under another ID; see [transfer.Core.GiveUpName].
 func (d *Driver) GiveUpName() { d.event(d.core.GiveUpName) }
 

@@ -11,7 +11,7 @@ const offerEvery = 100 * ms
 // decides, and those that it has released and nobody has acknowledged. A lost Ack is
 // repeated so.
 func (c *Core) offer() {
-	joining := c.Self().State == membership.Joining // then it is about to need some of its replicas
+	joining := c.Self().State == membership.Joining && !c.steppedBack // then it is about to need some of its replicas
 	if !c.inPlace {
 		c.keepLater()
 	}

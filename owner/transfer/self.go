@@ -57,6 +57,7 @@ func (c *Core) Exchanged(since int64) bool {
 // Become is the event that this node enters another state: it has seen the
 // members and serves, or it drains.
 func (c *Core) Become(now int64, s membership.State) {
+	c.steppedBack = false
 	c.at(now)
 	if s == membership.Serving && now < c.damping.until {
 		return
@@ -67,6 +68,13 @@ func (c *Core) Become(now int64, s membership.State) {
 	r.Seq++
 	c.declare(r)
 	c.settle()
+}
+
+// StepBack is the event that this node goes back to joining for a long time. It gives up its replicas too, which
+// would only grow stale.
+func (c *Core) StepBack(now int64) {
+	c.Become(now, membership.Joining)
+	c.steppedBack = true
 }
 
 // Depart is the event that this node says goodbye by gossip: it has given away what

@@ -1,0 +1,140 @@
+package node
+
+import (
+	"context"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/internal/node/budget"
+	"github.com/ringlimit/ringlimit/membership"
+)
+
+// All owners use only as much memory as the smallest has. So a node of an elastic cluster that would shrink the cluster
+// stays a spare: it answers checks like a forwarder, and keeps the state Joining. It becomes an owner when so many larger
+// owners have left, or so many spares have come, that the cluster is no longer better off without it.
+
+const (
+	// A node becomes an owner if the cluster keeps at least ownFrom of its capacity, and steps back if it keeps at most
+	// stepBackAt. The gap between the two keeps counters from moving to and fro.
+	ownFrom    = 0.9
+	stepBackAt = 0.5
+	// stepBackAfter is how long the larger owners must have served before a small owner leaves its counters to them.
+	stepBackAfter = 30 * time.Second
+	// spareTime is how long the last owner waits for a spare before it leaves.
+	spareTime = 5 * time.Second
+)
+
+// capacityKept compares a cluster in which the nodes with so much memory own counters with a cluster of only the larger
+// owners. It returns the ratio of their capacities, and the number of larger owners. The ratio is 1 if there is no choice.
+func capacityKept(memory uint16, others []membership.Member) (ratio float64, larger int) {
+	smallest := uint16(math.MaxUint16) // of the larger owners
+	for _, m := range others {
+		if m.Owns() && !level.Has(m.Level, level.Spares) {
+			return 1, 0 // it might be the last owner, and leave without waiting for a spare
+		}
+		if m.Owns() && m.Memory > memory {
+			larger++
+			smallest = min(smallest, m.Memory)
+		}
+	}
+	if larger == 0 {
+		return 1, 0
+	}
+	all := larger + 1
+	for _, m := range others {
+		if m.Owner && m.State != membership.Draining && m.Memory >= memory && m.Memory < smallest {
+			all++
+		}
+	}
+	return budget.Capacity(all, float64(memory)) / budget.Capacity(larger, float64(smallest)), larger
+}
+
+// capacityKept is the function of that name for this node.
+func (n *Node) capacityKept() (ratio float64, larger int) {
+	memory := n.cfg.derivedMemory
+	if !n.cfg.elastic() || n.cfg.Forwarder || memory == 0 {
+		return 1, 0
+	}
+	isLarger := func(m membership.Member) bool { return m.Memory > memory }
+	if !slices.ContainsFunc(n.Members(), isLarger) {
+		return 1, 0
+	}
+	return capacityKept(memory, n.stayingMembers())
+}
+
+// stayingMembers returns the other members of this node's cluster that are not stopping.
+func (n *Node) stayingMembers() []membership.Member {
+	return slices.DeleteFunc(n.faults.withUnseen(n.others()), func(m membership.Member) bool {
+		return m.State == membership.Draining || !n.inCluster(m) || n.driver.Draining(m)
+	})
+}
+
+// wouldShrinkCluster reports whether this node should not become an owner now.
+func (j *joiner) wouldShrinkCluster() bool {
+	ratio, _ := j.host.capacityKept()
+	return ratio < ownFrom
+}
+
+// ownOrStaySpare returns when the node has the counters that it owns, which are none for a spare.
+func (j *joiner) ownOrStaySpare(ctx context.Context) error {
+	j.spare = j.wouldShrinkCluster()
+	if j.spare {
+		j.logger.Info("this node has less memory than the others, so it only forwards checks until they leave")
+		return nil
+	}
+	return j.driver.Serve(ctx)
+}
+
+// isNeeded reports whether this node is a spare that should become an owner.
+func (j *joiner) isNeeded() bool { return j.spare && !j.wouldShrinkCluster() }
+
+// reviewRole turns a spare into an owner, or an owner into a spare, if the members have changed enough.
+func (j *joiner) reviewRole(ctx context.Context, now time.Time) error {
+	if j.isNeeded() {
+		j.spare = false
+		j.logger.Info("the cluster no longer has more room without this node, so it takes over counters")
+		return j.driver.Serve(ctx)
+	}
+	ratio, larger := j.host.capacityKept()
+	switch {
+	case j.spare || ratio > stepBackAt || larger < 2: // a single owner would have no replicas
+		j.tooSmallSince = time.Time{}
+	case j.tooSmallSince.IsZero():
+		j.tooSmallSince = now
+	case now.Sub(j.tooSmallSince) >= stepBackAfter:
+		j.spare = true
+		j.logger.Info("this node has much less memory than the others, so it hands its counters to them and only forwards checks")
+		j.driver.StepBack()
+	}
+	return nil
+}
+
+// drainToSpare hands the counters of the last owner to the spares, which take a moment to notice that it drains.
+func (n *Node) drainToSpare(ctx context.Context) error {
+	if !n.awaitsSpare() {
+		return nil
+	}
+	waiting, cancel := context.WithTimeout(ctx, spareTime)
+	defer cancel()
+	for n.awaitsSpare() {
+		if wait.Sleep(waiting, searchEvery) != nil {
+			break
+		}
+	}
+	return n.Drain(ctx)
+}
+
+// awaitsSpare reports whether no owner stays, and a smaller node has yet to become one.
+func (n *Node) awaitsSpare() bool {
+	if !n.cfg.elastic() || n.driver.Self().State != membership.Serving { // only a stand-in has counters left
+		return false
+	}
+	isSpare := func(m membership.Member) bool {
+		return m.Owner && m.Memory != 0 && int64(m.Memory)<<20 < n.cfg.Memory
+	}
+	staying := n.stayingMembers()
+	return slices.ContainsFunc(staying, isSpare) && !slices.ContainsFunc(staying, membership.Member.Owns)
+}
