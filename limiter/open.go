@@ -17,6 +17,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/files/watch"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/membership"
@@ -35,6 +36,9 @@ import (
 //
 // Open then waits up to 10 seconds for the node to join the other instances and take over its counters. If
 // that takes longer, Open returns, and the node continues in the background.
+//
+// If another process has the default ports, as in a second container of a pod, the node uses free ports and only
+// forwards checks to the cluster. Open returns an error if such a node finds no other node.
 //
 // For a larger fleet, or on a serverless platform, one variable makes the program use a separate cluster.
 // Open then starts no node, and does not wait for the network:
@@ -73,7 +77,7 @@ func open(ctx context.Context, environ []string, defaults []Option) (*Limiter, e
 		}
 		return &Limiter{checker: servers.checker, defaults: o, servers: servers}, nil
 	}
-	embedded, err := startNode(ctx, s, o.logger)
+	embedded, err := startInstance(ctx, s, o.logger)
 	if err != nil {
 		return nil, err
 	}
@@ -90,9 +94,26 @@ type embeddedNode struct {
 
 	stopWatching context.CancelFunc
 	watching     sync.WaitGroup
+	owner        *embeddedNode // usually nil; see fillVacancy. Read it only after watching has ended.
 }
 
-func startNode(ctx context.Context, s *settings.Settings, log *slog.Logger) (*embeddedNode, error) {
+// startInstance starts the node that answers the program's checks.
+func startInstance(ctx context.Context, s *settings.Settings, log *slog.Logger) (*embeddedNode, error) {
+	e, err := startNode(ctx, s, portFallback(s), log)
+	if err != nil || !e.lostItsPorts() {
+		return e, err
+	}
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	stopWatchingFiles := e.stopWatching
+	e.stopWatching = func() {
+		stopWatchingFiles()
+		cancel()
+	}
+	e.watching.Go(func() { e.fillVacancy(ctx, log) })
+	return e, nil
+}
+
+func startNode(ctx context.Context, s *settings.Settings, fallback node.PortFallback, log *slog.Logger) (*embeddedNode, error) {
 	inputs, err := nodeconfig.Read(s, nodeconfig.Options{}, log)
 	if err != nil {
 		return nil, err
@@ -112,7 +133,7 @@ func startNode(ctx context.Context, s *settings.Settings, log *slog.Logger) (*em
 		cfg.Memory = 0 // the default of an embedded node, and not the server's
 	}
 	cfg.NoPorts = !s.AsksForCluster()
-	e.node, err = ringlimit.Start(ctx, cfg)
+	e.node, err = ringlimit.Start(node.AsInstance(ctx, node.Instance{IfPortsTaken: fallback}), cfg)
 	if err != nil {
 		return nil, s.LocateNodeError(err)
 	}
@@ -143,13 +164,19 @@ func (f applyFunc) Apply(set *rules.Set, by string, everything bool) error {
 
 func (e *embeddedNode) close() error {
 	s := e.inputs.Settings
-	err := stopWithin(e.closeTimeout(), func(ctx context.Context) error {
-		e.stopWatching()
-		e.watching.Wait()
-		return e.node.Leave(ctx)
-	})
+	err := stopWithin(e.closeTimeout(), e.leave)
 	if errors.Is(err, context.DeadlineExceeded) {
 		return s.Locate("drain-timeout", err)
+	}
+	return err
+}
+
+func (e *embeddedNode) leave(ctx context.Context) error {
+	e.stopWatching()
+	e.watching.Wait()
+	err := e.node.Leave(ctx)
+	if e.owner != nil { // it leaves last, because the forwarder needs an owner for its last settles
+		err = errors.Join(err, e.owner.leave(ctx))
 	}
 	return err
 }

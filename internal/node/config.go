@@ -89,6 +89,9 @@ type Config struct {
 	// confined says that the node listens only on loopback for lack of a secret, although Join leads elsewhere.
 	confined bool
 
+	instance     *Instance // nil unless limiter.Open has started the node
+	firstProcess string    // the gossip address of the process that has this node's ports, or ""
+
 	machine        func() ownaddress.Machine
 	chosen         netip.Addr   // the address that the node has chosen for itself, if no setting names one
 	otherAddresses []netip.Addr // those that fit as well as the chosen address

@@ -46,9 +46,9 @@ func (c *Config) joinName() string {
 
 // serviceName returns the name that keeps this node apart from other services with the same secret, or "" if nothing
 // has to. An operator who names the cluster has already said which nodes belong together. A forwarder often belongs to
-// another service than the owners, and knows them by another name.
+// another service than the owners, and knows them by another name. A second process has the name of its service.
 func (c *Config) serviceName() string {
-	if !c.elastic() || c.Cluster != defaultCluster || c.Forwarder {
+	if !c.elastic() || c.Cluster != defaultCluster || c.Forwarder && c.firstProcess == "" {
 		return ""
 	}
 	return c.joinName()
@@ -91,9 +91,13 @@ func (j *joiner) logIfDNSMayBeStale() {
 // sight returns what the node knows about the instances that DNS lists.
 func (n *Node) sight() *discovery.Sight {
 	g := n.gossip.Load()
-	sight := &discovery.Sight{Name: n.cfg.joinName(), Search: g.Search()}
+	sight := &discovery.Sight{Name: n.cfg.joinName(), Search: g.Search(), Forwarder: n.cfg.Forwarder}
 	sight.Self, _ = netip.ParseAddrPort(g.Addr()) // a node of an elastic cluster has ports
-	for _, m := range n.others() {
+	others := n.otherInstances()
+	if n.cfg.Forwarder {
+		others = n.others()
+	}
+	for _, m := range others {
 		sight.Members = append(sight.Members, m.Gossip)
 	}
 	return sight

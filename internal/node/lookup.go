@@ -40,8 +40,9 @@ func (n *Node) lookup(ctx context.Context, name string) ([]string, error) {
 func (n *Node) isStale(answer []string) bool {
 	g := n.gossip.Load()
 	self, _ := netip.ParseAddrPort(g.Addr()) // a node of an elastic cluster has ports
+	onlySecondProcesses := len(n.others()) > 0 && len(n.otherInstances()) == 0
 	switch search := g.Search(); {
-	case search.Found || slices.Contains(ownaddress.Resolved(answer).Resolved, self.Addr()):
+	case search.Found && !onlySecondProcesses || slices.Contains(ownaddress.Resolved(answer).Resolved, self.Addr()):
 		n.doubtsDNS.Store(false)
 	case search.Complete:
 		n.doubtsDNS.Store(true) // it stays so while the added addresses are tried

@@ -67,7 +67,7 @@ func (n *Node) findSuccessor(ctx context.Context) bool {
 // warnOfDiscardedCounters warns if the last node of an elastic cluster stops. If other instances are running, it has
 // not found them.
 func (n *Node) warnOfDiscardedCounters() {
-	if !n.cfg.elastic() || !n.decidesCounters() || len(n.others()) > 0 {
+	if !n.cfg.elastic() || !n.decidesCounters() || len(n.otherInstances()) > 0 {
 		return
 	}
 	warning := "this node knows no other node that could take its counters, so their usage is lost"

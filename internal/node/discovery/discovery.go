@@ -42,6 +42,8 @@ type Sight struct {
 	Self    netip.AddrPort // the node's gossip address
 	Members []string       // the gossip addresses of the other members
 	Search  gossip.Search
+	// Forwarder says that the node owns no counters. Nobody has to find it, so DNS need not list it.
+	Forwarder bool
 }
 
 // ListsSelf reports whether DNS lists the node itself.
@@ -74,7 +76,7 @@ func (w *Watch) Observe(now time.Time, s *Sight) Problem {
 	listed := s.ListsSelf()
 	w.wasListed = w.wasListed || listed
 	// A node that has members may use the name of another service on purpose.
-	if listed || len(s.Members) > 0 || w.unlistedSince.IsZero() {
+	if listed || s.Forwarder || len(s.Members) > 0 || w.unlistedSince.IsZero() {
 		w.unlistedSince = now
 	}
 	if now.Sub(w.unlistedSince) >= unlistedTime {

@@ -1,0 +1,79 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringlimit/ringlimit/membership"
+)
+
+// A second process in a pod, such as a worker or a command, has the variables of the service, and finds its ports taken.
+// It joins the service's cluster from free ports instead.
+
+// longestName is the length of the longest name of a node.
+const longestName = 64
+
+// mayUseFreePorts reports whether a start that failed with err should be repeated on free ports.
+func (c *Config) mayUseFreePorts(err error) bool {
+	if c.instance == nil || !isPortError(err) {
+		return false
+	}
+	fallback := c.instance.IfPortsTaken
+	return fallback == ForwardOnFreePorts || fallback == OwnOnFreePorts && c.DataDir == ""
+}
+
+// beginOnFreePorts is begin for a node whose ports are taken. It fails if the node finds no member by the deadline.
+func beginOnFreePorts(ctx context.Context, cfg Config, deadline time.Time) (*Node, error) {
+	moved := cfg.onFreePorts()
+	cfg.Logger.Info("the default ports are taken, so this node joins the cluster from free ports", "name", moved.Name, "owner", !moved.Forwarder)
+	n, err := begin(ctx, moved, deadline)
+	if err != nil || len(n.others()) > 0 {
+		return n, err
+	}
+	why := causes(n.gossip.Load().Search().Errors)
+	_ = n.Leave(ctx)                   // it has nothing to hand off
+	n, err = begin(ctx, cfg, deadline) // the other process may have ended meanwhile
+	if failure, ok := errors.AsType[*StartError](err); ok {
+		failure.Err = fmt.Errorf("found no cluster to join from free ports%s; %w", why, failure.Err)
+	}
+	return n, err
+}
+
+// onFreePorts returns the configuration of a second process. c must have its defaults.
+func (c Config) onFreePorts() Config {
+	host, port, _ := net.SplitHostPort(c.Gossip)
+	c.firstProcess = net.JoinHostPort(cmp.Or(c.Advertise, host), port)
+	c.Join = slices.Clone(c.Join)
+	for i, address := range c.Join {
+		if _, _, err := net.SplitHostPort(address); err != nil { // it would get the port of this node
+			c.Join[i] = net.JoinHostPort(strings.Trim(address, "[]"), port)
+		}
+	}
+	c.Peer, c.Gossip = withPortOf(c.Peer, ":0"), withPortOf(c.Gossip, ":0")
+
+	suffix := "-" + strings.ToLower(rand.Text()[:8])
+	c.Name = c.Name[:min(len(c.Name), longestName-len(suffix))] + suffix
+	c.Forwarder = c.Forwarder || c.instance.IfPortsTaken == ForwardOnFreePorts
+	c.DataDir = "" // it belongs to the first process
+	return c
+}
+
+// isSecondProcess reports whether a member is a forwarder on this node's host.
+func (n *Node) isSecondProcess(m membership.Member) bool {
+	own, _, _ := net.SplitHostPort(n.GossipAddr())
+	host, _, _ := net.SplitHostPort(m.Gossip)
+	return !m.Owner && host == own
+}
+
+// otherInstances returns the other members, except second processes. Those find this node even if DNS or the
+// network fails, so they say nothing about the other instances.
+func (n *Node) otherInstances() []membership.Member {
+	return slices.DeleteFunc(n.others(), n.isSecondProcess)
+}
