@@ -50,6 +50,7 @@ func (n *Node) adopt(v membership.View) {
 	n.rules.MembersChanged()
 	n.historyKeeper.MembersChanged()
 	n.logNames()
+	n.adviseLargeFleet(len(v.Members))
 	signal(n.listOutdated)
 	signal(n.joiner.changed)
 }

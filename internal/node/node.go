@@ -115,6 +115,8 @@ type Node struct {
 	discovery discovery.Watch
 	doubtsDNS atomic.Bool // see lookup
 
+	advisedFleet atomic.Bool // see adviseLargeFleet
+
 	joiner        *joiner
 	beginRules    sync.Once     // see fetchRules
 	sharing       sync.Mutex    // held to tell the router of sharers

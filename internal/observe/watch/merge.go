@@ -22,6 +22,7 @@ type Survey struct {
 	Expect        int           // how many nodes should own counters; 0: unknown
 	Rules         []*limit.Rule // in force; the first, if there are very many
 	LimitsInCode  bool          // the program brings its own limits, so it needs no rules
+	Instance      bool          // the node is an instance of a service, and could use a separate cluster instead
 	HasBlocks     bool          // the list blocked has entries
 	Answers       []Answer      // one for each member
 }

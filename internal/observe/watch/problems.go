@@ -49,6 +49,9 @@ func (s *Survey) problems(c *status.Cluster) []status.Problem {
 		f.add(status.Warning, text, "Give the nodes a rule file.")
 	}
 	f.ofRules()
+	if s.Instance {
+		f.ofFleetSize()
+	}
 	order := []status.Severity{status.Critical, status.Warning, status.Notice}
 	sorting.Stable(f.found, func(a, b status.Problem) int {
 		return cmp.Compare(slices.Index(order, a.Severity), slices.Index(order, b.Severity))
