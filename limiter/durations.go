@@ -58,6 +58,13 @@ func (d *durations) has(name string) bool {
 	return false
 }
 
+// isEmpty reports whether the program has neither declared nor used a limit.
+func (d *durations) isEmpty() bool {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	return len(d.byCounter) == 0
+}
+
 // check returns an error if l would share its counters with a limit that has another duration.
 func (d *durations) check(l limit.CallerLimit) error {
 	other, exists := d.find(l)

@@ -165,12 +165,16 @@ func (c *separateCluster) close() {
 	c.checker.Close()
 }
 
-// refusal returns an error if the servers refuse this instance's token.
-func (c *separateCluster) refusal(ctx context.Context) error {
-	if err := c.checker.Refusal(ctx); err != nil {
-		return fmt.Errorf("the servers refuse this instance; check %s: %w", settings.ServersTokenVariable, err)
+// refusal returns an error if the servers refuse this instance's token, or its limits in code.
+func (c *separateCluster) refusal(ctx context.Context, hasLimitsInCode bool) error {
+	err := c.checker.Refusal(ctx, hasLimitsInCode)
+	switch {
+	case err == nil:
+		return nil
+	case remote.RefusesLimits(err):
+		return fmt.Errorf("the servers refuse the limits in this program's code; check their setting caller_limits: %w", err)
 	}
-	return nil
+	return fmt.Errorf("the servers refuse this instance; check %s: %w", settings.ServersTokenVariable, err)
 }
 
 // admin serves the metrics to the same callers as an embedded node does, and says where everything else is.

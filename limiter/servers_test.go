@@ -13,19 +13,22 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front/access"
 	"github.com/ringlimit/ringlimit/front/grpcfront"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile/testca"
 )
 
-// startServer serves a new node on a loopback port, and returns the variables that lead to it.
+// startServer serves cfg.Checker, or else a new node, on a loopback port, and returns the variables that lead to it.
 func startServer(t *testing.T, cfg grpcfront.Config) []string {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg.Checker = nodeWith(t, nil)
+	if cfg.Checker == nil {
+		cfg.Checker = nodeWith(t, nil)
+	}
 	server := grpcfront.New(cfg)
 	var serving sync.WaitGroup
 	serving.Go(func() { server.Serve(listener) })
@@ -74,6 +77,27 @@ func TestAnInstanceWithAWrongTokenIsNotReady(t *testing.T) {
 	w := send(rl.Readiness(), "/readyz")
 	expect(t, "the status", w.Code, http.StatusServiceUnavailable)
 	expect(t, w.Body.String(), strings.Contains(w.Body.String(), "RINGLIMIT_SERVERS_TOKEN"), true)
+}
+
+func TestAnInstanceIsNotReadyIfTheServersRefuseItsLimits(t *testing.T) {
+	environ := startServer(t, grpcfront.Config{Checker: nodeWithoutCallerLimits(t)})
+	withLimit, onlyRules := mustOpen(t, environ...), mustOpen(t, environ...)
+	expect(t, "a request", send(withLimit.Limit("ip", 3, time.Hour)(ok()), "/").Code, http.StatusBadRequest)
+	w := send(withLimit.Readiness(), "/readyz")
+	expect(t, "the status", w.Code, http.StatusServiceUnavailable)
+	expect(t, w.Body.String(), strings.Contains(w.Body.String(), "check their setting caller_limits"), true)
+
+	expect(t, "a request under the rules", send(httpfront.Middleware(onlyRules.Rules())(ok()), "/").Code, http.StatusOK)
+	expect(t, "a program without limits in code", send(onlyRules.Readiness(), "/readyz").Code, http.StatusOK)
+}
+
+func nodeWithoutCallerLimits(t *testing.T) *ringlimit.Node {
+	node, err := ringlimit.Start(t.Context(), ringlimit.Config{Name: "a", NoPorts: true, NoCallerLimits: true, Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { node.Leave(context.Background()) })
+	return node
 }
 
 func TestAnInstanceServesWithoutItsServers(t *testing.T) {

@@ -177,17 +177,33 @@ func (c *Checker) Unidentified(reason string) { c.cfg.Metrics.Unidentified(reaso
 // refusalWait is how long Refusal waits for a connection. Kubernetes gives a probe one second by default.
 const refusalWait = 700 * time.Millisecond
 
-// Refusal returns an error if the servers refuse this program's token. It returns nil if they cannot be reached.
-func (c *Checker) Refusal(ctx context.Context) error {
+// Refusal returns an error if the servers refuse this program's token, or its limits in code if it has any.
+// It returns nil if they cannot be reached.
+func (c *Checker) Refusal(ctx context.Context, hasLimitsInCode bool) error {
 	ctx, cancel := context.WithTimeout(ctx, refusalWait)
 	defer cancel()
-	_, err := c.cfg.Client.Check(ctx, limit.Request{Key: "ringlimit-readiness", Peek: true})
-	_, isRefusal := errors.AsType[interface {
-		error
-		Refused()
-	}](err)
-	if !isRefusal {
+	const name = "ringlimit-readiness"
+	probe := limit.Request{Key: name, Peek: true}
+	if hasLimitsInCode {
+		probe.Limit = &limit.CallerLimit{Name: name, Algorithm: limit.FixedWindow, Limit: 1, Window: time.Second}
+	}
+	_, err := c.cfg.Client.Check(ctx, probe)
+	if !RefusesLimits(err) && !refusesToken(err) {
 		return nil
 	}
 	return err
+}
+
+// RefusesLimits reports whether an error of [Checker.Refusal] means that the servers accept no limits in code.
+func RefusesLimits(err error) bool {
+	invalid, ok := errors.AsType[*limit.InputError](err)
+	return ok && invalid.Field == "limit"
+}
+
+func refusesToken(err error) bool {
+	_, ok := errors.AsType[interface {
+		error
+		Refused()
+	}](err)
+	return ok
 }
