@@ -9,21 +9,22 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/front/grpcfront"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
-	"github.com/ringlimit/ringlimit/ringlimittest"
 )
 
 // balancer is the address that send uses.
 const balancer = "192.0.2.1"
 
 func TestLimitsRulesAndBansUseTheSameAddress(t *testing.T) {
-	rules := writeFile(t, t.TempDir()+"/rules.yaml", `
+	const rules = `
 blocked: [{ip: 203.0.113.66}]
-tiers: {default: [{name: all, by: [ip], algorithm: sliding_window_log, limit: 3, window: 1h}]}`)
+tiers: {default: [{name: all, by: [ip], algorithm: sliding_window_log, limit: 3, window: 1h}]}`
+	file := writeFile(t, t.TempDir()+"/rules.yaml", rules)
 	for _, variable := range []string{"RINGLIMIT_CLIENT_IP_HEADER=CF-Connecting-IP", "RINGLIMIT_PROXY_COUNT=2"} {
-		bubble.Test(t, func(t *testing.T) {
-			rl := mustOpen(t, variable, "RINGLIMIT_TRUSTED_PROXIES="+balancer, "RINGLIMIT_RULES="+rules)
+		test := func(t *testing.T, environ ...string) {
+			rl := mustOpen(t, append(environ, variable, "RINGLIMIT_TRUSTED_PROXIES="+balancer)...)
 			for _, h := range []http.Handler{rl.Limit("ip", 3, time.Hour)(ok()), httpfront.Middleware(rl.Rules())(ok())} {
 				visit := func(ip string) int {
 					return passed(h, "/", "X-Forwarded-For", ip+", 192.0.2.9", "CF-Connecting-IP", ip)
@@ -33,21 +34,29 @@ tiers: {default: [{name: all, by: [ip], algorithm: sliding_window_log, limit: 3,
 				expect(t, variable+": a stranger", visit("198.51.100.7"), 3)
 				expect(t, variable+": a banned address", visit("203.0.113.66"), 0)
 			}
+		}
+		t.Run("node", func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) { test(t, "RINGLIMIT_RULES="+file) })
+		})
+		t.Run("servers", func(t *testing.T) {
+			test(t, startServer(t, grpcfront.Config{Checker: nodeWith(t, mustParse(t, rules))})...)
 		})
 	}
 }
 
 func TestByIP(t *testing.T) {
-	rl := New(ringlimittest.New(nil), TrustedProxies(balancer))
-	byPage := ByIP(func(r *http.Request, ip netip.Addr) string { return ip.String() + " " + r.URL.Path })
-	h := rl.Limit("pages", 2, time.Hour, byPage, ClientIPHeader("Fly-Client-IP"))(ok())
-	expect(t, "a visitor", passed(h, "/a", "Fly-Client-IP", "2001:db8::1"), 2)
-	expect(t, "the same network", passed(h, "/a", "Fly-Client-IP", "2001:db8::2"), 0)
-	expect(t, "another page", passed(h, "/b", "Fly-Client-IP", "2001:db8::1"), 2)
-	expect(t, "a stranger", passed(h, "/a", "Fly-Client-IP", "198.51.100.7"), 2)
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		rl := New(newChecker(nil), TrustedProxies(balancer))
+		byPage := ByIP(func(r *http.Request, ip netip.Addr) string { return ip.String() + " " + r.URL.Path })
+		h := rl.Limit("pages", 2, time.Hour, byPage, ClientIPHeader("Fly-Client-IP"))(ok())
+		expect(t, "a visitor", passed(h, "/a", "Fly-Client-IP", "2001:db8::1"), 2)
+		expect(t, "the same network", passed(h, "/a", "Fly-Client-IP", "2001:db8::2"), 0)
+		expect(t, "another page", passed(h, "/b", "Fly-Client-IP", "2001:db8::1"), 2)
+		expect(t, "a stranger", passed(h, "/a", "Fly-Client-IP", "198.51.100.7"), 2)
 
-	h = rl.Limit("users", 2, time.Hour, byPage, By(userOf))(ok())
-	expect(t, "a later By", passed(h, "/a?user=ann")+passed(h, "/b?user=ann"), 2)
+		h = rl.Limit("users", 2, time.Hour, byPage, By(userOf))(ok())
+		expect(t, "a later By", passed(h, "/a?user=ann")+passed(h, "/b?user=ann"), 2)
+	})
 }
 
 func TestWarningsAboutProxiesNameTheOption(t *testing.T) {

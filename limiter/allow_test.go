@@ -7,56 +7,61 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/ringlimittest"
 )
 
 func TestPeekCountsNothing(t *testing.T) {
-	rl := New(ringlimittest.New(nil))
-	for _, remaining := range []int64{2, 1, 0, 0} {
-		peeked, err := rl.Peek(t.Context(), "sms", 2, time.Hour, "ann")
-		if err != nil {
-			t.Fatal(err)
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		rl := New(newChecker(nil))
+		for _, remaining := range []int64{2, 1, 0, 0} {
+			peeked, err := rl.Peek(t.Context(), "sms", 2, time.Hour, "ann")
+			if err != nil {
+				t.Fatal(err)
+			}
+			v, _ := rl.Allow(t.Context(), "sms", 2, time.Hour, "ann")
+			expect(t, "remaining", peeked.Remaining, remaining)
+			expect(t, "allowed", peeked.Allowed, v.Allowed)
 		}
-		v, _ := rl.Allow(t.Context(), "sms", 2, time.Hour, "ann")
-		expect(t, "remaining", peeked.Remaining, remaining)
-		expect(t, "allowed", peeked.Allowed, v.Allowed)
-	}
-	send(rl.Limit("slots", 3, AtOnce)(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
-		v, _ := rl.Peek(t.Context(), "slots", 3, AtOnce, addressKey)
-		expect(t, "free slots", v.Remaining, 2)
-	})), "/")
+		send(rl.Limit("slots", 3, AtOnce)(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+			v, _ := rl.Peek(t.Context(), "slots", 3, AtOnce, addressKey)
+			expect(t, "free slots", v.Remaining, 2)
+		})), "/")
+	})
 }
 
 func TestWaitWithACost(t *testing.T) {
-	clock := ringlimittest.New(nil)
-	rl := New(clock, Algorithm(limit.LeakyBucket))
-	began := clock.Now()
-	for range 3 {
-		if err := rl.Wait(t.Context(), "tokens", 100, time.Minute, "model", costOf(50)); err != nil {
-			t.Fatal(err)
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		clock := newChecker(nil)
+		rl := New(clock, Algorithm(limit.LeakyBucket))
+		began := clock.Now()
+		for range 3 {
+			if err := rl.Wait(t.Context(), "tokens", 100, time.Minute, "model", costOf(50)); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	expect(t, "the time until the third call", clock.Now().Sub(began), time.Minute)
-	err := rl.Wait(t.Context(), "tokens", 100, time.Minute, "model", costOf(500))
-	if _, denied := errors.AsType[*limit.DeniedError](err); !denied {
-		t.Errorf("a cost above the limit: %v", err)
-	}
+		expect(t, "the time until the third call", clock.Now().Sub(began), time.Minute)
+		err := rl.Wait(t.Context(), "tokens", 100, time.Minute, "model", costOf(500))
+		if _, denied := errors.AsType[*limit.DeniedError](err); !denied {
+			t.Errorf("a cost above the limit: %v", err)
+		}
+	})
 }
 
 func TestAFreeRequestIsAllowedAndNotCounted(t *testing.T) {
-	clock := ringlimittest.New(nil)
-	began := clock.Now()
-	rl := New(clock)
-	gratis := rl.Limit("api", 2, time.Hour, costOf(Free), RefundIf(always))(ok())
-	expect(t, "free requests", passed(gratis, "/"), 10)
-	expect(t, "requests with a cost of 0", passed(rl.Limit("api", 2, time.Hour, costOf(0))(ok()), "/"), 2)
-	expect(t, "free requests at the limit", passed(gratis, "/"), 10)
-	expect(t, "their header", send(gratis, "/").Header().Get("RateLimit-Remaining"), "0")
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		clock := newChecker(nil)
+		began := clock.Now()
+		rl := New(clock)
+		gratis := rl.Limit("api", 2, time.Hour, costOf(Free), RefundIf(always))(ok())
+		expect(t, "free requests", passed(gratis, "/"), 10)
+		expect(t, "requests with a cost of 0", passed(rl.Limit("api", 2, time.Hour, costOf(0))(ok()), "/"), 2)
+		expect(t, "free requests at the limit", passed(gratis, "/"), 10)
+		expect(t, "their header", send(gratis, "/").Header().Get("RateLimit-Remaining"), "0")
 
-	v, err := rl.Allow(t.Context(), "api", 2, time.Hour, addressKey, costOf(Free))
-	if err != nil || !v.Allowed || v.Remaining != 0 {
-		t.Error(v, err)
-	}
-	expect(t, "Wait", rl.Wait(t.Context(), "api", 2, time.Hour, addressKey, costOf(Free)), nil)
-	expect(t, "the time", clock.Now(), began)
+		v, err := rl.Allow(t.Context(), "api", 2, time.Hour, addressKey, costOf(Free))
+		if err != nil || !v.Allowed || v.Remaining != 0 {
+			t.Error(v, err)
+		}
+		expect(t, "Wait", rl.Wait(t.Context(), "api", 2, time.Hour, addressKey, costOf(Free)), nil)
+		expect(t, "the time", clock.Now(), began)
+	})
 }

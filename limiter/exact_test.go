@@ -40,24 +40,26 @@ func TestLawASmallDefaultLimitIsAnExactLog(t *testing.T) {
 }
 
 func TestUsageCarriesOverBetweenTheLogAndTheCounter(t *testing.T) {
-	rl := New(ringlimittest.New(nil))
-	counter := []Option{Algorithm(limit.SlidingWindowCounter)} // as earlier versions counted
-	var used int64
-	for _, step := range []struct {
-		n    int64
-		opts []Option
-		want limit.Algorithm
-	}{
-		{10, counter, limit.SlidingWindowCounter},
-		{10, nil, limit.SlidingWindow},
-		{100, counter, limit.SlidingWindowCounter},
-		{100, []Option{Algorithm(limit.SlidingWindow)}, limit.SlidingWindow},
-		{limit.MaxLimit, nil, limit.SlidingWindow},
-	} {
-		used++
-		v, err := rl.Allow(t.Context(), "sms", step.n, time.Hour, "alice", step.opts...)
-		if err != nil || v.Remaining != step.n-used || v.Rule.Algorithm != step.want {
-			t.Errorf("request %d: %+v by %v, %v", used, v, v.Rule.Algorithm, err)
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		rl := New(newChecker(nil))
+		counter := []Option{Algorithm(limit.SlidingWindowCounter)} // as earlier versions counted
+		var used int64
+		for _, step := range []struct {
+			n    int64
+			opts []Option
+			want limit.Algorithm
+		}{
+			{10, counter, limit.SlidingWindowCounter},
+			{10, nil, limit.SlidingWindow},
+			{100, counter, limit.SlidingWindowCounter},
+			{100, []Option{Algorithm(limit.SlidingWindow)}, limit.SlidingWindow},
+			{limit.MaxLimit, nil, limit.SlidingWindow},
+		} {
+			used++
+			v, err := rl.Allow(t.Context(), "sms", step.n, time.Hour, "alice", step.opts...)
+			if err != nil || v.Remaining != step.n-used || v.Rule.Algorithm != step.want {
+				t.Errorf("request %d: %+v by %v, %v", used, v, v.Rule.Algorithm, err)
+			}
 		}
-	}
+	})
 }

@@ -55,37 +55,43 @@ func expect[T comparable](t *testing.T, what string, got, want T) {
 }
 
 func TestEachMiddlewareAppliesOnlyItsOwnLimit(t *testing.T) {
-	rl := New(ringlimittest.New(rules.MustNew(rules.Tier("default", rules.PerHour("from-the-rules", 1)))))
-	perUser := rl.Limit("user", 2, time.Hour, By(userOf))
-	h := rl.Limit("ip", 25, time.Hour)(perUser(ok()))
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		rl := New(newChecker(rules.MustNew(rules.Tier("default", rules.PerHour("from-the-rules", 1)))))
+		perUser := rl.Limit("user", 2, time.Hour, By(userOf))
+		h := rl.Limit("ip", 25, time.Hour)(perUser(ok()))
 
-	expect(t, "remaining after one request", send(h, "/?user=ann").Header().Get("RateLimit-Remaining"), "1")
-	expect(t, "ann", passed(h, "/?user=ann"), 1)
-	expect(t, "bob", passed(h, "/?user=bob"), 2)
-	expect(t, "the 22nd request", send(h, "/?user=cy").Code, http.StatusOK)
-	expect(t, "di", passed(h, "/?user=di"), 2)
-	expect(t, "after 25 requests", passed(h, "/?user=ed"), 0)
-	expect(t, "the rules", passed(httpfront.Middleware(rl.Rules())(ok()), "/"), 1)
+		expect(t, "remaining after one request", send(h, "/?user=ann").Header().Get("RateLimit-Remaining"), "1")
+		expect(t, "ann", passed(h, "/?user=ann"), 1)
+		expect(t, "bob", passed(h, "/?user=bob"), 2)
+		expect(t, "the 22nd request", send(h, "/?user=cy").Code, http.StatusOK)
+		expect(t, "di", passed(h, "/?user=di"), 2)
+		expect(t, "after 25 requests", passed(h, "/?user=ed"), 0)
+		expect(t, "the rules", passed(httpfront.Middleware(rl.Rules())(ok()), "/"), 1)
+	})
 }
 
 func TestAClientCannotChooseItsAddress(t *testing.T) {
-	rl := New(ringlimittest.New(nil))
-	direct := rl.Limit("direct", 3, time.Hour)(ok())
-	proxied := rl.Limit("proxied", 3, time.Hour, TrustedProxies("192.0.2.0/24"))(ok())
-	for i, want := range []int{3, 0} {
-		address := fmt.Sprint("198.51.100.", i)
-		expect(t, "without a trusted proxy", passed(direct, "/", "X-Forwarded-For", address, "X-API-Key", address), want)
-		expect(t, "behind a trusted proxy", passed(proxied, "/", "X-Forwarded-For", address), 3)
-		expect(t, "with a forged first hop", passed(proxied, "/", "X-Forwarded-For", "203.0.113.1, "+address), 0)
-	}
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		rl := New(newChecker(nil))
+		direct := rl.Limit("direct", 3, time.Hour)(ok())
+		proxied := rl.Limit("proxied", 3, time.Hour, TrustedProxies("192.0.2.0/24"))(ok())
+		for i, want := range []int{3, 0} {
+			address := fmt.Sprint("198.51.100.", i)
+			expect(t, "without a trusted proxy", passed(direct, "/", "X-Forwarded-For", address, "X-API-Key", address), want)
+			expect(t, "behind a trusted proxy", passed(proxied, "/", "X-Forwarded-For", address), 3)
+			expect(t, "with a forged first hop", passed(proxied, "/", "X-Forwarded-For", "203.0.113.1, "+address), 0)
+		}
+	})
 }
 
 func TestAPreflightCounts(t *testing.T) {
-	h := New(ringlimittest.New(nil)).Limit("ip", 1, time.Hour)(ok())
-	for _, want := range []int{http.StatusOK, http.StatusTooManyRequests} {
-		got := call(h, elsewhere, http.MethodOptions, "/", "", "Origin", "https://a.example", "Access-Control-Request-Method", "GET", "Via", "1.1 a")
-		expect(t, "the status", got.Code, want)
-	}
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		h := New(newChecker(nil)).Limit("ip", 1, time.Hour)(ok())
+		for _, want := range []int{http.StatusOK, http.StatusTooManyRequests} {
+			got := call(h, elsewhere, http.MethodOptions, "/", "", "Origin", "https://a.example", "Access-Control-Request-Method", "GET", "Via", "1.1 a")
+			expect(t, "the status", got.Code, want)
+		}
+	})
 }
 
 func TestEverySpellingOfAPathParameterHasOneKey(t *testing.T) {
@@ -103,60 +109,66 @@ func TestEverySpellingOfAPathParameterHasOneKey(t *testing.T) {
 }
 
 func TestOptions(t *testing.T) {
-	isHealth := func(r *http.Request) bool { return r.URL.Path == "/healthz" }
-	isAdmin := func(r *http.Request) bool { return userOf(r) == "admin" }
-	for name, test := range map[string]struct {
-		options []Option
-		targets []string
-		want    string // how many of ten requests pass, for each target in turn
-	}{
-		"a key":           {[]Option{By(userOf)}, []string{"/?user=a", "/?user=b", "/?user=a"}, "[4 4 0]"},
-		"no key":          {[]Option{By(userOf)}, []string{"/a", "/b", "/?user=a"}, "[4 0 4]"},
-		"a long key":      {[]Option{By(userOf)}, []string{"/?user=" + strings.Repeat("a", 999), "/?user=a"}, "[4 4]"},
-		"a path":          {[]Option{ByPath("id")}, []string{"/users/1", "/users/2", "/users/1"}, "[4 4 0]"},
-		"a header":        {[]Option{ByHeader("x-api-key")}, []string{"/", "/"}, "[4 0]"},
-		"skipping":        {[]Option{Skip(isHealth), Skip(isAdmin)}, []string{"/healthz", "/", "/?user=admin"}, "[10 4 10]"},
-		"a cost":          {[]Option{Cost(func(*http.Request) int64 { return 2 })}, []string{"/"}, "[2]"},
-		"an estimate":     {[]Option{Estimate(1)}, []string{"/spend"}, "[2]"},
-		"refunds":         {[]Option{RefundIf(func(status int) bool { return status < 400 })}, []string{"/", "/fail", "/"}, "[10 4 0]"},
-		"a larger bucket": {[]Option{Algorithm(limit.TokenBucket), Burst(7)}, []string{"/"}, "[7]"},
-	} {
-		limited := New(ringlimittest.New(nil)).Limit("test", 4, time.Hour, test.options...)
-		mux := http.NewServeMux()
-		mux.Handle("/", limited(ok()))
-		mux.Handle("/users/{id}", limited(ok()))
-		mux.Handle("/fail", limited(http.NotFoundHandler()))
-		mux.Handle("/spend", limited(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { httpfront.Spent(r, 2) })))
-		var got []int
-		for _, target := range test.targets {
-			got = append(got, passed(mux, target, "X-Api-Key", "key"))
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		isHealth := func(r *http.Request) bool { return r.URL.Path == "/healthz" }
+		isAdmin := func(r *http.Request) bool { return userOf(r) == "admin" }
+		for name, test := range map[string]struct {
+			options []Option
+			targets []string
+			want    string // how many of ten requests pass, for each target in turn
+		}{
+			"a key":           {[]Option{By(userOf)}, []string{"/?user=a", "/?user=b", "/?user=a"}, "[4 4 0]"},
+			"no key":          {[]Option{By(userOf)}, []string{"/a", "/b", "/?user=a"}, "[4 0 4]"},
+			"a long key":      {[]Option{By(userOf)}, []string{"/?user=" + strings.Repeat("a", 999), "/?user=a"}, "[4 4]"},
+			"a path":          {[]Option{ByPath("id")}, []string{"/users/1", "/users/2", "/users/1"}, "[4 4 0]"},
+			"a header":        {[]Option{ByHeader("x-api-key")}, []string{"/", "/"}, "[4 0]"},
+			"skipping":        {[]Option{Skip(isHealth), Skip(isAdmin)}, []string{"/healthz", "/", "/?user=admin"}, "[10 4 10]"},
+			"a cost":          {[]Option{Cost(func(*http.Request) int64 { return 2 })}, []string{"/"}, "[2]"},
+			"an estimate":     {[]Option{Estimate(1)}, []string{"/spend"}, "[2]"},
+			"refunds":         {[]Option{RefundIf(func(status int) bool { return status < 400 })}, []string{"/", "/fail", "/"}, "[10 4 0]"},
+			"a larger bucket": {[]Option{Algorithm(limit.TokenBucket), Burst(7)}, []string{"/"}, "[7]"},
+		} {
+			limited := New(newChecker(nil)).Limit("test", 4, time.Hour, test.options...)
+			mux := http.NewServeMux()
+			mux.Handle("/", limited(ok()))
+			mux.Handle("/users/{id}", limited(ok()))
+			mux.Handle("/fail", limited(http.NotFoundHandler()))
+			mux.Handle("/spend", limited(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { httpfront.Spent(r, 2) })))
+			var got []int
+			for _, target := range test.targets {
+				got = append(got, passed(mux, target, "X-Api-Key", "key"))
+			}
+			expect(t, name, fmt.Sprint(got), test.want)
 		}
-		expect(t, name, fmt.Sprint(got), test.want)
-	}
+	})
 }
 
 func TestOptionsOfOneLimitDoNotChangeAnother(t *testing.T) {
-	never := func(*http.Request) bool { return false }
-	always := func(*http.Request) bool { return true }
-	slowDown := func(w http.ResponseWriter, _ *http.Request, _ *limit.Verdict) { fmt.Fprint(w, "slow down") }
-	rl := New(ringlimittest.New(nil), Skip(never), Denied(slowDown))
-	skipped := rl.Limit("skipped", 1, time.Hour, Skip(always))(ok())
-	limited := rl.Limit("limited", 1, time.Hour)(ok())
-	expect(t, "skipped", passed(skipped, "/"), 10)
-	expect(t, "limited", passed(limited, "/"), 1)
-	expect(t, "the denial", send(limited, "/").Body.String(), "slow down")
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		never := func(*http.Request) bool { return false }
+		always := func(*http.Request) bool { return true }
+		slowDown := func(w http.ResponseWriter, _ *http.Request, _ *limit.Verdict) { fmt.Fprint(w, "slow down") }
+		rl := New(newChecker(nil), Skip(never), Denied(slowDown))
+		skipped := rl.Limit("skipped", 1, time.Hour, Skip(always))(ok())
+		limited := rl.Limit("limited", 1, time.Hour)(ok())
+		expect(t, "skipped", passed(skipped, "/"), 10)
+		expect(t, "limited", passed(limited, "/"), 1)
+		expect(t, "the denial", send(limited, "/").Body.String(), "slow down")
+	})
 }
 
 func TestAtOnce(t *testing.T) {
-	var h http.Handler
-	depth := 0
-	h = New(ringlimittest.New(nil)).Limit("exports", 3, AtOnce)(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
-		depth++
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		var h http.Handler
+		depth := 0
+		h = New(newChecker(nil)).Limit("exports", 3, AtOnce)(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+			depth++
+			send(h, "/")
+		}))
 		send(h, "/")
-	}))
-	send(h, "/")
-	send(h, "/")
-	expect(t, "requests that ran, in two rounds", depth, 6)
+		send(h, "/")
+		expect(t, "requests that ran, in two rounds", depth, 6)
+	})
 }
 
 func TestFailingOpen(t *testing.T) {
@@ -170,22 +182,24 @@ func TestFailingOpen(t *testing.T) {
 }
 
 func TestAllowSharesTheCounterOfTheMiddleware(t *testing.T) {
-	rl := New(ringlimittest.New(nil))
-	v, err := rl.Allow(t.Context(), "sms", 2, time.Hour, "ann")
-	if err != nil || !v.Allowed {
-		t.Fatal(v, err)
-	}
-	expect(t, "requests", passed(rl.Limit("sms", 2, time.Hour, By(userOf))(ok()), "/?user=ann"), 1)
-	v, err = rl.Allow(t.Context(), "sms", 2, time.Hour, "ann")
-	if err != nil || v.Allowed || v.RetryAfter <= 0 {
-		t.Error(v, err)
-	}
-	if _, err := rl.Allow(t.Context(), "sms", 2, time.Minute, "ann"); err == nil {
-		t.Error("limits with different durations share a counter")
-	}
-	if _, err := rl.Allow(t.Context(), "sms", 2, AtOnce, "ann"); err == nil {
-		t.Error("Allow has taken a slot that nobody can give back")
-	}
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		rl := New(newChecker(nil))
+		v, err := rl.Allow(t.Context(), "sms", 2, time.Hour, "ann")
+		if err != nil || !v.Allowed {
+			t.Fatal(v, err)
+		}
+		expect(t, "requests", passed(rl.Limit("sms", 2, time.Hour, By(userOf))(ok()), "/?user=ann"), 1)
+		v, err = rl.Allow(t.Context(), "sms", 2, time.Hour, "ann")
+		if err != nil || v.Allowed || v.RetryAfter <= 0 {
+			t.Error(v, err)
+		}
+		if _, err := rl.Allow(t.Context(), "sms", 2, time.Minute, "ann"); err == nil {
+			t.Error("limits with different durations share a counter")
+		}
+		if _, err := rl.Allow(t.Context(), "sms", 2, AtOnce, "ann"); err == nil {
+			t.Error("Allow has taken a slot that nobody can give back")
+		}
+	})
 }
 
 // During a deploy, old and new replicas take turns on one counter with different numbers.

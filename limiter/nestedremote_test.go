@@ -62,6 +62,7 @@ func TestNestedLimitsAndPreflightsOnANode(t *testing.T) {
 	for name, connect := range map[string]func(*testing.T, front.Checker) front.Checker{
 		"embedded": func(_ *testing.T, node front.Checker) front.Checker { return node },
 		"remote":   clientOf,
+		"servers":  func(t *testing.T, node front.Checker) front.Checker { return serversWith(t, node) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			node := mustOpen(t, "RINGLIMIT_RULES="+file).Node()

@@ -20,26 +20,30 @@ func numberInQuery(r *http.Request) (int64, bool) {
 }
 
 func TestNumberComesFromTheRequest(t *testing.T) {
-	for _, algorithm := range []limit.Algorithm{0, limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter} {
-		h := New(ringlimittest.New(nil)).Limit("api", 2, time.Hour, By(userOf), Number(numberInQuery), Algorithm(algorithm))(ok())
-		expect(t, "without a number", passed(h, "/?user=ann"), 2)
-		expect(t, "with 5", passed(h, "/?user=bob&n=5"), 5)
-		expect(t, "after a raise to 8", passed(h, "/?user=bob&n=8"), 3)
-		expect(t, "remaining after a raise to 100", send(h, "/?user=bob&n=100").Header().Get("RateLimit-Remaining"), "91")
-		expect(t, "after a cut to 9", passed(h, "/?user=bob&n=9"), 0)
-		expect(t, "with 0", passed(h, "/?user=cy&n=0"), 0)
-		expect(t, "with -1", send(h, "/?user=di&n=-1").Code, http.StatusBadRequest)
-	}
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		for _, algorithm := range []limit.Algorithm{0, limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter} {
+			h := New(newChecker(nil)).Limit("api", 2, time.Hour, By(userOf), Number(numberInQuery), Algorithm(algorithm))(ok())
+			expect(t, "without a number", passed(h, "/?user=ann"), 2)
+			expect(t, "with 5", passed(h, "/?user=bob&n=5"), 5)
+			expect(t, "after a raise to 8", passed(h, "/?user=bob&n=8"), 3)
+			expect(t, "remaining after a raise to 100", send(h, "/?user=bob&n=100").Header().Get("RateLimit-Remaining"), "91")
+			expect(t, "after a cut to 9", passed(h, "/?user=bob&n=9"), 0)
+			expect(t, "with 0", passed(h, "/?user=cy&n=0"), 0)
+			expect(t, "with -1", send(h, "/?user=di&n=-1").Code, http.StatusBadRequest)
+		}
+	})
 }
 
 func TestEachCustomerMayHaveAnotherNumber(t *testing.T) {
-	h := New(ringlimittest.New(nil)).Limit("api", 2, time.Hour, By(userOf), Number(numberInQuery))(ok())
-	for n := 1; n <= 1100; n++ {
-		w := send(h, fmt.Sprintf("/?user=%d&n=%d", n, n))
-		if got := w.Header().Get("RateLimit-Limit"); w.Code != http.StatusOK || got != strconv.Itoa(n) {
-			t.Fatalf("customer %d: status %d with the limit %q", n, w.Code, got)
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		h := New(newChecker(nil)).Limit("api", 2, time.Hour, By(userOf), Number(numberInQuery))(ok())
+		for n := 1; n <= 1100; n++ {
+			w := send(h, fmt.Sprintf("/?user=%d&n=%d", n, n))
+			if got := w.Header().Get("RateLimit-Limit"); w.Code != http.StatusOK || got != strconv.Itoa(n) {
+				t.Fatalf("customer %d: status %d with the limit %q", n, w.Code, got)
+			}
 		}
-	}
+	})
 }
 
 func TestEachMethodAppliesNumberOrWarnsOfIt(t *testing.T) {

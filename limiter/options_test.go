@@ -126,10 +126,12 @@ func (c *recordingChecker) Check(ctx context.Context, req limit.Request) (limit.
 }
 
 func TestADefaultCostAppliesOnlyToMiddleware(t *testing.T) {
-	v, err := New(ringlimittest.New(nil), costOf(3)).Allow(t.Context(), "a", 4, time.Hour, "ann")
-	if err != nil || v.Remaining != 3 {
-		t.Error(v, err)
-	}
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		v, err := New(newChecker(nil), costOf(3)).Allow(t.Context(), "a", 4, time.Hour, "ann")
+		if err != nil || v.Remaining != 3 {
+			t.Error(v, err)
+		}
+	})
 }
 
 func TestAMissingPathParameterWarnsOnce(t *testing.T) {
@@ -148,13 +150,15 @@ func TestAnIgnoredOptionWarnsOnce(t *testing.T) {
 }
 
 func TestAFreeRequestTakesASlot(t *testing.T) {
-	var h http.Handler
-	h = New(ringlimittest.New(nil), costOf(Free)).Limit("exports", 1, AtOnce)(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/first" {
-			expect(t, "the second request", send(h, "/second").Code, http.StatusTooManyRequests)
-		}
-	}))
-	expect(t, "the first request", send(h, "/first").Code, http.StatusOK)
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		var h http.Handler
+		h = New(newChecker(nil), costOf(Free)).Limit("exports", 1, AtOnce)(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/first" {
+				expect(t, "the second request", send(h, "/second").Code, http.StatusTooManyRequests)
+			}
+		}))
+		expect(t, "the first request", send(h, "/first").Code, http.StatusOK)
+	})
 }
 
 // lateRefusal answers 401 after its handler has returned.
@@ -166,9 +170,11 @@ func (m lateRefusal) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestALoginThatAnOuterHandlerRefusesStaysCounted(t *testing.T) {
-	succeeded := RefundIf(func(status int) bool { return status == http.StatusOK })
-	silent := http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
-	h := lateRefusal{New(ringlimittest.New(nil)).Limit("login", 1, time.Hour, succeeded)(silent)}
-	expect(t, "the first login", send(h, "/").Code, http.StatusUnauthorized)
-	expect(t, "the second login", send(h, "/").Code, http.StatusTooManyRequests)
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		succeeded := RefundIf(func(status int) bool { return status == http.StatusOK })
+		silent := http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
+		h := lateRefusal{New(newChecker(nil)).Limit("login", 1, time.Hour, succeeded)(silent)}
+		expect(t, "the first login", send(h, "/").Code, http.StatusUnauthorized)
+		expect(t, "the second login", send(h, "/").Code, http.StatusTooManyRequests)
+	})
 }

@@ -34,11 +34,21 @@ func (c *bubbleChecker) Check(ctx context.Context, req limit.Request) (limit.Ver
 	return c.clock.Check(ctx, req)
 }
 
+// withLines runs a test with the checkers for which the Limiter itself keeps the lines of waiting callers.
+func withLines(t *testing.T, test func(*testing.T, front.Checker)) {
+	t.Run("ringlimittest", func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) { test(t, newBubbleChecker()) })
+	})
+	t.Run("servers", func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) { test(t, serversWith(t, nodeWith(t, nil))) })
+	})
+}
+
 func TestWaitingCallersAreServedInOrder(t *testing.T) {
 	const callers, perSecond = 200, 10
 	for _, algorithm := range []limit.Algorithm{limit.LeakyBucket, limit.TokenBucket, limit.SlidingWindowLog, limit.FixedWindow} {
-		bubble.Test(t, func(t *testing.T) {
-			rl := New(newBubbleChecker(), Algorithm(algorithm))
+		withLines(t, func(t *testing.T, checker front.Checker) {
+			rl := New(checker, Algorithm(algorithm))
 			began := time.Now()
 			served := make([]time.Duration, callers)
 			var all sync.WaitGroup
@@ -59,8 +69,8 @@ func TestWaitingCallersAreServedInOrder(t *testing.T) {
 }
 
 func TestALongLineFailsLateCallersAtOnceAndForgetsThoseThatGiveUp(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		rl := New(newBubbleChecker(), Algorithm(limit.LeakyBucket))
+	withLines(t, func(t *testing.T, checker front.Checker) {
+		rl := New(checker, Algorithm(limit.LeakyBucket))
 		wait := func(ctx context.Context, opts ...Option) error {
 			return rl.Wait(ctx, "api", 2, time.Second, "key", opts...)
 		}
@@ -113,8 +123,7 @@ func TestALineServesMoreThanOneCallerPerRoundTrip(t *testing.T) {
 }
 
 func TestTheLinesOfTwoReplicasBothMove(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		checker := newBubbleChecker()
+	withLines(t, func(t *testing.T, checker front.Checker) {
 		ctx, cancel := context.WithCancel(t.Context())
 		var all sync.WaitGroup
 		served := make(chan int, 1000)

@@ -32,35 +32,39 @@ func preflightsPassed(h http.Handler, target string, headers ...string) (n int) 
 }
 
 func TestPreflightsAndLimitsInCode(t *testing.T) {
-	via := []string{"Via", "1.1 proxy"}
-	for name, test := range map[string]struct {
-		options    []Option
-		target     string
-		headers    []string
-		preflights int // that pass
-		requests   int // that pass afterward
-	}{
-		"a limit per address":            {nil, "/", nil, 2, 0},
-		"an anonymous client":            {[]Option{By(userOf)}, "/", nil, 20, 2},
-		"an anonymous client of a proxy": {[]Option{By(userOf)}, "/", via, 20, 2},
-		"a key in the URL":               {[]Option{By(userOf)}, "/?user=ann", nil, 2, 2},
-		"a key in the URL, and a proxy":  {[]Option{By(userOf)}, "/?user=ann", via, 2, 2},
-		"a forgery with a session":       {[]Option{By(userOf)}, "/?user=ann", []string{"Cookie", "s=1"}, 2, 0},
-		"a forgery with a password":      {[]Option{By(userOf)}, "/", []string{"Authorization", "Basic x"}, 2, 0},
-		"a forgery with an API key":      {[]Option{ByHeader("X-Key")}, "/", []string{"X-Key", "ann"}, 2, 0},
-	} {
-		h := New(ringlimittest.New(nil)).Limit("hourly", 2, time.Hour, test.options...)(ok())
-		expect(t, name+": preflights", preflightsPassed(h, test.target, test.headers...), test.preflights)
-		expect(t, name+": requests", passed(h, test.target, test.headers...), test.requests)
-	}
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		via := []string{"Via", "1.1 proxy"}
+		for name, test := range map[string]struct {
+			options    []Option
+			target     string
+			headers    []string
+			preflights int // that pass
+			requests   int // that pass afterward
+		}{
+			"a limit per address":            {nil, "/", nil, 2, 0},
+			"an anonymous client":            {[]Option{By(userOf)}, "/", nil, 20, 2},
+			"an anonymous client of a proxy": {[]Option{By(userOf)}, "/", via, 20, 2},
+			"a key in the URL":               {[]Option{By(userOf)}, "/?user=ann", nil, 2, 2},
+			"a key in the URL, and a proxy":  {[]Option{By(userOf)}, "/?user=ann", via, 2, 2},
+			"a forgery with a session":       {[]Option{By(userOf)}, "/?user=ann", []string{"Cookie", "s=1"}, 2, 0},
+			"a forgery with a password":      {[]Option{By(userOf)}, "/", []string{"Authorization", "Basic x"}, 2, 0},
+			"a forgery with an API key":      {[]Option{ByHeader("X-Key")}, "/", []string{"X-Key", "ann"}, 2, 0},
+		} {
+			h := New(newChecker(nil)).Limit("hourly", 2, time.Hour, test.options...)(ok())
+			expect(t, name+": preflights", preflightsPassed(h, test.target, test.headers...), test.preflights)
+			expect(t, name+": requests", passed(h, test.target, test.headers...), test.requests)
+		}
+	})
 }
 
 func TestAPreflightDoesNotCostTheEstimate(t *testing.T) {
-	tokens := New(ringlimittest.New(nil)).Limit("tokens", 1000, time.Hour, By(userOf), Estimate(1000))
-	expect(t, "preflights", preflightsPassed(tokens(ok()), "/"), 50)
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		tokens := New(newChecker(nil)).Limit("tokens", 1000, time.Hour, By(userOf), Estimate(1000))
+		expect(t, "preflights", preflightsPassed(tokens(ok()), "/"), 50)
 
-	model := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { httpfront.Spent(r, 5000) })
-	expect(t, "forged preflights that do work", preflightsPassed(tokens(model), "/"), 2)
+		model := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { httpfront.Spent(r, 5000) })
+		expect(t, "forged preflights that do work", preflightsPassed(tokens(model), "/"), 2)
+	})
 }
 
 // preflightFrom returns a request with the headers of a preflight from the address 192.0.2.host.
@@ -79,69 +83,77 @@ func isAllowed(h http.Handler, r *http.Request) bool {
 }
 
 func TestPreflightsForAKeyAreBoundedFromManyAddresses(t *testing.T) {
-	h := New(ringlimittest.New(nil)).Limit("login", 5, time.Hour, By(userOf))(ok())
-	for _, target := range []string{"/?user=ann", "/?user=ip:192.0.2.250", "/?user=198.51.100.1"} {
-		allowed := 0
-		for host := range 100 {
-			if isAllowed(h, preflightFrom(host, target, nil)) {
-				allowed++
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		h := New(newChecker(nil)).Limit("login", 5, time.Hour, By(userOf))(ok())
+		for _, target := range []string{"/?user=ann", "/?user=ip:192.0.2.250", "/?user=198.51.100.1"} {
+			allowed := 0
+			for host := range 100 {
+				if isAllowed(h, preflightFrom(host, target, nil)) {
+					allowed++
+				}
 			}
+			expect(t, target+": preflights", allowed, 5)
+			expect(t, target+": requests", passed(h, target), 5)
 		}
-		expect(t, target+": preflights", allowed, 5)
-		expect(t, target+": requests", passed(h, target), 5)
-	}
+	})
 }
 
 func TestPreflightsTakeASlot(t *testing.T) {
-	atOnce := New(ringlimittest.New(nil)).Limit("jobs", 1, AtOnce, By(userOf))
-	const target = "/?user=ann"
-	var preflightAllowed bool
-	var requestsPassed int
-	busy := atOnce(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
-		preflightAllowed = isAllowed(atOnce(ok()), preflightFrom(2, target, nil))
-		requestsPassed = passed(atOnce(ok()), target)
-	}))
-	expect(t, "the first preflight", isAllowed(busy, preflightFrom(1, target, nil)), true)
-	expect(t, "a preflight meanwhile", preflightAllowed, false)
-	expect(t, "requests meanwhile", requestsPassed, 0)
-	expect(t, "requests afterward", passed(atOnce(ok()), target), 10)
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		atOnce := New(newChecker(nil)).Limit("jobs", 1, AtOnce, By(userOf))
+		const target = "/?user=ann"
+		var preflightAllowed bool
+		var requestsPassed int
+		busy := atOnce(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+			preflightAllowed = isAllowed(atOnce(ok()), preflightFrom(2, target, nil))
+			requestsPassed = passed(atOnce(ok()), target)
+		}))
+		expect(t, "the first preflight", isAllowed(busy, preflightFrom(1, target, nil)), true)
+		expect(t, "a preflight meanwhile", preflightAllowed, false)
+		expect(t, "requests meanwhile", requestsPassed, 0)
+		expect(t, "requests afterward", passed(atOnce(ok()), target), 10)
+	})
 }
 
 func TestADeniedPreflightRefundsNoQuota(t *testing.T) {
-	rl := New(ringlimittest.New(nil))
-	outer := rl.Limit("outer", 3, time.Hour, By(userOf))
-	inner := rl.Limit("inner", 1, time.Hour, By(userOf))
-	const target = "/?user=ann"
-	expect(t, "requests", passed(outer(ok()), target), 3)
-	expect(t, "preflights through both limits", preflightsPassed(outer(inner(ok())), target), 1)
-	expect(t, "requests afterward", passed(outer(ok()), target), 0)
-	expect(t, "preflights that the outer limit has left", isAllowed(outer(ok()), preflightFrom(2, target, nil)), true)
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		rl := New(newChecker(nil))
+		outer := rl.Limit("outer", 3, time.Hour, By(userOf))
+		inner := rl.Limit("inner", 1, time.Hour, By(userOf))
+		const target = "/?user=ann"
+		expect(t, "requests", passed(outer(ok()), target), 3)
+		expect(t, "preflights through both limits", preflightsPassed(outer(inner(ok())), target), 1)
+		expect(t, "requests afterward", passed(outer(ok()), target), 0)
+		expect(t, "preflights that the outer limit has left", isAllowed(outer(ok()), preflightFrom(2, target, nil)), true)
+	})
 }
 
 func TestARequestWithABodyIsNotAPreflight(t *testing.T) {
-	for name, test := range map[string]struct {
-		proto    int
-		length   int64
-		requests int    // that pass afterward
-		body     string // that the handler reads
-	}{
-		"Content-Length":         {1, 5, 1, "guess"},
-		"chunked":                {1, -1, 1, "guess"},
-		"HTTP/2, unknown length": {2, -1, 2, ""},
-		"HTTP/2, known length":   {2, 5, 1, "guess"},
-		"HTTP/3, known length":   {3, 5, 1, "guess"},
-		"HTTP/3, unknown length": {3, -1, 2, ""},
-	} {
-		hourly := New(ringlimittest.New(nil)).Limit("hourly", 2, time.Hour, By(userOf))
-		var body []byte
-		read := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { body, _ = io.ReadAll(r.Body) })
-		r := preflightFrom(1, "/?user=ann", strings.NewReader("guess"))
-		r.ProtoMajor = test.proto
-		r.ContentLength = test.length
-		expect(t, name+": allowed", isAllowed(hourly(read), r), true)
-		expect(t, name+": the body", string(body), test.body)
-		expect(t, name+": requests", passed(hourly(ok()), "/?user=ann"), test.requests)
-	}
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		for name, test := range map[string]struct {
+			proto    int
+			length   int64
+			requests int    // that pass afterward
+			body     string // that the handler reads
+		}{
+			"Content-Length":         {1, 5, 1, "guess"},
+			"chunked":                {1, -1, 1, "guess"},
+			"HTTP/2, unknown length": {2, -1, 2, ""},
+			"HTTP/2, known length":   {2, 5, 1, "guess"},
+			"HTTP/3, known length":   {3, 5, 1, "guess"},
+			"HTTP/3, unknown length": {3, -1, 2, ""},
+		} {
+			hourly := New(newChecker(nil)).Limit("hourly", 2, time.Hour, By(userOf))
+			var body []byte
+			read := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { body, _ = io.ReadAll(r.Body) })
+			r := preflightFrom(1, "/?user=ann", strings.NewReader("guess"))
+			r.ProtoMajor = test.proto
+			r.ContentLength = test.length
+			expect(t, name+": allowed", isAllowed(hourly(read), r), true)
+			expect(t, name+": the body", string(body), test.body)
+			expect(t, name+": requests", passed(hourly(ok()), "/?user=ann"), test.requests)
+		}
+	})
 }
 
 func TestACopyOfAPreflightHasNoBodyEither(t *testing.T) {

@@ -48,30 +48,33 @@ func post(ctx context.Context, client *http.Client, url string, body io.Reader) 
 }
 
 func TestTransportPacesEachHost(t *testing.T) {
-	clock := ringlimittest.New(nil)
-	base := new(countingTransport)
-	client := &http.Client{Transport: New(clock).Transport(base, "payments", 50, time.Second)}
-	began := clock.Now()
-	for range 101 {
-		for _, url := range []string{"http://a.example", "http://b.example"} {
-			if err := post(t.Context(), client, url, nil); err != nil {
-				t.Fatal(err)
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		clock := newChecker(nil)
+		base := new(countingTransport)
+		client := &http.Client{Transport: New(clock).Transport(base, "payments", 50, time.Second)}
+		began := clock.Now()
+		for range 101 {
+			for _, url := range []string{"http://a.example", "http://b.example"} {
+				if err := post(t.Context(), client, url, nil); err != nil {
+					t.Fatal(err)
+				}
 			}
 		}
-	}
-	client.CloseIdleConnections()
-	expect(t, "the time for 101 requests to each host", clock.Now().Sub(began), 2*time.Second)
-	expect(t, "calls of the base", *base, countingTransport{sent: 202, closed: 1})
+		client.CloseIdleConnections()
+		expect(t, "the time for 101 requests to each host", clock.Now().Sub(began), 2*time.Second)
+		expect(t, "calls of the base", *base, countingTransport{sent: 202, closed: 1})
+	})
 }
 
 func TestTransportDoesNotSendARequestWhoseTurnIsTooLate(t *testing.T) {
-	for name, wrap := range map[string]func(*ringlimittest.Limiter) front.Checker{
-		"a node":            func(l *ringlimittest.Limiter) front.Checker { return l },
-		"any other Checker": func(l *ringlimittest.Limiter) front.Checker { return struct{ front.Checker }{l} },
+	for name, newChecker := range map[string]func(*testing.T) front.Checker{
+		"a node":            func(*testing.T) front.Checker { return ringlimittest.New(nil) },
+		"any other Checker": func(*testing.T) front.Checker { return struct{ front.Checker }{ringlimittest.New(nil)} },
+		"servers":           func(t *testing.T) front.Checker { return serversWith(t, nodeWith(t, nil)) },
 	} {
 		bubble.Test(t, func(t *testing.T) {
 			base := new(countingTransport)
-			transport := New(wrap(ringlimittest.New(nil))).Transport(base, "payments", 1, time.Minute, Burst(10))
+			transport := New(newChecker(t)).Transport(base, "payments", 1, time.Minute, Burst(10))
 			client := &http.Client{Transport: transport, Timeout: time.Second}
 			if err := post(t.Context(), client, "http://a.example", nil); err != nil {
 				t.Fatal(err)

@@ -43,36 +43,40 @@ func TestLawEachWindowOfOneNameHolds(t *testing.T) {
 }
 
 func TestTwoServicesWithOneName(t *testing.T) {
-	spend := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { httpfront.Spent(r, 1) })
-	for _, estimate := range []int64{0, 1} {
-		clock := ringlimittest.New(nil)
-		hourly := New(clock).Limit("api", 5, time.Hour, Estimate(estimate))(spend)
-		perSecond := New(clock).Limit("api", 100, time.Second, Estimate(estimate))(spend)
-		statuses := map[int]int{}
-		for range 100 {
-			statuses[send(hourly, "/").Code]++
-			expect(t, "the limit per second", send(perSecond, "/").Code, http.StatusOK)
-			clock.Advance(3 * time.Second)
-		}
-		expect(t, "requests within the hourly limit", statuses[http.StatusOK], 5)
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		spend := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { httpfront.Spent(r, 1) })
+		for _, estimate := range []int64{0, 1} {
+			clock := newChecker(nil)
+			hourly := New(clock).Limit("api", 5, time.Hour, Estimate(estimate))(spend)
+			perSecond := New(clock).Limit("api", 100, time.Second, Estimate(estimate))(spend)
+			statuses := map[int]int{}
+			for range 100 {
+				statuses[send(hourly, "/").Code]++
+				expect(t, "the limit per second", send(perSecond, "/").Code, http.StatusOK)
+				clock.Advance(3 * time.Second)
+			}
+			expect(t, "requests within the hourly limit", statuses[http.StatusOK], 5)
 
-		hour := limit.CallerLimit{Name: "api", Algorithm: limit.SlidingWindowCounter, Limit: 5, Window: time.Hour}
-		if _, err := clock.Reset(t.Context(), limit.Request{Key: addressKey, Limit: &hour}, ""); err != nil {
-			t.Fatal(err)
+			hour := limit.CallerLimit{Name: "api", Algorithm: limit.SlidingWindowCounter, Limit: 5, Window: time.Hour}
+			if _, err := clock.Reset(t.Context(), limit.Request{Key: addressKey, Limit: &hour}, ""); err != nil {
+				t.Fatal(err)
+			}
+			expect(t, "after a reset", passed(hourly, "/"), 5)
 		}
-		expect(t, "after a reset", passed(hourly, "/"), 5)
-	}
+	})
 }
 
 func TestAReleaseThatShortensTheWindowGetsTheNewLimit(t *testing.T) {
-	clock := ringlimittest.New(nil)
-	expect(t, "before", passed(New(clock).Limit("api", 1000, time.Hour)(ok()), "/"), 10)
-	released := New(clock).Limit("api", 15, time.Minute)(ok())
-	expect(t, "with the usage from before", passed(released, "/"), 5)
-	for range 3 {
-		clock.Advance(2 * time.Minute)
-		expect(t, "later", passed(released, "/")+passed(released, "/"), 15)
-	}
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		clock := newChecker(nil)
+		expect(t, "before", passed(New(clock).Limit("api", 1000, time.Hour)(ok()), "/"), 10)
+		released := New(clock).Limit("api", 15, time.Minute)(ok())
+		expect(t, "with the usage from before", passed(released, "/"), 5)
+		for range 3 {
+			clock.Advance(2 * time.Minute)
+			expect(t, "later", passed(released, "/")+passed(released, "/"), 15)
+		}
+	})
 }
 
 // During a deploy that changes a window, the owner keeps a state for each window. Both must get the refunds.
