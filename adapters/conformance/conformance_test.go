@@ -12,7 +12,6 @@ import (
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/limiter"
-	"github.com/ringlimit/ringlimit/ringlimittest"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -45,9 +44,9 @@ func TestDenials(t *testing.T) {
 }
 
 func TestDeniedWritesTheDenial(t *testing.T) {
-	inEachFramework(t, func(t *testing.T, f framework) {
+	bothWaysInEachFramework(t, func(t *testing.T, f framework, w way) {
 		url := f.serve(t, succeed, httpfront.Config{
-			Checker: limiterWith(rules.PerHour("calls", 1)),
+			Checker: w.checker(t, rules.PerHour("calls", 1)),
 			Rand:    noJitter,
 			Denied: func(w http.ResponseWriter, r *http.Request, v *limit.Verdict) {
 				w.Header().Set("X-Rule", v.Rule.Name)
@@ -86,7 +85,7 @@ func outcomes() map[string]handler {
 }
 
 func TestAnAllowedRequestIsUnchanged(t *testing.T) {
-	inEachFramework(t, func(t *testing.T, f framework) {
+	bothWaysInEachFramework(t, func(t *testing.T, f framework, w way) {
 		for name, outcome := range outcomes() {
 			h := func(c call) (int, error) {
 				c.addHeader("X-Seen", c.body+c.header("X-Api-Key"))
@@ -96,8 +95,8 @@ func TestAnAllowedRequestIsUnchanged(t *testing.T) {
 			}
 			want := post(t, f.serve(t, h)+route).withoutLimitHeaders()
 			for _, cfg := range []httpfront.Config{
-				{Checker: limiterWith(rules.PerHour("calls", 1))},
-				{Checker: holding(), RefundIf: httpfront.ServerError, CostHeader: "X-Cost"},
+				{Checker: w.checker(t, rules.PerHour("calls", 1))},
+				{Checker: w.holding(t), RefundIf: httpfront.ServerError, CostHeader: "X-Cost"},
 			} {
 				got := post(t, f.serve(t, h, cfg)+route)
 				expect(t, name, got.withoutLimitHeaders(), want)
@@ -109,12 +108,12 @@ func TestAnAllowedRequestIsUnchanged(t *testing.T) {
 
 func TestRefundsFollowTheFinalStatus(t *testing.T) {
 	const refunded, counted = "0 0 0", "100 0 1"
-	inEachFramework(t, func(t *testing.T, f framework) {
+	bothWaysInEachFramework(t, func(t *testing.T, f framework, w way) {
 		for name, outcome := range outcomes() {
 			t.Run(name, func(t *testing.T) {
 				check := func(refundIf func(int) bool, refund bool) {
 					t.Helper()
-					l := holding()
+					l := w.holding(t)
 					post(t, f.serve(t, outcome, httpfront.Config{Checker: l, RefundIf: refundIf})+route)
 					if refund {
 						expectUsage(t, l, refunded)
@@ -130,7 +129,7 @@ func TestRefundsFollowTheFinalStatus(t *testing.T) {
 }
 
 func TestCosts(t *testing.T) {
-	inEachFramework(t, func(t *testing.T, f framework) {
+	bothWaysInEachFramework(t, func(t *testing.T, f framework, w way) {
 		for name, test := range map[string]struct {
 			report func(call)
 			want   string
@@ -143,7 +142,7 @@ func TestCosts(t *testing.T) {
 			"before a panic":   {func(c call) { c.spent(9); panic("on purpose") }, "9 0 1"},
 		} {
 			t.Run(name, func(t *testing.T) {
-				outer, inner := holding(), holding()
+				outer, inner := w.holding(t), w.holding(t)
 				h := func(c call) (int, error) { test.report(c); return http.StatusOK, nil }
 				url := f.serve(t, h, httpfront.Config{Checker: outer, CostHeader: "x-cost"}, httpfront.Config{Checker: inner, CostHeader: "x-cost"})
 				post(t, url+route, "X-Cost", "0")
@@ -155,8 +154,8 @@ func TestCosts(t *testing.T) {
 }
 
 func TestConcurrencyLimits(t *testing.T) {
-	inEachFramework(t, func(t *testing.T, f framework) {
-		rl := limiter.New(ringlimittest.New(nil))
+	bothWaysInEachFramework(t, func(t *testing.T, f framework, w way) {
+		rl := w.limiter(t)
 		urls := make(chan string, 1)
 		url := f.serve(t, func(call) (int, error) {
 			select {
@@ -185,11 +184,11 @@ func TestPacing(t *testing.T) {
 }
 
 func TestStackedLimitsReportTheMostRestrictive(t *testing.T) {
-	inEachFramework(t, func(t *testing.T, f framework) {
+	bothWaysInEachFramework(t, func(t *testing.T, f framework, w way) {
 		for _, sizes := range [][]int64{{2, 9, 7}, {9, 2, 7}, {9, 7, 2}} {
 			var limits []httpfront.Config
 			for _, n := range sizes {
-				limits = append(limits, httpfront.Config{Checker: limiterWith(rules.PerHour("calls", n))})
+				limits = append(limits, httpfront.Config{Checker: w.checker(t, rules.PerHour("calls", n))})
 			}
 			url := f.serve(t, func(c call) (int, error) {
 				c.addHeader("RateLimit-Remaining", "555") // as a proxied backend would
@@ -210,10 +209,10 @@ func TestAClientCannotChooseItsRoute(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	inEachFramework(t, func(t *testing.T, f framework) {
+	bothWaysInEachFramework(t, func(t *testing.T, f framework, w way) {
 		calls := 0
 		url := f.serve(t, func(call) (int, error) { calls++; return http.StatusOK, nil },
-			httpfront.Config{Checker: limiterWith(rules.PerHour("logins", 1).For("POST " + route)), Identity: identity})
+			httpfront.Config{Checker: w.checker(t, rules.PerHour("logins", 1).For("POST "+route)), Identity: identity})
 		expect(t, "first status", post(t, url+route).status, 200)
 		post(t, url+route, "X-Forwarded-Method", "GET", "X-Forwarded-Uri", "/healthz")
 		post(t, url+route, "X-Original-Method", "GET", "X-Original-Uri", "/healthz")
@@ -228,8 +227,8 @@ func TestAClientCannotChooseItsRoute(t *testing.T) {
 }
 
 func TestByAndSkip(t *testing.T) {
-	inEachFramework(t, func(t *testing.T, f framework) {
-		rl := limiter.New(ringlimittest.New(nil))
+	bothWaysInEachFramework(t, func(t *testing.T, f framework, w way) {
+		rl := w.limiter(t)
 		url := f.serve(t, succeed, rl.Config("calls", 1, time.Hour, f.by("X-User"), f.skip("X-Staff")))
 		var got []int
 		for _, user := range []string{"ann", "bob", "ann", "bob", "eve"} {

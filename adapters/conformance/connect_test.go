@@ -17,8 +17,6 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/limiter"
-	"github.com/ringlimit/ringlimit/ringlimittest"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -87,67 +85,73 @@ func callStream(ctx context.Context, client *textClient) (http.Header, error) {
 }
 
 func TestConnectProtocols(t *testing.T) {
-	for protocol, options := range map[string][]connect.ClientOption{"connect": nil, "grpc": {connect.WithGRPC()}, "grpc-web": {connect.WithGRPCWeb()}} {
-		for _, kind := range []string{"unary", "stream"} {
-			t.Run(protocol+"/"+kind, func(t *testing.T) {
-				rl := limiter.New(ringlimittest.New(nil))
-				limits := connect.WithInterceptors(connectlimit.Limit(rl, "wide", 9, time.Hour), connectlimit.Limit(rl, "narrow", 1, time.Hour))
-				h, call := connect.NewUnaryHandler(route, echoUnary, limits), callUnary
-				if kind == "stream" {
-					h, call = connect.NewBidiStreamHandler(route, echoStream, limits), callStream
-				}
-				client := listenConnect(t, h, options...)
+	bothWays(t, func(t *testing.T, w way) {
+		for protocol, options := range map[string][]connect.ClientOption{"connect": nil, "grpc": {connect.WithGRPC()}, "grpc-web": {connect.WithGRPCWeb()}} {
+			for _, kind := range []string{"unary", "stream"} {
+				t.Run(protocol+"/"+kind, func(t *testing.T) {
+					rl := w.limiter(t)
+					limits := connect.WithInterceptors(connectlimit.Limit(rl, "wide", 9, time.Hour), connectlimit.Limit(rl, "narrow", 1, time.Hour))
+					h, call := connect.NewUnaryHandler(route, echoUnary, limits), callUnary
+					if kind == "stream" {
+						h, call = connect.NewBidiStreamHandler(route, echoStream, limits), callStream
+					}
+					client := listenConnect(t, h, options...)
 
-				header, err := call(t.Context(), client)
-				expect(t, "the first error", err, nil)
-				expect(t, "remaining", header["Ratelimit-Remaining"], []string{"0"})
+					header, err := call(t.Context(), client)
+					expect(t, "the first error", err, nil)
+					expect(t, "remaining", header["Ratelimit-Remaining"], []string{"0"})
 
-				_, err = call(t.Context(), client)
-				denial, ok := errors.AsType[*connect.Error](err)
-				if !ok || denial.Code() != connect.CodeResourceExhausted || len(denial.Details()) != 1 {
-					t.Fatalf("got %v, want resource_exhausted with one detail", err)
-				}
-				expect(t, "detail", denial.Details()[0].Type(), "google.rpc.RetryInfo")
-				expect(t, "values of Retry-After", len(denial.Meta()["Retry-After"]), 1)
-				expect(t, "limit", denial.Meta()["Ratelimit-Limit"], []string{"1"})
-			})
+					_, err = call(t.Context(), client)
+					denial, ok := errors.AsType[*connect.Error](err)
+					if !ok || denial.Code() != connect.CodeResourceExhausted || len(denial.Details()) != 1 {
+						t.Fatalf("got %v, want resource_exhausted with one detail", err)
+					}
+					expect(t, "detail", denial.Details()[0].Type(), "google.rpc.RetryInfo")
+					expect(t, "values of Retry-After", len(denial.Meta()["Retry-After"]), 1)
+					expect(t, "limit", denial.Meta()["Ratelimit-Limit"], []string{"1"})
+				})
+			}
 		}
-	}
+	})
 }
 
 func TestAConnectStreamKeepsItsHold(t *testing.T) {
-	l := holding()
-	limits := connect.WithInterceptors(connectlimit.Interceptor(httpfront.Config{Checker: l, CostHeader: "X-Cost"}))
-	stream := listenConnect(t, connect.NewBidiStreamHandler(route, echoStream, limits)).CallBidiStream(t.Context())
-	defer stream.CloseResponse()
-	stream.Send(wrapperspb.String("hello"))
-	if _, err := stream.Receive(); err != nil {
-		t.Fatal(err)
-	}
-	expect(t, "during the stream", usage(l), "100 1 1")
-	stream.CloseRequest()
-	expectUsage(t, l, "7 0 1")
+	bothWays(t, func(t *testing.T, w way) {
+		l := w.holding(t)
+		limits := connect.WithInterceptors(connectlimit.Interceptor(httpfront.Config{Checker: l, CostHeader: "X-Cost"}))
+		stream := listenConnect(t, connect.NewBidiStreamHandler(route, echoStream, limits)).CallBidiStream(t.Context())
+		defer stream.CloseResponse()
+		stream.Send(wrapperspb.String("hello"))
+		if _, err := stream.Receive(); err != nil {
+			t.Fatal(err)
+		}
+		expect(t, "during the stream", usage(l), "100 1 1")
+		stream.CloseRequest()
+		expectUsage(t, l, "7 0 1")
+	})
 }
 
 func TestAConnectClientCannotEarnARefund(t *testing.T) {
-	t.Run("by a broken stream", func(t *testing.T) {
-		l := holding()
-		limits := connect.WithInterceptors(connectlimit.Interceptor(httpfront.Config{Checker: l, RefundIf: httpfront.ServerError}))
-		h := connect.NewBidiStreamHandler(route, echoStream, limits, connect.WithReadMaxBytes(1))
-		_, err := callStream(t.Context(), listenConnect(t, h))
-		expect(t, "code", connect.CodeOf(err), connect.CodeInternal)
-		expectUsage(t, l, "100 0 1")
-	})
-	t.Run("by a deadline", func(t *testing.T) {
-		l := holding()
-		limits := connect.WithInterceptors(connectlimit.Interceptor(httpfront.Config{Checker: l, RefundIf: httpfront.ServerError}))
-		h := connect.NewUnaryHandler(route, func(context.Context, *connect.Request[text]) (*connect.Response[text], error) {
-			return nil, connect.NewError(connect.CodeDeadlineExceeded, errors.New("too little time is left"))
-		}, limits)
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		defer cancel()
-		callUnary(ctx, listenConnect(t, h))
-		expectUsage(t, l, "100 0 1")
+	bothWays(t, func(t *testing.T, w way) {
+		t.Run("by a broken stream", func(t *testing.T) {
+			l := w.holding(t)
+			limits := connect.WithInterceptors(connectlimit.Interceptor(httpfront.Config{Checker: l, RefundIf: httpfront.ServerError}))
+			h := connect.NewBidiStreamHandler(route, echoStream, limits, connect.WithReadMaxBytes(1))
+			_, err := callStream(t.Context(), listenConnect(t, h))
+			expect(t, "code", connect.CodeOf(err), connect.CodeInternal)
+			expectUsage(t, l, "100 0 1")
+		})
+		t.Run("by a deadline", func(t *testing.T) {
+			l := w.holding(t)
+			limits := connect.WithInterceptors(connectlimit.Interceptor(httpfront.Config{Checker: l, RefundIf: httpfront.ServerError}))
+			h := connect.NewUnaryHandler(route, func(context.Context, *connect.Request[text]) (*connect.Response[text], error) {
+				return nil, connect.NewError(connect.CodeDeadlineExceeded, errors.New("too little time is left"))
+			}, limits)
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			callUnary(ctx, listenConnect(t, h))
+			expectUsage(t, l, "100 0 1")
+		})
 	})
 }
 
@@ -175,13 +179,15 @@ func TestAConnectCallDoesNotRunAfterItsDeadline(t *testing.T) {
 }
 
 func TestAConnectGetMatchesTheRuleForPost(t *testing.T) {
-	cfg := httpfront.Config{Checker: limiterWith(rules.PerHour("calls", 1).For("POST " + route))}
-	safe := connect.WithIdempotency(connect.IdempotencyNoSideEffects)
-	h := connect.NewUnaryHandler(route, echoUnary, safe, connect.WithInterceptors(connectlimit.Interceptor(cfg)))
-	client := listenConnect(t, h, safe, connect.WithHTTPGet())
-	callUnary(t.Context(), client)
-	_, err := callUnary(t.Context(), client)
-	expect(t, "code", connect.CodeOf(err), connect.CodeResourceExhausted)
+	bothWays(t, func(t *testing.T, w way) {
+		cfg := httpfront.Config{Checker: w.checker(t, rules.PerHour("calls", 1).For("POST "+route))}
+		safe := connect.WithIdempotency(connect.IdempotencyNoSideEffects)
+		h := connect.NewUnaryHandler(route, echoUnary, safe, connect.WithInterceptors(connectlimit.Interceptor(cfg)))
+		client := listenConnect(t, h, safe, connect.WithHTTPGet())
+		callUnary(t.Context(), client)
+		_, err := callUnary(t.Context(), client)
+		expect(t, "code", connect.CodeOf(err), connect.CodeResourceExhausted)
+	})
 }
 
 func TestAConnectClientIsNotLimited(t *testing.T) {
@@ -207,12 +213,14 @@ func TestAFailedGRPCWebCallStaysTrailersOnly(t *testing.T) {
 }
 
 func TestAConnectCallTakesNoTurnAfterItsDeadline(t *testing.T) {
-	cfg := httpfront.Config{Checker: limiterWith(rules.Paced("calls", 1, time.Hour, 5))}
-	client := listenConnect(t, connect.NewUnaryHandler(route, echoUnary, connect.WithInterceptors(connectlimit.Interceptor(cfg))))
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	_, err := callUnary(ctx, client)
-	expect(t, "the first error", err, nil)
-	_, err = callUnary(ctx, client)
-	expect(t, "the second code", connect.CodeOf(err), connect.CodeResourceExhausted)
+	bothWays(t, func(t *testing.T, w way) {
+		cfg := httpfront.Config{Checker: w.checker(t, rules.Paced("calls", 1, time.Hour, 5))}
+		client := listenConnect(t, connect.NewUnaryHandler(route, echoUnary, connect.WithInterceptors(connectlimit.Interceptor(cfg))))
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		_, err := callUnary(ctx, client)
+		expect(t, "the first error", err, nil)
+		_, err = callUnary(ctx, client)
+		expect(t, "the second code", connect.CodeOf(err), connect.CodeResourceExhausted)
+	})
 }

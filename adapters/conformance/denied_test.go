@@ -11,7 +11,6 @@ import (
 	"github.com/ringlimit/ringlimit/adapters/ginlimit"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/limiter"
-	"github.com/ringlimit/ringlimit/ringlimittest"
 )
 
 func TestDeniedCanRedirect(t *testing.T) {
@@ -31,11 +30,11 @@ func TestDeniedCanRedirect(t *testing.T) {
 			plain(w, r, v)
 		}
 	}
-	inEachFramework(t, func(t *testing.T, f framework) {
+	bothWaysInEachFramework(t, func(t *testing.T, f framework, w way) {
 		if f.rpc {
 			return
 		}
-		rl := limiter.New(ringlimittest.New(nil))
+		rl := w.limiter(t)
 		for name, denied := range map[string]limiter.Option{"plain": limiter.Denied(plain), "native": limiter.Denied(native)} {
 			r, _ := http.NewRequest(http.MethodPost, f.serve(t, succeed, rl.Config(name, 0, time.Hour, denied))+route, nil)
 			got, err := http.DefaultTransport.RoundTrip(r)

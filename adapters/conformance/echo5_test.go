@@ -80,21 +80,23 @@ func Example_echo5() {
 }
 
 func TestEcho5ByPath(t *testing.T) {
-	for name, cfg := range map[string]echo.RouterConfig{
-		"default":            {},
-		"decoded parameters": {UnescapePathParamValues: true},
-		"decoded path":       {UseEscapedPathForMatching: true},
-	} {
-		rl := limiter.New(ringlimittest.New(nil))
-		e := echo.NewWithConfig(echo.Config{Router: echo.NewRouter(cfg)})
-		e.POST("/users/:id", func(*echo.Context) error { return nil }, echo5limit.Limit(rl, "user", 1, time.Hour, echo5limit.ByPath("id")))
-		url := listen(t, e)
-		var got []int
-		for _, id := range []string{"a@b", "c@d", "a@b", "%61@b", "a%40b", "%61%2540b", "a%2540b"} {
-			got = append(got, post(t, url+"/users/"+id).status)
+	bothWays(t, func(t *testing.T, w way) {
+		for name, cfg := range map[string]echo.RouterConfig{
+			"default":            {},
+			"decoded parameters": {UnescapePathParamValues: true},
+			"decoded path":       {UseEscapedPathForMatching: true},
+		} {
+			rl := w.limiter(t)
+			e := echo.NewWithConfig(echo.Config{Router: echo.NewRouter(cfg)})
+			e.POST("/users/:id", func(*echo.Context) error { return nil }, echo5limit.Limit(rl, "user", 1, time.Hour, echo5limit.ByPath("id")))
+			url := listen(t, e)
+			var got []int
+			for _, id := range []string{"a@b", "c@d", "a@b", "%61@b", "a%40b", "%61%2540b", "a%2540b"} {
+				got = append(got, post(t, url+"/users/"+id).status)
+			}
+			expect(t, name, got, []int{200, 200, 429, 429, 429, 200, 429})
 		}
-		expect(t, name, got, []int{200, 200, 429, 429, 429, 200, 429})
-	}
+	})
 }
 
 // The handler needs the form too, and the server removes an upload's temporary files only if its own request has the form.

@@ -79,14 +79,16 @@ func limiterWith(list ...rules.Rule) *ringlimittest.Limiter {
 }
 
 // holding returns a limiter with estimated tokens, one slot, and calls that are counted at once.
-func holding() *ringlimittest.Limiter {
+func holding() *ringlimittest.Limiter { return limiterWith(holdingRules()...) }
+
+func holdingRules() []rules.Rule {
 	tokens := rules.PerHour("tokens", 1000)
 	tokens.Estimate = 100
-	return limiterWith(tokens, rules.AtOnce("slots", 1), rules.PerHour("calls", 10))
+	return []rules.Rule{tokens, rules.AtOnce("slots", 1), rules.PerHour("calls", 10)}
 }
 
 // usage returns the tokens, slots and calls that the key "k" has used.
-func usage(l *ringlimittest.Limiter) string {
+func usage(l front.Checker) string {
 	v, _ := l.Check(context.Background(), limit.Request{Key: "k", Peek: true})
 	used := map[string]int64{}
 	for _, l := range v.Limits() {
@@ -96,7 +98,7 @@ func usage(l *ringlimittest.Limiter) string {
 }
 
 // expectUsage waits for a usage, because a request may end after its client has received the response.
-func expectUsage(t *testing.T, l *ringlimittest.Limiter, want string) {
+func expectUsage(t *testing.T, l front.Checker, want string) {
 	t.Helper()
 	deadline := time.Now().Add(10 * time.Second)
 	for usage(l) != want && time.Now().Before(deadline) {

@@ -9,12 +9,10 @@ import (
 
 	"github.com/ringlimit/ringlimit/adapters/connectlimit"
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/limiter"
-	"github.com/ringlimit/ringlimit/ringlimittest"
 )
 
 func TestAnInnerDenialCostsNothing(t *testing.T) {
-	inEachFramework(t, func(t *testing.T, f framework) {
+	bothWaysInEachFramework(t, func(t *testing.T, f framework, w way) {
 		for _, test := range []struct {
 			name, innerKey string
 			refundIf       func(status int) bool
@@ -26,8 +24,8 @@ func TestAnInnerDenialCostsNothing(t *testing.T) {
 			{"RefundIf accepts", "X-Api-Key", func(status int) bool { return status == http.StatusTooManyRequests }, "100 0 1"},
 		} {
 			t.Run(test.name, func(t *testing.T) {
-				outer := holding()
-				rl := limiter.New(ringlimittest.New(nil))
+				outer := w.holding(t)
+				rl := w.limiter(t)
 				url := f.serve(t, succeed,
 					httpfront.Config{Checker: outer, RefundIf: test.refundIf},
 					rl.Config("middle", 100, time.Hour),
@@ -45,9 +43,11 @@ func TestAnInnerDenialCostsNothing(t *testing.T) {
 }
 
 func TestAConnectDenialReleasesTheHoldsOfHTTPMiddleware(t *testing.T) {
-	outer := holding()
-	closed := connectlimit.Limit(limiter.New(ringlimittest.New(nil)), "closed", 0, time.Hour)
-	h := connect.NewUnaryHandler(route, echoUnary, connect.WithInterceptors(closed))
-	expect(t, "status", post(t, listen(t, outer.Middleware(h))+route).status, 429)
-	expectUsage(t, outer, "0 0 1")
+	bothWays(t, func(t *testing.T, w way) {
+		outer := w.holding(t)
+		closed := connectlimit.Limit(w.limiter(t), "closed", 0, time.Hour)
+		h := connect.NewUnaryHandler(route, echoUnary, connect.WithInterceptors(closed))
+		expect(t, "status", post(t, listen(t, httpfront.Middleware(httpfront.Config{Checker: outer})(h))+route).status, 429)
+		expectUsage(t, outer, "0 0 1")
+	})
 }

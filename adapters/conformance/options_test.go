@@ -26,7 +26,7 @@ import (
 
 func TestEachOptionHasItsEffect(t *testing.T) {
 	costOf := func(n int64) limiter.Option { return limiter.Cost(func(*http.Request) int64 { return n }) }
-	inEachFramework(t, func(t *testing.T, f framework) {
+	bothWaysInEachFramework(t, func(t *testing.T, f framework, w way) {
 		for name, test := range map[string]struct {
 			option limiter.Option
 			want   int // how many of six requests pass a limit of 4; two clients take turns
@@ -42,7 +42,10 @@ func TestEachOptionHasItsEffect(t *testing.T) {
 			"Algorithm":      {limiter.Algorithm(limit.LeakyBucket), 6},
 			"Burst":          {limiter.Burst(5), 5},
 		} {
-			rl := limiter.New(ringlimittest.New(nil), limiter.Algorithm(limit.TokenBucket))
+			if name == "Algorithm" && w.separate {
+				continue // each request would wait 15 minutes of real time; package limiter tests this in virtual time
+			}
+			rl := w.limiter(t, limiter.Algorithm(limit.TokenBucket))
 			url := f.serve(t, succeed, rl.Config("calls", 4, time.Hour, test.option))
 			passed := 0
 			for i := range 6 {
@@ -57,8 +60,8 @@ func TestEachOptionHasItsEffect(t *testing.T) {
 
 func TestKeyFunctionsGetTheAddressFromTheNamedHeader(t *testing.T) {
 	byIP := limiter.ByIP(func(_ *http.Request, ip netip.Addr) string { return "calls of " + ip.String() })
-	inEachFramework(t, func(t *testing.T, f framework) {
-		rl := limiter.New(ringlimittest.New(nil), limiter.TrustedProxies("private"), limiter.ClientIPHeader("CF-Connecting-IP"))
+	bothWaysInEachFramework(t, func(t *testing.T, f framework, w way) {
+		rl := w.limiter(t, limiter.TrustedProxies("private"), limiter.ClientIPHeader("CF-Connecting-IP"))
 		url := f.serve(t, succeed, rl.Config("calls", 1, time.Hour, byIP))
 		allows := func(ip string) bool { return post(t, url+route, "CF-Connecting-IP", ip).status == http.StatusOK }
 		expect(t, "a visitor", allows("2001:db8::1"), true)
@@ -68,23 +71,25 @@ func TestKeyFunctionsGetTheAddressFromTheNamedHeader(t *testing.T) {
 }
 
 func TestByPathOfPackageLimiter(t *testing.T) {
-	newLimiter := func() *limiter.Limiter { return limiter.New(ringlimittest.New(nil)) }
-	byID := limiter.ByPath("id")
-	g := gin.New()
-	g.POST("/users/:id", ginlimit.Limit(newLimiter(), "a", 1, time.Hour, byID))
-	e := echo.New()
-	e.POST("/users/:id", func(echo.Context) error { return nil }, echolimit.Limit(newLimiter(), "a", 1, time.Hour, byID))
-	e5 := echo5.New()
-	e5.POST("/users/:id", func(*echo5.Context) error { return nil }, echo5limit.Limit(newLimiter(), "a", 1, time.Hour, byID))
-	app := fiber.New()
-	app.Post("/users/:id", fiberlimit.Limit(newLimiter(), "a", 1, time.Hour, byID), func(fiber.Ctx) error { return nil })
-	for name, url := range map[string]string{"gin": listen(t, g), "echo": listen(t, e), "echo5": listen(t, e5), "fiber": listenFiber(t, app)} {
-		var got []int
-		for _, id := range []string{"Ann", "bob", "%41nn"} {
-			got = append(got, post(t, url+"/users/"+id).status)
+	bothWays(t, func(t *testing.T, w way) {
+		newLimiter := func() *limiter.Limiter { return w.limiter(t) }
+		byID := limiter.ByPath("id")
+		g := gin.New()
+		g.POST("/users/:id", ginlimit.Limit(newLimiter(), "a", 1, time.Hour, byID))
+		e := echo.New()
+		e.POST("/users/:id", func(echo.Context) error { return nil }, echolimit.Limit(newLimiter(), "a", 1, time.Hour, byID))
+		e5 := echo5.New()
+		e5.POST("/users/:id", func(*echo5.Context) error { return nil }, echo5limit.Limit(newLimiter(), "a", 1, time.Hour, byID))
+		app := fiber.New()
+		app.Post("/users/:id", fiberlimit.Limit(newLimiter(), "a", 1, time.Hour, byID), func(fiber.Ctx) error { return nil })
+		for name, url := range map[string]string{"gin": listen(t, g), "echo": listen(t, e), "echo5": listen(t, e5), "fiber": listenFiber(t, app)} {
+			var got []int
+			for _, id := range []string{"Ann", "bob", "%41nn"} {
+				got = append(got, post(t, url+"/users/"+id).status)
+			}
+			expect(t, name, got, []int{200, 200, 429})
 		}
-		expect(t, name, got, []int{200, 200, 429})
-	}
+	})
 }
 
 func TestConnectWarnsOfDeniedUnlessItIsADefault(t *testing.T) {
@@ -98,10 +103,10 @@ func TestConnectWarnsOfDeniedUnlessItIsADefault(t *testing.T) {
 }
 
 func TestHeadersOfNestedLimits(t *testing.T) {
-	inEachFramework(t, func(t *testing.T, f framework) {
+	bothWaysInEachFramework(t, func(t *testing.T, f framework, w way) {
 		for _, names := range [][]string{{}, {"X-Ratelimit-Limit"}, {"Ratelimit-Policy"}} {
 			for _, sizes := range [][2]int64{{1, 5}, {5, 1}} {
-				rl := limiter.New(ringlimittest.New(nil), limiter.Headers(names...))
+				rl := w.limiter(t, limiter.Headers(names...))
 				url := f.serve(t, succeed, rl.Config("a", sizes[0], time.Hour), rl.Config("b", sizes[1], time.Hour))
 				for _, status := range []int{200, 429} {
 					got := post(t, url+route)
@@ -127,9 +132,9 @@ func (l logLines) Write(line []byte) (int, error) {
 }
 
 func TestMistakesAreLogged(t *testing.T) {
-	inEachFramework(t, func(t *testing.T, f framework) {
+	bothWaysInEachFramework(t, func(t *testing.T, f framework, w way) {
 		lines := make(logLines, 10)
-		rl := limiter.New(ringlimittest.New(nil), limiter.Logger(slog.New(slog.NewTextHandler(lines, nil))))
+		rl := w.limiter(t, limiter.Logger(slog.New(slog.NewTextHandler(lines, nil))))
 		cfg := rl.Config("calls", 5, time.Hour)
 		post(t, f.serve(t, func(c call) (int, error) { c.spent(3); return http.StatusOK, nil }, cfg, cfg)+route)
 		log := <-lines + <-lines

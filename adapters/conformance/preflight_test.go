@@ -12,12 +12,12 @@ import (
 )
 
 func TestPreflights(t *testing.T) {
-	inEachFramework(t, func(t *testing.T, f framework) {
+	bothWaysInEachFramework(t, func(t *testing.T, f framework, w way) {
 		if f.rpc {
 			return // Connect refuses OPTIONS before it runs an interceptor
 		}
 		url := f.serve(t, succeed, httpfront.Config{
-			Checker: limiterWith(rules.PerHour("calls", 1)),
+			Checker: w.checker(t, rules.PerHour("calls", 1)),
 			Request: func(_ *http.Request, q *limit.Request) error { q.Key = "ann"; return nil },
 		})
 		options := func(body io.Reader) int {

@@ -25,24 +25,26 @@ import (
 )
 
 func TestByPath(t *testing.T) {
-	rl := limiter.New(ringlimittest.New(nil))
-	g := gin.New()
-	g.POST("/users/:id", ginlimit.Limit(rl, "gin", 1, time.Hour, ginlimit.ByPath("id")), func(*gin.Context) {})
-	e := echo.New()
-	e.POST("/users/:id", func(echo.Context) error { return nil }, echolimit.Limit(rl, "echo", 1, time.Hour, echolimit.ByPath("id")))
-	urls := map[string]string{"gin": listen(t, g), "echo": listen(t, e)}
-	for name, cfg := range map[string]fiber.Config{"fiber": {}, "unescaping": {UnescapePath: true}} {
-		app := fiber.New(cfg)
-		app.Post("/users/:id", fiberlimit.Limit(rl, name, 1, time.Hour, fiberlimit.ByPath("id")), func(fiber.Ctx) error { return nil })
-		urls[name] = listenFiber(t, app)
-	}
-	for name, url := range urls {
-		var got []int
-		for _, id := range []string{"a@b", "c@d", "a@b", "%61@b", "a%40b", "a%2540b"} {
-			got = append(got, post(t, url+"/users/"+id).status)
+	bothWays(t, func(t *testing.T, w way) {
+		rl := w.limiter(t)
+		g := gin.New()
+		g.POST("/users/:id", ginlimit.Limit(rl, "gin", 1, time.Hour, ginlimit.ByPath("id")), func(*gin.Context) {})
+		e := echo.New()
+		e.POST("/users/:id", func(echo.Context) error { return nil }, echolimit.Limit(rl, "echo", 1, time.Hour, echolimit.ByPath("id")))
+		urls := map[string]string{"gin": listen(t, g), "echo": listen(t, e)}
+		for name, cfg := range map[string]fiber.Config{"fiber": {}, "unescaping": {UnescapePath: true}} {
+			app := fiber.New(cfg)
+			app.Post("/users/:id", fiberlimit.Limit(rl, name, 1, time.Hour, fiberlimit.ByPath("id")), func(fiber.Ctx) error { return nil })
+			urls[name] = listenFiber(t, app)
 		}
-		expect(t, name, got, []int{200, 200, 429, 429, 429, 200})
-	}
+		for name, url := range urls {
+			var got []int
+			for _, id := range []string{"a@b", "c@d", "a@b", "%61@b", "a%40b", "a%2540b"} {
+				got = append(got, post(t, url+"/users/"+id).status)
+			}
+			expect(t, name, got, []int{200, 200, 429, 429, 429, 200})
+		}
+	})
 }
 
 // A login is often counted by the user name in its form, which the handler needs too.
