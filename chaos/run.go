@@ -133,7 +133,7 @@ func (s *settings) buildOthers(ctx context.Context, dir string, scenarios []*sce
 				return err
 			}
 		}
-		if sc.Platform != nil {
+		if sc.Platform != nil || sc.Instances > 0 {
 			if err := s.buildOther(ctx, dir, scenario.ServiceBuild, s.buildService, problems); err != nil {
 				return err
 			}

@@ -20,6 +20,11 @@ func (st *stage) service() *cluster.Service {
 	if st.Platform == nil {
 		return nil
 	}
+	return st.serviceProgram()
+}
+
+// serviceProgram returns chaos/service with the scenario's limits.
+func (st *stage) serviceProgram() *cluster.Service {
 	service := &cluster.Service{Binary: st.Builds[scenario.ServiceBuild]}
 	for _, class := range st.Counts {
 		service.Args = append(service.Args, string(keyspace.Rule(&class, class.Limit)))

@@ -31,6 +31,7 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/platform"
 	"github.com/ringlimit/ringlimit/chaos/process"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
+	"github.com/ringlimit/ringlimit/chaos/serverless"
 )
 
 // Options are what the caller decides.
@@ -89,6 +90,8 @@ type stage struct {
 	files    map[string]string  // further rule files, by name
 	rand     *rand.Rand
 	programs programs
+
+	fleet atomic.Pointer[serverless.Fleet] // if not nil, the instances that get all checks
 
 	regions  regions
 	demand   atomic.Pointer[scenario.Load] // the latest step of its kind
@@ -245,6 +248,9 @@ func (st *stage) perform(ctx context.Context) error {
 	beside.Go(func() { st.cluster.Watch(running) })
 	if err := st.boot(ctx); err != nil {
 		return refusal(err)
+	}
+	if err := st.startInstances(ctx); err != nil {
+		return err
 	}
 	if err := st.startBusyLoops(); err != nil {
 		return err

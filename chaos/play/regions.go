@@ -144,6 +144,9 @@ func (st *stage) setLinks(to scenario.Links) {
 
 // endpoints are those that clients choose from, each as often as the load weighs its region.
 func (st *stage) endpoints() []load.Endpoint {
+	if fleet := st.fleet.Load(); fleet != nil {
+		return fleet.Endpoints()
+	}
 	ready, l := st.cluster.Endpoints(), st.demand.Load()
 	only := st.only.Load()
 	if only != nil {

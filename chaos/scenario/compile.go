@@ -96,6 +96,7 @@ func (c *compiler) scenario(f *file) *Scenario {
 		s.Net = Namespaces
 	}
 	c.readRegions(f, s)
+	s.Instances = c.instances(f, s)
 	s.Counts = c.classes(f.Counters)
 	c.counters = s.Counts
 	s.Holds = c.holds(f.Holds, s)

@@ -9,6 +9,7 @@ import (
 )
 
 // ServiceBuild names the build of chaos/service, which a scenario with a Platform runs instead of ringlimit.
+// Instances run it too.
 const ServiceBuild = "service"
 
 // A Platform runs the nodes as pods of a service that embeds ringlimit.

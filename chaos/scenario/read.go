@@ -42,7 +42,8 @@ type (
 		LinkDelay string   `yaml:"link_delay"`
 		Zones     []string `yaml:"zones"`
 
-		Platform *platform `yaml:"platform"`
+		Platform  *platform `yaml:"platform"`
+		Instances int       `yaml:"instances"`
 	}
 	counter struct {
 		Name       string `yaml:"name"`

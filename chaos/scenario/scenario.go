@@ -44,6 +44,10 @@ type Scenario struct {
 	Zones []string // assigned to the nodes in turn; empty: the nodes have no zone
 
 	Platform *Platform // nil: the nodes are servers
+
+	// Instances is how many instances of a service use the nodes through RINGLIMIT_SERVERS. They get the load, and are
+	// frozen between requests. With 0, the nodes get the load.
+	Instances int
 }
 
 // Start says how the first nodes come up.

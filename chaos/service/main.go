@@ -1,4 +1,5 @@
 // Command service embeds ringlimit as docs/go.md shows. The scenarios with a platform run it in their pods.
+// The scenarios with instances run it with RINGLIMIT_SERVERS.
 //
 // It answers the harness's checks on the ports and paths of "ringlimit serve", so that the same clients and judge
 // work for both programs. Each argument is one of its limits, as JSON.
@@ -8,10 +9,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
 	"log"
+	"net"
 	"net/http"
 	"os/signal"
 	"syscall"
@@ -22,13 +25,14 @@ import (
 
 func main() {
 	crashAfter := flag.Duration("crash-after", 0, "exit this long after limiter.Open, without becoming ready or calling Close")
+	host := flag.String("host", "", "the IP address to listen on, if several instances share a network")
 	flag.Parse()
-	if err := run(flag.Args(), *crashAfter); err != nil {
+	if err := run(flag.Args(), *host, *crashAfter); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func run(args []string, crashAfter time.Duration) error {
+func run(args []string, host string, crashAfter time.Duration) error {
 	limits, err := parseLimits(args)
 	if err != nil {
 		return err
@@ -44,10 +48,10 @@ func run(args []string, crashAfter time.Duration) error {
 		return errors.New("crashing on purpose")
 	}
 
-	server := &http.Server{Addr: ":7700", Handler: routes(rl, limits)}
+	server := &http.Server{Addr: net.JoinHostPort(host, "7700"), Handler: routes(rl, limits)}
 	failed := make(chan error, 2)
 	go func() { failed <- server.ListenAndServe() }()
-	go func() { failed <- http.ListenAndServe("127.0.0.1:7704", rl.Admin()) }()
+	go func() { failed <- http.ListenAndServe(net.JoinHostPort(cmp.Or(host, "127.0.0.1"), "7704"), rl.Admin()) }()
 	select {
 	case err = <-failed:
 	case <-ctx.Done():
