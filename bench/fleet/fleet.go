@@ -14,6 +14,7 @@ import (
 
 	"github.com/prometheus/procfs"
 
+	"github.com/ringlimit/ringlimit/bench/cpu"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
@@ -30,8 +31,10 @@ func httpAddress(node int) string   { return fmt.Sprint("127.0.0.1:", 20002+3*no
 // fleet is the processes of one run.
 type fleet struct {
 	binary, dir string
+	kind        string
 	size        int
 	group       launch.Group
+	serverPIDs  []int // of the separate cluster, if there is one
 }
 
 func (f *fleet) file(name string) string { return filepath.Join(f.dir, name) }
@@ -50,14 +53,12 @@ func (f *fleet) start() error {
 }
 
 func (f *fleet) startNode(i int) error {
-	command := launch.Serve(f.binary, "--name", fmt.Sprint("n", i),
-		"--rules", f.file("rules.yaml"), "--secret-file", f.file("secret"),
-		"--gossip", gossipAddress(i), "--admin", adminAddress(i), "--http", httpAddress(i))
-	for seed := range seedNodes {
-		command.Args = append(command.Args, "--join", gossipAddress(seed))
+	command, err := f.command(i)
+	if err != nil {
+		return err
 	}
 	command.Log = f.logFile(i)
-	_, err := f.group.Launch(command.With(os.Environ()...)) //nolint:forbidigo // so that a run can try other settings
+	_, err = f.group.Launch(command.With(os.Environ()...)) //nolint:forbidigo // so that a run can try other settings
 	return err
 }
 
@@ -71,7 +72,8 @@ func (f *fleet) awaitRing(ctx context.Context) error {
 	return nil
 }
 
-// settled reports whether every node's ring has all members, and no partition is moving.
+// settled reports whether every node's ring has all members, and no partition is moving. With a separate cluster,
+// it reports whether every instance gets answers from the servers.
 func (f *fleet) settled(ctx context.Context) bool {
 	for i := range f.size {
 		if !f.settledAt(ctx, i) {
@@ -82,6 +84,10 @@ func (f *fleet) settled(ctx context.Context) bool {
 }
 
 func (f *fleet) settledAt(ctx context.Context, node int) bool {
+	if f.kind == separate {
+		_, err := launch.Get(ctx, "http://"+httpAddress(node)+"/connected", http.StatusOK)
+		return err == nil
+	}
 	body, err := launch.Get(ctx, "http://"+adminAddress(node)+"/v1/ring", http.StatusOK)
 	if err != nil {
 		return false
@@ -97,8 +103,9 @@ func (f *fleet) settledAt(ctx context.Context, node int) bool {
 // sample has totals over all nodes.
 type sample struct {
 	at          time.Time
-	cpu         float64 // seconds
-	memory      int     // resident bytes
+	cpu         float64 // seconds, including those of separate servers
+	memory      int     // resident bytes, without those of separate servers
+	servers     usage   // of a separate cluster
 	deaths      int     // log lines about lost members
 	connections int     // opened by any process in this network namespace
 }
@@ -117,22 +124,43 @@ func (f *fleet) sample(ctx context.Context, delay time.Duration) (sample, error)
 		return sample{}, err
 	}
 	s := sample{at: time.Now(), connections: int(*network.ActiveOpens)}
-	for i, pid := range f.group.PIDs() {
-		process, err := procfs.NewProc(pid)
-		if err != nil {
-			return sample{}, err
-		}
-		stat, err := process.Stat()
-		if err != nil {
-			return sample{}, err
-		}
+	nodes, err := usageOf(f.group.PIDs())
+	if err != nil {
+		return sample{}, err
+	}
+	if s.servers, err = usageOf(f.serverPIDs); err != nil {
+		return sample{}, err
+	}
+	s.cpu, s.memory = nodes.cpu+s.servers.cpu, nodes.memory
+	for i := range f.group.PIDs() {
 		log, err := os.ReadFile(f.logFile(i))
 		if err != nil {
 			return sample{}, err
 		}
-		s.cpu += stat.CPUTime()
-		s.memory += stat.ResidentMemory()
 		s.deaths += bytes.Count(log, []byte("a member was lost"))
 	}
 	return s, nil
+}
+
+// usage is what some processes use together.
+type usage struct {
+	cpu    float64 // seconds
+	memory int     // resident bytes
+}
+
+func usageOf(pids []int) (u usage, err error) {
+	for _, pid := range pids {
+		process, err := procfs.NewProc(pid)
+		if err != nil {
+			return u, err
+		}
+		stat, err := process.Stat()
+		if err != nil {
+			return u, err
+		}
+		u.memory += stat.ResidentMemory()
+	}
+	used, err := cpu.Precise(pids...) // an idle instance uses less than one clock tick
+	u.cpu = used.Seconds()
+	return u, err
 }

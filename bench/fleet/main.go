@@ -3,6 +3,12 @@
 // It needs Linux.
 //
 //	go run ./fleet --binary ../bin/ringlimit --nodes 20
+//
+// With --kind, the nodes are instances of a small service that calls limiter.Open. They either form a cluster,
+// or use three separate servers:
+//
+//	go run ./fleet --nodes 20 --kind embedded
+//	go run ./fleet --nodes 20 --kind separate
 package main
 
 import (
@@ -14,6 +20,8 @@ import (
 	"os/signal"
 	"syscall"
 	"time"
+
+	"github.com/ringlimit/ringlimit/bench/internal/servers"
 )
 
 const (
@@ -27,26 +35,43 @@ func main() {
 	binary := flag.String("binary", "../bin/ringlimit", "the ringlimit program")
 	size := flag.Int("nodes", 20, "the number of nodes, from 3 to 1000")
 	timeout := flag.Duration("timeout", 5*time.Minute, "the time limit of the run")
+	kind := flag.String("kind", serve, "what the nodes are: serve, or instances of a service whose cluster is embedded or separate")
+	instance := flag.Int("instance", -1, "be the instance with this number; the benchmark passes this flag to itself")
 	flag.Parse()
 	log.SetFlags(0)
+	if *instance >= 0 {
+		log.Fatal(serveInstance(*instance))
+	}
+	if *kind != serve && *kind != embedded && *kind != separate {
+		log.Fatalf("--kind: %q is not serve, embedded or separate", *kind)
+	}
 	if *size < seedNodes || *size > 1000 {
 		log.Fatalf("--nodes: %d is not from 3 to 1000", *size)
 	}
-	if err := run(*binary, *size, *timeout); err != nil {
+	if err := run(*binary, *kind, *size, *timeout); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func run(binary string, size int, timeout time.Duration) error {
+func run(binary, kind string, size int, timeout time.Duration) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+	f := &fleet{binary: binary, kind: kind, size: size}
+	if kind == separate {
+		cluster, err := servers.Start(ctx, binary)
+		if err != nil {
+			return err
+		}
+		defer cluster.Kill()
+		f.serverPIDs = cluster.PIDs()
+	}
 	dir, err := os.MkdirTemp("", "ringlimit-fleet-")
 	if err != nil {
 		return err
 	}
-	f := &fleet{binary: binary, dir: dir, size: size}
+	f.dir = dir
 	err = measure(ctx, f)
 	f.group.Kill()
 	if err != nil {
@@ -70,8 +95,8 @@ func measure(ctx context.Context, f *fleet) error {
 	if err != nil {
 		return err
 	}
-	fmt.Printf("%d nodes: one ring after %.1f s, %.1f s of CPU time and %d TCP connections\n",
-		f.size, settled.at.Sub(before.at).Seconds(), settled.cpu, settled.connections-before.connections)
+	fmt.Printf("%d nodes: settled after %.1f s, %.1f s of CPU time and %d TCP connections\n",
+		f.size, settled.at.Sub(before.at).Seconds(), settled.cpu-before.cpu, settled.connections-before.connections)
 	if err := sleep(ctx, calmDown); err != nil {
 		return err
 	}
@@ -85,7 +110,8 @@ func measure(ctx context.Context, f *fleet) error {
 	return measureJoin(ctx, f, idle)
 }
 
-// measureUsage reports what each node uses while a function runs. It returns the number of cores that all nodes use.
+// measureUsage reports what each node uses while a function runs. It returns the number of cores that all
+// processes use, including separate servers.
 func measureUsage(ctx context.Context, f *fleet, title string, during func(context.Context) error) (cores float64, err error) {
 	before, err := f.sample(ctx, 0)
 	if err != nil {
@@ -98,8 +124,14 @@ func measureUsage(ctx context.Context, f *fleet, title string, during func(conte
 	if err != nil {
 		return 0, err
 	}
-	cores = (after.cpu - before.cpu) / after.at.Sub(before.at).Seconds()
-	fmt.Printf("%s, per node: %.2f%% of a core and %d MiB\n", title, 100*cores/float64(f.size), (after.memory/f.size)>>20)
+	seconds := after.at.Sub(before.at).Seconds()
+	cores = (after.cpu - before.cpu) / seconds
+	serverCores := (after.servers.cpu - before.servers.cpu) / seconds
+	fmt.Printf("%s, per node: %.2f%% of a core and %d MiB\n", title, 100*(cores-serverCores)/float64(f.size), (after.memory/f.size)>>20)
+	if f.kind == separate {
+		fmt.Printf("%s, all servers: %.2f%% of a core and %d MiB\n", title, 100*serverCores, after.servers.memory>>20)
+	}
+	fmt.Printf("%s, in all: %.2f%% of a core and %d MiB\n", title, 100*cores, (after.memory+after.servers.memory)>>20)
 	return cores, nil
 }
 

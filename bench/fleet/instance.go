@@ -1,0 +1,38 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limiter"
+)
+
+// serveInstance runs a small service that calls limiter.Open, until it is killed. Only its variables say whether it embeds a node.
+func serveInstance(number int) error {
+	rl, err := limiter.Open(context.Background())
+	if err != nil {
+		return err
+	}
+	mux := http.NewServeMux()
+	mux.HandleFunc("POST /v1/check", func(w http.ResponseWriter, r *http.Request) {
+		var body struct{ Key string }
+		err := json.NewDecoder(r.Body).Decode(&body)
+		if err == nil {
+			_, err = rl.Allow(r.Context(), "r", 100, time.Minute, body.Key)
+		}
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusInternalServerError)
+		}
+	})
+	mux.HandleFunc("GET /connected", func(w http.ResponseWriter, r *http.Request) {
+		if v, err := rl.Peek(r.Context(), "r", 100, time.Minute, "probe"); err != nil || !v.Source.ByOwner() {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+	})
+	failed := make(chan error, 2)
+	go func() { failed <- http.ListenAndServe(httpAddress(number), mux) }()
+	go func() { failed <- http.ListenAndServe(adminAddress(number), rl.Admin()) }()
+	return <-failed
+}
