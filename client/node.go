@@ -21,6 +21,8 @@ const (
 	firstPause = 10 * time.Millisecond // between attempts
 	// successorWithin is how long calls wait for another node to answer at the address of a node that has shut down.
 	successorWithin = time.Second
+	// restartWithin is how long a node that has shut down may stay away without a warning.
+	restartWithin = time.Minute
 )
 
 // node is a node as its client has it: a connection and a stream on it, made anew whenever
@@ -57,12 +59,17 @@ func newNode(address string, cfg *Config, now func() int64, release func()) *nod
 	n.liveness.now = now
 	n.keeper = dataconn.NewKeeper("a node", firstPause, cfg.Logger.With("addr", address))
 	n.keeper.Spread = true
-	n.keeper.Expected = n.beganBeforeThaw
+	n.keeper.Expected = func() bool { return n.isRestarting() || n.beganBeforeThaw() }
 	n.calls = batch.New(batch.Config{
 		Now:     now,
 		NotSent: errNotSent, Overloaded: ErrOverloaded, Overdue: errOverdue, Timeout: ErrTimeout, Lost: ErrLost,
 	})
 	return n
+}
+
+// isRestarting reports whether the node has shut down properly a short while ago. A refusal is never expected.
+func (n *node) isRestarting() bool {
+	return !n.refuses.Load() && time.Since(n.successorBy) < restartWithin
 }
 
 func (n *node) is(s batch.State) bool { return n.calls.State() == s }

@@ -1,7 +1,9 @@
 package client_test
 
 import (
+	"bytes"
 	"errors"
+	"log/slog"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -105,4 +107,25 @@ func TestAMarkedCallDoesNotWaitForANodeThatHangs(t *testing.T) {
 			t.Errorf("after the outage: %v", err)
 		}
 	})
+}
+
+func TestOnlyANodeThatStaysAwayCausesAWarning(t *testing.T) {
+	for away, warns := range map[time.Duration]bool{20 * time.Second: false, 2 * time.Minute: true} {
+		bubble.Test(t, func(t *testing.T) {
+			n := newNodes(t)
+			n.start("a", perMinute(t, 100))
+			var log bytes.Buffer
+			c, err := client.New(client.Config{Addresses: []string{"passthrough:///a"}, Dial: n.dial, Logger: slog.New(slog.NewTextHandler(&log, nil))})
+			if err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Second)
+			n.stop("a")
+			time.Sleep(away)
+			c.Close()
+			if got := bytes.Contains(log.Bytes(), []byte("WARN")); got != warns {
+				t.Errorf("after %v, the log has: %s", away, &log)
+			}
+		})
+	}
 }
