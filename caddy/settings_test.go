@@ -88,9 +88,9 @@ func TestEveryNodeSettingIsAnOption(t *testing.T) {
 // there by mistake. Secret and OldSecret have no option, because Caddy reads them from the environment.
 // AdminRequireToken has none, because Caddy always requires a token if it has any; see TestAdminAPIRequiresAToken.
 func TestOtherSettingsAreForTheClientPorts(t *testing.T) {
-	known := strings.Fields(`Node Origins Spell SecretOptional Secret OldSecret embedded
+	known := strings.Fields(`Node Origins Spell SecretOptional Secret OldSecret embedded secretLike Servers
 		HTTP GRPC SPOE TLSCert TLSKey ClientCA ClientCerts TokenFile AdminNames TrustedNetwork EnvoyDeadline ShutdownDelay Identity
-		IdentityAttributes TrustedProxies MaxRetryWait AdminRequireToken`)
+		IdentityAttributes TrustedProxies ClientIPHeader ProxyCount MaxRetryWait AdminRequireToken`)
 	for field := range reflect.TypeFor[settings.Settings]().Fields() {
 		if !slices.Contains(known, field.Name) {
 			t.Errorf("%s: move it to settings.Node, or list it here if it is about ports that Caddy does not have", field.Name)

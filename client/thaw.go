@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 )
 
@@ -17,6 +18,8 @@ const (
 	freezeAfter = time.Second            // a longer time without a pulse is a freeze
 	pingWait    = 100 * time.Millisecond // how long a node has to answer a ping after a freeze
 	thawPoll    = 200 * time.Microsecond
+	// One answer is not enough, because it may be a message that arrived before the connection broke.
+	thawPings = 2
 )
 
 // freezes notices that the process was frozen. It uses the wall clock, because the monotonic clock stops while a virtual
@@ -108,8 +111,10 @@ func (c *Client) reconnectAfter(t *thaw) {
 		tests.Go(func() { n.dropIfDead(c.ctx, c.wg.Go) })
 	}
 	tests.Wait()
-	for !c.hasReconnected(t) && c.now() < giveUpAt && c.ctx.Err() == nil {
-		time.Sleep(thawPoll)
+	for !c.hasReconnected(t) && c.now() < giveUpAt {
+		if wait.Sleep(c.ctx, thawPoll) != nil {
+			return
+		}
 	}
 }
 
@@ -135,14 +140,14 @@ func (c *Client) hasReconnected(t *thaw) bool {
 	return anyUp || allFailed
 }
 
-// dropIfDead ends the node's stream unless the node answers two pings. One answer is not enough, because it may be a
-// message that arrived before the connection broke. A stream with calls in flight is left to its watcher.
+// dropIfDead ends the node's stream unless the node answers pings. A stream with calls in flight is left to its watcher.
 func (n *node) dropIfDead(ctx context.Context, goRun func(func())) {
 	stream := n.stream.Load()
-	if !n.is(batch.Up) || n.answersPing(ctx, goRun) && n.answersPing(ctx, goRun) {
-		return
+	answered := 0
+	for answered < thawPings && n.is(batch.Up) && n.answersPing(ctx, goRun) {
+		answered++
 	}
-	if n.is(batch.Up) && n.stream.Load() == stream && n.calls.Load() == 0 {
+	if answered < thawPings && n.is(batch.Up) && n.stream.Load() == stream && n.calls.Load() == 0 {
 		n.calls.Reconnect()
 		stream.End()
 	}
@@ -153,8 +158,7 @@ func (n *node) answersPing(ctx context.Context, goRun func(func())) bool {
 	heardAt := n.calls.HeardAt()
 	goRun(n.calls.Ping)
 	for end := time.Now().Add(pingWait); time.Now().Before(end); {
-		time.Sleep(thawPoll)
-		if !n.is(batch.Up) || ctx.Err() != nil {
+		if wait.Sleep(ctx, thawPoll) != nil || !n.is(batch.Up) {
 			return false
 		}
 		if n.calls.HeardAt() != heardAt {
