@@ -90,14 +90,14 @@ func monotonic(rule *limit.Rule) int64 {
 		{
 			File: "owner/room.go",
 			Old:  "if !t.roomNow(p, now, c, state) {",
-			New:  "if !t.roomNow(p, now, c, state) && !t.evict(p, c.ID, c.Counter, state.Log) {",
+			New:  "if !t.roomNow(p, now, c, state) && !t.evict(p, c.ID, c.Counter, shapeOf(state)) {",
 		},
 		{
 			File: "owner/room.go",
 			Old:  "// create makes a counter.",
 			New: `// evict drops counters from the new one's segment, in the order of their IDs, until
 // there is room for it. If the segment is empty before that, it exceeds the bound.
-func (t *Table) evict(p *partition, id ID, name []byte, log []limit.Stamp) bool {
+func (t *Table) evict(p *partition, id ID, name []byte, log block) bool {
 	for s := p.segment(id.Lo); s != nil && s.slots.used > 0; s = p.segment(id.Lo) {
 		i := s.slots.from(max(s.next, s.low))
 		if i == len(s.slots.at) {
