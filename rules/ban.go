@@ -7,7 +7,7 @@ type BanSource string
 
 // The sources of bans.
 const (
-	ManualBan   BanSource = "manual"    // from ringlimit block, or a PUT of the entry
+	ManualBan   BanSource = "manual"    // from ringlimit ban, or a PUT of the entry
 	ListBan     BanSource = "list"      // from a published list; see [BlockChange]
 	RuleFileBan BanSource = "rule_file" // from the configured rules
 )

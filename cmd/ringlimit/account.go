@@ -51,7 +51,7 @@ func orAccount(withKey cobra.PositionalArgs) cobra.PositionalArgs {
 	}
 }
 
-// selectedBlock returns the entry for the argument of block or unblock, or for their --account.
+// selectedBlock returns the entry for the argument of ban or unban, or for their --account.
 func selectedBlock(cmd *cobra.Command, args []string, literal bool) (rules.ListEntry, error) {
 	flag := cmd.Flag("account")
 	name := flag.Value.String()

@@ -100,6 +100,9 @@ func writeCommand(t *testing.T, page *strings.Builder, cmd *cobra.Command, group
 	if strings.Contains(cmd.Use, " ") {
 		fmt.Fprintf(page, "\nUsage: `%s`\n", cmd.UseLine())
 	}
+	for _, alias := range cmd.Aliases {
+		fmt.Fprintf(page, "\nThe earlier name `%s` also works.\n", alias)
+	}
 	description := cmd.Long
 	if description == "" {
 		description = cmd.Short + "."

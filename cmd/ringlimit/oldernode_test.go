@@ -35,13 +35,16 @@ func TestCommandsAdviseUpgradingAnOlderNode(t *testing.T) {
 	defer node.Close()
 	noEnv := func(string) (string, bool) { return "", false }
 	for line, unsupported := range map[string]string{
-		"reset a --server":                                   "this command",
-		"usage a --server":                                   "this command",
-		"block a --admin":                                    "this command",
-		"unblock a --admin":                                  "this command",
-		"blocks --admin":                                     "this command",
-		"rules get --exempt client=a --admin":                "this command",
-		"rules delete --blocked client=a --admin":            "this command",
+		"reset a --server":                        "this command",
+		"usage a --server":                        "this command",
+		"ban a --admin":                           "this command",
+		"unban a --admin":                         "this command",
+		"bans --admin":                            "this command",
+		"block a --admin":                         "this command",
+		"unblock a --admin":                       "this command",
+		"blocks --admin":                          "this command",
+		"rules get --exempt client=a --admin":     "this command",
+		"rules delete --blocked client=a --admin": "this command",
 		"locate --domain edge --descriptor user=ann --admin": "this command",
 		"locate a --attribute org=acme --admin":              "--attribute",
 		"locate a --attribute a=1 --attribute b=2 --admin":   "--attribute",

@@ -21,7 +21,8 @@ import (
 // raiseFlags are the flags of the command raise.
 type raiseFlags struct {
 	admin                adminFlags
-	rule, until, reason  string
+	ends                 endFlags
+	rule, reason         string
 	limit, burst         int64
 	end, literal, dryRun bool
 }
@@ -37,7 +38,7 @@ never lowers a limit. The customer's usage stays when the raise begins and when 
 
 --rule names a rule or a limit in code. Raising the same limit again replaces the earlier
 raise. A raise survives restarts and changes to the rule file.`,
-		Example: `  ringlimit raise cust_13 --rule monthly --limit 2000 --until 7d --reason "ticket 81"
+		Example: `  ringlimit raise cust_13 --rule monthly --limit 2000 --for 7d --reason "ticket 81"
   ringlimit raise --account acme --rule monthly --end`,
 		Args: orAccount(exactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -53,12 +54,12 @@ raise. A raise survives restarts and changes to the rule file.`,
 	cmd.Flags().StringVar(&f.rule, "rule", "", "name of the rule, or of the limit in code")
 	cmd.Flags().Int64Var(&f.limit, "limit", 0, "the raised limit, per window of the rule")
 	cmd.Flags().Int64Var(&f.burst, "burst", 0, "the raised burst of a bucket (default: it grows in proportion to the limit)")
-	cmd.Flags().StringVar(&f.until, "until", "", "when the raise ends: a time such as 2027-01-17, or a duration such as 24h or 7d")
+	f.ends.bind(cmd, "raise")
 	cmd.Flags().StringVar(&f.reason, "reason", "", "a note for operators, which the client never sees")
 	cmd.Flags().BoolVar(&f.end, "end", false, "end the raise now")
 	cmd.Flags().BoolVar(&f.literal, "literal", false, literalBlockUsage)
 	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "check the change and print its consequences, but change nothing")
-	for _, flag := range []string{"limit", "burst", "until", "reason"} {
+	for _, flag := range []string{"limit", "burst", "for", "until", "reason"} {
 		cmd.MarkFlagsMutuallyExclusive("end", flag)
 	}
 	return cmd
@@ -67,7 +68,7 @@ raise. A raise survives restarts and changes to the rule file.`,
 // raiseOf returns the raise that the command line describes.
 func (f *raiseFlags) raiseOf(cmd *cobra.Command, args []string) (rules.Raise, error) {
 	customer, badCustomer := selectedBlock(cmd, args, f.literal)
-	until, badEnd := overrideEnd(cmd, f.until)
+	until, badEnd := f.ends.time(cmd)
 	badText := validText(map[string]string{"--rule": f.rule, "--reason": f.reason})
 	switch err := cmp.Or(badCustomer, badEnd, badText); {
 	case err != nil:
@@ -75,7 +76,7 @@ func (f *raiseFlags) raiseOf(cmd *cobra.Command, args []string) (rules.Raise, er
 	case f.rule == "":
 		return rules.Raise{}, errors.New(`--rule: is missing; give the name of the limit, as "ringlimit usage" shows it`)
 	case !f.end && (!cmd.Flags().Changed("limit") || until.IsZero()):
-		return rules.Raise{}, errors.New("give both --limit and --until, or --end to end a raise")
+		return rules.Raise{}, errors.New("give --limit and either --for or --until, or --end to end a raise")
 	}
 	return rules.Raise{
 		Client: customer.Client, Account: customer.Account, IP: customer.IP, Rule: f.rule,

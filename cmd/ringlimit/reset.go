@@ -256,7 +256,7 @@ func (r *resetResult) print(w io.Writer) {
 		fmt.Fprintln(w, "nothing to reset: found no usage; check the spelling, and whether the limit needs --ip, --account, --attribute, --route or --rule")
 	}
 	if r.Blocked {
-		fmt.Fprintln(w, `warning: the blocked list still denies the client; see "ringlimit blocks" and "ringlimit unblock"`)
+		fmt.Fprintln(w, `warning: a ban still denies the client; see "ringlimit bans" and "ringlimit unban"`)
 	}
 	if len(r.UnreachedNodes) > 0 {
 		fmt.Fprintf(w, "warning: %s did not answer, and may deny the client for 5 more seconds\n", printable(strings.Join(r.UnreachedNodes, ", ")))

@@ -11,7 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/front/adminfront"
 )
 
-// deletion is the result of `rules delete` and `unblock` with --output json.
+// deletion is the result of `rules delete` and `unban` with --output json.
 type deletion struct {
 	Entity  string `json:"entity"`
 	Deleted bool   `json:"deleted"`

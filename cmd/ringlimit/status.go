@@ -85,8 +85,11 @@ func printStatus(w io.Writer, c *status.Cluster) {
 	}
 	fmt.Fprintln(w)
 	table(w, rows)
-	if c.Kind != "" {
-		fmt.Fprintf(w, "\nthe cluster is %s\n", printable(string(c.Kind)))
+	switch c.Kind {
+	case status.Fixed:
+		fmt.Fprintln(w, "\nthe cluster has a fixed set of nodes")
+	case status.Elastic:
+		fmt.Fprintln(w, "\nthe cluster is elastic, so nodes may come and go")
 	}
 	printRegion(w, c.Region)
 }

@@ -119,9 +119,9 @@ func (r *usageReport) print(w io.Writer) {
 		fmt.Fprintln(w, "exempt: no limit applies")
 		return
 	case r.Blocked && r.BlockedUntil.IsZero():
-		fmt.Fprintln(w, "blocked until it is unblocked")
+		fmt.Fprintln(w, "banned until it is unbanned")
 	case r.Blocked:
-		fmt.Fprintln(w, "blocked until", r.BlockedUntil.Format(time.RFC3339))
+		fmt.Fprintln(w, "banned until", r.BlockedUntil.Format(time.RFC3339))
 	}
 	if r.Incomplete {
 		fmt.Fprintln(w, "warning: a node did not answer, so some usage may be missing")

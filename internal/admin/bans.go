@@ -131,7 +131,7 @@ func (p *banPreview) split(source string) (own, others []adminfront.Ban) {
 
 func (p *banPreview) describeBlock() {
 	p.Possible = true
-	p.say("All requests from %s will be denied until %s.", p.subject(), endOr(p.entry.Until, "it is unblocked"))
+	p.say("All requests from %s will be denied until %s.", p.subject(), endOr(p.entry.Until, "it is unbanned"))
 	replaced, others := p.split(adminfront.ManualBan)
 	p.describeOthers(replaced, "This replaces %s.")
 	p.describeOthers(others, "Requests are also denied by %s.")

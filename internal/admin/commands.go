@@ -77,17 +77,17 @@ func unblockCommands(blocks []status.Block) []status.Command {
 	for _, b := range blocks {
 		entry := rules.ListEntry{IP: b.IP, Client: b.Client, Account: b.Account, Route: b.Route}
 		subject := b.IP + b.Client
-		words := []string{"unblock", subject}
+		words := []string{"unban", subject}
 		if entry == (rules.ListEntry{Account: b.Account}) {
-			words = []string{"unblock", "--account", b.Account}
+			words = []string{"unban", "--account", b.Account}
 		} else if plain, err := rules.ListEntryFor(subject); err != nil || plain != entry {
 			words = []string{"rules", "delete", "--blocked", entry.Name()}
 		} else if strings.HasPrefix(subject, "-") {
-			words = []string{"unblock", "--", subject}
+			words = []string{"unban", "--", subject}
 		}
-		purpose := "Unblock the client"
+		purpose := "Unban the client"
 		if b.Client == "" {
-			purpose = "Unblock all clients that match " + entry.Name()
+			purpose = "Unban all clients that match " + entry.Name()
 		}
 		commands = appendCommand(commands, purpose, words)
 	}

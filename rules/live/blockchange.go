@@ -103,7 +103,7 @@ func (s *Store) blockedFor(reason string) (ips []string) {
 	return slices.DeleteFunc(ips, func(ip string) bool { return ip == "" })
 }
 
-// endsReason reports whether the change lifts all bans that have its reason, as "ringlimit unblock --reason" does.
+// endsReason reports whether the change lifts all bans that have its reason, as "ringlimit unban --reason" does.
 func (b *blockBatch) endsReason() bool { return b.change.Replace && len(b.change.Add) == 0 }
 
 // owns reports whether a ban is one that the change may replace or end.

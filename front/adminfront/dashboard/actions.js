@@ -217,7 +217,7 @@ export function unban(active) {
         if (preview.possible) await remove("dry-run/blocked");
       } catch (error) {
         if (!needsToken(error)) throw error;
-        throw new Error("This ban covers more than one customer. Lift it with ringlimit unblock and a token with the role full.");
+        throw new Error("This ban covers more than one customer. Lift it with ringlimit unban and a token with the role full.");
       }
       return preview;
     },

@@ -47,8 +47,8 @@ func publishedListsIn(h http.Header) (names []string) {
 	return names
 }
 
-// ErrOnlyInRuleFile means that a command's block is already deleted, and that the rule file's block remains.
-var ErrOnlyInRuleFile = errors.New("only the rule file's block remains")
+// ErrOnlyInRuleFile means that a command's ban is already deleted, and that the rule file's ban remains.
+var ErrOnlyInRuleFile = errors.New("only the rule file's ban remains")
 
 // InListError means that an address has no manual ban, and that a published list bans it.
 type InListError struct{ List string }

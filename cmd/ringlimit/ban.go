@@ -18,34 +18,35 @@ import (
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-func (c *command) block() *cobra.Command {
+func (c *command) ban() *cobra.Command {
 	var admin adminFlags
-	var duration time.Duration
+	var end endFlags
 	var secret, literal, replace, dryRun, force bool
 	var from, reason string
 	cmd := &cobra.Command{
-		Use:   "block {IP-OR-KEY | --account NAME}",
-		Short: "Block an IP address, a network or a client in the whole cluster",
-		Long: `Deny all requests from an IP address, a network or a client's key. Requests from a blocked
+		Use:     "ban {IP-OR-KEY | --account NAME}",
+		Aliases: []string{"block"},
+		Short:   "Ban an IP address, a network or a client in the whole cluster",
+		Long: `Deny all requests from an IP address, a network or a client's key. Requests from a banned
 address are denied whatever key they carry. An IPv6 address stands for its whole /64, unless
 you add /128. The argument may be a line of a published list, with a comment after # or ;.
 
-Blocking the same address, network or key again replaces the end time and the reason. Blocks
-from the rule file and from published lists are independent: requests are denied as long as
-any block lasts.
+Without --for or --until, the ban lasts until you end it with "ringlimit unban". Banning the
+same address, network or key again replaces the end time and the reason. Bans from the rule
+file and from published lists are independent: requests are denied as long as any ban lasts.
 
 --from loads a published list, and --reason names that list. The file has one address or
 network on each line, or is in Spamhaus's JSON form. Networks that are huge, or that include
 loopback, private, reserved or exempt addresses, are skipped with a warning.
 
-The block survives restarts and changes to the rule file. It has no effect when Envoy sends
+The ban survives restarts and changes to the rule file. It has no effect when Envoy sends
 descriptors, because only the limits in their domain apply to those requests.`,
-		Example: `  ringlimit block 192.0.2.0/24
-  ringlimit block cust_13 --for 1h --reason "card testing"
-  ringlimit block --from drop.txt --reason drop --replace`,
+		Example: `  ringlimit ban 192.0.2.0/24
+  ringlimit ban cust_13 --for 1h --reason "card testing"
+  ringlimit ban --from drop.txt --reason drop --replace`,
 		Args: orAccount(oneArgumentUnless("from")),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			until, err := blockEnd(cmd, duration)
+			until, err := end.time(cmd)
 			if err = cmp.Or(err, validText(map[string]string{"--reason": reason})); err != nil {
 				return err
 			}
@@ -73,37 +74,25 @@ descriptors, because only the limits in their domain apply to those requests.`,
 		},
 	}
 	admin.bind(cmd.Flags(), c.env)
-	cmd.Flags().DurationVar(&duration, "for", 0, "how long the block lasts, such as 1h or 7d; without this flag, it lasts until you remove it")
-	describeValue(cmd.Flags().Lookup("for"), "a duration; write it like 30m, 12h, 7d or 2w")
 	settings.AcceptSpellings(cmd.Flags())
-	cmd.Flags().String("account", "", "block all keys of this account")
+	end.bind(cmd, "ban")
+	cmd.Flags().String("account", "", "ban all keys of this account")
 	cmd.Flags().BoolVar(&secret, "secret", false, "fail unless the node stores only the hash of the key; with names: hashed, --secret=false keeps the key readable")
 	cmd.Flags().BoolVar(&literal, "literal", false, literalBlockUsage)
 	cmd.Flags().StringVar(&reason, "reason", "", "a note for operators, which the client never sees")
-	cmd.Flags().StringVar(&from, "from", "", "block the addresses and networks in this `file`; - is stdin")
+	cmd.Flags().StringVar(&from, "from", "", "ban the addresses and networks in this `file`; - is stdin")
 	cmd.Flags().BoolVar(&replace, "replace", false, "with --from, end the bans of this list that are no longer in the file")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "with --from, print what would change, and change nothing")
-	cmd.Flags().BoolVar(&force, "force", false, "with --from, also block huge, private and exempt networks")
+	cmd.Flags().BoolVar(&force, "force", false, "with --from, also ban huge, private and exempt networks")
 	cmd.MarkFlagsMutuallyExclusive("from", "secret")
 	cmd.MarkFlagsMutuallyExclusive("from", "literal")
 	cmd.MarkFlagsMutuallyExclusive("from", "account")
 	return cmd
 }
 
-// blockEnd returns when a block with the flag --for ends, or the zero Time if it has no such flag.
-func blockEnd(cmd *cobra.Command, duration time.Duration) (time.Time, error) {
-	if !cmd.Flags().Changed("for") {
-		return time.Time{}, nil
-	}
-	if duration < time.Second {
-		return time.Time{}, fmt.Errorf("--for: is %v; it must be at least 1s", duration)
-	}
-	return time.Now().Add(duration).Truncate(time.Millisecond).UTC(), nil
-}
-
 const literalBlockUsage = "take the key exactly as written, even if it looks like an IP address"
 
-// blockOf returns the entry for the argument of block or unblock.
+// blockOf returns the entry for the argument of ban or unban.
 func blockOf(argument string, literal bool) (rules.ListEntry, error) {
 	if argument == "" {
 		return rules.ListEntry{}, errors.New("IP-OR-KEY: is empty; give an IP address, a network or a client's key")
@@ -144,7 +133,7 @@ func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rul
 	created := a.Status == http.StatusCreated
 	result := state{Entity: blockName(stored).String(), ETag: a.ETag, Created: &created, Body: a.Body, Warnings: a.Warnings, Confirmation: node.Confirmation()}
 	return c.out.print(result, func(w io.Writer) {
-		fmt.Fprintf(w, "blocked %s until %s\n", subjectOf(stored), endOf(entry, "it is unblocked"))
+		fmt.Fprintf(w, "banned %s until %s\n", subjectOf(stored), endOf(entry, "it is unbanned"))
 		if !stored.Outlasts(entry) {
 			return
 		}
@@ -152,7 +141,7 @@ func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rul
 		if len(causes) == 0 { // the node runs version 0.4.0
 			causes = []string{ruleFileUntil(endOf(stored, adminfront.Forever))}
 		}
-		fmt.Fprintln(w, "it is also blocked by", strings.Join(causes, " and "))
+		fmt.Fprintln(w, "it is also banned by", strings.Join(causes, " and "))
 	})
 }
 
@@ -174,7 +163,7 @@ func otherSources(bans []adminfront.Ban) (sources []string) {
 
 func (c *command) warnIfOnlyDomains(cmd *cobra.Command, node *apiclient.Client) {
 	if onlyDomains, _ := node.HasOnlyDomains(cmd.Context()); onlyDomains { // the write has succeeded anyway
-		fmt.Fprintln(c.stderr, "warning: the cluster has only Envoy domains, and blocks do not apply to their descriptors; "+
+		fmt.Fprintln(c.stderr, "warning: the cluster has only Envoy domains, and bans do not apply to their descriptors; "+
 			"give the domain a descriptor with that value and requests_per_unit: 0 instead")
 	}
 }
@@ -205,19 +194,20 @@ func ruleFileUntil(end string) string {
 	return "the rule file until " + end
 }
 
-// blockForNote follows the output of blocks.
+// blockForNote follows the output of bans.
 const blockForNote = `note: blocks that a rule's block_for has started are not in this list; ` +
 	`"ringlimit usage KEY" or "ringlimit usage ip:ADDRESS" shows such a block, and "ringlimit reset IP-OR-KEY" lifts it`
 
-func (c *command) blocks() *cobra.Command {
+func (c *command) bans() *cobra.Command {
 	var admin adminFlags
 	cmd := &cobra.Command{
-		Use:   "blocks",
-		Short: "List the blocked addresses, networks and clients",
-		Long: `Show the active entries in the "blocked" list, whether they come from the rule file or from
-"ringlimit block". Blocks that a rule's block_for has started are not shown. To see such a
+		Use:     "bans",
+		Aliases: []string{"blocks"},
+		Short:   "List the banned addresses, networks and clients",
+		Long: `Show the active bans, whether they come from "ringlimit ban" or from the rule file's "blocked"
+list. Blocks that a rule's block_for has started are not shown. To see such a
 block, use "ringlimit usage". To lift it, use "ringlimit reset".`,
-		Example: "  ringlimit blocks",
+		Example: "  ringlimit bans",
 		Args:    exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			node, err := admin.client()
@@ -242,7 +232,7 @@ block, use "ringlimit usage". To lift it, use "ringlimit reset".`,
 
 func blocksText(w io.Writer, entries []rules.ListEntry) {
 	if len(entries) == 0 {
-		fmt.Fprintln(w, "the blocked list is empty")
+		fmt.Fprintln(w, "there are no bans")
 		return
 	}
 	hasReasons := slices.ContainsFunc(entries, func(e rules.ListEntry) bool { return e.Reason != "" })

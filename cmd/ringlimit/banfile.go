@@ -87,7 +87,7 @@ const maxShownLockouts = 20
 func (c *command) warnOfLockouts(lockouts []rules.Lockout, force bool) {
 	action := "skipping"
 	if force {
-		action = "blocking"
+		action = "banning"
 	}
 	for _, l := range lockouts[:min(len(lockouts), maxShownLockouts)] {
 		fmt.Fprintf(c.stderr, "warning: %s %s, which %s\n", action, l.Network, l.Why)
@@ -96,11 +96,11 @@ func (c *command) warnOfLockouts(lockouts []rules.Lockout, force bool) {
 		fmt.Fprintf(c.stderr, "warning: %s %d more such networks\n", action, more)
 	}
 	if len(lockouts) > 0 && !force {
-		fmt.Fprintln(c.stderr, "note: to block the skipped networks too, add --force")
+		fmt.Fprintln(c.stderr, "note: to ban the skipped networks too, add --force")
 	}
 }
 
-// unblockMany ends the bans that the flags of unblock select: those of the addresses in a file, those with a reason,
+// unblockMany ends the bans that the flags of unban select: those of the addresses in a file, those with a reason,
 // or a published list's ban of one address.
 func (c *command) unblockMany(cmd *cobra.Command, admin *adminFlags, args []string, file, reason string) (err error) {
 	change := rules.BlockChange{Reason: reason}
@@ -112,7 +112,7 @@ func (c *command) unblockMany(cmd *cobra.Command, admin *adminFlags, args []stri
 	case len(args) > 0:
 		change.Remove = args
 		if entry, _ := rules.ListEntryFor(args[0]); entry.IP == "" {
-			err = errors.New("--reason: works only with an IP address or network; remove the flag to unblock a key")
+			err = errors.New("--reason: works only with an IP address or network; remove the flag to unban a key")
 		}
 	default:
 		change.Replace = true
@@ -153,13 +153,13 @@ func (r changedBlocks) text(w io.Writer) {
 	fmt.Fprintf(w, "%d added, %d updated, %d unchanged, %d removed\n", r.Added, r.Updated, r.Unchanged, r.Removed)
 	if !r.DryRun {
 		if r.StillBlocked > 0 {
-			fmt.Fprintf(w, "%d still blocked by another list, by hand or by the rule file\n", r.StillBlocked)
+			fmt.Fprintf(w, "%d still banned by another list, by hand or by the rule file\n", r.StillBlocked)
 		}
 		return
 	}
 	examplesText(w, "would add", r.Examples.Added, r.Added)
 	examplesText(w, "would remove", r.Examples.Removed, r.Removed)
-	examplesText(w, "other bans would still block", r.Examples.StillBlocked, r.StillBlocked)
+	examplesText(w, "other bans would still cover", r.Examples.StillBlocked, r.StillBlocked)
 	fmt.Fprintln(w, "dry run: nothing was changed")
 }
 

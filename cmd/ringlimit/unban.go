@@ -14,28 +14,29 @@ import (
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-func (c *command) unblock() *cobra.Command {
+func (c *command) unban() *cobra.Command {
 	var admin adminFlags
 	var literal, liftFile bool
 	var from, reason string
 	cmd := &cobra.Command{
-		Use:   "unblock {IP-OR-KEY | --account NAME}",
-		Short: "End the block of an IP address, a network or a client",
-		Long: `Remove an address, network or key from the "blocked" list. The argument must match the entry
-exactly: unblocking one address does not lift a block on its network. The output names any
-block that remains.
+		Use:     "unban {IP-OR-KEY | --account NAME}",
+		Aliases: []string{"unblock"},
+		Short:   "End the ban of an IP address, a network or a client",
+		Long: `End the ban of an address, network or key. The argument must match the ban exactly:
+unbanning one address does not lift a ban on its network. The output names any ban that
+remains.
 
-If both "ringlimit block" and the rule file have blocked the entry, the rule file's block
+If both "ringlimit ban" and the rule file have banned the entry, the rule file's ban
 remains, even if you repeat this command. Add --rule-file to lift it too. If only the rule
-file has blocked the entry, you do not need that flag. The next SIGHUP restores a lifted
-block, so also remove it from the file.
+file has banned the entry, you do not need that flag. The next SIGHUP restores a lifted
+ban, so also remove it from the file.
 
-A block from a published list also remains. To end it until the list is loaded again, name
+A ban from a published list also remains. To end it until the list is loaded again, name
 the list with --reason.
 
 To delete an entry with several fields, use "ringlimit rules delete --blocked". To lift a
 block that a rule's block_for has started, use "ringlimit reset".`,
-		Example: "  ringlimit unblock 192.0.2.0/24",
+		Example: "  ringlimit unban 192.0.2.0/24",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("reason") && len(args) == 0 {
 				return nil
@@ -61,11 +62,11 @@ block that a rule's block_for has started, use "ringlimit reset".`,
 		},
 	}
 	admin.bind(cmd.Flags(), c.env)
-	cmd.Flags().String("account", "", "unblock this account")
-	cmd.Flags().BoolVar(&liftFile, "rule-file", false, "also lift the rule file's block, until the next SIGHUP")
+	cmd.Flags().String("account", "", "unban this account")
+	cmd.Flags().BoolVar(&liftFile, "rule-file", false, "also lift the rule file's ban, until the next SIGHUP")
 	cmd.Flags().BoolVar(&literal, "literal", false, literalBlockUsage)
-	cmd.Flags().StringVar(&from, "from", "", "unblock the addresses and networks in this `file`; the rule file's blocks remain")
-	cmd.Flags().StringVar(&reason, "reason", "", "the published list whose blocks to end; by itself, it unblocks all addresses and networks with this reason")
+	cmd.Flags().StringVar(&from, "from", "", "unban the addresses and networks in this `file`; the rule file's bans remain")
+	cmd.Flags().StringVar(&reason, "reason", "", "the published list whose bans to end; by itself, it unbans all addresses and networks with this reason")
 	for _, flag := range []string{"from", "reason"} {
 		cmd.MarkFlagsMutuallyExclusive(flag, "rule-file")
 		cmd.MarkFlagsMutuallyExclusive(flag, "account")
@@ -73,7 +74,7 @@ block that a rule's block_for has started, use "ringlimit reset".`,
 	return cmd
 }
 
-// unblocking is the result of `unblock` with --output json.
+// unblocking is the result of `unban` with --output json.
 type unblocking struct {
 	deletion
 	StillBlockedBy []string `json:"still_blocked_by,omitempty"` // networks
@@ -86,7 +87,7 @@ func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry 
 		return fmt.Errorf("%s: %w; to lift it, remove it from the file or add --rule-file", subjectOf(entry), err)
 	}
 	if inList, ok := errors.AsType[*apiclient.InListError](err); ok {
-		return fmt.Errorf("%s: %w; to end that block until the list is loaded again, add --reason %q", entry.IP, err, inList.List)
+		return fmt.Errorf("%s: %w; to end that ban until the list is loaded again, add --reason %q", entry.IP, err, inList.List)
 	}
 	if apiclient.IsNotFound(err) && !apiclient.IsUnsupported(err) {
 		return errNotListed(entry)
@@ -105,7 +106,7 @@ func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry 
 	if entry.IP != "" {
 		remaining, err := node.BlocksAround(cmd.Context(), entry.IP, time.Now())
 		if err != nil {
-			fmt.Fprintln(c.stderr, "warning: cannot tell whether a wider network is blocked too:", err)
+			fmt.Fprintln(c.stderr, "warning: cannot tell whether a wider network is banned too:", err)
 		}
 		for _, e := range remaining {
 			result.StillBlockedBy = append(result.StillBlockedBy, e.IP)
@@ -116,16 +117,16 @@ func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry 
 	}
 	return c.out.print(result, func(w io.Writer) {
 		if len(causes) == 0 {
-			fmt.Fprintln(w, "unblocked", subjectOf(entry))
+			fmt.Fprintln(w, "unbanned", subjectOf(entry))
 			return
 		}
-		fmt.Fprintf(w, "deleted the block of %s, but it is still blocked by %s\n", subjectOf(entry), strings.Join(causes, " and "))
+		fmt.Fprintf(w, "ended the ban of %s, but it is still banned by %s\n", subjectOf(entry), strings.Join(causes, " and "))
 	})
 }
 
-// errNotListed explains that unblock found no entry, and names the other blocks that may deny the client.
+// errNotListed explains that unban found no entry, and names the other blocks that may deny the client.
 func errNotListed(entry rules.ListEntry) error {
-	text := subjectOf(entry) + ` has no entry of its own in the blocked list, which "ringlimit blocks" shows`
+	text := subjectOf(entry) + ` has no ban of its own; "ringlimit bans" lists the bans`
 	if strings.Contains(entry.IP, "/") { // a reset takes no network
 		return errors.New(text)
 	}
