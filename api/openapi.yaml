@@ -1420,7 +1420,7 @@ paths:
       - name: entry
         in: path
         required: true
-        description: The customer and the rule, such as `client=alice&rule=monthly`, `account=acme&rule=monthly` or `ip=192.0.2.1&rule=login`.
+        description: The customer and the rule, such as `client=alice&rule=monthly`, `account=acme&rule=monthly` or `ip=192.0.2.1&rule=login`. The rule `default/monthly` means the same as `monthly`.
         schema: {type: string}
     get:
       operationId: getRaise
@@ -1457,6 +1457,8 @@ paths:
       description: |
         Each request gets the higher of the raise and the limit that would otherwise apply. The role `support` is enough.
         The status is 400 for a rule with `scope: global`, or if the cluster has 10,000 raises.
+        A raise that has no effect is stored, and gets a `Ringlimit-Warning`. So does a raise of a limit in code that the
+        customer has not used yet.
       security: [{}, {adminToken: []}, {session: []}]
       parameters:
         - $ref: '#/components/parameters/If-Match'

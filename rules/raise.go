@@ -181,7 +181,7 @@ func (s *Set) Raises() iter.Seq2[EntityName, Raise] {
 }
 
 // FindRaise reads a name such as "client=alice&rule=monthly". The result has only the customer and the rule, in the
-// form in which they are stored. The error is an *[Error].
+// form in which they are stored. The rule may be written with its tier, like "default/monthly". The error is an *[Error].
 //
 // Deprecated: Only ringlimit itself needs it. To read raises, use [Set.Raises].
 func (s *Set) FindRaise(name string) (Raise, error) {
@@ -189,18 +189,32 @@ func (s *Set) FindRaise(name string) (Raise, error) {
 	if err != nil {
 		return Raise{}, err
 	}
-	if stored, _ := r.Entity(); s.raises.all()[stored.Name] != nil { // it may date from before names were hashed
-		return r, nil
+	if stored, exists := s.storedRaise(r); exists { // earlier releases stored the name of a rule with its tier
+		return stored, nil
+	}
+	r.Rule = s.shortRuleName(r)
+	stored, _ := s.storedRaise(r)
+	return stored, nil
+}
+
+// storedRaise returns r with its key in the form in which it is stored, and reports whether the Set has that raise.
+func (s *Set) storedRaise(r Raise) (stored Raise, exists bool) {
+	has := func(r Raise) bool {
+		name, _ := r.Entity()
+		return s.raises.all()[name.Name] != nil
+	}
+	if has(r) { // it may date from before names were hashed
+		return r, true
 	}
 	r.Client = s.StoredKey(r.Client)
 	if s.namer != nil && r.Client != "" {
 		hashed := r
 		hashed.Client = s.namer.Hash(r.Client)
-		if stored, _ := hashed.Entity(); s.raises.all()[stored.Name] != nil {
-			return hashed, nil
+		if has(hashed) {
+			return hashed, true
 		}
 	}
-	return r, nil
+	return r, has(r)
 }
 
 // PlaceRaise reads a request to write a raise, and returns the raise to store. The body has the fields limit and

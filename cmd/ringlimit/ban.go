@@ -14,6 +14,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
+	"github.com/ringlimit/ringlimit/internal/rules/consequence"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -128,7 +129,9 @@ func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rul
 		return err
 	}
 	c.printWarnings(a.Warnings)
-	c.warnIfOnlyDomains(cmd, node)
+	if !slices.Contains(a.Warnings, consequence.OnlyDomains) { // nodes of 0.6.0 do not send this warning
+		c.warnIfOnlyDomains(cmd, node)
+	}
 	c.warnUnlessStored(node.Confirmation())
 	created := a.Status == http.StatusCreated
 	result := state{Entity: blockName(stored).String(), ETag: a.ETag, Created: &created, Body: a.Body, Warnings: a.Warnings, Confirmation: node.Confirmation()}
@@ -163,8 +166,7 @@ func otherSources(bans []adminfront.Ban) (sources []string) {
 
 func (c *command) warnIfOnlyDomains(cmd *cobra.Command, node *apiclient.Client) {
 	if onlyDomains, _ := node.HasOnlyDomains(cmd.Context()); onlyDomains { // the write has succeeded anyway
-		fmt.Fprintln(c.stderr, "warning: the cluster has only Envoy domains, and bans do not apply to their descriptors; "+
-			"give the domain a descriptor with that value and requests_per_unit: 0 instead")
+		c.printWarnings([]string{consequence.OnlyDomains})
 	}
 }
 

@@ -36,8 +36,12 @@ func (c *command) raise() *cobra.Command {
 Each request gets the higher of the raise and the limit that would otherwise apply, so a raise
 never lowers a limit. The customer's usage stays when the raise begins and when it ends.
 
---rule names a rule or a limit in code. Raising the same limit again replaces the earlier
-raise. A raise survives restarts and changes to the rule file.`,
+--rule names a rule or a limit in code. A name as "ringlimit top" prints it, such as
+default/monthly, means the same as monthly. If the raise has no effect, for example because
+the name is misspelled, the command prints a warning.
+
+Raising the same limit again replaces the earlier raise. A raise survives restarts and
+changes to the rule file.`,
 		Example: `  ringlimit raise cust_13 --rule monthly --limit 2000 --for 7d --reason "ticket 81"
   ringlimit raise --account acme --rule monthly --end`,
 		Args: orAccount(exactArgs(1)),

@@ -56,9 +56,9 @@ func TestResetCommand(t *testing.T) {
 
 func TestUnblockCommand(t *testing.T) {
 	for want, block := range map[string]status.Block{
-		"ringlimit unban 192.0.2.0/24":                          {IP: "192.0.2.0/24"},
-		"ringlimit unban '~hash'":                               {Client: "~hash"},
-		"ringlimit unban -- -x":                                 {Client: "-x"},
+		"ringlimit unban 192.0.2.0/24":                            {IP: "192.0.2.0/24"},
+		"ringlimit unban '~hash'":                                 {Client: "~hash"},
+		"ringlimit unban -- -x":                                   {Client: "-x"},
 		"ringlimit rules delete --blocked client=192.0.2.1":       {Client: "192.0.2.1"},
 		"ringlimit rules delete --blocked 'client=a&route=GET /'": {Client: "a", Route: "GET /"},
 	} {

@@ -114,7 +114,7 @@ func (e *Editor) Change(c adminfront.Change) (adminfront.Outcome, error) {
 		}
 		return failed, e.problemOf(n, adminfront.Entity{Kind: c.Entity.Kind, Name: cmp.Or(written.Name, c.Entity.Name)}, err)
 	}
-	outcome := outcomeOf(n.Rules(), c, written)
+	outcome := outcomeOf(n, c, written)
 	if !c.DryRun {
 		consequence.LogWarnings(e.log, c.Author.String(), outcome.Warnings)
 	}

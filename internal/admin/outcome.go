@@ -10,8 +10,8 @@ import (
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-// outcomeOf describes a change that has been made or tried. set is the node's rules.
-func outcomeOf(set *rules.Set, c adminfront.Change, written ringlimit.Written) adminfront.Outcome {
+// outcomeOf describes a change that has been made or tried.
+func outcomeOf(n *ringlimit.Node, c adminfront.Change, written ringlimit.Written) adminfront.Outcome {
 	name := rules.EntityName{Kind: rules.EntityKind(c.Entity.Kind), Name: written.Name}
 	o := adminfront.Outcome{
 		DryRun:       c.DryRun,
@@ -32,9 +32,12 @@ func outcomeOf(set *rules.Set, c adminfront.Change, written ringlimit.Written) a
 	}
 	switch {
 	case name.Kind == rules.RaiseEntity:
-		o.Effects, o.Warnings = consequencesOfRaise(set, written)
+		o.Effects, o.Warnings = consequencesOfRaise(n, written)
 	case concernsCustomers(name, written):
-		o.Effects, o.Warnings = consequencesOf(set, name, written)
+		o.Effects, o.Warnings = consequencesOf(n.Rules(), name, written)
+	}
+	if name.Kind == rules.BlockedEntity && written.Is != nil {
+		o.Warnings = append(o.Warnings, consequence.BanWarnings(n.Rules())...)
 	}
 	return o
 }

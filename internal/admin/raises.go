@@ -1,6 +1,8 @@
 package admin
 
 import (
+	"cmp"
+	"context"
 	"encoding/json"
 	"time"
 
@@ -31,9 +33,39 @@ func raiseDocument(n *ringlimit.Node, name string) (adminfront.Document, bool) {
 }
 
 // consequencesOfRaise describes a write of a raise.
-func consequencesOfRaise(set *rules.Set, written ringlimit.Written) (effects, warnings []string) {
-	report := consequence.OfRaise(set, raiseIn(written.Was), raiseIn(written.Is), time.Now())
+func consequencesOfRaise(n *ringlimit.Node, written ringlimit.Written) (effects, warnings []string) {
+	is := raiseIn(written.Is)
+	findUsed := func() []consequence.LimitInCode { return limitsInCode(n, is) }
+	report := consequence.OfRaise(n.Rules(), raiseIn(written.Was), is, time.Now(), findUsed)
 	return report.Effects, report.Warnings
+}
+
+// raiseLookupTime bounds the lookup of a raise's customer, which delays the response to a write that has succeeded.
+const raiseLookupTime = 2 * time.Second
+
+// limitsInCode returns the limits in code that the key or address of a raise has used, as far as a lookup finds them.
+func limitsInCode(n *ringlimit.Node, r *rules.Raise) (used []consequence.LimitInCode) {
+	subject := status.Subject{Kind: status.KeySubject, Name: r.Client}
+	if r.IP != "" {
+		subject = status.Subject{Kind: status.AddressSubject, Name: r.IP}
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), raiseLookupTime)
+	defer cancel()
+	found, err := n.FindCustomer(ctx, subject, ringlimit.Request{})
+	if err != nil { // the raise then gets the warning that nothing was found
+		return nil
+	}
+	for _, l := range found.Limits {
+		if l.Origin != status.OriginCode {
+			continue
+		}
+		inCode := consequence.LimitInCode{Name: l.Name, Limit: cmp.Or(l.Rate, l.Limit), OfStore: !l.CanRaise}
+		if l.CanRaise {
+			inCode.Name = l.Raise.Rule
+		}
+		used = append(used, inCode)
+	}
+	return used
 }
 
 // raiseIn returns nil for the body of a raise that does not exist.

@@ -14,8 +14,9 @@ import (
 )
 
 // OfRaise describes how a raise begins, changes or ends, in whole sentences. was is nil for a new raise, and is is nil
-// for one that ends.
-func OfRaise(set *rules.Set, was, is *rules.Raise, now time.Time) Report {
+// for one that ends. findUsed returns the limits in code that the customer has used. It is called only if no rule has
+// the name, so it may be slow.
+func OfRaise(set *rules.Set, was, is *rules.Raise, now time.Time, findUsed func() []LimitInCode) Report {
 	set = set.At(now)
 	if is == nil {
 		return ofEndedRaise(set, was)
@@ -39,12 +40,13 @@ func OfRaise(set *rules.Set, was, is *rules.Raise, now time.Time) Report {
 	case len(limits) > 0:
 		r.checkRaisedLimits(limits)
 	case is.Account != "" && !isNamed:
-		r.warn("The raise has no effect, because no rule is named %q.", clip(is.Rule))
+		r.warn("The raise has no effect, because no rule is named %q.%s", clip(is.Rule), suggestion(set, is.Rule, nil))
 	case isNamed:
 		r.warn("The raise does not apply to the rule %q, which has no counter of its own for %s.", clip(is.Rule), customerOf(is))
 	default:
-		r.say("No rule is named %q, so the raise applies only to a limit in code with that name. If the code asks for more, its limit applies.", clip(is.Rule))
+		r.checkLimitInCode(set, was, is, findUsed())
 	}
+	r.checkLists(set, is, now)
 	if was != nil {
 		r.describeReplaced(was, is)
 	}

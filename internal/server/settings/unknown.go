@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/spf13/pflag"
+
+	"github.com/ringlimit/ringlimit/internal/base/spelling"
 )
 
 const variablePrefix = "RINGLIMIT_"
@@ -59,21 +61,7 @@ func nearest(name string, known []string) string {
 	return slices.MaxFunc(known, func(a, b string) int { return cmp.Compare(similarity(name, a), similarity(name, b)) })
 }
 
-// similarity returns the share of their letters that two variables have in the same order, from 0 to 1. Unlike the
-// edit distance, it does not favor short names: TOKEN is nearer to TOKEN_FILE than to JOIN.
+// similarity compares two variables without the prefix that all of them have.
 func similarity(a, b string) float64 {
-	a = strings.TrimPrefix(a, variablePrefix)
-	b = strings.TrimPrefix(b, variablePrefix)
-	common := make([]int, len(b)+1) // the longest common subsequence of a[:i] and each prefix of b
-	for i := range len(a) {
-		previous := slices.Clone(common)
-		for j := range len(b) {
-			if a[i] == b[j] {
-				common[j+1] = previous[j] + 1
-			} else {
-				common[j+1] = max(common[j], previous[j+1])
-			}
-		}
-	}
-	return 2 * float64(common[len(b)]) / float64(len(a)+len(b))
+	return spelling.Similarity(strings.TrimPrefix(a, variablePrefix), strings.TrimPrefix(b, variablePrefix))
 }
