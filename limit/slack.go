@@ -15,6 +15,7 @@ const slackTime = 5 * time.Second
 // With [DurabilityAuto], that is 1% of the limit or what the limit gives back in 5 seconds, whichever is more. For a
 // global rule, the limit is this region's share.
 func (s Spec) Slack() int64 {
+	s = s.protected()
 	slack := s.TightSlack()
 	if s.Durability != DurabilityAuto || slack < 0 {
 		return slack
@@ -28,6 +29,7 @@ func (s Spec) TightSlack() int64 {
 	if s.Algorithm == Concurrency {
 		return -1
 	}
+	s = s.protected()
 	switch s.Durability {
 	case DurabilitySync, DurabilityDisk:
 		return 0

@@ -57,7 +57,7 @@ func hasValidNominal(l *limit.CallerLimit) bool {
 func newCallerRule(tier entity, l *limit.CallerLimit) *CallerRule {
 	c := &CallerRule{tier: tier}
 	if l.NominalLimit != 0 {
-		*c.Rule() = *c.Rule().WithNominal(limit.Nominal{Valid: true, Limit: l.NominalLimit})
+		*c.Rule() = *c.Rule().CountingToward(l.NominalLimit)
 	}
 	markAsCallers(c.Rule())
 	for _, backstop := range c.tier.byAddress {

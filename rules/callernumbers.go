@@ -13,6 +13,9 @@ func (c *CallerRule) WithNumbers(l limit.CallerLimit) (*CallerRule, error) {
 	d.Spec.Limit = l.Limit
 	d.Spec.Burst = l.Burst
 	d.Spec.Nominal = limit.Nominal{}
+	if like.ProtectsNominal() {
+		d.Spec.Durability = limit.DurabilityAuto
+	}
 	var err error
 	d.Limit, err = like.WithSpec(d.Spec)
 	needsChecks := l.Estimate != like.Estimate || l.Limit == 0 || l.NominalLimit != 0 && !hasValidNominal(&l)

@@ -33,7 +33,9 @@ func withoutRaise(rule *limit.Rule) *limit.Rule {
 func nominalRule(rule *limit.Rule) *limit.Rule {
 	spec := rule.Spec
 	spec.Limit = rule.Nominal.Limit
-	spec.Burst = rule.Nominal.Burst
+	if !rule.OnlyCounts() {
+		spec.Burst = rule.Nominal.Burst
+	}
 	spec.Nominal = limit.Nominal{}
 	nominal, err := rule.WithSpec(spec)
 	if err != nil {
