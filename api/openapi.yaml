@@ -2743,12 +2743,23 @@ components:
         on_failure: {description: What happens if the owner does not answer., type: string, enum: [local, allow, deny, null], nullable: true}
         durability: {description: How many charges a failure may lose., type: string, enum: [auto, async, sync, disk, none, null], nullable: true}
         nominal_limit:
-          description: The limit that the caller itself enforces, for lookups to show. It needs a `fixed_window` with the largest `limit`.
+          description: >-
+            The limit that the caller itself enforces. A check beyond it counts as denied in lists and metrics, and
+            `durability: auto` applies to it. It needs a `fixed_window` with the largest `limit`.
           type: integer
           format: int64
           minimum: 1
           maximum: 9007199254740991
           nullable: true
+        label: {description: The name that people see in place of `name`. It does not select the counter., type: string, maxLength: 256, nullable: true}
+
+    OwnClient:
+      description: >-
+        The client's own key or IP address, if `key` is made from it. Bans and exemptions apply to both. With a `limit`,
+        operators see and find the counter under this name. It is as secret as `key`. At most 512 bytes.
+      type: string
+      nullable: true
+      maxLength: 512
 
     Peek:
       description: Returns the decision without counting or holding anything.
@@ -2790,6 +2801,7 @@ components:
         claimed: {$ref: '#/components/schemas/Claimed'}
         preflight: {$ref: '#/components/schemas/Preflight'}
         limit: {$ref: '#/components/schemas/CallerLimit'}
+        client: {$ref: '#/components/schemas/OwnClient'}
         peek: {$ref: '#/components/schemas/Peek'}
         explain: {$ref: '#/components/schemas/Explain'}
         response:
@@ -2836,6 +2848,7 @@ components:
         secret: {$ref: '#/components/schemas/Secret'}
         claimed: {$ref: '#/components/schemas/Claimed'}
         limit: {$ref: '#/components/schemas/CallerLimit'}
+        client: {$ref: '#/components/schemas/OwnClient'}
         peek: {$ref: '#/components/schemas/Peek'}
         explain: {$ref: '#/components/schemas/Explain'}
         literal: {$ref: '#/components/schemas/LiteralKey'}
@@ -2970,6 +2983,7 @@ components:
         claimed: {$ref: '#/components/schemas/Claimed'}
         preflight: {$ref: '#/components/schemas/Preflight'}
         limit: {$ref: '#/components/schemas/CallerLimit'}
+        client: {$ref: '#/components/schemas/OwnClient'}
         only:
           description: The names of the rules to refund, as in the check's decision. By default, every limit that applies is refunded.
           type: array
@@ -2996,6 +3010,7 @@ components:
         secret: {$ref: '#/components/schemas/Secret'}
         claimed: {$ref: '#/components/schemas/Claimed'}
         limit: {$ref: '#/components/schemas/CallerLimit'}
+        client: {$ref: '#/components/schemas/OwnClient'}
         rule:
           description: The only rule to reset. A limit that all clients share is reset only if it is named here.
           type: string
@@ -3070,6 +3085,7 @@ components:
         claimed: {$ref: '#/components/schemas/Claimed'}
         preflight: {$ref: '#/components/schemas/Preflight'}
         limit: {$ref: '#/components/schemas/CallerLimit'}
+        client: {$ref: '#/components/schemas/OwnClient'}
         peek: {$ref: '#/components/schemas/Peek'}
         explain: {$ref: '#/components/schemas/Explain'}
         estimate:

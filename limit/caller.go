@@ -28,8 +28,12 @@ type CallerLimit struct {
 	// earlier versions. Exact has no effect on other algorithms.
 	Exact bool
 	// NominalLimit is for a caller that only counts here, with a FixedWindow whose Limit is [MaxLimit], and compares the
-	// count with its own limit. It is that limit, which lookups then show. It never affects a decision. Zero means unknown.
+	// count with its own limit. It is that limit, which lookups then show. A request beyond it counts as denied in lists
+	// and metrics, and [DurabilityAuto] applies to it. It never affects a decision. Zero means unknown.
 	NominalLimit int64
+	// Label is the name that people see in place of Name. It does not affect which counter is used. Package client does
+	// not send it.
+	Label string
 }
 
 // CallerTier is the Tier of a [Rule] that was made from a [CallerLimit].

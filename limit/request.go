@@ -29,6 +29,10 @@ const MaxLimits = 192
 type Request struct {
 	// Key identifies the client. It must not be empty.
 	Key string
+	// Client is the client's own key or IP address, if Key is made from it, as "rl:frank" is from "frank". It is as
+	// secret as Key. The lists blocked and exempt apply to both. With a Limit, operators see and find the counter
+	// under Client. Package client does not send it.
+	Client string
 	// Route is what the client calls: "METHOD /path", or any other name. It may be empty.
 	Route string
 	// Cost is the number of units that the request uses. Zero means 1.
@@ -178,6 +182,8 @@ func (r *Request) Validate() error {
 
 func (r *Request) validateDimensions() error {
 	switch {
+	case r.Client != "" && (len(r.Client) > MaxKeyBytes || !utf8.ValidString(r.Client)):
+		return &InputError{"client", fmt.Sprintf("must be valid UTF-8 of at most %d bytes", MaxKeyBytes)}
 	case len(r.Route) > MaxRouteBytes:
 		return &InputError{"route", fmt.Sprintf("is %d bytes long; at most %d are allowed", len(r.Route), MaxRouteBytes)}
 	case r.Route != "" && !utf8.ValidString(r.Route):

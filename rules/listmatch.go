@@ -2,8 +2,10 @@ package rules
 
 import (
 	"net/netip"
+	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -91,17 +93,40 @@ func (l *list) entryOf(m listMatch) ListEntry {
 	return m.entry.ListEntry
 }
 
-// searchList returns the matching entry that ends last.
+// searchList returns the entry that ends last, of those that match the request by its Key or by its Client.
 func (s *Set) searchList(kind EntityKind, req *limit.Request, now time.Time, m *Matches) listMatch {
-	l := s.list(kind)
-	if l.len() == 0 {
+	if s.list(kind).len() == 0 {
 		return listMatch{}
 	}
+	found := s.improveMatch(listMatch{}, kind, req, now, m)
+	if req.Client == "" {
+		return found
+	}
+	own := asClient(req)
+	return s.improveMatch(found, kind, &own, now, m)
+}
+
+// asClient returns the request as it would be with its Client as the key. A Client that is an address or a network
+// also tells where the request comes from, unless the request says so itself.
+func asClient(req *limit.Request) limit.Request {
+	own := *req
+	own.Key = req.Client
+	if text, _, _ := strings.Cut(req.Client, "/"); !req.IP.IsValid() && !req.Claimed && address.IsPossible(text) {
+		network, _ := address.ParsePrefix(req.Client)
+		own.IP = network.Addr()
+	}
+	return own
+}
+
+// improveMatch returns the entry that ends last, of found and those that match the request by its Key.
+func (s *Set) improveMatch(found listMatch, kind EntityKind, req *limit.Request, now time.Time, m *Matches) listMatch {
+	l := s.list(kind)
 	q := listSearch{
 		search:  search{req: req, m: m, ignoreCase: s.ignoreCase, trace: &m.candidates},
 		set:     s,
 		blocked: kind == BlockedEntity,
 		now:     now,
+		found:   found,
 	}
 	if l.hosts > 0 || l.byNetwork.table != nil || l.table.rows != nil {
 		q.tryAddresses(l, &s.networks)

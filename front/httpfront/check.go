@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	requestFields    = fieldKey | fieldSecret | fieldClaimed | fieldRoute | fieldCost | fieldTier | fieldIP | fieldAttributes | fieldLimit | fieldPreflight
+	requestFields    = fieldKey | fieldClient | fieldSecret | fieldClaimed | fieldRoute | fieldCost | fieldTier | fieldIP | fieldAttributes | fieldLimit | fieldPreflight
 	refundFields     = requestFields | fieldOnly
 	plainCheckFields = requestFields | fieldPeek | fieldExplain
 	checkFields      = plainCheckFields | fieldResponse | fieldEstimate | fieldTTL

@@ -122,7 +122,7 @@ var badChecks = map[string]struct{ body, field, right string }{
 	"attribute number":    {`{"key":"a","attributes":{"n":1}}`, "attributes.n", "must be a string"},
 	"attribute twice":     {`{"key":"a","attributes":{"n":"1","n":"2"}}`, "attributes.n", "send it only once"},
 	"attribute too long":  {`{"key":"a","attributes":{"n":"` + strings.Repeat("a", 513) + `"}}`, "attributes.n", "at most 512"},
-	"field unknown":       {`{"key":"a","kost":1}`, "kost", "expected one of: key, route, cost, tier, ip, attributes, secret, claimed, limit, peek"},
+	"field unknown":       {`{"key":"a","kost":1}`, "kost", "expected one of: key, route, cost, tier, ip, attributes, secret, claimed, limit, client, peek"},
 	"field in other case": {`{"Key":"a"}`, "Key", "expected one of: key"},
 	"field twice":         {`{"key":"a","key":"b"}`, "key", "send it only once"},
 	"trailing text":       {`{"key":"a"} x`, "body", "extra data after"},

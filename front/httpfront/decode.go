@@ -72,12 +72,15 @@ const (
 	fieldLiteral
 	fieldPreflight
 	fieldOnly
+	fieldClient
 )
 
 func fieldOf(name []byte) fieldSet {
 	switch string(name) {
 	case "key":
 		return fieldKey
+	case "client":
+		return fieldClient
 	case "route":
 		return fieldRoute
 	case "cost":
@@ -132,7 +135,7 @@ const (
 // expectedValue says for an error what a field must be.
 func expectedValue(name string) (string, bool) {
 	switch fieldOf([]byte(name)) {
-	case fieldKey, fieldRoute, fieldTier, fieldIP, fieldHold, fieldRule, fieldDomain:
+	case fieldKey, fieldClient, fieldRoute, fieldTier, fieldIP, fieldHold, fieldRule, fieldDomain:
 		return "a string", true
 	case fieldCost, fieldEstimate:
 		return costSyntax, true
@@ -242,7 +245,7 @@ func (d *decoder) skipNull() error {
 }
 
 func errUnknownField(name []byte, fields fieldSet) error {
-	known := "key, route, cost, tier, ip, attributes, secret, claimed, limit"
+	known := "key, route, cost, tier, ip, attributes, secret, claimed, limit, client"
 	switch {
 	case fields == settleFields:
 		known = "hold, cost"
@@ -270,6 +273,8 @@ func (d *decoder) value(f fieldSet, req *checkRequest) (err error) {
 	switch f {
 	case fieldKey:
 		req.Key, err = d.string("key")
+	case fieldClient:
+		req.Client, err = d.string("client")
 	case fieldRoute:
 		req.Route, err = d.string("route")
 	case fieldTier:

@@ -88,6 +88,7 @@ func (c *callerLimits) compile(l limit.CallerLimit) (*rules.CallerRule, error) {
 // slotOf returns the key under which l counts toward the bounds.
 func slotOf(l limit.CallerLimit) limit.CallerLimit {
 	l.Limit, l.Burst, l.Estimate, l.NominalLimit = 0, 0, 0, 0
+	l.Label = ""
 	return l
 }
 

@@ -156,7 +156,12 @@ func (b *batch) checkSeparately() {
 
 // decided answers the request of calls[k].
 func (b *batch) decided(k int, v *limit.Verdict, err error) {
-	if err == nil {
+	if req := &b.reqs[b.indexes[k]]; err == nil && isFromStore(req) {
+		b.hop.add(v)
+		s := b.engine.begin(req, b.calls[k].Mode)
+		b.engine.observeStore(req, []rules.Winner{{Counter: b.calls[k].Counter}}, v, s)
+		b.engine.release(s)
+	} else if err == nil {
 		showWholeLimit(v)
 		b.engine.cfg.Metrics.Decided(v, b.stripe)
 		b.hop.add(v)

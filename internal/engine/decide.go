@@ -23,7 +23,9 @@ type scratch struct {
 	verdict [1]limit.Verdict // the result
 	late    []lateTurn       // see askInTime
 	hop     hop
-	stripe  int // for Metrics.Decided; a pool tends to keep a value on one CPU
+	shown   shownVerdict // see observeStore
+	isStore bool         // observeStore records the verdict
+	stripe  int          // for Metrics.Decided; a pool tends to keep a value on one CPU
 
 	reservation limit.Request // what terms.Reservation points to
 	hold        *hold.Hold    // what the request holds, once it is decided
@@ -54,6 +56,7 @@ func (e *Engine) release(s *scratch) {
 	s.terms.Refundable = false
 	s.terms.Age = 0
 	s.hold = nil
+	s.isStore = false
 	s.matches.Forget()
 	e.scratch.Put(s)
 }
@@ -75,6 +78,7 @@ func (e *Engine) decide(ctx context.Context, set *rules.Set, req *limit.Request,
 	if e.nameUnknown(req) {
 		ctx = localonly.Context(ctx)
 	}
+	s.isStore = isFromStore(req)
 	var err error
 	if req.MaxDelay == 0 || req.Resume || s.terms.Mode == limit.Refund {
 		err = e.ask(ctx, s)
@@ -84,8 +88,12 @@ func (e *Engine) decide(ctx context.Context, set *rules.Set, req *limit.Request,
 	if err != nil {
 		return err
 	}
-	e.cfg.Metrics.Decided(&s.verdict[0], s.stripe)
 	*v = s.verdict[0]
+	if s.isStore {
+		e.observeStore(req, s.matches.Winners, &s.verdict[0], s)
+		return nil
+	}
+	e.cfg.Metrics.Decided(&s.verdict[0], s.stripe)
 	if !v.Allowed && s.terms.Mode == limit.Take {
 		e.noteDenial(req, s.matches.Winners, v)
 	}
@@ -132,7 +140,9 @@ func (e *Engine) ask(ctx context.Context, s *scratch) error {
 	}
 	showWholeLimit(v)
 	s.hop.add(v)
-	e.record(w.Counter, s.terms.Mode, v)
+	if !s.isStore {
+		e.record(w.Counter, s.terms.Mode, v)
+	}
 	s.hop.end(ctx, spanName(s.terms.Mode))
 	return nil
 }
@@ -160,7 +170,7 @@ func (e *Engine) askAll(ctx context.Context, s *scratch) error {
 		s.hop.add(v)
 		if w.Missing != "" {
 			e.recordMissing(w, s.terms.Mode, v)
-		} else if !w.Hashed {
+		} else if !w.Hashed && (!s.isStore || w.Rule.Quiet) {
 			e.record(w.Counter, s.terms.Mode, tightestName(winners, limits, i))
 		}
 	}

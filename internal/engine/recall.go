@@ -37,6 +37,11 @@ func (e *Engine) Recall(req limit.Request, shed bool) (v limit.Verdict, ok bool)
 	if len(denying) == 0 {
 		return v, false
 	}
+	if isFromStore(&req) {
+		s.verdict[0] = Combine(limits, denying)
+		e.observeStore(&req, denying, &s.verdict[0], s)
+		return s.verdict[0], true
+	}
 	for i := range denying {
 		if !denying[i].Hashed {
 			e.record(denying[i].Counter, limit.Take, &limits[i])

@@ -28,6 +28,7 @@ func (n *Node) newEngine() *engine.Engine {
 		Tracer:      n.cfg.Tracer,
 		Recorder:    n.recorder,
 		Denials:     &n.denials,
+		Aliases:     &n.aliases,
 		Privacy:     usage.Privacy{Names: n.cfg.Names, Hide: n.showValue, LogClients: n.cfg.LogClients},
 
 		NoCallerLimits: n.cfg.NoCallerLimits,
@@ -44,6 +45,7 @@ func newView(n *Node) *usage.View {
 	cfg.Search = func(ctx context.Context, q *search.Query) (search.Result, error) {
 		return searches.Run(ctx, newListedCluster(n), q)
 	}
+	cfg.Aliases = func(ctx context.Context) search.AliasesByCounter { return search.AllAliases(ctx, newListedCluster(n)) }
 	cfg.Bans = n.Bans
 	cfg.ListEntry = n.ListEntry
 	cfg.Raise = n.Raise

@@ -87,6 +87,7 @@ type Node struct {
 	metrics    *metrics.Metrics
 	recorder   *watch.Recorder
 	denials    search.Denials
+	aliases    search.Aliases
 	garbage    listing.Collector
 	losses     losses
 	overdue    overdueOwners

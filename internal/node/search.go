@@ -20,6 +20,7 @@ func (n *Node) searchOwn(ctx context.Context, seed owner.Seed, q *search.Query) 
 		return search.Answer{}
 	}
 	answer.Denials = n.denials.Of(n.clock.Now(), q)
+	answer.Aliases = n.aliases.Of(n.clock.Now(), q)
 	return answer
 }
 
@@ -30,6 +31,7 @@ func (n *Node) answerSearch(ctx context.Context, in *peerpb.SearchRequest) *peer
 		Accounts:   textsOf(in.GetAccounts()),
 		Addresses:  textsOf(in.GetAddresses()),
 		Attributes: textsOf(in.GetAttributes()),
+		AllAliases: in.GetAllAliases(),
 	}
 	answer := n.searchOwn(ctx, owner.Seed(in.GetSeed()), &q)
 	return encodeAnswer(&answer)
@@ -58,6 +60,7 @@ func (c *listedCluster) Search(ctx context.Context, id membership.NodeID, q *sea
 		Accounts:   bytesOf(q.Accounts),
 		Addresses:  bytesOf(q.Addresses),
 		Attributes: bytesOf(q.Attributes),
+		AllAliases: q.AllAliases,
 	})
 	if err != nil {
 		return search.Answer{}, err
@@ -81,6 +84,9 @@ func encodeAnswer(answer *search.Answer) *peerpb.SearchResponse {
 			denial.RuleName = []byte(d.Rule.Name)
 		}
 		out.Denials = append(out.Denials, denial)
+	}
+	for _, a := range answer.Aliases {
+		out.Aliases = append(out.Aliases, &peerpb.FoundAlias{Counter: a.Counter, Client: []byte(a.Client), Label: []byte(a.Label), Limit: a.Limit, At: a.At})
 	}
 	return out
 }
@@ -111,6 +117,10 @@ func decodeAnswer(in *peerpb.SearchResponse, partitions int) (answer search.Answ
 			denial.Rule.Name = string(d.GetRuleName())
 		}
 		answer.Denials = append(answer.Denials, denial)
+	}
+	for _, a := range in.GetAliases() {
+		alias := search.Alias{Counter: a.GetCounter(), Client: string(a.GetClient()), Label: string(a.GetLabel()), Limit: a.GetLimit(), At: a.GetAt()}
+		answer.Aliases = append(answer.Aliases, alias)
 	}
 	return answer, nil
 }

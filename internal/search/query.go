@@ -16,6 +16,8 @@ type Query struct {
 	Accounts   []string
 	Addresses  []string // in standard notation
 	Attributes []string // the values of any attribute
+
+	AllAliases bool // selects every [Alias], and not only those of Clients
 }
 
 // Add adds the values of other, and reports whether any of them is new.

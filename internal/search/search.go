@@ -5,7 +5,7 @@
 // Any other partition, such as one that is moving or whose owner has not answered, is read page by page.
 //
 // The name of a counter does not always tell who has used it. So each node also remembers whom such counters have
-// denied; see [Denials].
+// denied; see [Denials]. Likewise, it remembers whose counters those of stores are; see [Aliases].
 package search
 
 import (
@@ -39,6 +39,7 @@ var ErrTooMany = errors.New("the customer has too many counters")
 type Result struct {
 	Counters []owner.Found
 	Denials  []Denial
+	Aliases  []Alias
 	// Truncated reports that further counters were left out.
 	Truncated bool
 
@@ -100,6 +101,7 @@ func Run(ctx context.Context, cluster Cluster, q *Query) (Result, error) {
 			result.add(counter)
 		}
 		result.Denials = append(result.Denials, answer.Denials...)
+		result.Aliases = append(result.Aliases, answer.Aliases...)
 		result.Truncated = result.Truncated || answer.Truncated
 		for _, partition := range answer.Partitions {
 			scanned[partition] = true

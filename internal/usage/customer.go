@@ -29,7 +29,7 @@ const (
 // route, an IP address and attributes.
 //
 // If the subject has no Kind, its name may be a key, an address, an account, an attribute, a value in Envoy's
-// descriptors, or a key without the prefix of a store. The result is then for the first of these that the cluster knows.
+// descriptors, or the client of a store. The result is then for the first of these that the cluster knows.
 func (v *View) FindCustomer(ctx context.Context, subject status.Subject, req limit.Request) (status.Lookup, error) {
 	set := v.cfg.Rules()
 	f := &findings{patience: lookupSearchTime}
@@ -79,10 +79,7 @@ func (v *View) readingsOf(ctx context.Context, set *rules.Set, subject status.Su
 		return []status.Subject{subject}, nil
 	}
 	name := strings.TrimSpace(strings.TrimPrefix(subject.Name, "\uFEFF"))
-	first := status.Subject{Kind: status.KeySubject, Name: name}
-	if isAddress(name) {
-		first.Kind = status.AddressSubject
-	}
+	first := subjectOfName(name)
 	req, err := v.requestOf(set, first, req)
 	if err != nil {
 		return nil, err
@@ -99,7 +96,8 @@ func (v *View) readingsOf(ctx context.Context, set *rules.Set, subject status.Su
 	}
 	v.search(ctx, f, q)
 
-	readings := append([]status.Subject{first, {Kind: status.AccountSubject, Name: name}}, f.attributesWith(name)...)
+	readings := append(v.clientsOfKey(set, name, f), first, status.Subject{Kind: status.AccountSubject, Name: name})
+	readings = append(readings, f.attributesWith(name)...)
 	if pair := (status.Subject{Kind: status.AttributeSubject, Name: name}); slices.Contains(f.attributesWith(value), pair) {
 		readings = append(readings, pair)
 	}

@@ -1,15 +1,18 @@
 package usage
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"hash/maphash"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/listing"
+	"github.com/ringlimit/ringlimit/internal/search"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/rules"
@@ -30,6 +33,9 @@ func (v *View) ListUsage(ctx context.Context, list Lister, filter status.Counter
 	passes := []func(context.Context, *listing.Page) error{x.addScattered, x.addRest}
 	if !hasBlockFor(set) && !x.hasSeveralNames() {
 		passes = passes[1:]
+	}
+	if v.cfg.Aliases != nil {
+		x.aliases = sync.OnceValue(func() search.AliasesByCounter { return v.cfg.Aliases(ctx) })
 	}
 	for i, add := range passes {
 		err := list(ctx, func(page *listing.Page) error {
@@ -72,6 +78,8 @@ type export struct {
 	*rowMaker
 	filter   status.CounterFilter
 	counters []status.Counter // of the current page
+
+	aliases func() search.AliasesByCounter // it may be nil
 
 	seed   maphash.Seed
 	listed map[uint64]struct{} // hashes of the counters that the first pass has covered
@@ -132,7 +140,28 @@ func (x *export) scattered(entry *owner.Entry) (placement, bool) {
 	if len(at.names) == 0 && c.IsBlock {
 		at.names = []rules.Winner{at.Winner}
 	}
+	x.applyAlias(&at)
 	return at, len(at.names) > 0 && x.filter.MatchesRule(at.Tier, at.Name)
+}
+
+// applyAlias gives a store's counter its client, its label and its library's limit. It keeps the counted name of the
+// limit if the filter asks for that.
+func (x *export) applyAlias(at *placement) {
+	if at.Tier != limit.CallerTier || x.aliases == nil {
+		return
+	}
+	alias, ok := x.aliases()[string(at.Counter)]
+	if !ok {
+		return
+	}
+	at.Client = cmp.Or(alias.Client, at.Client)
+	at.Rule = withAlias(at.Rule, &alias)
+	for i := range at.names {
+		at.names[i].Rule = withAlias(at.names[i].Rule, &alias)
+	}
+	if at.Name != x.filter.Rule {
+		at.Name = cmp.Or(alias.Label, at.Name)
+	}
 }
 
 func (x *export) markListed(counter []byte) { x.listed[maphash.Bytes(x.seed, counter)] = struct{}{} }
@@ -151,6 +180,7 @@ func (x *export) addRest(_ context.Context, page *listing.Page) error {
 	now := x.view.cfg.Now()
 	for i := range page.Entries {
 		at, ok := x.identify(&page.Entries[i], now)
+		x.applyAlias(&at)
 		if ok && !x.isListed(page.Entries[i].Name) && !x.anyListed(at.names) && x.filter.MatchesRule(at.Tier, at.Name) {
 			r := x.rowOf(&at, page, i, now)
 			x.add(&at, &r, now)

@@ -85,7 +85,7 @@ func (v *View) searchNames(ctx context.Context, set *rules.Set, req limit.Reques
 		return nil, err
 	}
 	v.search(ctx, f, v.queryFor(set, names))
-	return v.withDeniedValues(ctx, set, names, f), nil
+	return v.withStoreKeys(set, v.withDeniedValues(ctx, set, names, f), f), nil
 }
 
 // readClient reads the limits of req on all routes, and those of the other tiers that its client has used.

@@ -33,7 +33,8 @@ type findings struct {
 	asked    search.Query
 	counters []foundCounter  // sorted by name
 	denials  []search.Denial // the latest comes first
-	missed   error           // why counters may be missing
+	aliases  search.AliasesByCounter
+	missed   error // why counters may be missing
 }
 
 // A foundCounter is a counter that exists. Its Rule is nil.
@@ -41,10 +42,19 @@ type foundCounter struct {
 	rules.Counted
 	last *limit.Rule // the rule that last applied, without any raise; only its Spec is reliable
 	used bool
+
+	alias search.Alias // zero unless the counter is a store's
 }
 
-// search adds the results of a query to f, unless f has them already or a search has failed.
+// search adds the results of a query to f, unless f has them already or a search has failed. The results include
+// the counters that stores have for the query's clients.
 func (v *View) search(ctx context.Context, f *findings, q *search.Query) {
+	v.searchOnce(ctx, f, q)
+	v.searchOnce(ctx, f, f.aliasedKeys())
+	f.applyAliases()
+}
+
+func (v *View) searchOnce(ctx context.Context, f *findings, q *search.Query) {
 	if !f.asked.Add(q) || f.missed != nil {
 		return
 	}
@@ -52,6 +62,7 @@ func (v *View) search(ctx context.Context, f *findings, q *search.Query) {
 	defer cancel()
 	result, err := v.cfg.Search(ctx, &f.asked)
 	f.missed = err
+	f.aliases.Add(result.Aliases)
 	for _, found := range result.Counters {
 		if c, ok := rules.ParseCounter(found.Name); ok {
 			f.counters = append(f.counters, foundCounter{Counted: c, last: withoutRaise(found.Rule), used: found.Used})
@@ -120,7 +131,7 @@ func (v *View) countersOf(set *rules.Set, req *limit.Request, f *findings) (own 
 		var belongs bool
 		switch {
 		case c.Client != "":
-			belongs = slices.Contains(names, c.Client) && (account == "" || c.Account == "" || c.Account == account)
+			belongs = c.isOf(names) && (account == "" || c.Account == "" || c.Account == account)
 		case c.Account != "":
 			belongs = c.Account == account
 		default:
@@ -254,7 +265,8 @@ func codeLimits(set *rules.Set, counters []foundCounter) (limits []rules.Winner)
 		rule.Tier = limit.CallerTier
 		rule.Name = c.Name
 		//lint:ignore SA1019 deprecated only for other modules
-		limits = append(limits, rules.Winner{Rule: set.RaisedRule(c.Counter, rule), Counter: c.Counter})
+		rule = set.RaisedRule(c.Counter, rule)
+		limits = append(limits, rules.Winner{Rule: withAlias(rule, &c.alias), Counter: c.Counter})
 	}
 	sorting.Stable(limits, func(a, b rules.Winner) int { return cmp.Compare(a.Rule.Name, b.Rule.Name) })
 	return limits

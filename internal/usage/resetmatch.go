@@ -205,7 +205,8 @@ func onlyRule(rows []row, rule string) ([]row, error) {
 	var named []row
 	var known []string
 	for _, r := range rows {
-		if r.winner.WrittenName() == rule || r.winner.Rule.Name == rule || r.winner.Rule.FullName() == rule {
+		hasName := r.winner.WrittenName() == rule || r.winner.Rule.Name == rule || r.winner.Rule.FullName() == rule
+		if hasName || r.isInCode() && r.countedName() == rule {
 			named = append(named, r)
 		}
 		known = appendNew(known, r.winner.WrittenName())

@@ -184,6 +184,9 @@ func onePerLimit(all []row) []row {
 		id := [3]string{r.Tier, r.winner.Rule.FullName(), fmt.Sprintf("%q", r.others())}
 		if r.isInCode() { // two limits in code may have the same name
 			id[2] = r.winner.Rule.Algorithm.String()
+			if name := r.countedName(); name != r.winner.Rule.Name { // or the same label
+				id[2] += fmt.Sprint(" ", r.Limit, " ", name)
+			}
 		}
 		if i, found := index[id]; found {
 			rows[i].merge(&r)

@@ -9,7 +9,8 @@ import (
 )
 
 // storeKeys returns the keys under which the stores for express-rate-limit, rate-limiter-flexible and
-// @fastify/rate-limit count a name by default. A search cannot match the end of a key instead, because keys may be hashed.
+// @fastify/rate-limit count a name by default. It is a guess for the stores of version 0.6.0 and earlier, which send no
+// client. A search cannot match the end of a key instead, because keys may be hashed.
 func storeKeys(name string) []string {
 	return []string{"rl:" + name, "rlflx:" + name, "fastify-rate-limit-" + name}
 }
@@ -20,11 +21,13 @@ func (v *View) storedNames(set *rules.Set, key string) []string {
 	return v.countedNames(set, &limit.Request{Key: key, Secret: isHashed})
 }
 
-// foundStoreKeys returns those of [storeKeys] for which the search has found a limit in code.
+// foundStoreKeys returns those of [storeKeys] for which the search has found a limit in code without a client.
 func (v *View) foundStoreKeys(set *rules.Set, name string, f *findings) (keys []status.Subject) {
 	for _, key := range storeKeys(name) {
 		names := v.storedNames(set, key)
-		isOfKey := func(c foundCounter) bool { return c.isInCode() && slices.Contains(names, c.Client) }
+		isOfKey := func(c foundCounter) bool {
+			return c.isInCode() && c.alias.Client == "" && slices.Contains(names, c.Client)
+		}
 		if slices.ContainsFunc(f.counters, isOfKey) {
 			keys = append(keys, status.Subject{Kind: status.KeySubject, Name: key})
 		}

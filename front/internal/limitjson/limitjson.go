@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"unicode"
 
 	"github.com/go-json-experiment/json/jsontext"
 
@@ -19,7 +20,9 @@ import (
 
 const example = `{"name":"login","algorithm":"fixed_window","limit":5,"window_s":60}`
 
-var fields = [...]string{"name", "algorithm", "limit", "window", "window_s", "timezone", "starts", "burst", "estimate", "on_failure", "durability", "nominal_limit"}
+const maxLabelBytes = 256
+
+var fields = [...]string{"name", "algorithm", "limit", "window", "window_s", "timezone", "starts", "burst", "estimate", "on_failure", "durability", "nominal_limit", "label"}
 
 // parser reads one limit. Parsers are pooled, so that only the result is allocated.
 type parser struct {
@@ -134,6 +137,11 @@ func setText(l *limit.CallerLimit, field, value string) error {
 	switch field {
 	case "name":
 		l.Name = text
+	case "label":
+		l.Label = text
+		if len(text) > maxLabelBytes || strings.ContainsFunc(text, unicode.IsControl) {
+			err = &limit.SpecError{Field: field, Problem: fmt.Sprintf("must have at most %d bytes, and no control characters", maxLabelBytes)}
+		}
 	case "timezone":
 		l.Timezone = text
 	case "algorithm":

@@ -29,6 +29,7 @@ func (c *checks) Totals() map[string]status.Counts {
 		}
 		totals[labels.name] = t
 	}
+	c.callers.setTotals(totals)
 	return totals
 }
 

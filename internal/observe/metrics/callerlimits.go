@@ -7,6 +7,9 @@ import (
 	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/status"
 )
 
 const (
@@ -21,7 +24,20 @@ var callerLimitsDesc = prometheus.NewDesc("ringlimit_caller_limit_checks_total",
 	[]string{"limit", "verdict"}, nil)
 
 // limitCounts counts the checks of one limit by their verdicts.
-type limitCounts [verdicts]counter
+type limitCounts struct {
+	by               [verdicts]counter
+	fallback, leased counter
+}
+
+func (l *limitCounts) inc(outcome int, source limit.Source, stripe int) {
+	l.by[outcome].inc(stripe)
+	switch source {
+	case limit.SourceFallback:
+		l.fallback.inc(stripe)
+	case limit.SourceLease:
+		l.leased.inc(stripe)
+	}
+}
 
 // callerLimits counts the checks of the limits that callers send, by name. The zero value is ready to use.
 type callerLimits struct {
@@ -65,13 +81,21 @@ func (c *callerLimits) of(name string) *limitCounts {
 	return byName[name]
 }
 
+// setTotals gives each name its own entry in totals. The entry of all limits in code keeps only the further names.
+func (c *callerLimits) setTotals(totals map[string]status.Counts) {
+	for name, l := range c.current() {
+		rule := limit.Rule{Tier: limit.CallerTier, Name: name}
+		totals[rule.FullName()] = status.Counts{Allowed: l.by[allowed].sum(), Denied: l.by[denied].sum(), Fallback: l.fallback.sum(), Leased: l.leased.sum()}
+	}
+}
+
 // Describe implements prometheus.Collector.
 func (c *callerLimits) Describe(to chan<- *prometheus.Desc) { to <- callerLimitsDesc }
 
 // Collect implements prometheus.Collector.
 func (c *callerLimits) Collect(to chan<- prometheus.Metric) {
 	for name, counts := range c.current() {
-		to <- prometheus.MustNewConstMetric(callerLimitsDesc, prometheus.CounterValue, float64(counts[allowed].sum()), name, "allowed")
-		to <- prometheus.MustNewConstMetric(callerLimitsDesc, prometheus.CounterValue, float64(counts[denied].sum()), name, "denied")
+		to <- prometheus.MustNewConstMetric(callerLimitsDesc, prometheus.CounterValue, float64(counts.by[allowed].sum()), name, "allowed")
+		to <- prometheus.MustNewConstMetric(callerLimitsDesc, prometheus.CounterValue, float64(counts.by[denied].sum()), name, "denied")
 	}
 }

@@ -33,7 +33,11 @@ func TestLimitsInCodeHaveABoundedNumberOfNames(t *testing.T) {
 	if len(got) != 2*(maxLimitNames+1) || got["sms allowed"] != 1 || got["sms denied"] != 1 || got["* allowed"] != 2*maxLimitNames+1 {
 		t.Errorf("got %v", got)
 	}
-	if all := c.Totals()["(caller)/*"]; all.Allowed != 3*maxLimitNames+1 || all.Denied != 1 {
-		t.Errorf("the series of all limits in code has %+v", all)
+	totals := c.Totals()
+	if sms := totals["(caller)/sms"]; len(totals) != maxLimitNames+1 || sms.Allowed != 1 || sms.Denied != 1 {
+		t.Errorf("there are %d totals, and sms has %+v", len(totals), sms)
+	}
+	if rest := totals["(caller)/*"]; rest.Allowed != 2*maxLimitNames+1 || rest.Denied != 0 {
+		t.Errorf("the further limits in code have %+v", rest)
 	}
 }

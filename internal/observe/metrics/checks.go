@@ -75,7 +75,7 @@ func (c *checks) count(v *limit.Verdict, stripe int) {
 	}
 	series.inc(stripe)
 	if v.Rule.Tier == limit.CallerTier {
-		c.callers.of(v.Rule.Name)[outcome].inc(stripe)
+		c.callers.of(v.Rule.Name).inc(outcome, v.Source, stripe)
 	}
 	if v.Near() {
 		series.by[stripe%stripes].near.Add(1)

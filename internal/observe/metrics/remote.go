@@ -1,6 +1,8 @@
 package metrics
 
 import (
+	"cmp"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/ringlimit/ringlimit/limit"
@@ -36,7 +38,7 @@ func (m *Remote) Decided(req *limit.Request, v *limit.Verdict) {
 	// The series is found by its labels, because each stream of the client has its own copies of the rules.
 	m.checks.series.of(m.checks.labelsOf(v.Rule, outcome, v.Source)).inc(0)
 	if req.Limit != nil && v.Rule.Tier == limit.CallerTier {
-		m.checks.callers.of(req.Limit.Name)[outcome].inc(0)
+		m.checks.callers.of(cmp.Or(req.Limit.Label, req.Limit.Name)).inc(outcome, v.Source, 0)
 	}
 }
 

@@ -76,7 +76,7 @@ func (h *hitters) note(now time.Time, weight int64, counter []byte, v *limit.Ver
 			c = &status.Client{Rule: v.Rule.FullName(), Since: now}
 			c.Client, c.Subject = name()
 		}
-		s.add(id, c, v.Rule.ForMetrics())
+		s.add(id, c, v.Rule)
 	}
 	c.Last, c.Limit, c.Remaining, c.Shadow = now, v.Limit, v.Remaining, v.Rule.Shadow
 	c.Reason = v.Reason.String()

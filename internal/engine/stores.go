@@ -1,0 +1,119 @@
+package engine
+
+import (
+	"cmp"
+	"net/netip"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/observe/watch"
+	"github.com/ringlimit/ringlimit/internal/search"
+	"github.com/ringlimit/ringlimit/internal/usage"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// A store counts for another rate-limiting library. Its key and its limit's name are internal, and its limit may never
+// be reached. Operators see the client, the label and the library's limit instead.
+
+// isFromStore reports whether a request says more about its counter than the counter's name and rule do.
+func isFromStore(req *limit.Request) bool {
+	return req.Limit != nil && (req.Client != "" || req.Limit.Label != "" || req.Limit.NominalLimit != 0)
+}
+
+// A shownVerdict is a store's verdict as operators see it.
+type shownVerdict struct {
+	limit.Verdict
+	rule limit.Rule // what Verdict.Rule points to
+}
+
+func (s *shownVerdict) set(v *limit.Verdict, label string) {
+	s.Verdict = limit.Verdict{ // without the verdicts for each of the key's names
+		Allowed: v.Allowed, Reason: v.Reason, Source: v.Source, Limit: v.Limit, Remaining: v.Remaining,
+		RetryAfter: v.RetryAfter, ResetAfter: v.ResetAfter,
+	}
+	s.rule = *v.Rule
+	s.rule.Name = cmp.Or(label, v.Rule.Name)
+	s.Rule = &s.rule
+	if !v.Rule.OnlyCounts() {
+		return
+	}
+	s.Limit = v.Rule.Nominal.Limit
+	if v.Allowed && v.Source.ByOwner() {
+		count := v.Limit - v.Remaining
+		s.Allowed = count <= s.Limit
+		s.Remaining = max(0, s.Limit-count)
+	}
+}
+
+// observeStore counts and records the verdict of a store's request. The winners have a counter for each of the key's names.
+func (e *Engine) observeStore(req *limit.Request, winners []rules.Winner, v *limit.Verdict, s *scratch) {
+	if v.Rule == nil || v.Rule.Quiet {
+		e.cfg.Metrics.Decided(v, s.stripe)
+		return
+	}
+	mode, shown := s.terms.Mode, &s.shown
+	shown.set(v, req.Limit.Label)
+	if mode == limit.Take || !v.Rule.OnlyCounts() { // the library reads and corrects its counts without deciding anything
+		e.cfg.Metrics.Decided(&shown.Verdict, s.stripe)
+	}
+	if mode == limit.Take {
+		e.recordStore(req, winners[0].Counter, &shown.Verdict)
+	}
+	if mode == limit.Take || mode == limit.Peek && shown.Remaining == 0 { // some libraries only peek at a used-up counter
+		for i := range winners {
+			e.noteAlias(req, winners[i].Counter, &shown.Verdict)
+		}
+	}
+	*shown = shownVerdict{}
+}
+
+// recordStore is record for a store.
+func (e *Engine) recordStore(req *limit.Request, counter []byte, v *limit.Verdict) {
+	if req.Client == "" {
+		e.record(counter, limit.Take, v)
+		return
+	}
+	if watch.Remarkable(v) && e.cfg.Recorder != nil {
+		e.cfg.Recorder.Note(counter, v, func() (string, status.Subject) {
+			name := e.clientName(req)
+			text := name
+			if e.cfg.Namer == nil {
+				text = e.cfg.Privacy.Show(name)
+			}
+			if _, isAddress := address.ParsePrefix(text); isAddress {
+				return text, status.Subject{Kind: status.AddressSubject, Name: text}
+			}
+			return usage.Clip(text), e.cfg.Privacy.ListedKey(name, text)
+		})
+	}
+}
+
+// noteAlias lets lookups and exports find a counter's client, label and limit.
+func (e *Engine) noteAlias(req *limit.Request, counter []byte, v *limit.Verdict) {
+	if req.Client == "" && req.Limit.Label == "" || e.nameUnknown(req) {
+		return
+	}
+	use := search.AliasUse{
+		Counter: counter, Client: req.Client, Label: req.Limit.Label, Limit: req.Limit.NominalLimit,
+		UsedUp: v.Remaining == 0, ResetAfter: v.ResetAfter,
+	}
+	e.cfg.Aliases.Note(e.cfg.Now(), &use, func() search.Alias {
+		counted, _ := rules.ParseCounter(counter)
+		return search.Alias{Key: counted.Client, Client: e.clientName(req), Label: strings.Clone(req.Limit.Label)}
+	})
+}
+
+// clientName returns the request's Client or its hash, or "" if it has none. An address is in standard notation, because
+// Node.js writes 192.0.2.1 as ::ffff:192.0.2.1.
+func (e *Engine) clientName(req *limit.Request) string {
+	if req.Client == "" {
+		return ""
+	}
+	own := limit.Request{Key: strings.Clone(req.Client), Secret: req.Secret}
+	if addr, err := netip.ParseAddr(own.Key); err == nil {
+		own.Key = address.Normal(addr).String()
+	}
+	return e.cfg.Namer.Name(&own)
+}

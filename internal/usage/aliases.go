@@ -1,0 +1,96 @@
+package usage
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/ringlimit/ringlimit/internal/search"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/status"
+)
+
+// aliasedKeys returns the query for the counters whose aliases f has.
+func (f *findings) aliasedKeys() *search.Query {
+	var q search.Query
+	for _, alias := range f.aliases {
+		if c, ok := rules.ParseCounter(alias.Counter); ok {
+			q.Clients = append(q.Clients, c.Client)
+		}
+	}
+	return &q
+}
+
+func (f *findings) applyAliases() {
+	for i := range f.counters {
+		f.counters[i].alias = f.aliases[string(f.counters[i].Counter)]
+	}
+}
+
+// isOf reports whether the counter belongs to the client that is counted under these names.
+func (c *foundCounter) isOf(names []string) bool {
+	return slices.Contains(names, c.Client) || c.alias.Client != "" && slices.Contains(names, c.alias.Client)
+}
+
+// withStoreKeys adds a request for each key under which a store counts the client. Bans and raises may name those keys.
+func (v *View) withStoreKeys(set *rules.Set, names []limit.Request, f *findings) []limit.Request {
+	for _, req := range names {
+		for _, c := range v.countersOf(set, &req, f) {
+			isKnown := slices.ContainsFunc(names, func(name limit.Request) bool { return name.Key == c.Client })
+			if c.alias.Client != "" && !isKnown && !slices.Contains(v.countedNames(set, &req), c.Client) {
+				names = append(names, limit.Request{Key: c.Client, Client: req.Key, Literal: true})
+			}
+		}
+	}
+	return names
+}
+
+// clientsOfKey returns the clients that a store counts under a key.
+func (v *View) clientsOfKey(set *rules.Set, key string, f *findings) (clients []status.Subject) {
+	names := append(v.storedNames(set, key), key)
+	for _, c := range f.counters {
+		if c.alias.Client != "" && slices.Contains(names, c.Client) && !slices.Contains(names, c.alias.Client) {
+			clients = appendNew(clients, subjectOfName(c.alias.Client))
+		}
+	}
+	return clients
+}
+
+// subjectOfName returns the subject of a key or an address.
+func subjectOfName(name string) status.Subject {
+	if isAddress(name) {
+		return status.Subject{Kind: status.AddressSubject, Name: name}
+	}
+	return status.Subject{Kind: status.KeySubject, Name: name}
+}
+
+// showAliases shows the limits of stores as those of the subject. The rows are those of the lookup's limits.
+func (v *View) showAliases(found *status.Lookup, rows []row, f *findings, subject status.Subject) {
+	for i := range rows {
+		if client := f.aliases[string(rows[i].winner.Counter)].Client; client != "" {
+			found.Limits[i].Subject = subject
+			found.Limits[i].ListedAs = v.cfg.Privacy.showCounted(client)
+		}
+	}
+}
+
+// withAlias returns a counter's rule with the label and the limit that its store has sent. The owner's limit is more
+// recent, but is lost in a handoff.
+func withAlias(rule *limit.Rule, alias *search.Alias) *limit.Rule {
+	if alias.Counter == nil {
+		return rule
+	}
+	if alias.Limit != 0 && rule.Limit == limit.MaxLimit && !rule.Nominal.Valid {
+		rule = rule.WithNominal(limit.Nominal{Valid: true, Limit: alias.Limit})
+	}
+	labeled := *rule
+	labeled.Tier = limit.CallerTier
+	labeled.Name = cmp.Or(alias.Label, rule.Name)
+	return &labeled
+}
+
+// countedName returns the name of the row's limit as its counter has it, even if the row shows a label.
+func (r *row) countedName() string {
+	c, _ := rules.ParseCounter(r.winner.Counter)
+	return c.Name
+}
