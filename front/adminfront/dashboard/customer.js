@@ -4,7 +4,7 @@
 import * as actions from "./actions.js";
 import {bar} from "./charts.js";
 import {html, table} from "./elements.js";
-import {age, exact, plural, timeOfDay, when, withLocalTimes} from "./format.js";
+import {age, exact, plural, ruleName, timeOfDay, when, withLocalTimes} from "./format.js";
 import {changeText} from "./history.js";
 import {link} from "./links.js";
 import {banColumns, endColumn, raiseColumns} from "./lists.js";
@@ -166,7 +166,7 @@ const bans = (c, offer) => section("bans", "Bans", c.blocks.length === 0 ? note(
 /** @param {Customer} c */
 const denials = c => section("denials", ["Recent denials ", html("small", "last minute")], !c.denials?.length ? note("No denials.") : table(c.denials, d => [d.client, d.rule], [
   ["Rule", "text", d => [
-    html("span", html("b", d.rule), d.shadow && " (shadow mode, not enforced)", d.reason && ` (${d.reason.replace("_", " ")})`),
+    html("span", html("b", ruleName(d.rule)), d.shadow && " (shadow mode, not enforced)", d.reason && ` (${d.reason.replace("_", " ")})`),
     html("small", link(d.subject, d.client))]],
   ["Denied", "number", d => plural(d.count, "time")],
   ["Last", "number", d => `${age(d.last, c.time)}\u00a0ago`]]));

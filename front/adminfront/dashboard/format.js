@@ -48,3 +48,14 @@ export const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
  */
 export const withLocalTimes = sentence =>
   sentence.replace(/(?<=\b(?:until|at) )\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)/g, when);
+
+const inCode = "(caller)/";
+
+/** @param {string} rule such as "free/hourly" or "(caller)/login" */
+export const isInCode = rule => rule.startsWith(inCode);
+
+/**
+ * Returns a rule's name for people. A limit in code has no tier.
+ * @param {string} rule
+ */
+export const ruleName = rule => rule === `${inCode}*` ? "other limits" : isInCode(rule) ? rule.slice(inCode.length) : rule;

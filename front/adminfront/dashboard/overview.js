@@ -3,7 +3,7 @@
 import {ask, messageOf} from "./api.js";
 import * as charts from "./charts.js";
 import {alertOf, button, byId, html, keyed, table} from "./elements.js";
-import {age, exact, number, plural} from "./format.js";
+import {age, exact, isInCode, number, plural, ruleName} from "./format.js";
 import {changesOf, changeText, newestFirst} from "./history.js";
 import {link, withLinks} from "./links.js";
 import {banColumns, raiseColumns} from "./lists.js";
@@ -74,7 +74,7 @@ function showTraffic(status) {
 /** @param {Status} status */
 function showClients(status) {
   /** @type {Column<ListedClient>} */
-  const who = ["Client and rule", "text", c => [link(c.subject, c.client), html("small", c.subject && `${c.subject.kind} · `, c.rule,
+  const who = ["Client and rule", "text", c => [link(c.subject, c.client), html("small", c.subject && `${c.subject.kind} · `, ruleName(c.rule),
     c.shadow && " (shadow mode, not enforced)", c.reason === "in_use" && " · in use by running requests")]];
   /** @param {string} time */
   const ago = time => `${age(time, status.time)}\u00a0ago`;
@@ -145,7 +145,7 @@ function showRules(status) {
   /** @param {number} n */
   const orNone = n => n > 0 ? number(n) : html("span.faint", "–");
   list("rules", status.rules, r => [r.rule, r.clients], "There are no rules.", [
-    ["Rule", "text", r => [html("code", r.rule), r.clients && html("small", "own rule of ", ownersOf(r.clients)), html("small", r.limit)]],
+    ["Rule", "text", r => [html("code", ruleName(r.rule)), r.clients && html("small", "own rule of ", ownersOf(r.clients)), html("small", isInCode(r.rule) ? "limit in code" : r.limit)]],
     ["Allowed", "number.extra", r => [orNone(r.allowed), r.leased ? html("small", `${Math.floor(100 * r.leased / r.allowed)}% from leases`) : ""]],
     ["Denied", "number", r => [orNone(r.denied + r.shadow_denied), r.refused_clients > 0 && html("small", plural(r.refused_clients, "client"))]],
     ["Near limit", "number", r => r.near_clients > 0 ? plural(r.near_clients, "client") : orNone(0)]]);
