@@ -114,7 +114,8 @@ func (c *command) runServer(ctx context.Context, s *settings.Settings, traces tr
 	signal.Notify(hangup, syscall.SIGHUP)
 	defer signal.Stop(hangup)
 
-	srv, err := newServer(server.Options{Reload: hangup, OnUp: c.announce})
+	announce := func(srv *server.Server) { c.announce(srv, s.CallerLimits) }
+	srv, err := newServer(server.Options{Reload: hangup, OnUp: announce})
 	if err != nil {
 		return withCode(exitSettings, err)
 	}
@@ -134,16 +135,25 @@ func (c *command) runServer(ctx context.Context, s *settings.Settings, traces tr
 }
 
 // announce prints the addresses of a server whose node has started.
-func (c *command) announce(srv *server.Server) {
+func (c *command) announce(srv *server.Server, callerLimits bool) {
 	if node := srv.Node(); node.Serving() == nil && node.Rules().Empty() {
-		message := "there are no rules: every request is allowed"
-		if node.Rules().HasBlocks() {
-			message += " unless it is blocked"
-		}
-		srv.Log().Warn(message)
+		logNoRules(srv, callerLimits)
 	}
 	at := srv.Addresses()
 	_ = c.out.print(at, func(w io.Writer) { printAddresses(w, at) }) // writing to the queue cannot fail
+}
+
+// logNoRules warns only if nothing can limit a request. A node that serves stores needs no rules.
+func logNoRules(srv *server.Server, callerLimits bool) {
+	if callerLimits {
+		srv.Log().Info("there are no rules: only bans and the limits that callers send apply")
+		return
+	}
+	message := "there are no rules: every request is allowed"
+	if srv.Node().Rules().HasBlocks() {
+		message += " unless it is blocked"
+	}
+	srv.Log().Warn(message)
 }
 
 func printAddresses(w io.Writer, a server.Addresses) {

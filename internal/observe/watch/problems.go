@@ -29,6 +29,16 @@ type findings struct {
 // isCallersLimit reports whether a rule stands for limits that callers have sent with their requests.
 func isCallersLimit(r status.Rule) bool { return strings.HasPrefix(r.Rule, limit.CallerTier+"/") }
 
+// hasLimitsInCode reports whether the program or any node's callers bring their own limits, even if they are idle now.
+func (s *Survey) hasLimitsInCode() bool {
+	for _, a := range s.Answers {
+		if a.Report != nil && a.Report.LimitsInCode {
+			return true
+		}
+	}
+	return s.LimitsInCode
+}
+
 func (s *Survey) problems(c *status.Cluster) []status.Problem {
 	f := &findings{Cluster: c}
 	owners := len(f.nodes(func(n *status.Node) bool { return n.Partitions > 0 }))
@@ -41,7 +51,7 @@ func (s *Survey) problems(c *status.Cluster) []status.Problem {
 	f.ofMistakes()
 	f.ofRegion()
 	f.ofTraffic()
-	if len(s.Rules) == 0 && !s.LimitsInCode && !slices.ContainsFunc(c.Rules, isCallersLimit) {
+	if len(s.Rules) == 0 && !s.hasLimitsInCode() && !slices.ContainsFunc(c.Rules, isCallersLimit) {
 		text := "There are no limits: every request is allowed"
 		if s.HasBlocks {
 			text += " unless it is blocked"

@@ -80,6 +80,10 @@ func TestEachFaultIsOneProblem(t *testing.T) {
 			s.Rules = nil
 			r.Rules = map[string]status.Counts{"(caller)/sms": {Allowed: 1}}
 		}},
+		{"", func(s *Survey, r *Report) { // the stores have been idle for a minute
+			s.Rules = nil
+			r.LimitsInCode = true
+		}},
 		{"critical: No checks are being decided on n0", func(_ *Survey, r *Report) { r.Health.Fenced = true }},
 		{"critical: Counter memory is full on n0", func(_ *Survey, r *Report) { r.Health.Bytes, r.Health.MaxBytes, r.Health.Full = 99, 100, true }},
 		{"warning: Counter memory is over 80% full on n0", func(_ *Survey, r *Report) { r.Health.Bytes, r.Health.MaxBytes = 81, 100 }},

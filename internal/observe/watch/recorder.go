@@ -171,6 +171,8 @@ type Report struct {
 	Listing    listing.Report           `json:"listing"`
 	History
 
+	// LimitsInCode reports whether the node has ever checked a limit that a caller has sent.
+	LimitsInCode bool `json:"limits_in_code,omitempty"`
 	// RulesVersion is the version of the rules that Health.Rules identifies.
 	RulesVersion uint64 `json:"rules_version,omitempty"`
 }
@@ -183,7 +185,11 @@ func (r *Recorder) Report() *Report {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	report.Traffic, report.Departures = slices.Clone(r.traffic), slices.Clone(r.departures)
-	report.Rules = increase(r.totals, r.cfg.Totals())
+	totals := r.cfg.Totals()
+	for rule := range totals {
+		report.LimitsInCode = report.LimitsInCode || isCallersLimit(status.Rule{Rule: rule})
+	}
+	report.Rules = increase(r.totals, totals)
 	for _, byRule := range r.rules {
 		addTo(report.Rules, byRule)
 	}
