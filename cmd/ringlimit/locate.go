@@ -151,6 +151,8 @@ func (l location) text() string {
 		return "the request is in the blocked list, so no counter applies; a check now: " + l.verdict.text()
 	case l.Limit == nil:
 		return l.verdict.text()
+	case l.Tier == limit.CallerTier && l.Owner == "":
+		return "a limit in code applies; a check now: " + l.verdict.text()
 	}
 	owner := l.Owner
 	if owner == "" {

@@ -88,7 +88,9 @@ func parseAttributes(pairs []string) (map[string]string, error) {
 
 func appendLocation(b []byte, at *Location, now time.Time) []byte {
 	b, _ = jsontext.AppendQuote(append(b, `{"key":`...), at.Key)
-	if at.Verdict.Rule != nil && (at.Owner != "" || at.Verdict.Reason != limit.Blocked) { // the list blocked has no counters
+	if rule := at.Verdict.Rule; rule != nil && rule.Tier == limit.CallerTier && at.Owner == "" { // a lookup has found it
+		b, _ = jsontext.AppendQuote(append(b, `,"tier":`...), rule.Tier)
+	} else if rule != nil && (at.Owner != "" || at.Verdict.Reason != limit.Blocked) { // the list blocked has no counters
 		b = strconv.AppendInt(append(b, `,"partition":`...), int64(at.Partition), 10)
 		b, _ = jsontext.AppendQuote(append(b, `,"owner":`...), at.Owner)
 		if tier := at.Verdict.Rule.Tier; tier != "" { // otherwise the rule is the client's own

@@ -134,6 +134,11 @@ func (a cluster) Locate(ctx context.Context, req limit.Request) (adminfront.Loca
 			best.Exempt = at.Verdict.Rule == nil && n.Listing(req).Kind == rules.ExemptEntity
 		}
 	}
+	if best.Verdict.Allowed && !best.Exempt && req.Limit == nil && req.Key != "" {
+		if denial, ok := denialInCode(ctx, n, req); ok {
+			return adminfront.Location{Key: best.Key, Verdict: denial}, nil
+		}
+	}
 	return best, nil
 }
 
