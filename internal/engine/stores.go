@@ -8,7 +8,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/search"
-	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/status"
@@ -76,17 +75,7 @@ func (e *Engine) recordStore(req *limit.Request, counter []byte, v *limit.Verdic
 		return
 	}
 	if watch.Remarkable(v) && e.cfg.Recorder != nil {
-		e.cfg.Recorder.Note(counter, v, func() (string, status.Subject) {
-			name := e.clientName(req)
-			text := name
-			if e.cfg.Namer == nil {
-				text = e.cfg.Privacy.Show(name)
-			}
-			if _, isAddress := address.ParsePrefix(text); isAddress {
-				return text, status.Subject{Kind: status.AddressSubject, Name: text}
-			}
-			return usage.Clip(text), e.cfg.Privacy.ListedKey(name, text)
-		})
+		e.cfg.Recorder.Note(counter, v, func() (string, status.Subject) { return e.cfg.Privacy.ListedClient(e.clientName(req)) })
 	}
 }
 

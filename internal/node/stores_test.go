@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/author"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
@@ -88,8 +89,12 @@ func expectLockedOut(t *testing.T, n *Node, client string) {
 		t.Errorf("the export has %+v, %v", blocked, err)
 	}
 
-	if _, err := n.ResetCustomer(t.Context(), *login.Reset); err != nil {
+	if _, err := n.ResetCustomer(author.With(t.Context(), "ann"), *login.Reset); err != nil {
 		t.Fatal(err)
+	}
+	isOwnReset := func(c status.Change) bool { return slices.Contains(c.Subjects, found.Denials[0].Subject) }
+	if changes := n.Status(t.Context()).Resets; !slices.ContainsFunc(changes, isOwnReset) {
+		t.Errorf("the history has %+v", changes)
 	}
 	if api := findCustomer(t, n, client, status.CustomerAllowed).Limits[0]; api.Name != "api" || api.Used != 1 {
 		t.Errorf("after the reset of login, got %+v", api)

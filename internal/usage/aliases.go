@@ -27,6 +27,14 @@ func (f *findings) applyAliases() {
 	}
 }
 
+// clientOf returns the client that a store has named for a counter, or "".
+func (f *findings) clientOf(counter []byte) string {
+	if f == nil {
+		return ""
+	}
+	return f.aliases[string(counter)].Client
+}
+
 // isOf reports whether the counter belongs to the client that is counted under these names.
 func (c *foundCounter) isOf(names []string) bool {
 	return slices.Contains(names, c.Client) || c.alias.Client != "" && slices.Contains(names, c.alias.Client)
@@ -67,9 +75,9 @@ func subjectOfName(name string) status.Subject {
 // showAliases shows the limits of stores as those of the subject. The rows are those of the lookup's limits.
 func (v *View) showAliases(found *status.Lookup, rows []row, f *findings, subject status.Subject) {
 	for i := range rows {
-		if client := f.aliases[string(rows[i].winner.Counter)].Client; client != "" {
+		if client := f.clientOf(rows[i].winner.Counter); client != "" {
 			found.Limits[i].Subject = subject
-			found.Limits[i].ListedAs = v.cfg.Privacy.showCounted(client)
+			found.Limits[i].ListedAs, _ = v.cfg.Privacy.ListedClient(client)
 		}
 	}
 }

@@ -71,6 +71,18 @@ func (p *Privacy) ListedKey(key, text string) status.Subject {
 	return subject
 }
 
+// ListedClient is ListedAs for the client of a store, which is a key, an address or the hash of either.
+func (p *Privacy) ListedClient(client string) (text string, subject status.Subject) {
+	shown := client
+	if p.Names == rules.PlainNames || !strings.HasPrefix(client, rules.HashedPrefix) {
+		shown = p.showCounted(client)
+	}
+	if isAddress(shown) {
+		return shown, status.Subject{Kind: status.AddressSubject, Name: shown}
+	}
+	return Clip(shown), p.ListedKey(client, shown)
+}
+
 // logged returns a value of a counter as a log may show it, or false if the log must leave it out.
 func (p *Privacy) logged(value string) (string, bool) {
 	value = p.showCounted(value)

@@ -27,7 +27,7 @@ func (v *View) noteReset(ctx context.Context, rows []row) {
 			reset.Lines = append(reset.Lines, "… and more")
 			break
 		}
-		client, subject := v.cfg.Privacy.inHistory(r.winner.Counter)
+		client, subject := v.cfg.Privacy.inHistory(&r)
 		name := r.winner.WrittenName()
 		reset.Lines = append(reset.Lines, fmt.Sprintf("reset %s of %q", name, client))
 		limits = appendNew(limits, history.Name(name))
@@ -59,8 +59,11 @@ func resetAction(limits, customers []string) string {
 
 // inHistory is like [Privacy.ListedAs], for the history, which is written to disk. With hashed names, a counter still
 // has the plain key if the caller did not mark it as a secret, so only the customer is named, and a key is hashed.
-func (p *Privacy) inHistory(counter []byte) (text string, subject status.Subject) {
-	text, subject = p.ListedAs(counter)
+func (p *Privacy) inHistory(r *row) (text string, subject status.Subject) {
+	text, subject = p.ListedAs(r.winner.Counter)
+	if r.client != "" {
+		text, subject = p.ListedClient(r.client)
+	}
 	if p.Names != rules.HashedNames || text == "" {
 		return text, subject
 	}

@@ -173,6 +173,7 @@ func (v *View) readResettable(ctx context.Context, set *rules.Set, names []limit
 	}
 	rows, err := v.readLimits(ctx, found.limits) // under a limit of 0, all usage is an overdraft
 	for i := range rows {
+		rows[i].client = f.clientOf(rows[i].winner.Counter)
 		if tier := rows[i].winner.Rule.Tier; tier != rules.DefaultTier && slices.Contains(namedTiers, tier) {
 			rows[i].namedTier = tier
 		}

@@ -22,6 +22,7 @@ type row struct {
 	inactive    bool // the plan that the rules give the customer does not have this limit
 	planUnknown bool // the counter has different limits in several tiers, and the rules do not say which applies
 
+	client    string      // the client that a store has named; only a reset sets it
 	namedTier string      // the tier that the customer's requests name, if that is known
 	envoy     *envoyLimit // nil unless the counter is that of a descriptor
 }
