@@ -1,0 +1,33 @@
+package driver
+
+import (
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+func TestOnlyChecksBeyondAStoresLimitSkipTheReplica(t *testing.T) {
+	for _, c := range []struct {
+		durability  limit.Durability
+		mode        limit.Mode
+		cost, count int64
+		want        bool
+	}{
+		{limit.DurabilityAuto, limit.Take, 1, 3, false},
+		{limit.DurabilityAuto, limit.Take, 1, 4, true},
+		{limit.DurabilityAuto, limit.Take, 5, 7, false}, // it has used up the limit
+		{limit.DurabilityAuto, limit.Refund, 1, 9, false},
+		{limit.DurabilitySync, limit.Take, 1, 9, false},
+	} {
+		rule, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: limit.MaxLimit, Window: time.Hour, Durability: c.durability})
+		if err != nil {
+			t.Fatal(err)
+		}
+		call := owner.Call{Charge: limit.Charge{Rule: rule.CountingToward(3), Mode: c.mode, Cost: c.cost}}
+		if got := isBeyondNominal(&call, &limit.Verdict{Remaining: limit.MaxLimit - c.count}); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
