@@ -102,16 +102,16 @@ func (s *Set) searchList(kind EntityKind, req *limit.Request, now time.Time, m *
 	if req.Client == "" {
 		return found
 	}
-	own := asClient(req)
+	own := asClient(req, kind)
 	return s.improveMatch(found, kind, &own, now, m)
 }
 
-// asClient returns the request as it would be with its Client as the key. A Client that is an address or a network
-// also tells where the request comes from, unless the request says so itself.
-func asClient(req *limit.Request) limit.Request {
+// asClient returns the request as it would be with its Client as the key. For a ban, a Client that is an address or a
+// network also tells where the request comes from. It does not for an exemption, because visitors may choose their keys.
+func asClient(req *limit.Request, kind EntityKind) limit.Request {
 	own := *req
 	own.Key = req.Client
-	if text, _, _ := strings.Cut(req.Client, "/"); !req.IP.IsValid() && !req.Claimed && address.IsPossible(text) {
+	if text, _, _ := strings.Cut(req.Client, "/"); kind == BlockedEntity && !req.IP.IsValid() && !req.Claimed && address.IsPossible(text) {
 		network, _ := address.ParsePrefix(req.Client)
 		own.IP = network.Addr()
 	}

@@ -135,7 +135,7 @@ exempt: [{client: monitor}, {ip: 10.0.0.0/8}]
 				t.Errorf("%s is not blocked: %+v", client, v)
 			}
 		}
-		for client, isExempt := range map[string]bool{"monitor": true, "10.1.2.3": true, "alice": false} {
+		for client, isExempt := range map[string]bool{"monitor": true, "10.1.2.3": false, "alice": false} {
 			if v := check(t, n, storeRequest("login", client)); !v.Allowed || (v.Rule == nil) != isExempt {
 				t.Errorf("%s: got %+v", client, v)
 			}
