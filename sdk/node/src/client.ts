@@ -3,6 +3,7 @@ import { Batcher } from "./batcher.js";
 import { asError, invalid, overloadRetryMs, RinglimitError } from "./errors.js";
 import { missingEstimateWarning } from "./estimate.js";
 import { DeniedError, Hold, type Reservation } from "./hold.js";
+import { OlderNodes, type Send } from "./older-nodes.js";
 import { booleanOption, functionOption, listOption, numberOption, parseBoolean } from "./options.js";
 import { sleep } from "./real-time.js";
 import { type Refund, Refunds } from "./refunds.js";
@@ -49,6 +50,7 @@ const defaultTtlSeconds = 60;
 /** A client for a ringlimit cluster. It batches concurrent checks, so share one client across your program. */
 export class Client {
   readonly #warnOfMissingEstimate = missingEstimateWarning();
+  readonly #olderNodes = new OlderNodes();
   readonly #refunds: Refunds;
   readonly #cluster: Cluster;
   readonly #batcher: Batcher;
@@ -102,13 +104,16 @@ export class Client {
 
   /** Gives `cost` units back. Do not repeat a refund whose error has `mayHaveCounted`. */
   async refund(request: CheckRequest): Promise<Decision> {
-    return decodeDecision(await this.#post<WireDecision>("/v1/refund", encodeRequest(request), false));
+    const send: Send<WireDecision> = (sent) => this.#post("/v1/refund", encodeRequest(sent), false);
+    return decodeDecision(await this.#send(request, send));
   }
 
   /** Gives a client or an account its whole quota back. */
   async reset(request: ResetRequest | (AccountRequest & { rule?: string })): Promise<ResetResult> {
     refuseNullishKey(request);
-    return decodeReset(await this.#post<WireReset>("/v1/reset", encodeRequest(request, { rule: request.rule }), true));
+    const extra = { rule: request.rule };
+    const send: Send<WireReset> = (sent) => this.#post("/v1/reset", encodeRequest(sent, extra), true);
+    return decodeReset(await this.#send(request, send));
   }
 
   /** Reports how much of each limit a client or an account has used. */
@@ -191,15 +196,20 @@ export class Client {
   async #check(request: ExplainableRequest, peek: boolean): Promise<Decision> {
     const { explain } = request;
     try {
-      const json = encodeRequest(request, peek || explain ? { peek, explain } : undefined);
+      const extra = peek || explain ? { peek, explain } : undefined;
+      const deadline = this.#deadline();
       // A node limits the explanations in a batch, and may refuse the whole batch because of an explanation.
       const call = explain
-        ? this.#post<WireDecision>("/v1/check", json, false)
-        : this.#batcher.check(request, json, this.#deadline());
+        ? this.#post<WireDecision>("/v1/check", encodeRequest(request, extra), false)
+        : this.#send(request, (sent) => this.#batcher.check(sent, encodeRequest(sent, extra), deadline));
       return decodeDecision(await call);
     } catch (error) {
       return this.#decideAfter(error, this.#failOpen && !(fromStore in request));
     }
+  }
+
+  #send<Body>(request: Partial<CheckRequest>, send: Send<Body>): Promise<Body> {
+    return fromStore in request ? this.#olderNodes.send(request, send) : send(request);
   }
 
   async #post<Body>(path: string, body: string, idempotent: boolean): Promise<Body> {

@@ -9,6 +9,20 @@ export interface MiddlewareCheck extends Partial<ReserveRequest> {
   preflight?: boolean;
 }
 
+/** Holds the field `client`. It is a symbol, so that a property of an application's request cannot set the field. */
+export const ownKey: unique symbol = Symbol("ownKey");
+
+export interface LabeledLimit extends Limit {
+  /** The name that people see. */
+  label?: string;
+}
+
+/** A request in which a store tells the node what its library knows. */
+export interface NamedRequest extends CheckRequest {
+  [ownKey]?: string;
+  limit?: LabeledLimit;
+}
+
 /** The transport adds the time on the node's clock to each response. */
 export interface Timed {
   nodeTime?: number;
@@ -93,9 +107,10 @@ const unpairedSurrogate = /(?<!\\)(?:\\\\)*\\ud[89a-f]/;
 const needsNoEscapes = /^[ !#-[\]-~]*$/;
 
 /** Encodes a request. It refuses input for which a node would reject the whole batch. */
-export function encodeRequest(request: Partial<CheckRequest>, extra?: ExtraFields): string {
+export function encodeRequest(request: Partial<NamedRequest>, extra?: ExtraFields): string {
   let json = "";
   json = appendField(json, "key", request.key);
+  json = appendField(json, "client", request[ownKey]);
   json = appendField(json, "route", request.route);
   json = appendField(json, "cost", request.cost);
   json = appendField(json, "tier", request.tier);

@@ -52,12 +52,12 @@ const libraries: Record<string, Create> = {
 };
 
 for (const [library, create] of Object.entries(libraries)) {
-  test(`${library}: the durability is sync unless the option says otherwise`, async (t) => {
+  test(`${library}: the durability is auto unless the option says otherwise`, async (t) => {
     const { client, sent } = await startRecorder(t);
     await create(client, 3)();
     await create(client, 3, { durability: "async" })();
     const durabilities = sent.map((limit) => limit.durability);
-    assert.deepEqual(durabilities, ["sync", "async"]);
+    assert.deepEqual(durabilities, ["auto", "async"]);
     assert.throws(() => create(client, 3, { durability: "auto" as never }), /must be sync or async/);
   });
 
@@ -72,6 +72,7 @@ for (const [library, create] of Object.entries(libraries)) {
     await create(client, 100)();
     await first();
     await create(client, 3)();
+    assert.ok(sent.every((limit) => limit.durability === "sync"));
     assert.deepEqual(takeNominalLimits(sent), [undefined, undefined, undefined]);
   });
 }
@@ -104,8 +105,9 @@ test("@nestjs/throttler: the durability applies to requests, but not to blocks",
   assert.deepEqual(limits, ["1000ms async", "1000ms async", "5000ms sync"]);
 });
 
-test("@nestjs/throttler: the durability is sync by default", async (t) => {
+test("@nestjs/throttler: by default, the log is sync, and the window that has the limit is auto", async (t) => {
   const { client, sent } = await startRecorder(t);
   await new RinglimitThrottlerStorage(client).increment("alice", 60_000, 5, 60_000, "default");
-  assert.deepEqual(new Set(sent.map((limit) => limit.durability)), new Set(["sync"]));
+  const limits = sent.map((limit) => [limit.durability, limit.nominal_limit]);
+  assert.deepEqual(limits, [["sync", undefined], ["auto", 5]]);
 });

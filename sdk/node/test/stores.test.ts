@@ -152,13 +152,13 @@ test("with continueExceeding, a penalty outlasts the count and restarts with eac
   const client = cluster.client();
   const store = new (ringlimitStore(client, { prefix: "" }))({ continueExceeding: true, timeWindow: dayMs });
   const increment = () => new Promise((resolve) => store.incr("penalty", (_, result) => resolve(result), dayMs, 1));
-  const penalties = new Timers(client, "fastify-rate-limit-penalty");
+  const penalties = new Timers(client, "fastify-rate-limit-penalty", "penalty");
   await increment();
   await increment();
-  await new Counters(client, "fastify-rate-limit", dayMs).clear("penalty"); // as at the end of the window
-  await penalties.set("penalty", dayMs / 4);
+  await new Counters(client, "fastify-rate-limit", { windowMs: dayMs }).clear({ key: "penalty" }); // as at the end of the window
+  await penalties.set({ key: "penalty" }, dayMs / 4);
   assert.deepEqual(await increment(), { current: 2, ttl: dayMs });
-  assert.equal(Math.round((await penalties.read("penalty")) / dayMs), 1);
+  assert.equal(Math.round((await penalties.read({ key: "penalty" })) / dayMs), 1);
 });
 
 test("@fastify/rate-limit fails at start-up with options that the store cannot support", async (t) => {
@@ -172,16 +172,16 @@ test("leases distort neither counters nor timers", async (t) => {
   t.after(() => leasing.stop());
   await leasing.start([], {}, { leases: true });
   const client = leasing.client();
-  const counters = new Counters(client, "hot", dayMs);
-  const timers = new Timers(client, "hot");
+  const counters = new Counters(client, "hot", { windowMs: dayMs });
+  const timers = new Timers(client, "hot", "hot");
   for (let total = 1; total <= 600; total++) {
     const [count] = await Promise.all([
-      counters.add("alice", 1),
-      timers.move("alice", (total - 1) * dayMs, total * dayMs),
+      counters.add({ key: "alice" }, 1),
+      timers.move({ key: "alice" }, (total - 1) * dayMs, total * dayMs),
     ]);
     assert.equal(count.total, total);
   }
-  assert.equal(Math.round((await timers.read("alice")) / dayMs), 600);
+  assert.equal(Math.round((await timers.read({ key: "alice" })) / dayMs), 600);
 });
 
 test("concurrent calls that set a timer neither add up nor cancel each other", async () => {
@@ -189,10 +189,10 @@ test("concurrent calls that set a timer neither add up nor cancel each other", a
   const rivals = Array.from({ length: 10 }, () => new Timers(cluster.client(), "concurrent"));
   for (const days of [3, 1, 5, 2, 4, 1]) {
     await Promise.all(rivals.flatMap((rival) => [1, 2, 3].map(() => rival.set("alice", days * dayMs))));
-    assert.equal(Math.round((await timers.read("alice")) / dayMs), days);
+    assert.equal(Math.round((await timers.read({ key: "alice" })) / dayMs), days);
   }
   await Promise.all(Array.from({ length: 50 }, () => timers.set("alice", Infinity)));
-  assert.equal(await timers.read("alice"), Infinity);
+  assert.equal(await timers.read({ key: "alice" }), Infinity);
 });
 
 async function consume(limiter: RateLimiterAbstract, key: string, points: number): Promise<[boolean, RateLimiterRes]> {
@@ -468,9 +468,9 @@ for (const status of [400, 401, 403]) {
 for (const skewMs of [-90_000, 90_000]) {
   test(`the time left is right if the application's clock is off by ${skewMs} ms`, async (t) => {
     t.mock.timers.enable({ apis: ["Date"], now: Date.now() + skewMs });
-    const counters = new Counters(cluster.client(), `skew${skewMs}`, dayMs);
-    await counters.add("alice", 1);
-    for (const { leftMs } of [await counters.add("alice", 1), await counters.subtract("alice", 1)]) {
+    const counters = new Counters(cluster.client(), `skew${skewMs}`, { windowMs: dayMs });
+    await counters.add({ key: "alice" }, 1);
+    for (const { leftMs } of [await counters.add({ key: "alice" }, 1), await counters.subtract({ key: "alice" }, 1)]) {
       assert.ok(Math.abs(leftMs - dayMs) < 45_000, `${leftMs} ms are left`);
     }
   });

@@ -4,10 +4,12 @@ import { numberOption } from "../options.js";
 import { capacity, type Count, Counters, type Terms } from "./counters.js";
 import { type Durability, type DurabilityOption, durabilityOption } from "./durability.js";
 import { type FailOpenOption, FailurePolicy, requireClient } from "./failure.js";
+import { labelOf } from "./label.js";
+import { type Subject, subjectOf } from "./subject.js";
 
 export interface RinglimitStoreOptions extends FailOpenOption, DurabilityOption {
   client: Client;
-  /** Keeps the counters of different limiters apart. The default is `rl:`. */
+  /** Names the limiter, and keeps its counters apart from those of other limiters. The default is `rl:`. */
   prefix?: string;
 }
 
@@ -23,6 +25,8 @@ interface Settings {
   passOnStoreError?: boolean;
 }
 
+const defaultPrefix = "rl:";
+
 /** A store for express-rate-limit. */
 export class RinglimitStore {
   readonly prefix: string;
@@ -34,7 +38,7 @@ export class RinglimitStore {
   #initialized: Counters | undefined;
   readonly #terms: Terms = {};
 
-  constructor({ client, prefix = "rl:", failOpen, durability }: RinglimitStoreOptions) {
+  constructor({ client, prefix = defaultPrefix, failOpen, durability }: RinglimitStoreOptions) {
     requireClient("client", client);
     this.#client = client;
     this.#failures = new FailurePolicy(client, failOpen);
@@ -44,7 +48,10 @@ export class RinglimitStore {
 
   init({ windowMs, limit, passOnStoreError }: Settings): void {
     this.windowMs = numberOption("windowMs", windowMs) ?? 0;
-    this.#initialized = new Counters(this.#client, "express-rate-limit", this.windowMs, this.#durability);
+    const name = this.prefix === defaultPrefix ? "" : String(this.prefix);
+    const label = labelOf(this.#client, name, limit, this.windowMs);
+    const options = { label, windowMs: this.windowMs, durability: this.#durability };
+    this.#initialized = new Counters(this.#client, "express-rate-limit", options);
     this.#terms.limit = typeof limit === "number" ? limit : undefined;
     this.#initialized.declareLimit(this.prefix, limit);
     if (passOnStoreError || this.#failures.failOpen) {
@@ -53,17 +60,17 @@ export class RinglimitStore {
   }
 
   async get(key: string): Promise<Hits | undefined> {
-    const count = await this.#counters.read(this.prefix + key);
+    const count = await this.#counters.read(this.#subject(key));
     return count.total === 0 ? undefined : hitsOf(count);
   }
 
   async increment(key: string): Promise<Hits> {
     try {
-      return hitsOf(await this.#counters.add(this.prefix + key, 1, this.#terms));
+      return hitsOf(await this.#counters.add(this.#subject(key), 1, this.#terms));
     } catch (error) {
       const count = this.#failures.countAfter(error, this.windowMs ?? 0, capacity);
       if (!isOverload(error)) {
-        this.#counters.noteUncounted(this.prefix + key); // the request has failed open
+        this.#counters.noteUncounted(this.#subject(key)); // the request has failed open
       }
       return hitsOf(count);
     }
@@ -71,17 +78,21 @@ export class RinglimitStore {
 
   /** Reports a failure instead of throwing, because the library calls this method after the response has been sent. */
   async decrement(key: string): Promise<void> {
-    await this.#counters.undo(this.prefix + key).catch(this.#client.report);
+    await this.#counters.undo(this.#subject(key)).catch(this.#client.report);
   }
 
   async resetKey(key: string): Promise<void> {
     try {
-      await this.#counters.clear(this.prefix + key);
+      await this.#counters.clear(this.#subject(key));
     } catch (error) {
       if (!this.#failures.excusesReset(error)) {
         throw error;
       }
     }
+  }
+
+  #subject(key: string): Subject {
+    return subjectOf(this.prefix + key, key);
   }
 
   get #counters(): Counters {

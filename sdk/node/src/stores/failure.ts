@@ -1,9 +1,10 @@
 import { type Client, fromStore } from "../client.js";
 import { invalid, isOverload, overloadRetryMs, RinglimitError, withoutStatus } from "../errors.js";
-import { storeKey } from "../key.js";
 import { booleanOption } from "../options.js";
-import type { CheckRequest, Decision, Limit } from "../types.js";
+import type { Decision } from "../types.js";
+import { type LabeledLimit, type NamedRequest, ownKey } from "../wire.js";
 import type { Count } from "./counters.js";
+import type { Subject } from "./subject.js";
 
 export interface FailOpenOption {
   /** Whether to allow a request if the cluster does not decide, except during overload. The default is false. */
@@ -58,12 +59,12 @@ export class FailurePolicy {
   }
 }
 
-export interface StoreRequest extends CheckRequest {
+export interface StoreRequest extends NamedRequest {
   [fromStore]: true;
 }
 
-export function storeRequest(key: string, limit: Limit, cost?: number): StoreRequest {
-  return { key: storeKey(key), cost, secret: true, limit, [fromStore]: true };
+export function storeRequest({ key, client }: Subject, limit: LabeledLimit, cost?: number): StoreRequest {
+  return { key, cost, secret: true, limit, [ownKey]: client, [fromStore]: true };
 }
 
 /** Returns the cluster's decision. A failure is thrown, and also reported, because a library may hide the error. */

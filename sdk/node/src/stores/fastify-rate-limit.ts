@@ -4,6 +4,8 @@ import { booleanOption } from "../options.js";
 import { type Count, Counters } from "./counters.js";
 import { type Durability, type DurabilityOption, durabilityOption } from "./durability.js";
 import { type FailOpenOption, FailurePolicy, requireClient } from "./failure.js";
+import { labelOf } from "./label.js";
+import { type Subject, subjectOf } from "./subject.js";
 import { Timers } from "./timers.js";
 
 type Callback = (error: Error | null, result?: { current: number; ttl: number }) => void;
@@ -37,6 +39,8 @@ interface Common {
   durability: Durability | undefined;
 }
 
+const defaultPrefix = "fastify-rate-limit-";
+
 class PrefixedStore implements Store {
   readonly #common: Common;
   readonly #prefix: string;
@@ -44,7 +48,7 @@ class PrefixedStore implements Store {
   readonly #counters: Counters;
   readonly #settings: Settings;
 
-  constructor(common: Common, prefix: string, settings: Settings) {
+  constructor(common: Common, prefix: string, name: string, settings: Settings) {
     const { client, durability } = common;
     const continueExceeding = booleanOption("continueExceeding", settings.continueExceeding);
     const exponentialBackoff = booleanOption("exponentialBackoff", settings.exponentialBackoff);
@@ -59,27 +63,35 @@ class PrefixedStore implements Store {
     this.#prefix = prefix;
     this.#settings = settings;
     const fixedWindow = typeof settings.timeWindow === "number" ? settings.timeWindow : undefined;
-    this.#counters = new Counters(client, "fastify-rate-limit", fixedWindow, durability);
+    const label = labelOf(client, name, settings.max, fixedWindow);
+    this.#counters = new Counters(client, "fastify-rate-limit", { label, windowMs: fixedWindow, durability });
     this.#counters.declareLimit(prefix, settings.max);
-    this.#penalties = continueExceeding ? new Timers(client, "fastify-rate-limit-penalty") : undefined;
+    this.#penalties = continueExceeding
+      ? new Timers(client, "fastify-rate-limit-penalty", `${label} penalty`)
+      : undefined;
   }
 
   incr(key: string, callback: Callback, first: number, second?: number): void {
     const { timeWindow, max } = limitOf(this.#settings, first, second);
-    answer(callback, this.#orFallback(this.#increment(this.#prefix + key, timeWindow, max), timeWindow, max));
+    answer(callback, this.#orFallback(this.#increment(this.#subject(key), timeWindow, max), timeWindow, max));
   }
 
   read(key: string, callback: Callback, timeWindow: number, max: number): void {
-    answer(callback, this.#orFallback(this.#read(this.#prefix + key, timeWindow, max), timeWindow, max));
+    answer(callback, this.#orFallback(this.#read(this.#subject(key), timeWindow, max), timeWindow, max));
   }
 
   decr(key: string, callback: Callback, timeWindow: number, max: number): void {
-    answer(callback, this.#decrement(this.#prefix + key, timeWindow, max));
+    answer(callback, this.#decrement(this.#subject(key), timeWindow, max));
   }
 
   child(settings: Settings): Store {
     const { method = "", url = "" } = settings.routeInfo ?? {};
-    return new PrefixedStore(this.#common, `${this.#prefix}${String(method)}${url}-`, settings);
+    const prefix = `${this.#prefix}${String(method)}${url}-`;
+    return new PrefixedStore(this.#common, prefix, `${String(method)} ${url}`, settings);
+  }
+
+  #subject(key: string): Subject {
+    return subjectOf(this.#prefix + key, key);
   }
 
   /** A denial's count is just over the limit, because the plugin bans a client that is far over it. */
@@ -87,32 +99,33 @@ class PrefixedStore implements Store {
     return count.catch((error: unknown) => this.#common.failures.countAfter(error, timeWindow, max + 1));
   }
 
-  async #increment(key: string, timeWindow: number, max: number): Promise<Count> {
-    const counting = this.#counters.add(key, 1, { limit: max, rememberFrom: max, windowMs: timeWindow });
+  async #increment(subject: Subject, timeWindow: number, max: number): Promise<Count> {
+    const counting = this.#counters.add(subject, 1, { limit: max, rememberFrom: max, windowMs: timeWindow });
     if (!this.#penalties) {
       return counting;
     }
-    const reading = this.#penalties.read(key);
+    const reading = this.#penalties.read(subject);
     const [count] = await Promise.all([counting, Promise.allSettled([reading])]);
     if (count.total <= max && (await reading) === 0) {
       return count;
     }
     try {
-      await this.#penalties.move(key, await reading, timeWindow);
+      await this.#penalties.move(subject, await reading, timeWindow);
     } catch (error) {
       this.#common.client.report(error); // throwing would let skipOnError allow a request that is over the limit
     }
     return penalized(count, timeWindow, max);
   }
 
-  async #read(key: string, timeWindow: number, max: number): Promise<Count> {
-    const [count, penaltyMs] = await Promise.all([this.#counters.read(key, timeWindow), this.#penalties?.read(key)]);
+  async #read(subject: Subject, timeWindow: number, max: number): Promise<Count> {
+    const reading = this.#counters.read(subject, timeWindow);
+    const [count, penaltyMs] = await Promise.all([reading, this.#penalties?.read(subject)]);
     return penaltyMs ? penalized(count, penaltyMs, max) : count;
   }
 
-  async #decrement(key: string, timeWindow: number, max: number): Promise<Count> {
-    const count = await this.#counters.undo(key, timeWindow);
-    const penaltyMs = await this.#penalties?.read(key);
+  async #decrement(subject: Subject, timeWindow: number, max: number): Promise<Count> {
+    const count = await this.#counters.undo(subject, timeWindow);
+    const penaltyMs = await this.#penalties?.read(subject);
     return penaltyMs ? penalized(count, penaltyMs, max) : count;
   }
 }
@@ -146,14 +159,14 @@ function answer(callback: Callback, count: Promise<Count>): void {
 /** Returns a class for the `store` option of @fastify/rate-limit. */
 export function ringlimitStore(
   client: Client,
-  { prefix = "fastify-rate-limit-", failOpen, durability }: RinglimitStoreOptions = {},
+  { prefix = defaultPrefix, failOpen, durability }: RinglimitStoreOptions = {},
 ): new (settings: object) => Store {
   requireClient("client", client);
   const failures = new FailurePolicy(client, failOpen);
   const common = { client, failures, durability: durabilityOption(durability) };
   return class extends PrefixedStore {
     constructor(settings: Settings) {
-      super(common, prefix, settings);
+      super(common, prefix, prefix === defaultPrefix ? "" : String(prefix), settings);
     }
   };
 }

@@ -2,6 +2,7 @@ import type { Client } from "../client.js";
 import { type Count, Counters } from "./counters.js";
 import type { Durability } from "./durability.js";
 import { type Rate, SlidingLog } from "./sliding-log.js";
+import type { Subject } from "./subject.js";
 
 /** A key's requests. `leftMs` is the time left in the window that the first request has opened. */
 export interface HitCount extends Count {
@@ -20,14 +21,16 @@ export class Hits {
   readonly #log: SlidingLog;
   readonly #window: Counters;
 
-  constructor(client: Client, name: string, durability?: Durability) {
+  constructor(client: Client, name: string, label: string, durability?: Durability) {
     this.#client = client;
-    this.#log = new SlidingLog(client, name, durability);
-    this.#window = new Counters(client, name, undefined, durability);
+    this.#log = new SlidingLog(client, name, label, durability);
+    this.#window = new Counters(client, name, { label, durability });
+    this.#window.declareLimit("", undefined); // each key belongs to one route and throttler, so its limit is clear
   }
 
-  async read(key: string, rate: Rate): Promise<HitCount> {
-    const [log, window] = await Promise.all([this.#log.read(key, rate), this.#window.read(key, rate.windowMs)]);
+  async read(subject: Subject, rate: Rate): Promise<HitCount> {
+    const reading = this.#log.read(subject, rate);
+    const [log, window] = await Promise.all([reading, this.#window.read(subject, rate.windowMs)]);
     return {
       total: Math.max(log.total, window.total),
       leftMs: window.leftMs,
@@ -39,14 +42,14 @@ export class Hits {
    * Counts a request for which `read` has found room, and returns undefined if concurrent requests have taken that room.
    * The two counters are asked in turn, because they could otherwise each choose another request for the last place.
    */
-  async add(key: string, rate: Rate, before: Count): Promise<Count | undefined> {
+  async add(subject: Subject, rate: Rate, before: Count): Promise<Count | undefined> {
     if (rate.windowMs <= 0) {
       return { total: before.total + 1, leftMs: 0 }; // the request expires at once
     }
-    const log = await this.#log.add(key, rate);
+    const log = await this.#log.add(subject, rate);
     if (log.total > rate.limit) {
       if (log.counted) {
-        await this.#log.undo(key, rate).catch(this.#client.report);
+        await this.#log.undo(subject, rate).catch(this.#client.report);
       }
       return undefined;
     }
@@ -54,9 +57,9 @@ export class Hits {
       // A much longer ttl has opened the fixed window, which would count this request for too long.
       return { total: Math.max(log.total, before.total), leftMs: before.leftMs };
     }
-    const window = await this.#window.add(key, 1, { windowMs: rate.windowMs });
+    const window = await this.#window.add(subject, 1, rate);
     if (window.total > rate.limit) {
-      await Promise.all([this.#log.undo(key, rate), this.#window.subtract(key, 1, rate.windowMs)]).catch(
+      await Promise.all([this.#log.undo(subject, rate), this.#window.subtract(subject, 1, rate.windowMs)]).catch(
         this.#client.report,
       );
       return undefined;
@@ -64,7 +67,7 @@ export class Hits {
     return { total: Math.max(log.total, window.total), leftMs: window.leftMs };
   }
 
-  async clear(key: string, rate?: Rate): Promise<void> {
-    await Promise.all([this.#log.clear(key, rate), this.#window.clear(key)]);
+  async clear(subject: Subject, rate?: Rate): Promise<void> {
+    await Promise.all([this.#log.clear(subject, rate), this.#window.clear(subject)]);
   }
 }

@@ -2,12 +2,14 @@ import * as throttler from "@nestjs/throttler";
 import type { Client } from "../client.js";
 import { invalid, isOverload } from "../errors.js";
 import { numberOption } from "../options.js";
-import { capacity, type Count, Counters } from "./counters.js";
-import { type DurabilityOption, durabilityOption } from "./durability.js";
+import { capacity } from "./counters.js";
+import { type Durability, type DurabilityOption, durabilityOption } from "./durability.js";
 import { type FailOpenOption, FailurePolicy, isOwnerFailure, requireClient } from "./failure.js";
-import { Hits } from "./hits.js";
+import { labelOf } from "./label.js";
 import { RecentCounts } from "./recent.js";
 import type { Rate } from "./sliding-log.js";
+import { type Subject, subjectOf } from "./subject.js";
+import { type Outcome, Throttler } from "./throttler.js";
 
 export interface RinglimitThrottlerStorageOptions extends FailOpenOption, DurabilityOption {
   /** Keeps the counters of different applications apart. The default is `throttler:`. */
@@ -22,9 +24,9 @@ interface StorageRecord {
   timeToBlockExpire: number;
 }
 
-/** The request is denied if `deniedMs` is set. */
-interface Outcome extends Count {
-  deniedMs?: number;
+/** The guard declares this method as protected. */
+interface KeyGenerator {
+  generateKey(context: object, tracker: string, throttlerName: string): string;
 }
 
 /** A store for @nestjs/throttler. It counts and blocks like the library's built-in storage. */
@@ -32,10 +34,10 @@ export class RinglimitThrottlerStorage {
   readonly #client: Client;
   readonly #prefix: string;
   readonly #failures: FailurePolicy;
-  readonly #hits: Hits;
-  // A block is a counter too. Its first use fixes its end, so concurrent requests cannot lengthen it.
-  readonly #blocks: Counters;
+  readonly #durability: Durability | undefined;
+  readonly #throttlers = new Map<string, Throttler>(); // by label
   readonly #usedUp = new RecentCounts();
+  #generated: { key: string; tracker: string } | undefined;
 
   constructor(client: Client, { prefix = "throttler:", failOpen, durability }: RinglimitThrottlerStorageOptions = {}) {
     // Version 5 added this helper when it changed ttl to milliseconds. A store cannot tell the units apart.
@@ -46,9 +48,19 @@ export class RinglimitThrottlerStorage {
     this.#client = client;
     this.#prefix = prefix;
     this.#failures = new FailurePolicy(client, failOpen);
-    this.#hits = new Hits(client, "nestjs-throttler", durabilityOption(durability));
-    this.#blocks = new Counters(client, "nestjs-throttler-block");
+    this.#durability = durabilityOption(durability);
   }
+
+  /**
+   * Pass this as the module's `generateKey` option. It returns the library's usual key, which is a hash, and tells the
+   * storage whose key that is.
+   */
+  readonly generateKey = (context: object, tracker: string, throttlerName: string): string => {
+    const guard = throttler.ThrottlerGuard.prototype as unknown as KeyGenerator;
+    const key = guard.generateKey(context, tracker, throttlerName);
+    this.#generated = { key, tracker }; // the guard calls increment next, without waiting in between
+    return key;
+  };
 
   /** Version 5 passes only `key` and `ttl`, and compares `totalHits` with the limit itself. */
   async increment(
@@ -61,23 +73,22 @@ export class RinglimitThrottlerStorage {
     const isVersion5 = limit === undefined && name === undefined;
     const rate = { limit: isVersion5 ? Infinity : requireNumber("limit", limit), windowMs: requireNumber("ttl", ttl) };
     const blockMs = requireNumber("blockDuration", blockDuration ?? 0);
-    const id = this.#idOf(key, name);
+    const subject = this.#subject(key, name);
     try {
-      const outcome = await this.#decide(id, rate, blockMs);
-      this.#remember(id, outcome, rate);
+      const outcome = await this.#throttler(name).decide(subject, rate, blockMs);
+      this.#remember(subject.key, outcome, rate);
       return recordOf(outcome);
     } catch (error) {
-      return recordOf(this.#decideAfter(error, id, rate));
+      return recordOf(this.#decideAfter(error, subject.key, rate));
     }
   }
 
   /** Forgets a key's requests and lifts its block. `key` is the result of the guard's `generateKey`. */
   async reset(key: string, throttlerName?: string): Promise<void> {
-    const id = this.#idOf(key, throttlerName);
-    this.#usedUp.delete(id);
+    const subject = this.#subject(key, throttlerName);
+    this.#usedUp.delete(subject.key);
     try {
-      await this.#hits.clear(id);
-      await this.#blocks.clear(id); // last, because a request that found the old count would start a new block
+      await this.#throttler(throttlerName).clear(subject);
     } catch (error) {
       if (!this.#failures.excusesReset(error)) {
         throw error;
@@ -85,54 +96,16 @@ export class RinglimitThrottlerStorage {
     }
   }
 
-  #idOf(key: string, name: string | undefined): string {
-    return `${this.#prefix}${key}:${name ?? "default"}`;
+  #subject(key: string, name: string | undefined): Subject {
+    const client = this.#generated?.key === key ? this.#generated.tracker : key;
+    return subjectOf(`${this.#prefix}${key}:${name ?? "default"}`, client);
   }
 
-  /** Reads before it counts, because a denied request must not count. */
-  async #decide(id: string, rate: Rate, blockMs: number): Promise<Outcome> {
-    const [before, runningBlockMs] = await Promise.all([this.#hits.read(id, rate), this.#blockLeftMs(id, blockMs)]);
-    const denial = (deniedMs: number): Outcome => {
-      return { total: Math.max(before.total, rate.limit) + 1, leftMs: before.leftMs, deniedMs };
-    };
-    if (runningBlockMs > 0) {
-      return denial(runningBlockMs);
-    }
-    const hasRoom = before.total + 1 <= rate.limit;
-    const count = hasRoom ? await this.#hits.add(id, rate, before) : undefined;
-    if (blockMs <= 0) {
-      return count ?? denial(before.waitMs || before.leftMs);
-    }
-
-    // A client starts afresh after a block. If its requests would still count by then, the block clears them.
-    const clears = blockMs < Math.max(rate.windowMs, before.leftMs);
-    if (!count) {
-      return denial(await this.#startBlock(id, rate, blockMs, clears));
-    }
-    // A block that has just begun may have cleared the count, and so have made room for this request.
-    const newBlockMs = clears ? await this.#blockLeftMs(id, blockMs) : 0;
-    if (newBlockMs > 0) {
-      await this.#hits.clear(id, rate).catch(this.#client.report);
-      return denial(newBlockMs);
-    }
-    return count;
-  }
-
-  async #blockLeftMs(id: string, blockMs: number): Promise<number> {
-    if (blockMs <= 0) {
-      return 0;
-    }
-    const block = await this.#blocks.read(id, blockMs);
-    return block.total > 0 ? block.leftMs : 0;
-  }
-
-  /** Returns the time left in the block. It never throws, because the request is over the limit even without a block. */
-  async #startBlock(id: string, rate: Rate, blockMs: number, clears: boolean): Promise<number> {
-    const block = await this.#blocks.add(id, 1, { windowMs: blockMs }).catch(() => undefined); // add reports it
-    if (block && clears) {
-      await this.#hits.clear(id, rate).catch(this.#client.report);
-    }
-    return block?.leftMs ?? blockMs;
+  #throttler(name: string | undefined): Throttler {
+    const label = labelOf(this.#client, String(name ?? "default"));
+    const named = this.#throttlers.get(label) ?? new Throttler(this.#client, label, this.#durability);
+    this.#throttlers.set(label, named);
+    return named;
   }
 
   /** Version 5 does not give the limit, so any key may be used up. */

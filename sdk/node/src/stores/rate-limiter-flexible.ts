@@ -7,7 +7,9 @@ import { refuseCountdown } from "./countdown.js";
 import { type Count, Counters, maxWindowMs, requireWindow } from "./counters.js";
 import { type DurabilityOption, durabilityOption } from "./durability.js";
 import { type FailOpenOption, FailurePolicy, isOwnerFailure, requireClient, statusOf } from "./failure.js";
+import { labelOf } from "./label.js";
 import { RecentCounts } from "./recent.js";
+import { type Subject, subjectOf } from "./subject.js";
 import { Timers } from "./timers.js";
 
 type Settle = (value: unknown) => void;
@@ -26,6 +28,8 @@ const fromSet: unique symbol = Symbol("fromSet");
 interface CallOptions {
   [fromSet]?: boolean;
 }
+
+const defaultPrefix = "rlflx";
 
 // The library declares the base class of its stores, but does not export it.
 const BaseStore = Object.getPrototypeOf(RateLimiterRedis) as typeof LibraryStore;
@@ -64,16 +68,20 @@ export class RateLimiterRinglimit extends BaseStore {
     this.client = client;
     this.#client = client;
     const durability = durabilityOption(options.durability);
-    if (booleanOption("shareCounters", options.shareCounters)) {
+    const shareCounters = booleanOption("shareCounters", options.shareCounters);
+    const name = this.keyPrefix === defaultPrefix ? "" : String(this.keyPrefix);
+    const label = labelOf(client, name, this.points, shareCounters ? undefined : this.duration * 1000);
+    if (shareCounters) {
       requireWindow(windowOf(this.duration * 1000));
-      this.#counters = new Counters(client, "rate-limiter-flexible", undefined, durability);
-      this.#blocks = new Timers(client, "rate-limiter-flexible-block");
+      this.#counters = new Counters(client, "rate-limiter-flexible", { label, durability });
+      this.#blocks = new Timers(client, "rate-limiter-flexible-block", `${label} block`);
       this.#usedUp = sharedUsedUp.get(client) ?? new RecentCounts();
       sharedUsedUp.set(client, this.#usedUp);
     } else {
       refuseCountdown(client, this.keyPrefix, this.duration * 1000, Date.now());
-      this.#counters = new Counters(client, "rate-limiter-flexible", windowOf(this.duration * 1000), durability);
-      this.#blocks = new Timers(client, `rate-limiter-flexible-${this.duration}s-block`);
+      const windowMs = windowOf(this.duration * 1000);
+      this.#counters = new Counters(client, "rate-limiter-flexible", { label, windowMs, durability });
+      this.#blocks = new Timers(client, `rate-limiter-flexible-${this.duration}s-block`, `${label} block`);
       this.#usedUp = new RecentCounts();
     }
     this.#counters.declareLimit(this.keyPrefix, this.points);
@@ -90,20 +98,22 @@ export class RateLimiterRinglimit extends BaseStore {
     replaces: boolean,
     options?: CallOptions,
   ): Promise<Count> {
+    const subject = this.#subject(key);
     if (replaces && !options?.[fromSet]) {
-      return this.#remember(key, await this.#block(key, durationMs));
+      return this.#remember(key, await this.#block(subject, durationMs));
     }
     const amount = Number(points);
     if (!/^-?\d+$/.test(String(points)) || !Number.isSafeInteger(amount)) {
       throw invalid("points", `is ${String(points)}; it must be an integer`);
     }
-    const counting = replaces ? this.#replace(key, amount, durationMs) : this.#change(key, amount, durationMs);
+    const counting = replaces ? this.#replace(subject, amount, durationMs) : this.#change(subject, amount, durationMs);
     return this.#remember(key, await counting);
   }
 
   protected async _get(key: string): Promise<Count | null> {
-    const reading = this.#counters.read(key, windowOf(this.duration * 1000));
-    const [count, blockMs] = await Promise.all([reading, this.#blocks.read(key)]);
+    const subject = this.#subject(key);
+    const reading = this.#counters.read(subject, windowOf(this.duration * 1000));
+    const [count, blockMs] = await Promise.all([reading, this.#blocks.read(subject)]);
     if (blockMs > 0) {
       return this.#blockedCount(blockMs, 0, count.total);
     }
@@ -112,7 +122,8 @@ export class RateLimiterRinglimit extends BaseStore {
 
   protected async _delete(key: string): Promise<boolean> {
     const existed = (await this._get(key)) !== null;
-    await Promise.all([this.#counters.clear(key), this.#blocks.clear(key)]);
+    const subject = this.#subject(key);
+    await Promise.all([this.#counters.clear(subject), this.#blocks.clear(subject)]);
     this.#usedUp.delete(key);
     return existed;
   }
@@ -150,6 +161,11 @@ export class RateLimiterRinglimit extends BaseStore {
     }
   }
 
+  #subject(prefixedKey: string): Subject {
+    const prefixLength = String(this.getKey("")).length;
+    return subjectOf(prefixedKey, String(prefixedKey).slice(prefixLength));
+  }
+
   /** A flood can make a counter's owner answer too late, so a key that has used up its points stays denied. */
   #knownDenial(unprefixedKey: string): RateLimiterRes | undefined {
     const key = this.getKey(unprefixedKey);
@@ -173,55 +189,56 @@ export class RateLimiterRinglimit extends BaseStore {
     return count;
   }
 
-  async #block(key: string, durationMs: number): Promise<Count> {
+  async #block(subject: Subject, durationMs: number): Promise<Count> {
     const blockMs = durationMs > 0 ? durationMs : Infinity;
-    await this.#blocks.set(key, blockMs);
-    await this.#counters.clear(key); // the client starts afresh after the block
+    await this.#blocks.set(subject, blockMs);
+    await this.#counters.clear(subject); // the client starts afresh after the block
     return this.#blockedCount(blockMs, 0);
   }
 
-  async #replace(key: string, amount: number, durationMs: number): Promise<Count> {
+  async #replace(subject: Subject, amount: number, durationMs: number): Promise<Count> {
     if (amount < 0) {
       throw invalid("points", `is ${amount}; a count cannot be below zero`);
     }
     // A node of version 0.3.0 would cut the count short at the limiter's duration, so a long ban needs a block too.
     const isBan = amount > this.points && windowOf(durationMs) > windowOf(this.duration * 1000);
     if (isBan) {
-      await this.#blocks.set(key, durationMs > 0 ? durationMs : Infinity);
+      await this.#blocks.set(subject, durationMs > 0 ? durationMs : Infinity);
     }
-    const count = await this.#counters.replace(key, amount, { limit: this.points, windowMs: windowOf(durationMs) });
+    const terms = { limit: this.points, windowMs: windowOf(durationMs) };
+    const count = await this.#counters.replace(subject, amount, terms);
     if (!isBan) {
-      await this.#blocks.clear(key);
+      await this.#blocks.clear(subject);
     }
     return { ...markEndless(count), blocked: isBan };
   }
 
-  async #change(key: string, amount: number, durationMs: number): Promise<Count> {
+  async #change(subject: Subject, amount: number, durationMs: number): Promise<Count> {
     const windowMs = windowOf(durationMs);
-    const counting = this.#count(key, amount, windowMs);
+    const counting = this.#count(subject, amount, windowMs);
     if (this.blockDuration > 0) {
       // Blocks then begin under load. A request that finds the counter cleared must also find the block.
       await counting;
     }
-    const [count, blockMs] = await Promise.all([counting, this.#blocks.read(key)]);
+    const [count, blockMs] = await Promise.all([counting, this.#blocks.read(subject)]);
     if (blockMs === 0) {
       return count.total === 0 && durationMs === 0 ? { total: 0, leftMs: Infinity } : markEndless(count);
     }
     if (amount > 0) {
       // Throwing would let the insurance limiter or failOpen allow a blocked key.
-      await this.#counters.subtract(key, amount, windowMs).catch(this.#client.report);
+      await this.#counters.subtract(subject, amount, windowMs).catch(this.#client.report);
     }
     return this.#blockedCount(blockMs, Math.max(amount, 0), count.total);
   }
 
-  #count(key: string, amount: number, windowMs: number): Promise<Count> {
+  #count(subject: Subject, amount: number, windowMs: number): Promise<Count> {
     if (amount === 0) {
-      return this.#counters.read(key, windowMs);
+      return this.#counters.read(subject, windowMs);
     }
     if (amount < 0) {
-      return this.#counters.subtract(key, -amount, windowMs);
+      return this.#counters.subtract(subject, -amount, windowMs);
     }
-    return this.#counters.add(key, amount, { limit: this.points, windowMs });
+    return this.#counters.add(subject, amount, { limit: this.points, windowMs });
   }
 
   /** Returns a count beyond the threshold for a block, so that the library does not start the block again. */

@@ -1,8 +1,10 @@
 import type { Client } from "../client.js";
 import { afterIo } from "../real-time.js";
-import type { Decision, Limit } from "../types.js";
+import type { Decision } from "../types.js";
+import type { LabeledLimit } from "../wire.js";
 import type { Durability } from "./durability.js";
 import { check, peek, type StoreRequest, storeRequest, throwWithoutStatus } from "./failure.js";
+import type { Subject } from "./subject.js";
 
 /** How many requests a key may make in a period. */
 export interface Rate {
@@ -29,64 +31,67 @@ const maxUnits = 100;
 export class SlidingLog {
   readonly #client: Client;
   readonly #name: string;
+  readonly #label: string;
   readonly #durability: Durability;
   readonly #pendingRefunds = new Map<string, { cost: number; done: Promise<void> }>();
 
-  constructor(client: Client, name: string, durability: Durability = "sync") {
+  constructor(client: Client, name: string, label: string, durability: Durability = "sync") {
     this.#client = client;
     this.#name = name;
+    this.#label = label;
     this.#durability = durability;
   }
 
   /** Returns the count, and the time until the count is below the limit. */
-  async read(key: string, rate: Rate): Promise<{ total: number; waitMs: number }> {
+  async read(subject: Subject, rate: Rate): Promise<{ total: number; waitMs: number }> {
     const capacity = capacityFor(rate.limit);
     const limit = Math.min(Math.max(Math.floor(rate.limit), 1), capacity);
     const cost = capacity - limit + 1; // fits into the log exactly if the count is below the limit
-    const decision = await peek(this.#client, this.#request(key, rate, cost));
+    const decision = await peek(this.#client, this.#request(subject, rate, cost));
     return { total: totalOf(decision), waitMs: decision.retryAfterMs ?? 0 };
   }
 
   /** Returns the new count. A log that is full does not count the request. */
-  async add(key: string, rate: Rate): Promise<{ total: number; counted: boolean }> {
-    const decision = await check(this.#client, this.#request(key, rate));
+  async add(subject: Subject, rate: Rate): Promise<{ total: number; counted: boolean }> {
+    const decision = await check(this.#client, this.#request(subject, rate));
     return { total: totalOf(decision), counted: decision.allowed };
   }
 
   /** Takes back the newest request. Refunds are not batched, so the calls that one batch causes share one refund. */
-  async undo(key: string, rate: Rate): Promise<void> {
-    const pending = this.#pendingRefunds.get(key);
+  async undo(subject: Subject, rate: Rate): Promise<void> {
+    const pending = this.#pendingRefunds.get(subject.key);
     if (pending) {
       pending.cost++;
       return pending.done;
     }
-    const done = this.#refundSoon(key, rate);
-    this.#pendingRefunds.set(key, { cost: 1, done });
+    const done = this.#refundSoon(subject, rate);
+    this.#pendingRefunds.set(subject.key, { cost: 1, done });
     return done;
   }
 
   /** A reset finds the log whatever its rate is. */
-  async clear(key: string, rate: Rate = { limit: 1, windowMs: minuteMs }): Promise<void> {
-    await this.#client.reset(this.#request(key, rate)).catch(throwWithoutStatus);
+  async clear(subject: Subject, rate: Rate = { limit: 1, windowMs: minuteMs }): Promise<void> {
+    await this.#client.reset(this.#request(subject, rate)).catch(throwWithoutStatus);
   }
 
-  async #refundSoon(key: string, rate: Rate): Promise<void> {
+  async #refundSoon(subject: Subject, rate: Rate): Promise<void> {
     await new Promise<void>((resolve) => afterIo(resolve));
-    const cost = this.#pendingRefunds.get(key)?.cost;
-    this.#pendingRefunds.delete(key);
-    await this.#client.refund(this.#request(key, rate, cost)).catch(throwWithoutStatus);
+    const cost = this.#pendingRefunds.get(subject.key)?.cost;
+    this.#pendingRefunds.delete(subject.key);
+    await this.#client.refund(this.#request(subject, rate, cost)).catch(throwWithoutStatus);
   }
 
-  #request(key: string, rate: Rate, cost?: number): StoreRequest {
-    const limit: Limit = {
+  #request(subject: Subject, rate: Rate, cost?: number): StoreRequest {
+    const limit: LabeledLimit = {
       name: this.#name,
+      label: this.#label,
       algorithm: "sliding_window_log",
       limit: capacityFor(rate.limit),
       window: `${roundWindow(rate.windowMs)}ms`,
       durability: this.#durability, // the nodes' default would go by the capacity, and could lose a small limit's whole count
       onFailure: "deny", // the store decides what a failure means
     };
-    return storeRequest(key, limit, cost);
+    return storeRequest(subject, limit, cost);
   }
 }
 

@@ -1,8 +1,10 @@
 import type { Client } from "../client.js";
 import { performance } from "../real-time.js";
-import type { Decision, Limit } from "../types.js";
+import type { Decision } from "../types.js";
+import type { LabeledLimit } from "../wire.js";
 import { capacity } from "./counters.js";
 import { check, peek, type StoreRequest, storeRequest, throwIfFailed, throwWithoutStatus } from "./failure.js";
+import type { Subject } from "./subject.js";
 
 const tokensPerMs = 6361; // divides the capacity, so that a bucket refills in a whole number of milliseconds
 const refillMs = capacity / tokensPerMs;
@@ -15,12 +17,13 @@ const endlessMs = longestMs / 2; // a timer with more time left counts as endles
  */
 export class Timers {
   readonly #client: Client;
-  readonly #limit: Limit;
+  readonly #limit: LabeledLimit;
 
-  constructor(client: Client, name: string) {
+  constructor(client: Client, name: string, label: string) {
     this.#client = client;
     this.#limit = Object.freeze({
       name,
+      label,
       algorithm: "token_bucket",
       limit: capacity,
       window: `${refillMs}ms`,
@@ -30,53 +33,53 @@ export class Timers {
   }
 
   /** Returns the milliseconds left, or 0 if the timer is not running. */
-  async read(key: string): Promise<number> {
-    const leftMs = await this.#peek(key);
+  async read(subject: Subject): Promise<number> {
+    const leftMs = await this.#peek(subject);
     return leftMs > endlessMs ? Infinity : leftMs;
   }
 
-  async set(key: string, ms: number): Promise<void> {
-    await this.move(key, await this.#peek(key), ms);
+  async set(subject: Subject, ms: number): Promise<void> {
+    await this.move(subject, await this.#peek(subject), ms);
   }
 
   /**
    * Like `set`, for a caller that has just read that `fromMs` are left. Concurrent calls can take away each other's
    * time, so a call ends only after it has seen enough time left.
    */
-  async move(key: string, fromMs: number, toMs: number): Promise<void> {
+  async move(subject: Subject, fromMs: number, toMs: number): Promise<void> {
     const end = performance.now() + Math.min(toMs, longestMs);
     const wantedMs = () => Math.ceil(end - performance.now());
-    let leftMs = await this.#shorten(key, fromMs, fromMs - wantedMs());
+    let leftMs = await this.#shorten(subject, fromMs, fromMs - wantedMs());
     for (let targetMs = wantedMs(); leftMs < targetMs; targetMs = wantedMs()) {
       const addedMs = targetMs - leftMs;
-      const decision = await check(this.#client, this.#request(key, addedMs));
+      const decision = await check(this.#client, this.#request(subject, addedMs));
       leftMs = leftMsOf(decision);
       if (!decision.allowed || isListed(decision)) {
         return;
       }
       const excessMs = Math.min(leftMs - targetMs, addedMs); // positive if another call has added time too
-      leftMs = await this.#shorten(key, leftMs, excessMs);
+      leftMs = await this.#shorten(subject, leftMs, excessMs);
     }
   }
 
-  async clear(key: string): Promise<void> {
-    await this.#client.reset(this.#request(key)).catch(throwWithoutStatus);
+  async clear(subject: Subject): Promise<void> {
+    await this.#client.reset(this.#request(subject)).catch(throwWithoutStatus);
   }
 
   /** Takes away any excess, and returns the time that is then left. */
-  async #shorten(key: string, leftMs: number, excessMs: number): Promise<number> {
+  async #shorten(subject: Subject, leftMs: number, excessMs: number): Promise<number> {
     if (excessMs > 0) {
-      return leftMsOf(await this.#client.refund(this.#request(key, excessMs)).catch(throwWithoutStatus));
+      return leftMsOf(await this.#client.refund(this.#request(subject, excessMs)).catch(throwWithoutStatus));
     }
     return leftMs;
   }
 
-  async #peek(key: string): Promise<number> {
-    return leftMsOf(await peek(this.#client, this.#request(key)));
+  async #peek(subject: Subject): Promise<number> {
+    return leftMsOf(await peek(this.#client, this.#request(subject)));
   }
 
-  #request(key: string, ms?: number): StoreRequest {
-    return storeRequest(key, this.#limit, ms && ms * tokensPerMs);
+  #request(subject: Subject, ms?: number): StoreRequest {
+    return storeRequest(subject, this.#limit, ms && ms * tokensPerMs);
   }
 }
 
