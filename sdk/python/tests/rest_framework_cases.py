@@ -76,6 +76,16 @@ def check_durability() -> None:
         assert requests[-1]["checks"][0]["limit"].get("durability") == durability
 
 
+def check_client_and_scope_are_named() -> None:
+    with (
+        fake_node(allow_all) as (address, requests),
+        override_settings(RINGLIMIT={"addresses": address, "deadline": 60}),
+    ):
+        assert statuses(1, "ann", UserRateThrottle) == [200]
+    check = requests[-1]["checks"][0]
+    assert (check["key"], check["client"], check["limit"]["label"]) == (":1:throttle_user_ann", "ann", "user")
+
+
 def check_concurrent_requests_do_not_exceed_the_rate() -> None:
     for base, rate in ((UserRateThrottle, 20), (LoggingThrottle, 20), (UserRateThrottle, 101)):
         throttles = [with_rate(base, f"{rate}/day")] * (rate + 20)

@@ -2,13 +2,17 @@
 
 import math
 import time
-from typing import NamedTuple
+from collections.abc import Callable
+from typing import NamedTuple, TypeVar
 
 from ._client import Client
 from ._errors import Error, InputError, UnavailableError
 from ._options import Durability
-from ._types import Decision, Limit
+from ._store_fields import StoreFields
+from ._types import Decision, Json, Limit
 from ._used_up import UsedUpKeys
+
+T = TypeVar("T")
 
 MAX_WINDOW_SECONDS = 36525 * 86400
 
@@ -35,6 +39,13 @@ class Rate(NamedTuple):
         return f"{round(self.seconds * 1000)}ms"
 
 
+class Names(NamedTuple):
+    """What people call a log's client and its limit. An empty name is unknown."""
+
+    client: str = ""
+    label: str = ""
+
+
 class _Usage(NamedTuple):
     """The number of requests in a log, and the ages of the newest and the oldest request in seconds."""
 
@@ -57,6 +68,7 @@ class Cluster:
         self.client = client
         self.durability = durability
         self.started = time.monotonic()
+        self.store_fields = StoreFields()
         self.used_up = UsedUpKeys()
         self.without_earlier_usage = UsedUpKeys()
 
@@ -67,12 +79,13 @@ class RequestLog:
     Version 0.4.0 kept a log for each rate. The requests in that earlier log count too, until they expire.
     """
 
-    def __init__(self, cluster: Cluster, name: str, key: str, rate: Rate) -> None:
+    def __init__(self, cluster: Cluster, name: str, key: str, rate: Rate, names: Names) -> None:
         self._cluster = cluster
         self._client = cluster.client
         self._name = name
         self._key = key
         self._rate = rate
+        self._names = names
         self._key_and_rate = f"{name} {rate.requests} {rate.window} {key}"
         self.failure: Decision | None = None
         """The result of a call that the cluster did not decide. Later calls return it instead of waiting again."""
@@ -103,7 +116,7 @@ class RequestLog:
         """Remove the newest requests. A failure goes to on_error."""
         self._cluster.used_up.discard(self._key_and_rate)
         try:
-            self._client.refund(self._key, cost=count, limit=self._longest_log(), secret=True)
+            self._call(self._client.refund, self._longest_log(), cost=count)
         except Error as error:
             self._client._report(error)
 
@@ -117,7 +130,7 @@ class RequestLog:
             limits.append(self._earlier_log())
         try:
             for limit in limits:
-                self._client.reset(self._key, limit=limit, secret=True)
+                self._call(self._client.reset, limit)
         except Error as error:
             self._client._report(error)
             return False
@@ -186,13 +199,22 @@ class RequestLog:
         if self.failure is not None:
             return self.failure
         call = self._client.peek if peek else self._client.check
-        decision = call(self._key, cost=cost, limit=limit, secret=True)
+        decision = self._call(call, limit, cost=cost)
         is_large_peek = peek and cost > 1  # may exceed a node's share of the limit, although a request would fit
         if decision.reason == "unavailable" and not is_large_peek:
             decision = self._decide_without_owner()
         if decision.error:
             self.failure = decision
         return decision
+
+    def _call(self, method: Callable[..., T], limit: Limit, **extra: int) -> T:
+        plain: Json = {**extra, "limit": limit, "secret": True}
+        try:
+            return method(self._key, **self._cluster.store_fields.add(plain, self._names.client, self._names.label))
+        except InputError as error:
+            if not self._cluster.store_fields.note_refusal(error):
+                raise
+        return method(self._key, **plain)
 
     def _decide_without_owner(self) -> Decision:
         """A flood can make the owner answer too late, so a key that has used up its rate stays denied."""

@@ -16,7 +16,9 @@ from ._fake_clock import FakeClockGuard
 from ._keys import short_key
 from ._options import Durability
 from ._storage_limits import MAX_COUNT, counter, limits_of, log, parse_key, parts_per_hit, sliding_counter
-from ._types import Decision, Fields, Limit
+from ._storage_names import client_of, label_of
+from ._store_fields import StoreFields
+from ._types import Decision, Json, Limit
 from ._used_up import UsedUpKeys
 
 T = TypeVar("T")
@@ -31,18 +33,20 @@ class Step(NamedTuple):
 
     method: Method
     key: str
-    fields: Fields
+    fields: Json
 
 
 Operation = Generator[Step, Any, T]
 
 
 class Operations:
-    def __init__(self, client: BaseClient, key_prefix: str, durability: Durability | None) -> None:
+    def __init__(self, client: BaseClient, key_prefix: str, limiter_prefix: str, durability: Durability | None) -> None:
         self._client = client
         self._durability = durability
         self._prefix = f"{key_prefix}:" if key_prefix else ""
         self._application = re.split("[^A-Za-z]", key_prefix[:_MAX_APPLICATION_LETTERS])[0]
+        self._limiter_prefix = limiter_prefix
+        self._store_fields = StoreFields()
         self._used_up = UsedUpKeys()
         self._clock_guard = FakeClockGuard()
 
@@ -108,14 +112,14 @@ class Operations:
         self._used_up.discard(self._key(key))
         try:
             for limit in limits_of(key):
-                yield Step("reset", self._key(key), Fields(limit=self._configured(limit), secret=True))
+                yield from self._call("reset", key, limit)
         except Error as error:
             if not self._client._fail_open or isinstance(error, InputError):
                 raise
             self._client._report(error)  # an application may clear a limit at each login
 
     def check(self) -> Operation[bool]:
-        decision: Decision = yield Step("peek", "health", Fields(limit=self._configured(counter("health"))))
+        decision: Decision = yield Step("peek", "health", {"limit": self._configured(counter("health"))})
         return decision.error is None and decision.reason != "unavailable"
 
     def _time_left(self, key: str) -> Operation[float]:
@@ -144,10 +148,9 @@ class Operations:
 
         The library may allow a request after an error, so a failure that a flood can cause becomes a denial instead.
         """
-        fields: Fields = {"cost": min(cost, MAX_COUNT), "limit": self._configured(limit), "secret": True}
         decision: Decision
         try:
-            decision = yield Step(method, self._key(key), fields)
+            decision = yield from self._call(method, key, limit, cost=min(cost, MAX_COUNT))
         except Error as error:
             decision = self._client._undecided(error)
         if decision.reason == "unavailable":
@@ -155,6 +158,19 @@ class Operations:
         if decision.error and not decision.allowed and not decision.error.overloaded:
             raise decision.error
         return decision
+
+    def _call(self, method: Method, key: str, limit: Limit, **extra: int) -> Operation[Any]:
+        plain: Json = {**extra, "limit": self._configured(limit), "secret": True}
+        client = client_of(key, self._limiter_prefix)
+        fields = self._store_fields.add(plain, client, label_of(key), _nominal_limit(key, limit))
+        if "nominal_limit" in fields["limit"]:
+            fields["limit"]["durability"] = self._durability or "auto"  # a node applies this to the nominal limit
+        try:
+            return (yield Step(method, self._key(key), fields))
+        except InputError as error:
+            if not self._store_fields.note_refusal(error):
+                raise
+        return (yield Step(method, self._key(key), plain))
 
     def _decide_without_owner(self, key: str) -> Decision:
         """A flood can make the owner answer too late, so a key that has used up its limit stays denied."""
@@ -192,6 +208,12 @@ class Operations:
 
     def _key(self, key: str) -> str:
         return short_key(self._prefix + key)
+
+
+def _nominal_limit(key: str, limit: Limit) -> int | None:
+    """Return the library's limit if the nodes only count."""
+    parsed = parse_key(key) if limit["algorithm"] == "fixed_window" else None
+    return parsed[0] if parsed and 0 < parsed[0] <= MAX_COUNT else None
 
 
 def _count(decision: Decision) -> int:

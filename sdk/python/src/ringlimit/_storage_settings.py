@@ -46,6 +46,7 @@ _URI_ADVICE = "write the URI like ringlimit://:TOKEN@HOST:PORT?NAME=VALUE&NAME=V
 class Settings(Generic[ClientT]):
     client: ClientT
     key_prefix: str
+    limiter_prefix: str
     wrap_exceptions: bool
     durability: Durability | None
 
@@ -58,9 +59,11 @@ def read_settings(kind: type[ClientT], uri: str, options: dict[str, Any]) -> Set
         if _scheme_asks_for_tls(uri) and not to_bool("ssl", settings.setdefault("ssl", True)):
             raise ValueError("ssl is false, but the scheme asks for TLS")
         key_prefix = str(settings.pop("key_prefix", ""))
+        limiter_prefix = str(settings.pop("limiter_prefix", ""))
         wrap_exceptions = to_flag("wrap_exceptions", settings.pop("wrap_exceptions", False))
         durability = to_durability("durability", settings.pop("durability", None))
-        return Settings(kind(addresses, **_client_options(settings)), key_prefix, wrap_exceptions, durability)
+        client = kind(addresses, **_client_options(settings))
+        return Settings(client, key_prefix, limiter_prefix, wrap_exceptions, durability)
     except (OSError, TypeError, ValueError) as error:
         raise ConfigurationError(f"ringlimit storage: {error}") from error
 

@@ -9,7 +9,7 @@ from django.core.cache import DEFAULT_CACHE_ALIAS, caches
 from django.core.cache import cache as default_cache
 
 from ._keys import short_key
-from ._request_log import Rate
+from ._request_log import Names, Rate
 from ._throttle_history import History
 
 CANNOT_CLEAR = "the cluster cannot forget all keys at once; delete each key instead"
@@ -70,7 +70,7 @@ class ThrottleCache:
     def begin(self, key: str, version: int | None = None) -> History:
         """Return the key's history, without what an earlier request has read."""
         full_key = self._cache.make_key(key, version)  # the cache's KEY_PREFIX or KEY_FUNCTION separates sites
-        history = History(self._limit_name, short_key(str(full_key)), self._rate())
+        history = History(self._limit_name, short_key(str(full_key)), self._rate(), self._names(str(key)))
         if self._throttle is not None:
             self._throttle._histories[key] = history
         return history
@@ -86,6 +86,15 @@ class ThrottleCache:
         if self._throttle is None:
             return False
         return key in self._throttle._returned_keys or key == getattr(self._throttle, "key", None)
+
+    def _names(self, key: str) -> Names:
+        """The framework builds the key from cache_format, which puts the scope before the client's identity."""
+        if self._throttle is None:
+            return Names()
+        scope = getattr(self._throttle, "scope", None)
+        before, _, after = str(self._throttle.cache_format).replace("%(scope)s", str(scope)).partition("%(ident)s")
+        client = key.removeprefix(before).removesuffix(after)
+        return Names(client, str(scope or type(self._throttle).__name__))
 
     def _rate(self) -> Rate:
         requests = getattr(self._throttle, "num_requests", None)

@@ -11,7 +11,7 @@ from rest_framework import exceptions
 from ._client import Client
 from ._errors import OVERLOAD_RETRY_SECONDS
 from ._options import to_durability
-from ._request_log import Cluster, Rate, RequestLog
+from ._request_log import Cluster, Names, Rate, RequestLog
 from ._types import Decision
 
 ONLY_PAST_TIMES = "the cluster stores only the times of past requests; keep other data under another cache key"
@@ -31,9 +31,9 @@ class Unavailable(exceptions.APIException):
 class History:
     """One key's history during one request. Its methods raise Unavailable unless the client fails open."""
 
-    def __init__(self, name: str, key: str, rate: Rate) -> None:
+    def __init__(self, name: str, key: str, rate: Rate, names: Names) -> None:
         self.rate = rate
-        self._log = RequestLog(_cluster(), name, key, rate)
+        self._log = RequestLog(_cluster(), name, key, rate, names)
         self._saved: list[float] | None = None  # the times that the cluster is known to have
 
     def take(self) -> Decision:

@@ -38,7 +38,9 @@ class RinglimitStorage(Storage, MovingWindowSupport, SlidingWindowCounterSupport
         settings = read_settings(Client, uri, {"wrap_exceptions": wrap_exceptions, **options})
         super().__init__(uri, wrap_exceptions=settings.wrap_exceptions)
         self.storage = settings.client  # the library's storages use this name, and Flask-Limiter's commands read it
-        self._operations = Operations(settings.client, settings.key_prefix, settings.durability)
+        self._operations = Operations(
+            settings.client, settings.key_prefix, settings.limiter_prefix, settings.durability
+        )
 
     @property
     def base_exceptions(self) -> type[Exception]:
@@ -108,7 +110,9 @@ class AsyncRinglimitStorage(
         settings = read_settings(AsyncClient, uri, {"wrap_exceptions": wrap_exceptions, **options})
         super().__init__(uri, wrap_exceptions=settings.wrap_exceptions)
         self.storage = settings.client  # the library's storages use this name, and Flask-Limiter's commands read it
-        self._operations = Operations(settings.client, settings.key_prefix, settings.durability)
+        self._operations = Operations(
+            settings.client, settings.key_prefix, settings.limiter_prefix, settings.durability
+        )
 
     @property
     def base_exceptions(self) -> type[Exception]:
