@@ -102,7 +102,7 @@ test("@nestjs/throttler: the durability applies to requests, but not to blocks",
   await storage.increment("alice", 1000, 1, 5000, "default");
   await storage.increment("alice", 1000, 0, 5000, "default");
   const limits = sent.map(({ window, durability }) => `${window} ${String(durability)}`);
-  assert.deepEqual(limits, ["1000ms async", "1000ms async", "5000ms sync"]);
+  assert.deepEqual(limits, ["1000ms async", "1000ms async", "5000ms sync", "1000ms async"]);
 });
 
 test("@nestjs/throttler: by default, the log is sync, and the window that has the limit is auto", async (t) => {

@@ -185,13 +185,13 @@ test("leases distort neither counters nor timers", async (t) => {
 });
 
 test("concurrent calls that set a timer neither add up nor cancel each other", async () => {
-  const timers = new Timers(cluster.client(), "concurrent");
-  const rivals = Array.from({ length: 10 }, () => new Timers(cluster.client(), "concurrent"));
+  const timers = new Timers(cluster.client(), "concurrent", "concurrent");
+  const rivals = Array.from({ length: 10 }, () => new Timers(cluster.client(), "concurrent", "concurrent"));
   for (const days of [3, 1, 5, 2, 4, 1]) {
-    await Promise.all(rivals.flatMap((rival) => [1, 2, 3].map(() => rival.set("alice", days * dayMs))));
+    await Promise.all(rivals.flatMap((rival) => [1, 2, 3].map(() => rival.set({ key: "alice" }, days * dayMs))));
     assert.equal(Math.round((await timers.read({ key: "alice" })) / dayMs), days);
   }
-  await Promise.all(Array.from({ length: 50 }, () => timers.set("alice", Infinity)));
+  await Promise.all(Array.from({ length: 50 }, () => timers.set({ key: "alice" }, Infinity)));
   assert.equal(await timers.read({ key: "alice" }), Infinity);
 });
 

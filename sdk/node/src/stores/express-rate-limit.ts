@@ -2,6 +2,7 @@ import type { Client } from "../client.js";
 import { isOverload } from "../errors.js";
 import { numberOption } from "../options.js";
 import { capacity, type Count, Counters, type Terms } from "./counters.js";
+import { Denials } from "./denials.js";
 import { type Durability, type DurabilityOption, durabilityOption } from "./durability.js";
 import { type FailOpenOption, FailurePolicy, requireClient } from "./failure.js";
 import { labelOf } from "./label.js";
@@ -37,6 +38,7 @@ export class RinglimitStore {
   readonly #durability: Durability | undefined;
   #initialized: Counters | undefined;
   readonly #terms: Terms = {};
+  readonly #denials = new Denials();
 
   constructor({ client, prefix = defaultPrefix, failOpen, durability }: RinglimitStoreOptions) {
     requireClient("client", client);
@@ -48,7 +50,7 @@ export class RinglimitStore {
 
   init({ windowMs, limit, passOnStoreError }: Settings): void {
     this.windowMs = numberOption("windowMs", windowMs) ?? 0;
-    const name = this.prefix === defaultPrefix ? "" : String(this.prefix);
+    const name = this.prefix === defaultPrefix ? "" : this.prefix;
     const label = labelOf(this.#client, name, limit, this.windowMs);
     const options = { label, windowMs: this.windowMs, durability: this.#durability };
     this.#initialized = new Counters(this.#client, "express-rate-limit", options);
@@ -65,12 +67,21 @@ export class RinglimitStore {
   }
 
   async increment(key: string): Promise<Hits> {
+    const subject = this.#subject(key);
+    const limit = this.#terms.limit ?? capacity - 1; // a function can return any limit, but a ban exceeds them all
+    const denied = this.#denials.repeat(subject.key, limit);
+    if (denied) {
+      this.#counters.noteUncounted(subject);
+      return hitsOf(denied);
+    }
     try {
-      return hitsOf(await this.#counters.add(this.#subject(key), 1, this.#terms));
+      const count = await this.#counters.add(subject, 1, this.#terms);
+      this.#denials.note(subject.key, count, limit);
+      return hitsOf(count);
     } catch (error) {
       const count = this.#failures.countAfter(error, this.windowMs ?? 0, capacity);
       if (!isOverload(error)) {
-        this.#counters.noteUncounted(this.#subject(key)); // the request has failed open
+        this.#counters.noteUncounted(subject); // the request has failed open
       }
       return hitsOf(count);
     }
@@ -78,12 +89,21 @@ export class RinglimitStore {
 
   /** Reports a failure instead of throwing, because the library calls this method after the response has been sent. */
   async decrement(key: string): Promise<void> {
-    await this.#counters.undo(this.#subject(key)).catch(this.#client.report);
+    const subject = this.#subject(key);
+    if (this.#counters.undoUncounted(subject)) {
+      return;
+    }
+    const count = await this.#counters.subtract(subject, 1).catch(this.#client.report);
+    if (count && count.total < (this.#terms.limit ?? 0)) {
+      this.#denials.forget(subject.key);
+    }
   }
 
   async resetKey(key: string): Promise<void> {
+    const subject = this.#subject(key);
     try {
-      await this.#counters.clear(this.#subject(key));
+      await this.#counters.clear(subject);
+      this.#denials.forget(subject.key);
     } catch (error) {
       if (!this.#failures.excusesReset(error)) {
         throw error;

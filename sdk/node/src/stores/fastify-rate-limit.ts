@@ -2,6 +2,7 @@ import type { Client } from "../client.js";
 import { asError, invalid } from "../errors.js";
 import { booleanOption } from "../options.js";
 import { type Count, Counters } from "./counters.js";
+import { Denials } from "./denials.js";
 import { type Durability, type DurabilityOption, durabilityOption } from "./durability.js";
 import { type FailOpenOption, FailurePolicy, requireClient } from "./failure.js";
 import { labelOf } from "./label.js";
@@ -47,6 +48,7 @@ class PrefixedStore implements Store {
   readonly #penalties: Timers | undefined; // for continueExceeding
   readonly #counters: Counters;
   readonly #settings: Settings;
+  readonly #denials = new Denials();
 
   constructor(common: Common, prefix: string, name: string, settings: Settings) {
     const { client, durability } = common;
@@ -73,7 +75,7 @@ class PrefixedStore implements Store {
 
   incr(key: string, callback: Callback, first: number, second?: number): void {
     const { timeWindow, max } = limitOf(this.#settings, first, second);
-    answer(callback, this.#orFallback(this.#increment(this.#subject(key), timeWindow, max), timeWindow, max));
+    answer(callback, this.#orFallback(this.#decide(this.#subject(key), timeWindow, max), timeWindow, max));
   }
 
   read(key: string, callback: Callback, timeWindow: number, max: number): void {
@@ -97,6 +99,19 @@ class PrefixedStore implements Store {
   /** A denial's count is just over the limit, because the plugin bans a client that is far over it. */
   #orFallback(count: Promise<Count>, timeWindow: number, max: number): Promise<Count> {
     return count.catch((error: unknown) => this.#common.failures.countAfter(error, timeWindow, max + 1));
+  }
+
+  /** The plugin bans a client whose count keeps growing, so every request counts until the ban has begun. */
+  async #decide(subject: Subject, timeWindow: number, max: number): Promise<Count> {
+    const threshold = max + Math.max(this.#settings.ban ?? 0, 0);
+    const denied = this.#denials.repeat(subject.key, threshold);
+    if (denied) {
+      this.#counters.noteUncounted(subject);
+      return denied;
+    }
+    const count = await this.#increment(subject, timeWindow, max);
+    this.#denials.note(subject.key, count, threshold);
+    return count;
   }
 
   async #increment(subject: Subject, timeWindow: number, max: number): Promise<Count> {
@@ -125,6 +140,9 @@ class PrefixedStore implements Store {
 
   async #decrement(subject: Subject, timeWindow: number, max: number): Promise<Count> {
     const count = await this.#counters.undo(subject, timeWindow);
+    if (count.total < max) {
+      this.#denials.forget(subject.key);
+    }
     const penaltyMs = await this.#penalties?.read(subject);
     return penaltyMs ? penalized(count, penaltyMs, max) : count;
   }
@@ -166,7 +184,7 @@ export function ringlimitStore(
   const common = { client, failures, durability: durabilityOption(durability) };
   return class extends PrefixedStore {
     constructor(settings: Settings) {
-      super(common, prefix, prefix === defaultPrefix ? "" : String(prefix), settings);
+      super(common, prefix, prefix === defaultPrefix ? "" : prefix, settings);
     }
   };
 }

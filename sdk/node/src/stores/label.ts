@@ -15,8 +15,8 @@ const units = [
 const labelsByClient = new WeakMap<Client, Set<string>>();
 
 /** Returns the name in a form that nodes accept. A limit without a name is called after its rate. */
-export function labelOf(client: Client, name: string, limit?: unknown, windowMs?: number): string {
-  const readable = name.replace(/[^ -~]/g, "?").slice(0, maxLength).replace(/^[ :_-]+|[ :_-]+$/g, "");
+export function labelOf(client: Client, name: unknown, limit?: unknown, windowMs?: number): string {
+  const readable = String(name).replace(/[^ -~]/g, "?").slice(0, maxLength).replace(/^[ :_-]+|[ :_-]+$/g, "");
   const label = readable || describeRate(limit, windowMs);
   const labels = labelsByClient.get(client) ?? new Set<string>();
   labelsByClient.set(client, labels);

@@ -3,6 +3,7 @@ import type { Client } from "../client.js";
 import { invalid, isOverload } from "../errors.js";
 import { numberOption } from "../options.js";
 import { capacity } from "./counters.js";
+import { Denials } from "./denials.js";
 import { type Durability, type DurabilityOption, durabilityOption } from "./durability.js";
 import { type FailOpenOption, FailurePolicy, isOwnerFailure, requireClient } from "./failure.js";
 import { labelOf } from "./label.js";
@@ -37,6 +38,7 @@ export class RinglimitThrottlerStorage {
   readonly #durability: Durability | undefined;
   readonly #throttlers = new Map<string, Throttler>(); // by label
   readonly #usedUp = new RecentCounts();
+  readonly #denials = new Denials();
   #generated: { key: string; tracker: string } | undefined;
 
   constructor(client: Client, { prefix = "throttler:", failOpen, durability }: RinglimitThrottlerStorageOptions = {}) {
@@ -74,9 +76,14 @@ export class RinglimitThrottlerStorage {
     const rate = { limit: isVersion5 ? Infinity : requireNumber("limit", limit), windowMs: requireNumber("ttl", ttl) };
     const blockMs = requireNumber("blockDuration", blockDuration ?? 0);
     const subject = this.#subject(key, name);
+    const denied = this.#denials.repeat(subject.key, rate.limit);
+    if (denied) {
+      return recordOf({ ...denied, deniedMs: denied.leftMs });
+    }
     try {
       const outcome = await this.#throttler(name).decide(subject, rate, blockMs);
       this.#remember(subject.key, outcome, rate);
+      this.#denials.note(subject.key, { total: outcome.total, leftMs: outcome.deniedMs ?? 0 }, rate.limit);
       return recordOf(outcome);
     } catch (error) {
       return recordOf(this.#decideAfter(error, subject.key, rate));
@@ -89,6 +96,7 @@ export class RinglimitThrottlerStorage {
     this.#usedUp.delete(subject.key);
     try {
       await this.#throttler(throttlerName).clear(subject);
+      this.#denials.forget(subject.key);
     } catch (error) {
       if (!this.#failures.excusesReset(error)) {
         throw error;
@@ -102,7 +110,7 @@ export class RinglimitThrottlerStorage {
   }
 
   #throttler(name: string | undefined): Throttler {
-    const label = labelOf(this.#client, String(name ?? "default"));
+    const label = labelOf(this.#client, name ?? "default");
     const named = this.#throttlers.get(label) ?? new Throttler(this.#client, label, this.#durability);
     this.#throttlers.set(label, named);
     return named;

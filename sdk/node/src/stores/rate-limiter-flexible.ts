@@ -5,6 +5,7 @@ import { invalid, isOverload, overloadRetryMs, RinglimitError } from "../errors.
 import { booleanOption, numberOption } from "../options.js";
 import { refuseCountdown } from "./countdown.js";
 import { type Count, Counters, maxWindowMs, requireWindow } from "./counters.js";
+import { Denials } from "./denials.js";
 import { type DurabilityOption, durabilityOption } from "./durability.js";
 import { type FailOpenOption, FailurePolicy, isOwnerFailure, requireClient, statusOf } from "./failure.js";
 import { labelOf } from "./label.js";
@@ -20,6 +21,7 @@ declare class LibraryStore extends RateLimiterStoreAbstract {
   protected _handleError(error: unknown, method: string, resolve: Settle, reject: Settle, ...args: unknown[]): void;
   set(key: string | number, points: number, secDuration: number, options?: object): Promise<RateLimiterRes>;
   protected client: unknown;
+  protected inMemoryBlockOnConsumed?: number;
 }
 
 // The library calls _upsert in the same way for set() and for a block, so set() marks its options.
@@ -36,6 +38,7 @@ const BaseStore = Object.getPrototypeOf(RateLimiterRedis) as typeof LibraryStore
 
 // With shareCounters, a limiter may serve only one request, so the used-up keys must outlive it.
 const sharedUsedUp = new WeakMap<Client, RecentCounts>();
+const sharedDenials = new WeakMap<Client, Denials>();
 
 export interface RateLimiterRinglimitOptions extends IRateLimiterStoreOptions, FailOpenOption, DurabilityOption {
   storeClient: Client;
@@ -50,6 +53,7 @@ export class RateLimiterRinglimit extends BaseStore {
   readonly #counters: Counters;
   readonly #blocks: Timers;
   readonly #usedUp: RecentCounts;
+  readonly #denials: Denials;
 
   constructor(options: RateLimiterRinglimitOptions) {
     super(options);
@@ -69,7 +73,7 @@ export class RateLimiterRinglimit extends BaseStore {
     this.#client = client;
     const durability = durabilityOption(options.durability);
     const shareCounters = booleanOption("shareCounters", options.shareCounters);
-    const name = this.keyPrefix === defaultPrefix ? "" : String(this.keyPrefix);
+    const name = this.keyPrefix === defaultPrefix ? "" : this.keyPrefix;
     const label = labelOf(client, name, this.points, shareCounters ? undefined : this.duration * 1000);
     if (shareCounters) {
       requireWindow(windowOf(this.duration * 1000));
@@ -77,18 +81,27 @@ export class RateLimiterRinglimit extends BaseStore {
       this.#blocks = new Timers(client, "rate-limiter-flexible-block", `${label} block`);
       this.#usedUp = sharedUsedUp.get(client) ?? new RecentCounts();
       sharedUsedUp.set(client, this.#usedUp);
+      this.#denials = sharedDenials.get(client) ?? new Denials();
+      sharedDenials.set(client, this.#denials);
     } else {
       refuseCountdown(client, this.keyPrefix, this.duration * 1000, Date.now());
       const windowMs = windowOf(this.duration * 1000);
       this.#counters = new Counters(client, "rate-limiter-flexible", { label, windowMs, durability });
       this.#blocks = new Timers(client, `rate-limiter-flexible-${this.duration}s-block`, `${label} block`);
       this.#usedUp = new RecentCounts();
+      this.#denials = new Denials();
     }
     this.#counters.declareLimit(this.keyPrefix, this.points);
   }
 
   override set(key: string | number, points: number, secDuration: number, options = {}): Promise<RateLimiterRes> {
     return super.set(key, points, secDuration, { ...options, [fromSet]: true });
+  }
+
+  /** A penalty must count even during a flood. */
+  override penalty(key: string | number, points?: number, options?: object): Promise<RateLimiterRes> {
+    this.#denials.forget(this.#subject(this.getKey(key)).key);
+    return super.penalty(key, points, options);
   }
 
   protected async _upsert(
@@ -99,6 +112,9 @@ export class RateLimiterRinglimit extends BaseStore {
     options?: CallOptions,
   ): Promise<Count> {
     const subject = this.#subject(key);
+    if (replaces || !(Number(points) > 0)) {
+      this.#denials.forget(subject.key);
+    }
     if (replaces && !options?.[fromSet]) {
       return this.#remember(key, await this.#block(subject, durationMs));
     }
@@ -106,7 +122,7 @@ export class RateLimiterRinglimit extends BaseStore {
     if (!/^-?\d+$/.test(String(points)) || !Number.isSafeInteger(amount)) {
       throw invalid("points", `is ${String(points)}; it must be an integer`);
     }
-    const counting = replaces ? this.#replace(subject, amount, durationMs) : this.#change(subject, amount, durationMs);
+    const counting = replaces ? this.#replace(subject, amount, durationMs) : this.#decide(subject, amount, durationMs);
     return this.#remember(key, await counting);
   }
 
@@ -125,6 +141,7 @@ export class RateLimiterRinglimit extends BaseStore {
     const subject = this.#subject(key);
     await Promise.all([this.#counters.clear(subject), this.#blocks.clear(subject)]);
     this.#usedUp.delete(key);
+    this.#denials.forget(subject.key);
     return existed;
   }
 
@@ -161,9 +178,10 @@ export class RateLimiterRinglimit extends BaseStore {
     }
   }
 
-  #subject(prefixedKey: string): Subject {
-    const prefixLength = String(this.getKey("")).length;
-    return subjectOf(prefixedKey, String(prefixedKey).slice(prefixLength));
+  /** Without a prefix, the library passes a numeric key as it is. */
+  #subject(prefixedKey: string | number): Subject {
+    const key = String(prefixedKey);
+    return subjectOf(key, key.slice(this.getKey("").length));
   }
 
   /** A flood can make a counter's owner answer too late, so a key that has used up its points stays denied. */
@@ -211,6 +229,18 @@ export class RateLimiterRinglimit extends BaseStore {
       await this.#blocks.clear(subject);
     }
     return { ...markEndless(count), blocked: isBan };
+  }
+
+  /** The library starts its blocks at certain counts, so every request counts until they are passed. */
+  async #decide(subject: Subject, amount: number, durationMs: number): Promise<Count> {
+    const threshold = Math.max(this.points, Number(this.inMemoryBlockOnConsumed) || 0);
+    const denied = this.#denials.repeat(subject.key, threshold);
+    if (denied) {
+      return { ...denied, total: denied.total + amount };
+    }
+    const count = await this.#change(subject, amount, durationMs);
+    this.#denials.note(subject.key, count, threshold);
+    return count;
   }
 
   async #change(subject: Subject, amount: number, durationMs: number): Promise<Count> {

@@ -29,8 +29,16 @@ export class Throttler {
     await this.#blocks.clear(subject); // last, because a request that found the old count would start a new block
   }
 
-  /** Reads before it counts, because a denied request must not count. */
   async decide(subject: Subject, rate: Rate, blockMs: number): Promise<Outcome> {
+    const outcome = await this.#count(subject, rate, blockMs);
+    if (outcome.deniedMs !== undefined) {
+      await this.#hits.reportDenial(subject, rate);
+    }
+    return outcome;
+  }
+
+  /** Reads before it counts, because a denied request must not count. */
+  async #count(subject: Subject, rate: Rate, blockMs: number): Promise<Outcome> {
     const reading = this.#hits.read(subject, rate);
     const [before, runningBlockMs] = await Promise.all([reading, this.#blockLeftMs(subject, blockMs)]);
     const denial = (deniedMs: number): Outcome => {
