@@ -38,6 +38,8 @@ export interface MiddlewareDecision extends Pick<Reservation, "allowed" | "delay
   response?: WireResponse;
   /** Whether the decision is that of a rule that counts by IP address. */
   byAddressRule?: boolean;
+  /** Whether the hold has more than one unit of any limit, which suggests that the handler reports a cost. */
+  awaitsCost?: boolean;
   refund?: Refund;
 }
 
@@ -170,7 +172,9 @@ export class Client {
       const hold = this.#holdOf(wire, ttlSeconds);
       const refund = this.#refunds.prepare(request, wire, (body) => this.#postRefund(body, wire.answeredBy));
       const byAddressRule = wire.per_address?.includes(wire.rule ?? "");
-      return { allowed: wire.allowed, delayMs: wire.delay_ms, response: wire.response, hold, byAddressRule, refund };
+      const awaitsCost = hold && (wire.limits ?? [wire]).some(({ held = 0 }) => held > 1);
+      const { allowed, response } = wire;
+      return { allowed, delayMs: wire.delay_ms, response, hold, byAddressRule, awaitsCost, refund };
     } catch (error) {
       return this.#decideAfter(error);
     }

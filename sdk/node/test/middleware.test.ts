@@ -20,7 +20,10 @@ import { eventually, freePort } from "./support/processes.js";
 import { relay, startProxy } from "./support/proxy.js";
 
 type Request = Pick<IncomingMessage, "headers" | "socket">;
-type Options = MiddlewareOptions<Request>;
+interface Reply {
+  send(body: string): unknown;
+}
+type Options = MiddlewareOptions<Request> & { handler?: (request: Request, reply: Reply) => unknown };
 type Handler = (hold: Hold | undefined, response: ServerResponse) => Promise<void>;
 type Place = number | string; // a port, or the path of a Unix socket
 type Serve = (t: TestContext, place: Place, client: Client, options: Options, handler: Handler) => Promise<void>;
@@ -390,6 +393,47 @@ for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
     for (const key of keys) {
       await eventually("the slot is free", async () => (await used(key, "slots")) === 0);
     }
+  });
+
+  test(`${name}: a cost counts even if the client has stopped the stream`, async (t) => {
+    const key = `${name}-stopped`;
+    const app = await start(t, {}, cluster.client(), async (hold, response) => {
+      response.writeHead(200).write("more to come");
+      socket.destroy();
+      await once(response, "close");
+      await used(key, "tokens"); // lets an early settlement arrive
+      assert.ok(hold);
+      hold.cost = 70;
+      response.end();
+      await new Promise(() => undefined);
+    });
+    const socket = connect(app);
+    socket.write(`GET /tokens HTTP/1.1\r\nHost: test\r\nX-API-Key: ${key}\r\n\r\n`);
+    await eventually("the cost is counted", async () => (await used(key, "tokens")) === 70);
+  });
+
+  test(`${name}: skip lets a request pass, and handler writes a denial`, async (t) => {
+    const app = await start(t, {
+      skip: ({ headers }) => Promise.resolve("x-probe" in headers),
+      handler: (_, reply) => reply.send("slow down"),
+    });
+    assert.equal((await get(app, "/never", { "x-probe": "1" })).status, 200);
+    const { status, headers, body } = await get(app, "/never");
+    assert.deepEqual([status, headers["ratelimit-remaining"], body], [429, "0", "slow down"]);
+    assert.match(String(headers["content-type"]), /^text/);
+  });
+
+  test(`${name}: an error in skip or handler reaches the framework`, async (t) => {
+    const fail = () => Promise.reject(Object.assign(new Error("broken"), { status: 500 }));
+    assert.equal((await get(await start(t, { skip: fail }), "/never")).status, 500);
+    assert.equal((await get(await start(t, { handler: fail }), "/never")).status, 500);
+  });
+
+  test(`${name}: an unknown option causes a warning`, async (t) => {
+    const warn = t.mock.method(process, "emitWarning", () => undefined);
+    await start(t, { ...behindProxy, windowMs: 1000 } as Options);
+    assert.equal(warn.mock.callCount(), 1);
+    assert.match(String(warn.mock.calls[0]?.arguments[0]), /unknown option windowMs/);
   });
 
   test(`${name}: a response that ends during the check leaves no hold behind`, async (t) => {

@@ -1,9 +1,12 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Client } from "../client.js";
 import type { Hold } from "../hold.js";
-import { booleanOption } from "../options.js";
+import { booleanOption, functionOption } from "../options.js";
+import { type Denial, denialOf } from "./denial.js";
 import { Gate, type MiddlewareOptions } from "./gate.js";
+import { warnOfUnknownOptions } from "./known-options.js";
 
+export type { Denial } from "./denial.js";
 export type { MiddlewareOptions, RequestClient, RequestFields } from "./gate.js";
 
 declare module "fastify" {
@@ -15,8 +18,15 @@ declare module "fastify" {
 
 type Hook = (request: FastifyRequest, reply: FastifyReply, done: (error?: Error) => void) => void;
 
+interface FastifyOptions extends MiddlewareOptions<FastifyRequest> {
+  /** Sends or returns the reply to a denied request. The status and the rate limit headers are already set. */
+  handler?: (request: FastifyRequest, reply: FastifyReply, denial: Denial) => unknown;
+}
+
 /** Returns a Fastify hook, for `onRequest` or `preHandler`, that applies the cluster's rules. */
-export function ringlimit(client: Client, options: MiddlewareOptions<FastifyRequest> = {}): Hook {
+export function ringlimit(client: Client, options: FastifyOptions = {}): Hook {
+  warnOfUnknownOptions(options, ["handler"]);
+  const handler = functionOption("handler", options.handler);
   const gate = new Gate(client, options);
   const configuredLowercase = booleanOption("lowercasePath", options.lowercasePath);
   return (request, reply, done) => {
@@ -25,9 +35,16 @@ export function ringlimit(client: Client, options: MiddlewareOptions<FastifyRequ
     const target = request.originalUrl;
     gate
       .admit(request, { request: request.raw, response: reply.raw, headerStore: reply, target, routing })
-      .then(({ headers, status, body = "", hold }) => {
+      .then(async (admission) => {
+        const { headers, status, body = "", hold } = admission;
         if (reply.sent) {
           return; // other code, such as a timeout, has answered during the check
+        }
+        const denial = handler && denialOf(admission);
+        if (denial) {
+          const payload = await handler(request, reply.code(denial.status).headers(denial.headers), denial);
+          sendResult(reply, payload);
+          return;
         }
         void reply.headers(headers);
         if (status !== undefined) {
@@ -41,6 +58,13 @@ export function ringlimit(client: Client, options: MiddlewareOptions<FastifyRequ
       })
       .catch(done);
   };
+}
+
+/** Like a route's handler, the handler of a denial may return its payload. */
+function sendResult(reply: FastifyReply, payload: unknown): void {
+  if (payload !== undefined && !reply.sent) {
+    void reply.send(payload);
+  }
 }
 
 function ignoresCase({ server }: FastifyRequest): boolean {

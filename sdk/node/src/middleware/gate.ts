@@ -33,6 +33,8 @@ export interface MiddlewareOptions<Request> extends IdentityOptions {
    * address, or first by `keyHeader` if you have set that option.
    */
   request?: (request: Request, client: RequestClient) => RequestFields | Promise<RequestFields>;
+  /** Returns true for a request that passes without a check, such as a health probe. */
+  skip?: (request: Request) => boolean | Promise<boolean>;
   /**
    * Whether to check the path in lowercase, so that `/Login` cannot avoid a rule for `/login`. The default is true in
    * Express. In Fastify, the default is true only if the router's option `caseSensitive` is false.
@@ -78,12 +80,14 @@ const applicationField = /^(limit|ttl_s)\b/;
 export class Gate<Request> {
   readonly #client: Client;
   readonly #fieldsOf: MiddlewareOptions<Request>["request"];
+  readonly #skips: MiddlewareOptions<Request>["skip"];
   readonly #identity: Identity;
   #hasNamedUser = false;
 
   constructor(client: Client, options: MiddlewareOptions<Request>) {
     this.#client = client;
     this.#fieldsOf = functionOption("request", options.request);
+    this.#skips = functionOption("skip", options.skip);
     // An application that names its users does not expect that strangers can name a user in X-API-Key.
     const keyHeader = options.keyHeader ?? (options.request ? false : undefined);
     this.#identity = new Identity({ ...options, keyHeader });
@@ -91,6 +95,9 @@ export class Gate<Request> {
 
   /** Decides a request, and waits for any delay. A denial undoes what outer middlewares have taken. */
   async admit(request: Request, exchange: Exchange): Promise<Admission> {
+    if (this.#skips && (await this.#skips(request))) {
+      return { headers: {} };
+    }
     const { admission, subject, refund } = await this.#decide(request, exchange);
     const { response, headerStore = response } = exchange;
     const nesting = new Nesting(exchange.request, response.headersSent ? undefined : headerStore);
@@ -209,7 +216,7 @@ export class Gate<Request> {
       hold.settle(0).catch(this.#client.report);
       return ended();
     }
-    settleAtEnd(hold, exchange.request, exchange.response, this.#client.report);
+    settleAtEnd(hold, exchange.request, exchange.response, this.#client.report, decision.awaitsCost);
     return { headers: response.headers, hold };
   }
 }

@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Client } from "../client.js";
 import { booleanOption } from "../options.js";
 import { type Admission, Gate, type MiddlewareOptions } from "./gate.js";
+import { warnOfUnknownOptions } from "./known-options.js";
 
 export type { Admission, MiddlewareOptions, RequestClient, RequestFields } from "./gate.js";
 
@@ -17,6 +18,7 @@ export type Admit<Context> = (
  * admission's `headers`. If the admission has a `status`, the caller must answer with that status and the `body`.
  */
 export function ringlimit<Context>(client: Client, options: MiddlewareOptions<Context> = {}): Admit<Context> {
+  warnOfUnknownOptions(options);
   const gate = new Gate(client, options);
   const lowercasePath = booleanOption("lowercasePath", options.lowercasePath) ?? true;
   const routing = { lowercasePath, semicolonEndsPath: false };
