@@ -45,6 +45,16 @@ class Subject(NamedTuple):
         return self.key is not None and self.key == denied.key and (denied.per_address or not self.per_address)
 
 
+class Denial(NamedTuple):
+    """The response that the middleware would send for a denied request."""
+
+    status: int
+    headers: dict[str, str]
+    """The rate limit headers, including Retry-After."""
+    body: bytes
+    """A problem document in JSON."""
+
+
 class Refusal(Exception):
     """Ends a request with an error response."""
 
@@ -53,6 +63,13 @@ class Refusal(Exception):
         self.body = body.encode()
         self.headers = [*headers.items(), ("Content-Length", str(len(self.body)))]
         self.subject = Subject(None)
+
+    def denial(self) -> Denial | None:
+        """Return None for an invalid or undecided request."""
+        if self.status == HTTPStatus.BAD_REQUEST or self.status >= HTTPStatus.INTERNAL_SERVER_ERROR:
+            return None
+        kept = {name: value for name, value in self.headers if name.lower() not in ("content-type", "content-length")}
+        return Denial(self.status.value, kept, self.body)
 
 
 class PreflightsUnsupported(Exception):

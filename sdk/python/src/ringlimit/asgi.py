@@ -11,14 +11,14 @@ from urllib.parse import quote
 
 from ._async_client import AsyncClient, AsyncHold
 from ._errors import InputError
-from ._gate import IP_KEY, Gate, Headers, OwnKey, PreflightsUnsupported, Refusal, Subject, problem
+from ._gate import IP_KEY, Denial, Gate, Headers, OwnKey, PreflightsUnsupported, Refusal, Subject, problem
 from ._holds import DEFAULT_TTL
 from ._identity import HttpRequest, Identity, is_preflight
 from ._nesting import MAX_REFUND_WAIT_SECONDS, Layer, take_outer_layers
 from ._options import check_function
 from ._types import Decision, Fields, Json
 
-__all__ = ["RateLimitMiddleware", "refund_outer_limits"]
+__all__ = ["Denial", "RateLimitMiddleware", "refund_outer_limits"]
 
 T = TypeVar("T")
 
@@ -44,11 +44,12 @@ class RateLimitMiddleware:
         key: Callable[[Scope], OwnKey | Awaitable[OwnKey]] | None = None,
         fields: Callable[[Scope], Fields | Awaitable[Fields]] | None = None,
         skip: Callable[[Scope], bool | Awaitable[bool]] | None = None,
+        handler: Callable[[Scope, Denial], Application | Awaitable[Application]] | None = None,
         hold_ttl: int | str = DEFAULT_TTL,
     ) -> None:
         """Check each HTTP request and WebSocket handshake against the cluster's rules.
 
-        The functions key, fields and skip may be async. The first two find the client's IP address in
+        The functions key, fields, skip and handler may be async. The first two find the client's IP address in
         scope["ringlimit.ip"].
 
         Args:
@@ -56,6 +57,7 @@ class RateLimitMiddleware:
             key: Returns the request's key. If it returns None, the client's IP address is the key.
             fields: Returns further fields of the check, such as tier, cost and attributes.
             skip: Returns true for a request that passes without a check, such as a health probe.
+            handler: Returns the application that answers a denied request, such as the framework's response object.
             hold_ttl: The seconds after which a request's hold expires if this process dies.
         """
         if not isinstance(client, AsyncClient):
@@ -63,12 +65,14 @@ class RateLimitMiddleware:
         check_function("key", key)
         check_function("fields", fields)
         check_function("skip", skip)
+        check_function("handler", handler)
         self._app = app
         self._own_prefix = _own_prefix(app)
         self._client = client
         self._key = key
         self._fields = fields
         self._skip = skip
+        self._handler = handler
         self._gate = Gate(identity, key is not None, hold_ttl)
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
@@ -84,7 +88,11 @@ class RateLimitMiddleware:
             layer = await self._admit(scope, request)
         except Refusal as refusal:
             await _undo_outer_layers(scope, refusal.subject)
-            await _refuse(scope, send, refusal)
+            if self._handler and scope["type"] == "http" and (denial := refusal.denial()):
+                response: Application = await _resolve(self._handler(scope, denial))
+                await response(scope, receive, send)
+            else:
+                await _refuse(scope, send, refusal)
             return
         layer.enter(scope)
         try:

@@ -12,7 +12,7 @@ from . import _clock
 from ._addresses import parse_address
 from ._client import Client, Hold
 from ._errors import InputError
-from ._gate import IP_KEY, Gate, Headers, OwnKey, PreflightsUnsupported, Refusal, Subject
+from ._gate import IP_KEY, Denial, Gate, Headers, OwnKey, PreflightsUnsupported, Refusal, Subject
 from ._held_body import SelfClosingBody, settle_on_close
 from ._holds import DEFAULT_TTL
 from ._identity import HttpRequest, Identity
@@ -20,7 +20,7 @@ from ._nesting import MAX_REFUND_WAIT_SECONDS, Layer, take_outer_layers
 from ._options import check_function
 from ._types import Decision, Fields, Json
 
-__all__ = ["RateLimitMiddleware"]
+__all__ = ["Denial", "RateLimitMiddleware"]
 
 
 class RateLimitMiddleware:
@@ -33,6 +33,7 @@ class RateLimitMiddleware:
         key: Callable[[WSGIEnvironment], OwnKey] | None = None,
         fields: Callable[[WSGIEnvironment], Fields] | None = None,
         skip: Callable[[WSGIEnvironment], bool] | None = None,
+        handler: Callable[[WSGIEnvironment, Denial], WSGIApplication] | None = None,
         hold_ttl: int | str = DEFAULT_TTL,
     ) -> None:
         """Check each request against the cluster's rules.
@@ -44,20 +45,23 @@ class RateLimitMiddleware:
             key: Returns the request's key. If it returns None, the client's IP address is the key.
             fields: Returns further fields of the check, such as tier, cost and attributes.
             skip: Returns true for a request that passes without a check, such as a health probe.
+            handler: Returns the application that answers a denied request, such as the framework's response object.
             hold_ttl: The seconds after which a request's hold expires if this process dies.
         """
         if not isinstance(client, Client):
             raise TypeError("the WSGI middleware needs a Client")
-        if any(map(inspect.iscoroutinefunction, (skip, key, fields))):
-            raise TypeError("in the WSGI middleware, skip, key and fields must not be async")
+        if any(map(inspect.iscoroutinefunction, (handler, skip, key, fields))):
+            raise TypeError("in the WSGI middleware, handler, skip, key and fields must not be async")
         check_function("key", key)
         check_function("fields", fields)
         check_function("skip", skip)
+        check_function("handler", handler)
         self._app = app
         self._client = client
         self._key = key
         self._fields = fields
         self._skip = skip
+        self._handler = handler
         self._gate = Gate(identity, key is not None, hold_ttl)
 
     def __call__(self, environ: WSGIEnvironment, start_response: StartResponse) -> Iterable[bytes]:
@@ -67,6 +71,8 @@ class RateLimitMiddleware:
             layer = self._admit(environ)
         except Refusal as refusal:
             _undo_outer_layers(environ, refusal.subject)
+            if self._handler and (denial := refusal.denial()):
+                return self._handler(environ, denial)(environ, start_response)
             start_response(f"{refusal.status.value} {refusal.status.phrase}", refusal.headers)
             return [] if environ["REQUEST_METHOD"].upper() == "HEAD" else [refusal.body]
         layer.enter(environ)
