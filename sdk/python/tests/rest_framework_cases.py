@@ -86,6 +86,16 @@ def check_client_and_scope_are_named() -> None:
     assert (check["key"], check["client"], check["limit"]["label"]) == (":1:throttle_user_ann", "ann", "user")
 
 
+def check_flood_does_not_reach_the_nodes() -> None:
+    assert statuses(22, "flo", UserRateThrottle) == [200] * 2 + [429] * 20
+    with mock.patch("ringlimit._denials._clock") as clock, mock.patch.object(ringlimit.Client, "check") as check:
+        clock.now.return_value = 0
+        assert statuses(50, "flo", UserRateThrottle) == [429] * 50
+    check.assert_not_called()
+    UserRateThrottle().cache.delete("throttle_user_flo")
+    assert statuses(1, "flo", UserRateThrottle) == [200]
+
+
 def check_concurrent_requests_do_not_exceed_the_rate() -> None:
     for base, rate in ((UserRateThrottle, 20), (LoggingThrottle, 20), (UserRateThrottle, 101)):
         throttles = [with_rate(base, f"{rate}/day")] * (rate + 20)

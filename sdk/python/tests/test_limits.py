@@ -5,6 +5,7 @@ import time
 from collections.abc import Callable, Iterator
 from functools import cache
 from typing import Any, cast
+from unittest import mock
 
 import flask_limiter
 import httpx
@@ -123,6 +124,28 @@ def test_window_expires(limiter: Create, strategy: str, uri: str, key: str) -> N
 def test_free_hit(limiter: Create, strategy: str, uri: str, key: str) -> None:
     rate_limiter = limiter(strategy, uri, **OPTIONS)
     assert [rate_limiter.hit(parse("1/year"), key, cost=cost) for cost in (0, 1, 0, 1)] == [True, True, True, False]
+
+
+def test_flood_does_not_reach_the_nodes(strategy: str, uri: str, key: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    clock = mock.Mock(**{"now.return_value": 0})
+    monkeypatch.setattr("ringlimit._denials._clock", clock)
+    storage = ringlimit.limits.RinglimitStorage(uri, **OPTIONS)
+    storage.storage = client = mock.Mock(wraps=storage.storage)
+    rate_limiter = STRATEGIES[strategy](storage)
+
+    def request() -> tuple[bool, int]:
+        return rate_limiter.hit(YEARLY, key), rate_limiter.get_window_stats(YEARLY, key).remaining
+
+    assert [request()[0] for _ in range(25)] == [True] * 5 + [False] * 20
+    client.reset_mock()
+    assert {request() for _ in range(100)} == {(False, 0)}
+    assert client.mock_calls == []
+
+    clock.now.return_value = 0.25
+    assert request() == (False, 0)
+    assert client.check.call_count == 1
+    rate_limiter.clear(YEARLY, key)
+    assert request() == (True, 4)
 
 
 def test_flask_limiter(strategy: str, uri: str, key: str) -> None:

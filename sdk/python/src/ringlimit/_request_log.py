@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import NamedTuple, TypeVar
 
 from ._client import Client
+from ._denials import Denials
 from ._errors import Error, InputError, UnavailableError
 from ._options import Durability
 from ._store_fields import StoreFields
@@ -68,6 +69,7 @@ class Cluster:
         self.client = client
         self.durability = durability
         self.started = time.monotonic()
+        self.denials = Denials()
         self.store_fields = StoreFields()
         self.used_up = UsedUpKeys()
         self.without_earlier_usage = UsedUpKeys()
@@ -92,6 +94,18 @@ class RequestLog:
 
     def take(self, count: int) -> Decision:
         """Add requests to the log if the rate allows them."""
+        denials = self._cluster.denials
+        question = (self._name, self._rate, count)
+        if (repeated := denials.repeat(self._key, question)) is not None:
+            return repeated
+        decision = self._take_from_nodes(count)
+        if decision.allowed or decision.error:
+            denials.discard(self._key)
+        else:
+            denials.add(self._key, question, decision, decision.retry_after)
+        return decision
+
+    def _take_from_nodes(self, count: int) -> Decision:
         earlier = self._earlier_usage()
         room = max(self._rate.requests - earlier.requests, 0)
         decision = self._take(self._log(min(room, _MAX_LOG_LIMIT)), count)
@@ -115,6 +129,7 @@ class RequestLog:
     def remove(self, count: int) -> None:
         """Remove the newest requests. A failure goes to on_error."""
         self._cluster.used_up.discard(self._key_and_rate)
+        self._cluster.denials.discard(self._key)
         try:
             self._call(self._client.refund, self._longest_log(), cost=count)
         except Error as error:
@@ -123,6 +138,7 @@ class RequestLog:
     def clear(self) -> bool:
         """Remove all requests, and report whether that worked. A failure goes to on_error."""
         self._cluster.used_up.discard(self._key_and_rate)
+        self._cluster.denials.discard(self._key)
         limits = [self._longest_log()]
         if self._rate.requests > _MAX_LOG_LIMIT:
             limits.append({**self._longest_log(), "algorithm": "sliding_window_counter"})

@@ -11,6 +11,7 @@ from contextlib import suppress
 from typing import Any, Literal, NamedTuple, TypeVar
 
 from ._base_client import BaseClient
+from ._denials import Denials
 from ._errors import Error, InputError, UnavailableError
 from ._fake_clock import FakeClockGuard
 from ._keys import short_key
@@ -47,6 +48,7 @@ class Operations:
         self._application = re.split("[^A-Za-z]", key_prefix[:_MAX_APPLICATION_LETTERS])[0]
         self._limiter_prefix = limiter_prefix
         self._store_fields = StoreFields()
+        self._denials = Denials()
         self._used_up = UsedUpKeys()
         self._clock_guard = FakeClockGuard()
 
@@ -117,6 +119,7 @@ class Operations:
             if not self._client._fail_open or isinstance(error, InputError):
                 raise
             self._client._report(error)  # an application may clear a limit at each login
+        self._denials.discard(key)
 
     def check(self) -> Operation[bool]:
         decision: Decision = yield Step("peek", "health", {"limit": self._configured(counter("health"))})
@@ -148,6 +151,9 @@ class Operations:
 
         The library may allow a request after an error, so a failure that a flood can cause becomes a denial instead.
         """
+        question = (method, limit["algorithm"], limit["limit"], cost)
+        if (repeated := self._denials.repeat(key, question)) is not None:
+            return repeated
         decision: Decision
         try:
             decision = yield from self._call(method, key, limit, cost=min(cost, MAX_COUNT))
@@ -155,6 +161,11 @@ class Operations:
             decision = self._client._undecided(error)
         if decision.reason == "unavailable":
             decision = self._decide_without_owner(key)
+        elif _shows_no_room(method, key, limit, decision):
+            seconds_left = decision.retry_after or self._used_up.time_left(self._key(key), time.monotonic())
+            self._denials.add(key, question, decision, seconds_left)
+        else:
+            self._denials.discard(key)
         if decision.error and not decision.allowed and not decision.error.overloaded:
             raise decision.error
         return decision
@@ -208,6 +219,16 @@ class Operations:
 
     def _key(self, key: str) -> str:
         return short_key(self._prefix + key)
+
+
+def _shows_no_room(method: Method, key: str, limit: Limit, decision: Decision) -> bool:
+    if method == "refund" or decision.error:
+        return False
+    nominal_limit = _nominal_limit(key, limit)
+    if nominal_limit is None or decision.remaining is None:
+        return not decision.allowed
+    count = MAX_COUNT - decision.remaining
+    return count > nominal_limit if method == "check" else count >= nominal_limit
 
 
 def _nominal_limit(key: str, limit: Limit) -> int | None:
