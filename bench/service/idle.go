@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,7 +55,7 @@ func measureIdle(ctx context.Context, opts *options, w workspace) (report.Table,
 
 // watch takes one long sample. A median of short ones would leave out work that is done rarely.
 func (s *side) watch(ctx context.Context, opts *options) (traffic.Sample, error) {
-	length := time.Duration(opts.rounds) * 3 * time.Second
+	length := time.Duration(cmp.Or(opts.rounds, golang().rounds)) * 3 * time.Second
 	name := fmt.Sprint(idleRow, "-", s.service.replicas)
 	awaitProfiles := s.startProfiles(ctx, opts, name, 1, length)
 	sample, err := traffic.Observe(s.usageWithSwitches, func() { traffic.Pause(ctx, length) })

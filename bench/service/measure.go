@@ -68,7 +68,7 @@ func (r row) measure(ctx context.Context, opts *options, sides []*side) ([]recor
 		}
 		records[i] = record{limiter: s.limiter, expectsDenials: r.flood, fallbacks: -before}
 	}
-	for round := range opts.rounds {
+	for round := range sides[0].service.rounds {
 		turn := r.newTurn(opts.slice)
 		for _, i := range rand.Perm(len(sides)) {
 			s := sides[i]

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strconv"
 
 	"github.com/ringlimit/ringlimit/bench/internal/cli"
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
@@ -87,7 +88,7 @@ func (r *results) summary() report.Table {
 func (t table) summarize(title string, l limiter) []string {
 	return []string{
 		title,
-		cli.FormatMicros(median(t.added(l, cpuPerRequest))),
+		cli.FormatMicros(mean(t.added(l, cpuPerRequest))),
 		t.cpuRatio(l, redisReplica),
 		t.cpuRatio(l, redisWait),
 		cli.FormatMillis(median(t.added(l, p50))),
@@ -97,17 +98,18 @@ func (t table) summarize(title string, l limiter) []string {
 
 func (t table) figures() report.Table {
 	figures := report.Table{Head: []string{
-		t.title, "CPU per request", "Added", "Requests/s", "p50", "p99", "Requests", "Fallbacks", "Failures", "Unexpected denials",
+		t.title, "CPU per request", "Added", "Requests/s", "p50", "p99", "Rounds", "Requests", "Fallbacks", "Failures", "Unexpected denials",
 	}}
 	for _, rec := range t.records {
 		l := rec.limiter
 		figures.Rows = append(figures.Rows, []string{
 			string(l),
-			cli.FormatMicros(median(t.values(l, cpuPerRequest))),
-			cli.FormatMicros(median(t.added(l, cpuPerRequest))),
+			cli.FormatMicros(mean(t.values(l, cpuPerRequest))),
+			cli.FormatMicros(mean(t.added(l, cpuPerRequest))),
 			cli.FormatCount(median(t.values(l, requestsPerSecond))),
 			cli.FormatMillis(median(t.values(l, p50))),
 			cli.FormatMillis(median(t.values(l, p99))),
+			strconv.Itoa(len(rec.samples)),
 			cli.Thousands(rec.tally.Total()),
 			cli.Thousands(rec.fallbacks),
 			cli.Thousands(rec.tally.Failed),
@@ -145,11 +147,7 @@ func (t table) cpuRatio(l, reference limiter) string {
 	if divisors == nil {
 		return ""
 	}
-	ratios := t.added(l, cpuPerRequest)
-	for round := range ratios {
-		ratios[round] /= divisors[round]
-	}
-	return report.FigureOf(ratios).String()
+	return ratioOf(t.added(l, cpuPerRequest), divisors).String()
 }
 
 func median(values []float64) float64 { return report.FigureOf(values).Median }

@@ -21,7 +21,7 @@ func withCosts(l limiter, costs ...time.Duration) record {
 	return r
 }
 
-func TestSummaryComparesAddedCostsRoundByRound(t *testing.T) {
+func TestSummaryDividesTheSumsOfAddedCosts(t *testing.T) {
 	r := results{tables: []table{{"Go", []record{
 		withCosts(noLimiter, 10, 20, 30),
 		withCosts(ringlimit, 110, 220, 120),
@@ -34,9 +34,9 @@ func TestSummaryComparesAddedCostsRoundByRound(t *testing.T) {
 	}
 	got := strings.Join(strings.Fields(out.String()), " ")
 	for _, want := range []string{
-		"| Go | 100 µs | 3.00 (2.00–5.00) | | 1.00 ms | 0.40 ms |", // the ratio of the medians would be 2.5
-		"| Go, `async` | 20.0 µs | 0.50 (0.50–0.50) |",
-		"| ringlimit | 120 µs | 100 µs | 100 | 1.20 ms |",
+		"| Go | 130 µs | 3.25 ± 1.92 | | 1.00 ms | 0.40 ms |", // the median of the ratios would be 3
+		"| Go, `async` | 20.0 µs | 0.50 ± 0.00 |",
+		"| ringlimit | 150 µs | 130 µs | 100 | 1.20 ms |",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("the output lacks %q:\n%s", want, &out)

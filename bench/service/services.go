@@ -27,6 +27,7 @@ type language struct {
 	limiters []limiter
 	callers  int // the most requests in flight
 	warmUp   int // the number of requests before the first turn
+	rounds   int // the default number of turns of each side
 }
 
 func golang() language {
@@ -36,6 +37,7 @@ func golang() language {
 		limiters: []limiter{noLimiter, ringlimit, ringlimitAsync, redisReplica, redisWait},
 		callers:  64,
 		warmUp:   1000,
+		rounds:   6,
 	}
 }
 
@@ -46,6 +48,7 @@ func nodeJS() language {
 		limiters: []limiter{noLimiter, ringlimit, ringlimitAsync, redisReplica},
 		callers:  64,
 		warmUp:   24_000, // V8 optimizes only code that has run often
+		rounds:   60,     // V8's background threads make single rounds differ widely
 	}
 }
 
@@ -56,6 +59,7 @@ func python() language {
 		limiters: []limiter{noLimiter, ringlimit, ringlimitAsync, redisReplica},
 		callers:  12, // one for each of gunicorn's threads
 		warmUp:   1000,
+		rounds:   6,
 	}
 }
 
@@ -94,6 +98,7 @@ func services() []service {
 			{name: "node", title: "300 requests/s", rate: 300},
 			{name: "node-bursts", title: "300 requests/s in bursts", rate: 300, bursts: true},
 			{name: "node-saturated", title: "saturated"},
+			{name: "node-flood", title: "a flood from one denied client", flood: true},
 		}},
 		{language: python(), title: "Python", replicas: 3, rows: []row{
 			{name: "python", title: "100 requests/s", rate: 100},
