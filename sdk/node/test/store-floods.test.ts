@@ -78,7 +78,7 @@ for (const [name, create] of Object.entries(limiters)) {
     t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
     const client = new Client({ addresses: address, timeoutMs: 60_000 });
     const limiter = create(client, name);
-    for (let i = 0; i < 23; i++) {
+    for (let i = 0; i < 103; i++) {
       assert.equal(await limiter.allows(), i < 2);
     }
     const methods = (["check", "peek", "refund"] as const).map((method) => t.mock.method(client, method));
@@ -101,7 +101,7 @@ for (const [name, create] of Object.entries(limiters)) {
 test("a denial is not repeated for a higher limit, or after its window", (t) => {
   t.mock.timers.enable({ apis: ["Date"] });
   const denials = new Denials();
-  for (let i = 0; i < 20; i++) {
+  for (let i = 0; i < 100; i++) {
     denials.note("frank", { total: 30, leftMs: 100 }, 2);
   }
   assert.equal(denials.repeat("frank", 2)?.leftMs, 100);

@@ -87,7 +87,7 @@ def check_client_and_scope_are_named() -> None:
 
 
 def check_flood_does_not_reach_the_nodes() -> None:
-    assert statuses(22, "flo", UserRateThrottle) == [200] * 2 + [429] * 20
+    assert statuses(102, "flo", UserRateThrottle) == [200] * 2 + [429] * 100
     with mock.patch("ringlimit._denials._clock") as clock, mock.patch.object(ringlimit.Client, "check") as check:
         clock.now.return_value = 0
         assert statuses(50, "flo", UserRateThrottle) == [429] * 50

@@ -136,7 +136,7 @@ def test_flood_does_not_reach_the_nodes(strategy: str, uri: str, key: str, monke
     def request() -> tuple[bool, int]:
         return rate_limiter.hit(YEARLY, key), rate_limiter.get_window_stats(YEARLY, key).remaining
 
-    assert [request()[0] for _ in range(25)] == [True] * 5 + [False] * 20
+    assert [request()[0] for _ in range(105)] == [True] * 5 + [False] * 100
     client.reset_mock()
     assert {request() for _ in range(100)} == {(False, 0)}
     assert client.mock_calls == []

@@ -1,7 +1,7 @@
 import type { Count } from "./counters.js";
 
 // A key's first denials go to the nodes, so that an ordinary client's counts and denials are exact.
-const floodSize = 20;
+const floodSize = 100;
 // During a flood, a reset or refund by another process goes unnoticed for this long.
 const maxAgeMs = 250;
 const maxKeys = 5000;

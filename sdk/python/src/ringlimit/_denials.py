@@ -8,7 +8,7 @@ from . import _clock
 from ._types import Decision
 
 # A key's first denials go to the nodes, so that an ordinary client's counts and denials are exact.
-_FLOOD_SIZE = 20
+_FLOOD_SIZE = 100
 # During a flood, a reset or refund by another process goes unnoticed for this long.
 _MAX_AGE_SECONDS = 0.25
 _MAX_KEYS = 5000
