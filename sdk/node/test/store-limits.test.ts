@@ -11,6 +11,7 @@ import { RateLimiterRinglimit } from "../src/stores/rate-limiter-flexible.js";
 import { startProxy } from "./support/proxy.js";
 
 interface SentLimit {
+  limit: number;
   window: string;
   durability?: string;
   nominal_limit?: number;
@@ -21,7 +22,7 @@ async function startRecorder(t: TestContext): Promise<{ client: Client; sent: Se
   const sent: SentLimit[] = [];
   const { address } = await startProxy(t, "", async (response) => {
     const { checks } = JSON.parse(await text(response.req)) as { checks: { peek?: boolean; limit: SentLimit }[] };
-    sent.push(...checks.filter((check) => !check.peek).map((check) => check.limit));
+    sent.push(...checks.filter((check) => !check.peek && check.limit.limit > 0).map((check) => check.limit));
     response.end(JSON.stringify({ verdicts: checks.map(() => ({ allowed: true })) }));
   });
   return { client: new Client({ addresses: address, timeoutMs: 60_000 }), sent };
@@ -102,7 +103,7 @@ test("@nestjs/throttler: the durability applies to requests, but not to blocks",
   await storage.increment("alice", 1000, 1, 5000, "default");
   await storage.increment("alice", 1000, 0, 5000, "default");
   const limits = sent.map(({ window, durability }) => `${window} ${String(durability)}`);
-  assert.deepEqual(limits, ["1000ms async", "1000ms async", "5000ms sync", "1000ms async"]);
+  assert.deepEqual(limits, ["1000ms async", "1000ms async", "5000ms sync"]);
 });
 
 test("@nestjs/throttler: by default, the log is sync, and the window that has the limit is auto", async (t) => {

@@ -14,7 +14,7 @@ import { startProxy } from "./support/proxy.js";
 interface Sent {
   key: string;
   client?: string;
-  limit: { name: string; label?: string; durability: string };
+  limit: { name: string; limit: number; label?: string; durability: string };
 }
 
 const refusal = { status: 400, field: "client", detail: "client: unknown field" };
@@ -80,6 +80,12 @@ test("@nestjs/throttler: generateKey tells the storage whose key the hash is", a
   await storage.increment(key, 1000, 3, 0, "short");
   await storage.increment("grace", 1000, 3, 0, "short");
   assert.deepEqual(takeNames(sent), [`throttler:${key}:short | frank | short`, "throttler:grace:short | grace | short"]);
+});
+
+test("a denial that no count has caused is reported under the limit's name", async (t) => {
+  const { client, sent } = await startRecorder(t);
+  await new RinglimitThrottlerStorage(client).increment("frank", 1000, 0, 0, "short");
+  assert.deepEqual(takeNames(sent.filter(({ limit }) => limit.limit === 0)), ["throttler:frank:short | frank | short"]);
 });
 
 test("a node that refuses the names gets requests without them, and with sync, for a minute", async (t) => {

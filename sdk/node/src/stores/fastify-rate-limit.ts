@@ -6,6 +6,7 @@ import { Denials } from "./denials.js";
 import { type Durability, type DurabilityOption, durabilityOption } from "./durability.js";
 import { type FailOpenOption, FailurePolicy, requireClient } from "./failure.js";
 import { labelOf } from "./label.js";
+import { reportDenial } from "./report-denial.js";
 import { type Subject, subjectOf } from "./subject.js";
 import { Timers } from "./timers.js";
 
@@ -45,6 +46,7 @@ const defaultPrefix = "fastify-rate-limit-";
 class PrefixedStore implements Store {
   readonly #common: Common;
   readonly #prefix: string;
+  readonly #label: string;
   readonly #penalties: Timers | undefined; // for continueExceeding
   readonly #counters: Counters;
   readonly #settings: Settings;
@@ -66,6 +68,7 @@ class PrefixedStore implements Store {
     this.#settings = settings;
     const fixedWindow = typeof settings.timeWindow === "number" ? settings.timeWindow : undefined;
     const label = labelOf(client, name, settings.max, fixedWindow);
+    this.#label = label;
     this.#counters = new Counters(client, "fastify-rate-limit", { label, windowMs: fixedWindow, durability });
     this.#counters.declareLimit(prefix, settings.max);
     this.#penalties = continueExceeding
@@ -128,6 +131,9 @@ class PrefixedStore implements Store {
       await this.#penalties.move(subject, await reading, timeWindow);
     } catch (error) {
       this.#common.client.report(error); // throwing would let skipOnError allow a request that is over the limit
+    }
+    if (count.total <= max) {
+      await reportDenial(this.#common.client, subject, this.#label);
     }
     return penalized(count, timeWindow, max);
   }

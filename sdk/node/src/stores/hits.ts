@@ -67,10 +67,6 @@ export class Hits {
     return { total: Math.max(log.total, window.total), leftMs: window.leftMs };
   }
 
-  reportDenial(subject: Subject, rate: Rate): Promise<void> {
-    return this.#log.reportDenial(subject, rate);
-  }
-
   async clear(subject: Subject, rate?: Rate): Promise<void> {
     await Promise.all([this.#log.clear(subject, rate), this.#window.clear(subject)]);
   }

@@ -10,6 +10,7 @@ import { type DurabilityOption, durabilityOption } from "./durability.js";
 import { type FailOpenOption, FailurePolicy, isOwnerFailure, requireClient, statusOf } from "./failure.js";
 import { labelOf } from "./label.js";
 import { RecentCounts } from "./recent.js";
+import { reportDenial } from "./report-denial.js";
 import { type Subject, subjectOf } from "./subject.js";
 import { Timers } from "./timers.js";
 
@@ -49,6 +50,7 @@ export interface RateLimiterRinglimitOptions extends IRateLimiterStoreOptions, F
 /** A limiter for rate-limiter-flexible. A counter's end cannot be moved, so a block is a timer next to the counter. */
 export class RateLimiterRinglimit extends BaseStore {
   readonly #client: Client;
+  readonly #label: string;
   readonly #failures: FailurePolicy;
   readonly #counters: Counters;
   readonly #blocks: Timers;
@@ -75,6 +77,7 @@ export class RateLimiterRinglimit extends BaseStore {
     const shareCounters = booleanOption("shareCounters", options.shareCounters);
     const name = this.keyPrefix === defaultPrefix ? "" : this.keyPrefix;
     const label = labelOf(client, name, this.points, shareCounters ? undefined : this.duration * 1000);
+    this.#label = label;
     if (shareCounters) {
       requireWindow(windowOf(this.duration * 1000));
       this.#counters = new Counters(client, "rate-limiter-flexible", { label, durability });
@@ -256,7 +259,9 @@ export class RateLimiterRinglimit extends BaseStore {
     }
     if (amount > 0) {
       // Throwing would let the insurance limiter or failOpen allow a blocked key.
-      await this.#counters.subtract(subject, amount, windowMs).catch(this.#client.report);
+      const refund = this.#counters.subtract(subject, amount, windowMs).catch(this.#client.report);
+      const isShown = count.total > this.points;
+      await Promise.all([refund, isShown || reportDenial(this.#client, subject, this.#label)]);
     }
     return this.#blockedCount(blockMs, Math.max(amount, 0), count.total);
   }

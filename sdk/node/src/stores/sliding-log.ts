@@ -57,11 +57,6 @@ export class SlidingLog {
     return { total: totalOf(decision), counted: decision.allowed };
   }
 
-  /** Makes the nodes' statistics show a denial. A cost that no log has room for is denied, and changes no count. */
-  async reportDenial(subject: Subject, rate: Rate): Promise<void> {
-    await this.#client.check(this.#request(subject, rate, capacityFor(rate.limit) + 1)).catch(this.#client.report);
-  }
-
   /** Takes back the newest request. Refunds are not batched, so the calls that one batch causes share one refund. */
   async undo(subject: Subject, rate: Rate): Promise<void> {
     const pending = this.#pendingRefunds.get(subject.key);

@@ -2,6 +2,7 @@ import type { Client } from "../client.js";
 import { type Count, Counters } from "./counters.js";
 import type { Durability } from "./durability.js";
 import { Hits } from "./hits.js";
+import { reportDenial } from "./report-denial.js";
 import type { Rate } from "./sliding-log.js";
 import type { Subject } from "./subject.js";
 
@@ -13,12 +14,14 @@ export interface Outcome extends Count {
 /** One named throttler of NestJS. It counts and blocks like the library's built-in storage. */
 export class Throttler {
   readonly #client: Client;
+  readonly #label: string;
   readonly #hits: Hits;
   // A block is a counter too. Its first use fixes its end, so concurrent requests cannot lengthen it.
   readonly #blocks: Counters;
 
   constructor(client: Client, label: string, durability: Durability | undefined) {
     this.#client = client;
+    this.#label = label;
     this.#hits = new Hits(client, "nestjs-throttler", label, durability);
     this.#blocks = new Counters(client, "nestjs-throttler-block", { label: `${label} block`, durability: "sync" });
     this.#blocks.declareLimit("", 1);
@@ -32,7 +35,7 @@ export class Throttler {
   async decide(subject: Subject, rate: Rate, blockMs: number): Promise<Outcome> {
     const outcome = await this.#count(subject, rate, blockMs);
     if (outcome.deniedMs !== undefined) {
-      await this.#hits.reportDenial(subject, rate);
+      await reportDenial(this.#client, subject, this.#label);
     }
     return outcome;
   }
