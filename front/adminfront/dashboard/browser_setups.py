@@ -1,4 +1,4 @@
-"""The five ways of using ringlimit in which story_test.py tells its story. Each allows a customer three requests."""
+"""The six ways of using ringlimit in which story_test.py tells its story. Each allows a customer three requests."""
 
 import contextlib
 import dataclasses
@@ -23,6 +23,7 @@ ALL_BUTTONS = frozenset({"Raise", "Reset", "Reset all", "Ban"})
 class Programs:
     ringlimit: str
     shop: str  # a build of testdata/shop
+    python: str  # an interpreter that has Flask-Limiter
 
 
 @dataclasses.dataclass(frozen=True)
@@ -161,12 +162,26 @@ def go_limiter(programs: Programs, folder: pathlib.Path) -> Iterator[Setup]:
 @contextlib.contextmanager
 def node_store(programs: Programs, folder: pathlib.Path) -> Iterator[Setup]:
     shop = free_address()
-    script = str(REPOSITORY / "sdk/node/build/test/support/shop.js")
+    script = str(TESTDATA / "express.mjs")
     with (
         running_node(programs.ringlimit, folder / "node", {"rules": "tiers: {default: []}"}) as node,
         running(["node", script, port_of(shop), node.http.removeprefix("http://")], folder, [shop]),
     ):
-        customer = Customer("dana", "rl:dana", "express-rate-limit", ALL_BUTTONS - {"Raise"})
+        customer = Customer("dana", "dana", "login", ALL_BUTTONS - {"Raise"})
+        yield Setup(f"http://{shop}/login", node.admin, [customer], counts_denials=True)
+
+
+@contextlib.contextmanager
+def python_store(programs: Programs, folder: pathlib.Path) -> Iterator[Setup]:
+    shop = free_address()
+    command = [programs.python, "-B", str(TESTDATA / "flask_shop.py"), port_of(shop)]
+    sdk = str(REPOSITORY / "sdk/python/src")
+    files = {"config": "names: hashed", "secret-file": "s" * 32}
+    with (
+        running_node(programs.ringlimit, folder / "node", files) as node,
+        running([*command, node.http.removeprefix("http://")], folder, [shop], PYTHONPATH=sdk),
+    ):
+        customer = Customer("127.0.0.1", "127.0.0.1", "3 per day", ALL_BUTTONS - {"Raise"})
         yield Setup(f"http://{shop}/", node.admin, [customer], counts_denials=True)
 
 
@@ -190,4 +205,4 @@ def envoy(programs: Programs, folder: pathlib.Path) -> Iterator[Setup]:
         yield Setup(f"http://{gateway}/", f"http://{admin}/", [Customer("erin", "erin", "user", ALL_BUTTONS - {"Ban"})])
 
 
-SETUPS = [plans_in_rules, production_guide, go_limiter, node_store, envoy]
+SETUPS = [plans_in_rules, production_guide, go_limiter, node_store, python_store, envoy]

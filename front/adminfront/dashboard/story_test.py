@@ -1,8 +1,8 @@
-"""Tells the same story in five setups, in Chromium: support finds a denied customer, sees the true reason, and uses
+"""Tells the same story in six setups, in Chromium: support finds a denied customer, sees the true reason, and uses
 each button that is offered. The next real request must agree with the page each time.
 
-Usage: story_test.py RINGLIMIT SHOP [SETUP...], with builds of cmd/ringlimit and testdata/shop. If the variable
-SCREENSHOTS names a directory, the test saves pictures of the page there.
+Usage: story_test.py RINGLIMIT SHOP PYTHON [SETUP...], with builds of cmd/ringlimit and testdata/shop, and a Python that
+has Flask-Limiter. If the variable SCREENSHOTS names a directory, the test saves pictures of the page there.
 """
 
 import contextlib
@@ -163,10 +163,10 @@ def wait_for_a_window_that_lasts() -> None:
 
 
 def main() -> None:
-    programs = Programs(ringlimit=os.path.abspath(sys.argv[1]), shop=os.path.abspath(sys.argv[2]))
+    programs = Programs(ringlimit=os.path.abspath(sys.argv[1]), shop=os.path.abspath(sys.argv[2]), python=sys.argv[3])
     setups = {start_setup.__name__: start_setup for start_setup in SETUPS}
     with chromium() as browser:
-        for name in sys.argv[3:] or setups:
+        for name in sys.argv[4:] or setups:
             wait_for_a_window_that_lasts()
             with (
                 tempfile.TemporaryDirectory() as folder,
