@@ -95,6 +95,11 @@ func TestMoveAtTheEndOfAWindow(t *testing.T) {
 	each(t, 1, func(uint64) Config { return having(Pause)(491) })
 }
 
+// With this seed, two nodes leave during a network partition. The other side learns that only by dialing them.
+func TestTwoLeavesDuringAPartition(t *testing.T) {
+	each(t, 1, func(uint64) Config { return mixed(1894) })
+}
+
 // each runs a test's seeds, or with -sim.seed the one, and shows that.
 func each(t *testing.T, seeds int, config func(seed uint64) Config) (worst Result) {
 	t.Parallel()
