@@ -54,10 +54,9 @@ func (e *Engine) observeStore(req *limit.Request, winners []rules.Winner, v *lim
 	}
 	mode, shown := s.terms.Mode, &s.shown
 	shown.set(v, req.Limit.Label)
-	if mode == limit.Take || !v.Rule.OnlyCounts() { // the library reads and corrects its counts without deciding anything
+	// A library also reads and corrects its counts, and keeps blocks. None of that is a request of its client.
+	if mode == limit.Take && search.PartOfStore(req.Limit.Name, req.Limit.Algorithm) == search.WholeLimit {
 		e.cfg.Metrics.Decided(&shown.Verdict, s.stripe)
-	}
-	if mode == limit.Take {
 		e.recordStore(req, winners[0].Counter, &shown.Verdict)
 	}
 	if mode == limit.Take || mode == limit.Peek && shown.Remaining == 0 { // some libraries only peek at a used-up counter

@@ -142,3 +142,70 @@ exempt: [{client: monitor}, {ip: 10.0.0.0/8}]
 		}
 	})
 }
+
+// storeCounter returns a store's request for frank under the given limit.
+func storeCounter(cost int64, l limit.CallerLimit) limit.Request {
+	return limit.Request{Key: "rl:frank", Client: "frank", Secret: true, Cost: cost, Limit: &l}
+}
+
+func TestSeveralCountersOfAStoreAppearAsOneLimit(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		s := newSite(t, "secret", 1, rules.HashedNames, "tiers: {default: []}")
+		defer s.stop()
+		n := s.nodes[0]
+		window := *storeRequest("short", "frank").Limit
+		window.Name = "nestjs-throttler"
+		log := limit.CallerLimit{Name: window.Name, Label: "short", Algorithm: limit.SlidingWindowLog, Limit: 256, Window: time.Hour}
+		check(t, n, storeCounter(1, window))
+		check(t, n, storeCounter(2, log)) // it still has a request from the window before
+
+		found := findCustomer(t, n, "frank", status.CustomerDenied)
+		if len(found.Limits) != 1 || found.Limits[0].Used != 2 || found.Limits[0].Limit != 2 {
+			t.Errorf("got %+v", found.Limits)
+		}
+		expectAllowedOnce(t, n, "(caller)/short")
+	})
+}
+
+func expectAllowedOnce(t *testing.T, n *Node, rule string) {
+	t.Helper()
+	all := n.Status(t.Context()).Rules
+	if !slices.ContainsFunc(all, func(r status.Rule) bool { return r.Rule == rule && r.Allowed == 1 && r.Denied == 0 }) {
+		t.Errorf("the rules are %+v", all)
+	}
+}
+
+func TestAStoresTimerAppearsAsABlock(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		s := newSite(t, "secret", 1, rules.HashedNames, "tiers: {default: []}")
+		defer s.stop()
+		const tokensPerMs = 6361
+		check(t, s.nodes[0], storeCounter(60_000*tokensPerMs, limit.CallerLimit{
+			Name: "rate-limiter-flexible-60s-block", Label: "login block", Algorithm: limit.TokenBucket,
+			Limit: limit.MaxLimit, Window: limit.MaxLimit / tokensPerMs * time.Millisecond,
+		}))
+		block := findCustomer(t, s.nodes[0], "frank", status.CustomerDenied).Limits[0]
+		if block.State != status.LimitBlocked || block.Used+block.Over != 1 || block.Limit != 1 || !block.CanReset {
+			t.Errorf("got %+v", block)
+		}
+	})
+}
+
+func TestAStoresMovingWindowCountsNoPeeksAndOffersNoRaise(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		s := newSite(t, "secret", 1, rules.HashedNames, "tiers: {default: []}")
+		defer s.stop()
+		n := s.nodes[0]
+		req := storeCounter(1, limit.CallerLimit{Name: "limits", Label: "moving", Algorithm: limit.SlidingWindowLog, Limit: 1, Window: time.Hour})
+		check(t, n, req)
+		req.Peek = true
+		check(t, n, req)
+		expectAllowedOnce(t, n, "(caller)/moving")
+		if l := findCustomer(t, n, "frank", status.CustomerDenied).Limits[0]; l.CanRaise {
+			t.Errorf("got %+v", l)
+		}
+	})
+}

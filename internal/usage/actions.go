@@ -55,7 +55,7 @@ func raiseOf(r *row) *status.RaiseTarget {
 	if r.envoy != nil {
 		return r.envoy.raise
 	}
-	if r.inactive || r.isOnlyCounted() || r.winner.Rule.Quiet || r.winner.Rule.Scope == limit.ScopeGlobal {
+	if r.inactive || r.isOnlyCounted() || r.isLabeled() || r.winner.Rule.Quiet || r.winner.Rule.Scope == limit.ScopeGlobal {
 		return nil
 	}
 	//lint:ignore SA1019 deprecated only for other modules

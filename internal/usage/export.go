@@ -193,6 +193,9 @@ func (x *export) add(at *placement, r *row, now time.Time) {
 	if !r.isUsed() || at.IsBackstop() && r.Remaining > 0 { // as in a verdict, a backstop appears only if it denies
 		return
 	}
+	if r.storePart() == search.SecondCount {
+		return
+	}
 	if c := x.counter(at, r, now); x.filter.Matches(&c) {
 		x.counters = append(x.counters, c)
 	}

@@ -141,6 +141,9 @@ func (v *View) clientLimit(r *row, x *rules.Explanation) status.ClientLimit {
 		Shadow: rule.Shadow, Shared: r.Shared, State: r.state(), Limit: r.Limit, Tier: r.Tier, OfAccount: r.winner.OfAccount(),
 		Subject: valuesOf(r.winner.Counter).subject(), Terms: watch.Describe(r.shownRule()),
 	}
+	if r.isBlockTimer() {
+		l.Terms = "a block that the application has set"
+	}
 	if rule.Limit != rule.Capacity() {
 		l.Rate = rule.Limit
 	}

@@ -108,7 +108,7 @@ const maxProbes = 1024
 // callFor returns the peek for a row, or false if the row cannot be above its limit.
 func (p overdraftProbes) callFor(r *row) (owner.Call, bool) {
 	rule := r.winner.Rule
-	if r.unanswered || r.Regional || r.Used < r.Limit {
+	if r.unanswered || r.Regional || r.Used < r.Limit || r.isBlockTimer() {
 		return owner.Call{}, false
 	}
 	probe, known := p[rule.ID()]

@@ -51,6 +51,9 @@ func newRow(w rules.Winner, v *limit.Verdict, now time.Time) row {
 	if r.hasApplicationLimit() {
 		r.applyLimit(w.Rule.Nominal.Limit)
 	}
+	if r.isBlockTimer() {
+		r.showTimerAsBlock()
+	}
 	return r
 }
 
@@ -181,7 +184,7 @@ func (r *row) blockUntil(end time.Time) {
 func onePerLimit(all []row) []row {
 	var rows []row
 	index := map[[3]string]int{}
-	for _, r := range all {
+	for _, r := range withoutSecondCounts(all) {
 		id := [3]string{r.Tier, r.winner.Rule.FullName(), fmt.Sprintf("%q", r.others())}
 		if r.isInCode() { // two limits in code may have the same name
 			id[2] = r.winner.Rule.Algorithm.String()
