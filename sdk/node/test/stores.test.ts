@@ -260,6 +260,16 @@ test("rate-limiter-flexible starts afresh after a block", async () => {
   await eventually("the block has ended", async () => (await consume(limiter, "afresh", 2))[0]);
 });
 
+test("rate-limiter-flexible counts no request during a block that it has seen", async (t) => {
+  const client = cluster.client();
+  const limiter = new RateLimiterRinglimit({ storeClient: client, points: 2, duration: 60 });
+  await limiter.block("seen", 60);
+  const check = t.mock.method(client, "check");
+  assert.equal((await consume(limiter, "seen", 1))[0], false);
+  const counted = check.mock.calls.filter(({ arguments: [request] }) => JSON.stringify(request).includes("first_request"));
+  assert.deepEqual(counted, []);
+});
+
 // Redis is no model here, because consume() gives an endless block the limiter's duration.
 test("rate-limiter-flexible blocks a key until it is deleted", async () => {
   const limiter = new RateLimiterRinglimit({ storeClient: cluster.client(), points: 2, duration: 60 });

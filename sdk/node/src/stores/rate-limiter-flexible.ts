@@ -241,9 +241,24 @@ export class RateLimiterRinglimit extends BaseStore {
     if (denied) {
       return { ...denied, total: denied.total + amount };
     }
-    const count = await this.#change(subject, amount, durationMs);
+    const blocked = await this.#denyIfStillBlocked(subject, amount, durationMs);
+    const count = blocked ?? (await this.#change(subject, amount, durationMs));
     this.#denials.note(subject.key, count, threshold);
     return count;
+  }
+
+  /** Does not count a request during a block that this process has seen, because the nodes would show it as allowed. */
+  async #denyIfStillBlocked(subject: Subject, amount: number, durationMs: number): Promise<Count | undefined> {
+    if (amount <= 0 || !this.#usedUp.get(subject.key, Date.now())?.blocked) {
+      return undefined;
+    }
+    const reading = this.#counters.read(subject, windowOf(durationMs));
+    const [count, blockMs] = await Promise.all([reading, this.#blocks.read(subject)]);
+    if (blockMs === 0) {
+      return undefined;
+    }
+    await reportDenial(this.#client, subject, this.#label);
+    return this.#blockedCount(blockMs, amount, count.total + amount);
   }
 
   async #change(subject: Subject, amount: number, durationMs: number): Promise<Count> {
