@@ -86,6 +86,15 @@ def check_client_and_scope_are_named() -> None:
     assert (check["key"], check["client"], check["limit"]["label"]) == (":1:throttle_user_ann", "ann", "user")
 
 
+def check_denial_by_a_peek_is_reported() -> None:
+    throttle = with_rate(UserRateThrottle, "101/day")
+    assert statuses(101, "pia", throttle) == [200] * 101
+    with mock.patch.object(ringlimit.Client, "check", autospec=True, side_effect=ringlimit.Client.check) as check:
+        assert statuses(1, "pia", throttle) == [429]
+    (sent,) = (call.kwargs for call in check.call_args_list)
+    assert (sent["client"], sent["limit"]["label"], sent["limit"]["limit"]) == ("pia", "user", 0)
+
+
 def check_flood_does_not_reach_the_nodes() -> None:
     assert statuses(102, "flo", UserRateThrottle) == [200] * 2 + [429] * 100
     with mock.patch("ringlimit._denials._clock") as clock, mock.patch.object(ringlimit.Client, "check") as check:

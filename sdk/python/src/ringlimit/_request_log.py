@@ -167,12 +167,22 @@ class RequestLog:
             return self._decide(limit, count, peek=False)
         preview = self._decide(rounded, spare + count, peek=True)
         if not preview.allowed and preview.reason != "unavailable":
+            self._report_denial(preview)
             return preview
         decision = self._decide(rounded, count, peek=False)
         if decision.allowed and decision.source == "owner" and (decision.remaining or 0) < spare:
             self.remove(count)  # a concurrent request has taken the last place
             return Decision(allowed=False, retry_after=self._decide(rounded, spare + count, peek=True).retry_after)
         return decision
+
+    def _report_denial(self, peeked: Decision) -> None:
+        """Make the statistics show a denial by a peek. A limit of zero denies every check, and keeps no count."""
+        if peeked.error or peeked.remaining is None:  # the cluster has not decided, or the key is banned
+            return
+        try:
+            self._call(self._client.check, Limit(name="store-denial", algorithm="fixed_window", limit=0, window="1s"))
+        except Error as error:
+            self._client._report(error)
 
     def _usage(self, limit: Limit) -> _Usage:
         decision = self._decide(limit, 1, peek=True)
