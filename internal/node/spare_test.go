@@ -193,3 +193,33 @@ func TestASmallNodeThatStartedFirstStepsBackOnce(t *testing.T) {
 		}
 	})
 }
+
+func TestTheLastOwnerSpreadsItsCountersOverAllSpares(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		const users = 24_000 // too many for one spare
+		p := newPlatform()
+		p.list("peers", []int{0})
+		large := start(t, p.sizedPod(t, 0, 64))
+		for user := range users {
+			check(t, large, dailyOf(user))
+		}
+		var spares []*Node
+		for i := range 8 {
+			spares = append(spares, start(t, p.sizedPod(t, 1+i, 4)))
+		}
+		defer stop(t, spares...)
+		time.Sleep(5 * time.Second)
+		stop(t, large)
+		settle(t, spares...)
+		lost := 0
+		for user := 0; user < users; user += 20 {
+			if v := check(t, spares[0], dailyOf(user)); v.Allowed || v.Source == limit.SourceFallback {
+				lost++
+			}
+		}
+		if lost > 0 {
+			t.Errorf("%d of %d users have lost their counters", lost, users/20)
+		}
+	})
+}
