@@ -21,6 +21,8 @@ const (
 	// stepBackAt. The gap between the two keeps counters from moving to and fro.
 	ownFrom    = 0.9
 	stepBackAt = 0.5
+	// ownBesideOneFrom replaces ownFrom beside a single larger owner, whose counters would otherwise have no replicas.
+	ownBesideOneFrom = 0.75
 	// stepBackAfter is how long the larger owners must have served before a small owner leaves its counters to them.
 	stepBackAfter = 30 * time.Second
 	// spareTime is how long the last owner waits for a spare before it leaves.
@@ -73,8 +75,13 @@ func (n *Node) stayingMembers() []membership.Member {
 }
 
 // wouldShrinkCluster reports whether this node should not become an owner now.
-func (j *joiner) wouldShrinkCluster() bool {
-	ratio, _ := j.host.capacityKept()
+func (j *joiner) wouldShrinkCluster() bool { return costsTooMuch(j.host.capacityKept()) }
+
+// costsTooMuch judges the results of capacityKept.
+func costsTooMuch(ratio float64, larger int) bool {
+	if larger == 1 {
+		return ratio < ownBesideOneFrom
+	}
 	return ratio < ownFrom
 }
 

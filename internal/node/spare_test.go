@@ -65,7 +65,7 @@ func TestWhichNodesWouldShrinkTheCluster(t *testing.T) {
 		"the owners leave":           {8, members(2, 64, membership.Draining), false},
 		"an owner of 0.6.0":          {8, append(owners(2, 64), membership.Member{Owner: true, State: membership.Serving, Level: level.ExactWindows}), false},
 	} {
-		if ratio, _ := capacityKept(tt.memory, tt.others); ratio < ownFrom != tt.shrinks {
+		if ratio, larger := capacityKept(tt.memory, tt.others); costsTooMuch(ratio, larger) != tt.shrinks {
 			t.Errorf("%s: the cluster keeps %.2f of its capacity", name, ratio)
 		}
 	}
@@ -221,5 +221,23 @@ func TestTheLastOwnerSpreadsItsCountersOverAllSpares(t *testing.T) {
 		if lost > 0 {
 			t.Errorf("%d of %d users have lost their counters", lost, users/20)
 		}
+	})
+}
+
+func TestASlightlySmallerPodKeepsTheReplicasOfTheOnlyOwner(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		p := newPlatform()
+		p.list("peers", []int{0})
+		large := start(t, p.sizedPod(t, 0, 64))
+		p.list("peers", []int{0, 1})
+		small := start(t, p.sizedPod(t, 1, 54))
+		defer stop(t, small)
+		wantDaily(t, large, true)
+		time.Sleep(time.Minute)
+		p.kill(0)
+		_ = large.close(t.Context())
+		time.Sleep(15 * time.Second)
+		wantDaily(t, small, false)
 	})
 }
