@@ -81,6 +81,7 @@ type joiner struct {
 
 	progress   atomic.Pointer[progress]
 	hasServed  atomic.Bool
+	spare      atomic.Bool // the node owns nothing, because it would shrink the cluster
 	wasKeptOut atomic.Bool
 	forceBegin atomic.Bool   // begin with the nodes that are here; see Node.Begin
 	changed    chan struct{} // signals that the next decision may differ
@@ -97,7 +98,6 @@ type joiner struct {
 	onlySelfSince  time.Time // since when the addresses have led only to this node, or zero
 	aloneSince     time.Time // when the node last saw another member, or warned that it sees none
 	warnedAt       time.Time // when warnIfApart last warned of the present problem, or zero
-	spare          bool      // the node owns nothing, because it would shrink the cluster
 	tooSmallSince  time.Time // since when this owner has had a reason to become a spare, or zero
 }
 

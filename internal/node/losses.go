@@ -45,7 +45,7 @@ func (l *losses) collect(n *Node) {
 func (l *losses) report(n *Node) listing.Report {
 	l.collect(n)
 	report := l.Report()
-	report.InPlace = n.driver.InPlace()
+	report.InPlace = n.inPlace()
 	return report
 }
 

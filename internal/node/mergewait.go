@@ -92,7 +92,7 @@ func (n *Node) awaitMerge(ctx context.Context) {
 // at a time, and records in inPlace for which ring a member has confirmed that, so that nobody is asked twice.
 func (n *Node) isMerged(ctx context.Context, m *merge, inPlace map[membership.NodeID]uint64) bool {
 	fingerprint := n.RingFingerprint()
-	if !n.driver.InPlace() {
+	if !n.inPlace() {
 		return false
 	}
 	for _, member := range n.mergingOwners(m) {

@@ -87,8 +87,8 @@ func costsTooMuch(ratio float64, larger int) bool {
 
 // ownOrStaySpare returns when the node has the counters that it owns, which are none for a spare.
 func (j *joiner) ownOrStaySpare(ctx context.Context) error {
-	j.spare = j.wouldShrinkCluster()
-	if j.spare {
+	j.spare.Store(j.wouldShrinkCluster())
+	if j.spare.Load() {
 		j.logger.Info("this node has less memory than the others, so it only forwards checks until they leave")
 		return nil
 	}
@@ -96,27 +96,33 @@ func (j *joiner) ownOrStaySpare(ctx context.Context) error {
 }
 
 // isNeeded reports whether this node is a spare that should become an owner.
-func (j *joiner) isNeeded() bool { return j.spare && !j.wouldShrinkCluster() }
+func (j *joiner) isNeeded() bool { return j.spare.Load() && !j.wouldShrinkCluster() }
 
 // reviewRole turns a spare into an owner, or an owner into a spare, if the members have changed enough.
 func (j *joiner) reviewRole(ctx context.Context, now time.Time) error {
 	if j.isNeeded() {
-		j.spare = false
+		j.spare.Store(false)
 		j.logger.Info("the cluster no longer has more room without this node, so it takes over counters")
 		return j.driver.Serve(ctx)
 	}
 	ratio, larger := j.host.capacityKept()
 	switch {
-	case j.spare || ratio > stepBackAt || larger < 2: // a single owner would have no replicas
+	case j.spare.Load() || ratio > stepBackAt || larger < 2: // a single owner would have no replicas
 		j.tooSmallSince = time.Time{}
 	case j.tooSmallSince.IsZero():
 		j.tooSmallSince = now
 	case now.Sub(j.tooSmallSince) >= stepBackAfter:
-		j.spare = true
+		j.spare.Store(true)
 		j.logger.Info("this node has much less memory than the others, so it hands its counters to them and only forwards checks")
 		j.driver.StepBack()
 	}
 	return nil
+}
+
+// inPlace reports whether this node has its partitions, and has passed on all other counters. The driver never says so
+// of a spare, because a node that is joining has yet to get its partitions.
+func (n *Node) inPlace() bool {
+	return n.driver.InPlace() || n.joiner.spare.Load() && n.table.Stats().Counters == 0
 }
 
 // drainToSpare hands the counters of the last owner to the spares, which take a moment to notice that it drains.

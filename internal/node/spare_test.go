@@ -241,3 +241,25 @@ func TestASlightlySmallerPodKeepsTheReplicasOfTheOnlyOwner(t *testing.T) {
 		wantDaily(t, small, false)
 	})
 }
+
+func TestASpareEndsItsMergeWithTheOwners(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		p := newPlatform()
+		p.list("peers", []int{0})
+		nodes := []*Node{start(t, p.sizedPod(t, 0, 64)), start(t, p.sizedPod(t, 1, 8))}
+		spare := nodes[1]
+		wantDaily(t, spare, true)
+		p.list("peers", nil)
+		nodes = append(nodes, start(t, p.sizedPod(t, 2, 64)))
+		defer stop(t, nodes...)
+		p.list("peers", []int{0, 2})
+		for range 40 {
+			time.Sleep(time.Second / 4)
+			wantDaily(t, spare, false)
+		}
+		if m, _ := spare.merger.pending(); m != nil || len(spare.Members()) != 3 {
+			t.Errorf("the spare has the merge %+v, and the members %v", m, spare.Members())
+		}
+	})
+}
