@@ -6,7 +6,7 @@ replace github.com/ringlimit/ringlimit => ../..
 
 require (
 	github.com/labstack/echo/v5 v5.4.7
-	github.com/ringlimit/ringlimit v0.0.0-20270104095247-048bca23024b
+	github.com/ringlimit/ringlimit v0.0.0-20270104104304-55833c3a4119
 )
 
 require (
