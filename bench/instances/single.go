@@ -39,7 +39,7 @@ func reportOwnCosts(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer rl.Close()
+	defer func() { _ = rl.Close() }() // it has nothing to hand off
 	if err := checkNewKeys(ctx, rl, "first", 1); err != nil {
 		return err
 	}

@@ -53,7 +53,7 @@ async function loadStatus() {
   status = answer;
   showOverview(status);
   customerPage.update(user, changesOf(status));
-  show("where", `${status.kind} cluster ${status.cluster}, reported by ${status.node} at ${timeOfDay(status.time)}`);
+  show("where", `${status.kind === "fixed" ? "fixed-size" : status.kind} cluster ${status.cluster}, reported by ${status.node} at ${timeOfDay(status.time)}`);
   byId("overview").classList.remove("stale");
   if (!subjectOf(location.hash)) void loadEntries();
 }

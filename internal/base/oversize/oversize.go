@@ -20,7 +20,8 @@ func Fit(l *limit.CallerLimit) {
 		l.Algorithm = limit.SlidingWindowCounter
 		l.Exact = true
 	}
-	if l.Burst > 1 && l.Limit > 0 && l.Window >= limit.MinWindow && l.Window <= limit.MaxWindow {
+	hasDefaultBurst := l.Algorithm == limit.TokenBucket && l.Burst == l.Limit
+	if l.Burst > 1 && !hasDefaultBurst && l.Limit > 0 && l.Window >= limit.MinWindow && l.Window <= limit.MaxWindow {
 		l.Burst = min(l.Burst, largestBurst(l))
 	}
 }
