@@ -15,10 +15,17 @@ import (
 	"github.com/ringlimit/ringlimit/rules"
 )
 
+// emptyResponses is a transport that is safe for concurrent use.
+type emptyResponses struct{}
+
+func (emptyResponses) RoundTrip(*http.Request) (*http.Response, error) {
+	return &http.Response{StatusCode: http.StatusOK, Body: http.NoBody}, nil
+}
+
 // pacedCalls returns each way to make a call that is paced at one per second.
 func pacedCalls(rl *Limiter) map[string]func(context.Context) error {
 	queue := Algorithm(limit.LeakyBucket)
-	outgoing := &http.Client{Transport: rl.Transport(new(countingTransport), "outgoing", 60, time.Minute)}
+	outgoing := &http.Client{Transport: rl.Transport(emptyResponses{}, "outgoing", 60, time.Minute)}
 	serve := func(h http.Handler) func(context.Context) error {
 		return func(ctx context.Context) error {
 			w := httptest.NewRecorder()
