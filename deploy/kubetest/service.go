@@ -18,6 +18,8 @@ const (
 	instances  = 2
 	// reportTime is how long a pod that counts alone may take to say so: a minute, and some time to start.
 	reportTime = 75 * time.Second
+	// dnsCacheTime is how long the cluster's name server keeps an answer.
+	dnsCacheTime = 30 * time.Second
 	// blockedPorts are the ports of the pods that cannot reach each other. No other pods use them.
 	blockedPorts = "7802:7803"
 )
@@ -122,8 +124,15 @@ func rollBackAtOnce(ctx context.Context, ns *namespace) error {
 }
 
 // changeSecret rolls out another secret. When the rollout has stopped, it returns to the right secret.
+//
+// It first lets the answers from before the rollback expire. A new pod cannot be refused by pods that DNS does not list.
 func changeSecret(secret string) func(context.Context, *namespace) error {
 	return func(ctx context.Context, ns *namespace) error {
+		select {
+		case <-time.After(dnsCacheTime):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
 		if err := errors.Join(ns.setSecrets(ctx, rand.Text(), ""), ns.kubectl(ctx, "rollout restart "+deployment)); err != nil {
 			return err
 		}
