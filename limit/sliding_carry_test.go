@@ -159,7 +159,8 @@ func TestLawACounterThatBecomesASlidingWindowAllowsNothingEarly(t *testing.T) {
 			now += rapid.Int64Range(0, int64(window)).Draw(t, "pause")
 			cost := min(n, rapid.Int64Range(1, 2*n).Draw(t, "cost"))
 			var v Verdict
-			if state, v = counter.Take(state, now, cost); v.Allowed && cost == n {
+			state, v = counter.Take(state, now, cost)
+			if v.Allowed && cost == n {
 				usedUpAt = now
 			}
 		}

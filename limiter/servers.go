@@ -3,12 +3,10 @@ package limiter
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"fmt"
 	"log/slog"
 	"net"
 	"net/http"
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -16,14 +14,12 @@ import (
 
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/files/textfile"
 	"github.com/ringlimit/ringlimit/internal/files/watch"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/remote"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/server/rulefile"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
-	"github.com/ringlimit/ringlimit/internal/transport/tlsfile"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -60,11 +56,13 @@ func connect(s *settings.Settings, o *options) (*separateCluster, error) {
 	c := &separateCluster{settings: s, metrics: prometheus.NewRegistry(), stopWatching: func() {}}
 	c.metrics.MustRegister(cfg.Metrics.Collectors()...)
 	if s.Rules != "" {
-		if cfg.Rules, err = c.watchRules(o.logger); err != nil {
+		cfg.Rules, err = c.watchRules(o.logger)
+		if err != nil {
 			return nil, err
 		}
 	}
-	if cfg.Client, err = client.New(clientConfig); err != nil {
+	cfg.Client, err = client.New(clientConfig)
+	if err != nil {
 		c.stopWatching()
 		return nil, fmt.Errorf("%s: %w", settings.ServersVariable, err)
 	}
@@ -77,60 +75,14 @@ func clientConfigOf(s *settings.Settings, log *slog.Logger) (cfg client.Config, 
 	if s.IsGiven("deadline") {
 		cfg.Timeout = s.Deadline
 	}
-	if cfg.Token, err = readToken(&s.Servers); err != nil {
+	cfg.Token, err = readToken(&s.Servers)
+	if err != nil {
 		return cfg, err
 	}
 	if s.Servers.TLS {
 		cfg.TLS, err = readTLS(&s.Servers)
 	}
 	return cfg, err
-}
-
-const maxTokenFile = 64 << 10
-
-// readToken returns the first token of the token file, which may be the servers' own file, or else the token of the variable.
-func readToken(servers *settings.Servers) (string, error) {
-	if servers.TokenFile == "" {
-		return servers.Token, nil
-	}
-	data, err := textfile.ReadSecretFile(servers.TokenFile, maxTokenFile)
-	if err == nil {
-		data, err = textfile.Decode(data)
-	}
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", settings.ServersTokenFileVariable, err)
-	}
-	for line := range strings.Lines(string(data)) {
-		if words := strings.Fields(line); len(words) > 0 && !strings.HasPrefix(words[0], "#") {
-			return words[0], nil
-		}
-	}
-	return "", fmt.Errorf("%s: the file has no token", settings.ServersTokenFileVariable)
-}
-
-func readTLS(servers *settings.Servers) (*tls.Config, error) {
-	cfg := &tls.Config{MinVersion: tls.VersionTLS12}
-	if servers.CA != "" {
-		var err error
-		if cfg.RootCAs, err = tlsfile.Authorities(servers.CA); err != nil {
-			return nil, fmt.Errorf("%s: %w", settings.ServersCAVariable, err)
-		}
-	}
-	if servers.Cert == "" {
-		return cfg, nil
-	}
-	first, err := tlsfile.KeyPair(servers.Cert, servers.Key)
-	if err != nil {
-		return nil, fmt.Errorf("%s and %s: %w", settings.ServersCertVariable, settings.ServersKeyVariable, err)
-	}
-	// Each connection reads the files again, because certificates are renewed while the program runs.
-	cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-		if renewed, err := tlsfile.KeyPair(servers.Cert, servers.Key); err == nil {
-			return &renewed, nil
-		}
-		return &first, nil
-	}
-	return cfg, nil
 }
 
 // watchRules reads the rule file, and returns a function that returns its latest rules.

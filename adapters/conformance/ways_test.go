@@ -15,8 +15,8 @@ import (
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-// A way is where a Limiter counts: in the process, or in a separate cluster. A test that needs a clock that stands still,
-// or a checker that fails, uses ringlimittest directly.
+// A way says whether a Limiter counts in its own process or in a separate cluster. A test that needs a fake clock
+// or a failing checker uses ringlimittest directly.
 type way struct{ separate bool }
 
 func bothWays(t *testing.T, test func(*testing.T, way)) {

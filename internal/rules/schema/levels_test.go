@@ -81,7 +81,8 @@ func TestDowngradeTurnsASlidingWindowIntoACounter(t *testing.T) {
 		if string(known) != want || len(missing) != 1 || missing[0].Capability != level.SlidingWindows {
 			t.Errorf("got %s and %v, want %s", known, missing, want)
 		}
-		if _, missing = Downgrade(kind, known, level.ExactWindows); len(missing) != 0 {
+		_, missing = Downgrade(kind, known, level.ExactWindows)
+		if len(missing) != 0 {
 			t.Errorf("%s needs %v", known, missing)
 		}
 	}

@@ -62,7 +62,8 @@ func readServers(env Env) (Servers, error) {
 	s.TLS = hasFiles
 	if value := read(ServersTLSVariable); value != "" {
 		var err error
-		if s.TLS, err = strconv.ParseBool(value); err != nil {
+		s.TLS, err = strconv.ParseBool(value)
+		if err != nil {
 			return s, fmt.Errorf("%s: is not true or false", ServersTLSVariable)
 		}
 	}
