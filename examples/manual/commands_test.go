@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	runReal  = flag.Bool("real", false, "run the commands in the manual; needs bash, curl, git, ip, nft, nginx, openssl and PyJWT")
+	runReal  = flag.Bool("real", false, "run the commands in the manual; needs bash, curl, git, ip, nft, nginx, Node.js, openssl, Python and PyJWT")
 	released = flag.String("released", "", "absolute path of the previous release's program, which the hosts of docs/production.md run until their upgrade")
 )
 
@@ -26,6 +26,20 @@ const (
 	pollInterval = 100 * time.Millisecond
 )
 
+// guides are the pages whose commands a reader runs from top to bottom.
+var guides = []string{
+	"README.md",
+	"docs/tutorial.md",
+	"docs/go.md",
+	"docs/node.md",
+	"docs/python.md",
+	"docs/gateways.md",
+	"docs/production.md",
+	"docs/operations.md",
+	"docs/support.md",
+	"docs/recipes.md",
+}
+
 // TestCommands follows each page as a reader would: in order, in one shell, in a fresh copy of
 // the repository. See parseSteps for how a page is read.
 func TestCommands(t *testing.T) {
@@ -33,13 +47,13 @@ func TestCommands(t *testing.T) {
 		t.Skip("runs real servers: go test ./examples/manual -real")
 	}
 	// The pages cannot download modules from inside a network namespace.
-	download := exec.Command("go", "list", "-deps", "./cmd/ringlimit")
-	download.Dir = repositoryRoot
-	if output, err := download.CombinedOutput(); err != nil {
+	list := exec.Command("go", "list", "-deps", "./cmd/ringlimit")
+	list.Dir = repositoryRoot
+	if output, err := list.CombinedOutput(); err != nil {
 		t.Fatalf("cannot download the modules: %v\n%s", err, output)
 	}
 
-	for _, page := range []string{"README.md", "docs/tutorial.md", "docs/production.md", "docs/recipes.md"} {
+	for _, page := range guides {
 		t.Run(filepath.Base(page), func(t *testing.T) {
 			markdown, err := os.ReadFile(filepath.Join(repositoryRoot, page))
 			if err != nil {
@@ -130,6 +144,21 @@ func TestFailureInALoopFails(t *testing.T) {
 	}
 }
 
+func TestOnlineCommandHasTheShellsDirectoryAndEnvironment(t *testing.T) {
+	if _, err := exec.LookPath("bash"); err != nil {
+		t.Skip("needs bash")
+	}
+	sh := startShell(t, t.TempDir())
+	_, _, err := sh.run("mkdir app; cd app; export GREETING=hello")
+	if err != nil {
+		t.Fatal(err)
+	}
+	output, status, err := sh.runOnline(`echo "$GREETING ${PWD##*/}"; exit 3`)
+	if output != "hello app\n" || status != 3 || err != nil {
+		t.Errorf(`got %q, status %d and the error %v, want "hello app" and status 3`, output, status, err)
+	}
+}
+
 // run runs the step, and repeats it until it succeeds if the page asks for that.
 func (s step) run(sh *shell) error {
 	deadline := time.Now().Add(retryTimeout)
@@ -147,7 +176,11 @@ func (s step) runOnce(sh *shell) error {
 	if s.strict {
 		command = "failed=0; trap 'failed=$?' ERR\n" + command + "\ntrap - ERR; (exit $failed)"
 	}
-	output, status, err := sh.run(command)
+	run := sh.run
+	if s.online {
+		run = sh.runOnline
+	}
+	output, status, err := run(command)
 	if err != nil {
 		return fmt.Errorf("$ %s\n%w", s.command, err)
 	}
@@ -162,6 +195,7 @@ func (s step) runOnce(sh *shell) error {
 }
 
 // copyRepository copies the files that a fresh clone would have, including uncommitted changes.
+// The copy is named ringlimit, and a page can create its own directories next to the copy.
 func copyRepository(t *testing.T) string {
 	t.Helper()
 	list := exec.Command("git", "ls-files", "-z", "--cached", "--others", "--exclude-standard")
@@ -170,7 +204,7 @@ func copyRepository(t *testing.T) string {
 	if err != nil {
 		t.Fatalf("git ls-files: %v", err)
 	}
-	clone := t.TempDir()
+	clone := filepath.Join(t.TempDir(), "ringlimit")
 	for name := range strings.SplitSeq(strings.TrimSuffix(string(names), "\x00"), "\x00") {
 		content, err := os.ReadFile(filepath.Join(repositoryRoot, name))
 		if os.IsNotExist(err) {
@@ -179,11 +213,15 @@ func copyRepository(t *testing.T) string {
 		if err != nil {
 			t.Fatal(err)
 		}
+		info, err := os.Stat(filepath.Join(repositoryRoot, name))
+		if err != nil {
+			t.Fatal(err)
+		}
 		target := filepath.Join(clone, name)
 		if err := os.MkdirAll(filepath.Dir(target), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(target, content, 0o600); err != nil {
+		if err := os.WriteFile(target, content, info.Mode().Perm()); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -3,6 +3,8 @@
 package manual_test
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -115,4 +117,21 @@ func (sh *shell) run(command string) (output string, status int, err error) {
 	}
 	content, err := os.ReadFile(file)
 	return string(content), status, err
+}
+
+// runOnline is like run, but runs the command in the network of the test, where it can download packages.
+func (sh *shell) runOnline(command string) (output string, status int, err error) {
+	setup, _, err := sh.run(`export -p; printf 'cd %q\n' "$PWD"`)
+	if err != nil {
+		return "", 0, err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "bash", "-c", setup+command)
+	cmd.WaitDelay = time.Second
+	printed, err := cmd.CombinedOutput()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		return string(printed), exit.ExitCode(), nil
+	}
+	return string(printed), 0, err
 }

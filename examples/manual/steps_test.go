@@ -19,23 +19,29 @@ type step struct {
 	retry   bool   // whether to repeat the command until it succeeds
 	strict  bool   // whether each part of the command has to succeed, such as each command in a loop
 	hosts   bool   // whether this step creates the simulated hosts
+	online  bool   // whether the command downloads packages
 }
 
 var (
 	directiveLine = regexp.MustCompile(`^<!-- test: (.+) -->$`)
-	fileNameLine  = regexp.MustCompile(`^# (\w+\.\w+)$`)
+	fileNameLine  = regexp.MustCompile(`^(?:#|//) ([\w.-]+\.\w+)$`)
+	download      = regexp.MustCompile(`\b(go mod tidy|go get|npm (ci|install)|pip install)\b`)
 )
 
 // parseSteps returns the steps of a Markdown page. It reads three kinds of code block:
 //
-//   - A block that starts with a comment such as "# rules.yaml" is saved under that name.
+//   - A block that starts with a comment such as "# rules.yaml" or "// main.go" is saved under that name.
 //   - In a console block, each command starts with "$ " and is followed by its output.
 //   - In an sh block, each command has to succeed. Its output is ignored. The body of a loop is indented.
+//
+// The shell has no network. A command in an sh block that downloads packages, such as "npm install", therefore runs
+// outside the shell, with the shell's directory and environment.
 //
 // A page can add comments, which readers do not see:
 //
 //	<!-- test: retry -->               repeat each command of the next block until its output matches
 //	<!-- test: background -->          the next block keeps running, as in another terminal
+//	<!-- test: stop -->                stop the latest background command, as with Ctrl-C in its terminal
 //	<!-- test: skip -->                do not run the next block
 //	<!-- test: wait until COMMAND -->  repeat COMMAND until it succeeds
 //	<!-- test: run COMMAND -->         run COMMAND, which has to succeed
@@ -76,6 +82,14 @@ func parseSteps(markdown string) ([]step, error) {
 	return steps, nil
 }
 
+// stopLatestJob stops the children of the job first, because a command such as "go run" does not pass signals on.
+const stopLatestJob = `stop_tree() {
+  for child in $(pgrep -P "$1"); do stop_tree "$child"; done
+  kill "$1" 2>/dev/null
+  while kill -0 "$1" 2>/dev/null; do sleep 0.1; done
+}
+stop_tree $!`
+
 // hiddenStep returns the step that a comment adds, or false if the comment is about the next block.
 func hiddenStep(directive string, line int) (step, bool) {
 	if condition, ok := strings.CutPrefix(directive, "wait until "); ok {
@@ -83,6 +97,9 @@ func hiddenStep(directive string, line int) (step, bool) {
 	}
 	if command, ok := strings.CutPrefix(directive, "run "); ok {
 		return step{line: line, command: command}, true
+	}
+	if directive == "stop" {
+		return step{line: line, command: stopLatestJob}, true
 	}
 	if directive == "hosts" {
 		return step{line: line, command: `source "$CLONE/examples/manual/testdata/hosts/hosts.sh"`, hosts: true}, true
@@ -108,7 +125,7 @@ func blockSteps(language string, lines []string, firstLine int) ([]step, error) 
 		case last >= 0 && strings.HasSuffix(steps[last].command, `\`), last >= 0 && language == "sh" && isInLoop(line):
 			steps[last].command += "\n" + line
 		case language == "sh":
-			steps = append(steps, step{line: firstLine + i, command: line, strict: true})
+			steps = append(steps, step{line: firstLine + i, command: line, strict: true, online: download.MatchString(line)})
 		case strings.HasPrefix(line, "$ "):
 			steps = append(steps, step{line: firstLine + i, command: line[2:], compare: true})
 		case last >= 0:
