@@ -8,6 +8,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/localonly"
 	"github.com/ringlimit/ringlimit/internal/fallback"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
+	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -119,15 +120,22 @@ func (r *round) look(k int) {
 		return
 	}
 	t := r.router.routes.Load()
+	peerOf := t.peerOf
+	var receivers []membership.NodeID
+	if whole := r.router.whole.Load(); whole != nil && len(t.peers) == 0 {
+		receivers = whole.nodesWithCopies(r.calls[k].Partition, r.now)
+		peerOf = whole.peer
+	}
 	identify(&r.calls[k])
 	q, probes := r.router.decider.Inquire(r.now, &r.calls[k], fallback.Delay{
 		Owner:        r.ownerState(k),
 		MayAsk:       r.now < l.deadline,
 		FromOverload: func() bool { return r.isLateFromOverload(k, t) },
+		Receivers:    receivers,
 	})
 	l.inquiries[k] = q
 	for _, p := range probes {
-		l.send(p, t.peerOf(p.Node))
+		l.send(p, peerOf(p.Node))
 	}
 }
 

@@ -64,6 +64,9 @@ type Delay struct {
 	MayAsk bool
 	// FromOverload reports whether the call is late because of load, and not because a node has failed.
 	FromOverload func() bool
+	// Receivers is set while this node's cluster moves to another cluster, and its ring is empty. It lists the nodes
+	// there that may have received the counter. They can only deny, because the counter may still be on its way.
+	Receivers []membership.NodeID
 }
 
 // hasCopies reports whether on_failure decides a rule's checks from copies of its counters.
@@ -89,10 +92,15 @@ func (d *Decider) Inquire(now int64, c *owner.Call, delay Delay) (q *Inquiry, to
 		q.lookHere(now, owner.TallyPeek)
 	case d.knownToDeny(now, c, &denial):
 		q.opinion.Add(&denial, false)
+	case len(delay.Receivers) > 0:
+		q.lookHere(now, q.look.Step)
+		if q.isOpen() && delay.MayAsk {
+			return q, q.denialProbes(delay.Receivers)
+		}
 	case delay.FromOverload() && d.shares.allows(now, c):
 		q.lookHere(now, owner.TallyPeek) // this starts no tally, so the share decides unless a copy denies
 		if q.isOpen() && delay.MayAsk {
-			return q, q.standbyProbes()
+			return q, q.denialProbes(d.cfg.Cluster.Rings().Standbys(c.Partition))
 		}
 	default:
 		q.lookHere(now, q.look.Step)
@@ -140,9 +148,9 @@ func (q *Inquiry) peerProbes(now int64, state OwnerState) (probes []*Probe) {
 	return q.appendProbe(probes, ownerNode, q.look.Step)
 }
 
-// standbyProbes returns looks that only ask the standbys whether they deny the call.
-func (q *Inquiry) standbyProbes() (probes []*Probe) {
-	for _, node := range q.decider.cfg.Cluster.Rings().Standbys(q.look.Partition) {
+// denialProbes returns looks that only ask the nodes whether they deny the call.
+func (q *Inquiry) denialProbes(nodes []membership.NodeID) (probes []*Probe) {
+	for _, node := range nodes {
 		probes = q.appendProbe(probes, node, owner.TallyPeek)
 	}
 	return probes

@@ -112,6 +112,32 @@ func TestNothingIsAllowedWhileClustersMeet(t *testing.T) {
 	})
 }
 
+// A node that has moved drops its copies once the new owners have them, but its ring stays empty until the rest of
+// its cluster has moved too. Used-up keys stay denied during that wait.
+func TestUsedUpKeysStayDeniedWhileAMemberHasNotMoved(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		s := twoClusters(t, parseRules(t, handoverRules), 2, asItIs)
+		late, moved := s.smaller[0], s.smaller[1]
+		useUp(t, []*Node{late}) // so that the other node remembers no denial
+		time.Sleep(time.Second) // until there are replicas
+		late.joiner.stop()      // so that it does not move by itself
+		s.between.Forwarder = true
+		forwarder := s.introduce(t)
+		for uint64(moved.place.Seed()) != anotherBirth.Seed {
+			time.Sleep(10 * time.Millisecond)
+		}
+		time.Sleep(time.Second) // until the new owners have the counters
+		for i := range 40 {
+			if v := check(t, moved, keyed(i)); v.Allowed {
+				t.Errorf("key %d was allowed: %+v", i, v)
+			}
+		}
+		stop(t, forwarder)
+		stop(t, slices.Concat(s.smaller, s.larger)...)
+	})
+}
+
 // A node that has not moved yet may ask a peer that has, and get a hint at an owner in the other cluster.
 func TestHintIntoAnotherClusterIsNotFollowed(t *testing.T) {
 	longtest.Skip(t)

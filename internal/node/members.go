@@ -75,6 +75,7 @@ func signal(c chan<- struct{}) {
 
 // publish is called by the driver, under its lock and so in order.
 func (n *Node) publish(all *ring.Ring) {
+	n.router.PublishWhole(all, n.pool.Peer)
 	r := n.merger.route(time.Now(), all)
 	n.router.Publish(r, n.id(), func(id membership.NodeID) forward.Peer {
 		if r.Index(id) < 0 {
