@@ -151,7 +151,7 @@ func parseShare(text string) (float64, error) {
 		share /= 100
 	}
 	if err != nil || !(share >= 0.5 && share <= 1) {
-		return 0, fmt.Errorf("is %q; want the share of clients that are never refused, from 50%% to 100%%, like 99.9%%", text)
+		return 0, fmt.Errorf("is %q; want the share of clients that are never denied, from 50%% to 100%%, like 99.9%%", text)
 	}
 	return share, nil
 }

@@ -33,10 +33,10 @@ func planNotes(p *planFlags, r *plan.Result, set *rules.Set) []string {
 		notes = append(notes, fmt.Sprintf("%q matches no request. Either the log lacks the method or route, or the rule needs --client, --tier or --attribute.", r.Rules[i].Name))
 	}
 	if p.madeUpKeys && p.rules == "" {
-		notes = append(notes, "The proposal covers limits per key. The per-IP backstop also applies, and may refuse clients that stay within the proposal.")
+		notes = append(notes, "The proposal covers limits per key. The per-IP backstop also applies, and may deny clients that stay within the proposal.")
 	}
 	if r.Logged > 0 {
-		notes = append(notes, fmt.Sprintf("%s requests have status 429 in the log. These rules refuse %s of them, and %s other requests.",
+		notes = append(notes, fmt.Sprintf("%s requests have status 429 in the log. These rules deny %s of them, and %s other requests.",
 			humanize.Comma(r.Logged), humanize.Comma(r.Agreed), humanize.Comma(r.Refused-r.Agreed)))
 	}
 	if r.Undecided > 0 {
@@ -66,11 +66,11 @@ func (t planText) write(p *planFlags, page *report.Page) {
 	if page.Proposal != "" && p.proposal == "" {
 		fmt.Fprintf(t.w, "\n%s", page.Proposal)
 	}
-	fmt.Fprintf(t.w, "\n%s would have been refused, from %s of %s clients.\n\n", part(t.Refused, t.Log.Requests, "requests"), humanize.Comma(t.RefusedClients), humanize.Comma(t.Clients))
+	fmt.Fprintf(t.w, "\n%s would have been denied, from %s of %s clients.\n\n", part(t.Refused, t.Log.Requests, "requests"), humanize.Comma(t.RefusedClients), humanize.Comma(t.Clients))
 	t.plots(t.Traffic, t.Series)
 	t.rules()
 	if len(t.Top) > 0 {
-		rows := [][]string{{"CLIENT", "REFUSED", "BY", "FIRST", "LAST"}}
+		rows := [][]string{{"CLIENT", "DENIED", "BY", "FIRST", "LAST"}}
 		for _, c := range t.Top {
 			rows = append(rows, []string{t.client(c), humanize.Comma(c.Refused), c.Rule, c.First.Format(time.DateTime), c.Last.Format(time.DateTime)})
 		}
@@ -138,7 +138,7 @@ func (t planText) plots(traffic, refused []int64) {
 	rows := [][]string{}
 	for i, series := range [][]int64{traffic, refused} {
 		line, most, steps := sparkline(series, plotWidth)
-		rows = append(rows, []string{[]string{"requests", "refused"}[i], line, fmt.Sprintf("up to %s in %v", humanize.Comma(most), plan.Shortly(t.Step*time.Duration(steps)))})
+		rows = append(rows, []string{[]string{"requests", "denied"}[i], line, fmt.Sprintf("up to %s in %v", humanize.Comma(most), plan.Shortly(t.Step*time.Duration(steps)))})
 	}
 	table(t.w, rows)
 }
@@ -159,7 +159,7 @@ func sparkline(series []int64, width int) (line string, most int64, steps int) {
 }
 
 func (t planText) rules() {
-	rows := [][]string{{"RULE", "LIMIT", "REQUESTS", "REFUSED", "CLIENTS", "WHEN"}}
+	rows := [][]string{{"RULE", "LIMIT", "REQUESTS", "DENIED", "CLIENTS", "WHEN"}}
 	for _, r := range t.Rules {
 		when, _, _ := sparkline(r.Series, plotWidth/3)
 		limit := r.Limit
@@ -192,7 +192,7 @@ func (t planText) comparison() {
 	if a == nil {
 		return
 	}
-	fmt.Fprintf(t.w, "\nThe current rules refuse %s requests, from %s clients. The new rules refuse %s that were allowed, and allow %s that were refused.\n",
+	fmt.Fprintf(t.w, "\nThe current rules deny %s requests, from %s clients. The new rules deny %s that were allowed, and allow %s that were denied.\n",
 		humanize.Comma(a.Refused), humanize.Comma(a.RefusedClients), humanize.Comma(a.NewlyRefused), humanize.Comma(a.NewlyAdmitted))
 	for _, change := range a.Changes[:min(len(a.Changes), mostChanges)] {
 		fmt.Fprintf(t.w, "    %.160s\n", change)
@@ -200,7 +200,7 @@ func (t planText) comparison() {
 	if len(a.Changes) > mostChanges {
 		fmt.Fprintf(t.w, "    … and %d more\n", len(a.Changes)-mostChanges)
 	}
-	rows := [][]string{{"CLIENT", "REFUSED BEFORE", "NOW"}}
+	rows := [][]string{{"CLIENT", "DENIED BEFORE", "NOW"}}
 	for _, c := range slices.Concat(a.Worse, a.Better) {
 		rows = append(rows, []string{t.client(c), humanize.Comma(c.Before), humanize.Comma(c.Refused)})
 	}
@@ -215,12 +215,12 @@ func (t planText) named(c *plan.Client) {
 		fmt.Fprintf(t.w, "\n%s does not appear as a client in the log. If the client sends a key, use the key instead of the IP address.\n", t.client(c))
 		return
 	}
-	fmt.Fprintf(t.w, "\n%s: %s refused", t.client(c), part(c.Refused, c.Requests, "requests"))
+	fmt.Fprintf(t.w, "\n%s: %s denied", t.client(c), part(c.Refused, c.Requests, "requests"))
 	if c.Refused > 0 {
 		fmt.Fprintf(t.w, ", from %s to %s, last by %s", c.First.Format(time.DateTime), c.Last.Format(time.DateTime), c.Rule)
 	}
 	if t.Against != nil {
-		fmt.Fprintf(t.w, "; the current rules refuse %s", humanize.Comma(c.Before))
+		fmt.Fprintf(t.w, "; the current rules deny %s", humanize.Comma(c.Before))
 	}
 	fmt.Fprintln(t.w, ".")
 	t.plots(c.Traffic, c.Series)

@@ -64,7 +64,7 @@ func printStatus(w io.Writer, c *status.Cluster) {
 	for _, p := range c.Problems {
 		fmt.Fprintf(w, "%s: %s\n  %s\n", p.Severity, printable(p.Text), printable(p.Advice))
 	}
-	rows := [][]string{{"NODE", "STATE", "PARTITIONS", "COUNTERS", "MEMORY", "ALLOWED/S", "REFUSED/S", "LEASES", "BY-LEASE/S", "HOLDS", "HELD", "ZONE", "UP"}}
+	rows := [][]string{{"NODE", "STATE", "PARTITIONS", "COUNTERS", "MEMORY", "ALLOWED/S", "DENIED/S", "LEASES", "BY-LEASE/S", "HOLDS", "HELD", "ZONE", "UP"}}
 	for _, n := range c.Nodes {
 		if n.Silent != "" {
 			rows = append(rows, []string{n.ID, "silent", strconv.Itoa(n.Partitions), unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, zoneCell(n.Zone), printable(n.Silent)})

@@ -33,8 +33,8 @@ func TestLeasesAndRegionAreShownWhereThereAreAny(t *testing.T) {
 	const region = "region eu borrows quota for 1 counter; the updated region list has not reached: ap LINK-TO ROUND-TRIP STATE ap - down: connecting us 81.3ms up"
 	out := statusAndTop(c)
 	for command, wanted := range map[string][]string{
-		"status": {"REFUSED/S LEASES BY-LEASE/S UP a serving 0 0 0% 0 0 2 10 0s b silent 0 - - - - - - refused", region},
-		"top":    {"RULE ALLOWED BY-LEASE REFUSED", "free/all 500 450 0", region},
+		"status": {"DENIED/S LEASES BY-LEASE/S UP a serving 0 0 0% 0 0 2 10 0s b silent 0 - - - - - - refused", region},
+		"top":    {"RULE ALLOWED BY-LEASE DENIED", "free/all 500 450 0", region},
 	} {
 		for _, want := range wanted {
 			if !strings.Contains(out[command], want) {
@@ -67,7 +67,7 @@ func TestHoldsAreShown(t *testing.T) {
 	printHolders(&holders, at.Holders)
 	out["locate"] = strings.Join(strings.Fields(holders.String()), " ")
 	for command, want := range map[string]string{
-		"status": "REFUSED/S HOLDS HELD UP a serving 0 0 0% 0 0 3 7 0s b silent 0 - - - - - - refused",
+		"status": "DENIED/S HOLDS HELD UP a serving 0 0 0% 0 0 3 7 0s b silent 0 - - - - - - refused",
 		"top":    "k free/parallel (in use) 5",
 		"locate": "HOLDER HOLDS UNITS OLDEST (not reported yet) 1 9 5ms a 2 30 1m1.5s",
 	} {
@@ -90,5 +90,20 @@ func TestZonesAreShown(t *testing.T) {
 	got = strings.Join(strings.Fields(members.String()), " ")
 	if !strings.HasSuffix(got, "RULE-FILE ZONE a false 0 - - - b false 0 - - rack-1") {
 		t.Errorf("members: %s", got)
+	}
+}
+
+func TestTopMarksLimitsInCode(t *testing.T) {
+	c := new(status.Cluster)
+	c.Refused = []status.Client{{Client: "alice", Rule: "(caller)/sms"}}
+	c.Rules = []status.Rule{
+		{Rule: "(caller)/sms", Counts: status.Counts{Denied: 1}},
+		{Rule: "(caller)/*", Counts: status.Counts{Allowed: 2}},
+	}
+	out := statusAndTop(c)["top"]
+	for _, want := range []string{"alice sms (in code)", "sms (in code) 0 1", "other limits in code 2 0"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("top lacks %q: %s", want, out)
+		}
 	}
 }

@@ -39,7 +39,7 @@ denied most often, the clients with less than 20% of a limit left, and totals fo
 
 func printTop(w io.Writer, top *status.Top, lines int) {
 	ago := func(t time.Time) string { return max(0, top.Time.Sub(t)).Round(time.Second).String() + " ago" }
-	refused := [][]string{{"REFUSED", "RULE", "TIMES", "SINCE", "LAST"}}
+	refused := [][]string{{"DENIED", "RULE", "TIMES", "SINCE", "LAST"}}
 	for _, c := range top.Refused {
 		refused = append(refused, []string{clientOf(&c), ruleOf(&c), fmt.Sprint(c.Count), ago(c.Since), ago(c.Last)})
 	}
@@ -47,10 +47,10 @@ func printTop(w io.Writer, top *status.Top, lines int) {
 	for _, c := range top.Near {
 		near = append(near, []string{clientOf(&c), ruleOf(&c), fmt.Sprint(c.Remaining, " of ", c.Limit), ago(c.Last)})
 	}
-	rules := [][]string{{"RULE", "ALLOWED", "BY-LEASE", "REFUSED", "CLIENTS-REFUSED", "CLIENTS-NEAR", "LIMIT"}}
+	rules := [][]string{{"RULE", "ALLOWED", "BY-LEASE", "DENIED", "CLIENTS-DENIED", "CLIENTS-NEAR", "LIMIT"}}
 	for _, r := range top.Rules {
 		if r.Counts != (status.Counts{}) {
-			rules = append(rules, []string{printable(r.Rule), fmt.Sprint(r.Allowed), fmt.Sprint(r.Leased), fmt.Sprint(r.Denied + r.ShadowDenied),
+			rules = append(rules, []string{ruleName(r.Rule), fmt.Sprint(r.Allowed), fmt.Sprint(r.Leased), fmt.Sprint(r.Denied + r.ShadowDenied),
 				fmt.Sprint(r.RefusedClients), fmt.Sprint(r.NearClients), r.Limit})
 		}
 	}
@@ -85,8 +85,20 @@ func clientOf(c *status.Client) string {
 	return printable(c.Client)
 }
 
+// ruleName returns the name of a rule for a table. A limit in code has no tier, so it is marked instead.
+func ruleName(rule string) string {
+	name, isInCode := strings.CutPrefix(rule, limit.CallerTier+"/")
+	switch {
+	case !isInCode:
+		return printable(rule)
+	case name == "*":
+		return "other limits in code"
+	}
+	return printable(name) + " (in code)"
+}
+
 func ruleOf(c *status.Client) string {
-	rule := printable(c.Rule)
+	rule := ruleName(c.Rule)
 	if c.Shadow {
 		rule += " (shadow)"
 	}

@@ -55,13 +55,13 @@ function bars(title, series, name, {limit, border, log} = {}) {
 }
 
 const asked = (values, unit = "requests") => ({values, unit, kind: "asked"});
-const refused = values => ({values, unit: "refused", kind: "refused"});
+const refused = values => ({values, unit: "denied", kind: "refused"});
 
 // trial shows a rule with one of its limits.
 function trial(rule, t) {
   const s = rule.study, range = i => i ? `${short(2 ** i)}–${short(2 ** (i + 1) - 1)}` : "1";
   return [
-    html("p", {class: "headline", id: "trial"}, `${t.text}${t.own ? " (as configured)" : ""} refuses ${number(t.refused)} of ${number(rule.requests)} requests (${share(t.refused, rule.requests)}), ` +
+    html("p", {class: "headline", id: "trial"}, `${t.text}${t.own ? " (as configured)" : ""} denies ${number(t.refused)} of ${number(rule.requests)} requests (${share(t.refused, rule.requests)}), ` +
       `from ${number(t.refused_clients)} of ${number(s.counters)} clients.`),
     bars(`Peak usage of the busiest client per ${s.window} window (logarithmic scale)`, [asked(s.busiest, "in a window")], timeOf, {limit: t.limit, log: true}),
     bars(`Refused requests, per ${per}`, [refused(t.series)], timeOf),
@@ -90,18 +90,18 @@ function slider() {
 }
 
 function comparison() {
-  const a = page.against, clients = list => table(["client", "refused before", "refused now"], list.map(c => [c.key, c.before, c.refused]));
+  const a = page.against, clients = list => table(["client", "denied before", "denied now"], list.map(c => [c.key, c.before, c.refused]));
   return !a ? [] : [
     html("h2", {}, "Compared with the current rules"),
-    html("p", {}, `The current rules refuse ${number(a.refused)} requests, from ${number(a.refused_clients)} clients. The new rules refuse ${number(a.newly_refused)} that were allowed, and allow ${number(a.newly_admitted)} that were refused.`),
+    html("p", {}, `The current rules deny ${number(a.refused)} requests, from ${number(a.refused_clients)} clients. The new rules deny ${number(a.newly_refused)} that were allowed, and allow ${number(a.newly_admitted)} that were denied.`),
     a.changes.length && html("pre", {}, a.changes.join("\n")),
-    html("h3", {}, "Clients refused more often"), clients(a.worse), html("h3", {}, "Clients refused less often"), clients(a.better),
+    html("h3", {}, "Clients denied more often"), clients(a.worse), html("h3", {}, "Clients denied less often"), clients(a.better),
   ];
 }
 
 const named = c => [
   html("h2", {}, c.key),
-  html("p", {}, `${number(c.refused)} of its ${number(c.requests || 0)} requests are refused` + (page.against ? `. The current rules refuse ${number(c.before)}.` : ".")),
+  html("p", {}, `${number(c.refused)} of its ${number(c.requests || 0)} requests are denied` + (page.against ? `. The current rules deny ${number(c.before)}.` : ".")),
   bars(`Requests per ${per} (refused requests in red)`, [asked(c.traffic), refused(c.series)], timeOf),
 ];
 
@@ -110,14 +110,14 @@ const notes = [...page.notes.filter(n => !page.warnings.includes(n)), ...page.lo
 document.querySelector("main").append(...[
   html("p", {class: "faint"}, `${moment(page.log.from)} to ${moment(page.log.to)} UTC`),
   ...page.warnings.map(w => html("p", {role: "alert"}, html("strong", {}, "Warning: "), w)),
-  html("p", {class: "headline"}, `${number(page.refused)} of ${number(page.log.requests)} requests (${share(page.refused, page.log.requests)}) would have been refused, ` +
+  html("p", {class: "headline"}, `${number(page.refused)} of ${number(page.log.requests)} requests (${share(page.refused, page.log.requests)}) would have been denied, ` +
     `from ${number(page.refused_clients)} of ${number(page.clients)} clients.`),
   bars(`Requests per ${per} (refused requests in red)`, [asked(page.traffic), refused(page.series)], timeOf),
   html("h2", {}, "Rules"),
-  table(["rule", "limit", "requests", "refused", "clients refused"], page.rules.map(r => [r.name + (r.shadow ? " (shadow)" : ""), r.limit, r.requests, r.refused, r.refused_clients])),
+  table(["rule", "limit", "requests", "denied", "clients denied"], page.rules.map(r => [r.name + (r.shadow ? " (shadow)" : ""), r.limit, r.requests, r.refused, r.refused_clients])),
   ...slider(),
-  html("h2", {}, "Refused most often"),
-  table(["client", "refused", "rule", "first", "last"], page.top.map(c => [c.key, c.refused, c.rule, moment(c.first), moment(c.last)])),
+  html("h2", {}, "Denied most often"),
+  table(["client", "denied", "rule", "first", "last"], page.top.map(c => [c.key, c.refused, c.rule, moment(c.first), moment(c.last)])),
   ...comparison(),
   ...page.named.flatMap(named),
   ...page.proposal ? [html("h2", {}, "Proposed rules"), html("pre", {}, page.proposal)] : [],

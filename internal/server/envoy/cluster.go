@@ -143,13 +143,13 @@ func lookupThrough(finder *replicas.Finder) func(context.Context, string) ([]str
 		}
 		hosts, err := finder.Find(ctx)
 		if err != nil { // not wrapped: the gossip would keep only what the name server said
-			return nil, fmt.Errorf("found no replica through the service %s (set RINGLIMIT_SERVICE to use another service): %s", finder.Service, err.Error())
+			return nil, fmt.Errorf("found no instance through the service %s (set RINGLIMIT_SERVICE to use another service): %s", finder.Service, err.Error())
 		}
 		return hosts, nil
 	}
 }
 
-var errSameHost = errors.New("the gRPC port on this host belongs to this replica")
+var errSameHost = errors.New("the gRPC port on this host belongs to this instance")
 
 // probeReplica reports whether the replica at a host that cannot be joined serves.
 func (m *mode) probeReplica(ctx context.Context, host string) (bool, error) {
@@ -171,8 +171,8 @@ func (m *mode) warnIfOnlyCopy(consequence string) {
 	if m.settings.DataDir != "" || !m.settings.Owner || slices.ContainsFunc(n.Members(), takesOver) {
 		return
 	}
-	m.log.Warn("no other replica is serving and there is no data directory, so "+consequence,
-		"advice", "set RINGLIMIT_DATA_DIR to a persistent volume, or run at least two replicas and replace them one at a time (strategy: RollingUpdate)")
+	m.log.Warn("no other instance is serving and there is no data directory, so "+consequence,
+		"advice", "set RINGLIMIT_DATA_DIR to a persistent volume, or run at least two instances and replace them one at a time (strategy: RollingUpdate)")
 }
 
 // countsAlone reports whether the replica neither joins others nor can be joined.
@@ -188,10 +188,10 @@ func (m *mode) logClusterAdvice(audit *slog.Logger) {
 	s := m.settings
 	switch {
 	case countsAlone(s):
-		m.log.Warn("this replica is counting alone; if there are other replicas, set RINGLIMIT_JOIN or RINGLIMIT_SERVICE on all of them")
+		m.log.Warn("this instance is counting alone; if there are other instances, set RINGLIMIT_JOIN or RINGLIMIT_SERVICE on all of them")
 	case usesKeyAsSecret(s):
-		audit.Info("using the key in GRPC_SERVER_TLS_KEY as the cluster secret; if the replicas have different keys, set RINGLIMIT_SECRET_FILE on all of them")
+		audit.Info("using the key in GRPC_SERVER_TLS_KEY as the cluster secret; if the instances have different keys, set RINGLIMIT_SECRET_FILE on all of them")
 	case !s.HasSecret() && !address.Loopback(s.Gossip):
-		m.log.Warn("the replicas have no secret, so anyone who can reach these ports can change counters and limits; set RINGLIMIT_SECRET_FILE on all of them", "peer", s.Peer, "gossip", s.Gossip)
+		m.log.Warn("the instances have no secret, so anyone who can reach these ports can change counters and limits; set RINGLIMIT_SECRET_FILE on all of them", "peer", s.Peer, "gossip", s.Gossip)
 	}
 }

@@ -106,7 +106,7 @@ func (r *Replica) NewServer(opts server.Options) (srv *server.Server, err error)
 	}
 	m.log = m.server.Log()
 	if m.settings.Rules != "" && m.folder.Optional {
-		m.log.Error("the configuration directory does not exist; until it does, every request is allowed unless other replicas have limits", "directory", m.settings.Rules)
+		m.log.Error("the configuration directory does not exist; until it does, every request is allowed unless other instances have limits", "directory", m.settings.Rules)
 	}
 	m.logClusterAdvice(r.audit.With("node", m.server.Name()))
 	return m.server, nil
@@ -176,7 +176,7 @@ func (m *mode) Close() {
 func (m *mode) noteServing() {
 	if !m.hasServed && m.parts.Node.Serving() == nil {
 		m.hasServed = true
-		m.warnIfOnlyCopy("all counters will be lost if this replica stops while it is alone")
+		m.warnIfOnlyCopy("all counters will be lost if this instance stops while it is alone")
 	}
 }
 

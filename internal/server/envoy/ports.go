@@ -60,7 +60,7 @@ func (m *mode) addServices() error {
 func (m *mode) addOptionalPort(variables, hostPort string, port server.HTTPPort) {
 	l, err := net.Listen("tcp", hostPort)
 	if err != nil {
-		m.log.Error("cannot open a port; the replica runs without it", "variables", variables, "error", err)
+		m.log.Error("cannot open a port; the instance runs without it", "variables", variables, "error", err)
 		return
 	}
 	port.Listener = l

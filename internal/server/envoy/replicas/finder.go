@@ -78,7 +78,7 @@ func (f *Finder) askService(ctx context.Context) ([]string, error) {
 	return slices.DeleteFunc(found[:], func(host string) bool { return host == "" }), errs[0]
 }
 
-var errUnknown = errors.New("no replica has answered for this host")
+var errUnknown = errors.New("no instance has answered for this host")
 
 // Serves reports whether the replica that gossips at host serves. It asks the replica directly. If that
 // fails, the replica's latest answer counts for a few seconds.
