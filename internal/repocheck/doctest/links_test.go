@@ -100,3 +100,19 @@ func TestBrokenLinksAreFound(t *testing.T) {
 		}
 	}
 }
+
+func TestIndexListsEveryPage(t *testing.T) {
+	const index = "docs/README.md"
+	pages := readPages(t)
+	listed := map[string]bool{index: true}
+	for _, link := range pages[index].links {
+		name, _ := resolve(index, link)
+		listed[name] = true
+	}
+	for name := range pages {
+		isInManual := path.Dir(name) == "docs" || path.Dir(name) == "docs/reference"
+		if isInManual && !listed[name] {
+			t.Errorf("%s does not list %s", index, name)
+		}
+	}
+}
