@@ -15,10 +15,11 @@ import (
 const wholeAccountUsage = "account of the client; without a key, the account as a whole"
 
 // accountFlag is --account, which is short for --attribute account=NAME.
-type accountFlag struct{ attributes *[]string }
+type accountFlag struct{ attribute pflag.Value }
 
-func bindAccount(f *pflag.FlagSet, attributes *[]string, usage string) {
-	f.Var(accountFlag{attributes}, "account", usage)
+// bindAccount adds --account to flags that have --attribute.
+func bindAccount(f *pflag.FlagSet, usage string) {
+	f.Var(accountFlag{f.Lookup("attribute").Value}, "account", usage)
 }
 
 // Set implements pflag.Value.
@@ -26,8 +27,7 @@ func (a accountFlag) Set(name string) error {
 	if name == "" {
 		return errors.New("it is empty; give the name of the account")
 	}
-	*a.attributes = append(*a.attributes, limit.AccountAttribute+"="+name)
-	return nil
+	return a.attribute.Set(limit.AccountAttribute + "=" + name)
 }
 
 // String implements pflag.Value.

@@ -98,7 +98,7 @@ Exits with 0 if the request is allowed, 1 if it is denied, and 2 on an error.`,
 	f.BoolVar(&req.Secret, "secret", false, "mark KEY as confidential, so that the node hashes it if key hashing is on")
 	f.BoolVar(&req.Peek, "peek", false, "show the result without counting the request")
 	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
-	bindAccount(f, &attributes, "account of the client")
+	bindAccount(f, "account of the client")
 	bindLiteralKey(f, &req.literal)
 	bindLimit(f, &req.Limit)
 	server.bind(f)
@@ -228,9 +228,9 @@ func (v verdict) inBlockedList() bool { return v.Source == "" && v.Reason == "bl
 
 func (v verdict) listedLine() string {
 	if v.RetryAfterMS == nil {
-		return "denied, blocked"
+		return "denied, banned"
 	}
-	return fmt.Sprintf("denied, blocked for %v", millis(*v.RetryAfterMS))
+	return fmt.Sprintf("denied, banned for %v", millis(*v.RetryAfterMS))
 }
 
 func (v verdict) decision() string {

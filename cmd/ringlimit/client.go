@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/tls"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/url"
@@ -89,6 +90,18 @@ func (a *adminFlags) client() (*apiclient.Client, error) {
 	}
 	c.Token = string(token)
 	return c, nil
+}
+
+// eitherPortClient returns a client for the admin port if a flag names that port or its token, and otherwise for the HTTP port.
+func eitherPortClient(f *pflag.FlagSet, server *serverFlags, admin *adminFlags) (*apiclient.Client, error) {
+	if !f.Changed("admin") && !f.Changed("admin-token-file") {
+		return server.client()
+	}
+	if f.Changed("server") || f.Changed("token-file") {
+		return nil, errors.New("--server and --token-file cannot be combined with --admin or --admin-token-file; choose one port")
+	}
+	admin.tls = server.tls
+	return admin.client()
 }
 
 // newClient accepts a URL or host:port as the value of a flag.

@@ -84,7 +84,7 @@ give the client a tier, the command also looks at every tier in which the client
 	f.StringVar(&tier, "tier", "", `tier of the client (default: the client's assigned tier, or else the tier "default")`)
 	f.StringVar(&ip, "ip", "", "IP address of the client")
 	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
-	bindAccount(f, &attributes, wholeAccountUsage)
+	bindAccount(f, wholeAccountUsage)
 	bindLiteralKey(f, &literal)
 	bindLimit(f, &own)
 	envoy.bindInPlaceOf(cmd, "route", "tier", "ip", "attribute", "account", "limit", "literal")
@@ -148,7 +148,7 @@ func (l location) text() string {
 	case l.Exempt:
 		return "the request is exempt, so no counter applies; a check now: allowed"
 	case l.inBlockedList():
-		return "the request is in the blocked list, so no counter applies; a check now: " + l.verdict.text()
+		return "the request is banned, so no counter applies; a check now: " + l.verdict.text()
 	case l.Limit == nil:
 		return l.verdict.text()
 	case l.Tier == limit.CallerTier && l.Owner == "":

@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
@@ -101,7 +100,7 @@ with 2, unless you add --literal.`,
 			if err := req.complete(args, attributes); err != nil {
 				return err
 			}
-			node, err := resetClient(cmd.Flags(), &server, &admin)
+			node, err := eitherPortClient(cmd.Flags(), &server, &admin)
 			if err != nil {
 				return err
 			}
@@ -114,7 +113,7 @@ with 2, unless you add --literal.`,
 	f.StringVar(&req.Tier, "tier", "", allTiersUsage)
 	f.StringVar(&req.IP, "ip", "", "IP address of the client")
 	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
-	bindAccount(f, &attributes, wholeAccountUsage)
+	bindAccount(f, wholeAccountUsage)
 	f.BoolVar(&req.Secret, "secret", false, "mark KEY as confidential, so that the node hashes it if key hashing is on")
 	bindLiteralKey(f, &req.Literal)
 	bindLimit(f, &req.Limit)
@@ -123,18 +122,6 @@ with 2, unless you add --literal.`,
 	admin.bindAddress(f, c.env)
 	settings.AcceptSpellings(f)
 	return cmd
-}
-
-// resetClient returns a client for the admin port if a flag names that port or its token, and otherwise for the HTTP port.
-func resetClient(f *pflag.FlagSet, server *serverFlags, admin *adminFlags) (*apiclient.Client, error) {
-	if !f.Changed("admin") && !f.Changed("admin-token-file") {
-		return server.client()
-	}
-	if f.Changed("server") || f.Changed("token-file") {
-		return nil, errors.New("--server and --token-file cannot be combined with --admin or --admin-token-file; choose one port")
-	}
-	admin.tls = server.tls
-	return admin.client()
 }
 
 // complete adds the key and the attributes, and checks that all texts can be sent as JSON.

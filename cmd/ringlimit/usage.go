@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
 
@@ -41,6 +42,7 @@ type limitUsage struct {
 
 func (c *command) usage() *cobra.Command {
 	var server serverFlags
+	var admin adminFlags
 	var req resetRequest // it describes a client in the same way
 	var attributes []string
 	cmd := &cobra.Command{
@@ -56,7 +58,9 @@ that its requests last named. If KEY has no counters, it is read as the value of
 or of Envoy's descriptors.
 
 To see a rule that counts only by IP address or by an attribute, pass --ip or --attribute. If
-KEY is an IP address, --ip defaults to that address.`,
+KEY is an IP address, --ip defaults to that address.
+
+With --admin or --admin-token-file, the command asks the admin port instead of the HTTP port.`,
 		Example: `  ringlimit usage alice
   ringlimit usage cust_42 --tier pro --attribute org=acme
   ringlimit usage --all --rule monthly --above 80% --output csv`,
@@ -65,7 +69,11 @@ KEY is an IP address, --ip defaults to that address.`,
 			if err := req.complete(args, attributes); err != nil {
 				return err
 			}
-			return c.askUsage(cmd, server, &req)
+			node, err := eitherPortClient(cmd.Flags(), &server, &admin)
+			if err != nil {
+				return err
+			}
+			return c.askUsage(cmd, node, &req)
 		},
 	}
 	f := cmd.Flags()
@@ -73,21 +81,18 @@ KEY is an IP address, --ip defaults to that address.`,
 	f.StringVar(&req.Tier, "tier", "", allTiersUsage)
 	f.StringVar(&req.IP, "ip", "", "IP address of the client")
 	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
-	bindAccount(f, &attributes, wholeAccountUsage)
+	bindAccount(f, wholeAccountUsage)
 	f.BoolVar(&req.Secret, "secret", false, "mark KEY as confidential, so that the node hashes it if key hashing is on")
 	bindLiteralKey(f, &req.Literal)
 	bindLimit(f, &req.Limit)
 	server.bind(f)
-	c.addAllUsage(cmd, &req.Tier, &server.tls)
+	admin.bindAddress(f, c.env)
+	c.addAllUsage(cmd, &req.Tier, &server.tls, &admin)
 	settings.AcceptSpellings(f)
 	return cmd
 }
 
-func (c *command) askUsage(cmd *cobra.Command, server serverFlags, req *resetRequest) error {
-	node, err := server.client()
-	if err != nil {
-		return err
-	}
+func (c *command) askUsage(cmd *cobra.Command, node *apiclient.Client, req *resetRequest) error {
 	body, err := node.Post(cmd.Context(), "/v1/usage?search=true", req)
 	if err != nil {
 		return err

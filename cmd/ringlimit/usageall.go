@@ -21,16 +21,15 @@ import (
 
 // The flags of usage that need --all, and those that also work without it.
 var (
-	onlyAllUsageFlags = []string{"rule", "above", "blocked", "partial", "file", "admin", "admin-token-file"}
-	sharedUsageFlags  = []string{"all", "tier", "output", "ca", "cert", "key-file"}
+	onlyAllUsageFlags = []string{"rule", "above", "blocked", "partial", "file"}
+	sharedUsageFlags  = []string{"all", "tier", "output", "ca", "cert", "key-file", "admin", "admin-token-file"}
 )
 
-// addAllUsage adds --all and its flags to the command usage. tier and secured are the values of its other flags.
-func (c *command) addAllUsage(cmd *cobra.Command, tier *string, secured *tlsFlags) {
+// addAllUsage adds --all and its flags to the command usage. tier, secured and admin are the values of its other flags.
+func (c *command) addAllUsage(cmd *cobra.Command, tier *string, secured *tlsFlags, admin *adminFlags) {
 	var all bool
 	var file string
 	var filter status.CounterFilter
-	var admin adminFlags
 	f := cmd.Flags()
 	f.BoolVar(&all, "all", false, "list every counter of the cluster, in place of KEY")
 	f.StringVar(&filter.Rule, "rule", "", "with --all: only this rule")
@@ -39,7 +38,6 @@ func (c *command) addAllUsage(cmd *cobra.Command, tier *string, secured *tlsFlag
 	f.BoolVar(&filter.Partial, "partial", false, "with --all: if counters may be missing, list the others and end with a line that says so")
 	f.StringVar(&file, "file", "", "with --all: write to this file, which is replaced only if the command succeeds")
 	f.Var(tableFormat{&c.out.format}, "output", "output format: text or json; with --all also csv")
-	admin.bindAddress(f, c.env)
 	describeValue(f.Lookup("above"), "a percentage from 0% to 100%; write it like 80%")
 	describeValue(f.Lookup("output"), "text, json or csv")
 
@@ -56,7 +54,7 @@ func (c *command) addAllUsage(cmd *cobra.Command, tier *string, secured *tlsFlag
 		}
 		filter.Tier = *tier
 		admin.tls = *secured
-		list := func(to io.Writer) error { return c.listUsage(cmd.Context(), &admin, filter, to) }
+		list := func(to io.Writer) error { return c.listUsage(cmd.Context(), admin, filter, to) }
 		if file == "" {
 			return list(c.out.w)
 		}
