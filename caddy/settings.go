@@ -126,7 +126,7 @@ func (a *App) serverSettings() (*settings.Settings, error) {
 }
 
 // readClusterVariables takes the join list and the secret from the environment, unless the configuration has them.
-// One Caddyfile then serves both a single instance and the replicas on a container platform.
+// One Caddyfile then serves both a single instance and several instances on a container platform.
 func readClusterVariables(s *settings.Settings) {
 	replacer := caddy.NewReplacer()
 	env := func(name string) (string, bool) { return replacer.GetString("env." + name) }

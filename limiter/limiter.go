@@ -120,7 +120,7 @@ func (l *Limiter) Node() *ringlimit.Node {
 	return l.embedded.node
 }
 
-// Close hands the counters over to the other replicas, or writes them to RINGLIMIT_DATA_DIR, and
+// Close hands the counters over to the other instances, or writes them to RINGLIMIT_DATA_DIR, and
 // stops the node. Shut your server down first, because later requests fail. Close takes at most
 // RINGLIMIT_DRAIN_TIMEOUT, by default 15 seconds, and returns an error if the node has not stopped by
 // then. With a shorter timeout, it may take up to 3 seconds more to write the counters to disk. The last

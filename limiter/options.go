@@ -234,7 +234,7 @@ func OnFailure(onFailure limit.OnFailure) Option {
 	return func(o *options) { o.limit.OnFailure = onFailure }
 }
 
-// Durability selects how much usage may be lost if a replica crashes. The default is [limit.DurabilityAuto].
+// Durability selects how much usage may be lost if an instance crashes. The default is [limit.DurabilityAuto].
 func Durability(durability limit.Durability) Option {
 	return named("Durability", func(o *options) { o.limit.Durability = durability })
 }

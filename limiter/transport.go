@@ -11,7 +11,7 @@ import (
 )
 
 // Transport returns a RoundTripper that sends at most n requests in the given time to each host,
-// evenly spaced, and counted across all replicas. If base is nil, [http.DefaultTransport] is used.
+// evenly spaced, and counted across all instances. If base is nil, [http.DefaultTransport] is used.
 //
 //	client := &http.Client{Transport: rl.Transport(nil, "payments", 50, time.Second)}
 //

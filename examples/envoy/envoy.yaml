@@ -1,14 +1,14 @@
-# Envoy 1.40 with three ringlimit replicas on 127.0.0.2, .3 and .4. docs/envoy.md shows how to start them.
+# Envoy 1.40 with three ringlimit nodes on 127.0.0.2, .3 and .4. docs/envoy.md shows how to start them.
 #
 #   envoy -c envoy.yaml --concurrency 1
 #
 # Ports:
-# 10000  fails open when a replica is down or hung
+# 10000  fails open when a node is down or hung
 # 10001  fails closed after 250 ms
 # 10002  a sample backend that always answers 200
 # 9901   Envoy's admin interface; see /stats?filter=ratelimit
 #
-# The limits are in config/limits.yaml. If the replicas use TLS, uncomment the lines marked TLS.
+# The limits are in config/limits.yaml. If the nodes use TLS, uncomment the lines marked TLS.
 
 admin:
   address: {socket_address: {address: 127.0.0.1, port_value: 9901}}
@@ -183,15 +183,15 @@ static_resources:
         "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
         explicit_http_config:
           http2_protocol_options:   # gRPC needs HTTP/2
-            max_concurrent_streams: 500   # a replica refuses more than 1,000 calls on one connection
-            # A busy replica answers pings. Calls to a hung replica fail after at most about 5 seconds.
+            max_concurrent_streams: 500   # a node refuses more than 1,000 calls on one connection
+            # A busy node answers pings. Calls to a hung node fail after at most about 5 seconds.
             connection_keepalive: {interval: 1.5s, timeout: 3s}
     circuit_breakers:   # out of reach, because a call that trips a circuit breaker fails open
       thresholds: [{max_connections: 1000000000, max_pending_requests: 1000000000, max_requests: 1000000000}]
     common_lb_config:
       update_merge_window: 0s   # apply health changes immediately
-      healthy_panic_threshold: {value: 1}   # call unhealthy replicas only if none is healthy
-    outlier_detection:   # after one failed call, skip the replica until it is healthy again
+      healthy_panic_threshold: {value: 1}   # call unhealthy nodes only if none is healthy
+    outlier_detection:   # after one failed call, skip the node until it is healthy again
       consecutive_5xx: 1
       max_ejection_percent: 34
     health_checks:

@@ -1,5 +1,5 @@
 # Envoy 1.40 with a concurrency limit and a token limit. The response reports the tokens used.
-# This file uses the same replicas as envoy.yaml. The limits are in config/holds.yaml.
+# This file uses the same nodes as envoy.yaml. The limits are in config/holds.yaml.
 #
 #   envoy -c holds.yaml --concurrency 1
 #
@@ -86,15 +86,15 @@ static_resources:
         "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
         explicit_http_config:
           http2_protocol_options:   # gRPC needs HTTP/2
-            max_concurrent_streams: 500   # a replica refuses more than 1,000 calls on one connection
-            # A busy replica answers pings. Calls to a hung replica fail after at most about 5 seconds.
+            max_concurrent_streams: 500   # a node refuses more than 1,000 calls on one connection
+            # A busy node answers pings. Calls to a hung node fail after at most about 5 seconds.
             connection_keepalive: {interval: 1.5s, timeout: 3s}
     circuit_breakers:   # out of reach, because a call that trips a circuit breaker fails open
       thresholds: [{max_connections: 1000000000, max_pending_requests: 1000000000, max_requests: 1000000000}]
     common_lb_config:
       update_merge_window: 0s   # apply health changes immediately
-      healthy_panic_threshold: {value: 1}   # call unhealthy replicas only if none is healthy
-    outlier_detection:   # after one failed call, skip the replica until it is healthy again
+      healthy_panic_threshold: {value: 1}   # call unhealthy nodes only if none is healthy
+    outlier_detection:   # after one failed call, skip the node until it is healthy again
       consecutive_5xx: 1
       max_ejection_percent: 34
     health_checks:

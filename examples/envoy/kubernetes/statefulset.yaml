@@ -62,7 +62,7 @@ spec:
             - {name: RINGLIMIT_ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
             - {name: RINGLIMIT_DEFAULT_ZONE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             - {name: RINGLIMIT_JOIN, value: "ratelimit-members:7703,ratelimit-join:7703"}
-            - {name: RINGLIMIT_EXPECT, value: "3"} # the number of replicas
+            - {name: RINGLIMIT_EXPECT, value: "3"} # the number of pods
             - {name: RINGLIMIT_ENVOY_DEADLINE, value: 50ms} # keep it below the gateway's timeout
             - {name: RINGLIMIT_MEMORY, value: 192MiB} # fits the memory request below
             - {name: RINGLIMIT_DATA_DIR, value: /var/lib/ringlimit}

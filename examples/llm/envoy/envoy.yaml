@@ -105,8 +105,8 @@ static_resources:
         "@type": type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions
         explicit_http_config:
           http2_protocol_options:   # gRPC needs HTTP/2
-            max_concurrent_streams: 500   # a replica refuses more than 1,000 calls on one connection
-            # A busy replica answers pings. Calls to a hung replica fail after at most about 5 seconds.
+            max_concurrent_streams: 500   # a node refuses more than 1,000 calls on one connection
+            # A busy node answers pings. Calls to a hung node fail after at most about 5 seconds.
             connection_keepalive: {interval: 1.5s, timeout: 3s}
     circuit_breakers:   # out of reach, because a call that trips a circuit breaker fails open
       thresholds: [{max_connections: 1000000000, max_pending_requests: 1000000000, max_requests: 1000000000}]
