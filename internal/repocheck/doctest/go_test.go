@@ -1,11 +1,13 @@
 package doctest
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -16,6 +18,9 @@ func isFile(b block) bool {
 	return strings.HasPrefix(b.text, "package ") || strings.Contains(b.text, "\npackage ")
 }
 
+// savedFile matches the start of a block that the reader of a guide saves under a name, such as main.go.
+var savedFile = regexp.MustCompile(`^// \w+\.go\n`)
+
 // The files are laid over the module, so nothing is written to the repository.
 func TestGoFilesCompile(t *testing.T) {
 	module, err := filepath.Abs(root)
@@ -25,6 +30,7 @@ func TestGoFilesCompile(t *testing.T) {
 	dir := t.TempDir()
 	overlay := map[string]string{}
 	var packages []string
+	projects := map[string]string{} // the package of each page's saved files, which may use each other
 	for i, b := range blocksIn(t, "go") {
 		if !isFile(b) {
 			continue
@@ -34,8 +40,16 @@ func TestGoFilesCompile(t *testing.T) {
 		if err := os.WriteFile(source, []byte("//line "+b.place+"\n\n"+b.text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		overlay[filepath.Join(module, name, "snippet.go")] = source
-		packages = append(packages, "./"+name)
+		pkg := name
+		if savedFile.MatchString(b.text) {
+			page, _, _ := strings.Cut(b.place, ":")
+			pkg = cmp.Or(projects[page], name)
+			projects[page] = pkg
+		}
+		overlay[filepath.Join(module, pkg, name+".go")] = source
+		if pkg == name {
+			packages = append(packages, "./"+pkg)
+		}
 	}
 	if len(packages) == 0 {
 		t.Fatal("no page has a complete Go file")
