@@ -33,7 +33,7 @@
 //   - admin serves the dashboard and the admin API.
 //   - ringlimittest has a limiter for tests.
 //
-// See docs/go.md for an example of each.
+// See docs/reference/go.md for an example of each.
 //
 // The ringlimit command runs the same [Node]. The package has no global state, so one process can run
 // several nodes. See docs/architecture.md for how a node works internally.

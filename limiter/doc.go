@@ -13,5 +13,6 @@
 // its instances form a cluster and share each limit. With RINGLIMIT_SERVERS, they use a separate cluster; see [Open].
 //
 // [New] applies the same limits through the Go client or package ringlimittest. The modules in
-// adapters apply them in Gin, Echo, Fiber and Connect. See docs/go.md.
+// adapters apply them in Gin, Echo, Fiber and Connect. See docs/go.md for a guide, and
+// docs/reference/go.md for the details.
 package limiter

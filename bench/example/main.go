@@ -1,5 +1,5 @@
-// Example is the service that the README and docs/go.md quote, and that deploy/kubetest runs in Kubernetes. It is in this module
-// so that the main module does not require chi.
+// Example is the service that the README and docs/frameworks.md quote, and that deploy/kubetest runs in Kubernetes. It is in this
+// module so that the main module does not require chi.
 package main
 
 import (

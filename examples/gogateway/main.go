@@ -86,7 +86,7 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	node, err := ringlimit.Start(context.Background(), ringlimit.Config{Name: "gateway-1", Rules: limits}) // docs/go.md has a cluster
+	node, err := ringlimit.Start(context.Background(), ringlimit.Config{Name: "gateway-1", Rules: limits}) // docs/reference/go.md has a cluster
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-// docs/go.md quotes the examples in this file.
+// docs/reference/go.md quotes the examples in this file.
 
 // startEmbeddedNode starts a single node on free loopback ports.
 func startEmbeddedNode(limits *rules.Set) *ringlimit.Node {

@@ -46,10 +46,10 @@ func TestManualHasTheMinimumVersions(t *testing.T) {
 		"`google.golang.org/grpc`":              "\tgoogle.golang.org/grpc v",
 		"`github.com/prometheus/client_golang`": "\tgithub.com/prometheus/client_golang v",
 	} {
-		stated := versionsIn(t, "docs/go.md", `(?m)^\| `+inManual+` \| (\S+) \|$`)[0]
+		stated := versionsIn(t, "docs/reference/go.md", `(?m)^\| `+inManual+` \| (\S+) \|$`)[0]
 		required := versionsIn(t, "go.mod", `(?m)^`+inGoMod+`(\S+)$`)[0]
 		if stated != required {
-			t.Errorf("docs/go.md says that %s must be %s, but go.mod requires %s", inManual, stated, required)
+			t.Errorf("docs/reference/go.md says that %s must be %s, but go.mod requires %s", inManual, stated, required)
 		}
 	}
 }
