@@ -50,7 +50,7 @@ func spend(t *testing.T, algorithm limit.Algorithm, tokensAMinute, estimate int6
 	return 100 * all / min(asked, float64(minutes*tokensAMinute)), 100 * worst / float64(tokensAMinute)
 }
 
-// TestHowLargeAGuessShouldBe gives the table of docs/holds.md.
+// TestHowLargeAGuessShouldBe gives the table of estimates in docs/internals/benchmarks.md.
 func TestHowLargeAGuessShouldBe(t *testing.T) {
 	longtest.Skip(t)
 	for _, c := range []struct{ limit, estimate int64 }{
