@@ -35,7 +35,7 @@ before(async () => {
   const [archive = ""] = readdirSync(project);
   writeFileSync(path.join(project, "package.json"), "{}");
   await run(project, "npm", "install", "--offline", "--no-audit", "--no-fund", `./${archive}`);
-  for (const library of ["express", "fastify", "rate-limiter-flexible", "@nestjs", "@types"]) {
+  for (const library of ["express", "express-rate-limit", "fastify", "rate-limiter-flexible", "@nestjs", "@types"]) {
     symlinkSync(path.join(root, "node_modules", library), path.join(project, "node_modules", library));
   }
 });
@@ -138,17 +138,36 @@ test("pnpm installs the package from a git URL", async (t) => {
   assert.equal(await run(application, process.execPath, "--eval", program), "99\n");
 });
 
-test("the application in docs/node.md runs", async (t) => {
+/** Starts the application that docs/node.md saves under this name, and returns its address. */
+async function startGuideApplication(t: TestContext, name: string): Promise<string> {
   const page = readFileSync(path.join(root, "../../docs/node.md"), "utf8");
+  const blocks = [...page.matchAll(/```js\n(.*?)```/gs)].map(([, block = ""]) => block);
+  const example = blocks.find((block) => block.startsWith(`// ${name}\n`));
+  assert.ok(example, `docs/node.md has no ${name}`);
+
   const port = await freePort();
-  const source = (/```js\n(.*?)```/s.exec(page)?.[1] ?? "")
-    .replace(/addresses: \[.*\]/, `addresses: ${JSON.stringify(cluster.addresses)}, timeoutMs: 60000`)
-    .replace("listen(3000)", `listen(${port}, "127.0.0.1", () => console.log("listening"))`);
-  const file = path.join(project, "app.mjs");
+  const source = example
+    .replace(/addresses: .*/, `addresses: ${JSON.stringify(cluster.addresses)}, timeoutMs: 60000,`)
+    .replace(/listen\(.*\)/, `listen(${port}, "127.0.0.1", () => console.log("listening"))`);
+  const file = path.join(project, name);
   writeFileSync(file, source);
   const program = new Program(process.execPath, [file]);
   t.after(() => program.stop());
   await program.waitFor("listening");
-  const { headers, body } = await get(`127.0.0.1:${port}`, "/");
+  return `127.0.0.1:${port}`;
+}
+
+test("the store in docs/node.md denies the fourth request, but no health probe", async (t) => {
+  const address = await startGuideApplication(t, "app.mjs");
+  const statuses = [];
+  for (const route of ["/", "/", "/", "/", "/healthz"]) {
+    statuses.push((await get(address, route)).status);
+  }
+  assert.deepEqual(statuses, [200, 200, 200, 429, 200]);
+});
+
+test("the middleware in docs/node.md applies the cluster's rules", async (t) => {
+  const address = await startGuideApplication(t, "middleware.mjs");
+  const { headers, body } = await get(address, "/");
   assert.deepEqual([headers["ratelimit-remaining"], body], ["99", "Hello\n"]);
 });

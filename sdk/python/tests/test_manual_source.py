@@ -6,7 +6,9 @@ import sys
 from pathlib import Path
 
 PACKAGE = Path(__file__).parent.parent
-PAGE = PACKAGE.parent.parent / "docs/python.md"
+DOCS = PACKAGE.parent.parent / "docs"
+GUIDE = DOCS / "python.md"
+REFERENCE = DOCS / "reference/python.md"
 
 # An example may continue an earlier one. The first context whose text the example contains comes before it.
 CONTEXTS = {
@@ -37,9 +39,14 @@ def imports(source: str) -> set[str]:
     return set(re.findall(r"^(?:from|import) .*", source, re.MULTILINE))
 
 
+def examples_in(page: Path) -> list[str]:
+    return re.findall(r"```python\n(.*?)```", page.read_text(), re.DOTALL)
+
+
 def test_examples(tmp_path: Path) -> None:
-    examples = re.findall(r"```python\n(.*?)```", PAGE.read_text(), re.DOTALL)
-    assert len(examples) > 5
+    assert len(examples_in(GUIDE)) > 1
+    assert len(examples_in(REFERENCE)) > 5
+    examples = examples_in(GUIDE) + examples_in(REFERENCE)
     files = {tmp_path / f"example{number}.py": example for number, example in enumerate(examples)}
     for file, example in files.items():
         file.write_text(example)
