@@ -9,10 +9,13 @@ import (
 	"testing"
 )
 
-const page = "../../docs/gateways.md"
+const (
+	guide     = "../../docs/gateways.md"
+	reference = "../../docs/reference/gateways.md"
+)
 
 var (
-	link = regexp.MustCompile(`\(\.\./examples/gateways/([^)]+)\)`)
+	link = regexp.MustCompile(`\((?:\.\./)+examples/gateways/([^)]+)\)`)
 	// listing matches a code block in the configuration language of a gateway.
 	listing = regexp.MustCompile("(?s)```(?:nginx|caddyfile|haproxy|lua|apache|yaml other)\n(.*?)```\n")
 	// failureRow matches a table row with a file, its text for failing open, and its text for failing closed.
@@ -38,19 +41,47 @@ func exampleFiles(t *testing.T) []string {
 	return slices.DeleteFunc(files, func(file string) bool { return filepath.Dir(file) == "java" }) // it has its own page
 }
 
-func TestPageLinksToEveryFile(t *testing.T) {
-	text := readText(t, page)
+func TestPagesLinkToEveryFile(t *testing.T) {
+	var linked []string
+	for _, page := range []string{guide, reference} {
+		for _, match := range link.FindAllStringSubmatch(readText(t, page), -1) {
+			linked = append(linked, match[1])
+		}
+	}
 	for _, file := range exampleFiles(t) {
-		if !strings.Contains(text, "(../examples/gateways/"+file+")") {
-			t.Errorf("%s has no link to %s", page, file)
+		if !slices.Contains(linked, file) {
+			t.Errorf("neither %s nor %s links to %s", guide, reference, file)
 		}
 	}
 }
 
-// Each listing consists of whole lines from the last file that the page links to before the listing.
-func TestPageQuotesTheFiles(t *testing.T) {
+// Readers find their gateway's files in the guide.
+func TestGuidePageLinksToEveryGateway(t *testing.T) {
+	text := readText(t, guide)
+	for _, g := range all() {
+		for _, file := range []string{g.file, g.beside} {
+			if file != "" && !strings.Contains(text, "(../examples/gateways/"+file+")") {
+				t.Errorf("%s has no link to %s", guide, file)
+			}
+		}
+	}
+}
+
+func TestPagesQuoteTheFiles(t *testing.T) {
+	checkListings(t, guide)
+	checkListings(t, reference)
+}
+
+// checkListings checks that each listing consists of whole lines from the last file that the page links to before
+// the listing.
+func checkListings(t *testing.T, page string) {
+	t.Helper()
 	text := readText(t, page)
 	listings := listing.FindAllStringSubmatchIndex(text, -1)
+	// The guide's own nginx.conf is not a quotation. The test in examples/manual starts nginx with it.
+	listings = slices.DeleteFunc(listings, func(at []int) bool {
+		return page == guide && strings.HasPrefix(text[at[2]:at[3]], "# nginx.conf\n")
+	})
 	if len(listings) == 0 {
 		t.Fatalf("%s has no listings", page)
 	}
@@ -76,10 +107,10 @@ func TestCaddyPageShowsTheCaddyfile(t *testing.T) {
 	}
 }
 
-// For each gateway, the page shows the same edit that the tests make to fail closed.
+// For each gateway, the reference shows the same edit that the tests make to fail closed.
 func TestPageShowsHowToFailClosed(t *testing.T) {
 	var shown []string
-	for _, row := range failureRow.FindAllStringSubmatch(readText(t, page), -1) {
+	for _, row := range failureRow.FindAllStringSubmatch(readText(t, reference), -1) {
 		file, failOpen, failClosed := row[1], row[2], row[3]
 		shown = append(shown, file)
 		line := marked.FindString(readText(t, file))
@@ -89,7 +120,7 @@ func TestPageShowsHowToFailClosed(t *testing.T) {
 	}
 	for _, g := range all() {
 		if !slices.Contains(shown, g.file) && !slices.Contains(shown, g.beside) {
-			t.Errorf("%s does not show how %s fails closed", page, g.name)
+			t.Errorf("%s does not show how %s fails closed", reference, g.name)
 		}
 	}
 }
@@ -99,11 +130,11 @@ func TestPageQuotesTheMarkers(t *testing.T) {
 	for _, file := range exampleFiles(t) {
 		files.WriteString(readText(t, file))
 	}
-	_, table, _ := strings.Cut(readText(t, page), "| Marker |")
+	_, table, _ := strings.Cut(readText(t, reference), "| Marker |")
 	table, _, _ = strings.Cut(table, "\n\n")
 	rows := markerRow.FindAllStringSubmatch(table, -1)
 	if len(rows) == 0 {
-		t.Fatalf("%s has no table of markers", page)
+		t.Fatalf("%s has no table of markers", reference)
 	}
 	for _, row := range rows {
 		if !strings.Contains(files.String(), "RINGLIMIT: "+row[1]) {

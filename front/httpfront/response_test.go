@@ -95,7 +95,7 @@ func ask(t *testing.T, h http.Handler, c *remoteCheck, batch bool) (d remoteDeci
 	return d
 }
 
-// documentedHeaders are the headers of docs/gateways.md, and those of a problem.
+// documentedHeaders are the headers of docs/reference/gateways.md, and those of a problem.
 var documentedHeaders = []string{
 	"RateLimit", "RateLimit-Policy", "RateLimit-Limit", "RateLimit-Remaining", "RateLimit-Reset",
 	"X-RateLimit-Limit", "X-RateLimit-Remaining", "X-RateLimit-Reset",
