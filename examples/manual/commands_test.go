@@ -34,6 +34,7 @@ var guides = []string{
 	"docs/node.md",
 	"docs/python.md",
 	"docs/gateways.md",
+	"docs/envoy.md",
 	"docs/production.md",
 	"docs/operations.md",
 	"docs/support.md",
