@@ -75,7 +75,7 @@ type Config struct {
 	// cluster, unless Expect or the contents of DataDir indicate that there are other nodes.
 	//
 	// If Join is a single DNS name, and neither Expect nor DataDir is set, the cluster is elastic. It then
-	// needs no quorum, and SplitWait is off by default. See docs/operations.md.
+	// needs no quorum, and SplitWait is off by default. See docs/reference/cluster.md.
 	Join []string
 	// Lookup resolves a name in Join to IP addresses. The node calls it every few seconds. It does not
 	// have to return all members. The default is DNS.

@@ -22,7 +22,7 @@ skipRuleCheck: false
 
 # A pod is Ready once it serves as a member of the cluster. If this is true, a pod that is waiting for a quorum also
 # becomes Ready after 10 to 60 seconds, and `helm --wait` reports success. That pod allows only its share of each limit.
-# See docs/operations.md.
+# See docs/reference/cluster.md.
 readyWithoutQuorum: false
 
 # Settings for each node (docs/configuration.md). The chart sets node names and addresses itself.
@@ -67,7 +67,7 @@ resources:
   requests: {cpu: 500m, memory: 700Mi}
   limits: {memory: 700Mi}
 
-# Where each pod gets its zone. A counter's replica is kept in another zone (docs/operations.md).
+# Where each pod gets its zone. A counter's replica is kept in another zone (docs/reference/cluster.md).
 #   auto: the host's label topology.kubernetes.io/zone, which Kubernetes 1.35 and later copy to the pod.
 #         A pod without that label uses the host's name.
 #   host: always the host's name. Choose this if all pods run in one availability zone.
