@@ -21,7 +21,7 @@ var update = flag.Bool("update", false, "rewrite the generated part of docs/cli.
 var guides = map[string]string{
 	"ringlimit locate": "KEY is the client's [key or IP address](identity.md#naming-a-client-in-a-command). If neither --tier nor the rules\n" +
 		"give the client a tier, the command also looks at every tier in which the client has usage.",
-	"ringlimit members": "[Running a cluster](operations.md) explains the columns. While you [rotate the cluster secret](security.md#rotating-the-cluster-secret),\n" +
+	"ringlimit members": "[Listing the members](reference/cluster.md#listing-the-members) explains the columns. While you [rotate the cluster secret](security.md#rotating-the-cluster-secret),\n" +
 		"the output lists each secret by its ID, a short hash of the secret.",
 	"ringlimit plan": "In the flags below, FIELD names a log field, a header (`X-API-Key`) or a query parameter (`arg_key` for `?key=`).\n" +
 		"See [Choosing limits from access logs](plan.md).",
@@ -29,9 +29,9 @@ var guides = map[string]string{
 	"ringlimit reset": "With `--admin` or `--admin-token-file`, the reset goes to the admin port, and the history names the token.\n\n" +
 		"See [Resetting a client](refunds.md#resetting-a-client). The command exits with 2 if a region does not confirm the\n" +
 		"reset, or if there is nothing to reset and KEY looks like a broken address.",
-	"ringlimit serve": "[Startup and quorum](operations.md#startup-and-quorum) explains how a waiting node answers checks, and how to end the wait.\n\n" +
+	"ringlimit serve": "[Startup and quorum](reference/cluster.md#startup-and-quorum) explains how a waiting node answers checks, and how to end the wait.\n\n" +
 		"Every setting in [Configuration](configuration.md) except `identity` is also a flag. SIGTERM\n" +
-		"[stops the node](operations.md), and SIGHUP [reloads the rule file](rule-file.md).",
+		"[stops the node](reference/cluster.md#stopping-a-node), and SIGHUP [reloads the rule file](rule-file.md).",
 }
 
 // A flagGroup is a set of flags that several commands share. The manual describes it once.

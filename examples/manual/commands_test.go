@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	runReal  = flag.Bool("real", false, "run the commands in the manual; needs bash, curl, git, ip, nft, nginx, Node.js, openssl, Python and PyJWT")
+	runReal  = flag.Bool("real", false, "run the commands in the manual; needs bash, curl, Envoy, git, ip, nft, nginx, Node.js, openssl, Python and PyJWT")
 	released = flag.String("released", "", "absolute path of the previous release's program, which the hosts of docs/production.md run until their upgrade")
 )
 
