@@ -42,7 +42,7 @@ list entry, use "ringlimit rules delete". To change only some fields of a client
 use "ringlimit rules set".
 
 With --all, the command uploads everything in a rule file, such as a backup from
-"ringlimit rules get". It deletes nothing, shortens no block, and skips expired entries. It
+"ringlimit rules get". It deletes nothing, shortens no ban, and skips expired entries. It
 writes one item at a time, so if the node refuses an item, the other changes remain.`,
 		Example: `  ringlimit rules put free rules.yaml
   ringlimit rules put free rule.json --if-match 5-gateway-1-6d1f0c52b7a94e83

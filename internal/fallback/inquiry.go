@@ -64,8 +64,8 @@ type Delay struct {
 	MayAsk bool
 	// FromOverload reports whether the call is late because of load, and not because a node has failed.
 	FromOverload func() bool
-	// Receivers is set while this node's cluster moves to another cluster, and its ring is empty. It lists the nodes
-	// there that may have received the counter. They can only deny, because the counter may still be on its way.
+	// Receivers is set while this node's ring is empty because its cluster moves to another cluster. It lists the nodes
+	// with this node's seed that may have the counter. They cannot allow a Take, because the counter may still be on its way.
 	Receivers []membership.NodeID
 }
 

@@ -64,7 +64,7 @@ function trial(rule, t) {
     html("p", {class: "headline", id: "trial"}, `${t.text}${t.own ? " (as configured)" : ""} denies ${number(t.refused)} of ${number(rule.requests)} requests (${share(t.refused, rule.requests)}), ` +
       `from ${number(t.refused_clients)} of ${number(s.counters)} clients.`),
     bars(`Peak usage of the busiest client per ${s.window} window (logarithmic scale)`, [asked(s.busiest, "in a window")], timeOf, {limit: t.limit, log: true}),
-    bars(`Refused requests, per ${per}`, [refused(t.series)], timeOf),
+    bars(`Denied requests, per ${per}`, [refused(t.series)], timeOf),
     bars(`Clients by peak usage per ${s.window} window (the line marks the limit)`, [asked(s.peaks, "clients")], range, {border: Math.log2(t.limit + 1), log: true}),
   ];
 }
@@ -102,7 +102,7 @@ function comparison() {
 const named = c => [
   html("h2", {}, c.key),
   html("p", {}, `${number(c.refused)} of its ${number(c.requests || 0)} requests are denied` + (page.against ? `. The current rules deny ${number(c.before)}.` : ".")),
-  bars(`Requests per ${per} (refused requests in red)`, [asked(c.traffic), refused(c.series)], timeOf),
+  bars(`Requests per ${per} (denied requests in red)`, [asked(c.traffic), refused(c.series)], timeOf),
 ];
 
 const notes = [...page.notes.filter(n => !page.warnings.includes(n)), ...page.log.unread.map(t => `${number(t.count)} lines were skipped because each line ${t.what}.`), ...page.log.doubts.map(t => `In ${number(t.count)} cases, a line ${t.what}.`)];
@@ -112,7 +112,7 @@ document.querySelector("main").append(...[
   ...page.warnings.map(w => html("p", {role: "alert"}, html("strong", {}, "Warning: "), w)),
   html("p", {class: "headline"}, `${number(page.refused)} of ${number(page.log.requests)} requests (${share(page.refused, page.log.requests)}) would have been denied, ` +
     `from ${number(page.refused_clients)} of ${number(page.clients)} clients.`),
-  bars(`Requests per ${per} (refused requests in red)`, [asked(page.traffic), refused(page.series)], timeOf),
+  bars(`Requests per ${per} (denied requests in red)`, [asked(page.traffic), refused(page.series)], timeOf),
   html("h2", {}, "Rules"),
   table(["rule", "limit", "requests", "denied", "clients denied"], page.rules.map(r => [r.name + (r.shadow ? " (shadow)" : ""), r.limit, r.requests, r.refused, r.refused_clients])),
   ...slider(),
