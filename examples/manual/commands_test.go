@@ -15,7 +15,7 @@ import (
 
 var (
 	runReal  = flag.Bool("real", false, "run the commands in the manual; needs bash, curl, Envoy, git, ip, nft, nginx, Node.js, openssl, Python and PyJWT")
-	released = flag.String("released", "", "absolute path of the previous release's program, which the hosts of docs/production.md run until their upgrade")
+	released = flag.String("released", "", "absolute path of the previous release's program, which the nodes of docs/production.md and docs/upgrading.md run until their upgrade")
 )
 
 const (
@@ -37,6 +37,7 @@ var guides = []string{
 	"docs/envoy.md",
 	"docs/production.md",
 	"docs/operations.md",
+	"docs/upgrading.md",
 	"docs/support.md",
 	"docs/recipes.md",
 }
