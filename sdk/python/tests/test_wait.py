@@ -111,10 +111,11 @@ def test_failed_retries_use_up_the_budget() -> None:
 def test_empty_budget_delays_a_retry_until_the_timeout() -> None:
     def time_of_retry(timeout: float | None) -> float:
         budget = RetryBudget()
+        wait = Wait(budget, timeout, now=0)  # a new wait adds to the budget, so empty the budget afterward
         while budget.spend(now=5):
             pass
         now = [0.0]
-        for pause in Wait(budget, timeout, now=0).pauses_after(Decision(allowed=False, retry_after=1), lambda: now[0]):
+        for pause in wait.pauses_after(Decision(allowed=False, retry_after=1), lambda: now[0]):
             now[0] += pause
         return now[0]
 
