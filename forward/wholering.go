@@ -16,8 +16,9 @@ type wholeRing struct {
 	peer    func(membership.NodeID) Peer
 }
 
-// PublishWhole tells the router the ring of all owners, if [Router.Publish] may get only a part of that ring. While
-// the published ring is empty, on_failure asks these owners whether they deny a call. Calls must not be concurrent.
+// PublishWhole gives the router the ring of all owners. While clusters merge, [Router.Publish] gets a smaller ring, which
+// may be empty. If it is empty, on_failure asks the owners in the whole ring whether they would deny a check.
+// PublishWhole must not be called concurrently.
 func (r *Router) PublishWhole(whole *ring.Ring, peer func(membership.NodeID) Peer) {
 	var history copies.History
 	if previous := r.whole.Load(); previous != nil {

@@ -148,7 +148,7 @@ func (q *Inquiry) peerProbes(now int64, state OwnerState) (probes []*Probe) {
 	return q.appendProbe(probes, ownerNode, q.look.Step)
 }
 
-// denialProbes returns looks that only ask the nodes whether they deny the call.
+// denialProbes returns looks that ask the nodes whether they would deny the call, and that count nothing.
 func (q *Inquiry) denialProbes(nodes []membership.NodeID) (probes []*Probe) {
 	for _, node := range nodes {
 		probes = q.appendProbe(probes, node, owner.TallyPeek)
