@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 )
@@ -42,6 +43,6 @@ func (c *Config) warnOfFormerMembers() {
 	others := c.formerMembers()
 	if len(others) > 0 {
 		c.Logger.Warn("this node runs alone, but its data directory belongs to a member of a cluster; usage that only the other members stored is missing",
-			"members", joinIDs(others))
+			"members", roster.JoinIDs(others))
 	}
 }

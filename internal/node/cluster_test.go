@@ -278,8 +278,8 @@ func TestStrangersStayOut(t *testing.T) {
 					return
 				}
 				calls, to := []owner.Call{{Charge: limit.Charge{Counter: []byte("c"), Rule: firstRule(ours), Cost: 1}}}, answers.NewInbox()
-				stranger.pool.SetMembers([]membership.Member{ours.self})
-				stranger.pool.Peer(ours.self.ID).Ask(calls, true, stranger.clock.Now()+int64(time.Second), to, 0)
+				stranger.pool.SetMembers([]membership.Member{ours.roster.Original()})
+				stranger.pool.Peer(ours.roster.Original().ID).Ask(calls, true, stranger.clock.Now()+int64(time.Second), to, 0)
 				if <-to.Rung(); to.Take(nil)[0].Err == nil {
 					t.Error("a stranger's check was answered")
 				}

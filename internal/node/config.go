@@ -168,15 +168,6 @@ func setDefault[T comparable](field *T, value T) {
 // newBootID is larger for a later run: the wall clock orders the runs of a node.
 func newBootID() membership.BootID { return membership.BootID(time.Now().UnixNano()) }
 
-// advertised is how others reach what this node has bound to.
-func (c *Config) advertised(bound net.Addr) string {
-	_, port, err := net.SplitHostPort(bound.String())
-	if err != nil || c.Advertise == "" {
-		return bound.String()
-	}
-	return net.JoinHostPort(c.Advertise, port)
-}
-
 // self is the node's own record, before it serves.
 func (c *Config) self(peer string, placement uint64) membership.Member {
 	return membership.Member{

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -77,7 +78,7 @@ func TestNobodyListens(t *testing.T) {
 			time.Sleep(time.Second)
 			nodes = append(nodes, start(t, tap(m.config(t, 2, set))))
 			settle(t, nodes...)
-			token := newSecrets(secrets).token()
+			token := roster.New(roster.Config{Secrets: secrets}).Token()
 			for _, what := range []string{key, rule, token} {
 				if what != "" && by.hears(what) != (secrets == nil) {
 					t.Errorf("with the secrets %q: %q is heard: %v", secrets, what, secrets != nil)

@@ -88,25 +88,6 @@ func (j *joiner) logIfDNSMayBeStale() {
 	}
 }
 
-// sight returns what the node knows about the instances that DNS lists.
-func (n *Node) sight() *discovery.Sight {
-	g := n.gossip.Load()
-	sight := &discovery.Sight{Name: n.cfg.joinName(), Search: g.Search(), Forwarder: n.cfg.Forwarder}
-	sight.Self, _ = netip.ParseAddrPort(g.Addr()) // a node of an elastic cluster has ports
-	others := n.otherInstances()
-	if n.cfg.Forwarder {
-		others = n.others()
-	}
-	for _, m := range others {
-		sight.Members = append(sight.Members, m.Gossip)
-	}
-	return sight
-}
-
-func (n *Node) observeDiscovery(now time.Time) discovery.Problem {
-	return n.discovery.Observe(now, n.sight())
-}
-
 // warnIfApart warns once a minute while a node of an elastic cluster fails to find the other instances.
 func (j *joiner) warnIfApart(now time.Time) {
 	problem := j.host.observeDiscovery(now)
@@ -125,4 +106,8 @@ func sameFamily(a, b string) bool {
 	first, _ := netip.ParseAddrPort(a)
 	second, _ := netip.ParseAddrPort(b)
 	return first.Addr().Is4() == second.Addr().Is4()
+}
+
+func (n *Node) observeDiscovery(now time.Time) discovery.Problem {
+	return n.roster.ObserveDiscovery(now)
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -197,7 +198,7 @@ func TestServicesDoNotMergeThroughAReusedAddress(t *testing.T) {
 		defer stop(t, shop, blog, newcomer)
 		for range 40 {
 			time.Sleep(500 * time.Millisecond)
-			if hasMember(shop.Members(), newcomer.id()) || hasMember(newcomer.Members(), shop.id()) || hasMember(blog.Members(), shop.id()) {
+			if roster.HasMember(shop.Members(), newcomer.id()) || roster.HasMember(newcomer.Members(), shop.id()) || roster.HasMember(blog.Members(), shop.id()) {
 				t.Fatalf("the services have merged: %v and %v", shop.Members(), newcomer.Members())
 			}
 		}
@@ -295,14 +296,14 @@ func TestAnInstanceLeavesWithoutWarningsOrAnnouncementsOfTheOthers(t *testing.T)
 		settle(t, nodes...)
 		time.Sleep(3 * rememberEvery)
 		warnings := log.count("level=WARN")
-		before, _ := nodes[1].view.Load().Find(nodes[0].id())
+		before, _ := nodes[1].roster.View().Find(nodes[0].id())
 
 		stop(t, nodes[2])
 		time.Sleep(3 * rememberEvery)
 		if added := log.count("level=WARN") - warnings; added > 0 {
 			t.Errorf("the leave caused %d warnings", added)
 		}
-		if after, _ := nodes[1].view.Load().Find(nodes[0].id()); after != before {
+		if after, _ := nodes[1].roster.View().Find(nodes[0].id()); after != before {
 			t.Errorf("the leave changed another member's announcement from %+v to %+v", before, after)
 		}
 	})

@@ -17,11 +17,11 @@ func (n *Node) exposureWarning() string {
 		return ""
 	}
 	var exposed []string
-	peer, err := netip.ParseAddrPort(n.peer.Addr().String())
+	peer, err := netip.ParseAddrPort(n.roster.ListenAddr().String())
 	if err == nil && !peer.Addr().IsLoopback() {
 		exposed = append(exposed, "peer "+peer.String())
 	}
-	gossip := n.gossip.Load().ListenAddr()
+	gossip := n.roster.Gossip().ListenAddr()
 	if !gossip.Addr().IsLoopback() {
 		exposed = append(exposed, "gossip "+gossip.String())
 	}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/internal/node/roster"
 )
 
 // A second process in a pod, such as a worker or a command, has the variables of the service, and finds its ports taken.
@@ -37,7 +37,7 @@ func beginOnFreePorts(ctx context.Context, cfg Config, deadline time.Time) (*Nod
 	if err != nil || len(n.others()) > 0 {
 		return n, err
 	}
-	why := causes(n.gossip.Load().Search().Errors)
+	why := causes(n.roster.Gossip().Search().Errors)
 	_ = n.Leave(ctx)                   // it has nothing to hand off
 	n, err = begin(ctx, cfg, deadline) // the other process may have ended meanwhile
 	if failure, ok := errors.AsType[*StartError](err); ok {
@@ -56,24 +56,11 @@ func (c Config) onFreePorts() Config {
 			c.Join[i] = net.JoinHostPort(strings.Trim(address, "[]"), port)
 		}
 	}
-	c.Peer, c.Gossip = withPortOf(c.Peer, ":0"), withPortOf(c.Gossip, ":0")
+	c.Peer, c.Gossip = roster.WithPortOf(c.Peer, ":0"), roster.WithPortOf(c.Gossip, ":0")
 
 	suffix := "-" + strings.ToLower(rand.Text()[:8])
 	c.Name = c.Name[:min(len(c.Name), longestName-len(suffix))] + suffix
 	c.Forwarder = c.Forwarder || c.instance.IfPortsTaken == ForwardOnFreePorts
 	c.DataDir = "" // it belongs to the first process
 	return c
-}
-
-// isSecondProcess reports whether a member is a forwarder on this node's host.
-func (n *Node) isSecondProcess(m membership.Member) bool {
-	own, _, _ := net.SplitHostPort(n.GossipAddr())
-	host, _, _ := net.SplitHostPort(m.Gossip)
-	return !m.Owner && host == own
-}
-
-// otherInstances returns the other members, except second processes. Those find this node even if DNS or the
-// network fails, so they say nothing about the other instances.
-func (n *Node) otherInstances() []membership.Member {
-	return slices.DeleteFunc(n.others(), n.isSecondProcess)
 }

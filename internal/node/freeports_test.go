@@ -106,8 +106,8 @@ func TestASecondProcessHidesNoDiscoveryProblem(t *testing.T) {
 		}
 		defer stop(t, first, second)
 		time.Sleep(65 * time.Second)
-		if first.discovery.Problem().Text == "" || second.discovery.Problem().Text != "" {
-			t.Errorf("the service reports %+v, and the second process %+v", first.discovery.Problem(), second.discovery.Problem())
+		if first.roster.Discovery().Problem().Text == "" || second.roster.Discovery().Problem().Text != "" {
+			t.Errorf("the service reports %+v, and the second process %+v", first.roster.Discovery().Problem(), second.roster.Discovery().Problem())
 		}
 	})
 }

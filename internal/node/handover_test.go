@@ -258,8 +258,8 @@ func TestRestartWithClockSetBack(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if again.self.Boot != cfg.Boot+1 {
-			t.Errorf("boot %v, want one more than %v", again.self.Boot, cfg.Boot)
+		if again.roster.Original().Boot != cfg.Boot+1 {
+			t.Errorf("boot %v, want one more than %v", again.roster.Original().Boot, cfg.Boot)
 		}
 		nodes[1] = again
 		settle(t, nodes...)

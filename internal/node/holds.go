@@ -44,7 +44,7 @@ func (n *Node) countLostRefund() { n.metrics.ForwardFailed(forward.LostRefund) }
 type holdHost struct{ node *Node }
 
 func (h holdHost) Self() membership.Member      { return h.node.me() }
-func (h holdHost) Members() []membership.Member { return h.node.faults.withUnseen(h.node.Members()) }
+func (h holdHost) Members() []membership.Member { return h.node.faults.WithUnseen(h.node.Members()) }
 func (h holdHost) HasJoined() bool              { return h.node.joiner.progress.Load().state == serving }
 func (h holdHost) HasStopped() bool             { return h.node.life.State().Stopped() }
 

@@ -105,7 +105,7 @@ type joiner struct {
 func (n *Node) newJoiner() *joiner {
 	j := &joiner{
 		host:       n,
-		gossip:     n.gossip.Load,
+		gossip:     n.roster.Gossip,
 		list:       n.list.Load,
 		pool:       n.pool,
 		driver:     n.driver,

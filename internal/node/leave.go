@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -73,7 +74,7 @@ func (n *Node) drainForGood(ctx context.Context) error {
 // leaveTime is how long a node that has no counters left takes to tell the others that it
 // leaves, and to finish what it was asked. Counters that are left have as long to get to the
 // disk, even if there was no time left for them.
-const leaveTime = 3 * time.Second
+const leaveTime = roster.LeaveTime
 
 // Leave drains the node, hands off its holds, tells the cluster that it leaves, lets the checks of its peers finish,
 // writes the counters that nobody has taken over to the disk, and returns when every goroutine
@@ -108,7 +109,7 @@ func (n *Node) shutDown(ctx context.Context) error {
 	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTime)
 	defer cancel()
 	n.driver.Depart()
-	if err := n.gossip.Load().Leave(ending); err != nil { // when a whole cluster stops, nobody may be left to hear it
+	if err := n.roster.Gossip().Leave(ending); err != nil { // when a whole cluster stops, nobody may be left to hear it
 		n.cfg.Logger.Info("no member acknowledged that this node is leaving; any remaining members will detect it by probing", "error", err)
 	}
 	n.life.Stop(ending)
@@ -149,6 +150,3 @@ func (n *Node) releasePartitions() {
 
 // close ends all parts that Start has opened. It hands off nothing, and does not tell the cluster.
 func (n *Node) close(ctx context.Context) error { return n.life.Close(ctx) }
-
-// closeGossip closes the current gossip, which gossipAnew may have replaced since the start.
-func (n *Node) closeGossip() error { return n.gossip.Load().Close() }

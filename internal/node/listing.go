@@ -89,7 +89,7 @@ func (c *listedCluster) Check() error {
 		return fmt.Errorf("this node does not serve: %w", err)
 	}
 	owners := 0
-	for _, m := range n.faults.withUnseen(n.Members()) {
+	for _, m := range n.faults.WithUnseen(n.Members()) {
 		switch {
 		case m.Owns() && !n.inCluster(m):
 			return fmt.Errorf("node %s is still in another cluster, which is merging with this one; try again", m.Name())

@@ -94,7 +94,7 @@ func inMiB(bytes int64) string { return fmt.Sprintf("%.10gMiB", float64(bytes)/(
 // planMemory tells the planner about a new ring. A node cannot refuse replicas, so owners use only as much memory as
 // the smallest node has. An explicit setting wins, and gets a warning instead.
 func (n *Node) planMemory(r *ring.Ring) {
-	view := n.view.Load()
+	view := n.roster.View()
 	smaller := smallerMemory(n.cfg.Memory, r, view)
 	previous := n.alarm.smallest.Swap(smaller)
 	usable := 1.0

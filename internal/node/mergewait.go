@@ -45,7 +45,7 @@ func (n *Node) mayHaveCounted(m membership.Member) bool {
 // ownersBehind returns the other owners that have yet to serve under a seed.
 func (n *Node) ownersBehind(seed owner.Seed) (ids []membership.NodeID) {
 	for _, m := range n.others() {
-		hasArrived := m.Owns() && bootstrap.SameCluster(m, uint64(seed), n.secrets.birth.Seed)
+		hasArrived := m.Owns() && bootstrap.SameCluster(m, uint64(seed), n.roster.Birth().Seed)
 		if m.Owner && !hasArrived {
 			ids = append(ids, m.ID)
 		}
@@ -108,7 +108,7 @@ func (n *Node) isMerged(ctx context.Context, m *merge, inPlace map[membership.No
 // because the other members cannot know that more counters are on their way.
 func (n *Node) mergingOwners(m *merge) []membership.Member {
 	var former, others []membership.Member
-	for _, member := range n.faults.withUnseen(n.others()) {
+	for _, member := range n.faults.WithUnseen(n.others()) {
 		switch {
 		case slices.Contains(m.former, member.ID):
 			former = append(former, member)

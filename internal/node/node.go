@@ -6,8 +6,6 @@ package node
 import (
 	"net"
 	"net/http"
-	"net/netip"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -25,9 +23,9 @@ import (
 	"github.com/ringlimit/ringlimit/internal/history"
 	"github.com/ringlimit/ringlimit/internal/listing"
 	"github.com/ringlimit/ringlimit/internal/node/budget"
-	"github.com/ringlimit/ringlimit/internal/node/discovery"
 	"github.com/ringlimit/ringlimit/internal/node/holds"
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
+	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
@@ -36,7 +34,6 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
-	"github.com/ringlimit/ringlimit/membership/gossip"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/disk"
 	"github.com/ringlimit/ringlimit/owner/driver"
@@ -53,20 +50,18 @@ type Node struct {
 	*usage.View    // reads and resets usage
 	*rulebook.Book // reads and changes rules
 
-	cfg        Config
-	self       membership.Member // name, boot and addresses; its state is the driver's
-	ignored    chan struct{}     // signals that the other members remember a later process; see giveUpName
-	superseded atomic.Bool       // a later process has taken the name; see id
-	clock      *limit.Clock
-	params     ring.Params
-	nobody     *ring.Ring // of no members
+	cfg    Config
+	roster *roster.Roster
+	clock  *limit.Clock
+	params ring.Params
+	nobody *ring.Ring // of no members
 
 	table      *owner.Table
 	fallback   *shares.Table   // counts for on_failure
 	planner    *budget.Planner // tells table how much room to keep for a failure
 	alarm      *memoryAlarm    // says when table is full
 	driver     *driver.Driver
-	faults     *networkFaults
+	faults     *roster.Faults
 	disk       *disk.Disk // nil without a data directory
 	router     *forward.Router
 	holds      *holds.Service
@@ -74,11 +69,8 @@ type Node struct {
 	pool       *peerrpc.Pool
 	recovery   recovery.Budget // for all that the node repeats
 	server     *peerrpc.Server
-	peer       net.Listener // the first peer port; nil with Config.NoPorts
 	regions    *region.Regions
-	regionPort net.Listener                  // nil: other regions connect to other nodes
-	gossip     atomic.Pointer[gossip.Gossip] // another one after a change of names
-	secrets    *secrets
+	regionPort net.Listener               // nil: other regions connect to other nodes
 	place      *owner.Place               // where counters lie
 	birth      atomic.Pointer[live.Birth] // of the cluster, as far as this node has its record
 	merger     *merger
@@ -93,28 +85,20 @@ type Node struct {
 	overdue    overdueOwners
 	smallFiles hungdisk.Guard // writes the member list, the cluster record and the name
 
-	view          atomic.Pointer[membership.View]
-	poolView      atomic.Pointer[membership.View] // like view, but stored before the pool learns the members' addresses
-	showing       sync.Mutex                      // held to show the driver its members
-	moving        sync.Mutex                      // held to move to another cluster
-	formerNames   map[owner.Seed]time.Time        // guarded by moving; see noteFormerNames
-	announcements chan announcement               // only the latest announcement is gossiped
-	list          atomic.Pointer[bootstrap.List]  // of members; see rememberer
-	listing       sync.Mutex                      // held to change the list
-	listUnsaved   bool                            // the last write of the list failed; guarded by listing
-	listFinal     bool                            // other nodes have taken over, so the list no longer changes; guarded by listing
-	listOutdated  chan struct{}                   // signals that the list may have to change
+	showing      sync.Mutex                     // held to show the driver its members
+	moving       sync.Mutex                     // held to move to another cluster
+	formerNames  map[owner.Seed]time.Time       // guarded by moving; see noteFormerNames
+	list         atomic.Pointer[bootstrap.List] // of members; see rememberer
+	listing      sync.Mutex                     // held to change the list
+	listUnsaved  bool                           // the last write of the list failed; guarded by listing
+	listFinal    bool                           // other nodes have taken over, so the list no longer changes; guarded by listing
+	listOutdated chan struct{}                  // signals that the list may have to change
 
 	history       *history.Log
 	historyKeeper *history.Keeper
 
 	learning    sync.Mutex // held to change the naming key
 	toldOfNames string     // see logNames
-
-	own       atomic.Pointer[ownAddresses]
-	readdress chan netip.Addr // has the address that the node should move to
-	discovery discovery.Watch
-	doubtsDNS atomic.Bool // see lookup
 
 	advisedFleet atomic.Bool // see adviseLargeFleet
 
@@ -135,39 +119,27 @@ type Node struct {
 // has taken that.
 func (n *Node) Name() string { return string(n.id()) }
 
-func (n *Node) id() membership.NodeID { return n.me().ID }
-
-// me is which member this process is.
-func (n *Node) me() membership.Member {
-	self := n.self
-	if own := n.own.Load(); own.listener != nil {
-		self.Peer, self.HTTP = own.peer, own.http
-	}
-	if n.superseded.Load() {
-		return self.Rename()
-	}
-	return self
-}
+func (n *Node) id() membership.NodeID       { return n.roster.ID() }
+func (n *Node) me() membership.Member       { return n.roster.Me() }
+func (n *Node) others() []membership.Member { return n.roster.Others() }
 
 // PeerAddr is where other nodes send their checks. It is empty if the node has no ports.
-func (n *Node) PeerAddr() string { return n.own.Load().peer }
+func (n *Node) PeerAddr() string { return n.roster.PeerAddr() }
 
 // GossipAddr is what another node gives as Join. It is empty if the node has no ports.
-func (n *Node) GossipAddr() string { return n.gossip.Load().Addr() }
+func (n *Node) GossipAddr() string { return n.roster.GossipAddr() }
 
 // Members lists the cluster as this node sees it, itself included.
-func (n *Node) Members() []membership.Member {
-	if v := n.view.Load(); v != nil {
-		return v.Members
-	}
-	return nil
-}
+func (n *Node) Members() []membership.Member { return n.roster.Members() }
 
-// others lists the other members.
-func (n *Node) others() []membership.Member {
-	self := n.id()
-	return slices.DeleteFunc(slices.Clone(n.Members()), func(m membership.Member) bool { return m.ID == self })
-}
+// UseSecrets replaces Config.Secrets.
+func (n *Node) UseSecrets(given [][]byte) error { return n.roster.UseSecrets(given) }
+
+// MostSecrets is how many secrets a node accepts at once.
+const MostSecrets = roster.MostSecrets
+
+// ErrPartitioned is found in the error of Serving if the node has joined its cluster, but cannot reach all of it.
+var ErrPartitioned = roster.ErrPartitioned
 
 // locate returns the ID of a counter, and its partition.
 func (n *Node) locate(counter []byte) (owner.ID, int) {

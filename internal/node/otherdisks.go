@@ -30,7 +30,7 @@ func (n *Node) flushOthers(ctx context.Context, members []transfer.Record, timeo
 	var mu sync.Mutex
 	var calls sync.WaitGroup
 	for _, r := range members {
-		m, known := n.view.Load().Find(r.ID)
+		m, known := n.roster.View().Find(r.ID)
 		if !known || !m.Owner {
 			continue
 		}

@@ -25,7 +25,7 @@ func (n *Node) loadBirth() {
 // newborn is what a cluster is born with that this node begins. It is the zero Birth if this node has
 // joined one whose record is yet to come.
 func (n *Node) newborn() live.Birth {
-	for _, b := range []live.Birth{*n.birth.Load(), n.secrets.birth} {
+	for _, b := range []live.Birth{*n.birth.Load(), n.roster.Birth()} {
 		if b.Seed == uint64(n.place.Seed()) {
 			return b
 		}
@@ -90,7 +90,7 @@ func (n *Node) hasNamingKey() bool {
 
 // wantedSeed is by which seed this node has to place counters, as far as it sees the others.
 func (n *Node) wantedSeed() owner.Seed {
-	return owner.Seed(bootstrap.Seed(*n.view.Load(), n.secrets.birth.Seed))
+	return owner.Seed(bootstrap.Seed(*n.roster.View(), n.roster.Birth().Seed))
 }
 
 // outnumbered reports whether this node has met a cluster that it has to join.
@@ -111,12 +111,12 @@ func (n *Node) adoptSeed(ctx context.Context) {
 // a node that is stopped just after two clusters met might find nobody to take its counters.
 func (n *Node) adoptSeedToLeave() {
 	var others membership.View
-	for _, m := range n.view.Load().Members {
+	for _, m := range n.roster.View().Members {
 		if m.ID != n.id() && m.Owns() {
 			others.Members = append(others.Members, m)
 		}
 	}
-	if len(others.Members) > 0 && n.moveTo(owner.Seed(bootstrap.Seed(others, n.secrets.birth.Seed))) {
+	if len(others.Members) > 0 && n.moveTo(owner.Seed(bootstrap.Seed(others, n.roster.Birth().Seed))) {
 		n.learnBirth()
 	}
 }
@@ -161,7 +161,7 @@ func (n *Node) moveTo(seed owner.Seed) bool {
 
 // announceSeed tells the others how this node places counters. Some of them are in its cluster only now.
 func (n *Node) announceSeed() {
-	_ = n.gossip.Load().Update(func(m *membership.Member) { m.Seed = uint64(n.place.Seed()) })
+	_ = n.roster.Gossip().Update(func(m *membership.Member) { m.Seed = uint64(n.place.Seed()) })
 	n.showMembers()
 }
 
@@ -170,17 +170,17 @@ func (n *Node) announceSeed() {
 func (n *Node) showMembers() {
 	n.showing.Lock() // or an earlier view might be the last
 	defer n.showing.Unlock()
-	n.driver.Members(bootstrap.Cluster(n.id(), *n.view.Load(), uint64(n.place.Seed()), n.secrets.birth.Seed))
+	n.driver.Members(bootstrap.Cluster(n.id(), *n.roster.View(), uint64(n.place.Seed()), n.roster.Birth().Seed))
 }
 
 // inCluster reports whether a member is in this node's cluster.
 func (n *Node) inCluster(m membership.Member) bool {
-	return bootstrap.SameCluster(m, uint64(n.place.Seed()), n.secrets.birth.Seed)
+	return bootstrap.SameCluster(m, uint64(n.place.Seed()), n.roster.Birth().Seed)
 }
 
 // receive takes what members of this node's cluster say about counters.
 func (n *Node) receive(from membership.NodeID, boot membership.BootID, m transfer.Message) {
-	if sender, known := n.view.Load().Find(from); !known || n.inCluster(sender) {
+	if sender, known := n.roster.View().Find(from); !known || n.inCluster(sender) {
 		n.driver.Receive(from, boot, m)
 	}
 }

@@ -42,7 +42,7 @@ func TestPlaceOutlivesTheSecret(t *testing.T) {
 		configs[2].DataDir = ""
 		nodes := startAll(t, configs...)
 		settle(t, nodes...)
-		born := nodes[0].secrets.birth
+		born := nodes[0].roster.Birth()
 		expectBirth(t, born, nodes...)
 		useUp(t, nodes)
 		stopAll(t, nodes...)
@@ -75,7 +75,7 @@ func TestReturnFromAnotherCluster(t *testing.T) {
 		cfg.Join = []string{host(0)}
 		nodes = append(nodes, start(t, cfg))
 		settle(t, nodes...)
-		expectBirth(t, nodes[0].secrets.birth, nodes...)
+		expectBirth(t, nodes[0].roster.Birth(), nodes...)
 		expectUsedUp(t, nodes)
 		stop(t, nodes...)
 	})

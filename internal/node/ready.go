@@ -61,7 +61,7 @@ func (n *Node) Serving() error {
 	case n.life.State().Leaving():
 		return errors.New("draining")
 	case is.state == serving:
-		return n.faults.serving()
+		return n.faults.Serving()
 	case is.state == keptOut:
 		return keptOutError(is.reason)
 	case is.state == sharing:
@@ -79,7 +79,7 @@ func (n *Node) Ready() error {
 	}
 	err := n.Serving()
 	if errors.Is(err, ErrPartitioned) {
-		return n.faults.ready()
+		return n.faults.Ready()
 	}
 	return err
 }
@@ -107,7 +107,7 @@ func (n *Node) updateSharers() {
 	n.sharing.Lock() // so that an earlier number cannot overwrite a later one
 	defer n.sharing.Unlock()
 	now := n.clock.Now()
-	members := len(n.faults.withMissing(n.Members()).Members)
+	members := len(n.faults.WithMissing(n.Members()).Members)
 	if n.driver.Network().Waits() { // forwarders on the other side have shares too, but nobody waits for them
 		members = max(members, n.recentMembers.At(now))
 	}

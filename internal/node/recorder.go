@@ -16,7 +16,7 @@ func (n *Node) newRecorder() *watch.Recorder {
 		Now: time.Now, Totals: n.metrics.Totals, RuleLabel: n.metrics.RuleLabel,
 		Logger: n.cfg.Logger, LogRefusals: n.cfg.LogRefusals, LogClients: n.cfg.LogClients,
 		Drained: func(m membership.Member) bool {
-			return n.gossip.Load().Drained(m) || n.driver.Draining(m)
+			return n.roster.Gossip().Drained(m) || n.driver.Draining(m)
 		},
 	})
 }
@@ -47,7 +47,7 @@ func (n *Node) showValue(value string) string {
 	if n.cfg.NoPorts {
 		return value
 	}
-	peer, _ := netip.ParseAddrPort(n.peer.Addr().String())
+	peer, _ := netip.ParseAddrPort(n.roster.ListenAddr().String())
 	if len(n.cfg.Secrets) == 0 && !peer.Addr().IsLoopback() {
 		return rules.NewNamer(rules.HashedNames, [16]byte{}).Hash(value)
 	}

@@ -68,7 +68,7 @@ func (r *rememberer) announce() {
 	if n.cfg.elastic() {
 		return
 	}
-	_ = n.gossip.Load().Update(func(m *membership.Member) { m.List = n.list.Load().Count }) // fails only when the node leaves
+	_ = n.roster.Gossip().Update(func(m *membership.Member) { m.List = n.list.Load().Count }) // fails only when the node leaves
 }
 
 // pause waits until the next list may be written, and reports false if ctx ends first. It keeps observing the members,
@@ -129,7 +129,7 @@ type sighting struct {
 }
 
 func (n *Node) sightMembers() sighting {
-	view := n.faults.withMissing(n.Members())
+	view := n.faults.WithMissing(n.Members())
 	self := n.me()
 	self.State = n.driver.Self().State
 	if n.life.State().Leaving() {
@@ -170,7 +170,7 @@ func (n *Node) updateList(seen sighting, gone bool) (changed bool, err error) {
 // announcement that it drains is on its way. A list that named only a stand-in would keep the
 // cluster from starting without that node.
 func (n *Node) seesStandIn() bool {
-	view := n.view.Load()
+	view := n.roster.View()
 	for _, r := range n.driver.Records() {
 		shown, ok := view.Find(r.ID)
 		if ok && shown.Owns() && r.State == membership.Serving && r.Seq > shown.Seq {

@@ -23,7 +23,7 @@ func (n *Node) forgetEverywhere(ctx context.Context, counters []limit.Charge) (u
 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(forgetTime, n.cfg.Deadline))
 	defer cancel()
-	others := n.faults.withUnseen(n.others())
+	others := n.faults.WithUnseen(n.others())
 	errs := make([]error, len(others))
 	var calling sync.WaitGroup
 	for i, m := range others {

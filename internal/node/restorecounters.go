@@ -115,7 +115,7 @@ func (s counterSender) sendToOwners(ctx context.Context, batch backup.Block) (fa
 }
 
 func (s counterSender) sendToOwner(ctx context.Context, id membership.NodeID, block backup.Block) error {
-	member, known := s.node.view.Load().Find(id)
+	member, known := s.node.roster.View().Find(id)
 	if !known {
 		return errNoOwner
 	}
@@ -159,7 +159,7 @@ func (n *Node) mergeRestored(ctx context.Context, encoded []byte, repeated bool)
 func (n *Node) flushCluster(ctx context.Context) error {
 	var errs []error
 	for id, err := range n.flushOthers(ctx, n.driver.Receivers(), restoreFlushTime) {
-		if _, isMember := n.view.Load().Find(id); err != nil && isMember {
+		if _, isMember := n.roster.View().Find(id); err != nil && isMember {
 			errs = append(errs, fmt.Errorf("node %s: %w", id, err))
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/internal/transport/trust"
@@ -17,7 +18,7 @@ var oldSecret, newSecret = []byte("a secret of the cluster"), []byte("the secret
 // stages are what every node is given, one after the other.
 var stages = [][][]byte{{oldSecret}, {newSecret, oldSecret}, {newSecret}}
 
-func used(n *Node) trust.ID { return n.secrets.trust.Used().ID }
+func used(n *Node) trust.ID { return n.roster.UsedSecret() }
 
 // A cluster changes its secret, one node after the other, while it is asked without a pause. Nobody gets
 // more than the limit, each check is answered by an owner, and nobody loses sight of another.
@@ -81,7 +82,7 @@ func TestRotationByRestarts(t *testing.T) {
 			}
 		}
 		ask(60)
-		born := nodes[0].secrets.birth
+		born := nodes[0].roster.Birth()
 		for _, secrets := range stages[1:] {
 			for i := range nodes {
 				stop(t, nodes[i])
@@ -91,7 +92,7 @@ func TestRotationByRestarts(t *testing.T) {
 				settle(t, nodes...)
 				ask(3)
 			}
-			time.Sleep(lastWords)
+			time.Sleep(roster.LastWords)
 			for _, n := range nodes {
 				if used(n) != trust.Derive(newSecret).ID {
 					t.Errorf("%s still uses the old secret", n.Name())
@@ -132,7 +133,7 @@ func TestHastyRotation(t *testing.T) {
 		if !agree(nodes) || slices.ContainsFunc(nodes, func(n *Node) bool { return used(n) != trust.Derive(newSecret).ID }) {
 			t.Errorf("not all use the new secret: %v", nodes[0].Members())
 		}
-		if nodes[0].secrets.admits(trust.Derive(oldSecret).Token) {
+		if nodes[0].roster.Admits(trust.Derive(oldSecret).Token) {
 			t.Error("the old secret is still accepted")
 		}
 		stop(t, nodes...)
@@ -179,7 +180,7 @@ func TestWhoHasLeftStillCounts(t *testing.T) {
 		if err := nodes[1].Leave(t.Context()); err != nil {
 			t.Error(err)
 		}
-		time.Sleep(lastWords - time.Second)
+		time.Sleep(roster.LastWords - time.Second)
 		if used(nodes[0]) != trust.Derive(oldSecret).ID {
 			t.Error("the new secret is used at once")
 		}

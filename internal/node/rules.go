@@ -93,7 +93,7 @@ func (p rulePeers) Others() []membership.Member {
 	if p.node.faults == nil { // the stored rules are loaded before the node has any peers
 		return nil
 	}
-	return p.node.faults.withUnseen(p.node.others())
+	return p.node.faults.WithUnseen(p.node.others())
 }
 
 // Rules implements live.Peers.
@@ -102,7 +102,7 @@ func (p rulePeers) Rules(ctx context.Context, from membership.Member, have *live
 }
 
 func (n *Node) announceRules(s membership.RulesSummary) {
-	if err := n.gossip.Load().Update(func(m *membership.Member) { m.Rules = s }); err != nil {
+	if err := n.roster.Gossip().Update(func(m *membership.Member) { m.Rules = s }); err != nil {
 		n.cfg.Logger.Debug("cannot announce the rule change to the other members", "error", err)
 	}
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
+	"github.com/ringlimit/ringlimit/internal/transport/trust"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
-	"github.com/ringlimit/ringlimit/membership/bootstrap"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/rules/live"
@@ -348,13 +348,15 @@ func announcing(t *testing.T, m *memory, i int, s membership.RulesSummary) *goss
 	cfg := m.config(t, i, nil)
 	cfg.Boot = 1
 	cfg.setDefaults()
-	n := &Node{cfg: cfg, self: cfg.self(cfg.Peer, cfg.Ring.Placement()), secrets: newSecrets(cfg.Secrets)}
-	n.self.Rules = s
-	n.list.Store(new(bootstrap.List))
-	n.own.Store(&ownAddresses{gossipBind: cfg.Gossip})
-	config := n.gossipConfig()
-	config.Patience = nil // this node has no driver
-	config.KeptOut = nil  // and no joiner
+	config := gossip.Config{
+		Self: cfg.self(cfg.Peer, cfg.Ring.Placement()), Bind: cfg.Gossip, Join: cfg.Join, Cluster: cfg.Cluster, Logger: cfg.Logger,
+	}
+	config.Self.Rules = s
+	if len(cfg.Secrets) > 0 {
+		config.Key = trust.Derive(cfg.Secrets[0]).Gossip
+		config.Accept = [][]byte{config.Key}
+	}
+	cfg.TuneGossip(&config)
 	g, err := gossip.Start(config)
 	if err != nil {
 		t.Fatal(err)

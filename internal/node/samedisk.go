@@ -12,7 +12,7 @@ func (n *Node) recordName() {
 	if n.cfg.DataDir == "" {
 		return
 	}
-	err := n.smallFiles.Write(0, func() error { return bootstrap.RecordName(n.cfg.DataDir, n.self.Name()) })
+	err := n.smallFiles.Write(0, func() error { return bootstrap.RecordName(n.cfg.DataDir, n.roster.Original().Name()) })
 	if err != nil {
 		n.cfg.Logger.Warn("cannot write the node's name to the data directory; if the node restarts under another name, it will wait for the old name", "error", err)
 	}

@@ -24,7 +24,7 @@ func (n *Node) Status(ctx context.Context) status.Cluster {
 	for _, p := range n.driver.Partitions() {
 		owned[p.Owner]++
 	}
-	members := n.faults.withUnseen(n.Members())
+	members := n.faults.WithUnseen(n.Members())
 	answers := make([]watch.Answer, len(members))
 	var asking sync.WaitGroup
 	for i, m := range members {
@@ -106,7 +106,7 @@ func (n *Node) report() *watch.Report {
 	r.Health.RulesFileError = n.rules.FileError()
 	r.Health.Unauthorized = n.recorder.Unauthorized()
 	r.Health.CallerMistakes = n.recorder.CallerMistakes()
-	r.Health.Network = n.faults.status()
+	r.Health.Network = n.faults.Status()
 	err := n.Serving()
 	if err != nil && !errors.Is(err, ErrPartitioned) && !n.life.State().Leaving() {
 		r.Health.Waiting = err.Error()
@@ -123,4 +123,30 @@ func (n *Node) CallerMistake(mistake status.Mistake) {
 	}
 	n.recorder.CallerRejected()
 	n.metrics.CallerRejected()
+}
+
+// Warnings lists what an operator should correct although the node is ready, such as a missing secret,
+// other processes that run under its name, and that it does not serve yet.
+func (n *Node) Warnings() []string {
+	var warnings []string
+	if warning := n.exposureWarning(); warning != "" {
+		warnings = append(warnings, warning)
+	}
+	for _, m := range n.roster.Namesakes() {
+		warnings = append(warnings, fmt.Sprintf("another process is using the node name %s (member %s: gossip %s, peer %s, http %s); rename one of the two",
+			n.cfg.Name, m.ID, m.Gossip, m.Peer, m.HTTP))
+	}
+	if outdated := n.roster.Gossip().Outdated(); len(outdated) > 0 {
+		warnings = append(warnings, describeOutdated(outdated))
+	}
+	if warning := n.warningOfNames(); warning != "" {
+		warnings = append(warnings, warning)
+	}
+	if problem := n.roster.Discovery().Problem(); problem.Text != "" {
+		warnings = append(warnings, watch.DiscoveryWarning+problem.Text)
+	}
+	if n.shares() {
+		warnings = append(warnings, n.Serving().Error())
+	}
+	return append(warnings, n.regions.Warnings()...)
 }

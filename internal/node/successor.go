@@ -23,7 +23,7 @@ const (
 
 // drainToSuccessor hands the counters that are left after a drain to instances that have not found this node.
 func (n *Node) drainToSuccessor(ctx context.Context) error {
-	if !n.cfg.elastic() || n.discovery.WasListed() { // a successor would have found this node
+	if !n.cfg.elastic() || n.roster.Discovery().WasListed() { // a successor would have found this node
 		return nil
 	}
 	deadline := time.Unix(0, int64(n.cfg.Boot)).Add(staleDNSTime)
@@ -48,7 +48,7 @@ func (n *Node) decidesCounters() bool {
 // findSuccessor waits until another node serves. It returns false if ctx ends, or if a fresh answer of DNS leads to nobody.
 func (n *Node) findSuccessor(ctx context.Context) bool {
 	for round := 0; wait.Sleep(ctx, searchEvery) == nil; round++ {
-		sight := n.sight()
+		sight := n.roster.Sight()
 		switch {
 		case slices.ContainsFunc(n.others(), membership.Member.Owns):
 			return true
@@ -58,7 +58,7 @@ func (n *Node) findSuccessor(ctx context.Context) bool {
 			n.cfg.Logger.Info("DNS has not listed this node yet, so it looks for new instances that could take its counters before it stops")
 		}
 		joining, cancel := context.WithTimeout(ctx, successorRoundTime)
-		_ = n.gossip.Load().Join(joining) // the next sight has the result
+		_ = n.roster.Gossip().Join(joining) // the next sight has the result
 		cancel()
 	}
 	return false
@@ -67,11 +67,11 @@ func (n *Node) findSuccessor(ctx context.Context) bool {
 // warnOfDiscardedCounters warns if the last node of an elastic cluster stops. If other instances are running, it has
 // not found them.
 func (n *Node) warnOfDiscardedCounters() {
-	if !n.cfg.elastic() || !n.decidesCounters() || len(n.otherInstances()) > 0 {
+	if !n.cfg.elastic() || !n.decidesCounters() || len(n.roster.OtherInstances()) > 0 {
 		return
 	}
 	warning := "this node knows no other node that could take its counters, so their usage is lost"
-	if sight := n.sight(); !n.discovery.WasListed() && !sight.ListsSelf() {
+	if sight := n.roster.Sight(); !n.roster.Discovery().WasListed() && !sight.ListsSelf() {
 		warning += "; DNS has never listed this node, so check the join name, and let new pods run for as long as DNS caches its answers before old pods stop (minReadySeconds: 30)"
 	}
 	n.cfg.Logger.Warn(warning, "counters", n.table.Stats().Counters)

@@ -161,7 +161,7 @@ tiers:
 		defer stop(t, nodes...)
 		settle(t, nodes...)
 		time.Sleep(2 * time.Second) // until there are replicas
-		entry, owner := nodes[0], nodes[1].self.ID
+		entry, owner := nodes[0], nodes[1].roster.Original().ID
 		closed := limit.Request{Key: ownedBy(t, entry, "default", owner)}
 		local := limit.Request{Key: ownedBy(t, entry, "local", owner), Tier: "local"}
 		check(t, entry, limit.Request{Key: local.Key, Tier: local.Tier, Cost: 29})

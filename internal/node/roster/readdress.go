@@ -1,4 +1,4 @@
-package node
+package roster
 
 import (
 	"context"
@@ -39,48 +39,48 @@ func (a ownAddresses) at(ip netip.Addr) ownAddresses {
 }
 
 // mayReaddress reports whether the node may still change its address.
-func (n *Node) mayReaddress() bool {
-	return n.own.Load().chosen.IsValid() && len(n.others()) == 0 && !n.life.State().Leaving()
+func (r *Roster) mayReaddress() bool {
+	return r.own.Load().chosen.IsValid() && len(r.Others()) == 0 && !r.cfg.Life.State().Leaving()
 }
 
 // betterAddress returns the address that the node should have instead of its own, if DNS lists these instances.
-func (n *Node) betterAddress(listed []string) (netip.Addr, bool) {
-	if len(listed) == 0 || !n.mayReaddress() {
+func (r *Roster) betterAddress(listed []string) (netip.Addr, bool) {
+	if len(listed) == 0 || !r.mayReaddress() {
 		return netip.Addr{}, false
 	}
-	current := n.own.Load().chosen
-	better, err := n.cfg.machine().Keep(current, ownaddress.Resolved(listed))
+	current := r.own.Load().chosen
+	better, err := r.cfg.Machine().Keep(current, ownaddress.Resolved(listed))
 	return better, err == nil && better != current
 }
 
 // moveToAddress makes the node listen at another of its machine's addresses. Only followMembers calls it.
-func (n *Node) moveToAddress(ctx context.Context, ip netip.Addr) {
-	old := n.own.Load()
-	if ip == old.chosen || !n.mayReaddress() {
+func (r *Roster) moveToAddress(ctx context.Context, ip netip.Addr) {
+	old := r.own.Load()
+	if ip == old.chosen || !r.mayReaddress() {
 		return
 	}
 	moved := old.at(ip)
 	if moved.peerBind != old.peerBind {
-		listener, err := n.cfg.Listen("tcp", moved.peerBind)
+		listener, err := r.cfg.Listen("tcp", moved.peerBind)
 		if err != nil {
-			n.cfg.Logger.Error("cannot listen on the network that DNS lists; other instances may not reach this node", "error", err)
+			r.cfg.Logger.Error("cannot listen on the network that DNS lists; other instances may not reach this node", "error", err)
 			final := *old
 			final.chosen = netip.Addr{}
-			n.own.Store(&final)
+			r.own.Store(&final)
 			return
 		}
-		moved.listener = listen.LogErrors(listener, n.cfg.Logger)
-		n.background.Go(func() { n.servePeers(moved.listener) })
+		moved.listener = listen.LogErrors(listener, r.cfg.Logger)
+		r.cfg.Background.Go(func() { r.servePeers(moved.listener) })
 		_ = old.listener.Close() // nobody is connected
 	}
-	n.own.Store(&moved)
-	n.cfg.Logger.Info("DNS lists the instances on another network, so this node changes its address", "from", old.chosen, "to", ip)
-	g := n.replaceGossip(ctx, membership.View{})
+	r.own.Store(&moved)
+	r.cfg.Logger.Info("DNS lists the instances on another network, so this node changes its address", "from", old.chosen, "to", ip)
+	g := r.replaceGossip(ctx, membership.View{})
 	if g == nil {
 		return
 	}
-	n.background.Go(func() {
-		joining, cancel := context.WithTimeout(ctx, n.cfg.JoinTimeout)
+	r.cfg.Background.Go(func() {
+		joining, cancel := context.WithTimeout(ctx, r.cfg.JoinTimeout)
 		defer cancel()
 		_ = g.Join(joining) // gossip keeps trying afterwards
 	})

@@ -1,4 +1,4 @@
-package node
+package roster
 
 import (
 	"context"
@@ -21,8 +21,8 @@ var ErrPartitioned = errors.New("network fault")
 // keepAddressesEvery is well below the minute after which the pool forgets an address.
 const keepAddressesEvery = 20 * time.Second
 
-// networkFaults tells the rest of the node about the split wait and broken links, which the driver detects.
-type networkFaults struct {
+// Faults tells the rest of the node about the split wait and broken links, which the driver detects.
+type Faults struct {
 	driver  *driver.Driver
 	pool    *peerrpc.Pool
 	gossip  func() *gossip.Gossip // returns nil while the node starts
@@ -30,8 +30,8 @@ type networkFaults struct {
 	changed chan struct{} // signals that other members are missing
 }
 
-// run keeps the addresses of the missing members until ctx ends. It calls onChange when other members are missing.
-func (f *networkFaults) run(ctx context.Context, onChange func()) {
+// Run keeps the addresses of the missing members until ctx ends. It calls onChange when other members are missing.
+func (f *Faults) Run(ctx context.Context, onChange func()) {
 	ticker := time.NewTicker(keepAddressesEvery)
 	defer ticker.Stop()
 	for {
@@ -46,8 +46,8 @@ func (f *networkFaults) run(ctx context.Context, onChange func()) {
 	}
 }
 
-// withUnseen adds the members that answer although gossip has dropped them.
-func (f *networkFaults) withUnseen(members []membership.Member) []membership.Member {
+// WithUnseen adds the members that answer although gossip has dropped them.
+func (f *Faults) WithUnseen(members []membership.Member) []membership.Member {
 	unseen := f.driver.Network().Unseen
 	if len(unseen) == 0 {
 		return members
@@ -55,19 +55,19 @@ func (f *networkFaults) withUnseen(members []membership.Member) []membership.Mem
 	all := slices.Clone(members)
 	for _, id := range unseen {
 		m, known := f.pool.Member(id)
-		if known && !hasMember(all, id) {
+		if known && !HasMember(all, id) {
 			all = append(all, m)
 		}
 	}
 	return membership.NewView(all).Members
 }
 
-// withMissing adds the unseen members, and the silent members of a split wait. Silent members may have taken over
+// WithMissing adds the unseen members, and the silent members of a split wait. Silent members may have taken over
 // counters since they were last seen, so they count as serving.
-func (f *networkFaults) withMissing(members []membership.Member) membership.View {
-	all := slices.Clone(f.withUnseen(members))
+func (f *Faults) WithMissing(members []membership.Member) membership.View {
+	all := slices.Clone(f.WithUnseen(members))
 	for _, id := range f.driver.Network().Wait.Silent {
-		if !hasMember(all, id) {
+		if !HasMember(all, id) {
 			m, _ := f.pool.Member(id) // unknown if this node started during the wait
 			m.ID, m.Owner, m.State = id, true, membership.Serving
 			all = append(all, m)
@@ -76,17 +76,18 @@ func (f *networkFaults) withMissing(members []membership.Member) membership.View
 	return membership.NewView(all)
 }
 
-func hasMember(members []membership.Member, id membership.NodeID) bool {
+// HasMember reports whether a member has the id.
+func HasMember(members []membership.Member, id membership.NodeID) bool {
 	return slices.ContainsFunc(members, func(m membership.Member) bool { return m.ID == id })
 }
 
-// serving returns an error if a network fault keeps this node from serving in full.
-func (f *networkFaults) serving() error {
+// Serving returns an error if a network fault keeps this node from serving in full.
+func (f *Faults) Serving() error {
 	network := f.driver.Network()
 	switch {
 	case network.Waits():
 		return fmt.Errorf("%w: waiting up to %ds (split_wait) for the silent members %s; on_failure decides for their counters; if they are down, run ringlimit begin (or call Node.Begin)",
-			ErrPartitioned, f.secondsLeft(network), joinIDs(network.Wait.Silent))
+			ErrPartitioned, f.secondsLeft(network), JoinIDs(network.Wait.Silent))
 	case network.Withdrawn:
 		return withdrawnError(network)
 	case network.Isolated:
@@ -95,9 +96,9 @@ func (f *networkFaults) serving() error {
 	return nil
 }
 
-// ready returns an error if other nodes are known to answer checks better than this node. A node that reaches
+// Ready returns an error if other nodes are known to answer checks better than this node. A node that reaches
 // nobody stays ready, because all nodes may be in that position.
-func (f *networkFaults) ready() error {
+func (f *Faults) Ready() error {
 	network := f.driver.Network()
 	if network.Withdrawn && len(network.Relayed) > 0 {
 		return withdrawnError(network)
@@ -110,11 +111,11 @@ func withdrawnError(network *driver.Network) error {
 	if len(broken) == 0 {
 		return fmt.Errorf("%w: this node has withdrawn, and returns when its links have been stable for a while", ErrPartitioned)
 	}
-	return fmt.Errorf("%w: this node has withdrawn, because it has no working link to %s", ErrPartitioned, joinIDs(broken))
+	return fmt.Errorf("%w: this node has withdrawn, because it has no working link to %s", ErrPartitioned, JoinIDs(broken))
 }
 
-// status describes the faults for reports and metrics.
-func (f *networkFaults) status() status.Network {
+// Status describes the faults for reports and metrics.
+func (f *Faults) Status() status.Network {
 	network := f.driver.Network()
 	s := status.Network{
 		WaitsFor:    idStrings(network.Wait.Silent),
@@ -132,7 +133,7 @@ func (f *networkFaults) status() status.Network {
 }
 
 // secondsLeft returns the rest of the split wait. It is 0 only if there is no wait.
-func (f *networkFaults) secondsLeft(network *driver.Network) int {
+func (f *Faults) secondsLeft(network *driver.Network) int {
 	if !network.Waits() {
 		return 0
 	}
@@ -147,4 +148,9 @@ func idStrings(ids []membership.NodeID) (names []string) {
 	return names
 }
 
-func joinIDs(ids []membership.NodeID) string { return strings.Join(idStrings(ids), ", ") }
+func JoinIDs(ids []membership.NodeID) string { return strings.Join(idStrings(ids), ", ") }
+
+// NewFaults returns the Faults of a node. Its driver must signal changed when other members are missing.
+func (r *Roster) NewFaults(d *driver.Driver, pool *peerrpc.Pool, now func() int64, changed chan struct{}) *Faults {
+	return &Faults{driver: d, pool: pool, gossip: r.Gossip, now: now, changed: changed}
+}

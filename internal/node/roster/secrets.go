@@ -1,4 +1,4 @@
-package node
+package roster
 
 import (
 	"bytes"
@@ -33,7 +33,7 @@ type secrets struct {
 // MostSecrets is how many secrets a node accepts at once.
 const MostSecrets = trust.Most
 
-// run is one run of a node.
+// Run is one run of a node.
 type run struct {
 	id   membership.NodeID
 	boot membership.BootID
@@ -45,9 +45,9 @@ type heard struct {
 	missing time.Time // zero: it is there
 }
 
-// lastWords is how long a member that has left still counts: it may be sending its last counters away, and
+// LastWords is how long a member that has left still counts: it may be sending its last counters away, and
 // has to understand the answers.
-const lastWords = 5 * time.Second
+const LastWords = 5 * time.Second
 
 // newSecrets takes the birth record from the last secret, which is the one that the cluster began with while it
 // gets another.
@@ -72,12 +72,12 @@ func derive(secrets [][]byte) (all []*trust.Secret) {
 	return all
 }
 
-// peerTLS is for the peer port; nil: plain text.
-func (n *Node) peerTLS() *tls.Config {
-	if n.secrets.trust == nil {
+// PeerTLS is for the peer port; nil: plain text.
+func (r *Roster) PeerTLS() *tls.Config {
+	if r.secrets.trust == nil {
 		return nil
 	}
-	return n.secrets.trust.TLS(n.cfg.PeerCertificates)
+	return r.secrets.trust.TLS(r.cfg.PeerCertificates)
 }
 
 // token is what this node shows to others on the peer port.
@@ -135,8 +135,8 @@ func (s *secrets) hear(others []membership.Member, now time.Time) (accepted [][]
 		case here:
 		case h.missing.IsZero():
 			s.heard[who] = heard{h.accepts, now}
-			time.AfterFunc(lastWords, func() { signal(s.reconsider) })
-		case now.Sub(h.missing) >= lastWords:
+			time.AfterFunc(LastWords, func() { signal(s.reconsider) })
+		case now.Sub(h.missing) >= LastWords:
 			delete(s.heard, who)
 			continue
 		}
@@ -149,35 +149,35 @@ var errNoSecret = errors.New("this node was started without a secret; restart it
 
 // UseSecrets replaces Config.Secrets. The node accepts all of them, and uses the first that every living
 // member accepts.
-func (n *Node) UseSecrets(given [][]byte) error {
-	if n.secrets.trust == nil {
+func (r *Roster) UseSecrets(given [][]byte) error {
+	if r.secrets.trust == nil {
 		return errNoSecret
 	}
-	n.secrets.trust.Give(derive(given))
-	signal(n.secrets.reconsider)
+	r.secrets.trust.Give(derive(given))
+	signal(r.secrets.reconsider)
 	return nil
 }
 
 // chooseSecret has this node use the first secret that all members accept.
-func (n *Node) chooseSecret(members []membership.Member) {
-	s, log := n.secrets, n.cfg.Logger
+func (r *Roster) chooseSecret(members []membership.Member) {
+	s, log := r.secrets, r.cfg.Logger
 	if s.trust == nil {
 		return
 	}
-	self := n.id()
+	self := r.ID()
 	others := slices.DeleteFunc(slices.Clone(members), func(m membership.Member) bool { return m.ID == self })
 	changed := s.trust.Use(s.hear(others, time.Now()))
 	if changed {
 		log.Info("this node now uses another secret because all members accept it", "secret", s.trust.Used().ID.String())
 		signal(s.changed)
 	}
-	g := n.gossip.Load()
+	g := r.gossip.Load()
 	if err := g.UseKeys(s.gossip()); err != nil {
 		log.Error("cannot update the gossip keys from the cluster secrets", "error", err)
 	}
 	if ids := s.ids(); ids != s.announced {
 		s.announced = ids
-		n.background.Go(func() { _ = g.Update(func(m *membership.Member) { m.Secrets = s.ids() }) }) // fails when this node leaves
+		r.cfg.Background.Go(func() { _ = g.Update(func(m *membership.Member) { m.Secrets = s.ids() }) }) // fails when this node leaves
 	}
 	used := s.trust.Used().ID
 	if s.trust.Given() {
@@ -190,8 +190,8 @@ func (n *Node) chooseSecret(members []membership.Member) {
 
 // renewConnections replaces the connections to other nodes from time to time, and when this node uses
 // another secret, until ctx ends.
-func (n *Node) renewConnections(ctx context.Context) {
-	if n.secrets.trust == nil {
+func (r *Roster) renewConnections(ctx context.Context) {
+	if r.secrets.trust == nil {
 		return
 	}
 	jitter := rand.N(peerrpc.RenewEvery / 5) // nodes that started together must not renew together
@@ -200,11 +200,23 @@ func (n *Node) renewConnections(ctx context.Context) {
 	for {
 		select {
 		case <-due.C:
-		case <-n.secrets.changed:
+		case <-r.secrets.changed:
 		case <-ctx.Done():
 			return
 		}
-		n.pool.Renew(ctx)
-		signal(n.secrets.reconsider) // the router has to learn of them
+		r.parts.Pool.Renew(ctx)
+		signal(r.secrets.reconsider) // the router has to learn of them
 	}
 }
+
+// Birth returns the record of a cluster that begins with this node's secrets.
+func (r *Roster) Birth() live.Birth { return r.secrets.birth }
+
+// Token returns what this node shows to others on the peer port.
+func (r *Roster) Token() string { return r.secrets.token() }
+
+// Admits reports whether a token is that of a node of this cluster.
+func (r *Roster) Admits(token string) bool { return r.secrets.admits(token) }
+
+// UsedSecret identifies the secret that this node uses. The node must have secrets.
+func (r *Roster) UsedSecret() trust.ID { return r.secrets.trust.Used().ID }
