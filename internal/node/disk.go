@@ -2,8 +2,11 @@ package node
 
 import (
 	"context"
+	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/node/budget"
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/membership/bootstrap"
 	"github.com/ringlimit/ringlimit/owner/disk"
 )
 
@@ -34,7 +37,7 @@ func (n *Node) openDisk() {
 // loadDisk records the node's name in the data directory, and reads the counters that are there. The node
 // must not serve yet.
 func (n *Node) loadDisk(ctx context.Context) {
-	n.recordName()
+	n.files.RecordName()
 	if n.disk != nil {
 		n.disk.Load(ctx)
 		<-n.disk.Started() // Run has its own goroutine; wait until it has started
@@ -75,4 +78,19 @@ func (n *Node) finishDisk(ctx context.Context) error {
 		return nil
 	}
 	return n.disk.Finish(ctx)
+}
+
+// sameDisk returns the names of the nodes that ran on this node's data directory, if the directory's counters
+// are here: this node has read them, or another node that waits has the directory. The result is empty while
+// a process that is out of sight has it.
+func (n *Node) sameDisk(others []bootstrap.Node) []membership.NodeID {
+	if n.disk == nil {
+		return nil
+	}
+	names := bootstrap.RecordedNames(n.cfg.DataDir)
+	shares := func(o bootstrap.Node) bool { return !o.Silent && slices.Contains(names, o.Name()) }
+	if n.disk.Loaded() || slices.ContainsFunc(others, shares) {
+		return names
+	}
+	return nil
 }

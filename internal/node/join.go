@@ -106,7 +106,7 @@ func (n *Node) newJoiner() *joiner {
 	j := &joiner{
 		host:       n,
 		gossip:     n.roster.Gossip,
-		list:       n.list.Load,
+		list:       n.files.List,
 		pool:       n.pool,
 		driver:     n.driver,
 		losses:     &n.losses,

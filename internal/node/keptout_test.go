@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/node/remember"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -202,7 +203,7 @@ func TestPodsOnOneVolume(t *testing.T) {
 			if allowed := spend(t, pod); (allowed > 0) != (step == "first") {
 				t.Errorf("pod %d (%s) allows %d", i, step, allowed)
 			}
-			time.Sleep(2 * rememberEvery)
+			time.Sleep(2 * remember.Every)
 		}
 		stop(t, pod)
 	})

@@ -94,8 +94,8 @@ func (n *Node) shutDown(ctx context.Context) error {
 	if served && n.me().Owner {
 		n.awaitOthersDisks(ctx) // after a failed drain too, since some partitions may have gone
 	}
-	if handedOver && !n.seesStandIn() {
-		if _, err := n.updateList(n.sightMembers(), true); err != nil {
+	if handedOver && !n.files.SeesStandIn() {
+		if err := n.files.RecordDeparture(); err != nil {
 			n.cfg.Logger.Warn("cannot write the member list; after a restart, this node may wait for members that have left", "error", err)
 		}
 	}

@@ -61,8 +61,8 @@ func TestLeaveSaysWhatIsNotOnDisk(t *testing.T) {
 				t.Errorf("%s leaves: %v, want %d counters to be missing at the last one only", nodes[i].Name(), nodes[i].left, manyKeys)
 			}
 		}
-		if nodes[0].list.Load().Has("node-0") || !nodes[1].list.Load().Has("node-1") {
-			t.Errorf("the first remembers %v and gave everything away, the last %v", nodes[0].list.Load(), nodes[1].list.Load())
+		if nodes[0].files.List().Has("node-0") || !nodes[1].files.List().Has("node-1") {
+			t.Errorf("the first remembers %v and gave everything away, the last %v", nodes[0].files.List(), nodes[1].files.List())
 		}
 		time.Sleep(lingering)
 	})

@@ -20,7 +20,7 @@ func (n *Node) membersChanged(v membership.View) {
 	n.historyKeeper.MembersChanged()
 	n.logNames()
 	n.adviseLargeFleet(len(v.Members))
-	signal(n.listOutdated)
+	n.files.Review()
 	signal(n.joiner.changed)
 }
 

@@ -173,8 +173,8 @@ func TestSplitWaitIsShownAndBeginEndsIt(t *testing.T) {
 		}
 		c.wantProblems(0, "for silent members: node-1, node-2", "not Lost", "not Not serving")
 		_, hasAddress := n.pool.Member("node-1")
-		if n.sharers() != 3 || len(n.list.Load().Addresses()) != 3 || !hasAddress {
-			t.Errorf("silent members were forgotten: %d sharers, list %v, address %v", n.sharers(), n.list.Load(), hasAddress)
+		if n.sharers() != 3 || len(n.files.List().Addresses()) != 3 || !hasAddress {
+			t.Errorf("silent members were forgotten: %d sharers, list %v, address %v", n.sharers(), n.files.List(), hasAddress)
 		}
 		for text, want := range map[string]int{"several members are silent": 1, "is stuck": 0, "counting alone": 0, "resumes serving": 0} {
 			if got := c.log.count(text); got != want {
@@ -188,7 +188,7 @@ func TestSplitWaitIsShownAndBeginEndsIt(t *testing.T) {
 		if got := c.allowed(0, "new"); got != faultyClients {
 			t.Errorf("%d new clients are allowed after Begin, want all", got)
 		}
-		c.await("the list shrinks", 3*time.Second, func() bool { return len(n.list.Load().Members) == 1 })
+		c.await("the list shrinks", 3*time.Second, func() bool { return len(n.files.List().Members) == 1 })
 	})
 }
 

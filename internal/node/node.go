@@ -19,12 +19,12 @@ import (
 	"github.com/ringlimit/ringlimit/internal/fallback/reports"
 	"github.com/ringlimit/ringlimit/internal/fallback/sharers"
 	"github.com/ringlimit/ringlimit/internal/fallback/shares"
-	"github.com/ringlimit/ringlimit/internal/files/hungdisk"
 	"github.com/ringlimit/ringlimit/internal/history"
 	"github.com/ringlimit/ringlimit/internal/listing"
 	"github.com/ringlimit/ringlimit/internal/node/budget"
 	"github.com/ringlimit/ringlimit/internal/node/holds"
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
+	"github.com/ringlimit/ringlimit/internal/node/remember"
 	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
@@ -33,7 +33,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
-	"github.com/ringlimit/ringlimit/membership/bootstrap"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/disk"
 	"github.com/ringlimit/ringlimit/owner/driver"
@@ -51,6 +50,7 @@ type Node struct {
 	*rulebook.Book // reads and changes rules
 
 	cfg    Config
+	files  *remember.Files
 	roster *roster.Roster
 	clock  *limit.Clock
 	params ring.Params
@@ -83,16 +83,10 @@ type Node struct {
 	garbage    listing.Collector
 	losses     losses
 	overdue    overdueOwners
-	smallFiles hungdisk.Guard // writes the member list, the cluster record and the name
 
-	showing      sync.Mutex                     // held to show the driver its members
-	moving       sync.Mutex                     // held to move to another cluster
-	formerNames  map[owner.Seed]time.Time       // guarded by moving; see noteFormerNames
-	list         atomic.Pointer[bootstrap.List] // of members; see rememberer
-	listing      sync.Mutex                     // held to change the list
-	listUnsaved  bool                           // the last write of the list failed; guarded by listing
-	listFinal    bool                           // other nodes have taken over, so the list no longer changes; guarded by listing
-	listOutdated chan struct{}                  // signals that the list may have to change
+	showing     sync.Mutex               // held to show the driver its members
+	moving      sync.Mutex               // held to move to another cluster
+	formerNames map[owner.Seed]time.Time // guarded by moving; see noteFormerNames
 
 	history       *history.Log
 	historyKeeper *history.Keeper

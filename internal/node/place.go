@@ -46,7 +46,7 @@ func (n *Node) learnBirth() {
 	if b != *n.birth.Load() {
 		n.LearnNames(b.NamingKey)
 		n.birth.Store(&b)
-		signal(n.listOutdated)
+		n.files.Review()
 	}
 }
 
@@ -60,20 +60,6 @@ func (n *Node) currentBirth() (live.Birth, bool) {
 		return *known, true
 	}
 	return n.rules.Store().Birth(seed)
-}
-
-// keepBirth writes the record of this node's cluster into the data directory, unless kept is it.
-func (n *Node) keepBirth(kept *live.Birth) error {
-	b := *n.birth.Load()
-	if n.cfg.DataDir == "" || b == *kept {
-		return nil
-	}
-	err := n.smallFiles.Write(0, func() error { return b.Save(n.cfg.DataDir) })
-	if err != nil {
-		return err
-	}
-	*kept = b
-	return nil
 }
 
 // namingKey returns the key with which the cluster hashes the keys of clients. It changes only when

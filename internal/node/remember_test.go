@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/files/hungdisk"
+	"github.com/ringlimit/ringlimit/internal/node/remember"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 	"github.com/ringlimit/ringlimit/rules"
@@ -23,14 +24,14 @@ func TestAMemberListThatReachesTheDiskLateIsReplaced(t *testing.T) {
 		cfg.DataDir = t.TempDir()
 		a := start(t, cfg)
 		defer stop(t, a)
-		time.Sleep(3 * rememberEvery)
-		withoutB := *a.list.Load()
+		time.Sleep(3 * remember.Every)
+		withoutB := *a.files.List()
 		b := start(t, m.config(t, 1, set))
 		settle(t, a, b)
-		time.Sleep(3 * rememberEvery)
+		time.Sleep(3 * remember.Every)
 
 		responds := make(chan struct{})
-		err := a.smallFiles.Write(0, func() error {
+		err := a.files.Guard.Write(0, func() error {
 			<-responds
 			return withoutB.Save(cfg.DataDir)
 		})
@@ -38,12 +39,12 @@ func TestAMemberListThatReachesTheDiskLateIsReplaced(t *testing.T) {
 			t.Errorf("the write returned %v", err)
 		}
 		stop(t, b)
-		time.Sleep(3 * rememberEvery)
+		time.Sleep(3 * remember.Every)
 		b = start(t, m.config(t, 1, set))
 		defer stop(t, b)
 		settle(t, a, b)
 		close(responds)
-		time.Sleep(3 * rememberEvery)
+		time.Sleep(3 * remember.Every)
 
 		saved, err := bootstrap.Load(cfg.DataDir)
 		if err != nil || len(saved.Members) != 2 {
@@ -68,14 +69,14 @@ func withUnwrittenList(t *testing.T, count int) (n *Node, others []*Node, restar
 		all = append(all, start(t, m.config(t, i+1, set)))
 	}
 	settle(t, all...)
-	time.Sleep(3 * rememberEvery)
+	time.Sleep(3 * remember.Every)
 
 	n, first, second := all[0], all[1], all[2]
 	leave(t, first)
 	awaitListLength(t, n, count+2)
 	leave(t, second)
 	awaitBriefly(t, "the second member has left", func() bool { return len(n.Members()) == count+1 })
-	if listed := n.list.Load(); !listed.Has(second.id()) {
+	if listed := n.files.List(); !listed.Has(second.id()) {
 		t.Errorf("the list is already %v, so the member did not leave during the pause", listed)
 	}
 	return n, all[3:], restart
@@ -102,18 +103,18 @@ func TestANodeThatHandsOffWritesOnlyTheListOfItsSuccessors(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		n, others, _ := withUnwrittenList(t, 1)
 		defer stop(t, others...)
-		before := n.list.Load()
+		before := n.files.List()
 		if err := n.Drain(t.Context()); err != nil {
 			t.Error(err)
 		}
-		time.Sleep(3 * rememberEvery) // the pause ends during the drain
-		if during := n.list.Load(); !during.Equal(*before) {
+		time.Sleep(3 * remember.Every) // the pause ends during the drain
+		if during := n.files.List(); !during.Equal(*before) {
 			t.Errorf("during the drain, the list went from %v to %v", before, during)
 		}
-		wantCount := others[0].list.Load().Count + 1
+		wantCount := others[0].files.List().Count + 1
 		stop(t, n)
 
-		after, stays := n.list.Load(), others[0].id()
+		after, stays := n.files.List(), others[0].id()
 		if len(after.Members) != 1 || !after.Has(stays) || after.Count != wantCount {
 			t.Errorf("the last list is %v, want only %s and the count %d", after, stays, wantCount)
 		}
@@ -128,7 +129,7 @@ func TestAnUnwrittenListDoesNotDelayTheDrain(t *testing.T) {
 		responds := make(chan struct{})
 		defer close(responds)
 		go func() {
-			_ = n.smallFiles.Write(0, func() error {
+			_ = n.files.Guard.Write(0, func() error {
 				<-responds
 				return nil
 			})
@@ -179,7 +180,7 @@ func leave(t *testing.T, n *Node) {
 // awaitListLength returns just after the node has written a list of that length, when its pause begins.
 func awaitListLength(t *testing.T, n *Node, length int) {
 	t.Helper()
-	awaitBriefly(t, "the list is written", func() bool { return len(n.list.Load().Members) == length })
+	awaitBriefly(t, "the list is written", func() bool { return len(n.files.List().Members) == length })
 }
 
 // awaitBriefly polls often enough to leave most of a pause to the test.

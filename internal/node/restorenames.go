@@ -71,7 +71,7 @@ func (n *Node) adoptNaming(change namingChange) ([]rules.Change, error) {
 	n.shareFormerNames(change.to.Key)
 	made, err := n.RehashConfigured(change.to.Key)
 	n.birth.Store(&live.Birth{Seed: seed, NamingKey: change.to.Key})
-	signal(n.listOutdated)
+	n.files.Review()
 	return made, err
 }
 

@@ -76,7 +76,7 @@ func (n *Node) remembered() (names []membership.NodeID) {
 	if n.cfg.NoPorts {
 		return []membership.NodeID{membership.NodeID(n.cfg.Name)}
 	}
-	for _, m := range n.list.Load().Members {
+	for _, m := range n.files.List().Members {
 		names = append(names, m.ID)
 	}
 	return names
