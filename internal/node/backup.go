@@ -52,7 +52,7 @@ func (b Backups) write(to io.Writer, writeCounters func(*backup.Writer) error) e
 	if err := n.Serving(); err != nil && !errors.Is(err, ErrPartitioned) { // the listing reports a network partition
 		return err
 	}
-	key, known := n.namingKey()
+	key, known := n.cluster.NamingKey()
 	if !known {
 		return errNoNamingKey
 	}
@@ -64,7 +64,7 @@ func (b Backups) write(to io.Writer, writeCounters func(*backup.Writer) error) e
 	if err == nil {
 		err = writeCounters(w)
 	}
-	if keyNow, _ := n.namingKey(); err == nil && keyNow != key {
+	if keyNow, _ := n.cluster.NamingKey(); err == nil && keyNow != key {
 		err = errNamesChanged
 	}
 	if err != nil {

@@ -22,7 +22,7 @@ func (n *Node) newEngine() *engine.Engine {
 		Now:         n.clock.Now,
 		Keeper:      n.holds.Envoy,
 		Namer:       n.namer,
-		NamerReady:  n.hasNamingKey,
+		NamerReady:  n.cluster.HasNamingKey,
 		RegionShare: n.regions.Part,
 		Metrics:     n.metrics,
 		Tracer:      n.cfg.Tracer,

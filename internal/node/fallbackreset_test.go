@@ -122,7 +122,7 @@ func TestAChangeOfSeedDoesNotUndoAReset(t *testing.T) {
 		takeShare("bob")
 
 		n.forget([]owner.ID{newSeed.ID(counters[0].Name)})
-		n.moveTo(newSeed)
+		n.cluster.MoveTo(newSeed)
 		if !takeShare("alice") {
 			t.Error("alice is denied after her reset")
 		}

@@ -25,7 +25,7 @@ func (n *Node) newHolds(holders *holds.List) *holds.Service {
 		Table:      n.table,
 		Fallback:   n.fallback,
 		Partitions: n.params.Partitions,
-		Locate:     n.locate,
+		Locate:     n.cluster.Locate,
 		Partition:  n.nobody.Partition,
 		Now:        n.clock.Now,
 		Ended:      n.metrics.HoldEnded,

@@ -351,3 +351,10 @@ func (j *joiner) awaitNextCheck(ctx context.Context, failures int) bool {
 		}
 	}
 }
+
+// The joiner's host, until the joiner has its own package.
+func (n *Node) inCluster(m membership.Member) bool { return n.cluster.InCluster(m) }
+func (n *Node) outnumbered() bool                  { return n.cluster.Outnumbered() }
+func (n *Node) adoptSeed(ctx context.Context)      { n.cluster.AdoptSeed(ctx) }
+func (n *Node) announceSeed()                      { n.cluster.AnnounceSeed() }
+func (n *Node) learnBirth()                        { n.cluster.LearnBirth() }

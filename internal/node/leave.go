@@ -18,8 +18,8 @@ func (n *Node) Drain(ctx context.Context) error {
 		return forward.ErrLeft
 	}
 	n.joiner.stop() // a node that still looks for members would begin to serve while it drains
-	n.adoptSeedToLeave()
-	defer n.abandonMerge() // the node needs owners for its last settles and reports
+	n.cluster.AdoptSeedToLeave()
+	defer n.cluster.AbandonMerge() // the node needs owners for its last settles and reports
 	if n.disk != nil {
 		n.disk.PrepareStop(ctx)
 	}

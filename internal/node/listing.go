@@ -91,7 +91,7 @@ func (c *listedCluster) Check() error {
 	owners := 0
 	for _, m := range n.faults.WithUnseen(n.Members()) {
 		switch {
-		case m.Owns() && !n.inCluster(m):
+		case m.Owns() && !n.cluster.InCluster(m):
 			return fmt.Errorf("node %s is still in another cluster, which is merging with this one; try again", m.Name())
 		case m.Owns():
 			owners++

@@ -191,8 +191,8 @@ func TestMovingTwice(t *testing.T) {
 		n := s.smaller[0]
 		n.joiner.stop()
 		want := n.table.Stats().Counters
-		n.moveTo(11)
-		n.moveTo(12)
+		n.cluster.MoveTo(11)
+		n.cluster.MoveTo(12)
 		if got := n.table.Stats().Counters; got != want {
 			t.Errorf("%d counters, want %d", got, want)
 		}

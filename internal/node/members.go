@@ -1,9 +1,6 @@
 package node
 
 import (
-	"time"
-
-	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/ring"
 )
@@ -14,7 +11,7 @@ func (n *Node) membersChanged(v membership.View) {
 	n.updateSharers()
 	n.losses.SawMembers(v.Members)
 	n.recorder.Members(n.id(), v) // while the driver still knows whether a missing member was draining
-	n.showMembers()
+	n.cluster.ShowMembers()
 	n.pool.Prune()
 	n.rules.MembersChanged()
 	n.historyKeeper.MembersChanged()
@@ -34,14 +31,7 @@ func signal(c chan<- struct{}) {
 
 // publish is called by the driver, under its lock and so in order.
 func (n *Node) publish(all *ring.Ring) {
-	n.router.PublishWhole(all, n.pool.Peer)
-	r := n.merger.route(time.Now(), all)
-	n.router.Publish(r, n.id(), func(id membership.NodeID) forward.Peer {
-		if r.Index(id) < 0 {
-			return n.hintedPeer(id)
-		}
-		return n.pool.Peer(id)
-	})
+	n.cluster.Publish(all)
 	n.planMemory(all)
 }
 
@@ -58,19 +48,4 @@ func zonesOf(r *ring.Ring, v *membership.View) []string {
 		}
 	}
 	return zones
-}
-
-// hintedPeer returns the peer for a node that is not on the ring but is named in a hint. It returns nil if that node
-// is in another cluster. When two clusters merge, a peer that has already moved sends hints to the other cluster's
-// owners, which may not have received the counters yet. A call that was under way while this node moved must not
-// follow such a hint either.
-func (n *Node) hintedPeer(id membership.NodeID) forward.Peer {
-	if m, _ := n.merger.pending(); m != nil && m.moved {
-		return nil
-	}
-	peer := n.pool.Peer(id) // first, so that poolView is at least as new
-	if m, known := n.roster.NextView().Find(id); known && !n.inCluster(m) {
-		return nil
-	}
-	return peer
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -135,7 +136,7 @@ func mergeUnderLoad(t *testing.T, sides [2]side, deadline time.Duration) {
 	asking.Wait()
 
 	for _, n := range nodes {
-		if pending, _ := n.merger.pending(); pending != nil || n.RingFingerprint() != nodes[0].RingFingerprint() {
+		if n.cluster.IsMerging() || n.RingFingerprint() != nodes[0].RingFingerprint() {
 			t.Errorf("%s has not completed the merge", n.Name())
 		}
 	}
@@ -159,7 +160,7 @@ func TestAJoinOrAReturnIsNoMerge(t *testing.T) {
 		var watching sync.WaitGroup
 		watching.Go(func() {
 			for first := nodes[0]; ctx.Err() == nil; time.Sleep(time.Millisecond) {
-				if pending, _ := first.merger.pending(); pending != nil {
+				if first.cluster.IsMerging() {
 					t.Error("a merge has begun")
 					return
 				}
@@ -193,10 +194,10 @@ func TestAMoveEndsWithoutAMemberThatStaysBehind(t *testing.T) {
 				t.Errorf("%s asks %s while counters are missing", n.Name(), id)
 			}
 		}
-		if moved.hintedPeer(s.larger[0].id()) != nil {
+		if moved.cluster.HintedPeer(s.larger[0].id()) != nil {
 			t.Error("a call follows a hint while counters are missing")
 		}
-		time.Sleep(longestArrival)
+		time.Sleep(merging.LongestArrival)
 		for _, n := range s.smaller {
 			if _, _, ok := n.router.Locate([]byte("a counter")); !ok {
 				t.Errorf("%s still has no owners", n.Name())

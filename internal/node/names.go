@@ -12,7 +12,7 @@ func (n *Node) newNamer() *rules.Namer {
 	if n.cfg.Names == rules.PlainNames {
 		return nil
 	}
-	return rules.NewNamer(n.cfg.Names, n.newborn().NamingKey)
+	return rules.NewNamer(n.cfg.Names, n.cluster.Newborn().NamingKey)
 }
 
 // warningOfNames says that other members count clients by no name that this node counts them by; "":

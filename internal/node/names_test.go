@@ -174,9 +174,9 @@ func TestNamesAreThoseOfTheCluster(t *testing.T) {
 			t.Errorf("the same rule file is %s at the second node, for %v", state, waits)
 		}
 
-		birth := *nodes[1].birth.Load()
-		nodes[1].birth.Store(&live.Birth{}) // as if the record had not come yet
-		defer nodes[1].birth.Store(&birth)
+		birth := nodes[1].cluster.Birth()
+		nodes[1].cluster.SetBirth(live.Birth{}) // as if the record had not come yet
+		defer nodes[1].cluster.SetBirth(birth)
 		all := append(keys, limit.Request{Key: "plain"})
 		for i, req := range all {
 			if v := check(t, nodes[1], req); (v.Source == limit.SourceFallback) != req.Secret || !v.Allowed {

@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
@@ -24,6 +23,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/node/budget"
 	"github.com/ringlimit/ringlimit/internal/node/holds"
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
+	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/internal/node/remember"
 	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/node/rulebook"
@@ -49,12 +49,13 @@ type Node struct {
 	*usage.View    // reads and resets usage
 	*rulebook.Book // reads and changes rules
 
-	cfg    Config
-	files  *remember.Files
-	roster *roster.Roster
-	clock  *limit.Clock
-	params ring.Params
-	nobody *ring.Ring // of no members
+	cfg     Config
+	files   *remember.Files
+	cluster *merging.Cluster
+	roster  *roster.Roster
+	clock   *limit.Clock
+	params  ring.Params
+	nobody  *ring.Ring // of no members
 
 	table      *owner.Table
 	fallback   *shares.Table   // counts for on_failure
@@ -70,10 +71,8 @@ type Node struct {
 	recovery   recovery.Budget // for all that the node repeats
 	server     *peerrpc.Server
 	regions    *region.Regions
-	regionPort net.Listener               // nil: other regions connect to other nodes
-	place      *owner.Place               // where counters lie
-	birth      atomic.Pointer[live.Birth] // of the cluster, as far as this node has its record
-	merger     *merger
+	regionPort net.Listener // nil: other regions connect to other nodes
+	place      *owner.Place // where counters lie
 	rules      *live.Rules
 	namer      *rules.Namer // nil: clients are counted by their keys
 	metrics    *metrics.Metrics
@@ -84,15 +83,10 @@ type Node struct {
 	losses     losses
 	overdue    overdueOwners
 
-	showing     sync.Mutex               // held to show the driver its members
-	moving      sync.Mutex               // held to move to another cluster
-	formerNames map[owner.Seed]time.Time // guarded by moving; see noteFormerNames
-
 	history       *history.Log
 	historyKeeper *history.Keeper
 
-	learning    sync.Mutex // held to change the naming key
-	toldOfNames string     // see logNames
+	toldOfNames string // see logNames
 
 	advisedFleet atomic.Bool // see adviseLargeFleet
 
@@ -134,12 +128,6 @@ const MostSecrets = roster.MostSecrets
 
 // ErrPartitioned is found in the error of Serving if the node has joined its cluster, but cannot reach all of it.
 var ErrPartitioned = roster.ErrPartitioned
-
-// locate returns the ID of a counter, and its partition.
-func (n *Node) locate(counter []byte) (owner.ID, int) {
-	id := n.place.ID(counter)
-	return id, n.nobody.Partition(id.Hi)
-}
 
 // PartitionInfo says what the nodes do with one part of the counters, as far as this node
 // knows.

@@ -150,7 +150,7 @@ func TestANodeThatStopsJustAfterARestoreKeepsTheNamingKey(t *testing.T) {
 		source := newSite(t, "source", 1, rules.HashedNames, backupRules)
 		source.useUp(secretKey("sk_there"))
 		file := source.backup()
-		want, _ := source.nodes[0].namingKey()
+		want, _ := source.nodes[0].cluster.NamingKey()
 		source.stop()
 
 		dir := t.TempDir()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/backup"
+	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -91,10 +92,10 @@ func (r *restore) run(ctx context.Context) error {
 
 // preview fills in the result without changing anything.
 func (r *restore) preview(ctx context.Context) error {
-	own, _ := r.node.namingKey()
+	own, _ := r.node.cluster.NamingKey()
 	// A commit that writes nothing still fetches the latest rules.
 	_, err := r.node.rules.CommitIfChanged(func() error {
-		_, err := r.planRules(namingChange{from: own, to: r.upload.Naming})
+		_, err := r.planRules(merging.NamingChange{From: own, To: r.upload.Naming})
 		return err
 	})
 	if err != nil {
@@ -117,7 +118,7 @@ func (n *Node) checkRestorable() error {
 	if err := n.Serving(); err != nil {
 		return err
 	}
-	if !n.hasNamingKey() {
+	if !n.cluster.HasNamingKey() {
 		return errNoNamingKey
 	}
 	return nil

@@ -152,7 +152,7 @@ func (n *Node) mergeRestored(ctx context.Context, encoded []byte, repeated bool)
 			block.Entries[i].Origin = owner.Firsthand
 		}
 	}
-	return n.driver.Restore(ctx, block.Entries, n.locate)
+	return n.driver.Restore(ctx, block.Entries, n.cluster.Locate)
 }
 
 // flushCluster returns when all owners have written their changed counters to disk.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/listing"
+	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/rules/live"
@@ -18,23 +19,15 @@ import (
 
 var errNoNamingKey = errors.New("this node has not received the cluster's record yet; try another node")
 
-// namingChange says how a restore changes the hashing of names.
-type namingChange struct {
-	from live.NamingKey
-	to   *live.Naming // nil if the backup has no hashed names
-}
-
-func (c namingChange) replacesKey() bool { return c.to != nil && c.to.Key != c.from }
-
 // planNaming returns the change that leads to a backup's naming, which may be nil.
-func (n *Node) planNaming(ctx context.Context, saved *live.Naming) (namingChange, error) {
-	own, _ := n.namingKey()
-	change := namingChange{from: own, to: saved}
-	if !change.replacesKey() {
+func (n *Node) planNaming(ctx context.Context, saved *live.Naming) (merging.NamingChange, error) {
+	own, _ := n.cluster.NamingKey()
+	change := merging.NamingChange{From: own, To: saved}
+	if !change.ReplacesKey() {
 		return change, nil
 	}
 	until, err := n.hashedCountersEnd(ctx)
-	change.to = &live.Naming{Key: saved.Key, Former: append(slices.Clip(saved.Former), live.FormerKey{Key: own, Until: until})}
+	change.To = &live.Naming{Key: saved.Key, Former: append(slices.Clip(saved.Former), live.FormerKey{Key: own, Until: until})}
 	return change, err
 }
 
@@ -45,34 +38,11 @@ func (n *Node) hashedCountersEnd(ctx context.Context) (time.Time, error) {
 	err := HeldCounters(n)(ctx, func(page *listing.Page) error {
 		now := n.clock.Now()
 		for i := range page.Entries {
-			end = max(end, hashedUntil(&page.Entries[i], now))
+			end = max(end, merging.HashedUntil(&page.Entries[i], now))
 		}
 		return nil
 	})
 	return time.Unix(0, end), err
-}
-
-// adoptNaming makes the change on this node, and hashes the secret keys of the rule file anew. It runs within a commit.
-func (n *Node) adoptNaming(change namingChange) ([]rules.Change, error) {
-	if change.to == nil {
-		return nil, nil
-	}
-	n.learning.Lock()
-	defer n.learning.Unlock()
-	seed := uint64(n.place.Seed())
-	if !change.replacesKey() {
-		err := n.rules.AdoptNaming(seed, *change.to, time.Now())
-		n.shareFormerNames(change.to.Key)
-		return nil, err
-	}
-	if err := n.rules.AdoptNaming(seed, *change.to, time.Now()); err != nil {
-		return nil, err
-	}
-	n.shareFormerNames(change.to.Key)
-	made, err := n.RehashConfigured(change.to.Key)
-	n.birth.Store(&live.Birth{Seed: seed, NamingKey: change.to.Key})
-	n.files.Review()
-	return made, err
 }
 
 // checkHashedEntries refuses to replace the naming key if an entry would stop applying. That is the case for a hashed
@@ -80,7 +50,7 @@ func (n *Node) adoptNaming(change namingChange) ([]rules.Change, error) {
 func (n *Node) checkHashedEntries(saved map[rules.EntityName][]byte) error {
 	configured := n.ConfiguredRules()
 	for name, body := range n.Rules().Entities() {
-		isHashed := hashedName.MatchString(name.Name) || name.Kind.IsList() && hashedName.Match(body)
+		isHashed := merging.HashedName.MatchString(name.Name) || name.Kind.IsList() && merging.HashedName.Match(body)
 		if !isHashed || saved[name] != nil {
 			continue
 		}
@@ -90,7 +60,7 @@ func (n *Node) checkHashedEntries(saved map[rules.EntityName][]byte) error {
 		}
 	}
 	for name, raise := range n.Rules().Raises() {
-		if hashedName.MatchString(raise.Client) && saved[name] == nil && !raise.Expired(time.Now()) {
+		if merging.HashedName.MatchString(raise.Client) && saved[name] == nil && !raise.Expired(time.Now()) {
 			return conflict("%s would stop applying, because the backup hashes keys differently; "+
 				"end that raise, and make it again after the restore", name)
 		}
@@ -100,18 +70,18 @@ func (n *Node) checkHashedEntries(saved map[rules.EntityName][]byte) error {
 
 // prolongReplacedKey keeps the replaced key for the counters that were charged since planNaming. All members must have
 // the new key by now, and no counter may have been restored yet.
-func (n *Node) prolongReplacedKey(ctx context.Context, change namingChange) error {
-	if !change.replacesKey() {
+func (n *Node) prolongReplacedKey(ctx context.Context, change merging.NamingChange) error {
+	if !change.ReplacesKey() {
 		return nil
 	}
 	until, err := n.hashedCountersEnd(ctx)
 	if err != nil {
 		return err
 	}
-	change.to = &live.Naming{Key: change.to.Key, Former: []live.FormerKey{{Key: change.from, Until: until}}}
-	change.from = change.to.Key
+	change.To = &live.Naming{Key: change.To.Key, Former: []live.FormerKey{{Key: change.From, Until: until}}}
+	change.From = change.To.Key
 	_, err = n.CommitRules(nil, func() error {
-		_, err := n.adoptNaming(change)
+		_, err := n.cluster.AdoptNaming(change)
 		return err
 	})
 	return err
@@ -120,8 +90,8 @@ func (n *Node) prolongReplacedKey(ctx context.Context, change namingChange) erro
 // storeRulesFrom answers a member that has changed the rules. The change may include a new naming key.
 func (n *Node) storeRulesFrom(ctx context.Context, from membership.NodeID) error {
 	err := n.rules.StoreFrom(ctx, from)
-	if n.hasNamingKey() {
-		n.learnBirth()
+	if n.cluster.HasNamingKey() {
+		n.cluster.LearnBirth()
 	}
 	return err
 }

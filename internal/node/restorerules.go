@@ -10,6 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/author"
 	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -37,11 +38,11 @@ func (r *restore) restoreRules(ctx context.Context) error {
 
 // planRules checks what the restore would do to the rules, and describes that in the result. It reports whether the
 // backup's rules are to be written.
-func (r *restore) planRules(naming namingChange) (writes bool, err error) {
+func (r *restore) planRules(naming merging.NamingChange) (writes bool, err error) {
 	n, saved, now := r.node, r.upload.Rules, time.Now()
 	r.result.Repeated = n.rules.WasRestored(r.upload.ID)
 	writes = r.options.ReplaceRules || !r.options.KeepRules && !r.result.Repeated
-	if naming.replacesKey() {
+	if naming.ReplacesKey() {
 		if err := n.checkHashedEntries(saved); err != nil {
 			return false, err
 		}
@@ -82,14 +83,14 @@ func newBans(restored []rules.EntityName, before, after *rules.Set) []rules.Enti
 }
 
 // writeRules runs within a commit, so that two restores of one backup cannot both count as the first.
-func (r *restore) writeRules(naming namingChange) error {
+func (r *restore) writeRules(naming merging.NamingChange) error {
 	n := r.node
 	writes, err := r.planRules(naming)
 	if err != nil {
 		return err
 	}
 	r.result.Replaced = nil // nothing has been replaced yet
-	r.result.Changes, err = n.adoptNaming(naming)
+	r.result.Changes, err = n.cluster.AdoptNaming(naming)
 	if err != nil {
 		return err
 	}

@@ -17,7 +17,7 @@ func (n *Node) fetchRules(ctx context.Context) error {
 		return &StartError{"data-dir", err}
 	}
 	n.beginRules.Do(func() { n.rules.Begin(ctx) })
-	n.learnBirth() // the record comes with the rules
+	n.cluster.LearnBirth() // the record comes with the rules
 	n.regions.Meet(ctx)
 	return nil
 }
@@ -57,7 +57,7 @@ func (n *Node) newRules() *live.Rules {
 		Initial:    options.Apply(n.cfg.Rules),
 		Empty:      options.Apply(new(rules.Set)),
 		Remembered: n.remembered(),
-		Birth:      n.newborn,
+		Birth:      n.cluster.Newborn,
 		Peers:      rulePeers{n},
 		Push:       func(ctx context.Context, to membership.Member) error { return n.pool.StoreRules(ctx, to) },
 		Retries:    n.repeatedCalls(),

@@ -70,7 +70,7 @@ func (n *Node) capacityKept() (ratio float64, larger int) {
 // stayingMembers returns the other members of this node's cluster that are not stopping.
 func (n *Node) stayingMembers() []membership.Member {
 	return slices.DeleteFunc(n.faults.WithUnseen(n.others()), func(m membership.Member) bool {
-		return m.State == membership.Draining || !n.inCluster(m) || n.driver.Draining(m)
+		return m.State == membership.Draining || !n.cluster.InCluster(m) || n.driver.Draining(m)
 	})
 }
 

@@ -258,8 +258,8 @@ func TestASpareEndsItsMergeWithTheOwners(t *testing.T) {
 			time.Sleep(time.Second / 4)
 			wantDaily(t, spare, false)
 		}
-		if m, _ := spare.merger.pending(); m != nil || len(spare.Members()) != 3 {
-			t.Errorf("the spare has the merge %+v, and the members %v", m, spare.Members())
+		if spare.cluster.IsMerging() || len(spare.Members()) != 3 {
+			t.Errorf("the spare is merging: %v, and has the members %v", spare.cluster.IsMerging(), spare.Members())
 		}
 	})
 }
