@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	answers "github.com/ringlimit/ringlimit/internal/transport/batch"
@@ -208,7 +209,7 @@ func TestJoinAddressThatNobodyAnswers(t *testing.T) {
 		if early.Ready() == nil {
 			t.Error("ready although the others may be about to answer")
 		}
-		time.Sleep(silenceTime)
+		time.Sleep(joining.SilenceTime)
 		if !check(t, early, limit.Request{Key: "k"}).Allowed || early.Ready() != nil || early.Serving() == nil {
 			t.Errorf("gives no share: %v, %v", early.Ready(), early.Serving())
 		}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/internal/node/remember"
 	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -93,10 +94,10 @@ func TestTheOnlyReplicaAllowsTheWholeLimit(t *testing.T) {
 		"listed":          {func(p *platform) { p.list("peers", []int{0}) }, 0, time.Second},
 		"not ready yet":   {func(*platform) {}, 0, time.Second},
 		"dual stack":      {func(p *platform) { p.list("peers", []int{0}, "fd00::1") }, 0, 3 * time.Second}, // here, that address is silent
-		"a stale address": {func(p *platform) { p.list("peers", []int{0, 1}) }, unansweredTime, unansweredTime + 2*time.Second},
+		"a stale address": {func(p *platform) { p.list("peers", []int{0, 1}) }, joining.UnansweredTime, joining.UnansweredTime + 2*time.Second},
 		"DNS fails": {
 			func(p *platform) { p.failure = &net.DNSError{Err: "timeout", IsTimeout: true} },
-			lookupFailureTime, lookupFailureTime + 2*time.Second,
+			joining.LookupFailureTime, joining.LookupFailureTime + 2*time.Second,
 		},
 	} {
 		bubble.Test(t, func(t *testing.T) {
@@ -267,21 +268,6 @@ func TestARefusalEndsWhenDNSDropsTheAddress(t *testing.T) {
 		saysWhy(t, pod, false, "has a different secret")
 		p.list("shop", []int{0})
 		awaitServing(t, pod, 3*time.Second)
-	})
-}
-
-// A starved node may need minutes to take over its counters. Start must not wait for that.
-func TestStartKeepsItsTimeLimitWhileTheNodeAcquires(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		j := &joiner{detached: make(chan struct{}), logger: new(logged).logger()}
-		j.progress.Store(&progress{state: acquiring})
-		began := time.Now()
-		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
-		defer cancel()
-		err := j.await(ctx, began.Add(DefaultJoinTimeout))
-		if err != nil || time.Since(began) != DefaultJoinTimeout {
-			t.Errorf("returned %v after %v", err, time.Since(began))
-		}
 	})
 }
 

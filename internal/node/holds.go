@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/internal/node/holds"
+	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 )
@@ -45,7 +46,7 @@ type holdHost struct{ node *Node }
 
 func (h holdHost) Self() membership.Member      { return h.node.me() }
 func (h holdHost) Members() []membership.Member { return h.node.faults.WithUnseen(h.node.Members()) }
-func (h holdHost) HasJoined() bool              { return h.node.joiner.progress.Load().state == serving }
+func (h holdHost) HasJoined() bool              { return h.node.joiner.Progress().State == joining.Serving }
 func (h holdHost) HasStopped() bool             { return h.node.life.State().Stopped() }
 
 // Keep returns an id for a hold, and settles the hold with limit.AsHeld if nobody renews or settles it within ttl.

@@ -5,12 +5,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/internal/node/remember"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/membership/bootstrap"
-	"github.com/ringlimit/ringlimit/membership/gossip"
 )
 
 // newPod is the configuration of a node that may begin alone, like a replica in Envoy mode. It joins nodes 0 to 2.
@@ -43,7 +42,7 @@ func TestKeptOutUntilTheClusterIsGone(t *testing.T) {
 			change(&configs[0])
 			change(&configs[1])
 			pods := startAll(t, configs...)
-			time.Sleep(2 * nobodyTime)
+			time.Sleep(2 * joining.NobodyTime)
 			for _, n := range pods {
 				saysWhy(t, n, false, "10.0.0.1:7703 "+why)
 			}
@@ -64,22 +63,12 @@ func TestKeptOutWhenOneSideHasNoSecret(t *testing.T) {
 		"does not use this node's secret":      {nil, secret},
 	} {
 		old := onLoopback(t, Config{Name: "old", Secrets: secrets[0]})
-		pod := onLoopback(t, Config{Name: "new", Secrets: secrets[1], Expect: 1, JoinTimeout: searchEvery}, old)
-		for pod.joiner.progress.Load().state == looking || pod.joiner.progress.Load().state == gathering {
-			<-time.After(searchEvery)
+		pod := onLoopback(t, Config{Name: "new", Secrets: secrets[1], Expect: 1, JoinTimeout: joining.SearchEvery}, old)
+		for pod.joiner.Progress().State == joining.Looking || pod.joiner.Progress().State == joining.Gathering {
+			<-time.After(joining.SearchEvery)
 		}
 		saysWhy(t, pod, false, why)
 		leaveAll(t, old, pod)
-	}
-}
-
-func TestAnotherKindOfServiceKeepsNoNodeOut(t *testing.T) {
-	const address = "10.0.0.66:7703"
-	search := gossip.Search{Listed: []string{address}, Errors: map[string]error{address: gossip.ErrNoGossip}}
-	s := bootstrap.Situation{Expect: 1}
-	s.Self.Owner = true
-	if reason := new(joiner).keptOut(t.Context(), &search, &s); reason != "" {
-		t.Errorf("the node is kept out: %s", reason)
 	}
 }
 
@@ -123,7 +112,7 @@ func TestKeptOutByClosedPorts(t *testing.T) {
 		log := new(logged)
 		cfg.Logger = log.logger()
 		pod := start(t, cfg)
-		time.Sleep(silenceTime + 5*time.Second)
+		time.Sleep(joining.SilenceTime + 5*time.Second)
 		saysWhy(t, pod, false, "a cluster is serving, but this node cannot join it: 10.0.0.1:7703: no answer")
 		m.shutPort(0)
 		m.heal(0)

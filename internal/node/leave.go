@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -17,7 +18,7 @@ func (n *Node) Drain(ctx context.Context) error {
 	if !n.life.Drain() {
 		return forward.ErrLeft
 	}
-	n.joiner.stop() // a node that still looks for members would begin to serve while it drains
+	n.joiner.Stop() // a node that still looks for members would begin to serve while it drains
 	n.cluster.AdoptSeedToLeave()
 	defer n.cluster.AbandonMerge() // the node needs owners for its last settles and reports
 	if n.disk != nil {
@@ -89,7 +90,7 @@ func (n *Node) Leave(ctx context.Context) error {
 func (n *Node) shutDown(ctx context.Context) error {
 	drainErr := n.drainForGood(ctx)
 	n.warnOfDiscardedCounters()
-	served := n.joiner.progress.Load().state == serving
+	served := n.joiner.Progress().State == joining.Serving
 	handedOver := drainErr == nil && served && n.table.Stats().Holding == 0 && n.driver.HasOwner() && n.driver.Stats().Acquiring == 0
 	if served && n.me().Owner {
 		n.awaitOthersDisks(ctx) // after a failed drain too, since some partitions may have gone

@@ -121,7 +121,7 @@ func TestUsedUpKeysStayDeniedWhileAMemberHasNotMoved(t *testing.T) {
 		late, moved := s.smaller[0], s.smaller[1]
 		useUp(t, []*Node{late}) // so that the other node remembers no denial
 		time.Sleep(time.Second) // until there are replicas
-		late.joiner.stop()      // so that it does not move by itself
+		late.joiner.Stop()      // so that it does not move by itself
 		s.between.Forwarder = true
 		forwarder := s.introduce(t)
 		for uint64(moved.place.Seed()) != anotherBirth.Seed {
@@ -145,7 +145,7 @@ func TestHintIntoAnotherClusterIsNotFollowed(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		s := twoClusters(t, parseRules(t, handoverRules), 2, asItIs)
 		late, moved := s.smaller[0], s.smaller[1]
-		late.joiner.stop() // so that it does not move by itself
+		late.joiner.Stop() // so that it does not move by itself
 		nodes := slices.Concat(s.smaller, s.larger, []*Node{s.introduce(t)})
 		time.Sleep(10 * time.Second)
 		expectBirth(t, anotherBirth, moved)
@@ -171,7 +171,7 @@ func TestStopWhileClustersMeet(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		s := twoClusters(t, parseRules(t, handoverRules), 1, asItIs)
 		useUp(t, s.smaller)
-		s.smaller[0].joiner.stop() // so that it does not move by itself
+		s.smaller[0].joiner.Stop() // so that it does not move by itself
 		nodes := append(s.larger, s.introduce(t))
 		time.Sleep(10 * time.Second)
 		stop(t, s.smaller...)
@@ -189,7 +189,7 @@ func TestMovingTwice(t *testing.T) {
 		s := twoClusters(t, parseRules(t, handoverRules), 1, asItIs)
 		useUp(t, s.smaller)
 		n := s.smaller[0]
-		n.joiner.stop()
+		n.joiner.Stop()
 		want := n.table.Stats().Counters
 		n.cluster.MoveTo(11)
 		n.cluster.MoveTo(12)

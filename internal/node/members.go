@@ -18,7 +18,7 @@ func (n *Node) membersChanged(v membership.View) {
 	n.logNames()
 	n.adviseLargeFleet(len(v.Members))
 	n.files.Review()
-	signal(n.joiner.changed)
+	n.joiner.MembersChanged()
 }
 
 // signal wakes the reader of c, unless it is to wake up anyway.

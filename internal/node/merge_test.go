@@ -185,7 +185,7 @@ func TestAMoveEndsWithoutAMemberThatStaysBehind(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		s := twoClusters(t, parseRules(t, handoverRules), 2, asItIs)
 		late, moved := s.smaller[0], s.smaller[1]
-		late.joiner.stop() // so that it does not move by itself
+		late.joiner.Stop() // so that it does not move by itself
 		nodes := slices.Concat(s.smaller, s.larger, []*Node{s.introduce(t)})
 		defer stop(t, nodes...)
 		expectBirth(t, anotherBirth, moved)

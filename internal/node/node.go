@@ -22,6 +22,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/listing"
 	"github.com/ringlimit/ringlimit/internal/node/budget"
 	"github.com/ringlimit/ringlimit/internal/node/holds"
+	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
 	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/internal/node/remember"
@@ -90,7 +91,7 @@ type Node struct {
 
 	advisedFleet atomic.Bool // see adviseLargeFleet
 
-	joiner        *joiner
+	joiner        *joining.Joiner
 	beginRules    sync.Once     // see fetchRules
 	sharing       sync.Mutex    // held to tell the router of sharers
 	recentMembers sharers.Count // guarded by sharing

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/internal/fallback/sharers"
+	"github.com/ringlimit/ringlimit/internal/node/joining"
 )
 
 // ErrServing is found in the error of Begin if a member serves already.
@@ -28,7 +29,7 @@ func (n *Node) Begin(ctx context.Context) error {
 		}
 	}
 	if n.cfg.Forwarder {
-		return errNobodyOwns
+		return joining.ErrNobodyOwns
 	}
 	err := n.Serving()
 	if err == nil { // the members show that a moment later
@@ -37,18 +38,17 @@ func (n *Node) Begin(ctx context.Context) error {
 	if errors.Is(err, ErrPartitioned) {
 		return err
 	}
-	n.joiner.forceBegin.Store(true)
-	signal(n.joiner.changed)
-	again := time.NewTicker(searchEvery)
+	n.joiner.Begin()
+	again := time.NewTicker(joining.SearchEvery)
 	defer again.Stop()
-	for n.joiner.progress.Load().state != serving {
+	for n.joiner.Progress().State != joining.Serving {
 		select {
 		case <-again.C:
 			if n.life.State().Leaving() {
 				return forward.ErrLeft
 			}
 		case <-ctx.Done():
-			return fmt.Errorf("not yet: %s", n.joiner.progress.Load().reason)
+			return fmt.Errorf("not yet: %s", n.joiner.Progress().Reason)
 		}
 	}
 	return nil
@@ -57,17 +57,17 @@ func (n *Node) Begin(ctx context.Context) error {
 // Serving returns nil while the node serves: it has the counters that it owns, and knows the owners of
 // the others. Otherwise the error says what the node waits for.
 func (n *Node) Serving() error {
-	switch is := n.joiner.progress.Load(); {
+	switch is := n.joiner.Progress(); {
 	case n.life.State().Leaving():
 		return errors.New("draining")
-	case is.state == serving:
+	case is.State == joining.Serving:
 		return n.faults.Serving()
-	case is.state == keptOut:
-		return keptOutError(is.reason)
-	case is.state == sharing:
-		return fmt.Errorf("sharing: 1/%d of each limit until members are found: %s", n.sharers(), is.reason)
+	case is.State == joining.KeptOut:
+		return keptOutError(is.Reason)
+	case is.State == joining.Sharing:
+		return fmt.Errorf("sharing: 1/%d of each limit until members are found: %s", n.sharers(), is.Reason)
 	default:
-		return errors.New(is.reason)
+		return errors.New(is.Reason)
 	}
 }
 
@@ -87,7 +87,7 @@ func (n *Node) Ready() error {
 // shares reports whether the node is ready although it does not serve. A node whose rules are damaged is not,
 // because it does not know the bans.
 func (n *Node) shares() bool {
-	return n.joiner.progress.Load().state == sharing && !n.life.State().Leaving() && !n.rules.Damaged()
+	return n.joiner.Progress().State == joining.Sharing && !n.life.State().Leaving() && !n.rules.Damaged()
 }
 
 // sharers returns the number of nodes that divide a limit when no owner answers. While this node waits
@@ -99,7 +99,7 @@ func (n *Node) sharers() int {
 }
 
 func (n *Node) sharersLocked() int {
-	return max(n.joiner.progress.Load().parts, n.recentMembers.At(n.clock.Now()))
+	return max(n.joiner.Progress().Parts, n.recentMembers.At(n.clock.Now()))
 }
 
 // updateSharers passes the current number of sharers to the router.
@@ -129,4 +129,12 @@ func (n *Node) updateSharersLater() {
 	})
 }
 
-func (n *Node) progressChanged() { n.updateSharers() }
+// ErrKeptOut is found in the error of Ready and Serving while a cluster that may be serving refuses the node.
+var ErrKeptOut = errors.New("kept out of the cluster")
+
+// keptOutError is ErrKeptOut with the reason as its text.
+type keptOutError string
+
+func (e keptOutError) Error() string { return string(e) }
+
+func (keptOutError) Is(target error) bool { return target == ErrKeptOut }

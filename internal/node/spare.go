@@ -9,6 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/node/budget"
+	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -16,18 +17,8 @@ import (
 // stays a spare: it answers checks like a forwarder, and keeps the state Joining. It becomes an owner when so many larger
 // owners have left, or so many spares have come, that the cluster is no longer better off without it.
 
-const (
-	// A node becomes an owner if the cluster keeps at least ownFrom of its capacity, and steps back if it keeps at most
-	// stepBackAt. The gap between the two keeps counters from moving to and fro.
-	ownFrom    = 0.9
-	stepBackAt = 0.5
-	// ownBesideOneFrom replaces ownFrom beside a single larger owner, whose counters would otherwise have no replicas.
-	ownBesideOneFrom = 0.75
-	// stepBackAfter is how long the larger owners must have served before a small owner leaves its counters to them.
-	stepBackAfter = 30 * time.Second
-	// spareTime is how long the last owner waits for a spare before it leaves.
-	spareTime = 5 * time.Second
-)
+// spareTime is how long the last owner waits for a spare before it leaves.
+const spareTime = 5 * time.Second
 
 // capacityKept compares a cluster in which the nodes with so much memory own counters with a cluster of only the larger
 // owners. It returns the ratio of their capacities, and the number of larger owners. The ratio is 1 if there is no choice.
@@ -74,55 +65,10 @@ func (n *Node) stayingMembers() []membership.Member {
 	})
 }
 
-// wouldShrinkCluster reports whether this node should not become an owner now.
-func (j *joiner) wouldShrinkCluster() bool { return costsTooMuch(j.host.capacityKept()) }
-
-// costsTooMuch judges the results of capacityKept.
-func costsTooMuch(ratio float64, larger int) bool {
-	if larger == 1 {
-		return ratio < ownBesideOneFrom
-	}
-	return ratio < ownFrom
-}
-
-// ownOrStaySpare returns when the node has the counters that it owns, which are none for a spare.
-func (j *joiner) ownOrStaySpare(ctx context.Context) error {
-	j.spare.Store(j.wouldShrinkCluster())
-	if j.spare.Load() {
-		j.logger.Info("this node has less memory than the others, so it only forwards checks until they leave")
-		return nil
-	}
-	return j.driver.Serve(ctx)
-}
-
-// isNeeded reports whether this node is a spare that should become an owner.
-func (j *joiner) isNeeded() bool { return j.spare.Load() && !j.wouldShrinkCluster() }
-
-// reviewRole turns a spare into an owner, or an owner into a spare, if the members have changed enough.
-func (j *joiner) reviewRole(ctx context.Context, now time.Time) error {
-	if j.isNeeded() {
-		j.spare.Store(false)
-		j.logger.Info("the cluster no longer has more room without this node, so it takes over counters")
-		return j.driver.Serve(ctx)
-	}
-	ratio, larger := j.host.capacityKept()
-	switch {
-	case j.spare.Load() || ratio > stepBackAt || larger < 2: // a single owner would have no replicas
-		j.tooSmallSince = time.Time{}
-	case j.tooSmallSince.IsZero():
-		j.tooSmallSince = now
-	case now.Sub(j.tooSmallSince) >= stepBackAfter:
-		j.spare.Store(true)
-		j.logger.Info("this node has much less memory than the others, so it hands its counters to them and only forwards checks")
-		j.driver.StepBack()
-	}
-	return nil
-}
-
 // inPlace reports whether this node has its partitions, and has passed on all other counters. The driver never says so
 // of a spare, because a node that is joining has yet to get its partitions.
 func (n *Node) inPlace() bool {
-	return n.driver.InPlace() || n.joiner.spare.Load() && n.table.Stats().Counters == 0
+	return n.driver.InPlace() || n.joiner.IsSpare() && n.table.Stats().Counters == 0
 }
 
 // drainToSpare hands the counters of the last owner to the spares, which take a moment to notice that it drains.
@@ -133,7 +79,7 @@ func (n *Node) drainToSpare(ctx context.Context) error {
 	waiting, cancel := context.WithTimeout(ctx, spareTime)
 	defer cancel()
 	for n.awaitsSpare() {
-		if wait.Sleep(waiting, searchEvery) != nil {
+		if wait.Sleep(waiting, joining.SearchEvery) != nil {
 			break
 		}
 	}

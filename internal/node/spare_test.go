@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -65,7 +66,7 @@ func TestWhichNodesWouldShrinkTheCluster(t *testing.T) {
 		"the owners leave":           {8, members(2, 64, membership.Draining), false},
 		"an owner of 0.6.0":          {8, append(owners(2, 64), membership.Member{Owner: true, State: membership.Serving, Level: level.ExactWindows}), false},
 	} {
-		if ratio, larger := capacityKept(tt.memory, tt.others); costsTooMuch(ratio, larger) != tt.shrinks {
+		if ratio, larger := capacityKept(tt.memory, tt.others); joining.CostsTooMuch(ratio, larger) != tt.shrinks {
 			t.Errorf("%s: the cluster keeps %.2f of its capacity", name, ratio)
 		}
 	}
@@ -177,7 +178,7 @@ func TestASmallNodeThatStartedFirstStepsBackOnce(t *testing.T) {
 		p.list("peers", []int{0, 1, 2})
 		pods := startAll(t, p.sizedPod(t, 1, 64), p.sizedPod(t, 2, 64))
 		defer stop(t, worker, pods[0])
-		for range 4 * (stepBackAfter + 10*time.Second) / time.Second {
+		for range 4 * (joining.StepBackAfter + 10*time.Second) / time.Second {
 			time.Sleep(time.Second / 4)
 			wantDaily(t, worker, false)
 		}

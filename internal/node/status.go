@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/status"
@@ -137,7 +138,7 @@ func (n *Node) Warnings() []string {
 			n.cfg.Name, m.ID, m.Gossip, m.Peer, m.HTTP))
 	}
 	if outdated := n.roster.Gossip().Outdated(); len(outdated) > 0 {
-		warnings = append(warnings, describeOutdated(outdated))
+		warnings = append(warnings, joining.DescribeOutdated(outdated))
 	}
 	if warning := n.warningOfNames(); warning != "" {
 		warnings = append(warnings, warning)

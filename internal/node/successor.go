@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -47,7 +48,7 @@ func (n *Node) decidesCounters() bool {
 
 // findSuccessor waits until another node serves. It returns false if ctx ends, or if a fresh answer of DNS leads to nobody.
 func (n *Node) findSuccessor(ctx context.Context) bool {
-	for round := 0; wait.Sleep(ctx, searchEvery) == nil; round++ {
+	for round := 0; wait.Sleep(ctx, joining.SearchEvery) == nil; round++ {
 		sight := n.roster.Sight()
 		switch {
 		case slices.ContainsFunc(n.others(), membership.Member.Owns):

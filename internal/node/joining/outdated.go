@@ -1,4 +1,4 @@
-package node
+package joining
 
 import (
 	"fmt"
@@ -23,8 +23,8 @@ func outdatedOwners(nodes []gossip.Outdated, now time.Time) []gossip.Outdated {
 	})
 }
 
-// describeOutdated names some outdated nodes, and says what to do about them. There must be at least one.
-func describeOutdated(nodes []gossip.Outdated) string {
+// DescribeOutdated names some outdated nodes, and says what to do about them. There must be at least one.
+func DescribeOutdated(nodes []gossip.Outdated) string {
 	const maxNamed = 3
 	var names []string
 	for _, node := range nodes[:min(len(nodes), maxNamed)] {

@@ -1,4 +1,4 @@
-package node
+package joining
 
 import (
 	"context"
@@ -18,37 +18,27 @@ const howToOverride = "; this node waits until it can join or those nodes are go
 // howToChangeSecret follows the refusal of a node that has another secret.
 const howToChangeSecret = "; to change the secret, give this node the old secret too, in RINGLIMIT_OLD_SECRET or as a second secret_file"
 
-// ErrKeptOut is found in the error of Ready and Serving while a cluster that may be serving refuses the node.
-var ErrKeptOut = errors.New("kept out of the cluster")
-
-// keptOutError is ErrKeptOut with the reason as its text.
-type keptOutError string
-
-func (e keptOutError) Error() string { return string(e) }
-
-func (keptOutError) Is(target error) bool { return target == ErrKeptOut }
-
 // keptOut returns why this node must not begin a cluster: its join addresses lead to a cluster that it
 // cannot join. A second cluster would give out every limit again, and once it was ready, a rollout would
-// stop the nodes that have the counters. The result is empty if nothing keeps the node from beginning.
-func (j *joiner) keptOut(ctx context.Context, search *gossip.Search, s *bootstrap.Situation) string {
+// Stop the nodes that have the counters. The result is empty if nothing keeps the node from beginning.
+func (j *Joiner) keptOut(ctx context.Context, search *gossip.Search, s *bootstrap.Situation) string {
 	if s.Begin || !s.Self.Owner || slices.ContainsFunc(s.Others, bootstrap.Node.Owns) {
 		return ""
 	}
 	if owners := outdatedOwners(search.Outdated, time.Now()); len(owners) > 0 {
-		return "a cluster is serving, but " + describeOutdated(owners) + howToOverride
+		return "a cluster is serving, but " + DescribeOutdated(owners) + howToOverride
 	}
 	serving, refusing := j.probeListed(ctx, search)
 	if len(serving) > 0 {
-		return "a cluster is serving, but this node cannot join it" + causes(serving) + advice(serving)
+		return "a cluster is serving, but this node cannot join it" + Causes(serving) + advice(serving)
 	}
 	// A node that refuses may be waiting itself. Where a cluster needs several nodes to begin, one node with a
 	// wrong secret must not stop all the others. In an elastic cluster, the new pods of a rollout may be the majority.
-	outnumbered := !j.elastic && s.Expect > 1 && len(refusing) <= len(s.Others)
+	outnumbered := !j.cfg.Elastic && s.Expect > 1 && len(refusing) <= len(s.Others)
 	if len(refusing) == 0 || outnumbered {
 		return ""
 	}
-	return "refused" + causes(refusing) + advice(refusing)
+	return "refused" + Causes(refusing) + advice(refusing)
 }
 
 // advice tells an operator what to do about the errors of the addresses that keep this node out.
@@ -63,7 +53,7 @@ func advice(errs map[string]error) string {
 
 // probeListed returns the errors of the join addresses at which a node is known to serve, and of those at
 // which a node refuses this one and may serve.
-func (j *joiner) probeListed(ctx context.Context, search *gossip.Search) (serving, refusing map[string]error) {
+func (j *Joiner) probeListed(ctx context.Context, search *gossip.Search) (serving, refusing map[string]error) {
 	serving, refusing = map[string]error{}, map[string]error{}
 	var mu sync.Mutex
 	var probing sync.WaitGroup
@@ -93,15 +83,15 @@ func mayBeServing(cause error) bool {
 	return gossip.IsRefusal(cause) && !errors.Is(cause, gossip.ErrNoGossip) && !errors.Is(cause, gossip.ErrKeptOutToo)
 }
 
-// yields reports whether this node lets other nodes begin a cluster without it. Otherwise the pod at which a rollout has
+// Yields reports whether this node lets other nodes begin a cluster without it. Otherwise the pod at which a rollout has
 // stopped and the replacement of the last old pod would keep each other out, and the service would have no instance.
-func (j *joiner) yields() bool { return j.elastic && j.wasKeptOut.Load() && !j.hasServed.Load() }
+func (j *Joiner) Yields() bool { return j.cfg.Elastic && j.wasKeptOut.Load() && !j.hasServed.Load() }
 
-func (j *joiner) probeAddress(ctx context.Context, address string) (serves, known bool) {
-	if j.probe == nil {
+func (j *Joiner) probeAddress(ctx context.Context, address string) (serves, known bool) {
+	if j.cfg.Probe == nil {
 		return false, false
 	}
 	host, _, _ := net.SplitHostPort(address)
-	serves, err := j.probe(ctx, host)
+	serves, err := j.cfg.Probe(ctx, host)
 	return serves && err == nil, err == nil
 }

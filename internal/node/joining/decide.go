@@ -1,4 +1,4 @@
-package node
+package joining
 
 import (
 	"context"
@@ -11,28 +11,28 @@ import (
 )
 
 const (
-	// onlySelfTime is how long the join addresses must lead only to this node before it takes itself for
+	// OnlySelfTime is how long the join addresses must lead only to this node before it takes itself for
 	// the whole cluster. Name servers cache old answers for less than that.
-	onlySelfTime = 60 * time.Second
+	OnlySelfTime = 60 * time.Second
 	// recoveryTime is how long a node waits before it joins members that did not answer a moment ago. After a
 	// refused connection its driver takes a member for dead for 3 seconds, and would not ask for its counters.
 	recoveryTime = 3*time.Second + decideEvery
 )
 
 // decide checks whether this node may serve now, and records what it waits for if not.
-func (j *joiner) decide(ctx context.Context) (bootstrap.Decision, []bootstrap.Node) {
-	if j.noPorts {
-		j.setProgress(progress{state: acquiring, reason: "starting"})
+func (j *Joiner) decide(ctx context.Context) (bootstrap.Decision, []bootstrap.Node) {
+	if j.cfg.NoPorts {
+		j.setProgress(Progress{State: Acquiring, Reason: "starting"})
 		return bootstrap.Decision{Serve: true, Reason: "it runs alone, without ports"}, nil
 	}
 	j.connectToOthers(ctx)
-	search := j.gossip().Search()
+	search := j.cfg.Roster.Gossip().Search()
 	s := j.situation(&search, j.askOthers(ctx))
 	j.searched = search.Complete
 	if reason := j.keptOut(ctx, &search, &s); reason != "" {
 		j.waitingSince = time.Now()
 		j.wasKeptOut.Store(true)
-		j.setProgress(progress{keptOut, reason, s.Parts()})
+		j.setProgress(Progress{KeptOut, reason, s.Parts()})
 		return bootstrap.Decision{}, s.Others
 	}
 	decision := bootstrap.Decide(s)
@@ -53,48 +53,48 @@ func (j *joiner) decide(ctx context.Context) (bootstrap.Decision, []bootstrap.No
 		return bootstrap.Decision{}, s.Others
 	}
 	if !slices.ContainsFunc(s.Others, bootstrap.Node.Owns) {
-		j.losses.beginWithout(s.Missing())
+		j.cfg.BeginsWithout(s.Missing())
 	}
-	j.setProgress(progress{state: acquiring, reason: "joining"})
+	j.setProgress(Progress{State: Acquiring, Reason: "joining"})
 	return decision, s.Others
 }
 
-func (j *joiner) situation(search *gossip.Search, others []bootstrap.Node) bootstrap.Situation {
+func (j *Joiner) situation(search *gossip.Search, others []bootstrap.Node) bootstrap.Situation {
 	gossipIsCurrent := search.Found == (len(others) > 0) // it shows members a moment after finding them
 	return bootstrap.Situation{
-		Self:      bootstrap.Node{Member: j.host.me(), List: *j.list()},
+		Self:      bootstrap.Node{Member: j.cfg.Roster.Me(), List: *j.cfg.List()},
 		Others:    others,
 		Expect:    j.expectedOwners(search),
 		Tried:     search.Complete && gossipIsCurrent,
 		Waited:    j.arrivals.Waited(time.Now(), others),
 		Begin:     j.forceBegin.Load(),
-		SameDisk:  j.host.sameDisk(others),
-		SplitWait: j.splitWait,
+		SameDisk:  j.cfg.SameDisk(others),
+		SplitWait: j.cfg.SplitWait,
 	}
 }
 
 // expectedOwners returns how many owners a new cluster needs at least. Unless that is configured, a node
 // with join addresses expects one other node, until the addresses have led only to itself and to
-// forwarders for onlySelfTime. A node of an elastic cluster gives up much sooner.
-func (j *joiner) expectedOwners(search *gossip.Search) int {
-	if j.expect != 0 {
-		return j.expect
+// forwarders for OnlySelfTime. A node of an elastic cluster gives up much sooner.
+func (j *Joiner) expectedOwners(search *gossip.Search) int {
+	if j.cfg.Expect != 0 {
+		return j.cfg.Expect
 	}
-	self := j.gossip().Addr()
-	if j.elastic && search.Complete && mayServeAlone(search, self, time.Since(j.waitingSince)) {
+	self := j.cfg.Roster.Gossip().Addr()
+	if j.cfg.Elastic && search.Complete && mayServeAlone(search, self, time.Since(j.waitingSince)) {
 		return 1
 	}
 	if leadsOnlyToSelf(search) {
 		if j.onlySelfSince.IsZero() {
 			j.onlySelfSince = time.Now()
 		}
-		if time.Since(j.onlySelfSince) >= onlySelfTime {
+		if time.Since(j.onlySelfSince) >= OnlySelfTime {
 			return 1
 		}
 	} else {
 		j.onlySelfSince = time.Time{}
 	}
-	if slices.ContainsFunc(j.addresses, func(address string) bool { return address != self }) {
+	if slices.ContainsFunc(j.cfg.Addresses, func(address string) bool { return address != self }) {
 		return 2
 	}
 	return 1

@@ -1,4 +1,6 @@
-package node
+// Package joining takes a node from its start to serving: it finds the cluster or begins one, waits while a cluster
+// keeps the node out, and decides whether the node owns counters or stays a spare.
+package joining
 
 import (
 	"context"
@@ -11,7 +13,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
-	"github.com/ringlimit/ringlimit/internal/node/discovery"
+	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 	"github.com/ringlimit/ringlimit/membership/gossip"
@@ -21,8 +23,8 @@ import (
 const (
 	// decideEvery is how often a waiting node checks whether it may serve.
 	decideEvery = time.Second
-	// searchEvery is how often it checks whether all join addresses have been tried.
-	searchEvery = 50 * time.Millisecond
+	// SearchEvery is how often it checks whether all join addresses have been tried.
+	SearchEvery = 50 * time.Millisecond
 	// exchangeTime is how long a node that begins a cluster waits for the others to send their members.
 	exchangeTime = 5 * time.Second
 	// unreachedTries is how many times in a row the others must fail to connect to a serving node before it
@@ -33,53 +35,52 @@ const (
 	unreachedPause = 1100 * time.Millisecond
 )
 
-// joinHost is what a joiner needs of its node, besides the parts in its fields.
-type joinHost interface {
-	me() membership.Member
-	others() []membership.Member
-	// sameDisk returns the nodes that ran on this node's data directory before.
-	sameDisk(others []bootstrap.Node) []membership.NodeID
-	// inCluster reports whether a member places counters as this node does.
-	inCluster(membership.Member) bool
-	// outnumbered reports whether this node has met a cluster that it has to move to.
-	outnumbered() bool
-	// capacityKept returns the part of its capacity that the cluster keeps if this node owns counters, and the
-	// number of larger owners.
-	capacityKept() (ratio float64, larger int)
+// Config is what a Joiner needs.
+type Config struct {
+	Roster  *roster.Roster
+	Cluster Cluster
+	Pool    *peerrpc.Pool
+	Driver  *driver.Driver
 
-	loadDisk(ctx context.Context)
-	// adoptSeed makes a node that does not serve place counters as the others do.
-	adoptSeed(ctx context.Context)
-	announceSeed()
-	// fetchRules gets the rules and the identity of the cluster, and meets the other regions.
+	// These are fields of node.Config.
+	NoPorts, Elastic bool
+	Addresses        []string
+	Expect           int
+	SplitWait        time.Duration
+	Probe            func(ctx context.Context, host string) (serves bool, err error)
+
+	List     func() *bootstrap.List
+	LoadDisk func(context.Context)
+	// SameDisk returns the nodes that ran on this node's data directory before.
+	SameDisk func(others []bootstrap.Node) []membership.NodeID
+	// CapacityKept returns the part of its capacity that the cluster keeps if this node owns counters, and the
+	// number of larger owners.
+	CapacityKept func() (ratio float64, larger int)
+	// FetchRules gets the rules and the identity of the cluster, and meets the other regions.
 	// It fails if the stored rules are damaged and no member has the rules.
-	fetchRules(ctx context.Context) error
-	learnBirth()
-	progressChanged()
-	observeDiscovery(now time.Time) discovery.Problem
+	FetchRules      func(context.Context) error
+	BeginsWithout   func(missing []string)
+	ProgressChanged func()
+
+	Background *sync.WaitGroup
+	Logger     *slog.Logger
 }
 
-// A joiner takes a node from its start to serving, and again whenever the node has to withdraw. That may
-// take arbitrarily long, so it runs on a goroutine of its own, and Start waits only for the first seconds.
-type joiner struct {
-	host       joinHost
-	gossip     func() *gossip.Gossip // the node replaces its gossip when it is renamed
-	list       func() *bootstrap.List
-	pool       *peerrpc.Pool
-	driver     *driver.Driver
-	losses     *losses
-	background *sync.WaitGroup
-	logger     *slog.Logger
+// Cluster is the cluster in which the node counts. The methods are documented at merging.Cluster.
+type Cluster interface {
+	InCluster(membership.Member) bool
+	Outnumbered() bool
+	AdoptSeed(ctx context.Context)
+	AnnounceSeed()
+	LearnBirth()
+}
 
-	// These are fields of Config.
-	noPorts   bool
-	elastic   bool
-	addresses []string
-	expect    int
-	splitWait time.Duration
-	probe     func(ctx context.Context, host string) (serves bool, err error)
+// A Joiner takes a node from its start to serving, and again whenever the node has to withdraw. That may
+// take arbitrarily long, so it runs on a goroutine of its own, and node.Start waits only for the first seconds.
+type Joiner struct {
+	cfg Config
 
-	progress   atomic.Pointer[progress]
+	progress   atomic.Pointer[Progress]
 	hasServed  atomic.Bool
 	spare      atomic.Bool // the node owns nothing, because it would shrink the cluster
 	wasKeptOut atomic.Bool
@@ -101,53 +102,52 @@ type joiner struct {
 	tooSmallSince  time.Time // since when this owner has had a reason to become a spare, or zero
 }
 
-// newJoiner returns the joiner of a node whose pool and driver exist.
-func (n *Node) newJoiner() *joiner {
-	j := &joiner{
-		host:       n,
-		gossip:     n.roster.Gossip,
-		list:       n.files.List,
-		pool:       n.pool,
-		driver:     n.driver,
-		losses:     &n.losses,
-		background: &n.background,
-		logger:     n.cfg.Logger,
-		noPorts:    n.cfg.NoPorts,
-		elastic:    n.cfg.elastic(),
-		addresses:  n.cfg.Join,
-		expect:     n.cfg.Expect,
-		splitWait:  n.cfg.SplitWait,
-		probe:      n.cfg.Probe,
-		changed:    make(chan struct{}, 1),
-		result:     make(chan error),
-		detached:   make(chan struct{}),
-		ended:      make(chan struct{}),
-	}
-	j.progress.Store(&progress{state: looking, reason: "starting"})
+// New returns a Joiner.
+func New(cfg Config) *Joiner {
+	j := &Joiner{cfg: cfg, changed: make(chan struct{}, 1), result: make(chan error), detached: make(chan struct{}), ended: make(chan struct{})}
+	j.progress.Store(&Progress{State: Looking, Reason: "starting"})
 	return j
 }
 
-// start starts the goroutine.
-func (j *joiner) start(ctx context.Context) {
+// Progress returns how far the node is.
+func (j *Joiner) Progress() Progress { return *j.progress.Load() }
+
+// HasServed reports whether the node has ever served.
+func (j *Joiner) HasServed() bool { return j.hasServed.Load() }
+
+// IsSpare reports whether the node owns nothing because it would shrink the cluster.
+func (j *Joiner) IsSpare() bool { return j.spare.Load() }
+
+// MembersChanged says that the next decision may differ.
+func (j *Joiner) MembersChanged() { signal(j.changed) }
+
+// Begin makes the node begin a cluster with the nodes that are here.
+func (j *Joiner) Begin() {
+	j.forceBegin.Store(true)
+	signal(j.changed)
+}
+
+// Start starts the goroutine.
+func (j *Joiner) Start(ctx context.Context) {
 	ctx, j.cancel = context.WithCancel(ctx)
 	alone := j.situation(&gossip.Search{}, nil)
-	j.setProgress(progress{looking, "reading counters from disk", alone.Parts()})
-	j.background.Go(func() {
+	j.setProgress(Progress{Looking, "reading counters from disk", alone.Parts()})
+	j.cfg.Background.Go(func() {
 		defer close(j.ended)
-		j.host.loadDisk(ctx) // before the others hear that this node waits
+		j.cfg.LoadDisk(ctx) // before the others hear that this node waits
 		j.run(ctx)
 	})
 }
 
-// stop ends the goroutine and waits for it.
-func (j *joiner) stop() {
+// Stop ends the goroutine and waits for it.
+func (j *Joiner) Stop() {
 	j.cancel()
 	<-j.ended
 }
 
-// await waits until the node serves. At the deadline it returns nil, and the joiner keeps trying. The deadline also
+// Await waits until the node serves. At the deadline it returns nil, and the joiner keeps trying. The deadline also
 // ends the wait for the node's counters, which has no bound on a machine that is short of CPU.
-func (j *joiner) await(ctx context.Context, deadline time.Time) error {
+func (j *Joiner) Await(ctx context.Context, deadline time.Time) error {
 	defer close(j.detached)
 	timer := time.NewTimer(time.Until(deadline))
 	defer timer.Stop()
@@ -155,8 +155,8 @@ func (j *joiner) await(ctx context.Context, deadline time.Time) error {
 	case err := <-j.result:
 		return err
 	case <-timer.C:
-		j.logger.Warn("this node is not serving yet and keeps trying; until then, on_failure decides the checks that no other node answers",
-			"reason", j.progress.Load().reason)
+		j.cfg.Logger.Warn("this node is not serving yet and keeps trying; until then, on_failure decides the checks that no other node answers",
+			"reason", j.progress.Load().Reason)
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
@@ -165,7 +165,7 @@ func (j *joiner) await(ctx context.Context, deadline time.Time) error {
 
 // run joins the cluster. It joins again after the node has withdrawn, and after an error that Start is no
 // longer there to return.
-func (j *joiner) run(ctx context.Context) {
+func (j *Joiner) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		j.waitingSince = time.Now()
 		err := j.join(ctx)
@@ -181,9 +181,9 @@ func (j *joiner) run(ctx context.Context) {
 		case err == nil:
 			j.watch(ctx)
 		case ctx.Err() == nil:
-			j.setProgress(progress{refused, err.Error(), j.progress.Load().parts})
+			j.setProgress(Progress{Refused, err.Error(), j.progress.Load().Parts})
 			select {
-			case <-time.After(silenceTime):
+			case <-time.After(SilenceTime):
 			case <-ctx.Done():
 			}
 		}
@@ -192,17 +192,17 @@ func (j *joiner) run(ctx context.Context) {
 
 // join finds the cluster, or other nodes to begin one with. It returns when this node has the rules and
 // the counters that it owns.
-func (j *joiner) join(ctx context.Context) error {
+func (j *Joiner) join(ctx context.Context) error {
 	searching, endSearch := context.WithCancel(ctx)
 	defer endSearch()
 	joined := make(chan error, 1)
-	j.background.Go(func() { joined <- j.gossip().Join(searching) })
+	j.cfg.Background.Go(func() { joined <- j.cfg.Roster.Gossip().Join(searching) })
 	for {
-		j.host.adoptSeed(ctx) // otherwise a node that begins the cluster cannot use this node's disk
+		j.cfg.Cluster.AdoptSeed(ctx) // otherwise a node that begins the cluster cannot use this node's disk
 		decision, others := j.decide(ctx)
 		if decision.Serve {
-			j.logger.Info("this node can start serving", "because", decision.Reason)
-			if j.elastic && len(others) == 0 {
+			j.cfg.Logger.Info("this node can start serving", "because", decision.Reason)
+			if j.cfg.Elastic && len(others) == 0 {
 				j.logIfDNSMayBeStale()
 			}
 			return j.serve(ctx, others)
@@ -215,13 +215,13 @@ func (j *joiner) join(ctx context.Context) error {
 }
 
 // awaitChange returns when the next decision may differ, or an error if the node cannot join at all.
-func (j *joiner) awaitChange(ctx context.Context, again time.Duration, joined <-chan error) error {
+func (j *Joiner) awaitChange(ctx context.Context, again time.Duration, joined <-chan error) error {
 	if again == 0 || again > decideEvery {
 		again = decideEvery
 	}
 	due := time.NewTimer(again)
 	defer due.Stop()
-	search := time.NewTicker(searchEvery)
+	search := time.NewTicker(SearchEvery)
 	defer search.Stop()
 	for {
 		select {
@@ -231,7 +231,7 @@ func (j *joiner) awaitChange(ctx context.Context, again time.Duration, joined <-
 			}
 			return nil
 		case <-search.C:
-			if !j.searched && j.gossip().Search().Complete {
+			if !j.searched && j.cfg.Roster.Gossip().Search().Complete {
 				return nil
 			}
 		case <-j.changed:
@@ -245,15 +245,15 @@ func (j *joiner) awaitChange(ctx context.Context, again time.Duration, joined <-
 }
 
 // serve takes over the counters that this node owns from now on.
-func (j *joiner) serve(ctx context.Context, others []bootstrap.Node) error {
-	j.host.adoptSeed(ctx)
-	j.host.announceSeed()
+func (j *Joiner) serve(ctx context.Context, others []bootstrap.Node) error {
+	j.cfg.Cluster.AdoptSeed(ctx)
+	j.cfg.Cluster.AnnounceSeed()
 	if !slices.ContainsFunc(others, bootstrap.Node.Owns) {
 		if err := j.exchangeMembers(ctx, others); err != nil {
 			return err
 		}
 	}
-	err := j.host.fetchRules(ctx)
+	err := j.cfg.FetchRules(ctx)
 	if ctx.Err() != nil {
 		return ctx.Err() // the node must not serve for a moment before it drains
 	}
@@ -265,28 +265,28 @@ func (j *joiner) serve(ctx context.Context, others []bootstrap.Node) error {
 	}
 	j.hasServed.Store(true)
 	j.forceBegin.Store(false)
-	j.host.learnBirth()
-	j.setProgress(progress{state: serving})
+	j.cfg.Cluster.LearnBirth()
+	j.setProgress(Progress{State: Serving})
 	return nil
 }
 
 // exchangeMembers makes sure that a node which begins a cluster knows all nodes that wait with it. It will
 // ask those nodes for the counters that they have read from their disks.
-func (j *joiner) exchangeMembers(ctx context.Context, others []bootstrap.Node) error {
-	ctx, cancel := context.WithTimeout(ctx, exchangeTime+j.driver.Patience())
+func (j *Joiner) exchangeMembers(ctx context.Context, others []bootstrap.Node) error {
+	ctx, cancel := context.WithTimeout(ctx, exchangeTime+j.cfg.Driver.Patience())
 	defer cancel()
 	var members []membership.Member
 	for _, o := range others {
-		if j.host.inCluster(o.Member) {
+		if j.cfg.Cluster.InCluster(o.Member) {
 			members = append(members, o.Member)
 		}
 	}
-	err := j.driver.Exchange(ctx, members...)
+	err := j.cfg.Driver.Exchange(ctx, members...)
 	if _, outdated := errors.AsType[*driver.LaterRunError](err); outdated {
 		return err
 	}
 	if err != nil {
-		j.logger.Warn("some members have not reported their member lists; starting anyway", "error", err)
+		j.cfg.Logger.Warn("some members have not reported their member lists; starting anyway", "error", err)
 	}
 	return nil
 }
@@ -294,28 +294,28 @@ func (j *joiner) exchangeMembers(ctx context.Context, others []bootstrap.Node) e
 // watch runs while the node serves. It withdraws the node and returns in two cases. The node has met a
 // larger cluster that places counters differently. Or the others are alive but cannot connect to it, so it
 // has stopped deciding, and its counters have no owner.
-func (j *joiner) watch(ctx context.Context) {
+func (j *Joiner) watch(ctx context.Context) {
 	failures := 0
 	for j.awaitNextCheck(ctx, failures) {
-		j.host.learnBirth()
-		if j.elastic {
+		j.cfg.Cluster.LearnBirth()
+		if j.cfg.Elastic {
 			j.warnIfApart(time.Now())
 		} else {
 			j.warnIfAlone(time.Now())
 		}
-		if j.host.outnumbered() {
-			j.logger.Warn("found another cluster with the same name and secret, a different counter placement and at least as many nodes; this node is leaving its cluster to join that cluster")
-			j.driver.Withdraw()
-			j.setProgress(progress{state: acquiring, reason: "joining another cluster"})
+		if j.cfg.Cluster.Outnumbered() {
+			j.cfg.Logger.Warn("found another cluster with the same name and secret, a different counter placement and at least as many nodes; this node is leaving its cluster to join that cluster")
+			j.cfg.Driver.Withdraw()
+			j.setProgress(Progress{State: Acquiring, Reason: "joining another cluster"})
 			return
 		}
 		if j.reviewRole(ctx, time.Now()) != nil {
 			return // join reports the error if it lasts
 		}
 		var err error
-		otherOwner := slices.ContainsFunc(j.host.others(), membership.Member.Owns)
-		if otherOwner && j.driver.Fenced() { // the only owner keeps its counters, since nobody could take them
-			err = j.askToConnect(ctx, j.host.others())
+		otherOwner := slices.ContainsFunc(j.cfg.Roster.Others(), membership.Member.Owns)
+		if otherOwner && j.cfg.Driver.Fenced() { // the only owner keeps its counters, since nobody could take them
+			err = j.askToConnect(ctx, j.cfg.Roster.Others())
 		}
 		if err == nil {
 			failures = 0
@@ -323,7 +323,7 @@ func (j *joiner) watch(ctx context.Context) {
 		}
 		failures++
 		if failures == unreachedTries {
-			j.driver.Withdraw()
+			j.cfg.Driver.Withdraw()
 			j.setProgress(j.unreached(err, 0))
 			return
 		}
@@ -332,7 +332,7 @@ func (j *joiner) watch(ctx context.Context) {
 
 // awaitNextCheck waits until the next check is due, or until this node is outnumbered or needed. The nodes of a cluster
 // should move together, since each has only some of the counters. It reports false if ctx ends.
-func (j *joiner) awaitNextCheck(ctx context.Context, failures int) bool {
+func (j *Joiner) awaitNextCheck(ctx context.Context, failures int) bool {
 	pause := wait.UntilMultiple(time.Now(), decideEvery)
 	if failures > 0 {
 		pause = unreachedPause
@@ -341,7 +341,7 @@ func (j *joiner) awaitNextCheck(ctx context.Context, failures int) bool {
 	for {
 		select {
 		case <-j.changed:
-			if j.host.outnumbered() || j.isNeeded() {
+			if j.cfg.Cluster.Outnumbered() || j.isNeeded() {
 				return true
 			}
 		case <-due:
@@ -352,9 +352,10 @@ func (j *joiner) awaitNextCheck(ctx context.Context, failures int) bool {
 	}
 }
 
-// The joiner's host, until the joiner has its own package.
-func (n *Node) inCluster(m membership.Member) bool { return n.cluster.InCluster(m) }
-func (n *Node) outnumbered() bool                  { return n.cluster.Outnumbered() }
-func (n *Node) adoptSeed(ctx context.Context)      { n.cluster.AdoptSeed(ctx) }
-func (n *Node) announceSeed()                      { n.cluster.AnnounceSeed() }
-func (n *Node) learnBirth()                        { n.cluster.LearnBirth() }
+// signal wakes the reader of c, unless it is to wake up anyway.
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}

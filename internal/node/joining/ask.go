@@ -1,4 +1,4 @@
-package node
+package joining
 
 import (
 	"context"
@@ -32,14 +32,14 @@ const (
 
 // connectToOthers waits until this node has begun to connect to every member, including members
 // that arrive meanwhile. Otherwise a member would count as silent before it was even asked.
-func (j *joiner) connectToOthers(ctx context.Context) {
+func (j *Joiner) connectToOthers(ctx context.Context) {
 	for ctx.Err() == nil {
-		others := j.host.others()
-		if p := j.progress.Load(); p.state == looking && len(others) > askAtOnce {
-			j.setProgress(progress{looking, "connecting to the other members", p.parts})
+		others := j.cfg.Roster.Others()
+		if p := j.progress.Load(); p.State == Looking && len(others) > askAtOnce {
+			j.setProgress(Progress{Looking, "connecting to the other members", p.Parts})
 		}
-		j.pool.Open(ctx, others)
-		if len(j.host.others()) <= len(others) {
+		j.cfg.Pool.Open(ctx, others)
+		if len(j.cfg.Roster.Others()) <= len(others) {
 			return
 		}
 	}
@@ -47,17 +47,17 @@ func (j *joiner) connectToOthers(ctx context.Context) {
 
 // rest pauses between two rounds of questions to many members. The member list changes all the time
 // while a fleet starts, and each change would have every node ask every other node again.
-func (j *joiner) rest(ctx context.Context, members int) {
+func (j *Joiner) rest(ctx context.Context, members int) {
 	if members <= askAtOnce {
 		return
 	}
-	over := time.After(time.Duration(members)*restPerMember + j.driver.Patience())
-	served := slices.ContainsFunc(j.host.others(), membership.Member.Owns)
+	over := time.After(time.Duration(members)*restPerMember + j.cfg.Driver.Patience())
+	served := slices.ContainsFunc(j.cfg.Roster.Others(), membership.Member.Owns)
 	defer signal(j.changed)
 	for {
 		select {
 		case <-j.changed:
-			if !served && slices.ContainsFunc(j.host.others(), membership.Member.Owns) {
+			if !served && slices.ContainsFunc(j.cfg.Roster.Others(), membership.Member.Owns) {
 				return
 			}
 		case <-over:
@@ -71,10 +71,10 @@ func (j *joiner) rest(ctx context.Context, members int) {
 // askOthers asks the other members for their lists. It returns early when a member that serves has
 // answered, because this node joins that member whatever the others say. In a large cluster, it
 // therefore tries one such member before it asks them all.
-func (j *joiner) askOthers(ctx context.Context) []bootstrap.Node {
+func (j *Joiner) askOthers(ctx context.Context) []bootstrap.Node {
 	var others []bootstrap.Node
 	var serving []int
-	for i, m := range j.host.others() {
+	for i, m := range j.cfg.Roster.Others() {
 		others = append(others, bootstrap.Node{Member: m})
 		if m.Owns() {
 			serving = append(serving, i)
@@ -92,16 +92,16 @@ func (j *joiner) askOthers(ctx context.Context) []bootstrap.Node {
 }
 
 // askForLists sets List and Silent of each node, until a node that serves has answered.
-func (j *joiner) askForLists(ctx context.Context, others []bootstrap.Node) {
+func (j *Joiner) askForLists(ctx context.Context, others []bootstrap.Node) {
 	ctx, found := context.WithCancel(ctx)
 	defer found()
 	var asking sync.WaitGroup
 	for i := range others {
 		asking.Go(func() {
 			o := &others[i]
-			asked, cancel := context.WithTimeout(ctx, listsTime+j.driver.Patience())
+			asked, cancel := context.WithTimeout(ctx, listsTime+j.cfg.Driver.Patience())
 			defer cancel()
-			list, err := j.pool.List(asked, o.Member)
+			list, err := j.cfg.Pool.List(asked, o.Member)
 			o.List, o.Silent = list, err != nil && ctx.Err() == nil
 			if err == nil && o.Owns() {
 				found()
@@ -123,13 +123,13 @@ func answering(others []bootstrap.Node) (members []membership.Member) {
 
 // askToConnect has the others connect to this node. The error says why all fail: a node that nobody
 // reaches must own no counters. It is nil if nobody can tell.
-func (j *joiner) askToConnect(ctx context.Context, others []membership.Member) error {
+func (j *Joiner) askToConnect(ctx context.Context, others []membership.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, connectTime)
 	defer cancel()
 	answers := make(chan error, len(others))
 	slots := make(chan struct{}, askAtOnce)
 	for _, i := range rand.Perm(len(others)) {
-		j.background.Go(func() { answers <- j.askOneToConnect(ctx, others[i], slots) })
+		j.cfg.Background.Go(func() { answers <- j.askOneToConnect(ctx, others[i], slots) })
 	}
 	reached, unreached := false, error(nil)
 	for range others {
@@ -148,14 +148,14 @@ func (j *joiner) askToConnect(ctx context.Context, others []membership.Member) e
 }
 
 // askOneToConnect asks again while the member cannot tell. Each question takes one of the slots.
-func (j *joiner) askOneToConnect(ctx context.Context, m membership.Member, slots chan struct{}) error {
+func (j *Joiner) askOneToConnect(ctx context.Context, m membership.Member, slots chan struct{}) error {
 	for pause := askAgain; ; pause = min(2*pause, longestAskPause) {
 		select {
 		case slots <- struct{}{}:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		err := j.pool.Reach(ctx, m)
+		err := j.cfg.Pool.Reach(ctx, m)
 		<-slots
 		if err == nil || errors.Is(err, peerrpc.ErrUnreached) {
 			return err
