@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/internal/node/backups"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -60,6 +61,6 @@ func (n *Node) Restore(ctx context.Context, backup io.Reader) (Restored, error) 
 
 // RestoreWith is [Node.Restore] with options.
 func (n *Node) RestoreWith(ctx context.Context, backup io.Reader, options RestoreOptions) (Restored, error) {
-	r, err := node.BackupsOf(n.node).Restore(ctx, backup, node.RestoreOptions(options))
+	r, err := node.BackupsOf(n.node).Restore(ctx, backup, backups.RestoreOptions(options))
 	return Restored(r), err
 }

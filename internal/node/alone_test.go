@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/node/backups"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership/gossip"
@@ -73,7 +74,7 @@ func TestNodeWithoutPorts(t *testing.T) {
 		wantLeft(t, n, bob, "all 4+0; ")
 		cfg.DataDir = ""
 		restored := start(t, cfg)
-		if _, err := BackupsOf(restored).Restore(t.Context(), &backup, RestoreOptions{}); err != nil {
+		if _, err := BackupsOf(restored).Restore(t.Context(), &backup, backups.RestoreOptions{}); err != nil {
 			t.Error(err)
 		}
 		wantLeft(t, restored, bob, "all 4+0; ")

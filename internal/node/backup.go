@@ -2,110 +2,60 @@ package node
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
-	"io"
-	"slices"
+	"fmt"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/backup"
 	"github.com/ringlimit/ringlimit/internal/listing"
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/node/backups"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/status"
 )
 
-var errNamesChanged = errors.New("the cluster changed how it hashes names during the backup; try again")
-
-// Backups takes and restores the backups of a node's cluster.
-type Backups struct{ node *Node }
+// restoreFlushTime is how long the members may take to write the restored counters to disk.
+const restoreFlushTime = 2 * time.Minute
 
 // BackupsOf returns the Backups of a node.
-func BackupsOf(n *Node) Backups { return Backups{n} }
-
-// Take writes the cluster's rules and counters. If counters may be missing, the error is a *status.IncompleteError.
-// After an error, what was written cannot be restored.
-func (b Backups) Take(ctx context.Context, to io.Writer) error {
-	return b.write(to, func(w *backup.Writer) error { return b.node.ListCounters(ctx, pageWriter(w)) })
+func BackupsOf(n *Node) *backups.Backups {
+	return &backups.Backups{
+		DataDir: n.cfg.DataDir, Names: n.cfg.Names, IgnorePathCase: n.cfg.IgnorePathCase, IPv6Prefix: n.ipv6Prefix(),
+		Roster: n.roster, Cluster: n.cluster, Rules: n.rules, Book: n.Book, Namer: n.namer,
+		Router: n.router, Pool: n.pool, Metrics: n.metrics, Clock: n.clock,
+		Serving: n.Serving, Patience: n.driver.Patience, Merge: n.mergeRestored, Flush: n.flushCluster,
+		List: n.ListCounters, ListHeld: HeldCounters(n), ListPartial: func() *listing.Partial { return PartialListing(n) },
+	}
 }
 
-// TakePartial is like Take, but if counters may be missing, it marks the backup as partial and returns the reason.
-func (b Backups) TakePartial(ctx context.Context, to io.Writer) (reason string, err error) {
-	err = b.write(to, func(w *backup.Writer) error {
-		partial := PartialListing(b.node)
-		if err := partial.List(ctx, pageWriter(w)); err != nil {
-			return err
-		}
-		incomplete, isPartial := errors.AsType[*status.IncompleteError](partial.Missing())
-		if !isPartial {
-			return nil
-		}
-		reason = incomplete.Reason
-		return w.MarkPartial(reason)
-	})
-	return reason, err
-}
-
-func (b Backups) write(to io.Writer, writeCounters func(*backup.Writer) error) error {
-	n := b.node
-	if err := n.Serving(); err != nil && !errors.Is(err, ErrPartitioned) { // the listing reports a network partition
-		return err
-	}
-	key, known := n.cluster.NamingKey()
-	if !known {
-		return errNoNamingKey
-	}
-	w, err := backup.NewWriter(to, n.backupHeader(key))
+// mergeRestored merges a block of a backup into the counters that this node holds.
+//
+// The first time, the backup's usage is new to this cluster, so no refund that was made here may be taken out of it.
+// When the same backup is restored again, its counters are merely old copies, which must not undo a later reset.
+func (n *Node) mergeRestored(ctx context.Context, encoded []byte, repeated bool) error {
+	block, err := backup.DecodeBlock(encoded)
 	if err != nil {
 		return err
 	}
-	err = n.rules.Backup(w.Rule)
-	if err == nil {
-		err = writeCounters(w)
+	block.Advance(time.Now())
+	if !repeated {
+		for i := range block.Entries {
+			block.Entries[i].Origin = owner.Firsthand
+		}
 	}
-	if keyNow, _ := n.cluster.NamingKey(); err == nil && keyNow != key {
-		err = errNamesChanged
-	}
-	if err != nil {
-		w.Fail(err)
-		return err
-	}
-	return w.Finish()
+	return n.driver.Restore(ctx, block.Entries, n.cluster.Locate)
 }
 
-func (n *Node) backupHeader(key [16]byte) backup.Header {
-	h := backup.Header{
-		ID:             rand.Text(),
-		Created:        time.Now().UTC().Truncate(time.Second),
-		Names:          n.cfg.Names.String(),
-		IgnorePathCase: n.cfg.IgnorePathCase,
-		IPv6Prefix:     n.ipv6Prefix(),
-		BanSources:     n.rules.BanSources(),
-		Raises:         n.rules.RaisesForBackup(time.Now()),
+// flushCluster returns when all owners have written their changed counters to disk.
+func (n *Node) flushCluster(ctx context.Context) error {
+	var errs []error
+	for id, err := range n.flushOthers(ctx, n.driver.Receivers(), restoreFlushTime) {
+		if _, isMember := n.roster.View().Find(id); err != nil && isMember {
+			errs = append(errs, fmt.Errorf("node %s: %w", id, err))
+		}
 	}
-	if n.namer != nil {
-		h.Naming = new(n.rules.Store().Naming(key, time.Now()))
+	ctx, cancel := context.WithTimeout(ctx, restoreFlushTime)
+	defer cancel()
+	if err := n.flushDisk(ctx); err != nil {
+		errs = append(errs, fmt.Errorf("node %s cannot write the counters to disk: %w", n.Name(), err))
 	}
-	return h
-}
-
-func (n *Node) ipv6Prefix() int {
-	if n.cfg.Identity == nil {
-		return rules.DefaultIPv6Prefix
-	}
-	return n.cfg.Identity.IPv6Prefix()
-}
-
-// pageWriter returns a function that writes the pages of a listing to a backup.
-func pageWriter(w *backup.Writer) func(*listing.Page) error {
-	return func(page *listing.Page) error {
-		return w.Counters(backup.Block{At: time.Now(), Entries: slices.DeleteFunc(page.Entries, isUnused)})
-	}
-}
-
-// isUnused reports whether a counter is listed only because of its holds or its refund mark.
-func isUnused(e owner.Entry) bool {
-	s := e.State
-	return e.Rule.Algorithm == limit.Concurrency || s.A == 0 && s.B == 0 && s.C == 0 && len(s.Log) == 0
+	return errors.Join(errs...)
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/listing"
+	"github.com/ringlimit/ringlimit/internal/node/backups"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/ring"
@@ -136,26 +137,26 @@ func TestListingFailsIfTwoNodesRestartAtOnceWithoutTheirDisks(t *testing.T) {
 
 func TestPartialBackupAndRecovery(t *testing.T) {
 	withLossyCluster(t, 3, nil, func(c *lossyCluster) {
-		t, ctx, backups := c.t, c.t.Context(), BackupsOf(c.nodes[0])
+		t, ctx, saver := c.t, c.t.Context(), BackupsOf(c.nodes[0])
 		var good, partial bytes.Buffer
-		if reason, err := backups.TakePartial(ctx, &good); reason != "" || err != nil {
+		if reason, err := saver.TakePartial(ctx, &good); reason != "" || err != nil {
 			t.Fatalf("in a healthy cluster, TakePartial() = %q, %v", reason, err)
 		}
 		c.crash(1, 2)
-		if err := backups.Take(ctx, io.Discard); err == nil {
+		if err := saver.Take(ctx, io.Discard); err == nil {
 			t.Error("a backup succeeded without two of three nodes")
 		}
-		reason, err := backups.TakePartial(ctx, &partial)
+		reason, err := saver.TakePartial(ctx, &partial)
 		if reason == "" || err != nil {
 			t.Fatalf("TakePartial() = %q, %v", reason, err)
 		}
 		time.Sleep(20 * time.Second)
-		r, err := backups.Restore(ctx, &partial, RestoreOptions{DryRun: true})
+		r, err := saver.Restore(ctx, &partial, backups.RestoreOptions{DryRun: true})
 		if err != nil || r.Partial != reason || r.Counters == 0 || r.Counters >= lossyClients {
 			t.Errorf("the partial backup has %+v, %v", r, err)
 		}
 		c.wantRefusal("node-1, node-2")
-		r, err = backups.Restore(ctx, &good, RestoreOptions{KeepRules: true})
+		r, err = saver.Restore(ctx, &good, backups.RestoreOptions{KeepRules: true})
 		if err != nil || r.Partial != "" {
 			t.Errorf("the good backup has %+v, %v", r, err)
 		}

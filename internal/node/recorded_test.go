@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/internal/node/backups"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ring"
@@ -170,7 +171,7 @@ func TestRecordedBackupRestoresWhole(t *testing.T) {
 	withEachRecording(t, func(t *testing.T, r recording, cfg Config) {
 		n := start(t, cfg)
 		defer stop(t, n)
-		_, err := BackupsOf(n).Restore(t.Context(), bytes.NewReader(r.read(t, ".backup")), RestoreOptions{})
+		_, err := BackupsOf(n).Restore(t.Context(), bytes.NewReader(r.read(t, ".backup")), backups.RestoreOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/backup"
+	"github.com/ringlimit/ringlimit/internal/node/backups"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -79,9 +80,9 @@ func (s *site) backup() []byte {
 	return file.Bytes()
 }
 
-func (s *site) restore(file []byte) Restored {
+func (s *site) restore(file []byte) backups.Restored {
 	s.t.Helper()
-	r, err := BackupsOf(s.nodes[len(s.nodes)-1]).Restore(s.t.Context(), bytes.NewReader(file), RestoreOptions{})
+	r, err := BackupsOf(s.nodes[len(s.nodes)-1]).Restore(s.t.Context(), bytes.NewReader(file), backups.RestoreOptions{})
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -318,7 +319,7 @@ func TestRefusedRestoreChangesNothing(t *testing.T) {
 			defer target.stop()
 			n := target.nodes[0]
 			before := n.RulesETag()
-			_, err := BackupsOf(n).Restore(t.Context(), bytes.NewReader(file), RestoreOptions{})
+			_, err := BackupsOf(n).Restore(t.Context(), bytes.NewReader(file), backups.RestoreOptions{})
 			_, isBadFile := errors.AsType[*backup.FileError](err)
 			_, isConflict := errors.AsType[*backup.ConflictError](err)
 			if !isBadFile && !isConflict || !strings.Contains(err.Error(), want) {

@@ -3,13 +3,14 @@ package node
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/backup"
 	"github.com/ringlimit/ringlimit/internal/listing"
+	"github.com/ringlimit/ringlimit/internal/node/backups"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -45,7 +46,7 @@ func withPlansBackup(t *testing.T, test func(target *site, file []byte)) {
 }
 
 // wantRestore restores a backup through the first node, and compares what the result says about the rules.
-func (s *site) wantRestore(file []byte, options RestoreOptions, want string) Restored {
+func (s *site) wantRestore(file []byte, options backups.RestoreOptions, want string) backups.Restored {
 	s.t.Helper()
 	r, err := BackupsOf(s.nodes[0]).Restore(s.t.Context(), bytes.NewReader(file), options)
 	got := fmt.Sprintf("added %v, replaced %v, skipped %v", r.Added, r.Replaced, r.Skipped)
@@ -74,15 +75,15 @@ func (s *site) changeCustomers() {
 
 func TestRepeatedRestoreKeepsLaterChanges(t *testing.T) {
 	withPlansBackup(t, func(target *site, file []byte) {
-		target.wantRestore(file, RestoreOptions{}, firstRestore)
+		target.wantRestore(file, backups.RestoreOptions{}, firstRestore)
 		target.changeCustomers()
-		target.wantRestore(file, RestoreOptions{}, "added [], replaced [], skipped [client/acme client/gone blocked/client=late]")
+		target.wantRestore(file, backups.RestoreOptions{}, "added [], replaced [], skipped [client/acme client/gone blocked/client=late]")
 		target.wantLeft(9, limit.Request{Key: "acme"})
 		target.wantLeft(3, limit.Request{Key: "gone"})
 		if !check(target.t, target.nodes[0], limit.Request{Key: "late"}).Allowed {
 			target.t.Error("the ban is back")
 		}
-		target.wantRestore(file, RestoreOptions{ReplaceRules: true}, "added [client/gone blocked/client=late], replaced [client/acme], skipped []")
+		target.wantRestore(file, backups.RestoreOptions{ReplaceRules: true}, "added [client/gone blocked/client=late], replaced [client/acme], skipped []")
 		target.wantLeft(0, limit.Request{Key: "late"}, secretKey("alice"))
 	})
 }
@@ -91,12 +92,12 @@ func TestRetriedRestoreKeepsLaterChanges(t *testing.T) {
 	withPlansBackup(t, func(target *site, file []byte) {
 		// The first attempt ends when it has written the rules.
 		n := target.nodes[0]
-		r, err := BackupsOf(n).Restore(canceledOnce{target.t.Context(), func() bool { return n.Rules().Clients("pro") > 0 }}, bytes.NewReader(file), RestoreOptions{})
+		r, err := BackupsOf(n).Restore(canceledOnce{target.t.Context(), func() bool { return n.Rules().Clients("pro") > 0 }}, bytes.NewReader(file), backups.RestoreOptions{})
 		if err == nil || len(r.Replaced) != 1 {
 			target.t.Fatalf("the first attempt returned %+v, %v", r, err)
 		}
 		target.changeCustomers()
-		target.wantRestore(file, RestoreOptions{}, "added [], replaced [], skipped [client/acme client/gone blocked/client=late]")
+		target.wantRestore(file, backups.RestoreOptions{}, "added [], replaced [], skipped [client/acme client/gone blocked/client=late]")
 		target.wantLeft(0, secretKey("alice"))
 	})
 }
@@ -105,17 +106,10 @@ func TestRetriedRestoreKeepsLaterRefunds(t *testing.T) {
 	withPlansBackup(t, func(target *site, file []byte) {
 		// The first attempt ends when it has sent the counters, before its last step.
 		t, n, alice := target.t, target.nodes[0], secretKey("alice")
-		upload, err := backup.Receive("", bytes.NewReader(file))
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer upload.Close()
-		first := &restore{node: n, upload: upload}
-		if err := first.restoreRules(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := (counterSender{node: n}).sendAll(t.Context(), upload); err != nil {
-			t.Fatal(err)
+		first, interrupted := BackupsOf(n), errors.New("interrupted")
+		first.Flush = func(ctx context.Context) error { return errors.Join(n.flushCluster(ctx), interrupted) }
+		if _, err := first.Restore(t.Context(), bytes.NewReader(file), backups.RestoreOptions{}); !errors.Is(err, interrupted) {
+			t.Fatalf("the first attempt returned %v", err)
 		}
 		refund := alice
 		refund.Cost = 2
@@ -145,7 +139,7 @@ func TestDryRunOfARestoreChangesNothing(t *testing.T) {
 		t, n := target.t, target.nodes[0]
 		time.Sleep(time.Second) // for the records of the members
 		before := n.RulesETag()
-		preview := target.wantRestore(file, RestoreOptions{DryRun: true}, firstRestore)
+		preview := target.wantRestore(file, backups.RestoreOptions{DryRun: true}, firstRestore)
 		if !strings.Contains(strings.Join(preview.Warnings, "\n"), "tier/default") || preview.Counters != 1 {
 			t.Errorf("the preview is %+v, want one counter and a warning that a quota starts over", preview)
 		}
@@ -153,7 +147,7 @@ func TestDryRunOfARestoreChangesNothing(t *testing.T) {
 			t.Error("the rules have changed")
 		}
 		target.wantLeft(5, secretKey("alice"))
-		done := target.wantRestore(file, RestoreOptions{}, firstRestore)
+		done := target.wantRestore(file, backups.RestoreOptions{}, firstRestore)
 		if fmt.Sprint(done.Effects, done.Warnings, done.Counters) != fmt.Sprint(preview.Effects, preview.Warnings, preview.Counters) {
 			t.Errorf("the restore did %+v, but the preview was %+v", done, preview)
 		}
@@ -174,7 +168,7 @@ func TestRestoreWarnsIfNoOtherNodeConfirmsIt(t *testing.T) {
 
 func TestDryRunNamesTheCustomersThatARestoreBansAgain(t *testing.T) {
 	withPlansBackup(t, func(target *site, file []byte) {
-		wantBanned := func(options RestoreOptions, want string) {
+		wantBanned := func(options backups.RestoreOptions, want string) {
 			target.t.Helper()
 			options.DryRun = true
 			preview, err := BackupsOf(target.nodes[0]).Restore(target.t.Context(), bytes.NewReader(file), options)
@@ -182,12 +176,12 @@ func TestDryRunNamesTheCustomersThatARestoreBansAgain(t *testing.T) {
 				target.t.Errorf("with %+v, the restore would ban %s (%v), want %s", options, got, err, want)
 			}
 		}
-		wantBanned(RestoreOptions{KeepRules: true}, "[]")
+		wantBanned(backups.RestoreOptions{KeepRules: true}, "[]")
 		target.restore(file)
-		wantBanned(RestoreOptions{ReplaceRules: true}, "[]") // the ban is still active
+		wantBanned(backups.RestoreOptions{ReplaceRules: true}, "[]") // the ban is still active
 		target.changeCustomers()
-		wantBanned(RestoreOptions{}, "[]") // a repeated restore leaves the bans alone
-		wantBanned(RestoreOptions{ReplaceRules: true}, "[blocked/client=late]")
+		wantBanned(backups.RestoreOptions{}, "[]") // a repeated restore leaves the bans alone
+		wantBanned(backups.RestoreOptions{ReplaceRules: true}, "[blocked/client=late]")
 	})
 }
 

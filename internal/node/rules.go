@@ -106,3 +106,19 @@ func (n *Node) announceRules(s membership.RulesSummary) {
 		n.cfg.Logger.Debug("cannot announce the rule change to the other members", "error", err)
 	}
 }
+
+func (n *Node) ipv6Prefix() int {
+	if n.cfg.Identity == nil {
+		return rules.DefaultIPv6Prefix
+	}
+	return n.cfg.Identity.IPv6Prefix()
+}
+
+// storeRulesFrom answers a member that has changed the rules. The change may include a new naming key.
+func (n *Node) storeRulesFrom(ctx context.Context, from membership.NodeID) error {
+	err := n.rules.StoreFrom(ctx, from)
+	if n.cluster.HasNamingKey() {
+		n.cluster.LearnBirth()
+	}
+	return err
+}

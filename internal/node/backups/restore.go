@@ -1,4 +1,4 @@
-package node
+package backups
 
 import (
 	"context"
@@ -38,7 +38,7 @@ type Restored struct {
 
 // restore is the state of one call of [Backups.Restore].
 type restore struct {
-	node    *Node
+	backups *Backups
 	options RestoreOptions
 	upload  *backup.Upload
 	result  Restored
@@ -46,23 +46,22 @@ type restore struct {
 
 // Restore merges a backup into the cluster. It changes nothing until it has checked the whole backup. If it fails
 // later, the result says what has changed, and Restore can be called again.
-func (b Backups) Restore(ctx context.Context, from io.Reader, options RestoreOptions) (Restored, error) {
-	n := b.node
+func (b *Backups) Restore(ctx context.Context, from io.Reader, options RestoreOptions) (Restored, error) {
 	if options.ReplaceRules && options.KeepRules {
 		return Restored{}, errors.New("a restore cannot both replace and keep the rules")
 	}
-	if err := n.checkRestorable(); err != nil {
+	if err := b.checkRestorable(); err != nil {
 		return Restored{}, err
 	}
-	upload, err := backup.Receive(n.cfg.DataDir, from)
+	upload, err := backup.Receive(b.DataDir, from)
 	if err != nil {
 		return Restored{}, err
 	}
 	defer upload.Close()
-	if err := n.checkSettings(&upload.Header); err != nil {
+	if err := b.checkSettings(&upload.Header); err != nil {
 		return Restored{}, err
 	}
-	r := &restore{node: n, options: options, upload: upload, result: Restored{Created: upload.Created, Partial: upload.Partial}}
+	r := &restore{backups: b, options: options, upload: upload, result: Restored{Created: upload.Created, Partial: upload.Partial}}
 	if options.DryRun {
 		err = r.preview(ctx)
 	} else {
@@ -72,18 +71,18 @@ func (b Backups) Restore(ctx context.Context, from io.Reader, options RestoreOpt
 }
 
 func (r *restore) run(ctx context.Context) error {
-	n := r.node
+	b := r.backups
 	if err := r.restoreRules(ctx); err != nil {
 		return err
 	}
-	sender := counterSender{node: n, repeated: r.result.Repeated}
+	sender := counterSender{backups: b, repeated: r.result.Repeated}
 	merged, err := sender.sendAll(ctx, r.upload)
 	r.result.Counters = merged
 	if err != nil {
 		return fmt.Errorf("the counters are only partly restored, and it is safe to try again: %w", err)
 	}
 	r.result.Expired = r.upload.Counters - merged
-	confirmation, err := n.CommitRules(nil, n.rules.NoteRestoreEnded)
+	confirmation, err := b.Book.CommitRules(nil, b.Rules.NoteRestoreEnded)
 	if confirmation.Unconfirmed {
 		r.result.Warnings = append(r.result.Warnings, "no other node has confirmed the restore; the restored data may be lost if this node fails")
 	}
@@ -92,9 +91,9 @@ func (r *restore) run(ctx context.Context) error {
 
 // preview fills in the result without changing anything.
 func (r *restore) preview(ctx context.Context) error {
-	own, _ := r.node.cluster.NamingKey()
+	own, _ := r.backups.Cluster.NamingKey()
 	// A commit that writes nothing still fetches the latest rules.
-	_, err := r.node.rules.CommitIfChanged(func() error {
+	_, err := r.backups.Rules.CommitIfChanged(func() error {
 		_, err := r.planRules(merging.NamingChange{From: own, To: r.upload.Naming})
 		return err
 	})
@@ -114,11 +113,11 @@ func conflict(format string, args ...any) error {
 	return &backup.ConflictError{Reason: fmt.Sprintf(format, args...)}
 }
 
-func (n *Node) checkRestorable() error {
-	if err := n.Serving(); err != nil {
+func (b *Backups) checkRestorable() error {
+	if err := b.Serving(); err != nil {
 		return err
 	}
-	if !n.cluster.HasNamingKey() {
+	if !b.Cluster.HasNamingKey() {
 		return errNoNamingKey
 	}
 	return nil
@@ -126,15 +125,15 @@ func (n *Node) checkRestorable() error {
 
 // checkSettings refuses a backup whose counters this cluster would look for under other names, because their clients
 // would get a fresh quota.
-func (n *Node) checkSettings(h *backup.Header) error {
+func (b *Backups) checkSettings(h *backup.Header) error {
 	const advice = "the backup is from a cluster with %s: %v; start the nodes with the same setting"
 	switch {
-	case h.IgnorePathCase != n.cfg.IgnorePathCase:
+	case h.IgnorePathCase != b.IgnorePathCase:
 		return conflict(advice, "ignore_path_case", h.IgnorePathCase)
-	case h.IPv6Prefix != n.ipv6Prefix():
+	case h.IPv6Prefix != b.IPv6Prefix:
 		return conflict(advice, "identity.ipv6_prefix", h.IPv6Prefix)
 	}
-	for _, m := range append(n.others(), n.me()) {
+	for _, m := range append(b.Roster.Others(), b.Roster.Me()) {
 		if names := rules.Names(m.Names); names != rules.BothNames && names.String() != h.Names {
 			return conflict(advice, "names", h.Names)
 		}

@@ -1,4 +1,4 @@
-package node
+package backups
 
 import (
 	"context"
@@ -24,15 +24,13 @@ const (
 	// The pause between two tries doubles, because each try makes the owner merge counters again.
 	firstRestorePause   = 100 * time.Millisecond
 	longestRestorePause = time.Second
-	// restoreFlushTime is how long the members may take to write the restored counters to disk.
-	restoreFlushTime = 2 * time.Minute
 )
 
 var errNoOwner = errors.New("no node owns the counters")
 
 // counterSender sends the counters of a backup to their owners.
 type counterSender struct {
-	node     *Node
+	backups  *Backups
 	repeated bool // the cluster has restored some or all of this backup before; see mergeRestored
 }
 
@@ -61,7 +59,7 @@ func (s counterSender) sendAll(ctx context.Context, upload *backup.Upload) (rest
 	if err := s.deliverBatch(ctx, batch); err != nil {
 		return restored, err
 	}
-	return restored, s.node.flushCluster(ctx)
+	return restored, s.backups.Flush(ctx)
 }
 
 // sizeOf estimates the bytes that counters take in a block.
@@ -93,7 +91,7 @@ func (s counterSender) deliverBatch(ctx context.Context, batch backup.Block) err
 func (s counterSender) sendToOwners(ctx context.Context, batch backup.Block) (failed []owner.Entry, err error) {
 	byOwner := map[membership.NodeID][]owner.Entry{}
 	for _, e := range batch.Entries {
-		_, id, _ := s.node.router.Locate(e.Name)
+		_, id, _ := s.backups.Router.Locate(e.Name)
 		byOwner[id] = append(byOwner[id], e)
 	}
 	var mu sync.Mutex
@@ -115,7 +113,7 @@ func (s counterSender) sendToOwners(ctx context.Context, batch backup.Block) (fa
 }
 
 func (s counterSender) sendToOwner(ctx context.Context, id membership.NodeID, block backup.Block) error {
-	member, known := s.node.roster.View().Find(id)
+	member, known := s.backups.Roster.View().Find(id)
 	if !known {
 		return errNoOwner
 	}
@@ -128,45 +126,11 @@ func (s counterSender) sendToOwner(ctx context.Context, id membership.NodeID, bl
 }
 
 func (s counterSender) sendBlock(ctx context.Context, to membership.Member, encoded []byte) error {
-	n := s.node
-	ctx, cancel := context.WithTimeout(ctx, restoreCallTime+n.driver.Patience())
+	b := s.backups
+	ctx, cancel := context.WithTimeout(ctx, restoreCallTime+b.Patience())
 	defer cancel()
-	if to.ID == n.id() {
-		return n.mergeRestored(ctx, encoded, s.repeated)
+	if to.ID == b.Roster.ID() {
+		return b.Merge(ctx, encoded, s.repeated)
 	}
-	return n.pool.Restore(ctx, to, encoded, s.repeated)
-}
-
-// mergeRestored merges a block of a backup into the counters that this node holds.
-//
-// The first time, the backup's usage is new to this cluster, so no refund that was made here may be taken out of it.
-// When the same backup is restored again, its counters are merely old copies, which must not undo a later reset.
-func (n *Node) mergeRestored(ctx context.Context, encoded []byte, repeated bool) error {
-	block, err := backup.DecodeBlock(encoded)
-	if err != nil {
-		return err
-	}
-	block.Advance(time.Now())
-	if !repeated {
-		for i := range block.Entries {
-			block.Entries[i].Origin = owner.Firsthand
-		}
-	}
-	return n.driver.Restore(ctx, block.Entries, n.cluster.Locate)
-}
-
-// flushCluster returns when all owners have written their changed counters to disk.
-func (n *Node) flushCluster(ctx context.Context) error {
-	var errs []error
-	for id, err := range n.flushOthers(ctx, n.driver.Receivers(), restoreFlushTime) {
-		if _, isMember := n.roster.View().Find(id); err != nil && isMember {
-			errs = append(errs, fmt.Errorf("node %s: %w", id, err))
-		}
-	}
-	ctx, cancel := context.WithTimeout(ctx, restoreFlushTime)
-	defer cancel()
-	if err := n.flushDisk(ctx); err != nil {
-		errs = append(errs, fmt.Errorf("node %s cannot write the counters to disk: %w", n.Name(), err))
-	}
-	return errors.Join(errs...)
+	return b.Pool.Restore(ctx, to, encoded, s.repeated)
 }

@@ -1,4 +1,4 @@
-package node
+package backups
 
 import (
 	"bytes"
@@ -9,7 +9,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/listing"
 	"github.com/ringlimit/ringlimit/internal/node/merging"
-	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/rules/live"
 )
@@ -20,23 +19,23 @@ import (
 var errNoNamingKey = errors.New("this node has not received the cluster's record yet; try another node")
 
 // planNaming returns the change that leads to a backup's naming, which may be nil.
-func (n *Node) planNaming(ctx context.Context, saved *live.Naming) (merging.NamingChange, error) {
-	own, _ := n.cluster.NamingKey()
+func (b *Backups) planNaming(ctx context.Context, saved *live.Naming) (merging.NamingChange, error) {
+	own, _ := b.Cluster.NamingKey()
 	change := merging.NamingChange{From: own, To: saved}
 	if !change.ReplacesKey() {
 		return change, nil
 	}
-	until, err := n.hashedCountersEnd(ctx)
+	until, err := b.hashedCountersEnd(ctx)
 	change.To = &live.Naming{Key: saved.Key, Former: append(slices.Clip(saved.Former), live.FormerKey{Key: own, Until: until})}
 	return change, err
 }
 
 // hashedCountersEnd returns when the last of the cluster's counters with a hashed name expires. If there is none, that
 // time is in the past.
-func (n *Node) hashedCountersEnd(ctx context.Context) (time.Time, error) {
+func (b *Backups) hashedCountersEnd(ctx context.Context) (time.Time, error) {
 	var end int64
-	err := HeldCounters(n)(ctx, func(page *listing.Page) error {
-		now := n.clock.Now()
+	err := b.ListHeld(ctx, func(page *listing.Page) error {
+		now := b.Clock.Now()
 		for i := range page.Entries {
 			end = max(end, merging.HashedUntil(&page.Entries[i], now))
 		}
@@ -47,9 +46,9 @@ func (n *Node) hashedCountersEnd(ctx context.Context) (time.Time, error) {
 
 // checkHashedEntries refuses to replace the naming key if an entry would stop applying. That is the case for a hashed
 // entry that comes neither from the rule file nor from the backup, because nobody knows its key.
-func (n *Node) checkHashedEntries(saved map[rules.EntityName][]byte) error {
-	configured := n.ConfiguredRules()
-	for name, body := range n.Rules().Entities() {
+func (b *Backups) checkHashedEntries(saved map[rules.EntityName][]byte) error {
+	configured := b.Book.ConfiguredRules()
+	for name, body := range b.Book.Rules().Entities() {
 		isHashed := merging.HashedName.MatchString(name.Name) || name.Kind.IsList() && merging.HashedName.Match(body)
 		if !isHashed || saved[name] != nil {
 			continue
@@ -59,7 +58,7 @@ func (n *Node) checkHashedEntries(saved map[rules.EntityName][]byte) error {
 				"delete the entries that were added with secret: true, and add them again after the restore", name)
 		}
 	}
-	for name, raise := range n.Rules().Raises() {
+	for name, raise := range b.Book.Rules().Raises() {
 		if merging.HashedName.MatchString(raise.Client) && saved[name] == nil && !raise.Expired(time.Now()) {
 			return conflict("%s would stop applying, because the backup hashes keys differently; "+
 				"end that raise, and make it again after the restore", name)
@@ -70,28 +69,19 @@ func (n *Node) checkHashedEntries(saved map[rules.EntityName][]byte) error {
 
 // prolongReplacedKey keeps the replaced key for the counters that were charged since planNaming. All members must have
 // the new key by now, and no counter may have been restored yet.
-func (n *Node) prolongReplacedKey(ctx context.Context, change merging.NamingChange) error {
+func (b *Backups) prolongReplacedKey(ctx context.Context, change merging.NamingChange) error {
 	if !change.ReplacesKey() {
 		return nil
 	}
-	until, err := n.hashedCountersEnd(ctx)
+	until, err := b.hashedCountersEnd(ctx)
 	if err != nil {
 		return err
 	}
 	change.To = &live.Naming{Key: change.To.Key, Former: []live.FormerKey{{Key: change.From, Until: until}}}
 	change.From = change.To.Key
-	_, err = n.CommitRules(nil, func() error {
-		_, err := n.cluster.AdoptNaming(change)
+	_, err = b.Book.CommitRules(nil, func() error {
+		_, err := b.Cluster.AdoptNaming(change)
 		return err
 	})
-	return err
-}
-
-// storeRulesFrom answers a member that has changed the rules. The change may include a new naming key.
-func (n *Node) storeRulesFrom(ctx context.Context, from membership.NodeID) error {
-	err := n.rules.StoreFrom(ctx, from)
-	if n.cluster.HasNamingKey() {
-		n.cluster.LearnBirth()
-	}
 	return err
 }

@@ -1,4 +1,4 @@
-package node
+package backups
 
 import (
 	"context"
@@ -17,15 +17,15 @@ import (
 
 // restoreRules writes the backup's rules and naming key, and returns when all members use them.
 func (r *restore) restoreRules(ctx context.Context) error {
-	n := r.node
-	naming, err := n.planNaming(ctx, r.upload.Naming)
+	b := r.backups
+	naming, err := b.planNaming(ctx, r.upload.Naming)
 	if err != nil {
 		return err
 	}
-	write := n.rules.By(author.Of(ctx), func() error { return r.writeRules(naming) })
-	confirmation, err := n.CommitRules(ctx.Done(), write)
+	write := b.Rules.By(author.Of(ctx), func() error { return r.writeRules(naming) })
+	confirmation, err := b.Book.CommitRules(ctx.Done(), write)
 	if err != nil || len(r.result.Changes) > 0 {
-		n.metrics.RuleChange(err)
+		b.Metrics.RuleChange(err)
 	}
 	if err != nil {
 		return err
@@ -33,31 +33,31 @@ func (r *restore) restoreRules(ctx context.Context) error {
 	if err := r.awaitMembers(ctx, confirmation.UnreachedNodes); err != nil {
 		return err
 	}
-	return n.prolongReplacedKey(ctx, naming)
+	return b.prolongReplacedKey(ctx, naming)
 }
 
 // planRules checks what the restore would do to the rules, and describes that in the result. It reports whether the
 // backup's rules are to be written.
 func (r *restore) planRules(naming merging.NamingChange) (writes bool, err error) {
-	n, saved, now := r.node, r.upload.Rules, time.Now()
-	r.result.Repeated = n.rules.WasRestored(r.upload.ID)
+	b, saved, now := r.backups, r.upload.Rules, time.Now()
+	r.result.Repeated = b.Rules.WasRestored(r.upload.ID)
 	writes = r.options.ReplaceRules || !r.options.KeepRules && !r.result.Repeated
 	if naming.ReplacesKey() {
-		if err := n.checkHashedEntries(saved); err != nil {
+		if err := b.checkHashedEntries(saved); err != nil {
 			return false, err
 		}
 	}
-	added, replaced := n.rules.Differences(saved, now)
+	added, replaced := b.Rules.Differences(saved, now)
 	if !writes {
 		r.result.Skipped = slices.Concat(replaced, added)
 		return false, nil
 	}
-	before := n.rules.Store().Rules()
-	after, err := n.rules.CheckRestore(saved, now)
+	before := b.Rules.Store().Rules()
+	after, err := b.Rules.CheckRestore(saved, now)
 	if err != nil {
 		return false, err
 	}
-	if err := n.CheckRegion(after); err != nil {
+	if err := b.Book.CheckRegion(after); err != nil {
 		return false, err
 	}
 	report := consequence.Of(before, after, now)
@@ -84,13 +84,13 @@ func newBans(restored []rules.EntityName, before, after *rules.Set) []rules.Enti
 
 // writeRules runs within a commit, so that two restores of one backup cannot both count as the first.
 func (r *restore) writeRules(naming merging.NamingChange) error {
-	n := r.node
+	b := r.backups
 	writes, err := r.planRules(naming)
 	if err != nil {
 		return err
 	}
 	r.result.Replaced = nil // nothing has been replaced yet
-	r.result.Changes, err = n.cluster.AdoptNaming(naming)
+	r.result.Changes, err = b.Cluster.AdoptNaming(naming)
 	if err != nil {
 		return err
 	}
@@ -101,14 +101,14 @@ func (r *restore) writeRules(naming merging.NamingChange) error {
 	}
 	// The id is recorded before the counters are sent. If sending them fails, the retry must not undo a reset or a
 	// change of the rules that was made in between.
-	return n.rules.NoteRestored(r.upload.ID)
+	return b.Rules.NoteRestored(r.upload.ID)
 }
 
 func (r *restore) writeEntities() error {
-	n := r.node
+	b := r.backups
 	// The rule file's secret entries may have new hashes now, so the plan can be out of date.
-	added, replaced := n.rules.Differences(r.upload.Rules, time.Now())
-	made, err := n.rules.RestoreWithSources(r.upload.Rules, r.upload.BanSources, time.Now())
+	added, replaced := b.Rules.Differences(r.upload.Rules, time.Now())
+	made, err := b.Rules.RestoreWithSources(r.upload.Rules, r.upload.BanSources, time.Now())
 	r.result.Changes = append(r.result.Changes, made...)
 	if err == nil || len(made) > 0 {
 		r.result.Added, r.result.Replaced = added, replaced
@@ -127,7 +127,7 @@ func (r *restore) awaitMembers(ctx context.Context, unreached []string) error {
 		if err := wait.Sleep(ctx, longestRestorePause); err != nil {
 			return err
 		}
-		unreached = r.node.rules.Confirm().UnreachedNodes
+		unreached = r.backups.Rules.Confirm().UnreachedNodes
 	}
 	return nil
 }
