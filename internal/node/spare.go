@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/wait"
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/node/budget"
 	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/membership"
@@ -25,9 +24,6 @@ const spareTime = 5 * time.Second
 func capacityKept(memory uint16, others []membership.Member) (ratio float64, larger int) {
 	smallest := uint16(math.MaxUint16) // of the larger owners
 	for _, m := range others {
-		if m.Owns() && !level.Has(m.Level, level.Spares) {
-			return 1, 0 // it might be the last owner, and leave without waiting for a spare
-		}
 		if m.Owns() && m.Memory > memory {
 			larger++
 			smallest = min(smallest, m.Memory)

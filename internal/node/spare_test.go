@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
@@ -47,7 +46,7 @@ func wantServingWell(t *testing.T, nodes ...*Node) {
 
 func TestWhichNodesWouldShrinkTheCluster(t *testing.T) {
 	members := func(count int, memory uint16, state membership.State) []membership.Member {
-		return slices.Repeat([]membership.Member{{Owner: true, State: state, Memory: memory, Level: level.Current}}, count)
+		return slices.Repeat([]membership.Member{{Owner: true, State: state, Memory: memory}}, count)
 	}
 	owners := func(count int, memory uint16) []membership.Member { return members(count, memory, membership.Serving) }
 	for name, tt := range map[string]struct {
@@ -64,7 +63,6 @@ func TestWhichNodesWouldShrinkTheCluster(t *testing.T) {
 		"the same memory":            {64, owners(2, 64), false},
 		"explicit settings":          {8, owners(2, 0), false},
 		"the owners leave":           {8, members(2, 64, membership.Draining), false},
-		"an owner of 0.6.0":          {8, append(owners(2, 64), membership.Member{Owner: true, State: membership.Serving, Level: level.ExactWindows}), false},
 	} {
 		if ratio, larger := capacityKept(tt.memory, tt.others); joining.CostsTooMuch(ratio, larger) != tt.shrinks {
 			t.Errorf("%s: the cluster keeps %.2f of its capacity", name, ratio)
@@ -106,13 +104,11 @@ func TestARolloutToSmallerPodsKeepsTheCounters(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		pods     int
-		level    uint8
 		together bool
 	}{
-		"one pod":           {1, level.Current, false},
-		"one after another": {3, level.Current, false},
-		"all at once":       {3, level.Current, true},
-		"from 0.6.0":        {2, level.ExactWindows, false},
+		"one pod":           {1, false},
+		"one after another": {3, false},
+		"all at once":       {3, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
@@ -120,9 +116,7 @@ func TestARolloutToSmallerPodsKeepsTheCounters(t *testing.T) {
 				p.list("peers", []int{0, 1, 2}[:tt.pods])
 				var configs []Config
 				for i := range tt.pods {
-					cfg := p.sizedPod(t, i, 64)
-					cfg.Level = tt.level
-					configs = append(configs, cfg)
+					configs = append(configs, p.sizedPod(t, i, 64))
 				}
 				large := startAll(t, configs...)
 				settle(t, large...)
@@ -131,8 +125,8 @@ func TestARolloutToSmallerPodsKeepsTheCounters(t *testing.T) {
 				for i, old := range large {
 					n := start(t, p.sizedPod(t, 3+i, 8))
 					small = append(small, n)
-					if owns := n.driver.Self().State == membership.Serving; owns == level.Has(tt.level, level.Spares) {
-						t.Errorf("%s owns counters: %v", n.Name(), owns)
+					if n.driver.Self().State == membership.Serving {
+						t.Errorf("%s owns counters", n.Name())
 					}
 					if !tt.together {
 						stop(t, old)
