@@ -12,15 +12,15 @@ const slackTime = 5 * time.Second
 // Slack returns how many charged units of a counter may still be unreplicated when a check is answered. A negative
 // result means that the counter is not replicated, and math.MaxInt64 that there is no bound.
 //
-// With [DurabilityAuto], that is 1% of the limit or what the limit gives back in 5 seconds, whichever is more. For a
-// global rule, the limit is this region's share.
+// With [DurabilityAuto], that is 1% of the limit or what the limit gives back in 5 seconds, whichever is more. A
+// global rule gets only 1% of this region's share.
 func (s Spec) Slack() int64 {
 	s = s.protected()
 	slack := s.TightSlack()
-	if s.Durability != DurabilityAuto || slack < 0 {
+	if s.Durability != DurabilityAuto || s.Scope == ScopeGlobal || slack < 0 {
 		return slack
 	}
-	return max(slack, givenBack(s.Limit-s.Elsewhere.Limit, s.Window))
+	return max(slack, givenBack(s.Limit, s.Window))
 }
 
 // TightSlack is like [Spec.Slack], but never allows more than 1% of the limit with [DurabilityAuto]. It applies to

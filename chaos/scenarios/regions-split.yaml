@@ -6,8 +6,8 @@ nodes: 3
 needs: 3
 network: namespaces
 regions: [{name: eu, weight: 1}, {name: us, weight: 1}]
-counters: # by default, the node that is cut off could lose half a window of counts
-  - {name: quota, scope: global, algorithm: sliding_window_log, limit: 90, window: 10s, keys: 12, on_failure: deny, durability: sync}
+counters:
+  - {name: quota, scope: global, algorithm: sliding_window_log, limit: 90, window: 10s, keys: 12, on_failure: deny}
 steps:
   - wait: 3s # until all links are up
   - load: {steady: 200, regions: {eu: 9, us: 1}}

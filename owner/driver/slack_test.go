@@ -17,18 +17,24 @@ import (
 // its slack is 500 for checks and 60 for everything else. The standby knows that half of the limit is used.
 func perMinute(t *testing.T, m *mesh) (*node, *owner.Call) {
 	t.Helper()
-	a := m.join("a")
-	m.join("b")
-	time.Sleep(time.Second) // the copies are complete
 	r, err := limit.NewRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: 6000, Window: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}
+	return halfUsed(t, m, r)
+}
+
+// halfUsed is like perMinute, for any rule.
+func halfUsed(t *testing.T, m *mesh, r *limit.Rule) (*node, *owner.Call) {
+	t.Helper()
+	a := m.join("a")
+	m.join("b")
+	time.Sleep(time.Second) // the copies are complete
 	c := call(r, a.partition, 0)
 	for i := 1; a.table.Phase(c.Partition) != owner.Holding; i++ {
 		c = call(r, a.partition, i)
 	}
-	c.Cost = 3000
+	c.Cost = r.Capacity() / 2
 	waitsForStandby(t, a, c)
 	return a, c
 }
@@ -90,6 +96,25 @@ func TestOnlyChecksGetTheWholeSlack(t *testing.T) {
 					t.Errorf("no batch was sent within %v", tt.within)
 				}
 			})
+		})
+	}
+}
+
+func TestAGlobalCheckWaitsBeyondOnePercentOfTheShare(t *testing.T) {
+	whole, err := limit.NewRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: 12_000, Window: time.Minute, Scope: limit.ScopeGlobal})
+	if err != nil {
+		t.Fatal(err)
+	}
+	share := whole.WithPart(whole.PartOf(0, 1, 2))
+	for cost, want := range map[int64]bool{60: false, 61: true} {
+		bubble.Test(t, func(t *testing.T) {
+			m := newMesh(t)
+			defer m.stop()
+			a, c := halfUsed(t, m, share)
+			c.Cost = cost
+			if waits := waitsForStandby(t, a, c); waits != want {
+				t.Errorf("at a cost of %d, the answer waits: %v, want %v", cost, waits, want)
+			}
 		})
 	}
 }
