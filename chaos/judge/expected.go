@@ -43,7 +43,7 @@ func (c *Case) expected(e *Expected, t *tally) (lines []Line) {
 		lines = append(lines, e.leased())
 	}
 	if e.Unanswered != nil {
-		lines = append(lines, c.unansweredIn(e))
+		lines = append(lines, c.unansweredIn(e.name("checks without an owner's verdict"), e.From, e.to(), *e.Unanswered))
 	}
 	if e.OwnedWithin > 0 {
 		lines = append(lines, c.recovery(e))
@@ -69,11 +69,11 @@ func (c *Case) admittedIn(e *Expected) map[string]int64 {
 	return admitted
 }
 
-// unansweredIn judges the checks of the stretch that no owner decided.
-func (c *Case) unansweredIn(e *Expected) Line {
+// unansweredIn judges how many of the checks that began between two times no owner decided.
+func (c *Case) unansweredIn(name string, from, to int64, most scenario.Share) Line {
 	var checks, unanswered int64
 	for r := range c.History.Records() {
-		if r.Call < e.From || r.Call >= e.to() {
+		if r.Call < from || r.Call >= to {
 			continue
 		}
 		checks++
@@ -81,11 +81,10 @@ func (c *Case) unansweredIn(e *Expected) Line {
 			unanswered++
 		}
 	}
-	name := e.name("checks without an owner's verdict")
 	if checks == 0 {
 		return bound(name, 0, 1, "there was no check, which proves nothing")
 	}
-	return bound(name, e.Unanswered.Of(checks), unanswered, "of %d", checks)
+	return bound(name, most.Of(checks), unanswered, "of %d", checks)
 }
 
 func (e *Expected) leased() Line {

@@ -30,6 +30,7 @@ type Case struct {
 
 	Overloaded []Overloaded
 	Audits     []Audit
+	Rollouts   []Rollout
 	Usage      map[string]int64 // at the end of a scenario with keeps_usage, by the name of the key
 }
 
@@ -106,6 +107,9 @@ func Judge(c *Case) []Line {
 	}
 	for i := range c.Audits {
 		lines = append(lines, c.audited(&c.Audits[i], events)...)
+	}
+	if c.Bounds.UnansweredInRollout != nil {
+		lines = append(lines, c.rollouts(events)...)
 	}
 	lines = append(lines, c.answers(t)...)
 	lines = append(lines, c.wrongDenials(events, t.away))

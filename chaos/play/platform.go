@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/chaos/cluster"
 	"github.com/ringlimit/ringlimit/chaos/history"
+	"github.com/ringlimit/ringlimit/chaos/judge"
 	"github.com/ringlimit/ringlimit/chaos/keyspace"
 	"github.com/ringlimit/ringlimit/chaos/names"
 	"github.com/ringlimit/ringlimit/chaos/netns"
@@ -64,12 +65,20 @@ func (st *stage) deploy(ctx context.Context, d *scenario.Deploy) error {
 	return within(ctx, deployTime, func(ctx context.Context) error {
 		switch {
 		case d.Surge > 0:
-			return st.platform.Rollout(ctx, d.Surge)
+			return st.rollout(ctx, d.Surge)
 		case d.Crashing != nil:
 			return st.platform.CrashingRelease(ctx, d.Crashing.Pods, d.Crashing.Crashes)
 		}
 		return st.platform.Scale(ctx, d.Replicas)
 	})
+}
+
+// rollout replaces all pods, and notes the period for the judge, even if the rollout does not finish.
+func (st *stage) rollout(ctx context.Context, surge int) error {
+	from := st.history.Now()
+	err := st.platform.Rollout(ctx, surge)
+	st.rollouts = append(st.rollouts, judge.Rollout{From: from, To: st.history.Now()})
+	return err
 }
 
 func describeDeploy(d *scenario.Deploy) string {

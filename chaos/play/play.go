@@ -97,6 +97,7 @@ type stage struct {
 	demand   atomic.Pointer[scenario.Load] // the latest step of its kind
 	only     atomic.Pointer[cluster.Node]  // if not nil, the node that gets all checks
 	expected []judge.Expected
+	rollouts []judge.Rollout
 
 	overloaded []judge.Overloaded
 	audits     []judge.Audit
@@ -142,7 +143,7 @@ func Play(ctx context.Context, s *scenario.Scenario, opts Options) (_ *Outcome, 
 		Keys: st.keys, History: st.history, Bounds: s.Bounds, Moved: st.moved,
 		Homeless: st.clients.Homeless(), Withheld: st.load.Withheld(), Stalled: st.load.Stalled(),
 		Expected: st.expected, Regions: st.regionsOfNodes(), Overloaded: st.overloaded, Audits: st.audits,
-		Usage: st.usage,
+		Usage: st.usage, Rollouts: st.rollouts,
 	})
 	return o, nil
 }

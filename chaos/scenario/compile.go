@@ -239,6 +239,8 @@ func (c *compiler) bounds(b *bounds) Bounds {
 		NoNewLimit: b.NoNewLimit,
 		Unowned:    c.optional("$.bounds.unowned", b.Unowned),
 
+		UnansweredInRollout: c.rolloutBound(b.UnansweredInRollout),
+
 		Miscounted:   c.share("$.bounds.miscounted", b.Miscounted),
 		WrongDenials: c.share("$.bounds.wrong_denials", b.WrongDenials),
 		Ownerless:    c.ownerless(b.Ownerless),

@@ -106,6 +106,18 @@ func (c *compiler) deploy(at string, s *step) *Deploy {
 	return &Deploy{Replicas: c.number(at+".scale", s.Scale, 1, maxPods)}
 }
 
+func (c *compiler) rolloutBound(text string) *Share {
+	if text == "" {
+		return nil
+	}
+	const at = "$.bounds.unanswered_in_rollout"
+	share := c.share(at, text)
+	if share.Unbounded {
+		c.wrong(at, "is no bound; leave it out")
+	}
+	return &share
+}
+
 func (c *compiler) surge(at, text string) int {
 	number, isPercentage := strings.CutSuffix(text, "%")
 	percent, err := strconv.Atoi(number)

@@ -18,7 +18,7 @@ steps:
   - rollout: 25%
   - crashing_release: {pods: 2, crashes: 3}
   - vanish: 1
-bounds: {no_new_limit: true, unowned: 10s}
+bounds: {no_new_limit: true, unowned: 10s, unanswered_in_rollout: 10%}
 `
 
 func TestReadPlatform(t *testing.T) {
@@ -29,6 +29,9 @@ func TestReadPlatform(t *testing.T) {
 	want := Platform{Sidecars: true, OnlyReady: true, TTL: 5 * time.Second}
 	if *s.Platform != want || s.Net != Namespaces || !s.Bounds.NoNewLimit || s.Bounds.Unowned != 10*time.Second {
 		t.Errorf("the scenario is %+v on %+v", s, s.Platform)
+	}
+	if got := s.Bounds.UnansweredInRollout; got == nil || *got != (Share{Percent: 10}) {
+		t.Errorf("the bound for rollouts is %v", got)
 	}
 	for i, want := range []*Deploy{{Replicas: 4}, {Surge: 25}, {Crashing: &CrashingRelease{Pods: 2, Crashes: 3}}, {Vanish: 1}} {
 		if got := s.Steps[i].Deploy; !reflect.DeepEqual(got, want) {
@@ -47,6 +50,7 @@ func TestReadPlatformErrors(t *testing.T) {
 		{"vanish: 1", "kill: owner", "steps[3].kill: cannot be combined with platform"},
 		{"scale: 4", "scale: -1", "steps[0].scale: must be from 1 to 60"},
 		{"25%", "0%", `steps[1].rollout: is "0%"`},
+		{"10%", "any", "bounds.unanswered_in_rollout: is no bound"},
 		{", crashes: 3", "", "steps[2].crashing_release.crashes: must be from 1 to 10"},
 	} {
 		_, err := Read("x.yaml", []byte(strings.Replace(onPlatform, tt.old, tt.new, 1)))

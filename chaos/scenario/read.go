@@ -241,6 +241,8 @@ type (
 		NoNewLimit bool   `yaml:"no_new_limit"`
 		Unowned    string `yaml:"unowned"`
 
+		UnansweredInRollout string `yaml:"unanswered_in_rollout"`
+
 		Miscounted   string `yaml:"miscounted"`
 		WrongDenials string `yaml:"wrong_denials"`
 		Ownerless    string `yaml:"ownerless"`

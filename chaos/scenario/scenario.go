@@ -125,7 +125,7 @@ func (c *Class) Slack() int64 {
 	if c.Durability == "sync" || c.Durability == OnDisk || c.Durability == Async {
 		return 0
 	}
-	if c.Window == 0 { // a concurrency limit
+	if c.Window == 0 || c.Scope == Global { // a concurrency limit has no window
 		return c.Limit / 100
 	}
 	inFiveSeconds := c.Limit * 5000 / max(1, c.Window.Milliseconds())
@@ -456,6 +456,8 @@ type Bounds struct {
 	WrongDenials Share         // checks that on_failure denied although their key had room, of its decisions; always judged
 	Ownerless    time.Duration // for which a node gets no owner's decision for a key while the network is intact
 	Local        Local
+
+	UnansweredInRollout *Share // as Unanswered, of the checks during each rollout
 }
 
 // Local selects the bound for on_failure: local.

@@ -1,6 +1,6 @@
 about: >-
-  A service with 20 instances and five requests a second for each is rolled out with 25% surge. The rollout finishes, no used-up
-  key gets a new limit, and no instance runs out of time to hand off its counters.
+  A service with 20 instances and five requests a second for each is rolled out with 25% surge. The rollout finishes, owners
+  decide 90% of its checks, no used-up key gets a new limit, and no instance runs out of time to hand off its counters.
 platform: {dns: all}
 nodes: 1
 counters:
@@ -21,4 +21,4 @@ steps:
   - expect: {for: 5s, unanswered: 1%}
   - load: {}
   - fill: 30s
-bounds: {no_new_limit: true, ownerless: any, unanswered: any, exit: 15s}
+bounds: {no_new_limit: true, ownerless: any, unanswered: any, unanswered_in_rollout: 10%, exit: 15s}
