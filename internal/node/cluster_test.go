@@ -11,7 +11,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/ringlimit/ringlimit/forward"
-	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	answers "github.com/ringlimit/ringlimit/internal/transport/batch"
@@ -209,7 +208,7 @@ func TestJoinAddressThatNobodyAnswers(t *testing.T) {
 		if early.Ready() == nil {
 			t.Error("ready although the others may be about to answer")
 		}
-		time.Sleep(joining.SilenceTime)
+		time.Sleep(time.Minute)
 		if !check(t, early, limit.Request{Key: "k"}).Allowed || early.Ready() != nil || early.Serving() == nil {
 			t.Errorf("gives no share: %v, %v", early.Ready(), early.Serving())
 		}

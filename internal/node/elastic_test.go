@@ -8,9 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/internal/node/remember"
-	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -94,10 +92,10 @@ func TestTheOnlyReplicaAllowsTheWholeLimit(t *testing.T) {
 		"listed":          {func(p *platform) { p.list("peers", []int{0}) }, 0, time.Second},
 		"not ready yet":   {func(*platform) {}, 0, time.Second},
 		"dual stack":      {func(p *platform) { p.list("peers", []int{0}, "fd00::1") }, 0, 3 * time.Second}, // here, that address is silent
-		"a stale address": {func(p *platform) { p.list("peers", []int{0, 1}) }, joining.UnansweredTime, joining.UnansweredTime + 2*time.Second},
+		"a stale address": {func(p *platform) { p.list("peers", []int{0, 1}) }, 5 * time.Second, 7 * time.Second},
 		"DNS fails": {
 			func(p *platform) { p.failure = &net.DNSError{Err: "timeout", IsTimeout: true} },
-			joining.LookupFailureTime, joining.LookupFailureTime + 2*time.Second,
+			time.Minute, 62 * time.Second,
 		},
 	} {
 		bubble.Test(t, func(t *testing.T) {
@@ -198,9 +196,13 @@ func TestServicesDoNotMergeThroughAReusedAddress(t *testing.T) {
 		cfg.Name = "blog-2"
 		newcomer := start(t, cfg)
 		defer stop(t, shop, blog, newcomer)
+		sees := func(n, other *Node) bool {
+			_, found := n.roster.View().Find(other.id())
+			return found
+		}
 		for range 40 {
 			time.Sleep(500 * time.Millisecond)
-			if roster.HasMember(shop.Members(), newcomer.id()) || roster.HasMember(newcomer.Members(), shop.id()) || roster.HasMember(blog.Members(), shop.id()) {
+			if sees(shop, newcomer) || sees(newcomer, shop) || sees(blog, shop) {
 				t.Fatalf("the services have merged: %v and %v", shop.Members(), newcomer.Members())
 			}
 		}

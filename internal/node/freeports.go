@@ -38,7 +38,7 @@ func beginOnFreePorts(ctx context.Context, cfg Config, deadline time.Time) (*Nod
 	if err != nil || len(n.others()) > 0 {
 		return n, err
 	}
-	why := joining.Causes(n.roster.Gossip().Search().Errors)
+	why := joining.Causes(n.roster.Search().Errors)
 	_ = n.Leave(ctx)                   // it has nothing to hand off
 	n, err = begin(ctx, cfg, deadline) // the other process may have ended meanwhile
 	if failure, ok := errors.AsType[*StartError](err); ok {

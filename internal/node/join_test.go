@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -122,7 +121,7 @@ func TestOneOfThreeRestarts(t *testing.T) {
 
 		early := start(t, configs[0])
 		saysWhy(t, early, false, "looking for members")
-		time.Sleep(joining.SilenceTime)
+		time.Sleep(time.Minute)
 		saysWhy(t, early, true, "sharing: 1/3 of each limit until members are found: waiting for node-1, node-2 (1 of 3 are here)")
 		if n := shareOf(t, early, limit.Request{Key: used, Tier: "bucket"}); n != 0 {
 			t.Errorf("%d of a limit are admitted that its own disk knows to be used up", n)
@@ -151,7 +150,7 @@ func TestNodesThatFindEachOtherLateBeginOnce(t *testing.T) {
 			m.isolate(i)
 		}
 		nodes := startAll(t, configs...)
-		time.Sleep(joining.SilenceTime)
+		time.Sleep(time.Minute)
 		admitted := 0
 		for _, n := range nodes {
 			saysWhy(t, n, true, "sharing: 1/5 of each limit")
@@ -199,9 +198,9 @@ func TestJoinLeadsToTheNodeItself(t *testing.T) {
 		cfg := newMemory().config(t, 0, parseRules(t, handoverRules))
 		cfg.Join = []string{host(0)}
 		n := start(t, cfg)
-		time.Sleep(joining.OnlySelfTime / 2)
+		time.Sleep(30 * time.Second)
 		saysWhy(t, n, true, "sharing: 1/2 of each limit")
-		awaitServing(t, n, joining.OnlySelfTime/2+2*time.Second)
+		awaitServing(t, n, 32*time.Second)
 		stop(t, n)
 	})
 }
@@ -216,7 +215,7 @@ func TestRefused(t *testing.T) {
 		other := start(t, cfg)
 		for range 3 {
 			saysWhy(t, other, false, "10.0.0.1:7703 has a different secret")
-			time.Sleep(joining.SilenceTime)
+			time.Sleep(time.Minute)
 		}
 		stop(t, first, other)
 	})
@@ -229,7 +228,7 @@ func TestForwarderAlone(t *testing.T) {
 		n := start(t, cfg)
 		for range 3 {
 			saysWhy(t, n, false, "looking for members: 10.0.0.1:7703")
-			time.Sleep(joining.SilenceTime)
+			time.Sleep(time.Minute)
 		}
 		if err := n.Begin(t.Context()); err == nil {
 			t.Error("it begins, and owns nothing")

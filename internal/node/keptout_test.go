@@ -42,7 +42,7 @@ func TestKeptOutUntilTheClusterIsGone(t *testing.T) {
 			change(&configs[0])
 			change(&configs[1])
 			pods := startAll(t, configs...)
-			time.Sleep(2 * joining.NobodyTime)
+			time.Sleep(20 * time.Second)
 			for _, n := range pods {
 				saysWhy(t, n, false, "10.0.0.1:7703 "+why)
 			}
@@ -63,9 +63,9 @@ func TestKeptOutWhenOneSideHasNoSecret(t *testing.T) {
 		"does not use this node's secret":      {nil, secret},
 	} {
 		old := onLoopback(t, Config{Name: "old", Secrets: secrets[0]})
-		pod := onLoopback(t, Config{Name: "new", Secrets: secrets[1], Expect: 1, JoinTimeout: joining.SearchEvery}, old)
+		pod := onLoopback(t, Config{Name: "new", Secrets: secrets[1], Expect: 1, JoinTimeout: pollEvery}, old)
 		for pod.joiner.Progress().State == joining.Looking || pod.joiner.Progress().State == joining.Gathering {
-			<-time.After(joining.SearchEvery)
+			<-time.After(pollEvery)
 		}
 		saysWhy(t, pod, false, why)
 		leaveAll(t, old, pod)
@@ -112,7 +112,7 @@ func TestKeptOutByClosedPorts(t *testing.T) {
 		log := new(logged)
 		cfg.Logger = log.logger()
 		pod := start(t, cfg)
-		time.Sleep(joining.SilenceTime + 5*time.Second)
+		time.Sleep(time.Minute + 5*time.Second)
 		saysWhy(t, pod, false, "a cluster is serving, but this node cannot join it: 10.0.0.1:7703: no answer")
 		m.shutPort(0)
 		m.heal(0)

@@ -39,7 +39,7 @@ func (n *Node) Begin(ctx context.Context) error {
 		return err
 	}
 	n.joiner.Begin()
-	again := time.NewTicker(joining.SearchEvery)
+	again := time.NewTicker(pollEvery)
 	defer again.Stop()
 	for n.joiner.Progress().State != joining.Serving {
 		select {

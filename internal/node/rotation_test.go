@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/internal/transport/trust"
@@ -18,7 +17,11 @@ var oldSecret, newSecret = []byte("a secret of the cluster"), []byte("the secret
 // stages are what every node is given, one after the other.
 var stages = [][][]byte{{oldSecret}, {newSecret, oldSecret}, {newSecret}}
 
-func used(n *Node) trust.ID { return n.roster.UsedSecret() }
+// lastWords is how long the secrets of a member that has left still count.
+const lastWords = 5 * time.Second
+
+// used returns the token of the secret that a node uses.
+func used(n *Node) string { return n.roster.Token() }
 
 // A cluster changes its secret, one node after the other, while it is asked without a pause. Nobody gets
 // more than the limit, each check is answered by an owner, and nobody loses sight of another.
@@ -53,7 +56,7 @@ func TestRotation(t *testing.T) {
 			}
 			time.Sleep(time.Minute)
 			for _, n := range nodes {
-				if want := trust.Derive(secrets[0]).ID; used(n) != want {
+				if want := trust.Derive(secrets[0]).Token; used(n) != want {
 					t.Errorf("%s uses %v, want %v", n.Name(), used(n), want)
 				}
 			}
@@ -92,9 +95,9 @@ func TestRotationByRestarts(t *testing.T) {
 				settle(t, nodes...)
 				ask(3)
 			}
-			time.Sleep(roster.LastWords)
+			time.Sleep(lastWords)
 			for _, n := range nodes {
-				if used(n) != trust.Derive(newSecret).ID {
+				if used(n) != trust.Derive(newSecret).Token {
 					t.Errorf("%s still uses the old secret", n.Name())
 				}
 			}
@@ -130,7 +133,7 @@ func TestHastyRotation(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Minute)
-		if !agree(nodes) || slices.ContainsFunc(nodes, func(n *Node) bool { return used(n) != trust.Derive(newSecret).ID }) {
+		if !agree(nodes) || slices.ContainsFunc(nodes, func(n *Node) bool { return used(n) != trust.Derive(newSecret).Token }) {
 			t.Errorf("not all use the new secret: %v", nodes[0].Members())
 		}
 		if nodes[0].roster.Admits(trust.Derive(oldSecret).Token) {
@@ -155,13 +158,13 @@ func TestRotationBesideAPartition(t *testing.T) {
 			}
 		}
 		time.Sleep(time.Minute)
-		if used(nodes[0]) != trust.Derive(newSecret).ID {
+		if used(nodes[0]) != trust.Derive(newSecret).Token {
 			t.Error("a member that is dead keeps the others from the new secret")
 		}
 		m.heal(2)
 		settle(t, nodes...)
 		time.Sleep(time.Minute)
-		if !agree(nodes) || slices.ContainsFunc(nodes, func(n *Node) bool { return used(n) != trust.Derive(oldSecret).ID }) {
+		if !agree(nodes) || slices.ContainsFunc(nodes, func(n *Node) bool { return used(n) != trust.Derive(oldSecret).Token }) {
 			t.Errorf("not all use the old secret: %v", nodes[0].Members())
 		}
 		stop(t, nodes...)
@@ -180,12 +183,12 @@ func TestWhoHasLeftStillCounts(t *testing.T) {
 		if err := nodes[1].Leave(t.Context()); err != nil {
 			t.Error(err)
 		}
-		time.Sleep(roster.LastWords - time.Second)
-		if used(nodes[0]) != trust.Derive(oldSecret).ID {
+		time.Sleep(lastWords - time.Second)
+		if used(nodes[0]) != trust.Derive(oldSecret).Token {
 			t.Error("the new secret is used at once")
 		}
 		time.Sleep(2 * time.Second)
-		if used(nodes[0]) != trust.Derive(newSecret).ID {
+		if used(nodes[0]) != trust.Derive(newSecret).Token {
 			t.Error("the old secret is used for ever")
 		}
 		stop(t, nodes[0])

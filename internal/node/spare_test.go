@@ -2,11 +2,9 @@ package node
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -41,32 +39,6 @@ func wantServingWell(t *testing.T, nodes ...*Node) {
 			t.Errorf("%s: %v", n.Name(), err)
 		}
 		wantHealthy(t, n)
-	}
-}
-
-func TestWhichNodesWouldShrinkTheCluster(t *testing.T) {
-	members := func(count int, memory uint16, state membership.State) []membership.Member {
-		return slices.Repeat([]membership.Member{{Owner: true, State: state, Memory: memory}}, count)
-	}
-	owners := func(count int, memory uint16) []membership.Member { return members(count, memory, membership.Serving) }
-	for name, tt := range map[string]struct {
-		memory  uint16
-		others  []membership.Member
-		shrinks bool
-	}{
-		"a job":                      {8, owners(2, 64), true},
-		"a job beside one instance":  {32, owners(1, 64), true},
-		"three jobs":                 {8, slices.Concat(owners(2, 64), members(2, 8, membership.Joining)), true},
-		"a job during a rollout":     {32, slices.Concat(owners(2, 64), members(4, 64, membership.Joining)), true},
-		"enough smaller pods":        {32, slices.Concat(owners(2, 64), members(2, 32, membership.Joining)), false},
-		"a slightly smaller machine": {980, owners(20, 1000), false},
-		"the same memory":            {64, owners(2, 64), false},
-		"explicit settings":          {8, owners(2, 0), false},
-		"the owners leave":           {8, members(2, 64, membership.Draining), false},
-	} {
-		if ratio, larger := capacityKept(tt.memory, tt.others); joining.CostsTooMuch(ratio, larger) != tt.shrinks {
-			t.Errorf("%s: the cluster keeps %.2f of its capacity", name, ratio)
-		}
 	}
 }
 
@@ -172,7 +144,7 @@ func TestASmallNodeThatStartedFirstStepsBackOnce(t *testing.T) {
 		p.list("peers", []int{0, 1, 2})
 		pods := startAll(t, p.sizedPod(t, 1, 64), p.sizedPod(t, 2, 64))
 		defer stop(t, worker, pods[0])
-		for range 4 * (joining.StepBackAfter + 10*time.Second) / time.Second {
+		for range 4 * 40 { // the worker steps back after 30 seconds
 			time.Sleep(time.Second / 4)
 			wantDaily(t, worker, false)
 		}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/wait"
-	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -48,7 +47,7 @@ func (n *Node) decidesCounters() bool {
 
 // findSuccessor waits until another node serves. It returns false if ctx ends, or if a fresh answer of DNS leads to nobody.
 func (n *Node) findSuccessor(ctx context.Context) bool {
-	for round := 0; wait.Sleep(ctx, joining.SearchEvery) == nil; round++ {
+	for round := 0; wait.Sleep(ctx, pollEvery) == nil; round++ {
 		sight := n.roster.Sight()
 		switch {
 		case slices.ContainsFunc(n.others(), membership.Member.Owns):
@@ -59,7 +58,7 @@ func (n *Node) findSuccessor(ctx context.Context) bool {
 			n.cfg.Logger.Info("DNS has not listed this node yet, so it looks for new instances that could take its counters before it stops")
 		}
 		joining, cancel := context.WithTimeout(ctx, successorRoundTime)
-		_ = n.roster.Gossip().Join(joining) // the next sight has the result
+		_ = n.roster.Join(joining) // the next sight has the result
 		cancel()
 	}
 	return false

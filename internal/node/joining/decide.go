@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// OnlySelfTime is how long the join addresses must lead only to this node before it takes itself for
+	// onlySelfTime is how long the join addresses must lead only to this node before it takes itself for
 	// the whole cluster. Name servers cache old answers for less than that.
-	OnlySelfTime = 60 * time.Second
+	onlySelfTime = 60 * time.Second
 	// recoveryTime is how long a node waits before it joins members that did not answer a moment ago. After a
 	// refused connection its driver takes a member for dead for 3 seconds, and would not ask for its counters.
 	recoveryTime = 3*time.Second + decideEvery
@@ -26,7 +26,7 @@ func (j *Joiner) decide(ctx context.Context) (bootstrap.Decision, []bootstrap.No
 		return bootstrap.Decision{Serve: true, Reason: "it runs alone, without ports"}, nil
 	}
 	j.connectToOthers(ctx)
-	search := j.cfg.Roster.Gossip().Search()
+	search := j.cfg.Roster.Search()
 	s := j.situation(&search, j.askOthers(ctx))
 	j.searched = search.Complete
 	if reason := j.keptOut(ctx, &search, &s); reason != "" {
@@ -53,7 +53,7 @@ func (j *Joiner) decide(ctx context.Context) (bootstrap.Decision, []bootstrap.No
 		return bootstrap.Decision{}, s.Others
 	}
 	if !slices.ContainsFunc(s.Others, bootstrap.Node.Owns) {
-		j.cfg.BeginsWithout(s.Missing())
+		j.cfg.Host.BeginsWithout(s.Missing())
 	}
 	j.setProgress(Progress{State: Acquiring, Reason: "joining"})
 	return decision, s.Others
@@ -62,25 +62,25 @@ func (j *Joiner) decide(ctx context.Context) (bootstrap.Decision, []bootstrap.No
 func (j *Joiner) situation(search *gossip.Search, others []bootstrap.Node) bootstrap.Situation {
 	gossipIsCurrent := search.Found == (len(others) > 0) // it shows members a moment after finding them
 	return bootstrap.Situation{
-		Self:      bootstrap.Node{Member: j.cfg.Roster.Me(), List: *j.cfg.List()},
+		Self:      bootstrap.Node{Member: j.cfg.Roster.Me(), List: *j.cfg.Host.List()},
 		Others:    others,
 		Expect:    j.expectedOwners(search),
 		Tried:     search.Complete && gossipIsCurrent,
 		Waited:    j.arrivals.Waited(time.Now(), others),
 		Begin:     j.forceBegin.Load(),
-		SameDisk:  j.cfg.SameDisk(others),
+		SameDisk:  j.cfg.Host.SameDisk(others),
 		SplitWait: j.cfg.SplitWait,
 	}
 }
 
 // expectedOwners returns how many owners a new cluster needs at least. Unless that is configured, a node
 // with join addresses expects one other node, until the addresses have led only to itself and to
-// forwarders for OnlySelfTime. A node of an elastic cluster gives up much sooner.
+// forwarders for onlySelfTime. A node of an elastic cluster gives up much sooner.
 func (j *Joiner) expectedOwners(search *gossip.Search) int {
 	if j.cfg.Expect != 0 {
 		return j.cfg.Expect
 	}
-	self := j.cfg.Roster.Gossip().Addr()
+	self := j.cfg.Roster.GossipAddr()
 	if j.cfg.Elastic && search.Complete && mayServeAlone(search, self, time.Since(j.waitingSince)) {
 		return 1
 	}
@@ -88,7 +88,7 @@ func (j *Joiner) expectedOwners(search *gossip.Search) int {
 		if j.onlySelfSince.IsZero() {
 			j.onlySelfSince = time.Now()
 		}
-		if time.Since(j.onlySelfSince) >= OnlySelfTime {
+		if time.Since(j.onlySelfSince) >= onlySelfTime {
 			return 1
 		}
 	} else {

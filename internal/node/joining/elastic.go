@@ -10,11 +10,11 @@ import (
 )
 
 const (
-	// UnansweredTime is how long a node of an elastic cluster tries the addresses that DNS lists before it serves
+	// unansweredTime is how long a node of an elastic cluster tries the addresses that DNS lists before it serves
 	// alone. The addresses may be stale, but the node's sidecar or network policy may also not be ready yet.
-	UnansweredTime = 5 * time.Second
-	// LookupFailureTime is the same wait if DNS fails. The other nodes are then probably serving.
-	LookupFailureTime = 60 * time.Second
+	unansweredTime = 5 * time.Second
+	// lookupFailureTime is the same wait if DNS fails. The other nodes are then probably serving.
+	lookupFailureTime = 60 * time.Second
 )
 
 // mayServeAlone reports whether a node of an elastic cluster has looked for other nodes long enough. self is the node's
@@ -25,11 +25,11 @@ func mayServeAlone(search *gossip.Search, self string, waited time.Duration) boo
 		switch {
 		case target == self, errors.Is(err, gossip.ErrNoHost):
 		case !slices.Contains(search.Listed, target):
-			needed = LookupFailureTime
+			needed = lookupFailureTime
 		case slices.Contains(search.Listed, self) && !sameFamily(target, self):
 			// With dual-stack DNS, each node is listed once in each family.
 		default: // even if the node itself answered, because a load balancer may choose another node next time
-			needed = max(needed, UnansweredTime)
+			needed = max(needed, unansweredTime)
 		}
 	}
 	return waited >= needed
@@ -37,7 +37,7 @@ func mayServeAlone(search *gossip.Search, self string, waited time.Duration) boo
 
 // logIfDNSMayBeStale reports that a node starts alone, unless DNS lists it as the only node. That becomes a warning only if it lasts.
 func (j *Joiner) logIfDNSMayBeStale() {
-	if why := Causes(j.cfg.Roster.Gossip().Search().Errors); why != "" {
+	if why := Causes(j.cfg.Roster.Search().Errors); why != "" {
 		j.cfg.Logger.Info("this node is counting alone until DNS lists other nodes; that is normal for the first instance of a service",
 			"reason", "no member was found"+why)
 	}
@@ -50,7 +50,7 @@ func (j *Joiner) warnIfApart(now time.Time) {
 	case problem.Text == "" && !j.warnedAt.IsZero():
 		j.warnedAt = time.Time{}
 		j.cfg.Logger.Info("DNS no longer shows instances that are apart from this node")
-	case problem.Text != "" && now.Sub(j.warnedAt) >= SilenceTime:
+	case problem.Text != "" && now.Sub(j.warnedAt) >= silenceTime:
 		j.warnedAt = now
 		j.cfg.Logger.Warn("this node does not share its limits with all instances, so each may allow the whole limit", "reason", problem.Text)
 	}

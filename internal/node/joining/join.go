@@ -1,19 +1,12 @@
-// Package joining takes a node from its start to serving: it finds the cluster or begins one, waits while a cluster
-// keeps the node out, and decides whether the node owns counters or stays a spare.
 package joining
 
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/ringlimit/ringlimit/forward/peerrpc"
-	"github.com/ringlimit/ringlimit/internal/base/wait"
-	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 	"github.com/ringlimit/ringlimit/membership/gossip"
@@ -23,60 +16,14 @@ import (
 const (
 	// decideEvery is how often a waiting node checks whether it may serve.
 	decideEvery = time.Second
-	// SearchEvery is how often it checks whether all join addresses have been tried.
-	SearchEvery = 50 * time.Millisecond
+	// searchEvery is how often it checks whether all join addresses have been tried.
+	searchEvery = 50 * time.Millisecond
 	// exchangeTime is how long a node that begins a cluster waits for the others to send their members.
 	exchangeTime = 5 * time.Second
-	// unreachedTries is how many times in a row the others must fail to connect to a serving node before it
-	// withdraws. With heavy packet loss, single attempts fail at all nodes, and no node would be left.
-	unreachedTries = 4
-	// unreachedPause is the time between those tries. An idle node's fence can close 800 ms after its port
-	// becomes unreachable. With three such pauses, the node never withdraws within four seconds.
-	unreachedPause = 1100 * time.Millisecond
 )
 
-// Config is what a Joiner needs.
-type Config struct {
-	Roster  *roster.Roster
-	Cluster Cluster
-	Pool    *peerrpc.Pool
-	Driver  *driver.Driver
-
-	// These are fields of node.Config.
-	NoPorts, Elastic bool
-	Addresses        []string
-	Expect           int
-	SplitWait        time.Duration
-	Probe            func(ctx context.Context, host string) (serves bool, err error)
-
-	List     func() *bootstrap.List
-	LoadDisk func(context.Context)
-	// SameDisk returns the nodes that ran on this node's data directory before.
-	SameDisk func(others []bootstrap.Node) []membership.NodeID
-	// CapacityKept returns the part of its capacity that the cluster keeps if this node owns counters, and the
-	// number of larger owners.
-	CapacityKept func() (ratio float64, larger int)
-	// FetchRules gets the rules and the identity of the cluster, and meets the other regions.
-	// It fails if the stored rules are damaged and no member has the rules.
-	FetchRules      func(context.Context) error
-	BeginsWithout   func(missing []string)
-	ProgressChanged func()
-
-	Background *sync.WaitGroup
-	Logger     *slog.Logger
-}
-
-// Cluster is the cluster in which the node counts. The methods are documented at merging.Cluster.
-type Cluster interface {
-	InCluster(membership.Member) bool
-	Outnumbered() bool
-	AdoptSeed(ctx context.Context)
-	AnnounceSeed()
-	LearnBirth()
-}
-
 // A Joiner takes a node from its start to serving, and again whenever the node has to withdraw. That may
-// take arbitrarily long, so it runs on a goroutine of its own, and node.Start waits only for the first seconds.
+// take arbitrarily long, so it runs on a goroutine of its own, and Await waits only for the first seconds.
 type Joiner struct {
 	cfg Config
 
@@ -84,10 +31,10 @@ type Joiner struct {
 	hasServed  atomic.Bool
 	spare      atomic.Bool // the node owns nothing, because it would shrink the cluster
 	wasKeptOut atomic.Bool
-	forceBegin atomic.Bool   // begin with the nodes that are here; see Node.Begin
+	forceBegin atomic.Bool   // begin with the nodes that are here
 	changed    chan struct{} // signals that the next decision may differ
-	result     chan error    // Start receives the result of the first attempt
-	detached   chan struct{} // closed when Start no longer receives
+	result     chan error    // Await receives the result of the first attempt
+	detached   chan struct{} // closed when Await no longer receives
 	cancel     context.CancelFunc
 	ended      chan struct{} // closed when the goroutine has ended
 
@@ -102,9 +49,15 @@ type Joiner struct {
 	tooSmallSince  time.Time // since when this owner has had a reason to become a spare, or zero
 }
 
-// New returns a Joiner.
+// New returns a Joiner. Call Start, and then Await.
 func New(cfg Config) *Joiner {
-	j := &Joiner{cfg: cfg, changed: make(chan struct{}, 1), result: make(chan error), detached: make(chan struct{}), ended: make(chan struct{})}
+	j := &Joiner{
+		cfg:      cfg,
+		changed:  make(chan struct{}, 1),
+		result:   make(chan error),
+		detached: make(chan struct{}),
+		ended:    make(chan struct{}),
+	}
 	j.progress.Store(&Progress{State: Looking, Reason: "starting"})
 	return j
 }
@@ -127,14 +80,14 @@ func (j *Joiner) Begin() {
 	signal(j.changed)
 }
 
-// Start starts the goroutine.
+// Start starts the goroutine, which runs until ctx ends or Stop is called.
 func (j *Joiner) Start(ctx context.Context) {
 	ctx, j.cancel = context.WithCancel(ctx)
 	alone := j.situation(&gossip.Search{}, nil)
 	j.setProgress(Progress{Looking, "reading counters from disk", alone.Parts()})
 	j.cfg.Background.Go(func() {
 		defer close(j.ended)
-		j.cfg.LoadDisk(ctx) // before the others hear that this node waits
+		j.cfg.Host.LoadDisk(ctx) // before the others hear that this node waits
 		j.run(ctx)
 	})
 }
@@ -163,7 +116,7 @@ func (j *Joiner) Await(ctx context.Context, deadline time.Time) error {
 	}
 }
 
-// run joins the cluster. It joins again after the node has withdrawn, and after an error that Start is no
+// run joins the cluster. It joins again after the node has withdrawn, and after an error that Await is no
 // longer there to return.
 func (j *Joiner) run(ctx context.Context) {
 	for ctx.Err() == nil {
@@ -183,7 +136,7 @@ func (j *Joiner) run(ctx context.Context) {
 		case ctx.Err() == nil:
 			j.setProgress(Progress{Refused, err.Error(), j.progress.Load().Parts})
 			select {
-			case <-time.After(SilenceTime):
+			case <-time.After(silenceTime):
 			case <-ctx.Done():
 			}
 		}
@@ -196,7 +149,7 @@ func (j *Joiner) join(ctx context.Context) error {
 	searching, endSearch := context.WithCancel(ctx)
 	defer endSearch()
 	joined := make(chan error, 1)
-	j.cfg.Background.Go(func() { joined <- j.cfg.Roster.Gossip().Join(searching) })
+	j.cfg.Background.Go(func() { joined <- j.cfg.Roster.Join(searching) })
 	for {
 		j.cfg.Cluster.AdoptSeed(ctx) // otherwise a node that begins the cluster cannot use this node's disk
 		decision, others := j.decide(ctx)
@@ -221,7 +174,7 @@ func (j *Joiner) awaitChange(ctx context.Context, again time.Duration, joined <-
 	}
 	due := time.NewTimer(again)
 	defer due.Stop()
-	search := time.NewTicker(SearchEvery)
+	search := time.NewTicker(searchEvery)
 	defer search.Stop()
 	for {
 		select {
@@ -231,7 +184,7 @@ func (j *Joiner) awaitChange(ctx context.Context, again time.Duration, joined <-
 			}
 			return nil
 		case <-search.C:
-			if !j.searched && j.cfg.Roster.Gossip().Search().Complete {
+			if !j.searched && j.cfg.Roster.Search().Complete {
 				return nil
 			}
 		case <-j.changed:
@@ -253,7 +206,7 @@ func (j *Joiner) serve(ctx context.Context, others []bootstrap.Node) error {
 			return err
 		}
 	}
-	err := j.cfg.FetchRules(ctx)
+	err := j.cfg.Host.FetchRules(ctx)
 	if ctx.Err() != nil {
 		return ctx.Err() // the node must not serve for a moment before it drains
 	}
@@ -289,67 +242,6 @@ func (j *Joiner) exchangeMembers(ctx context.Context, others []bootstrap.Node) e
 		j.cfg.Logger.Warn("some members have not reported their member lists; starting anyway", "error", err)
 	}
 	return nil
-}
-
-// watch runs while the node serves. It withdraws the node and returns in two cases. The node has met a
-// larger cluster that places counters differently. Or the others are alive but cannot connect to it, so it
-// has stopped deciding, and its counters have no owner.
-func (j *Joiner) watch(ctx context.Context) {
-	failures := 0
-	for j.awaitNextCheck(ctx, failures) {
-		j.cfg.Cluster.LearnBirth()
-		if j.cfg.Elastic {
-			j.warnIfApart(time.Now())
-		} else {
-			j.warnIfAlone(time.Now())
-		}
-		if j.cfg.Cluster.Outnumbered() {
-			j.cfg.Logger.Warn("found another cluster with the same name and secret, a different counter placement and at least as many nodes; this node is leaving its cluster to join that cluster")
-			j.cfg.Driver.Withdraw()
-			j.setProgress(Progress{State: Acquiring, Reason: "joining another cluster"})
-			return
-		}
-		if j.reviewRole(ctx, time.Now()) != nil {
-			return // join reports the error if it lasts
-		}
-		var err error
-		otherOwner := slices.ContainsFunc(j.cfg.Roster.Others(), membership.Member.Owns)
-		if otherOwner && j.cfg.Driver.Fenced() { // the only owner keeps its counters, since nobody could take them
-			err = j.askToConnect(ctx, j.cfg.Roster.Others())
-		}
-		if err == nil {
-			failures = 0
-			continue
-		}
-		failures++
-		if failures == unreachedTries {
-			j.cfg.Driver.Withdraw()
-			j.setProgress(j.unreached(err, 0))
-			return
-		}
-	}
-}
-
-// awaitNextCheck waits until the next check is due, or until this node is outnumbered or needed. The nodes of a cluster
-// should move together, since each has only some of the counters. It reports false if ctx ends.
-func (j *Joiner) awaitNextCheck(ctx context.Context, failures int) bool {
-	pause := wait.UntilMultiple(time.Now(), decideEvery)
-	if failures > 0 {
-		pause = unreachedPause
-	}
-	due := time.After(pause)
-	for {
-		select {
-		case <-j.changed:
-			if j.cfg.Cluster.Outnumbered() || j.isNeeded() {
-				return true
-			}
-		case <-due:
-			return true
-		case <-ctx.Done():
-			return false
-		}
-	}
 }
 
 // signal wakes the reader of c, unless it is to wake up anyway.

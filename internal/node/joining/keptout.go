@@ -20,7 +20,7 @@ const howToChangeSecret = "; to change the secret, give this node the old secret
 
 // keptOut returns why this node must not begin a cluster: its join addresses lead to a cluster that it
 // cannot join. A second cluster would give out every limit again, and once it was ready, a rollout would
-// Stop the nodes that have the counters. The result is empty if nothing keeps the node from beginning.
+// stop the nodes that have the counters. The result is empty if nothing keeps the node from beginning.
 func (j *Joiner) keptOut(ctx context.Context, search *gossip.Search, s *bootstrap.Situation) string {
 	if s.Begin || !s.Self.Owner || slices.ContainsFunc(s.Others, bootstrap.Node.Owns) {
 		return ""

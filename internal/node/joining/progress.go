@@ -38,11 +38,11 @@ type Progress struct {
 }
 
 const (
-	// A node that finds nobody turns ready without serving: after NobodyTime if all addresses answer
-	// that no node is there, and after SilenceTime if an address is silent. It cannot wait forever,
+	// A node that finds nobody turns ready without serving: after nobodyTime if all addresses answer
+	// that no node is there, and after silenceTime if an address is silent. It cannot wait forever,
 	// because a name server may list only ready nodes, and then the nodes would never find each other.
-	NobodyTime  = 10 * time.Second
-	SilenceTime = 60 * time.Second
+	nobodyTime  = 10 * time.Second
+	silenceTime = 60 * time.Second
 )
 
 // ErrNobodyOwns keeps a node that only forwards from being ready. on_failure is for outages, and
@@ -56,7 +56,7 @@ func waitingProgress(search *gossip.Search, s *bootstrap.Situation, running time
 	switch {
 	case len(search.Refused) > 0 && !search.Found:
 		is.State, is.Reason = Refused, strings.Join(search.Refused, ", ")
-	case s.Self.Owner && (min(search.Nobody, running) >= NobodyTime || running >= SilenceTime):
+	case s.Self.Owner && (min(search.Nobody, running) >= nobodyTime || running >= silenceTime):
 		is.State = Sharing
 	case len(search.Errors) > 0 && len(s.Others) == 0:
 		is.State, is.Reason = Looking, "looking for members"+Causes(search.Errors)
@@ -77,10 +77,10 @@ func (j *Joiner) warnIfAlone(now time.Time) {
 	if len(j.cfg.Roster.Others()) > 0 || len(j.cfg.Driver.Network().Missing()) > 0 || j.aloneSince.IsZero() {
 		j.aloneSince = now
 	}
-	if now.Sub(j.aloneSince) < SilenceTime {
+	if now.Sub(j.aloneSince) < silenceTime {
 		return
 	}
-	if why := Causes(j.cfg.Roster.Gossip().Search().Errors); why != "" {
+	if why := Causes(j.cfg.Roster.Search().Errors); why != "" {
 		j.aloneSince = now
 		j.cfg.Logger.Warn("this node is counting alone; to form a cluster, nodes need the same secret and access to each other's gossip and peer ports", "reason", "no member was found"+why)
 	}
@@ -107,10 +107,10 @@ func Causes(errs map[string]error) string {
 	return ": " + strings.Join(all, ", ")
 }
 
-// setProgress records how far the node is. It logs changes once Start has returned without serving.
+// setProgress records how far the node is. It logs changes once Await has returned without serving.
 func (j *Joiner) setProgress(to Progress) {
 	from := j.progress.Swap(&to)
-	j.cfg.ProgressChanged()
+	j.cfg.Host.ProgressChanged()
 	select {
 	case <-j.detached:
 		if from.State != to.State {

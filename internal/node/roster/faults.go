@@ -55,7 +55,7 @@ func (f *Faults) WithUnseen(members []membership.Member) []membership.Member {
 	all := slices.Clone(members)
 	for _, id := range unseen {
 		m, known := f.pool.Member(id)
-		if known && !HasMember(all, id) {
+		if known && !hasMember(all, id) {
 			all = append(all, m)
 		}
 	}
@@ -67,7 +67,7 @@ func (f *Faults) WithUnseen(members []membership.Member) []membership.Member {
 func (f *Faults) WithMissing(members []membership.Member) membership.View {
 	all := slices.Clone(f.WithUnseen(members))
 	for _, id := range f.driver.Network().Wait.Silent {
-		if !HasMember(all, id) {
+		if !hasMember(all, id) {
 			m, _ := f.pool.Member(id) // unknown if this node started during the wait
 			m.ID, m.Owner, m.State = id, true, membership.Serving
 			all = append(all, m)
@@ -76,8 +76,8 @@ func (f *Faults) WithMissing(members []membership.Member) membership.View {
 	return membership.NewView(all)
 }
 
-// HasMember reports whether a member has the id.
-func HasMember(members []membership.Member, id membership.NodeID) bool {
+// hasMember reports whether a member has the id.
+func hasMember(members []membership.Member, id membership.NodeID) bool {
 	return slices.ContainsFunc(members, func(m membership.Member) bool { return m.ID == id })
 }
 
@@ -148,6 +148,7 @@ func idStrings(ids []membership.NodeID) (names []string) {
 	return names
 }
 
+// JoinIDs lists IDs for a message.
 func JoinIDs(ids []membership.NodeID) string { return strings.Join(idStrings(ids), ", ") }
 
 // NewFaults returns the Faults of a node. Its driver must signal changed when other members are missing.

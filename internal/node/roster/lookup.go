@@ -19,12 +19,12 @@ var errReaddressing = errors.New("this node is changing its own address")
 // only then, because they are cached too. If the answer calls for another own address, lookup withholds it, so that no node
 // learns the old address meanwhile.
 func (r *Roster) lookup(ctx context.Context, name string) ([]string, error) {
-	found, err := r.cfg.Lookup(ctx, name)
-	if name != r.cfg.JoinName {
+	found, err := r.cfg.Peers.Lookup(ctx, name)
+	if name != r.cfg.Peers.Name {
 		return found, err
 	}
-	if r.cfg.Elastic && r.isStale(found) {
-		if fresh := r.cfg.LookupSRV(ctx, name); len(fresh) > 0 {
+	if r.cfg.Peers.Elastic && r.isStale(found) {
+		if fresh := r.cfg.Peers.LookupSRV(ctx, name); len(fresh) > 0 {
 			found, err = slices.Concat(found, fresh), nil
 		}
 	}
@@ -55,10 +55,10 @@ func (r *Roster) isStale(answer []string) bool {
 // Sight returns what the node knows about the instances that DNS lists.
 func (r *Roster) Sight() *discovery.Sight {
 	g := r.gossip.Load()
-	sight := &discovery.Sight{Name: r.cfg.JoinName, Search: g.Search(), Forwarder: r.cfg.Forwarder}
+	sight := &discovery.Sight{Name: r.cfg.Peers.Name, Search: g.Search(), Forwarder: !r.self.Owner}
 	sight.Self, _ = netip.ParseAddrPort(g.Addr()) // a node of an elastic cluster has ports
 	others := r.OtherInstances()
-	if r.cfg.Forwarder {
+	if !r.self.Owner {
 		others = r.Others()
 	}
 	for _, m := range others {
@@ -67,6 +67,7 @@ func (r *Roster) Sight() *discovery.Sight {
 	return sight
 }
 
+// ObserveDiscovery records the current sight, and returns the problem that the node has now.
 func (r *Roster) ObserveDiscovery(now time.Time) discovery.Problem {
 	return r.discovery.Observe(now, r.Sight())
 }

@@ -10,6 +10,9 @@ import (
 	"github.com/ringlimit/ringlimit/membership/gossip"
 )
 
+// LeaveTime is how long a node takes to tell the others that it leaves.
+const LeaveTime = 3 * time.Second
+
 // rename switches this node and its peer connections to the ID of a superseded process.
 func (r *Roster) rename() {
 	r.superseded.Store(true)
@@ -20,7 +23,7 @@ func (r *Roster) rename() {
 // giveUpName renames this node after a later process has used its name and ended, without gossip ever
 // showing that process here. The other members would otherwise ignore this node for ten minutes.
 func (r *Roster) giveUpName(ctx context.Context) {
-	if !r.parts.HasServed() {
+	if !r.parts.Host.HasServed() {
 		return // a new process keeps its name: Start raises its boot ID, or it stays unready and says why
 	}
 	if r.superseded.Load() {
@@ -51,8 +54,8 @@ func (r *Roster) replaceGossip(ctx context.Context, v membership.View) *gossip.G
 	if err := errors.Join(before.Leave(leaving), before.Close()); err != nil {
 		r.cfg.Logger.Debug("gossip did not shut down cleanly", "error", err)
 	}
-	g, err := r.startGossip(v)
-	for ; err != nil; g, err = r.startGossip(v) {
+	g, err := r.startGossipBeside(v)
+	for ; err != nil; g, err = r.startGossipBeside(v) {
 		r.cfg.Logger.Error("cannot restart gossip; retrying", "error", err)
 		select {
 		case <-time.After(time.Second):
@@ -63,7 +66,7 @@ func (r *Roster) replaceGossip(ctx context.Context, v membership.View) *gossip.G
 	r.gossip.Store(g)
 	self := r.parts.Driver.Self() // nobody has heard what was announced meanwhile
 	_ = g.Announce(self.State, self.Seq)
-	rules, list, secrets, seed := r.parts.Rules(), r.parts.List().Count, r.secrets.ids(), uint64(r.parts.Place.Seed())
+	rules, list, secrets, seed := r.parts.Host.Rules(), r.parts.Host.List().Count, r.secrets.ids(), r.parts.Host.Seed()
 	_ = g.Update(func(m *membership.Member) { m.Rules, m.List, m.Secrets, m.Seed = rules, list, secrets, seed })
 	return g
 }
@@ -71,7 +74,7 @@ func (r *Roster) replaceGossip(ctx context.Context, v membership.View) *gossip.G
 // rejoin adopts the first view that has other members. An earlier one would tell the driver
 // that all of them are dead.
 func (r *Roster) rejoin(ctx context.Context, g *gossip.Gossip) {
-	ctx, cancel := context.WithTimeout(ctx, r.cfg.JoinTimeout)
+	ctx, cancel := context.WithTimeout(ctx, r.cfg.Peers.JoinTimeout)
 	defer cancel()
 	if err := g.Join(ctx); err != nil {
 		r.cfg.Logger.Warn("no member answered after this node changed its name; retrying", "error", err)
@@ -90,7 +93,8 @@ func (r *Roster) rejoin(ctx context.Context, g *gossip.Gossip) {
 	}
 }
 
-func (r *Roster) startGossip(known membership.View) (*gossip.Gossip, error) {
+// startGossipBeside starts a gossip that also joins by the known members.
+func (r *Roster) startGossipBeside(known membership.View) (*gossip.Gossip, error) {
 	cfg := r.gossipConfig()
 	cfg.Join = slices.Clone(cfg.Join)
 	for _, m := range known.Members {
@@ -109,6 +113,3 @@ func (r *Roster) Namesakes() []membership.Member {
 	}
 	return others
 }
-
-// LeaveTime is how long a node takes to tell the others that it leaves.
-const LeaveTime = 3 * time.Second

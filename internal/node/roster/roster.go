@@ -1,73 +1,20 @@
-// Package roster knows who this process is and which members it sees. It owns the gossip, the node's
-// name and addresses, and the secrets. It knows nothing about counters.
 package roster
 
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"net"
 	"net/netip"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
-	"time"
 
-	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/internal/node/discovery"
-	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
-	"github.com/ringlimit/ringlimit/internal/transport/ownaddress"
-	"github.com/ringlimit/ringlimit/internal/transport/trust"
 	"github.com/ringlimit/ringlimit/membership"
-	"github.com/ringlimit/ringlimit/membership/bootstrap"
 	"github.com/ringlimit/ringlimit/membership/gossip"
-	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/owner/driver"
 )
 
-// Config has the settings of a node that a Roster needs. The fields without a comment are those of node.Config.
-type Config struct {
-	Name, Cluster                 string
-	Peer, Gossip, Advertise, HTTP string
-	Join                          []string
-	JoinTimeout                   time.Duration
-	NoPorts, Elastic, Forwarder   bool
-	Secrets                       [][]byte
-	PeerCertificates              *trust.Certificates
-
-	JoinName     string     // the only entry of Join, if it is a DNS name
-	FirstProcess string     // the gossip address of the process that has this node's ports, or ""
-	Chosen       netip.Addr // the address that the node has chosen for itself, if no setting names one
-
-	Lookup     func(ctx context.Context, host string) ([]string, error)
-	LookupSRV  func(ctx context.Context, name string) []string
-	Machine    func() ownaddress.Machine
-	Listen     func(network, address string) (net.Listener, error)
-	TuneGossip func(*gossip.Config)
-
-	Life       *lifecycle.Lifecycle
-	Background *sync.WaitGroup
-	Logger     *slog.Logger
-}
-
-// Parts are the parts of a node that are made after its Roster.
-type Parts struct {
-	Driver *driver.Driver
-	Pool   *peerrpc.Pool
-	Server *peerrpc.Server
-	Place  *owner.Place
-
-	Rules     func() membership.RulesSummary
-	List      func() *bootstrap.List
-	HasServed func() bool
-	Yields    func() bool // see gossip.Config.KeptOut
-
-	// BeforeView is called while View still returns the previous view, and AfterView when the pool knows the new view.
-	BeforeView, AfterView func(membership.View)
-}
-
-// A Roster is safe for concurrent use once it has started.
+// A Roster has the identity of one node and its view of the cluster. It is safe for concurrent use once StartGossip has returned.
 type Roster struct {
 	cfg     Config
 	parts   Parts
@@ -89,7 +36,7 @@ type Roster struct {
 	doubtsDNS atomic.Bool // see lookup
 }
 
-// New returns a Roster that knows no members. Call OpenPeerPort, Identify, Connect, StartGossip and Run, in that order.
+// New returns a Roster that knows no members. Call OpenPeerPort, Identify, StartGossip, Run and ServePeers, in that order.
 func New(cfg Config) *Roster {
 	r := &Roster{
 		cfg:           cfg,
@@ -108,11 +55,9 @@ func (r *Roster) Identify(self membership.Member) {
 	r.self.TLS, r.self.Secrets = r.PeerTLS() != nil, r.secrets.ids()
 }
 
-// Connect gives the Roster the parts that it has to keep informed.
-func (r *Roster) Connect(parts Parts) { r.parts = parts }
-
-// StartGossip opens the gossip port.
-func (r *Roster) StartGossip() error {
+// StartGossip opens the gossip port. The Roster uses the parts from now on.
+func (r *Roster) StartGossip(parts Parts) error {
+	r.parts = parts
 	g, err := gossip.Start(r.gossipConfig())
 	if err != nil {
 		return errors.New(strings.TrimPrefix(err.Error(), "gossip: "))
@@ -131,7 +76,6 @@ func (r *Roster) Run(ctx context.Context) {
 	r.cfg.Background.Go(func() { r.followMembers(ctx) })
 	r.cfg.Background.Go(func() { r.renewConnections(ctx) })
 	r.cfg.Background.Go(func() { r.gossipAnnouncements(ctx) })
-	r.cfg.Background.Go(func() { r.servePeers(r.peer) })
 }
 
 // Original returns the node's record as Identify has set it.
@@ -139,6 +83,12 @@ func (r *Roster) Original() membership.Member { return r.self }
 
 // Gossip returns the current gossip, or nil before StartGossip.
 func (r *Roster) Gossip() *gossip.Gossip { return r.gossip.Load() }
+
+// Join looks for members with the current gossip; see [gossip.Gossip.Join].
+func (r *Roster) Join(ctx context.Context) error { return r.gossip.Load().Join(ctx) }
+
+// Search returns how the search for members goes.
+func (r *Roster) Search() gossip.Search { return r.gossip.Load().Search() }
 
 // View returns the current view, or nil before Run.
 func (r *Roster) View() *membership.View { return r.view.Load() }
@@ -155,6 +105,7 @@ func (r *Roster) ListenAddr() net.Addr { return r.peer.Addr() }
 // Ignored says that the other members remember a later process with this node's name.
 func (r *Roster) Ignored() { signal(r.ignored) }
 
+// ID returns the ID that the node has now, which changes if a later process takes its name.
 func (r *Roster) ID() membership.NodeID { return r.Me().ID }
 
 // Me is which member this process is.

@@ -33,7 +33,7 @@ type secrets struct {
 // MostSecrets is how many secrets a node accepts at once.
 const MostSecrets = trust.Most
 
-// Run is one run of a node.
+// run is one run of a node.
 type run struct {
 	id   membership.NodeID
 	boot membership.BootID
@@ -45,9 +45,9 @@ type heard struct {
 	missing time.Time // zero: it is there
 }
 
-// LastWords is how long a member that has left still counts: it may be sending its last counters away, and
+// lastWords is how long a member that has left still counts: it may be sending its last counters away, and
 // has to understand the answers.
-const LastWords = 5 * time.Second
+const lastWords = 5 * time.Second
 
 // newSecrets takes the birth record from the last secret, which is the one that the cluster began with while it
 // gets another.
@@ -135,8 +135,8 @@ func (s *secrets) hear(others []membership.Member, now time.Time) (accepted [][]
 		case here:
 		case h.missing.IsZero():
 			s.heard[who] = heard{h.accepts, now}
-			time.AfterFunc(LastWords, func() { signal(s.reconsider) })
-		case now.Sub(h.missing) >= LastWords:
+			time.AfterFunc(lastWords, func() { signal(s.reconsider) })
+		case now.Sub(h.missing) >= lastWords:
 			delete(s.heard, who)
 			continue
 		}
@@ -217,6 +217,3 @@ func (r *Roster) Token() string { return r.secrets.token() }
 
 // Admits reports whether a token is that of a node of this cluster.
 func (r *Roster) Admits(token string) bool { return r.secrets.admits(token) }
-
-// UsedSecret identifies the secret that this node uses. The node must have secrets.
-func (r *Roster) UsedSecret() trust.ID { return r.secrets.trust.Used().ID }
