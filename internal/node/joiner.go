@@ -35,7 +35,7 @@ func (h joinHost) List() *bootstrap.List                { return h.node.files.Li
 func (h joinHost) StayingMembers() []membership.Member  { return h.node.stayingMembers() }
 func (h joinHost) FetchRules(ctx context.Context) error { return h.node.fetchRules(ctx) }
 func (h joinHost) BeginsWithout(missing []string)       { h.node.losses.beginWithout(missing) }
-func (h joinHost) ProgressChanged()                     { h.node.updateSharers() }
+func (h joinHost) ProgressChanged()                     { h.node.sharers.Update() }
 
 func (h joinHost) SameDisk(others []bootstrap.Node) []membership.NodeID {
 	return h.node.sameDisk(others)

@@ -33,12 +33,10 @@ func (n *Node) warningOfNames() string {
 	return fmt.Sprintf("clients with secret keys have one quota on this node and a separate quota on %v: this node uses names: %v, and those nodes do not; restart all nodes with names: both before switching", others, n.cfg.Names)
 }
 
-// logNames logs this warning when it is another one than before. Only the goroutine that adopts views
-// calls it.
+// logNames logs this warning when it differs from the previous one.
 func (n *Node) logNames() {
 	warning := n.warningOfNames()
-	if warning != "" && warning != n.toldOfNames {
+	if n.namesWarning.IsNew(warning) {
 		n.cfg.Logger.Warn(warning)
 	}
-	n.toldOfNames = warning
 }

@@ -173,8 +173,8 @@ func TestSplitWaitIsShownAndBeginEndsIt(t *testing.T) {
 		}
 		c.wantProblems(0, "for silent members: node-1, node-2", "not Lost", "not Not serving")
 		_, hasAddress := n.pool.Member("node-1")
-		if n.sharers() != 3 || len(n.files.List().Addresses()) != 3 || !hasAddress {
-			t.Errorf("silent members were forgotten: %d sharers, list %v, address %v", n.sharers(), n.files.List(), hasAddress)
+		if n.sharers.Count() != 3 || len(n.files.List().Addresses()) != 3 || !hasAddress {
+			t.Errorf("silent members were forgotten: %d sharers, list %v, address %v", n.sharers.Count(), n.files.List(), hasAddress)
 		}
 		for text, want := range map[string]int{"several members are silent": 1, "is stuck": 0, "counting alone": 0, "resumes serving": 0} {
 			if got := c.log.count(text); got != want {

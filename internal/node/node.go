@@ -7,11 +7,11 @@ import (
 	"net"
 	"net/http"
 	"sync"
-	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/base/logonce"
 	"github.com/ringlimit/ringlimit/internal/base/recovery"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/engine"
@@ -87,14 +87,12 @@ type Node struct {
 	history       *history.Log
 	historyKeeper *history.Keeper
 
-	toldOfNames string // see logNames
+	namesWarning logonce.Condition
+	fleetAdvice  logonce.Once
 
-	advisedFleet atomic.Bool // see adviseLargeFleet
-
-	joiner        *joining.Joiner
-	beginRules    sync.Once     // see fetchRules
-	sharing       sync.Mutex    // held to tell the router of sharers
-	recentMembers sharers.Count // guarded by sharing
+	joiner     *joining.Joiner
+	beginRules sync.Once // see fetchRules
+	sharers    *sharers.Tracker
 
 	life       *lifecycle.Lifecycle
 	background sync.WaitGroup // the goroutines that close waits for

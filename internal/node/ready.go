@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
-	"weak"
 
 	"github.com/ringlimit/ringlimit/forward"
-	"github.com/ringlimit/ringlimit/internal/fallback/sharers"
 	"github.com/ringlimit/ringlimit/internal/node/joining"
 )
 
@@ -65,7 +63,7 @@ func (n *Node) Serving() error {
 	case is.State == joining.KeptOut:
 		return keptOutError(is.Reason)
 	case is.State == joining.Sharing:
-		return fmt.Errorf("sharing: 1/%d of each limit until members are found: %s", n.sharers(), is.Reason)
+		return fmt.Errorf("sharing: 1/%d of each limit until members are found: %s", n.sharers.Count(), is.Reason)
 	default:
 		return errors.New(is.Reason)
 	}
@@ -88,45 +86,6 @@ func (n *Node) Ready() error {
 // because it does not know the bans.
 func (n *Node) shares() bool {
 	return n.joiner.Progress().State == joining.Sharing && !n.life.State().Leaving() && !n.rules.Damaged()
-}
-
-// sharers returns the number of nodes that divide a limit when no owner answers. While this node waits
-// to serve, that includes the nodes that may exist but that it cannot see.
-func (n *Node) sharers() int {
-	n.sharing.Lock()
-	defer n.sharing.Unlock()
-	return n.sharersLocked()
-}
-
-func (n *Node) sharersLocked() int {
-	return max(n.joiner.Progress().Parts, n.recentMembers.At(n.clock.Now()))
-}
-
-// updateSharers passes the current number of sharers to the router.
-func (n *Node) updateSharers() {
-	n.sharing.Lock() // so that an earlier number cannot overwrite a later one
-	defer n.sharing.Unlock()
-	now := n.clock.Now()
-	members := len(n.faults.WithMissing(n.Members()).Members)
-	if n.driver.Network().Waits() { // forwarders on the other side have shares too, but nobody waits for them
-		members = max(members, n.recentMembers.At(now))
-	}
-	fell := n.recentMembers.Set(now, members)
-	if fell {
-		n.updateSharersLater()
-	}
-	n.router.SetMembers(n.sharersLocked())
-}
-
-// updateSharersLater calls updateSharers when a missing member's share is no longer reserved. Its timer does
-// not keep the tables of a closed node in memory.
-func (n *Node) updateSharersLater() {
-	pointer := weak.Make(n)
-	time.AfterFunc(sharers.Reserved, func() {
-		if node := pointer.Value(); node != nil {
-			node.updateSharers()
-		}
-	})
 }
 
 // ErrKeptOut is found in the error of Ready and Serving while a cluster that may be serving refuses the node.
