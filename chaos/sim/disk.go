@@ -13,7 +13,6 @@ type page struct {
 	// whole says that nothing was missing when it was written; in a replica, no more than a
 	// standby may lack.
 	whole, replica bool
-	unmarked       bool // a version without marks wrote it
 }
 
 // diskWriter is what a process knows about its disk.
@@ -50,9 +49,6 @@ func (n *node) write() {
 }
 
 func (n *node) writePartition(p int) {
-	if n.older {
-		return
-	}
 	pages := n.writer.copies[p]
 	if part := n.core.Partition(p); part.Phase != owner.None || part.Copied {
 		pages = append(pages, n.page(p, part))
@@ -67,14 +63,11 @@ func (n *node) writePartition(p int) {
 	delete(n.writer.copies, p)
 	pages = append(n.disk[p], pages...)
 	n.disk[p] = pages[max(0, len(pages)-mostPages-n.w.cfg.OldPages):]
-	if !n.unmarked {
-		n.voidUntil = max(n.voidUntil, n.table.MarksVoidUntil(n.clock()))
-	}
 }
 
 // page copies a partition from the table.
 func (n *node) page(p int, part transfer.Partition) page {
-	pg := page{at: n.clock(), wrote: n.w.now, unmarked: n.unmarked}
+	pg := page{at: n.clock(), wrote: n.w.now}
 	pg.replica = part.Phase == owner.None && n.w.standby(p) == n
 	pg.whole = part.Phase == owner.Holding || pg.replica || part.Phase == owner.Released && n.w.holder(p) == nil
 	for from, done := owner.Cursor(0), false; !done; {
@@ -88,9 +81,9 @@ func (n *node) page(p int, part transfer.Partition) page {
 	return pg
 }
 
-// handedOff copies a partition that another node has taken over, for the next write. Version 0.2.0 does not.
+// handedOff copies a partition that another node has taken over, for the next write.
 func (n *node) handedOff(p int) {
-	if n.w.cfg.Disk == 0 || n.unmarked || n.w.cfg.flaw == noCopies {
+	if n.w.cfg.Disk == 0 || n.w.cfg.flaw == noCopies {
 		return
 	}
 	if n.writer.copies == nil {
@@ -150,14 +143,11 @@ func (w *world) standby(p int) *node {
 // read gives the core what the disk has.
 func (n *node) read() {
 	n.restoreShares()
-	n.table.VoidMarks(min(n.voidUntil, n.clock()))
 	for p := range n.w.cfg.Partitions {
 		for _, pg := range n.disk[p] {
 			entries := append([]owner.Entry(nil), pg.entries...) // the core changes them
-			setOrigin(entries, owner.Copied)
-			if pg.unmarked {
-				setOrigin(entries, owner.Firsthand)
-				n.table.VoidMarks(min(pg.at, n.clock()))
+			for i := range entries {
+				entries[i].Origin = owner.Copied
 			}
 			n.core.Keep(n.clock(), p, pg.at, entries)
 		}
@@ -176,7 +166,7 @@ func (n *node) finish() {
 
 // saveShares and restoreShares do what package disk does with its fallback file.
 func (n *node) saveShares() {
-	if n.older || n.unmarked || n.diskFull {
+	if n.diskFull {
 		return
 	}
 	entries, _, _ := n.gateway.shares.Export(0, n.clock(), 0, len(n.w.keys))
@@ -184,9 +174,6 @@ func (n *node) saveShares() {
 }
 
 func (n *node) restoreShares() {
-	if n.older || n.unmarked {
-		return
-	}
 	now := n.clock()
 	for _, e := range n.savedShares.entries {
 		if !e.Age(min(n.savedShares.at, now), now) {

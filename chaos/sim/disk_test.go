@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
@@ -9,14 +8,11 @@ import (
 )
 
 // withDisks runs seeds with a fault, and disks that are written twice a second.
-func withDisks(t *testing.T, f ...Fault) Result { return besideOlder(t, 0, f...) }
-
-// besideOlder does so in a cluster that is just being updated.
-func besideOlder(t *testing.T, older int, f ...Fault) Result {
+func withDisks(t *testing.T, f ...Fault) Result {
 	t.Helper()
 	return each(t, max(1, *seeds/10), func(seed uint64) Config {
 		c := having(f...)(seed)
-		c.Disk, c.Older = 500*ms, older
+		c.Disk = 500 * ms
 		return c
 	})
 }
@@ -105,14 +101,10 @@ func TestCrashBoth(t *testing.T) {
 	t.Run("with disks", func(t *testing.T) { answered(t, withDisks(t, CrashBoth), 1500) })
 }
 
-// Stale disks disturb nobody, and no node that has not heard of disks.
+// Stale disks disturb nobody.
 func TestRestartsWithDisks(t *testing.T) {
 	longtest.Skip(t)
-	for _, older := range []int{0, 2} {
-		t.Run(fmt.Sprintf("%d older nodes", older), func(t *testing.T) {
-			r := besideOlder(t, older, Restart, Restart, Restart)
-			nothingExtra(t, r)
-			answered(t, r, 1500)
-		})
-	}
+	r := withDisks(t, Restart, Restart, Restart)
+	nothingExtra(t, r)
+	answered(t, r, 1500)
 }

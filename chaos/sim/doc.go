@@ -16,7 +16,6 @@
 //	disk     what processes leave behind
 //	blackout the end of all of them, or of all that have some counters, and what it may cost
 //	refund   refunds, resets and blocks, and whether they last
-//	version  nodes of a version that knows no marks
 //	oracle   what must be true of the verdicts and of the holders
 //
 // With Config.Requests the real hold.Registry and hold.Holders run, too:

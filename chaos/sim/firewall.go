@@ -62,3 +62,17 @@ func (w *world) component(from *node, connects func(a, b *node) bool) []*node {
 	}
 	return found
 }
+
+func chunksOf(m transfer.Message) (chunks []*transfer.Chunk) {
+	switch m := m.(type) {
+	case *transfer.Replicate:
+		for i := range m.Batches {
+			chunks = append(chunks, &m.Batches[i].Chunk)
+		}
+	case *transfer.AcquireReply:
+		for i := range m.Answers {
+			chunks = append(chunks, &m.Answers[i].Chunk)
+		}
+	}
+	return chunks
+}

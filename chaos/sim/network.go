@@ -63,12 +63,6 @@ func (w *world) post(from *node, to *node, m transfer.Message) {
 	if relayed && w.cfg.flaw == noRelays || w.filters(from, to, dropsLargePackets) && isLarge(m) {
 		return
 	}
-	if offer, ok := m.(*transfer.Offer); ok && to.older {
-		m = &transfer.Offer{At: offer.At, Records: offer.Records, Releases: offer.Releases, Replicas: offer.Replicas}
-	}
-	if from.unmarked {
-		sentWithoutMarks(m)
-	}
 	self := from.core.Self()
 	run := from.boots
 	w.carry(from, to, datagram,

@@ -79,8 +79,7 @@ type oracle struct {
 	turned  bool         // a clock was set back
 	broken  []string
 
-	refunds   RefundResult
-	noRefunds bool // callers have stopped refunding
+	refunds RefundResult
 }
 
 func newOracle(w *world) *oracle {

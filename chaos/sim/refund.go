@@ -12,8 +12,6 @@ type RefundResult struct {
 	Refunds, Resets int
 	Blocks, Lifts   int      // blocks that owners started, and resets of blocks
 	Undone          []string // keys for which an owner lacked more answered refunds than a standby may
-
-	withoutMarks bool // a version without marks has run, which may undo any refund
 }
 
 // step is a decision of an owner in a run with refunds.
@@ -99,7 +97,7 @@ func (o *oracle) wasApart(at int64) bool {
 
 // refund has a gateway send a refund.
 func (w *world) refund(n *node, k *key, units int64) {
-	if w.closed || w.noRefunds || !n.running() || n.core.Ring() == nil {
+	if w.closed || !n.running() || n.core.Ring() == nil {
 		return
 	}
 	c := &check{key: k, from: n, run: n.boots, deadline: w.now + patience, back: units}
@@ -129,9 +127,7 @@ func (n *node) refund(c *check) {
 	default:
 		w.refunds.Refunds++
 	}
-	if !n.unmarked { // that version does not replicate refunds
-		n.later(w.hesitation(), func() { n.charge(c) })
-	}
+	n.later(w.hesitation(), func() { n.charge(c) })
 }
 
 func (k *key) aligned() bool {
@@ -211,7 +207,7 @@ func (o *oracle) judgeRefunds(k *key) {
 		o.refunds.Undone = append(o.refunds.Undone, k.name)
 	}
 	excused := max(k.slack, k.excused)
-	if undone > excused && !k.fromDisk && !o.refunds.withoutMarks {
+	if undone > excused && !k.fromDisk {
 		o.w.wrong("%s: %d refunded units came back; the faults excuse %d", k.name, undone, excused)
 	}
 }
@@ -226,6 +222,15 @@ func (s *store) withMarkFlaws(p int, entries []owner.Entry) []owner.Entry {
 		for i := range entries {
 			entries[i].Mark.HasReset = false
 		}
+	}
+	return entries
+}
+
+// withoutMarks returns a copy of the entries that has no marks.
+func withoutMarks(entries []owner.Entry) []owner.Entry {
+	entries = slices.Clone(entries)
+	for i := range entries {
+		entries[i].Mark = limit.Mark{}
 	}
 	return entries
 }

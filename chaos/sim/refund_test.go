@@ -41,16 +41,10 @@ func TestRefundsLoseNoCharges(t *testing.T) {
 	longtest.Skip(t)
 	t.Parallel()
 	for name, config := range map[string]func(uint64) Config{
-		"both":     refunding(refundDisk, CrashBoth),
-		"late":     refunding(refundDisk, blackout{late: 1}.happen),
-		"killed":   refunding(refundDisk, blackout{killed: true}.happen),
-		"clock":    refunding(refundDisk, blackout{late: 1, back: 4}.happen),
-		"versions": refunding(refundDisk, Reinstall, Reinstall, Reinstall, Reinstall, Restart),
-		"rollback": func(seed uint64) Config {
-			cfg := refunding(refundDisk, Rollback)(seed)
-			cfg.OldPages = 100
-			return cfg
-		},
+		"both":   refunding(refundDisk, CrashBoth),
+		"late":   refunding(refundDisk, blackout{late: 1}.happen),
+		"killed": refunding(refundDisk, blackout{killed: true}.happen),
+		"clock":  refunding(refundDisk, blackout{late: 1, back: 4}.happen),
 	} {
 		t.Run(name, func(t *testing.T) { each(t, max(1, *seeds/20), config) })
 	}

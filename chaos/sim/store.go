@@ -41,9 +41,6 @@ func (s *store) SetPhase(p int, ph owner.Phase) {
 
 // Import checks that no merge gives more room than a holder had, be it this node or one that has released.
 func (s *store) Import(p int, now int64, entries []owner.Entry) error {
-	if s.n.unmarked {
-		entries = withoutMarks(entries)
-	}
 	entries = s.withMarkFlaws(p, entries)
 	before := s.roomOfHolders(p, now, entries)
 	err := s.Table.Import(p, now, entries)

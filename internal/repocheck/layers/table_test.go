@@ -162,7 +162,7 @@ var layers = map[string]layer{
 		"what comes from a secret; who asks whom does not matter to it"},
 	"internal/transport/wire": {[]string{"internal/base/oversize", "limit"},
 		"what the public messages look like on the wire; it opens no stream"},
-	"chaos/sim": {[]string{"internal/fallback/copies", "internal/fallback", "internal/transport/batch", "internal/level", "internal/fallback/sharers", "hold", "internal/fallback/reports", "limit", "membership", "membership/bootstrap", "owner", "owner/transfer", "ring"},
+	"chaos/sim": {[]string{"internal/fallback/copies", "internal/fallback", "internal/transport/batch", "internal/fallback/sharers", "hold", "internal/fallback/reports", "limit", "membership", "membership/bootstrap", "owner", "owner/transfer", "ring"},
 		"the real core in virtual time: whatever needs a socket cannot be simulated"},
 	"chaos/sim/adminsim": {[]string{"internal/level", "membership", "rules", "rules/live"},
 		"the real rule stores in virtual time, with a simulated network"},
