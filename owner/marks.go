@@ -18,7 +18,6 @@ const (
 type marking struct {
 	off       bool // see Config.NoCopies
 	count     atomic.Int64
-	older     atomic.Bool  // a member runs a version without marks
 	voidUntil atomic.Int64 // see Table.VoidMarks
 
 	tombstoneBytes atomic.Int64
@@ -166,16 +165,12 @@ func (t *Table) VoidMarks(until int64) {
 	}
 }
 
-// SetOlderMember tells the table whether a member runs a version without marks. Calls must not overlap.
-func (t *Table) SetOlderMember(now int64, older bool) {
-	t.VoidMarks(t.MarksVoidUntil(now))
-	t.marking.older.Store(older)
-}
+// SetOlderMember does nothing.
+//
+// Deprecated: Nodes no longer run beside a version without marks. Use [Table.VoidMarks] for the data of such a version.
+func (t *Table) SetOlderMember(now int64, older bool) {}
 
 // MarksVoidUntil returns the latest time at which a version without marks is known to have run, or 0.
 func (t *Table) MarksVoidUntil(now int64) int64 {
-	if t.marking.older.Load() {
-		return now
-	}
 	return min(now, t.marking.voidUntil.Load())
 }

@@ -498,8 +498,7 @@ func TestMarksFromBeforeARollbackAreVoid(t *testing.T) {
 	used := holder.copy(now)
 	afterRollback := func(ph Phase) single {
 		s := newSingle(t, rule, ph)
-		s.SetOlderMember(now-1, true)
-		s.SetOlderMember(now, false)
+		s.VoidMarks(now)
 		return s
 	}
 	afterRollback(Acquiring).merge(now, Copied, stale, used).wantLeft(now, 100, "the mark comes first")

@@ -88,9 +88,9 @@ func TestRollbackLosesNoCharge(t *testing.T) {
 	}
 }
 
-func TestOlderMemberIsNotedOnDisk(t *testing.T) {
+func TestVoidMarksAreNotedOnDisk(t *testing.T) {
 	n := started(t, t.TempDir(), start)
-	n.table.SetOlderMember(n.now, true)
+	n.table.VoidMarks(n.now)
 	n.step()
 	n.kill()
 	later := start + int64(time.Minute)
