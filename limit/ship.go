@@ -204,9 +204,7 @@ func (l *slidingLog) ship(s State, now int64) Shipped {
 		log[i] = Stamp{now - e.At, e.Cost}
 		c.oldest = nextIndex(s.Log, c.oldest)
 	}
-	shipped := l.shipCounts(s, now)
-	shipped.Log = log
-	return shipped
+	return Shipped{Log: log}
 }
 
 func (l *slidingLog) receive(w Shipped, now int64) State {

@@ -82,7 +82,7 @@ func TestASlidingWindowAllowsAJobWithinItsLimit(t *testing.T) {
 	}
 }
 
-// Version 0.6.0 parses these bytes strictly, so they must not change.
+// Stored data and the previous release have these bytes, so they must not change.
 func TestASlidingWindowIsEncodedForTheReleasedVersion(t *testing.T) {
 	for want, spec := range map[string]Spec{
 		`{"algorithm":"sliding_window_log","limit":20,"window":1000000000,"nominal":{"valid":false,"limit":0,"burst":20}}`: {
@@ -98,20 +98,5 @@ func TestASlidingWindowIsEncodedForTheReleasedVersion(t *testing.T) {
 		if parsed, err := ParseSpec([]byte(want)); err != nil || parsed != spec {
 			t.Errorf("%s was parsed as %+v, %v", want, parsed, err)
 		}
-	}
-}
-
-func TestAShippedSlidingWindowIsAlsoASlidingCounter(t *testing.T) {
-	window := mustRule(t, Spec{Algorithm: SlidingWindow, Limit: 1000, Window: time.Minute})
-	counter := mustRule(t, Spec{Algorithm: SlidingWindowCounter, Limit: 1000, Window: time.Minute})
-	var state State
-	now := start
-	for range 100 {
-		now += int64(time.Second)
-		state, _ = window.Take(state, now, 10)
-	}
-	got := counter.Used(counter, counter.Receive(window.Ship(state, now), now), now)
-	if want := window.Used(window, state, now); got != want {
-		t.Errorf("the counter has used %d, want %d", got, want)
 	}
 }

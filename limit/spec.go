@@ -51,7 +51,7 @@ type SpecError struct {
 func (e *SpecError) Error() string { return e.Field + ": " + e.Problem }
 
 // Encode returns the Spec as JSON. Equal Specs produce equal bytes. [DurabilityAsync] is encoded as [DurabilityAuto];
-// see [Rule.Stored]. A [SlidingWindow] is encoded in a form that version 0.6.0 can read too.
+// see [Rule.Stored]. A [SlidingWindow] is encoded as another algorithm with a mark.
 func (s Spec) Encode() []byte {
 	if s.Durability == DurabilityAsync {
 		s.Durability = DurabilityAuto

@@ -13,8 +13,8 @@
 // rules, record that in package schema too.
 //
 // A node runs beside the previous release only. So after each release, raise [Minimum] to that release's level,
-// and delete the code that asks for a capability which all nodes now have. Stored data is another matter: the
-// files of every release must still open.
+// and delete the code that asks for a capability which all nodes now have. Delete the capability's name too, unless it
+// is still used. Stored data is another matter: the files of every release must still open.
 package level
 
 // The table of levels. A number never changes its meaning once it has been released. No release announces 2 to 5.
@@ -24,29 +24,15 @@ const (
 	Accounts    = 6 // accounts, overrides with until, long lists as tables, confirmed rule changes, listings and backups
 	RouteCosts  = 6 // the field costs of a rule, and holds that are handed off with their route's cost
 	ListReasons = 6 // the field reason of an entry of blocked or exempt
-	ResetMarks  = 7 // keeps the time of a reset in the counter's mark
-	ManyCalls   = 7 // accepts thousands of concurrent calls on one peer connection, instead of 32
-	SplitWait   = 7 // waits during a network partition, and relays messages around broken links
-	AsyncCalls  = 7 // accepts calls that are marked as async
-	GroupDelay  = 7 // keeps sending checks while the owner delays its reply to a group of calls
 
+	ResetMarks         = 7 // keeps the time of a reset in the counter's mark
 	TemporaryOverrides = 7 // a temporary override inside a permanent one
-	Horizons           = 7 // applies the records that replace the tombstones of clients and accounts
 
-	ExactWindows = 8 // keeps a counter's usage when its rule changes between sliding_window_counter and sliding_window_log
-	AnyNumbers   = 8 // keeps a rule for each counter within its memory, and accepts any number of rules from peers
-	Searches     = 8 // searches its counters for those of one customer
-	NominalRules = 8 // accepts calls whose rules have nominal numbers
-
-	CustomerFingerprints = 8 // applies the fingerprints of deleted clients and accounts
-
+	ExactWindows  = 8 // keeps a counter's usage when its rule changes between sliding_window_counter and sliding_window_log
 	HashedEntries = 8 // applies an entry under the hash of a key to requests that do not mark the key as a secret
 	Raises        = 8 // applies the records of raises
 
-	FormatSuffixes = 8 // route patterns that end in {.format}
-
 	SlidingWindows = 9 // the algorithm sliding_window in rules
-	Spares         = 9 // as the last owner, waits for a smaller node to take its counters before it leaves
 )
 
 // releases has the first release that announces each level.
@@ -66,7 +52,7 @@ const (
 	// Current is the level that this version announces.
 	Current = SlidingWindows
 	// Minimum is the lowest level that this version accepts in its cluster: the level of the previous release.
-	Minimum = ExactWindows
+	Minimum = SlidingWindows
 	// Highest is the highest level that fits into the four bits which gossip has for it.
 	Highest = 15
 )

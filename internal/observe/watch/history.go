@@ -7,7 +7,7 @@ import (
 	"github.com/ringlimit/ringlimit/membership"
 )
 
-// History is a node's history in its [Report]. The resets are divided because version 0.6.0 sends them in
+// History is a node's history in its [Report]. The resets are divided because the previous release sends them in
 // two lists.
 type History struct {
 	Changes     []history.Item `json:"history"`

@@ -1,7 +1,6 @@
 package schema
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -45,7 +44,7 @@ type Need struct {
 // list. If the node does not know the kind of entity, the body is nil.
 //
 // A rule loses a field that is too new. If a value is too new, the whole rule is left out, because the field's
-// default would make it a different limit. A sliding_window becomes a sliding_window_counter, which has the same counters.
+// default would make it a different limit.
 func Downgrade(kind EntityKind, body []byte, announced uint8) (known []byte, missing []Need) {
 	if body == nil || level.HasAll(announced) {
 		return body, nil
@@ -53,23 +52,6 @@ func Downgrade(kind EntityKind, body []byte, announced uint8) (known []byte, mis
 	if !level.Has(announced, kindLevels[kind]) {
 		return nil, []Need{{string(kind), kindLevels[kind]}}
 	}
-	known, missing = downgradeFields(body, announced)
-	if !level.Has(announced, level.SlidingWindows) && bytes.Contains(known, []byte(slidingWindowField)) {
-		known = bytes.ReplaceAll(known, []byte(slidingWindowField), []byte(slidingCounterField))
-		missing = append(missing, Need{"algorithm: sliding_window", level.SlidingWindows})
-	}
-	return known, missing
-}
-
-// These fields are found in a canonical body at any depth, such as in an Envoy domain. They cannot be part of a string,
-// whose quotes would be escaped.
-const (
-	slidingWindowField  = `"algorithm":"sliding_window"`
-	slidingCounterField = `"algorithm":"sliding_window_counter"`
-)
-
-// downgradeFields is the part of Downgrade that the tables of fields describe.
-func downgradeFields(body []byte, announced uint8) (known []byte, missing []Need) {
 	var entity object
 	if json.Unmarshal(body, &entity) != nil {
 		return body, nil // it has no fields

@@ -71,23 +71,6 @@ func TestDowngrade(t *testing.T) {
 	}
 }
 
-func TestDowngradeTurnsASlidingWindowIntoACounter(t *testing.T) {
-	for kind, body := range map[EntityKind]string{
-		TierEntity:   `{"rules":[{"name":"a","algorithm":"sliding_window","limit":1,"window":"1s"}]}`,
-		DomainEntity: `{"descriptors":[{"key":"a","rate_limit":{"algorithm":"sliding_window"}}]}`,
-	} {
-		want := strings.Replace(body, "sliding_window", "sliding_window_counter", 1)
-		known, missing := Downgrade(kind, []byte(body), level.ExactWindows)
-		if string(known) != want || len(missing) != 1 || missing[0].Capability != level.SlidingWindows {
-			t.Errorf("got %s and %v, want %s", known, missing, want)
-		}
-		_, missing = Downgrade(kind, known, level.ExactWindows)
-		if len(missing) != 0 {
-			t.Errorf("%s needs %v", known, missing)
-		}
-	}
-}
-
 func TestAnyEntityMayBeDeleted(t *testing.T) {
 	for _, kind := range Kinds() {
 		if known, missing := Downgrade(kind, nil, level.Original); known != nil || missing != nil {
