@@ -27,8 +27,14 @@ type recording struct {
 	rulesETag    string // as the script prints it
 }
 
-// recordedTiers have one rule each, with a limit of 30.
-var recordedTiers = []string{"log", "counter", "bucket", "leaky", "fixed", "first"}
+// tiers returns the tiers that have one rule each, with a limit of 30.
+func (r recording) tiers() []string {
+	tiers := []string{"log", "counter", "bucket", "leaky", "fixed", "first"}
+	if level.Has(r.level, level.SlidingWindows) {
+		tiers = append(tiers, "window")
+	}
+	return tiers
+}
 
 // withEachRecording calls test with the configuration of a node that has no rules and an empty data directory.
 func withEachRecording(t *testing.T, test func(t *testing.T, r recording, cfg Config)) {
@@ -36,6 +42,7 @@ func withEachRecording(t *testing.T, test func(t *testing.T, r recording, cfg Co
 		{"0.4.0", level.Accounts, time.Date(2026, 12, 31, 4, 0, 0, 0, time.UTC), `"1258399075-018c384b4aa08baf"`},
 		{"0.5.0", level.ResetMarks, time.Date(2027, 1, 1, 13, 0, 0, 0, time.UTC), `"1263238110-2f0eda15c0421dde"`},
 		{"0.6.0", level.ExactWindows, time.Date(2027, 1, 4, 4, 0, 0, 0, time.UTC), `"1272321346-ba8fe0188b83a6ea"`},
+		{"0.7.0", level.SlidingWindows, time.Date(2027, 1, 4, 19, 0, 0, 0, time.UTC), `"1274461992-3a2a462abe514b10"`},
 	} {
 		t.Run(r.version, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
@@ -78,7 +85,7 @@ func (r recording) expectEverything(t *testing.T, n *Node) {
 	if changes := rules.Diff(recordedRules, n.Rules()); len(changes) > 0 {
 		t.Errorf("the rules differ: %v", changes)
 	}
-	for _, tier := range recordedTiers {
+	for _, tier := range r.tiers() {
 		for key, used := range map[string]int64{"early": 6, "used": 9, "refunded": 7, "reset": 1} {
 			v := check(t, n, limit.Request{Key: key, Tier: tier})
 			if v.Remaining != 30-used-1 {
@@ -101,6 +108,9 @@ func (r recording) expectEverything(t *testing.T, n *Node) {
 	}
 	if level.Has(r.level, level.Raises) {
 		expectAdditionsOf060(t, n)
+	}
+	if level.Has(r.level, level.SlidingWindows) {
+		expectAdditionsOf070(t, n)
 	}
 	for key, allowed := range map[string]bool{"guesser": false, "mallory": false, "b1001": false, "b7": true, "pardoned": true} {
 		v := check(t, n, limit.Request{Key: key, Tier: "login"})
@@ -131,6 +141,27 @@ func expectAdditionsOf060(t *testing.T, n *Node) {
 	}
 	if raises := n.Raises(); len(raises) != 1 || raises[0].Reason != "ticket 81" {
 		t.Errorf("the raises are %+v", raises)
+	}
+}
+
+// expectAdditionsOf070 fails unless the node has the kinds of counters that version 0.7.0 has added.
+func expectAdditionsOf070(t *testing.T, n *Node) {
+	t.Helper()
+	const window = 300 * 24 * time.Hour
+	api := limit.CallerLimit{Name: "api", Algorithm: limit.SlidingWindow, Limit: 100, Window: window}
+	store := limit.CallerLimit{Name: "store", Algorithm: limit.FixedWindow, Limit: limit.MaxLimit, Window: window, NominalLimit: 5}
+	for _, c := range []struct {
+		req       limit.Request
+		remaining int64
+	}{
+		{limit.Request{Key: "brief", Tier: "short"}, 5},
+		{limit.Request{Key: "busy", Tier: "window"}, 4},
+		{limit.Request{Key: "coded", Limit: &api}, 95},
+		{limit.Request{Key: "rl:frank", Client: "frank", Limit: &store}, limit.MaxLimit - 8},
+	} {
+		if v := check(t, n, c.req); v.Remaining != c.remaining {
+			t.Errorf("%s gets %+v, want %d remaining", c.req.Key, v, c.remaining)
+		}
 	}
 }
 
@@ -191,7 +222,7 @@ func TestRecordedFallbackSharesStayUsed(t *testing.T) {
 		n := start(t, cfg)
 		defer stop(t, n)
 		time.Sleep(time.Second)
-		for _, tier := range recordedTiers {
+		for _, tier := range r.tiers() {
 			v := check(t, n, limit.Request{Key: "early", Tier: tier})
 			if v.Source != limit.SourceFallback || v.Remaining != 8 {
 				t.Errorf("early had used 6 of its share of 15 in the tier %s, but gets %+v", tier, v)
