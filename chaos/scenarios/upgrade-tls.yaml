@@ -1,7 +1,7 @@
 about: >-
-  Under load a cluster of version 0.6.0 is upgraded, requires TLS, and goes
+  Under load a cluster of version 0.7.0 is upgraded, requires TLS, and goes
   over to certificates of its own.
-from: ca80eb04
+from: 1a16a003
 serve: [--deadline=500ms]
 nodes: 3
 needs: 2

@@ -1,7 +1,7 @@
 about: >-
-  Nodes of version 0.6.0 are replaced by this version, one after the other, under load, and back.
+  Nodes of version 0.7.0 are replaced by this version, one after the other, under load, and back.
   Then all are stopped, and each version starts from the counters that the other has written.
-from: ca80eb04
+from: 1a16a003
 serve: [--deadline=500ms]
 nodes: 3
 needs: 2
@@ -9,6 +9,7 @@ data: true
 counters:
   - {name: log, algorithm: sliding_window_log, limit: 100, window: 10m, keys: 300}
   - {name: counter, algorithm: sliding_window_counter, limit: 100, window: 720h, keys: 100}
+  - {name: window, algorithm: sliding_window, limit: 100, window: 720h, keys: 100}
   - {name: fixed, algorithm: fixed_window, limit: 100, window: 720h, keys: 100}
   - {name: bucket, algorithm: token_bucket, limit: 100, window: 720h, keys: 100}
   - {name: queue, algorithm: leaky_bucket, limit: 100, burst: 99, window: 720h, keys: 100}
