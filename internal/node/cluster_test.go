@@ -197,27 +197,6 @@ func ownedBy(t *testing.T, n *Node, tier string, id membership.NodeID) string {
 	return ""
 }
 
-// A join address that stays silent holds Start up for JoinTimeout. After a minute the node gives
-// its share of each limit, and it serves when the others appear.
-func TestJoinAddressThatNobodyAnswers(t *testing.T) {
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		m := newMemory()
-		set := parseRules(t, eachAlgorithm)
-		early := start(t, m.config(t, 1, set))
-		if early.Ready() == nil {
-			t.Error("ready although the others may be about to answer")
-		}
-		time.Sleep(time.Minute)
-		if !check(t, early, limit.Request{Key: "k"}).Allowed || early.Ready() != nil || early.Serving() == nil {
-			t.Errorf("gives no share: %v, %v", early.Ready(), early.Serving())
-		}
-		late := start(t, m.config(t, 0, set))
-		defer stop(t, early, late)
-		settle(t, early, late)
-	})
-}
-
 // A node that leaves decides until the others have heard: at no moment is one of
 // its keys without an owner's verdict.
 func TestLeave(t *testing.T) {

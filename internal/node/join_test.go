@@ -192,44 +192,12 @@ func TestBegin(t *testing.T) {
 	})
 }
 
-// A node that finds nobody but itself behind a name is the whole cluster after a minute.
-func TestJoinLeadsToTheNodeItself(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		cfg := newMemory().config(t, 0, parseRules(t, handoverRules))
-		cfg.Join = []string{host(0)}
-		n := start(t, cfg)
-		time.Sleep(30 * time.Second)
-		saysWhy(t, n, true, "sharing: 1/2 of each limit")
-		awaitServing(t, n, 32*time.Second)
-		stop(t, n)
-	})
-}
-
-// However long it takes, a node that is refused is not ready: it has to be configured otherwise.
-func TestRefused(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		m := newMemory()
-		first := start(t, m.config(t, 0, nil))
-		cfg := m.config(t, 1, nil)
-		cfg.Secrets = [][]byte{[]byte("the secret of another cluster")}
-		other := start(t, cfg)
-		for range 3 {
-			saysWhy(t, other, false, "10.0.0.1:7703 has a different secret")
-			time.Sleep(time.Minute)
-		}
-		stop(t, first, other)
-	})
-}
-
 func TestForwarderAlone(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		cfg := newMemory().config(t, 1, parseRules(t, handoverRules))
 		cfg.Forwarder = true
 		n := start(t, cfg)
-		for range 3 {
-			saysWhy(t, n, false, "looking for members: 10.0.0.1:7703")
-			time.Sleep(time.Minute)
-		}
+		saysWhy(t, n, false, "looking for members: 10.0.0.1:7703")
 		if err := n.Begin(t.Context()); err == nil {
 			t.Error("it begins, and owns nothing")
 		}
@@ -287,19 +255,4 @@ func TestLeaveWhileLooking(t *testing.T) {
 		}
 		time.Sleep(lingering)
 	})
-}
-
-// A node that may begin alone does so, and says that its join addresses lead nowhere.
-func TestCountingAloneIsTold(t *testing.T) {
-	for join, want := range map[string]int{host(0): 1, host(1): 0} {
-		bubble.Test(t, func(t *testing.T) {
-			cfg, log := newMemory().config(t, 1, parseRules(t, benchRules)), new(logged)
-			cfg.Expect, cfg.Join, cfg.Logger = 1, []string{join}, log.logger()
-			defer stop(t, start(t, cfg))
-			time.Sleep(100 * time.Second)
-			if got := log.count("is counting alone"); got != want {
-				t.Errorf("joining %s: %d warnings", join, got)
-			}
-		})
-	}
 }

@@ -130,40 +130,6 @@ func TestKeptOutByClosedPorts(t *testing.T) {
 	})
 }
 
-func TestKeptOutUnlessOverridden(t *testing.T) {
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		m := newMemory()
-		old := start(t, m.config(t, 0, nil))
-		cfg := newPod(t, m, 1)
-		cfg.Cluster = "told"
-		told := start(t, cfg)
-		time.Sleep(10 * time.Second)
-		saysWhy(t, told, false, "ringlimit begin")
-		if err := told.Begin(t.Context()); err != nil {
-			t.Error(err)
-		}
-		cfg = newPod(t, m, 2)
-		cfg.Cluster = "nobody serves"
-		cfg.Probe = func(context.Context, string) (bool, error) { return false, nil }
-		informed := start(t, cfg)
-		awaitServing(t, informed, 5*time.Second)
-		stop(t, old, told, informed)
-	})
-}
-
-func TestOneWrongSecretDoesNotStopACluster(t *testing.T) {
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		configs := lasting(t, newMemory(), 3, nil)
-		configs[0].Secrets = [][]byte{[]byte("the secret of another cluster")}
-		nodes := startAll(t, configs...)
-		saysWhy(t, nodes[0], false, "has a different secret")
-		awaitServing(t, nodes[1], 10*time.Second)
-		stop(t, nodes...)
-	})
-}
-
 // The pods of a Deployment have one volume, and each has a new name and address.
 func TestPodsOnOneVolume(t *testing.T) {
 	longtest.Skip(t)

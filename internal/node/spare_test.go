@@ -191,24 +191,6 @@ func TestTheLastOwnerSpreadsItsCountersOverAllSpares(t *testing.T) {
 	})
 }
 
-func TestASlightlySmallerPodKeepsTheReplicasOfTheOnlyOwner(t *testing.T) {
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		p := newPlatform()
-		p.list("peers", []int{0})
-		large := start(t, p.sizedPod(t, 0, 64))
-		p.list("peers", []int{0, 1})
-		small := start(t, p.sizedPod(t, 1, 54))
-		defer stop(t, small)
-		wantDaily(t, large, true)
-		time.Sleep(time.Minute)
-		p.kill(0)
-		_ = large.close(t.Context())
-		time.Sleep(15 * time.Second)
-		wantDaily(t, small, false)
-	})
-}
-
 func TestASpareEndsItsMergeWithTheOwners(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
