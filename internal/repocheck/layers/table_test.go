@@ -507,7 +507,7 @@ var testImports = map[string]layer{
 		"moves a node between clusters; it does not know how the node joins"},
 	"internal/node/backups": {[]string{"forward", "forward/peerrpc", "internal/backup", "internal/base/author", "internal/base/sorting", "internal/base/wait", "internal/listing", "internal/node/merging", "internal/node/roster", "internal/node/rulebook", "internal/observe/metrics", "internal/rules/consequence", "limit", "membership", "owner", "owner/transfer", "rules", "rules/live", "status"},
 		"takes and restores backups; only the node imports it"},
-	"internal/node": {[]string{"internal/node/backups", "internal/node/joining", "internal/node/merging", "internal/node/remember", "internal/node/roster", "api/ringlimit/v1", "internal/base/admission", "internal/base/localonly", "client", "front/grpcfront", "internal/plan/...", "internal/transport/batch", "ringlimittest", "internal/transport/tlsfile/testca"},
+	"internal/node": {[]string{"internal/node/backups", "internal/node/merging", "internal/node/remember", "api/ringlimit/v1", "internal/base/admission", "internal/base/localonly", "client", "front/grpcfront", "internal/plan/...", "internal/transport/batch", "ringlimittest", "internal/transport/tlsfile/testca"},
 		"its tests ask its servers as clients do, and regions need an authority"},
 	"rules/descriptor": {[]string{"owner"},
 		"its tests have real counters answer"},
