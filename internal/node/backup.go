@@ -9,6 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/backup"
 	"github.com/ringlimit/ringlimit/internal/listing"
 	"github.com/ringlimit/ringlimit/internal/node/backups"
+	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -18,12 +19,65 @@ const restoreFlushTime = 2 * time.Minute
 // BackupsOf returns the Backups of a node.
 func BackupsOf(n *Node) *backups.Backups {
 	return &backups.Backups{
-		DataDir: n.cfg.DataDir, Names: n.cfg.Names, IgnorePathCase: n.cfg.IgnorePathCase, IPv6Prefix: n.ipv6Prefix(),
-		Roster: n.roster, Cluster: n.cluster, Rules: n.rules, Book: n.Book, Namer: n.namer,
-		Router: n.router, Pool: n.pool, Metrics: n.metrics, Clock: n.clock,
-		Serving: n.Serving, Patience: n.driver.Patience, Merge: n.mergeRestored, Flush: n.flushCluster,
-		List: n.ListCounters, ListHeld: HeldCounters(n), ListPartial: func() *listing.Partial { return PartialListing(n) },
+		Settings: backups.Settings{
+			DataDir: n.cfg.DataDir, Names: n.cfg.Names, IgnorePathCase: n.cfg.IgnorePathCase, IPv6Prefix: n.ipv6Prefix(),
+		},
+		Rules:    n.rules,
+		Book:     n.Book,
+		Roster:   n.roster,
+		Naming:   n.cluster,
+		Counters: backupCounters{n},
+		Host:     backupHost{n},
 	}
+}
+
+// backupHost implements backups.Host.
+type backupHost struct{ node *Node }
+
+func (h backupHost) Serving() error            { return h.node.Serving() }
+func (h backupHost) Now() int64                { return h.node.clock.Now() }
+func (h backupHost) Patience() time.Duration   { return h.node.driver.Patience() }
+func (h backupHost) CountRuleChange(err error) { h.node.metrics.RuleChange(err) }
+
+// backupCounters implements backups.Counters.
+type backupCounters struct{ node *Node }
+
+func (c backupCounters) List(ctx context.Context, visit func(*listing.Page) error) error {
+	return c.node.ListCounters(ctx, visit)
+}
+
+func (c backupCounters) ListHeld(ctx context.Context, visit func(*listing.Page) error) error {
+	return HeldCounters(c.node)(ctx, visit)
+}
+
+func (c backupCounters) ListPartial() *listing.Partial { return PartialListing(c.node) }
+
+func (c backupCounters) Owner(name []byte) membership.NodeID {
+	_, id, _ := c.node.router.Locate(name)
+	return id
+}
+
+func (c backupCounters) Merge(ctx context.Context, to membership.Member, block []byte, repeated bool) error {
+	if to.ID == c.node.id() {
+		return c.node.mergeRestored(ctx, block, repeated)
+	}
+	return c.node.pool.Restore(ctx, to, block, repeated)
+}
+
+func (c backupCounters) Flush(ctx context.Context) error {
+	n := c.node
+	var errs []error
+	for id, err := range n.flushOthers(ctx, n.driver.Receivers(), restoreFlushTime) {
+		if _, isMember := n.roster.View().Find(id); err != nil && isMember {
+			errs = append(errs, fmt.Errorf("node %s: %w", id, err))
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, restoreFlushTime)
+	defer cancel()
+	if err := n.flushDisk(ctx); err != nil {
+		errs = append(errs, fmt.Errorf("node %s cannot write the counters to disk: %w", n.Name(), err))
+	}
+	return errors.Join(errs...)
 }
 
 // mergeRestored merges a block of a backup into the counters that this node holds.
@@ -42,20 +96,4 @@ func (n *Node) mergeRestored(ctx context.Context, encoded []byte, repeated bool)
 		}
 	}
 	return n.driver.Restore(ctx, block.Entries, n.cluster.Locate)
-}
-
-// flushCluster returns when all owners have written their changed counters to disk.
-func (n *Node) flushCluster(ctx context.Context) error {
-	var errs []error
-	for id, err := range n.flushOthers(ctx, n.driver.Receivers(), restoreFlushTime) {
-		if _, isMember := n.roster.View().Find(id); err != nil && isMember {
-			errs = append(errs, fmt.Errorf("node %s: %w", id, err))
-		}
-	}
-	ctx, cancel := context.WithTimeout(ctx, restoreFlushTime)
-	defer cancel()
-	if err := n.flushDisk(ctx); err != nil {
-		errs = append(errs, fmt.Errorf("node %s cannot write the counters to disk: %w", n.Name(), err))
-	}
-	return errors.Join(errs...)
 }

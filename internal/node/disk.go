@@ -37,7 +37,7 @@ func (n *Node) openDisk() {
 // loadDisk records the node's name in the data directory, and reads the counters that are there. The node
 // must not serve yet.
 func (n *Node) loadDisk(ctx context.Context) {
-	n.files.RecordName()
+	n.files.RecordName(n.roster.Original().Name())
 	if n.disk != nil {
 		n.disk.Load(ctx)
 		<-n.disk.Started() // Run has its own goroutine; wait until it has started

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/node/remember"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -283,12 +282,12 @@ func TestAnInstanceLeavesWithoutWarningsOrAnnouncementsOfTheOthers(t *testing.T)
 		nodes := startAll(t, watcher, p.pod(t, 1, "peers"), p.pod(t, 2, "peers"))
 		defer stop(t, nodes[:2]...)
 		settle(t, nodes...)
-		time.Sleep(3 * remember.Every)
+		time.Sleep(3 * listPause)
 		warnings := log.count("level=WARN")
 		before, _ := nodes[1].roster.View().Find(nodes[0].id())
 
 		stop(t, nodes[2])
-		time.Sleep(3 * remember.Every)
+		time.Sleep(3 * listPause)
 		if added := log.count("level=WARN") - warnings; added > 0 {
 			t.Errorf("the leave caused %d warnings", added)
 		}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/internal/engine"
+	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/internal/search"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
@@ -12,8 +13,8 @@ import (
 	"github.com/ringlimit/ringlimit/status"
 )
 
-// newEngine connects an engine to the cluster.
-func (n *Node) newEngine() *engine.Engine {
+// newEngine connects an engine to a cluster.
+func (n *Node) newEngine(cluster *merging.Cluster) *engine.Engine {
 	return engine.New(engine.Config{
 		Rules:       n.rules,
 		Counters:    n.router,
@@ -22,7 +23,7 @@ func (n *Node) newEngine() *engine.Engine {
 		Now:         n.clock.Now,
 		Keeper:      n.holds.Envoy,
 		Namer:       n.namer,
-		NamerReady:  n.cluster.HasNamingKey,
+		NamerReady:  cluster.HasNamingKey,
 		RegionShare: n.regions.Part,
 		Metrics:     n.metrics,
 		Tracer:      n.cfg.Tracer,

@@ -121,8 +121,10 @@ func TestAChangeOfSeedDoesNotUndoAReset(t *testing.T) {
 		counters, _, _ := n.fallback.Kept().Export(0, n.clock.Now(), 0, 1)
 		takeShare("bob")
 
+		n.joiner.Stop() // so that it does not move by itself
+		showSeed(t, n, uint64(newSeed))
 		n.forget([]owner.ID{newSeed.ID(counters[0].Name)})
-		n.cluster.MoveTo(newSeed)
+		n.cluster.AdoptSeed(t.Context())
 		if !takeShare("alice") {
 			t.Error("alice is denied after her reset")
 		}

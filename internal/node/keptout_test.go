@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/node/joining"
-	"github.com/ringlimit/ringlimit/internal/node/remember"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -158,7 +157,7 @@ func TestPodsOnOneVolume(t *testing.T) {
 			if allowed := spend(t, pod); (allowed > 0) != (step == "first") {
 				t.Errorf("pod %d (%s) allows %d", i, step, allowed)
 			}
-			time.Sleep(2 * remember.Every)
+			time.Sleep(2 * listPause)
 		}
 		stop(t, pod)
 	})

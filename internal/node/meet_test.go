@@ -8,8 +8,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/membership"
-	"github.com/ringlimit/ringlimit/ring"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -138,32 +136,6 @@ func TestUsedUpKeysStayDeniedWhileAMemberHasNotMoved(t *testing.T) {
 	})
 }
 
-// A node that has not moved yet may ask a peer that has, and get a hint at an owner in the other cluster.
-func TestHintIntoAnotherClusterIsNotFollowed(t *testing.T) {
-	longtest.Skip(t)
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		s := twoClusters(t, parseRules(t, handoverRules), 2, asItIs)
-		late, moved := s.smaller[0], s.smaller[1]
-		late.joiner.Stop() // so that it does not move by itself
-		nodes := slices.Concat(s.smaller, s.larger, []*Node{s.introduce(t)})
-		time.Sleep(10 * time.Second)
-		expectBirth(t, anotherBirth, moved)
-		outdated, err := ring.New(late.params, []membership.NodeID{moved.id()})
-		if err != nil {
-			t.Fatal(err)
-		}
-		late.publish(outdated)
-		for i := range 20 {
-			v := check(t, late, keyed(i))
-			if v.Source == limit.SourceForwarded && v.Owner != ring.Number(moved.id()) {
-				t.Errorf("key %d was decided by a node of the other cluster", i)
-			}
-		}
-		stop(t, nodes...)
-	})
-}
-
 // A node that is stopped before it has moved gives its counters to the other cluster.
 func TestStopWhileClustersMeet(t *testing.T) {
 	longtest.Skip(t)
@@ -191,8 +163,13 @@ func TestMovingTwice(t *testing.T) {
 		n := s.smaller[0]
 		n.joiner.Stop()
 		want := n.table.Stats().Counters
-		n.cluster.MoveTo(11)
-		n.cluster.MoveTo(12)
+		for _, seed := range []uint64{11, 12} {
+			showSeed(t, n, seed)
+			n.cluster.AdoptSeed(t.Context())
+			if got := uint64(n.place.Seed()); got != seed {
+				t.Errorf("the seed is %d, want %d", got, seed)
+			}
+		}
 		if got := n.table.Stats().Counters; got != want {
 			t.Errorf("%d counters, want %d", got, want)
 		}

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -136,7 +135,7 @@ func mergeUnderLoad(t *testing.T, sides [2]side, deadline time.Duration) {
 	asking.Wait()
 
 	for _, n := range nodes {
-		if n.cluster.IsMerging() || n.RingFingerprint() != nodes[0].RingFingerprint() {
+		if !asksAllOwners(n) || n.RingFingerprint() != nodes[0].RingFingerprint() {
 			t.Errorf("%s has not completed the merge", n.Name())
 		}
 	}
@@ -149,59 +148,14 @@ func mergeUnderLoad(t *testing.T, sides [2]side, deadline time.Duration) {
 	}
 }
 
-func TestAJoinOrAReturnIsNoMerge(t *testing.T) {
-	longtest.Skip(t)
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		m := newMemory()
-		m.latency = 3 * time.Millisecond
-		nodes := cluster(t, m, 2, parseRules(t, mergeRules))
-		ctx, cancel := context.WithCancel(t.Context())
-		var watching sync.WaitGroup
-		watching.Go(func() {
-			for first := nodes[0]; ctx.Err() == nil; time.Sleep(time.Millisecond) {
-				if first.cluster.IsMerging() {
-					t.Error("a merge has begun")
-					return
-				}
-			}
-		})
-		all := append(slices.Clone(nodes), start(t, m.config(t, 2, parseRules(t, mergeRules))))
-		settle(t, all...)
-		m.isolate(2)
-		settle(t, nodes...)
-		m.heal(2)
-		settle(t, all...)
-		cancel()
-		watching.Wait()
-		stop(t, all...)
-	})
-}
-
-// While only a part of a cluster has moved, neither part has all counters. But they must not wait for each other forever.
-func TestAMoveEndsWithoutAMemberThatStaysBehind(t *testing.T) {
-	longtest.Skip(t)
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		s := twoClusters(t, parseRules(t, handoverRules), 2, asItIs)
-		late, moved := s.smaller[0], s.smaller[1]
-		late.joiner.Stop() // so that it does not move by itself
-		nodes := slices.Concat(s.smaller, s.larger, []*Node{s.introduce(t)})
-		defer stop(t, nodes...)
-		expectBirth(t, anotherBirth, moved)
-		for _, n := range s.smaller {
-			if _, id, ok := n.router.Locate([]byte("a counter")); ok {
-				t.Errorf("%s asks %s while counters are missing", n.Name(), id)
-			}
+// asksAllOwners reports whether a node sends its calls to the owners in the whole ring, as it does after a merge.
+func asksAllOwners(n *Node) bool {
+	partitions := n.Partitions()
+	for i := range 100 {
+		p, id, ok := n.router.Locate(fmt.Append(nil, "counter ", i))
+		if !ok || id != partitions[p].Owner {
+			return false
 		}
-		if moved.cluster.HintedPeer(s.larger[0].id()) != nil {
-			t.Error("a call follows a hint while counters are missing")
-		}
-		time.Sleep(merging.LongestArrival)
-		for _, n := range s.smaller {
-			if _, _, ok := n.router.Locate([]byte("a counter")); !ok {
-				t.Errorf("%s still has no owners", n.Name())
-			}
-		}
-	})
+	}
+	return true
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/live"
 )
 
 const tenAMinute = `
@@ -174,16 +173,18 @@ func TestNamesAreThoseOfTheCluster(t *testing.T) {
 			t.Errorf("the same rule file is %s at the second node, for %v", state, waits)
 		}
 
-		birth := nodes[1].cluster.Birth()
-		nodes[1].cluster.SetBirth(live.Birth{}) // as if the record had not come yet
-		defer nodes[1].cluster.SetBirth(birth)
+		withoutRecord, err := openCluster(nodes[1]) // the node has no data directory
+		if err != nil {
+			t.Fatal(err)
+		}
+		waiting := nodes[1].newEngine(withoutRecord)
 		all := append(keys, limit.Request{Key: "plain"})
 		for i, req := range all {
-			if v := check(t, nodes[1], req); (v.Source == limit.SourceFallback) != req.Secret || !v.Allowed {
-				t.Errorf("%d: %+v", i, v)
+			if v, err := waiting.Check(t.Context(), req); err != nil || (v.Source == limit.SourceFallback) != req.Secret || !v.Allowed {
+				t.Errorf("%d: %+v, %v", i, v, err)
 			}
 		}
-		nodes[1].CheckAll(t.Context(), all, func(i int, v *limit.Verdict, err error) {
+		waiting.CheckAll(t.Context(), all, func(i int, v *limit.Verdict, err error) {
 			if err != nil || (v.Source == limit.SourceFallback) != all[i].Secret {
 				t.Errorf("%d of a batch: %+v, %v", i, v, err)
 			}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
+	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/rules/live"
 )
 
@@ -19,6 +20,15 @@ func bornWith(t *testing.T, cfg *Config, b live.Birth) {
 	if err := b.Save(cfg.DataDir); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// showSeed makes the view of a single node show a seed, to which AdoptSeed then moves the node.
+func showSeed(t *testing.T, n *Node, seed uint64) {
+	t.Helper()
+	if err := n.roster.Gossip().Update(func(m *membership.Member) { m.Seed = seed }); err != nil {
+		t.Error(err)
+	}
+	awaitBriefly(t, "the view shows the seed", func() bool { return n.Members()[0].Seed == seed })
 }
 
 // expectBirth checks that all nodes place counters as the cluster does, and know its record.

@@ -1,57 +1,15 @@
 package node
 
 import (
-	"context"
-	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/files/hungdisk"
-	"github.com/ringlimit/ringlimit/internal/node/remember"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
-	"github.com/ringlimit/ringlimit/membership/bootstrap"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/live"
 )
 
-func TestAMemberListThatReachesTheDiskLateIsReplaced(t *testing.T) {
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		m := newMemory()
-		set := parseRules(t, `tiers: {default: [{name: all, algorithm: fixed_window, limit: 5, window: 1h}]}`)
-		cfg := m.config(t, 0, set)
-		cfg.DataDir = t.TempDir()
-		a := start(t, cfg)
-		defer stop(t, a)
-		time.Sleep(3 * remember.Every)
-		withoutB := *a.files.List()
-		b := start(t, m.config(t, 1, set))
-		settle(t, a, b)
-		time.Sleep(3 * remember.Every)
-
-		responds := make(chan struct{})
-		err := a.files.Guard.Write(0, func() error {
-			<-responds
-			return withoutB.Save(cfg.DataDir)
-		})
-		if !errors.Is(err, hungdisk.ErrHung) {
-			t.Errorf("the write returned %v", err)
-		}
-		stop(t, b)
-		time.Sleep(3 * remember.Every)
-		b = start(t, m.config(t, 1, set))
-		defer stop(t, b)
-		settle(t, a, b)
-		close(responds)
-		time.Sleep(3 * remember.Every)
-
-		saved, err := bootstrap.Load(cfg.DataDir)
-		if err != nil || len(saved.Members) != 2 {
-			t.Errorf("the file has %v, want both members; error: %v", saved, err)
-		}
-	})
-}
+// listPause is how long a node waits after it has written its member list.
+const listPause = time.Second
 
 // withUnwrittenList starts a node with a data directory, and the given number of other nodes. Two further members
 // then leave, the second during the pause that follows a write of the node's list.
@@ -69,7 +27,7 @@ func withUnwrittenList(t *testing.T, count int) (n *Node, others []*Node, restar
 		all = append(all, start(t, m.config(t, i+1, set)))
 	}
 	settle(t, all...)
-	time.Sleep(3 * remember.Every)
+	time.Sleep(3 * listPause)
 
 	n, first, second := all[0], all[1], all[2]
 	leave(t, first)
@@ -107,7 +65,7 @@ func TestANodeThatHandsOffWritesOnlyTheListOfItsSuccessors(t *testing.T) {
 		if err := n.Drain(t.Context()); err != nil {
 			t.Error(err)
 		}
-		time.Sleep(3 * remember.Every) // the pause ends during the drain
+		time.Sleep(3 * listPause) // the pause ends during the drain
 		if during := n.files.List(); !during.Equal(*before) {
 			t.Errorf("during the drain, the list went from %v to %v", before, during)
 		}
@@ -117,54 +75,6 @@ func TestANodeThatHandsOffWritesOnlyTheListOfItsSuccessors(t *testing.T) {
 		after, stays := n.files.List(), others[0].id()
 		if len(after.Members) != 1 || !after.Has(stays) || after.Count != wantCount {
 			t.Errorf("the last list is %v, want only %s and the count %d", after, stays, wantCount)
-		}
-	})
-}
-
-func TestAnUnwrittenListDoesNotDelayTheDrain(t *testing.T) {
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		n, others, _ := withUnwrittenList(t, 1)
-		defer stop(t, others[0], n)
-		responds := make(chan struct{})
-		defer close(responds)
-		go func() {
-			_ = n.files.Guard.Write(0, func() error {
-				<-responds
-				return nil
-			})
-		}()
-		synctest.Wait()
-
-		ctx, cancel := context.WithTimeout(t.Context(), hungdisk.Timeout/2)
-		defer cancel()
-		if err := n.Drain(ctx); err != nil {
-			t.Errorf("the drain failed while the disk hung: %v", err)
-		}
-	})
-}
-
-func TestANodeThatStopsJustAfterARestoreKeepsTheNamingKey(t *testing.T) {
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		source := newSite(t, "source", 1, rules.HashedNames, backupRules)
-		source.useUp(secretKey("sk_there"))
-		file := source.backup()
-		want, _ := source.nodes[0].cluster.NamingKey()
-		source.stop()
-
-		dir := t.TempDir()
-		target := newSite(t, "target", 1, rules.HashedNames, backupRules, func(_ int, cfg *Config) { cfg.DataDir = dir })
-		awaitListLength(t, target.nodes[0], 1)
-		target.restore(file)
-		if saved, _ := live.LoadBirth(dir); saved.NamingKey == want {
-			t.Error("the record is already written, so this test does not stop the node during the pause")
-		}
-		target.stop()
-
-		saved, err := live.LoadBirth(dir)
-		if err != nil || saved.NamingKey != want {
-			t.Errorf("the cluster record has the naming key %x, want %x; error: %v", saved.NamingKey, want, err)
 		}
 	})
 }

@@ -207,8 +207,8 @@ func TestASpareEndsItsMergeWithTheOwners(t *testing.T) {
 			time.Sleep(time.Second / 4)
 			wantDaily(t, spare, false)
 		}
-		if spare.cluster.IsMerging() || len(spare.Members()) != 3 {
-			t.Errorf("the spare is merging: %v, and has the members %v", spare.cluster.IsMerging(), spare.Members())
+		if !asksAllOwners(spare) || len(spare.Members()) != 3 {
+			t.Errorf("the spare asks all owners: %v, and has the members %v", asksAllOwners(spare), spare.Members())
 		}
 	})
 }

@@ -151,11 +151,3 @@ func (n *Node) Warnings() []string {
 	}
 	return append(warnings, n.regions.Warnings()...)
 }
-
-// isInPlace asks a member whether it has the given ring and all its partitions, and has passed on all other counters.
-func (n *Node) isInPlace(ctx context.Context, m membership.Member, fingerprint uint64) bool {
-	ctx, cancel := context.WithTimeout(ctx, reportTime)
-	defer cancel()
-	report, err := n.reportOf(ctx, m)
-	return err == nil && report.Listing.InPlace && report.Health.Ring == fmt.Sprintf("%016x", fingerprint)
-}

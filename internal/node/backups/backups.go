@@ -9,15 +9,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/forward"
-	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/internal/backup"
 	"github.com/ringlimit/ringlimit/internal/listing"
 	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/node/rulebook"
-	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/rules/live"
@@ -28,41 +26,74 @@ var errNamesChanged = errors.New("the cluster changed how it hashes names during
 
 // Backups takes and restores the backups of a node's cluster.
 type Backups struct {
-	// These are the settings on which the names of counters depend.
+	Settings Settings
+	Rules    *live.Rules
+	Book     *rulebook.Book
+	Roster   Roster
+	Naming   Naming
+	Counters Counters
+	Host     Host
+}
+
+// Settings are the node's settings that a backup has to match, and where an upload is kept.
+type Settings struct {
 	DataDir        string
 	Names          rules.Names
 	IgnorePathCase bool
 	IPv6Prefix     int
+}
 
-	Roster  *roster.Roster
-	Cluster *merging.Cluster
-	Rules   *live.Rules
-	Book    *rulebook.Book
-	Namer   *rules.Namer // nil if clients are counted by their keys
-	Router  *forward.Router
-	Pool    *peerrpc.Pool
-	Metrics *metrics.Metrics
-	Clock   *limit.Clock
+// Roster knows the members. The methods are documented in package roster.
+type Roster interface {
+	Me() membership.Member
+	Others() []membership.Member
+	View() *membership.View
+}
 
-	Serving  func() error
-	Patience func() time.Duration
-	Merge    func(ctx context.Context, block []byte, repeated bool) error // into this node's counters
-	Flush    func(context.Context) error                                  // the counters of all owners
+// Naming has the cluster's naming key. The methods are documented at [merging.Cluster].
+type Naming interface {
+	NamingKey() (key [16]byte, ok bool)
+	AdoptNaming(merging.NamingChange) ([]rules.Change, error)
+}
 
-	List, ListHeld func(context.Context, func(*listing.Page) error) error
-	ListPartial    func() *listing.Partial
+// Counters reads and writes the counters of the whole cluster.
+type Counters interface {
+	// List fails if counters may be missing.
+	List(context.Context, func(*listing.Page) error) error
+	// ListHeld is like List, but also succeeds after the cluster has lost counters.
+	ListHeld(context.Context, func(*listing.Page) error) error
+	// ListPartial returns a listing that skips what it cannot read.
+	ListPartial() *listing.Partial
+	// Owner returns the owner of the counter with that name, or "".
+	Owner(name []byte) membership.NodeID
+	// Merge merges an encoded block into the counters of an owner, which may be this node.
+	Merge(ctx context.Context, to membership.Member, block []byte, repeated bool) error
+	// Flush returns when all owners have written their changed counters to disk.
+	Flush(context.Context) error
+}
+
+// Host is the rest of the node.
+type Host interface {
+	// Serving returns nil while the node serves.
+	Serving() error
+	// Now reads the clock of the counters.
+	Now() int64
+	// Patience returns how much longer than usual the node waits, because it is short of CPU.
+	Patience() time.Duration
+	// CountRuleChange counts a change of the rules, or its failure, in the metrics.
+	CountRuleChange(error)
 }
 
 // Take writes the cluster's rules and counters. If counters may be missing, the error is a *status.IncompleteError.
 // After an error, what was written cannot be restored.
 func (b *Backups) Take(ctx context.Context, to io.Writer) error {
-	return b.write(to, func(w *backup.Writer) error { return b.List(ctx, pageWriter(w)) })
+	return b.write(to, func(w *backup.Writer) error { return b.Counters.List(ctx, pageWriter(w)) })
 }
 
 // TakePartial is like Take, but if counters may be missing, it marks the backup as partial and returns the reason.
 func (b *Backups) TakePartial(ctx context.Context, to io.Writer) (reason string, err error) {
 	err = b.write(to, func(w *backup.Writer) error {
-		partial := b.ListPartial()
+		partial := b.Counters.ListPartial()
 		if err := partial.List(ctx, pageWriter(w)); err != nil {
 			return err
 		}
@@ -77,10 +108,10 @@ func (b *Backups) TakePartial(ctx context.Context, to io.Writer) (reason string,
 }
 
 func (b *Backups) write(to io.Writer, writeCounters func(*backup.Writer) error) error {
-	if err := b.Serving(); err != nil && !errors.Is(err, roster.ErrPartitioned) { // the listing reports a network partition
+	if err := b.Host.Serving(); err != nil && !errors.Is(err, roster.ErrPartitioned) { // the listing reports a network partition
 		return err
 	}
-	key, known := b.Cluster.NamingKey()
+	key, known := b.Naming.NamingKey()
 	if !known {
 		return errNoNamingKey
 	}
@@ -92,7 +123,7 @@ func (b *Backups) write(to io.Writer, writeCounters func(*backup.Writer) error) 
 	if err == nil {
 		err = writeCounters(w)
 	}
-	if keyNow, _ := b.Cluster.NamingKey(); err == nil && keyNow != key {
+	if keyNow, _ := b.Naming.NamingKey(); err == nil && keyNow != key {
 		err = errNamesChanged
 	}
 	if err != nil {
@@ -106,13 +137,13 @@ func (b *Backups) backupHeader(key [16]byte) backup.Header {
 	h := backup.Header{
 		ID:             rand.Text(),
 		Created:        time.Now().UTC().Truncate(time.Second),
-		Names:          b.Names.String(),
-		IgnorePathCase: b.IgnorePathCase,
-		IPv6Prefix:     b.IPv6Prefix,
+		Names:          b.Settings.Names.String(),
+		IgnorePathCase: b.Settings.IgnorePathCase,
+		IPv6Prefix:     b.Settings.IPv6Prefix,
 		BanSources:     b.Rules.BanSources(),
 		Raises:         b.Rules.RaisesForBackup(time.Now()),
 	}
-	if b.Namer != nil {
+	if b.Settings.Names != rules.PlainNames {
 		h.Naming = new(b.Rules.Store().Naming(key, time.Now()))
 	}
 	return h

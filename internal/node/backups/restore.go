@@ -53,7 +53,7 @@ func (b *Backups) Restore(ctx context.Context, from io.Reader, options RestoreOp
 	if err := b.checkRestorable(); err != nil {
 		return Restored{}, err
 	}
-	upload, err := backup.Receive(b.DataDir, from)
+	upload, err := backup.Receive(b.Settings.DataDir, from)
 	if err != nil {
 		return Restored{}, err
 	}
@@ -91,7 +91,7 @@ func (r *restore) run(ctx context.Context) error {
 
 // preview fills in the result without changing anything.
 func (r *restore) preview(ctx context.Context) error {
-	own, _ := r.backups.Cluster.NamingKey()
+	own, _ := r.backups.Naming.NamingKey()
 	// A commit that writes nothing still fetches the latest rules.
 	_, err := r.backups.Rules.CommitIfChanged(func() error {
 		_, err := r.planRules(merging.NamingChange{From: own, To: r.upload.Naming})
@@ -114,10 +114,11 @@ func conflict(format string, args ...any) error {
 }
 
 func (b *Backups) checkRestorable() error {
-	if err := b.Serving(); err != nil {
+	if err := b.Host.Serving(); err != nil {
 		return err
 	}
-	if !b.Cluster.HasNamingKey() {
+	_, known := b.Naming.NamingKey()
+	if !known {
 		return errNoNamingKey
 	}
 	return nil
@@ -128,9 +129,9 @@ func (b *Backups) checkRestorable() error {
 func (b *Backups) checkSettings(h *backup.Header) error {
 	const advice = "the backup is from a cluster with %s: %v; start the nodes with the same setting"
 	switch {
-	case h.IgnorePathCase != b.IgnorePathCase:
+	case h.IgnorePathCase != b.Settings.IgnorePathCase:
 		return conflict(advice, "ignore_path_case", h.IgnorePathCase)
-	case h.IPv6Prefix != b.IPv6Prefix:
+	case h.IPv6Prefix != b.Settings.IPv6Prefix:
 		return conflict(advice, "identity.ipv6_prefix", h.IPv6Prefix)
 	}
 	for _, m := range append(b.Roster.Others(), b.Roster.Me()) {

@@ -31,7 +31,7 @@ var errNoOwner = errors.New("no node owns the counters")
 // counterSender sends the counters of a backup to their owners.
 type counterSender struct {
 	backups  *Backups
-	repeated bool // the cluster has restored some or all of this backup before; see mergeRestored
+	repeated bool // the cluster has restored some or all of this backup before
 }
 
 // sendAll merges the counters of a backup at their owners, and returns how many of them have not expired. When it
@@ -59,7 +59,7 @@ func (s counterSender) sendAll(ctx context.Context, upload *backup.Upload) (rest
 	if err := s.deliverBatch(ctx, batch); err != nil {
 		return restored, err
 	}
-	return restored, s.backups.Flush(ctx)
+	return restored, s.backups.Counters.Flush(ctx)
 }
 
 // sizeOf estimates the bytes that counters take in a block.
@@ -91,7 +91,7 @@ func (s counterSender) deliverBatch(ctx context.Context, batch backup.Block) err
 func (s counterSender) sendToOwners(ctx context.Context, batch backup.Block) (failed []owner.Entry, err error) {
 	byOwner := map[membership.NodeID][]owner.Entry{}
 	for _, e := range batch.Entries {
-		_, id, _ := s.backups.Router.Locate(e.Name)
+		id := s.backups.Counters.Owner(e.Name)
 		byOwner[id] = append(byOwner[id], e)
 	}
 	var mu sync.Mutex
@@ -127,10 +127,7 @@ func (s counterSender) sendToOwner(ctx context.Context, id membership.NodeID, bl
 
 func (s counterSender) sendBlock(ctx context.Context, to membership.Member, encoded []byte) error {
 	b := s.backups
-	ctx, cancel := context.WithTimeout(ctx, restoreCallTime+b.Patience())
+	ctx, cancel := context.WithTimeout(ctx, restoreCallTime+b.Host.Patience())
 	defer cancel()
-	if to.ID == b.Roster.ID() {
-		return b.Merge(ctx, encoded, s.repeated)
-	}
-	return b.Pool.Restore(ctx, to, encoded, s.repeated)
+	return b.Counters.Merge(ctx, to, encoded, s.repeated)
 }

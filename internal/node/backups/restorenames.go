@@ -20,7 +20,7 @@ var errNoNamingKey = errors.New("this node has not received the cluster's record
 
 // planNaming returns the change that leads to a backup's naming, which may be nil.
 func (b *Backups) planNaming(ctx context.Context, saved *live.Naming) (merging.NamingChange, error) {
-	own, _ := b.Cluster.NamingKey()
+	own, _ := b.Naming.NamingKey()
 	change := merging.NamingChange{From: own, To: saved}
 	if !change.ReplacesKey() {
 		return change, nil
@@ -34,8 +34,8 @@ func (b *Backups) planNaming(ctx context.Context, saved *live.Naming) (merging.N
 // time is in the past.
 func (b *Backups) hashedCountersEnd(ctx context.Context) (time.Time, error) {
 	var end int64
-	err := b.ListHeld(ctx, func(page *listing.Page) error {
-		now := b.Clock.Now()
+	err := b.Counters.ListHeld(ctx, func(page *listing.Page) error {
+		now := b.Host.Now()
 		for i := range page.Entries {
 			end = max(end, merging.HashedUntil(&page.Entries[i], now))
 		}
@@ -49,7 +49,7 @@ func (b *Backups) hashedCountersEnd(ctx context.Context) (time.Time, error) {
 func (b *Backups) checkHashedEntries(saved map[rules.EntityName][]byte) error {
 	configured := b.Book.ConfiguredRules()
 	for name, body := range b.Book.Rules().Entities() {
-		isHashed := merging.HashedName.MatchString(name.Name) || name.Kind.IsList() && merging.HashedName.Match(body)
+		isHashed := merging.HasHash([]byte(name.Name)) || name.Kind.IsList() && merging.HasHash(body)
 		if !isHashed || saved[name] != nil {
 			continue
 		}
@@ -59,7 +59,7 @@ func (b *Backups) checkHashedEntries(saved map[rules.EntityName][]byte) error {
 		}
 	}
 	for name, raise := range b.Book.Rules().Raises() {
-		if merging.HashedName.MatchString(raise.Client) && saved[name] == nil && !raise.Expired(time.Now()) {
+		if merging.HasHash([]byte(raise.Client)) && saved[name] == nil && !raise.Expired(time.Now()) {
 			return conflict("%s would stop applying, because the backup hashes keys differently; "+
 				"end that raise, and make it again after the restore", name)
 		}
@@ -80,7 +80,7 @@ func (b *Backups) prolongReplacedKey(ctx context.Context, change merging.NamingC
 	change.To = &live.Naming{Key: change.To.Key, Former: []live.FormerKey{{Key: change.From, Until: until}}}
 	change.From = change.To.Key
 	_, err = b.Book.CommitRules(nil, func() error {
-		_, err := b.Cluster.AdoptNaming(change)
+		_, err := b.Naming.AdoptNaming(change)
 		return err
 	})
 	return err

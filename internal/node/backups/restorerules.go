@@ -25,7 +25,7 @@ func (r *restore) restoreRules(ctx context.Context) error {
 	write := b.Rules.By(author.Of(ctx), func() error { return r.writeRules(naming) })
 	confirmation, err := b.Book.CommitRules(ctx.Done(), write)
 	if err != nil || len(r.result.Changes) > 0 {
-		b.Metrics.RuleChange(err)
+		b.Host.CountRuleChange(err)
 	}
 	if err != nil {
 		return err
@@ -90,7 +90,7 @@ func (r *restore) writeRules(naming merging.NamingChange) error {
 		return err
 	}
 	r.result.Replaced = nil // nothing has been replaced yet
-	r.result.Changes, err = b.Cluster.AdoptNaming(naming)
+	r.result.Changes, err = b.Naming.AdoptNaming(naming)
 	if err != nil {
 		return err
 	}

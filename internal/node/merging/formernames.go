@@ -9,13 +9,16 @@ import (
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-// HashedName matches the hash of a client's key. The prefix alone would also match the bytes of an
+// hashedName matches the hash of a client's key. The prefix alone would also match the bytes of an
 // IP address, or of the digest that names a counter of an Envoy domain.
-var HashedName = regexp.MustCompile(rules.HashedPrefix + `[\w-]{22}`)
+var hashedName = regexp.MustCompile(rules.HashedPrefix + `[\w-]{22}`)
+
+// HasHash reports whether text contains the hash of a client's key.
+func HasHash(text []byte) bool { return hashedName.Match(text) }
 
 // HashedUntil returns when a counter with a hashed name expires, and 0 for any other counter.
 func HashedUntil(e *owner.Entry, now int64) int64 {
-	if !HashedName.Match(e.Name) {
+	if !HasHash(e.Name) {
 		return 0
 	}
 	return e.Rule.FreshAt(e.Rule.Receive(e.State, now))
@@ -24,7 +27,7 @@ func HashedUntil(e *owner.Entry, now int64) int64 {
 // noteFormerNames notes that this node has brought counters from the cluster with that seed, whose
 // hashed names are needed until the given time. c.moving is held.
 func (c *Cluster) noteFormerNames(seed owner.Seed, until int64) {
-	if c.parts.Namer == nil || until == 0 {
+	if !c.cfg.HashesNames || until == 0 {
 		return
 	}
 	if c.formerNames == nil {
@@ -38,17 +41,17 @@ func (c *Cluster) noteFormerNames(seed owner.Seed, until int64) {
 // under all keys that any node needs. It is called every second, since another node may overwrite the
 // record with an earlier time.
 func (c *Cluster) shareFormerNames(current [16]byte) {
-	if c.parts.Namer == nil {
+	if !c.cfg.HashesNames {
 		return
 	}
 	c.moving.Lock()
 	defer c.moving.Unlock()
-	now := time.Unix(0, c.cfg.Clock.Now())
+	now := time.Unix(0, c.cfg.Now())
 	maps.DeleteFunc(c.formerNames, func(_ owner.Seed, until time.Time) bool { return now.After(until) })
 	for seed, until := range c.formerNames {
-		if err := c.parts.Rules.KeepNames(uint64(seed), until); err != nil {
+		if err := c.parts.Records.KeepNames(uint64(seed), until); err != nil {
 			c.cfg.Logger.Debug("the previous cluster's hashing key is not saved yet", "error", err)
 		}
 	}
-	c.parts.Namer.SetFormerKeys(c.parts.Rules.Store().FormerKeys(current, now))
+	c.parts.Hasher.SetFormerKeys(c.parts.Records.FormerKeys(current, now))
 }

@@ -13,9 +13,9 @@ import (
 const (
 	// longestMerge bounds a merge whose end cannot be confirmed. It leaves time for a paced handoff.
 	longestMerge = time.Duration(transfer.LongestPacing) + 10*time.Second
-	// LongestArrival is the same bound after this node has carried its counters to another seed. It is short,
+	// longestArrival is the same bound after this node has carried its counters to another seed. It is short,
 	// because on_failure decides meanwhile.
-	LongestArrival = 5 * time.Second
+	longestArrival = 5 * time.Second
 	// familiarFor is how long a member that gossip has dropped can return without starting a merge.
 	familiarFor = 10 * time.Minute
 )
@@ -134,7 +134,7 @@ func (g *merger) expectMove(now time.Time, moved []membership.NodeID) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.current == nil || !g.current.moved {
-		g.begin(&merge{former: moved, moved: true, until: now.Add(LongestArrival)})
+		g.begin(&merge{former: moved, moved: true, until: now.Add(longestArrival)})
 	}
 }
 

@@ -18,7 +18,7 @@ func (c *Cluster) NoticeMerges(v membership.View) {
 	c.merger.see(time.Now(), v, c.mayHaveCounted)
 	// This node may not have heard of the other cluster yet. It would take over from replicas that lag behind the
 	// counters that have moved, and the merge would then lose what it had allowed.
-	if moved := c.ownersThatMoved(v); len(moved) > 0 && c.parts.HasServed() {
+	if moved := c.ownersThatMoved(v); len(moved) > 0 && c.parts.Host.HasServed() {
 		c.merger.expectMove(time.Now(), moved)
 	}
 }
@@ -26,7 +26,7 @@ func (c *Cluster) NoticeMerges(v membership.View) {
 // ownersThatMoved returns the other owners that have this node's seed in the current view, and another seed in v.
 func (c *Cluster) ownersThatMoved(v membership.View) (ids []membership.NodeID) {
 	seed := uint64(c.place.Seed())
-	for _, before := range c.cfg.Roster.Others() {
+	for _, before := range c.parts.Roster.Others() {
 		after, isShown := v.Find(before.ID)
 		if isShown && after.Boot == before.Boot && before.Owner && before.Seed == seed && !c.InCluster(after) {
 			ids = append(ids, before.ID)
@@ -38,13 +38,13 @@ func (c *Cluster) ownersThatMoved(v membership.View) (ids []membership.NodeID) {
 // mayHaveCounted reports whether a member that this node sees for the first time may hold counters apart from this
 // node's cluster. A member with another seed has to join before it enters the ring.
 func (c *Cluster) mayHaveCounted(m membership.Member) bool {
-	return m.ID != c.cfg.Roster.ID() && m.Owns() && c.InCluster(m) && c.parts.HasServed()
+	return m.ID != c.parts.Roster.ID() && m.Owns() && c.InCluster(m) && c.parts.Host.HasServed()
 }
 
 // ownersBehind returns the other owners that have yet to serve under a seed.
 func (c *Cluster) ownersBehind(seed owner.Seed) (ids []membership.NodeID) {
-	for _, m := range c.cfg.Roster.Others() {
-		hasArrived := m.Owns() && bootstrap.SameCluster(m, uint64(seed), c.cfg.Roster.Birth().Seed)
+	for _, m := range c.parts.Roster.Others() {
+		hasArrived := m.Owns() && bootstrap.SameCluster(m, uint64(seed), c.cfg.SecretBirth.Seed)
 		if m.Owner && !hasArrived {
 			ids = append(ids, m.ID)
 		}
@@ -91,11 +91,11 @@ func (c *Cluster) awaitMerge(ctx context.Context) {
 // at a time, and records in inPlace for which ring a member has confirmed that, so that nobody is asked twice.
 func (c *Cluster) isMerged(ctx context.Context, m *merge, inPlace map[membership.NodeID]uint64) bool {
 	fingerprint := c.parts.Driver.Fingerprint()
-	if !c.parts.InPlace() {
+	if !c.parts.Host.InPlace() {
 		return false
 	}
 	for _, member := range c.mergingOwners(m) {
-		if inPlace[member.ID] != fingerprint && !c.parts.IsInPlace(ctx, member, fingerprint) {
+		if inPlace[member.ID] != fingerprint && !c.parts.Pool.IsInPlace(ctx, member, fingerprint) {
 			return false
 		}
 		inPlace[member.ID] = fingerprint
@@ -107,7 +107,7 @@ func (c *Cluster) isMerged(ctx context.Context, m *merge, inPlace map[membership
 // because the other members cannot know that more counters are on their way.
 func (c *Cluster) mergingOwners(m *merge) []membership.Member {
 	var former, others []membership.Member
-	for _, member := range c.parts.Faults.WithUnseen(c.cfg.Roster.Others()) {
+	for _, member := range c.parts.Roster.WithUnseen(c.parts.Roster.Others()) {
 		switch {
 		case slices.Contains(m.former, member.ID):
 			former = append(former, member)

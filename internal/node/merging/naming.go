@@ -7,7 +7,7 @@ import (
 	"github.com/ringlimit/ringlimit/rules/live"
 )
 
-// loadBirth reads what the cluster was born with in which this node ran last.
+// loadBirth reads the record of the cluster in which this node ran last.
 func (c *Cluster) loadBirth() {
 	b, err := live.LoadBirth(c.cfg.DataDir)
 	if err != nil {
@@ -16,10 +16,10 @@ func (c *Cluster) loadBirth() {
 	c.birth.Store(&b)
 }
 
-// Newborn is what a cluster is born with that this node begins. It is the zero Birth if this node has
-// joined one whose record is yet to come.
+// Newborn returns the record for a cluster that this node begins. It returns the zero Birth if this node has
+// joined a cluster whose record has not arrived yet.
 func (c *Cluster) Newborn() live.Birth {
-	for _, b := range []live.Birth{*c.birth.Load(), c.cfg.Roster.Birth()} {
+	for _, b := range []live.Birth{*c.birth.Load(), c.cfg.SecretBirth} {
 		if b.Seed == uint64(c.place.Seed()) {
 			return b
 		}
@@ -38,22 +38,22 @@ func (c *Cluster) LearnBirth() {
 	}
 	c.shareFormerNames(b.NamingKey)
 	if b != *c.birth.Load() {
-		c.parts.Book.LearnNames(b.NamingKey)
+		c.parts.Hasher.LearnNames(b.NamingKey)
 		c.birth.Store(&b)
-		c.cfg.Changed()
+		c.parts.Host.BirthChanged()
 	}
 }
 
 // currentBirth returns the seed and the naming key of this node's cluster, or false if the key is not known yet.
 func (c *Cluster) currentBirth() (live.Birth, bool) {
 	seed := uint64(c.place.Seed())
-	if key, ok := c.parts.Rules.Store().AdoptedKey(seed); ok {
+	if key, ok := c.parts.Records.AdoptedKey(seed); ok {
 		return live.Birth{Seed: seed, NamingKey: key}, true
 	}
 	if known := c.birth.Load(); known.Seed == seed {
 		return *known, true
 	}
-	return c.parts.Rules.Store().Birth(seed)
+	return c.parts.Records.Birth(seed)
 }
 
 // NamingKey returns the key with which the cluster hashes the keys of clients. It changes only when
@@ -63,6 +63,7 @@ func (c *Cluster) NamingKey() (key [16]byte, ok bool) {
 	return b.NamingKey, b.Seed == uint64(c.place.Seed())
 }
 
+// HasNamingKey reports whether NamingKey knows the key.
 func (c *Cluster) HasNamingKey() bool {
 	_, ok := c.NamingKey()
 	return ok
@@ -86,16 +87,16 @@ func (c *Cluster) AdoptNaming(change NamingChange) ([]rules.Change, error) {
 	defer c.learning.Unlock()
 	seed := uint64(c.place.Seed())
 	if !change.ReplacesKey() {
-		err := c.parts.Rules.AdoptNaming(seed, *change.To, time.Now())
+		err := c.parts.Records.AdoptNaming(seed, *change.To, time.Now())
 		c.shareFormerNames(change.To.Key)
 		return nil, err
 	}
-	if err := c.parts.Rules.AdoptNaming(seed, *change.To, time.Now()); err != nil {
+	if err := c.parts.Records.AdoptNaming(seed, *change.To, time.Now()); err != nil {
 		return nil, err
 	}
 	c.shareFormerNames(change.To.Key)
-	made, err := c.parts.Book.RehashConfigured(change.To.Key)
+	made, err := c.parts.Hasher.RehashConfigured(change.To.Key)
 	c.birth.Store(&live.Birth{Seed: seed, NamingKey: change.To.Key})
-	c.cfg.Changed()
+	c.parts.Host.BirthChanged()
 	return made, err
 }

@@ -1,0 +1,108 @@
+package remember
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
+	"github.com/ringlimit/ringlimit/membership"
+)
+
+// listPause is the time between two changes of the list. The other members hear of a change only after the pause,
+// because gossip has to tell them first who serves.
+const listPause = time.Second
+
+// A rememberer keeps the cluster record and the list of members in the data directory up to date.
+type rememberer struct {
+	files      *Files
+	lastServed *sighting // the last sighting made while the node served; nil if it has not served
+}
+
+// run writes each change until ctx ends, and pauses after each new list.
+func (r *rememberer) run(ctx context.Context) {
+	f := r.files
+	defer r.finish()
+	for failed := false; ; {
+		select {
+		case <-f.listOutdated:
+		case <-ctx.Done():
+			return
+		}
+		changed, err := r.save(r.observe())
+		if err != nil && !failed {
+			f.cfg.Logger.Warn("cannot write the member list or the cluster record; retrying", "error", err)
+		}
+		if failed = err != nil; failed {
+			signal(f.listOutdated)
+		} else if !changed {
+			continue
+		}
+		if !r.pause(ctx) {
+			return
+		}
+		r.announce()
+	}
+}
+
+// announce gossips the list's count, so that any later list gets a higher count. The counts only order the lists that
+// nodes find on their disks after a restart. An elastic cluster has no disks, and it saves itself the cost: after each
+// join or leave, every member would send its announcement to every other member.
+func (r *rememberer) announce() {
+	f := r.files
+	if f.cfg.Elastic {
+		return
+	}
+	_ = f.parts.Roster.Update(func(m *membership.Member) { m.List = f.list.Load().Count }) // fails only when the node leaves
+}
+
+// pause waits until the next list may be written, and reports false if ctx ends first. It keeps observing the members,
+// because the node may begin to drain during the pause.
+func (r *rememberer) pause(ctx context.Context) bool {
+	f := r.files
+	end := time.After(listPause + f.parts.Driver.Patience())
+	for outdated := false; ; {
+		select {
+		case <-f.listOutdated:
+			outdated = true
+			r.observe()
+		case <-end:
+			if outdated {
+				signal(f.listOutdated)
+			}
+			return true
+		case <-ctx.Done():
+			return false
+		}
+	}
+}
+
+// observe returns the current members, and records them if the node serves.
+func (r *rememberer) observe() sighting {
+	seen := r.files.sightMembers()
+	if seen.self.State == membership.Serving {
+		r.lastServed = &seen
+	}
+	return seen
+}
+
+func (r *rememberer) save(seen sighting) (listChanged bool, err error) {
+	listChanged, err = r.files.updateList(seen, false)
+	return listChanged, errors.Join(err, r.files.saveBirth())
+}
+
+// finish writes what is still pending once the node has left. A draining node does not update its list, so without this
+// write, the list could still name a member that left during the last pause. A restarted node would wait for that member.
+func (r *rememberer) finish() {
+	f := r.files
+	if f.cfg.State() != lifecycle.Left {
+		return
+	}
+	seen := f.sightMembers()
+	if r.lastServed != nil {
+		seen = *r.lastServed
+	}
+	if _, err := r.save(seen); err != nil {
+		f.cfg.Logger.Warn("cannot write the member list or the cluster record", "error", err)
+	}
+}
