@@ -29,9 +29,13 @@ type Call struct {
 	FailsClosed bool
 	// Async says that another node's rule for this call has limit.DurabilityAsync. The Rule is then its stored form.
 	Async bool
-	// Older says that the caller is of a version that knows no holds, and can be told of none.
+	// Older has no effect.
+	//
+	// Deprecated: Every node knows holds.
 	Older bool
-	// InUseOnly says that the caller does not know the reason TooManyHolds, and is told InUse instead.
+	// InUseOnly has no effect.
+	//
+	// Deprecated: Every node knows the reason [limit.TooManyHolds].
 	InUseOnly bool
 	// keepsCopies says that a Refund leaves no mark, and so lowers no other copy of the counter.
 	keepsCopies bool

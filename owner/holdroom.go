@@ -70,11 +70,8 @@ func (t *Table) admitsHold(p *partition, id ID) bool {
 
 // denyHold makes v the denial of a hold for which there is no room. It is not an error, because an error
 // would leave the decision to on_failure.
-func (c *Call) denyHold(v *limit.Verdict) {
+func denyHold(v *limit.Verdict) {
 	v.Allowed, v.Reason, v.Delay = false, limit.TooManyHolds, 0
-	if c.InUseOnly {
-		v.Reason = limit.InUse
-	}
 }
 
 // shrunk returns m, or a smaller copy once m has lost half of the most entries that it has had. A map never

@@ -65,14 +65,13 @@ func TestHoldsLeaveMemoryForOtherHoldsAndForCounters(t *testing.T) {
 		t.Errorf("all holds take %d bytes", held)
 	}
 
-	older := c.call("first", limit.Exact)
-	older.InUseOnly = true
-	if v := c.decide(t, older); v.Allowed || v.Reason != limit.InUse {
-		t.Errorf("an older node is told %+v", v)
+	another := c.call("first", limit.Exact)
+	if v := c.decide(t, another); v.Allowed || v.Reason != limit.TooManyHolds {
+		t.Errorf("another hold gets %+v", v)
 	}
 	before := c.Stats().Holds
 	c.decide(t, c.call("first", limit.Resumed))
-	c.ImportHolds(0, c.now, []Hold{{Holder: 8, Serial: 1, State: Running, ID: older.ID, Name: older.Counter, Rule: c.rule, Units: 1}})
+	c.ImportHolds(0, c.now, []Hold{{Holder: 8, Serial: 1, State: Running, ID: another.ID, Name: another.Counter, Rule: c.rule, Units: 1}})
 	if got := c.Stats().Holds - before; got != 2 {
 		t.Errorf("%d of 2 running requests were entered", got)
 	}

@@ -31,7 +31,7 @@ func (t *Table) reserve(p *partition, now int64, c *Call, v *limit.Verdict) erro
 		}
 	}
 	if v.Allowed && !known && c.Hold.Kind != limit.Resumed && !t.admitsHold(p, c.ID) {
-		c.denyHold(v)
+		denyHold(v)
 	}
 	if !v.Allowed || c.Mode == limit.Peek {
 		return nil
