@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/admission"
+	"github.com/ringlimit/ringlimit/internal/callkind"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -258,11 +259,12 @@ func (r *round) heard(s *state) {
 // verdict answers a call by itself: with its owner's verdict, or on_failure's.
 func (r *round) verdict(k int) (*limit.Verdict, error) {
 	c, result := &r.calls[k], &r.results[k]
-	switch err := result.Err; {
+	kind, err := c.Kind(), result.Err
+	switch {
 	case err == nil:
-	case errors.Is(err, context.Canceled), c.Mode == limit.Settle, c.IsReport(): // nobody waits for an answer
+	case errors.Is(err, context.Canceled), kind == callkind.Settle, kind.IsReport(): // nobody waits for an answer
 		return nil, err
-	case c.Mode == limit.Refund:
+	case kind == callkind.Refund, kind == callkind.Reset:
 		r.noteFailure(k)
 		return nil, err
 	default:

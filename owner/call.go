@@ -5,6 +5,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/ringlimit/ringlimit/internal/callkind"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -43,12 +44,46 @@ type Call struct {
 	Check CheckID
 }
 
+// Kind returns what the call asks for. It follows from the fields, so a call that changes its Mode changes its kind.
+//
+// Every check calls it, so it is kept small enough to be inlined.
+func (c *Call) Kind() callkind.Kind {
+	if c.Look {
+		if c.Step > TallyTake {
+			return callkind.Correction
+		}
+		return callkind.Look
+	}
+	switch c.Mode {
+	case limit.Take:
+		switch c.Hold.Kind {
+		case limit.NoHold:
+			return callkind.Check
+		case limit.Resumed:
+			return callkind.Resume
+		}
+		return callkind.Reserve
+	case limit.Refund:
+		if c.Hold.Kind != limit.NoHold {
+			return callkind.RefundReport
+		}
+		if c.Cost == limit.MaxCost {
+			return callkind.Reset
+		}
+		return callkind.Refund
+	case limit.Settle:
+		if c.Age > 0 {
+			return callkind.ChargeReport
+		}
+		return callkind.Settle
+	}
+	return callkind.Peek
+}
+
 // IsReport says whether the call is a fallback report, which its node repeats until an owner answers. A Settle with
 // an Age has the cost of requests that on_failure allowed so long ago. A Refund with a Hold has the cost of requests
 // that were counted and then denied. The kind of that Hold is Guess if the charge may not have reached the replica.
-func (c *Call) IsReport() bool {
-	return c.Mode == limit.Settle && c.Age > 0 || c.Mode == limit.Refund && c.Hold.Kind != limit.NoHold
-}
+func (c *Call) IsReport() bool { return c.Kind().IsReport() }
 
 // Result is the answer to a call of a frame: a verdict, or ErrNotHolder or
 // ErrFull.

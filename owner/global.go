@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/callkind"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/borrow"
 )
@@ -55,7 +56,7 @@ func (t *Table) decidePart(p *partition, now int64, c *Call, v *limit.Verdict) e
 	own := *c
 	if c.Mode != limit.Refund {
 		own.Mode = limit.Peek
-	} else if a := p.accounts[c.ID]; a != nil && c.resets() {
+	} else if a := p.accounts[c.ID]; a != nil && c.Kind() == callkind.Reset {
 		a.ForgetDemand()
 		t.schedule(p, a, now)
 	} else if a != nil { // as when another limit has just refused the request

@@ -1,6 +1,9 @@
 package owner
 
-import "github.com/ringlimit/ringlimit/limit"
+import (
+	"github.com/ringlimit/ringlimit/internal/callkind"
+	"github.com/ringlimit/ringlimit/limit"
+)
 
 // A TallyStep says what a look does to the tally beside a copy; see [Call].Look. The values travel between nodes.
 type TallyStep uint8
@@ -48,7 +51,7 @@ func CutTallyMark(v *limit.Verdict) (marked bool) { return cutMark(v, tallyMark)
 // look answers a look in any phase. The error is ErrNotHolder if the table cannot tell. A TallyTake changes the tally
 // only if it is allowed.
 func (ts Tallies) look(p *partition, now int64, c *Call, v *limit.Verdict) error {
-	if c.Step > TallyTake {
+	if c.Kind() == callkind.Correction {
 		ts.correct(p, now, c)
 		*v = limit.Verdict{}
 		return nil

@@ -3,6 +3,7 @@ package owner
 import (
 	"sync/atomic"
 
+	"github.com/ringlimit/ringlimit/internal/callkind"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -21,11 +22,6 @@ type marking struct {
 	voidUntil atomic.Int64 // see Table.VoidMarks
 
 	tombstoneBytes atomic.Int64
-}
-
-// resets reports whether a refund empties its counter.
-func (c *Call) resets() bool {
-	return c.Mode == limit.Refund && c.Cost == limit.MaxCost && !c.IsReport()
 }
 
 // mark returns the mark of a counter, or the zero Mark.
@@ -89,7 +85,7 @@ func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v 
 	state := p.state(s, rule)
 	used := rule.Counted(state, now)
 	excess, freshAt := p.highestCopy(s.id, rule, state, now, lent)
-	if c.resets() {
+	if c.Kind() == callkind.Reset {
 		p.keep(s, logOf(s, rule), rule, &limit.State{})
 	}
 	t.decideSlot(p, now, s, c, v)
@@ -130,7 +126,7 @@ func (p *partition) highestCopy(id ID, rule *limit.Rule, state limit.State, now,
 
 // marksReset reports whether the call is a reset that needs a mark. A concurrency limit has no usage to reset.
 func (t *Table) marksReset(c *Call) bool {
-	return c.resets() && !t.marking.off && c.Rule.Algorithm != limit.Concurrency
+	return c.Kind() == callkind.Reset && !t.marking.off && c.Rule.Algorithm != limit.Concurrency
 }
 
 // refundFirst answers a Refund of a counter that does not exist. Only a reset creates the counter.

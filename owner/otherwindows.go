@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/callkind"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -71,15 +72,15 @@ func (t *Table) keepWindowBefore(p *partition, now int64, s *slot, c *Call) {
 }
 
 // decideBesideOtherWindows answers a call for a counter that has kept states.
-func (t *Table) decideBesideOtherWindows(p *partition, now int64, c *Call, v *limit.Verdict) error {
-	if c.resets() {
+func (t *Table) decideBesideOtherWindows(p *partition, now int64, kind callkind.Kind, c *Call, v *limit.Verdict) error {
+	if kind == callkind.Reset {
 		p.dropOtherWindows(c.ID, func(*otherWindow) bool { return true })
 	}
 	w := p.otherWindow(c.ID, c.Rule)
 	if w == nil || c.Window != 0 {
-		return t.decideByKind(p, now, c, v)
+		return t.decideByKind(p, now, kind, c, v)
 	}
-	asksForQuota := (c.Mode == limit.Take || c.Mode == limit.Peek) && c.Hold.Kind != limit.Resumed
+	asksForQuota := kind.NeedsQuota() || kind == callkind.Peek && c.Hold.Kind != limit.Resumed
 	if asksForQuota {
 		if own := w.apply(c.Rule, &limit.Charge{Mode: limit.Peek, Cost: c.Least()}, now); !own.Allowed {
 			*v = own
@@ -87,21 +88,21 @@ func (t *Table) decideBesideOtherWindows(p *partition, now int64, c *Call, v *li
 		}
 	}
 	before := w.bytes()
-	err := t.decideByKind(p, now, c, v)
+	err := t.decideByKind(p, now, kind, c, v)
 	if err == nil && v.Allowed {
-		w.follow(c, v, now)
+		w.follow(kind, c, v, now)
 	}
 	p.memory.add(w.bytes() - before)
 	return err
 }
 
 // follow applies a call that the counter has allowed, and makes v the stricter of the two verdicts.
-func (w *otherWindow) follow(c *Call, v *limit.Verdict, now int64) {
+func (w *otherWindow) follow(kind callkind.Kind, c *Call, v *limit.Verdict, now int64) {
 	charge := limit.Charge{Mode: c.Mode, Cost: c.Least(), Age: c.Age}
 	switch {
-	case c.IsReport(): // it may be a repetition; see followReport
+	case kind.IsReport(): // it may be a repetition; see followReport
 		return
-	case c.Mode == limit.Settle:
+	case kind == callkind.Settle:
 		if c.Cost > 0 {
 			w.state = w.rule.Spend(w.state, now, limit.Held{}, c.Cost)
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/callkind"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -83,12 +84,12 @@ func (t *Table) noteDecision(p *partition, now int64, old *limit.Rule, c *Call, 
 		return
 	}
 	used := c.Rule.Capacity() - v.Remaining
-	switch {
-	case c.resets():
+	switch c.Kind() {
+	case callkind.Reset:
 		delete(p.quotas.byID, c.ID)
-	case c.Mode == limit.Refund:
+	case callkind.Refund, callkind.RefundReport:
 		p.quotas.withdraw(c.ID, t.reached(c.Rule, used))
-	case c.Mode == limit.Take:
+	case callkind.Check, callkind.Reserve, callkind.Resume:
 		before := t.reached(c.Rule, used-c.Cost) & t.reached(old, used-c.Cost)
 		if crossed := t.reached(c.Rule, used) &^ before; crossed != 0 {
 			t.noteCrossing(p, now, c.ID, c.Rule, used, crossed)
@@ -124,7 +125,7 @@ func (t *Table) noteSpending(p *partition, s *slot, now, before int64) {
 // so the owner may never get the next request. A Peek under a lower limit than the counter's does not count, because a
 // usage report peeks under every tier that shares the counter.
 func (t *Table) noteDenial(p *partition, now int64, c *Call, v *limit.Verdict) {
-	if c.Look || v.Reason != limit.NoReason || !t.watches(c.Rule) {
+	if v.Reason != limit.NoReason || !t.watches(c.Rule) || c.Kind().IsForCopy() {
 		return
 	}
 	at, found := p.find(c.ID)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 
+	"github.com/ringlimit/ringlimit/internal/callkind"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -12,7 +13,7 @@ func (t *Table) answerReport(p *partition, now int64, c *Call, v *limit.Verdict)
 	by := t.holder(p, now, c.Hold.Holder)
 	at := now - int64(min(c.Age, 2*limit.MaxWindow))
 	repeated := by.hasSettled(c.Hold.Serial) || p.reports.has(c.ID, c.Hold.Holder, c.Hold.Serial)
-	isRefund := c.Mode == limit.Refund
+	isRefund := c.Kind() == callkind.RefundReport
 	voidFrom := at
 	if isRefund {
 		// If a reset and a charge have the same time, the client gets its refund. An age is at least 1, so at may be 1 early.

@@ -54,7 +54,7 @@ func (t *Table) makeRoom(p *partition, c *Call, state *limit.State) bool {
 // Without this check, a caller could fill the table with counters and then give each counter a rule of its own.
 // The caller holds the partition's lock.
 func (t *Table) refusesRule(now int64, c *Call) bool {
-	if c.Mode != limit.Take || t.rules.isFree(c.Rule) || c.Hold.Kind == limit.Resumed || c.IsReport() || !t.has(c.Partition) {
+	if t.rules.isFree(c.Rule) || !c.Kind().NeedsQuota() || !t.has(c.Partition) {
 		return false
 	}
 	p := &t.partitions[c.Partition]

@@ -237,7 +237,7 @@ func (ts Tallies) ensureCounter(p *partition, now int64, c *Call) bool {
 // contests reports whether a Take at the holder needs units that are reserved for reports. The holder does not deny
 // such a call, because the call may itself be in the tally. It leaves the call to on_failure, which knows.
 func (ts Tallies) contests(p *partition, now int64, c *Call) bool {
-	if c.Mode != limit.Take || c.Shadow || c.Hold.Kind == limit.Resumed {
+	if c.Shadow || !c.Kind().NeedsQuota() {
 		return false
 	}
 	reserved := ts.unreported(p, now, c.ID)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/callkind"
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -103,7 +104,7 @@ func canDelay(c *owner.Call, r *owner.Result) bool {
 	slack := c.Rule.Slack()
 	hasCopies := slack >= 0
 	hasRoom := r.Verdict.Remaining > max(c.Cost, slack)
-	return r.Taken && !c.FailsClosed && c.Hold.Kind == limit.NoHold && hasCopies && hasRoom
+	return r.Taken && c.Kind() == callkind.Check && !c.FailsClosed && hasCopies && hasRoom
 }
 
 // postLate sends a late answer without waking sendLate, and reports whether it could. It is called under
@@ -257,9 +258,9 @@ func (d *frameDecider) add(r *record) error {
 	d.calls = append(d.calls, owner.Call{}) // in place: a literal would be made elsewhere and copied
 	c := &d.calls[len(d.calls)-1]
 	c.ID, c.Partition, c.Joined, c.Shadow = id, d.cfg.Partition(id.Hi), r.joined, r.shadow
-	c.Counter, c.Rule, c.Cost, c.Mode, c.Age = r.name, rule, r.cost, r.mode, r.age
+	c.Counter, c.Rule, c.Cost, c.Mode = r.name, rule, r.cost, r.mode
 	c.Hold, c.Window, c.Async = r.hold, r.window, r.async
-	r.unpackAge(c)
+	r.unpackDetail(c)
 	return nil
 }
 

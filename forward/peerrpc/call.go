@@ -72,7 +72,7 @@ func (c *conn) add(e *batch.Entry, calls []owner.Call, rules bool, to *batch.Inb
 	}
 	// The age of a Refund, which is not joined, does not grow while it waits for a stream. With too
 	// small a one the owner would give back too much.
-	if r.age > 0 && r.mode != limit.Take && !r.isLook() && c.calls.State() != batch.Up {
+	if r.hasAge() && c.calls.State() != batch.Up {
 		return forward.ErrAbsent
 	}
 	if err := e.Reserve(len(calls), size); err != nil {
@@ -93,20 +93,11 @@ func (c *conn) add(e *batch.Entry, calls []owner.Call, rules bool, to *batch.Inb
 // the other calls.
 func (r *record) describe(calls []owner.Call, i int, rules bool) {
 	c := &calls[i]
-	r.mode, r.rule, r.cost, r.name, r.age = c.Mode, c.Rule.ID(), c.Cost, c.Counter, c.Age
+	r.mode, r.rule, r.cost, r.name = c.Mode, c.Rule.ID(), c.Cost, c.Counter
 	r.joined, r.shadow, r.hold = i > 0, c.Look || c.Shadow && len(calls) > 1, c.Hold
+	r.detail = detailOf(c)
 	r.window = c.Window
 	r.async = c.Rule.Durability == limit.DurabilityAsync
-	switch {
-	case c.Look && c.Step <= owner.TallyTake:
-		r.age = time.Duration(c.Check)<<stepBits | time.Duration(c.Step)
-	case c.Look:
-		r.age = c.Age&^stepMask | time.Duration(c.Step)
-	case c.Mode == limit.Take && c.FailsClosed:
-		r.age = failsClosedAge
-	case c.Mode == limit.Take:
-		r.age = time.Duration(c.Check)
-	}
 	if rules {
 		r.body = c.Rule.Encode()
 	}

@@ -13,7 +13,7 @@
 //	5  stream.go      the caller's node reads the reply, and puts each answer into the inbox
 //	                  where its caller waits
 //
-// Both sides write and read frames in frames.go, and what is in them in format.go.
+// Both sides write and read frames in frames.go, and what is in them in format.go and detail.go.
 //
 // An answer that has to wait, for a counter that is changing hands or for a replica, holds
 // up no other. In 4 it becomes "later", with which its frame counts as answered. When it is

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
@@ -33,7 +34,7 @@ const (
 	withBody   = 0b100
 	joined     = 0b1000
 	shadow     = 0b10000
-	withAge    = 0b100000
+	withDetail = 0b100000
 	withHold   = 0b1000000
 	withWindow = 0b10000000
 )
@@ -51,9 +52,9 @@ type record struct {
 	cost int64
 	name []byte
 	body []byte
-	age  time.Duration // of what a Refund gives back; 0: not known. For a Take, see failsClosedAge.
 	hold limit.HoldRef
 
+	detail detail
 	window time.Duration // see limit.Charge
 
 	joined, shadow, async bool // see owner.Call
@@ -64,7 +65,7 @@ type record struct {
 func (r *record) valid() bool {
 	least := int64(1)
 	switch held := r.hold.Kind != limit.NoHold; {
-	case r.hold.Kind > limit.Resumed, held && r.mode == limit.Refund && r.age == 0, !held && r.mode == limit.Settle:
+	case r.hold.Kind > limit.Resumed, held && r.mode == limit.Refund && !r.hasAge(), !held && r.mode == limit.Settle:
 		return false
 	case r.mode == limit.Settle:
 		least = 0
@@ -72,38 +73,9 @@ func (r *record) valid() bool {
 	return r.mode <= limit.Settle && r.cost >= least && r.cost <= limit.MaxCost && len(r.name) > 0
 }
 
-// isLook says whether the record is for the receiver's copy of the counter; see owner.Call.
-func (r *record) isLook() bool { return r.shadow && r.mode == limit.Peek }
-
-// The lowest bits of a look's age carry its owner.TallyStep.
-const (
-	stepBits = 3
-	stepMask = 1<<stepBits - 1
-)
-
-// failsClosedAge is the age of a Take whose caller fails closed; see owner.Call. The first byte has no bit left
-// for this. Any other age of a Take is its owner.CheckID.
-const failsClosedAge = 1
-
-func (r *record) failsClosed() bool { return r.mode == limit.Take && r.age == failsClosedAge }
-
-// unpackAge takes out of a call's age what [record.describe] has put there in its place.
-func (r *record) unpackAge(c *owner.Call) {
-	if r.isLook() {
-		c.Look = true
-		c.Step = owner.TallyStep(r.age & stepMask)
-	}
-	switch {
-	case c.Look && c.Step <= owner.TallyTake:
-		c.Check, c.Age = owner.CheckID(r.age>>stepBits), 0
-	case c.Look:
-		c.Age = r.age &^ stepMask
-	case r.failsClosed():
-		c.FailsClosed, c.Age = true, 0
-	case c.Mode == limit.Take:
-		c.Check, c.Age = owner.CheckID(r.age), 0
-	}
-}
+// isForCopy reports whether the record is a Look or a Correction. A Peek is never in a group, so it has no other use
+// for the bit shadow.
+func (r *record) isForCopy() bool { return r.shadow && r.mode == limit.Peek }
 
 // maxSize bounds what appendRecord adds, for a frame to have room.
 func (r *record) maxSize() int {
@@ -131,8 +103,8 @@ func appendRecord(b []byte, r *record) []byte {
 	if r.shadow {
 		head |= shadow
 	}
-	if r.age > 0 {
-		head |= withAge
+	if r.detail > 0 {
+		head |= withDetail
 	}
 	if r.hold.Kind != limit.NoHold {
 		head |= withHold
@@ -143,8 +115,8 @@ func appendRecord(b []byte, r *record) []byte {
 	b = append(b, head)
 	b = binary.LittleEndian.AppendUint64(b, uint64(r.rule))
 	b = binary.AppendUvarint(b, uint64(r.cost))
-	if r.age > 0 {
-		b = binary.AppendUvarint(b, uint64(r.age))
+	if r.detail > 0 {
+		b = binary.AppendUvarint(b, uint64(r.detail))
 	}
 	if r.window > 0 {
 		b = binary.AppendUvarint(b, uint64(r.window))
@@ -182,12 +154,12 @@ func cutRecord(b []byte, r *record) (rest []byte, err error) {
 		return nil, err
 	}
 	r.cost = int64(min(cost, limit.MaxCost+1)) // too much stays too much
-	if head&withAge != 0 {
-		var age uint64
-		if age, b, err = cutUvarint(b); err != nil {
+	if head&withDetail != 0 {
+		var n uint64
+		if n, b, err = cutUvarint(b); err != nil {
 			return nil, err
 		}
-		r.age = time.Duration(min(age, uint64(maxDuration)))
+		r.detail = detail(min(n, math.MaxInt64))
 	}
 	if head&withWindow != 0 {
 		var window uint64

@@ -28,7 +28,7 @@ func drawRecord(t *rapid.T) record {
 		name: rapid.SliceOfN(rapid.Byte(), 1, 300).Draw(t, "name"),
 	}
 	r.joined, r.shadow = rapid.Bool().Draw(t, "joined"), rapid.Bool().Draw(t, "shadow")
-	r.age = time.Duration(max(0, rapid.Int64().Draw(t, "age")))
+	r.detail = detail(max(0, rapid.Int64().Draw(t, "detail")))
 	if rapid.Bool().Draw(t, "with body") {
 		r.body = rapid.SliceOfN(rapid.Byte(), 0, maxBody).Draw(t, "body")
 	}

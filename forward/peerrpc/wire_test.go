@@ -52,7 +52,7 @@ func TestWireFormatOfCalls(t *testing.T) {
 	records := []record{
 		{mode: limit.Take, rule: rule.ID(), cost: 300, name: name, body: rule.Encode()},
 		{mode: limit.Peek, rule: rule.ID(), cost: 1, name: name},
-		{mode: limit.Refund, rule: rule.ID(), cost: 2, name: name, age: time.Second},
+		{mode: limit.Refund, rule: rule.ID(), cost: 2, name: name, detail: ageDetail(time.Second)},
 		{mode: limit.Take, rule: rule.ID(), cost: 1, name: name},
 		{mode: limit.Take, rule: rule.ID(), cost: 1, name: []byte("eve"), joined: true, shadow: true},
 	}

@@ -2,6 +2,7 @@ package fallback
 
 import (
 	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/internal/callkind"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -34,7 +35,7 @@ func (d *Decider) decide(now int64, f *failure, denied bool) {
 	default:
 		f.verdict = d.local(now, f, &c)
 	}
-	if c.Hold.Kind == limit.Resumed && c.Mode == limit.Take { // it runs in any case, and its holder has to know
+	if c.Kind() == callkind.Resume { // it runs in any case, and its holder has to know
 		f.verdict.Allowed = true
 		f.verdict.Reason = limit.NoReason
 		f.verdict.RetryAfter = 0
@@ -125,7 +126,7 @@ func (f *failure) verdictOfCounted() limit.Verdict {
 
 // charges reports whether an owner that allows the call adds its cost to the counter. A hold's cost comes with its Settle.
 func charges(c *owner.Call) bool {
-	return c.Mode == limit.Take && c.Hold.Kind == limit.NoHold && c.Rule.Algorithm != limit.Concurrency
+	return c.Kind() == callkind.Check && c.Rule.Algorithm != limit.Concurrency
 }
 
 // followsRequest reports whether a late call must end up counted if and only if its request is allowed. That does not

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/callkind"
 	"github.com/ringlimit/ringlimit/internal/fallback/copies"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
@@ -80,8 +81,9 @@ func NeedsCheckID(c *owner.Call) bool {
 // Inquire consults this node's copy of a call's counter, and returns the looks to send to other nodes. The Inquiry
 // is nil if no copy could change the answer of on_failure.
 func (d *Decider) Inquire(now int64, c *owner.Call, delay Delay) (q *Inquiry, toSend []*Probe) {
-	isCheck := c.Mode == limit.Take || c.Mode == limit.Peek
-	if !isCheck || !hasCopies(c.Rule) || c.Hold.Kind == limit.Resumed {
+	kind := c.Kind()
+	asksForQuota := kind.NeedsQuota() || kind == callkind.Peek && c.Hold.Kind != limit.Resumed
+	if !asksForQuota || !hasCopies(c.Rule) {
 		return nil, nil
 	}
 	q = &Inquiry{decider: d, look: copies.Look(c), began: now}

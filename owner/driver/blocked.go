@@ -3,6 +3,7 @@ package driver
 import (
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/callkind"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -18,7 +19,7 @@ func (d *Driver) blocked(now int64, c *owner.Call) bool {
 	if d.core.Merging(c.Partition) {
 		return true
 	}
-	if !c.FailsClosed || !isCheck(c) || isAsync(c) {
+	if !c.FailsClosed || c.Kind() != callkind.Check || isAsync(c) {
 		return false
 	}
 	slack := c.Rule.Slack()

@@ -78,7 +78,7 @@ func (d *Driver) redirect(deadline int64, calls []owner.Call, results []owner.Re
 		end = owner.GroupEnd(calls, i)
 		switch r := &results[i]; {
 		case !errors.Is(r.Err, owner.ErrNotHolder):
-		case calls[i].Look, end-i > 1:
+		case calls[i].Kind().IsForCopy(), end-i > 1:
 			for k := i; k < end; k++ {
 				results[k] = owner.Result{Err: d.notMine("")}
 			}
