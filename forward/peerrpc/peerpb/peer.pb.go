@@ -2187,8 +2187,8 @@ func (x *LeaseReplies) GetReplies() []*LeaseReplies_Reply {
 // Goaway, from the owner, with the id 0 and nothing else: see "End" above.
 //
 // Transfer, from the caller, with the id 2^63: the records are one TransferMessage. The frame has no
-// answer. A caller sends replication and heartbeats this way if the stream has a data connection and the
-// other node has level 3. These frames define their own rules, like a stream of Transfer.
+// answer. A caller sends replication and heartbeats this way if the stream has a data connection.
+// These frames define their own rules, like a stream of Transfer.
 //
 // No frame is sent twice. When the stream breaks, calls that have no answer fail, for they may
 // have been counted. A frame that makes no sense ends the stream.
@@ -2208,14 +2208,14 @@ type Frame struct {
 	//	         mode 3 with an age is a fallback report, whose cost counts as of that time. In mode 0, the
 	//	         value 1 says that the caller denies the request if no answer comes, and a larger value
 	//	         is the check's id; see owner.CheckID.
-	//	uvarint  only with bit 7, to a node of level 5: the nanoseconds of the window that the call opens
+	//	uvarint  only with bit 7: the nanoseconds of the window that the call opens
 	//	17 bytes only with bit 6: 1 the cost is held, 2 it is a guess, 3 the request runs already;
 	//	         the holder and the serial, little-endian. A call of mode 2 with a hold is a fallback
 	//	         report; see owner.Call.IsReport.
 	//	uvarint  the length of the counter's name, and the name
 	//	uvarint  only with bit 2: the length of the rule, and the rule in JSON
 	//
-	// To a node of level 7, the byte 255 may come before a call. The answer then does not wait for the replica.
+	// The byte 255 may come before a call. The answer then does not wait for the replica.
 	//
 	// Of a group all calls are counted or none. The rule itself is sent only to an owner that has
 	// answered that it does not know it.
@@ -2238,7 +2238,7 @@ type Frame struct {
 	//	7 later               nothing; the call is counted, and the answer follows as a late one
 	//	8 overloaded          nothing; the stream is owed too many late answers
 	//	9 admitted, 10 denied as 1 and 2, and uvarints: what this request holds, and all requests
-	//	11 parked             as 7, but the call is not counted yet. A caller below level 4 gets 7.
+	//	11 parked             as 7, but the call is not counted yet.
 	//
 	// With 3 to 6 and 8 the call was not counted.
 	//
@@ -2917,8 +2917,7 @@ type Chunks struct {
 	// With the last chunk for a new owner, by the index of the chunk: what the sender's requests hold, and if it
 	// has decided for the partition, what all hold. What has no room is left out, and comes by Reconcile.
 	Holds map[uint32]*Holds `protobuf:"bytes,8,rep,name=holds,proto3" json:"holds,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// Always set, because the receiver takes its absence to mean that the sender keeps no marks. All
-	// counters of such a sender are firsthand.
+	// Always set, because version 0.7.0 takes its absence to mean that the sender keeps no marks.
 	Marks     *Marks       `protobuf:"bytes,9,opt,name=marks,proto3" json:"marks,omitempty"`
 	Fallbacks []*Fallbacks `protobuf:"bytes,10,rep,name=fallbacks,proto3" json:"fallbacks,omitempty"`
 	// The ids of the latest checks that the sender knows to be counted, and how many of them each chunk has.

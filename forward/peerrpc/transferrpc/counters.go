@@ -142,7 +142,7 @@ func (c *chunks) next(i int, partition uint32) (k transfer.Chunk) {
 	}
 	k.Next, k.More = owner.Cursor(at(c.from.GetNexts(), i)), at(c.from.GetMores(), i)
 	k.Counters, k.Names = int(at(c.from.GetTotalCounters(), i)), int(at(c.from.GetTotalNames(), i))
-	k.SinceOlder = c.sinceOlder(i)
+	k.SinceOlder = at(c.from.GetMarks().GetSinceOlder(), i)
 	k.Checks = c.nextChecks(at(c.from.GetCheckCounts(), i))
 	return k
 }

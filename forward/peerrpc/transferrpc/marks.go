@@ -7,7 +7,7 @@ import (
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
-// marksOf collects the marks of a message's counters. The result is never nil, because a receiver voids the
+// marksOf collects the marks of a message's counters. The result is never nil, because version 0.7.0 voids the
 // refunds of a message that has no marks.
 func marksOf(chunks []*transfer.Chunk) *peerpb.Marks {
 	all := &peerpb.Marks{SinceOlder: column(chunks, func(k **transfer.Chunk) int64 { return (*k).SinceOlder })}
@@ -46,12 +46,6 @@ func decodeMark(m *peerpb.Mark) limit.Mark {
 // readMarks gives the counters of a message their marks and origins.
 func (c *chunks) readMarks() {
 	all := c.from.GetMarks()
-	if all == nil {
-		for i := range c.entries {
-			c.entries[i].Origin = owner.Firsthand
-		}
-		return
-	}
 	for _, m := range all.GetMarks() {
 		if !c.has(m.GetPlace()) {
 			return
@@ -73,12 +67,4 @@ func (c *chunks) has(place uint32) bool {
 		return false
 	}
 	return true
-}
-
-// sinceOlder returns transfer.Chunk.SinceOlder of the i-th chunk.
-func (c *chunks) sinceOlder(i int) int64 {
-	if c.from != nil && c.from.GetMarks() == nil {
-		return 1 // the sender is such a version
-	}
-	return at(c.from.GetMarks().GetSinceOlder(), i)
 }

@@ -27,18 +27,14 @@ func TestMarksTravel(t *testing.T) {
 	same(t, mustDecode(t, newDecoder(stranger()), travel(t, sent)), markedReply(t))
 }
 
-func TestCountersOfAnOlderSenderAreFirsthand(t *testing.T) {
-	sent := mustEncode(t, newEncoder(), markedReply(t))
-	sent.GetAcquireReply().Chunks.Marks = nil
-	want := markedReply(t)
-	for i := range want.Answers {
-		chunk := &want.Answers[i].Chunk
-		chunk.SinceOlder = 1
-		for k := range chunk.Entries {
-			chunk.Entries[k].Mark, chunk.Entries[k].Origin = limit.Mark{}, owner.Firsthand
-		}
+// Version 0.7.0 takes a message without the field for one from a sender that keeps no marks.
+func TestTheFieldForMarksIsAlwaysSent(t *testing.T) {
+	reply := markedReply(t)
+	reply.Answers = reply.Answers[:1]
+	sent := travel(t, mustEncode(t, newEncoder(), reply))
+	if sent.GetAcquireReply().GetChunks().GetMarks() == nil {
+		t.Error("counters without marks are sent without the field")
 	}
-	same(t, mustDecode(t, newDecoder(stranger()), travel(t, sent)), want)
 }
 
 func TestMarksOfNoCounterAreRefused(t *testing.T) {
