@@ -22,7 +22,7 @@ func (c *Core) large() bool { return len(c.gossip.Members) > smallCluster }
 func (c *Core) askPause(s *source) int64 {
 	m := c.view.find(s.node)
 	extra := int64(len(c.gossip.Members) - smallCluster)
-	if m == nil || m.State == Dead || extra <= 0 {
+	if m == nil || m.State == Dead && !s.doubted || extra <= 0 {
 		return askAgain
 	}
 	longest := min((1+extra)*askAgain, longestAskPause)
