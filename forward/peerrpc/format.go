@@ -65,7 +65,7 @@ type record struct {
 func (r *record) valid() bool {
 	least := int64(1)
 	switch held := r.hold.Kind != limit.NoHold; {
-	case r.hold.Kind > limit.Resumed, held && r.mode == limit.Refund && !r.hasAge(), !held && r.mode == limit.Settle:
+	case r.hold.Kind > limit.Resumed, held && r.mode == limit.Refund && r.detail == 0, !held && r.mode == limit.Settle:
 		return false
 	case r.mode == limit.Settle:
 		least = 0
