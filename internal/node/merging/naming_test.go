@@ -47,38 +47,36 @@ func TestANodeStartsInTheClusterThatItRemembers(t *testing.T) {
 }
 
 func TestAfterAMoveTheKeyIsUnknownUntilTheRecordArrives(t *testing.T) {
-	inWorld(t, largerCluster, func(t *testing.T, w *world) {
-		expectKey(t, w.cluster, ourBirth)
-		w.cluster.AdoptSeed(t.Context())
-		write(w, &w.steps, nil)
-		w.cluster.LearnBirth()
-		w.expectSteps()
-		expectKey(t, w.cluster, live.Birth{})
-		if b := w.cluster.Newborn(); b != (live.Birth{}) {
-			t.Errorf("the node would begin the cluster with the record %v", b)
-		}
+	w := newWorld(t, testConfig(), serving("me", ourSeed), largerCluster...)
+	expectKey(t, w.cluster, ourBirth)
+	w.cluster.AdoptSeed(t.Context())
+	write(w, &w.steps, nil)
+	w.cluster.LearnBirth()
+	w.expectSteps()
+	expectKey(t, w.cluster, live.Birth{})
+	if b := w.cluster.Newborn(); b != (live.Birth{}) {
+		t.Errorf("the node would begin the cluster with the record %v", b)
+	}
 
-		w.births[highSeed] = highBirth
-		w.during["learn key 2"] = func() { expectKey(t, w.cluster, live.Birth{}) } // or a check would use the old hash
-		w.during["birth changed"] = func() { expectKey(t, w.cluster, highBirth) }
-		w.cluster.LearnBirth()
-		w.expectSteps("set former keys", "learn key 2", "birth changed")
-		w.cluster.LearnBirth()
-		w.expectSteps("set former keys")
-	})
+	w.births[highSeed] = highBirth
+	w.during["learn key 2"] = func() { expectKey(t, w.cluster, live.Birth{}) } // or a check would use the old hash
+	w.during["birth changed"] = func() { expectKey(t, w.cluster, highBirth) }
+	w.cluster.LearnBirth()
+	w.expectSteps("set former keys", "learn key 2", "birth changed")
+	w.cluster.LearnBirth()
+	w.expectSteps("set former keys")
 }
 
 func TestOnlyARestoreReplacesTheKeyOfACluster(t *testing.T) {
-	inWorld(t, nil, func(t *testing.T, w *world) {
-		w.births[ourSeed] = live.Birth{Seed: ourSeed, NamingKey: [16]byte{8}}
-		w.adopted[highSeed] = live.NamingKey{7}
-		w.cluster.LearnBirth()
-		expectKey(t, w.cluster, ourBirth)
+	w := newWorld(t, testConfig(), serving("me", ourSeed))
+	w.births[ourSeed] = live.Birth{Seed: ourSeed, NamingKey: [16]byte{8}}
+	w.adopted[highSeed] = live.NamingKey{7}
+	w.cluster.LearnBirth()
+	expectKey(t, w.cluster, ourBirth)
 
-		w.adopted[ourSeed] = live.NamingKey{9}
-		w.cluster.LearnBirth()
-		expectKey(t, w.cluster, live.Birth{Seed: ourSeed, NamingKey: [16]byte{9}})
-	})
+	w.adopted[ourSeed] = live.NamingKey{9}
+	w.cluster.LearnBirth()
+	expectKey(t, w.cluster, live.Birth{Seed: ourSeed, NamingKey: [16]byte{9}})
 }
 
 func TestTheFormerKeyIsKeptAsLongAsItsCounters(t *testing.T) {
