@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -95,7 +96,7 @@ func (g *gate) readAttributes(r *http.Request, via entrypoint, req *headerReques
 		case err != nil:
 			return err
 		case len(value) > limit.MaxKeyBytes, !utf8.ValidString(value):
-			attributes[source.attribute] = hashedKey(value)
+			attributes[source.attribute] = keytext.Hash(value)
 		case value != "":
 			attributes[source.attribute] = value
 		}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -44,8 +45,8 @@ func TestAttributeValues(t *testing.T) {
 		{"header:X-Org", viaEdge, client, "/", nil, absent},
 		{"header:X-Org", viaEdge, client, "/", []string{"X-Org: "}, absent},
 		{"header:X-Org", viaEdge, client, "/", []string{"X-Org: ", "X-Org: acme"}, refused},
-		{"header:X-Org", viaEdge, client, "/", []string{"X-Org: \xff"}, hashedKey("\xff")},
-		{"header:X-Org", viaEdge, client, "/", []string{"X-Org: " + long}, hashedKey(long)},
+		{"header:X-Org", viaEdge, client, "/", []string{"X-Org: \xff"}, keytext.Hash("\xff")},
+		{"header:X-Org", viaEdge, client, "/", []string{"X-Org: " + long}, keytext.Hash(long)},
 
 		{"host", viaAuthorize, proxy, authorizePath, []string{"X-Forwarded-Host: API.Example.:8443"}, "api.example"},
 		{"host", viaAuthorize, proxy, "http://Own.example:80/v1/authorize/a", nil, "own.example"},
@@ -73,7 +74,7 @@ func TestAttributeValues(t *testing.T) {
 		{"query:org", viaEdge, client, "/?org=", nil, absent},
 		{"query:org", viaEdge, client, "/?org=&org=a", nil, refused},
 		{"query:org", viaEdge, client, "/?org=%zz", nil, refused},
-		{"query:org", viaEdge, client, "/?org=%ff", nil, hashedKey("\xff")},
+		{"query:org", viaEdge, client, "/?org=%ff", nil, keytext.Hash("\xff")},
 		{"query:org", viaEdge, client, "/?x=1;org=a", nil, refused},
 		{"query:org", viaAuthorize, proxy, authorizePath, forwarded("/?org=a#1"), refused},
 

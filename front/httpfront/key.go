@@ -2,15 +2,13 @@ package httpfront
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/hex"
 	"net/http"
 	"net/netip"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -63,21 +61,6 @@ func isOwnAddressKey(text string, addr netip.Addr) bool {
 	return strings.HasPrefix(text, address.KeyPrefix) && addr.IsValid() && text == addressKeyOf(addr)
 }
 
-// programKey returns the key to count for a key that [Config].Request has set. The client may have chosen the text,
-// so it must not lead to the counter of an IP address. Doubling the prefix gives a key that no other text has.
-func programKey(text string) string {
-	escaped := text
-	if strings.HasPrefix(text, address.KeyPrefix) {
-		escaped = address.KeyPrefix + text
-	}
-	if needsHashing(escaped) {
-		return hashedKey(text)
-	}
-	return escaped
-}
-
-func needsHashing(text string) bool { return len(text) > limit.MaxKeyBytes || !utf8.ValidString(text) }
-
 // headerKey returns the key in a header.
 func (id *Identity) headerKey(h http.Header, name string) (key, error) {
 	text, err := singleHeader(h, name)
@@ -97,8 +80,8 @@ func (id *Identity) headerKey(h http.Header, name string) (key, error) {
 // refuse as "key", so that the error names the field that the key came from.
 func usableKey(field, text string) (string, error) {
 	switch {
-	case needsHashing(text):
-		return hashedKey(text), nil
+	case keytext.NeedsHash(text):
+		return keytext.Hash(text), nil
 	case strings.HasPrefix(text, address.KeyPrefix):
 		return "", &limit.InputError{Field: field, Problem: `must not begin with "ip:", which is reserved for IP addresses`}
 	}
@@ -144,13 +127,6 @@ func normalizeCredentials(text string) string {
 		}
 	}
 	return text
-}
-
-// hashedKey returns the key for a value that is too long, such as a signed token, or is not UTF-8.
-// Operators can compute it from the value, to look up the key.
-func hashedKey(text string) string {
-	sum := sha256.Sum256([]byte(text))
-	return "sha256:" + hex.EncodeToString(sum[:])
 }
 
 // maxAddressBytes is the length of the longest address: IPv6 ending in IPv4 notation, with

@@ -15,6 +15,7 @@ import (
 	"testing/iotest"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -43,7 +44,7 @@ func TestRequestKeepsTheGuards(t *testing.T) {
 		"a key is bound by its address": {r: from("192.0.2.1:1", "GET", "/x?user=a"),
 			want: limit.Request{Key: "a", IP: client, Route: "GET /x", Claimed: true}},
 		"a long key is hashed": {r: from("192.0.2.1:1", "GET", "/x?user="+long),
-			want: limit.Request{Key: hashedKey(long), IP: client, Route: "GET /x", Claimed: true}},
+			want: limit.Request{Key: keytext.Hash(long), IP: client, Route: "GET /x", Claimed: true}},
 		"a stranger cannot name a user": {r: from("192.0.2.1:1", "GET", "/x", "X-API-Key: a"), want: byAddress},
 		"nor with trusted proxies":      {identity: behindProxy, r: from("192.0.2.1:1", "GET", "/x", "X-API-Key: a", "X-Tier: free"), want: byAddress},
 		"a header that was asked for": {identity: IdentityConfig{Key: []string{"header:X-Key"}}, r: from("192.0.2.1:1", "GET", "/x", "X-Key: a"),

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -63,7 +64,7 @@ func hashLongSegments(route string) string {
 func hashSegment(decoded string) string {
 	name, _, _ := strings.Cut(decoded, ".")
 	if name == "" || len(name) > longSegment/2 {
-		return hashedKey(decoded)
+		return keytext.Hash(decoded)
 	}
-	return url.PathEscape(name) + "." + hashedKey(decoded)
+	return url.PathEscape(name) + "." + keytext.Hash(decoded)
 }

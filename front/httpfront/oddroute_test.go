@@ -3,6 +3,8 @@ package httpfront
 import (
 	"strings"
 	"testing"
+
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 )
 
 func TestOddRoutesAreChecked(t *testing.T) {
@@ -10,10 +12,10 @@ func TestOddRoutesAreChecked(t *testing.T) {
 	long := strings.Repeat("a", 9000)
 	for _, test := range []struct{ name, uri, want string }{
 		{"Latin-1", "/caf\xe9/é", "GET /caf%E9/é"},
-		{"a long segment", "/files/" + long + "/export", "GET /files/" + hashedKey(long) + "/export"},
-		{"its other spelling", "/files/%61" + long[1:], "GET /files/" + hashedKey(long)},
-		{"dots after it", "/" + long + "/../charges", "GET /" + hashedKey(long) + "/../charges"},
-		{"a long format suffix", "/login." + long, "GET /login." + hashedKey("login."+long)},
+		{"a long segment", "/files/" + long + "/export", "GET /files/" + keytext.Hash(long) + "/export"},
+		{"its other spelling", "/files/%61" + long[1:], "GET /files/" + keytext.Hash(long)},
+		{"dots after it", "/" + long + "/../charges", "GET /" + keytext.Hash(long) + "/../charges"},
+		{"a long format suffix", "/login." + long, "GET /login." + keytext.Hash("login."+long)},
 		{"many long suffixes", strings.Repeat("/"+long[:128]+"."+long[:200], 50), refused},
 		{"a long parameter", "/charges;" + long, refused},
 		{"encoded slashes", "/" + long + "%2F..%2Fcharges", refused},

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -84,7 +85,7 @@ func (id *Identity) readCompleted(r *http.Request, via entrypoint, path string, 
 		if req.Preflight {
 			id.identifyPreflight(&req, false, r.Header)
 		}
-		req.Key = programKey(req.Key)
+		req.Key = keytext.Escape(req.Key)
 		return req, nil
 	}
 	req.Claimed = false
