@@ -27,6 +27,9 @@ type CallerLimit struct {
 	// Exact turns a SlidingWindowCounter into a [SlidingWindow]. Unlike that algorithm's name, it is accepted by nodes of
 	// earlier versions. Exact has no effect on other algorithms.
 	Exact bool
+	// Shadow makes the limit count and report requests without denying or delaying any (a dry run). It does not affect
+	// which counter is used, so the usage stays when the limit is enforced later.
+	Shadow bool
 	// NominalLimit is for a caller that only counts here, with a FixedWindow whose Limit is [MaxLimit], and compares the
 	// count with its own limit. It is that limit, which lookups then show. A request beyond it counts as denied in lists
 	// and metrics, and [DurabilityAuto] applies to it. It never affects a decision. Zero means unknown.

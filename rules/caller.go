@@ -26,6 +26,7 @@ func CompileCallerLimit(l limit.CallerLimit) (*CallerRule, error) {
 	written := Rule{
 		Name: l.Name, Algorithm: algorithmOf(&l), Limit: l.Limit, Window: l.Window, Calendar: l.Calendar, Timezone: l.Timezone,
 		Starts: l.Starts, Burst: l.Burst, Estimate: l.Estimate, OnFailure: l.OnFailure, Durability: l.Durability,
+		Shadow: l.Shadow,
 	}
 	body, _ := json.Marshal(written.fields()) // cannot fail: it has only numbers and strings
 	checked, problems := schema.ReadRule(body, "limit")

@@ -10,6 +10,7 @@ import (
 func (c *CallerRule) WithNumbers(l limit.CallerLimit) (*CallerRule, error) {
 	like := c.Rule()
 	d := &schema.Rule{Name: like.Name, By: c.tier.rules[0].by, Spec: like.Spec, OnFailure: like.OnFailure, Jitter: like.Jitter, Estimate: l.Estimate}
+	d.Shadow = like.Shadow
 	d.Spec.Limit = l.Limit
 	d.Spec.Burst = l.Burst
 	d.Spec.Nominal = limit.Nominal{}
