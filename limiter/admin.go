@@ -40,13 +40,13 @@ func (l *Limiter) Admin() http.Handler {
 	if s.AdminTokenFile != "" {
 		cfg.NamedTokens = e.inputs.Credentials.AdminTokens
 	}
-	return admin.Embedded(cfg, e.editor, e.identity, commands{e.node, &l.durations})
+	return admin.Embedded(cfg, e.editor, e.identity, commands{e.node, &l.declared})
 }
 
 // commands makes a node's resets and usage reports search the counters, so that they cover the program's own limits.
 type commands struct {
 	*ringlimit.Node
-	durations *durations
+	declared *declaredLimits
 }
 
 func (c commands) Usage(ctx context.Context, req limit.Request) (limit.Usage, error) {
@@ -55,7 +55,7 @@ func (c commands) Usage(ctx context.Context, req limit.Request) (limit.Usage, er
 
 func (c commands) Reset(ctx context.Context, req limit.Request, rule string) (limit.ResetResult, error) {
 	result, err := c.Node.Reset(searching.With(ctx), req, rule)
-	if invalid, ok := errors.AsType[*limit.InputError](err); ok && invalid.Field == "rule" && c.durations.has(rule) {
+	if invalid, ok := errors.AsType[*limit.InputError](err); ok && invalid.Field == "rule" && c.declared.has(rule) {
 		return limit.ResetResult{Rules: []string{rule}}, nil // the client has not used the limit
 	}
 	return result, err

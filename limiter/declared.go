@@ -1,93 +1,100 @@
 package limiter
 
 import (
-	"fmt"
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/oversize"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
-// mostDurations bounds the remembered durations, in case a program computes the names of its limits.
-const mostDurations = 1024
+// mostDeclared bounds the remembered limits, in case a program computes their names.
+const mostDeclared = 1024
 
-// durations remembers the duration of each limit, to catch two limits that would share their counters by mistake.
-type durations struct {
-	mu        sync.RWMutex
-	byCounter map[counterName]time.Duration
+// declaredLimits remembers the limits of a program, to catch two limits that have the same name by mistake.
+type declaredLimits struct {
+	mu    sync.RWMutex
+	first map[limitName]counting
 }
 
-// counterName has the fields of a limit that select its counters.
-type counterName struct {
-	name      string
+// limitName tells a rate from a concurrency limit, because it is reasonable to give both the name of what they protect.
+type limitName struct {
+	name        string
+	concurrency bool
+}
+
+// counting is how a limit counts.
+type counting struct {
 	algorithm limit.Algorithm
+	window    time.Duration
+	calendar  limit.Calendar
 }
 
-func (d *durations) find(l limit.CallerLimit) (duration time.Duration, known bool) {
+func countingOf(l *limit.CallerLimit) counting {
+	return counting{algorithm: l.Algorithm, window: l.Window, calendar: l.Calendar}
+}
+
+func (c counting) period() string {
+	if c.calendar != limit.NoCalendar {
+		return c.calendar.String()
+	}
+	return c.window.String()
+}
+
+// add records a limit, and returns how the first limit with its name counts.
+func (d *declaredLimits) add(l *limit.CallerLimit) counting {
+	name := limitName{name: l.Name, concurrency: l.Algorithm == limit.Concurrency}
 	d.mu.RLock()
-	defer d.mu.RUnlock()
-	duration, known = d.byCounter[counterName{l.Name, l.Algorithm}]
-	return duration, known
-}
-
-func (d *durations) add(l limit.CallerLimit) {
-	if _, known := d.find(l); known {
-		return
+	first, known := d.first[name]
+	d.mu.RUnlock()
+	if known {
+		return first
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.byCounter == nil {
-		d.byCounter = map[counterName]time.Duration{}
+	first, known = d.first[name]
+	if known {
+		return first
 	}
-	if len(d.byCounter) < mostDurations {
-		d.byCounter[counterName{l.Name, l.Algorithm}] = l.Window
+	if d.first == nil {
+		d.first = map[limitName]counting{}
 	}
+	if len(d.first) < mostDeclared {
+		d.first[name] = countingOf(l)
+	}
+	return countingOf(l)
 }
 
 // has reports whether the program has used a limit with this name.
-func (d *durations) has(name string) bool {
+func (d *declaredLimits) has(name string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	for counter := range d.byCounter {
-		if counter.name == name {
-			return true
-		}
-	}
-	return false
+	_, isRate := d.first[limitName{name: name}]
+	_, isConcurrency := d.first[limitName{name: name, concurrency: true}]
+	return isRate || isConcurrency
 }
 
 // isEmpty reports whether the program has neither declared nor used a limit.
-func (d *durations) isEmpty() bool {
+func (d *declaredLimits) isEmpty() bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	return len(d.byCounter) == 0
+	return len(d.first) == 0
 }
 
-// check returns an error if l would share its counters with a limit that has another duration.
-func (d *durations) check(l limit.CallerLimit) error {
-	other, exists := d.find(l)
-	if !exists || other == l.Window {
-		return nil
-	}
-	return fmt.Errorf("limiter: two limits are named %q, one per %v and one per %v; they would share a counter, so rename one of them",
-		l.Name, other, l.Window)
-}
-
-// mustDeclare records a limit, and panics if it is invalid.
-func (l *Limiter) mustDeclare(callerLimit limit.CallerLimit) {
-	fitted := callerLimit
-	oversize.Fit(&fitted) // as each check does
-	if _, err := rules.CompileCallerLimit(fitted); err != nil {
-		panic(fmt.Sprintf("limiter: the limit %q is invalid: %v", callerLimit.Name, err))
-	}
-	mustSucceed(l.durations.check(callerLimit))
-	l.durations.add(callerLimit)
-}
-
-func mustSucceed(err error) {
-	if err != nil {
-		panic(err.Error())
+// record remembers a valid policy, and warns if another limit has its name but counts differently. That is no error,
+// because a gateway may have reloaded its limits, and two plans may have different periods.
+func (p *Policy) record() {
+	first := p.limiter.declared.add(&p.limit)
+	second := countingOf(&p.limit)
+	name := p.limit.Name
+	switch {
+	case first == second:
+	case first.algorithm != second.algorithm:
+		if p.limiter.warnings.isNew(warning{limit: name, about: "algorithm"}) {
+			p.options.log().Warn("two limits have the same name and different algorithms, so each allows its whole number; "+
+				"to count them together, use one Policy", "limit", name)
+		}
+	case p.limiter.warnings.isNew(warning{limit: name, about: "period"}):
+		p.options.log().Warn("two limits have the same name and different periods, and they share their counters; "+
+			"if both apply to the same client, rename one of them", "limit", name, "first", first.period(), "second", second.period())
 	}
 }

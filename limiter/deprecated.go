@@ -1,135 +1,123 @@
 package limiter
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
 	"net/url"
-	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/applied"
-	"github.com/ringlimit/ringlimit/internal/base/free"
-	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-const onlyMiddlewareHolds = "AtOnce works only in a middleware, which knows when a request ends"
+// Config returns the configuration of the middleware that [Limiter.Limit] would return.
+//
+// Deprecated: Use [Policy.Config].
+func (l *Limiter) Config(name string, n int64, per time.Duration, opts ...Option) httpfront.Config {
+	return l.Policy(name, n, per, opts...).Config()
+}
 
-// Allow counts one request of the client with the given key, and reports whether the client is
-// within n requests in the given time. A denial is not an error, so test the verdict's Allowed.
-// With a leaky bucket, wait for the verdict's Delay.
-// A denial by Allow refunds no middleware, because the handler is already running; see [RefundIf].
+// Allow is [Policy.AllowN] for a limit that each call repeats. It uses the key as it is, and logs a warning for an option
+// that needs a middleware, such as [By]. It passes the function of its own [Cost] option an empty request with the
+// context ctx.
 //
-//	verdict, err := rl.Allow(ctx, "sms", 2, time.Hour, userID)
-//
-// The key is used as it is, so "ip:192.0.2.1" selects the counter that a middleware has for that address.
-// Allow logs a warning for an option that needs a middleware, such as [By] or [Estimate].
+// Deprecated: Use [Policy.Allow] or [Policy.AllowN].
 func (l *Limiter) Allow(ctx context.Context, name string, n int64, per time.Duration, key string, opts ...Option) (limit.Verdict, error) {
-	if per == AtOnce {
-		return limit.Verdict{}, fmt.Errorf("limiter: the limit %q: %s", name, onlyMiddlewareHolds)
-	}
-	o := l.defaults.with(opts)
-	req, err := l.directRequest(ctx, &o, o.callerLimit(name, n, per), key)
+	p, err := l.forOneCall(name, n, per, opts)
 	if err != nil {
 		return limit.Verdict{}, err
 	}
-	warnIfCounted(ctx, &o, &req)
-	wait.LimitDelay(ctx, &req)
-	verdict, err := l.check(ctx, req)
-	if err != nil {
-		return verdict, err
-	}
-	l.durations.add(*req.Limit)
-	return verdict, nil
-}
-
-// Peek reports what [Limiter.Allow] would answer, and counts nothing. The verdict's Remaining is the quota that
-// the client has now. For a concurrency limit, pass [AtOnce] as the duration.
-func (l *Limiter) Peek(ctx context.Context, name string, n int64, per time.Duration, key string, opts ...Option) (limit.Verdict, error) {
-	o := l.defaults.with(opts)
-	if per == AtOnce {
-		l.ignored.warnForAtOnce(&o, name)
-		o.cost = nil
-	}
-	req, err := l.directRequest(ctx, &o, o.callerLimit(name, n, per), key)
-	if err != nil {
-		return limit.Verdict{}, err
-	}
-	req.Peek = true
-	return l.check(ctx, req)
-}
-
-// Wait is like [Limiter.Allow], but waits until the request is allowed. The callers of one process are served
-// in order. Wait returns an error at once if waiting cannot help:
-// a *[limit.DeniedError] if the cost exceeds the limit or the quota returns after the deadline of ctx,
-// and [context.DeadlineExceeded] if the request's turn in a leaky bucket would come too late.
-// If ctx ends during the wait, a later caller of this process gets the turn.
-//
-//	err := rl.Wait(ctx, "tokens", 90_000, time.Minute, "model", limiter.Cost(func(*http.Request) int64 { return tokens }))
-func (l *Limiter) Wait(ctx context.Context, name string, n int64, per time.Duration, key string, opts ...Option) error {
-	if per == AtOnce {
-		return fmt.Errorf("limiter: the limit %q: %s", name, onlyMiddlewareHolds)
-	}
-	o := l.defaults.with(opts)
-	req, err := l.directRequest(ctx, &o, o.callerLimit(name, n, per), key)
-	if err != nil {
-		return err
-	}
-	warnIfCounted(ctx, &o, &req)
-	if err := l.awaitTurn(ctx, req); err != nil {
-		return err
-	}
-	l.durations.add(*req.Limit)
-	return nil
-}
-
-// warnIfCounted warns if a middleware around the caller has already counted the request in the same counter.
-func warnIfCounted(ctx context.Context, o *options, req *limit.Request) {
-	if req.Cost != Free {
-		applied.WarnIfCounted(ctx, req, o.log())
-	}
-}
-
-// check decides a request whose cost may be [Free].
-func (l *Limiter) check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	isFree := free.Prepare(&req)
-	verdict, err := l.checker.Check(ctx, req)
-	if err == nil && isFree {
-		free.Allow(&verdict)
+	verdict, err := p.AllowN(ctx, key, p.costOfOneCall(ctx))
+	if err == nil {
+		p.record()
 	}
 	return verdict, err
 }
 
-// A waiter is a node, or the limiter of package ringlimittest, which waits by its own clock.
-type waiter interface {
-	Wait(ctx context.Context, req limit.Request) error
+// Peek reports what [Limiter.Allow] would answer, and counts nothing.
+//
+// Deprecated: Use [Policy.Peek].
+func (l *Limiter) Peek(ctx context.Context, name string, n int64, per time.Duration, key string, opts ...Option) (limit.Verdict, error) {
+	p, err := l.forOneCall(name, n, per, opts)
+	if err != nil {
+		return limit.Verdict{}, err
+	}
+	return p.peek(ctx, key, p.costOfOneCall(ctx))
 }
 
-func (l *Limiter) awaitTurn(ctx context.Context, req limit.Request) error {
-	if w, ok := l.checker.(waiter); ok && req.Cost != Free {
-		return w.Wait(ctx, req)
+// Wait is like [Limiter.Allow], but waits until the request is allowed.
+//
+// Deprecated: Use [Policy.Wait] or [Policy.WaitN].
+func (l *Limiter) Wait(ctx context.Context, name string, n int64, per time.Duration, key string, opts ...Option) error {
+	p, err := l.forOneCall(name, n, per, opts)
+	if err != nil {
+		return err
 	}
-	sleep := func(d time.Duration) error { return wait.Sleep(ctx, d) }
-	caller := wait.Caller{Request: req, Check: l.check, Sleep: sleep}
-	if req.Cost != Free {
-		caller.Lines = &l.waiting
+	if err := p.WaitN(ctx, key, p.costOfOneCall(ctx)); err != nil {
+		return err
 	}
-	return caller.Admitted(ctx)
+	p.record()
+	return nil
 }
 
-// directRequest returns the request of a call that names its key, and has no HTTP request.
-func (l *Limiter) directRequest(ctx context.Context, o *options, callerLimit limit.CallerLimit, key string) (limit.Request, error) {
-	l.ignored.warn(o, callerLimit.Name, "outside a middleware",
+// Reset gives the client with the given key its whole quota back. It takes the same arguments as [Limiter.Allow].
+//
+// Deprecated: Use [Policy.Reset].
+func (l *Limiter) Reset(ctx context.Context, name string, n int64, per time.Duration, key string, opts ...Option) error {
+	p, err := l.forOneCall(name, n, per, opts)
+	if err != nil {
+		return err
+	}
+	return p.Reset(ctx, key)
+}
+
+// Transport is [Policy.Transport] for a limit whose default algorithm is [limit.LeakyBucket]. It panics if the limit is
+// invalid or has [AtOnce], and warns of an option for incoming requests, such as [Denied].
+//
+// Deprecated: Use [Policy.Transport]. To keep the even spacing and the counters, give the policy the option
+// Algorithm(limit.LeakyBucket).
+func (l *Limiter) Transport(base http.RoundTripper, name string, n int64, per time.Duration, opts ...Option) http.RoundTripper {
+	if per == AtOnce {
+		panic(fmt.Sprintf("limiter: the limit %q is invalid: AtOnce works only in a middleware or in Policy.Transport", name))
+	}
+	defaults := options{logger: l.defaults.logger, namespace: l.defaults.namespace}
+	defaults.limit = limit.CallerLimit{
+		Algorithm: limit.LeakyBucket, OnFailure: l.defaults.limit.OnFailure, Durability: l.defaults.limit.Durability,
+		Timezone: l.defaults.limit.Timezone, Shadow: l.defaults.limit.Shadow,
+	}
+	p := l.draft(defaults.with(opts), name, n, per)
+	l.warnings.ofOptions(&p.options, p.limit.Name, "on outgoing requests",
+		"ByIP", "Estimate", "RefundIf", "Denied", "Headers", "TrustedProxies", "ClientIPHeader", "ProxyCount")
+	p.limit.Estimate = 0
+	p.options.identity = httpfront.IdentityConfig{}
+	if err := p.declare(); err != nil {
+		panic(err.Error())
+	}
+	return &transport{base: base, policy: p, options: p.options, setKey: setKeyAsItIs}
+}
+
+func setKeyAsItIs(req *limit.Request, key string) { req.Key = keytext.Fit(key) }
+
+// forOneCall returns the policy of a call that repeats its limit. Validating the limit is left to the checker, which
+// remembers the result.
+func (l *Limiter) forOneCall(name string, n int64, per time.Duration, opts []Option) (*Policy, error) {
+	p := l.draft(l.defaults.with(opts), name, n, per)
+	l.warnings.ofOptions(&p.options, p.limit.Name, "outside a middleware",
 		"By", "ByIP", "ByPath", "ByHeader", "Skip", "Number", "Estimate", "RefundIf", "Denied", "Headers",
 		"TrustedProxies", "ClientIPHeader", "ProxyCount")
-	if err := l.durations.check(callerLimit); err != nil {
-		return limit.Request{}, err
+	p.options.setKey(nil)
+	p.options.number = nil
+	return p, p.options.err
+}
+
+// costOfOneCall ignores a default Cost, which describes HTTP requests.
+func (p *Policy) costOfOneCall(ctx context.Context) int64 {
+	if p.options.cost == nil || !p.options.has("Cost") {
+		return 1
 	}
-	req := limit.Request{Key: key, Limit: &callerLimit}
-	if o.cost != nil && slices.Contains(o.given, "Cost") { // a default describes HTTP requests
-		empty := http.Request{URL: new(url.URL), Header: http.Header{}, Body: http.NoBody}
-		req.Cost = o.cost(empty.WithContext(ctx))
-	}
-	return req, nil
+	empty := http.Request{URL: new(url.URL), Header: http.Header{}, Body: http.NoBody}
+	return cmp.Or(p.options.cost(empty.WithContext(ctx)), 1)
 }

@@ -193,8 +193,9 @@ func TestAllowSharesTheCounterOfTheMiddleware(t *testing.T) {
 		if err != nil || v.Allowed || v.RetryAfter <= 0 {
 			t.Error(v, err)
 		}
-		if _, err := rl.Allow(t.Context(), "sms", 2, time.Minute, "ann"); err == nil {
-			t.Error("limits with different durations share a counter")
+		v, err = rl.Allow(t.Context(), "sms", 600, time.Minute, "bob")
+		if err != nil || !v.Allowed {
+			t.Errorf("a client whose plan has another period gets %+v, %v", v, err)
 		}
 		if _, err := rl.Allow(t.Context(), "sms", 2, AtOnce, "ann"); err == nil {
 			t.Error("Allow has taken a slot that nobody can give back")
@@ -228,11 +229,7 @@ func TestAnInvalidLimitPanicsAtOnce(t *testing.T) {
 		"limit.limit":   func() { rl.Limit("a", -1, time.Hour) },
 		"window":        func() { rl.Limit("a", 1, 60) },
 		"not a network": func() { rl.Limit("a", 1, time.Hour, TrustedProxies("lb")) },
-		"rename one": func() {
-			rl.Limit("b", 10, time.Second)
-			rl.Limit("b", 1000, time.Hour)
-		},
-		"AtOnce": func() { rl.Transport(nil, "a", 1, AtOnce) },
+		"AtOnce":        func() { rl.Transport(nil, "a", 1, AtOnce) },
 	} {
 		func() {
 			defer func() {

@@ -17,7 +17,7 @@ import (
 //		return n, ok
 //	}))
 //
-// [Limiter.Allow], [Limiter.Peek] and [Limiter.Wait] cannot apply this option. Pass them each client's number directly.
+// Without an HTTP request, pass the number to [Policy.WithLimit].
 func Number(number func(r *http.Request) (n int64, ok bool)) Option {
 	return named("Number", func(o *options) { o.number = number })
 }
@@ -31,10 +31,6 @@ func (o *options) setNumber(r *http.Request, q *limit.Request) {
 	if !ok {
 		return
 	}
-	own := *q.Limit
-	own.Limit = n
-	if own.Algorithm == limit.LeakyBucket && o.limit.Burst == 0 {
-		own.Burst = n
-	}
+	own := o.withNumber(*q.Limit, n)
 	q.Limit = &own
 }

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -24,8 +25,8 @@ import (
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-// Open returns a Limiter that is configured by environment variables. The options are the defaults for
-// all its limits. The context bounds only the start; call [Limiter.Close] when the program ends.
+// Open returns a Limiter that is configured by environment variables, or by [Setting]. The options are the defaults
+// for all its limits. The context bounds only the start; call [Limiter.Close] when the program ends.
 //
 // Without any variables, Open starts a node inside the program, which counts alone and opens no port.
 // Two variables make the instances of a service a cluster. That suits a service of a few instances, because
@@ -51,14 +52,28 @@ func Open(ctx context.Context, defaults ...Option) (*Limiter, error) {
 	return open(ctx, os.Environ(), defaults)
 }
 
+// Setting passes a setting to [Open], for a program that has its own configuration. The name is that of the variable
+// without RINGLIMIT_, in any letter case. Several values make a list. The variable, if it is set, replaces the setting.
+//
+//	rl, err := limiter.Open(ctx, limiter.Setting("join", cfg.Peers...), limiter.Setting("secret", cfg.Secret))
+//
+// An empty value leaves the default. Open returns an error for an unknown name.
+func Setting(name string, values ...string) Option {
+	given := settings.Given{Name: name, Value: strings.Join(values, ",")}
+	return named("Setting", func(o *options) { o.settings = append(slices.Clip(o.settings), given) })
+}
+
 func open(ctx context.Context, environ []string, defaults []Option) (*Limiter, error) {
 	o := defaultOptions("limiter.TrustedProxies or RINGLIMIT_TRUSTED_PROXIES").with(defaults)
 	o.logger = logqueue.Wrap(o.log())
 	defer logqueue.Flush(o.logger)
 
+	if o.err != nil {
+		return nil, o.err
+	}
 	s := settings.Default()
 	s.Identity = o.identity
-	warnings, err := s.LoadEmbedded(environ)
+	warnings, err := s.LoadProgram(environ, o.settings)
 	if err != nil {
 		return nil, err
 	}
@@ -68,18 +83,22 @@ func open(ctx context.Context, environ []string, defaults []Option) (*Limiter, e
 	if !s.CallerLimits {
 		return nil, s.Errorf("caller-limits", "is false, but the limits in this program's code are callers' limits; remove the setting")
 	}
+	if err := o.applyNamespaceSetting(s); err != nil {
+		return nil, err
+	}
 	o.identity = s.Identity
 	o.maxRetryWait = s.MaxRetryWait
 	if s.UsesServers() {
 		servers, err := connect(s, &o)
 		if err != nil {
-			return nil, err
+			return nil, s.NameGiven(err)
 		}
+		o.noteSharedLimits()
 		return &Limiter{checker: servers.checker, defaults: o, servers: servers}, nil
 	}
 	embedded, err := startInstance(ctx, s, o.logger)
 	if err != nil {
-		return nil, err
+		return nil, s.NameGiven(err)
 	}
 	return &Limiter{checker: embedded.node, defaults: o, embedded: embedded}, nil
 }

@@ -15,11 +15,12 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/free"
+	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// An Option changes one limit. A method logs a warning if it cannot apply an option, such as [Denied] in
-// [Limiter.Allow]. If an option is passed to [Open] or [New], it changes all limits that it applies to.
+// An Option changes a [Policy]. If it is passed to [Open] or [New], it changes all policies that it applies to.
+// An option that reads an HTTP request applies wherever the policy has one: in a handler, an interceptor or a transport.
 type Option func(*options)
 
 // named returns an Option that records its name, so that a method can warn of it.
@@ -30,10 +31,19 @@ func named(name string, apply func(*options)) Option {
 	}
 }
 
+// invalid returns an Option that makes a policy, or the call of Open, fail with err.
+func invalid(err error) Option {
+	return func(o *options) { o.err = err }
+}
+
 type options struct {
 	given []string // the names of the options that are not defaults
 
-	limit limit.CallerLimit // without the name, the number and the window
+	err error // of an invalid option
+
+	limit     limit.CallerLimit // without the name, the number and the window
+	namespace string
+	settings  []settings.Given // only for Open
 
 	key         func(*http.Request) string
 	keyWithIP   func(*http.Request, netip.Addr) string // replaces key; only a middleware calls it
@@ -59,25 +69,23 @@ func (o options) with(opts []Option) options {
 	return o
 }
 
-func (o *options) log() *slog.Logger { return cmp.Or(o.logger, slog.Default()) }
+// has reports whether the option with this name was passed to the limit itself, and is not a default.
+func (o *options) has(option string) bool { return slices.Contains(o.given, option) }
 
-func (o *options) callerLimit(name string, n int64, per time.Duration) limit.CallerLimit {
-	l := o.limit
-	l.Name = name
-	l.Limit = n
-	if per == AtOnce {
-		return limit.CallerLimit{Name: name, Limit: n, Algorithm: limit.Concurrency, OnFailure: l.OnFailure}
+// count returns how often such an option was passed.
+func (o *options) count(option string) (n int) {
+	for _, given := range o.given {
+		if given == option {
+			n++
+		}
 	}
-	if l.Algorithm == 0 || l.Algorithm == limit.SlidingWindow {
-		l.Algorithm = limit.SlidingWindowCounter // a server of an earlier version accepts this form too
-		l.Exact = true
-	}
-	l.Window = per
-	if l.Algorithm == limit.LeakyBucket {
-		l.Burst = cmp.Or(l.Burst, n)
-	}
-	return l
+	return n
 }
+
+// hasKey reports whether an option identifies clients by anything but their IP addresses.
+func (o *options) hasKey() bool { return o.key != nil || o.keyWithIP != nil }
+
+func (o *options) log() *slog.Logger { return cmp.Or(o.logger, slog.Default()) }
 
 func (o *options) skips(r *http.Request) bool {
 	for _, skip := range o.skip {
@@ -124,7 +132,7 @@ func ByPath(name string) Option {
 
 // watchPath makes the key function warn once if the route lacks the parameter of [ByPath].
 func (o *options) watchPath(limitName string) {
-	if o.pathName == "" || !slices.Contains(o.given, "ByPath") {
+	if o.pathName == "" || !o.has("ByPath") {
 		return
 	}
 	warn := sync.OnceFunc(func() {
@@ -176,15 +184,13 @@ func Skip(skip func(r *http.Request) bool) Option {
 const Free = free.Cost
 
 // Cost makes a request count as the number of units that the function returns. Zero means 1; see [Free].
-//
-// [Limiter.Allow], [Limiter.Peek] and [Limiter.Wait] have no HTTP request, so they pass the function an empty
-// request with the call's context. They ignore a Cost that was passed to [Open] or [New].
+// Without an HTTP request, pass the cost to [Policy.AllowN] or [Policy.WaitN].
 func Cost(cost func(r *http.Request) int64) Option {
 	return named("Cost", func(o *options) { o.cost = cost })
 }
 
-// Estimate makes a request hold the given number of units while it runs. The handler reports the
-// actual cost with [httpfront.Spent].
+// Estimate makes a request hold the given number of units while it runs. A handler reports the
+// actual cost with [httpfront.Spent], and a caller of [Policy.Acquire] with [limit.Hold.Settle].
 func Estimate(units int64) Option {
 	return named("Estimate", func(o *options) { o.limit.Estimate = units })
 }
@@ -202,41 +208,16 @@ func Denied(write func(w http.ResponseWriter, r *http.Request, v *limit.Verdict)
 
 // Headers selects the rate limit headers of responses. By default, they have RateLimit, RateLimit-Policy,
 // RateLimit-Limit, RateLimit-Remaining, RateLimit-Reset, and the last three also with the prefix X-. Without
-// arguments, they have none of these. A denial always has Retry-After. Headers panics if a name is unknown.
+// arguments, they have none of these. A denial always has Retry-After. An unknown name makes the policy invalid.
 // If RateLimit-Policy is not sent, the response's header map has that key without values.
 func Headers(names ...string) Option {
 	for _, name := range names {
 		if !front.IsLimitHeader(name) && !strings.EqualFold(name, "Retry-After") {
-			panic(fmt.Sprintf("limiter: Headers: %q is not a rate limit header, such as RateLimit or X-RateLimit-Remaining", name))
+			return invalid(fmt.Errorf("limiter.Headers: %q is not a rate limit header, such as RateLimit or X-RateLimit-Remaining", name))
 		}
 	}
 	chosen := append([]string{}, names...) // never nil
 	return named("Headers", func(o *options) { o.headers = chosen })
-}
-
-// Algorithm selects how requests are counted. The default is [limit.SlidingWindow]. For [Limiter.Transport], it is
-// [limit.LeakyBucket]. A change of the algorithm resets the limit's usage, except between SlidingWindow and
-// [limit.SlidingWindowCounter].
-func Algorithm(algorithm limit.Algorithm) Option {
-	return named("Algorithm", func(o *options) { o.limit.Algorithm = algorithm })
-}
-
-// Burst sets the size of a token bucket, or the length of a leaky bucket's queue. The default is the
-// limit's number.
-func Burst(n int64) Option {
-	return named("Burst", func(o *options) { o.limit.Burst = n })
-}
-
-// OnFailure selects what happens if the owner of a counter does not answer. The default is
-// [limit.FailLocal]. With [limit.FailAllow], a middleware also allows requests while the Go client
-// cannot reach its cluster.
-func OnFailure(onFailure limit.OnFailure) Option {
-	return func(o *options) { o.limit.OnFailure = onFailure }
-}
-
-// Durability selects how much usage may be lost if an instance crashes. The default is [limit.DurabilityAuto].
-func Durability(durability limit.Durability) Option {
-	return named("Durability", func(o *options) { o.limit.Durability = durability })
 }
 
 // Logger sets where warnings go. If it is passed to [Open], the node logs there too. The default is

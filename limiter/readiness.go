@@ -33,7 +33,7 @@ func (l *Limiter) refusal(ctx context.Context) error {
 	case l.wasReady.Load():
 		return nil
 	case l.servers != nil:
-		if err := l.servers.refusal(ctx, !l.durations.isEmpty()); err != nil {
+		if err := l.servers.refusal(ctx, !l.declared.isEmpty()); err != nil {
 			return err
 		}
 	case l.embedded != nil:

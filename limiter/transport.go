@@ -2,46 +2,47 @@ package limiter
 
 import (
 	"cmp"
-	"fmt"
 	"net/http"
 	"strings"
-	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Transport returns a RoundTripper that sends at most n requests in the given time to each host,
-// evenly spaced, and counted across all instances. If base is nil, [http.DefaultTransport] is used.
+// Transport returns a RoundTripper that keeps the requests to each host within the limit, counted across all instances.
+// If base is nil, [http.DefaultTransport] is used.
 //
-//	client := &http.Client{Transport: rl.Transport(nil, "payments", 50, time.Second)}
+//	client := &http.Client{Transport: payments.Transport(nil)}
 //
-// Requests wait for their turns in order. If a turn would come after the request's deadline, the request
-// fails at once and is not sent. The turn of a canceled request goes to a later request of this process.
-// [By] replaces the host as the key, and [Skip] and [Cost] apply too.
-// Transport panics if the limit is invalid. It warns of an option for incoming requests, such as [Denied].
-func (l *Limiter) Transport(base http.RoundTripper, name string, n int64, per time.Duration, opts ...Option) http.RoundTripper {
-	if per == AtOnce {
-		panic(fmt.Sprintf("limiter: the limit %q is invalid: %s", name, onlyMiddlewareHolds))
+// Requests wait as in [Policy.Wait]. A request whose turn would come after its deadline fails at once, and is not sent.
+// To space the requests evenly, give the policy the [Algorithm] [limit.LeakyBucket]. With [AtOnce] or [Estimate], a
+// request keeps its hold until the body of its response is closed.
+//
+// The key is the host in lowercase, with its port if the URL has one. The policy's own options [By], [Skip], [Cost] and
+// [Number] apply, but not those that were passed to [Open] or [New], which describe incoming requests.
+func (p *Policy) Transport(base http.RoundTripper) http.RoundTripper {
+	return &transport{base: base, policy: p, options: p.options.forOutgoing(), setKey: p.setKey}
+}
+
+// forOutgoing returns the options without the defaults that read a request.
+func (o options) forOutgoing() options {
+	if !o.has("By") && !o.has("ByPath") && !o.has("ByHeader") {
+		o.setKey(nil)
 	}
-	// The defaults of the Limiter describe incoming requests, except for those about failures and the log.
-	defaults := options{logger: l.defaults.logger}
-	defaults.limit.Algorithm = limit.LeakyBucket
-	defaults.limit.OnFailure = l.defaults.limit.OnFailure
-	defaults.limit.Durability = l.defaults.limit.Durability
-	t := &transport{base: base, limiter: l, options: defaults.with(opts)}
-	l.ignored.warn(&t.options, name, "on outgoing requests",
-		"ByIP", "Estimate", "RefundIf", "Denied", "Headers", "TrustedProxies", "ClientIPHeader", "ProxyCount")
-	t.options.watchPath(name) // a reverse proxy's requests have path parameters
-	t.limit = t.options.callerLimit(name, n, per)
-	l.mustDeclare(t.limit)
-	return t
+	if !o.has("Cost") {
+		o.cost = nil
+	}
+	if !o.has("Number") {
+		o.number = nil
+	}
+	o.skip = o.skip[:o.count("Skip")] // the defaults are at the end
+	return o
 }
 
 type transport struct {
 	base    http.RoundTripper // nil means http.DefaultTransport, which tests may replace at any time
-	limiter *Limiter
+	policy  *Policy
 	options options
-	limit   limit.CallerLimit
+	setKey  func(req *limit.Request, key string)
 }
 
 func (t *transport) next() http.RoundTripper {
@@ -55,16 +56,31 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if t.options.skips(r) {
 		return t.next().RoundTrip(r)
 	}
-	req := limit.Request{Limit: &t.limit}
+	req := limit.Request{Limit: &t.policy.limit}
 	t.options.describe(r, &req)
-	req.Key = cmp.Or(req.Key, strings.ToLower(r.URL.Host))
-	warnIfCounted(r.Context(), &t.options, &req)
-	if err := t.limiter.awaitTurn(r.Context(), req); err != nil {
+	t.setKey(&req, cmp.Or(req.Key, strings.ToLower(r.URL.Host)))
+	hold, err := t.policy.acquire(r.Context(), req)
+	if err != nil {
 		if r.Body != nil {
 			_ = r.Body.Close() // a RoundTripper must always close the body
 		}
 		return nil, err
 	}
+	if hold == nil {
+		return t.next().RoundTrip(r)
+	}
+	return t.sendHolding(r, hold)
+}
+
+// sendHolding sends a request, and settles its hold when the response has ended.
+func (t *transport) sendHolding(r *http.Request, hold *limit.Hold) (response *http.Response, err error) {
+	defer func() {
+		if response == nil || err != nil || response.Body == nil {
+			hold.Settle(limit.AsHeld)
+			return
+		}
+		response.Body = newHoldingBody(response.Body, hold)
+	}()
 	return t.next().RoundTrip(r)
 }
 

@@ -7,46 +7,61 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// maxIgnored bounds the warnings of a program that makes up the names of its limits.
-const maxIgnored = 100
+// maxWarnings bounds the warnings of a program that computes the names of its limits.
+const maxWarnings = 100
 
-// ignoredOptions warns, once for each limit, of the options that a method cannot apply. They are not errors, because
-// programs pass one list of options to several methods.
-type ignoredOptions struct {
+// A warner logs each mistake once for each limit. An option that cannot apply is no error, because programs pass one list
+// of options to several limits.
+type warner struct {
 	mu     sync.Mutex
-	warned map[ignoredOption]bool
+	logged map[warning]bool
 }
 
-type ignoredOption struct{ limit, option, where string }
+type warning struct{ limit, about, where string }
 
-// warn logs which of the unusable options the limit has been given. It skips defaults, which are meant for other limits too.
-func (ig *ignoredOptions) warn(o *options, limitName, where string, unusable ...string) {
+// isNew records a warning, and reports whether it should be logged.
+func (ws *warner) isNew(w warning) bool {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	if ws.logged[w] || len(ws.logged) >= maxWarnings {
+		return false
+	}
+	if ws.logged == nil {
+		ws.logged = map[warning]bool{}
+	}
+	ws.logged[w] = true
+	return true
+}
+
+// ofOptions logs which of the unusable options a limit has been given. It skips defaults, which are meant for other limits too.
+func (ws *warner) ofOptions(o *options, limitName, where string, unusable ...string) {
 	for _, option := range o.given {
-		if slices.Contains(unusable, option) && ig.add(ignoredOption{limitName, option, where}) {
+		if slices.Contains(unusable, option) && ws.isNew(warning{limitName, option, where}) {
 			o.log().Warn("an option of a limit has no effect "+where+"; remove it", "limit", limitName, "option", option)
 		}
 	}
 }
 
-// warnForAtOnce warns of the options that a concurrency limit cannot apply. Each request takes one slot while it runs.
-func (ig *ignoredOptions) warnForAtOnce(o *options, limitName string) {
-	unusable := []string{"Cost", "RefundIf", "Estimate", "Burst", "Durability"}
+// ofOptionsWithAtOnce warns of the options that a concurrency limit cannot apply. Each request takes one slot while it runs.
+func (ws *warner) ofOptionsWithAtOnce(o *options, limitName string) {
+	unusable := []string{"Cost", "RefundIf", "Estimate", "Burst", "Durability", "Timezone"}
 	if o.limit.Algorithm != limit.Concurrency {
 		unusable = append(unusable, "Algorithm")
 	}
-	ig.warn(o, limitName, "with AtOnce", unusable...)
+	ws.ofOptions(o, limitName, "with AtOnce", unusable...)
 }
 
-// add reports whether the option is new, and there was room for it.
-func (ig *ignoredOptions) add(option ignoredOption) bool {
-	ig.mu.Lock()
-	defer ig.mu.Unlock()
-	if ig.warned[option] || len(ig.warned) >= maxIgnored {
-		return false
+// ofRequestOption warns that a call without an HTTP request counts differently from the policy's handler.
+func (ws *warner) ofRequestOption(o *options, limitName, option, method string) {
+	if o.has(option) && ws.isNew(warning{limitName, option, method}) {
+		o.log().Warn("an option of a limit needs an HTTP request, so a direct call ignores it; use Policy."+method+" in that call",
+			"limit", limitName, "option", option)
 	}
-	if ig.warned == nil {
-		ig.warned = map[ignoredOption]bool{}
+}
+
+// ofFailedShadow reports an error that a dry run keeps from its caller.
+func (ws *warner) ofFailedShadow(o *options, limitName string, err error) {
+	if ws.isNew(warning{limit: limitName, about: "Shadow"}) {
+		o.log().Warn("a limit in shadow mode could not count a request", "limit", limitName, "error", err)
 	}
-	ig.warned[option] = true
-	return true
 }

@@ -15,7 +15,7 @@ import (
 // because a denied call ends with an error and has no HTTP response of its own.
 func Limit(rl *limiter.Limiter, name string, n int64, per time.Duration, options ...limiter.Option) connect.Interceptor {
 	withoutDefault := []limiter.Option{limiter.Denied(nil)}
-	cfg := rl.Config(name, n, per, append(withoutDefault, options...)...)
+	cfg := rl.Policy(name, n, per, append(withoutDefault, options...)...).Config()
 	if cfg.Denied != nil {
 		cfg.Logger.Warn("an option of a limit has no effect in Connect; remove it", "limit", name, "option", "Denied")
 	}

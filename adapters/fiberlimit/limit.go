@@ -13,7 +13,7 @@ import (
 // Limit returns a middleware that allows each client n requests per period, and applies no other limit.
 // The arguments mean the same as in [limiter.Limiter.Limit].
 func Limit(rl *limiter.Limiter, name string, n int64, per time.Duration, options ...limiter.Option) fiber.Handler {
-	return Middleware(rl.Config(name, n, per, options...))
+	return Middleware(rl.Policy(name, n, per, options...).Config())
 }
 
 // By counts requests by the key that the function returns, like [limiter.By].

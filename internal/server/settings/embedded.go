@@ -6,6 +6,9 @@ import (
 	"strings"
 )
 
+// NamespaceVariable keeps a program's limits in code apart from those of other programs.
+const NamespaceVariable = "RINGLIMIT_NAMESPACE"
+
 // LoadEmbedded is [Settings.Load] for a node inside another program, which has no flags. It reads no settings file
 // either, so that the program need not link a YAML decoder for it. environ lists all variables, as os.Environ does.
 // Errors and warnings name settings by their variables.
@@ -22,6 +25,8 @@ func (s *Settings) LoadEmbedded(environ []string) (warnings []error, err error) 
 	if s.UsesServers() && len(s.Join) > 0 {
 		return nil, errServersAndJoin
 	}
+	namespace, _ := env(NamespaceVariable)
+	s.Namespace = strings.TrimSpace(namespace)
 	s.applyDefaultZone(env)
 	s.ReadSecretVariables(env)
 	if err := errors.Join(err, serversErr, s.Validate()); err != nil {

@@ -76,8 +76,9 @@ type Settings struct {
 	// because Envoy's service needs no secret.
 	SecretOptional bool
 
-	// Servers is set only by LoadEmbedded.
-	Servers Servers
+	// Servers and Namespace are set only by LoadEmbedded.
+	Servers   Servers
+	Namespace string
 
 	// Origins maps the name of a setting's flag to where its value came from, such as "node.yaml:3:7: http" or
 	// "RINGLIMIT_HTTP". Errors about the setting begin with that text.
@@ -86,8 +87,9 @@ type Settings struct {
 	// the flag, such as "--data-dir".
 	Spell func(setting string) string
 
-	secretLike []string // the values of settings that may be a misplaced secret
-	embedded   bool     // the node opens only its ports for other nodes
+	secretLike []string          // the values of settings that may be a misplaced secret
+	given      map[string]string // the names that the program has used for variables; see LoadProgram
+	embedded   bool              // the node opens only its ports for other nodes
 }
 
 // Default returns the settings that apply when none are given.

@@ -16,7 +16,7 @@ const variablePrefix = "RINGLIMIT_"
 
 // otherVariables are our variables that are not settings.
 var otherVariables = []string{
-	"RINGLIMIT_CONFIG", defaultZoneVariable, SecretVariable, OldSecretVariable,
+	"RINGLIMIT_CONFIG", defaultZoneVariable, SecretVariable, OldSecretVariable, NamespaceVariable,
 	"RINGLIMIT_OVERDRAFT", "RINGLIMIT_QUOTA_GROUPS", "RINGLIMIT_SERVICE", "RINGLIMIT_WAIT_FOR_CLUSTER", // Envoy mode
 }
 

@@ -1,0 +1,109 @@
+package limiter
+
+import (
+	"cmp"
+	"math"
+	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// These constants can be passed in place of a duration.
+const (
+	// AtOnce limits how many requests or jobs run at the same time:
+	//
+	//	rl.Policy("exports", 3, limiter.AtOnce)
+	AtOnce time.Duration = math.MinInt64
+
+	// CalendarDay is a quota that returns at midnight; see [Timezone].
+	CalendarDay time.Duration = math.MinInt64 + 1
+
+	// CalendarMonth is a quota that returns on the first day of each month; see [Timezone].
+	CalendarMonth time.Duration = math.MinInt64 + 2
+)
+
+// Timezone sets where a [CalendarDay] or a [CalendarMonth] begins, such as "Europe/Berlin". The default is UTC.
+// If the program's machine may have no time zone database, import [time/tzdata].
+func Timezone(name string) Option {
+	return named("Timezone", func(o *options) { o.limit.Timezone = name })
+}
+
+// Shadow makes a limit a dry run. The limit counts requests, and the dashboard, the metrics and "ringlimit top" show whom
+// it would deny. It never denies, delays or fails a request, and sets no headers. Clients keep their usage when you
+// remove the option. A banned client is still denied.
+func Shadow() Option {
+	return func(o *options) { o.limit.Shadow = true }
+}
+
+// Algorithm selects how requests are counted. The default is [limit.SlidingWindow]. For [CalendarDay] and
+// [CalendarMonth], it is [limit.FixedWindow]. A change of the algorithm resets the limit's usage, except between
+// SlidingWindow and [limit.SlidingWindowCounter].
+func Algorithm(algorithm limit.Algorithm) Option {
+	return named("Algorithm", func(o *options) { o.limit.Algorithm = algorithm })
+}
+
+// Burst sets the size of a token bucket, or the length of a leaky bucket's queue. The default is the
+// limit's number.
+func Burst(n int64) Option {
+	return named("Burst", func(o *options) { o.limit.Burst = n })
+}
+
+// OnFailure selects what happens if the owner of a counter does not answer. The default is
+// [limit.FailLocal]. With [limit.FailAllow], a middleware also allows requests while the Go client
+// cannot reach its cluster.
+func OnFailure(onFailure limit.OnFailure) Option {
+	return func(o *options) { o.limit.OnFailure = onFailure }
+}
+
+// Durability selects how much usage may be lost if an instance crashes. The default is [limit.DurabilityAuto].
+func Durability(durability limit.Durability) Option {
+	return named("Durability", func(o *options) { o.limit.Durability = durability })
+}
+
+// callerLimit returns the limit as a check carries it.
+func (o *options) callerLimit(name string, n int64, per time.Duration) limit.CallerLimit {
+	l := o.limit
+	l.Name = o.fullName(name)
+	switch per {
+	case AtOnce:
+		l = limit.CallerLimit{Name: l.Name, Algorithm: limit.Concurrency, OnFailure: l.OnFailure, Shadow: l.Shadow}
+	case CalendarDay:
+		o.setCalendar(&l, limit.CalendarDay)
+	case CalendarMonth:
+		o.setCalendar(&l, limit.CalendarMonth)
+	default:
+		o.setWindow(&l, per)
+	}
+	return o.withNumber(l, n)
+}
+
+// setCalendar ignores the defaults of the Limiter that a calendar cannot have.
+func (o *options) setCalendar(l *limit.CallerLimit, calendar limit.Calendar) {
+	l.Calendar = calendar
+	if !o.has("Algorithm") {
+		l.Algorithm = limit.FixedWindow
+	}
+	if !o.has("Burst") {
+		l.Burst = 0
+	}
+}
+
+func (o *options) setWindow(l *limit.CallerLimit, window time.Duration) {
+	l.Window = window
+	if !o.has("Timezone") {
+		l.Timezone = ""
+	}
+	if l.Algorithm == 0 || l.Algorithm == limit.SlidingWindow {
+		l.Algorithm = limit.SlidingWindowCounter // a server of an earlier version accepts this form too
+		l.Exact = true
+	}
+}
+
+// withNumber returns l with another number. A leaky bucket's default queue follows the number.
+func (o *options) withNumber(l limit.CallerLimit, n int64) limit.CallerLimit {
+	l.Limit = n
+	if l.Algorithm == limit.LeakyBucket {
+		l.Burst = cmp.Or(o.limit.Burst, n)
+	}
+	return l
+}

@@ -1,0 +1,76 @@
+package limiter
+
+import (
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestNamespacesKeepLimitsApart(t *testing.T) {
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		checker := newChecker(nil)
+		shop := New(checker, quiet(), Namespace("shop"))
+		support := New(checker, quiet(), Namespace("support"))
+		expect(t, "the shop", passed(shop.Limit("ip", 3, time.Hour)(ok()), "/"), 3)
+		expect(t, "support", passed(support.Limit("ip", 3, time.Hour)(ok()), "/"), 3)
+		expect(t, "no namespace", passed(New(checker).Limit("ip", 3, time.Hour)(ok()), "/"), 3)
+		expect(t, "a limit that support shares with the shop", passed(support.Limit("ip", 3, time.Hour, Namespace("shop"))(ok()), "/"), 0)
+		v, err := shop.Peek(t.Context(), "ip", 3, time.Hour, "ip:192.0.2.1")
+		expect(t, "Peek", err, nil)
+		expect(t, "the name", v.Rule.Name, "shop:ip")
+		expect(t, "remaining", v.Remaining, 0)
+	})
+}
+
+func TestOpenReadsTheNamespace(t *testing.T) {
+	for _, test := range []struct {
+		variable string
+		option   Option
+		want     string
+	}{
+		{"", Namespace("code"), "code:ip"},
+		{"", Setting("namespace", "file"), "file:ip"},
+		{" staging ", Namespace("code"), "staging:ip"},
+		{"", Namespace(""), "ip"},
+	} {
+		var log strings.Builder
+		environ := []string{noServer(t), "RINGLIMIT_NAMESPACE=" + test.variable}
+		rl, err := open(t.Context(), environ, []Option{test.option, Logger(slog.New(slog.NewTextHandler(&log, nil)))})
+		if err != nil {
+			t.Fatal(err)
+		}
+		expect(t, "the name", rl.Policy("ip", 1, time.Hour).limit.Name, test.want)
+		rl.Close()
+		expect(t, "a note about sharing", strings.Contains(log.String(), "RINGLIMIT_NAMESPACE"), test.want == "ip")
+	}
+}
+
+func TestOpenNamesAWrongSettingAsItWasGiven(t *testing.T) {
+	for want, test := range map[string]struct {
+		variable string
+		option   Option
+	}{
+		`limiter.Setting("Drain_Timeout"): "soon" is not a duration`:     {"", Setting("Drain_Timeout", "soon")},
+		`limiter.Setting("jion"): unknown setting; the nearest name is`:  {"", Setting("jion", "peers")},
+		`limiter.Setting("servers"): "http://a" is a URL`:                {"", Setting("servers", "b", "http://a")},
+		`RINGLIMIT_DEADLINE: "later" is not a duration`:                  {"RINGLIMIT_DEADLINE=later", Setting("deadline", "1s")},
+		`RINGLIMIT_NAMESPACE: "a b" is not a namespace`:                  {"RINGLIMIT_NAMESPACE=a b", quiet()},
+		`limiter.Setting("RINGLIMIT_NAMESPACE"): "a:b" is not a namespa`: {"", Setting("RINGLIMIT_NAMESPACE", "a:b")},
+		`limiter.Headers: "X-Unknown"`:                                   {"", Headers("X-Unknown")},
+	} {
+		_, err := open(t.Context(), []string{test.variable}, []Option{test.option})
+		if err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}
+
+func TestLaterSettingReplacesAnEarlierSetting(t *testing.T) {
+	rl, err := open(t.Context(), []string{"RINGLIMIT_NAME="}, []Option{quiet(), Setting("name", "first"), Setting("name", "second")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer rl.Close()
+	expect(t, "the name", rl.Node().Name(), "second")
+}

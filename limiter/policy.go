@@ -1,0 +1,114 @@
+package limiter
+
+import (
+	"fmt"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/base/oversize"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
+)
+
+// A Policy is a limit that a program declares once, and applies wherever it needs the limit: to HTTP requests, to gRPC
+// calls, to outgoing requests, or directly. All uses of a policy share one counter for each client, on all instances.
+// A Policy is safe for concurrent use.
+//
+// The counters belong to the policy's name and algorithm. So a client keeps its usage if the program declares the policy
+// again with another number, for example after a deploy or a reload.
+type Policy struct {
+	*declaration
+	limit     limit.CallerLimit
+	ownNumber bool // the policy comes from WithLimit
+
+	buildMiddleware sync.Once
+	middleware      func(next http.Handler) http.Handler
+}
+
+// A declaration is what a Policy shares with the policies that WithLimit derives from it.
+type declaration struct {
+	limiter  *Limiter
+	options  options
+	identity *httpfront.Identity
+}
+
+// Policy declares a limit that allows each client n requests in the given time. In place of a duration, per may be
+// [CalendarDay], [CalendarMonth] or [AtOnce].
+//
+//	api := rl.Policy("api", 100, time.Minute, limiter.By(userID))
+//
+// Policy panics if the limit or an option is invalid, as registering an invalid route does. For a limit that comes from a
+// configuration file, use [Limiter.NewPolicy].
+func (l *Limiter) Policy(name string, n int64, per time.Duration, opts ...Option) *Policy {
+	p, err := l.NewPolicy(name, n, per, opts...)
+	if err != nil {
+		panic(err.Error())
+	}
+	return p
+}
+
+// NewPolicy is like [Limiter.Policy], but returns an error if the limit or an option is invalid. A policy needs no
+// cleanup, so a gateway can declare all its policies again whenever its configuration changes.
+//
+// If the program has used the name with another period or algorithm, NewPolicy logs a warning.
+func (l *Limiter) NewPolicy(name string, n int64, per time.Duration, opts ...Option) (*Policy, error) {
+	p := l.draft(l.defaults.with(opts), name, n, per)
+	if err := p.declare(); err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
+// draft returns a policy that has not been validated.
+func (l *Limiter) draft(o options, name string, n int64, per time.Duration) *Policy {
+	p := &Policy{declaration: &declaration{limiter: l, options: o}, limit: o.callerLimit(name, n, per)}
+	if per == AtOnce {
+		l.warnings.ofOptionsWithAtOnce(&p.options, p.limit.Name)
+		p.options.cost = nil // a free request takes a slot too
+	}
+	return p
+}
+
+// declare validates a draft, and records it.
+func (p *Policy) declare() error {
+	if err := p.validate(); err != nil {
+		return fmt.Errorf("limiter: the limit %q is invalid: %w", p.limit.Name, err)
+	}
+	p.options.watchPath(p.limit.Name)
+	p.limiter.warnings.ofOptions(&p.options, p.limit.Name, "outside Open", "Setting")
+	p.record()
+	return nil
+}
+
+// validate also sets p.identity.
+func (p *Policy) validate() (err error) {
+	if p.options.err != nil {
+		return p.options.err
+	}
+	fitted := p.limit
+	oversize.Fit(&fitted) // as each check does
+	if _, err := rules.CompileCallerLimit(fitted); err != nil {
+		return err
+	}
+	addresses := p.options.addressSettings()
+	if !p.options.hasKey() {
+		addresses.Key = []string{"ip"} // nested middlewares treat a limit per address differently from an anonymous client
+	}
+	p.identity, err = httpfront.NewIdentity(addresses)
+	return err
+}
+
+// WithLimit returns the same policy with another number, such as the allowance of a customer's plan. It is cheap enough
+// to call for each request:
+//
+//	verdict, err := api.WithLimit(plan.Requests).Allow(ctx, user)
+//
+// A client keeps its usage when its number changes. The number means the same as the result of [Number], which is the
+// way to choose a number in a handler or an interceptor.
+func (p *Policy) WithLimit(n int64) *Policy {
+	return &Policy{declaration: p.declaration, limit: p.options.withNumber(p.limit, n), ownNumber: true}
+}
+
+func (p *Policy) isConcurrency() bool { return p.limit.Algorithm == limit.Concurrency }

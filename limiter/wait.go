@@ -1,0 +1,102 @@
+package limiter
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Wait is like [Policy.Allow], but waits until the request is allowed. The callers of one process are served in order.
+// If ctx ends during the wait, a later caller of this process gets the turn.
+//
+// Wait returns an error at once if waiting cannot help: a *[limit.DeniedError] if the cost exceeds the limit or the quota
+// returns after the deadline of ctx, and [context.DeadlineExceeded] if the request's turn in a leaky bucket would come
+// too late. For a policy with [AtOnce], Wait returns an error; use [Policy.Acquire].
+func (p *Policy) Wait(ctx context.Context, key string) error {
+	p.warnOfUnusedCost("WaitN")
+	return p.WaitN(ctx, key, 1)
+}
+
+// WaitN is like [Policy.Wait] for a request that costs n units. A request that costs 0 is [Free].
+func (p *Policy) WaitN(ctx context.Context, key string, n int64) error {
+	if p.isConcurrency() {
+		return p.errKeepsNoSlot()
+	}
+	p.warnOfUnusedNumber()
+	return p.await(ctx, p.request(key, requestCost(n)))
+}
+
+// Acquire is like [Policy.Wait] for a job that holds something while it runs: a slot of a policy with [AtOnce], or the
+// units of a policy with [Estimate]. Settle the hold when the job ends, with the job's real cost:
+//
+//	hold, err := tokens.Acquire(ctx, "model")
+//	if err != nil {
+//		return err
+//	}
+//	defer hold.Settle(limit.AsHeld) // only the first call has an effect
+//	answer := ask(prompt)
+//	hold.Settle(answer.Tokens)
+//
+// The hold lasts until it is settled or the process ends, even if ctx ends earlier. With any other policy, Acquire counts
+// one request and returns a nil hold, whose Settle does nothing.
+func (p *Policy) Acquire(ctx context.Context, key string) (*limit.Hold, error) {
+	p.warnOfUnusedCost("AcquireN")
+	p.warnOfUnusedNumber()
+	return p.acquire(ctx, p.request(key, 0))
+}
+
+// AcquireN is like [Policy.Acquire] for a job that is expected to cost n units. It holds those units in place of the
+// policy's [Estimate], even if the policy has none. With [AtOnce], every job takes one slot, whatever n is.
+func (p *Policy) AcquireN(ctx context.Context, key string, n int64) (*limit.Hold, error) {
+	if n < 0 {
+		return nil, &limit.InputError{Field: "estimate", Problem: fmt.Sprintf("is %d; it must not be negative", n)}
+	}
+	p.warnOfUnusedNumber()
+	req := p.request(key, 0)
+	if p.isConcurrency() {
+		return p.acquire(ctx, req)
+	}
+	req.Estimate = min(max(n, 1), limit.MaxCost)
+	if p.limit.Estimate == 0 {
+		holding := p.limit
+		holding.Estimate = 1 // only a limit with an estimate holds units
+		req.Limit = &holding
+	}
+	return p.acquire(ctx, req)
+}
+
+// acquire waits until req is allowed, and returns what it holds.
+func (p *Policy) acquire(ctx context.Context, req limit.Request) (*limit.Hold, error) {
+	if req.Limit.Estimate == 0 && !p.isConcurrency() {
+		return nil, p.await(ctx, req)
+	}
+	req.Holds = new(limit.Holds)
+	if err := p.await(ctx, req); err != nil {
+		req.Holds.Hold().Settle(0) // ctx may have ended during the delay of a leaky bucket
+		return nil, err
+	}
+	return req.Holds.Hold(), nil
+}
+
+// A waiter is a node, or the limiter of package ringlimittest, which waits by its own clock.
+type waiter interface {
+	Wait(ctx context.Context, req limit.Request) error
+}
+
+// await returns nil once req is allowed and its turn has come.
+func (p *Policy) await(ctx context.Context, req limit.Request) error {
+	p.warnIfCounted(ctx, &req)
+	mayHaveToWait := req.Cost != Free && !p.limit.Shadow
+	if w, ok := p.limiter.checker.(waiter); ok && mayHaveToWait {
+		return w.Wait(ctx, req)
+	}
+	sleep := func(d time.Duration) error { return wait.Sleep(ctx, d) }
+	caller := wait.Caller{Request: req, Check: p.check, Sleep: sleep}
+	if mayHaveToWait {
+		caller.Lines = &p.limiter.waiting
+	}
+	return caller.Admitted(ctx)
+}
