@@ -2726,13 +2726,14 @@ components:
       type: object
       nullable: true
       additionalProperties: false
-      required: [name, algorithm, limit]
+      required: [name, limit]
       properties:
         name: {description: The name of the limit., type: string, minLength: 1, maxLength: 128}
         algorithm:
-          description: How requests are counted.
+          description: How requests are counted. The default is `sliding_window`, or `fixed_window` for a day or month, or with `starts`.
           type: string
-          enum: [token_bucket, leaky_bucket, fixed_window, sliding_window, sliding_window_log, sliding_window_counter, concurrency]
+          enum: [token_bucket, leaky_bucket, fixed_window, sliding_window, sliding_window_log, sliding_window_counter, concurrency, null]
+          nullable: true
         limit: {description: The units allowed per window. A number above 9007199254740991 counts as that number., type: integer, format: int64, minimum: 0}
         window: {description: 'A duration such as `500ms`, or `day` or `month`.', type: string, nullable: true}
         window_s: {description: The window in seconds., type: integer, format: int64, minimum: 1, nullable: true}
@@ -2751,6 +2752,7 @@ components:
           minimum: 1
           maximum: 9007199254740991
           nullable: true
+        shadow: {description: 'Makes the limit a dry run, which counts requests but never denies or delays them. It does not select the counter.', type: boolean, nullable: true}
         label: {description: The name that people see in place of `name`. It does not select the counter., type: string, maxLength: 256, nullable: true}
 
     OwnClient:

@@ -29,10 +29,7 @@ func (c *Client) holdsRefundable(ctx context.Context, req limit.Request) (bool, 
 		return false, nil
 	}
 	if l := req.Limit; l != nil {
-		spec := limit.Spec{Algorithm: l.Algorithm, Limit: l.Limit, Window: l.Window, Calendar: l.Calendar, Burst: l.Burst}
-		if l.Exact && l.Algorithm == limit.SlidingWindowCounter {
-			spec.Algorithm = limit.SlidingWindow
-		}
+		spec := limit.Spec{Algorithm: l.EffectiveAlgorithm(), Limit: l.Limit, Window: l.Window, Calendar: l.Calendar, Burst: l.Burst}
 		return l.Estimate == 0 && refundable.Suits(&spec), nil
 	}
 	req.Peek = true

@@ -13,9 +13,9 @@ import "time"
 // With StartsFirstRequest, the request that opens a window fixes its end, and the Window of later requests
 // has no effect until then. Such a Window may differ in each request, like the time until midnight.
 type CallerLimit struct {
-	Name       string // required; printable ASCII
-	Algorithm  Algorithm
-	Limit      int64 // 0 denies every request
+	Name       string    // required; printable ASCII
+	Algorithm  Algorithm // see EffectiveAlgorithm for the default
+	Limit      int64     // 0 denies every request
 	Window     time.Duration
 	Calendar   Calendar // an alternative to Window
 	Timezone   string
@@ -37,6 +37,20 @@ type CallerLimit struct {
 	// Label is the name that people see in place of Name. It does not affect which counter is used. Package client does
 	// not send it.
 	Label string
+}
+
+// EffectiveAlgorithm returns the algorithm by which l counts. The default is [SlidingWindow], or [FixedWindow] if l has
+// a Calendar or begins with the first request.
+func (l *CallerLimit) EffectiveAlgorithm() Algorithm {
+	switch {
+	case l.Algorithm == SlidingWindowCounter && l.Exact:
+		return SlidingWindow
+	case l.Algorithm != 0:
+		return l.Algorithm
+	case l.Calendar != 0 || l.Starts == StartsFirstRequest:
+		return FixedWindow
+	}
+	return SlidingWindow
 }
 
 // CallerTier is the Tier of a [Rule] that was made from a [CallerLimit].

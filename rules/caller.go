@@ -24,7 +24,7 @@ type CallerRule struct {
 // the strings of l. The error is a *[limit.InputError] with a field such as "limit.window".
 func CompileCallerLimit(l limit.CallerLimit) (*CallerRule, error) {
 	written := Rule{
-		Name: l.Name, Algorithm: algorithmOf(&l), Limit: l.Limit, Window: l.Window, Calendar: l.Calendar, Timezone: l.Timezone,
+		Name: l.Name, Algorithm: l.EffectiveAlgorithm(), Limit: l.Limit, Window: l.Window, Calendar: l.Calendar, Timezone: l.Timezone,
 		Starts: l.Starts, Burst: l.Burst, Estimate: l.Estimate, OnFailure: l.OnFailure, Durability: l.Durability,
 		Shadow: l.Shadow,
 	}
@@ -41,16 +41,8 @@ func CompileCallerLimit(l limit.CallerLimit) (*CallerRule, error) {
 	return newCallerRule(compileEntity(tier), &l), nil
 }
 
-// algorithmOf returns the algorithm by which a caller's limit counts.
-func algorithmOf(l *limit.CallerLimit) limit.Algorithm {
-	if l.Exact && l.Algorithm == limit.SlidingWindowCounter {
-		return limit.SlidingWindow
-	}
-	return l.Algorithm
-}
-
 func hasValidNominal(l *limit.CallerLimit) bool {
-	onlyCounts := l.Algorithm == limit.FixedWindow && l.Limit == limit.MaxLimit
+	onlyCounts := l.EffectiveAlgorithm() == limit.FixedWindow && l.Limit == limit.MaxLimit
 	return onlyCounts && l.NominalLimit > 0 && l.NominalLimit <= limit.MaxLimit
 }
 

@@ -55,7 +55,7 @@ func (e *Engine) observeStore(req *limit.Request, winners []rules.Winner, v *lim
 	mode, shown := s.terms.Mode, &s.shown
 	shown.set(v, req.Limit.Label)
 	// A library also reads and corrects its counts, and keeps blocks. None of that is a request of its client.
-	if mode == limit.Take && search.PartOfStore(req.Limit.Name, req.Limit.Algorithm) == search.WholeLimit {
+	if mode == limit.Take && search.PartOfStore(req.Limit.Name, req.Limit.EffectiveAlgorithm()) == search.WholeLimit {
 		e.cfg.Metrics.Decided(&shown.Verdict, s.stripe)
 		e.recordStore(req, winners[0].Counter, &shown.Verdict)
 	}

@@ -593,7 +593,8 @@ type CallerLimit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required. At most 128 characters of printable ASCII.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// Required. See Rule.
+	// See Rule. The default is "sliding_window", or "fixed_window" with calendar or starts.
+	// Nodes of version 0.7.0 and earlier require it.
 	Algorithm string `protobuf:"bytes,2,opt,name=algorithm,proto3" json:"algorithm,omitempty"`
 	// Required. 0 denies every request.
 	Limit *int64 `protobuf:"varint,3,opt,name=limit,proto3,oneof" json:"limit,omitempty"`
@@ -619,7 +620,10 @@ type CallerLimit struct {
 	Exact bool `protobuf:"varint,13,opt,name=exact,proto3" json:"exact,omitempty"`
 	// For a caller that only counts, with a fixed_window whose limit is 9007199254740991: the limit
 	// that the caller compares the count with. Lookups show it. It never affects a decision.
-	NominalLimit  int64 `protobuf:"varint,14,opt,name=nominal_limit,json=nominalLimit,proto3" json:"nominal_limit,omitempty"`
+	NominalLimit int64 `protobuf:"varint,14,opt,name=nominal_limit,json=nominalLimit,proto3" json:"nominal_limit,omitempty"`
+	// Makes the limit a dry run, which counts requests but never denies or delays them. The counter
+	// stays the same. Nodes of version 0.7.0 and earlier ignore this field, and enforce the limit.
+	Shadow        bool `protobuf:"varint,15,opt,name=shadow,proto3" json:"shadow,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -750,6 +754,13 @@ func (x *CallerLimit) GetNominalLimit() int64 {
 		return x.NominalLimit
 	}
 	return 0
+}
+
+func (x *CallerLimit) GetShadow() bool {
+	if x != nil {
+		return x.Shadow
+	}
+	return false
 }
 
 // RefundRequest repeats the fields of the original check. Its cost is the amount to
@@ -2764,7 +2775,7 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
-	"\x05_cost\"\xa5\x03\n" +
+	"\x05_cost\"\xbd\x03\n" +
 	"\vCallerLimit\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\talgorithm\x18\x02 \x01(\tR\talgorithm\x12\x19\n" +
@@ -2783,7 +2794,8 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"durability\x12\x10\n" +
 	"\x03key\x18\f \x01(\tR\x03key\x12\x14\n" +
 	"\x05exact\x18\r \x01(\bR\x05exact\x12#\n" +
-	"\rnominal_limit\x18\x0e \x01(\x03R\fnominalLimitB\b\n" +
+	"\rnominal_limit\x18\x0e \x01(\x03R\fnominalLimit\x12\x16\n" +
+	"\x06shadow\x18\x0f \x01(\bR\x06shadowB\b\n" +
 	"\x06_limit\"\xcb\x03\n" +
 	"\rRefundRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

@@ -22,7 +22,7 @@ const example = `{"name":"login","algorithm":"fixed_window","limit":5,"window_s"
 
 const maxLabelBytes = 256
 
-var fields = [...]string{"name", "algorithm", "limit", "window", "window_s", "timezone", "starts", "burst", "estimate", "on_failure", "durability", "nominal_limit", "label"}
+var fields = [...]string{"name", "algorithm", "limit", "window", "window_s", "timezone", "starts", "burst", "estimate", "on_failure", "durability", "nominal_limit", "label", "shadow"}
 
 // parser reads one limit. Parsers are pooled, so that only the result is allocated.
 type parser struct {
@@ -66,6 +66,9 @@ func (p *parser) object() (*limit.CallerLimit, error) {
 	}
 	if strings.TrimSpace(p.text[p.json.InputOffset():]) != "}" {
 		return nil, &limit.InputError{Field: "limit", Problem: "has extra data after the JSON object"}
+	}
+	if !p.has("algorithm") && p.has("starts") {
+		l.Algorithm = limit.FixedWindow // a CallerLimit does not show that "clock" was given
 	}
 	return l, p.checkGiven(l)
 }
@@ -123,6 +126,8 @@ func set(l *limit.CallerLimit, field, value string) (err error) {
 		var seconds int64
 		seconds, err = integer(value, 1, int64(limit.MaxWindow/time.Second))
 		l.Window = time.Duration(seconds) * time.Second
+	case "shadow":
+		l.Shadow, err = boolean(value)
 	default:
 		err = setText(l, field, value)
 	}
@@ -160,7 +165,7 @@ func setText(l *limit.CallerLimit, field, value string) error {
 
 // checkGiven refuses what a CallerLimit cannot express, because it has a zero for each field that is left out.
 func (p *parser) checkGiven(l *limit.CallerLimit) error {
-	for _, field := range []string{"name", "algorithm", "limit"} {
+	for _, field := range []string{"name", "limit"} {
 		if !p.has(field) {
 			return refuse(field, "is missing; a minimal limit is "+example)
 		}
@@ -194,6 +199,13 @@ func integer(value string, least, most int64) (int64, error) {
 		return 0, &limit.SpecError{Problem: fmt.Sprintf("is %.40s; it must be a plain integer from %d to %d", value, least, most)}
 	}
 	return n, nil
+}
+
+func boolean(value string) (bool, error) {
+	if value != "true" && value != "false" {
+		return false, &limit.SpecError{Problem: fmt.Sprintf("is %.40s; it must be true or false", value)}
+	}
+	return value == "true", nil
 }
 
 // unquote returns the text of a valid JSON value, which must be a string.

@@ -12,6 +12,8 @@ import (
 func TestParse(t *testing.T) {
 	for text, want := range map[string]limit.CallerLimit{
 		example: {Name: "login", Algorithm: limit.FixedWindow, Limit: 5, Window: time.Minute},
+		`{"name":"a","limit":5,"window_s":1,"shadow":true}`:                            {Name: "a", Limit: 5, Window: time.Second, Shadow: true},
+		`{"name":"a","limit":5,"window_s":1,"starts":"clock"}`:                         {Name: "a", Algorithm: limit.FixedWindow, Limit: 5, Window: time.Second},
 		` { "name" : "a\u0062", "algorithm":"concurrency", "limit":0, "burst":null } `: {Name: "ab", Algorithm: limit.Concurrency},
 		`{"name":"a","algorithm":"fixed_window","limit":9007199254740991,"window":"month","timezone":"Asia/Tokyo","starts":"first_request",
 		  "burst":2,"estimate":3,"on_failure":"deny","durability":"sync"}`: {
@@ -50,6 +52,7 @@ func TestParseErrors(t *testing.T) {
 		with(`"login"`, `7`):                   "limit.name: is 7; it must be a string",
 		with(`fixed_window`, `fixed`):          `limit.algorithm: "fixed" is unknown`,
 		with(`fixed_window`, `concurrency`):    "limit.window_s: does not apply",
+		with(`60`, `60,"shadow":1`):            "limit.shadow: is 1; it must be true or false",
 		with(`60`, `0`):                        "limit.window_s: is 0",
 		with(`,"window_s":60`, ``):             "limit.window_s: is missing",
 		with(`60`, `60,"window":"1s"`):         "limit.window_s: is an alternative",

@@ -57,7 +57,7 @@ func WarnIfCounted(ctx context.Context, req *limit.Request, log *slog.Logger) {
 		return
 	}
 	for r := innermost(ctx); r != nil; r = r.outer {
-		if r.key == req.Key && r.limit.Name == req.Limit.Name && r.limit.Algorithm == req.Limit.Algorithm {
+		if r.key == req.Key && r.limit.Name == req.Limit.Name && r.limit.EffectiveAlgorithm() == req.Limit.EffectiveAlgorithm() {
 			r.warnings.countedTwice.Do(func() {
 				log.Warn("a request is counted twice under one name; apply the limit once, or give each limit its own name", "limit", r.limit.Name)
 			})

@@ -24,6 +24,7 @@ const (
 	lKey        = n12
 	lExact      = n13
 	lNominal    = n14
+	lShadow     = n15
 )
 
 // appendKey appends a request's key, and its limit if it has one. The key is then inside the limit. A node
@@ -34,6 +35,9 @@ func appendKey(b []byte, req *limit.Request) []byte {
 	}
 	l := *req.Limit
 	oversize.Fit(&l) // nodes of 0.6.0 would refuse it
+	if l.Algorithm == 0 {
+		l.Algorithm = l.EffectiveAlgorithm() // nodes of 0.7.0 have no default
+	}
 	b, at := begin(b, n14)
 	b = appendString(b, lName, l.Name)
 	b = appendString(b, lAlgorithm, l.Algorithm.String())
@@ -51,6 +55,7 @@ func appendKey(b []byte, req *limit.Request) []byte {
 	b = appendString(b, lKey, req.Key)
 	b = appendBool(b, lExact, l.Exact)
 	b = appendNumber(b, lNominal, uint64(l.NominalLimit))
+	b = appendBool(b, lShadow, l.Shadow)
 	return end(b, at)
 }
 
@@ -59,7 +64,7 @@ func maxLimitSize(l *limit.CallerLimit) int {
 	if l == nil {
 		return 0
 	}
-	return 176 + len(l.Name) + len(l.Timezone)
+	return 178 + len(l.Name) + len(l.Timezone)
 }
 
 // limitField gathers a CallerLimit. Protobuf allows fields in any order and a submessage in several
@@ -115,6 +120,8 @@ func (l *limitField) set(f field) (err error) {
 		l.value.NominalLimit = int64(f.number)
 	case lExact | kindVarint:
 		l.value.Exact = f.number != 0
+	case lShadow | kindVarint:
+		l.value.Shadow = f.number != 0
 	}
 	return err
 }
@@ -146,6 +153,9 @@ func (l *limitField) parse() error {
 	)
 	if bad, ok := errors.AsType[*limit.SpecError](err); ok {
 		return &limit.InputError{Field: "limit." + bad.Field, Problem: bad.Problem}
+	}
+	if l.algorithm == "" && l.starts != "" {
+		v.Algorithm = limit.FixedWindow // a CallerLimit does not show that "clock" was given
 	}
 	if !l.hasLimit {
 		return &limit.InputError{Field: "limit.limit", Problem: "is missing; it must be the number of units to allow"}
