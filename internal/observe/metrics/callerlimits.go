@@ -20,7 +20,7 @@ const (
 )
 
 var callerLimitsDesc = prometheus.NewDesc("ringlimit_caller_limit_checks_total",
-	"Number of checks of limits in code, by the limit's name. The verdict label is allowed or denied. The first 100 names that the node sees after its start have series of their own, and all further names share the label *.",
+	"Number of checks of limits in code, by the limit's name. The verdict label is allowed, denied or shadow_denied (over a limit that is not enforced). The first 100 names that the node sees after its start have series of their own, and all further names share the label *.",
 	[]string{"limit", "verdict"}, nil)
 
 // limitCounts counts the checks of one limit by their verdicts.
@@ -85,7 +85,10 @@ func (c *callerLimits) of(name string) *limitCounts {
 func (c *callerLimits) setTotals(totals map[string]status.Counts) {
 	for name, l := range c.current() {
 		rule := limit.Rule{Tier: limit.CallerTier, Name: name}
-		totals[rule.FullName()] = status.Counts{Allowed: l.by[allowed].sum(), Denied: l.by[denied].sum(), Fallback: l.fallback.sum(), Leased: l.leased.sum()}
+		totals[rule.FullName()] = status.Counts{
+			Allowed: l.by[allowed].sum(), Denied: l.by[denied].sum(), ShadowDenied: l.by[shadowDenied].sum(),
+			Fallback: l.fallback.sum(), Leased: l.leased.sum(),
+		}
 	}
 }
 
@@ -95,7 +98,8 @@ func (c *callerLimits) Describe(to chan<- *prometheus.Desc) { to <- callerLimits
 // Collect implements prometheus.Collector.
 func (c *callerLimits) Collect(to chan<- prometheus.Metric) {
 	for name, counts := range c.current() {
-		to <- prometheus.MustNewConstMetric(callerLimitsDesc, prometheus.CounterValue, float64(counts.by[allowed].sum()), name, "allowed")
-		to <- prometheus.MustNewConstMetric(callerLimitsDesc, prometheus.CounterValue, float64(counts.by[denied].sum()), name, "denied")
+		for outcome, verdict := range verdictLabels {
+			to <- prometheus.MustNewConstMetric(callerLimitsDesc, prometheus.CounterValue, float64(counts.by[outcome].sum()), name, verdict)
+		}
 	}
 }

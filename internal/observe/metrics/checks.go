@@ -63,10 +63,7 @@ func (c *checks) Decided(v *limit.Verdict, stripe int) {
 }
 
 func (c *checks) count(v *limit.Verdict, stripe int) {
-	outcome := denied
-	if v.Allowed {
-		outcome = allowed
-	}
+	outcome := outcomeOf(v.Rule, v.Allowed)
 	at := &c.rules.Load().of(v.Rule).by[outcome][v.Source]
 	series := at.Load()
 	if series == nil {
@@ -106,7 +103,7 @@ func (c *checks) RulesKnown(rules, denying []*limit.Rule) {
 			begun[c.labelsOf(r, allowed, limit.SourceLease)] = true
 		}
 		for source := limit.SourceOwner; source <= limit.SourceFallback; source++ {
-			begun[c.labelsOf(r, denied, source)] = true
+			begun[c.labelsOf(r, outcomeOf(r, false), source)] = true
 			if source != limit.SourceDenyCache && !r.Quiet { // it admits nobody, and no verdict says that a quiet limit has
 				begun[c.labelsOf(r, allowed, source)] = true
 			}
@@ -114,7 +111,7 @@ func (c *checks) RulesKnown(rules, denying []*limit.Rule) {
 	}
 	for _, r := range denying {
 		if names[r.FullName()] {
-			begun[c.labelsOf(r, denied, limit.NoSource)] = true
+			begun[c.labelsOf(r, outcomeOf(r, false), limit.NoSource)] = true
 		}
 	}
 	if gone := c.settled.expect(settled); c.series.expect(begun) || gone {
@@ -125,17 +122,28 @@ func (c *checks) RulesKnown(rules, denying []*limit.Rule) {
 const (
 	denied = iota
 	allowed
+	shadowDenied // a sum of what was denied must not include it
 	verdicts
 )
 
+// verdictLabels has the label of each outcome.
+var verdictLabels = [verdicts]string{denied: "denied", allowed: "allowed", shadowDenied: "shadow_denied"}
+
+// outcomeOf returns the outcome under which a verdict of r is counted.
+func outcomeOf(r *limit.Rule, isAllowed bool) int {
+	switch {
+	case isAllowed:
+		return allowed
+	case r.Shadow:
+		return shadowDenied
+	}
+	return denied
+}
+
 // labelsOf are those of such verdicts of r.
 func (c *checks) labelsOf(r *limit.Rule, outcome int, source limit.Source) checkLabels {
-	verdict := [verdicts]string{denied: "denied", allowed: "allowed"}[outcome]
-	if r.Shadow && outcome == denied { // a sum of what was denied must not include it
-		verdict = "shadow_denied"
-	}
 	name := r.ForMetrics().FullName()
-	return checkLabels{name: name, rule: c.RuleLabel(name), verdict: verdict, source: source.String()}
+	return checkLabels{name: name, rule: c.RuleLabel(name), verdict: verdictLabels[outcome], source: source.String()}
 }
 
 // ruleCounts finds what counts a rule's verdicts.

@@ -26,15 +26,21 @@ func (m *Remote) Collectors() []prometheus.Collector {
 	return []prometheus.Collector{m.checks.series, &m.checks.callers, m.fallback, m.unidentified}
 }
 
-// Decided counts the verdict of a request under its most restrictive limit.
+// Decided counts the verdict of a request under its most restrictive limit. If the request has only shadow limits, none is
+// the most restrictive, and each is counted.
 func (m *Remote) Decided(req *limit.Request, v *limit.Verdict) {
-	if v.Rule == nil {
+	if v.Rule != nil {
+		m.count(req, v)
 		return
 	}
-	outcome := denied
-	if v.Allowed {
-		outcome = allowed
+	limits := v.Limits()
+	for i := range limits {
+		m.count(req, &limits[i])
 	}
+}
+
+func (m *Remote) count(req *limit.Request, v *limit.Verdict) {
+	outcome := outcomeOf(v.Rule, v.Allowed)
 	// The series is found by its labels, because each stream of the client has its own copies of the rules.
 	m.checks.series.of(m.checks.labelsOf(v.Rule, outcome, v.Source)).inc(0)
 	if req.Limit != nil && v.Rule.Tier == limit.CallerTier {
