@@ -336,6 +336,103 @@ tests:
       - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
         eval_time: 65m
         exp_samples: [{labels: '{alertname="RinglimitRuleRefusesMuch"}', value: 1}]
+  - name: RuleRefusesMuch names a limit in code whose series begin with the incident, and not all limits in code
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="a"}', values: 1x70}
+      - {series: 'ringlimit_members{job="ringlimit",instance="a"}', values: 1x70}
+      - {series: 'ringlimit_fallback_active{job="ringlimit",instance="a"}', values: 0x70}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",instance="a",limit="ip",verdict="allowed"}', values: 0+600x70}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",instance="a",limit="ip",verdict="denied"}', values: 0x70}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",instance="a",limit="shop:account",verdict="allowed"}', values: _x40 300+300x30}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",instance="a",limit="shop:account",verdict="denied"}', values: _x40 900+900x30}
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="(caller)/*",verdict="allowed",source="owner"}', values: _x40 900+900x30}
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="(caller)/*",verdict="denied",source="owner"}', values: _x40 900+900x30}
+    promql_expr_test:
+      - expr: group by (alertname, job, rule) (last_over_time(ALERTS{alertstate="firing"}[20m]))
+        eval_time: 60m
+        exp_samples: [{labels: '{alertname="RinglimitRuleRefusesMuch",job="ringlimit",rule="(caller)/shop:account"}', value: 1}]
+  - name: RuleRefusesMuch for a lowered limit in code, but not for a flood
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="a"}', values: 1x70}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",instance="a",limit="lowered",verdict="allowed"}', values: 0+1000x40 40700+700x29}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",instance="a",limit="lowered",verdict="denied"}', values: 0x40 300+300x29}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",instance="a",limit="flooded",verdict="allowed"}', values: 0+1000x70}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",instance="a",limit="flooded",verdict="denied"}', values: 0x40 9000+9000x29}
+    promql_expr_test:
+      - expr: group by (alertname, job, rule) (last_over_time(ALERTS{alertstate="firing"}[20m]))
+        eval_time: 60m
+        exp_samples: [{labels: '{alertname="RinglimitRuleRefusesMuch",job="ringlimit",rule="(caller)/lowered"}', value: 1}]
+  - name: RuleRefusesMuch once a dry run is enforced, and not before
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="a"}', values: 1x70}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",instance="a",limit="enforced",verdict="allowed"}', values: 0+500x70}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",instance="a",limit="enforced",verdict="shadow_denied"}', values: 0+500x40 20000x29}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",instance="a",limit="enforced",verdict="denied"}', values: 0x40 500+500x29}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",instance="a",limit="tried",verdict="allowed"}', values: _x40 100+100x30}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",instance="a",limit="tried",verdict="shadow_denied"}', values: _x40 900+900x30}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",instance="a",limit="tried",verdict="denied"}', values: _x40 0x30}
+    promql_expr_test:
+      - expr: group by (alertname, job, rule) (last_over_time(ALERTS{alertstate="firing"}[20m]))
+        eval_time: 60m
+        exp_samples: [{labels: '{alertname="RinglimitRuleRefusesMuch",job="ringlimit",rule="(caller)/enforced"}', value: 1}]
+  - name: RuleRefusesMuch counts the denials that instances repeat, for the cluster that gave them
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="a"}', values: 1x70}
+      - {series: 'ringlimit_members{job="ringlimit",instance="a"}', values: 1x70}
+      - {series: 'ringlimit_fallback_active{job="ringlimit",instance="a"}', values: 0x70}
+      - {series: 'ringlimit_members{job="ringlimit-staging",instance="a"}', values: 1x70}
+      - {series: 'ringlimit_fallback_active{job="ringlimit-staging",instance="a"}', values: 0x70}
+      - {series: 'ringlimit_fallback_active{job="shop",instance="a"}', values: 0x70}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",instance="a",limit="account",verdict="allowed"}', values: _x40 1000+1000x30}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",instance="a",limit="account",verdict="denied"}', values: _x40 50+50x30}
+      - {series: 'ringlimit_caller_limit_checks_total{job="shop",instance="a",limit="account",verdict="allowed"}', values: _x40 0x30}
+      - {series: 'ringlimit_caller_limit_checks_total{job="shop",instance="a",limit="account",verdict="denied"}', values: _x40 500+500x30}
+      - {series: 'ringlimit_caller_limit_checks_total{job="shop",instance="b",limit="account",verdict="denied"}', values: _x40 500+500x30}
+      - {series: 'ringlimit_checks_total{job="shop",instance="a",rule="(caller)/*",verdict="denied",source="deny_cache"}', values: _x40 1000+1000x30}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit-staging",instance="a",limit="account",verdict="allowed"}', values: _x40 100+100x30}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit-staging",instance="a",limit="account",verdict="denied"}', values: _x40 0x30}
+    promql_expr_test:
+      - expr: group by (alertname, job, rule) (last_over_time(ALERTS{alertstate="firing"}[20m]))
+        eval_time: 60m
+        exp_samples: [{labels: '{alertname="RinglimitRuleRefusesMuch",job="ringlimit",rule="(caller)/account"}', value: 1}]
+  - name: a flood whose denials instances repeat is no alarm
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="a"}', values: 1x70}
+      - {series: 'ringlimit_members{job="ringlimit",instance="a"}', values: 1x70}
+      - {series: 'ringlimit_fallback_active{job="ringlimit",instance="a"}', values: 0x70}
+      - {series: 'ringlimit_fallback_active{job="shop",instance="a"}', values: 0x70}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",instance="a",limit="ip",verdict="allowed"}', values: 0+1000x70}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",instance="a",limit="ip",verdict="denied"}', values: 0x40 60+60x29}
+      - {series: 'ringlimit_caller_limit_checks_total{job="shop",instance="a",limit="ip",verdict="allowed"}', values: _x40 0x30}
+      - {series: 'ringlimit_caller_limit_checks_total{job="shop",instance="a",limit="ip",verdict="denied"}', values: _x40 9000+9000x30}
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="allowed",source="owner"}', values: 0+1000x70}
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="denied",source="owner"}', values: 0x40 60+60x29}
+      - {series: 'ringlimit_checks_total{job="shop",instance="a",rule="r",verdict="denied",source="deny_cache"}', values: _x40 9000+9000x30}
+    promql_expr_test:
+      - expr: group by (alertname, job, rule) (last_over_time(ALERTS{alertstate="firing"}[20m]))
+        eval_time: 60m
+        exp_samples: []
+  - name: RuleRefusesMuch keeps clusters apart that use the same name
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="a"}', values: 1x70}
+      - {series: 'ringlimit_members{job="ringlimit",instance="a"}', values: 1x70}
+      - {series: 'ringlimit_fallback_active{job="ringlimit",instance="a"}', values: 0x70}
+      - {series: 'ringlimit_members{job="ringlimit-staging",instance="a"}', values: 1x70}
+      - {series: 'ringlimit_fallback_active{job="ringlimit-staging",instance="a"}', values: 0x70}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",instance="a",limit="ip",verdict="allowed"}', values: _x40 9000+9000x30}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",instance="a",limit="ip",verdict="denied"}', values: _x40 90+90x30}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit-staging",instance="a",limit="ip",verdict="allowed"}', values: _x40 100+100x30}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit-staging",instance="a",limit="ip",verdict="denied"}', values: _x40 3000+3000x30}
+    promql_expr_test:
+      - expr: group by (alertname, job, rule) (last_over_time(ALERTS{alertstate="firing"}[20m]))
+        eval_time: 60m
+        exp_samples: [{labels: '{alertname="RinglimitRuleRefusesMuch",job="ringlimit-staging",rule="(caller)/ip"}', value: 1}]
   - name: RuleNearItsLimit
     interval: 1m
     input_series:

@@ -21,15 +21,22 @@ func TestAlerts(t *testing.T) {
 	}
 }
 
-func TestQueriesOfGrafanaAreValid(t *testing.T) {
-	var dashboard struct {
-		Panels []struct{ Targets []struct{ Expr string } }
-	}
+type panel struct {
+	Title   string
+	Targets []struct{ Expr string }
+}
+
+func readPanels(t *testing.T) []panel {
+	var dashboard struct{ Panels []panel }
 	if err := json.Unmarshal([]byte(read(t, grafana)), &dashboard); err != nil || len(dashboard.Panels) == 0 {
 		t.Fatal("no panels: ", err)
 	}
+	return dashboard.Panels
+}
+
+func TestQueriesOfGrafanaAreValid(t *testing.T) {
 	rules := "groups:\n- name: panels\n  rules:\n"
-	for i, panel := range dashboard.Panels {
+	for i, panel := range readPanels(t) {
 		for k, target := range panel.Targets {
 			rules += fmt.Sprintf("  - {record: panel_%d_%d, expr: %q}\n", i, k, strings.ReplaceAll(target.Expr, "$__rate_interval", "1m"))
 		}
@@ -37,6 +44,55 @@ func TestQueriesOfGrafanaAreValid(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "rules.yaml")
 	write(t, file, rules)
 	run(t, "promtool", "check", "rules", file)
+}
+
+// The cluster ringlimit serves the job shop, whose instances repeat denials. The job other is a second cluster.
+const checksOfLimitsInCode = `
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'ringlimit_members{job="ringlimit"}', values: 1x5}
+      - {series: 'ringlimit_members{job="other"}', values: 1x5}
+      - {series: 'ringlimit_fallback_active{job="ringlimit"}', values: 0x5}
+      - {series: 'ringlimit_fallback_active{job="other"}', values: 0x5}
+      - {series: 'ringlimit_fallback_active{job="shop"}', values: 0x5}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",limit="ip",verdict="allowed"}', values: 0+480x5}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",limit="ip",verdict="denied"}', values: 0+60x5}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",limit="ip",verdict="shadow_denied"}', values: 0x5}
+      - {series: 'ringlimit_caller_limit_checks_total{job="shop",limit="ip",verdict="denied"}', values: 0+240x5}
+      - {series: 'ringlimit_caller_limit_checks_total{job="other",limit="ip",verdict="denied"}', values: 0+960x5}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",limit="login",verdict="denied"}', values: 0+120x5}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",limit="new",verdict="shadow_denied"}', values: 0+240x5}
+      - {series: 'ringlimit_checks_total{job="ringlimit",rule="(caller)/*",verdict="shadow_denied"}', values: 0+240x5}
+      - {series: 'ringlimit_checks_total{job="ringlimit",rule="free/new",verdict="shadow_denied"}', values: 0+60x5}
+    promql_expr_test:
+`
+
+func TestPanelsShowLimitsInCodeByName(t *testing.T) {
+	want := map[string]string{
+		"Allowed, by limit in code": `{labels: '{limit="ip"}', value: 8}`,
+		"Denied, by limit in code":  `{labels: '{limit="ip"}', value: 5}, {labels: '{limit="login"}', value: 2}`,
+		"Dry runs: would be denied": `{labels: '{limit="new"}', value: 4}, {labels: '{rule="free/new"}', value: 1}`,
+	}
+	variables := strings.NewReplacer("$job", "ringlimit", "$__rate_interval", "4m")
+	tests := checksOfLimitsInCode
+	for _, panel := range readPanels(t) {
+		if want[panel.Title] == "" {
+			continue
+		}
+		var queries []string
+		for _, target := range panel.Targets {
+			queries = append(queries, variables.Replace(target.Expr))
+		}
+		tests += fmt.Sprintf("      - {expr: %q, eval_time: 5m, exp_samples: [%s]}\n", strings.Join(queries, " or "), want[panel.Title])
+		delete(want, panel.Title)
+	}
+	if len(want) > 0 {
+		t.Errorf("these panels are missing: %v", want)
+	}
+	file := filepath.Join(t.TempDir(), "panels.yaml")
+	write(t, file, tests)
+	run(t, "promtool", "test", "rules", file)
 }
 
 // An alert on a metric that does not exist is silent for ever.

@@ -145,18 +145,34 @@ groups:
         annotations:
           summary: "{{ $labels.file }} of {{ $labels.instance }} expires within a week"
           runbook: "Replace the file; no restart is needed. If you already replaced it, see the node's log for why it was rejected."
+      - record: ringlimit:job_checks:rate5m
+        # Each limit in code appears as a rule, under the name that ringlimit top shows.
+        expr: >-
+          sum by (job, rule, verdict) (rate(ringlimit_checks_total{rule!="(caller)/*"}[5m]))
+          or sum by (job, rule, verdict) (label_replace(rate(ringlimit_caller_limit_checks_total[5m]), "rule", "(caller)/$1", "limit", "(.*)"))
+      - record: ringlimit:jobs_without_nodes
+        # These jobs scrape services that use RINGLIMIT_SERVERS.
+        expr: group by (job) (ringlimit_fallback_active) unless group by (job) (ringlimit_members)
+      - record: ringlimit:cluster_checks:rate5m
+        # Such a service counts only the checks that no server has decided, such as the denials that it repeats. No label
+        # names its cluster, so its checks are added to each cluster that is giving the same verdict under the same name.
+        expr: >-
+          (ringlimit:job_checks:rate5m > 0 unless on (job) ringlimit:jobs_without_nodes)
+          + on (rule, verdict) group_left () sum by (rule, verdict) (ringlimit:job_checks:rate5m and on (job) ringlimit:jobs_without_nodes)
+          or (ringlimit:job_checks:rate5m unless on (job) ringlimit:jobs_without_nodes)
       - alert: RinglimitRuleRefusesMuch
         # A flood or a used-up quota adds denials. A limit that has become too low also allows less than before.
+        # A dry run allows what it would deny, so enforcing it counts as allowing less.
         expr: >-
-          sum by (job, rule) (rate(ringlimit_checks_total{verdict="denied",rule!="/blocked"}[5m])) > 1
-          > 0.2 * sum by (job, rule) (rate(ringlimit_checks_total[5m]))
-          unless sum by (job, rule) (rate(ringlimit_checks_total{verdict="allowed"}[5m]))
-          >= 0.8 * sum by (job, rule) (rate(ringlimit_checks_total{verdict="allowed"}[5m] offset 30m))
+          sum by (job, rule) (ringlimit:cluster_checks:rate5m{verdict="denied",rule!="/blocked"}) > 1
+          > 0.2 * sum by (job, rule) (ringlimit:cluster_checks:rate5m)
+          unless sum by (job, rule) (ringlimit:cluster_checks:rate5m{verdict!="denied"})
+          >= 0.8 * sum by (job, rule) (ringlimit:cluster_checks:rate5m{verdict!="denied"} offset 30m)
         for: 10m
         labels: {severity: info}
         annotations:
           summary: "{{ $labels.rule }} denies more than 20% of its checks, and is new or allows less than half an hour ago"
-          runbook: "Run ringlimit top to see whether one client or many are denied. Run ringlimit rules history to see whether the limit changed."
+          runbook: "Run ringlimit top to see whether one client or many are denied. Run ringlimit rules history to see whether a rule changed. A name that starts with (caller)/ is a limit in code, so look at the service's latest deploy. ringlimit raise can raise that limit until you deploy a fix."
       - alert: RinglimitRuleNearItsLimit
         # A flooding client is always near its limit, but is denied more often than it is allowed.
         expr: >-
