@@ -5,6 +5,8 @@ import (
 	"math/bits"
 	"slices"
 	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 // distribution counts clients by how much they need. Large needs are rounded up, by a thousandth at most, so that it
@@ -72,64 +74,50 @@ func (p *peaks) end() {
 	p.count, p.peak = [3]int64{}, [3]int64{}
 }
 
-// smallLog is the largest limit for which sliding_window_log is proposed: it keeps 16 bytes for each request.
-const smallLog = 200
-
-// needs finds the least that each client needs of three algorithms, to be refused nothing. All times are in microseconds.
+// needs finds the least that each client needs of a bucket and of a sliding window, to be denied nothing.
 type needs struct {
-	window, rate int64 // a bucket gets rate units back in a window
+	window, rate int64 // a bucket gets rate units back in a window of so many microseconds
+	// counting is a sliding window whose limit is never reached. How that algorithm merges requests does not depend on the
+	// limit, so the highest count is the smallest limit that denies nothing. It may exceed the client's true peak.
+	counting *limit.Rule
 
-	burst, log, counter distribution
+	burst, sliding distribution
 
 	client need
 }
 
 // need is needs for one client.
 type need struct {
-	burst, log, counter int64
+	burst, sliding int64
 
-	last, level       int64 // what its bucket lacks, in units times window
-	recent            []charge
-	inRecent          int64
-	start             int64 // of the window with current
-	previous, current int64
+	last, level int64 // what its bucket lacks, in units times window
+	counted     limit.State
 }
 
-type charge struct{ at, cost int64 }
-
-func newNeeds(window time.Duration, rate int64) *needs {
-	return &needs{window: window.Microseconds(), rate: rate, burst: distribution{}, log: distribution{}, counter: distribution{}}
+func newNeeds(window time.Duration, rate int64) (*needs, error) {
+	counting, err := limit.NewRule(limit.Spec{Algorithm: limit.SlidingWindow, Limit: limit.MaxLimit, Window: window})
+	if err != nil {
+		return nil, err
+	}
+	return &needs{window: window.Microseconds(), rate: rate, counting: counting, burst: distribution{}, sliding: distribution{}}, nil
 }
 
 func (n *needs) charge(at, cost int64) {
 	c := &n.client
-	at, cost = at/int64(time.Microsecond), min(cost, mostUnits)
+	cost = min(cost, mostUnits)
 
+	var v limit.Verdict
+	n.counting.Apply(&limit.Charge{Cost: cost}, &c.counted, &v, at)
+	c.sliding = max(c.sliding, v.Limit-v.Remaining)
+
+	at /= int64(time.Microsecond)
 	c.level = max(0, c.level-min(at-c.last, c.level/n.rate+1)*n.rate)
 	c.last, c.level = at, min(c.level+cost*n.window, mostUnits*n.window)
 	c.burst = max(c.burst, (c.level+n.window-1)/n.window)
-
-	if start := at - at%n.window; start == c.start+n.window {
-		c.start, c.previous, c.current = start, c.current, 0
-	} else if start != c.start {
-		c.start, c.previous, c.current = start, 0, 0
-	}
-	c.current = min(c.current+cost, mostUnits)
-	c.counter = max(c.counter, c.current+(c.previous*(c.start+n.window-at)+n.window-1)/n.window)
-
-	if c.log > smallLog { // how much more does not matter
-		return
-	}
-	for len(c.recent) > 0 && at-c.recent[0].at >= n.window {
-		c.inRecent, c.recent = c.inRecent-c.recent[0].cost, c.recent[1:]
-	}
-	c.recent, c.inRecent = append(c.recent, charge{at, cost}), c.inRecent+cost
-	c.log = max(c.log, c.inRecent)
 }
 
 func (n *needs) end() {
 	n.burst.add(n.client.burst)
-	n.log.add(n.client.log)
-	n.counter.add(n.client.counter)
-	n.client = need{recent: n.client.recent[:0]}
+	n.sliding.add(n.client.sliding)
+	n.client = need{}
 }

@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -100,7 +101,7 @@ func TestLawAProposalIsTheSmallestThatSparesTheOthers(t *testing.T) {
 			t.Errorf("%d of %d clients are refused, and %d by one unit less:\n%s", result.RefusedClients, result.Clients, tighter.RefusedClients, text)
 		}
 	}
-	if len(seen) != 4 {
+	if !maps.Equal(seen, map[limit.Algorithm]bool{limit.LeakyBucket: true, limit.TokenBucket: true, limit.SlidingWindow: true}) {
 		t.Errorf("four shapes of traffic got the algorithms %v", seen)
 	}
 }
@@ -109,7 +110,9 @@ func TestLawAProposalIsTheSmallestThatSparesTheOthers(t *testing.T) {
 func TestLawAReplayIsWhatTheAlgorithmDoes(t *testing.T) {
 	longtest.Checks(t, 15)
 	rapid.Check(t, func(rt *rapid.T) {
-		algorithm := limit.Algorithm(rapid.IntRange(1, 5).Draw(rt, "algorithm"))
+		algorithm := rapid.SampledFrom([]limit.Algorithm{
+			limit.TokenBucket, limit.LeakyBucket, limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter, limit.SlidingWindow,
+		}).Draw(rt, "algorithm")
 		set := rules.MustNew(rules.Tier("default", rules.Rule{Name: "r", Algorithm: algorithm, Limit: 6, Window: 10 * time.Second}))
 		var lines []line
 		for _, ms := range rapid.SliceOfNDistinct(rapid.IntRange(0, 40_000), 1, 60, rapid.ID).Draw(rt, "times") {

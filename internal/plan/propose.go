@@ -54,6 +54,11 @@ func (t *Traffic) Propose(ctx context.Context, w Wish) (string, error) {
 	}
 	for _, c := range p.classes {
 		c.chooseWindow(w.Spare, t.Log.To.Sub(t.Log.From))
+		needs, err := newNeeds(c.spec.Window, c.spec.Limit)
+		if err != nil {
+			return "", err
+		}
+		c.needs = needs
 	}
 	if err := t.follow(ctx, "finding bursts", l, func(i int) follower { return p.classes[i].needs }); err != nil {
 		return "", err
@@ -165,7 +170,6 @@ func (c *class) chooseWindow(spare float64, span time.Duration) {
 			c.spec.Window, c.spec.Limit = window, peak
 		}
 	}
-	c.needs = newNeeds(c.spec.Window, c.spec.Limit)
 }
 
 // chooseAlgorithm goes by how much of a window's requests clients send at once.
@@ -173,25 +177,20 @@ func (c *class) chooseAlgorithm() {
 	s, burst := &c.spec, c.needs.burst.sparing(c.busiest)
 	refused := c.needs.burst.above(burst)
 	var why string
-	switch log := c.needs.log.sparing(c.busiest); {
+	switch {
 	case 10*burst <= s.Limit || burst == 1 && s.Limit > 1:
 		s.Algorithm, s.Burst, s.Police = limit.LeakyBucket, burst-1, true
 		why = "steady traffic, which suits a leaky bucket"
 	case 4*burst < 3*s.Limit:
 		s.Algorithm, s.Burst = limit.TokenBucket, burst
 		why = "bursts and pauses, which suit a token bucket"
-	case log == 1:
-		s.Algorithm, s.Limit = limit.SlidingWindowLog, 1
-		refused = c.needs.log.above(1)
-		why = "at most one request per window, which a sliding window log enforces exactly"
-	case log <= smallLog:
-		s.Algorithm, s.Limit = limit.SlidingWindowLog, log
-		refused = c.needs.log.above(s.Limit)
-		why = "mostly one burst, where a bucket would allow twice as much; a sliding window log is exact, and cheap at this size"
 	default:
-		s.Algorithm, s.Limit = limit.SlidingWindowCounter, c.needs.counter.sparing(c.busiest)
-		refused = c.needs.counter.above(s.Limit)
-		why = "mostly one burst, where a bucket would allow twice as much; a sliding window counter is cheap at any size"
+		s.Algorithm, s.Limit = limit.SlidingWindow, c.needs.sliding.sparing(c.busiest)
+		refused = c.needs.sliding.above(s.Limit)
+		why = "mostly one burst, where a bucket would allow twice as much as a sliding window"
+		if s.Limit == 1 {
+			why = "at most one request per window, which a sliding window enforces exactly"
+		}
 	}
 	c.reason = c.describeDemand(refused) + ": " + why
 }

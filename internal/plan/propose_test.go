@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 func TestClientsShareTheRuleForARoute(t *testing.T) {
@@ -28,5 +31,28 @@ func TestAPageNamedLikeAUserKeepsItsRule(t *testing.T) {
 	got, err := traffic.Propose(t.Context(), Wish{Spare: 1, Routes: 8})
 	if err != nil || !strings.Contains(got, `"GET /admin.php"`) {
 		t.Errorf("%v\n%s", err, got)
+	}
+}
+
+// A sliding window merges the requests of a large burst, and counts some of them for too long.
+func TestAProposedSlidingWindowHasRoomForMergedRequests(t *testing.T) {
+	const peak = 300
+	var lines []line
+	for second := range 2 {
+		for i := range peak {
+			lines = append(lines, line{at: time.Duration(second)*time.Second + time.Duration(i)*100*time.Microsecond, key: "a", path: "/"})
+		}
+	}
+	traffic := load(t, lines)
+	text := must(traffic.Propose(t.Context(), Wish{Spare: 1, Routes: 8}))(t)
+	result := must(traffic.Replay(t.Context(), Question{Rules: parse(t, text)}))(t)
+	spec := result.Rules[0].rule.Spec
+	if spec.Algorithm != limit.SlidingWindow || spec.Limit <= peak || result.Refused != 0 {
+		t.Fatalf("%d requests are denied by\n%s", result.Refused, text)
+	}
+	smaller := rules.Rule{Name: "smaller", Algorithm: spec.Algorithm, Limit: spec.Limit - 1, Window: spec.Window}
+	tighter := must(traffic.Replay(t.Context(), Question{Rules: rules.MustNew(rules.Tier("default", smaller))}))(t)
+	if tighter.Refused == 0 {
+		t.Errorf("a limit of %d denies nothing either:\n%s", smaller.Limit, text)
 	}
 }
