@@ -2,53 +2,58 @@ package grpclimit
 
 import (
 	"context"
+	"maps"
 	"net/http"
+	"sync"
 	"sync/atomic"
 
-	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/front/internal/nested"
 )
 
 // call is the state that the chained interceptors of one call share.
 type call struct {
-	headers    limitHeaders
-	hasHeaders atomic.Bool                 // an interceptor has taken headers for its own
-	denial     atomic.Pointer[http.Header] // of the interceptor that has denied the call
+	ctx         context.Context // as the outermost interceptor got it
+	method      string
+	latest      atomic.Pointer[decision]
+	headersSent sync.Once
 }
 
-type callKey struct{}
-
-// callOf returns the state that an outer interceptor has created, or nil.
-func callOf(ctx context.Context) *call {
-	c, _ := ctx.Value(callKey{}).(*call)
-	return c
+// A decision is the result of one interceptor. It does not change, so that an interceptor between two limits can retry
+// the rest of the chain, even concurrently.
+type decision struct {
+	call *call
+	// header has the rate limit headers of the most restrictive limit so far, and the record of a denial.
+	header http.Header
 }
 
-// withCall returns the state of a call that is allowed, and a context that contains it.
-func withCall(ctx context.Context) (context.Context, *call) {
-	if c := callOf(ctx); c != nil {
-		return ctx, c
+type decisionKey struct{}
+
+// outerDecision returns the decision of the previous interceptor. For the outermost interceptor, it returns an empty
+// decision of a new call.
+func outerDecision(ctx context.Context, method string) (d *decision, outermost bool) {
+	d, found := ctx.Value(decisionKey{}).(*decision)
+	if found && d.call.method == method {
+		return d, false
 	}
-	c := new(call)
-	return context.WithValue(ctx, callKey{}, c), c
+	return &decision{call: &call{ctx: ctx, method: method}, header: http.Header{}}, true
 }
 
-// recordDenial tells outer interceptors that the call is denied, with the given headers.
-func recordDenial(ctx context.Context, headers http.Header) {
-	if c := callOf(ctx); c != nil {
-		c.denial.Store(&headers)
-	}
+// decide records a decision, and returns the context for the next interceptor.
+func (c *call) decide(ctx context.Context, header http.Header) context.Context {
+	d := &decision{call: c, header: maps.Clone(header)}
+	c.latest.Store(d)
+	return context.WithValue(ctx, decisionKey{}, d)
 }
 
-// forgetDenial makes a call count that is allowed after a denial, for example on a retry.
-func forgetDenial(ctx context.Context) {
-	if c := callOf(ctx); c != nil {
-		c.denial.Store(nil)
-	}
+func (d *decision) isDenial() bool {
+	_, denied := nested.Find(d.header)
+	return denied
 }
 
-// refundIfDenied refunds a call that has ended with err, if an inner interceptor has denied it.
-func (c *call) refundIfDenied(ctx context.Context, entry *httpfront.Entry, err error) {
-	if denial := c.denial.Load(); denial != nil && err != nil {
-		entry.RefundDenied(ctx, *denial)
+// copyDenialTo records in an outer interceptor's header that an inner interceptor has denied the call, if it has.
+func (c *call) copyDenialTo(header http.Header) {
+	denial, denied := nested.Find(c.latest.Load().header)
+	if denied {
+		nested.Record(header, denial)
 	}
 }

@@ -32,8 +32,8 @@ func (proxy) Watch(_ *healthpb.HealthCheckRequest, stream healthpb.Health_WatchS
 }
 
 func TestHeadersAreSentOnce(t *testing.T) {
-	first := grpclimit.Config{Checker: limiter(rules.PerMinute("first", 5))}
-	second := grpclimit.Config{Checker: limiter(rules.PerMinute("second", 9))}
+	first := grpclimit.Config{Checker: limiter(rules.PerMinute("first", 9))}
+	second := grpclimit.Config{Checker: limiter(rules.PerMinute("second", 5))}
 	server := grpc.NewServer(
 		grpc.ChainUnaryInterceptor(grpclimit.Unary(first), grpclimit.Unary(second)),
 		grpc.ChainStreamInterceptor(grpclimit.Stream(first), grpclimit.Stream(second)))

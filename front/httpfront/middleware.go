@@ -1,7 +1,9 @@
 package httpfront
 
 import (
+	"fmt"
 	"net/http"
+	"reflect"
 	"sync"
 	"sync/atomic"
 
@@ -65,8 +67,13 @@ type Limiter struct {
 	unwrittenLogged sync.Once // logs the line of unwrittenStatus
 }
 
-// NewLimiter returns a Limiter with the given configuration.
+// NewLimiter returns a Limiter with the given configuration. It panics if the Checker is a nil pointer.
 func NewLimiter(cfg Config) *Limiter {
+	checker := reflect.ValueOf(cfg.Checker)
+	if checker.Kind() == reflect.Pointer && checker.IsNil() {
+		panic(fmt.Sprintf("ringlimit: the Checker is a nil %T, as Limiter.Node returns with RINGLIMIT_SERVERS; "+
+			"use Policy.Handler, Policy.Unary, Policy.Stream or Limiter.Rules of package limiter", cfg.Checker))
+	}
 	l := &Limiter{gate: gate{Config: cfg.withDefaults()}, via: viaMiddleware}
 	l.gate.Identity = l.gate.Identity.forMiddleware()
 	l.gate.Identity.warnIfAllAreTrusted(l.gate.Logger)

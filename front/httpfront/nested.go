@@ -107,12 +107,16 @@ func withoutCharges(v limit.Verdict, omit func(*limit.Verdict) bool) (_ limit.Ve
 }
 
 // An Entry is a request that [Limiter.Enter] has checked.
+//
+// Deprecated: Use [Exchange].
 type Entry struct {
 	limiter   *Limiter
 	admission admission
 }
 
 // Enter is like [Limiter.Reserve], for servers whose nested limits each have their own response headers.
+//
+// Deprecated: Use [Limiter.Begin].
 func (l *Limiter) Enter(response http.Header, r *http.Request) (Entry, error) {
 	e := Entry{limiter: l}
 	e.admission.settles = true
