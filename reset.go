@@ -19,7 +19,7 @@ import (
 // [limit.ForAccount]. That includes its counters for each model or other attribute, which are found by searching all
 // counters of the cluster.
 //
-// To reset a limit in code, set req.Limit or use limiter.Limiter.Reset. Without req.Limit, req.Route and req.Tier, Reset
+// To reset a limit in code, set req.Limit or use limiter.Policy.Reset. Without req.Limit, req.Route and req.Tier, Reset
 // searches all counters of the cluster for such limits if rule is not one of the rules. If rule is empty, it searches
 // unless the node has rules, has never checked a limit in code, and lacks [Config].LimitsInCode.
 //

@@ -15,19 +15,21 @@ func serveInstance(number int) error {
 	if err != nil {
 		return err
 	}
+	policy := rl.Policy("r", 100, time.Minute)
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /v1/check", func(w http.ResponseWriter, r *http.Request) {
 		var body struct{ Key string }
 		err := json.NewDecoder(r.Body).Decode(&body)
 		if err == nil {
-			_, err = rl.Allow(r.Context(), "r", 100, time.Minute, body.Key)
+			_, err = policy.Allow(r.Context(), body.Key)
 		}
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 		}
 	})
 	mux.HandleFunc("GET /connected", func(w http.ResponseWriter, r *http.Request) {
-		if v, err := rl.Peek(r.Context(), "r", 100, time.Minute, "probe"); err != nil || !v.Source.ByOwner() {
+		v, err := policy.Peek(r.Context(), "probe")
+		if err != nil || !v.Source.ByOwner() {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 	})

@@ -40,7 +40,8 @@ func reportOwnCosts(ctx context.Context) error {
 		return err
 	}
 	defer func() { _ = rl.Close() }() // it has nothing to hand off
-	if err := checkNewKeys(ctx, rl, "first", 1); err != nil {
+	policy := rl.Policy("single", 100, time.Minute)
+	if err := checkNewKeys(ctx, policy, "first", 1); err != nil {
 		return err
 	}
 	if err := sleep(ctx, connectTime); err != nil {
@@ -50,7 +51,7 @@ func reportOwnCosts(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := checkNewKeys(ctx, rl, "later", singleChecks); err != nil {
+	if err := checkNewKeys(ctx, policy, "later", singleChecks); err != nil {
 		return err
 	}
 	after, err := ownStatus()
@@ -71,9 +72,9 @@ func reportOwnCosts(ctx context.Context) error {
 	return nil
 }
 
-func checkNewKeys(ctx context.Context, rl *limiter.Limiter, prefix string, n int) error {
+func checkNewKeys(ctx context.Context, policy *limiter.Policy, prefix string, n int) error {
 	for i := range n {
-		v, err := rl.Allow(ctx, "single", 100, time.Minute, fmt.Sprint(prefix, i))
+		v, err := policy.Allow(ctx, fmt.Sprint(prefix, i))
 		if err != nil {
 			return err
 		}

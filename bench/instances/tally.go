@@ -22,7 +22,9 @@ const (
 	limitWindow = time.Hour
 )
 
-var asLog = limiter.Algorithm(limit.SlidingWindowLog)
+func declarePolicy(rl *limiter.Limiter) *limiter.Policy {
+	return rl.Policy(limitName, limitNumber, limitWindow, limiter.Algorithm(limit.SlidingWindowLog))
+}
 
 func keyName(key int) string { return fmt.Sprint("client-", key) }
 
@@ -40,6 +42,7 @@ type tally struct {
 // send makes checks through one instance until stop is closed.
 func (t *tally) send(ctx context.Context, rl *limiter.Limiter, stop <-chan struct{}) {
 	const interval = time.Second / checksPerSecond
+	policy := declarePolicy(rl)
 	for pause := rand.N(interval); ; pause = interval {
 		select {
 		case <-time.After(pause):
@@ -47,7 +50,7 @@ func (t *tally) send(ctx context.Context, rl *limiter.Limiter, stop <-chan struc
 			return
 		}
 		key, began := rand.N(keys), time.Now()
-		v, err := rl.Allow(ctx, limitName, limitNumber, limitWindow, keyName(key), asLog)
+		v, err := policy.Allow(ctx, keyName(key))
 		t.add(key, &v, err, time.Since(began))
 	}
 }
@@ -70,8 +73,9 @@ func (t *tally) add(key int, v *limit.Verdict, err error, took time.Duration) {
 
 // compareCounters compares each counter with the checks that owners have allowed. Call it after the last check.
 func (t *tally) compareCounters(ctx context.Context, rl *limiter.Limiter) error {
+	policy := declarePolicy(rl)
 	for key, allowed := range t.allowed {
-		v, err := rl.Peek(ctx, limitName, limitNumber, limitWindow, keyName(key), asLog)
+		v, err := policy.Peek(ctx, keyName(key))
 		switch used := limitNumber - v.Remaining; {
 		case err != nil:
 			return fmt.Errorf("reading a counter: %w", err)

@@ -10,29 +10,20 @@ import (
 	"github.com/ringlimit/ringlimit/limiter"
 )
 
-// A routeLimit has the arguments of Allow for one route.
-type routeLimit struct {
-	route   string
-	name    string
-	n       int64
-	per     time.Duration
-	options []limiter.Option
-}
-
-// parseLimits returns the limits by their routes.
-func parseLimits(args []string) (map[string]routeLimit, error) {
-	limits := map[string]routeLimit{}
+// declarePolicies returns a policy for each argument, by its route.
+func declarePolicies(rl *limiter.Limiter, args []string) (map[string]*limiter.Policy, error) {
+	policies := map[string]*limiter.Policy{}
 	for _, arg := range args {
-		l, err := parseLimit(arg)
+		route, policy, err := declarePolicy(rl, arg)
 		if err != nil {
 			return nil, fmt.Errorf("invalid limit %s: %w", arg, err)
 		}
-		limits[l.route] = l
+		policies[route] = policy
 	}
-	return limits, nil
+	return policies, nil
 }
 
-func parseLimit(text string) (routeLimit, error) {
+func declarePolicy(rl *limiter.Limiter, text string) (route string, policy *limiter.Policy, err error) {
 	var rule struct {
 		Name, Window string
 		Limit, Burst int64
@@ -41,10 +32,14 @@ func parseLimit(text string) (routeLimit, error) {
 		OnFailure    string `json:"on_failure"`
 	}
 	if err := json.Unmarshal([]byte(text), &rule); err != nil {
-		return routeLimit{}, err
+		return "", nil, err
 	}
 	per, windowErr := time.ParseDuration(rule.Window)
 	onFailure, onFailureErr := limit.ParseOnFailure(rule.OnFailure)
-	options := []limiter.Option{limiter.Algorithm(rule.Algorithm), limiter.Burst(rule.Burst), limiter.OnFailure(onFailure)}
-	return routeLimit{rule.Route, rule.Name, rule.Limit, per, options}, errors.Join(windowErr, onFailureErr)
+	if err := errors.Join(windowErr, onFailureErr); err != nil {
+		return "", nil, err
+	}
+	policy, err = rl.NewPolicy(rule.Name, rule.Limit, per,
+		limiter.Algorithm(rule.Algorithm), limiter.Burst(rule.Burst), limiter.OnFailure(onFailure))
+	return rule.Route, policy, err
 }

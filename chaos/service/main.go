@@ -33,22 +33,22 @@ func main() {
 }
 
 func run(args []string, host string, crashAfter time.Duration) error {
-	limits, err := parseLimits(args)
-	if err != nil {
-		return err
-	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	rl, err := limiter.Open(ctx)
 	if err != nil {
 		return err
 	}
+	policies, err := declarePolicies(rl, args)
+	if err != nil {
+		return errors.Join(err, rl.Close())
+	}
 	if crashAfter > 0 {
 		<-time.After(crashAfter)
 		return errors.New("crashing on purpose")
 	}
 
-	server := &http.Server{Addr: net.JoinHostPort(host, "7700"), Handler: routes(rl, limits)}
+	server := &http.Server{Addr: net.JoinHostPort(host, "7700"), Handler: routes(policies)}
 	failed := make(chan error, 2)
 	go func() { failed <- server.ListenAndServe() }()
 	go func() { failed <- http.ListenAndServe(net.JoinHostPort(cmp.Or(host, "127.0.0.1"), "7704"), rl.Admin()) }()

@@ -21,12 +21,11 @@ type decision struct {
 }
 
 type service struct {
-	limiter *limiter.Limiter
-	limits  map[string]routeLimit
+	policies map[string]*limiter.Policy // by route
 }
 
-func routes(rl *limiter.Limiter, limits map[string]routeLimit) http.Handler {
-	s := service{rl, limits}
+func routes(policies map[string]*limiter.Policy) http.Handler {
+	s := service{policies}
 	mux := http.NewServeMux()
 	// Like most services, this one is ready as soon as it listens.
 	mux.HandleFunc("GET /readyz", func(http.ResponseWriter, *http.Request) {})
@@ -36,11 +35,11 @@ func routes(rl *limiter.Limiter, limits map[string]routeLimit) http.Handler {
 }
 
 func (s service) check(ctx context.Context, c check) (decision, error) {
-	l, ok := s.limits[c.Route]
+	policy, ok := s.policies[c.Route]
 	if !ok {
 		return decision{}, fmt.Errorf("the route %q has no limit", c.Route)
 	}
-	verdict, err := s.limiter.Allow(ctx, l.name, l.n, l.per, c.Key, l.options...)
+	verdict, err := policy.Allow(ctx, c.Key)
 	return decision{verdict.Allowed, verdict.Remaining, verdict.Source.Decider()}, err
 }
 
