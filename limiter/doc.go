@@ -1,4 +1,4 @@
-// Package limiter puts rate limits beside the routes of a Go service:
+// Package limiter adds rate limits to a Go program:
 //
 //	rl, err := limiter.Open(ctx, limiter.TrustedProxies("private")) // your load balancer
 //	if err != nil {
@@ -6,11 +6,22 @@
 //	}
 //	defer rl.Close()
 //
+//	api := rl.Policy("api", 100, time.Minute, limiter.By(userID))
+//
+// A [Policy] is declared once, and all its uses share one counter for each client:
+//
+//	mux.Handle("/", api.Handler(routes))                    // HTTP
+//	grpc.NewServer(grpc.ChainUnaryInterceptor(api.Unary())) // gRPC
+//	verdict, err := api.Allow(ctx, user)                    // anywhere
+//	err = api.Wait(ctx, user)                               // in a worker
+//
+// [Limiter.Limit] is the short form for a limit that is only a middleware:
+//
 //	r.Use(rl.Limit("ip", 100, time.Minute, limiter.Skip(isProbe))) // health probes must not get 429
-//	r.With(auth, rl.Limit("sms", 2, time.Hour, limiter.By(userID))).Post("/sms", send)
 //
 // By default the program counts alone and opens no port. With the environment variable RINGLIMIT_JOIN,
-// its instances form a cluster and share each limit. With RINGLIMIT_SERVERS, they use a separate cluster; see [Open].
+// its instances form a cluster and share each limit. With RINGLIMIT_SERVERS, they use a separate cluster; see [Open]
+// and [Namespace].
 //
 // [New] applies the same limits through the Go client or package ringlimittest. The modules in
 // adapters apply them in Gin, Echo, Fiber and Connect. See docs/go.md for a guide, and

@@ -40,12 +40,6 @@ func ExampleNew() {
 	// 200
 }
 
-func ExampleLimiter_Transport() {
-	rl := limiter.New(ringlimittest.New(nil))
-	client := &http.Client{Transport: rl.Transport(nil, "payments", 50, time.Second)}
-	defer client.CloseIdleConnections()
-}
-
 func ExampleLimiter_Admin() {
 	rl, err := limiter.Open(context.Background())
 	if err != nil {
@@ -77,28 +71,16 @@ func ExampleByIP() {
 	log.Print(http.ListenAndServe("127.0.0.1:8080", mux))
 }
 
-func ExampleLimiter_Allow() {
-	ctx := context.Background()
-	rl := limiter.New(ringlimittest.New(nil))
-	verdict, err := rl.Allow(ctx, "sms", 2, time.Hour, "alice")
-	if err != nil {
-		log.Fatal(err)
-	}
-	fmt.Println(verdict.Allowed, verdict.Remaining)
-	// Output: true 1
-}
-
 // A request that the inner limit denies does not use the outer quota.
-func ExampleLimiter_Limit_nested() {
+func ExamplePolicy_Handler_nested() {
 	rl := limiter.New(ringlimittest.New(nil))
-	hello := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "hello") })
-	daily := rl.Limit("daily", 1000, 24*time.Hour, limiter.By(userID))
-	burst := rl.Limit("burst", 10, time.Second, limiter.By(userID))
-	handler := daily(burst(hello))
+	daily := rl.Policy("daily", 1000, 24*time.Hour, limiter.By(userID))
+	burst := rl.Policy("burst", 10, time.Second, limiter.By(userID))
+	handler := daily.Handler(burst.Handler(http.HandlerFunc(hello)))
 	for range 100 {
 		handler.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", "/?user=alice", nil))
 	}
-	verdict, err := rl.Allow(context.Background(), "daily", 1000, 24*time.Hour, "alice")
+	verdict, err := daily.Peek(context.Background(), "alice")
 	fmt.Println(verdict.Remaining, err)
-	// Output: 989 <nil>
+	// Output: 990 <nil>
 }

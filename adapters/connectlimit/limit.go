@@ -11,7 +11,7 @@ import (
 )
 
 // Limit returns an interceptor that allows each client n calls per period, and applies no other limit.
-// The arguments mean the same as in [limiter.Limiter.Limit]. Limit logs a warning if it is given [limiter.Denied],
+// The arguments mean the same as in [limiter.Limiter.Policy]. Limit logs a warning if it is given [limiter.Denied],
 // because a denied call ends with an error and has no HTTP response of its own.
 func Limit(rl *limiter.Limiter, name string, n int64, per time.Duration, options ...limiter.Option) connect.Interceptor {
 	withoutDefault := []limiter.Option{limiter.Denied(nil)}

@@ -3,7 +3,8 @@
 //	e.Use(echo5limit.Limit(rl, "ip", 100, time.Minute))
 //	e.POST("/sms", send, auth, echo5limit.Limit(rl, "sms", 2, time.Hour, echo5limit.By(userID)))
 //
-// The options of package limiter work too.
+// The options of package limiter work too. To use a limit in other places as well, declare a [limiter.Policy], and
+// pass its Config to [Middleware].
 package echo5limit
 
 import (

@@ -3,7 +3,8 @@
 //	app.Use(fiberlimit.Limit(rl, "ip", 100, time.Minute))
 //	app.Post("/sms", auth, fiberlimit.Limit(rl, "sms", 2, time.Hour, fiberlimit.By(userID)), send)
 //
-// The options of package limiter work too.
+// The options of package limiter work too. To use a limit in other places as well, declare a [limiter.Policy], and
+// pass its Config to [Middleware].
 package fiberlimit
 
 import (

@@ -11,7 +11,7 @@ import (
 )
 
 // Limit returns a middleware that allows each client n requests per period, and applies no other limit.
-// The arguments mean the same as in [limiter.Limiter.Limit].
+// The arguments mean the same as in [limiter.Limiter.Policy].
 func Limit(rl *limiter.Limiter, name string, n int64, per time.Duration, options ...limiter.Option) fiber.Handler {
 	return Middleware(rl.Policy(name, n, per, options...).Config())
 }

@@ -3,7 +3,8 @@
 //	r.Use(ginlimit.Limit(rl, "ip", 100, time.Minute))
 //	r.POST("/sms", auth, ginlimit.Limit(rl, "sms", 2, time.Hour, ginlimit.By(userID)), send)
 //
-// The options of package limiter work too.
+// The options of package limiter work too. To use a limit in other places as well, declare a [limiter.Policy], and
+// pass its Config to [Middleware].
 package ginlimit
 
 import (
