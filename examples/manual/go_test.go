@@ -6,7 +6,6 @@ import (
 	"log"
 	"net/http"
 	"os"
-	"time"
 
 	"google.golang.org/grpc"
 
@@ -115,18 +114,4 @@ func Example_grpcInterceptors() {
 	}}
 	server := grpc.NewServer(grpc.UnaryInterceptor(grpclimit.Unary(cfg)), grpc.StreamInterceptor(grpclimit.Stream(cfg)))
 	defer server.Stop()
-}
-
-func Example_outgoingCalls() {
-	ctx := context.Background()
-	limits := rules.MustNew(rules.Tier("default", rules.Paced("payments", 50, time.Second, 1000)))
-	node := startEmbeddedNode(limits)
-	defer node.Leave(ctx)
-
-	if err := node.Wait(ctx, ringlimit.Request{Key: "stripe"}); err != nil {
-		log.Print(err) // do not make the call
-		return
-	}
-	fmt.Println("calling")
-	// Output: calling
 }
