@@ -136,6 +136,13 @@ def check_usage_from_version_040_counts() -> None:
             assert statuses(6, user, throttle).count(200) == 5
 
 
+def check_namespaces_count_apart() -> None:
+    throttle = with_rate(UserRateThrottle, "1/h")
+    for namespace in ("shop", "blog", None):
+        with override_settings(RINGLIMIT={**settings.RINGLIMIT, "namespace": namespace}):
+            assert statuses(2, "nina", throttle) == [200, 429]
+
+
 def check_blocked_list_applies() -> None:
     blocked = fake_node(lambda _: (200, {"verdicts": [{"allowed": False, "reason": "blocked"}]}))
     with blocked as (address, _), override_settings(RINGLIMIT={"addresses": address, "deadline": 60}):

@@ -89,10 +89,14 @@ def test_concurrent_checks_get_their_own_decisions(connect: Connect, addresses: 
         assert list(pool.map(check, range(1, 501))) == [1000 - size for size in range(1, 501)]
 
 
-@pytest.mark.parametrize("bad_key", ["", "k" * 513, "k" * 5_000_000, "\ud800"], ids=["empty", "long", "huge", "utf8"])
-def test_invalid_input_never_fails_open(connect: Connect, addresses: list[str], bad_key: str) -> None:
+@pytest.mark.parametrize(
+    ("key", "route"),
+    [("", "/"), ("k", "/" * 9000), ("k", "/" * 5_000_000), ("k", "/\ud800")],
+    ids=["empty", "long", "huge", "utf8"],
+)
+def test_invalid_input_never_fails_open(connect: Connect, addresses: list[str], key: str, route: str) -> None:
     with pytest.raises(InputError):
-        connect(addresses, fail_open=True).check(bad_key)
+        connect(addresses, fail_open=True).check(key, route=route)
 
 
 def test_checks_queue_up_into_one_batch(connect: Connect) -> None:

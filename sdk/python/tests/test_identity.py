@@ -50,7 +50,7 @@ def test_key(options: dict[str, Any], peer: str, headers: dict[str, str], key: s
     assert (found, fields.get("claimed", False)) == (key, claimed)
 
 
-@pytest.mark.parametrize("values", [["a", "b"], ["\xff"], ["ip:192.0.2.9"]])
+@pytest.mark.parametrize("values", [["a", "b"], ["ip:192.0.2.9"]])
 def test_unusable_key(values: list[str]) -> None:
     with pytest.raises(InputError):
         Identity().read(HttpRequest("GET", "/", "192.0.2.1", {"x-api-key": values}))
@@ -118,7 +118,7 @@ def test_random_headers_never_hide_the_address_that_the_proxy_reported() -> None
         try:
             key, fields = identity.read(request("10.0.0.1", {XFF: f"{forged}, 192.0.2.9", "x-api-key": sent_key}))
         except InputError:
-            assert "ip:" in sent_key or "\xff" in sent_key
+            assert "ip:" in sent_key
             continue
         assert fields["ip"] == "192.0.2.9"
         assert 0 < len(key.encode()) <= 512

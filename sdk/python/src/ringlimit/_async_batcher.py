@@ -7,7 +7,7 @@ from typing import Any, TypeVar
 
 from ._async_transport import AsyncTransport
 from ._errors import DeadlineError, Error
-from ._exchange import MAX_BATCHES_IN_FLIGHT, Batch, Check, encode, expired_in_queue, take_batch
+from ._exchange import MAX_BATCHES_IN_FLIGHT, Batch, Check, encode, encode_fallback, expired_in_queue, take_batch
 from ._owners import hash_of
 from ._refunds import MAX_REFUNDS_IN_FLIGHT
 from ._types import Decision, Json
@@ -16,8 +16,8 @@ T = TypeVar("T")
 
 
 class _TaskCheck(Check):
-    def __init__(self, body: bytes, deadline: float, hashed: int, wakeup: asyncio.Future[None]) -> None:
-        super().__init__(body, hashed)
+    def __init__(self, request: Json, deadline: float, wakeup: asyncio.Future[None]) -> None:
+        super().__init__(encode(request), hash_of(request), encode_fallback(request))
         self.deadline = deadline
         self.wakeup = wakeup
         self.sent = False
@@ -45,7 +45,7 @@ class AsyncBatcher:
         self._tasks: set[asyncio.Task[Any]] = set()
 
     async def check(self, request: Json) -> Decision:
-        check = _TaskCheck(encode(request), self.transport.deadline(), hash_of(request), self._loop.create_future())
+        check = _TaskCheck(request, self.transport.deadline(), self._loop.create_future())
         self._queue.append(check)
         self._waiting += 1
         self.transport.monitor.note_waiting_checks(self._waiting)

@@ -13,9 +13,12 @@ from ._base_client import BaseClient
 from ._errors import DeniedError, Error, InputError
 from ._exchange import OMITTED, Call, Omitted, key_field
 from ._holds import DEFAULT_TTL, BaseHold
+from ._keys import Key
+from ._numbers import Number
 from ._refunds import Refund
+from ._requests import prepare
 from ._turns import SpareTurns
-from ._types import Decision, Fields, Json, Reset, Usage, parse_decision, parse_reset, parse_usage
+from ._types import Decision, Fields, Json, Reset, Usage, parse_reset, parse_usage
 from ._wait import Wait
 
 T = TypeVar("T")
@@ -24,15 +27,15 @@ T = TypeVar("T")
 class AsyncClient(BaseClient):
     """An asyncio client for a ringlimit cluster. It keeps separate connections for each event loop."""
 
-    async def check(self, key: str, **fields: Unpack[Fields]) -> Decision:
+    async def check(self, key: Key, **fields: Unpack[Fields]) -> Decision:
         """Decide whether a request is allowed, and count it if so. The only error raised is InputError."""
         return await self._check({"key": key, **fields})
 
-    async def peek(self, key: str, **fields: Unpack[Fields]) -> Decision:
+    async def peek(self, key: Key, **fields: Unpack[Fields]) -> Decision:
         """Return the decision that check would return, without counting anything."""
         return await self._check({"key": key, "peek": True, **fields})
 
-    async def wait(self, key: str, *, timeout: float | None = None, **fields: Unpack[Fields]) -> Decision:
+    async def wait(self, key: Key, *, timeout: float | None = None, **fields: Unpack[Fields]) -> Decision:
         """Check until the request is allowed and its turn has come. Use it to pace outgoing calls.
 
         It raises DeniedError as soon as waiting cannot help, or would take longer than timeout seconds.
@@ -50,25 +53,25 @@ class AsyncClient(BaseClient):
             raise
         return replace(decision, delay=0)
 
-    async def refund(self, key: str, **fields: Unpack[Fields]) -> Decision:
+    async def refund(self, key: Key, **fields: Unpack[Fields]) -> Decision:
         """Give the cost of a request back."""
-        return await self._send(Call(b"/v1/refund", {"key": key, **fields}, parse_decision))
+        return await self._send(self._decision_call(b"/v1/refund", {"key": key, **fields}))
 
-    async def reset(self, key: str | Omitted = OMITTED, *, rule: str | None = None, **fields: Unpack[Fields]) -> Reset:
+    async def reset(self, key: Key | Omitted = OMITTED, *, rule: str | None = None, **fields: Unpack[Fields]) -> Reset:
         """Give a key its whole quota back, for all rules or for the named rule.
 
         To reset an account, pass attributes={"account": name} and no key.
         """
         request = {**key_field(key), "rule": rule, **fields}
-        return await self._send(Call(b"/v1/reset", request, parse_reset, repeatable=True))
+        return await self._send(self._counter_call(b"/v1/reset", request, parse_reset))
 
-    async def usage(self, key: str | Omitted = OMITTED, **fields: Unpack[Fields]) -> Usage:
+    async def usage(self, key: Key | Omitted = OMITTED, **fields: Unpack[Fields]) -> Usage:
         """Report how much of each limit a key has used. For an account, pass attributes={"account": name} alone."""
-        return await self._send(Call(b"/v1/usage", {**key_field(key), **fields}, parse_usage, repeatable=True))
+        return await self._send(self._counter_call(b"/v1/usage", {**key_field(key), **fields}, parse_usage))
 
     @asynccontextmanager
     async def reserve(
-        self, key: str, *, estimate: int | None = None, ttl: int = DEFAULT_TTL, **fields: Unpack[Fields]
+        self, key: Key, *, estimate: Number | None = None, ttl: int = DEFAULT_TTL, **fields: Unpack[Fields]
     ) -> AsyncIterator["AsyncHold"]:
         """Reserve quota while the block runs, after waiting for any delay. A denial raises DeniedError.
 
@@ -79,9 +82,9 @@ class AsyncClient(BaseClient):
         """
         request = {"key": key, "estimate": estimate, "ttl_s": ttl, **fields}
         try:
-            decision = await self._reserve(Call(b"/v1/reserve", request, parse_decision))
+            decision = await self._reserve(self._decision_call(b"/v1/reserve", request))
         except Error as error:
-            decision = self._undecided(error)
+            decision = self._failed(request, error)
         if not decision.allowed:
             raise DeniedError(decision) from decision.error
         self._warn_if_unestimated(decision, estimate, fields)
@@ -120,7 +123,7 @@ class AsyncClient(BaseClient):
             if loop.is_closed():
                 self._batchers.pop(loop, None)
 
-    async def _check_in_time(self, wait: Wait, key: str, fields: Fields) -> Decision:
+    async def _check_in_time(self, wait: Wait, key: Key, fields: Fields) -> Decision:
         """Check a request, unless its turn would come too late. Prefer the turn of a caller that has given up."""
         self._notice_fork()
         has_spare_turn = self._spare_turns.has(key, fields, _clock.now())
@@ -136,9 +139,9 @@ class AsyncClient(BaseClient):
 
     async def _check(self, request: Json) -> Decision:
         try:
-            return await self._batcher().check(request)
+            return await self._batcher().check(prepare(request, self._namespace))
         except Error as error:
-            return self._undecided(error)
+            return self._failed(request, error)
 
     async def _send(self, call: Call[T]) -> T:
         transport = self._batcher().transport
@@ -187,7 +190,7 @@ class AsyncClient(BaseClient):
             self._report(error)
 
     async def _try_refund(self, refund: Refund) -> None:
-        if call := refund.call(self._nodes.order, self._timeout):
+        if call := refund.call(self._nodes.order, self._timeout, self._namespace):
             await self._send(call)
 
 
@@ -198,7 +201,7 @@ class AsyncHold(BaseHold):
         super().__init__(client._renewer, decision, ttl)
         self._client = client
 
-    async def settle(self, cost: int | None = None) -> bool:
+    async def settle(self, cost: Number | None = None) -> bool:
         """End the hold and count the cost, which defaults to the estimate. Report whether this call stored the cost.
 
         The work is already done, so a failure goes to on_error. The only error raised is InputError.

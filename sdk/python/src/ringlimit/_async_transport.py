@@ -159,12 +159,13 @@ class AsyncTransport:
         while True:
             now = self.clock.now()
             node, connect_timeout = failover.next_attempt(deadline - now)
-            exchange.asked = node
             overdue = self.clock.at(now + self.monitor.overdue_after, partial(failover.suspect, node))
             try:
-                request = node.request(exchange.path, exchange.body)
+                request = node.request(exchange.path, exchange.body_for(node))
                 return read_response(exchange, await self._round_trip(node, request, connect_timeout, deadline))
             except Error as error:
+                if failover.retries_without_shadow(node, error):
+                    continue
                 if not is_node_failure(error):
                     raise
                 if not error.overloaded and not isinstance(error, TooLateError):

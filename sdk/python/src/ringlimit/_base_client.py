@@ -18,10 +18,13 @@ from ._exchange import Call
 from ._holds import Renewer
 from ._monitor import Monitor
 from ._nodes import Nodes
-from ._options import check_function, to_flag, to_list, to_seconds, to_tls, to_token
+from ._numbers import Number
+from ._options import check_function, read_namespace, to_flag, to_list, to_seconds, to_tls, to_token
+from ._requests import prepare
 from ._settle_retries import SettleRetries
+from ._shadow import is_shadow, without_shadow
 from ._transport import Transport
-from ._types import Decision, Fields
+from ._types import Decision, Fields, Json, parse_decision
 from ._wait import RetryBudget
 
 T = TypeVar("T")
@@ -37,6 +40,7 @@ class BaseClient:
         self,
         addresses: str | Sequence[str],
         *,
+        namespace: str | None = None,
         deadline: float | str | timedelta = 1.0,
         fail_open: bool | str = False,
         token: str | None = None,
@@ -49,6 +53,8 @@ class BaseClient:
 
         Args:
             addresses: The HTTP addresses of the nodes, as a list or separated by commas.
+            namespace: Keeps this service's limits in code and stores apart from those of other services. It goes before
+                each limit's name, as in "shop:login". The variable RINGLIMIT_NAMESPACE replaces it.
             deadline: The seconds that a call may take, including failover.
             fail_open: Whether to allow a request if the cluster is down. Overload never fails open.
             token: The authentication token, if the nodes require one.
@@ -57,6 +63,7 @@ class BaseClient:
         """
         check_function("on_error", on_error)
         self._nodes = Nodes(to_list("addresses", addresses), to_token("token", token), to_tls("tls", tls))
+        self._namespace = read_namespace(namespace)
         self._timeout = to_seconds("deadline", deadline)
         self._fail_open = to_flag("fail_open", fail_open)
         self._failed_open = 0
@@ -99,6 +106,13 @@ class BaseClient:
             self._init_connections()
             self._pid = pid
 
+    def _decision_call(self, path: bytes, request: Json) -> Call[Decision]:
+        return Call(path, prepare(request, self._namespace), parse_decision)
+
+    def _counter_call(self, path: bytes, request: Json, parse: Callable[[Json], T]) -> Call[T]:
+        """Return a call that reads or resets counters, which are the same whether or not a limit is enforced."""
+        return Call(path, without_shadow(prepare(request, self._namespace)), parse, repeatable=True)
+
     def _send_blocking(self, call: Call[T]) -> T:
         self._notice_fork()
         return self._transport.send(call, self._deadline())
@@ -106,12 +120,21 @@ class BaseClient:
     def _deadline(self) -> Deadline:
         return Deadline(self._timeout)
 
-    def _warn_if_unestimated(self, decision: Decision, estimate: int | None, fields: Fields) -> None:
+    def _warn_if_unestimated(self, decision: Decision, estimate: Number | None, fields: Fields) -> None:
         if self._warned_of_estimate or names_amount(estimate, fields):
             return
         if held := held_by_default(decision):
             self._warned_of_estimate = True
             _logger.warning(MISSING_ESTIMATE, held)
+
+    def _failed(self, request: Json, error: Error) -> Decision:
+        """Decide a check or a reservation that has failed. No error makes a shadow limit stop a request."""
+        if not is_shadow(request):
+            return self._undecided(error)
+        lacks_key = "key" not in request and isinstance(error, InputError) and error.field == "key"
+        if not lacks_key:  # a middleware sends such a check only to apply bans
+            self._report(error)
+        return Decision(allowed=True, error=error)
 
     def _undecided(self, error: Error) -> Decision:
         """Fail open or closed. Invalid input and overload never fail open, because end users could provoke them."""

@@ -14,23 +14,26 @@ from ._batcher import Batcher
 from ._errors import DeniedError, Error, InputError, UnavailableError
 from ._exchange import OMITTED, Call, Omitted, key_field
 from ._holds import DEFAULT_TTL, BaseHold
+from ._keys import Key
+from ._numbers import Number
 from ._refunds import Refund
-from ._types import Decision, Fields, Json, Reset, Usage, parse_decision, parse_reset, parse_usage
+from ._requests import prepare
+from ._types import Decision, Fields, Json, Reset, Usage, parse_reset, parse_usage
 from ._wait import Wait
 
 
 class Client(BaseClient):
     """A client for a ringlimit cluster. Threads can share it, and it keeps working after a fork."""
 
-    def check(self, key: str, **fields: Unpack[Fields]) -> Decision:
+    def check(self, key: Key, **fields: Unpack[Fields]) -> Decision:
         """Decide whether a request is allowed, and count it if so. The only error raised is InputError."""
         return self._check({"key": key, **fields})
 
-    def peek(self, key: str, **fields: Unpack[Fields]) -> Decision:
+    def peek(self, key: Key, **fields: Unpack[Fields]) -> Decision:
         """Return the decision that check would return, without counting anything."""
         return self._check({"key": key, "peek": True, **fields})
 
-    def wait(self, key: str, *, timeout: float | None = None, **fields: Unpack[Fields]) -> Decision:
+    def wait(self, key: Key, *, timeout: float | None = None, **fields: Unpack[Fields]) -> Decision:
         """Check until the request is allowed and its turn has come. Use it to pace outgoing calls.
 
         It raises DeniedError as soon as waiting cannot help, or would take longer than timeout seconds.
@@ -43,25 +46,25 @@ class Client(BaseClient):
             time.sleep(delay)
         return replace(decision, delay=0)
 
-    def refund(self, key: str, **fields: Unpack[Fields]) -> Decision:
+    def refund(self, key: Key, **fields: Unpack[Fields]) -> Decision:
         """Give the cost of a request back."""
-        return self._send_blocking(Call(b"/v1/refund", {"key": key, **fields}, parse_decision))
+        return self._send_blocking(self._decision_call(b"/v1/refund", {"key": key, **fields}))
 
-    def reset(self, key: str | Omitted = OMITTED, *, rule: str | None = None, **fields: Unpack[Fields]) -> Reset:
+    def reset(self, key: Key | Omitted = OMITTED, *, rule: str | None = None, **fields: Unpack[Fields]) -> Reset:
         """Give a key its whole quota back, for all rules or for the named rule.
 
         To reset an account, pass attributes={"account": name} and no key.
         """
         request = {**key_field(key), "rule": rule, **fields}
-        return self._send_blocking(Call(b"/v1/reset", request, parse_reset, repeatable=True))
+        return self._send_blocking(self._counter_call(b"/v1/reset", request, parse_reset))
 
-    def usage(self, key: str | Omitted = OMITTED, **fields: Unpack[Fields]) -> Usage:
+    def usage(self, key: Key | Omitted = OMITTED, **fields: Unpack[Fields]) -> Usage:
         """Report how much of each limit a key has used. For an account, pass attributes={"account": name} alone."""
-        return self._send_blocking(Call(b"/v1/usage", {**key_field(key), **fields}, parse_usage, repeatable=True))
+        return self._send_blocking(self._counter_call(b"/v1/usage", {**key_field(key), **fields}, parse_usage))
 
     @contextmanager
     def reserve(
-        self, key: str, *, estimate: int | None = None, ttl: int = DEFAULT_TTL, **fields: Unpack[Fields]
+        self, key: Key, *, estimate: Number | None = None, ttl: int = DEFAULT_TTL, **fields: Unpack[Fields]
     ) -> Iterator["Hold"]:
         """Reserve quota while the block runs, after waiting for any delay. A denial raises DeniedError.
 
@@ -72,9 +75,9 @@ class Client(BaseClient):
         """
         request = {"key": key, "estimate": estimate, "ttl_s": ttl, **fields}
         try:
-            decision = self._send_blocking(Call(b"/v1/reserve", request, parse_decision))
+            decision = self._send_blocking(self._decision_call(b"/v1/reserve", request))
         except Error as error:
-            decision = self._undecided(error)
+            decision = self._failed(request, error)
         if not decision.allowed:
             raise DeniedError(decision) from decision.error
         self._warn_if_unestimated(decision, estimate, fields)
@@ -100,7 +103,7 @@ class Client(BaseClient):
         super()._init_connections()
         self._batcher = Batcher(self._transport, self._release)
 
-    def _check_in_time(self, wait: Wait, key: str, fields: Fields) -> Decision:
+    def _check_in_time(self, wait: Wait, key: Key, fields: Fields) -> Decision:
         """Check a request, unless its turn would come too late. A turn that was taken cannot be given back."""
         if wait.has_timeout:
             preview = self.peek(key, **fields)
@@ -112,9 +115,9 @@ class Client(BaseClient):
     def _check(self, request: Json) -> Decision:
         self._notice_fork()
         try:
-            return self._batcher.check(request, self._deadline())
+            return self._batcher.check(prepare(request, self._namespace), self._deadline())
         except Error as error:
-            return self._undecided(error)
+            return self._failed(request, error)
 
     def _begin(self, decision: Decision, ttl: int) -> "Hold":
         """Take over the hold of an allowed request, and wait for the request's turn."""
@@ -143,7 +146,7 @@ class Client(BaseClient):
             self._report(error)
 
     def _try_refund(self, refund: Refund) -> None:
-        if call := refund.call(self._nodes.order, self._timeout):
+        if call := refund.call(self._nodes.order, self._timeout, self._namespace):
             self._send_blocking(call)
 
     def _start_threads(self, jobs: list[Callable[[], object]]) -> list[threading.Thread]:
@@ -161,7 +164,7 @@ class Hold(BaseHold):
         super().__init__(client._renewer, decision, ttl)
         self._client = client
 
-    def settle(self, cost: int | None = None) -> bool:
+    def settle(self, cost: Number | None = None) -> bool:
         """End the hold and count the cost, which defaults to the estimate. Report whether this call stored the cost.
 
         The work is already done, so a failure goes to on_error. The only error raised is InputError.

@@ -38,6 +38,10 @@ class UnavailableError(Error):
     """No node accepted the call. Nothing was counted."""
 
 
+class ShadowRefusedError(UnavailableError):
+    """A node of version 0.7.0 does not know shadow limits. It accepts the same request without the field."""
+
+
 class LostError(Error):
     """The call was sent, but no valid response arrived. The call may have been counted."""
 
@@ -80,6 +84,8 @@ def problem_error(problem: dict[str, Any]) -> Error:
     field = problem.get("field", "")
     if status == 400 and _is_too_old(field, detail):
         return UnavailableError(f"the node is too old, because it does not know the field {field}; upgrade the node")
+    if status == 400 and field == "limit.shadow":  # the client never sends an invalid value
+        return ShadowRefusedError(detail)
     if status in (400, 413):
         return InputError(detail, field)
     if status == 404 and detail == _ADMIN_REFUSAL:

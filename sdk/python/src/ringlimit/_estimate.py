@@ -1,5 +1,6 @@
 """Detects a reservation that has taken much more than its caller probably meant."""
 
+from ._numbers import Number
 from ._types import Decision, Fields
 
 _DEFAULT_ESTIMATE = 1000
@@ -11,9 +12,9 @@ MISSING_ESTIMATE = (
 )
 
 
-def names_amount(estimate: int | None, fields: Fields) -> bool:
+def names_amount(estimate: Number | None, fields: Fields) -> bool:
     limit = fields.get("limit")
-    return bool(estimate or fields.get("cost") or (limit and limit.get("estimate")))
+    return estimate is not None or bool(fields.get("cost")) or bool(limit and limit.get("estimate") is not None)
 
 
 def held_by_default(decision: Decision) -> int:

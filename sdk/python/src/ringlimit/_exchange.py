@@ -4,11 +4,12 @@ import json
 from collections import deque
 from collections.abc import Callable, Mapping, Sequence
 from typing import Generic, Protocol, TypeVar
-from uuid import UUID
 
 from ._errors import DeadlineError, Error, InputError, LostError, UnavailableError, problem_error
 from ._http import Response
+from ._keys import Key
 from ._nodes import Node
+from ._shadow import as_shadow, is_shadow, without_shadow
 from ._types import Decision, Json, parse_decision
 
 T = TypeVar("T")
@@ -26,9 +27,6 @@ _encode_json = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=
 
 def encode(request: Mapping[str, object]) -> bytes:
     """Return the request as JSON. Refuse any request that would make a node reject a whole batch."""
-    attributes = request.get("attributes")
-    if attributes and isinstance(attributes, Mapping):
-        request = {**request, "attributes": {name: _id_as_text(value) for name, value in attributes.items()}}
     try:
         body = _encode_json(request).encode()
     except (TypeError, ValueError) as error:
@@ -38,11 +36,9 @@ def encode(request: Mapping[str, object]) -> bytes:
     return body
 
 
-def _id_as_text(value: object) -> object:
-    """Return an integer or a UUID as text, because a node accepts only strings. The node refuses other types."""
-    if isinstance(value, int) and not isinstance(value, bool):
-        return str(int(value))
-    return str(value) if isinstance(value, UUID) else value
+def encode_fallback(request: Json) -> bytes | None:
+    """Return the body for a node that refuses shadow limits, or None if the request has no shadow limit."""
+    return encode(without_shadow(request)) if is_shadow(request) else None
 
 
 class Omitted:
@@ -52,7 +48,7 @@ class Omitted:
 OMITTED = Omitted()
 
 
-def key_field(key: str | Omitted | None) -> dict[str, str]:
+def key_field(key: Key | Omitted | None) -> dict[str, Key]:
     """Return the key as a field of a request. A request for a whole account has none."""
     if key is None:
         raise InputError("key: is None; pass a string, or omit the key for a whole account", "key")
@@ -61,13 +57,13 @@ def key_field(key: str | Omitted | None) -> dict[str, str]:
 
 class Exchange(Protocol[T_co]):
     path: bytes
-    body: bytes
     repeatable: bool
     """Whether it is harmless if two nodes carry out the request."""
     preferred: Node | None
     """The node to try first."""
-    asked: Node | None
-    """The node that the transport has tried last."""
+
+    def body_for(self, node: Node, /) -> bytes:
+        """Return the body to send to this node, whose response parse then gets."""
 
     def parse(self, body: Json, /) -> T_co: ...
 
@@ -76,23 +72,34 @@ class Call(Generic[T]):
     """A request that is not batched."""
 
     preferred: Node | None = None
-    asked: Node | None = None
 
     def __init__(
         self, path: bytes, request: Mapping[str, object], parse: Callable[[Json], T], *, repeatable: bool = False
     ) -> None:
         self.path = path
         # Nodes of version 0.2.0 refuse null.
-        self.body = encode({name: value for name, value in request.items() if value is not None})
-        self.parse = parse
+        fields = {name: value for name, value in request.items() if value is not None}
+        self.body = encode(fields)
         self.repeatable = repeatable
+        self._fallback = encode_fallback(fields)
+        self._parse = parse
+        self._imitates_shadow = False
+
+    def body_for(self, node: Node) -> bytes:
+        fallback = self._fallback if node.refuses_shadow() else None
+        self._imitates_shadow = fallback is not None
+        return fallback or self.body
+
+    def parse(self, body: Json) -> T:
+        return self._parse(as_shadow(body) if self._imitates_shadow else body)
 
 
 class Check:
     """A check that waits for the response to its batch."""
 
-    def __init__(self, body: bytes, hashed: int = 0) -> None:
+    def __init__(self, body: bytes, hashed: int = 0, fallback: bytes | None = None) -> None:
         self.body = body
+        self.fallback = fallback  # see encode_fallback
         self.hash = hashed  # identifies the counter in the table of owners
         self.owner: int | None = None  # the number of the node that has decided
         self.outcome: Decision | Error | None = None
@@ -128,14 +135,24 @@ class Batch:
     def __init__(self, checks: Sequence[Check]) -> None:
         self.checks = checks
         self.preferred: Node | None = None
-        self.asked: Node | None = None
         self.started_at = 0.0  # set with preferred
         self.answered_by: int | None = None  # the number of the node that answered last
-        self._set_undecided(checks)
+        self._undecided = checks
+        self._asked: Node | None = None
+        self._imitates_shadow = False
+
+    def body_for(self, node: Node) -> bytes:
+        self._asked = node
+        self._imitates_shadow = node.refuses_shadow()
+        if self._imitates_shadow:
+            bodies = [check.fallback or check.body for check in self._undecided]
+        else:
+            bodies = [check.body for check in self._undecided]
+        return b'{"checks":[%b]}' % b",".join(bodies)
 
     def parse(self, body: Json) -> None:
         verdicts = body["verdicts"]
-        outcomes = [self._outcome(verdict) for verdict in verdicts]
+        outcomes = [self._outcome(check, verdict) for check, verdict in zip(self._undecided, verdicts, strict=True)]
         self.answered_by = body.get("node")
         refused = []
         refusal = None
@@ -148,23 +165,21 @@ class Batch:
                 check.owner = verdict.get("owner", self.answered_by)
                 check.outcome = outcome
         if refusal:
-            self._set_undecided(refused)
+            self._undecided = refused
             raise refusal
 
     def fail(self, error: Error) -> None:
         for check in self._undecided:
             check.outcome = error
 
-    def _set_undecided(self, checks: Sequence[Check]) -> None:
-        self._undecided = checks
-        self.body = b'{"checks":[%b]}' % b",".join([check.body for check in checks])
-
-    def _outcome(self, verdict: Json) -> Decision | Error:
+    def _outcome(self, check: Check, verdict: Json) -> Decision | Error:
         if "error" in verdict:
             return problem_error(verdict["error"])
+        if self._imitates_shadow and check.fallback:
+            verdict = as_shadow(verdict)
         decision = parse_decision(verdict)
-        if decision.response and self.asked:
-            decision.node_address = self.asked.address
+        if decision.response and self._asked:
+            decision.node_address = self._asked.address
         return decision
 
 

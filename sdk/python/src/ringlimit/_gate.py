@@ -4,15 +4,16 @@ import json
 import logging
 from http import HTTPStatus
 from typing import NamedTuple
-from uuid import UUID
 
 from ._errors import OVERLOAD_RETRY_SECONDS, InputError
 from ._identity import HttpRequest, Identity
+from ._keys import Key, id_text
 from ._options import to_whole_seconds
+from ._shadow import is_shadow
 from ._types import Decision, Fields, Json
 
 Headers = list[tuple[str, str]]
-OwnKey = str | int | UUID | None
+OwnKey = Key | None
 
 HOLD_KEY = "ringlimit.hold"
 IP_KEY = "ringlimit.ip"
@@ -95,7 +96,11 @@ class Gate:
         try:
             key, fields = self._identity.read(request, key_text, own_fields)
         except InputError as error:
-            raise _invalid(error) from None
+            if not own_fields or not is_shadow(own_fields):
+                raise _invalid(error) from None
+            key = ""
+            fields = self._identity.read_without_key(request)
+            fields["limit"] = own_fields["limit"]
         if "ip" not in fields and not self._warned_of_socket and self._identity.distrusts_socket(request):
             self._warned_of_socket = True
             _logger.warning(_UNTRUSTED_SOCKET)
@@ -108,7 +113,10 @@ class Gate:
     def read_preflight(self, request: HttpRequest, own_key: OwnKey, own_fields: Fields | None) -> Json | None:
         """Return the check that replaces the result of read if the request is a CORS preflight."""
         key_text = _key_text(own_key) if self._has_own_keys else None
-        fields = self._identity.read_preflight(request, key_text, own_fields)
+        try:
+            fields = self._identity.read_preflight(request, key_text, own_fields)
+        except InputError:  # read has already dealt with the same error
+            return None
         return fields and {"response": True, "ttl_s": self.hold_ttl, **fields}
 
     def subject(self, check: Json, own_key: OwnKey, decision: Decision | None) -> Subject:
@@ -139,6 +147,8 @@ class Gate:
                     self._identity.note_denied_address(request)
                 raise Refusal(response["status"], response["headers"], response["body"])
             return list(response["headers"].items())
+        if is_shadow(check) and decision.allowed:
+            return []
         if "key" not in check:
             self._refuse_if_key_is_needed(request)  # failing open does not waive the key
         if decision.error and decision.error.overloaded:
@@ -155,12 +165,10 @@ class Gate:
 
 
 def _key_text(key: object) -> str:
-    """Refuse other types, because the text of an object may differ in each request or be the same for all users."""
-    if key is None:
-        return ""
-    if isinstance(key, bool) or not isinstance(key, str | int | UUID):
+    text = "" if key is None else id_text(key)
+    if text is None:
         raise TypeError(f"the key function returned a {type(key).__name__}; it must return a str, int, UUID or None")
-    return str(key)
+    return text
 
 
 def _invalid(error: InputError) -> Refusal:

@@ -9,6 +9,7 @@ from weakref import WeakKeyDictionary
 from . import _clock
 from ._errors import Error, NodeError
 from ._exchange import Call
+from ._numbers import Number, to_cost
 from ._types import Decision, parse_settled, parse_unknown_holds
 
 DEFAULT_TTL = 60
@@ -28,11 +29,12 @@ class BaseHold:
         if self._id:
             renewer.add(self)
 
-    def _end(self, cost: int | None) -> Call[bool] | None:
+    def _end(self, cost: Number | None) -> Call[bool] | None:
         """Stop renewing the hold. Return the call that settles it, or None if nothing is held."""
         if not self._id:
             return None
-        call = Call(b"/v1/settle", {"hold": self._id, "cost": cost}, parse_settled, repeatable=True)
+        units = None if cost is None else to_cost("cost", cost)
+        call = Call(b"/v1/settle", {"hold": self._id, "cost": units}, parse_settled, repeatable=True)
         self._id = None
         self._renewer.remove(self)
         return call

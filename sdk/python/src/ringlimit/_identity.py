@@ -1,6 +1,5 @@
 """Identifies the client of an HTTP request, in the same way as the Go middleware."""
 
-import hashlib
 import logging
 import re
 from collections.abc import Mapping, Sequence
@@ -10,10 +9,10 @@ from typing import Literal, NamedTuple
 from ._address_source import parse_header_address, split_entries, to_address_source
 from ._addresses import SIDECARS, Address, is_internal, parse_address, parse_bare_address, parse_proxies
 from ._errors import InputError
+from ._keys import fit
 from ._options import to_bool, to_int, to_list
 from ._types import Fields, Json
 
-_MAX_KEY_BYTES = 512
 _KEY_SOURCE = re.compile(r"header:([\w!#$%&'*+.^`|~-]+)(:plain)?", re.ASCII)
 _ADDRESS_HEADER = re.compile(r"(.*-)?(ip|ipv6|clientip|realip|remoteip|socketip|addr|remoteaddr|address)")
 _PROXY_HEADER = re.compile(r"forwarded|via|x-real-ip|x-(forwarded|original|envoy)-.*")
@@ -123,6 +122,10 @@ class Identity:
         key, fields = self._read(request, own_key, origin)
         return key, fields | overrides
 
+    def read_without_key(self, request: HttpRequest) -> Fields:
+        """Return the fields that bans apply to, even if read has raised an error."""
+        return self._route_and_address(request, self._origin(request))
+
     def read_preflight(self, request: HttpRequest, own_key: str | None, own_fields: Fields | None) -> Json | None:
         """Return the key and the fields for a CORS preflight, or None if the result of read applies to the request."""
         if not is_preflight(request):
@@ -225,13 +228,17 @@ class Identity:
             return origin._replace(address=address)
         return origin._replace(address=address, certain=True, via_unknown_proxy=False)
 
-    def _read(self, request: HttpRequest, own_key: str | None, origin: _Origin) -> tuple[str, Fields]:
+    def _route_and_address(self, request: HttpRequest, origin: _Origin) -> Fields:
         fields: Fields = {"route": f"{request.method} {request.path}"}
         if origin.address:
             fields["ip"] = self._ip_field(origin.address)
+        return fields
+
+    def _read(self, request: HttpRequest, own_key: str | None, origin: _Origin) -> tuple[str, Fields]:
+        fields = self._route_and_address(request, origin)
         if own_key:
             fields["claimed"] = self._address_limit and bool(origin.address) and not origin.via_unknown_proxy
-            return _usable_key("key", own_key.encode(errors="surrogatepass")), fields
+            return _usable_key("key", own_key), fields
         for source in self._sources if own_key is None else self._fallback_sources:
             if source.header:
                 if key := _header_key(request, source.header):
@@ -342,7 +349,7 @@ def _header_key(request: HttpRequest, name: str) -> str:
     value = values[0].encode("latin-1").decode(errors="surrogateescape").strip(_SPACES)
     if name == "authorization":
         value = _normalize_credentials(value)
-    return _usable_key(field, value.encode(errors="surrogateescape"))
+    return _usable_key(field, value)
 
 
 def _canonical(header: str) -> str:
@@ -356,15 +363,11 @@ def _normalize_credentials(value: str) -> str:
     return value
 
 
-def _usable_key(field: str, value: bytes) -> str:
-    if len(value) > _MAX_KEY_BYTES:
-        return "sha256:" + hashlib.sha256(value).hexdigest()
-    if value.startswith(b"ip:"):
+def _usable_key(field: str, text: str) -> str:
+    key = fit(text)
+    if key.startswith("ip:"):
         raise InputError(f'{field}: must not begin with "ip:", which is reserved for IP addresses', field)
-    try:
-        return value.decode()
-    except UnicodeDecodeError:
-        raise InputError(f"{field}: is not valid UTF-8", field) from None
+    return key
 
 
 def is_preflight(request: HttpRequest) -> bool:

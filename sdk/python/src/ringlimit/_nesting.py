@@ -7,6 +7,7 @@ from typing import Any, Generic, TypeVar
 from ._gate import HOLD_KEY, Headers, Subject
 from ._holds import BaseHold
 from ._refunds import Refund
+from ._shadow import is_shadow
 from ._types import Json
 
 HoldT = TypeVar("HoldT", bound=BaseHold)
@@ -37,7 +38,9 @@ class Layer(Generic[HoldT]):
             strictest = min((layer.headers for layer in layers), key=_remaining)
             for layer in layers:
                 layer.headers = strictest
-        scope[HOLD_KEY] = next((layer.hold for layer in layers if layer.hold.decision.hold_id), self.hold)
+        holding = [layer for layer in layers if layer.hold.decision.hold_id]
+        # A dry run must not take the real cost away from an enforced limit.
+        scope[HOLD_KEY] = min(holding, key=lambda layer: is_shadow(layer._check), default=self).hold
 
     def close(self) -> None:
         """Note that the request has been served, so that a later denial with the same scope does not refund it."""

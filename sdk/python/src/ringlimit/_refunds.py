@@ -6,6 +6,7 @@ from . import _clock
 from ._errors import InputError, UnavailableError
 from ._exchange import Call
 from ._nodes import Node
+from ._requests import prepare
 from ._types import Decision, Json, parse_decision
 
 # Refunds cannot be batched, so a burst of denials would otherwise open a connection for each refund.
@@ -38,7 +39,7 @@ class Refund:
         kept = self._kept | {limit.rule for limit in self._limits if not _is_still_charged(limit)}
         return [name for name in self._names if name not in kept]
 
-    def call(self, nodes: Sequence[Node], timeout: float) -> Call[Decision] | None:
+    def call(self, nodes: Sequence[Node], timeout: float, namespace: str) -> Call[Decision] | None:
         """Return None if all windows have ended while the refund waited for its turn.
 
         Prefer the node that has allowed the request, because no other node can refund it during an outage.
@@ -50,7 +51,7 @@ class Refund:
             self._request["only"] = rules
         if _clock.now() - self._created_at > _MAX_QUEUED_DEADLINES * timeout:
             raise UnavailableError("a refund was dropped because too many refunds are waiting")
-        call = Call(b"/v1/refund", self._request, parse_decision)
+        call = Call(b"/v1/refund", prepare(self._request, namespace), parse_decision)
         call.preferred = next((node for node in nodes if node.address == self._node_address), None)
         return call
 

@@ -15,8 +15,6 @@ from ._used_up import UsedUpKeys
 
 T = TypeVar("T")
 
-MAX_WINDOW_SECONDS = 36525 * 86400
-
 _MAX_LOG_LIMIT = 1_000_000
 _MAX_REQUESTS = 10**15
 
@@ -161,8 +159,9 @@ class RequestLog:
 
         A limit such as 1,234 is therefore sent as 1,300, and a request must leave the spare 66 unused.
         """
-        rounded: Limit = {**limit, "limit": _round_up(limit["limit"])}
-        spare = rounded["limit"] - limit["limit"]
+        requests = int(limit["limit"])
+        spare = _round_up(requests) - requests
+        rounded: Limit = {**limit, "limit": requests + spare}
         if spare == 0:
             return self._decide(limit, count, peek=False)
         preview = self._decide(rounded, spare + count, peek=True)

@@ -132,7 +132,7 @@ class Operations:
 
     def _usage(self, key: str, limit: Limit, hit_cost: int) -> Operation[tuple[int, float]]:
         """Return the number of hits, and the time until that number falls."""
-        most = limit["limit"] // hit_cost
+        most = int(limit["limit"]) // hit_cost
         decision = yield from self._decide("peek", key, limit, hit_cost)
         self._remember_denial(key, decision, hit_cost)
         if decision.remaining is None:  # the key is exempt or blocked, or the cluster has not decided
@@ -144,7 +144,7 @@ class Operations:
 
     def _refund(self, key: str, limit: Limit, cost: int) -> Operation[Decision]:
         self._used_up.discard(self._key(key))
-        return (yield from self._decide("refund", key, limit, min(cost, limit["limit"])))
+        return (yield from self._decide("refund", key, limit, min(cost, int(limit["limit"]))))
 
     def _decide(self, method: Method, key: str, limit: Limit, cost: int) -> Operation[Decision]:
         """Raise an error if nothing was decided, as the Redis storage does, unless the client fails open.

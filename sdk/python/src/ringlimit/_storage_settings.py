@@ -34,7 +34,7 @@ _IGNORED = (
 
 _TLS_FILES: tuple[str, ...] = ("ssl_ca_certs", "ssl_certfile", "ssl_keyfile")
 
-_CLIENT_OPTIONS = ("deadline", "fail_open", "on_error", "tls", "token")
+_CLIENT_OPTIONS = ("deadline", "fail_open", "namespace", "on_error", "tls", "token")
 
 _TOKEN_INSIDE_SETTING = re.compile(r"=[^&]*(token|password)=|(^|&)(token|password):|[,;\s][^&]*@")
 _SEPARATOR = re.compile(r"[@,;\s]")

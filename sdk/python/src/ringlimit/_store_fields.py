@@ -6,11 +6,11 @@ import re
 from . import _clock
 from ._errors import InputError
 from ._keys import short_key
+from ._nodes import UPGRADE_POLL_SECONDS
 from ._types import Json
 
 _NEW_FIELDS = ("client", "limit.label", "limit.nominal_limit")
 _UNKNOWN_FIELD = re.compile("unknown field|not a field")
-_UPGRADE_POLL_SECONDS = 60
 
 _MAX_LABEL_LENGTH = 64
 _MAX_LABELS = 100  # an application may give each user another rate
@@ -41,7 +41,7 @@ class StoreFields:
         """Report whether a node has refused the added fields. It has then counted nothing."""
         if error.field not in _NEW_FIELDS or not _UNKNOWN_FIELD.search(str(error)):
             return False
-        self._omit_until = _clock.now() + _UPGRADE_POLL_SECONDS
+        self._omit_until = _clock.now() + UPGRADE_POLL_SECONDS
         return True
 
     def _fit(self, label: str) -> str:

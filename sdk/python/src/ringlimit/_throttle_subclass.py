@@ -6,7 +6,7 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-from ._request_log import MAX_WINDOW_SECONDS
+from ._requests import MAX_WINDOW_SECONDS
 from ._throttle_cache import CANNOT_CLEAR, CacheAttribute
 from ._throttle_history import ONLY_PAST_TIMES
 from ._throttle_source import Method, methods_of

@@ -81,11 +81,12 @@ class Transport:
         while True:
             attempt = _Attempt(failover, self.monitor.overdue_after, deadline)
             node = attempt.node
-            exchange.asked = node
             try:
-                request = node.request(exchange.path, exchange.body)
+                request = node.request(exchange.path, exchange.body_for(node))
                 return read_response(exchange, self._round_trip(node, request, attempt))
             except Error as error:
+                if failover.retries_without_shadow(node, error):
+                    continue
                 if not is_node_failure(error):
                     raise
                 if not error.overloaded and not isinstance(error, TooLateError):

@@ -6,6 +6,7 @@ import math
 import threading
 from dataclasses import replace
 
+from ._keys import Key, id_text
 from ._types import Decision, Fields
 
 _MAX_TURNS = 10_000
@@ -27,7 +28,7 @@ class SpareTurns:
         self._count = 0
         self._swept_at = -math.inf
 
-    def give_back(self, key: str, fields: Fields, decision: Decision, at: float, now: float) -> None:
+    def give_back(self, key: Key, fields: Fields, decision: Decision, at: float, now: float) -> None:
         request = _name_of(key, fields)
         with self._lock:
             self._sweep(now)
@@ -36,14 +37,14 @@ class SpareTurns:
                 bisect.insort(turns, (at, decision), key=lambda turn: turn[0])
                 self._set(request, turns)
 
-    def has(self, key: str, fields: Fields, now: float) -> bool:
+    def has(self, key: Key, fields: Fields, now: float) -> bool:
         if not self._count:
             return False
         with self._lock:
             self._sweep(now)
             return bool(self._coming(_name_of(key, fields), now))
 
-    def take(self, key: str, fields: Fields, preview: Decision, now: float, latest: float) -> Decision | None:
+    def take(self, key: Key, fields: Fields, preview: Decision, now: float, latest: float) -> Decision | None:
         """Remove the earliest turn, if it is no later than latest. preview is the answer to a peek."""
         if preview.error or preview.source == "fallback" or any(each.reason for each in (preview, *preview.limits)):
             return None
@@ -73,5 +74,5 @@ class SpareTurns:
                 self._set(request, self._coming(request, now))
 
 
-def _name_of(key: str, fields: Fields) -> str:
-    return json.dumps([key, fields], sort_keys=True, default=str)
+def _name_of(key: Key, fields: Fields) -> str:
+    return json.dumps([id_text(key), fields], sort_keys=True, default=str)

@@ -4,9 +4,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, Literal, Required, TypedDict
-from uuid import UUID
 
 from ._errors import Error
+from ._keys import Key
+from ._numbers import Number
 
 Json = dict[str, Any]
 
@@ -15,36 +16,39 @@ class Limit(TypedDict, total=False):
     """A limit that applies instead of the cluster's rules. Each field has the same meaning as in a rule."""
 
     name: Required[str]
-    algorithm: Required[
-        Literal[
-            "token_bucket",
-            "leaky_bucket",
-            "fixed_window",
-            "sliding_window",
-            "sliding_window_log",
-            "sliding_window_counter",
-            "concurrency",
-        ]
+    algorithm: Literal[
+        "token_bucket",
+        "leaky_bucket",
+        "fixed_window",
+        "sliding_window",
+        "sliding_window_log",
+        "sliding_window_counter",
+        "concurrency",
     ]
-    limit: Required[int]
+    """The default is sliding_window, or fixed_window for a calendar day or month, or with starts."""
+    limit: Required[Number]
+    """A fraction is rounded down, but not to 0. No number is too large, so math.inf means unlimited."""
     window: str
-    window_s: int
-    burst: int
+    """A duration such as "15m", or the calendar's "day" or "month", which begins in timezone."""
+    window_s: Number
+    burst: Number
     starts: Literal["clock", "first_request"]
     timezone: str
-    estimate: int
+    estimate: Number
     durability: Literal["auto", "async", "sync", "disk", "none"]
     on_failure: Literal["local", "allow", "deny"]
+    shadow: bool
+    """Makes the limit a dry run, which counts requests, but never denies, delays or fails them."""
 
 
 class Fields(TypedDict, total=False):
     """The optional fields of a request."""
 
     route: str
-    cost: int
+    cost: Number
     tier: str
     ip: str
-    attributes: Mapping[str, str | int | UUID]
+    attributes: Mapping[str, Key]
     secret: bool
     claimed: bool
     limit: Limit
@@ -68,7 +72,7 @@ class Decision:
     shadow: bool = False
     limits: tuple["Decision", ...] = ()
     error: Error | None = None
-    """Why the cluster did not decide. The client's fail_open setting then decided, unless the cause is overload."""
+    """Why the cluster did not decide. A shadow limit then allows, overload denies, and otherwise fail_open decides."""
     hold_id: str | None = field(default=None, repr=False)
     response: Json | None = field(default=None, repr=False)
     """The HTTP response that the node has prepared. Only the middleware asks for it."""

@@ -14,6 +14,7 @@ from ._errors import InputError
 from ._gate import IP_KEY, Denial, Gate, Headers, OwnKey, PreflightsUnsupported, Refusal, Subject, problem
 from ._holds import DEFAULT_TTL
 from ._identity import HttpRequest, Identity, is_preflight
+from ._keys import Key, to_key
 from ._nesting import MAX_REFUND_WAIT_SECONDS, Layer, take_outer_layers
 from ._options import check_function
 from ._types import Decision, Fields, Json
@@ -130,12 +131,13 @@ class RateLimitMiddleware:
             return self._gate.decide_rejected(request, check, error)
 
 
-async def refund_outer_limits(scope: Scope, key: str) -> None:
+async def refund_outer_limits(scope: Scope, key: Key) -> None:
     """Tell each RateLimitMiddleware around the caller that a limit on this key has denied the request.
 
     All their holds end at no cost, and their limits on the same key are refunded. Failures go to on_error.
     """
-    await _undo_outer_layers(scope, Subject(key, anonymous=key.startswith("ip:")))
+    text = to_key(key)
+    await _undo_outer_layers(scope, Subject(text, anonymous=text.startswith("ip:")))
 
 
 async def _undo_outer_layers(scope: Scope, denied: Subject) -> None:

@@ -1,0 +1,96 @@
+"""Turns the arguments of a call into the request that the nodes get. This module does no I/O."""
+
+from collections.abc import Mapping
+from typing import Any
+
+from ._errors import InputError
+from ._keys import fit, id_text, to_key
+from ._numbers import MAX_NUMBER, to_cost, to_number, to_quota
+from ._options import to_flag
+from ._types import Json
+
+MAX_WINDOW_SECONDS = 36525 * 86400
+
+_CALENDAR_WINDOWS = ("day", "month")
+
+
+def prepare(arguments: Mapping[str, Any], namespace: str) -> Json:
+    """Return a new request, or raise InputError. Mistakes that this function does not know are left to the node."""
+    request = dict(arguments)
+    if "key" in request:
+        request["key"] = to_key(request["key"])
+    if request.get("cost") is not None:
+        request["cost"] = to_cost("cost", request["cost"])
+    if request.get("estimate") is not None:
+        request["estimate"] = _to_estimate("estimate", request["estimate"])
+    attributes = request.get("attributes")
+    if attributes and isinstance(attributes, Mapping):
+        request["attributes"] = {name: _attribute(value) for name, value in attributes.items()}
+    limit = request.get("limit")
+    if limit and isinstance(limit, Mapping):
+        request["limit"] = _prepare_limit(limit, namespace)
+        if request.get("rule") and request["rule"] == limit.get("name"):
+            request["rule"] = request["limit"]["name"]
+    return request
+
+
+def _to_estimate(field: str, value: object) -> int:
+    """A hold has at least one unit."""
+    return max(to_cost(field, value), 1)
+
+
+def _attribute(value: object) -> object:
+    text = id_text(value)
+    return value if text is None else fit(text)
+
+
+def _prepare_limit(given: Mapping[str, Any], namespace: str) -> Json:
+    limit = dict(given)
+    if limit.get("algorithm") is None:  # nodes of version 0.7.0 have no default
+        limit["algorithm"] = _default_algorithm(limit)
+    if "shadow" in limit and _to_shadow(limit.pop("shadow")):  # those nodes refuse even "shadow": false
+        limit["shadow"] = True
+    _fit_numbers(limit)
+    if namespace:
+        _add_namespace(limit, namespace)
+    return limit
+
+
+def _default_algorithm(limit: Json) -> str:
+    has_fixed_start = limit.get("window") in _CALENDAR_WINDOWS or limit.get("starts")
+    return "fixed_window" if has_fixed_start else "sliding_window"
+
+
+def _to_shadow(value: object) -> bool:
+    try:
+        return to_flag("limit.shadow", value)
+    except ValueError as error:
+        raise InputError(str(error), "limit.shadow") from None
+
+
+def _fit_numbers(limit: Json) -> None:
+    if "limit" in limit:
+        limit["limit"] = to_quota("limit.limit", limit["limit"])
+    if limit.get("burst") is not None:
+        limit["burst"] = to_quota("limit.burst", limit["burst"], MAX_NUMBER - 1)
+    if limit.get("estimate") is not None:
+        limit["estimate"] = _to_estimate("limit.estimate", limit["estimate"])
+    if limit.get("window_s") is not None:
+        _fit_window(limit)
+
+
+def _fit_window(limit: Json) -> None:
+    """The field window_s takes only whole seconds, so any other length goes into the field window."""
+    seconds = to_number("limit.window_s", limit["window_s"])
+    limit["window_s"] = to_cost("limit.window_s", seconds, MAX_WINDOW_SECONDS)
+    if seconds < limit["window_s"] and limit.get("window") is None:
+        del limit["window_s"]
+        limit["window"] = f"{to_cost('limit.window_s', seconds * 1000)}ms"
+
+
+def _add_namespace(limit: Json, namespace: str) -> None:
+    """A store's label is shown in place of the name, so it gets the namespace too. An empty name stays invalid."""
+    for field in ("name", "label"):
+        text = limit.get(field)
+        if text and isinstance(text, str):
+            limit[field] = namespace + ":" + text
