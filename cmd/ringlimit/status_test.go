@@ -107,3 +107,13 @@ func TestTopMarksLimitsInCode(t *testing.T) {
 		}
 	}
 }
+
+func TestTopKeepsDryRunsApartFromDenials(t *testing.T) {
+	var out strings.Builder
+	rule := status.Rule{Rule: "(caller)/api", Counts: status.Counts{Allowed: 2, Denied: 4, ShadowDenied: 3}}
+	printTop(&out, &status.Top{Rules: []status.Rule{rule}}, 10)
+	words := strings.Join(strings.Fields(out.String()), " ")
+	if !strings.Contains(words, "ALLOWED DENIED SHADOW-DENIED") || !strings.Contains(words, "api (in code) 2 4 3") {
+		t.Errorf("got\n%s", &out)
+	}
+}

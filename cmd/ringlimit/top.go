@@ -47,15 +47,18 @@ func printTop(w io.Writer, top *status.Top, lines int) {
 	for _, c := range top.Near {
 		near = append(near, []string{clientOf(&c), ruleOf(&c), fmt.Sprint(c.Remaining, " of ", c.Limit), ago(c.Last)})
 	}
-	rules := [][]string{{"RULE", "ALLOWED", "BY-LEASE", "DENIED", "CLIENTS-DENIED", "CLIENTS-NEAR", "LIMIT"}}
+	rules := [][]string{{"RULE", "ALLOWED", "BY-LEASE", "DENIED", "SHADOW-DENIED", "CLIENTS-DENIED", "CLIENTS-NEAR", "LIMIT"}}
 	for _, r := range top.Rules {
 		if r.Counts != (status.Counts{}) {
-			rules = append(rules, []string{ruleName(r.Rule), fmt.Sprint(r.Allowed), fmt.Sprint(r.Leased), fmt.Sprint(r.Denied + r.ShadowDenied),
-				fmt.Sprint(r.RefusedClients), fmt.Sprint(r.NearClients), r.Limit})
+			rules = append(rules, []string{ruleName(r.Rule), fmt.Sprint(r.Allowed), fmt.Sprint(r.Leased), fmt.Sprint(r.Denied),
+				fmt.Sprint(r.ShadowDenied), fmt.Sprint(r.RefusedClients), fmt.Sprint(r.NearClients), r.Limit})
 		}
 	}
 	if !slices.ContainsFunc(top.Rules, func(r status.Rule) bool { return r.Leased > 0 }) {
 		dropColumns(rules, "BY-LEASE")
+	}
+	if !slices.ContainsFunc(top.Rules, func(r status.Rule) bool { return r.ShadowDenied > 0 }) {
+		dropColumns(rules, "SHADOW-DENIED")
 	}
 	list := func(rows [][]string, empty string) {
 		if len(rows) == 1 {

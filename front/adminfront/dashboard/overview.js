@@ -81,7 +81,7 @@ function showClients(status) {
   /** @type {Column<ListedClient>} */
   const last = ["Last seen", "number.extra", c => ago(c.last)];
   /** @param {ListedClient} c */
-  const keyOf = c => [c.client, c.rule];
+  const keyOf = c => [c.client, c.rule, c.shadow];
   show("refused-note", "last minute", status.estimated && ", estimated", status.missing.length > 0 && `, excluding ${plural(status.missing.length, "node")}`);
   list("refused", status.refused, keyOf, "No clients were denied.", [who,
     ["Denials", "number", c => [number(c.count), charts.bar(c.count / status.refused[0].count, c.shadow ? "shadow_denied" : "denied")]],
@@ -147,7 +147,8 @@ function showRules(status) {
   list("rules", status.rules, r => [r.rule, r.clients], "There are no rules.", [
     ["Rule", "text", r => [html("code", ruleName(r.rule)), r.clients && html("small", "own rule of ", ownersOf(r.clients)), html("small", isInCode(r.rule) ? "limit in code" : r.limit)]],
     ["Allowed", "number.extra", r => [orNone(r.allowed), r.leased ? html("small", `${Math.floor(100 * r.leased / r.allowed)}% from leases`) : ""]],
-    ["Denied", "number", r => [orNone(r.denied + r.shadow_denied), r.refused_clients > 0 && html("small", plural(r.refused_clients, "client"))]],
+    ["Denied", "number", r => [orNone(r.denied), r.shadow_denied > 0 && html("small", `${number(r.shadow_denied)} would be denied (shadow)`),
+      r.refused_clients > 0 && html("small", plural(r.refused_clients, "client"))]],
     ["Near limit", "number", r => r.near_clients > 0 ? plural(r.near_clients, "client") : orNone(0)]]);
 }
 

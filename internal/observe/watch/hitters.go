@@ -62,7 +62,11 @@ func (h *hitters) draw() int64 {
 }
 
 func (h *hitters) note(now time.Time, weight int64, counter []byte, v *limit.Verdict, name func() (string, status.Subject)) {
-	id := int64(xxhash.Sum64(counter))
+	hash := int64(xxhash.Sum64(counter))
+	id := hash
+	if v.Rule.Shadow {
+		id = ^hash // a dry run shares its counter with the enforced limit, but its denials are not real
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.steps[0] == nil {
@@ -76,7 +80,8 @@ func (h *hitters) note(now time.Time, weight int64, counter []byte, v *limit.Ver
 			c = &status.Client{Rule: v.Rule.FullName(), Since: now}
 			c.Client, c.Subject = name()
 		}
-		s.add(id, c, v.Rule)
+		s.add(id, c)
+		s.countDistinct(hash, v.Rule)
 	}
 	c.Last, c.Limit, c.Remaining, c.Shadow = now, v.Limit, v.Remaining, v.Rule.Shadow
 	c.Reason = v.Reason.String()
@@ -94,17 +99,21 @@ func (h *hitters) earlier(id int64) *status.Client {
 	return nil
 }
 
-func (s *step) add(id int64, c *status.Client, rule *limit.Rule) {
+func (s *step) add(id int64, c *status.Client) {
 	if len(s.clients) >= 2*sketchSize {
 		maps.DeleteFunc(s.clients, func(id int64, _ *status.Client) bool { return s.count(id) == 0 })
 	}
 	s.clients[id] = c
+}
+
+// countDistinct adds the counter with this hash to the clients of a rule.
+func (s *step) countDistinct(hash int64, rule *limit.Rule) {
 	name := ruleName{rule.Tier, rule.Name}
 	if s.distinct[name] == nil && len(s.distinct) < mostRules {
 		s.distinct[name] = newDistinct()
 	}
 	if d := s.distinct[name]; d != nil {
-		_ = d.UpdateInt64(id)
+		_ = d.UpdateInt64(hash)
 	}
 }
 

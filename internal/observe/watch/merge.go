@@ -112,9 +112,15 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
+// listedClient identifies an entry in a list of clients.
+type listedClient struct {
+	rule, client string
+	shadow       bool
+}
+
 // rank merges and sorts both lists. A client that is in both stays in the list of refused ones only.
 func rank(refused, near []status.Client) (_, _ []status.Client) {
-	key := func(c status.Client) [2]string { return [2]string{c.Rule, c.Client} }
+	key := func(c status.Client) listedClient { return listedClient{c.Rule, c.Client, c.Shadow} }
 	both := func(a, b status.Client) status.Client {
 		if b.Last.After(a.Last) {
 			a, b = b, a
@@ -130,7 +136,7 @@ func rank(refused, near []status.Client) (_, _ []status.Client) {
 }
 
 func mostOften(a, b status.Client) int {
-	return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.Rule, b.Rule), cmp.Compare(a.Client, b.Client))
+	return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.Rule, b.Rule), cmp.Compare(a.Client, b.Client), b.Last.Compare(a.Last))
 }
 
 func leastLeft(a, b status.Client) int {
