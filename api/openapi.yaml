@@ -2652,10 +2652,9 @@ components:
 
   schemas:
     Key:
-      description: Identifies the client, for example by user ID or API key. At most 512 bytes.
+      description: Identifies the client, for example by user ID or API key. A key over 512 bytes stands for `sha256:` and its SHA-256 hash in hex.
       type: string
       minLength: 1
-      maxLength: 512
 
     Route:
       description: What the client calls, as `METHOD /path` or any other name. At most 8 KiB.
@@ -2758,10 +2757,9 @@ components:
     OwnClient:
       description: >-
         The client's own key or IP address, if `key` is made from it. Bans and exemptions apply to both. With a `limit`,
-        operators see and find the counter under this name. It is as secret as `key`. At most 512 bytes.
+        operators see and find the counter under this name. It is as secret as `key`. Over 512 bytes, it is hashed like `key`.
       type: string
       nullable: true
-      maxLength: 512
 
     Peek:
       description: Returns the decision without counting or holding anything.
@@ -2789,11 +2787,10 @@ components:
       properties:
         key:
           description: >-
-            Identifies the client, for example by user ID or API key. At most 512 bytes. With `response`, a check
+            Identifies the client, for example by user ID or API key. A key over 512 bytes is hashed. With `response`, a check
             without a key is decided if the `blocked` or `exempt` list matches it, and is otherwise an error.
           type: string
           nullable: true
-          maxLength: 512
         route: {$ref: '#/components/schemas/Route'}
         cost: {$ref: '#/components/schemas/Cost'}
         tier: {$ref: '#/components/schemas/TierName'}
@@ -3003,7 +3000,6 @@ components:
           description: Identifies the client, as in a check. Optional if `rule` names a rule that does not count by client. Leave it out to reset the attribute `account`.
           type: string
           nullable: true
-          maxLength: 512
         route: {$ref: '#/components/schemas/Route'}
         cost: {$ref: '#/components/schemas/Cost'}
         tier: {$ref: '#/components/schemas/TierName'}

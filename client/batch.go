@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -32,12 +33,15 @@ func (c *Client) CheckBatch(ctx context.Context, reqs []limit.Request) ([]Result
 		return nil, err
 	}
 	if len(b.sent) > 0 || len(b.holding) == 0 {
-		if err := c.send(ctx, b); err != nil {
+		if err := c.send(ctx, b); err != nil && !b.leaveToShadows(ctx, reqs, err) {
 			return nil, err
 		}
 	}
 	for _, i := range b.sent {
-		b.results[i].Err = limitError("that got the batch", &reqs[i], b.results[i].Err)
+		req, result := &reqs[i], &b.results[i]
+		asShadow(req, &result.Verdict)
+		err := limitError("that got the batch", req, result.Err)
+		result.Verdict, result.Err = allowUnanswered(ctx, req, result.Verdict, err)
 	}
 	var checking sync.WaitGroup
 	for _, indexes := range b.holding {
@@ -85,14 +89,28 @@ func newChecks(reqs []limit.Request) *checks {
 			b.holding[reqs[i].Key] = append(indexes, i)
 			continue
 		}
-		if err := validate(&reqs[i]); err != nil {
+		req := reqs[i]
+		if err := prepare(&req); err != nil {
 			b.results[i].Err = err
 			continue
 		}
-		b.message = wire.AppendBatchCheck(b.message, &reqs[i])
+		b.message = wire.AppendBatchCheck(b.message, &req)
 		b.sent = append(b.sent, i)
 	}
 	return b
+}
+
+// leaveToShadows gives each request that was sent the error of an outage, and reports whether it did. It does so only if all
+// of them are dry runs, which an outage does not fail.
+func (b *checks) leaveToShadows(ctx context.Context, reqs []limit.Request, err error) bool {
+	isEnforced := func(i int) bool { return !reqs[i].IsShadow() }
+	if !isOutage(err) || ctx.Err() != nil || len(b.sent) == 0 || slices.ContainsFunc(b.sent, isEnforced) {
+		return false
+	}
+	for _, i := range b.sent {
+		b.results[i].Err = err
+	}
+	return true
 }
 
 func (b *checks) fits() error {

@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/ringlimit/ringlimit/internal/base/failfast"
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/base/refundable"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
@@ -141,9 +142,12 @@ func (c *Client) now() int64 { return int64(time.Since(c.began)) }
 // Check asks a node to decide req, and to charge it unless req.Peek is set. The request is never
 // retried. A denial is a verdict, not an error. See the package's error variables for the errors that
 // Check returns.
+//
+// A request whose own limit is a dry run is allowed at once unless it is banned, even by a node that knows no dry runs, and
+// even if no node answers. The verdict's Limits show what the limit would have decided.
 func (c *Client) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
 	if req.Holds == nil {
-		return c.call(ctx, &req, check)
+		return c.check(ctx, req)
 	}
 	req.AsRuled = true
 	if refundable.Marked(ctx) {
@@ -152,9 +156,15 @@ func (c *Client) Check(ctx context.Context, req limit.Request) (limit.Verdict, e
 	return req.Holds.Collect(c.Reserve(ctx, req))
 }
 
+// check is Check for a request that holds nothing.
+func (c *Client) check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
+	v, err := c.call(ctx, &req, check)
+	return allowUnanswered(ctx, &req, v, err)
+}
+
 func (c *Client) call(ctx context.Context, req *limit.Request, k kind) (v limit.Verdict, err error) {
 	c.awaitThaw(ctx)
-	if err := cmp.Or(validate(req), ctx.Err()); err != nil {
+	if err := cmp.Or(prepare(req), ctx.Err()); err != nil {
 		return v, err
 	}
 	began := c.now()
@@ -255,8 +265,12 @@ func (c *Client) because(err error) error {
 // maxReasons bounds how many nodes an error names.
 const maxReasons = 5
 
-// validate refuses here what a node would refuse, so that it costs nobody a way.
-func validate(req *limit.Request) error {
+// prepare makes a request fit for nodes of any version. It refuses what a node would refuse, which saves a round trip.
+func prepare(req *limit.Request) error {
+	keytext.FitRequest(req)
+	if req.IsShadow() {
+		req.MaxDelay = 0 // a node that enforces the limit would not count a request whose turn comes later
+	}
 	if err := req.Validate(); err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -18,6 +19,7 @@ import (
 //
 // Like [Client.Refund], it is never retried, and it returns the same errors.
 func (c *Client) RefundCharged(ctx context.Context, req limit.Request, checked limit.Verdict) (limit.Verdict, error) {
+	keytext.FitRequest(&req)
 	charged := checked.Charged()
 	switch {
 	case req.Peek || len(charged) == 0:

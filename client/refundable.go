@@ -25,7 +25,7 @@ func (c *Client) checkRefundable(ctx context.Context, req limit.Request) (limit.
 // A node can be asked only to hold all limits of a request, so all of them must suit a hold. To learn which rules
 // apply, the client has to peek.
 func (c *Client) holdsRefundable(ctx context.Context, req limit.Request) (bool, error) {
-	if req.Peek || req.Estimate > 0 {
+	if req.Peek || req.Estimate > 0 || req.IsShadow() {
 		return false, nil
 	}
 	if l := req.Limit; l != nil {

@@ -28,9 +28,15 @@ import (
 // Reserve returns the same errors as Check, and holds nothing after an error. A node that does not
 // support holds treats a request with AsRuled as a Check. It answers other requests with a
 // *[NodeError] whose code is Unimplemented.
-func (c *Client) Reserve(ctx context.Context, req limit.Request) (_ *limit.Hold, v limit.Verdict, err error) {
+func (c *Client) Reserve(ctx context.Context, req limit.Request) (*limit.Hold, limit.Verdict, error) {
+	hold, v, err := c.reserve(ctx, req)
+	v, err = allowUnanswered(ctx, &req, v, err)
+	return hold, v, err
+}
+
+func (c *Client) reserve(ctx context.Context, req limit.Request) (_ *limit.Hold, v limit.Verdict, err error) {
 	c.awaitThaw(ctx)
-	if err := cmp.Or(validate(&req), ctx.Err()); err != nil {
+	if err := cmp.Or(prepare(&req), ctx.Err()); err != nil {
 		return nil, v, err
 	}
 	began := c.now()

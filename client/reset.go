@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -18,6 +19,7 @@ func (c *Client) Reset(ctx context.Context, req limit.Request, rule string) (lim
 	if req.Peek {
 		return limit.ResetResult{}, &limit.InputError{Field: "peek", Problem: "is not supported by a reset; leave it out"}
 	}
+	keytext.FitRequest(&req)
 	validated := req
 	if req.Key == "" && rule != "" {
 		validated.Key = "-" // only the node knows whether the rule needs a key

@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -15,6 +16,7 @@ const usageMethod = "/ringlimit.v1.Usage/GetUsage"
 // Usage reports what a client has used of its limits on all routes, as ringlimit.Node.Usage does. The token
 // needs the permission check. It is safe to retry after any error.
 func (c *Client) Usage(ctx context.Context, req limit.Request) (limit.Usage, error) {
+	keytext.FitRequest(&req)
 	if err := validateQuery(req); err != nil {
 		return limit.Usage{}, err
 	}
@@ -29,11 +31,11 @@ func (c *Client) Usage(ctx context.Context, req limit.Request) (limit.Usage, err
 	return usage, nil
 }
 
-// validateQuery is validate for a request that may have an account in place of a key.
+// validateQuery validates a request that may have an account in place of a key.
 func validateQuery(req limit.Request) error {
 	if err := req.ValidateQuery(); err != nil {
 		return err
 	}
 	req.Key = cmp.Or(req.Key, "-")
-	return validate(&req)
+	return prepare(&req)
 }

@@ -38,7 +38,7 @@ func (c *Client) Wait(ctx context.Context, req limit.Request) (limit.Verdict, er
 	c.retries.earn(c.now())
 	return wait.Caller{
 		Request:  req,
-		Check:    func(ctx context.Context, req limit.Request) (limit.Verdict, error) { return c.call(ctx, &req, check) },
+		Check:    c.check,
 		Sleep:    func(d time.Duration) error { return c.sleep(ctx, d) },
 		Retries:  retries{c},
 		Lines:    &c.waiting,

@@ -7,8 +7,8 @@ import (
 	"unicode/utf8"
 )
 
-// Limits on the size of a request. A larger request is rejected rather than truncated, because two
-// keys with the same first 512 bytes are different clients.
+// Limits on the size of a request. A longer key is hashed, and any other larger value is rejected. Nothing is
+// truncated, because two keys with the same first 512 bytes are different clients.
 const (
 	MaxKeyBytes   = 512
 	MaxRouteBytes = 8 << 10
@@ -27,7 +27,8 @@ const MaxLimits = 192
 // network. A program that calls a node directly should do the same, for example with
 // httpfront.Identity.Network.
 type Request struct {
-	// Key identifies the client. It must not be empty.
+	// Key identifies the client. It must not be empty. A key that is longer than [MaxKeyBytes] or is not UTF-8
+	// stands for "sha256:" and its SHA-256 hash in lowercase hex. Nodes and clients replace it before they call Validate.
 	Key string
 	// Client is the client's own key or IP address, if Key is made from it, as "rl:frank" is from "frank". It is as
 	// secret as Key. The lists blocked and exempt apply to both. With a Limit, operators see and find the counter
@@ -152,6 +153,9 @@ func (e *DeniedError) Error() string {
 	}
 	return fmt.Sprintf("%s allows the request in %v, which is after the deadline", by, e.Verdict.RetryAfter)
 }
+
+// IsShadow reports whether the request brings along a limit that is a dry run; see [CallerLimit].Shadow.
+func (r *Request) IsShadow() bool { return r.Limit != nil && r.Limit.Shadow }
 
 // Units returns the cost, or 1 if Cost is zero.
 func (r *Request) Units() int64 {

@@ -52,7 +52,10 @@ func (c counters) DecideEach(ctx context.Context, calls []owner.Call, answer fun
 // search implements usage.Config.Search.
 func (c counters) search(ctx context.Context, q *search.Query) (search.Result, error) {
 	l := c.limiter
+	uses := l.engine.LimitUses()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.table.Search(ctx, l.now.UnixNano(), q)
+	result, err := l.table.Search(ctx, l.now.UnixNano(), q)
+	result.Uses = uses
+	return result, err
 }

@@ -67,7 +67,7 @@ func TestPortsRefuseOversizedInput(t *testing.T) {
 		{"grpc checks", "serve", "more than 1000", grpcCall{method: "/ringlimit.v1.RateLimiter/CheckBatch"}.with(emptyFields(1, 2_000_000))},
 		{"grpc stream calls", "serve", "more than 512", grpcCall{method: checkStream}.with(emptyFields(1, 2_000_000))},
 		{"grpc split field", "serve", "timeout", grpcCall{method: checkStream}.with(bytes.Repeat(field(2, []byte{0xff}), mib))},
-		{"grpc 50 long keys", "serve", "at most 512", grpcCall{method: "/ringlimit.v1.RateLimiter/Check", times: 50}.with(longKey)},
+		{"grpc 50 long keys", "serve", "^<nil>$", grpcCall{method: "/ringlimit.v1.RateLimiter/Check", times: 50}.with(longKey)},
 		{"grpc 50 streams", "serve", "^<nil>$", grpcCall{method: checkStream, times: 50}.with(field(1, field(2, longKey)))},
 		{"grpc health", "serve", "ResourceExhausted.*4096", grpcCall{method: "/grpc.health.v1.Health/Check", anonymous: true, times: 50}.with(descriptors)},
 		{"grpc health watch", "serve", "ResourceExhausted.*4096", grpcCall{method: "/grpc.health.v1.Health/Watch", anonymous: true, plain: true}.with(descriptors)},

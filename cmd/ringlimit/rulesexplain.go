@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -52,6 +53,7 @@ uses no quota.`,
 				maps.Copy(req.Attributes, given)
 				req.Attributes[limit.AccountAttribute] = account
 			}
+			keytext.FitRequest(&req)
 			if err := req.ValidateQuery(); err != nil {
 				return err
 			}

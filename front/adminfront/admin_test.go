@@ -140,11 +140,11 @@ func TestKeysOfAllKinds(t *testing.T) {
 	}
 }
 
-// A key that is too long is refused with its name, not reported as unlimited.
+// A key that is too long stands for its hash.
 func TestKeyTooLong(t *testing.T) {
 	c := &cluster{at: Location{Verdict: limit.Verdict{Allowed: true}}}
 	w := call(newDoor(c), "GET", "/v1/keys/"+strings.Repeat("k", 513), "")
-	if w.Code != 400 || !strings.Contains(w.Body.String(), `"field":"key"`) || !strings.Contains(w.Body.String(), "is 513 bytes long; at most 512") {
+	if w.Code != 200 || !strings.Contains(w.Body.String(), `"key":"sha256:`) {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
 	get200(t, newDoor(c), "/v1/keys/"+strings.Repeat("k", 512))

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/internal/limitjson"
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -34,7 +35,7 @@ func (s *server) key(w http.ResponseWriter, r *http.Request, key string) {
 // locateRequest reads the query. It refuses unknown parameters, because a misspelled one would
 // lead to another counter.
 func locateRequest(key string, u *url.URL) (limit.Request, error) {
-	req := limit.Request{Key: key, Peek: true}
+	req := limit.Request{Key: keytext.Fit(key), Peek: true}
 	query, err := url.ParseQuery(u.RawQuery)
 	if err != nil {
 		return req, &limit.InputError{Field: "query", Problem: "cannot be parsed; write it like ?route=GET+/v1/users&tier=free"}

@@ -99,7 +99,6 @@ var badChecks = map[string]struct{ body, field, right string }{
 	"cost list":           {`{"key":"a","cost":[1]}`, "cost", "is a list; it must be a plain integer"},
 	"key missing":         {`{"route":"x"}`, "key", "is missing; it must name who is limited"},
 	"key empty":           {`{"key":""}`, "key", "is empty"},
-	"key too long":        {`{"key":"` + strings.Repeat("a", 513) + `"}`, "key", "is 513 bytes long; at most 512"},
 	"key not UTF-8":       {"{\"key\":\"a\xff\"}", "key", "must be a string"},
 	"key lone surrogate":  {`{"key":"\ud800"}`, "key", "must be a string"},
 	"key number":          {`{"key":5}`, "key", "is 5; it must be a string"},

@@ -27,6 +27,7 @@ type gate struct {
 	exemptProxy    logThrottle // limits the log lines of warnOfExemptProxy
 	possibleProxy  logThrottle // limits the log lines of warnOfPossibleProxy
 	missingSource  logThrottle // limits the log lines of warnOfMissingSource
+	uncounted      logThrottle // limits the log lines of passUncounted
 	lostRefunds    logThrottle
 	unusableCosts  logThrottle
 	adviceLogged   sync.Once // logs the advice of warnOfUnknownProxy
@@ -73,18 +74,20 @@ func (g *gate) admit(w http.ResponseWriter, r *http.Request, via entrypoint, pat
 	switch {
 	case errors.Is(err, ErrSkip):
 		return nil
+	case isInputError(err) && a.IsShadow():
+		return g.passUncounted(w.Header(), r, path, a, err)
 	case err != nil:
 		a.Key = "" // it may have failed authentication, so outer limits must keep counting it
 		return g.refuseUnusable(err)
 	case a.Key != "":
-		return g.decide(w, r, via, a)
+		return g.decide(w, r, via, path, a)
 	case g.checkLists(r, path, a):
 		if a.verdict.Allowed {
 			g.warnOfExemptProxy(a)
 			return nil
 		}
 		return g.deny(w.Header(), &a.verdict, g.Now())
-	case g.Identity.allowMissing:
+	case g.Identity.allowMissing, a.IsShadow():
 		return nil
 	}
 	front.SetShouldRetry(w.Header(), &limit.Verdict{Reason: limit.MissingDimension}, g.MaxRetryWait)
@@ -92,10 +95,14 @@ func (g *gate) admit(w http.ResponseWriter, r *http.Request, via entrypoint, pat
 }
 
 // decide is admit for a request that has a key.
-func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a *admission) (err error) {
+func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, path string, a *admission) (err error) {
 	req, v := &a.headerRequest, &a.verdict
 	if g.Identity.attributes != nil {
-		if err := g.readAttributes(r, via, req); err != nil {
+		err := g.readAttributes(r, via, req)
+		if err != nil && a.IsShadow() {
+			return g.passUncounted(w.Header(), r, path, a, err)
+		}
+		if err != nil {
 			return g.refuseUnusable(err)
 		}
 	}
@@ -116,6 +123,9 @@ func (g *gate) decide(w http.ResponseWriter, r *http.Request, via entrypoint, a 
 	isFree := free.Prepare(&req.Request)
 	if err = g.takeTurn(ctx, a); err != nil {
 		*v = limit.Verdict{}
+		if a.IsShadow() && r.Context().Err() == nil { // a banned client must not pass by hanging up
+			return g.passUncounted(w.Header(), r, path, a, err)
+		}
 		return g.withoutVerdict(w.Header(), r, err)
 	}
 	if isFree {
@@ -175,7 +185,7 @@ func whyUnidentified(req *headerRequest, v *limit.Verdict) string {
 
 // withoutVerdict is admit for an error of the Checker.
 func (g *gate) withoutVerdict(h http.Header, r *http.Request, err error) error {
-	if _, bad := errors.AsType[*limit.InputError](err); bad {
+	if isInputError(err) {
 		return g.refuseUnusable(err)
 	}
 	// A client must not be able to pass by sending a flood, or by hanging up at once.

@@ -61,13 +61,9 @@ func (id *Identity) readCompleted(r *http.Request, via entrypoint, path string, 
 	req := client.request()
 	req.MaskIP(addr)
 	req.Claimed = id.addressLimit
-	if err := id.readRoute(r, via, &client, path, &req); err != nil {
-		return req, err
-	}
-	if err := id.readTier(r.Header, &client, &req); err != nil {
-		return req, err
-	}
-	err := complete(r, &req.Request)
+	headerErr := cmp.Or(id.readRoute(r, via, &client, path, &req), id.readTier(r.Header, &client, &req))
+	completeErr := complete(r, &req.Request) // even with invalid headers, which a dry run must not refuse
+	err := cmp.Or(headerErr, completeErr)
 	if err != nil {
 		return req, err
 	}

@@ -2,12 +2,15 @@ package engine
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/oversize"
+	"github.com/ringlimit/ringlimit/internal/search"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -137,6 +140,18 @@ func (e *Engine) RefusedLimit() error {
 		return nil
 	}
 	return c.refusal
+}
+
+// LimitUses returns the latest use of each limit that callers have named at this node.
+func (e *Engine) LimitUses() []search.LimitUse {
+	c := e.callers
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	var latest search.LatestUses
+	for l, known := range c.inUse {
+		latest.Add(search.LimitUse{Name: l.Name, Shadow: l.Shadow, At: known.used.Load()})
+	}
+	return slices.Collect(maps.Values(latest))
 }
 
 // any reports whether a caller has named a limit.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/oversize"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
@@ -53,6 +54,7 @@ func (e *Engine) ExplainJSON(req limit.Request) ([]byte, error) {
 }
 
 func (e *Engine) explain(set *rules.Set, req *limit.Request) ([]byte, error) {
+	keytext.FitRequest(req)
 	if err := req.ValidateQuery(); err != nil {
 		return nil, err
 	}
@@ -72,6 +74,7 @@ func (e *Engine) explain(set *rules.Set, req *limit.Request) ([]byte, error) {
 // binds, or nil if there is no such counter. Unlike a check, it accepts a client's hashed name as the key, and
 // an account without a key.
 func (e *Engine) Inspect(ctx context.Context, req limit.Request) (v limit.Verdict, counter []byte, err error) {
+	keytext.FitRequest(&req)
 	if err := cmp.Or(e.failed(), req.ValidateQuery()); err != nil {
 		return v, nil, err
 	}
@@ -100,6 +103,7 @@ func (e *Engine) EachLimits(reqs []limit.Request, each func(limits []*limit.Rule
 	s := e.scratch.Get().(*scratch)
 	defer e.release(s)
 	set := e.rules()
+	reqs = withFittingKeys(reqs)
 	var limits []*limit.Rule
 	for i := range reqs {
 		limits = limits[:0]

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/rules"
@@ -18,7 +19,7 @@ func (e *Engine) CheckAll(ctx context.Context, reqs []limit.Request, answer func
 	b := e.batches.Get().(*batch)
 	b.ctx = ctx
 	b.set = e.rules()
-	b.reqs = reqs
+	b.reqs = withFittingKeys(reqs)
 	b.answer = answer
 	for i := range reqs {
 		b.add(i)
@@ -33,6 +34,21 @@ func (e *Engine) CheckAll(ctx context.Context, reqs []limit.Request, answer func
 	b.hop.end(ctx, "ringlimit.checks")
 	checking.Wait()
 	b.release() // not deferred: after a panic in answer, the other goroutine may still use b
+}
+
+// withFittingKeys returns reqs, or a copy of them if a key has to be replaced by its hash.
+func withFittingKeys(reqs []limit.Request) []limit.Request {
+	for i := range reqs {
+		if keytext.Fits(&reqs[i]) {
+			continue
+		}
+		fitted := slices.Clone(reqs)
+		for k := range fitted {
+			keytext.FitRequest(&fitted[k])
+		}
+		return fitted
+	}
+	return reqs
 }
 
 // A batch is the state of one CheckAll. Batches are pooled, so that CheckAll allocates nothing.

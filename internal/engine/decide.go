@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/localonly"
 	"github.com/ringlimit/ringlimit/internal/base/refundable"
 	"github.com/ringlimit/ringlimit/limit"
@@ -100,18 +101,27 @@ func (e *Engine) decide(ctx context.Context, set *rules.Set, req *limit.Request,
 	return nil
 }
 
-// match validates req and finds its limits.
+// match validates req and finds its limits. It replaces a key that needs a hash.
 func (e *Engine) match(set *rules.Set, req *limit.Request, m *rules.Matches) error {
 	if err := e.failed(); err != nil {
 		return err
 	}
-	if err := req.Validate(); err != nil {
+	if err := validate(req); err != nil {
 		return err
 	}
 	if err := e.cfg.Namer.Check(req); err != nil {
 		return err
 	}
 	return set.Match(req, m)
+}
+
+// validate replaces a key that needs a hash, and validates req. Such a key is invalid, so other requests pay nothing for it.
+func validate(req *limit.Request) error {
+	if req.Validate() == nil {
+		return nil
+	}
+	keytext.FitRequest(req)
+	return req.Validate()
 }
 
 // ask asks the counters of the limits in s.matches, and writes the verdict to s.verdict.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
@@ -12,6 +13,7 @@ import (
 
 // Listing reports whether a request is blocked or exempt now, and by which entry. The request needs no key.
 func (e *Engine) Listing(req limit.Request) rules.Listing {
+	keytext.FitRequest(&req)
 	return e.cfg.Rules.Set().Listing(&req, e.now())
 }
 
@@ -21,6 +23,7 @@ func (e *Engine) CheckLists(req limit.Request) (v limit.Verdict, listed bool) {
 	if !set.HasLists() {
 		return v, false
 	}
+	keytext.FitRequest(&req)
 	s := e.begin(&req, modeOf(&req))
 	defer e.release(s)
 	listed = e.decideListed(set, &req, s, &v)

@@ -48,6 +48,9 @@ func (s *shownVerdict) set(v *limit.Verdict, label string) {
 
 // observeStore counts and records the verdict of a store's request. The winners have a counter for each of the key's names.
 func (e *Engine) observeStore(req *limit.Request, winners []rules.Winner, v *limit.Verdict, s *scratch) {
+	if limits := v.Limits(); req.IsShadow() && len(limits) > 0 {
+		v = &limits[0]
+	}
 	if v.Rule == nil || v.Rule.Quiet {
 		e.cfg.Metrics.Decided(v, s.stripe)
 		return

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/internal/search"
@@ -46,7 +47,7 @@ func newView(n *Node) *usage.View {
 	cfg.Search = func(ctx context.Context, q *search.Query) (search.Result, error) {
 		return searches.Run(ctx, newListedCluster(n), q)
 	}
-	cfg.Aliases = func(ctx context.Context) search.AliasesByCounter { return search.AllAliases(ctx, newListedCluster(n)) }
+	cfg.Notes = func(ctx context.Context) search.Notes { return search.AllNotes(ctx, newListedCluster(n)) }
 	cfg.Bans = n.Bans
 	cfg.ListEntry = n.ListEntry
 	cfg.Raise = n.Raise
@@ -73,6 +74,7 @@ type Location struct {
 
 // Locate finds the owner of req's counter and asks it what is left.
 func (n *Node) Locate(ctx context.Context, req limit.Request) (Location, error) {
+	keytext.FitRequest(&req)
 	v, counter, err := n.Inspect(ctx, req)
 	if err != nil {
 		return Location{}, err

@@ -160,6 +160,8 @@ func (g generator) request(what verb) limit.Request {
 		req.Tier = "unknown"
 	case 3, 4:
 		req.IP = netip.Addr{}
+	case 5, 6:
+		req.Key = strings.Repeat(req.Key, limit.MaxKeyBytes+1)
 	}
 	return req
 }
@@ -171,6 +173,10 @@ func (g generator) callerLimit() *limit.CallerLimit {
 		l := limit.CallerLimit{
 			Name: r.Name, Algorithm: r.Algorithm, Limit: r.Limit, Window: r.Window, Calendar: r.Calendar, Timezone: r.Timezone,
 			Starts: oneOf(g, limit.StartsClock, limit.StartsFirstRequest), Burst: r.Burst, Estimate: r.Estimate, Durability: r.Durability,
+			Shadow: g.oneIn(3),
+		}
+		if g.oneIn(5) {
+			l.Algorithm = 0
 		}
 		if _, err := rules.CompileCallerLimit(l); err == nil {
 			return &l

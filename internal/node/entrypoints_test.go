@@ -213,8 +213,14 @@ func jsonFields(req limit.Request) map[string]any {
 	if l := req.Limit; l != nil {
 		own := map[string]any{
 			"name": l.Name, "algorithm": l.Algorithm, "limit": l.Limit, "timezone": l.Timezone, "starts": l.Starts,
-			"burst": nilIfZero(l.Burst), "estimate": nilIfZero(l.Estimate), "durability": l.Durability,
+			"burst": nilIfZero(l.Burst), "estimate": nilIfZero(l.Estimate), "durability": l.Durability, "shadow": l.Shadow,
 			"window_s": nilIfZero(int64(l.Window / time.Second)),
+		}
+		if l.Algorithm == 0 {
+			delete(own, "algorithm")
+			if l.Starts == limit.StartsClock { // it would select fixed_window
+				delete(own, "starts")
+			}
 		}
 		if l.Calendar != limit.NoCalendar {
 			own["window"] = l.Calendar
@@ -317,6 +323,10 @@ func checkMessage(req limit.Request) *ringlimitv1.CheckRequest {
 		c.Limit = &ringlimitv1.CallerLimit{
 			Name: l.Name, Algorithm: l.Algorithm.String(), Limit: &l.Limit, Window: durationpb.New(l.Window), Calendar: l.Calendar.String(),
 			Timezone: l.Timezone, Starts: l.Starts.String(), Burst: l.Burst, Estimate: l.Estimate, Durability: l.Durability.String(),
+			Shadow: l.Shadow,
+		}
+		if l.Algorithm == 0 && l.Starts == limit.StartsClock { // it would select fixed_window
+			c.Limit.Starts = ""
 		}
 	}
 	return c

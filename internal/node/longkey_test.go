@@ -2,59 +2,118 @@ package node
 
 import (
 	"errors"
+	"math"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/ringlimittest"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/rules/live"
+	"github.com/ringlimit/ringlimit/status"
 )
 
-// A key over the bound is refused, or from a header hashed, and never "not limited"; one at
-// the bound is counted.
-func TestKeyOverTheBound(t *testing.T) {
+const fivePerHour = `tiers: {default: [{name: all, algorithm: fixed_window, limit: 5, window: 1h}]}`
+
+// Every call finds the counter that the middleware has used for a key that is too long or is not UTF-8.
+func TestKeyThatNeedsAHash(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
-		n := start(t, newMemory().config(t, 0, parseRules(t, `tiers: {default: [{name: all, algorithm: fixed_window, limit: 5, window: 1h}]}`)))
-		longest := strings.Repeat("k", limit.MaxKeyBytes)
-		tooLong := limit.Request{Key: longest + "k"}
-		refused := func(door string, allowed bool, err error) {
-			t.Helper()
-			if bad, ok := errors.AsType[*limit.InputError](err); !ok || bad.Field != "key" || !strings.Contains(err.Error(), "is 513 bytes long; at most 512") || allowed {
-				t.Errorf("%s: allowed %v, %v", door, allowed, err)
+		m := newMemory()
+		n := start(t, m.config(t, 0, parseRules(t, fivePerHour)))
+		defer stop(t, n)
+		c, _, stopServer := serveGRPC(t, m, n)
+		defer stopServer()
+		ctx := t.Context()
+		served := n.Middleware(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+		for _, key := range []string{strings.Repeat("k", limit.MaxKeyBytes+1), "caf\xe9"} {
+			r := httptest.NewRequest("GET", "/", nil)
+			r.Header.Set("X-API-Key", key)
+			served.ServeHTTP(httptest.NewRecorder(), r)
+			req := limit.Request{Key: key}
+			expectLeft := func(call string, want int64, err error) {
+				t.Helper()
+				v := check(t, n, limit.Request{Key: keytext.Hash(key), Peek: true})
+				if err != nil || v.Remaining != want {
+					t.Errorf("%s of %.9q: %d remain, %v; want %d", call, key, v.Remaining, err, want)
+				}
 			}
-		}
-		v, err := n.Check(t.Context(), tooLong)
-		refused("Check", v.Allowed, err)
-		v, err = n.Check(t.Context(), limit.Request{Key: tooLong.Key, Peek: true})
-		refused("Peek", v.Allowed, err)
-		v, err = n.Refund(t.Context(), tooLong)
-		refused("Refund", v.Allowed, err)
-		at, err := n.Locate(t.Context(), tooLong)
-		refused("Locate", at.Verdict.Allowed, err)
-		_, err = n.ExplainJSON(tooLong)
-		refused("ExplainJSON", false, err)
+			expectLeft("Wait", 3, n.Wait(ctx, req))
+			_, err := c.Wait(ctx, req)
+			expectLeft("the client's Wait", 2, err)
+			batch := []limit.Request{req}
+			n.CheckAll(ctx, batch, func(_ int, _ *limit.Verdict, failure error) { err = failure })
+			expectLeft("CheckAll", 1, err)
+			if batch[0].Key != key {
+				t.Error("CheckAll has changed its argument")
+			}
 
-		_, err = n.PutClient(tooLong.Key, []byte(`{"rules":[]}`), live.Precondition{})
+			at, locateErr := n.Locate(ctx, req)
+			usage, usageErr := n.Usage(ctx, req)
+			lookup, lookupErr := n.Lookup(ctx, req)
+			customer, customerErr := n.FindCustomer(ctx, status.Subject{Name: key}, limit.Request{})
+			_, explainErr := n.ExplainJSON(req)
+			if err := errors.Join(locateErr, usageErr, lookupErr, customerErr, explainErr); err != nil {
+				t.Fatal(err)
+			}
+			if at.Verdict.Remaining != 1 || usage.Limits[0].Used != 4 || lookup.Limits[0].Used != 4 || customer.Limits[0].Used != 4 {
+				t.Errorf("got %+v\n%+v\n%+v\n%+v", at, usage, lookup, customer)
+			}
+
+			_, err = n.Reset(ctx, req, "")
+			expectLeft("Reset", 5, err)
+			check(t, n, req)
+			_, err = n.ResetCustomer(ctx, status.ResetRequest{Subject: status.Subject{Kind: status.KeySubject, Name: key}})
+			expectLeft("ResetCustomer", 5, err)
+		}
+
+		longest := strings.Repeat("k", limit.MaxKeyBytes)
+		if at, err := n.Locate(ctx, limit.Request{Key: longest}); err != nil || at.Name != longest {
+			t.Errorf("a key of %d bytes: %+v, %v", len(longest), at, err)
+		}
+		_, err := n.PutClient(longest+"k", []byte(`{"rules":[]}`), live.Precondition{})
 		if _, ok := errors.AsType[*rules.Error](err); !ok || !strings.Contains(err.Error(), "is 513 bytes long; at most 512") {
 			t.Errorf("PutClient: %v", err)
 		}
-		served := n.Middleware(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-		r := httptest.NewRequest("GET", "/", nil)
-		r.Header.Set("X-API-Key", tooLong.Key)
-		for i, want := range []int{200, 200, 200, 200, 200, 429} {
-			w := httptest.NewRecorder()
-			if served.ServeHTTP(w, r); w.Code != want {
-				t.Errorf("Middleware, request %d: %d %s", i, w.Code, w.Body)
+	})
+}
+
+func TestEveryEntryPointAcceptsHugeNumbersAndLongKeys(t *testing.T) {
+	t.Parallel()
+	const huge = math.MaxInt64
+	limits := []limit.CallerLimit{
+		{Limit: huge, Window: time.Hour},
+		{Limit: huge, Calendar: limit.CalendarMonth},
+		{Limit: 5, Window: time.Hour, Estimate: huge},
+		{Limit: huge, Algorithm: limit.Concurrency},
+		{Limit: huge, Window: time.Hour, Algorithm: limit.SlidingWindowLog},
+	}
+	for _, bucket := range []limit.Algorithm{limit.TokenBucket, limit.LeakyBucket} {
+		for _, n := range []int64{5, huge} {
+			limits = append(limits, limit.CallerLimit{Limit: n, Window: time.Hour, Algorithm: bucket, Burst: huge})
+		}
+	}
+	bubble.Test(t, func(t *testing.T) {
+		set := parseRules(t, fivePerHour)
+		entries, _ := entryPoints(t, set, rules.PlainNames)
+		limiter := ringlimittest.New(set)
+		entries["ringlimittest"] = viaGo(t, limiter, limiter.Check)
+		for name, entry := range entries {
+			for i, l := range limits {
+				l.Name = "api"
+				key := strings.Repeat("k", 10_000+i)
+				first := entry(checkVerb, limit.Request{Key: key, Limit: &l})
+				second := entry(checkVerb, limit.Request{Key: keytext.Hash(key), Limit: &l})
+				isCounted := second.Remaining == first.Remaining-1 || l.Algorithm == limit.Concurrency
+				if !first.Allowed || !second.Allowed || !isCounted {
+					t.Errorf("%s, %+v:\n%s\n%s", name, l, first, second)
+				}
 			}
 		}
-
-		if v, err := n.Check(t.Context(), limit.Request{Key: longest}); err != nil || !v.Allowed || v.Remaining != 4 {
-			t.Errorf("a key of %d bytes: %+v, %v", len(longest), v, err)
-		}
-		stop(t, n)
 	})
 }

@@ -181,7 +181,7 @@ func (d *denials) learnAllowed(sent int64, keys *denialKeys, req *limit.Request,
 		}
 	}
 	drop(keys.request)
-	if req.Limit != nil && v.Rule == nil {
+	if req.Limit != nil && v.Rule == nil && v.Limits() == nil { // the verdict of a dry run has no Rule either
 		d.exemptSlot(keys.route).Store(keys.route)
 		d.exemptSlot(keys.address).Store(keys.address)
 		return

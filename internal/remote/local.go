@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -104,7 +105,10 @@ func locate(counter []byte) (id owner.ID, partition int) { return owner.Seed(0).
 // localOwner is the Owner of the verdicts of a local. Their Source does not tell them from the verdicts of a server's on_failure.
 const localOwner = math.MaxUint32
 
-func isLocal(v *limit.Verdict) bool { return v.Owner == localOwner }
+// isLocal reports whether a local has given a verdict. If all limits are dry runs, only their own verdicts have an Owner.
+func isLocal(v *limit.Verdict) bool {
+	return v.Owner == localOwner || slices.ContainsFunc(v.Limits(), func(l limit.Verdict) bool { return l.Owner == localOwner })
+}
 
 // reset empties the shares of a request's limits.
 func (l *local) reset(ctx context.Context, req limit.Request) {

@@ -12,6 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/failfast"
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
@@ -59,6 +60,7 @@ func (c *Checker) Check(ctx context.Context, req limit.Request) (limit.Verdict, 
 	if err := ctx.Err(); err != nil {
 		return limit.Verdict{}, err
 	}
+	keytext.FitRequest(&req)
 	sent := now()
 	keys := c.denials.keysOf(&req)
 	if v, found := c.denials.recent(sent, &keys); found && !req.Peek {
@@ -143,7 +145,7 @@ func (c *Checker) endOutage() {
 
 // Refund implements [front.Checker].
 func (c *Checker) Refund(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	defer c.denials.forget(req.Key)
+	defer c.denials.forget(keytext.Fit(req.Key))
 	return c.cfg.Client.Refund(failfast.Context(ctx), req)
 }
 
@@ -152,14 +154,14 @@ func (c *Checker) RefundCharged(ctx context.Context, req limit.Request, checked 
 	if local := c.local.running(); local != nil && isLocal(&checked) {
 		return local.engine.RefundCharged(ctx, req, checked)
 	}
-	defer c.denials.forget(req.Key)
+	defer c.denials.forget(keytext.Fit(req.Key))
 	return c.cfg.Client.RefundCharged(failfast.Context(ctx), req, checked)
 }
 
 // Reset implements [front.Resetter].
 func (c *Checker) Reset(ctx context.Context, req limit.Request, rule string) (limit.ResetResult, error) {
 	result, err := c.cfg.Client.Reset(ctx, req, rule)
-	c.denials.forget(req.Key)
+	c.denials.forget(keytext.Fit(req.Key))
 	if local := c.local.running(); local != nil && err == nil {
 		local.reset(ctx, req)
 	}

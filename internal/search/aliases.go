@@ -161,10 +161,17 @@ func (m *AliasesByCounter) Add(aliases []Alias) {
 	}
 }
 
-// AllAliases returns the aliases of all members that answer.
-func AllAliases(ctx context.Context, cluster Cluster) (all AliasesByCounter) {
+// Notes are what nodes remember about the counters of limits in code, beyond what the counters themselves tell.
+type Notes struct {
+	Aliases AliasesByCounter
+	Uses    LatestUses
+}
+
+// AllNotes returns the notes of all members that answer.
+func AllNotes(ctx context.Context, cluster Cluster) (all Notes) {
 	for _, answer := range askMembers(ctx, cluster, &Query{AllAliases: true}) {
-		all.Add(answer.Aliases)
+		all.Aliases.Add(answer.Aliases)
+		all.Uses.Add(answer.Uses...)
 	}
 	return all
 }

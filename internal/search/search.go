@@ -40,6 +40,7 @@ type Result struct {
 	Counters []owner.Found
 	Denials  []Denial
 	Aliases  []Alias
+	Uses     []LimitUse // of all limits in code, whatever the query
 	// Truncated reports that further counters were left out.
 	Truncated bool
 
@@ -102,6 +103,7 @@ func Run(ctx context.Context, cluster Cluster, q *Query) (Result, error) {
 		}
 		result.Denials = append(result.Denials, answer.Denials...)
 		result.Aliases = append(result.Aliases, answer.Aliases...)
+		result.Uses = append(result.Uses, answer.Uses...)
 		result.Truncated = result.Truncated || answer.Truncated
 		for _, partition := range answer.Partitions {
 			scanned[partition] = true

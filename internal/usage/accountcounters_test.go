@@ -154,9 +154,9 @@ func TestAResetThatCannotConcernTheAccountCausesNoListing(t *testing.T) {
 	own := &limit.CallerLimit{Name: "tokens", Algorithm: limit.FixedWindow, Limit: 3, Window: time.Hour}
 	_, err := w.Reset(t.Context(), limit.Request{Key: "k1", Limit: own}, "tokens")
 	w.must(err)
-	tooLong := limit.Request{Key: strings.Repeat("k", limit.MaxKeyBytes+1), Attributes: limit.ForAccount("acme").Attributes}
+	tooLong := limit.Request{Key: "k1", Route: strings.Repeat("r", limit.MaxRouteBytes+1), Attributes: limit.ForAccount("acme").Attributes}
 	_, err = w.Reset(t.Context(), tooLong, "tokens")
-	expectInputError(t, err, "key", "")
+	expectInputError(t, err, "route", "")
 	w.configure("tiers: {default: [{name: r, by: [attribute model], algorithm: fixed_window, limit: 5, window: day}]}")
 	_, err = w.Reset(t.Context(), limit.Request{Key: "stranger"}, "r")
 	expectInputError(t, err, "rule", "")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/search"
 	"github.com/ringlimit/ringlimit/limit"
@@ -78,7 +79,7 @@ func (v *View) readingsOf(ctx context.Context, set *rules.Set, subject status.Su
 	if subject.Kind != "" {
 		return []status.Subject{subject}, nil
 	}
-	name := strings.TrimSpace(strings.TrimPrefix(subject.Name, "\uFEFF"))
+	name := keytext.Fit(strings.TrimSpace(strings.TrimPrefix(subject.Name, "\uFEFF")))
 	first := subjectOfName(name)
 	req, err := v.requestOf(set, first, req)
 	if err != nil {

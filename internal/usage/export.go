@@ -34,8 +34,8 @@ func (v *View) ListUsage(ctx context.Context, list Lister, filter status.Counter
 	if !hasBlockFor(set) && !x.hasSeveralNames() {
 		passes = passes[1:]
 	}
-	if v.cfg.Aliases != nil {
-		x.aliases = sync.OnceValue(func() search.AliasesByCounter { return v.cfg.Aliases(ctx) })
+	if v.cfg.Notes != nil {
+		x.notes = sync.OnceValue(func() search.Notes { return v.cfg.Notes(ctx) })
 	}
 	for i, add := range passes {
 		err := list(ctx, func(page *listing.Page) error {
@@ -79,7 +79,7 @@ type export struct {
 	filter   status.CounterFilter
 	counters []status.Counter // of the current page
 
-	aliases func() search.AliasesByCounter // it may be nil
+	notes func() search.Notes // it may be nil
 
 	seed   maphash.Seed
 	listed map[uint64]struct{} // hashes of the counters that the first pass has covered
@@ -140,17 +140,27 @@ func (x *export) scattered(entry *owner.Entry) (placement, bool) {
 	if len(at.names) == 0 && c.IsBlock {
 		at.names = []rules.Winner{at.Winner}
 	}
-	x.applyAlias(&at)
+	x.applyNotes(&at)
 	return at, len(at.names) > 0 && x.filter.MatchesRule(at.Tier, at.Name)
+}
+
+// applyNotes completes a limit in code with what its counter does not tell.
+func (x *export) applyNotes(at *placement) {
+	if at.Tier != limit.CallerTier || x.notes == nil {
+		return
+	}
+	if x.notes().Uses.IsShadow(at.Name) {
+		shadow := *at.Rule
+		shadow.Shadow = true
+		at.Rule = &shadow
+	}
+	x.applyAlias(at)
 }
 
 // applyAlias gives a store's counter its client, its label and its library's limit. It keeps the counted name of the
 // limit if the filter asks for that.
 func (x *export) applyAlias(at *placement) {
-	if at.Tier != limit.CallerTier || x.aliases == nil {
-		return
-	}
-	alias, ok := x.aliases()[string(at.Counter)]
+	alias, ok := x.notes().Aliases[string(at.Counter)]
 	if !ok {
 		return
 	}
@@ -180,7 +190,7 @@ func (x *export) addRest(_ context.Context, page *listing.Page) error {
 	now := x.view.cfg.Now()
 	for i := range page.Entries {
 		at, ok := x.identify(&page.Entries[i], now)
-		x.applyAlias(&at)
+		x.applyNotes(&at)
 		if ok && !x.isListed(page.Entries[i].Name) && !x.anyListed(at.names) && x.filter.MatchesRule(at.Tier, at.Name) {
 			r := x.rowOf(&at, page, i, now)
 			x.add(&at, &r, now)

@@ -34,6 +34,7 @@ type findings struct {
 	counters []foundCounter  // sorted by name
 	denials  []search.Denial // the latest comes first
 	aliases  search.AliasesByCounter
+	uses     search.LatestUses
 	missed   error // why counters may be missing
 }
 
@@ -43,7 +44,8 @@ type foundCounter struct {
 	last *limit.Rule // the rule that last applied, without any raise; only its Spec is reliable
 	used bool
 
-	alias search.Alias // zero unless the counter is a store's
+	shadow bool         // the limit in code with its name was last checked as a dry run
+	alias  search.Alias // zero unless the counter is a store's
 }
 
 // search adds the results of a query to f, unless f has them already or a search has failed. The results include
@@ -63,9 +65,10 @@ func (v *View) searchOnce(ctx context.Context, f *findings, q *search.Query) {
 	result, err := v.cfg.Search(ctx, &f.asked)
 	f.missed = err
 	f.aliases.Add(result.Aliases)
+	f.uses.Add(result.Uses...)
 	for _, found := range result.Counters {
 		if c, ok := rules.ParseCounter(found.Name); ok {
-			f.counters = append(f.counters, foundCounter{Counted: c, last: withoutRaise(found.Rule), used: found.Used})
+			f.counters = append(f.counters, foundCounter{Counted: c, last: withoutRaise(found.Rule), used: found.Used, shadow: f.uses.IsShadow(c.Name)})
 		}
 	}
 	sorting.Stable(f.counters, func(a, b foundCounter) int {
@@ -264,6 +267,7 @@ func codeLimits(set *rules.Set, counters []foundCounter) (limits []rules.Winner)
 		}
 		rule.Tier = limit.CallerTier
 		rule.Name = c.Name
+		rule.Shadow = c.shadow
 		//lint:ignore SA1019 deprecated only for other modules
 		rule = set.RaisedRule(c.Counter, rule)
 		limits = append(limits, rules.Winner{Rule: withAlias(rule, &c.alias), Counter: c.Counter})

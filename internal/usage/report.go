@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/searching"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
@@ -18,6 +19,7 @@ import (
 // neither metrics nor the lists of refused clients count it. It fails if an owner of the client's own tier
 // does not answer. Only for a context from [searching.With] does it search for the counters that req does not lead to.
 func (v *View) Usage(ctx context.Context, req limit.Request) (limit.Usage, error) {
+	keytext.FitRequest(&req)
 	if err := v.cfg.Namer.Check(&req); err != nil {
 		return limit.Usage{}, err
 	}

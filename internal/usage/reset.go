@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/preflight"
 	"github.com/ringlimit/ringlimit/internal/base/searching"
 	"github.com/ringlimit/ringlimit/limit"
@@ -53,6 +54,7 @@ func (v *View) Reset(ctx context.Context, req limit.Request, rule string) (limit
 	if req.Peek {
 		return limit.ResetResult{}, &limit.InputError{Field: "peek", Problem: "is not supported by a reset; leave it out"}
 	}
+	keytext.FitRequest(&req)
 	if err := v.cfg.Namer.Check(&req); err != nil {
 		return limit.ResetResult{}, err
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/status"
@@ -92,6 +93,7 @@ func RequestFor(subject status.Subject, req limit.Request) (limit.Request, error
 	req.Key = subject.Name
 	switch subject.Kind {
 	case status.KeySubject:
+		req.Key = keytext.Fit(req.Key)
 		_, isAddress := address.ParsePrefix(address.CutKeyPrefix(req.Key))
 		req.Literal = isAddress || address.LooksBroken(req.Key)
 	case status.AccountSubject:

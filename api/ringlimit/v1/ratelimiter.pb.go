@@ -404,8 +404,9 @@ func (x *LimitUsage) GetOver() int64 {
 // CheckRequest describes the request to decide.
 type CheckRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The client to limit, such as a client id, an API key or an IP address. It must be 1 to
-	// 512 bytes of UTF-8, and may contain NUL and line breaks.
+	// The client to limit, such as a client id, an API key or an IP address. It must be UTF-8,
+	// and may contain NUL and line breaks. A key over 512 bytes stands for "sha256:" and its
+	// SHA-256 hash in lowercase hex. Nodes of version 0.7.0 and earlier refuse such a key.
 	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	// The route that the client calls: "METHOD /path", or any string. At most 8 KiB.
 	Route string `protobuf:"bytes,2,opt,name=route,proto3" json:"route,omitempty"`

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -115,13 +116,13 @@ func (p *parser) member(l *limit.CallerLimit) error {
 func set(l *limit.CallerLimit, field, value string) (err error) {
 	switch field {
 	case "limit":
-		l.Limit, err = number(value)
+		l.Limit, err = number(value, 0)
 	case "nominal_limit":
-		l.NominalLimit, err = integer(value, 1, limit.MaxLimit)
+		l.NominalLimit, err = number(value, 1)
 	case "burst":
-		l.Burst, err = integer(value, 0, limit.MaxLimit-1)
+		l.Burst, err = number(value, 0)
 	case "estimate":
-		l.Estimate, err = integer(value, 1, limit.MaxCost)
+		l.Estimate, err = number(value, 1)
 	case "window_s":
 		var seconds int64
 		seconds, err = integer(value, 1, int64(limit.MaxWindow/time.Second))
@@ -185,20 +186,31 @@ func (p *parser) checkGiven(l *limit.CallerLimit) error {
 
 func (p *parser) has(field string) bool { return p.given[slices.Index(fields[:], field)] }
 
-// number reads the number of a limit. It may come from a customer's record, so no integer is too large.
-func number(value string) (int64, error) {
-	if n, _ := strconv.ParseInt(value, 10, 64); n > limit.MaxLimit { // n is math.MaxInt64 after an overflow
-		return limit.MaxLimit, nil
+// number reads an amount of units. It may come from a customer's record, so no integer is too large.
+func number(value string, least int64) (int64, error) {
+	n, ok := parseInteger(value)
+	if !ok || n < least {
+		return 0, &limit.SpecError{Problem: fmt.Sprintf("is %.40s; it must be an integer of at least %d", value, least)}
 	}
-	return integer(value, 0, limit.MaxLimit)
+	return n, nil
 }
 
 func integer(value string, least, most int64) (int64, error) {
-	n, err := strconv.ParseInt(value, 10, 64)
-	if err != nil || n < least || n > most {
-		return 0, &limit.SpecError{Problem: fmt.Sprintf("is %.40s; it must be a plain integer from %d to %d", value, least, most)}
+	n, ok := parseInteger(value)
+	if !ok || n < least || n > most {
+		return 0, &limit.SpecError{Problem: fmt.Sprintf("is %.40s; it must be an integer from %d to %d", value, least, most)}
 	}
 	return n, nil
+}
+
+// parseInteger reads a valid JSON value that is a whole number in any notation, such as 100, 100.0 or 1e30. The result
+// is between -1 and limit.MaxLimit, which a float64 represents exactly.
+func parseInteger(value string) (n int64, ok bool) {
+	f, err := strconv.ParseFloat(value, 64) // f is infinite after an overflow
+	if errors.Is(err, strconv.ErrSyntax) || f != math.Trunc(f) {
+		return 0, false
+	}
+	return int64(min(max(f, -1), limit.MaxLimit)), true
 }
 
 func boolean(value string) (bool, error) {

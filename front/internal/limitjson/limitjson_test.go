@@ -12,8 +12,11 @@ import (
 func TestParse(t *testing.T) {
 	for text, want := range map[string]limit.CallerLimit{
 		example: {Name: "login", Algorithm: limit.FixedWindow, Limit: 5, Window: time.Minute},
-		`{"name":"a","limit":5,"window_s":1,"shadow":true}`:                            {Name: "a", Limit: 5, Window: time.Second, Shadow: true},
-		`{"name":"a","limit":5,"window_s":1,"starts":"clock"}`:                         {Name: "a", Algorithm: limit.FixedWindow, Limit: 5, Window: time.Second},
+		`{"name":"a","limit":5,"window_s":1,"shadow":true}`:    {Name: "a", Limit: 5, Window: time.Second, Shadow: true},
+		`{"name":"a","limit":5,"window_s":1,"starts":"clock"}`: {Name: "a", Algorithm: limit.FixedWindow, Limit: 5, Window: time.Second},
+		`{"name":"a","limit":100.0,"window_s":6e1,"burst":1e30,"estimate":1e30}`: {
+			Name: "a", Limit: 100, Window: time.Minute, Burst: limit.MaxLimit, Estimate: limit.MaxCost,
+		},
 		` { "name" : "a\u0062", "algorithm":"concurrency", "limit":0, "burst":null } `: {Name: "ab", Algorithm: limit.Concurrency},
 		`{"name":"a","algorithm":"fixed_window","limit":9007199254740991,"window":"month","timezone":"Asia/Tokyo","starts":"first_request",
 		  "burst":2,"estimate":3,"on_failure":"deny","durability":"sync"}`: {
@@ -31,7 +34,7 @@ func TestParse(t *testing.T) {
 }
 
 func TestNoNumberIsTooLarge(t *testing.T) {
-	for _, number := range []string{"9007199254740992", "9223372036854776000"} {
+	for _, number := range []string{"9007199254740992", "9223372036854776000", "1180591620717411303424", "1e30", "1.5E+30", "1e999"} {
 		l, err := Parse(strings.Replace(example, "5", number, 1))
 		if err != nil || l.Limit != limit.MaxLimit {
 			t.Errorf("%s: got %+v, %v", number, l, err)
@@ -48,7 +51,9 @@ func TestParseErrors(t *testing.T) {
 		example + "}":                          "limit: has extra data",
 		with(`"limit":5`, `"name":"b"`):        "limit: has a field twice",
 		with(`"limit":5`, `"limit":null`):      "limit.limit: is missing",
-		with(`5`, `5.0`):                       "limit.limit: is 5.0",
+		with(`5`, `-1e30`):                     "limit.limit: is -1e30",
+		with(`5`, `"5"`):                       `limit.limit: is "5"`,
+		with(`5`, `5.5`):                       "limit.limit: is 5.5",
 		with(`"login"`, `7`):                   "limit.name: is 7; it must be a string",
 		with(`fixed_window`, `fixed`):          `limit.algorithm: "fixed" is unknown`,
 		with(`fixed_window`, `concurrency`):    "limit.window_s: does not apply",

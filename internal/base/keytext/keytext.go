@@ -28,6 +28,19 @@ func Fit(text string) string {
 	return text
 }
 
+// Fits reports whether [FitRequest] would leave req as it is.
+func Fits(req *limit.Request) bool {
+	return !NeedsHash(req.Key) && (req.Client == "" || !NeedsHash(req.Client))
+}
+
+// FitRequest applies [Fit] to the names of a request's client. It does not write to a request that fits.
+func FitRequest(req *limit.Request) {
+	if !Fits(req) {
+		req.Key = Fit(req.Key)
+		req.Client = Fit(req.Client)
+	}
+}
+
 // Escape is [Fit] for a text that a client may have chosen, which must not lead to the counter of an IP address.
 // Doubling the prefix of such keys gives a key that no other text has.
 func Escape(text string) string {

@@ -12,6 +12,8 @@ import (
 func Fit(l *limit.CallerLimit) {
 	l.Limit = min(l.Limit, limit.MaxLimit)
 	l.NominalLimit = min(l.NominalLimit, limit.MaxLimit)
+	l.Estimate = min(l.Estimate, limit.MaxCost)
+	l.Burst = min(l.Burst, limit.MaxLimit)
 	if l.Algorithm == limit.Concurrency {
 		l.Limit = min(l.Limit, limit.MaxConcurrency) // a counter has no room for more holds
 	}
