@@ -68,7 +68,7 @@ func TestCallerLimitHasABackstopForClaimedKeys(t *testing.T) {
 func TestInvalidCallerLimits(t *testing.T) {
 	for field, spoil := range map[string]func(*limit.CallerLimit){
 		"name":      func(l *limit.CallerLimit) { l.Name = "\xff" },
-		"algorithm": func(l *limit.CallerLimit) { l.Algorithm = 0 },
+		"algorithm": func(l *limit.CallerLimit) { l.Algorithm = 200 },
 		"limit":     func(l *limit.CallerLimit) { l.Limit = -1 },
 		"window":    func(l *limit.CallerLimit) { l.Window = 0 },
 		"timezone":  func(l *limit.CallerLimit) { l.Timezone = "Asia/Tokyo" },
