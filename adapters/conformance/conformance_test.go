@@ -164,7 +164,7 @@ func TestConcurrencyLimits(t *testing.T) {
 			default:
 			}
 			return http.StatusOK, nil
-		}, rl.Config("slots", 1, limiter.AtOnce))
+		}, rl.Policy("slots", 1, limiter.AtOnce).Config())
 		urls <- url
 		expect(t, "the first request", post(t, url+route).status, 200)
 		expect(t, "after it", post(t, url+route).status, 200)
@@ -197,6 +197,10 @@ func TestStackedLimitsReportTheMostRestrictive(t *testing.T) {
 			}, limits...)
 			for _, want := range []string{"200 [1]", "200 [0]", "429 [0]"} {
 				got := post(t, url+route)
+				if f.keepsHandlersHeaders && got.status == http.StatusOK {
+					got.header["Ratelimit-Remaining"] = got.header["Ratelimit-Remaining"][1:]
+					got.header["Ratelimit-Policy"] = got.header["Ratelimit-Policy"][1:]
+				}
 				expect(t, "status and remaining", []any{got.status, got.header["Ratelimit-Remaining"]}, "["+want+"]")
 				expect(t, "policy", got.header["Ratelimit-Policy"], []string{`"calls";q=2;w=3600`})
 			}
@@ -229,7 +233,7 @@ func TestAClientCannotChooseItsRoute(t *testing.T) {
 func TestByAndSkip(t *testing.T) {
 	bothWaysInEachFramework(t, func(t *testing.T, f framework, w way) {
 		rl := w.limiter(t)
-		url := f.serve(t, succeed, rl.Config("calls", 1, time.Hour, f.by("X-User"), f.skip("X-Staff")))
+		url := f.serve(t, succeed, rl.Policy("calls", 1, time.Hour, f.by("X-User"), f.skip("X-Staff")).Config())
 		var got []int
 		for _, user := range []string{"ann", "bob", "ann", "bob", "eve"} {
 			got = append(got, post(t, url+route, "X-User", user).status)

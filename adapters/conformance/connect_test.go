@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/limiter"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -112,6 +114,28 @@ func TestConnectProtocols(t *testing.T) {
 				})
 			}
 		}
+	})
+}
+
+func TestAConnectInterceptorOfAPolicyAnswersAsLimitDoes(t *testing.T) {
+	options := []limiter.Option{
+		connectlimit.By(func(_ context.Context, c connectlimit.Call) string { return c.Header.Get("X-User") }),
+		limiter.Headers("RateLimit-Remaining"),
+		limiter.Denied(func(w http.ResponseWriter, _ *http.Request, _ *limit.Verdict) { io.WriteString(w, "for HTTP") }),
+		limiter.Logger(slog.New(slog.DiscardHandler)),
+	}
+	answers := func(interceptor connect.Interceptor) (all []any) {
+		url := listen(t, connect.NewUnaryHandler(route, echoUnary, connect.WithInterceptors(interceptor)))
+		for _, user := range []string{"ann", "ann", "bob"} {
+			got := post(t, url+route, "X-User", user)
+			all = append(all, got.status, got.header["Ratelimit-Remaining"], got.header["Ratelimit-Limit"], strings.Contains(got.body, "for HTTP"))
+		}
+		return all
+	}
+	bothWays(t, func(t *testing.T, w way) {
+		const want = "[200 [0] [] false 429 [0] [] false 200 [0] [] false]"
+		expect(t, "Limit", answers(connectlimit.Limit(w.limiter(t), "calls", 1, time.Hour, options...)), want)
+		expect(t, "Interceptor", answers(connectlimit.Interceptor(w.limiter(t).Policy("calls", 1, time.Hour, options...).Config())), want)
 	})
 }
 

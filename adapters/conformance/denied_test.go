@@ -36,7 +36,7 @@ func TestDeniedCanRedirect(t *testing.T) {
 		}
 		rl := w.limiter(t)
 		for name, denied := range map[string]limiter.Option{"plain": limiter.Denied(plain), "native": limiter.Denied(native)} {
-			r, _ := http.NewRequest(http.MethodPost, f.serve(t, succeed, rl.Config(name, 0, time.Hour, denied))+route, nil)
+			r, _ := http.NewRequest(http.MethodPost, f.serve(t, succeed, rl.Policy(name, 0, time.Hour, denied).Config())+route, nil)
 			got, err := http.DefaultTransport.RoundTrip(r)
 			if err != nil {
 				t.Fatal(err)

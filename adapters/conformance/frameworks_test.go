@@ -60,6 +60,8 @@ type framework struct {
 
 	seesErrorHandler bool // RefundIf gets the status of the error handler
 	rpc              bool
+	// gRPC cannot remove the metadata that a unary handler has set, so the limit's values follow the handler's.
+	keepsHandlersHeaders bool
 }
 
 func frameworks() []framework {
@@ -103,7 +105,7 @@ func frameworks() []framework {
 		skip: func(h string) limiter.Option {
 			return connectlimit.Skip(func(_ context.Context, c connectlimit.Call) bool { return c.Header.Get(h) != "" })
 		},
-	}}
+	}, grpcFramework("grpc unary", false), grpcFramework("grpc stream", true)}
 }
 
 func inEachFramework(t *testing.T, test func(*testing.T, framework)) {

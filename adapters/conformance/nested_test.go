@@ -28,8 +28,8 @@ func TestAnInnerDenialCostsNothing(t *testing.T) {
 				rl := w.limiter(t)
 				url := f.serve(t, succeed,
 					httpfront.Config{Checker: outer, RefundIf: test.refundIf},
-					rl.Config("middle", 100, time.Hour),
-					rl.Config("inner", 1, time.Hour, f.by(test.innerKey)))
+					rl.Policy("middle", 100, time.Hour).Config(),
+					rl.Policy("inner", 1, time.Hour, f.by(test.innerKey)).Config())
 				expect(t, "the first status", post(t, url+route).status, 200)
 				for range 3 {
 					got := post(t, url+route)

@@ -1,6 +1,7 @@
 package conformance
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -37,6 +38,8 @@ func TestEachOptionHasItsEffect(t *testing.T) {
 			"Skip":           {f.skip("X-Forwarded-For"), 6},
 			"Cost":           {costOf(2), 2},
 			"Free":           {costOf(limiter.Free), 6},
+			"Number":         {limiter.Number(func(*http.Request) (int64, bool) { return 3, true }), 3},
+			"Shadow":         {limiter.Shadow(), 6},
 			"Estimate":       {limiter.Estimate(2), 2},
 			"RefundIf":       {limiter.RefundIf(isSuccess), 6},
 			"Algorithm":      {limiter.Algorithm(limit.LeakyBucket), 6},
@@ -46,7 +49,7 @@ func TestEachOptionHasItsEffect(t *testing.T) {
 				continue // each request would wait 15 minutes of real time; package limiter tests this in virtual time
 			}
 			rl := w.limiter(t, limiter.Algorithm(limit.TokenBucket))
-			url := f.serve(t, succeed, rl.Config("calls", 4, time.Hour, test.option))
+			url := f.serve(t, succeed, rl.Policy("calls", 4, time.Hour, test.option).Config())
 			passed := 0
 			for i := range 6 {
 				if post(t, url+route, "X-Forwarded-For", fmt.Sprint("198.51.100.", i%2)).status == http.StatusOK {
@@ -62,7 +65,7 @@ func TestKeyFunctionsGetTheAddressFromTheNamedHeader(t *testing.T) {
 	byIP := limiter.ByIP(func(_ *http.Request, ip netip.Addr) string { return "calls of " + ip.String() })
 	bothWaysInEachFramework(t, func(t *testing.T, f framework, w way) {
 		rl := w.limiter(t, limiter.TrustedProxies("private"), limiter.ClientIPHeader("CF-Connecting-IP"))
-		url := f.serve(t, succeed, rl.Config("calls", 1, time.Hour, byIP))
+		url := f.serve(t, succeed, rl.Policy("calls", 1, time.Hour, byIP).Config())
 		allows := func(ip string) bool { return post(t, url+route, "CF-Connecting-IP", ip).status == http.StatusOK }
 		expect(t, "a visitor", allows("2001:db8::1"), true)
 		expect(t, "the same network", allows("2001:db8::2"), false)
@@ -102,12 +105,24 @@ func TestConnectWarnsOfDeniedUnlessItIsADefault(t *testing.T) {
 	expect(t, "the log names the option", strings.Contains(log.String(), "option=Denied"), true)
 }
 
+func TestOnFailure(t *testing.T) {
+	inEachFramework(t, func(t *testing.T, f framework) {
+		broken := ringlimittest.New(nil)
+		broken.Fail(errors.New("broken"))
+		rl := limiter.New(broken, limiter.Logger(slog.New(slog.DiscardHandler)))
+		for onFailure, want := range map[limit.OnFailure]int{limit.FailAllow: 200, limit.FailDeny: 500} {
+			url := f.serve(t, succeed, rl.Policy("calls", 1, time.Hour, limiter.OnFailure(onFailure)).Config())
+			expect(t, fmt.Sprint(onFailure), post(t, url+route).status, want)
+		}
+	})
+}
+
 func TestHeadersOfNestedLimits(t *testing.T) {
 	bothWaysInEachFramework(t, func(t *testing.T, f framework, w way) {
 		for _, names := range [][]string{{}, {"X-Ratelimit-Limit"}, {"Ratelimit-Policy"}} {
 			for _, sizes := range [][2]int64{{1, 5}, {5, 1}} {
 				rl := w.limiter(t, limiter.Headers(names...))
-				url := f.serve(t, succeed, rl.Config("a", sizes[0], time.Hour), rl.Config("b", sizes[1], time.Hour))
+				url := f.serve(t, succeed, rl.Policy("a", sizes[0], time.Hour).Config(), rl.Policy("b", sizes[1], time.Hour).Config())
 				for _, status := range []int{200, 429} {
 					got := post(t, url+route)
 					expect(t, "status", got.status, status)
@@ -135,7 +150,7 @@ func TestMistakesAreLogged(t *testing.T) {
 	bothWaysInEachFramework(t, func(t *testing.T, f framework, w way) {
 		lines := make(logLines, 10)
 		rl := w.limiter(t, limiter.Logger(slog.New(slog.NewTextHandler(lines, nil))))
-		cfg := rl.Config("calls", 5, time.Hour)
+		cfg := rl.Policy("calls", 5, time.Hour).Config()
 		post(t, f.serve(t, func(c call) (int, error) { c.spent(3); return http.StatusOK, nil }, cfg, cfg)+route)
 		log := <-lines + <-lines
 		expect(t, log, strings.Contains(log, "counted twice") && strings.Contains(log, "Estimate"), true)

@@ -14,7 +14,7 @@ import (
 func TestPreflights(t *testing.T) {
 	bothWaysInEachFramework(t, func(t *testing.T, f framework, w way) {
 		if f.rpc {
-			return // Connect refuses OPTIONS before it runs an interceptor
+			return // no interceptor sees an OPTIONS request
 		}
 		url := f.serve(t, succeed, httpfront.Config{
 			Checker: w.checker(t, rules.PerHour("calls", 1)),

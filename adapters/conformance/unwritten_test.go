@@ -21,7 +21,7 @@ import (
 )
 
 func loginLimit() httpfront.Config {
-	return limiter.New(ringlimittest.New(nil)).Config("login", 2, time.Hour, limiter.RefundIf(isSuccess))
+	return limiter.New(ringlimittest.New(nil)).Policy("login", 2, time.Hour, limiter.RefundIf(isSuccess)).Config()
 }
 
 func setCookie(w http.ResponseWriter, _ *http.Request) {
