@@ -83,3 +83,21 @@ func TestAnExchangeMatchesRulesAgainstTheRoutersPath(t *testing.T) {
 		t.Errorf("got %d %q, want 429 from Denied", w.Code, w.Body)
 	}
 }
+
+func TestAnEntryRefundsAnInnerDenial(t *testing.T) {
+	l := holding()
+	entry, err := httpfront.NewLimiter(httpfront.Config{Checker: l}).Enter(http.Header{}, ofK())
+	if err != nil || !entry.Limited() || used(l) != "100 1 1" {
+		t.Fatalf("got %v, and used %q", err, used(l))
+	}
+	closed := ringlimittest.New(rules.MustNew(rules.Tier("default", rules.PerHour("closed", 0))))
+	inner := http.Header{}
+	if _, err := httpfront.NewLimiter(httpfront.Config{Checker: closed}).Enter(inner, ofK()); err == nil {
+		t.Fatal("the inner limit has allowed the request")
+	}
+	entry.Hold().Settle(0)
+	entry.RefundDenied(t.Context(), inner)
+	if got := used(l); got != "0 0 0" {
+		t.Errorf("used %q, want nothing", got)
+	}
+}
