@@ -7,11 +7,8 @@ import (
 	"net/http"
 	"os"
 
-	"google.golang.org/grpc"
-
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/admin"
-	"github.com/ringlimit/ringlimit/front/grpclimit"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
@@ -101,17 +98,4 @@ func Example_httpMiddleware() {
 		httpfront.Spent(r, answer.Tokens) // the total cost; a later call replaces it
 	})
 	log.Print(http.ListenAndServe("127.0.0.1:8080", limited(handler)))
-}
-
-func Example_grpcInterceptors() {
-	node := startEmbeddedNode(nil)
-	defer node.Leave(context.Background())
-	callerOf := func(context.Context) string { return "alice" }
-
-	cfg := grpclimit.Config{Checker: node, Edge: true, Request: func(ctx context.Context, q *limit.Request) error {
-		q.Key = callerOf(ctx)
-		return nil
-	}}
-	server := grpc.NewServer(grpc.UnaryInterceptor(grpclimit.Unary(cfg)), grpc.StreamInterceptor(grpclimit.Stream(cfg)))
-	defer server.Stop()
 }

@@ -549,7 +549,7 @@ var testImports = map[string]layer{
 		"its tests need no network"},
 	"examples/grpcservice": {[]string{"ringlimittest"},
 		"its tests need no cluster"},
-	"examples/manual": {[]string{root, "admin", "client", "front/grpclimit", "front/httpfront", "limit", "rules"},
+	"examples/manual": {[]string{root, "admin", "client", "front/httpfront", "limit", "rules"},
 		"the manual quotes its examples, which import only what users can"},
 	"examples/llm": {[]string{"internal/testkit/launch", "ringlimittest"},
 		"its quick test needs no cluster, and its SDK test runs a real Envoy"},
