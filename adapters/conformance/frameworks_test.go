@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -116,6 +117,7 @@ func inEachFramework(t *testing.T, test func(*testing.T, framework)) {
 
 func TestMain(m *testing.M) {
 	gin.SetMode(gin.ReleaseMode)
+	slog.SetLogLoggerLevel(slog.LevelWarn)
 	m.Run()
 }
 

@@ -150,6 +150,7 @@ func (g grpcGateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	for name, values := range metadata.Join(header, trailer) {
 		w.Header()[http.CanonicalHeaderKey(name)] = values
 	}
+	w.Header().Del("Grpc-Status-Details-Bin") // it is not text
 	w.Header().Set("Content-Type", "application/json")
 	if err == nil {
 		fmt.Fprint(w, reply.GetValue())

@@ -149,7 +149,7 @@ func (l logLines) Write(line []byte) (int, error) {
 func TestMistakesAreLogged(t *testing.T) {
 	bothWaysInEachFramework(t, func(t *testing.T, f framework, w way) {
 		lines := make(logLines, 10)
-		rl := w.limiter(t, limiter.Logger(slog.New(slog.NewTextHandler(lines, nil))))
+		rl := w.limiter(t, limiter.Logger(slog.New(slog.NewTextHandler(lines, &slog.HandlerOptions{Level: slog.LevelWarn}))))
 		cfg := rl.Policy("calls", 5, time.Hour).Config()
 		post(t, f.serve(t, func(c call) (int, error) { c.spent(3); return http.StatusOK, nil }, cfg, cfg)+route)
 		log := <-lines + <-lines
