@@ -9,9 +9,9 @@ func (n *Node) Raises() []status.Raise { return n.node.Raises() }
 // it has ended.
 func (n *Node) Raise(name string) (status.Raise, bool) { return n.node.Raise(name) }
 
-// PutRaise gives a customer a higher limit for a while, and replaces the customer's earlier raise of that rule. The
-// body has the fields limit and until, and may have burst and reason. See [Node.Raise] for the name, and
-// [Node.PutLimits] for when the change takes effect.
+// PutRaise gives a customer a higher limit for a while, and replaces the customer's earlier raise of that rule. A name
+// such as "everyone&rule=login" raises a limit in code for everyone. The body has the fields limit and until, and
+// may have burst and reason. See [Node.Raise] for the name, and [Node.PutLimits] for when the change takes effect.
 func (n *Node) PutRaise(name string, body []byte, p Precondition) (Written, error) {
 	w, err := n.node.PutRaise(name, body, p)
 	return Written(w), err

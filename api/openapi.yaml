@@ -1398,7 +1398,7 @@ paths:
           schema: {type: integer, minimum: 0}
       responses:
         '200':
-          description: The raises, sorted by their entries.
+          description: The raises, sorted by their entries. Those for everyone come first.
           headers:
             Cache-Control: {$ref: '#/components/headers/Cache-Control'}
           content:
@@ -1420,7 +1420,7 @@ paths:
       - name: entry
         in: path
         required: true
-        description: The customer and the rule, such as `client=alice&rule=monthly`, `account=acme&rule=monthly` or `ip=192.0.2.1&rule=login`. The rule `default/monthly` means the same as `monthly`.
+        description: The customer and the rule, such as `client=alice&rule=monthly`, `account=acme&rule=monthly` or `ip=192.0.2.1&rule=login`. The rule `default/monthly` means the same as `monthly`. The entry `everyone&rule=shop:ip` raises a limit in code for all clients.
         schema: {type: string}
     get:
       operationId: getRaise
@@ -1453,10 +1453,11 @@ paths:
     put:
       operationId: putRaise
       tags: [Rules]
-      summary: Give a customer a higher limit for a while
+      summary: Give a customer, or everyone, a higher limit for a while
       description: |
         Each request gets the higher of the raise and the limit that would otherwise apply. The role `support` is enough.
-        The status is 400 for a rule with `scope: global`, or if the cluster has 10,000 raises.
+        The status is 400 for a rule with `scope: global`, or if the cluster has 10,000 raises. It is also 400 for a raise
+        for everyone that names a rule, or while a node runs a release before 0.8.0.
         A raise that has no effect is stored, and gets a `Ringlimit-Warning`. So does a raise of a limit in code that the
         customer has not used yet.
       security: [{}, {adminToken: []}, {session: []}]
@@ -3591,7 +3592,7 @@ components:
           type: string
 
     Raise:
-      description: A higher limit for one customer. It has exactly one of `client`, `account` and `ip`.
+      description: A higher limit for one customer, or for everyone. It has exactly one of `client`, `account`, `ip` and `everyone`.
       type: object
       required: [rule, limit, until]
       properties:
@@ -3602,6 +3603,9 @@ components:
         ip:
           description: An IP address. An IPv6 address stands for its whole /64.
           type: string
+        everyone:
+          description: The raise applies to all clients of a limit in code.
+          type: boolean
         rule:
           description: The name of a rule, of a rule's `counter`, or of a limit in code.
           type: string
@@ -4330,7 +4334,7 @@ components:
           type: array
           items: {$ref: '#/components/schemas/CustomerOverride'}
         raises:
-          description: The raises of the key, its account and its address that have not ended.
+          description: The raises of the key, its account and its address that have not ended, and the raises for everyone of its limits in code.
           type: array
           items: {$ref: '#/components/schemas/Raise'}
         keys:

@@ -93,6 +93,12 @@ func (s *Set) matchCaller(req *limit.Request, m *Matches) error {
 	if err := only.matchRules(&plain, m); err != nil {
 		return err
 	}
+	if s.raises != nil {
+		for i := range m.Winners {
+			w := &m.Winners[i]
+			w.Rule = s.raiseForEveryone(w.Counter, w.Rule, (*raise).versionOf)
+		}
+	}
 	if window := req.Limit.Window; window < c.Rule().Length { // CompileLimit has rounded it up
 		setLength(m.Winners, window)
 	}

@@ -14,10 +14,11 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
-// A Raise gives one customer a higher limit for a while. Each request gets the higher of the raise and the limit that
-// would otherwise apply, and is charged to the same counter. Its fields are:
+// A Raise gives one customer, or everyone, a higher limit for a while. Each request gets the higher of the raise and the
+// limit that would otherwise apply, and is charged to the same counter. Its fields are:
 //
-//	Client, Account, IP string // the customer; exactly one is set
+//	Client, Account, IP string // the customer; exactly one is set, unless Everyone is
+//	Everyone bool              // raises a limit in code for all clients
 //	Rule   string              // the name of a rule, of a rule's `counter`, or of a limit in code
 //	Limit  int64
 //	Burst  int64 // 0 lets the burst of a bucket grow in proportion to its limit
@@ -46,8 +47,10 @@ const (
 // raise is a Raise in a Set.
 type raise struct {
 	Raise
-	subject      subjects // the one that the Raise names
+	subject      subjects // the one that the Raise names, if any
 	versionCache          // of the rules that it has been applied to
+
+	backstop *raise // only in a raise for everyone
 }
 
 // raiseTable holds the raises of a Set, including those that have ended. It is immutable.
@@ -56,13 +59,17 @@ type raiseTable struct {
 
 	// byClient also has the raises of addresses, under the keys that stand for those addresses.
 	byClient, byAccount, byIP map[string][]*raise
-	hasHashes                 bool        // some client is a hashed name
-	ends                      []time.Time // sorted
+	forEveryone               map[string]*raise // by the name of the limit in code
+	hasHashes                 bool              // some client is a hashed name
+	ends                      []time.Time       // sorted
 }
 
 func newRaise(r Raise) *raise {
 	added := &raise{Raise: r, subject: ofClient}
 	switch {
+	case r.Everyone:
+		added.subject = 0
+		added.backstop = backstopRaise(r)
 	case r.Account != "":
 		added.subject = ofAccount
 	case r.IP != "":
@@ -77,6 +84,7 @@ func newRaiseTable(byName map[string]*raise) *raiseTable {
 		return nil
 	}
 	t := &raiseTable{byName: byName, byClient: map[string][]*raise{}, byAccount: map[string][]*raise{}, byIP: map[string][]*raise{}}
+	t.forEveryone = map[string]*raise{}
 	for _, name := range slices.Sorted(maps.Keys(byName)) { // so that all nodes apply several raises in the same order
 		t.index(byName[name])
 	}
@@ -87,10 +95,12 @@ func newRaiseTable(byName map[string]*raise) *raiseTable {
 func (t *raiseTable) index(r *raise) {
 	add := func(index map[string][]*raise, name string) { index[name] = append(index[name], r) }
 	t.ends = append(t.ends, r.Until)
-	switch r.subject {
-	case ofAccount:
+	switch {
+	case r.Everyone:
+		t.forEveryone[r.Rule] = r
+	case r.subject == ofAccount:
 		add(t.byAccount, r.Account)
-	case ofIP:
+	case r.subject == ofIP:
 		addr, _ := address.Parse(r.IP)
 		add(t.byIP, string(addr.AsSlice()))
 		add(t.byClient, r.IP)
@@ -226,6 +236,12 @@ func (s *Set) PlaceRaise(name string, body []byte) (Raise, error) {
 	r, err := s.FindRaise(name)
 	if err != nil {
 		return Raise{}, err
+	}
+	if r.Everyone {
+		written, _ := schema.ReadRaiseName(name, s.networks.ipv6Prefix()) // no error: FindRaise has read it
+		if err := s.checkRaiseForEveryone(written); err != nil {
+			return Raise{}, err
+		}
 	}
 	return schema.ReadRaiseBody(r, body)
 }

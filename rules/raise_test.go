@@ -113,6 +113,14 @@ func TestWhichLimitsARaiseChanges(t *testing.T) {
 		{"client=a&rule=sms", limit.Request{Key: "a", Limit: inCode(49)}, "sms 50"},
 		{"client=a&rule=sms", limit.Request{Key: "a", Limit: inCode(51)}, ""},
 		{"client=a&rule=sms", limit.Request{Key: "b", Limit: inCode(49)}, ""},
+		{"everyone&rule=sms", limit.Request{Key: "b", Limit: inCode(49)}, "sms 50"},
+		{"everyone&rule=sms", limit.Request{Key: "b", Limit: inCode(0)}, "sms 50"},
+		{"everyone&rule=sms", limit.Request{Key: "b", Limit: inCode(51)}, ""},
+		{"everyone&rule=sms", limit.Request{Key: "b", Limit: inCode(limit.MaxLimit)}, ""},
+		{"everyone&rule=sms", limit.Request{Key: "b", IP: v4, Claimed: true, Limit: inCode(2)}, "sms 50, sms-by-address 500"},
+		{"everyone&rule=shop:sms", limit.Request{Key: "b", Limit: inCode(49)}, ""},
+		{"everyone&rule=(caller)/free", limit.Request{Key: "a"}, ""},
+		{"client=everyone&rule=sms", limit.Request{Key: "b", Limit: inCode(49)}, ""},
 	} {
 		raised := withRaise(t, set, test.entry, `"limit":50`)
 		if got := changedByRaise(t, set, raised.At(raiseEnd.Add(-1)), test.req); got != test.want {
@@ -275,6 +283,11 @@ func TestInvalidRaises(t *testing.T) {
 	for _, test := range [][3]string{
 		{"client=a", valid, "name: is not valid"},
 		{"client=a&account=b&rule=r", valid, "name: is not valid"},
+		{"rule=r", valid, "name: is not valid"},
+		{"&rule=r", valid, "name: is not valid"},
+		{"everyone=false&rule=r", valid, "name: is not valid"},
+		{"everyone&client=a&rule=r", valid, "name: is not valid"},
+		{"client=a&rule=r", `{"limit":5,"until":"2030-01-01","everyone":true}`, "everyone: unknown field"},
 		{"route=/a&rule=r", valid, "name: is not valid"},
 		{"client=&rule=r", valid, "client: "},
 		{"client=a&rule=", valid, "rule: is empty"},
@@ -293,7 +306,7 @@ func TestInvalidRaises(t *testing.T) {
 
 // An accepted raise is found again under its own name, and under the name of its entity.
 func FuzzRaise(f *testing.F) {
-	for _, name := range []string{"client=a%26b&rule=100%25", "rule=r&ip=::ffff:1.2.3.4", "account=" + strings.Repeat("a", 510) + "&rule=r"} {
+	for _, name := range []string{"everyone&rule=a:b", "client=a%26b&rule=100%25", "rule=r&ip=::ffff:1.2.3.4", "account=" + strings.Repeat("a", 510) + "&rule=r"} {
 		f.Add(name, `{"limit":5,"burst":7,"until":"2030-01-01","reason":"x"}`)
 	}
 	f.Fuzz(func(t *testing.T, name, body string) {
@@ -314,7 +327,7 @@ func FuzzRaise(f *testing.F) {
 func TestMatchWithRaisesDoesNotAllocate(t *testing.T) {
 	set := parseRaised(t, raisedPlans)
 	long := strings.Repeat("k", 100)
-	for _, entry := range []string{"client=" + long + "&rule=monthly", "account=acme&rule=team", "ip=2001:db8::1&rule=login", "client=a&rule=sms"} {
+	for _, entry := range []string{"client=" + long + "&rule=monthly", "account=acme&rule=team", "ip=2001:db8::1&rule=login", "client=a&rule=sms", "everyone&rule=sms"} {
 		set = withRaise(t, set, entry, `"limit":50`)
 	}
 	sms := limit.CallerLimit{Name: "sms", Algorithm: limit.SlidingWindowCounter, Exact: true, Limit: 3, Window: time.Hour}

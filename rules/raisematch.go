@@ -10,8 +10,8 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// A raise applies only to counters that have its customer in their names. So all requests that share a counter get
-// the same raise, and a raise never gives anything to another customer.
+// A customer's raise applies only to counters that have the customer in their names. So all requests that share a
+// counter get the same raise, and the raise never gives anything to another customer.
 
 // subjects is a set of the kinds of customers that a raise can name.
 type subjects uint8
@@ -147,7 +147,7 @@ func (s *Set) raisesOfCounter(counter []byte, keysByHash map[string]string) cust
 	return s.raisesFor(client, nil, account, ip, new(Matches))
 }
 
-// RaisedRule returns a rule with the raises of the customer whose counter this is. It returns the rule itself if no
+// RaisedRule returns a rule with the raises that apply to a counter. It returns the rule itself if no
 // raise is higher.
 //
 // Deprecated: Only ringlimit itself needs it. [Set.Match] returns rules with their raises applied.
@@ -156,7 +156,8 @@ func (s *Set) RaisedRule(counter []byte, rule *limit.Rule) *limit.Rule {
 		return rule
 	}
 	found := s.raisesOfCounter(counter, nil)
-	return s.raise(&found, counter, rule, (*raise).compile) // the rule may be a copy, which must not fill the cache
+	rule = s.raise(&found, counter, rule, (*raise).compile) // the rule may be a copy, which must not fill the cache
+	return s.raiseForEveryone(counter, rule, (*raise).compile)
 }
 
 // raisedVersion is RaisedRule for a rule of the Set, or a customer's version of one. It returns the same pointer as

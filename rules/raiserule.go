@@ -88,6 +88,9 @@ type RaisedLimit struct {
 //
 // Deprecated: Only ringlimit itself needs it. [Set.Match] returns rules with their raises applied.
 func (s *Set) LimitsRaisedBy(of Raise) (limits []RaisedLimit, isNamed bool) {
+	if of.Everyone {
+		return nil, false
+	}
 	r := newRaise(of)
 	customer, tier := s.planOf(r)
 	add := func(e entity) {

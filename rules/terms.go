@@ -125,7 +125,8 @@ func (c *versionCache) remember(added ruleVersion) *limit.Rule {
 	kept, earlier := []ruleVersion{added}, 0
 	if versions := c.versions.Load(); versions != nil {
 		for _, v := range *versions {
-			sameRule := v.base.Tier == added.base.Tier && v.base.Name == added.base.Name
+			isInCode := v.base.Tier == limit.CallerTier // it can be in use with several numbers at once
+			sameRule := !isInCode && v.base.Tier == added.base.Tier && v.base.Name == added.base.Name
 			if sameRule {
 				earlier++
 			}

@@ -48,7 +48,7 @@ type Lookup struct {
 	BillingDay        int        `json:"billing_day,omitzero"`
 	AccountBillingDay int        `json:"account_billing_day,omitzero"`
 	Overrides         []Override `json:"overrides,omitempty"` // those of the key and of its account that have not ended
-	Raises            []Raise    `json:"raises,omitempty"`    // those of the key, its account and its address
+	Raises            []Raise    `json:"raises,omitempty"`    // those of the key, its account and its address, and those of its limits for everyone
 
 	// Only a lookup of a Subject has the remaining fields. Keys has the first 100 of the KeyCount keys whose entries name
 	// the account. Denials has the customer's items of [Top].Refused.

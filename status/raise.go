@@ -2,7 +2,8 @@ package status
 
 import "time"
 
-// A Raise gives one customer a higher limit for a while. It has exactly one of Client, Account and IP.
+// A Raise gives one customer, or everyone, a higher limit for a while. It has exactly one of Client, Account, IP and
+// Everyone.
 type Raise struct {
 	Client  string `json:"client,omitempty"` // a key, or its hashed name
 	Account string `json:"account,omitempty"`
@@ -17,4 +18,6 @@ type Raise struct {
 
 	Entry string `json:"entry,omitempty"` // the raise's name in the admin API
 	ETag  string `json:"etag,omitempty"`  // with its quotes
+
+	Everyone bool `json:"everyone,omitzero"` // Rule is then a limit in code
 }

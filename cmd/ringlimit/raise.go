@@ -24,14 +24,15 @@ type raiseFlags struct {
 	ends                 endFlags
 	rule, reason         string
 	limit, burst         int64
+	everyone             bool
 	end, literal, dryRun bool
 }
 
 func (c *command) raise() *cobra.Command {
 	var f raiseFlags
 	cmd := &cobra.Command{
-		Use:   "raise {IP-OR-KEY | --account NAME}",
-		Short: "Give a customer a higher limit for a while",
+		Use:   "raise {IP-OR-KEY | --account NAME | --everyone}",
+		Short: "Give a customer, or everyone, a higher limit for a while",
 		Long: `Raise one limit of a key, an account or an IP address until a given time, or end such a raise.
 Each request gets the higher of the raise and the limit that would otherwise apply, so a raise
 never lowers a limit. The customer's usage stays when the raise begins and when it ends.
@@ -40,11 +41,15 @@ never lowers a limit. The customer's usage stays when the raise begins and when 
 default/monthly, means the same as monthly. If the raise has no effect, for example because
 the name is misspelled, the command prints a warning.
 
+--everyone raises a limit in code for all clients, without a deploy. If your service has a
+namespace, it is part of the limit's name, as in shop:ip.
+
 Raising the same limit again replaces the earlier raise. A raise survives restarts and
 changes to the rule file.`,
 		Example: `  ringlimit raise cust_13 --rule monthly --limit 2000 --for 7d --reason "ticket 81"
-  ringlimit raise --account acme --rule monthly --end`,
-		Args: orAccount(exactArgs(1)),
+  ringlimit raise --account acme --rule monthly --end
+  ringlimit raise --everyone --rule shop:ip --limit 500 --for 2h`,
+		Args: f.checkArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			raise, err := f.raiseOf(cmd, args)
 			if err != nil {
@@ -55,6 +60,7 @@ changes to the rule file.`,
 	}
 	f.admin.bind(cmd.Flags(), c.env)
 	cmd.Flags().String("account", "", "raise a limit of this account")
+	cmd.Flags().BoolVar(&f.everyone, "everyone", false, "raise a limit in code for all clients")
 	cmd.Flags().StringVar(&f.rule, "rule", "", "name of the rule, or of the limit in code")
 	cmd.Flags().Int64Var(&f.limit, "limit", 0, "the raised limit, per window of the rule")
 	cmd.Flags().Int64Var(&f.burst, "burst", 0, "the raised burst of a bucket (default: it grows in proportion to the limit)")
@@ -69,9 +75,28 @@ changes to the rule file.`,
 	return cmd
 }
 
+// checkArgs makes sure that the command line says in exactly one way whom the raise is for.
+func (f *raiseFlags) checkArgs(cmd *cobra.Command, args []string) error {
+	if !f.everyone {
+		return orAccount(exactArgs(1))(cmd, args)
+	}
+	if len(args) > 0 || cmd.Flags().Changed("account") {
+		return errors.New("--everyone cannot be combined with IP-OR-KEY or --account; pass only one of them")
+	}
+	return nil
+}
+
+// customer returns the customer that the command line names. It is the zero value with --everyone.
+func (f *raiseFlags) customer(cmd *cobra.Command, args []string) (rules.ListEntry, error) {
+	if f.everyone {
+		return rules.ListEntry{}, nil
+	}
+	return selectedBlock(cmd, args, f.literal)
+}
+
 // raiseOf returns the raise that the command line describes.
 func (f *raiseFlags) raiseOf(cmd *cobra.Command, args []string) (rules.Raise, error) {
-	customer, badCustomer := selectedBlock(cmd, args, f.literal)
+	customer, badCustomer := f.customer(cmd, args)
 	until, badEnd := f.ends.time(cmd)
 	badText := validText(map[string]string{"--rule": f.rule, "--reason": f.reason})
 	switch err := cmp.Or(badCustomer, badEnd, badText); {
@@ -83,7 +108,7 @@ func (f *raiseFlags) raiseOf(cmd *cobra.Command, args []string) (rules.Raise, er
 		return rules.Raise{}, errors.New("give --limit and either --for or --until, or --end to end a raise")
 	}
 	return rules.Raise{
-		Client: customer.Client, Account: customer.Account, IP: customer.IP, Rule: f.rule,
+		Client: customer.Client, Account: customer.Account, IP: customer.IP, Everyone: f.everyone, Rule: f.rule,
 		Limit: f.limit, Burst: f.burst, Until: until, Reason: f.reason,
 	}, nil
 }
@@ -101,7 +126,7 @@ func (c *command) sendRaise(cmd *cobra.Command, f *raiseFlags, raise rules.Raise
 	}
 	a, err := node.Send(cmd.Context(), ask)
 	if f.end && apiclient.IsNotFound(err) && !apiclient.IsUnsupported(err) {
-		return fmt.Errorf(`%s has no raise of %q; "ringlimit raises" lists the raises`, customerOfRaise(raise), raise.Rule)
+		return missingRaise(raise)
 	}
 	if err != nil {
 		return err
@@ -117,6 +142,13 @@ func (c *command) sendRaise(cmd *cobra.Command, f *raiseFlags, raise rules.Raise
 		})
 	}
 	return c.showRaise(node, &a)
+}
+
+func missingRaise(r rules.Raise) error {
+	if r.Everyone {
+		return fmt.Errorf(`there is no raise of %q for everyone; "ringlimit raises" lists the raises`, r.Rule)
+	}
+	return fmt.Errorf(`%s has no raise of %q; "ringlimit raises" lists the raises`, customerOfRaise(r), r.Rule)
 }
 
 func raiseBody(r rules.Raise) []byte {
@@ -143,6 +175,9 @@ func (c *command) showRaise(node *apiclient.Client, a *apiclient.Response) error
 }
 
 func customerOfRaise(r rules.Raise) string {
+	if r.Everyone {
+		return "everyone"
+	}
 	return subjectOf(rules.ListEntry{Client: r.Client, Account: r.Account, IP: r.IP})
 }
 
@@ -179,6 +214,9 @@ func raisesText(w io.Writer, raises []status.Raise) {
 	rows := [][]string{{"CUSTOMER", "RULE", "LIMIT", "UNTIL", "AUTHOR", "REASON"}}
 	for _, r := range raises {
 		customer := rules.ListEntry{Client: r.Client, Account: r.Account, IP: r.IP}.Name()
+		if r.Everyone {
+			customer = "everyone"
+		}
 		numbers := strconv.FormatInt(r.Limit, 10)
 		if r.Burst != 0 {
 			numbers += fmt.Sprintf(" (burst %d)", r.Burst)

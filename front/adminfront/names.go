@@ -81,6 +81,10 @@ func entryForLog(entry string, storedKey func(string) string) string {
 	for i, part := range parts {
 		switch field, value, _ := strings.Cut(part, "="); field {
 		case "account", "route", "rule":
+		case "everyone":
+			if part != field {
+				parts[i] = storedKey(part)
+			}
 		case "client", "ip": // an address stays readable, but the value need not be an address
 			parts[i] = field + "=" + storedKey(value)
 		default:

@@ -12,6 +12,7 @@ import (
 )
 
 // Raise is the kind of a raise. Its name has a customer and a rule, such as "client=alice&rule=monthly".
+// The name of a raise for everyone is like "everyone&rule=login".
 const Raise Kind = "raise"
 
 // RaisesPath answers with a [RaiseList]. Each raise is below it, under its name.
@@ -47,6 +48,7 @@ func raiseListJSON(lister RaiseLister, most string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	all = everyoneFirst(all)
 	list := RaiseList{Raises: all, Total: len(all)}
 	if most != "" {
 		n, err := strconv.Atoi(most)
@@ -56,4 +58,18 @@ func raiseListJSON(lister RaiseLister, most string) ([]byte, error) {
 		list.Raises = all[:min(len(all), n)]
 	}
 	return json.Marshal(list, jsontext.AllowInvalidUTF8(true))
+}
+
+// everyoneFirst moves the raises for everyone to the front, so that the parameter max leaves them out last.
+func everyoneFirst(raises []status.Raise) []status.Raise {
+	forEveryone := make([]status.Raise, 0, len(raises))
+	var others []status.Raise
+	for _, r := range raises {
+		if r.Everyone {
+			forEveryone = append(forEveryone, r)
+		} else {
+			others = append(others, r)
+		}
+	}
+	return append(forEveryone, others...)
 }

@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
+	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 	"github.com/ringlimit/ringlimit/status"
 )
@@ -25,7 +28,7 @@ func (e *Editor) ListRaises() ([]status.Raise, error) {
 func raiseDocument(n *ringlimit.Node, name string) (adminfront.Document, bool) {
 	r, exists := n.Raise(name)
 	stored := rules.Raise{
-		Client: r.Client, Account: r.Account, IP: r.IP, Rule: r.Rule,
+		Client: r.Client, Account: r.Account, IP: r.IP, Everyone: r.Everyone, Rule: r.Rule,
 		Limit: r.Limit, Burst: r.Burst, Until: r.Until, Reason: r.Reason, Author: r.Author,
 	}
 	_, body := stored.Entity()
@@ -35,22 +38,46 @@ func raiseDocument(n *ringlimit.Node, name string) (adminfront.Document, bool) {
 // consequencesOfRaise describes a write of a raise.
 func consequencesOfRaise(n *ringlimit.Node, written ringlimit.Written) (effects, warnings []string) {
 	is := raiseIn(written.Is)
-	findUsed := func() []consequence.LimitInCode { return limitsInCode(n, is) }
+	findUsed := func() consequence.UsedLimits { return usedLimits(n, is) }
 	report := consequence.OfRaise(n.Rules(), raiseIn(written.Was), is, time.Now(), findUsed)
 	return report.Effects, report.Warnings
 }
 
-// raiseLookupTime bounds the lookup of a raise's customer, which delays the response to a write that has succeeded.
+// raiseLookupTime bounds the search for limits in code, which delays the response to a write that has succeeded.
 const raiseLookupTime = 2 * time.Second
 
-// limitsInCode returns the limits in code that the key or address of a raise has used, as far as a lookup finds them.
-func limitsInCode(n *ringlimit.Node, r *rules.Raise) (used []consequence.LimitInCode) {
-	subject := status.Subject{Kind: status.KeySubject, Name: r.Client}
-	if r.IP != "" {
-		subject = status.Subject{Kind: status.AddressSubject, Name: r.IP}
-	}
+// usedLimits finds the limits in code that a raise may be meant for.
+func usedLimits(n *ringlimit.Node, r *rules.Raise) (used consequence.UsedLimits) {
 	ctx, cancel := context.WithTimeout(context.Background(), raiseLookupTime)
 	defer cancel()
+	var cluster status.Cluster
+	switch {
+	case r.Everyone:
+		cluster = n.Status(ctx)
+		i := slices.IndexFunc(cluster.Refused, func(c status.Client) bool { return c.Rule == inCodePrefix+r.Rule })
+		if i >= 0 {
+			used.OfCustomer = limitsInCode(ctx, n, cluster.Refused[i].Subject)
+		}
+	case r.IP != "":
+		used.OfCustomer = limitsInCode(ctx, n, status.Subject{Kind: status.AddressSubject, Name: r.IP})
+		cluster = n.Status(ctx)
+	default:
+		used.OfCustomer = limitsInCode(ctx, n, status.Subject{Kind: status.KeySubject, Name: r.Client})
+		cluster = n.Status(ctx)
+	}
+	for _, rule := range cluster.Rules {
+		if name, isInCode := strings.CutPrefix(rule.Rule, inCodePrefix); isInCode {
+			used.Names = append(used.Names, name)
+		}
+	}
+	return used
+}
+
+// inCodePrefix begins the name of a limit in code in a status.
+const inCodePrefix = limit.CallerTier + "/"
+
+// limitsInCode returns the limits in code that a key or an address has used, as far as a lookup finds them.
+func limitsInCode(ctx context.Context, n *ringlimit.Node, subject status.Subject) (used []consequence.LimitInCode) {
 	found, err := n.FindCustomer(ctx, subject, ringlimit.Request{})
 	if err != nil { // the raise then gets the warning that nothing was found
 		return nil

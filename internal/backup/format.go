@@ -49,6 +49,17 @@ type Header struct {
 	BanSources live.BanSources `json:"ban_sources,omitzero"`
 	// Raises is in the header for the same reason. Version 0.5.0 restores such a backup without its raises.
 	Raises []rules.Raise `json:"raises,omitempty"`
+	// RaisesForEveryone is apart from Raises, so that version 0.7.0 does not restore them as raises without a customer.
+	RaisesForEveryone []rules.Raise `json:"raises_for_everyone,omitempty"`
+}
+
+// AddRaise adds a raise to the list that it belongs in.
+func (h *Header) AddRaise(r rules.Raise) {
+	if r.Everyone {
+		h.RaisesForEveryone = append(h.RaisesForEveryone, r)
+	} else {
+		h.Raises = append(h.Raises, r)
+	}
 }
 
 // FileError means that a file is not a complete backup which this version can read.

@@ -3,6 +3,7 @@ package backup
 import (
 	"encoding/json"
 	"io"
+	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/rules/packed"
 	"github.com/ringlimit/ringlimit/rules"
@@ -31,7 +32,8 @@ func Read(from io.Reader) (*Contents, error) {
 	if c.Header, err = readHeader(r); err != nil {
 		return nil, err
 	}
-	for _, raise := range c.Raises {
+	for _, raise := range slices.Concat(c.Raises, c.RaisesForEveryone) {
+		raise.Everyone = raise.Client+raise.Account+raise.IP == "" // after a rollback, version 0.7.0 saves it without the field
 		name, body := raise.Entity()
 		c.Rules[name] = body
 	}

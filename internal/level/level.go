@@ -33,6 +33,8 @@ const (
 	Raises        = 8 // applies the records of raises
 
 	SlidingWindows = 9 // the algorithm sliding_window in rules
+
+	RaisesForEveryone = 10 // applies a raise of a limit in code to all clients
 )
 
 // releases has the first release that announces each level.
@@ -46,11 +48,12 @@ var releases = [...]struct {
 	{ResetMarks, "0.5.0"},
 	{ExactWindows, "0.6.0"},
 	{SlidingWindows, "0.7.0"},
+	{RaisesForEveryone, "0.8.0"},
 }
 
 const (
 	// Current is the level that this version announces.
-	Current = SlidingWindows
+	Current = RaisesForEveryone
 	// Minimum is the lowest level that this version accepts in its cluster: the level of the previous release.
 	Minimum = SlidingWindows
 	// Highest is the highest level that fits into the four bits which gossip has for it.

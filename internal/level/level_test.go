@@ -14,7 +14,7 @@ func TestTableIsComplete(t *testing.T) {
 	if Minimum > Current || Current > Highest || releases[len(releases)-1].level != Current {
 		t.Errorf("Minimum is %d and Current is %d, with the releases %v", Minimum, Current, releases)
 	}
-	for capability, want := range map[uint8]string{Original: "0.1.0", Refunds: "0.3.0", Accounts: "0.4.0", ResetMarks: "0.5.0", ExactWindows: "0.6.0", SlidingWindows: "0.7.0", Current + 1: "a later release"} {
+	for capability, want := range map[uint8]string{Original: "0.1.0", Refunds: "0.3.0", Accounts: "0.4.0", ResetMarks: "0.5.0", ExactWindows: "0.6.0", SlidingWindows: "0.7.0", RaisesForEveryone: "0.8.0", Current + 1: "a later release"} {
 		if got := Release(capability); got != want {
 			t.Errorf("Release(%d) = %q, want %q", capability, got, want)
 		}

@@ -68,6 +68,65 @@ func TestARaiseServesADeniedCustomerAndKeepsTheUsage(t *testing.T) {
 	})
 }
 
+func TestARaiseForEveryoneServesDeniedClientsAndIsRestored(t *testing.T) {
+	t.Parallel()
+	window := limit.CallerLimit{Name: "shop:ip", Algorithm: limit.SlidingWindow, Limit: 3, Window: 720 * time.Hour}
+	slots := limit.CallerLimit{Name: "shop:ip", Algorithm: limit.Concurrency, Limit: 3}
+	holds := new(limit.Holds)
+	requests := []limit.Request{{Key: "a", Limit: &window}, {Key: "b", Secret: true, Limit: &window}, {Key: "a", Limit: &slots, Holds: holds}}
+	wantAllowed := func(t *testing.T, nodes []*Node, requests []limit.Request, want int) {
+		t.Helper()
+		for _, req := range requests {
+			allowed := 0
+			for i := range want + 4 {
+				if check(t, nodes[i%len(nodes)], req).Allowed {
+					allowed++
+				}
+			}
+			if allowed != want {
+				t.Errorf("%+v: %d requests were allowed, want %d", req, allowed, want)
+			}
+		}
+	}
+	bubble.Test(t, func(t *testing.T) {
+		source := newSite(t, "source", 2, rules.HashedNames, raisableRules)
+		wantAllowed(t, source.nodes, requests, 3)
+		raiseUntil(t, source.nodes[0], "everyone&rule=shop:ip", 30, time.Now().Add(time.Minute))
+		file := source.backup()
+		if strings.Contains(string(file), `"raises":`) {
+			t.Error("version 0.7.0 would restore the raise without a customer")
+		}
+		wantAllowed(t, source.nodes, requests, 27)
+		found, err := source.nodes[1].Lookup(t.Context(), limit.Request{Key: "b", Secret: true})
+		if err != nil || len(found.Raises) != 1 || !found.Raises[0].Everyone {
+			t.Errorf("got %+v, %v", found, err)
+		}
+		holds.Hold().Settle(0)
+		source.stop()
+
+		target := newSite(t, "target", 1, rules.HashedNames, raisableRules)
+		defer target.stop()
+		target.restore(file)
+		wantAllowed(t, target.nodes, requests[:1], 27)
+		time.Sleep(time.Minute)
+		wantAllowed(t, target.nodes, requests[1:2], 0)
+		wantAllowed(t, target.nodes, []limit.Request{{Key: "c", Limit: &window}}, 3)
+	})
+}
+
+func TestARaiseForEveryoneWaitsForTheUpgrade(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		nodes := mixedCluster(t)
+		defer stop(t, nodes...)
+		_, err := nodes[1].PutRaise("everyone&rule=sms", []byte(`{"limit":9,"until":"2099-01-01"}`), live.Precondition{})
+		if err == nil || !strings.Contains(err.Error(), "runs a version before 0.8.0") {
+			t.Errorf("the error is %v", err)
+		}
+		raiseUntil(t, nodes[1], "client=everyone&rule=sms", 9, time.Now().Add(time.Hour))
+	})
+}
+
 // The counter keeps the raised rule, because the denied request does not change it.
 func TestALookupShowsTheLimitInCodeThatDeniesAfterARaise(t *testing.T) {
 	t.Parallel()

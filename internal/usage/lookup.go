@@ -61,6 +61,7 @@ func (v *View) lookUp(ctx context.Context, set *rules.Set, req limit.Request, f 
 	v.showAliases(&found, client.rows, f, subjectOf(&names[0]))
 	v.addDecision(&found, set, client)
 	v.addActions(&found, set, client.rows)
+	v.addRaisesForEveryone(&found)
 	found.Known = client.hasCounters || isKnown(&found, &client.plan)
 	if _, isAccount := rules.CustomerOf(set, rules.EntityName{Kind: rules.AccountEntity, Name: req.Key}); isAccount {
 		found.Also = []status.Subject{{Kind: status.AccountSubject, Name: req.Key}}

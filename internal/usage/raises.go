@@ -21,6 +21,18 @@ func (v *View) addRaises(found *status.Lookup, set *rules.Set, names []limit.Req
 	}
 }
 
+// addRaisesForEveryone adds the raises for everyone of the lookup's limits in code.
+func (v *View) addRaisesForEveryone(found *status.Lookup) {
+	for _, l := range found.Limits {
+		if v.cfg.Raise == nil || l.Origin != status.OriginCode || !l.CanRaise {
+			continue
+		}
+		if raise, isActive := v.cfg.Raise(rules.Raise{Everyone: true, Rule: l.Raise.Rule}.Name()); isActive {
+			found.Raises = appendNew(found.Raises, raise)
+		}
+	}
+}
+
 // withoutRaise returns a counter's rule as it was before a raise, because the raise may have changed or ended since.
 func withoutRaise(rule *limit.Rule) *limit.Rule {
 	if !rule.Nominal.Valid || rule.Limit == limit.MaxLimit { // no raise is that high, so the rule only counts

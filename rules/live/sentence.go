@@ -60,6 +60,9 @@ func (c comparison) raiseAction(name rules.EntityName) (history.Kind, string) {
 	before, _ := c.from.Raise(name.Name)
 	after, exists := c.to.Raise(name.Name)
 	limitOf := func(raise rules.Raise) string {
+		if raise.Everyone {
+			return fmt.Sprintf("the limit %s for everyone", history.Name(raise.Rule))
+		}
 		return fmt.Sprintf("the limit %s of %s", history.Name(raise.Rule), entryInWords(customerOf(raise)))
 	}
 	switch {

@@ -141,7 +141,9 @@ func (b *Backups) backupHeader(key [16]byte) backup.Header {
 		IgnorePathCase: b.Settings.IgnorePathCase,
 		IPv6Prefix:     b.Settings.IPv6Prefix,
 		BanSources:     b.Rules.BanSources(),
-		Raises:         b.Rules.RaisesForBackup(time.Now()),
+	}
+	for _, raise := range b.Rules.RaisesForBackup(time.Now()) {
+		h.AddRaise(raise)
 	}
 	if b.Settings.Names != rules.PlainNames {
 		h.Naming = new(b.Rules.Store().Naming(key, time.Now()))

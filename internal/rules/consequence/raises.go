@@ -14,9 +14,8 @@ import (
 )
 
 // OfRaise describes how a raise begins, changes or ends, in whole sentences. was is nil for a new raise, and is is nil
-// for one that ends. findUsed returns the limits in code that the customer has used. It is called only if no rule has
-// the name, so it may be slow.
-func OfRaise(set *rules.Set, was, is *rules.Raise, now time.Time, findUsed func() []LimitInCode) Report {
+// for one that ends. findUsed is called only if the raise applies to no rule, so it may be slow.
+func OfRaise(set *rules.Set, was, is *rules.Raise, now time.Time, findUsed func() UsedLimits) Report {
 	set = set.At(now)
 	if is == nil {
 		return ofEndedRaise(set, was)
@@ -24,8 +23,8 @@ func OfRaise(set *rules.Set, was, is *rules.Raise, now time.Time, findUsed func(
 	var r Report
 	//lint:ignore SA1019 deprecated only for other modules
 	limits, isNamed := set.LimitsRaisedBy(*is)
-	r.say("The limit %q of %s will be at least %s until %s. Usage so far still counts.",
-		clip(is.Rule), customerOf(is), numbersOf(is), is.Until.UTC().Format(time.RFC3339))
+	r.say("The limit %s will be at least %s until %s. Usage so far still counts.",
+		limitOf(is), numbersOf(is), is.Until.UTC().Format(time.RFC3339))
 	for _, l := range limits[:min(len(limits), maxLines)] {
 		switch {
 		case isGlobal(l):
@@ -37,10 +36,12 @@ func OfRaise(set *rules.Set, was, is *rules.Raise, now time.Time, findUsed func(
 		}
 	}
 	switch {
+	case is.Everyone:
+		r.checkLimitOfEveryone(was, is, findUsed())
 	case len(limits) > 0:
 		r.checkRaisedLimits(limits)
 	case is.Account != "" && !isNamed:
-		r.warn("The raise has no effect, because no rule is named %q.%s", clip(is.Rule), suggestion(set, is.Rule, nil))
+		r.warn("The raise has no effect, because no rule is named %q.%s", clip(is.Rule), suggestion(is.Rule, ruleNames(set)))
 	case isNamed:
 		r.warn("The raise does not apply to the rule %q, which has no counter of its own for %s.", clip(is.Rule), customerOf(is))
 	default:
@@ -54,7 +55,7 @@ func OfRaise(set *rules.Set, was, is *rules.Raise, now time.Time, findUsed func(
 }
 
 func ofEndedRaise(set *rules.Set, was *rules.Raise) (r Report) {
-	r.say("This ends the raise of the limit %q of %s to %s. Usage so far still counts.", clip(was.Rule), customerOf(was), numbersOf(was))
+	r.say("This ends the raise of the limit %s to %s. Usage so far still counts.", limitOf(was), numbersOf(was))
 	//lint:ignore SA1019 deprecated only for other modules
 	limits, _ := set.LimitsRaisedBy(*was)
 	for _, l := range limits[:min(len(limits), maxLines)] {
@@ -98,6 +99,14 @@ func (r *Report) say(format string, args ...any) {
 
 func (r *Report) warn(format string, args ...any) {
 	r.Warnings = append(r.Warnings, fmt.Sprintf(format, args...))
+}
+
+// limitOf says which limit a raise is for, and whose.
+func limitOf(r *rules.Raise) string {
+	if r.Everyone {
+		return fmt.Sprintf("%q for everyone", clip(r.Rule))
+	}
+	return fmt.Sprintf("%q of %s", clip(r.Rule), customerOf(r))
 }
 
 func customerOf(r *rules.Raise) string {

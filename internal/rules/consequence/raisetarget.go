@@ -3,6 +3,7 @@ package consequence
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -21,17 +22,59 @@ type LimitInCode struct {
 	OfStore bool  // the cluster only counts, and the application's library enforces the limit
 }
 
-// checkLimitInCode describes a raise that names no rule. used has the limits in code that the customer has used.
-func (r *Report) checkLimitInCode(set *rules.Set, was, is *rules.Raise, used []LimitInCode) {
+// UsedLimits has the limits in code that a raise may be meant for.
+type UsedLimits struct {
+	// OfCustomer has those that the raise's customer has used. For a raise for everyone, the customer is the client that
+	// the limit denies most often.
+	OfCustomer []LimitInCode
+	// Names has the names of those that any client has used in the last minute.
+	Names []string
+}
+
+// named returns the customer's limits with a name.
+func (u UsedLimits) named(name string) []LimitInCode {
+	return slices.DeleteFunc(slices.Clone(u.OfCustomer), func(l LimitInCode) bool { return l.Name != name })
+}
+
+func (u UsedLimits) allNames() []string {
+	names := slices.Clone(u.Names)
+	for _, l := range u.OfCustomer {
+		names = append(names, l.Name)
+	}
+	return names
+}
+
+const storeWarning = "The raise has no effect, because %q is the limit of a store, which your application's library enforces. Raise it in your code, or reset the customer's usage."
+
+// checkLimitOfEveryone describes a raise for everyone.
+func (r *Report) checkLimitOfEveryone(was, is *rules.Raise, used UsedLimits) {
 	name := clip(is.Rule)
-	named := slices.DeleteFunc(slices.Clone(used), func(l LimitInCode) bool { return l.Name != is.Rule })
+	named := used.named(is.Rule)
+	i := slices.IndexFunc(named, func(l LimitInCode) bool { return !l.OfStore })
+	switch {
+	case !slices.Contains(used.allNames(), is.Rule):
+		r.warn("No limit in code named %q was used in the last minute.%s The raise has no effect until your code uses a limit with this name.",
+			name, suggestion(is.Rule, used.allNames()))
+	case len(named) > 0 && i < 0:
+		r.warn(storeWarning, name)
+	case len(named) > 0 && was == nil && is.Burst == 0 && named[i].Limit > is.Limit:
+		r.warn("The raise does not help the client with the most denials, whose limit is already %s.", humanize.Comma(named[i].Limit))
+	default:
+		r.say("The raise applies to all clients of the limit in code %q. A client whose limit is higher keeps that limit.", name)
+	}
+}
+
+// checkLimitInCode describes a customer's raise that names no rule.
+func (r *Report) checkLimitInCode(set *rules.Set, was, is *rules.Raise, used UsedLimits) {
+	name := clip(is.Rule)
+	named := used.named(is.Rule)
 	i := slices.IndexFunc(named, func(l LimitInCode) bool { return !l.OfStore })
 	switch {
 	case len(named) == 0:
 		r.warn("No rule is named %q, and no usage of such a limit in code was found for %s.%s The raise has no effect until your code uses a limit with this name.",
-			name, customerOf(is), suggestion(set, is.Rule, used))
+			name, customerOf(is), suggestion(is.Rule, append(ruleNames(set), used.allNames()...)))
 	case i < 0:
-		r.warn("The raise has no effect, because %q is the limit of a store, which your application's library enforces. Raise it in your code, or reset the customer's usage.", name)
+		r.warn(storeWarning, name)
 	case was == nil && is.Burst == 0 && named[i].Limit > is.Limit: // a replaced raise may be the cause of the higher limit
 		r.warn("The raise has no effect now, because the limit in code is already %s.", humanize.Comma(named[i].Limit))
 	default:
@@ -42,20 +85,30 @@ func (r *Report) checkLimitInCode(set *rules.Set, was, is *rules.Raise, used []L
 // minSimilarity is how similar a name must be to be worth suggesting.
 const minSimilarity = 0.5
 
-// suggestion returns a space and a sentence with the name that is most similar to an unknown name, or "" if none is similar.
-func suggestion(set *rules.Set, unknown string, used []LimitInCode) string {
-	var known []string
+func ruleNames(set *rules.Set) (names []string) {
 	for rule := range set.Rules() {
-		known = append(known, rule.Name)
+		names = append(names, rule.Name)
 	}
-	for _, l := range used {
-		known = append(known, l.Name)
-	}
+	return names
+}
+
+// suggestion returns a space and a sentence with the known names that an unknown name may stand for, or "" if there are none.
+func suggestion(unknown string, known []string) string {
 	slices.Sort(known)
+	known = slices.Compact(known)
+	var namespaced []string
+	for _, name := range known {
+		if strings.HasSuffix(name, ":"+unknown) && len(namespaced) < maxLines {
+			namespaced = append(namespaced, strconv.Quote(clip(name)))
+		}
+	}
+	if len(namespaced) > 0 {
+		return fmt.Sprintf(" Write the name with its namespace: %s.", strings.Join(namespaced, " or "))
+	}
 	whole := strings.ToLower(unknown)
 	_, withoutTier, _ := strings.Cut(whole, "/")
 	nearest, best := "", minSimilarity
-	for _, name := range slices.Compact(known) {
+	for _, name := range known {
 		lower := strings.ToLower(name)
 		similarity := max(spelling.Similarity(whole, lower), spelling.Similarity(withoutTier, lower))
 		if similarity > best && name != unknown { // it may be the name of another client's own rule
@@ -72,6 +125,8 @@ func suggestion(set *rules.Set, unknown string, used []LimitInCode) string {
 func (r *Report) checkLists(set *rules.Set, is *rules.Raise, now time.Time) {
 	req := limit.Request{Key: is.Client}
 	switch {
+	case is.Everyone:
+		return
 	case is.Account != "":
 		req = limit.ForAccount(is.Account)
 	case is.IP != "":

@@ -18,7 +18,11 @@ const RaiseEntity EntityKind = "raise"
 // MaxRaises is how many raises a cluster may have at one time.
 const MaxRaises = 10_000
 
-// A Raise gives one customer a higher limit for a while. It has exactly one of Client, Account and IP.
+// Everyone takes the place of the customer in the name of a raise for everyone.
+const Everyone = "everyone"
+
+// A Raise gives one customer, or everyone, a higher limit for a while. It has exactly one of Client, Account, IP and
+// Everyone.
 type Raise struct {
 	Client  string `json:"client,omitempty"` // a key, or its hashed name
 	Account string `json:"account,omitempty"`
@@ -30,13 +34,18 @@ type Raise struct {
 	Until  time.Time `json:"until"`
 	Reason string    `json:"reason,omitempty"`
 	Author string    `json:"author,omitempty"`
+
+	Everyone bool `json:"everyone,omitempty"` // Rule is then a limit in code
 }
 
-// Name returns the raise's name in the admin API, such as "client=alice&rule=monthly". In the values, & is written
-// as %26 and % as %25.
+// Name returns the raise's name in the admin API, such as "client=alice&rule=monthly" or "everyone&rule=login".
+// In the values, & is written as %26 and % as %25.
 func (r Raise) Name() string {
-	customer := ListEntry{Client: r.Client, Account: r.Account, IP: r.IP}
-	return customer.Name() + "&rule=" + nameEscaper.Replace(r.Rule)
+	customer := ListEntry{Client: r.Client, Account: r.Account, IP: r.IP}.Name()
+	if r.Everyone {
+		customer = Everyone
+	}
+	return customer + "&rule=" + nameEscaper.Replace(r.Rule)
 }
 
 // Expired reports whether the raise has ended at the given time.
@@ -67,6 +76,8 @@ func ReadRaiseName(name string, ipv6Bits int) (Raise, error) {
 	switch {
 	case len(parts) != 2 || fields["rule"] == nil:
 		r.reportRaiseName()
+	case slices.Contains(parts, Everyone):
+		raise.Everyone = true
 	case fields["client"] != nil:
 		raise.Client = r.readClientKey(fields["client"], "client")
 	case fields["account"] != nil:
@@ -86,7 +97,7 @@ func ReadRaiseName(name string, ipv6Bits int) (Raise, error) {
 }
 
 func (r *reader) reportRaiseName() {
-	r.report(document.Position{}, "name", "is not valid; write client=KEY, account=NAME or ip=ADDRESS, followed by &rule=NAME")
+	r.report(document.Position{}, "name", "is not valid; write client=KEY, account=NAME, ip=ADDRESS or everyone, followed by &rule=NAME")
 }
 
 func (r *reader) readRaisedAddress(v *document.Value, ipv6Bits int) string {

@@ -1,0 +1,50 @@
+package rules
+
+import (
+	"fmt"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// A raise for everyone applies only to limits in code, because a rule can be changed without a deploy anyway. It is
+// applied after the raises of the customer, and to every counter of the limit.
+
+// backstopRaise returns the raise that keeps the per-IP backstop of a limit in proportion to a raise for everyone. The
+// raise of one key lifts the backstop instead, but this raise is also for the keys that a client makes up.
+func backstopRaise(r Raise) *raise {
+	scaled := func(n int64) int64 { return min(addressFactor*n, limit.MaxLimit-1) }
+	r.Limit = scaled(r.Limit)
+	if r.Burst > 0 {
+		r.Burst = max(r.Limit, scaled(r.Burst))
+	}
+	return &raise{Raise: r}
+}
+
+// raiseForEveryone returns the rule of a counter with the raise for everyone, if the counter has one that has not ended.
+// apply applies the raise. The Set must have raises.
+func (s *Set) raiseForEveryone(counter []byte, rule *limit.Rule, apply func(*raise, *limit.Rule) *limit.Rule) *limit.Rule {
+	tier, rest := nextPart(counter)
+	name, _ := nextPart(rest)
+	r := s.raises.forEveryone[string(name)]
+	if r == nil || string(tier) != callerCounters || r.Expired(s.endings.passed) {
+		return rule
+	}
+	if isBackstop := headOf(counter).subjects == 0; isBackstop {
+		return apply(r.backstop, rule)
+	}
+	return apply(r, rule)
+}
+
+// checkRaiseForEveryone refuses a raise that seems to be meant for a rule. The raise has the name as it was written.
+func (s *Set) checkRaiseForEveryone(written Raise) error {
+	_, isRule := s.LimitsRaisedBy(Raise{Rule: written.Rule})
+	for rule := range s.rulesAround(Raise{}) {
+		isRule = isRule || rule.FullName() == written.Rule
+	}
+	if !isRule {
+		return nil
+	}
+	text := fmt.Sprintf("%.64q is a rule, and only a limit in code can be raised for everyone; change the rule's limit instead, "+
+		"or write %s/NAME for a limit in code with the same name", written.Rule, limit.CallerTier)
+	return &Error{Problems: []Problem{{File: string(RaiseEntity), Line: 1, Column: 1, Field: "rule", Text: text}}}
+}
