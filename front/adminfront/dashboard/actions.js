@@ -2,7 +2,7 @@
 /** @import {Action, Ban, Customer, Field, Limit, Override, Preview, Raise, RaiseTarget, Reset} from "./types.js" */
 import {ask, needsToken} from "./api.js";
 import {belongsTo, entryFor, escaped, ifUnchanged, pathOf} from "./entries.js";
-import {exact, zone} from "./format.js";
+import {exact, ruleName, zone} from "./format.js";
 
 /**
  * Returns a limit's name, with the values that tell its counters apart, as in "tokens (model large)".
@@ -85,9 +85,31 @@ function raiseFields(limit, earlier) {
     ? [{name: "limit", label: `New limit (now ${exact(limit.rate)})`, type: "number", value: String(2 * limit.rate), required: true},
       {name: "burst", label: `New burst (now ${exact(limit.limit)})`, type: "number", value: doubled, required: true}]
     : [{name: "limit", label: `New limit (now ${exact(limit.limit)})`, type: "number", value: doubled, required: true}];
-  const until = inputValueOf(earlier ? new Date(earlier.until) : tomorrow());
-  return [...amounts, {name: "until", label: `Until (${zone})`, type: "datetime-local", value: until, required: true}, reasonField(earlier?.reason)];
+  return [...amounts, ...termFields(earlier)];
 }
+
+/**
+ * Returns the fields for the end and the reason of a raise.
+ * @param {Raise | undefined} earlier
+ * @returns {Field[]}
+ */
+function termFields(earlier) {
+  const until = inputValueOf(earlier ? new Date(earlier.until) : tomorrow());
+  return [{name: "until", label: `Until (${zone})`, type: "datetime-local", value: until, required: true}, reasonField(earlier?.reason)];
+}
+
+/**
+ * Returns a function that sends the values of a dialog to a collection, such as "raises" or "dry-run/raises".
+ * @param {string} entry
+ * @param {Raise | undefined} earlier
+ * @returns {(collection: string, values: Record<string, string>) => Promise<unknown>}
+ */
+const raiseWriter = (entry, earlier) => (collection, values) => ask("PUT", pathOf(collection, entry), {
+  limit: Number(values.limit),
+  burst: values.burst ? Number(values.burst) : undefined,
+  until: timeOf(values.until),
+  reason: values.reason || undefined,
+}, ifUnchanged(earlier));
 
 /**
  * @param {Customer} customer
@@ -99,13 +121,7 @@ export function raise(customer, limit, {subject, rule}) {
   const earlier = customer.raises?.find(other => other.rule === rule && belongsTo(other, customer, subject));
   const entry = earlier?.entry ?? `${entryFor(customer, subject)}&rule=${escaped(rule)}`;
   const used = limit.used + (limit.over ?? 0);
-  /** @type {(collection: string, values: Record<string, string>) => Promise<unknown>} */
-  const put = (collection, values) => ask("PUT", pathOf(collection, entry), {
-    limit: Number(values.limit),
-    burst: values.burst ? Number(values.burst) : undefined,
-    until: timeOf(values.until),
-    reason: values.reason || undefined,
-  }, ifUnchanged(earlier));
+  const put = raiseWriter(entry, earlier);
   return {
     title: `Raise ${limit.name} for the ${subject.kind} ${subject.name}`,
     confirm: "Raise limit",
@@ -126,6 +142,28 @@ export function raise(customer, limit, {subject, rule}) {
 }
 
 /**
+ * @param {string} rule a limit in code, such as "(caller)/login"
+ * @param {number | undefined} denying the limit of a client that is denied
+ * @param {Raise[]} raises
+ * @returns {Action}
+ */
+export function raiseForEveryone(rule, denying, raises) {
+  const name = ruleName(rule);
+  const earlier = raises.find(other => other.everyone && other.rule === name);
+  const put = raiseWriter(`everyone&rule=${escaped(rule)}`, earlier);
+  const current = earlier?.limit ?? denying;
+  const label = current === undefined ? "New limit" : `New limit (now ${exact(current)})`;
+  return {
+    title: `Raise ${name} for everyone`,
+    confirm: "Raise limit",
+    done: "The raise was stored.",
+    fields: [{name: "limit", label, type: "number", value: current ? String(2 * current) : "", required: true}, ...termFields(earlier)],
+    preview: values => /** @type {Promise<Preview>} */ (put("dry-run/raises", values)),
+    apply: values => put("raises", values),
+  };
+}
+
+/**
  * @param {Raise} active
  * @returns {Action}
  */
@@ -133,7 +171,7 @@ export function endRaise(active) {
   /** @param {string} collection */
   const remove = collection => ask("DELETE", pathOf(collection, active.entry), undefined, ifUnchanged(active));
   return {
-    title: `End the raise of ${active.rule} for ${active.client ?? active.account ?? active.ip ?? ""}`,
+    title: `End the raise of ${active.rule} for ${active.client ?? active.account ?? active.ip ?? "everyone"}`,
     confirm: "End raise",
     done: "The raise has ended.",
     preview: () => /** @type {Promise<Preview>} */ (remove("dry-run/raises")),

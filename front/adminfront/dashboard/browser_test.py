@@ -112,6 +112,37 @@ def test_support_raises_the_limit_of_a_denied_customer(page: Page, node: Node) -
     assert not node.allows("member")
 
 
+def test_support_raises_a_limit_in_code_for_everyone(page: Page, node: Node) -> None:
+    limit = {"name": "shop:ip", "algorithm": "sliding_window", "limit": 1, "window_s": 3600}
+    for visitor in ("ann", "ben", "cem"):
+        assert [node.allows(visitor, limit=limit) for _ in range(2)] == [True, False]
+    page.get_by_role("link", name="ringlimit").click()
+    expect(page.locator("#denying")).to_contain_text("shop:ip has denied 3 clients")
+    expect(row(page, "#rules", "daily").get_by_role("button")).to_have_count(0)
+
+    dialog = start(page.locator("#denying"), "Raise for everyone")
+    dialog.get_by_label("New limit (now 1)").fill("3")
+    expect(dialog.locator(".outcome")).to_contain_text("for everyone will be at least 3")
+    expect(dialog.locator(".outcome .warning")).to_have_count(0)
+    assert not node.allows("ann", limit=limit), "the preview has changed the limit"
+    confirm(dialog, "Raise limit")
+    assert [node.allows("ann", limit=limit) for _ in range(3)] == [True, True, False]
+    expect(row(page, "#all-raises", "shop:ip")).to_contain_text("to 3 for everyone")
+    expect(page.locator("#history")).to_contain_text("sam raised")
+    if folder := os.environ.get("SCREENSHOTS"):
+        page.screenshot(path=f"{folder}/raised-for-everyone.png", full_page=True)
+
+    dialog = start(row(page, "#rules", "shop:ip"), "Raise for everyone")
+    expect(dialog.locator(".outcome")).to_contain_text("This replaces the raise to 3")
+    confirm(dialog, "Raise limit")
+    find(page, "ben")
+    expect(row(page, "#raises", "shop:ip")).to_contain_text("to 6 for everyone")
+    page.get_by_role("link", name="ringlimit").click()
+    expect(row(page, "#all-raises", "shop:ip")).to_contain_text("to 6 for everyone")
+    confirm(start(row(page, "#all-raises", "shop:ip"), "End now"), "End raise")
+    assert not node.allows("ben", limit=limit)
+
+
 def test_support_cannot_change_tiers_or_take_a_backup(page: Page, node: Node) -> None:
     for method, path, body in [
         ("PUT", "v1/limits/team", {"rules": []}),
@@ -299,6 +330,7 @@ def test_phone(page: Page, _: Node) -> None:
 
 
 def test_a_read_token_changes_nothing(page: Page, node: Node) -> None:
+    expect(page.locator("#overview").get_by_role("button", name="Raise")).to_have_count(0)
     expect(find(page, "globex").locator(".badge")).to_have_text("Denied")
     expect(page.locator("#customer")).to_contain_text("You can only read")
     expect(page.locator("#customer").get_by_role("button")).to_have_text(["Refresh"])
@@ -384,6 +416,7 @@ def run_tests(browser: Browser, with_tokens: Node, without_tokens: Node) -> None
                 test_bad_input,
                 refresh_test.test_a_refresh_loses_no_click,
                 refresh_test.test_a_refresh_keeps_focus_and_selection,
+                test_support_raises_a_limit_in_code_for_everyone,
                 test_times_name_their_zone,
                 test_phone,
             ],

@@ -1,6 +1,6 @@
 // Shows one customer: a key, an account, an address, an attribute or one of Envoy's descriptors.
 // The node decides whether and why it is denied.
-/** @import {Action, Change, Content, Customer, Limit, Subject} from "./types.js" */
+/** @import {Change, Content, Customer, Limit, Offer, Subject} from "./types.js" */
 import * as actions from "./actions.js";
 import {bar} from "./charts.js";
 import {html, table} from "./elements.js";
@@ -8,11 +8,6 @@ import {age, exact, plural, ruleName, timeOfDay, when, withLocalTimes} from "./f
 import {changeText} from "./history.js";
 import {link} from "./links.js";
 import {banColumns, endColumn, raiseColumns} from "./lists.js";
-
-/**
- * Returns a button for an action, or nothing if the user may only read.
- * @typedef {(label: string, action: Action) => Content} Offer
- */
 
 /**
  * @param {string} id

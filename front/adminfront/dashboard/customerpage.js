@@ -11,8 +11,6 @@ import {show} from "./render.js";
 /** @param {object} request */
 const lookUp = request => /** @type {Promise<Customer>} */ (ask("POST", "v1/lookup", request));
 
-const conflict = "Your change was not made, because somebody else has changed this in the meantime. Check the customer's current state below.";
-
 export class CustomerPage {
   /** @type {Customer | undefined} */
   #customer;
@@ -83,18 +81,10 @@ export class CustomerPage {
 
   /** @param {Action} action */
   #start(action) {
-    show("message");
-    openDialog(action, {
-      onDone: notes => this.#report(html("p.good", [action.done, ...notes].join(" "))),
-      onConflict: () => this.#report(alertOf(conflict)),
+    openDialog(action, () => {
+      this.#onChange();
+      void this.#load();
     });
-  }
-
-  /** @param {HTMLElement} message says how an action has ended. */
-  #report(message) {
-    show("message", message);
-    this.#onChange();
-    void this.#load();
   }
 
   #render() {

@@ -1,8 +1,9 @@
 // Starts the page: signs the user in, polls the status, and switches between the overview and a customer.
-/** @import {Status, User} from "./types.js" */
+/** @import {Offer, Status, User} from "./types.js" */
 import {ask, currentUser, messageOf, needsToken, signIn, signOut} from "./api.js";
 import {CustomerPage} from "./customerpage.js";
-import {alertOf, byId, html} from "./elements.js";
+import {openDialog} from "./dialog.js";
+import {alertOf, button, byId, html} from "./elements.js";
 import {timeOfDay} from "./format.js";
 import {changesOf} from "./history.js";
 import {subjectOf} from "./links.js";
@@ -22,6 +23,9 @@ let paused = false;
 let timer = 0;
 let latestRequest = 0;
 let shownRequest = 0; // a late status must not replace a newer one
+
+/** @type {Offer} */
+const offer = (label, action) => user?.role !== "read" && button(label, () => openDialog(action, () => void refresh()));
 
 /** Shows the parts of the page that fit the URL and the user. */
 function arrange() {
@@ -51,11 +55,11 @@ async function loadStatus() {
   if (request < shownRequest) return;
   shownRequest = request;
   status = answer;
-  showOverview(status);
+  showOverview(status, offer);
   customerPage.update(user, changesOf(status));
   show("where", `${status.kind === "fixed" ? "fixed-size" : status.kind} cluster ${status.cluster}, reported by ${status.node} at ${timeOfDay(status.time)}`);
   byId("overview").classList.remove("stale");
-  if (!subjectOf(location.hash)) void loadEntries();
+  if (!subjectOf(location.hash)) void loadEntries(status, offer);
 }
 
 /** @param {unknown} error */

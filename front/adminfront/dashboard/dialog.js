@@ -3,6 +3,7 @@
 import {isConflict, messageOf} from "./api.js";
 import {alertOf, button, html} from "./elements.js";
 import {withLocalTimes} from "./format.js";
+import {show} from "./render.js";
 
 const typingPause = 250; // milliseconds
 
@@ -101,12 +102,24 @@ class ActionDialog {
   }
 }
 
+const conflict = "Your change was not made, because somebody else has changed this in the meantime. Check the current state below.";
+
 /**
+ * Opens the dialog of an action, and reports at the top of the page how it has ended.
  * @param {Action} action
- * @param {DialogEvents} events
+ * @param {() => void} onChange is called when the page may be out of date.
  */
-export function openDialog(action, events) {
-  const view = new ActionDialog(action, events);
+export function openDialog(action, onChange) {
+  /** @param {HTMLElement} message */
+  function report(message) {
+    show("message", message);
+    onChange();
+  }
+  show("message");
+  const view = new ActionDialog(action, {
+    onDone: notes => report(html("p.good", [action.done, ...notes].join(" "))),
+    onConflict: () => report(alertOf(conflict)),
+  });
   document.body.append(view.dialog);
   view.dialog.showModal();
   void view.preview(0);

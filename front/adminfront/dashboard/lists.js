@@ -19,7 +19,7 @@ export const banColumns = [
 function raiseCell(raise) {
   const burst = raise.burst ? ` with a burst of ${exact(raise.burst)}` : "";
   return [
-    html("span", html("b", raise.rule), ` to ${exact(raise.limit)}${burst} for the `, matchOf(raise)),
+    html("span", html("b", raise.rule), ` to ${exact(raise.limit)}${burst} for `, raise.everyone ? "everyone" : ["the ", matchOf(raise)]),
     html("small", [raise.author && `by ${raise.author}`, raise.reason].filter(Boolean).join(": ")),
   ];
 }

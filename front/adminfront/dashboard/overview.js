@@ -1,9 +1,10 @@
 // Shows /v1/status, the bans and the raises. The node decides what is wrong, so that the command says the same.
-/** @import {BanList, ClusterNode, Column, Content, Counts, ListedClient, Problem, RaiseList, Status} from "./types.js" */
+/** @import {BanList, ClusterNode, Column, Content, Counts, ListedClient, Offer, Problem, Raise, RaiseList, Status} from "./types.js" */
+import {endRaise, raiseForEveryone} from "./actions.js";
 import {ask, messageOf} from "./api.js";
 import * as charts from "./charts.js";
 import {alertOf, button, byId, html, keyed, table} from "./elements.js";
-import {age, exact, isInCode, number, plural, ruleName} from "./format.js";
+import {age, exact, isInCode, isOneLimitInCode, number, plural, ruleName} from "./format.js";
 import {changesOf, changeText, newestFirst} from "./history.js";
 import {link, withLinks} from "./links.js";
 import {banColumns, raiseColumns} from "./lists.js";
@@ -12,6 +13,8 @@ import {show} from "./render.js";
 
 /** @type {Set<string>} */
 const expanded = new Set(); // the lists that show all their rows
+/** @type {Raise[]} */
+let listedRaises = [];
 
 /**
  * Shows the first rows, and a button for all.
@@ -140,16 +143,51 @@ function showRegion(status) {
 /** @param {string} clients such as "acme, beta" or "12 clients" */
 const ownersOf = clients => /^\d+ clients$/.test(clients) ? clients : withLinks(clients, clients.split(", ").map(name => ({kind: "key", name})));
 
-/** @param {Status} status */
-function showRules(status) {
+/**
+ * @param {Status} status
+ * @param {string} rule
+ * @param {Offer} offer
+ */
+function raiseButton(status, rule, offer) {
+  const denying = status.refused.find(c => c.rule === rule)?.limit;
+  return offer("Raise for everyone…", raiseForEveryone(rule, denying, listedRaises));
+}
+
+/**
+ * Names the limits in code that deny several clients, because only a raise changes them without a deploy.
+ * @param {Status} status
+ * @param {Offer} offer
+ */
+function showDenyingLimits(status, offer) {
+  const denying = status.rules.filter(r => isOneLimitInCode(r.rule) && r.denied > 0 && r.refused_clients > 1);
+  show("denying", denying.map(r => keyed(r.rule, html("p",
+    html("span", "The limit ", html("code", ruleName(r.rule)), ` has denied ${plural(r.refused_clients, "client")}.`), raiseButton(status, r.rule, offer)))));
+}
+
+/**
+ * @param {Status} status
+ * @param {Offer} offer
+ */
+function showRules(status, offer) {
   /** @param {number} n */
   const orNone = n => n > 0 ? number(n) : html("span.faint", "–");
   list("rules", status.rules, r => [r.rule, r.clients], "There are no rules.", [
-    ["Rule", "text", r => [html("code", ruleName(r.rule)), r.clients && html("small", "own rule of ", ownersOf(r.clients)), html("small", isInCode(r.rule) ? "limit in code" : r.limit)]],
+    ["Rule", "text", r => [html("code", ruleName(r.rule)), r.clients && html("small", "own rule of ", ownersOf(r.clients)), html("small", isInCode(r.rule) ? "limit in code" : r.limit),
+      isOneLimitInCode(r.rule) && raiseButton(status, r.rule, offer)]],
     ["Allowed", "number.extra", r => [orNone(r.allowed), r.leased ? html("small", `${Math.floor(100 * r.leased / r.allowed)}% from leases`) : ""]],
     ["Denied", "number", r => [orNone(r.denied), r.shadow_denied > 0 && html("small", `${number(r.shadow_denied)} would be denied (shadow)`),
       r.refused_clients > 0 && html("small", plural(r.refused_clients, "client"))]],
     ["Near limit", "number", r => r.near_clients > 0 ? plural(r.near_clients, "client") : orNone(0)]]);
+}
+
+/**
+ * Shows the parts whose buttons depend on the listed raises.
+ * @param {Status} status
+ * @param {Offer} offer
+ */
+function showLimits(status, offer) {
+  showDenyingLimits(status, offer);
+  showRules(status, offer);
 }
 
 /** @param {Status} status */
@@ -162,9 +200,13 @@ function showHistory(status) {
     [["Event", "text", e => e.what], ["When", "number", e => `${age(e.time, status.time)}\u00a0ago`]]);
 }
 
-/** @param {Status} status */
-export function showOverview(status) {
-  for (const part of [showProblems, showTraffic, showClients, showCluster, showRegion, showRules, showHistory]) part(status);
+/**
+ * @param {Status} status
+ * @param {Offer} offer
+ */
+export function showOverview(status, offer) {
+  for (const part of [showProblems, showTraffic, showClients, showCluster, showRegion, showHistory]) part(status);
+  showLimits(status, offer);
 }
 
 /**
@@ -180,15 +222,25 @@ async function loadBans() {
   list("all-bans", bans, ban => [ban.entry, ban.source], "No bans.", banColumns);
 }
 
-async function loadRaises() {
+/**
+ * @param {Status} status
+ * @param {Offer} offer
+ */
+async function loadRaises(status, offer) {
   const {raises, total} = /** @type {RaiseList} */ (await ask("GET", "v1/raises?max=100"));
+  listedRaises = raises;
+  showLimits(status, offer);
   show("all-raises-note", excerptNote(raises.length, total));
-  list("all-raises", raises, raise => raise.entry, "No raises.", raiseColumns);
+  list("all-raises", raises, raise => raise.entry, "No raises.", [...raiseColumns, ["", "actions", raise => offer("End now…", endRaise(raise))]]);
 }
 
-/** Lists the current bans and raises. */
-export function loadEntries() {
+/**
+ * Lists the current bans and raises.
+ * @param {Status} status
+ * @param {Offer} offer
+ */
+export function loadEntries(status, offer) {
   /** @type {(id: string) => (error: unknown) => void} */
   const reportIn = id => error => show(id, alertOf(messageOf(error)));
-  return Promise.all([loadBans().catch(reportIn("all-bans")), loadRaises().catch(reportIn("all-raises"))]);
+  return Promise.all([loadBans().catch(reportIn("all-bans")), loadRaises(status, offer).catch(reportIn("all-raises"))]);
 }

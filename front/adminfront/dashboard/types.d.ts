@@ -165,12 +165,16 @@ export interface Ban extends Entry {
 }
 
 export interface Raise extends Entry {
+  everyone?: boolean;
   rule: string;
   limit: number;
   burst?: number;
   until: string;
   author?: string;
 }
+
+/** Returns a button that starts an action, unless the user may only read. */
+export type Offer = (label: string, action: Action) => Content;
 
 export interface BanList {
   bans: Ban[];
