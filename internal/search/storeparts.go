@@ -21,8 +21,9 @@ const (
 )
 
 // PartOfStore recognizes a counter by the name of its limit in code. The stores never change these names, because
-// their versions share counters.
+// their versions share counters. A client's namespace may come before the name.
 func PartOfStore(name string, algorithm limit.Algorithm) StorePart {
+	name = name[strings.IndexByte(name, ':')+1:]
 	switch {
 	case name == "nestjs-throttler" && algorithm == limit.SlidingWindowLog:
 		return SecondCount
