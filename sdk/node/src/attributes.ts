@@ -1,7 +1,8 @@
 import { invalid } from "./errors.js";
+import { fitKey } from "./key.js";
 import type { Attributes } from "./types.js";
 
-/** Returns the attributes with their numbers as text, because a node accepts only strings. */
+/** Returns the attributes as a node accepts them, which is as strings that could be keys. */
 export function attributesAsText(attributes: Attributes): Record<string, string> {
   return Object.fromEntries(Object.entries(attributes).map(([name, value]) => [name, textOf(name, value)]));
 }
@@ -11,5 +12,8 @@ function textOf(name: string, value: Attributes[string]): string {
     // Larger numbers are rounded, so two accounts could get the same name.
     throw invalid(`attributes.${name}`, `is ${value}; pass a safe integer, a bigint or a string`);
   }
-  return typeof value === "number" || typeof value === "bigint" ? String(value) : value;
+  if (typeof value === "number" || typeof value === "bigint") {
+    return String(value);
+  }
+  return typeof value === "string" ? fitKey(value) : value;
 }

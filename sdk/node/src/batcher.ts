@@ -1,9 +1,10 @@
+import { withoutNominalLimit } from "./encoder.js";
 import { errorOfProblem, type Problem, RinglimitError } from "./errors.js";
 import { afterIo, beforeIo } from "./real-time.js";
+import { refusesShadow } from "./shadow.js";
 import type { Call, Cluster } from "./transport/cluster.js";
 import { crowdSize } from "./transport/liveness.js";
-import type { CheckRequest } from "./types.js";
-import { type WireBatch, type WireDecision, withoutNominalLimit } from "./wire.js";
+import type { NamedRequest, WireBatch, WireDecision } from "./wire.js";
 
 const maxBatchChecks = 1000;
 const maxBatchLength = 1024 * 1024; // a node accepts 4 MiB, and a UTF-16 code unit takes at most 3 bytes
@@ -37,7 +38,7 @@ export class Batcher {
   }
 
   /** `json` is the encoded request. */
-  check(request: Partial<CheckRequest>, json: string, deadline: number): Promise<WireDecision> {
+  check(request: Partial<NamedRequest>, json: string, deadline: number): Promise<WireDecision> {
     const hash = this.#cluster.owners?.hashOf(request) ?? 0;
     return new Promise((resolve, reject) => {
       this.#queue.push({ json, hash, deadline, resolve, reject });
@@ -111,9 +112,8 @@ export class Batcher {
         if (undecided.length > 0 && verdicts?.some(isShed)) {
           this.#cluster.noteOverload(call);
         }
-        if (undecided.length > 0 && verdicts?.some(refusesNominal)) {
-          this.#omitNominalUntil = deadline + upgradePollMs;
-          call.tried.pop(); // the same node can decide the checks now
+        if (undecided.length > 0 && verdicts) {
+          this.#learnRefusedFields(verdicts, call);
         }
       }
     } catch (error) {
@@ -125,6 +125,20 @@ export class Batcher {
     this.#running--;
     this.#checksInFlight -= batch.length;
     this.#schedule();
+  }
+
+  #learnRefusedFields(verdicts: WireDecision[], call: Call): void {
+    const lacksNominal = verdicts.some(refusesNominal);
+    const lacksShadow = verdicts.some(({ error }) => error && refusesShadow(error));
+    if (lacksNominal) {
+      this.#omitNominalUntil = call.deadline + upgradePollMs;
+    }
+    if (lacksShadow) {
+      call.tried.at(-1)?.noteRefusedShadow();
+    }
+    if (lacksNominal || lacksShadow) {
+      call.tried.pop(); // the same node can decide the checks now
+    }
   }
 
   #learnOwners(checks: Check[], { verdicts, node }: WireBatch, call: Call): void {
@@ -163,6 +177,8 @@ function deliver(checks: Check[], { verdicts, nodeTime }: WireBatch, call: Call)
       verdict.answeredBy = call.tried.at(-1);
       check.resolve(verdict);
     } else if (refusesNominal(verdict) && withoutNominalLimit(check.json) !== check.json) {
+      declined.push(check);
+    } else if (refusesShadow(verdict.error)) {
       declined.push(check);
     } else if (verdict.error.status === 503 || isFromOldNode(verdict.error)) {
       declined.push(check);

@@ -1,25 +1,33 @@
 import type { ConnectionOptions } from "node:tls";
 import { Batcher } from "./batcher.js";
+import { Encoder } from "./encoder.js";
 import { asError, invalid, overloadRetryMs, RinglimitError } from "./errors.js";
 import { missingEstimateWarning } from "./estimate.js";
-import { DeniedError, Hold, type Reservation } from "./hold.js";
+import { DeniedError, Hold, type Reservation, ttlSecondsOf } from "./hold.js";
+import { namespacePrefix } from "./namespace.js";
 import { OlderNodes, type Send } from "./older-nodes.js";
 import { booleanOption, functionOption, listOption, numberOption, parseBoolean } from "./options.js";
 import { sleep } from "./real-time.js";
 import { type Refund, Refunds } from "./refunds.js";
+import { asShadow, isShadow } from "./shadow.js";
 import { Cluster } from "./transport/cluster.js";
 import type { Endpoint } from "./transport/endpoint.js";
-import type { CheckRequest, Decision, ExplainableRequest, ReserveRequest } from "./types.js";
+import type { CheckRequest, Decision, ExplainableRequest, Loose, ReserveRequest } from "./types.js";
 import type { AccountRequest, ResetRequest, ResetResult, Usage } from "./types.js";
 import { Waiter, type WaitOptions } from "./wait.js";
 import { throttledWarning } from "./warning.js";
-import { decodeDecision, decodeReset, decodeUsage, encodeRequest } from "./wire.js";
-import type { MiddlewareCheck, WireDecision, WireReset, WireResponse, WireUsage } from "./wire.js";
+import { decodeDecision, decodeReset, decodeUsage } from "./wire.js";
+import type { MiddlewareCheck, NamedRequest, WireDecision, WireReset, WireResponse, WireUsage } from "./wire.js";
 
 /** Numbers, booleans and lists may also be strings, as they are in environment variables. */
 export interface ClientOptions {
   /** The HTTP addresses of the nodes, such as `10.0.0.1:7700` or `https://ringlimit.internal:7700`. */
   addresses: readonly string[] | string;
+  /**
+   * Keeps this service's limits in code and stores apart from those of other services. The limit `api` of the namespace
+   * `shop` is called `shop:api`. The variable RINGLIMIT_NAMESPACE replaces this option.
+   */
+  namespace?: string;
   /** The deadline for each call, including failover. The default is 1,000. */
   timeoutMs?: number | string;
   /** Whether to allow a request if the cluster is down, except during overload. A store has its own option. */
@@ -47,12 +55,12 @@ export interface MiddlewareDecision extends Pick<Reservation, "allowed" | "delay
 export const fromStore: unique symbol = Symbol("fromStore");
 
 const maxTimeoutMs = 2 ** 31 - 1; // the longest timer
-const defaultTtlSeconds = 60;
 
 /** A client for a ringlimit cluster. It batches concurrent checks, so share one client across your program. */
 export class Client {
   readonly #warnOfMissingEstimate = missingEstimateWarning();
   readonly #olderNodes = new OlderNodes();
+  readonly #encoder: Encoder;
   readonly #refunds: Refunds;
   readonly #cluster: Cluster;
   readonly #batcher: Batcher;
@@ -74,7 +82,8 @@ export class Client {
     const credentials = { token: options.token ?? undefined, tls: tlsOption(options.tls) };
     this.#cluster = new Cluster(listOption("addresses", options.addresses), credentials, this.#timeoutMs);
     this.#batcher = new Batcher(this.#cluster);
-    this.#refunds = new Refunds(this.#timeoutMs);
+    this.#encoder = new Encoder(namespacePrefix(options.namespace));
+    this.#refunds = new Refunds(this.#encoder, this.#timeoutMs);
   }
 
   /** How many requests the `failOpen` of the client or a store has allowed without a decision from the cluster. */
@@ -85,13 +94,14 @@ export class Client {
   /**
    * Decides whether a request is allowed, and if so counts its cost. It throws only if the request is invalid. After
    * any other failure, the decision has an `error`, and `failOpen` decides unless the cause is overload.
+   * With a shadow limit, it never throws, and only a ban denies the request.
    */
-  check(request: ExplainableRequest): Promise<Decision> {
+  check(request: Loose<ExplainableRequest>): Promise<Decision> {
     return this.#check(request, false);
   }
 
   /** Like `check`, but counts nothing. */
-  peek(request: ExplainableRequest): Promise<Decision> {
+  peek(request: Loose<ExplainableRequest>): Promise<Decision> {
     return this.#check(request, true);
   }
 
@@ -99,42 +109,44 @@ export class Client {
    * Like `check`, but waits until the request is allowed and any delay has passed. It throws a DeniedError as soon as
    * waiting cannot help, so the request may always go ahead if it returns.
    */
-  wait(request: CheckRequest, options: WaitOptions = {}): Promise<Decision> {
+  wait(request: Loose<CheckRequest>, options: WaitOptions = {}): Promise<Decision> {
     const checker = { check: () => this.check(request), peek: () => this.peek(request) };
-    return this.#waiter.wait({ ...checker, name: () => encodeRequest(request) }, options);
+    const name = isShadow(request) ? undefined : () => this.#encoder.encode(request); // a shadow limit has no turns
+    return this.#waiter.wait({ ...checker, name }, options);
   }
 
   /** Gives `cost` units back. Do not repeat a refund whose error has `mayHaveCounted`. */
-  async refund(request: CheckRequest): Promise<Decision> {
-    const send: Send<WireDecision> = (sent) => this.#post("/v1/refund", encodeRequest(sent), false);
-    return decodeDecision(await this.#send(request, send));
+  async refund(request: Loose<CheckRequest>): Promise<Decision> {
+    const send: Send<WireDecision> = (sent) => this.#post("/v1/refund", this.#encoder.encodeForCounter(sent), false);
+    return decodeDecision(inModeOf(request, await this.#send(request, send)));
   }
 
   /** Gives a client or an account its whole quota back. */
-  async reset(request: ResetRequest | (AccountRequest & { rule?: string })): Promise<ResetResult> {
+  async reset(request: Loose<ResetRequest> | (AccountRequest & { rule?: string })): Promise<ResetResult> {
     refuseNullishKey(request);
-    const extra = { rule: request.rule };
-    const send: Send<WireReset> = (sent) => this.#post("/v1/reset", encodeRequest(sent, extra), true);
+    const namesItsLimit = "limit" in request && request.rule === request.limit?.name;
+    const extra = { rule: namesItsLimit ? this.#encoder.fullName(request.rule) : request.rule };
+    const send: Send<WireReset> = (sent) => this.#post("/v1/reset", this.#encoder.encodeForCounter(sent, extra), true);
     return decodeReset(await this.#send(request, send));
   }
 
   /** Reports how much of each limit a client or an account has used. */
-  async usage(request: CheckRequest | AccountRequest): Promise<Usage> {
+  async usage(request: Loose<CheckRequest> | AccountRequest): Promise<Usage> {
     refuseNullishKey(request);
-    return decodeUsage(await this.#post<WireUsage>("/v1/usage", encodeRequest(request), true));
+    return decodeUsage(await this.#post<WireUsage>("/v1/usage", this.#encoder.encodeForCounter(request), true));
   }
 
   /** Like `check`, but reserves the quota until you settle the hold or the hold expires. */
-  async reserve(request: ReserveRequest): Promise<Reservation> {
-    const ttlSeconds = request.ttlSeconds ?? defaultTtlSeconds;
+  async reserve(request: Loose<ReserveRequest>): Promise<Reservation> {
     try {
-      const body = encodeRequest(request, { estimate: request.estimate, ttl_s: ttlSeconds });
-      const wire = await this.#post<WireDecision>("/v1/reserve", body, false);
+      const ttlSeconds = ttlSecondsOf(request.ttlSeconds);
+      const body = this.#encoder.encode(request, { estimate: request.estimate, ttl_s: ttlSeconds });
+      const wire = inModeOf(request, await this.#post<WireDecision>("/v1/reserve", body, false));
       const decision = decodeDecision(wire);
       this.#warnOfMissingEstimate(request, decision);
       return { ...decision, hold: this.#holdOf(wire, ttlSeconds) };
     } catch (error) {
-      return this.#decideAfter(error);
+      return this.#decideAfter(error, request);
     }
   }
 
@@ -143,7 +155,7 @@ export class Client {
    * then settled with the `cost` that `work` has set. A denial throws a DeniedError.
    */
   async withHold<Result>(
-    request: ReserveRequest,
+    request: Loose<ReserveRequest>,
     work: (hold: Pick<Hold, "cost">) => Result | Promise<Result>,
   ): Promise<Result> {
     const { hold, ...decision } = await this.reserve(request);
@@ -163,12 +175,12 @@ export class Client {
 
   /** For this package's middleware only. It holds what the rules require, and asks the node for the response. */
   async decideForMiddleware(request: MiddlewareCheck): Promise<MiddlewareDecision> {
-    const ttlSeconds = request.ttlSeconds ?? defaultTtlSeconds;
     try {
+      const ttlSeconds = ttlSecondsOf(request.ttlSeconds);
       // An old node names the first field that it does not know, and the batcher looks for the name "response".
       const { estimate, preflight } = request;
-      const json = encodeRequest(request, { response: true, ttl_s: ttlSeconds, estimate, preflight });
-      const wire = await this.#batcher.check(request, json, this.#deadline());
+      const json = this.#encoder.encode(request, { response: true, ttl_s: ttlSeconds, estimate, preflight });
+      const wire = inModeOf(request, await this.#batcher.check(request, json, this.#deadline()));
       const hold = this.#holdOf(wire, ttlSeconds);
       const refund = this.#refunds.prepare(request, wire, (body) => this.#postRefund(body, wire.answeredBy));
       const byAddressRule = wire.per_address?.includes(wire.rule ?? "");
@@ -176,7 +188,7 @@ export class Client {
       const { allowed, response } = wire;
       return { allowed, delayMs: wire.delay_ms, response, hold, byAddressRule, awaitsCost, refund };
     } catch (error) {
-      return this.#decideAfter(error);
+      return this.#decideAfter(error, request);
     }
   }
 
@@ -197,22 +209,22 @@ export class Client {
     this.#cluster.close();
   }
 
-  async #check(request: ExplainableRequest, peek: boolean): Promise<Decision> {
+  async #check(request: Loose<ExplainableRequest>, peek: boolean): Promise<Decision> {
     const { explain } = request;
     try {
       const extra = peek || explain ? { peek, explain } : undefined;
       const deadline = this.#deadline();
       // A node limits the explanations in a batch, and may refuse the whole batch because of an explanation.
       const call = explain
-        ? this.#post<WireDecision>("/v1/check", encodeRequest(request, extra), false)
-        : this.#send(request, (sent) => this.#batcher.check(sent, encodeRequest(sent, extra), deadline));
-      return decodeDecision(await call);
+        ? this.#post<WireDecision>("/v1/check", this.#encoder.encode(request, extra), false)
+        : this.#send(request, (sent) => this.#batcher.check(sent, this.#encoder.encode(sent, extra), deadline));
+      return decodeDecision(inModeOf(request, await call));
     } catch (error) {
-      return this.#decideAfter(error, this.#failOpen && !(fromStore in request));
+      return this.#decideAfter(error, request);
     }
   }
 
-  #send<Body>(request: Partial<CheckRequest>, send: Send<Body>): Promise<Body> {
+  #send<Body>(request: Partial<NamedRequest>, send: Send<Body>): Promise<Body> {
     return fromStore in request ? this.#olderNodes.send(request, send) : send(request);
   }
 
@@ -244,7 +256,11 @@ export class Client {
     return this.#cluster.clock.now() + this.#timeoutMs;
   }
 
-  #decideAfter(error: unknown, failOpen = this.#failOpen): Decision {
+  #decideAfter(error: unknown, request: Partial<NamedRequest>): Decision {
+    if (error instanceof RinglimitError && isShadow(request)) {
+      this.report(error);
+      return { allowed: true, error };
+    }
     // An invalid request must never fail open, because an end user may be able to cause it.
     if (!(error instanceof RinglimitError) || error.code === "invalid") {
       throw error;
@@ -253,7 +269,7 @@ export class Client {
     if (error.overloaded) {
       return { allowed: false, reason: "unavailable", retryAfterMs: overloadRetryMs, error };
     }
-    if (!failOpen) {
+    if (!this.#failOpen || fromStore in request) {
       return { allowed: false, reason: "unavailable", error };
     }
     this.#failedOpen++;
@@ -261,8 +277,13 @@ export class Client {
   }
 }
 
+/** Returns a node's decision as it applies to the request, whose limit may be in shadow mode. */
+function inModeOf(request: Partial<NamedRequest>, decision: WireDecision): WireDecision {
+  return isShadow(request) ? asShadow(decision) : decision;
+}
+
 /** A node would treat such a key as omitted, so a failed lookup of one client could reset its whole account. */
-function refuseNullishKey(request: { key?: string | null }): void {
+function refuseNullishKey(request: { key?: unknown }): void {
   if ("key" in request && (request.key === undefined || request.key === null)) {
     throw invalid("key", `is ${request.key}; pass a string, or omit the key for a whole account`);
   }

@@ -1,9 +1,9 @@
-import type { Decision, ReserveRequest } from "./types.js";
+import type { Decision, Loose, ReserveRequest } from "./types.js";
 
 const defaultEstimate = 1000;
 
 /** Returns a function that warns once if a reservation has taken much more than its caller probably meant. */
-export function missingEstimateWarning(): (request: ReserveRequest, decision: Decision) => void {
+export function missingEstimateWarning(): (request: Loose<ReserveRequest>, decision: Decision) => void {
   let warned = false;
   return (request, decision) => {
     if (warned || request.estimate || request.cost || request.limit?.estimate) {

@@ -1,5 +1,6 @@
-import { invalid, RinglimitError } from "./errors.js";
-import type { Decision } from "./types.js";
+import { costOf, isGiven } from "./amounts.js";
+import { asError, RinglimitError } from "./errors.js";
+import type { Amount, Decision } from "./types.js";
 
 /** Sends a call that is safe to repeat. */
 export type Post = <Body>(path: string, body: string) => Promise<Body>;
@@ -7,6 +8,14 @@ export type Post = <Body>(path: string, body: string) => Promise<Body>;
 // A node remembers a settled hold for 10 seconds, so a retry must come well before that.
 const retryPauseMs = 1000;
 const maxRetries = 60;
+
+const defaultTtlSeconds = 60;
+const maxTtlSeconds = 86_400;
+
+/** Returns a hold's lifetime as a node accepts it. */
+export function ttlSecondsOf(value: Amount | undefined): number {
+  return Math.min(costOf("ttl_s", value ?? defaultTtlSeconds), maxTtlSeconds);
+}
 
 /** Quota that a running request has reserved. */
 export class Hold {
@@ -54,20 +63,28 @@ export class Hold {
    *
    * If no node gives a final answer, it throws too, but keeps trying in the background for at least a minute.
    */
-  async settle(cost: number | undefined = this.cost): Promise<void> {
-    const valid = cost === undefined || (Number.isSafeInteger(cost) && cost >= 0);
+  async settle(cost: Amount | undefined = this.cost): Promise<void> {
     const alreadyEnding = this.#settled !== undefined;
-    if (!alreadyEnding) {
-      this.cost = valid ? cost : undefined; // for the retries, and for the middleware's own call
-    }
+    const refusal = alreadyEnding ? undefined : this.#keepCost(cost);
     try {
       await this.#end();
     } catch (error) {
       this.#retryAfter(error, maxRetries);
       throw error;
     }
-    if (!valid && !alreadyEnding) {
-      throw invalid("cost", `is ${cost}; it must be an integer of at least 0, so the reserved amount was counted`);
+    if (refusal) {
+      throw new RinglimitError("invalid", `${refusal.message}, so the reserved amount was counted`, { field: "cost" });
+    }
+  }
+
+  /** Keeps the cost for the retries, and for the middleware's own call. It returns the error of an invalid cost. */
+  #keepCost(cost: Amount | undefined): Error | undefined {
+    try {
+      this.cost = isGiven(cost) ? costOf("cost", cost) : undefined;
+      return undefined;
+    } catch (error) {
+      this.cost = undefined;
+      return asError(error);
     }
   }
 
@@ -109,7 +126,7 @@ function mayPass(error: unknown): boolean {
 }
 
 export interface Reservation extends Decision {
-  /** Undefined if the request was denied, or if the call failed and `failOpen` allowed the request. */
+  /** Undefined if the request was denied, or was allowed only by `failOpen` or by shadow mode. */
   hold?: Hold;
 }
 

@@ -1,13 +1,14 @@
 // Nodes of version 0.6.0 refuse the fields with which a store names its client and its limit.
 import { RinglimitError } from "./errors.js";
 import { performance } from "./real-time.js";
+import type { Loose } from "./types.js";
 import { type LabeledLimit, type NamedRequest, ownKey } from "./wire.js";
 
 export type Send<Result> = (request: Partial<NamedRequest>) => Promise<Result>;
 
 const upgradePollMs = 60_000;
 
-const olderLimits = new WeakMap<LabeledLimit, LabeledLimit>();
+const olderLimits = new WeakMap<object, Loose<LabeledLimit>>();
 
 /** Leaves the fields out for a while after a node has refused them. */
 export class OlderNodes {
@@ -40,7 +41,7 @@ function withoutNames(request: Partial<NamedRequest>): Partial<NamedRequest> {
 }
 
 /** With `auto`, an older node could lose 1% of the limit that is never reached, which would be the whole count. */
-function olderLimit(limit: LabeledLimit): LabeledLimit {
+function olderLimit(limit: Loose<LabeledLimit>): Loose<LabeledLimit> {
   let older = olderLimits.get(limit);
   if (!older) {
     const durability = limit.durability === "auto" ? "sync" : limit.durability;

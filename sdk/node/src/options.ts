@@ -4,6 +4,7 @@ import { invalid } from "./errors.js";
 
 const trueWords = ["true", "1", "yes", "on"];
 const falseWords = ["false", "0", "no", "off"];
+const numeral = /^\s*-?(\d+(\.\d+)?([eE][+-]?\d+)?|Infinity)\s*$/;
 
 /** An environment variable without a value is an empty string. */
 export function isUnset(value: unknown): boolean {
@@ -34,10 +35,14 @@ export function numberOption(name: string, value: unknown): number | undefined {
   if (isUnset(value)) {
     return undefined;
   }
-  if (typeof value === "number" || (typeof value === "string" && /^\s*-?\d+(\.\d+)?\s*$/.test(value))) {
-    return Number(value);
+  if (!isNumeric(value)) {
+    throw invalid(name, `is ${inspect(value)}; it must be a number`);
   }
-  throw invalid(name, `is ${inspect(value)}; it must be a number`);
+  return Number(value);
+}
+
+export function isNumeric(value: unknown): boolean {
+  return typeof value === "number" || typeof value === "bigint" || (typeof value === "string" && numeral.test(value));
 }
 
 /** In a string, commas or spaces separate the entries. */

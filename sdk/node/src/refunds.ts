@@ -1,6 +1,7 @@
+import type { Encoder } from "./encoder.js";
 import { RinglimitError } from "./errors.js";
 import { performance } from "./real-time.js";
-import { encodeRequest, type MiddlewareCheck, type WireDecision } from "./wire.js";
+import type { MiddlewareCheck, WireDecision } from "./wire.js";
 
 // Refunds cannot be batched, so a burst of denials would otherwise open a connection for each refund.
 const maxRunning = 8;
@@ -17,9 +18,11 @@ export type Refund = (includesAddressRules: boolean) => Promise<void>;
 export class Refunds {
   readonly #queue: (() => void)[] = [];
   readonly #maxQueuedMs: number;
+  readonly #encoder: Encoder;
   #running = 0;
 
-  constructor(timeoutMs: number) {
+  constructor(encoder: Encoder, timeoutMs: number) {
+    this.#encoder = encoder;
     this.#maxQueuedMs = maxQueuedTimeouts * timeoutMs;
   }
 
@@ -46,10 +49,23 @@ export class Refunds {
         // Nodes of version 0.5.0 do not know the field, so it is sent only if it is needed.
         const only = rules.length < limitsOf(decision).length ? rules : undefined;
         if (rules.length > 0) {
-          await send(request, only, post);
+          await this.#send(request, only, post);
         }
       });
     };
+  }
+
+  async #send(request: MiddlewareCheck, only: string[] | undefined, post: PostRefund): Promise<void> {
+    const extra = { only, preflight: request.preflight };
+    try {
+      await post(this.#encoder.encodeForCounter(request, extra));
+    } catch (error) {
+      // The middleware's check has ignored an unknown tier, but a refund is refused for it.
+      if (!request.tier || !(error instanceof RinglimitError) || error.field !== "tier") {
+        throw error;
+      }
+      await post(this.#encoder.encodeForCounter({ ...request, tier: undefined }, extra));
+    }
   }
 
   async #inTurn(work: () => Promise<void>): Promise<void> {
@@ -104,17 +120,4 @@ function addressRules({ limit }: MiddlewareCheck, decision: WireDecision): strin
 function isStillCharged({ allowed, held, reset_at }: WireDecision, nodeTime: number): boolean {
   const hasReset = reset_at !== undefined && Date.parse(reset_at) <= nodeTime;
   return allowed && !held && !hasReset;
-}
-
-async function send(request: MiddlewareCheck, only: string[] | undefined, post: PostRefund): Promise<void> {
-  const extra = { only, preflight: request.preflight };
-  try {
-    await post(encodeRequest(request, extra));
-  } catch (error) {
-    // The middleware's check has ignored an unknown tier, but a refund is refused for it.
-    if (!request.tier || !(error instanceof RinglimitError) || error.field !== "tier") {
-      throw error;
-    }
-    await post(encodeRequest({ ...request, tier: undefined }, extra));
-  }
 }

@@ -3,14 +3,19 @@ import type { RinglimitError } from "./errors.js";
 /** A limit that applies instead of the cluster's rules. The fields have the same meaning as in a rule. */
 export interface Limit {
   name: string;
-  algorithm:
+  /** The default is `sliding_window`, or `fixed_window` for a calendar day or month, or with `starts`. */
+  algorithm?:
     "token_bucket" | "leaky_bucket" | "fixed_window" | "sliding_window" | "sliding_window_log" | "sliding_window_counter" | "concurrency";
+  /** Use `Infinity` for a client without a limit. */
   limit: number;
-  /** A duration such as `60s`. Every algorithm except `concurrency` needs a window. */
+  /** A duration such as `60s`, or a calendar's `day` or `month`. Every algorithm except `concurrency` needs a window. */
   window?: string;
   burst?: number;
   starts?: "clock" | "first_request";
+  /** Where a `day` or a `month` begins, such as `Europe/Berlin`. The default is UTC. */
   timezone?: string;
+  /** Makes the limit a dry run, which counts requests but never denies, delays or fails any. */
+  shadow?: boolean;
   estimate?: number;
   durability?: "auto" | "async" | "sync" | "disk" | "none";
   onFailure?: "local" | "allow" | "deny";
@@ -18,11 +23,30 @@ export interface Limit {
   nominalLimit?: number;
 }
 
+/** A limit or a cost. A fraction is rounded, down for a limit and up for a cost, and no number is too large. */
+export type Amount = number | bigint | string;
+
+/** A number stands for its digits, so the clients `42`, `42n` and `"42"` are the same. */
+export type Key = string | number | bigint;
+
+/** A request or a limit as calls accept it: each number may be any `Amount`, and the key may be any `Key`. */
+export type Loose<Fields> = { [Name in keyof Fields]: LooseField<Name, Fields[Name]> };
+
+type LooseField<Name, Value> = Value extends undefined | null
+  ? Value
+  : Name extends "key"
+    ? Key
+    : Value extends number
+      ? Amount
+      : Value extends Limit
+        ? Loose<Value>
+        : Value;
+
 /** An integer is sent as its digits, so the accounts `42`, `42n` and `"42"` are the same. */
 export type Attributes = Record<string, string | number | bigint>;
 
 export interface CheckRequest {
-  /** Identifies the client. It must be 1 to 512 bytes long. */
+  /** Identifies the client. It must not be empty. A key of more than 512 bytes is sent as its hash. */
   key: string;
   /** The request's method and path, such as `GET /orders`. */
   route?: string;
@@ -86,7 +110,7 @@ export interface Decision {
   source?: "owner" | "deny_cache" | "fallback";
   /** One decision for each limit, if several limits apply. */
   limits?: Decision[];
-  /** Whether this entry of `limits` belongs to a dry-run rule. */
+  /** Whether this entry of `limits` belongs to a dry run. */
   shadow?: boolean;
   /** Every rule that was considered, if the request set `explain`. */
   explain?: RuleExplanation[];

@@ -1,11 +1,10 @@
-// Converts between this package's types and the JSON of the HTTP API.
-import { attributesAsText } from "./attributes.js";
-import { invalid, type Problem } from "./errors.js";
+// The JSON of the HTTP API, and its conversion to this package's types.
+import type { Problem } from "./errors.js";
 import type { Endpoint } from "./transport/endpoint.js";
-import type { CheckRequest, Decision, Limit, LimitUsage, ReserveRequest, ResetResult } from "./types.js";
+import type { CheckRequest, Decision, Limit, LimitUsage, Loose, ReserveRequest, ResetResult } from "./types.js";
 import type { RuleExplanation, Usage } from "./types.js";
 
-export interface MiddlewareCheck extends Partial<ReserveRequest> {
+export interface MiddlewareCheck extends Partial<Loose<ReserveRequest>> {
   preflight?: boolean;
 }
 
@@ -18,9 +17,9 @@ export interface LabeledLimit extends Limit {
 }
 
 /** A request in which a store tells the node what its library knows. */
-export interface NamedRequest extends CheckRequest {
+export interface NamedRequest extends Loose<CheckRequest> {
   [ownKey]?: string;
-  limit?: LabeledLimit;
+  limit?: Loose<LabeledLimit>;
 }
 
 /** The transport adds the time on the node's clock to each response. */
@@ -85,106 +84,6 @@ export interface WireReset {
   rules?: string[];
   unreached_nodes?: string[];
   unreached_regions?: string[];
-}
-
-interface ExtraFields {
-  response?: boolean;
-  preflight?: boolean;
-  peek?: boolean;
-  explain?: boolean;
-  estimate?: number;
-  ttl_s?: number;
-  rule?: string;
-  only?: string[];
-}
-
-const maxRequestLength = 64 * 1024;
-
-// JSON.stringify writes a surrogate as an escape only if the surrogate is unpaired.
-const unpairedSurrogate = /(?<!\\)(?:\\\\)*\\ud[89a-f]/;
-
-// Matches printable ASCII without quotes and backslashes. The test is cheaper than a call of JSON.stringify.
-const needsNoEscapes = /^[ !#-[\]-~]*$/;
-
-/** Encodes a request. It refuses input for which a node would reject the whole batch. */
-export function encodeRequest(request: Partial<NamedRequest>, extra?: ExtraFields): string {
-  let json = "";
-  json = appendField(json, "key", request.key);
-  json = appendField(json, "client", request[ownKey]);
-  json = appendField(json, "route", request.route);
-  json = appendField(json, "cost", request.cost);
-  json = appendField(json, "tier", request.tier);
-  json = appendField(json, "ip", request.ip);
-  json = appendField(json, "attributes", request.attributes && attributesAsText(request.attributes));
-  json = appendField(json, "secret", request.secret);
-  json = appendField(json, "claimed", request.claimed);
-  if (extra) {
-    for (const [name, value] of Object.entries(extra)) {
-      json = appendField(json, name, value);
-    }
-  }
-  if (request.limit) {
-    json = appendEncoded(json, "limit", encodeLimit(request.limit));
-  }
-  json = `{${json}}`;
-  if (json.length > maxRequestLength) {
-    throw invalid("request", `is too large; at most ${maxRequestLength} bytes are allowed`);
-  }
-  return json;
-}
-
-function appendField(json: string, name: string, value: unknown): string {
-  return value === undefined || value === false ? json : appendEncoded(json, name, encodeValue(name, value));
-}
-
-function appendEncoded(json: string, name: string, encoded: string): string {
-  return json === "" ? `"${name}":${encoded}` : `${json},"${name}":${encoded}`;
-}
-
-function encodeValue(name: string, value: unknown): string {
-  switch (typeof value) {
-    case "boolean":
-      return String(value);
-    case "number":
-      if (!Number.isFinite(value)) {
-        throw invalid(name, `is ${value}; it must be an integer`); // JSON would make it null, which means the default
-      }
-      return String(value);
-    case "string":
-      return needsNoEscapes.test(value) ? `"${value}"` : stringify(value);
-    case "object":
-      return stringify(value);
-    default:
-      throw invalid(name, `must not be a ${typeof value}`);
-  }
-}
-
-function stringify(value: unknown): string {
-  const json = JSON.stringify(value);
-  if (json.includes("\\ud") && unpairedSurrogate.test(json)) {
-    throw invalid("request", "contains a string that is not valid Unicode");
-  }
-  return json;
-}
-
-// A store sends the same frozen limit with every check.
-const encodedLimits = new WeakMap<Limit, string>();
-
-function encodeLimit(limit: Limit): string {
-  let json = encodedLimits.get(limit);
-  if (json === undefined) {
-    const { onFailure, nominalLimit, ...fields } = limit;
-    json = stringify({ ...fields, on_failure: onFailure, nominal_limit: nominalLimit });
-    if (Object.isFrozen(limit)) {
-      encodedLimits.set(limit, json);
-    }
-  }
-  return json;
-}
-
-/** Removes `nominal_limit` from an encoded request, where it is always the last field. */
-export function withoutNominalLimit(json: string): string {
-  return json.replace(/,"nominal_limit":\d+}}$/, "}}");
 }
 
 export function decodeDecision(wire: WireDecision, nodeTime: number = wire.nodeTime ?? Date.now()): Decision {

@@ -55,7 +55,7 @@ test("any number of concurrent checks can ask for an explanation", async () => {
 
 test("a cost that is not a finite number does not become the default cost", async () => {
   await assert.rejects(client.check({ key: "nan", cost: NaN }), { code: "invalid", field: "cost" });
-  await assert.rejects(client.check({ key: "nan", cost: Infinity }), { code: "invalid", field: "cost" });
+  assert.equal((await client.check({ key: "nan", cost: Infinity })).reason, "cost_exceeds_limit");
 });
 
 test("concurrent checks share requests, and each gets its own decision", async (t) => {
@@ -79,9 +79,10 @@ test("a batch stays within the size that a node accepts", async () => {
 
 test("an invalid check neither fails open nor affects its batch", async () => {
   const open = cluster.client({ failOpen: true });
-  const keys = ["", "x".repeat(513), "x".repeat(5 << 20), "\ud800", "\\\udc00"];
-  const refusals = keys.map((key) => assert.rejects(open.check({ key }), { code: "invalid" }));
-  const valid = open.check({ key: "\\ud800 😀" });
+  const routes = ["x".repeat(9000), "x".repeat(5 << 20), "\ud800", "\\\udc00"];
+  const requests = [{ key: "" }, ...routes.map((route) => ({ key: "invalid", route }))];
+  const refusals = requests.map((request) => assert.rejects(open.check(request), { code: "invalid" }));
+  const valid = open.check({ key: "😀", route: "GET /\\ud800😀" });
   await Promise.all(refusals);
   assert.equal((await valid).remaining, 99);
 });
@@ -305,7 +306,7 @@ test("a hold can be settled after close", async () => {
 });
 
 test("an invalid cost is an error, but still ends the hold", async () => {
-  for (const cost of [NaN, 1.5, -1]) {
+  for (const cost of [NaN, "many", -1]) {
     const key = `invalid-${cost}`;
     const { hold } = await client.reserve({ key, estimate: 30 });
     assert.ok(hold);
@@ -318,7 +319,7 @@ test("an invalid cost is an error, but still ends the hold", async () => {
 test("an invalid cost does not matter once the hold is settled", async () => {
   const { hold } = await client.reserve({ key: "settled", estimate: 30 });
   assert.ok(hold);
-  hold.cost = 4.5;
+  hold.cost = NaN;
   await hold.settle(5);
   await hold.settle();
   assert.equal(await used("settled"), 5);

@@ -297,7 +297,7 @@ for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
 
   test(`${name}: an unusable request gets 400, even when failing open`, async (t) => {
     const app = await start(t, {}, cluster.client({ failOpen: true }));
-    for (const key of [["a", "b"], "ip:192.0.2.1", "\xff"]) {
+    for (const key of [["a", "b"], "ip:192.0.2.1"]) {
       assert.equal((await get(app, "/two", { "x-api-key": key })).status, 400);
     }
     assert.equal((await get(app, `/${"x".repeat(9000)}`)).status, 400);

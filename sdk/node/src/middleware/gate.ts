@@ -1,12 +1,11 @@
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
-import { attributesAsText } from "../attributes.js";
 import type { Client, MiddlewareDecision } from "../client.js";
 import { overloadRetryMs, RinglimitError, withoutStatus } from "../errors.js";
 import type { Hold } from "../hold.js";
-import { fitKey } from "../key.js";
 import { functionOption } from "../options.js";
 import { sleep } from "../real-time.js";
-import type { Attributes, ReserveRequest } from "../types.js";
+import { isShadow } from "../shadow.js";
+import type { Attributes, Loose, ReserveRequest } from "../types.js";
 import type { MiddlewareCheck, WireResponse } from "../wire.js";
 import { type ClientFields, Identity, type IdentityOptions, isPreflight } from "./identity.js";
 import { type HeaderStore, Nesting, type Subject } from "./nesting.js";
@@ -17,6 +16,8 @@ import { settleAtEnd } from "./settle.js";
 export interface RequestFields extends Omit<ReserveRequest, "key" | "ip"> {
   key?: string | number | bigint | null;
 }
+
+type Fields = Loose<RequestFields>;
 
 /** What the middleware knows about the client of a request. */
 export interface RequestClient {
@@ -32,7 +33,7 @@ export interface MiddlewareOptions<Request> extends IdentityOptions {
    * Returns the key, cost, tier or other fields for a request. If it returns no key, the client is identified by its IP
    * address, or first by `keyHeader` if you have set that option.
    */
-  request?: (request: Request, client: RequestClient) => RequestFields | Promise<RequestFields>;
+  request?: (request: Request, client: RequestClient) => Fields | Promise<Fields>;
   /** Returns true for a request that passes without a check, such as a health probe. */
   skip?: (request: Request) => boolean | Promise<boolean>;
   /**
@@ -61,7 +62,7 @@ export interface Admission extends WireResponse {
 /** A request, and what the application has said about it. */
 interface Call {
   exchange: Exchange;
-  fields: RequestFields;
+  fields: Fields;
   route: string;
   subject: Subject;
 }
@@ -98,11 +99,15 @@ export class Gate<Request> {
     if (this.#skips && (await this.#skips(request))) {
       return { headers: {} };
     }
-    const { admission, subject, refund } = await this.#decide(request, exchange);
+    const fields = (await this.#fieldsOf?.(request, this.#clientOf(exchange))) ?? {};
+    const { admission, subject, refund } = await this.#decide(fields, exchange);
     const { response, headerStore = response } = exchange;
     const nesting = new Nesting(exchange.request, response.headersSent ? undefined : headerStore);
     if (admission.status === undefined) {
       const { headers, hold } = admission;
+      if (isShadow(fields) && nesting.hasHold) {
+        delete admission.hold; // the handler must still report its cost to the outer limit
+      }
       nesting.allow({ subject, headers, hold, refund, onError: this.#client.report });
     } else if (!response.headersSent) {
       // Otherwise a handler has served the request, and has then passed it on.
@@ -111,21 +116,26 @@ export class Gate<Request> {
     return admission;
   }
 
-  async #decide(request: Request, exchange: Exchange): Promise<Outcome> {
-    const fields = (await this.#fieldsOf?.(request, this.#clientOf(exchange))) ?? {};
+  async #decide(fields: Fields, exchange: Exchange): Promise<Outcome> {
     if (hasLostItsAddress(exchange.request)) {
       return { admission: ended(), subject: {} };
     }
     let subject: Subject = {};
+    let route = fields.route;
     try {
+      route ??= routeOf(exchange.request.method ?? "GET", exchange.target, exchange.routing);
       const ownKey = textOfKey(fields.key);
       const client = this.#identity.identify(exchange.request, ownKey);
       subject = this.#subjectOf(fields, ownKey, client);
-      const route = fields.route ?? routeOf(exchange.request.method ?? "GET", exchange.target, exchange.routing);
       const call = { exchange, fields, route, subject };
       const outcome = isPreflight(exchange.request) ? await this.#checkPreflight(call, client) : undefined;
       return outcome ?? (await this.#check(call, client));
     } catch (error) {
+      if (isInvalid(error) && isShadow(fields)) {
+        this.#client.report(error);
+        const ip = this.#identity.clientIp(exchange.request);
+        return { admission: await this.#admitWithoutKey(exchange.request, { ip, route }, true), subject };
+      }
       if (isInvalid(error) && !applicationField.test(error.field ?? "")) {
         return { admission: refuse(400, error.message, error.field), subject };
       }
@@ -143,7 +153,7 @@ export class Gate<Request> {
     };
   }
 
-  #subjectOf(fields: RequestFields, ownKey: string, client: ClientFields): Subject {
+  #subjectOf(fields: Fields, ownKey: string, client: ClientFields): Subject {
     // A function that names users should return the property even without a user, but it may not.
     const namesUsers = "key" in fields;
     this.#hasNamedUser ||= namesUsers;
@@ -172,7 +182,8 @@ export class Gate<Request> {
     const { exchange, fields, route } = call;
     const subject = { ...call.subject, key: client.key };
     if (client.key === undefined) {
-      return { admission: await this.#admitWithoutKey(exchange.request, client.ip, route), subject };
+      const admission = await this.#admitWithoutKey(exchange.request, { ip: client.ip, route }, isShadow(fields));
+      return { admission, subject };
     }
     const decision = await this.#client.decideForMiddleware(checkOf(fields, client, route));
     if (!decision.allowed && decision.response && client.key.startsWith("ip:")) {
@@ -183,18 +194,18 @@ export class Gate<Request> {
   }
 
   /** Only the blocked and exempt lists apply to a request without a key. */
-  async #admitWithoutKey(request: IncomingMessage, ip: string | undefined, route: string): Promise<Admission> {
+  async #admitWithoutKey(request: IncomingMessage, check: MiddlewareCheck, isDryRun: boolean): Promise<Admission> {
     try {
-      const { allowed, response, error } = await this.#client.decideForMiddleware({ ip, route });
-      if (response || !allowed) {
+      const { allowed, response, error } = await this.#client.decideForMiddleware(check);
+      if (response || !(allowed || isDryRun)) {
         return response ?? undecided(error);
       }
     } catch (error) {
-      if (!isInvalid(error) || error.field !== "key") {
+      if (!isInvalid(error) || (error.field !== "key" && !isDryRun)) {
         throw error;
       }
     }
-    if (isPreflight(request)) {
+    if (isDryRun || isPreflight(request)) {
       return { headers: {} };
     }
     return refuse(429, `the request does not identify its client; it needs ${this.#identity.sources}`);
@@ -221,7 +232,7 @@ export class Gate<Request> {
   }
 }
 
-function checkOf(fields: RequestFields, client: ClientFields, route: string): MiddlewareCheck {
+function checkOf(fields: Fields, client: ClientFields, route: string): MiddlewareCheck {
   return {
     ...fields,
     key: client.key,
@@ -235,14 +246,13 @@ function checkOf(fields: RequestFields, client: ClientFields, route: string): Mi
   };
 }
 
-function textOfKey(key: RequestFields["key"]): string {
+function textOfKey(key: Fields["key"]): string {
   return typeof key === "number" || typeof key === "bigint" ? String(key) : (key ?? "");
 }
 
 function usableAttributes(attributes: Attributes): Attributes {
   const present = Object.entries(attributes).filter(([, value]) => Boolean(value) || value === 0 || value === 0n);
-  const texts = Object.entries(attributesAsText(Object.fromEntries(present)));
-  return Object.fromEntries(texts.map(([name, text]) => [name, fitKey(text)]));
+  return Object.fromEntries(present);
 }
 
 /** A TCP connection that its client has reset has no remote address, and must not pass for a Unix socket. */

@@ -344,11 +344,8 @@ function keyInHeader(request: IncomingMessage, name: string): string {
   }
   const value = values[0] ?? "";
   const bytes = Buffer.from(lowercaseName === "authorization" ? normalizeCredentials(value) : value, "latin1");
-  if (bytes.length > maxKeyBytes) {
+  if (bytes.length > maxKeyBytes || !isUtf8(bytes)) {
     return fitKey(bytes);
-  }
-  if (!isUtf8(bytes)) {
-    throw invalid(name, "is not valid UTF-8");
   }
   return usableKey(name, bytes.toString().trim());
 }

@@ -49,6 +49,10 @@ export class Nesting {
     this.#store = store;
   }
 
+  get hasHold(): boolean {
+    return this.#layers.some(({ hold }) => hold);
+  }
+
   /** Adds a middleware that has allowed the request. All layers get the headers with the least remaining quota. */
   allow(layer: Layer): void {
     const outer = this.#layers.at(-1);

@@ -29,6 +29,9 @@ const promptMs = 10;
 // Nor does a node for this long after it has shed a call.
 const shedMemoryMs = 2000;
 
+// A node that has refused the field `shadow` gets it again after this time, because it may have been upgraded.
+const upgradePollMs = 60_000;
+
 /** What the endpoints of a cluster have in common. */
 export interface Timing {
   timeoutMs: number;
@@ -59,6 +62,7 @@ export class Endpoint {
   readonly #timing: Timing;
   readonly #requests: number[] = []; // when each running request began, oldest first
   #shedAt = -Infinity;
+  #refusedShadowAt = -Infinity;
   #greetingMs = 0; // how long the latest greeting took
   #nextProbe = 0;
   #awaitsLateAnswer = false;
@@ -97,6 +101,15 @@ export class Endpoint {
     const now = performance.now();
     const oldest = this.#requests[0] ?? now;
     return this.healthy && now - oldest < promptMs && now - this.#shedAt > shedMemoryMs;
+  }
+
+  /** Reports whether limits may be sent with the field `shadow`. */
+  acceptsShadow(): boolean {
+    return performance.now() - this.#refusedShadowAt >= upgradePollMs;
+  }
+
+  noteRefusedShadow(): void {
+    this.#refusedShadowAt = performance.now();
   }
 
   post(path: string, body: string, timeoutMs: number, connectTimeoutMs: number): Promise<Response> {

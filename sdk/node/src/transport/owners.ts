@@ -1,7 +1,6 @@
 import { randomInt } from "node:crypto";
 import { maxKeyBytes } from "../key.js";
-import type { CheckRequest } from "../types.js";
-import type { WireDecision } from "../wire.js";
+import type { NamedRequest, WireDecision } from "../wire.js";
 import type { Endpoint } from "./endpoint.js";
 import { HashTable, maxValue } from "./hash-table.js";
 
@@ -22,7 +21,7 @@ export class Owners {
   }
 
   /** Returns the hash under which a request's owner is remembered. Each named limit has its own counter. */
-  hashOf({ key, limit }: Partial<CheckRequest>): number {
+  hashOf({ key, limit }: Partial<NamedRequest>): number {
     return mix(mix(this.#seed, key), limit?.name);
   }
 
@@ -77,7 +76,8 @@ export class Owners {
 }
 
 /** Adds a text to a hash. A collision costs only a hop, so the hash need not be strong. */
-function mix(hash: number, text: unknown): number {
+function mix(hash: number, value: unknown): number {
+  const text = typeof value === "number" || typeof value === "bigint" ? String(value) : value;
   if (typeof text !== "string") {
     return hash;
   }

@@ -11,8 +11,7 @@ export async function freeAddress(): Promise<string> {
 }
 
 /** Starts a real node. Its deadline is long enough for a busy machine. */
-export function startNode(flags: Flags = {}): NodeProcess {
-  const binary = process.env.RINGLIMIT_BIN;
+export function startNode(flags: Flags = {}, binary = process.env.RINGLIMIT_BIN): NodeProcess {
   if (!binary) {
     throw new Error("set RINGLIMIT_BIN to the path of the ringlimit binary");
   }

@@ -1,0 +1,161 @@
+import { allowanceOf, costOf, isGiven, maxAmount } from "./amounts.js";
+import { attributesAsText } from "./attributes.js";
+import { invalid } from "./errors.js";
+import { directKey } from "./key.js";
+import { booleanOption } from "./options.js";
+import { withoutShadow } from "./shadow.js";
+import type { Amount, Limit, Loose } from "./types.js";
+import { type LabeledLimit, type NamedRequest, ownKey } from "./wire.js";
+
+interface ExtraFields {
+  response?: boolean;
+  preflight?: boolean;
+  peek?: boolean;
+  explain?: boolean;
+  estimate?: Amount;
+  ttl_s?: number;
+  rule?: string;
+  only?: string[];
+}
+
+const maxRequestLength = 64 * 1024;
+const maxBurst = maxAmount - 1;
+
+// JSON.stringify writes a surrogate as an escape only if the surrogate is unpaired.
+const unpairedSurrogate = /(?<!\\)(?:\\\\)*\\ud[89a-f]/;
+
+// Matches printable ASCII without quotes and backslashes. The test is cheaper than a call of JSON.stringify.
+const needsNoEscapes = /^[ !#-[\]-~]*$/;
+
+/** Writes requests as the JSON of the HTTP API. */
+export class Encoder {
+  readonly #namePrefix: string;
+  // A store sends the same frozen limit with every check.
+  readonly #frozenLimits = new WeakMap<object, string>();
+
+  constructor(namePrefix: string) {
+    this.#namePrefix = namePrefix;
+  }
+
+  /** Encodes a request. It refuses input for which a node would reject the whole batch. */
+  encode(request: Partial<NamedRequest>, extra?: ExtraFields): string {
+    let json = "";
+    json = appendField(json, "key", directKey(request.key));
+    json = appendField(json, "client", request[ownKey]);
+    json = appendField(json, "route", request.route);
+    json = appendField(json, "cost", isGiven(request.cost) ? costOf("cost", request.cost) : undefined);
+    json = appendField(json, "tier", request.tier);
+    json = appendField(json, "ip", request.ip);
+    json = appendField(json, "attributes", request.attributes && attributesAsText(request.attributes));
+    json = appendField(json, "secret", request.secret);
+    json = appendField(json, "claimed", request.claimed);
+    if (extra) {
+      for (const [name, value] of Object.entries(extra)) {
+        json = appendField(json, name, name === "estimate" ? estimateOf(name, value) : value);
+      }
+    }
+    if (request.limit) {
+      json = appendEncoded(json, "limit", this.#encodeLimit(request.limit));
+    }
+    json = `{${json}}`;
+    if (json.length > maxRequestLength) {
+      throw invalid("request", `is too large; at most ${maxRequestLength} bytes are allowed`);
+    }
+    return json;
+  }
+
+  /** Encodes a refund, a reset or a lookup. A shadow limit has the enforced limit's counter, which every node can find. */
+  encodeForCounter(request: Partial<NamedRequest>, extra?: ExtraFields): string {
+    return withoutShadow(this.encode(request, extra));
+  }
+
+  /** Returns the name by which the cluster knows a limit. A name that is missing or empty stays invalid. */
+  fullName(name: string | undefined): string | undefined {
+    return typeof name === "string" && name !== "" ? this.#namePrefix + name : name;
+  }
+
+  #encodeLimit(limit: Loose<LabeledLimit>): string {
+    let json = this.#frozenLimits.get(limit);
+    if (json === undefined) {
+      json = stringify(this.#wireLimitOf(limit));
+      if (Object.isFrozen(limit)) {
+        this.#frozenLimits.set(limit, json);
+      }
+    }
+    return json;
+  }
+
+  /** The fields that older nodes refuse come first and last, so that they can be removed from the text. */
+  #wireLimitOf({ shadow, onFailure, nominalLimit, ...fields }: Loose<LabeledLimit>): object {
+    const limit = allowanceOf("limit.limit", fields.limit);
+    return {
+      shadow: booleanOption("limit.shadow", shadow) || undefined,
+      ...fields,
+      name: this.fullName(fields.name),
+      label: this.fullName(fields.label),
+      algorithm: fields.algorithm ?? defaultAlgorithm(fields),
+      limit,
+      burst: burstOf(fields, limit),
+      estimate: estimateOf("limit.estimate", fields.estimate),
+      on_failure: onFailure,
+      nominal_limit: isGiven(nominalLimit) ? allowanceOf("limit.nominal_limit", nominalLimit) : undefined,
+    };
+  }
+}
+
+/** Nodes of version 0.7.0 have no default. */
+function defaultAlgorithm({ window, starts }: Pick<Limit, "window" | "starts">): Limit["algorithm"] {
+  return window === "day" || window === "month" || starts ? "fixed_window" : "sliding_window";
+}
+
+/** Without a queue, even an unlimited leaky bucket would deny requests that arrive together. */
+function burstOf({ burst, algorithm }: Loose<Limit>, limit: number): number | undefined {
+  if (isGiven(burst)) {
+    return Math.min(allowanceOf("limit.burst", burst), maxBurst);
+  }
+  return algorithm === "leaky_bucket" && limit === maxAmount ? maxBurst : undefined;
+}
+
+/** A hold has at least one unit. */
+function estimateOf(field: string, value: unknown): number | undefined {
+  return isGiven(value) ? Math.max(costOf(field, value), 1) : undefined;
+}
+
+function appendField(json: string, name: string, value: unknown): string {
+  return value === undefined || value === false ? json : appendEncoded(json, name, encodeValue(name, value));
+}
+
+function appendEncoded(json: string, name: string, encoded: string): string {
+  return json === "" ? `"${name}":${encoded}` : `${json},"${name}":${encoded}`;
+}
+
+function encodeValue(name: string, value: unknown): string {
+  switch (typeof value) {
+    case "boolean":
+      return String(value);
+    case "number":
+      if (!Number.isFinite(value)) {
+        throw invalid(name, `is ${value}; it must be an integer`); // JSON would make it null, which means the default
+      }
+      return String(value);
+    case "string":
+      return needsNoEscapes.test(value) ? `"${value}"` : stringify(value);
+    case "object":
+      return stringify(value);
+    default:
+      throw invalid(name, `must not be a ${typeof value}`);
+  }
+}
+
+function stringify(value: unknown): string {
+  const json = JSON.stringify(value);
+  if (json.includes("\\ud") && unpairedSurrogate.test(json)) {
+    throw invalid("request", "contains a string that is not valid Unicode");
+  }
+  return json;
+}
+
+/** Removes `nominal_limit` from an encoded request, where it is always the last field. */
+export function withoutNominalLimit(json: string): string {
+  return json.replace(/,"nominal_limit":\d+}}$/, "}}");
+}
