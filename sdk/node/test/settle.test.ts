@@ -94,5 +94,6 @@ test("a node that answers a settle with 503 keeps its share of the checks", asyn
   const deadline = nodes.clock.now() + 10_000;
   const call = { path: "/v1/settle", body: "{}", deadline, idempotent: true, tried: [], failures: [] };
   await assert.rejects(nodes.post(call), /the holder is paused/);
-  assert.equal(avoid.mock.callCount(), 0);
+  const avoided = avoid.mock.calls.map((avoidance) => (avoidance.this as Endpoint).address);
+  assert.ok(!avoided.includes(address)); // an earlier test's client may still be settling its hold
 });
