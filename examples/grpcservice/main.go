@@ -7,6 +7,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"log"
 	"net"
@@ -41,12 +42,12 @@ func newServer(rl *limiter.Limiter) *grpc.Server {
 	return server
 }
 
-func run(ctx context.Context, address string) error {
+func run(ctx context.Context, address string) (err error) {
 	rl, err := limiter.Open(ctx, limiter.Namespace("grpcservice"))
 	if err != nil {
 		return err
 	}
-	defer rl.Close()
+	defer func() { err = errors.Join(err, rl.Close()) }()
 	listener, err := net.Listen("tcp", address)
 	if err != nil {
 		return err
