@@ -96,7 +96,7 @@ func TestEveryDoorSaysTheSame(t *testing.T) {
 		var want outcome
 		for _, name := range []string{"node", "http", "grpc", "grpc batch", "client", "client batch"} {
 			req := test.req
-			if req.Key != "" && len(req.Key) <= limit.MaxKeyBytes {
+			if req.Key != "" {
 				req.Key += " of " + name
 			}
 			req.Route = "GET /" + strings.ReplaceAll(name, " ", "-")
