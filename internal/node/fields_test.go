@@ -7,12 +7,9 @@ import (
 	"testing"
 )
 
-// synchronizes reports whether a type is a mutex, an atomic or a channel, or an unnamed type that contains one.
-// A sync.Once and a sync.WaitGroup do not count, because they only order the start and the end of a node.
+// synchronizes reports whether a type is from package sync or atomic, is a channel, or is an unnamed type that contains one.
 func synchronizes(t reflect.Type) bool {
 	switch {
-	case t == reflect.TypeFor[sync.Once](), t == reflect.TypeFor[sync.WaitGroup]():
-		return false
 	case t.Kind() == reflect.Chan, t.PkgPath() == "sync", t.PkgPath() == "sync/atomic":
 		return true
 	case t.Name() != "":
@@ -45,6 +42,7 @@ func TestNodeHasNoMutexAtomicOrChannel(t *testing.T) {
 	}
 	for _, example := range []any{
 		new(sync.RWMutex), new(atomic.Pointer[int]), make(chan int), map[string][]chan int{}, new(struct{ sync.Mutex }),
+		new(sync.Once), new(sync.WaitGroup),
 	} {
 		if !synchronizes(reflect.TypeOf(example)) {
 			t.Errorf("a field of type %T would go unnoticed", example)

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/node/joining"
@@ -9,7 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 )
 
-// pollEvery is how often a node looks whether it, or another node, has begun to serve.
+// pollEvery is how often a node checks whether it, or another node, has begun to serve.
 const pollEvery = 50 * time.Millisecond
 
 // newJoiner returns the joiner of a node whose pool and driver exist.
@@ -21,21 +22,34 @@ func newJoiner(n *Node) *joining.Joiner {
 		Pool:       n.pool,
 		Driver:     n.driver,
 		Cluster:    n.cluster,
-		Host:       joinHost{n},
-		Background: &n.background,
+		Host:       joinHost{n, new(sync.Once)},
+		Background: n.life.Background(),
 		Logger:     c.Logger,
 	})
 }
 
 // joinHost implements joining.Host.
-type joinHost struct{ node *Node }
+type joinHost struct {
+	node       *Node
+	beginRules *sync.Once // a node that has withdrawn joins again
+}
 
-func (h joinHost) LoadDisk(ctx context.Context)         { h.node.loadDisk(ctx) }
-func (h joinHost) List() *bootstrap.List                { return h.node.files.List() }
-func (h joinHost) StayingMembers() []membership.Member  { return h.node.stayingMembers() }
-func (h joinHost) FetchRules(ctx context.Context) error { return h.node.fetchRules(ctx) }
-func (h joinHost) BeginsWithout(missing []string)       { h.node.losses.beginWithout(missing) }
-func (h joinHost) ProgressChanged()                     { h.node.sharers.Update() }
+func (h joinHost) LoadDisk(ctx context.Context)        { h.node.loadDisk(ctx) }
+func (h joinHost) List() *bootstrap.List               { return h.node.files.List() }
+func (h joinHost) StayingMembers() []membership.Member { return h.node.stayingMembers() }
+func (h joinHost) BeginsWithout(missing []string)      { h.node.losses.beginWithout(missing) }
+func (h joinHost) ProgressChanged()                    { h.node.sharers.Update() }
+
+func (h joinHost) FetchRules(ctx context.Context) error {
+	n := h.node
+	if err := n.rules.Recover(ctx); err != nil {
+		return &StartError{"data-dir", err}
+	}
+	h.beginRules.Do(func() { n.rules.Begin(ctx) })
+	n.cluster.LearnBirth() // the record comes with the rules
+	n.regions.Meet(ctx)
+	return nil
+}
 
 func (h joinHost) SameDisk(others []bootstrap.Node) []membership.NodeID {
 	return h.node.sameDisk(others)

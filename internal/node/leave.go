@@ -82,8 +82,7 @@ const leaveTime = roster.LeaveTime
 // of the node has ended. The error says what was lost. Later calls return what the first one
 // returned.
 func (n *Node) Leave(ctx context.Context) error {
-	n.leave.Do(func() { n.left = n.shutDown(ctx) })
-	return n.left
+	return n.life.Leave(func() error { return n.shutDown(ctx) })
 }
 
 // shutDown does the work of Leave.

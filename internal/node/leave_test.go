@@ -56,9 +56,10 @@ func TestLeaveSaysWhatIsNotOnDisk(t *testing.T) {
 			}
 		}
 		for i := range nodes {
-			missing, isMissing := errors.AsType[*disk.MissingError](nodes[i].Leave(t.Context()))
+			err := nodes[i].Leave(t.Context())
+			missing, isMissing := errors.AsType[*disk.MissingError](err)
 			if last := i == 1; isMissing != last || last && missing.Counters != manyKeys {
-				t.Errorf("%s leaves: %v, want %d counters to be missing at the last one only", nodes[i].Name(), nodes[i].left, manyKeys)
+				t.Errorf("%s leaves: %v, want %d counters to be missing at the last one only", nodes[i].Name(), err, manyKeys)
 			}
 		}
 		if nodes[0].files.List().Has("node-0") || !nodes[1].files.List().Has("node-1") {

@@ -6,7 +6,6 @@ package node
 import (
 	"net"
 	"net/http"
-	"sync"
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
@@ -90,14 +89,9 @@ type Node struct {
 	namesWarning logonce.Condition
 	fleetAdvice  logonce.Once
 
-	joiner     *joining.Joiner
-	beginRules sync.Once // see fetchRules
-	sharers    *sharers.Tracker
-
-	life       *lifecycle.Lifecycle
-	background sync.WaitGroup // the goroutines that close waits for
-	leave      sync.Once
-	left       error
+	joiner  *joining.Joiner
+	sharers *sharers.Tracker
+	life    *lifecycle.Lifecycle
 
 	waiting wait.Lines // the callers of Wait
 }

@@ -25,7 +25,7 @@ func newRoster(n *Node) *roster.Roster {
 		Secrets:          c.Secrets,
 		PeerCertificates: c.PeerCertificates,
 		Life:             n.life,
-		Background:       &n.background,
+		Background:       n.life.Background(),
 		Logger:           c.Logger,
 	})
 }

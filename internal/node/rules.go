@@ -10,18 +10,6 @@ import (
 	"github.com/ringlimit/ringlimit/rules/live"
 )
 
-// fetchRules gets the rules and the identity of the cluster that this node is about to serve in, and
-// meets the other regions.
-func (n *Node) fetchRules(ctx context.Context) error {
-	if err := n.rules.Recover(ctx); err != nil {
-		return &StartError{"data-dir", err}
-	}
-	n.beginRules.Do(func() { n.rules.Begin(ctx) })
-	n.cluster.LearnBirth() // the record comes with the rules
-	n.regions.Meet(ctx)
-	return nil
-}
-
 // RulesSummary tells which rules this node has.
 func (n *Node) RulesSummary() membership.RulesSummary { return n.rules.Summary() }
 

@@ -37,6 +37,31 @@ func isClosed(c <-chan struct{}) bool {
 	}
 }
 
+func TestLeaveRunsOnce(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		l := New()
+		lost := errors.New("lost")
+		var calls atomic.Int32
+		shutDown := func() error {
+			calls.Add(1)
+			time.Sleep(time.Second)
+			return errors.Join(lost, l.Close(t.Context()))
+		}
+		var callers sync.WaitGroup
+		for range 3 {
+			callers.Go(func() {
+				if err := l.Leave(shutDown); !errors.Is(err, lost) {
+					t.Errorf("Leave() = %v, want %v", err, lost)
+				}
+			})
+		}
+		callers.Wait()
+		if calls.Load() != 1 {
+			t.Errorf("the node was shut down %d times", calls.Load())
+		}
+	})
+}
+
 func TestTransitions(t *testing.T) {
 	for _, tt := range []struct {
 		name                        string
