@@ -71,7 +71,7 @@ func (j *Joiner) HasServed() bool { return j.hasServed.Load() }
 // IsSpare reports whether the node owns nothing because it would shrink the cluster.
 func (j *Joiner) IsSpare() bool { return j.spare.Load() }
 
-// MembersChanged says that the next decision may differ.
+// MembersChanged wakes the Joiner, because its next decision may differ.
 func (j *Joiner) MembersChanged() { signal(j.changed) }
 
 // Begin makes the node begin a cluster with the nodes that are here.

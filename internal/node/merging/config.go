@@ -69,7 +69,7 @@ type Router interface {
 type Pool interface {
 	// Peer returns nil if the member's address is unknown.
 	Peer(membership.NodeID) forward.Peer
-	// IsInPlace asks a member whether it has the ring with that fingerprint, and what its Host.InPlace reports.
+	// IsInPlace reports whether a member has the ring with that fingerprint, and its Host.InPlace returns true.
 	IsInPlace(ctx context.Context, m membership.Member, fingerprint uint64) bool
 }
 
@@ -102,6 +102,6 @@ type Host interface {
 	RelocateHolds()
 	// ReloadDisk reads the counters in the data directory again.
 	ReloadDisk(context.Context)
-	// BirthChanged says that [Cluster.Birth] has a new result.
+	// BirthChanged is called when [Cluster.Birth] returns a new record.
 	BirthChanged()
 }

@@ -23,8 +23,8 @@ func (c *Cluster) Outnumbered() bool {
 	return serves && c.wantedSeed() != c.place.Seed()
 }
 
-// AdoptSeed makes a node that does not serve place counters as the others do or, if nobody serves, as the
-// node does that remembers the cluster. It then reads its disk again, in case that was still being read.
+// AdoptSeed gives a node that does not serve the seed of the serving members. If nobody serves, it takes the seed of the
+// node that remembers the cluster. After a change, the node reads its disk again, in case the first read was still running.
 func (c *Cluster) AdoptSeed(ctx context.Context) {
 	if c.moveTo(c.wantedSeed()) {
 		c.parts.Host.ReloadDisk(ctx)
@@ -103,7 +103,7 @@ func (c *Cluster) InCluster(m membership.Member) bool {
 	return bootstrap.SameCluster(m, uint64(c.place.Seed()), c.cfg.SecretBirth.Seed)
 }
 
-// Receive takes what members of this node's cluster say about counters.
+// Receive passes a transfer message to the driver, unless its sender is known to be in another cluster.
 func (c *Cluster) Receive(from membership.NodeID, boot membership.BootID, m transfer.Message) {
 	if sender, known := c.parts.Roster.View().Find(from); !known || c.InCluster(sender) {
 		c.parts.Driver.Receive(from, boot, m)

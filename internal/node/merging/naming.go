@@ -27,8 +27,8 @@ func (c *Cluster) Newborn() live.Birth {
 	return live.Birth{}
 }
 
-// LearnBirth looks whether the record of this node's cluster has come, or those of clusters that joined it,
-// or the naming key of a restored backup.
+// LearnBirth applies what has arrived with the rules: the record of this node's cluster, the records of clusters that
+// have joined it, and the naming key of a restored backup.
 func (c *Cluster) LearnBirth() {
 	c.learning.Lock()
 	defer c.learning.Unlock()

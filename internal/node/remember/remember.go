@@ -82,7 +82,7 @@ func (f *Files) Connect(parts Parts) {
 // List returns the remembered members.
 func (f *Files) List() *bootstrap.List { return f.list.Load() }
 
-// Review says that the members or the cluster record may have changed.
+// Review makes Run check whether the members or the cluster record have changed.
 func (f *Files) Review() { signal(f.listOutdated) }
 
 // Run writes each change until ctx ends.

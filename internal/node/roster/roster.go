@@ -29,7 +29,7 @@ type Roster struct {
 	poolView      atomic.Pointer[membership.View] // like view, but stored before the pool learns the members' addresses
 	announcements chan announcement               // only the latest announcement is gossiped
 
-	peer      net.Listener // the first peer port; nil with Config.NoPorts
+	peer      net.Listener // the first peer port; nil if the node has no ports
 	own       atomic.Pointer[ownAddresses]
 	readdress chan netip.Addr // has the address that the node should move to
 	discovery discovery.Watch
@@ -102,13 +102,13 @@ func (r *Roster) Discovery() *discovery.Watch { return &r.discovery }
 // ListenAddr returns the address of the first peer port. The node must have ports.
 func (r *Roster) ListenAddr() net.Addr { return r.peer.Addr() }
 
-// Ignored says that the other members remember a later process with this node's name.
+// Ignored tells the Roster that the other members remember a later process with this node's name.
 func (r *Roster) Ignored() { signal(r.ignored) }
 
 // ID returns the ID that the node has now, which changes if a later process takes its name.
 func (r *Roster) ID() membership.NodeID { return r.Me().ID }
 
-// Me is which member this process is.
+// Me returns the node's own record, with its current ID and addresses.
 func (r *Roster) Me() membership.Member {
 	self := r.self
 	if own := r.own.Load(); own.listener != nil {

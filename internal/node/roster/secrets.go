@@ -72,7 +72,7 @@ func derive(secrets [][]byte) (all []*trust.Secret) {
 	return all
 }
 
-// PeerTLS is for the peer port; nil: plain text.
+// PeerTLS returns the TLS configuration of the peer port, or nil for plain text.
 func (r *Roster) PeerTLS() *tls.Config {
 	if r.secrets.trust == nil {
 		return nil
