@@ -3,6 +3,7 @@ package ringlimit
 import (
 	"context"
 
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/status"
 )
 
@@ -11,11 +12,11 @@ import (
 //
 // If the subject has no Kind, the result is for the first of those kinds that the cluster knows under the name.
 func (n *Node) FindCustomer(ctx context.Context, subject status.Subject, req Request) (status.Lookup, error) {
-	return n.node.FindCustomer(ctx, subject, req)
+	return node.Console(n.node).FindCustomer(ctx, subject, req)
 }
 
 // ResetCustomer is [Node.Reset] for the subject of a lookup, or for one of its limits. It reports the limits that it
 // clears. With DryRun, it changes nothing.
 func (n *Node) ResetCustomer(ctx context.Context, req status.ResetRequest) (status.ResetReport, error) {
-	return n.node.ResetCustomer(ctx, req)
+	return node.Console(n.node).ResetCustomer(ctx, req)
 }

@@ -3,6 +3,7 @@ package ringlimit
 import (
 	"context"
 
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -27,13 +28,13 @@ import (
 // unreached. It is safe to retry. The error is a *[limit.InputError] for an invalid request, and for a rule
 // that the client does not have.
 func (n *Node) Reset(ctx context.Context, req Request, rule string) (limit.ResetResult, error) {
-	return n.node.Reset(ctx, req, rule)
+	return node.Console(n.node).Reset(ctx, req, rule)
 }
 
 // ResetDescriptors is [Node.Reset] for the counters of Envoy's descriptors. Write each descriptor like
 // plan=free,user=ann, with double quotes around a pair that contains a comma.
 func (n *Node) ResetDescriptors(ctx context.Context, domain string, descriptors ...string) (limit.ResetResult, error) {
-	return n.node.ResetDescriptors(ctx, domain, descriptors...)
+	return node.Console(n.node).ResetDescriptors(ctx, domain, descriptors...)
 }
 
 // LocateDescriptor is [Node.Locate] for a descriptor that is written as for [Node.ResetDescriptors].

@@ -17,7 +17,7 @@ import (
 // Usage charges nothing, and metrics do not count it. The figures come from the counters' owners, so it
 // returns an error if an owner does not answer. It is safe to retry.
 func (n *Node) Usage(ctx context.Context, req Request) (limit.Usage, error) {
-	return n.node.Usage(ctx, req)
+	return node.Console(n.node).Usage(ctx, req)
 }
 
 // Lookup is [Node.Usage] for an operator, as the dashboard shows it. It also has the client's tier, its
@@ -26,7 +26,7 @@ func (n *Node) Usage(ctx context.Context, req Request) (limit.Usage, error) {
 // Lookup searches all counters of the cluster, so it also finds limits that callers send, and the tier that the client's
 // requests last named. That takes tens of milliseconds of CPU per million counters, so do not call it for each request.
 func (n *Node) Lookup(ctx context.Context, req Request) (status.Lookup, error) {
-	return n.node.Lookup(ctx, req)
+	return node.Console(n.node).Lookup(ctx, req)
 }
 
 // AllUsage calls visit with every counter of the cluster that the filter selects, some at a time and in no
@@ -37,10 +37,10 @@ func (n *Node) Lookup(ctx context.Context, req Request) (status.Lookup, error) {
 // fails with a *[status.IncompleteError]. With filter.Partial, it first lists the counters that are there.
 func (n *Node) AllUsage(ctx context.Context, filter status.CounterFilter, visit func(counters []status.Counter, done float64) error) error {
 	if !filter.Partial {
-		return n.node.ListUsage(ctx, n.node.ListCounters, filter, visit)
+		return node.Console(n.node).ListUsage(ctx, n.node.ListCounters, filter, visit)
 	}
 	partial := node.PartialListing(n.node)
-	if err := n.node.ListUsage(ctx, partial.List, filter, visit); err != nil {
+	if err := node.Console(n.node).ListUsage(ctx, partial.List, filter, visit); err != nil {
 		return err
 	}
 	return partial.Missing()

@@ -3,6 +3,7 @@ package limiter
 import (
 	"net/http"
 
+	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -16,7 +17,7 @@ import (
 // If an inner limit with the same key denies a request, this policy refunds it; see [httpfront.Middleware].
 func (p *Policy) Handler(next http.Handler) http.Handler {
 	// Some routers call their middlewares again for each request.
-	p.buildMiddleware.Do(func() { p.middleware = httpfront.Middleware(p.Config()) })
+	p.buildMiddleware.Do(func() { p.middleware = httpfront.Middleware(p.config(p.limiter.checker)) })
 	return p.middleware(next)
 }
 
@@ -24,8 +25,10 @@ func (p *Policy) Handler(next http.Handler) http.Handler {
 // frameworks, and for settings that have no [Option].
 //
 //	router.Use(ginlimit.Middleware(api.Config()))
-func (p *Policy) Config() httpfront.Config {
-	cfg := p.limiter.middlewareConfig(&p.options, p.identity)
+func (p *Policy) Config() httpfront.Config { return p.config(p.limiter.wholeChecker()) }
+
+func (p *Policy) config(checker front.Checker) httpfront.Config {
+	cfg := p.limiter.middlewareConfig(checker, &p.options, p.identity)
 	cfg.Request = p.describeIncoming
 	return cfg
 }

@@ -54,12 +54,12 @@ func (l *Limiter) Rules() httpfront.Config {
 	if err != nil {
 		panic("limiter: " + err.Error())
 	}
-	return l.middlewareConfig(&l.defaults, identity)
+	return l.middlewareConfig(l.wholeChecker(), &l.defaults, identity)
 }
 
-func (l *Limiter) middlewareConfig(o *options, identity *httpfront.Identity) httpfront.Config {
+func (l *Limiter) middlewareConfig(checker front.Checker, o *options, identity *httpfront.Identity) httpfront.Config {
 	return httpfront.Config{
-		Checker:      l.checker,
+		Checker:      checker,
 		Identity:     identity,
 		Logger:       o.log(),
 		FailOpen:     o.limit.OnFailure == limit.FailAllow,

@@ -100,7 +100,7 @@ func open(ctx context.Context, environ []string, defaults []Option) (*Limiter, e
 	if err != nil {
 		return nil, s.NameGiven(err)
 	}
-	return &Limiter{checker: embedded.node, defaults: o, embedded: embedded}, nil
+	return &Limiter{checker: newNodeChecker(embedded.node), defaults: o, embedded: embedded}, nil
 }
 
 // An embeddedNode is a node together with the files that its settings name.

@@ -46,7 +46,7 @@ import (
 // is safe for concurrent use.
 type Node struct {
 	*engine.Engine // decides requests
-	*usage.View    // reads and resets usage
+	*usage.View    // reads usage; see Console
 	*rulebook.Book // reads and changes rules
 
 	cfg     Config
