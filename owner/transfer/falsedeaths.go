@@ -25,7 +25,7 @@ func (c *Core) doubtsDeaths(p int) bool {
 	return silent >= 2
 }
 
-// mayBeStarved reports whether a source is an owner that was recently given up only because it is silent.
+// mayBeStarved reports whether a source is an owner that recently fell silent, and is not known to have exited or crashed.
 func (c *Core) mayBeStarved(s *source) bool {
 	m := c.view.findAt(&s.index, s.node)
 	if m == nil || m.Boot != s.boot || m.Repaired {

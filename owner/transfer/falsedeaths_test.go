@@ -95,6 +95,34 @@ func TestTheWaitAfterFalseDeathsEnds(t *testing.T) {
 	}
 }
 
+// In a scale-down, an overloaded node may see members vanish before or after it learns that they have left in order.
+func TestAStarvedNodeDoesNotWaitForMembersThatLeft(t *testing.T) {
+	goodbye := func(id membership.NodeID) *Members {
+		last := record(id, membership.Draining)
+		last.Stopped = true
+		return &Members{Records: []Record{last}}
+	}
+	for name, tell := range map[string]func(*starvedFleet, membership.NodeID){
+		"its goodbye":       func(f *starvedFleet, id membership.NodeID) { f.hear(id, goodbye(id)) },
+		"a relayed goodbye": func(f *starvedFleet, id membership.NodeID) { f.hear(f.forwarders[0], goodbye(id)) },
+		"its goaway":        func(f *starvedFleet, id membership.NodeID) { f.Exited(f.now, id, record(id, Dead).Boot) },
+	} {
+		for order, vanishesFirst := range map[string]bool{" before its death": false, " after its death": true} {
+			t.Run(name+order, func(t *testing.T) {
+				f := newStarvedFleet(t)
+				if vanishesFirst {
+					f.declareDead("b", "c")
+				}
+				tell(f, "b")
+				tell(f, "c")
+				f.declareDead("b", "c")
+				f.overload(time.Second)
+				f.want(owner.Holding, f.partition)
+			})
+		}
+	}
+}
+
 func TestAStarvedNodeTakesOverFromOneDeadMember(t *testing.T) {
 	f := newStarvedFleet(t)
 	f.declareDead("b")
