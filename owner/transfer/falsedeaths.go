@@ -1,5 +1,7 @@
 package transfer
 
+import "slices"
+
 // In an overloaded cluster, gossip declares several live members dead at once, often for many seconds. If they are a
 // partition's holder and its standby, a takeover would start the counters from zero. The split wait prevents that, but
 // an elastic cluster has none. So a congested node waits for such members, as long as it stays congested.
@@ -23,6 +25,17 @@ func (c *Core) doubtsDeaths(p int) bool {
 		}
 	}
 	return silent >= 2
+}
+
+// reconsiderDoubt is called when a source offers the partition. If that source has already answered that it is not the
+// holder, a silent member has handed the partition to it since. The round asks again, instead of waiting for that member.
+func (c *Core) reconsiderDoubt(r *round, offering *source) {
+	if offering.step != done || offering.skipped || offering.status == Held {
+		return
+	}
+	if slices.ContainsFunc(r.sources, func(s source) bool { return s.doubted }) {
+		c.repeatRound(r)
+	}
 }
 
 // mayBeStarved reports whether a source is an owner that recently fell silent, and is not known to have exited or crashed.

@@ -123,6 +123,34 @@ func TestAStarvedNodeDoesNotWaitForMembersThatLeft(t *testing.T) {
 	}
 }
 
+// In a rollout, b may hand the partition to a member that has already answered, and leave without this node
+// hearing its goodbye. That member may have to leave too, so it cannot wait for a minute.
+func TestAnOfferEndsTheWaitAfterFalseDeaths(t *testing.T) {
+	for name, first := range map[string]Status{"from a member that had nothing": Denied, "from the standby": Copied} {
+		t.Run(name, func(t *testing.T) {
+			p, others := fleet(t, 20)
+			f := &starvedFleet{p, owned(t, "a", "b", "c")[0], others[3:]}
+			holder := others[2]
+			f.answer(holder, first)
+			if first == Copied {
+				f.answer(holder, Copied) // the pull
+			}
+			f.declareDead("b", "c")
+			f.overload(time.Second)
+			f.asked(holder)
+
+			f.hear(holder, &Offer{Releases: []Release{{Partition: f.partition, Boot: 1}}})
+			for range 3 {
+				f.answer(holder, Held)
+			}
+			f.want(owner.Holding, f.partition)
+			if len(said[*Ack](f.peer, holder)) == 0 {
+				t.Error("the node holds the partition without the offered counters")
+			}
+		})
+	}
+}
+
 func TestAStarvedNodeTakesOverFromOneDeadMember(t *testing.T) {
 	f := newStarvedFleet(t)
 	f.declareDead("b")

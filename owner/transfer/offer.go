@@ -113,6 +113,7 @@ func (c *Core) handleOffer(from membership.NodeID, boot membership.BootID, m *Of
 			pt.holder = from
 			if s := pt.round.find(from); s != nil {
 				s.released = r.Number != 0
+				c.reconsiderDoubt(pt.round, s)
 			}
 			if pt.round.postponed && r.Number == 0 {
 				c.renewRound(r.Partition) // it can hand the partition off after all
