@@ -1455,7 +1455,8 @@ paths:
       tags: [Rules]
       summary: Give a customer, or everyone, a higher limit for a while
       description: |
-        Each request gets the higher of the raise and the limit that would otherwise apply. The role `support` is enough.
+        Each request gets the higher of the raise and the limit that would otherwise apply. The role `support` is enough,
+        but setting or ending a raise for everyone needs a token with the role `full`, or that token's support session.
         The status is 400 for a rule with `scope: global`, or if the cluster has 10,000 raises. It is also 400 for a raise
         for everyone that names a rule, or while a node runs a release before 0.8.0.
         A raise that has no effect is stored, and gets a `Ringlimit-Warning`. So does a raise of a limit in code that the
@@ -4581,6 +4582,9 @@ components:
           enum: [read, support, full]
         signed_in:
           description: Whether the caller has sent a valid token or session.
+          type: boolean
+        full_token:
+          description: Whether the caller has the role `full`, or the support session of a token with that role.
           type: boolean
         session:
           description: A session with the role `read`, for a week.

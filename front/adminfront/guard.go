@@ -58,6 +58,8 @@ type caller struct {
 	Author
 	role    access.Role // empty if it has no valid credentials
 	session bool        // it has sent a session instead of the token itself
+
+	tokenRole access.Role // the role of the token itself, which may be higher than that of its session
 }
 
 // identify examines the credentials of a request.
@@ -67,6 +69,7 @@ func (g *guard) identify(r *http.Request) caller {
 	// page whose name resolves to this machine (DNS rebinding). The request's Host reveals that.
 	if c.Name != "" || g.open && isFromThisMachine(r) {
 		c.role = access.RoleFull
+		c.tokenRole = access.RoleFull
 		return c
 	}
 	shown := tokenOf(r)
@@ -75,11 +78,12 @@ func (g *guard) identify(r *http.Request) caller {
 	}
 	tokens := g.tokens()
 	token, ok := findToken(tokens, shown)
+	c.role = token.Role
 	if !ok {
-		token, ok = findSession(tokens, shown, time.Now())
+		token, c.role, ok = findSession(tokens, shown, time.Now())
 		c.session = ok
 	}
-	c.Name, c.Token, c.role = token.Name, ok, token.Role
+	c.Name, c.Token, c.tokenRole = token.Name, ok, token.Role
 	return c
 }
 
@@ -93,6 +97,8 @@ func (g *guard) authorize(r *http.Request, c caller, p permission) error {
 		return front.NewProblem(http.StatusForbidden, "Origin", "Origin: cross-site requests may not make changes or read data")
 	case g.private && r.URL.Path == metricsPath, mayRead && p.local:
 		return nil
+	case hasCredentials && p.fullToken && c.tokenRole != access.RoleFull:
+		return forbidden(c, access.RoleFull)
 	case hasCredentials && c.role.Includes(p.role):
 		return nil
 	case hasCredentials:

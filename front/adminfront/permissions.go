@@ -2,6 +2,7 @@ package adminfront
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/front/access"
@@ -13,6 +14,7 @@ type permission struct {
 	role      access.Role // the least role that may
 	local     bool        // callers on this machine need no token, unless the server is private
 	dashboard bool        // the dashboard's sessions may, if they have the role
+	fullToken bool        // the caller's token, or the token behind its session, must have the role full
 }
 
 var (
@@ -20,6 +22,7 @@ var (
 	viewing    = permission{role: access.RoleRead, local: true, dashboard: true}
 	reading    = permission{role: access.RoleRead}
 	helping    = permission{role: access.RoleSupport, dashboard: true}
+	operating  = permission{role: access.RoleSupport, dashboard: true, fullToken: true}
 	anything   = permission{role: access.RoleFull}
 )
 
@@ -27,7 +30,7 @@ var (
 type route struct{ method, path string }
 
 // permissions lists the routes that need less than the role full. GET includes HEAD. Bans of one customer are
-// missing, because their permission depends on the rest of the path; see [permissionFor].
+// missing, because their permission depends on the rest of the path, as does that of a raise; see [permissionFor].
 var permissions = map[route]permission{
 	{http.MethodGet, statusPath}:  viewing,
 	{http.MethodGet, sessionPath}: viewing,
@@ -79,13 +82,18 @@ func permissionFor(r *http.Request, ipv6Prefix int) permission {
 	if isRead(r) {
 		asked.method = http.MethodGet
 	}
+	raise, isRaise := strings.CutPrefix(asked.path, RaisesPath+"/")
+	isChange := asked.method == http.MethodPut || asked.method == http.MethodDelete
+	if isRaise && isChange && namesEveryone(raise) {
+		return operating
+	}
 	for listed, p := range permissions {
 		if listed.covers(asked) {
 			return p
 		}
 	}
 	entry, isBan := strings.CutPrefix(asked.path, blockedPath+"/")
-	if isBan && (asked.method == http.MethodPut || asked.method == http.MethodDelete) && namesOneCustomer(entry, ipv6Prefix) {
+	if isBan && isChange && namesOneCustomer(entry, ipv6Prefix) {
 		return helping
 	}
 	return anything
@@ -97,6 +105,9 @@ func (r route) covers(asked route) bool {
 	}
 	return r == asked
 }
+
+// namesEveryone reports whether the name of a raise is like "everyone&rule=login".
+func namesEveryone(raise string) bool { return slices.Contains(strings.Split(raise, "&"), "everyone") }
 
 // namesOneCustomer reports whether a list entry, such as "client=alice&route=GET /a", matches only one key, account
 // or address.

@@ -158,6 +158,25 @@ func TestSupportBansOnlyOneCustomer(t *testing.T) {
 	}
 }
 
+func TestARaiseForEveryoneNeedsAFullToken(t *testing.T) {
+	end := time.Now().Add(time.Hour).Unix()
+	callers := map[string]bool{
+		fullToken: true, newSession(supportKey([]byte(fullToken)), end): true,
+
+		newSession([]byte(fullToken), end): false,
+		supportToken:                       false, newSession(supportKey([]byte(supportToken)), end): false,
+	}
+	for shown, may := range callers {
+		for _, collection := range []string{"/v1/raises/", "/v1/dry-run/raises/"} {
+			for _, name := range []string{"everyone&rule=login", "rule=login&everyone", "%65veryone%26rule=login"} {
+				expectAccess(t, "PUT", collection+name, shown, true, may)
+				expectAccess(t, "DELETE", collection+name, shown, true, may)
+			}
+		}
+	}
+	expectAccess(t, "PUT", "/v1/raises/client=everyone&rule=everyone", supportToken, true, true)
+}
+
 func TestOtherSitesCannotWrite(t *testing.T) {
 	pages := [][]string{
 		{"Origin: http://page.example"},

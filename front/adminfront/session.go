@@ -30,6 +30,7 @@ type sessionResponse struct {
 	Name           string      `json:"name,omitempty"`
 	Role           access.Role `json:"role"`
 	SignedIn       bool        `json:"signed_in"`
+	FullToken      bool        `json:"full_token,omitzero"`
 	Session        string      `json:"session,omitempty"`
 	SupportSession string      `json:"support_session,omitempty"`
 }
@@ -43,30 +44,29 @@ func newSession(key []byte, end int64) string {
 // supportKey returns the key of a token's support sessions. The key of its read-only sessions is the token itself.
 func supportKey(secret []byte) []byte { return slices.Concat(secret, []byte("\x00support")) }
 
-// findSession returns the token that a session was made from, with the role of the session.
-func findSession(tokens []access.AdminToken, shown string, now time.Time) (access.AdminToken, bool) {
+// findSession returns the token that a session was made from, and the role of the session.
+func findSession(tokens []access.AdminToken, shown string, now time.Time) (access.AdminToken, access.Role, bool) {
 	seconds, _, _ := strings.Cut(shown, ".")
 	end, err := strconv.ParseInt(seconds, 10, 64)
 	if err != nil || now.Unix() >= end {
-		return access.AdminToken{}, false
+		return access.AdminToken{}, "", false
 	}
 	isSignedBy := func(key []byte) bool { return hmac.Equal([]byte(shown), []byte(newSession(key, end))) }
 	for _, token := range tokens {
 		switch {
 		case token.Role.Includes(access.RoleSupport) && isSignedBy(supportKey(token.Secret)):
-			token.Role = access.RoleSupport
-			return token, true
+			return token, access.RoleSupport, true
 		case token.Role.Includes(access.RoleRead) && isSignedBy(token.Secret):
-			token.Role = access.RoleRead
-			return token, true
+			return token, access.RoleRead, true
 		}
 	}
-	return access.AdminToken{}, false
+	return access.AdminToken{}, "", false
 }
 
 func (s *server) session(w http.ResponseWriter, r *http.Request) {
 	c := s.guard.identify(r)
 	response := sessionResponse{Name: c.Name, Role: c.role, SignedIn: c.Token}
+	response.FullToken = c.role.Includes(access.RoleSupport) && c.tokenRole == access.RoleFull
 	if c.role == "" { // a caller on this machine
 		response.Role = access.RoleRead
 	}

@@ -74,7 +74,7 @@ func TestSupportSessionEndsWithItsTimeOrItsRole(t *testing.T) {
 		sessions := ask("POST", token)
 		reader := sessionResponse{Name: "fay", Role: access.RoleRead, SignedIn: true}
 		helper := sessionResponse{Name: "fay", Role: access.RoleSupport, SignedIn: true}
-		expect(sessions.SupportSession, helper)
+		expect(sessions.SupportSession, sessionResponse{Name: "fay", Role: access.RoleSupport, SignedIn: true, FullToken: true})
 
 		tokens[0].Role = access.RoleRead
 		expect(sessions.SupportSession, sessionResponse{})

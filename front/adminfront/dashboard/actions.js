@@ -155,6 +155,7 @@ export function raiseForEveryone(rule, denying, raises) {
   const label = current === undefined ? "New limit" : `New limit (now ${exact(current)})`;
   return {
     title: `Raise ${name} for everyone`,
+    needsFullToken: true,
     confirm: "Raise limit",
     done: "The raise was stored.",
     fields: [{name: "limit", label, type: "number", value: current ? String(2 * current) : "", required: true}, ...termFields(earlier)],
@@ -172,6 +173,7 @@ export function endRaise(active) {
   const remove = collection => ask("DELETE", pathOf(collection, active.entry), undefined, ifUnchanged(active));
   return {
     title: `End the raise of ${active.rule} for ${active.client ?? active.account ?? active.ip ?? "everyone"}`,
+    needsFullToken: active.everyone === true,
     confirm: "End raise",
     done: "The raise has ended.",
     preview: () => /** @type {Promise<Preview>} */ (remove("dry-run/raises")),

@@ -1,5 +1,5 @@
 // Calls the admin API, and keeps the user's sessions. The token itself is never stored.
-/** @import {User} from "./types.js" */
+/** @import {Action, User} from "./types.js" */
 
 const readKey = `ringlimit session ${location.pathname}`;
 const supportKey = `ringlimit support session ${location.pathname}`; // this session ends sooner
@@ -71,6 +71,14 @@ export async function currentUser() {
     localStorage.removeItem(supportKey);
   }
   return identify();
+}
+
+/**
+ * @param {User | undefined} user
+ * @param {Action} action
+ */
+export function mayTake(user, action) {
+  return action.needsFullToken ? user?.full_token === true : user?.role !== "read";
 }
 
 /** @param {string} token */

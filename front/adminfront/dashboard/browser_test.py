@@ -112,7 +112,14 @@ def test_support_raises_the_limit_of_a_denied_customer(page: Page, node: Node) -
     assert not node.allows("member")
 
 
-def test_support_raises_a_limit_in_code_for_everyone(page: Page, node: Node) -> None:
+def test_support_cannot_raise_a_limit_for_everyone(page: Page, node: Node) -> None:
+    assert node.allows("ann", limit={"name": "login", "limit": 1, "window_s": 3600})
+    page.get_by_role("link", name="ringlimit").click()
+    expect(page.locator("#rules")).to_contain_text("limit in code")
+    expect(page.get_by_role("button", name="Raise for everyone")).to_have_count(0)
+
+
+def test_an_operator_raises_a_limit_in_code_for_everyone(page: Page, node: Node) -> None:
     limit = {"name": "shop:ip", "algorithm": "sliding_window", "limit": 1, "window_s": 3600}
     for visitor in ("ann", "ben", "cem"):
         assert [node.allows(visitor, limit=limit) for _ in range(2)] == [True, False]
@@ -128,7 +135,7 @@ def test_support_raises_a_limit_in_code_for_everyone(page: Page, node: Node) -> 
     confirm(dialog, "Raise limit")
     assert [node.allows("ann", limit=limit) for _ in range(3)] == [True, True, False]
     expect(row(page, "#all-raises", "shop:ip")).to_contain_text("to 3 for everyone")
-    expect(page.locator("#history")).to_contain_text("sam raised")
+    expect(page.locator("#history")).to_contain_text("for everyone to 3")
     if folder := os.environ.get("SCREENSHOTS"):
         page.screenshot(path=f"{folder}/raised-for-everyone.png", full_page=True)
 
@@ -416,11 +423,12 @@ def run_tests(browser: Browser, with_tokens: Node, without_tokens: Node) -> None
                 test_bad_input,
                 refresh_test.test_a_refresh_loses_no_click,
                 refresh_test.test_a_refresh_keeps_focus_and_selection,
-                test_support_raises_a_limit_in_code_for_everyone,
+                test_support_cannot_raise_a_limit_for_everyone,
                 test_times_name_their_zone,
                 test_phone,
             ],
         ),
+        (with_tokens, FULL, [test_an_operator_raises_a_limit_in_code_for_everyone]),
         (with_tokens, READ, [test_a_read_token_changes_nothing]),
         (without_tokens, "", [test_a_hashed_key_stays_hidden, test_another_site_cannot_write]),
     ]:

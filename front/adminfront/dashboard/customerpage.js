@@ -1,7 +1,7 @@
 // Shows the customer of the URL. A lookup may read all counters of the cluster, so it is repeated only after a
 // change on this page, or when the user asks.
 /** @import {Action, Change, Customer, Subject, User} from "./types.js" */
-import {ask, messageOf} from "./api.js";
+import {ask, mayTake, messageOf} from "./api.js";
 import {customerView} from "./customer.js";
 import {openDialog} from "./dialog.js";
 import {alertOf, button, html} from "./elements.js";
@@ -18,7 +18,8 @@ export class CustomerPage {
   #lookups = 0; // a late answer must not replace a newer one
   /** @type {Change[]} */
   #history = [];
-  #mayChange = false;
+  /** @type {User} */
+  #user = {role: "read", signed_in: false};
   /** @type {Map<string, Subject>} */
   #searched = new Map(); // by fragment; with names: both, a reset needs the key that the URL hides
   #onChange;
@@ -57,7 +58,7 @@ export class CustomerPage {
    * @param {Change[]} changes
    */
   update(user, changes) {
-    this.#mayChange = user.role !== "read";
+    this.#user = user;
     this.#history = changes;
     this.#render();
     if (this.#lookups === 0) void this.#load(); // the page was opened with a customer's URL
@@ -89,7 +90,7 @@ export class CustomerPage {
 
   #render() {
     /** @type {(label: string, action: Action) => HTMLElement | false} */
-    const offer = (label, action) => this.#mayChange && button(label, () => this.#start(action));
+    const offer = (label, action) => mayTake(this.#user, action) && button(label, () => this.#start(action));
     const refresh = button("Refresh", () => void this.#load());
     if (!this.#customer) {
       const state = this.#error ? alertOf(this.#error) : html("p.faint", "Looking up…");
@@ -99,6 +100,6 @@ export class CustomerPage {
     show("customer",
       this.#error && alertOf(`The data below is out of date: ${this.#error}`),
       customerView(this.#customer, this.#history, offer, refresh),
-      !this.#mayChange && html("p.faint.wide", "You can only read. To reset, raise or ban, sign in with a support token."));
+      this.#user.role === "read" && html("p.faint.wide", "You can only read. To reset, raise or ban, sign in with a support token."));
   }
 }

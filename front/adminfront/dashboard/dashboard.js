@@ -1,6 +1,6 @@
 // Starts the page: signs the user in, polls the status, and switches between the overview and a customer.
 /** @import {Offer, Status, User} from "./types.js" */
-import {ask, currentUser, messageOf, needsToken, signIn, signOut} from "./api.js";
+import {ask, currentUser, mayTake, messageOf, needsToken, signIn, signOut} from "./api.js";
 import {CustomerPage} from "./customerpage.js";
 import {openDialog} from "./dialog.js";
 import {alertOf, button, byId, html} from "./elements.js";
@@ -25,7 +25,7 @@ let latestRequest = 0;
 let shownRequest = 0; // a late status must not replace a newer one
 
 /** @type {Offer} */
-const offer = (label, action) => user?.role !== "read" && button(label, () => openDialog(action, () => void refresh()));
+const offer = (label, action) => mayTake(user, action) && button(label, () => openDialog(action, () => void refresh()));
 
 /** Shows the parts of the page that fit the URL and the user. */
 function arrange() {

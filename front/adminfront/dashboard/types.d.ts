@@ -12,6 +12,7 @@ export interface User {
   name?: string;
   role: "read" | "support" | "full";
   signed_in: boolean;
+  full_token?: boolean;
   session?: string;
   support_session?: string;
 }
@@ -173,7 +174,7 @@ export interface Raise extends Entry {
   author?: string;
 }
 
-/** Returns a button that starts an action, unless the user may only read. */
+/** Returns a button that starts an action, if the user may take that action. */
 export type Offer = (label: string, action: Action) => Content;
 
 export interface BanList {
@@ -240,6 +241,7 @@ export interface Field {
 
 /** A change that the user can preview and then make. Its functions get the values of the fields, by name. */
 export interface Action {
+  needsFullToken?: boolean;
   title: string;
   confirm: string;
   done: string;
