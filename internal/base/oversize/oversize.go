@@ -22,6 +22,9 @@ func Fit(l *limit.CallerLimit) {
 		l.Algorithm = limit.SlidingWindowCounter
 		l.Exact = true
 	}
+	if l.Algorithm == limit.LeakyBucket && l.Limit == limit.MaxLimit && l.Burst == 0 {
+		l.Burst = limit.MaxLimit // without a queue, even an unlimited bucket would deny requests that arrive together
+	}
 	hasDefaultBurst := l.Algorithm == limit.TokenBucket && l.Burst == l.Limit
 	if l.Burst > 1 && !hasDefaultBurst && l.Limit > 0 && l.Window >= limit.MinWindow && l.Window <= limit.MaxWindow {
 		l.Burst = min(l.Burst, largestBurst(l))

@@ -37,3 +37,11 @@ func TestLawEveryNumberFitsAndValidLimitsStay(t *testing.T) {
 		}
 	})
 }
+
+func TestAnUnlimitedLeakyBucketGetsAQueue(t *testing.T) {
+	l := limit.CallerLimit{Algorithm: limit.LeakyBucket, Limit: math.MaxInt64, Window: time.Minute}
+	Fit(&l)
+	if err := validate(l); err != nil || l.Burst != limit.MaxLimit-1 {
+		t.Errorf("got %+v and the error %v, want the largest burst", l, err)
+	}
+}
