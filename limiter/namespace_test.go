@@ -51,13 +51,14 @@ func TestOpenNamesAWrongSettingAsItWasGiven(t *testing.T) {
 		variable string
 		option   Option
 	}{
-		`limiter.Setting("Drain_Timeout"): "soon" is not a duration`:     {"", Setting("Drain_Timeout", "soon")},
-		`limiter.Setting("jion"): unknown setting; the nearest name is`:  {"", Setting("jion", "peers")},
-		`limiter.Setting("servers"): "http://a" is a URL`:                {"", Setting("servers", "b", "http://a")},
-		`RINGLIMIT_DEADLINE: "later" is not a duration`:                  {"RINGLIMIT_DEADLINE=later", Setting("deadline", "1s")},
-		`RINGLIMIT_NAMESPACE: "a b" is not a namespace`:                  {"RINGLIMIT_NAMESPACE=a b", quiet()},
-		`limiter.Setting("RINGLIMIT_NAMESPACE"): "a:b" is not a namespa`: {"", Setting("RINGLIMIT_NAMESPACE", "a:b")},
-		`limiter.Headers: "X-Unknown"`:                                   {"", Headers("X-Unknown")},
+		`limiter.Setting("Drain_Timeout"): "soon" is not a duration`:          {"", Setting("Drain_Timeout", "soon")},
+		`limiter.Setting("peers"): unknown setting; the nearest name is join`: {"", Setting("peers", "a", "b")},
+		`limiter.Setting("jion"): unknown setting; the nearest name is`:       {"", Setting("jion", "peers")},
+		`limiter.Setting("servers"): "http://a" is a URL`:                     {"", Setting("servers", "b", "http://a")},
+		`RINGLIMIT_DEADLINE: "later" is not a duration`:                       {"RINGLIMIT_DEADLINE=later", Setting("deadline", "1s")},
+		`RINGLIMIT_NAMESPACE: "a b" is not a namespace`:                       {"RINGLIMIT_NAMESPACE=a b", quiet()},
+		`limiter.Setting("RINGLIMIT_NAMESPACE"): "a:b" is not a namespa`:      {"", Setting("RINGLIMIT_NAMESPACE", "a:b")},
+		`limiter.Headers: "X-Unknown"`:                                        {"", Headers("X-Unknown")},
 	} {
 		_, err := open(t.Context(), []string{test.variable}, []Option{test.option})
 		if err == nil || !strings.HasPrefix(err.Error(), want) {

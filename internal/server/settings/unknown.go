@@ -55,9 +55,15 @@ func knownVariables() []string {
 	return slices.Concat(names, otherVariables, serversVariables)
 }
 
-// nearest returns the known variable that is most similar to name.
+// namesForJoin are what other programs call the setting join.
+var namesForJoin = []string{"PEERS", "SEEDS", "MEMBERS", "NODES"}
+
+// nearest returns the known variable that is most similar to name, in its meaning or else in its spelling.
 func nearest(name string, known []string) string {
 	name = strings.ToUpper(name)
+	if slices.Contains(namesForJoin, strings.TrimPrefix(name, variablePrefix)) {
+		return Variable("join")
+	}
 	return slices.MaxFunc(known, func(a, b string) int { return cmp.Compare(similarity(name, a), similarity(name, b)) })
 }
 

@@ -10,6 +10,7 @@ func TestUnknownVariablesGetTheNearestName(t *testing.T) {
 	for name, meant := range map[string]string{
 		"TOKENFILE": "TOKEN_FILE", "TOKEN": "TOKEN_FILE", "SECRETFILE": "SECRET_FILE", "RULES_FILE": "RULES", "data_dir": "DATA_DIR",
 		"JION": "JOIN", "HTTP_PORT": "HTTP", "IDENTITY_TRUSTED_PROXIES": "TRUSTED_PROXIES", "CONFIG_FILE": "CONFIG",
+		"PEERS": "JOIN",
 	} {
 		got := fmt.Sprint(UnknownVariables([]string{"RINGLIMIT_" + name + "=7700"}))
 		want := fmt.Sprintf("[RINGLIMIT_%s: unknown variable; the nearest name is RINGLIMIT_%s]", name, meant)
