@@ -88,7 +88,7 @@ func (l *Limiter) Transport(base http.RoundTripper, name string, n int64, per ti
 		Algorithm: limit.LeakyBucket, OnFailure: l.defaults.limit.OnFailure, Durability: l.defaults.limit.Durability,
 		Timezone: l.defaults.limit.Timezone, Shadow: l.defaults.limit.Shadow,
 	}
-	p := l.draft(defaults.with(opts), name, n, per)
+	p := l.draft(&defaults, name, n, per, opts)
 	l.warnings.ofOptions(&p.options, p.limit.Name, "on outgoing requests",
 		"ByIP", "Estimate", "RefundIf", "Denied", "Headers", "TrustedProxies", "ClientIPHeader", "ProxyCount")
 	p.limit.Estimate = 0
@@ -104,7 +104,7 @@ func setKeyAsItIs(req *limit.Request, key string) { req.Key = keytext.Fit(key) }
 // forOneCall returns the policy of a call that repeats its limit. Validating the limit is left to the checker, which
 // remembers the result.
 func (l *Limiter) forOneCall(name string, n int64, per time.Duration, opts []Option) (*Policy, error) {
-	p := l.draft(l.defaults.with(opts), name, n, per)
+	p := l.draft(&l.defaults, name, n, per, opts)
 	l.warnings.ofOptions(&p.options, p.limit.Name, "outside a middleware",
 		"By", "ByIP", "ByPath", "ByHeader", "Skip", "Number", "Estimate", "RefundIf", "Denied", "Headers",
 		"TrustedProxies", "ClientIPHeader", "ProxyCount")

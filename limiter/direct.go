@@ -90,8 +90,11 @@ func requestCost(n int64) int64 {
 	if n == 0 {
 		return Free
 	}
-	return n
+	return fitCost(n)
 }
+
+// fitCost caps a cost, so that a huge cost leads to a denial instead of an error.
+func fitCost(n int64) int64 { return min(n, limit.MaxCost) }
 
 // check decides a request whose cost may be [Free].
 func (p *Policy) check(ctx context.Context, req limit.Request) (limit.Verdict, error) {

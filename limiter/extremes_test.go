@@ -1,6 +1,7 @@
 package limiter
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"net/http"
@@ -18,7 +19,7 @@ func TestNoCostOrNumberCausesStatus500(t *testing.T) {
 		}{
 			{10, -1, http.StatusBadRequest},
 			{10, limit.MaxCost, http.StatusTooManyRequests},
-			{10, math.MaxInt64, http.StatusBadRequest},
+			{10, math.MaxInt64, http.StatusTooManyRequests},
 			{-1, 1, http.StatusBadRequest},
 			{math.MinInt64, 1, http.StatusBadRequest},
 			{math.MaxInt64, 1, http.StatusOK},
@@ -28,5 +29,17 @@ func TestNoCostOrNumberCausesStatus500(t *testing.T) {
 			p := rl.Policy(fmt.Sprint("api", i), 10, time.Hour, number, costOf(c.cost))
 			expect(t, fmt.Sprintf("the status for %+v", c), send(p.Handler(ok()), "/").Code, c.want)
 		}
+	})
+}
+
+func TestDirectCallsDenyAHugeCost(t *testing.T) {
+	onEachChecker(t, nil, func(t *testing.T, rl *Limiter, _ func(time.Duration)) {
+		p := rl.Policy("api", 10, time.Hour)
+		verdict, err := p.AllowN(t.Context(), "ann", math.MaxInt64)
+		expect(t, "the error of AllowN", err, nil)
+		expect(t, "allowed", verdict.Allowed, false)
+		_, isDenial := errors.AsType[*limit.DeniedError](p.WaitN(t.Context(), "ann", math.MaxInt64))
+		expect(t, "WaitN returns a denial", isDenial, true)
+		expect(t, "remaining", remainingOf(t, p, "ann"), 10)
 	})
 }

@@ -62,11 +62,16 @@ type options struct {
 }
 
 func (o options) with(opts []Option) options {
+	o.add(opts)
+	return o
+}
+
+// add applies opts. The options that o already has become defaults.
+func (o *options) add(opts []Option) {
 	o.given = nil
 	for _, apply := range opts {
-		apply(&o)
+		apply(o)
 	}
-	return o
 }
 
 // has reports whether the option with this name was passed to the limit itself, and is not a default.
@@ -104,7 +109,7 @@ func (o *options) describe(r *http.Request, q *limit.Request) {
 		q.Secret = o.keyIsSecret && q.Key != ""
 	}
 	if o.cost != nil {
-		q.Cost = o.cost(r)
+		q.Cost = fitCost(o.cost(r))
 	}
 }
 
