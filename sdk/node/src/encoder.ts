@@ -43,7 +43,7 @@ export class Encoder {
     json = appendField(json, "key", directKey(request.key));
     json = appendField(json, "client", request[ownKey]);
     json = appendField(json, "route", request.route);
-    json = appendField(json, "cost", isGiven(request.cost) ? costOf("cost", request.cost) : undefined);
+    json = appendField(json, "cost", unitsOf("cost", request.cost));
     json = appendField(json, "tier", request.tier);
     json = appendField(json, "ip", request.ip);
     json = appendField(json, "attributes", request.attributes && attributesAsText(request.attributes));
@@ -51,7 +51,7 @@ export class Encoder {
     json = appendField(json, "claimed", request.claimed);
     if (extra) {
       for (const [name, value] of Object.entries(extra)) {
-        json = appendField(json, name, name === "estimate" ? estimateOf(name, value) : value);
+        json = appendField(json, name, name === "estimate" ? unitsOf(name, value) : value);
       }
     }
     if (request.limit) {
@@ -87,16 +87,15 @@ export class Encoder {
 
   /** The fields that older nodes refuse come first and last, so that they can be removed from the text. */
   #wireLimitOf({ shadow, onFailure, nominalLimit, ...fields }: Loose<LabeledLimit>): object {
-    const limit = allowanceOf("limit.limit", fields.limit);
     return {
       shadow: booleanOption("limit.shadow", shadow) || undefined,
       ...fields,
       name: this.fullName(fields.name),
       label: this.fullName(fields.label),
       algorithm: fields.algorithm ?? defaultAlgorithm(fields),
-      limit,
-      burst: burstOf(fields, limit),
-      estimate: estimateOf("limit.estimate", fields.estimate),
+      limit: allowanceOf("limit.limit", fields.limit),
+      burst: burstOf(fields.burst),
+      estimate: unitsOf("limit.estimate", fields.estimate),
       on_failure: onFailure,
       nominal_limit: isGiven(nominalLimit) ? allowanceOf("limit.nominal_limit", nominalLimit) : undefined,
     };
@@ -108,16 +107,12 @@ function defaultAlgorithm({ window, starts }: Pick<Limit, "window" | "starts">):
   return window === "day" || window === "month" || starts ? "fixed_window" : "sliding_window";
 }
 
-/** Without a queue, even an unlimited leaky bucket would deny requests that arrive together. */
-function burstOf({ burst, algorithm }: Loose<Limit>, limit: number): number | undefined {
-  if (isGiven(burst)) {
-    return Math.min(allowanceOf("limit.burst", burst), maxBurst);
-  }
-  return algorithm === "leaky_bucket" && limit === maxAmount ? maxBurst : undefined;
+function burstOf(burst: unknown): number | undefined {
+  return isGiven(burst) ? Math.min(allowanceOf("limit.burst", burst), maxBurst) : undefined;
 }
 
-/** A hold has at least one unit. */
-function estimateOf(field: string, value: unknown): number | undefined {
+/** A request and a hold have at least one unit. */
+function unitsOf(field: string, value: unknown): number | undefined {
   return isGiven(value) ? Math.max(costOf(field, value), 1) : undefined;
 }
 

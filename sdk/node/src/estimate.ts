@@ -1,3 +1,4 @@
+import { isGiven } from "./amounts.js";
 import type { Decision, Loose, ReserveRequest } from "./types.js";
 
 const defaultEstimate = 1000;
@@ -6,7 +7,7 @@ const defaultEstimate = 1000;
 export function missingEstimateWarning(): (request: Loose<ReserveRequest>, decision: Decision) => void {
   let warned = false;
   return (request, decision) => {
-    if (warned || request.estimate || request.cost || request.limit?.estimate) {
+    if (warned || [request.estimate, request.cost, request.limit?.estimate].some(isGiven)) {
       return;
     }
     const limit = [decision, ...(decision.limits ?? [])].find(holdsDefaultEstimate);

@@ -19,6 +19,23 @@ export function fitKey(key: string | Buffer): string {
   return bytes.length <= maxKeyBytes && isUtf8(bytes) ? bytes.toString() : hashKey(bytes);
 }
 
+/**
+ * Returns the key for a value that the application has given a middleware. A visitor may have chosen the text, so it must
+ * not lead to the counter of an IP address. Doubling the prefix gives a key that no other text has.
+ */
+export function escapeKey(key: string): string {
+  if (!key.startsWith("ip:")) {
+    return fitKey(key);
+  }
+  const escaped = `ip:${key}`;
+  return fitKey(escaped) === escaped ? escaped : hashKey(bytesOf(key));
+}
+
+/** Reports whether a middleware's key stands for an IP address, and is not a result of `escapeKey`. */
+export function isAddressKey(key: string): boolean {
+  return key.startsWith("ip:") && !key.startsWith("ip:ip:");
+}
+
 /** Returns the key for a direct call, which selects the counter that the middleware has for the same value. */
 export function directKey(key: Key | undefined): string | undefined {
   if (Number.isNaN(key)) {

@@ -119,6 +119,12 @@ test("a cost is rounded up, and may have any form", async () => {
   assert.equal(await used(request.key, request.limit), 9 + 5 - 2);
 });
 
+test("a cost of 0 counts as 1", async () => {
+  const request = { key: "empty batch", limit: { ...api, limit: 100 }, cost: 0 };
+  assert.equal((await client.check(request)).remaining, 99);
+  assert.equal((await client.reserve(request)).held, 1);
+});
+
 test("a value that is no amount gets an error that names it", async () => {
   for (const value of [NaN, -1, -0.5, undefined, null, "", "ten"]) {
     const request = { key: "a", limit: { ...api, limit: value as Amount } };
@@ -153,6 +159,17 @@ test("direct calls and the middleware select the counter that Go has for a key",
     assert.deepEqual([await used(counted), await used(key), (await client.peek(request)).remaining], [3, 3, 7]);
     await client.reset(request);
     assert.equal(await used(counted), 0);
+  }
+});
+
+test("an application's key cannot select the counter of another address", async (t) => {
+  const long = `ip:${"k".repeat(508)}`;
+  const limit = { ...api, name: "escaped" };
+  const keys = [["ip:127.0.0.1", "ip:127.0.0.1"], ["ip:192.0.2.2", "ip:ip:192.0.2.2"], [long, sha256(long)]] as const;
+  for (const [key, counted] of keys) {
+    const app = await serve(t, ringlimit(client, { ...proxies, request: () => ({ key, limit }) }));
+    assert.equal((await get(app, "/")).status, 200);
+    assert.equal(await used(counted, limit), 1);
   }
 });
 

@@ -121,10 +121,11 @@ for (const [version, binary, skip] of [
       const errors: string[] = [];
       const client = new Client({ addresses: address, timeoutMs: 60_000, onError: ({ message }) => errors.push(message) });
       const badNumber = await serve(t, ringlimit(client, { ...proxies, request: () => ({ limit: { ...shadow, limit: NaN } }) }));
-      const badKey = await serve(t, ringlimit(client, { ...proxies, request: () => ({ limit: shadow, key: "ip:a" }) }));
-      assert.deepEqual([(await get(badNumber, "/")).status, (await get(badKey, "/")).status], [200, 200]);
-      assert.match(errors.join("\n"), /^limit.limit: is NaN.*\nkey: must not begin with "ip:".*$/);
-      assert.equal((await get(badKey, "/closed")).status, 429);
+      const badKey = await serve(t, ringlimit(client, { ...proxies, keyHeader: "X-API-Key", request: () => ({ limit: shadow }) }));
+      const headers = { "X-API-Key": "ip:a" };
+      assert.deepEqual([(await get(badNumber, "/")).status, (await get(badKey, "/", headers)).status], [200, 200]);
+      assert.match(errors.join("\n"), /^limit.limit: is NaN.*\nX-API-Key: must not begin with "ip:".*$/i);
+      assert.equal((await get(badKey, "/closed", headers)).status, 429);
     });
 
     test("the middleware allows every request, and sets no headers", async (t) => {

@@ -323,7 +323,7 @@ def test_key_of_another_type_is_a_bug(framework: str, user: object) -> None:
         Site(framework, [free_address()], True, key=lambda _: user).get()
 
 
-@pytest.mark.parametrize("cost", [math.nan, True, 0, -1.5])
+@pytest.mark.parametrize("cost", [math.nan, True, -1.5])
 def test_invalid_cost_never_fails_open(addresses: list[str], cost: object) -> None:
     assert Site("flask", addresses, True, fields=lambda _: {"cost": cost}).get().status_code == 400
 

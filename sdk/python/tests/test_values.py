@@ -109,6 +109,26 @@ def test_costs_are_rounded_up(connect: Connect, addresses: list[str], key: str) 
     assert client.refund(key, limit=HOURLY, cost=1.5).remaining == 86
 
 
+def test_cost_of_zero_counts_as_one(connect: Connect, addresses: list[str], key: str) -> None:
+    client = connect(addresses)
+    assert client.check(key, limit=HOURLY, cost=0).remaining == 99
+    with client.reserve(key, limit=HOURLY, cost=0) as hold:
+        assert hold.decision.held == 1
+
+
+@pytest.mark.parametrize(
+    ("own_key", "expected"),
+    [
+        ("ip:192.0.2.1", "ip:192.0.2.1"),
+        ("ip:192.0.2.2", "ip:ip:192.0.2.2"),
+        ("ip:ip:x", "ip:ip:ip:x"),
+        ("ip:" + "k" * 508, "sha256:" + hashlib.sha256(b"ip:" + b"k" * 508).hexdigest()),
+    ],
+)
+def test_own_key_cannot_select_another_address(own_key: str, expected: str) -> None:
+    assert Identity().read(HttpRequest("GET", "/", "192.0.2.1", {}), own_key)[0] == expected
+
+
 @pytest.mark.parametrize(("seconds", "expected"), [(3600.0, 3600), (Decimal(3600), 3600), (0.25, 0.25)])
 def test_window_in_seconds(client: Client, key: str, seconds: Any, expected: float) -> None:
     limit = Limit(name="seconds", algorithm="leaky_bucket", limit=1, burst=1, window_s=seconds)

@@ -2,6 +2,7 @@ import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:ht
 import type { Client, MiddlewareDecision } from "../client.js";
 import { overloadRetryMs, RinglimitError, withoutStatus } from "../errors.js";
 import type { Hold } from "../hold.js";
+import { isAddressKey } from "../key.js";
 import { functionOption } from "../options.js";
 import { sleep } from "../real-time.js";
 import { isShadow } from "../shadow.js";
@@ -124,7 +125,7 @@ export class Gate<Request> {
     let route = fields.route;
     try {
       route ??= routeOf(exchange.request.method ?? "GET", exchange.target, exchange.routing);
-      const ownKey = textOfKey(fields.key);
+      const ownKey = this.#ownKeyOf(fields, exchange.request);
       const client = this.#identity.identify(exchange.request, ownKey);
       subject = this.#subjectOf(fields, ownKey, client);
       const call = { exchange, fields, route, subject };
@@ -151,6 +152,13 @@ export class Gate<Request> {
         return identity.clientIp(request);
       },
     };
+  }
+
+  /** An application that returns the key of the request's own address has found no user. */
+  #ownKeyOf(fields: Fields, request: IncomingMessage): string {
+    const key = textOfKey(fields.key);
+    const ip = isAddressKey(key) && this.#identity.usesOnlyAddress && this.#identity.clientIp(request);
+    return ip && key === `ip:${ip}` ? "" : key;
   }
 
   #subjectOf(fields: Fields, ownKey: string, client: ClientFields): Subject {
@@ -186,7 +194,7 @@ export class Gate<Request> {
       return { admission, subject };
     }
     const decision = await this.#client.decideForMiddleware(checkOf(fields, client, route));
-    if (!decision.allowed && decision.response && client.key.startsWith("ip:")) {
+    if (!decision.allowed && decision.response && isAddressKey(client.key)) {
       this.#identity.noteDeniedAddress(exchange.request);
       subject.perAddress ||= decision.byAddressRule === true && !subject.anonymous;
     }

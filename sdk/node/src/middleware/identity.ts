@@ -3,7 +3,7 @@ import type { IncomingMessage, Server } from "node:http";
 import type { Http2ServerRequest } from "node:http2";
 import { isIP } from "node:net";
 import { invalid } from "../errors.js";
-import { fitKey, maxKeyBytes } from "../key.js";
+import { escapeKey, fitKey, isAddressKey, maxKeyBytes } from "../key.js";
 import { booleanOption, listOption, numberOption, parseBoolean } from "../options.js";
 import {
   type AddressSource,
@@ -133,7 +133,7 @@ export class Identity {
       this.#warnOfSharedAddress(client.address);
     }
     if (key) {
-      return { key: usableKey("key", key), ip, claimed, hasOwnAddress };
+      return { key: escapeKey(key), ip, claimed, hasOwnAddress };
     }
     if (keyNetwork) {
       return { key: keyNetwork, ip, claimed: claimed && client.certain, secret: false, hasOwnAddress };
@@ -161,7 +161,7 @@ export class Identity {
       return { key: "ip:unknown", ip, secret: false, preflight: true };
     }
     const counted = { key, ip, secret: false };
-    if (key.startsWith("ip:")) {
+    if (isAddressKey(key)) {
       return hasLimit && perAddress ? counted : { ...counted, claimed: this.#addressLimit, preflight: true };
     }
     if (client.secret ?? secret) {

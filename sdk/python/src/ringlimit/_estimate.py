@@ -14,7 +14,7 @@ MISSING_ESTIMATE = (
 
 def names_amount(estimate: Number | None, fields: Fields) -> bool:
     limit = fields.get("limit")
-    return estimate is not None or bool(fields.get("cost")) or bool(limit and limit.get("estimate") is not None)
+    return estimate is not None or fields.get("cost") is not None or bool(limit and limit.get("estimate") is not None)
 
 
 def held_by_default(decision: Decision) -> int:

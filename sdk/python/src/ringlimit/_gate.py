@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from ._errors import OVERLOAD_RETRY_SECONDS, InputError
 from ._identity import HttpRequest, Identity
-from ._keys import Key, id_text
+from ._keys import Key, id_text, is_address_key
 from ._options import to_whole_seconds
 from ._shadow import is_shadow
 from ._types import Decision, Fields, Json
@@ -122,7 +122,7 @@ class Gate:
     def subject(self, check: Json, own_key: OwnKey, decision: Decision | None) -> Subject:
         key = check.get("key")
         if self._has_own_keys:
-            return Subject(key, names_users=True, anonymous=not _key_text(own_key))
+            return Subject(key, names_users=True, anonymous=not _key_text(own_key) or is_address_key(key or ""))
         if decision is not None and not decision.allowed and decision.rule in (decision.per_address or ()):
             return Subject(key, self._per_address or check["key"].startswith("ip:"))
         return Subject(key, self._per_address)
@@ -143,7 +143,7 @@ class Gate:
         """Return the rate limit headers of an allowed request, or raise the Refusal of a denied request."""
         if response := decision.response:
             if not decision.allowed:
-                if check.get("key", "").startswith("ip:"):
+                if is_address_key(check.get("key", "")):
                     self._identity.note_denied_address(request)
                 raise Refusal(response["status"], response["headers"], response["body"])
             return list(response["headers"].items())

@@ -9,7 +9,7 @@ from typing import Literal, NamedTuple
 from ._address_source import parse_header_address, split_entries, to_address_source
 from ._addresses import SIDECARS, Address, is_internal, parse_address, parse_bare_address, parse_proxies
 from ._errors import InputError
-from ._keys import fit
+from ._keys import escape, fit, is_address_key
 from ._options import to_bool, to_int, to_list
 from ._types import Fields, Json
 
@@ -133,7 +133,7 @@ class Identity:
         origin, overrides = self._locate(request, own_fields)
         key, fields = self._read(request, own_key, origin)
         preflight = {**fields, **overrides, "key": key, "claimed": self._address_limit, "preflight": True}
-        if key and not key.startswith("ip:"):
+        if key and not is_address_key(key):
             # Only a key from a header such as X-API-Key sets "secret". Browsers send no such header in a preflight.
             if "secret" in fields or overrides.get("secret"):
                 return None
@@ -236,9 +236,9 @@ class Identity:
 
     def _read(self, request: HttpRequest, own_key: str | None, origin: _Origin) -> tuple[str, Fields]:
         fields = self._route_and_address(request, origin)
-        if own_key:
+        if own_key and not self._is_key_of_address(own_key, origin):
             fields["claimed"] = self._address_limit and bool(origin.address) and not origin.via_unknown_proxy
-            return _usable_key("key", own_key), fields
+            return escape(own_key), fields
         for source in self._sources if own_key is None else self._fallback_sources:
             if source.header:
                 if key := _header_key(request, source.header):
@@ -247,6 +247,12 @@ class Identity:
                 is_shared_preflight = origin.via_unknown_proxy and is_preflight(request)
                 return "" if is_shared_preflight else f"ip:{self._network(origin.address)}", fields
         return "", fields
+
+    def _is_key_of_address(self, own_key: str, origin: _Origin) -> bool:
+        """An application that returns the key of the request's own address has found no user."""
+        if not is_address_key(own_key) or not origin.address or self._fallback_sources[0].header:
+            return False
+        return own_key == f"ip:{self._network(origin.address)}"
 
     def _describe_header_key(self, key: str, header: str, secret: bool, origin: _Origin, fields: Fields) -> str:
         """Set the fields that depend on a key from a header, and return the key in its usual spelling."""

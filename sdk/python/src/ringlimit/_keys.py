@@ -41,6 +41,22 @@ def fit(text: str) -> str:
         return _hash(encoded)
 
 
+def escape(text: str) -> str:
+    """Like fit, for a text that a visitor may have chosen, which must not lead to the counter of an IP address.
+
+    Doubling the prefix gives a key that no other text has.
+    """
+    if not text.startswith("ip:"):
+        return fit(text)
+    escaped = fit("ip:" + text)
+    return escaped if escaped.startswith("ip:") else _hash(_bytes_of(text))
+
+
+def is_address_key(key: str) -> bool:
+    """Report whether a middleware's key stands for an IP address, and is not a result of escape."""
+    return key.startswith("ip:") and not key.startswith("ip:ip:")
+
+
 def short_key(key: str) -> str:
     """Return a store's key. Unlike fit, it also hashes a key that is empty or not printable."""
     encoded = key.encode(errors="surrogatepass")
