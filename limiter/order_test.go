@@ -149,3 +149,29 @@ func TestTheLinesOfTwoReplicasBothMove(t *testing.T) {
 		}
 	})
 }
+
+func TestWaitingJobsKeepTheSlotsBusy(t *testing.T) {
+	const jobs, slots = 30, 3
+	for _, length := range []time.Duration{20 * time.Millisecond, time.Second} {
+		withLines(t, func(t *testing.T, checker front.Checker) {
+			instances := []*Policy{New(checker).Policy("jobs", slots, AtOnce), New(checker).Policy("jobs", slots, AtOnce)}
+			began := time.Now()
+			var all sync.WaitGroup
+			for i := range jobs {
+				all.Go(func() {
+					hold, err := instances[i%2].Acquire(t.Context(), "key")
+					expect(t, "the error", err, nil)
+					time.Sleep(length)
+					hold.Settle(limit.AsHeld)
+				})
+			}
+			all.Wait()
+			took := time.Since(began)
+			const rounds = jobs / slots
+			longestGap := 2 * (5*time.Millisecond + length/4) // a pause of each instance
+			if took < rounds*length || took > rounds*(length+longestGap) {
+				t.Errorf("%d jobs of %v on %d slots took %v", jobs, length, slots, took)
+			}
+		})
+	}
+}

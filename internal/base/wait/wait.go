@@ -3,6 +3,7 @@ package wait
 
 import (
 	"context"
+	"math"
 	"math/rand/v2"
 	"time"
 
@@ -72,7 +73,7 @@ func (c *Caller) untilAllowed(ctx context.Context) (last limit.Verdict, _ error)
 		if err != nil || v.Allowed {
 			return v, err
 		}
-		pause, jitter, helps := untilRetry(ctx, &v, retries)
+		pause, jitter, helps := c.untilRetry(ctx, &v, retries)
 		if !helps {
 			return v, nil
 		}
@@ -154,10 +155,15 @@ const (
 	// Nobody knows when running requests end. Most do soon; for the others the pause doubles.
 	firstInUsePause = 100 * time.Millisecond
 	lastInUsePause  = time.Second
+
+	// A free slot stays unused until the next retry, so the first caller of a line retries sooner. Its pause grows to
+	// about a quarter of the time that it has waited.
+	firstLinePause  = 5 * time.Millisecond
+	linePauseGrowth = 1.25
 )
 
 // untilRetry returns how long to sleep after a denial, the most random time to add, and whether a retry can help.
-func untilRetry(ctx context.Context, v *limit.Verdict, denials int) (pause, jitter time.Duration, helps bool) {
+func (c *Caller) untilRetry(ctx context.Context, v *limit.Verdict, denials int) (pause, jitter time.Duration, helps bool) {
 	base := max(v.RetryAfter, minPause)
 	most := spread(base, denials)
 	switch {
@@ -165,8 +171,7 @@ func untilRetry(ctx context.Context, v *limit.Verdict, denials int) (pause, jitt
 		return 0, 0, false
 	case v.HasWait():
 	case v.Reason.WaitsForHolds():
-		base = min(spread(firstInUsePause, denials), lastInUsePause)
-		most = base
+		base, most = c.inUsePause(denials)
 	default:
 		return 0, 0, false
 	}
@@ -178,6 +183,20 @@ func untilRetry(ctx context.Context, v *limit.Verdict, denials int) (pause, jitt
 		return base, 0, true
 	}
 	return base, min(most, room/2), true // the other half is for the answer
+}
+
+// inUsePause returns the pause of a caller that waits for running requests to end, and the most random time to add.
+//
+// A hold that ends does not wake a caller of its own process. That process would keep the slot for as long as it has
+// callers, and the callers of other processes would never get it.
+func (c *Caller) inUsePause(denials int) (pause, jitter time.Duration) {
+	if c.Lines == nil || c.BacksOff {
+		pause = min(spread(firstInUsePause, denials), lastInUsePause)
+		return pause, pause
+	}
+	grown := float64(firstLinePause) * math.Pow(linePauseGrowth, float64(denials))
+	pause = time.Duration(min(grown, float64(lastInUsePause)))
+	return pause, pause / 10
 }
 
 // spread is min(base·2^denials, 10 s).

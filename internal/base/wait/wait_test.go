@@ -23,7 +23,17 @@ func TestWhatIsInUseIsAskedForAgain(t *testing.T) {
 	if got := fmt.Sprint(pauses); !v.Allowed || err != nil || got != "[100ms 200ms 400ms 800ms 1s 1s]" {
 		t.Errorf("allowed is %v after %s, %v", v.Allowed, got, err)
 	}
-	if pause, jitter, _ := untilRetry(t.Context(), &limit.Verdict{Reason: limit.InUse}, 1000); pause != time.Second || jitter != time.Second {
+	if pause, jitter, _ := new(Caller).untilRetry(t.Context(), &limit.Verdict{Reason: limit.InUse}, 1000); pause != time.Second || jitter != time.Second {
 		t.Errorf("the longest pause is %v, plus up to %v", pause, jitter)
+	}
+}
+
+func TestTheFirstOfALineRetriesRarelyDuringALongWait(t *testing.T) {
+	caller := Caller{Lines: new(Lines)}
+	for _, denials := range []int{25, 1000, 1 << 30} {
+		pause, _ := caller.inUsePause(denials)
+		if pause != time.Second {
+			t.Errorf("the pause after %d denials is %v", denials, pause)
+		}
 	}
 }
