@@ -48,13 +48,9 @@ type Config struct {
 	// handlers. If any are set, all traffic uses the single connection that gRPC opens with them,
 	// which costs more CPU.
 	DialOptions []grpc.DialOption
-	// RetryReserve is the size of the retry budget of Wait. Wait may always retry 10 times per second,
-	// plus once per five calls. RetryReserve is how many additional retries may be in progress or have
-	// failed. A retry that is allowed does not count. When the budget is exhausted, Wait returns the
-	// denial.
+	// RetryReserve has no effect, unless it is negative. Wait then never repeats a check.
 	//
-	// Set it to about the number of callers that wait at the same time. The default is 256. If it is
-	// negative, Wait never retries.
+	// Deprecated: Wait needs no retry budget, because only the first of its waiting callers checks again.
 	RetryReserve int
 	// Logger receives a message when a node cannot be reached. The same reason is logged only once. If
 	// Logger is nil, nothing is logged. Calls never wait for the logger, and Close waits up to a second.
@@ -74,9 +70,6 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Timeout < 0 {
 		return c, errors.New("client: Timeout: is negative; it must be a duration such as 1s")
 	}
-	if c.RetryReserve == 0 {
-		c.RetryReserve = defaultReserve
-	}
 	c.Logger = logqueue.Wrap(c.Logger)
 	return c, nil
 }
@@ -93,7 +86,6 @@ type Client struct {
 	stop  context.CancelFunc
 	wg    sync.WaitGroup
 
-	retries *budget // of Wait
 	denied  *deniedKeys
 	freezes *freezes
 
@@ -110,7 +102,7 @@ func New(cfg Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{cfg: cfg, began: time.Now(), retries: newBudget(cfg.RetryReserve), denied: newDeniedKeys(), freezes: newFreezes()}
+	c := &Client{cfg: cfg, began: time.Now(), denied: newDeniedKeys(), freezes: newFreezes()}
 	c.ctx, c.stop = context.WithCancel(context.Background())
 	for _, address := range cfg.Addresses {
 		c.nodes = append(c.nodes, newNode(address, &c.cfg, c.now, c.release))

@@ -19,9 +19,8 @@ import (
 // Wait returns the denial immediately, with a nil error, in these cases:
 //
 //   - Waiting cannot help, because the cost exceeds the limit, or because the owner is
-//     unreachable and the rule fails closed.
+//     unreachable and the rule fails closed. Callers that are already waiting sit out such a failure.
 //   - The deadline of ctx comes before the request could be allowed.
-//   - Too many retries have failed; see Config.RetryReserve.
 //
 // If a leaky bucket allows the request with a delay, Wait also waits for that delay, and the returned
 // verdict has no Delay left.
@@ -35,22 +34,15 @@ import (
 // a tenth of the remaining time, and less than a second. In the rare case that the turn was taken anyway, the
 // verdict is allowed; see [limit.Request].MaxDelay.
 func (c *Client) Wait(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	c.retries.earn(c.now())
 	return wait.Caller{
-		Request:  req,
-		Check:    c.check,
-		Sleep:    func(d time.Duration) error { return c.sleep(ctx, d) },
-		Retries:  retries{c},
-		Lines:    &c.waiting,
-		BacksOff: true,
+		Request:    req,
+		Check:      func(ctx context.Context, req limit.Request) (limit.Verdict, error) { return c.call(ctx, &req, check) },
+		Sleep:      c.sleep,
+		Lines:      &c.waiting,
+		BacksOff:   true,
+		ChecksOnce: c.cfg.RetryReserve < 0,
 	}.Wait(ctx)
 }
-
-// retries is the client's budget, by its clock.
-type retries struct{ c *Client }
-
-func (r retries) Spend() bool { return r.c.retries.spend(r.c.now()) }
-func (r retries) GiveBack()   { r.c.retries.giveBack() }
 
 // sleep says what has ended it too soon.
 func (c *Client) sleep(ctx context.Context, d time.Duration) error {

@@ -213,7 +213,7 @@ func TestWaitForATurn(t *testing.T) {
 }
 
 // A crowd that is denied does not multiply its load, whatever the limit and its size:
-// retries in vain stay within the budget, nobody waits beyond ctx, and the limit is
+// it makes few checks in vain, nobody waits beyond ctx, and the limit is
 // used up all the same.
 func TestWaitOfACrowd(t *testing.T) {
 	longtest.Skip(t)
@@ -222,7 +222,6 @@ func TestWaitOfACrowd(t *testing.T) {
 			Algorithm: rapid.SampledFrom([]limit.Algorithm{limit.TokenBucket, limit.FixedWindow, limit.SlidingWindowLog}).Draw(rt, "algorithm"),
 			Limit:     rapid.Int64Range(1, 100).Draw(rt, "limit"), Window: 5 * time.Second,
 		}
-		reserve := rapid.IntRange(1, 50).Draw(rt, "reserve")
 		crowd := rapid.IntRange(1, 300).Draw(rt, "crowd")
 		timeout := time.Duration(rapid.IntRange(1, 20_000).Draw(rt, "ms")) * time.Millisecond
 		var asked, allowed int
@@ -230,10 +229,10 @@ func TestWaitOfACrowd(t *testing.T) {
 		bubble.Test(t, func(t *testing.T) {
 			counters := counting(t, spec)
 			began := time.Now()
-			allowed = waitTogether(t, counters, reserve, crowd, timeout)
+			allowed = waitTogether(t, counters, crowd, timeout)
 			asked, took = counters.times("k"), time.Since(began)
 		})
-		if most := float64(crowd+allowed+reserve) + 10*took.Seconds() + float64(crowd)/5; float64(asked) > most {
+		if most := float64(crowd+allowed+1) + 10*took.Seconds() + float64(crowd)/5; float64(asked) > most {
 			rt.Fatalf("%d callers asked %d times and %d were allowed; the most is %v", crowd, asked, allowed, most)
 		}
 		if allowed < min(int(spec.Limit), crowd) || took > timeout {
@@ -243,10 +242,10 @@ func TestWaitOfACrowd(t *testing.T) {
 }
 
 // waitTogether says how many of a crowd were allowed.
-func waitTogether(t *testing.T, c *counters, reserve, crowd int, timeout time.Duration) int {
+func waitTogether(t *testing.T, c *counters, crowd int, timeout time.Duration) int {
 	n := newNodes(t)
 	n.start("a", c)
-	cl := n.reserving(reserve, "a")
+	cl := n.client("a")
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	var allowed atomic.Int64
@@ -266,12 +265,12 @@ func waitTogether(t *testing.T, c *counters, reserve, crowd int, timeout time.Du
 	return int(allowed.Load())
 }
 
-// A worker that only waits for its turns never uses the budget up.
+// A worker that only waits for its turns gets every turn.
 func TestWaitOfAWorker(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		n := newNodes(t)
 		n.start("a", counting(t, limit.Spec{Algorithm: limit.TokenBucket, Limit: 1000, Window: time.Second, Burst: 1}))
-		c := n.reserving(1, "a")
+		c := n.client("a")
 		for range 1000 {
 			if v, err := c.Wait(t.Context(), limit.Request{Key: "k"}); err != nil || !v.Allowed {
 				t.Fatalf("%+v, %v", v, err)

@@ -74,8 +74,8 @@ func (l *Limiter) Reset(ctx context.Context, name string, n int64, per time.Dura
 	return p.Reset(ctx, key)
 }
 
-// Transport is [Policy.Transport] for a limit whose default algorithm is [limit.LeakyBucket]. It panics if the limit is
-// invalid or has [AtOnce], and warns of an option for incoming requests, such as [Denied].
+// Transport is [Policy.Transport] for a limit whose default algorithm is [limit.LeakyBucket]. It ignores Retry-After.
+// It panics if the limit is invalid or has [AtOnce], and warns of an option for incoming requests, such as [Denied].
 //
 // Deprecated: Use [Policy.Transport]. To keep the even spacing and the counters, give the policy the option
 // Algorithm(limit.LeakyBucket).

@@ -10,11 +10,12 @@ import (
 type holdingBody struct {
 	io.ReadCloser
 	hold *limit.Hold
+	cost *callCost
 }
 
 // newHoldingBody keeps a body writable, which it is after a switch of protocols.
-func newHoldingBody(body io.ReadCloser, hold *limit.Hold) io.ReadCloser {
-	holding := &holdingBody{ReadCloser: body, hold: hold}
+func newHoldingBody(body io.ReadCloser, hold *limit.Hold, cost *callCost) io.ReadCloser {
+	holding := &holdingBody{ReadCloser: body, hold: hold, cost: cost}
 	if w, ok := body.(io.Writer); ok {
 		return struct {
 			*holdingBody
@@ -25,6 +26,6 @@ func newHoldingBody(body io.ReadCloser, hold *limit.Hold) io.ReadCloser {
 }
 
 func (b *holdingBody) Close() error {
-	defer b.hold.Settle(limit.AsHeld)
+	defer b.hold.Settle(b.cost.units.Load())
 	return b.ReadCloser.Close()
 }

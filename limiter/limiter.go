@@ -20,6 +20,7 @@ type Limiter struct {
 	declared declaredLimits
 	warnings warner
 	waiting  wait.Lines  // for a checker that has no Wait method
+	pauses   wait.Pauses // see Policy.Transport
 	wasReady atomic.Bool // see Readiness
 
 	// Open sets one of these.

@@ -52,7 +52,7 @@ func (emptyProvider) RoundTrip(*http.Request) (*http.Response, error) {
 
 func roundTrip(ctx context.Context, rt http.RoundTripper, host string) (io.Closer, error) {
 	r := &http.Request{URL: &url.URL{Host: host}, Header: http.Header{}}
-	response, err := rt.RoundTrip(r.WithContext(ctx)) //nolint:bodyclose // the caller does
+	response, err := rt.RoundTrip(r.WithContext(ctx))
 	if err != nil {
 		return nil, err
 	}

@@ -15,12 +15,16 @@ import (
 //
 // Requests wait as in [Policy.Wait]. A request whose turn would come after its deadline fails at once, and is not sent.
 // To space the requests evenly, give the policy the [Algorithm] [limit.LeakyBucket]. With [AtOnce] or [Estimate], a
-// request keeps its hold until the body of its response is closed.
+// request keeps its hold until the body of its response is closed. Report its real cost with [Spent].
+//
+// If a response has status 429 or 503 and a Retry-After header, the RoundTripper returns that response. It then holds back
+// this process's other requests with that key until the given time, but for at most a minute. The policy's methods Wait
+// and Acquire wait for the end of that pause too.
 //
 // The key is the host in lowercase, with its port if the URL has one. The policy's own options [By], [Skip], [Cost] and
 // [Number] apply, but not those that were passed to [Open] or [New], which describe incoming requests.
 func (p *Policy) Transport(base http.RoundTripper) http.RoundTripper {
-	return &transport{base: base, policy: p, options: p.options.forOutgoing(), setKey: p.setKey}
+	return &transport{base: base, policy: p, options: p.options.forOutgoing(), setKey: p.setKey, obeysRetryAfter: true}
 }
 
 // forOutgoing returns the options without the defaults that read a request.
@@ -43,6 +47,8 @@ type transport struct {
 	policy  *Policy
 	options options
 	setKey  func(req *limit.Request, key string)
+
+	obeysRetryAfter bool
 }
 
 func (t *transport) next() http.RoundTripper {
@@ -61,25 +67,32 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	t.setKey(&req, cmp.Or(req.Key, strings.ToLower(r.URL.Host)))
 	hold, err := t.policy.acquire(r.Context(), req)
 	if err != nil {
+		setCallCost(r.Context(), 0) // the transports around this one have held for nothing
 		if r.Body != nil {
 			_ = r.Body.Close() // a RoundTripper must always close the body
 		}
 		return nil, err
 	}
+	response, err := t.send(r, hold)
+	if err == nil && response != nil && t.obeysRetryAfter {
+		t.policy.pauseOf(req.Key).obey(response)
+	}
+	return response, err
+}
+
+// send sends a request. If it has a hold, send settles the hold when the response has ended.
+func (t *transport) send(r *http.Request, hold *limit.Hold) (response *http.Response, err error) {
 	if hold == nil {
 		return t.next().RoundTrip(r)
 	}
-	return t.sendHolding(r, hold)
-}
-
-// sendHolding sends a request, and settles its hold when the response has ended.
-func (t *transport) sendHolding(r *http.Request, hold *limit.Hold) (response *http.Response, err error) {
+	r, cost := withCallCost(r)
 	defer func() {
 		if response == nil || err != nil || response.Body == nil {
-			hold.Settle(limit.AsHeld)
+			hold.Settle(cost.units.Load())
 			return
 		}
-		response.Body = newHoldingBody(response.Body, hold)
+		response.Request = cmp.Or(response.Request, r) // for Spent
+		response.Body = newHoldingBody(response.Body, hold, cost)
 	}()
 	return t.next().RoundTrip(r)
 }

@@ -3,7 +3,6 @@ package limiter
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/limit"
@@ -40,8 +39,9 @@ func (p *Policy) WaitN(ctx context.Context, key string, n int64) error {
 //	answer := ask(prompt)
 //	hold.Settle(answer.Tokens)
 //
-// The hold lasts until it is settled or the process ends, even if ctx ends earlier. With any other policy, Acquire counts
-// one request and returns a nil hold, whose Settle does nothing.
+// A slot that this process frees goes to its next caller at once. The hold lasts until it is settled or the process ends,
+// even if ctx ends earlier. With any other policy, Acquire counts one request and returns a nil hold, whose Settle does
+// nothing.
 func (p *Policy) Acquire(ctx context.Context, key string) (*limit.Hold, error) {
 	p.warnOfUnusedCost("AcquireN")
 	p.warnOfUnusedNumber()
@@ -74,11 +74,8 @@ func (p *Policy) acquire(ctx context.Context, req limit.Request) (*limit.Hold, e
 		return nil, p.await(ctx, req)
 	}
 	req.Holds = new(limit.Holds)
-	if err := p.await(ctx, req); err != nil {
-		req.Holds.Hold().Settle(0) // ctx may have ended during the delay of a leaky bucket
-		return nil, err
-	}
-	return req.Holds.Hold(), nil
+	err := p.await(ctx, req)
+	return req.Holds.Hold(), err
 }
 
 // A waiter is a node, or the limiter of package ringlimittest, which waits by its own clock.
@@ -89,14 +86,15 @@ type waiter interface {
 // await returns nil once req is allowed and its turn has come.
 func (p *Policy) await(ctx context.Context, req limit.Request) error {
 	p.warnIfCounted(ctx, &req)
-	mayHaveToWait := req.Cost != Free && !p.limit.Shadow
-	if w, ok := p.limiter.checker.(waiter); ok && mayHaveToWait {
+	caller := wait.Caller{Request: req, Check: p.check, Sleep: wait.Sleep}
+	if req.Cost == Free || p.limit.Shadow {
+		return caller.Admitted(ctx)
+	}
+	ctx = wait.WithPause(ctx, p.pauseOf(req.Key).left)
+	if w, ok := p.limiter.checker.(waiter); ok {
 		return w.Wait(ctx, req)
 	}
-	sleep := func(d time.Duration) error { return wait.Sleep(ctx, d) }
-	caller := wait.Caller{Request: req, Check: p.check, Sleep: sleep}
-	if mayHaveToWait {
-		caller.Lines = &p.limiter.waiting
-	}
+	caller.Lines = &p.limiter.waiting
+	caller.RepeatsFailedChecks = true
 	return caller.Admitted(ctx)
 }

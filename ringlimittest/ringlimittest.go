@@ -121,7 +121,7 @@ func (l *Limiter) Wait(ctx context.Context, req limit.Request) error {
 	return wait.Caller{
 		Request: req,
 		Check:   ask,
-		Sleep: func(d time.Duration) error {
+		Sleep: func(ctx context.Context, d time.Duration) error {
 			if freed == nil {
 				return l.Sleep(ctx, d)
 			}

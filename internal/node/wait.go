@@ -9,13 +9,14 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Wait returns nil once req is admitted and its turn has come. Retries need no budget: a caller
-// sleeps for as long as it is told, and longer each time.
+// Wait returns nil once req is admitted and its turn has come.
 func (n *Node) Wait(ctx context.Context, req limit.Request) error {
 	return wait.Caller{
 		Request: req,
 		Check:   n.Check,
 		Lines:   &n.waiting,
-		Sleep:   func(d time.Duration) error { return wait.SleepUnless(ctx, d, n.life.Closing(), forward.ErrLeft) },
+		Sleep: func(ctx context.Context, d time.Duration) error {
+			return wait.SleepUnless(ctx, d, n.life.Closing(), forward.ErrLeft)
+		},
 	}.Admitted(ctx)
 }

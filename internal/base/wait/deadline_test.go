@@ -50,7 +50,7 @@ func TestALateTurnEndsTheWaitAtOnce(t *testing.T) {
 				Check: func(context.Context, limit.Request) (limit.Verdict, error) {
 					return limit.Verdict{Reason: limit.TurnTooLate, RetryAfter: time.Second}, nil
 				},
-				Sleep: func(time.Duration) error { return errors.New("the caller has slept") },
+				Sleep: func(context.Context, time.Duration) error { return errors.New("the caller has slept") },
 			}.Wait(test.ctx)
 			if v.Reason != limit.TurnTooLate || !errors.Is(err, test.want) {
 				t.Errorf("with a MaxDelay of %v: %+v, %v", test.maxDelay, v, err)

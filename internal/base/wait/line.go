@@ -12,17 +12,25 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Lines keeps the denied callers of one process in order. Only the first caller of a line repeats its check, and then
-// those for whom there is quota. If all of them did, a newcomer could overtake a caller any number of times.
+// Lines keeps the callers of one process in order, with one line for each counter. Once a caller is denied, only the
+// first caller of its line checks again, and then those for whom there is quota. If all of them did, a newcomer could
+// overtake a caller any number of times.
 //
-// A line exists only while somebody is denied, so allowed requests do not wait for each other. The zero value is
-// ready for use.
+// The zero value is ready for use.
 type Lines struct {
 	mu    sync.Mutex
 	lines map[lineKey]*line
 
 	turns Turns // of the callers that have given up
 }
+
+const (
+	// mostUninformed is how many callers may check at the same time while nobody in their line has been denied. Allowed
+	// requests then rarely wait for each other, and a large batch does not send all its checks in vain.
+	mostUninformed = 32
+	// mostReleased is how many callers may check at the same time if a verdict has shown that there is quota for them.
+	mostReleased = 256
+)
 
 // lineKey has the fields of a request that select its counters.
 type lineKey struct {
@@ -32,102 +40,94 @@ type lineKey struct {
 }
 
 func lineKeyOf(req *limit.Request) lineKey {
-	k := lineKey{key: req.Key, route: req.Route, tier: req.Tier, ip: req.IP}
-	if len(req.Attributes) > 0 {
-		k.attributes = fmt.Sprintf("%q", req.Attributes) // sorted by name
-	}
+	k := lineKey{key: req.Key, ip: req.IP}
 	if req.Limit != nil {
 		k.limit = *req.Limit
+		k.limit.Estimate = 0
+		return k
+	}
+	k.route, k.tier = req.Route, req.Tier
+	if len(req.Attributes) > 0 {
+		k.attributes = fmt.Sprintf("%q", req.Attributes) // sorted by name
 	}
 	return k
 }
 
+// A demand is a number of callers, and the least number of units that they cost.
+type demand struct{ callers, units float64 }
+
+func (d demand) plus(e demand) demand  { return demand{d.callers + e.callers, d.units + e.units} }
+func (d demand) minus(e demand) demand { return demand{d.callers - e.callers, d.units - e.units} }
+
 type line struct {
-	places  list.List     // of *place; never empty
-	units   float64       // of all places
-	denial  limit.Verdict // the latest that a first caller has got
-	retryAt time.Time     // of that denial
-	served  int64         // the units of the callers that have been allowed; only differences matter
+	places list.List // of *place; never empty
+
+	joined, left demand // since the line began
+	released     demand // of the places that may check now
+	served       int64  // the units of the callers that have been allowed; only differences matter
+
+	isDenied    bool          // some caller has been denied
+	firstDenial chan struct{} // closed at that moment
+	denial      limit.Verdict // that denial, or the latest that a first caller has got
+	retryAt     time.Time     // of that denial
+
+	// recentShare is the part of the limit that the line has been served between two denials of its first caller. It is a
+	// moving average from 0 to 1.
+	recentShare    float64
+	servedAtDenial int64
+
+	freed chan struct{} // has a value if this process has settled a hold since the first caller last looked
 }
 
 func (l *line) first() *place { return l.places.Front().Value.(*place) }
 
-// A place belongs to one caller, who may be in a line or not.
+// A place belongs to one caller.
 type place struct {
-	lines *Lines
-	key   lineKey
-	units int64
+	lines   *Lines
+	key     lineKey
+	line    *line
+	element *list.Element
 
-	line     *line // nil: the caller is in no line
-	element  *list.Element
-	mayCheck chan struct{} // closed when nobody is ahead, or when there is quota for this caller and all those ahead
-	released bool          // mayCheck is closed
+	units       int64  // the cost, or the estimate
+	demand      demand // of this caller
+	joinedUntil demand // the line's joined, including this caller
 
-	servedBefore int64 // the line's served at the release
-
-	// What the line had behind its first caller when this caller had joined. Both are 0 after a release.
-	callersWaiting int
-	unitsWaiting   float64
+	released     bool          // the caller may check
+	mayCheck     chan struct{} // closed by the release; nil unless the caller has had to wait
+	servedBefore int64         // the line's served at the release
+	hasChecked   bool
 }
 
-// release requires the lock.
-func (p *place) release() {
-	if !p.released {
-		p.released = true
-		p.servedBefore = p.line.served
-		p.callersWaiting, p.unitsWaiting = 0, 0
-		close(p.mayCheck)
-	}
-}
-
-// placeFor returns a place that is in no line yet.
-func (ls *Lines) placeFor(req *limit.Request) *place {
+// join puts a new caller at the end of its line.
+func (ls *Lines) join(req *limit.Request) *place {
 	if ls == nil || req.Peek {
 		ls = new(Lines) // the caller waits alone
 	}
-	return &place{lines: ls, key: lineKeyOf(req), units: req.Units()}
+	// A job with an estimate may turn out to cost next to nothing.
+	p := &place{lines: ls, key: lineKeyOf(req), units: expectedUnits(req), demand: demand{1, float64(req.Units())}}
+	ls.mu.Lock()
+	defer ls.mu.Unlock()
+	l := ls.open(p.key)
+	p.line = l
+	p.element = l.places.PushBack(p)
+	l.joined = l.joined.plus(p.demand)
+	p.joinedUntil = l.joined
+	if l.letsNewcomerCheck(p) {
+		p.release()
+	}
+	return p
 }
 
-// joinExisting puts a new caller at the end of its line, if there is one, and reports whether it did.
-func (p *place) joinExisting() bool {
-	p.lines.mu.Lock()
-	defer p.lines.mu.Unlock()
-	l := p.lines.lines[p.key]
-	if l == nil || l.letsCheck(p.units) {
-		return false
+// expectedUnits returns how many units must be left for a request, as far as the request itself tells.
+func expectedUnits(req *limit.Request) int64 {
+	switch {
+	case req.Holds == nil || req.Cost > 0:
+	case req.Estimate > 0:
+		return req.Estimate
+	case req.Limit != nil && req.Limit.Estimate > 0:
+		return req.Limit.Estimate
 	}
-	p.append(l)
-	return true
-}
-
-// letsCheck reports whether a new caller may check before it joins the line, because the check is sure to be denied.
-// The caller then learns at once if its cost can never fit. It also does not wait in vain after a reset or a refund,
-// which the first caller sleeps through.
-func (l *line) letsCheck(units int64) bool {
-	if rule := l.denial.Rule; rule != nil && rule.CostOf(units) > max(rule.Limit, rule.Burst+1) {
-		return true
-	}
-	return units >= l.first().units && time.Until(l.retryAt) > time.Second
-}
-
-// denied records a denial, and puts the caller into its line if it is not there yet. It reports whether the caller is
-// the first, and whether others wait behind it.
-func (p *place) denied(v *limit.Verdict) (isFirst, hasFollowers bool) {
-	p.lines.mu.Lock()
-	defer p.lines.mu.Unlock()
-	if p.line == nil {
-		p.append(p.lines.open(p.key))
-	}
-	if p.line.first() != p {
-		if p.released { // another process has taken the quota
-			p.released = false
-			p.mayCheck = make(chan struct{})
-		}
-		return false, false
-	}
-	p.line.denial = *v
-	p.line.retryAt = time.Now().Add(v.RetryAfter)
-	return true, p.line.places.Len() > 1
+	return req.Units()
 }
 
 // open returns a line, which it creates if necessary. The caller holds mu.
@@ -136,37 +136,95 @@ func (ls *Lines) open(key lineKey) *line {
 		ls.lines = map[lineKey]*line{}
 	}
 	if ls.lines[key] == nil {
-		ls.lines[key] = new(line)
+		ls.lines[key] = &line{firstDenial: make(chan struct{}), freed: make(chan struct{}, 1)}
 	}
 	return ls.lines[key]
 }
 
-// append requires the lock.
-func (p *place) append(l *line) {
-	p.line = l
-	p.element = l.places.PushBack(p)
-	p.mayCheck = make(chan struct{})
-	l.units += float64(p.units)
-	p.callersWaiting = l.places.Len() - 1
-	p.unitsWaiting = l.units - float64(l.first().units)
-	l.first().release()
+// letsNewcomerCheck reports whether a caller may check as soon as it has joined. After a denial, that is so only if the check
+// is sure to be denied too. The caller then does not wait in vain after a reset or a refund, which the first caller sleeps
+// through.
+func (l *line) letsNewcomerCheck(p *place) bool {
+	if !l.isDenied {
+		return l.places.Len() <= mostUninformed
+	}
+	return p.units >= l.first().units && time.Until(l.retryAt) > time.Second
 }
 
-// leave takes the caller out of its line, if it is in one. v is the caller's last verdict.
-func (p *place) leave(v *limit.Verdict) {
-	l := p.line
-	if l == nil {
+// release requires the lock.
+func (p *place) release() {
+	if p.released {
 		return
 	}
+	p.released = true
+	p.servedBefore = p.line.served
+	p.line.released = p.line.released.plus(p.demand)
+	if p.mayCheck != nil {
+		close(p.mayCheck)
+		p.mayCheck = nil
+	}
+}
+
+// withdrawRelease requires the lock.
+func (p *place) withdrawRelease() {
+	if p.released {
+		p.released = false
+		p.line.released = p.line.released.minus(p.demand)
+	}
+}
+
+// denied records a denial. It reports whether the caller is the first of its line, and then describes the line in next.
+// Any other caller has to wait for its next release.
+func (p *place) denied(v *limit.Verdict, next *retry) (isFirst bool) {
 	p.lines.mu.Lock()
 	defer p.lines.mu.Unlock()
+	l := p.line
+	p.hasChecked = true
+	isFirst = l.first() == p
+	if isFirst || !l.isDenied {
+		l.denial = *v
+		l.retryAt = time.Now().Add(v.RetryAfter)
+	}
+	if !l.isDenied {
+		l.isDenied = true
+		close(l.firstDenial)
+	}
+	if !isFirst {
+		p.withdrawRelease()
+		return false
+	}
+	share := min(float64(l.served-l.servedAtDenial)/float64(max(v.Limit, 1)), 1)
+	l.recentShare += (share - l.recentShare) / 4
+	l.servedAtDenial = l.served
+	next.recentShare = l.recentShare
+	next.hasFollowers = l.places.Len() > 1
+	return true
+}
+
+// isWaiting reports whether the caller, or another caller of its line, has been told to wait.
+func (p *place) isWaiting() bool {
+	p.lines.mu.Lock()
+	defer p.lines.mu.Unlock()
+	return p.line.isDenied
+}
+
+// leave takes the caller out of its line. v is the caller's last verdict.
+func (p *place) leave(v *limit.Verdict) {
+	l := p.line
+	p.lines.mu.Lock()
+	defer p.lines.mu.Unlock()
+	p.withdrawRelease()
 	l.places.Remove(p.element)
-	l.units -= float64(p.units)
+	l.left = l.left.plus(p.demand)
 	if l.places.Len() == 0 {
 		delete(p.lines.lines, p.key)
 		return
 	}
-	l.first().release()
+	if l.isDenied {
+		l.first().release()
+	} else {
+		l.releaseWithin(mostUninformed, math.MaxInt64, nil)
+	}
 	if !v.Allowed {
 		return
 	}
@@ -176,7 +234,7 @@ func (p *place) leave(v *limit.Verdict) {
 	}
 	l.served += p.costUnder(v.Rule)
 	if v.Delay == 0 { // with a delay, no quota goes unused, and the turns must stay in order
-		l.releaseWithin(left, v.Rule)
+		l.releaseWithin(mostReleased, left, v.Rule)
 	}
 }
 
@@ -188,14 +246,11 @@ func (p *place) costUnder(rule *limit.Rule) int64 {
 	return rule.CostOf(p.units)
 }
 
-// mostReleased is how many callers of a line may check at the same time.
-const mostReleased = 256
-
-// releaseWithin releases the callers for whom quota is left. If they checked one after the other, a line
+// releaseWithin releases the first callers, as far as quota is left for them. If they checked one after the other, a line
 // would serve only one caller per round trip, however high the limit is.
-func (l *line) releaseWithin(left int64, rule *limit.Rule) {
+func (l *line) releaseWithin(callers int, left int64, rule *limit.Rule) {
 	next := l.places.Front()
-	for i := 0; i < mostReleased && next != nil; i++ {
+	for i := 0; i < callers && next != nil; i++ {
 		p := next.Value.(*place)
 		cost := p.costUnder(rule)
 		if cost > left {
@@ -207,26 +262,59 @@ func (l *line) releaseWithin(left int64, rule *limit.Rule) {
 	}
 }
 
-// awaitFront waits until a caller that has just joined its line may check. If that would take too long for
-// the deadline of ctx, it gives up at once. The verdict and the error are then the result of the caller's Wait.
-func (p *place) awaitFront(ctx context.Context) (denial limit.Verdict, reached bool, err error) {
-	denial = p.expectedDenial()
-	if denial.RetryAfter >= untilEnd(ctx) {
-		if denial.Rule != nil && denial.Rule.Algorithm == limit.LeakyBucket {
-			return denial, false, context.DeadlineExceeded
+// awaitRelease waits until the caller may check. If that would take too long for the deadline of ctx, it gives up as soon
+// as it knows. The verdict and the error are then the result of the caller's Wait.
+func (p *place) awaitRelease(ctx context.Context) (denial limit.Verdict, released bool, err error) {
+	for {
+		mayCheck, firstDenial := p.signals()
+		if mayCheck == nil {
+			return denial, true, nil
 		}
-		return denial, false, nil
-	}
-	select {
-	case <-p.mayCheck:
-		return denial, true, nil
-	case <-ctx.Done():
-		return denial, false, ctx.Err()
+		if firstDenial == nil {
+			denial = p.expectedDenial()
+			if denial.RetryAfter >= untilEnd(ctx) {
+				return denial, false, lateError(&denial)
+			}
+		}
+		select {
+		case <-mayCheck:
+		case <-firstDenial:
+		case <-ctx.Done():
+			return denial, false, ctx.Err()
+		}
 	}
 }
 
-// expectedDenial returns the line's denial, with the least time that the caller has to wait if nobody
-// ahead gives up.
+// signals returns what the caller has to wait for. mayCheck is nil if it may check now, and firstDenial is nil after a denial.
+func (p *place) signals() (mayCheck, firstDenial <-chan struct{}) {
+	p.lines.mu.Lock()
+	defer p.lines.mu.Unlock()
+	l := p.line
+	rule := l.denial.Rule
+	if !p.hasChecked && rule != nil && rule.CostOf(int64(p.demand.units)) > max(rule.Limit, rule.Burst+1) {
+		p.release() // it learns at once that its cost can never fit
+	}
+	if p.released {
+		return nil, nil
+	}
+	if p.mayCheck == nil {
+		p.mayCheck = make(chan struct{})
+	}
+	if l.isDenied {
+		return p.mayCheck, nil
+	}
+	return p.mayCheck, l.firstDenial
+}
+
+// lateError returns the error of a caller whose line is too long for its deadline. For most algorithms, the denial says it.
+func lateError(denial *limit.Verdict) error {
+	if denial.Rule != nil && denial.Rule.Algorithm == limit.LeakyBucket {
+		return context.DeadlineExceeded
+	}
+	return nil
+}
+
+// expectedDenial returns the line's denial, with the least time that the caller has to wait if nobody ahead gives up.
 func (p *place) expectedDenial() limit.Verdict {
 	p.lines.mu.Lock()
 	defer p.lines.mu.Unlock()
@@ -237,15 +325,16 @@ func (p *place) expectedDenial() limit.Verdict {
 	if rule == nil || rule.Limit == 0 {
 		return denial
 	}
-	units := p.unitsWaiting
+	waiting := p.joinedUntil.minus(l.left).minus(l.released)
+	units := max(waiting.units, 0)
 	if rule.PerRequest || rule.Algorithm == limit.Concurrency {
-		units = float64(p.callersWaiting)
+		units = max(waiting.callers, 0)
 	}
 	windows := units / float64(rule.Limit)
 	switch rule.Algorithm {
 	case limit.TokenBucket:
 	case limit.LeakyBucket: // the owner's queue is full too
-		windows += float64(max(rule.Burst-rule.CostOf(p.units), 0)) / float64(rule.Limit)
+		windows += float64(max(rule.Burst-p.costUnder(rule), 0)) / float64(rule.Limit)
 	default: // the quota of a whole window may return at once
 		windows = math.Floor(windows)
 	}

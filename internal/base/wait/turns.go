@@ -44,7 +44,7 @@ func turnKeyOf(req *limit.Request) turnKey {
 	if req.Limit == nil {
 		return k
 	}
-	k.route, k.tier, k.attributes = "", "", ""
+	k.limit = *req.Limit                // a request with an estimate needs a hold, which a spare turn lacks
 	if !req.Claimed && !req.Preflight { // no limit counts the address
 		k.ip = netip.Addr{}
 	}

@@ -3,8 +3,8 @@ package wait
 
 import (
 	"context"
-	"math"
-	"math/rand/v2"
+	"errors"
+	"sync"
 	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
@@ -15,93 +15,149 @@ type CheckFunc func(context.Context, limit.Request) (limit.Verdict, error)
 
 // Caller is the way in which one request is checked and waited for.
 type Caller struct {
+	// If Request has Holds, they get a hold only if the caller is served. Settling that hold wakes the next caller.
 	Request limit.Request
 	Check   CheckFunc
-	Sleep   func(time.Duration) error // says what has ended it too soon
-	Retries Budget                    // nil: there may be any number
-	Lines   *Lines                    // nil: callers are served in no particular order, and the turns of those who give up stay unused
+	Sleep   func(context.Context, time.Duration) error // says what has ended it too soon
+	Lines   *Lines                                     // nil: callers are served in no particular order, and the turns of those who give up stay unused
 	// BacksOff spreads the retries of a caller that waits alone, more with each denial. Set it if there may be
 	// any number of processes, whose Lines know nothing of each other.
 	BacksOff bool
+	// ChecksOnce makes the first denial final.
+	ChecksOnce bool
+	// RepeatsFailedChecks lets a caller that is already waiting sit out a check that no node has answered. That check may
+	// have been counted, which wastes quota but never exceeds a limit.
+	RepeatsFailedChecks bool
 
-	turn Turn // of the latest check
+	// These belong to the latest check.
+	turn Turn
+	hold *limit.Hold
 }
-
-// Budget bounds retries. One that was admitted, or never made, is given back.
-type Budget interface {
-	Spend() bool
-	GiveBack()
-}
-
-type unbounded struct{}
-
-func (unbounded) Spend() bool { return true }
-func (unbounded) GiveBack()   {}
 
 // Wait checks until the request is admitted and its turn has come. It returns a denial, without an
 // error, as soon as waiting is of no use. With an error the verdict is the last one. If the turn
 // would come too late for the deadline of ctx, the error is context.DeadlineExceeded.
 func (c Caller) Wait(ctx context.Context) (limit.Verdict, error) {
-	if c.Retries == nil {
-		c.Retries = unbounded{}
+	for {
+		v, err := c.untilAllowed(ctx)
+		hasDelay := err == nil && v.Allowed && v.Delay > 0
+		if hasDelay {
+			err = c.awaitTurn(ctx, &v)
+		}
+		if err != nil {
+			c.giveUp()
+			return v, err
+		}
+		if !hasDelay || pauseLeft(ctx) == 0 {
+			c.handOverHold()
+			return v, nil
+		}
+		c.releaseHold() // the turn has fallen into a pause, so the caller needs a later turn
 	}
-	v, err := c.untilAllowed(ctx)
-	if err == nil && v.Allowed && v.Delay > 0 {
-		err = c.awaitTurn(ctx, &v)
-	}
-	if err != nil && c.Lines != nil {
+}
+
+// giveUp leaves what the latest check has taken to other callers.
+func (c *Caller) giveUp() {
+	c.releaseHold()
+	if c.Lines != nil {
 		c.Lines.turns.GiveBack(&c.Request, c.turn, time.Now())
 	}
-	return v, err
+}
+
+func (c *Caller) releaseHold() {
+	c.hold.Settle(0)
+	c.hold = nil
+}
+
+func (c *Caller) handOverHold() {
+	if c.hold != nil {
+		_, _ = c.Request.Holds.Collect(c.hold, limit.Verdict{}, nil) // it only returns its arguments
+	}
 }
 
 // untilAllowed is Wait without the verdict's delay.
 func (c *Caller) untilAllowed(ctx context.Context) (last limit.Verdict, _ error) {
-	place := c.Lines.placeFor(&c.Request)
+	place := c.Lines.join(&c.Request)
 	defer place.leave(&last)
-	isBehind := place.joinExisting()
-	for retries := 0; ; {
-		if isBehind {
-			if denial, reached, err := place.awaitFront(ctx); !reached {
-				return denial, err
-			}
+	next := retry{backsOff: c.BacksOff}
+	for {
+		if denial, released, err := place.awaitRelease(ctx); !released {
+			return denial, err
 		}
 		v, err := c.checkInTime(ctx)
-		if v.Allowed && retries > 0 {
-			c.Retries.GiveBack()
+		if c.RepeatsFailedChecks && isUnanswered(err) && ctx.Err() == nil && place.isWaiting() {
+			v, err = limit.Verdict{Reason: limit.Unavailable}, nil
 		}
-		if err != nil || v.Allowed {
+		if err != nil || v.Allowed || c.ChecksOnce {
 			return v, err
 		}
-		pause, jitter, helps := c.untilRetry(ctx, &v, retries)
-		if !helps {
+		least, helps := leastPause(&v, place.isWaiting())
+		if !helps || least >= untilEnd(ctx) {
 			return v, nil
 		}
-		isFirst, hasFollowers := place.denied(&v)
-		isBehind = !isFirst
-		if isBehind {
+		if isFirst := place.denied(&v, &next); !isFirst {
 			continue
 		}
-		if v.HasWait() && (hasFollowers || !c.BacksOff) {
-			jitter = min(jitter, pause/10, maxLineJitter)
-		}
-		if !c.Retries.Spend() {
-			return v, nil
-		}
-		if err := c.Sleep(pause + rand.N(jitter+1)); err != nil {
-			c.Retries.GiveBack()
+		isFreed, err := c.sleepUnlessFreed(ctx, next.pause(&v, least, untilEnd(ctx)), place.line.freed)
+		if err != nil {
 			return v, err
 		}
-		retries++
+		next.denials++
+		if isFreed {
+			next.denials, next.afterSettle = 0, true
+		}
 	}
+}
+
+// isUnanswered reports whether a check that has failed with err may succeed a moment later.
+func isUnanswered(err error) bool {
+	temporary, ok := errors.AsType[interface {
+		error
+		Unavailable() bool
+	}](err)
+	return ok && temporary.Unavailable()
+}
+
+// sleepUnlessFreed sleeps for the time d, or until this process settles a hold on the caller's counter.
+func (c *Caller) sleepUnlessFreed(ctx context.Context, d time.Duration, freed <-chan struct{}) (isFreed bool, err error) {
+	sleeping, wake := context.WithCancel(ctx)
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		select {
+		case <-freed:
+			isFreed = true
+			wake()
+		case <-sleeping.Done():
+		}
+	})
+	err = c.Sleep(sleeping, d)
+	wake()
+	watcher.Wait()
+	if isFreed && errors.Is(err, context.Canceled) {
+		err = ctx.Err()
+	}
+	return isFreed, err
 }
 
 // checkInTime checks the request without taking a turn that comes too late. Waiting would not bring that turn
 // any closer.
 func (c *Caller) checkInTime(ctx context.Context) (limit.Verdict, error) {
+	c.turn = Turn{}
+	if pause := pauseLeft(ctx); pause > 0 {
+		return limit.Verdict{RetryAfter: pause}, nil
+	}
 	req := c.Request
 	LimitDelay(ctx, &req)
+	if req.Holds != nil {
+		req.Holds = new(limit.Holds)
+	}
 	v, err := c.takeTurn(ctx, &req)
+	if req.Holds != nil {
+		c.hold = c.Lines.watch(&req, req.Holds.Hold())
+	}
+	if err != nil || !v.Allowed {
+		c.releaseHold()
+	}
 	boundByDeadline := req.MaxDelay != c.Request.MaxDelay
 	if err == nil && v.Reason == limit.TurnTooLate && boundByDeadline {
 		return v, context.DeadlineExceeded
@@ -145,68 +201,6 @@ func (c Caller) Admitted(ctx context.Context) error {
 	return err
 }
 
-const (
-	minPause  = time.Millisecond // a denial without a time must not be asked again in a loop
-	maxSpread = 10 * time.Second // as that of Retry-After
-
-	// maxLineJitter gives the lines of all processes a similar chance, and leaves little quota unused.
-	maxLineJitter = 100 * time.Millisecond
-
-	// Nobody knows when running requests end. Most do soon; for the others the pause doubles.
-	firstInUsePause = 100 * time.Millisecond
-	lastInUsePause  = time.Second
-
-	// A free slot stays unused until the next retry, so the first caller of a line retries sooner. Its pause grows to
-	// about a quarter of the time that it has waited.
-	firstLinePause  = 5 * time.Millisecond
-	linePauseGrowth = 1.25
-)
-
-// untilRetry returns how long to sleep after a denial, the most random time to add, and whether a retry can help.
-func (c *Caller) untilRetry(ctx context.Context, v *limit.Verdict, denials int) (pause, jitter time.Duration, helps bool) {
-	base := max(v.RetryAfter, minPause)
-	most := spread(base, denials)
-	switch {
-	case v.Reason == limit.TurnTooLate: // the caller has said how long it is willing to wait
-		return 0, 0, false
-	case v.HasWait():
-	case v.Reason.WaitsForHolds():
-		base, most = c.inUsePause(denials)
-	default:
-		return 0, 0, false
-	}
-	room := untilEnd(ctx) - base
-	if room <= 0 {
-		return 0, 0, false
-	}
-	if v.Rule != nil && !v.Rule.Jitter {
-		return base, 0, true
-	}
-	return base, min(most, room/2), true // the other half is for the answer
-}
-
-// inUsePause returns the pause of a caller that waits for running requests to end, and the most random time to add.
-//
-// A hold that ends does not wake a caller of its own process. That process would keep the slot for as long as it has
-// callers, and the callers of other processes would never get it.
-func (c *Caller) inUsePause(denials int) (pause, jitter time.Duration) {
-	if c.Lines == nil || c.BacksOff {
-		pause = min(spread(firstInUsePause, denials), lastInUsePause)
-		return pause, pause
-	}
-	grown := float64(firstLinePause) * math.Pow(linePauseGrowth, float64(denials))
-	pause = time.Duration(min(grown, float64(lastInUsePause)))
-	return pause, pause / 10
-}
-
-// spread is min(base·2^denials, 10 s).
-func spread(base time.Duration, denials int) time.Duration {
-	if base >= maxSpread>>min(denials, 62) {
-		return maxSpread
-	}
-	return base << denials
-}
-
 // forever is longer than any wait that a verdict can have, by less than what a
 // time.Duration holds.
 const forever = time.Duration(1<<63 - 1)
@@ -224,7 +218,7 @@ func (c *Caller) awaitTurn(ctx context.Context, v *limit.Verdict) error {
 	if v.Delay > untilEnd(ctx) {
 		return context.DeadlineExceeded
 	}
-	if err := c.Sleep(v.Delay); err != nil {
+	if err := c.Sleep(ctx, v.Delay); err != nil {
 		return err
 	}
 	Advance(v, v.Delay)

@@ -18,22 +18,9 @@ func TestWhatIsInUseIsAskedForAgain(t *testing.T) {
 			}
 			return limit.Verdict{Reason: limit.InUse, Rule: &limit.Rule{}}, nil
 		},
-		Sleep: func(d time.Duration) error { pauses = append(pauses, d); return nil },
+		Sleep: func(_ context.Context, d time.Duration) error { pauses = append(pauses, d); return nil },
 	}.Wait(t.Context())
-	if got := fmt.Sprint(pauses); !v.Allowed || err != nil || got != "[100ms 200ms 400ms 800ms 1s 1s]" {
+	if got := fmt.Sprint(pauses); !v.Allowed || err != nil || got != "[50ms 100ms 200ms 200ms 200ms 200ms]" {
 		t.Errorf("allowed is %v after %s, %v", v.Allowed, got, err)
-	}
-	if pause, jitter, _ := new(Caller).untilRetry(t.Context(), &limit.Verdict{Reason: limit.InUse}, 1000); pause != time.Second || jitter != time.Second {
-		t.Errorf("the longest pause is %v, plus up to %v", pause, jitter)
-	}
-}
-
-func TestTheFirstOfALineRetriesRarelyDuringALongWait(t *testing.T) {
-	caller := Caller{Lines: new(Lines)}
-	for _, denials := range []int{25, 1000, 1 << 30} {
-		pause, _ := caller.inUsePause(denials)
-		if pause != time.Second {
-			t.Errorf("the pause after %d denials is %v", denials, pause)
-		}
 	}
 }

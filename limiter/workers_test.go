@@ -1,0 +1,188 @@
+package limiter
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+func TestThreeProcessesShareALimitFairlyWithFewChecks(t *testing.T) {
+	const perSecond, seconds = 100, 30
+	for algorithm, leastPercent := range map[limit.Algorithm]int64{limit.SlidingWindow: 90, limit.FixedWindow: 97, limit.TokenBucket: 97, limit.LeakyBucket: 97} {
+		bubble.Test(t, func(t *testing.T) {
+			checker := &countingChecker{Checker: distantChecker{newBubbleChecker()}}
+			ctx, cancel := context.WithCancel(t.Context())
+			time.AfterFunc(seconds*time.Second, cancel)
+			var calls [3]atomic.Int64
+			var all sync.WaitGroup
+			for process := range calls {
+				p := New(checker).Policy("api", perSecond, time.Second, Algorithm(algorithm))
+				for range 1000 {
+					all.Go(func() {
+						for ctx.Err() == nil && p.Wait(ctx, "key") == nil {
+							calls[process].Add(1)
+						}
+					})
+				}
+			}
+			<-ctx.Done()
+			checks := checker.checks.Load()
+			all.Wait()
+			shares := []int64{calls[0].Load(), calls[1].Load(), calls[2].Load()}
+			total := shares[0] + shares[1] + shares[2]
+			if total < seconds*perSecond*leastPercent/100 || total > (seconds+1)*perSecond || checks > 2*total || slices.Min(shares) < total/5 {
+				t.Errorf("%v: the processes have made %v calls with %d checks", algorithm, shares, checks)
+			}
+			t.Log(algorithm, shares, total, checks)
+		})
+	}
+}
+
+// failingChecker answers no check while it is down.
+type failingChecker struct {
+	front.Checker
+	isDown atomic.Bool
+}
+
+func (c *failingChecker) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
+	if c.isDown.Load() {
+		return limit.Verdict{}, client.ErrLost
+	}
+	return c.Checker.Check(ctx, req)
+}
+
+func TestWaitingCallersSitOutAFailure(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		checker := &failingChecker{Checker: newBubbleChecker()}
+		p := New(checker).Policy("api", 2, time.Second)
+		var all sync.WaitGroup
+		for range 10 {
+			all.Go(func() { expect(t, "Wait", p.Wait(t.Context(), "key"), nil) })
+		}
+		synctest.Wait()
+		checker.isDown.Store(true)
+		expect(t, "a caller that was not waiting", p.Wait(t.Context(), "other"), client.ErrLost)
+		time.Sleep(5 * time.Second)
+		checker.isDown.Store(false)
+		all.Wait()
+	})
+}
+
+// A busyProvider answers its first request with status 429.
+type busyProvider struct {
+	retryAfter string
+	now        func() time.Time
+
+	mu    sync.Mutex
+	calls []time.Time
+}
+
+func (p *busyProvider) RoundTrip(*http.Request) (*http.Response, error) {
+	time.Sleep(time.Millisecond)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.calls = append(p.calls, p.now())
+	response := &http.Response{StatusCode: http.StatusOK, Header: http.Header{}, Body: io.NopCloser(strings.NewReader(""))}
+	if len(p.calls) == 1 {
+		response.StatusCode = http.StatusTooManyRequests
+		response.Header.Set("Retry-After", p.retryAfter)
+	}
+	return response, nil
+}
+
+func TestTransportHoldsBackWaitingCallsAfterRetryAfter(t *testing.T) {
+	for _, option := range []Option{Algorithm(limit.LeakyBucket), Algorithm(limit.TokenBucket)} {
+		onNodes(t, nil, func(t *testing.T, rl *Limiter, _ func(time.Duration)) {
+			provider := &busyProvider{retryAfter: "3", now: time.Now}
+			p := rl.Policy("pay", 10, time.Second, option)
+			if p.limit.Algorithm == limit.TokenBucket {
+				p = rl.Policy("pay", 10, time.Second, option, Burst(1))
+			}
+			var all sync.WaitGroup
+			for range 30 {
+				all.Go(func() {
+					_, err := roundTrip(t.Context(), p.Transport(provider), "pay.example")
+					expect(t, "RoundTrip", err, nil)
+				})
+			}
+			all.Wait()
+			expect(t, "the pause is at least 3 s", provider.calls[1].Sub(provider.calls[0]) >= 3*time.Second, true)
+			if took := provider.calls[29].Sub(provider.calls[1]); took < 2800*time.Millisecond || took > 3200*time.Millisecond {
+				t.Errorf("after the pause, 29 calls took %v under a limit of 10 a second", took)
+			}
+		})
+	}
+}
+
+func TestPauseIsBoundedAndHasOneKey(t *testing.T) {
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		checker := newChecker(nil)
+		provider := &busyProvider{retryAfter: "86400", now: checker.Now}
+		transport := New(checker, quiet()).Policy("pay", 10, time.Second).Transport(provider)
+		for _, host := range []string{"a", "b", "a"} {
+			_, err := roundTrip(t.Context(), transport, host)
+			expect(t, "RoundTrip", err, nil)
+		}
+		expect(t, "the wait of another host", provider.calls[1].Sub(provider.calls[0]).Truncate(time.Second), 0)
+		expect(t, "the pause", provider.calls[2].Sub(provider.calls[0]).Truncate(time.Second), longestPause)
+	})
+}
+
+func TestRetryAfter(t *testing.T) {
+	now := time.Date(2027, 1, 4, 12, 0, 0, 0, time.UTC)
+	for _, test := range []struct {
+		value, date string
+		want        time.Duration
+	}{
+		{" 2 ", "", 2 * time.Second},
+		{"0.5", "", 500 * time.Millisecond},
+		{"1e99", "", longestPause},
+		{"Mon, 04 Jan 2027 12:00:07 GMT", "", 7 * time.Second},
+		{"Mon, 04 Jan 2027 15:00:07 GMT", "Mon, 04 Jan 2027 15:00:00 GMT", 7 * time.Second},
+		{"", "", 0},
+		{"-3", "", 0},
+		{"NaN", "", 0},
+		{"soon", "", 0},
+	} {
+		expect(t, test.value, retryAfter(now, http.Header{"Retry-After": {test.value}, "Date": {test.date}}), test.want)
+	}
+}
+
+func TestTransportSettlesTheCostThatSpentReports(t *testing.T) {
+	onEachChecker(t, nil, func(t *testing.T, rl *Limiter, pass func(time.Duration)) {
+		slots := rl.Policy("slots", 2, AtOnce)
+		tokens := rl.Policy("tokens", 1000, time.Hour, Estimate(100))
+		calls := rl.Policy("calls", 1, time.Hour)
+		httpClient := http.Client{Transport: slots.Transport(tokens.Transport(calls.Transport(emptyProvider{}))), Timeout: time.Minute}
+		get := func() (*http.Response, error) {
+			r, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://model", http.NoBody)
+			return httpClient.Do(r)
+		}
+		response, err := get()
+		if err != nil {
+			t.Fatal(err)
+		}
+		expect(t, "slots during the call", remainingOf(t, slots, "model"), 1)
+		Spent(response, 30)
+		response.Body.Close()
+		if response, err := get(); err == nil {
+			response.Body.Close()
+			t.Error("the second call of an hour is sent")
+		}
+		pass(time.Second)
+		expect(t, "slots", remainingOf(t, slots, "model"), 2)
+		expect(t, "tokens", remainingOf(t, tokens, "model"), 970)
+	})
+}
