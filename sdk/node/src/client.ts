@@ -3,10 +3,10 @@ import { Batcher } from "./batcher.js";
 import { Encoder } from "./encoder.js";
 import { asError, invalid, overloadRetryMs, RinglimitError } from "./errors.js";
 import { missingEstimateWarning } from "./estimate.js";
-import { DeniedError, Hold, type Reservation, ttlSecondsOf } from "./hold.js";
+import { DeniedError, Hold, type Post, type Reservation, ttlSecondsOf, waitingTtlSeconds } from "./hold.js";
 import { namespacePrefix } from "./namespace.js";
 import { OlderNodes, type Send } from "./older-nodes.js";
-import { booleanOption, functionOption, listOption, numberOption, parseBoolean } from "./options.js";
+import { booleanOption, functionOption, isUnset, listOption, numberOption, parseBoolean } from "./options.js";
 import { sleep } from "./real-time.js";
 import { type Refund, Refunds } from "./refunds.js";
 import { asShadow, isShadow } from "./shadow.js";
@@ -14,7 +14,7 @@ import { Cluster } from "./transport/cluster.js";
 import type { Endpoint } from "./transport/endpoint.js";
 import type { CheckRequest, Decision, ExplainableRequest, Loose, ReserveRequest } from "./types.js";
 import type { AccountRequest, ResetRequest, ResetResult, Usage } from "./types.js";
-import { Waiter, type WaitOptions } from "./wait.js";
+import { Waiter, type WaitOptions } from "./wait/waiter.js";
 import { throttledWarning } from "./warning.js";
 import { decodeDecision, decodeReset, decodeUsage } from "./wire.js";
 import type { MiddlewareCheck, NamedRequest, WireDecision, WireReset, WireResponse, WireUsage } from "./wire.js";
@@ -34,7 +34,7 @@ export interface ClientOptions {
   failOpen?: boolean | string;
   /** Receives each failure that is not thrown. By default, failures become process warnings. */
   onError?: (error: Error) => void;
-  /** The size of the retry budget of `wait`. Raise it if many calls wait at once. The default is 256. */
+  /** @deprecated It has no effect, because only the first of the waiting callers checks again. */
   retryReserve?: number | string;
   token?: string;
   /** Turns on TLS. The options are those of `tls.connect`, such as `ca`, `cert` and `key`. */
@@ -78,11 +78,11 @@ export class Client {
     }
     this.#failOpen = booleanOption("failOpen", options.failOpen) ?? false;
     this.#onError = functionOption("onError", options.onError) ?? throttledWarning();
-    this.#waiter = new Waiter(numberOption("retryReserve", options.retryReserve));
     const credentials = { token: options.token ?? undefined, tls: tlsOption(options.tls) };
     this.#cluster = new Cluster(listOption("addresses", options.addresses), credentials, this.#timeoutMs);
     this.#batcher = new Batcher(this.#cluster);
     this.#encoder = new Encoder(namespacePrefix(options.namespace));
+    this.#waiter = new Waiter(this.#encoder, this.report);
     this.#refunds = new Refunds(this.#encoder, this.#timeoutMs);
   }
 
@@ -106,13 +106,16 @@ export class Client {
   }
 
   /**
-   * Like `check`, but waits until the request is allowed and any delay has passed. It throws a DeniedError as soon as
-   * waiting cannot help, so the request may always go ahead if it returns.
+   * Like `check`, but waits in line until the request is allowed and any delay has passed. It throws a DeniedError as
+   * soon as waiting cannot help, so the request may always go ahead if it returns. For a concurrency limit, use `withHold`.
    */
-  wait(request: Loose<CheckRequest>, options: WaitOptions = {}): Promise<Decision> {
-    const checker = { check: () => this.check(request), peek: () => this.peek(request) };
-    const name = isShadow(request) ? undefined : () => this.#encoder.encode(request); // a shadow limit has no turns
-    return this.#waiter.wait({ ...checker, name }, options);
+  async wait(request: Loose<CheckRequest>, options: WaitOptions = {}): Promise<Decision> {
+    const caller = { request, holds: false, check: () => this.check(request), peek: () => this.peek(request) };
+    const decision = await this.#waiter.wait(caller, options);
+    if (!decision.allowed) {
+      throw new DeniedError(decision);
+    }
+    return decision;
   }
 
   /** Gives `cost` units back. Do not repeat a refund whose error has `mayHaveCounted`. */
@@ -136,29 +139,36 @@ export class Client {
     return decodeUsage(await this.#post<WireUsage>("/v1/usage", this.#encoder.encodeForCounter(request), true));
   }
 
-  /** Like `check`, but reserves the quota until you settle the hold or the hold expires. */
-  async reserve(request: Loose<ReserveRequest>): Promise<Reservation> {
-    try {
-      const ttlSeconds = ttlSecondsOf(request.ttlSeconds);
-      const body = this.#encoder.encode(request, { estimate: request.estimate, ttl_s: ttlSeconds });
-      const wire = inModeOf(request, await this.#post<WireDecision>("/v1/reserve", body, false));
-      const decision = decodeDecision(wire);
-      this.#warnOfMissingEstimate(request, decision);
-      return { ...decision, hold: this.#holdOf(wire, ttlSeconds) };
-    } catch (error) {
-      return this.#decideAfter(error, request);
+  /**
+   * Like `check`, but reserves the quota until you settle the hold or the hold expires.
+   *
+   * With `maxWaitMs`, it waits in line as `wait` does, and returns a denial if waiting cannot help. The hold is then
+   * renewed until you settle it.
+   */
+  async reserve(request: Loose<ReserveRequest>, options: WaitOptions = {}): Promise<Reservation> {
+    if (isUnset(options.maxWaitMs)) {
+      options.signal?.throwIfAborted();
+      return this.#reserve(request);
     }
+    const check = async () => {
+      const reservation = await this.#reserve({ ...request, ttlSeconds: request.ttlSeconds ?? waitingTtlSeconds });
+      reservation.hold?.keepAlive(this.report);
+      return reservation;
+    };
+    return this.#waiter.wait({ request, holds: true, check, peek: () => this.peek(request) }, options);
   }
 
   /**
    * Reserves quota, waits for any delay, and calls `work`. The hold is renewed until `work` returns or throws, and is
-   * then settled with the `cost` that `work` has set. A denial throws a DeniedError.
+   * then settled with the `cost` that `work` has set. A denial throws a DeniedError. With `maxWaitMs`, it first waits in
+   * line for a free slot or for quota.
    */
   async withHold<Result>(
     request: Loose<ReserveRequest>,
     work: (hold: Pick<Hold, "cost">) => Result | Promise<Result>,
+    options: WaitOptions = {},
   ): Promise<Result> {
-    const { hold, ...decision } = await this.reserve(request);
+    const { hold, ...decision } = await this.reserve(request, options);
     if (!decision.allowed) {
       throw new DeniedError(decision);
     }
@@ -181,7 +191,7 @@ export class Client {
       const { estimate, preflight } = request;
       const json = this.#encoder.encode(request, { response: true, ttl_s: ttlSeconds, estimate, preflight });
       const wire = inModeOf(request, await this.#batcher.check(request, json, this.#deadline()));
-      const hold = this.#holdOf(wire, ttlSeconds);
+      const hold = this.#holdOf(request, wire, ttlSeconds);
       const refund = this.#refunds.prepare(request, wire, (body) => this.#postRefund(body, wire.answeredBy));
       const byAddressRule = wire.per_address?.includes(wire.rule ?? "");
       const awaitsCost = hold && (wire.limits ?? [wire]).some(({ held = 0 }) => held > 1);
@@ -224,6 +234,19 @@ export class Client {
     }
   }
 
+  async #reserve(request: Loose<ReserveRequest>): Promise<Reservation> {
+    try {
+      const ttlSeconds = ttlSecondsOf(request.ttlSeconds);
+      const body = this.#encoder.encode(request, { estimate: request.estimate, ttl_s: ttlSeconds });
+      const wire = inModeOf(request, await this.#post<WireDecision>("/v1/reserve", body, false));
+      const decision = decodeDecision(wire);
+      this.#warnOfMissingEstimate(request, decision);
+      return { ...decision, hold: this.#holdOf(request, wire, ttlSeconds) };
+    } catch (error) {
+      return this.#decideAfter(error, request);
+    }
+  }
+
   #send<Body>(request: Partial<NamedRequest>, send: Send<Body>): Promise<Body> {
     return fromStore in request ? this.#olderNodes.send(request, send) : send(request);
   }
@@ -232,8 +255,12 @@ export class Client {
     return this.#cluster.post({ path, body, deadline: this.#deadline(), idempotent, tried: [], failures: [] });
   }
 
-  #holdOf({ hold }: WireDecision, ttlSeconds: number): Hold | undefined {
-    return hold ? new Hold(hold, ttlSeconds, (path, body) => this.#postForHold(path, body), this.report) : undefined;
+  #holdOf(request: MiddlewareCheck, { hold }: WireDecision, ttlSeconds: number): Hold | undefined {
+    if (!hold) {
+      return undefined;
+    }
+    const post: Post = (path, body) => this.#postForHold(path, body);
+    return new Hold(hold, ttlSeconds, post, this.report, () => this.#waiter.free(request));
   }
 
   /** Works even after `close`, because the work that has the hold may still be running. */

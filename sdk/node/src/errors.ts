@@ -94,6 +94,11 @@ export function isOverload(error: unknown): boolean {
   return error instanceof RinglimitError && error.overloaded;
 }
 
+/** Reports whether an error is a 503 or a missing response, rather than a node's final answer. */
+export function mayPass(error: unknown): boolean {
+  return error instanceof RinglimitError && ["unavailable", "lost", "timeout"].includes(error.code);
+}
+
 export function asError(thrown: unknown): Error {
   return thrown instanceof Error ? thrown : new Error(String(thrown));
 }

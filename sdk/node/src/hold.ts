@@ -1,5 +1,5 @@
 import { costOf, isGiven } from "./amounts.js";
-import { asError, RinglimitError } from "./errors.js";
+import { asError, mayPass, RinglimitError } from "./errors.js";
 import type { Amount, Decision } from "./types.js";
 
 /** Sends a call that is safe to repeat. */
@@ -10,6 +10,8 @@ const retryPauseMs = 1000;
 const maxRetries = 60;
 
 const defaultTtlSeconds = 60;
+/** The client renews the hold of a waiting caller, so the lifetime only bounds how long a dead process keeps its slot. */
+export const waitingTtlSeconds = 15;
 const maxTtlSeconds = 86_400;
 
 /** Returns a hold's lifetime as a node accepts it. */
@@ -24,6 +26,7 @@ export class Hold {
 
   readonly #post: Post;
   readonly #onError: (error: unknown) => void;
+  readonly #onSettled: () => void;
   #renewals: NodeJS.Timeout | undefined;
   #settled: Promise<unknown> | undefined;
   #retry: NodeJS.Timeout | undefined;
@@ -33,9 +36,11 @@ export class Hold {
     readonly ttlSeconds: number,
     post: Post,
     onError: (error: unknown) => void,
+    onSettled: () => void = () => undefined,
   ) {
     this.#post = post;
     this.#onError = onError;
+    this.#onSettled = onSettled;
   }
 
   /** Restarts the hold's lifetime. It returns false if the hold has already ended. */
@@ -105,7 +110,7 @@ export class Hold {
 
   async #end(): Promise<void> {
     this.#stopRenewing();
-    this.#settled ??= this.#post("/v1/settle", JSON.stringify({ hold: this.id, cost: this.cost }));
+    this.#settled ??= this.#post("/v1/settle", JSON.stringify({ hold: this.id, cost: this.cost })).then(this.#onSettled);
     try {
       await this.#settled;
     } catch (error) {
@@ -118,11 +123,6 @@ export class Hold {
     clearInterval(this.#renewals);
     this.#renewals = undefined;
   }
-}
-
-/** Reports whether an error is a 503 or a missing response, rather than a node's final answer. */
-function mayPass(error: unknown): boolean {
-  return error instanceof RinglimitError && ["unavailable", "lost", "timeout"].includes(error.code);
 }
 
 export interface Reservation extends Decision {

@@ -70,7 +70,7 @@ export interface ExplainableRequest extends CheckRequest {
 export interface ReserveRequest extends CheckRequest {
   /** The units to reserve, if the cost is not known yet. Without this or `cost`: the rule's estimate, or 1,000. */
   estimate?: number;
-  /** The hold's lifetime. The default is 60. */
+  /** The hold's lifetime. The default is 60, or 15 for a call with `maxWaitMs`. */
   ttlSeconds?: number;
 }
 

@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
+import { Encoder } from "../src/encoder.js";
 import { Client, type Decision, DeniedError, RinglimitError, type WaitOptions } from "../src/index.js";
 import { TestLimiter } from "../src/testing.js";
-import { Waiter } from "../src/wait.js";
+import { Waiter } from "../src/wait/waiter.js";
+import { ModelCounter, ModelWorker } from "./support/limit-model.js";
+import { VirtualTime } from "./support/virtual-time.js";
 
 const allowed = { allowed: true };
 const denied = (retryAfterMs: number): Decision => ({ allowed: false, retryAfterMs });
@@ -11,43 +14,44 @@ const denied = (retryAfterMs: number): Decision => ({ allowed: false, retryAfter
 async function play(t: TestContext, decisions: Decision[], options: WaitOptions = {}) {
   const pauses: number[] = [];
   t.mock.method(Math, "random", () => 0.5);
-  const startTimer = (wake: () => void, ms: number): undefined => {
+  const time = new VirtualTime();
+  const startTimer = (fire: () => void, ms: number) => {
     pauses.push(ms);
-    queueMicrotask(wake);
+    return time.startTimer(fire, ms);
   };
-  const waiter = new Waiter(undefined, () => pauses.reduce((sum, ms) => sum + ms, 0), startTimer);
+  const waiter = new Waiter(new Encoder(""), assert.ifError, { now: time.now, startTimer });
   const check = () => Promise.resolve(decisions.shift() ?? assert.fail("too many checks"));
-  const peek = () => Promise.resolve(allowed);
-  const outcome = await waiter.wait({ check, peek }, options).catch((error: unknown) => error);
+  const caller = { request: { key: "alice" }, holds: false, check, peek: () => Promise.resolve(allowed) };
+  const outcome = await time.run(waiter.wait(caller, options)).catch((error: unknown) => error);
   t.mock.restoreAll();
   return { pauses, outcome };
 }
 
-test("the jitter doubles with each denial, up to 10 seconds", async (t) => {
-  const result = await play(t, [denied(4000), denied(4000), denied(4000), allowed]);
-  assert.deepEqual(result, { pauses: [6000, 8000, 9000], outcome: allowed });
+test("the jitter of a caller that waits alone doubles with each denial, up to 10 seconds", async (t) => {
+  const result = await play(t, [...Array<Decision>(9).fill(denied(4000)), allowed]);
+  assert.deepEqual(result, { pauses: [4050, 4100, 4200, 4400, 4800, 5600, 7200, 9000, 9000], outcome: allowed });
 });
 
 test("a request polls for a slot, and waits for a block to end", async (t) => {
   const inUse = Array<Decision>(5).fill({ allowed: false, reason: "in_use" });
-  assert.deepEqual((await play(t, [...inUse, allowed])).pauses, [150, 300, 600, 1200, 1500]);
-  assert.deepEqual((await play(t, [{ ...denied(100), reason: "blocked" }, allowed])).pauses, [150]);
+  assert.deepEqual((await play(t, [...inUse, allowed])).pauses, [63, 125, 250, 250, 250]);
+  assert.deepEqual((await play(t, [{ ...denied(100), reason: "blocked" }, allowed])).pauses, [105]);
 });
 
 test("a pause can be longer than the longest timer", async (t) => {
-  assert.deepEqual((await play(t, [denied(2 ** 31), allowed])).pauses, [2 ** 31 - 1, 5001]);
+  assert.deepEqual((await play(t, [denied(2 ** 31), allowed])).pauses, [2 ** 31 - 1, 51]);
 });
 
-test("a denial is thrown at once if waiting cannot help", async (t) => {
+test("a denial is final if waiting cannot help", async (t) => {
   const reasons = ["cost_exceeds_limit", "missing_dimension", "unavailable", "blocked"] as const;
   for (const decision of [...reasons.map((reason) => ({ allowed: false, reason })), denied(1000)]) {
     const result = await play(t, [decision], { maxWaitMs: 1000 });
-    assert.deepEqual(result, { pauses: [], outcome: new DeniedError(decision) });
+    assert.deepEqual(result, { pauses: [], outcome: decision });
   }
 });
 
 test("maxWaitMs shortens the jitter, and refuses a late turn", async (t) => {
-  assert.deepEqual((await play(t, [denied(800), allowed], { maxWaitMs: 1000 })).pauses, [850]);
+  assert.deepEqual((await play(t, [denied(960), allowed], { maxWaitMs: 1000 })).pauses, [970]);
   assert.deepEqual((await play(t, [{ allowed: true, delayMs: 700 }], { maxWaitMs: 1000 })).pauses, [700]);
   const { outcome } = await play(t, [{ allowed: true, delayMs: 1001 }], { maxWaitMs: 1000 });
   assert.ok(outcome instanceof RinglimitError && outcome.code === "timeout" && outcome.mayHaveCounted);
@@ -55,50 +59,29 @@ test("maxWaitMs shortens the jitter, and refuses a late turn", async (t) => {
 });
 
 test("a later caller gets the turn of a caller that has given up", async () => {
-  const pauses: number[] = [];
-  const waiter = new Waiter(
-    undefined,
-    () => 0,
-    (wake, ms): undefined => {
-      pauses.push(ms);
-      queueMicrotask(wake);
-    },
-  );
-  let delayMs = 1000;
-  const peek = () => Promise.resolve<Decision>({ allowed: true, source: "owner", delayMs });
-  const check = () => peek().finally(() => (delayMs += 1000));
-  const checker = { check, peek, name: () => "mailer" };
+  const time = new VirtualTime();
+  const worker = new ModelWorker(new ModelCounter({ algorithm: "leaky_bucket", limit: 1, window_ms: 1000, burst: 5 }, time));
+  await worker.wait();
   const job = new AbortController();
-  const canceled = waiter.wait(checker, { signal: job.signal });
+  const canceled = worker.wait({ signal: job.signal });
   job.abort();
   await assert.rejects(canceled);
-  await waiter.wait(checker, {});
-  await waiter.wait(checker, {});
-  assert.deepEqual(pauses, [1000, 2000]);
+  const servedAt = () => worker.wait().then(time.now);
+  assert.deepEqual(await time.run(Promise.all([servedAt(), servedAt()])), [1000, 2000]);
 });
 
 test("75 callers a second with a deadline use all turns of a limit of 50", async () => {
-  const roundTripMs = 20;
-  let nextTurn = 0;
-  let passed = 0;
-  for (let i = 0; i < 750; i++) {
-    const arrival = (i * 1000) / 75;
-    let now = arrival;
-    const ask = (turnMs: number) => {
-      const delayMs = Math.max(nextTurn - arrival, 0);
-      nextTurn = arrival + delayMs + turnMs;
-      now += roundTripMs;
-      return Promise.resolve({ allowed: true, delayMs });
-    };
-    const startTimer = (wake: () => void): undefined => {
-      queueMicrotask(wake);
-    };
-    const waiter = new Waiter(undefined, () => now, startTimer);
-    const checker = { check: () => ask(20), peek: () => ask(0) };
-    const decision = await waiter.wait(checker, { maxWaitMs: 1000 }).catch(() => undefined);
-    passed += decision && i >= 375 ? 1 : 0;
+  for (const isRule of [false, true]) {
+    const time = new VirtualTime();
+    const counter = new ModelCounter({ algorithm: "leaky_bucket", limit: 50, window_ms: 1000, burst: 1000 }, time);
+    const worker = new ModelWorker(counter, { isRule, oneWayMs: 10 });
+    const passes = Array.from({ length: 750 }, async (_, i) => {
+      await time.sleep((i * 1000) / 75);
+      return worker.wait({ maxWaitMs: 1000 }).then(({ allowed }) => allowed, () => false);
+    });
+    const passed = (await time.run(Promise.all(passes))).slice(375).filter(Boolean).length;
+    assert.ok(passed >= 248 && passed <= 252, `${passed} of 250 turns were used`);
   }
-  assert.ok(passed >= 248 && passed <= 252, `${passed} of 250 turns were used`);
 });
 
 test("a turn that is too late for maxWaitMs is left to other callers", async (t) => {
@@ -112,32 +95,13 @@ test("a turn that is too late for maxWaitMs is left to other callers", async (t)
   assert.equal((await client.peek(request)).remaining, 5);
 });
 
-test("at most 256 retries wait at once, and a wait that ends gives its retry back", async () => {
-  const waiter = new Waiter(undefined, () => 0);
-  for (let round = 0; round < 2; round++) {
-    const controllers = Array.from({ length: 300 }, () => new AbortController());
-    const check = () => Promise.resolve(denied(60_000));
-    const waits = controllers.map(({ signal }) =>
-      waiter.wait({ check, peek: check }, { signal }).catch((error: unknown) => error),
-    );
-    await new Promise(setImmediate);
-    controllers.forEach((controller) => controller.abort("aborted"));
-    assert.equal((await Promise.all(waits)).filter((outcome) => outcome === "aborted").length, 256);
-  }
-});
-
-test("retryReserve lets more calls wait at once", async (t) => {
-  const addresses = "127.0.0.1:7700";
-  for (const retryReserve of ["1000", Infinity]) {
-    const client = new Client({ addresses, retryReserve });
-    t.mock.method(client, "check", () => Promise.resolve(denied(60_000)));
-    const waits = Array.from({ length: 900 }, () => assert.rejects(client.wait({ key: "alice" }), { code: "closed" }));
-    setImmediate(() => client.close());
-    await Promise.all(waits);
-  }
-  for (const retryReserve of [0, -1, NaN, "many"]) {
-    assert.throws(() => new Client({ addresses, retryReserve }), { code: "invalid", field: "retryReserve" });
-  }
+test("retryReserve is accepted, and drops no call", async (t) => {
+  const options = { addresses: "127.0.0.1:7700", retryReserve: 1 };
+  const client = new Client(options);
+  t.mock.method(client, "check", () => Promise.resolve(denied(60_000)));
+  const waits = Array.from({ length: 900 }, () => assert.rejects(client.wait({ key: "alice" }), { code: "closed" }));
+  setImmediate(() => client.close());
+  await Promise.all(waits);
 });
 
 test("callers get through a real limit, and closing the client ends a wait", async (t) => {

@@ -1,4 +1,4 @@
-import type { Decision } from "./types.js";
+import type { Decision } from "../types.js";
 
 /** A place in a leaky bucket's queue that has been paid for. */
 export interface Turn {
