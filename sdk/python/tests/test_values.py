@@ -87,7 +87,10 @@ def test_unlimited_works_in_every_call(connect: Connect, addresses: list[str], k
     client = connect(addresses)
     limit: Any = {**HOURLY, "limit": math.inf, **fields}
     assert client.check(key, limit=limit)
-    assert client.wait(key, limit=limit)
+    if limit["algorithm"] != "concurrency":
+        assert client.wait(key, limit=limit)
+    with client.reserve(key, cost=1, limit=limit, timeout=5) as waited_for:
+        assert waited_for.decision
     with client.reserve(key, cost=1, limit=limit) as hold:
         assert hold.decision.error is None
     assert client.usage(key, limit=limit).limits[0].limit >= 100_000

@@ -1,25 +1,25 @@
 """The asyncio client."""
 
 import asyncio
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from typing import Self, TypeVar, Unpack
 
 from . import _clock
+from ._alarm import TaskAlarm
 from ._async_batcher import AsyncBatcher
 from ._async_transport import AsyncTransport
 from ._base_client import BaseClient
 from ._errors import DeniedError, Error, InputError
 from ._exchange import OMITTED, Call, Omitted, key_field
-from ._holds import DEFAULT_TTL, BaseHold
+from ._holds import DEFAULT_TTL, WAITING_TTL, BaseHold
 from ._keys import Key
 from ._numbers import Number
 from ._refunds import Refund
 from ._requests import prepare
-from ._turns import SpareTurns
 from ._types import Decision, Fields, Json, Reset, Usage, parse_reset, parse_usage
-from ._wait import Wait
+from ._wait import Lines, Wait
 
 T = TypeVar("T")
 
@@ -36,20 +36,17 @@ class AsyncClient(BaseClient):
         return await self._check({"key": key, "peek": True, **fields})
 
     async def wait(self, key: Key, *, timeout: float | None = None, **fields: Unpack[Fields]) -> Decision:
-        """Check until the request is allowed and its turn has come. Use it to pace outgoing calls.
+        """Wait until the request is allowed and its turn has come. Use it to pace outgoing calls.
 
-        It raises DeniedError as soon as waiting cannot help, or would take longer than timeout seconds.
+        The callers for one counter are served in order. It raises DeniedError as soon as waiting cannot help, or would
+        take longer than timeout seconds. For a concurrency limit, use reserve with a timeout.
         """
-        wait = Wait(self._retry_budget, timeout, _clock.now())
-        while not (decision := await self._check_in_time(wait, key, fields)):
-            for pause in wait.pauses_after(decision, _clock.now):
-                await asyncio.sleep(pause)
-        turn = _clock.now() + decision.delay
+        wait, decision = await self._wait_in_line({"key": key, **fields}, timeout, self._check, holds=False)
         try:
-            if delay := wait.time_until_turn(decision, _clock.now()):
+            if delay := wait.time_until_turn(_clock.now()):
                 await asyncio.sleep(delay)
-        except (asyncio.CancelledError, DeniedError):
-            self._spare_turns.give_back(key, fields, decision, turn, _clock.now())
+        except BaseException:
+            wait.give_back_turn(_clock.now())
             raise
         return replace(decision, delay=0)
 
@@ -71,24 +68,35 @@ class AsyncClient(BaseClient):
 
     @asynccontextmanager
     async def reserve(
-        self, key: Key, *, estimate: Number | None = None, ttl: int = DEFAULT_TTL, **fields: Unpack[Fields]
+        self,
+        key: Key,
+        *,
+        estimate: Number | None = None,
+        ttl: int | None = None,
+        timeout: float | Omitted | None = OMITTED,
+        **fields: Unpack[Fields],
     ) -> AsyncIterator["AsyncHold"]:
         """Reserve quota while the block runs, after waiting for any delay. A denial raises DeniedError.
 
         Pass cost=1 to count one request, or an estimate if the cost is not known yet. Without either, the rule's
         estimate applies, or else 1,000.
 
-        The hold is renewed in the background. If the process dies, the hold expires after ttl seconds.
+        With a timeout, a denied call waits in line for up to that many seconds, as in wait. None sets no bound.
+
+        The hold is renewed in the background. If the process dies, the hold expires after ttl seconds. The default is
+        60, or 15 with a timeout.
         """
+        if ttl is None:
+            ttl = DEFAULT_TTL if isinstance(timeout, Omitted) else WAITING_TTL
         request = {"key": key, "estimate": estimate, "ttl_s": ttl, **fields}
-        try:
-            decision = await self._reserve(self._decision_call(b"/v1/reserve", request))
-        except Error as error:
-            decision = self._failed(request, error)
+        if isinstance(timeout, Omitted):
+            decision = await self._reserve(request)
+        else:
+            decision = await self._reserve_in_line(request, timeout)
         if not decision.allowed:
             raise DeniedError(decision) from decision.error
         self._warn_if_unestimated(decision, estimate, fields)
-        hold = await self._begin(decision, ttl)
+        hold = await self._begin(decision, ttl, self._counter_of(request))
         try:
             yield hold
         finally:
@@ -108,34 +116,55 @@ class AsyncClient(BaseClient):
     def _init_connections(self) -> None:
         super()._init_connections()
         self._batchers: dict[asyncio.AbstractEventLoop, AsyncBatcher] = {}
-        self._spare_turns = SpareTurns()  # a forked process must not use its parent's turns
+        # Each loop has its own lines, because a task in a stopped loop would never leave its place.
+        self._loop_lines: dict[asyncio.AbstractEventLoop, Lines] = {}
 
     def _batcher(self) -> AsyncBatcher:
         self._notice_fork()
         loop = asyncio.get_running_loop()
         if loop not in self._batchers:
             self._forget_closed_loops()
+            self._loop_lines[loop] = Lines(self._spare_turns)
             self._batchers[loop] = AsyncBatcher(AsyncTransport(self._monitor), self._release)
         return self._batchers[loop]
+
+    def _lines(self) -> Lines:
+        self._batcher()  # notices a fork or a new loop
+        return self._loop_lines[asyncio.get_running_loop()]
+
+    def _free(self, counter: str) -> None:
+        for lines in list(self._loop_lines.values()):
+            lines.free(counter)
 
     def _forget_closed_loops(self) -> None:
         for loop in list(self._batchers):
             if loop.is_closed():
                 self._batchers.pop(loop, None)
+                self._loop_lines.pop(loop, None)
 
-    async def _check_in_time(self, wait: Wait, key: Key, fields: Fields) -> Decision:
-        """Check a request, unless its turn would come too late. Prefer the turn of a caller that has given up."""
-        self._notice_fork()
-        has_spare_turn = self._spare_turns.has(key, fields, _clock.now())
-        if wait.has_timeout or has_spare_turn:
-            preview = await self.peek(key, **fields)
-            if preview.error:
-                return preview
-            now = _clock.now()
-            if has_spare_turn and (turn := self._spare_turns.take(key, fields, preview, now, wait.latest_turn(now))):
-                return turn
-            wait.refuse_late_turn(preview, now)
-        return await self.check(key, **fields)
+    async def _wait_in_line(
+        self, request: Json, timeout: float | None, send: Callable[[Json], Awaitable[Decision]], *, holds: bool
+    ) -> tuple[Wait, Decision]:
+        """Send the request whenever its line permits, until it is allowed."""
+        alarm = TaskAlarm()
+        with self._new_wait(self._lines(), request, timeout, alarm.wake, holds=holds) as wait:
+            while True:
+                step = wait.next_step(_clock.now())
+                if not isinstance(step, str):
+                    await alarm.sleep(step)
+                    continue
+                answer = await send({**request, "peek": True} if step == "peek" else request)
+                if decision := wait.answered(answer, _clock.now(), _clock.unix_time()):
+                    return wait, decision
+
+    async def _reserve_in_line(self, request: Json, timeout: float | None) -> Decision:
+        wait, decision = await self._wait_in_line(request, timeout, self._reserve, holds=True)
+        try:
+            wait.time_until_turn(_clock.now())
+        except DeniedError:
+            await self._release(decision, self._counter_of(request))
+            raise
+        return decision
 
     async def _check(self, request: Json) -> Decision:
         try:
@@ -147,25 +176,27 @@ class AsyncClient(BaseClient):
         transport = self._batcher().transport
         return await transport.send(call, transport.deadline())
 
-    async def _reserve(self, call: Call[Decision]) -> Decision:
-        """Send a call that takes a hold. If the caller is cancelled, release the hold when it arrives."""
+    async def _reserve(self, request: Json) -> Decision:
+        """Take a hold. If the caller is cancelled, release the hold when it arrives."""
         batcher = self._batcher()
-        reservation = batcher.start_task(self._send(call))
         try:
+            reservation = batcher.start_task(self._send(self._decision_call(b"/v1/reserve", request)))
             return await asyncio.shield(reservation)
+        except Error as error:
+            return self._failed(request, error)
         except asyncio.CancelledError:
-            batcher.start_task(self._release_on_arrival(reservation))
+            batcher.start_task(self._release_on_arrival(reservation, self._counter_of(request)))
             raise
 
-    async def _release_on_arrival(self, reservation: asyncio.Task[Decision]) -> None:
+    async def _release_on_arrival(self, reservation: asyncio.Task[Decision], counter: str | None) -> None:
         try:
-            await self._release(await reservation)
+            await self._release(await reservation, counter)
         except Error as error:
             self._report(error)
 
-    async def _begin(self, decision: Decision, ttl: int) -> "AsyncHold":
+    async def _begin(self, decision: Decision, ttl: int, counter: str | None = None) -> "AsyncHold":
         """Take over the hold of an allowed request, and wait for the request's turn."""
-        hold = AsyncHold(self, decision, ttl)
+        hold = AsyncHold(self, decision, ttl, counter)
         if decision.delay:
             try:
                 await asyncio.sleep(decision.delay)
@@ -174,9 +205,9 @@ class AsyncClient(BaseClient):
                 raise
         return hold
 
-    async def _release(self, decision: Decision) -> None:
+    async def _release(self, decision: Decision, counter: str | None = None) -> None:
         """End the hold of a check whose caller has stopped waiting."""
-        await AsyncHold(self, decision, DEFAULT_TTL).settle(0)
+        await AsyncHold(self, decision, DEFAULT_TTL, counter).settle(0)
 
     async def _send_refund(self, refund: Refund) -> None:
         try:
@@ -197,9 +228,10 @@ class AsyncClient(BaseClient):
 class AsyncHold(BaseHold):
     """Quota that is reserved while a request runs."""
 
-    def __init__(self, client: AsyncClient, decision: Decision, ttl: int) -> None:
+    def __init__(self, client: AsyncClient, decision: Decision, ttl: int, counter: str | None = None) -> None:
         super().__init__(client._renewer, decision, ttl)
         self._client = client
+        self._counter = counter
 
     async def settle(self, cost: Number | None = None) -> bool:
         """End the hold and count the cost, which defaults to the estimate. Report whether this call stored the cost.
@@ -232,3 +264,6 @@ class AsyncHold(BaseHold):
         except Error as error:
             self._client._settle_retries.failed(call, error)
             return False
+        finally:
+            if self._counter:
+                self._client._free(self._counter)

@@ -16,6 +16,7 @@ from ._errors import OVERLOAD_RETRY_SECONDS, Error, InputError
 from ._estimate import MISSING_ESTIMATE, held_by_default, names_amount
 from ._exchange import Call
 from ._holds import Renewer
+from ._line import Place
 from ._monitor import Monitor
 from ._nodes import Nodes
 from ._numbers import Number
@@ -24,8 +25,10 @@ from ._requests import prepare
 from ._settle_retries import SettleRetries
 from ._shadow import is_shadow, without_shadow
 from ._transport import Transport
+from ._turns import SpareTurns
 from ._types import Decision, Fields, Json, parse_decision
-from ._wait import RetryBudget
+from ._wait import Lines, Wait, keeps_no_slot
+from ._wait_request import WaitRequest, counter_of
 
 T = TypeVar("T")
 
@@ -67,7 +70,6 @@ class BaseClient:
         self._timeout = to_seconds("deadline", deadline)
         self._fail_open = to_flag("fail_open", fail_open)
         self._failed_open = 0
-        self._retry_budget = RetryBudget()
         self._on_error = on_error
         self._next_log_time = -math.inf
         self._unlogged_errors = 0
@@ -88,6 +90,7 @@ class BaseClient:
         self._transport = Transport(self._monitor)
         self._renewer = Renewer(self._send_blocking, self._report)
         self._settle_retries = SettleRetries(self._send_blocking, self._report)
+        self._spare_turns = SpareTurns()  # a forked process must not use its parent's turns
 
     def _notice_fork(self) -> None:
         """Start afresh in a new process, which would otherwise read responses that are meant for its relatives.
@@ -119,6 +122,21 @@ class BaseClient:
 
     def _deadline(self) -> Deadline:
         return Deadline(self._timeout)
+
+    def _new_wait(
+        self, lines: Lines, request: Json, timeout: float | None, wake: Callable[[], None], *, holds: bool
+    ) -> Wait:
+        if is_shadow(request):  # nobody else may delay it, and it may be invalid
+            place = Place(WaitRequest({"limit": {"shadow": True}}, holds=True), wake)
+            return Wait(Lines(SpareTurns()), place, timeout, _clock.now())
+        facts = WaitRequest(prepare(request, self._namespace), holds=holds)
+        if facts.algorithm == "concurrency" and not holds:
+            raise keeps_no_slot(request["limit"].get("name"))
+        return Wait(lines, Place(facts, wake), timeout, _clock.now())
+
+    def _counter_of(self, request: Json) -> str | None:
+        """Return the name of the line that the request's hold wakes when it is settled."""
+        return None if is_shadow(request) else counter_of(prepare(request, self._namespace))
 
     def _warn_if_unestimated(self, decision: Decision, estimate: Number | None, fields: Fields) -> None:
         if self._warned_of_estimate or names_amount(estimate, fields):

@@ -9,17 +9,18 @@ from functools import partial
 from typing import Self, Unpack
 
 from . import _clock
+from ._alarm import ThreadAlarm
 from ._base_client import BaseClient
 from ._batcher import Batcher
 from ._errors import DeniedError, Error, InputError, UnavailableError
 from ._exchange import OMITTED, Call, Omitted, key_field
-from ._holds import DEFAULT_TTL, BaseHold
+from ._holds import DEFAULT_TTL, WAITING_TTL, BaseHold
 from ._keys import Key
 from ._numbers import Number
 from ._refunds import Refund
 from ._requests import prepare
 from ._types import Decision, Fields, Json, Reset, Usage, parse_reset, parse_usage
-from ._wait import Wait
+from ._wait import Lines, Wait
 
 
 class Client(BaseClient):
@@ -34,16 +35,18 @@ class Client(BaseClient):
         return self._check({"key": key, "peek": True, **fields})
 
     def wait(self, key: Key, *, timeout: float | None = None, **fields: Unpack[Fields]) -> Decision:
-        """Check until the request is allowed and its turn has come. Use it to pace outgoing calls.
+        """Wait until the request is allowed and its turn has come. Use it to pace outgoing calls.
 
-        It raises DeniedError as soon as waiting cannot help, or would take longer than timeout seconds.
+        The callers for one counter are served in order. It raises DeniedError as soon as waiting cannot help, or would
+        take longer than timeout seconds. For a concurrency limit, use reserve with a timeout.
         """
-        wait = Wait(self._retry_budget, timeout, _clock.now())
-        while not (decision := self._check_in_time(wait, key, fields)):
-            for pause in wait.pauses_after(decision, _clock.now):
-                time.sleep(pause)
-        if delay := wait.time_until_turn(decision, _clock.now()):
-            time.sleep(delay)
+        wait, decision = self._wait_in_line({"key": key, **fields}, timeout, self._check, holds=False)
+        try:
+            if delay := wait.time_until_turn(_clock.now()):
+                time.sleep(delay)
+        except BaseException:
+            wait.give_back_turn(_clock.now())
+            raise
         return replace(decision, delay=0)
 
     def refund(self, key: Key, **fields: Unpack[Fields]) -> Decision:
@@ -64,24 +67,32 @@ class Client(BaseClient):
 
     @contextmanager
     def reserve(
-        self, key: Key, *, estimate: Number | None = None, ttl: int = DEFAULT_TTL, **fields: Unpack[Fields]
+        self,
+        key: Key,
+        *,
+        estimate: Number | None = None,
+        ttl: int | None = None,
+        timeout: float | Omitted | None = OMITTED,
+        **fields: Unpack[Fields],
     ) -> Iterator["Hold"]:
         """Reserve quota while the block runs, after waiting for any delay. A denial raises DeniedError.
 
         Pass cost=1 to count one request, or an estimate if the cost is not known yet. Without either, the rule's
         estimate applies, or else 1,000.
 
-        The hold is renewed in the background. If the process dies, the hold expires after ttl seconds.
+        With a timeout, a denied call waits in line for up to that many seconds, as in wait. None sets no bound.
+
+        The hold is renewed in the background. If the process dies, the hold expires after ttl seconds. The default is
+        60, or 15 with a timeout.
         """
+        if ttl is None:
+            ttl = DEFAULT_TTL if isinstance(timeout, Omitted) else WAITING_TTL
         request = {"key": key, "estimate": estimate, "ttl_s": ttl, **fields}
-        try:
-            decision = self._send_blocking(self._decision_call(b"/v1/reserve", request))
-        except Error as error:
-            decision = self._failed(request, error)
+        decision = self._reserve(request) if isinstance(timeout, Omitted) else self._reserve_in_line(request, timeout)
         if not decision.allowed:
             raise DeniedError(decision) from decision.error
         self._warn_if_unestimated(decision, estimate, fields)
-        hold = self._begin(decision, ttl)
+        hold = self._begin(decision, ttl, self._counter_of(request))
         try:
             yield hold
         finally:
@@ -102,15 +113,41 @@ class Client(BaseClient):
     def _init_connections(self) -> None:
         super()._init_connections()
         self._batcher = Batcher(self._transport, self._release)
+        self._lines = Lines(self._spare_turns)
 
-    def _check_in_time(self, wait: Wait, key: Key, fields: Fields) -> Decision:
-        """Check a request, unless its turn would come too late. A turn that was taken cannot be given back."""
-        if wait.has_timeout:
-            preview = self.peek(key, **fields)
-            if preview.error:
-                return preview
-            wait.refuse_late_turn(preview, _clock.now())
-        return self.check(key, **fields)
+    def _wait_in_line(
+        self, request: Json, timeout: float | None, send: Callable[[Json], Decision], *, holds: bool
+    ) -> tuple[Wait, Decision]:
+        """Send the request whenever its line permits, until it is allowed."""
+        self._notice_fork()
+        alarm = ThreadAlarm()
+        with self._new_wait(self._lines, request, timeout, alarm.wake, holds=holds) as wait:
+            while True:
+                step = wait.next_step(_clock.now())
+                if not isinstance(step, str):
+                    alarm.sleep(step)
+                    continue
+                answer = send({**request, "peek": True} if step == "peek" else request)
+                if decision := wait.answered(answer, _clock.now(), _clock.unix_time()):
+                    return wait, decision
+
+    def _reserve_in_line(self, request: Json, timeout: float | None) -> Decision:
+        wait, decision = self._wait_in_line(request, timeout, self._reserve, holds=True)
+        try:
+            wait.time_until_turn(_clock.now())
+        except DeniedError:
+            self._release(decision, self._counter_of(request))
+            raise
+        return decision
+
+    def _free(self, counter: str) -> None:
+        self._lines.free(counter)
+
+    def _reserve(self, request: Json) -> Decision:
+        try:
+            return self._send_blocking(self._decision_call(b"/v1/reserve", request))
+        except Error as error:
+            return self._failed(request, error)
 
     def _check(self, request: Json) -> Decision:
         self._notice_fork()
@@ -119,9 +156,9 @@ class Client(BaseClient):
         except Error as error:
             return self._failed(request, error)
 
-    def _begin(self, decision: Decision, ttl: int) -> "Hold":
+    def _begin(self, decision: Decision, ttl: int, counter: str | None = None) -> "Hold":
         """Take over the hold of an allowed request, and wait for the request's turn."""
-        hold = Hold(self, decision, ttl)
+        hold = Hold(self, decision, ttl, counter)
         if decision.delay:
             try:
                 time.sleep(decision.delay)
@@ -130,9 +167,9 @@ class Client(BaseClient):
                 raise
         return hold
 
-    def _release(self, decision: Decision) -> None:
+    def _release(self, decision: Decision, counter: str | None = None) -> None:
         """End the hold of a check whose caller has stopped waiting."""
-        Hold(self, decision, DEFAULT_TTL).settle(0)
+        Hold(self, decision, DEFAULT_TTL, counter).settle(0)
 
     def _send_refund(self, refund: Refund) -> None:
         try:
@@ -160,9 +197,10 @@ class Client(BaseClient):
 class Hold(BaseHold):
     """Quota that is reserved while a request runs."""
 
-    def __init__(self, client: Client, decision: Decision, ttl: int) -> None:
+    def __init__(self, client: Client, decision: Decision, ttl: int, counter: str | None = None) -> None:
         super().__init__(client._renewer, decision, ttl)
         self._client = client
+        self._counter = counter
 
     def settle(self, cost: Number | None = None) -> bool:
         """End the hold and count the cost, which defaults to the estimate. Report whether this call stored the cost.
@@ -191,3 +229,6 @@ class Hold(BaseHold):
         except Error as error:
             self._client._settle_retries.failed(call, error)
             return False
+        finally:
+            if self._counter:
+                self._client._free(self._counter)

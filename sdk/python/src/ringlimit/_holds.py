@@ -13,6 +13,8 @@ from ._numbers import Number, to_cost
 from ._types import Decision, parse_settled, parse_unknown_holds
 
 DEFAULT_TTL = 60
+# Other workers wait for the slots of a worker that has died, so a hold that was waited for expires sooner.
+WAITING_TTL = 15
 
 _MAX_HOLDS_PER_CALL = 1000
 _RENEWALS_PER_TTL = 3

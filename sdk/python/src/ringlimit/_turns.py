@@ -1,13 +1,11 @@
 """Keeps the turns of callers that have given up. This module does no I/O."""
 
 import bisect
-import json
 import math
 import threading
 from dataclasses import replace
 
-from ._keys import Key, id_text
-from ._types import Decision, Fields
+from ._types import Decision
 
 _MAX_TURNS = 10_000
 _SWEEP_INTERVAL = 1.0
@@ -28,8 +26,7 @@ class SpareTurns:
         self._count = 0
         self._swept_at = -math.inf
 
-    def give_back(self, key: Key, fields: Fields, decision: Decision, at: float, now: float) -> None:
-        request = _name_of(key, fields)
+    def give_back(self, request: str, decision: Decision, at: float, now: float) -> None:
         with self._lock:
             self._sweep(now)
             if self._count < _MAX_TURNS and decision.source == "owner":
@@ -37,19 +34,18 @@ class SpareTurns:
                 bisect.insort(turns, (at, decision), key=lambda turn: turn[0])
                 self._set(request, turns)
 
-    def has(self, key: Key, fields: Fields, now: float) -> bool:
+    def has(self, request: str, now: float) -> bool:
         if not self._count:
             return False
         with self._lock:
             self._sweep(now)
-            return bool(self._coming(_name_of(key, fields), now))
+            return bool(self._coming(request, now))
 
-    def take(self, key: Key, fields: Fields, preview: Decision, now: float, latest: float) -> Decision | None:
+    def take(self, request: str, preview: Decision, now: float, latest: float) -> Decision | None:
         """Remove the earliest turn, if it is no later than latest. preview is the answer to a peek."""
         if preview.error or preview.source == "fallback" or any(each.reason for each in (preview, *preview.limits)):
             return None
         queue_end = now + preview.delay if preview.allowed else math.inf
-        request = _name_of(key, fields)
         with self._lock:
             turns = [turn for turn in self._coming(request, now) if turn[0] < queue_end]  # a reset ends it earlier
             if not turns or turns[0][0] > latest:
@@ -72,7 +68,3 @@ class SpareTurns:
             self._swept_at = now
             for request in list(self._by_request):
                 self._set(request, self._coming(request, now))
-
-
-def _name_of(key: Key, fields: Fields) -> str:
-    return json.dumps([id_text(key), fields], sort_keys=True, default=str)
