@@ -1,4 +1,4 @@
-"""A small model of one counter in a node, for tests in virtual time. test_waiting_cases compares it with a real node."""
+"""A small model of one counter in a node, for tests in virtual time. A test compares it with a real node."""
 
 import itertools
 import math

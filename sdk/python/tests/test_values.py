@@ -87,7 +87,7 @@ def test_unlimited_works_in_every_call(connect: Connect, addresses: list[str], k
     client = connect(addresses)
     limit: Any = {**HOURLY, "limit": math.inf, **fields}
     assert client.check(key, limit=limit)
-    if limit["algorithm"] != "concurrency":
+    if limit.get("algorithm") != "concurrency":
         assert client.wait(key, limit=limit)
     with client.reserve(key, cost=1, limit=limit, timeout=5) as waited_for:
         assert waited_for.decision

@@ -125,7 +125,7 @@ def test_three_processes_share_a_limit_fairly_with_few_requests(
         requests.append(world.node.requests)
 
     requests: list[int] = []
-    callers = 1000 if isinstance(world, Tasks) else 300  # threads take long to start
+    callers = 1000 if isinstance(world, Tasks) else 100  # test_workers has 1,000 threads
     for process in range(3):
         client = world.connect()
         for _ in range(callers):
@@ -133,7 +133,6 @@ def test_three_processes_share_a_limit_fairly_with_few_requests(
     world.add(count_requests, at=29.9999)
     world.run()
 
-    print(calls, requests, world.node.peeks)
     assert 3000 * least_share <= sum(calls) <= 3100
     assert requests[0] <= 2 * sum(calls)
     assert min(calls) >= sum(calls) / 5
@@ -207,6 +206,25 @@ def test_waiting_callers_fail_open(new_world: NewWorld) -> None:
     fail_for_5_seconds(world, LostError())
     world.run()
     assert [int(at) for at in outcomes] == [0, 0, 1, 1]
+
+
+def test_denial_of_a_canceled_caller_drops_nobody(new_world: NewWorld) -> None:
+    world = new_world(per_second("token_bucket", 100))
+    world.latency = 0.01
+    client = world.connect()
+    served = []
+
+    async def call(cost: int, timeout: float | None) -> None:
+        with suppress(*CANCELLATIONS):
+            await world.wait(client, limit=in_code(per_second("token_bucket", 100)), cost=cost, timeout=timeout)
+            served.append(cost)
+
+    world.add(partial(call, 100, None))
+    world.add(partial(call, 99, None), at=0.05, cancel_at=0.2)
+    world.add(partial(call, 2, None), at=0.1)
+    world.add(partial(call, 1, 0.3), at=0.205)
+    world.run()
+    assert served == [100, 2, 1]
 
 
 def test_timeout_of_0_gets_its_check_in_a_large_batch(new_world: NewWorld) -> None:

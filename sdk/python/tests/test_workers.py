@@ -14,7 +14,8 @@ import pytest
 from blocking import Connect
 from cluster import run_cluster, wait_until
 
-from ringlimit import AsyncClient, Client, DeniedError, InputError, Limit, _retry
+from ringlimit import AsyncClient, Client, Decision, DeniedError, InputError, Limit, _retry
+from ringlimit._wait_request import is_concurrency
 
 ENVIRONMENT = {**os.environ, "PYTHONPATH": str(Path(__file__).parents[1] / "src")}
 SLOT = Limit(name="slot", algorithm="concurrency", limit=1)
@@ -74,9 +75,14 @@ def test_only_reserve_waits_for_a_slot(connect: Connect, addresses: list[str], k
     with pytest.raises(InputError, match="use reserve with a timeout"):
         client.wait(key, **fields)
     with client.reserve(key, cost=1, timeout=0, **fields):
-        for waiting in ({}, {"timeout": 0.1}):
-            with pytest.raises(DeniedError, match="in_use"), client.reserve(key, cost=1, **waiting, **fields):
+        for arguments in (fields, {**fields, "timeout": 0.1}):
+            with pytest.raises(DeniedError, match="in_use"), client.reserve(key, cost=1, **arguments):
                 pass
+
+
+def test_answer_from_a_lease_is_not_taken_for_a_concurrency_limit() -> None:
+    assert is_concurrency(Decision(allowed=True, source="owner", limit=9, remaining=7, in_use=2))
+    assert not is_concurrency(Decision(allowed=True, source="owner", limit=400, remaining=400))
 
 
 def test_shadow_limit_has_a_slot_for_everybody(connect: Connect, addresses: list[str], key: str) -> None:

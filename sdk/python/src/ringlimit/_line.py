@@ -105,6 +105,8 @@ class Line:
 
     def leave(self, place: Place, allowed: Decision | None) -> None:
         """Take a caller out of the line. allowed is its decision, if it has been served."""
+        if place is self.first:
+            self._retry_at = -math.inf  # the next caller may need less quota
         self._withdraw_release(place)
         del self.places[place]
         self._left += place.request.least_units

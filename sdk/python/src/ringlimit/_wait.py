@@ -146,8 +146,10 @@ class Wait:
         return decision
 
     def _refuse_unkept_slot(self, decision: Decision) -> None:
+        if self._request.holds or self._request.algorithm:  # the request itself shows a limit in code
+            return
         for each in enforced_limits(decision):
-            if is_concurrency(each) and not self._request.holds:
+            if is_concurrency(each):
                 raise keeps_no_slot(each.rule)
 
     def _needs_peek(self, now: float) -> bool:

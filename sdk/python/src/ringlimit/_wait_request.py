@@ -9,6 +9,9 @@ from ._types import Decision, Json
 
 BUCKETS = ("token_bucket", "leaky_bucket")
 
+# From this limit on, a node may answer from a lease. Such an answer can show the whole quota as remaining.
+_LEAST_LEASED_LIMIT = 400
+
 _DURATION_PART = re.compile(r"([0-9]+\.?[0-9]*|\.[0-9]+)(ms|s|m|h|d)")
 _UNIT_SECONDS = {"ms": 0.001, "s": 1, "m": 60, "h": 3600, "d": 86400}
 
@@ -85,7 +88,7 @@ def enforced_limits(decision: Decision) -> list[Decision]:
 
 def is_concurrency(checked: Decision) -> bool:
     """Judge by a limit that has allowed an ordinary check. Any other algorithm has counted at least one unit."""
-    if checked.source != "owner" or checked.remaining is None:
+    if checked.source != "owner" or checked.remaining is None or (checked.limit or 0) >= _LEAST_LEASED_LIMIT:
         return False
     return checked.remaining + checked.in_use == checked.limit and checked.remaining > 0
 
