@@ -132,3 +132,19 @@ test("a job that is canceled during its check gives its slot back", async () => 
   assert.ok((await time.run(worker.reserve({ maxWaitMs: 20 }))).hold);
   await canceled;
 });
+
+test("callers that are giving up do not make the line too long for a caller behind them", async () => {
+  for (const areCanceled of [false, true]) {
+    const time = new VirtualTime();
+    const worker = new ModelWorker(new ModelCounter(perSecond("sliding_window", 10), time));
+    const job = new AbortController();
+    const options = areCanceled ? { signal: job.signal } : { maxWaitMs: 1500 };
+    const batch = Promise.allSettled(times(200, () => worker.wait(options)));
+    if (areCanceled) {
+      await time.run(time.sleep(1));
+      job.abort();
+    }
+    assert.ok((await time.run(worker.wait({ maxWaitMs: 5000 }))).allowed);
+    await batch;
+  }
+});

@@ -114,17 +114,22 @@ export class Waiter {
 
   /** Waits until the caller may check. If that would take too long, it returns a denial as soon as it knows. */
   async #awaitRelease({ deadline, signal }: Waiting, line: Line, place: Place): Promise<Decision | undefined> {
+    let seemedTooLate = false;
     while (!place.isReleased) {
       const now = this.#time.now();
       const denial = line.expectedDenial(place, now);
       const isOverdue = !denial && now >= deadline; // nothing suggests that it would be denied
       if (isOverdue || line.mayNeverFit(place)) {
         line.release(place);
-      } else if (denial && denial.retryAfterMs >= deadline - now) {
-        return denial;
-      } else {
-        await this.#sleeper.sleep(deadline - now, signal, place);
+        break;
       }
+      const isTooLate = denial !== undefined && denial.retryAfterMs >= deadline - now;
+      if (isTooLate && seemedTooLate) {
+        return denial;
+      }
+      seemedTooLate = isTooLate;
+      // The shortest sleep lets those callers ahead leave who are giving up at this moment.
+      await this.#sleeper.sleep(isTooLate ? 0 : deadline - now, signal, place);
     }
     return undefined;
   }
