@@ -51,7 +51,7 @@ func (p *Policy) Acquire(ctx context.Context, key string) (*limit.Hold, error) {
 // AcquireN is like [Policy.Acquire] for a job that is expected to cost n units. It holds those units in place of the
 // policy's [Estimate], even if the policy has none. With [AtOnce], every job takes one slot, whatever n is.
 func (p *Policy) AcquireN(ctx context.Context, key string, n int64) (*limit.Hold, error) {
-	if n < 0 {
+	if n < 0 && !p.limit.Shadow {
 		return nil, &limit.InputError{Field: "estimate", Problem: fmt.Sprintf("is %d; it must not be negative", n)}
 	}
 	p.warnOfUnusedNumber()

@@ -45,9 +45,31 @@ func TestThreeProcessesShareALimitFairlyWithFewChecks(t *testing.T) {
 			if total < seconds*perSecond*leastPercent/100 || total > (seconds+1)*perSecond || checks > 2*total || slices.Min(shares) < total/5 {
 				t.Errorf("%v: the processes have made %v calls with %d checks", algorithm, shares, checks)
 			}
-			t.Log(algorithm, shares, total, checks)
 		})
 	}
+}
+
+func TestCallersThatGiveUpDoNotMakeTheLineTooLongForOthers(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		p := New(distantChecker{newBubbleChecker()}).Policy("api", 10, time.Second)
+		hasty, cancel := context.WithTimeout(t.Context(), 1500*time.Millisecond)
+		defer cancel()
+		var all sync.WaitGroup
+		var served atomic.Int64
+		for range 200 {
+			all.Go(func() {
+				if p.Wait(hasty, "key") == nil {
+					served.Add(1)
+				}
+			})
+			synctest.Wait()
+		}
+		patient, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+		defer cancel()
+		expect(t, "the caller that has enough time", p.Wait(patient, "key"), nil)
+		all.Wait()
+		expect(t, "the hasty callers that are served", served.Load(), 20)
+	})
 }
 
 // failingChecker answers no check while it is down.

@@ -93,18 +93,22 @@ type place struct {
 	joinedUntil demand // the line's joined, including this caller
 
 	released     bool          // the caller may check
-	mayCheck     chan struct{} // closed by the release; nil unless the caller has had to wait
+	woken        chan struct{} // closed by a release or a dismissal; nil unless the caller waits for either
 	servedBefore int64         // the line's served at the release
 	hasChecked   bool
+
+	ctx         context.Context // of the caller
+	isDismissed bool            // the caller has too little time, and its demand has left the line
+	neededWait  time.Duration   // of a dismissed caller
 }
 
 // join puts a new caller at the end of its line.
-func (ls *Lines) join(req *limit.Request) *place {
+func (ls *Lines) join(ctx context.Context, req *limit.Request) *place {
 	if ls == nil || req.Peek {
 		ls = new(Lines) // the caller waits alone
 	}
 	// A job with an estimate may turn out to cost next to nothing.
-	p := &place{lines: ls, key: lineKeyOf(req), units: expectedUnits(req), demand: demand{1, float64(req.Units())}}
+	p := &place{ctx: ctx, lines: ls, key: lineKeyOf(req), units: expectedUnits(req), demand: demand{1, float64(req.Units())}}
 	ls.mu.Lock()
 	defer ls.mu.Unlock()
 	l := ls.open(p.key)
@@ -153,15 +157,20 @@ func (l *line) letsNewcomerCheck(p *place) bool {
 
 // release requires the lock.
 func (p *place) release() {
-	if p.released {
+	if p.released || p.isDismissed {
 		return
 	}
 	p.released = true
 	p.servedBefore = p.line.served
 	p.line.released = p.line.released.plus(p.demand)
-	if p.mayCheck != nil {
-		close(p.mayCheck)
-		p.mayCheck = nil
+	p.wake()
+}
+
+// wake requires the lock.
+func (p *place) wake() {
+	if p.woken != nil {
+		close(p.woken)
+		p.woken = nil
 	}
 }
 
@@ -215,7 +224,9 @@ func (p *place) leave(v *limit.Verdict) {
 	defer p.lines.mu.Unlock()
 	p.withdrawRelease()
 	l.places.Remove(p.element)
-	l.left = l.left.plus(p.demand)
+	if !p.isDismissed {
+		l.left = l.left.plus(p.demand)
+	}
 	if l.places.Len() == 0 {
 		delete(p.lines.lines, p.key)
 		return
@@ -260,84 +271,4 @@ func (l *line) releaseWithin(callers int, left int64, rule *limit.Rule) {
 		p.release()
 		next = next.Next()
 	}
-}
-
-// awaitRelease waits until the caller may check. If that would take too long for the deadline of ctx, it gives up as soon
-// as it knows. The verdict and the error are then the result of the caller's Wait.
-func (p *place) awaitRelease(ctx context.Context) (denial limit.Verdict, released bool, err error) {
-	for {
-		mayCheck, firstDenial := p.signals()
-		if mayCheck == nil {
-			return denial, true, nil
-		}
-		if firstDenial == nil {
-			denial = p.expectedDenial()
-			if denial.RetryAfter >= untilEnd(ctx) {
-				return denial, false, lateError(&denial)
-			}
-		}
-		select {
-		case <-mayCheck:
-		case <-firstDenial:
-		case <-ctx.Done():
-			return denial, false, ctx.Err()
-		}
-	}
-}
-
-// signals returns what the caller has to wait for. mayCheck is nil if it may check now, and firstDenial is nil after a denial.
-func (p *place) signals() (mayCheck, firstDenial <-chan struct{}) {
-	p.lines.mu.Lock()
-	defer p.lines.mu.Unlock()
-	l := p.line
-	rule := l.denial.Rule
-	if !p.hasChecked && rule != nil && rule.CostOf(int64(p.demand.units)) > max(rule.Limit, rule.Burst+1) {
-		p.release() // it learns at once that its cost can never fit
-	}
-	if p.released {
-		return nil, nil
-	}
-	if p.mayCheck == nil {
-		p.mayCheck = make(chan struct{})
-	}
-	if l.isDenied {
-		return p.mayCheck, nil
-	}
-	return p.mayCheck, l.firstDenial
-}
-
-// lateError returns the error of a caller whose line is too long for its deadline. For most algorithms, the denial says it.
-func lateError(denial *limit.Verdict) error {
-	if denial.Rule != nil && denial.Rule.Algorithm == limit.LeakyBucket {
-		return context.DeadlineExceeded
-	}
-	return nil
-}
-
-// expectedDenial returns the line's denial, with the least time that the caller has to wait if nobody ahead gives up.
-func (p *place) expectedDenial() limit.Verdict {
-	p.lines.mu.Lock()
-	defer p.lines.mu.Unlock()
-	l := p.line
-	denial := l.denial
-	denial.RetryAfter = max(time.Until(l.retryAt), 0)
-	rule := denial.Rule
-	if rule == nil || rule.Limit == 0 {
-		return denial
-	}
-	waiting := p.joinedUntil.minus(l.left).minus(l.released)
-	units := max(waiting.units, 0)
-	if rule.PerRequest || rule.Algorithm == limit.Concurrency {
-		units = max(waiting.callers, 0)
-	}
-	windows := units / float64(rule.Limit)
-	switch rule.Algorithm {
-	case limit.TokenBucket:
-	case limit.LeakyBucket: // the owner's queue is full too
-		windows += float64(max(rule.Burst-p.costUnder(rule), 0)) / float64(rule.Limit)
-	default: // the quota of a whole window may return at once
-		windows = math.Floor(windows)
-	}
-	denial.RetryAfter += time.Duration(min(windows*float64(rule.Window), float64(limit.MaxWindow)))
-	return denial
 }

@@ -13,10 +13,12 @@ func TestTheExpectedWaitFollowsWhatTheRuleCounts(t *testing.T) {
 		var lines Lines
 		var last *place
 		for range 4 {
-			last = lines.join(&limit.Request{Key: "k", Cost: 1000})
+			last = lines.join(t.Context(), &limit.Request{Key: "k", Cost: 1000})
 			last.denied(&limit.Verdict{Rule: rule}, new(retry))
 		}
-		if got := last.expectedDenial().RetryAfter; got != want {
+		var expected limit.Verdict
+		last.review(&expected)
+		if got := expected.RetryAfter; got != want {
 			t.Errorf("per request %t: the fourth caller expects %v, want %v", perRequest, got, want)
 		}
 	}
@@ -26,7 +28,7 @@ func TestAnOldVerdictReleasesNobodyBeyondTheQuota(t *testing.T) {
 	var lines Lines
 	places := make([]*place, 5)
 	for i := range places {
-		places[i] = lines.join(&limit.Request{Key: "k"})
+		places[i] = lines.join(t.Context(), &limit.Request{Key: "k"})
 		places[i].denied(new(limit.Verdict), new(retry))
 	}
 	places[0].leave(&limit.Verdict{Allowed: true, Limit: 4, Remaining: 3})

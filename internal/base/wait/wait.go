@@ -77,11 +77,11 @@ func (c *Caller) handOverHold() {
 
 // untilAllowed is Wait without the verdict's delay.
 func (c *Caller) untilAllowed(ctx context.Context) (last limit.Verdict, _ error) {
-	place := c.Lines.join(&c.Request)
+	place := c.Lines.join(ctx, &c.Request)
 	defer place.leave(&last)
 	next := retry{backsOff: c.BacksOff}
 	for {
-		if denial, released, err := place.awaitRelease(ctx); !released {
+		if denial, released, err := place.awaitRelease(); !released {
 			return denial, err
 		}
 		v, err := c.checkInTime(ctx)
