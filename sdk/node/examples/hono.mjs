@@ -1,14 +1,21 @@
 // Applies the cluster's rules in Hono on Node.js. To run it: npm install hono @hono/node-server && node hono.mjs
 import { serve } from "@hono/node-server";
+import { getConnInfo } from "@hono/node-server/conninfo";
 import { Hono } from "hono";
 import { cors } from "hono/cors";
 import { Client } from "ringlimit";
-import { ringlimit } from "ringlimit/http";
+import { holdOf, ringlimit } from "ringlimit/fetch";
 
 const client = new Client({ addresses: (process.env.RINGLIMIT_ADDRESSES ?? "127.0.0.1:7700").split(",") });
-const admit = ringlimit(client, {
+const limit = ringlimit(client, {
+  peerAddress: (request, c) => (c.env ? getConnInfo(c).remote.address : "127.0.0.1"), // app.request() has no c.env
   trustedProxies: ["private"], // your load balancer
   lowercasePath: false, // Hono's router respects case
+});
+const limitedNext = limit(async (request, c, next) => {
+  c.set("ringlimitHold", holdOf(request)); // for handlers that report a cost
+  await next();
+  return c.res;
 });
 
 const app = new Hono();
@@ -20,16 +27,7 @@ app.get("/healthz", (c) => c.text("ok\n"));
 app.use(cors({ origin: "https://app.example.com", exposeHeaders: ["Retry-After", "RateLimit-Remaining"] }));
 
 app.use(async (c, next) => {
-  // c.env comes from @hono/node-server, so tests must call the server instead of app.request().
-  const { headers, status, body, hold } = await admit(c, c.env.incoming, c.env.outgoing);
-  if (status !== undefined) {
-    return c.body(body, status, headers);
-  }
-  c.set("ringlimitHold", hold);
-  await next();
-  for (const [name, value] of Object.entries(headers)) {
-    c.header(name, value);
-  }
+  c.res = await limitedNext(c.req.raw, c, next);
 });
 
 app.get("/", (c) => c.text("Hello\n"));

@@ -1,49 +1,34 @@
 // Limits each user in a Next.js route handler. Save it as app/api/hello/route.js.
-// A route handler cannot see its client's IP address, so limit anonymous requests in your gateway.
-import { Client, DeniedError } from "ringlimit";
+import { Client } from "ringlimit";
+import { ringlimit } from "ringlimit/fetch";
 
 export const runtime = "nodejs"; // the Edge runtime has no sockets
 
 const client = new Client({ addresses: (process.env.RINGLIMIT_ADDRESSES ?? "127.0.0.1:7700").split(",") });
+const limit = ringlimit(client, {
+  request: (request) => ({ key: authenticate(request) }),
+  trustedProxies: ["private"], // only if every request comes through your load balancer
+  lowercasePath: false, // the router of Next.js respects case
+});
 
-// Every response needs these headers. Otherwise a browser would hide a 429 from your page.
-const cors = {
-  "Access-Control-Allow-Origin": "https://app.example.com",
-  "Access-Control-Allow-Headers": "Authorization",
-  "Access-Control-Expose-Headers": "Retry-After",
-};
+// The body may be a stream. The request then keeps its slot until the stream ends.
+const hello = limit(() => new Response("Hello\n"));
+
+export async function GET(request, context) {
+  const response = authenticate(request) ? await hello(request, context) : new Response(null, { status: 401 });
+  return withCors(response);
+}
 
 export function OPTIONS() {
-  return new Response(null, { status: 204, headers: cors });
+  return withCors(new Response(null, { status: 204 }));
 }
 
-export async function GET(request) {
-  const user = authenticate(request);
-  if (!user) {
-    return new Response("Unauthorized\n", { status: 401, headers: cors });
-  }
-  try {
-    // withHold also applies delays and concurrency limits. If your rules have neither, check() saves a round trip.
-    return await client.withHold({ key: user, route: "GET /api/hello", estimate: 1 }, () => {
-      return new Response("Hello\n", { headers: cors });
-    });
-  } catch (error) {
-    if (error instanceof DeniedError) {
-      return refusal(error.decision);
-    }
-    throw error;
-  }
-}
-
-function refusal({ reason, retryAfterMs }) {
-  const headers = new Headers(cors);
-  if (retryAfterMs) {
-    headers.set("Retry-After", String(Math.ceil(retryAfterMs / 1000)));
-  }
-  if (reason === "unavailable") {
-    return new Response("Service Unavailable\n", { status: 503, headers });
-  }
-  return new Response("Too Many Requests\n", { status: 429, headers });
+// Every response needs these headers. Otherwise a browser would hide a 429 from your page.
+function withCors(response) {
+  response.headers.set("Access-Control-Allow-Origin", "https://app.example.com");
+  response.headers.set("Access-Control-Allow-Headers", "Authorization");
+  response.headers.set("Access-Control-Expose-Headers", "Retry-After");
+  return response;
 }
 
 // Replace this function with your own authentication.

@@ -48,6 +48,7 @@ after(async () => {
 const imports = {
   ringlimit: "Client",
   "ringlimit/express": "ringlimit",
+  "ringlimit/fetch": "holdOf",
   "ringlimit/express-rate-limit": "RinglimitStore",
   "ringlimit/fastify-rate-limit": "ringlimitStore",
   "ringlimit/nestjs-throttler": "RinglimitThrottlerStorage",

@@ -41,7 +41,6 @@ const frameworks: Record<string, (layers: Layer[]) => Handler | Promise<Handler>
   },
   // As in the recipe for Koa.
   "headers before the handler": (layers) => onion(layers, "before"),
-  // As in the recipe for Hono.
   "headers after the handler": (layers) => onion(layers, "after"),
 };
 

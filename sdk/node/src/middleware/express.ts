@@ -4,6 +4,7 @@ import { booleanOption, functionOption } from "../options.js";
 import { type Denial, denialOf } from "./denial.js";
 import { Gate, type MiddlewareOptions } from "./gate.js";
 import { warnOfUnknownOptions } from "./known-options.js";
+import { NodeExchange } from "./node-exchange.js";
 
 export type { Denial } from "./denial.js";
 export type { MiddlewareOptions, RequestClient, RequestFields } from "./gate.js";
@@ -23,7 +24,7 @@ export function ringlimit(client: Client, options: ExpressOptions = {}): Request
   const routing = { lowercasePath, semicolonEndsPath: false };
   return (request, response, next) => {
     gate
-      .admit(request, { request, response, target: request.originalUrl, routing })
+      .admit(request, new NodeExchange(request, response, request.originalUrl, routing))
       .then(async (admission) => {
         const { headers, status, body, hold } = admission;
         if (response.writableEnded) {

@@ -5,6 +5,7 @@ import { booleanOption, functionOption } from "../options.js";
 import { type Denial, denialOf } from "./denial.js";
 import { Gate, type MiddlewareOptions } from "./gate.js";
 import { warnOfUnknownOptions } from "./known-options.js";
+import { NodeExchange } from "./node-exchange.js";
 
 export type { Denial } from "./denial.js";
 export type { MiddlewareOptions, RequestClient, RequestFields } from "./gate.js";
@@ -32,9 +33,8 @@ export function ringlimit(client: Client, options: FastifyOptions = {}): Hook {
   return (request, reply, done) => {
     const lowercasePath = configuredLowercase ?? ignoresCase(request);
     const routing = { lowercasePath, semicolonEndsPath: endsPathAtSemicolon(request) };
-    const target = request.originalUrl;
     gate
-      .admit(request, { request: request.raw, response: reply.raw, headerStore: reply, target, routing })
+      .admit(request, new NodeExchange(request.raw, reply.raw, request.originalUrl, routing, reply))
       .then(async (admission) => {
         const { headers, status, body = "", hold } = admission;
         if (reply.sent) {

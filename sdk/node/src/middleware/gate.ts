@@ -1,4 +1,4 @@
-import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
+import { STATUS_CODES } from "node:http";
 import type { Client, MiddlewareDecision } from "../client.js";
 import { overloadRetryMs, RinglimitError, withoutStatus } from "../errors.js";
 import type { Hold } from "../hold.js";
@@ -8,10 +8,11 @@ import { sleep } from "../real-time.js";
 import { isShadow } from "../shadow.js";
 import type { Attributes, Loose, ReserveRequest } from "../types.js";
 import type { MiddlewareCheck, WireResponse } from "../wire.js";
+import type { Exchange, RequestHead } from "./exchange.js";
+import { HeaderChoice } from "./header-choice.js";
 import { type ClientFields, Identity, type IdentityOptions, isPreflight } from "./identity.js";
-import { type HeaderStore, Nesting, type Subject } from "./nesting.js";
-import { routeOf, type Routing } from "./route.js";
-import { settleAtEnd } from "./settle.js";
+import { Nesting, remainingIn, type Subject } from "./nesting.js";
+import { routeOf } from "./route.js";
 
 /** What the application knows about a request. */
 export interface RequestFields extends Omit<ReserveRequest, "key" | "ip"> {
@@ -42,17 +43,11 @@ export interface MiddlewareOptions<Request> extends IdentityOptions {
    * Express. In Fastify, the default is true only if the router's option `caseSensitive` is false.
    */
   lowercasePath?: boolean | string;
-}
-
-/** A request and its response, without the framework. */
-export interface Exchange {
-  request: IncomingMessage;
-  response: ServerResponse;
-  /** Where the framework keeps the response's headers, if not in `response`. */
-  headerStore?: HeaderStore;
-  /** The request's target, as the client sent it. */
-  target: string;
-  routing: Routing;
+  /**
+   * The rate limit headers to send, such as `["RateLimit", "RateLimit-Policy"]`. The default is all of them. With `false`
+   * or an empty array, responses have none. A denial keeps its `Retry-After`.
+   */
+  headers?: readonly string[] | string | boolean;
 }
 
 /** The request may continue only if there is no `status`. */
@@ -84,6 +79,7 @@ export class Gate<Request> {
   readonly #fieldsOf: MiddlewareOptions<Request>["request"];
   readonly #skips: MiddlewareOptions<Request>["skip"];
   readonly #identity: Identity;
+  readonly #headerChoice: HeaderChoice;
   #hasNamedUser = false;
 
   constructor(client: Client, options: MiddlewareOptions<Request>) {
@@ -93,6 +89,7 @@ export class Gate<Request> {
     // An application that names its users does not expect that strangers can name a user in X-API-Key.
     const keyHeader = options.keyHeader ?? (options.request ? false : undefined);
     this.#identity = new Identity({ ...options, keyHeader });
+    this.#headerChoice = new HeaderChoice(options.headers);
   }
 
   /** Decides a request, and waits for any delay. A denial undoes what outer middlewares have taken. */
@@ -102,15 +99,16 @@ export class Gate<Request> {
     }
     const fields = (await this.#fieldsOf?.(request, this.#clientOf(exchange))) ?? {};
     const { admission, subject, refund } = await this.#decide(fields, exchange);
-    const { response, headerStore = response } = exchange;
-    const nesting = new Nesting(exchange.request, response.headersSent ? undefined : headerStore);
+    const remaining = remainingIn(admission.headers);
+    admission.headers = this.#headerChoice.apply(admission.headers);
+    const nesting = new Nesting(exchange.request, exchange.headersSent ? undefined : exchange.headerStore);
     if (admission.status === undefined) {
       const { headers, hold } = admission;
       if (isShadow(fields) && nesting.hasHold) {
         delete admission.hold; // the handler must still report its cost to the outer limit
       }
-      nesting.allow({ subject, headers, hold, refund, onError: this.#client.report });
-    } else if (!response.headersSent) {
+      nesting.allow({ subject, headers, remaining, hold, refund, onError: this.#client.report });
+    } else if (!exchange.headersSent) {
       // Otherwise a handler has served the request, and has then passed it on.
       await nesting.deny(subject);
     }
@@ -118,24 +116,24 @@ export class Gate<Request> {
   }
 
   async #decide(fields: Fields, exchange: Exchange): Promise<Outcome> {
-    if (hasLostItsAddress(exchange.request)) {
+    if (exchange.hasLostItsAddress) {
       return { admission: ended(), subject: {} };
     }
     let subject: Subject = {};
     let route = fields.route;
     try {
-      route ??= routeOf(exchange.request.method ?? "GET", exchange.target, exchange.routing);
-      const ownKey = this.#ownKeyOf(fields, exchange.request);
-      const client = this.#identity.identify(exchange.request, ownKey);
+      route ??= routeOf(exchange.head.method ?? "GET", exchange.target, exchange.routing);
+      const ownKey = this.#ownKeyOf(fields, exchange.head);
+      const client = this.#identity.identify(exchange.head, ownKey);
       subject = this.#subjectOf(fields, ownKey, client);
       const call = { exchange, fields, route, subject };
-      const outcome = isPreflight(exchange.request) ? await this.#checkPreflight(call, client) : undefined;
+      const outcome = isPreflight(exchange.head) ? await this.#checkPreflight(call, client) : undefined;
       return outcome ?? (await this.#check(call, client));
     } catch (error) {
       if (isInvalid(error) && isShadow(fields)) {
         this.#client.report(error);
-        const ip = this.#identity.clientIp(exchange.request);
-        return { admission: await this.#admitWithoutKey(exchange.request, { ip, route }, true), subject };
+        const ip = this.#identity.clientIp(exchange.head);
+        return { admission: await this.#admitWithoutKey(exchange.head, { ip, route }, true), subject };
       }
       if (isInvalid(error) && !applicationField.test(error.field ?? "")) {
         return { admission: refuse(400, error.message, error.field), subject };
@@ -145,17 +143,17 @@ export class Gate<Request> {
   }
 
   /** The address is computed on demand, because most functions do not need it. */
-  #clientOf({ request }: Exchange): RequestClient {
+  #clientOf({ head }: Exchange): RequestClient {
     const identity = this.#identity;
     return {
       get ip() {
-        return identity.clientIp(request);
+        return identity.clientIp(head);
       },
     };
   }
 
   /** An application that returns the key of the request's own address has found no user. */
-  #ownKeyOf(fields: Fields, request: IncomingMessage): string {
+  #ownKeyOf(fields: Fields, request: RequestHead): string {
     const key = textOfKey(fields.key);
     const ip = isAddressKey(key) && this.#identity.usesOnlyAddress && this.#identity.clientIp(request);
     return ip && key === `ip:${ip}` ? "" : key;
@@ -190,19 +188,19 @@ export class Gate<Request> {
     const { exchange, fields, route } = call;
     const subject = { ...call.subject, key: client.key };
     if (client.key === undefined) {
-      const admission = await this.#admitWithoutKey(exchange.request, { ip: client.ip, route }, isShadow(fields));
+      const admission = await this.#admitWithoutKey(exchange.head, { ip: client.ip, route }, isShadow(fields));
       return { admission, subject };
     }
     const decision = await this.#client.decideForMiddleware(checkOf(fields, client, route));
     if (!decision.allowed && decision.response && isAddressKey(client.key)) {
-      this.#identity.noteDeniedAddress(exchange.request);
+      this.#identity.noteDeniedAddress(exchange.head);
       subject.perAddress ||= decision.byAddressRule === true && !subject.anonymous;
     }
     return { admission: await this.#follow(decision, exchange), subject, refund: decision.refund };
   }
 
   /** Only the blocked and exempt lists apply to a request without a key. */
-  async #admitWithoutKey(request: IncomingMessage, check: MiddlewareCheck, isDryRun: boolean): Promise<Admission> {
+  async #admitWithoutKey(request: RequestHead, check: MiddlewareCheck, isDryRun: boolean): Promise<Admission> {
     try {
       const { allowed, response, error } = await this.#client.decideForMiddleware(check);
       if (response || !(allowed || isDryRun)) {
@@ -231,11 +229,11 @@ export class Gate<Request> {
     if (!hold) {
       return response;
     }
-    if (exchange.request.socket.destroyed || exchange.response.writableEnded) {
+    if (exchange.hasEnded) {
       hold.settle(0).catch(this.#client.report);
       return ended();
     }
-    settleAtEnd(hold, exchange.request, exchange.response, this.#client.report, decision.awaitsCost);
+    exchange.settleAtEnd(hold, this.#client.report, decision.awaitsCost);
     return { headers: response.headers, hold };
   }
 }
@@ -261,11 +259,6 @@ function textOfKey(key: Fields["key"]): string {
 function usableAttributes(attributes: Attributes): Attributes {
   const present = Object.entries(attributes).filter(([, value]) => Boolean(value) || value === 0 || value === 0n);
   return Object.fromEntries(present);
-}
-
-/** A TCP connection that its client has reset has no remote address, and must not pass for a Unix socket. */
-function hasLostItsAddress({ socket }: IncomingMessage): boolean {
-  return socket.remoteAddress === undefined && (socket.destroyed || socket.localAddress !== undefined);
 }
 
 function isInvalid(error: unknown): error is RinglimitError {

@@ -3,6 +3,7 @@ import type { Client } from "../client.js";
 import { booleanOption } from "../options.js";
 import { type Admission, Gate, type MiddlewareOptions } from "./gate.js";
 import { warnOfUnknownOptions } from "./known-options.js";
+import { NodeExchange } from "./node-exchange.js";
 
 export type { Admission, MiddlewareOptions, RequestClient, RequestFields } from "./gate.js";
 
@@ -23,6 +24,6 @@ export function ringlimit<Context>(client: Client, options: MiddlewareOptions<Co
   const lowercasePath = booleanOption("lowercasePath", options.lowercasePath) ?? true;
   const routing = { lowercasePath, semicolonEndsPath: false };
   return (context, request, response) => {
-    return gate.admit(context, { request, response, target: request.url ?? "/", routing });
+    return gate.admit(context, new NodeExchange(request, response, request.url ?? "/", routing));
   };
 }

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import type { IncomingMessage, Server } from "node:http";
+import type { Server } from "node:http";
 import type { Http2ServerRequest } from "node:http2";
 import { isIP } from "node:net";
 import { invalid } from "../errors.js";
@@ -15,6 +15,7 @@ import {
   readAddress,
 } from "./address-source.js";
 import { isInternal, isSidecar, networkOf, parseAddress, TrustedProxies } from "./address.js";
+import type { RequestHead } from "./exchange.js";
 
 export interface IdentityOptions extends AddressSourceOptions {
   /** The header that carries the client's key, or false to use only the IP address. The default is `X-API-Key`. */
@@ -100,7 +101,7 @@ export class Identity {
   }
 
   /** Returns the part of the client's IP address that limits count by. */
-  clientIp(request: IncomingMessage): string | undefined {
+  clientIp(request: RequestHead): string | undefined {
     const { address } = this.#addressOf(request);
     return address && this.#networkOf(address);
   }
@@ -115,7 +116,7 @@ export class Identity {
   }
 
   /** `key` is the application's choice, or empty. */
-  identify(request: IncomingMessage, key: string): ClientFields {
+  identify(request: RequestHead, key: string): ClientFields {
     refuseDroppedHeaders(request);
     const client = this.#addressOf(request);
     const network = client.address && this.#networkOf(client.address);
@@ -175,7 +176,7 @@ export class Identity {
    * Warns if a denied address may be a proxy's. These warnings wait for a denial, because any client can send
    * X-Forwarded-For, and because a trusted sidecar also relays health probes without that header.
    */
-  noteDeniedAddress(request: IncomingMessage): void {
+  noteDeniedAddress(request: RequestHead): void {
     if (this.#warned || this.#warnedOfDenial) {
       return;
     }
@@ -198,7 +199,7 @@ export class Identity {
   }
 
   /** This leads only to a warning. A client must not be able to change how it is counted by posing as a proxy. */
-  #isUntrustedProxy(request: IncomingMessage, address: string | undefined): boolean {
+  #isUntrustedProxy(request: RequestHead, address: string | undefined): boolean {
     if (address === undefined) {
       return false;
     }
@@ -207,7 +208,7 @@ export class Identity {
     return (isSidecar(address) || (forwards && isInternal(address))) && !this.#proxies.has(address);
   }
 
-  #hasProxyHeader(request: IncomingMessage): boolean {
+  #hasProxyHeader(request: RequestHead): boolean {
     return Object.keys(request.headers).some((name) => name === this.#source?.header || proxyHeader.test(name));
   }
 
@@ -230,7 +231,7 @@ export class Identity {
     return hasAddresses ? parseHeaderAddress(header, key) : undefined;
   }
 
-  #addressOf(request: IncomingMessage): ClientAddress {
+  #addressOf(request: RequestHead): ClientAddress {
     const peer = parseAddress(request.socket.remoteAddress ?? "");
     const proxied = this.#proxies.has(peer);
     const reported = proxied && this.#source && readAddress(this.#source, headerValues(request, this.#source.header));
@@ -245,7 +246,7 @@ export class Identity {
   }
 
   /** Reads X-Forwarded-For from the right, because only the entries that trusted proxies have added prove anything. */
-  #forwardedFor(request: IncomingMessage, peer: string | undefined): Pick<ClientAddress, "address" | "certain"> {
+  #forwardedFor(request: RequestHead, peer: string | undefined): Pick<ClientAddress, "address" | "certain"> {
     const hops = entriesOf(headerValues(request, "x-forwarded-for"));
     let address = peer;
     for (const text of hops.toReversed()) {
@@ -284,7 +285,7 @@ function keyHeaderOption(value: string | false): string | false {
 }
 
 /** Browsers send a CORS preflight without the application's headers, so a preflight needs no key. */
-export function isPreflight(request: IncomingMessage): boolean {
+export function isPreflight(request: RequestHead): boolean {
   const { method, headers } = request;
   if (method !== "OPTIONS" || hasBody(request)) {
     return false;
@@ -295,7 +296,7 @@ export function isPreflight(request: IncomingMessage): boolean {
   return Boolean(headers.origin) && Boolean(headers["access-control-request-method"]);
 }
 
-function hasBody(request: IncomingMessage | Http2ServerRequest): boolean {
+function hasBody(request: RequestHead | Http2ServerRequest): boolean {
   const { "content-length": length, "transfer-encoding": encoding } = request.headers;
   if (encoding !== undefined) {
     return true;
@@ -308,35 +309,30 @@ function hasBody(request: IncomingMessage | Http2ServerRequest): boolean {
 }
 
 /** Node.js silently drops headers beyond a maximum. A client could use that to drop the headers that a proxy adds. */
-function refuseDroppedHeaders(request: IncomingMessage): void {
-  const { socket } = request;
+function refuseDroppedHeaders(request: RequestHead): void {
+  const { socket, rawHeaders = [] } = request;
   const maxHeaders = (socket as { server?: Server }).server?.maxHeadersCount ?? defaultMaxHeaders;
-  if (maxHeaders > 0 && rawHeadersOf(request).length >= 2 * maxHeaders) {
+  if (maxHeaders > 0 && rawHeaders.length >= 2 * maxHeaders) {
     throw invalid("headers", `are too many; send fewer than ${maxHeaders}`);
   }
 }
 
 /** Reports whether X-Forwarded-For begins with an address other than this one. */
-function forwardsOther(request: IncomingMessage, address: string): boolean {
+function forwardsOther(request: RequestHead, address: string): boolean {
   const first = String(request.headers["x-forwarded-for"] ?? "").split(",", 1)[0]?.trim();
   return first ? parseAddress(first) !== address : false;
 }
 
 /** Returns each line of a header. `request.headers` would join the lines, or drop all but the first. */
-function headerValues(request: IncomingMessage, name: string): string[] {
-  const rawHeaders = rawHeadersOf(request);
+function headerValues(request: RequestHead, name: string): string[] {
+  const { rawHeaders = [] } = request;
   if (rawHeaders.length === 0) {
     return [request.headers[name] ?? []].flat().map(String);
   }
   return rawHeaders.filter((_, i) => i % 2 === 1 && rawHeaders[i - 1]?.toLowerCase() === name);
 }
 
-/** Serverless adapters and mock requests set only `headers`. */
-function rawHeadersOf({ rawHeaders }: Partial<IncomingMessage>): string[] {
-  return rawHeaders ?? [];
-}
-
-function keyInHeader(request: IncomingMessage, name: string): string {
+function keyInHeader(request: RequestHead, name: string): string {
   const lowercaseName = name.toLowerCase();
   const values = headerValues(request, lowercaseName);
   if (values.length > 1) {

@@ -3,6 +3,7 @@ import type { MiddlewareOptions } from "./gate.js";
 const sharedOptions: Record<keyof MiddlewareOptions<never>, true> = {
   addressLimit: true,
   clientIpHeader: true,
+  headers: true,
   ipv6Prefix: true,
   keyHeader: true,
   lowercasePath: true,

@@ -1,7 +1,6 @@
-import type { IncomingMessage } from "node:http";
 import type { Hold } from "../hold.js";
-import { clearTimeout, setTimeout } from "../real-time.js";
 import type { Refund } from "../refunds.js";
+import { waitAtMost } from "./wait-at-most.js";
 
 type Headers = Record<string, string>;
 
@@ -21,6 +20,8 @@ export interface Layer {
   subject: Subject;
   /** The headers that the middleware's caller has received. A caller may set them only after its handler has run. */
   headers: Headers;
+  /** The quota that the headers stand for, even if the application has chosen not to send it. */
+  remaining: number;
   hold: Hold | undefined;
   refund: Refund | undefined;
   onError: (error: unknown) => void;
@@ -42,8 +43,8 @@ export class Nesting {
   readonly #layers: Layer[];
   readonly #store: HeaderStore | undefined;
 
-  /** `store` is undefined if the headers have been sent. */
-  constructor(request: IncomingMessage & { [layersKey]?: Layer[] }, store: HeaderStore | undefined) {
+  /** `store` is undefined if the headers have been sent, or if there is no response yet. */
+  constructor(request: object & { [layersKey]?: Layer[] }, store: HeaderStore | undefined) {
     request[layersKey] ??= [];
     this.#layers = request[layersKey];
     this.#store = store;
@@ -56,29 +57,39 @@ export class Nesting {
   /** Adds a middleware that has allowed the request. All layers get the headers with the least remaining quota. */
   allow(layer: Layer): void {
     const outer = this.#layers.at(-1);
-    if (outer && remaining(outer.headers) < remaining(layer.headers)) {
+    if (outer && outer.remaining < layer.remaining) {
+      layer.remaining = outer.remaining;
       replace(layer.headers, outer.headers);
     } else {
-      this.#replaceOuterHeaders(layer.headers);
+      this.#replaceOuterHeaders(layer);
     }
     this.#layers.push(layer);
   }
 
   /** Releases all holds, and refunds the layers that have the same key as the denial. It never rejects. */
   async deny(denied: Subject): Promise<void> {
-    this.#replaceOuterHeaders({});
+    this.#replaceOuterHeaders({ headers: {}, remaining: Infinity });
     const calls = this.#layers.splice(0).flatMap((layer) => undo(layer, denied));
     if (calls.length > 0) {
       await waitAtMost(Promise.allSettled(calls), maxRefundWaitMs);
     }
   }
 
-  #replaceOuterHeaders(headers: Headers): void {
+  /** Removes the middleware that has received these headers, so that no later denial refunds a request that it has served. */
+  leave(headers: Headers): void {
+    const index = this.#layers.findIndex((layer) => layer.headers === headers);
+    if (index >= 0) {
+      this.#layers.splice(index, 1);
+    }
+  }
+
+  #replaceOuterHeaders({ headers, remaining }: Pick<Layer, "headers" | "remaining">): void {
     for (const layer of this.#layers) {
       for (const name of Object.keys(layer.headers)) {
         this.#store?.removeHeader(name);
       }
       replace(layer.headers, headers);
+      layer.remaining = remaining;
     }
   }
 }
@@ -104,7 +115,7 @@ function isRefunded(outer: Subject, denied: Subject): boolean {
 }
 
 /** Headers without a counter come after those with a counter, and no headers come last. */
-function remaining(headers: Headers): number {
+export function remainingIn(headers: Headers): number {
   const units = headers["RateLimit-Remaining"];
   if (units !== undefined) {
     return Number(units);
@@ -117,14 +128,4 @@ function replace(target: Headers, source: Headers): void {
     Reflect.deleteProperty(target, name);
   }
   Object.assign(target, source);
-}
-
-function waitAtMost(work: Promise<unknown>, ms: number): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = setTimeout(resolve, ms);
-    void work.then(() => {
-      clearTimeout(timer);
-      resolve();
-    });
-  });
 }
