@@ -20,6 +20,11 @@ export function costOf(field: string, value: unknown): number {
   return Math.ceil(amountOf(field, value));
 }
 
+/** A request and a hold have at least one unit. */
+export function unitsOf(field: string, value: unknown): number | undefined {
+  return isGiven(value) ? Math.max(costOf(field, value), 1) : undefined;
+}
+
 export function isGiven(value: unknown): boolean {
   return value !== undefined && value !== null;
 }

@@ -1,4 +1,4 @@
-import { allowanceOf, costOf, isGiven, maxAmount } from "./amounts.js";
+import { allowanceOf, isGiven, maxAmount, unitsOf } from "./amounts.js";
 import { attributesAsText } from "./attributes.js";
 import { invalid } from "./errors.js";
 import { directKey } from "./key.js";
@@ -109,11 +109,6 @@ function defaultAlgorithm({ window, starts }: Pick<Limit, "window" | "starts">):
 
 function burstOf(burst: unknown): number | undefined {
   return isGiven(burst) ? Math.min(allowanceOf("limit.burst", burst), maxBurst) : undefined;
-}
-
-/** A request and a hold have at least one unit. */
-function unitsOf(field: string, value: unknown): number | undefined {
-  return isGiven(value) ? Math.max(costOf(field, value), 1) : undefined;
 }
 
 function appendField(json: string, name: string, value: unknown): string {

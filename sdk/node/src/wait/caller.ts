@@ -1,4 +1,4 @@
-import { costOf, isGiven } from "../amounts.js";
+import { unitsOf } from "../amounts.js";
 import type { Encoder } from "../encoder.js";
 import type { Reservation } from "../hold.js";
 import type { Decision, Loose, ReserveRequest } from "../types.js";
@@ -38,8 +38,4 @@ export function demandOf({ request, holds }: Caller): Demand {
   }
   const expected = given ?? unitsOf("estimate", request.estimate) ?? unitsOf("limit.estimate", request.limit?.estimate);
   return { cost, expected, least: 1 };
-}
-
-function unitsOf(field: string, value: unknown): number | undefined {
-  return isGiven(value) ? Math.max(costOf(field, value), 1) : undefined;
 }
