@@ -2,6 +2,7 @@
 
 import os
 import runpy
+import socket
 import subprocess
 import sys
 from collections import Counter
@@ -38,12 +39,16 @@ def test_django_on_a_unix_socket(module: str, limit: int, network: str, addresse
     command = [sys.executable, "-m", "gunicorn", "--preload", "--workers=3", "--bind=unix:s", f"{module}:application"]
     http = httpx.Client(transport=httpx.HTTPTransport(uds=str(tmp_path / "s")), timeout=60, trust_env=False)
 
+    def is_listening() -> bool:
+        with socket.socket(socket.AF_UNIX) as probe:
+            return probe.connect_ex(str(tmp_path / "s")) == 0
+
     def get(forwarded_for: str) -> httpx.Response:
         return http.get("http://localhost/", headers={"Origin": ORIGIN, "X-Forwarded-For": forwarded_for})
 
     with subprocess.Popen(command, cwd=tmp_path, env=environment) as server, http, ThreadPoolExecutor(6) as pool:
         try:
-            wait_until((tmp_path / "s").exists)
+            wait_until(is_listening)
             responses = pool.map(get, [f"10.0.0.{number}, {network}.201" for number in range(40)])
             assert Counter(response.status_code for response in responses) == {200: limit, 429: 40 - limit}
             assert_browser_can_read(get(f"{network}.201"))
