@@ -227,6 +227,25 @@ def test_denial_of_a_canceled_caller_drops_nobody(new_world: NewWorld) -> None:
     assert served == [100, 2, 1]
 
 
+def test_callers_that_are_about_to_give_up_drop_nobody(new_world: NewWorld) -> None:
+    limit = per_second("sliding_window", 10)
+    world = new_world(limit)
+    world.latency = 0.01
+    client = world.connect()
+    served = []
+
+    async def call(timeout: float) -> None:
+        with suppress(DeniedError):
+            await world.wait(client, limit=in_code(limit), timeout=timeout)
+            served.append(timeout)
+
+    for timeout in [5] * 32 + [0.5] * 200 + [3.5]:
+        world.add(partial(call, timeout))
+    world.add(partial(call, 3.6), at=0.021)
+    world.run()
+    assert sorted(served) == [3.5, 3.6] + [5] * 32
+
+
 def test_timeout_of_0_gets_its_check_in_a_large_batch(new_world: NewWorld) -> None:
     world = new_world(per_second("token_bucket", 100))
     world.latency = 0.01

@@ -25,6 +25,8 @@ class Place:
         self.wake = wake
         self.is_released = False  # the caller may check
         self.has_checked = False
+        self.end = math.inf  # of the time that the caller has
+        self.dismissal: Decision | None = None  # the caller has too little time, and its units have left the line
         self.joined_until = 0  # the line's joined units, including this caller's
         self.served_before = 0  # the line's served units at the release
 
@@ -56,7 +58,8 @@ class Line:
     def first(self) -> Place:
         return next(iter(self.places))
 
-    def join(self, place: Place, now: float) -> None:
+    def join(self, place: Place, end: float, now: float) -> None:
+        place.end = end
         self.places[place] = None
         self._joined += place.request.least_units
         place.joined_until = self._joined
@@ -64,7 +67,7 @@ class Line:
             self.release(place)
 
     def release(self, place: Place) -> None:
-        if place.is_released:
+        if place.is_released or place.dismissal is not None:
             return
         place.is_released = True
         place.served_before = self._served
@@ -72,7 +75,7 @@ class Line:
         place.wake()
 
     def may_check(self, place: Place) -> bool:
-        if not place.has_checked and place.request.cost > self._largest_cost:
+        if self._may_never_fit(place):
             self.release(place)  # it learns at once that its cost can never fit
         return place.is_released
 
@@ -109,7 +112,8 @@ class Line:
             self._retry_at = -math.inf  # the next caller may need less quota
         self._withdraw_release(place)
         del self.places[place]
-        self._left += place.request.least_units
+        if place.dismissal is None:
+            self._left += place.request.least_units
         if not self.places:
             return
         if self.denial is None:
@@ -120,22 +124,51 @@ class Line:
         if allowed and not allowed.error:
             self._serve(place, allowed)
 
-    def expected_denial(self, place: Place, now: float) -> Decision | None:
-        """Return the line's denial, with the least time that the caller has to wait if nobody ahead gives up."""
-        if self.denial is None:
-            return None
-        if self.denial.retry_after is None:
-            return replace(self.denial)
-        wait = max(self._retry_at - now, 0)
+    def dismissal_of(self, place: Place, now: float) -> Decision | None:
+        """Return the denial for a caller that waits for its release, if it cannot be served in time."""
+        if self.denial is None or place.dismissal is not None:
+            return place.dismissal
+        least = self._least_wait(place, place.joined_until - self._left - self._released, now)
+        if now >= place.end:
+            self._dismiss(place, self.denial, least)
+        elif least >= place.end - now:
+            self._dismiss_late_callers(self.denial, now)
+        return place.dismissal
+
+    def _dismiss_late_callers(self, denial: Decision, now: float) -> None:
+        """Go through the line in order, because a caller does not wait for those ahead who are about to give up."""
+        ahead = 0
+        for place in self.places:
+            if place.is_released or place.dismissal is not None or self._may_never_fit(place):
+                continue
+            least = self._least_wait(place, ahead + place.request.least_units, now)
+            if least < place.end - now:
+                ahead += place.request.least_units
+            else:
+                self._dismiss(place, denial, least)
+
+    def _dismiss(self, place: Place, denial: Decision, least_wait: float) -> None:
+        place.dismissal = replace(denial, retry_after=None if denial.retry_after is None else least_wait)
+        self._left += place.request.least_units
+        place.wake()
+
+    def _least_wait(self, place: Place, units: int, now: float) -> float:
+        """Return the least time until a caller is served, if so many units wait for a release, including its own."""
+        if self.denial is None or self.denial.retry_after is None:
+            return 0
+        until_retry = max(self._retry_at - now, 0)
         rate = place.request.rate
-        if rate and self.denial.limit:
-            windows = max(place.joined_until - self._left - self._released, 0) / rate.limit
-            if rate.algorithm == "leaky_bucket":  # the owner's queue is full too
-                windows += max(self.denial.limit - 1 - place.request.units, 0) / rate.limit
-            if rate.algorithm not in BUCKETS:  # the quota of a whole window may return at once
-                windows = math.floor(windows)
-            wait += windows * rate.window
-        return replace(self.denial, retry_after=wait)
+        if rate is None or not self.denial.limit:
+            return until_retry
+        windows = max(units, 0) / rate.limit
+        if rate.algorithm == "leaky_bucket":  # the owner's queue is full too
+            windows += max(self.denial.limit - 1 - place.request.units, 0) / rate.limit
+        if rate.algorithm not in BUCKETS:  # the quota of a whole window may return at once
+            windows = math.floor(windows)
+        return until_retry + windows * rate.window
+
+    def _may_never_fit(self, place: Place) -> bool:
+        return not place.has_checked and place.request.cost > self._largest_cost
 
     def _lets_newcomer_check(self, place: Place, now: float) -> bool:
         """After a denial, a newcomer checks only if that check is sure to be denied too.

@@ -101,7 +101,7 @@ class Wait:
 
     def _join(self, now: float) -> Line:
         self._line = self._lines.by_counter.get(self._request.counter) or Line()
-        self._line.join(self._place, now)
+        self._line.join(self._place, self._end, now)
         self._lines.by_counter[self._request.counter] = self._line
         return self._line
 
@@ -110,8 +110,8 @@ class Wait:
         if line.may_check(self._place):
             return 0
         time_left = self._end - now
-        denial = line.expected_denial(self._place, now)
-        if denial is not None and (denial.retry_after or 0) >= time_left:
+        denial = line.dismissal_of(self._place, now)
+        if denial is not None:
             raise DeniedError(denial) from denial.error
         if time_left <= 0:  # nothing suggests that the quota is used up, so even a timeout of 0 gets its check
             line.release(self._place)
