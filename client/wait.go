@@ -22,6 +22,8 @@ import (
 //     unreachable and the rule fails closed. Callers that are already waiting sit out such a failure.
 //   - The deadline of ctx comes before the request could be allowed.
 //
+// Wait returns an error for a concurrency limit in req.Limit, unless req has Holds to keep the slot in.
+//
 // If a leaky bucket allows the request with a delay, Wait also waits for that delay, and the returned
 // verdict has no Delay left.
 //
@@ -36,7 +38,7 @@ import (
 func (c *Client) Wait(ctx context.Context, req limit.Request) (limit.Verdict, error) {
 	return wait.Caller{
 		Request:    req,
-		Check:      func(ctx context.Context, req limit.Request) (limit.Verdict, error) { return c.call(ctx, &req, check) },
+		Check:      c.Check,
 		Sleep:      c.sleep,
 		Lines:      &c.waiting,
 		BacksOff:   true,

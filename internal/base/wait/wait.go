@@ -38,6 +38,10 @@ type Caller struct {
 // error, as soon as waiting is of no use. With an error the verdict is the last one. If the turn
 // would come too late for the deadline of ctx, the error is context.DeadlineExceeded.
 func (c Caller) Wait(ctx context.Context) (limit.Verdict, error) {
+	if wouldLoseSlot(&c.Request) {
+		const problem = "is concurrency, and a plain wait cannot keep its slot; use Acquire of limiter.Policy, or give the request Holds"
+		return limit.Verdict{}, &limit.InputError{Field: "limit.algorithm", Problem: problem}
+	}
 	for {
 		v, err := c.untilAllowed(ctx)
 		hasDelay := err == nil && v.Allowed && v.Delay > 0
@@ -54,6 +58,12 @@ func (c Caller) Wait(ctx context.Context) (limit.Verdict, error) {
 		}
 		c.releaseHold() // the turn has fallen into a pause, so the caller needs a later turn
 	}
+}
+
+// wouldLoseSlot reports whether any number of callers would be served at once, because none of them takes a slot.
+func wouldLoseSlot(req *limit.Request) bool {
+	isConcurrency := req.Limit != nil && req.Limit.Algorithm == limit.Concurrency
+	return isConcurrency && req.Holds == nil && !req.Peek && !req.IsShadow()
 }
 
 // giveUp leaves what the latest check has taken to other callers.

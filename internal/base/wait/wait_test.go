@@ -24,3 +24,14 @@ func TestWhatIsInUseIsAskedForAgain(t *testing.T) {
 		t.Errorf("allowed is %v after %s, %v", v.Allowed, got, err)
 	}
 }
+
+func TestAPlainWaitForASlotIsAnError(t *testing.T) {
+	slots := &limit.CallerLimit{Name: "jobs", Algorithm: limit.Concurrency, Limit: 2}
+	allow := func(context.Context, limit.Request) (limit.Verdict, error) { return limit.Verdict{Allowed: true}, nil }
+	for _, holds := range []*limit.Holds{nil, new(limit.Holds)} {
+		_, err := Caller{Request: limit.Request{Key: "k", Limit: slots, Holds: holds}, Check: allow}.Wait(t.Context())
+		if (err != nil) != (holds == nil) {
+			t.Errorf("with the holds %v, the error is %v", holds, err)
+		}
+	}
+}
