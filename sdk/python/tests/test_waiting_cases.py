@@ -12,7 +12,11 @@ from model_node import ModelNode
 from virtual_time import CANCELLATIONS, Tasks, Threads, World
 
 from ringlimit import Client, Decision, DeniedError, InputError, LostError, NodeError
+from ringlimit._line import Place
+from ringlimit._turns import SpareTurns
 from ringlimit._types import Json, parse_decision
+from ringlimit._wait import Lines, Wait
+from ringlimit._wait_request import WaitRequest
 
 CASES = json.loads((Path(__file__).parents[2] / "testdata/waiting.json").read_text())["cases"]
 
@@ -227,23 +231,18 @@ def test_denial_of_a_canceled_caller_drops_nobody(new_world: NewWorld) -> None:
     assert served == [100, 2, 1]
 
 
-def test_callers_that_are_about_to_give_up_drop_nobody(new_world: NewWorld) -> None:
-    limit = per_second("sliding_window", 10)
-    world = new_world(limit)
-    world.latency = 0.01
-    client = world.connect()
-    served = []
-
-    async def call(timeout: float) -> None:
-        with suppress(DeniedError):
-            await world.wait(client, limit=in_code(limit), timeout=timeout)
-            served.append(timeout)
-
-    for timeout in [5] * 32 + [0.5] * 200 + [3.5]:
-        world.add(partial(call, timeout))
-    world.add(partial(call, 3.6), at=0.021)
-    world.run()
-    assert sorted(served) == [3.5, 3.6] + [5] * 32
+def test_callers_that_are_about_to_give_up_drop_nobody() -> None:
+    """Threads wake in any order, so the last caller may look at the line before the others have left."""
+    lines = Lines(SpareTurns())
+    request = WaitRequest({"key": "key", "limit": in_code(per_second("sliding_window", 10))}, holds=False)
+    timeouts = [5] + [0.5] * 200 + [5]
+    first, *_, impatient, last = waits = [Wait(lines, Place(request, lambda: None), each, now=0) for each in timeouts]
+    for wait in waits:
+        wait.next_step(now=0)
+    first.answered(Decision(allowed=False, limit=10, remaining=0, retry_after=1), now=0, unix_time=0)
+    assert last.next_step(now=0) == 5
+    with pytest.raises(DeniedError):
+        impatient.next_step(now=0)
 
 
 def test_timeout_of_0_gets_its_check_in_a_large_batch(new_world: NewWorld) -> None:
