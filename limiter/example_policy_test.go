@@ -2,6 +2,7 @@ package limiter_test
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"log"
 	"net/http"
@@ -209,6 +210,32 @@ func ExamplePolicy_Transport() {
 	// 200 after 0s
 	// 200 after 20ms
 	// 200 after 40ms
+}
+
+// A request holds the policy's estimate until its body is closed, and then costs what Spent has reported.
+func ExampleSpent() {
+	provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintln(w, `{"tokens": 250}`)
+	}))
+	defer provider.Close()
+	rl := limiter.New(ringlimittest.New(nil))
+	oneKey := limiter.By(func(*http.Request) string { return "model" })
+
+	tokens := rl.Policy("tokens", 50_000, time.Hour, limiter.Estimate(1000), oneKey)
+	client := &http.Client{Transport: tokens.Transport(nil)}
+	response, err := client.Get(provider.URL)
+	if err != nil {
+		log.Panic(err)
+	}
+	var answer struct{ Tokens int64 }
+	if err := json.NewDecoder(response.Body).Decode(&answer); err == nil {
+		limiter.Spent(response, answer.Tokens)
+	}
+	response.Body.Close()
+
+	verdict, err := tokens.Peek(context.Background(), "model")
+	fmt.Println(verdict.Remaining, err)
+	// Output: 49750 <nil>
 }
 
 // A customer who moves to a larger plan keeps her usage.
