@@ -2,10 +2,9 @@ package main
 
 import (
 	"context"
-	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
+
+	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 )
 
 // A workspace has the programs that a run builds from the checkout.
@@ -17,12 +16,7 @@ func (w workspace) built(path string) string { return filepath.Join(w.dir, path)
 
 // run runs a command in a directory of the checkout.
 func (w workspace) run(ctx context.Context, dir, program string, args ...string) error {
-	cmd := exec.CommandContext(ctx, program, args...)
-	cmd.Dir = w.source(dir)
-	if output, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("%v: %w\n%s", cmd, err, output)
-	}
-	return nil
+	return testbed.Run(ctx, w.source(dir), program, args...)
 }
 
 func (w workspace) buildGo(ctx context.Context) error {
@@ -30,13 +24,7 @@ func (w workspace) buildGo(ctx context.Context) error {
 }
 
 func (w workspace) buildNodeJS(ctx context.Context) error {
-	if _, err := os.Stat(w.source("sdk/node/node_modules")); err != nil {
-		if err := w.run(ctx, "sdk/node", "npm", "ci", "--prefer-offline", "--no-audit", "--ignore-scripts"); err != nil {
-			return err
-		}
-	}
-	tsc := w.source("sdk/node/node_modules/.bin/tsc")
-	return w.run(ctx, "sdk/node", tsc, "--project", "tsconfig.emit.json", "--outDir", w.built("node"))
+	return testbed.BuildNodeJS(ctx, w.checkout, w.built("node"))
 }
 
 func (w workspace) buildPython(ctx context.Context) error {
