@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
+import { once } from "node:events";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { after, before, test, type TestContext } from "node:test";
@@ -88,4 +91,37 @@ test("limits.test.mjs passes", async () => {
   const args = ["--test-reporter=tap", "limits.test.mjs"];
   const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: project, env });
   assert.match(stdout, /# pass 2\n# fail 0/);
+});
+
+/** Starts a model that rejects a fifth call at once, and returns its URL. Each answer costs 7 tokens. */
+async function startModel(t: TestContext): Promise<string> {
+  let running = 0;
+  const server = createServer((request, response) => {
+    request.resume();
+    response.statusCode = ++running > 4 ? 429 : 200;
+    setTimeout(() => {
+      running--;
+      response.end(JSON.stringify({ choices: [{ message: { content: "la" } }], usage: { total_tokens: 7 } }));
+    }, 700); // the limit on requests would let six calls start meanwhile
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  t.after(() => server.close());
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+test("two processes of model-worker.mjs share the model's limits", async (t) => {
+  const limiter = await startLimiter(t);
+  const env = { ...process.env, LIMITER_ADDRESSES: limiter.address, MODEL_URL: await startModel(t) };
+  const work = () => promisify(execFile)(process.execPath, ["model-worker.mjs", "a", "b", "c", "d"], { cwd: project, env });
+  for (const { stdout } of await Promise.all([work(), work()])) {
+    assert.equal(stdout, "la\n".repeat(4));
+  }
+  const limit = { name: "tokens", limit: 90_000, window: "1m" };
+  const { remaining } = await limiter.client({ namespace: "assistant" }).peek({ key: "model", limit });
+  assert.equal(remaining, 90_000 - 8 * 7);
+});
+
+test("docs/workers.md quotes model-worker.mjs", () => {
+  const excerpt = /```js\n(.*?)```/s.exec(readFileSync(path.join(root, "../../docs/workers.md"), "utf8"))?.[1];
+  assert.ok(excerpt && readFileSync(path.join(root, "examples/model-worker.mjs"), "utf8").includes(excerpt));
 });
