@@ -50,9 +50,17 @@ func (r *result) usedShare() string { return percent(r.calls() / (perSecond * r.
 
 func (r *result) checksPerCall() string { return fmt.Sprintf("%.2f", r.checks/r.calls()) }
 
-// busiestSecond looks at every interval of a second, wherever it starts.
-func (r *result) busiestSecond() string {
+func (r *result) busiestSecond() string { return mostInASecond(r.times(called)) }
+
+// busiestLaterSecond leaves out the first second, in which all callers start, and answers are slow.
+func (r *result) busiestLaterSecond() string {
 	calls := r.times(called)
+	later, _ := slices.BinarySearch(calls, time.Second)
+	return mostInASecond(calls[later:])
+}
+
+// mostInASecond looks at every interval of a second, wherever it starts.
+func mostInASecond(calls []time.Duration) string {
 	most := 0
 	for first, at := range calls {
 		end, _ := slices.BinarySearch(calls, at+time.Second)

@@ -25,7 +25,8 @@ func work(planJSON string) error {
 	if err := os.Setenv("RINGLIMIT_SERVERS", p.Servers); err != nil {
 		return err
 	}
-	ctx := context.Background()
+	ctx, cancel := context.WithTimeout(context.Background(), time.Hour) // as in the other languages
+	defer cancel()
 	rl, err := limiter.Open(ctx)
 	if err != nil {
 		return err

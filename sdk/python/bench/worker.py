@@ -27,7 +27,7 @@ def limit_of(plan: Plan) -> Limit:
     if plan["algorithm"] == "concurrency":
         return Limit(name=plan["name"], limit=plan["limit"], algorithm="concurrency")
     if plan["algorithm"] == "leaky_bucket":
-        return Limit(name=plan["name"], limit=plan["limit"], algorithm="leaky_bucket", window="1s")
+        return Limit(name=plan["name"], limit=plan["limit"], algorithm="leaky_bucket", window="1s", burst=plan["limit"])
     return Limit(name=plan["name"], limit=plan["limit"], window="1s")
 
 
