@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/limiter"
 )
 
@@ -26,7 +27,7 @@ func main() {
 }
 
 func run(ctx context.Context, usesTransport bool, prompts []string) error {
-	rl, err := limiter.Open(ctx, limiter.Namespace("assistant"))
+	rl, err := limiter.Open(ctx, limiter.Namespace("assistant"), limiter.OnFailure(limit.FailDeny))
 	if err != nil {
 		return err
 	}
