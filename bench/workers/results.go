@@ -50,20 +50,17 @@ func (r *result) usedShare() string { return percent(r.calls() / (perSecond * r.
 
 func (r *result) checksPerCall() string { return fmt.Sprintf("%.2f", r.checks/r.calls()) }
 
-func (r *result) busiestSecond() string { return mostInASecond(r.times(called)) }
+func (r *result) busiestSecond() string { return r.mostCallsIn(time.Second) }
 
-// busiestLaterSecond leaves out the first second, in which all callers start, and answers are slow.
-func (r *result) busiestLaterSecond() string {
+// busiestShortSecond stays within the limit if the calls do, and no answer is more than 100 ms slower than another.
+func (r *result) busiestShortSecond() string { return r.mostCallsIn(900 * time.Millisecond) }
+
+// mostCallsIn looks at every interval of the given length, wherever it starts.
+func (r *result) mostCallsIn(interval time.Duration) string {
 	calls := r.times(called)
-	later, _ := slices.BinarySearch(calls, time.Second)
-	return mostInASecond(calls[later:])
-}
-
-// mostInASecond looks at every interval of a second, wherever it starts.
-func mostInASecond(calls []time.Duration) string {
 	most := 0
 	for first, at := range calls {
-		end, _ := slices.BinarySearch(calls, at+time.Second)
+		end, _ := slices.BinarySearch(calls, at+interval)
 		most = max(most, end-first)
 	}
 	return strconv.Itoa(most)

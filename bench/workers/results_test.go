@@ -22,7 +22,7 @@ func TestFigures(t *testing.T) {
 	}{
 		"used share":      {calls, (*result).usedShare, "0.5%"},
 		"busiest second":  {calls, (*result).busiestSecond, "4"},
-		"later second":    {calls, (*result).busiestLaterSecond, "3"},
+		"short second":    {calls, (*result).busiestShortSecond, "3"},
 		"checks per call": {calls, (*result).checksPerCall, "1.60"},
 		"slowest share":   {calls, (*result).slowestShare, "20.0%"},
 		"time for jobs":   {jobs, (*result).timeForJobs, "2.0 s"},

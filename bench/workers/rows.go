@@ -52,7 +52,7 @@ func rows() []row {
 	rate := []figure{
 		{"calls made, of the limit", (*result).usedShare},
 		{"most calls in one second", (*result).busiestSecond},
-		{"the same, after the first second", (*result).busiestLaterSecond},
+		{"most calls in 0.9 s", (*result).busiestShortSecond},
 		{"checks per call", (*result).checksPerCall},
 		{"share of the slowest process", (*result).slowestShare},
 	}

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/limiter"
 )
@@ -82,7 +83,9 @@ func makeCalls(ctx context.Context, policy *limiter.Policy) error {
 
 func makeLargeCalls(ctx context.Context, policy *limiter.Policy, cost int64) error {
 	for {
-		time.Sleep(time.Second + rand.N(time.Second))
+		if err := wait.Sleep(ctx, time.Second+rand.N(time.Second)); err != nil {
+			return err
+		}
 		announce(largeAsked)
 		if err := policy.WaitN(ctx, workerKey, cost); err != nil {
 			return err
@@ -98,7 +101,6 @@ func runJob(ctx context.Context, policy *limiter.Policy) error {
 	}
 	defer hold.Settle(limit.AsHeld)
 	announce(called)
-	time.Sleep(time.Second)
-	announce(finished)
-	return nil
+	defer announce(finished)
+	return wait.Sleep(ctx, time.Second)
 }
