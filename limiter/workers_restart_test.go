@@ -3,6 +3,7 @@ package limiter
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"net/http"
 	"os"
@@ -152,8 +153,7 @@ func TestWaitingCallersSurviveARollingRestart(t *testing.T) {
 	t.Log(calls.Load(), "calls in", elapsed)
 }
 
-// workerVariable makes TestAKilledWorkerFreesItsSlots act as the worker.
-const workerVariable = "TEST_HOLDING_WORKER"
+var workerVariables = flag.String("worker-variables", "", "be the worker of TestAKilledWorkerFreesItsSlots, with these `variables`")
 
 func TestAKilledWorkerFreesItsSlots(t *testing.T) {
 	const slots = 2
@@ -164,16 +164,16 @@ func TestAKilledWorkerFreesItsSlots(t *testing.T) {
 			}
 		}
 	}
-	if os.Getenv(workerVariable) != "" {
-		acquireAll(t.Context(), mustOpen(t, os.Environ()...).Policy("jobs", slots, AtOnce))
+	if *workerVariables != "" {
+		acquireAll(t.Context(), mustOpen(t, strings.Fields(*workerVariables)...).Policy("jobs", slots, AtOnce))
 		fmt.Println("holding")
 		time.Sleep(5 * time.Minute)
 		return
 	}
 	longtest.Skip(t)
 	servers := startRealServers(t)
-	command := launch.Command{Args: []string{os.Args[0], "-test.run=^" + t.Name() + "$"}, Env: servers.variables()}
-	worker, err := servers.group.Launch(command.With(workerVariable + "=1"))
+	args := []string{os.Args[0], "-test.run=^" + t.Name() + "$", "-worker-variables", strings.Join(servers.variables(), " ")}
+	worker, err := servers.group.Launch(launch.Command{Args: args})
 	if err != nil {
 		t.Fatal(err)
 	}

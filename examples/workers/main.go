@@ -1,7 +1,7 @@
 // Command workers sends each of its arguments to a model as a prompt. All its processes together stay within the model's
 // limits on requests per minute, tokens per minute and calls at once. See docs/workers.md.
 //
-//	RINGLIMIT_SERVERS=127.0.0.1 MODEL_URL=http://127.0.0.1:8000 go run ./examples/workers 'Hello' 'Tell me a joke'
+//	RINGLIMIT_SERVERS=127.0.0.1 go run ./examples/workers --model http://127.0.0.1:8000 'Hello' 'Tell me a joke'
 package main
 
 import (
@@ -10,7 +10,6 @@ import (
 	"flag"
 	"fmt"
 	"log"
-	"os"
 	"sync"
 	"time"
 
@@ -20,18 +19,19 @@ import (
 
 func main() {
 	usesTransport := flag.Bool("transport", false, "wait in the HTTP client's transport")
+	url := flag.String("model", "http://127.0.0.1:8000", "the `URL` of the model's API")
 	flag.Parse()
-	if err := run(context.Background(), *usesTransport, flag.Args()); err != nil {
+	if err := run(context.Background(), *url, *usesTransport, flag.Args()); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func run(ctx context.Context, usesTransport bool, prompts []string) error {
+func run(ctx context.Context, url string, usesTransport bool, prompts []string) error {
 	rl, err := limiter.Open(ctx, limiter.Namespace("assistant"), limiter.OnFailure(limit.FailDeny))
 	if err != nil {
 		return err
 	}
-	m := newModel(rl, os.Getenv("MODEL_URL"))
+	m := newModel(rl, url)
 	ask := m.ask
 	if usesTransport {
 		ask = m.askThroughTransport
