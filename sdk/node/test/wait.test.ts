@@ -3,6 +3,7 @@ import { test, type TestContext } from "node:test";
 import { Encoder } from "../src/encoder.js";
 import { Client, type Decision, DeniedError, RinglimitError, type WaitOptions } from "../src/index.js";
 import { TestLimiter } from "../src/testing.js";
+import { concurrencyRuleOf } from "../src/wait/pace.js";
 import { Waiter } from "../src/wait/waiter.js";
 import { ModelCounter, ModelWorker } from "./support/limit-model.js";
 import { VirtualTime } from "./support/virtual-time.js";
@@ -121,4 +122,10 @@ test("callers get through a real limit, and closing the client ends a wait", asy
   await client.peek(request);
   client.close();
   await closed;
+});
+
+test("an answer from a lease is not taken for a concurrency rule", () => {
+  const untouched = (limit: number): Decision => ({ allowed: true, source: "owner", rule: "r", limit, remaining: limit });
+  assert.equal(concurrencyRuleOf(untouched(399)), "r");
+  assert.equal(concurrencyRuleOf(untouched(400)), undefined);
 });

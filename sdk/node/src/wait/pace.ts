@@ -80,10 +80,14 @@ export function enforcedLimits(decision: Decision): Decision[] {
   return (decision.limits ?? [decision]).filter(({ shadow, limit }) => !shadow && limit !== undefined);
 }
 
+// From this limit on, a node may answer from a lease. Such an answer can show the whole quota as remaining.
+const leastLeasedLimit = 400;
+
 /** Returns the name of a concurrency limit that has allowed a check. Only such a limit counts nothing for a check. */
 export function concurrencyRuleOf(decision: Decision): string | undefined {
   if (!decision.allowed || decision.source !== "owner") {
     return undefined;
   }
-  return enforcedLimits(decision).find(({ limit, remaining = 0, inUse = 0 }) => remaining + inUse === limit)?.rule;
+  const neverLeased = enforcedLimits(decision).filter(({ limit = 0 }) => limit < leastLeasedLimit);
+  return neverLeased.find(({ limit, remaining = 0, inUse = 0 }) => remaining + inUse === limit)?.rule;
 }
