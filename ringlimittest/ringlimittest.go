@@ -129,6 +129,7 @@ func (l *Limiter) Wait(ctx context.Context, req limit.Request) error {
 			case <-freed:
 			case <-ctx.Done():
 			}
+			freed = nil // the next sleep may be for a pause, which no check precedes
 			return ctx.Err()
 		},
 	}.Admitted(ctx)
