@@ -18,15 +18,24 @@ import (
 // Spent does nothing if n is negative or the request holds nothing. The handler of an incoming request reports its cost
 // with [github.com/ringlimit/ringlimit/front/httpfront.Spent] instead.
 func Spent(response *http.Response, n int64) {
-	if n >= 0 && response != nil && response.Request != nil {
-		setCallCost(response.Request.Context(), n)
+	if n < 0 || response == nil || response.Request == nil {
+		return
+	}
+	for cost := callCostOf(response.Request.Context()); cost != nil; cost = cost.outer {
+		if cost.sent.Load() == response.Request {
+			cost.units.Store(n)
+		}
 	}
 }
 
 // A callCost is the cost at which a transport will settle the hold of an outgoing request.
 type callCost struct {
-	units atomic.Int64
-	outer *callCost // of a transport further out, which holds for the same request
+	units     atomic.Int64
+	sent      atomic.Pointer[http.Request] // the Request of the response; nil until there is a response
+	isRefused atomic.Bool                  // a transport further in has not let the request pass
+
+	// outer belongs to a transport further out, or to another request whose context this request uses.
+	outer *callCost
 }
 
 type callCostKey struct{}
@@ -44,9 +53,17 @@ func callCostOf(ctx context.Context) *callCost {
 	return cost
 }
 
-// setCallCost sets the cost for each transport that holds for the request.
-func setCallCost(ctx context.Context, n int64) {
+// noteRefusal tells the transports further out that a request is not sent.
+func noteRefusal(ctx context.Context) {
 	for cost := callCostOf(ctx); cost != nil; cost = cost.outer {
-		cost.units.Store(n)
+		cost.isRefused.Store(true)
 	}
+}
+
+// withoutBody returns the cost of a request that has ended without a body to read.
+func (c *callCost) withoutBody() int64 {
+	if c.isRefused.Load() {
+		return 0
+	}
+	return limit.AsHeld
 }

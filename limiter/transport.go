@@ -67,7 +67,7 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	t.setKey(&req, cmp.Or(req.Key, strings.ToLower(r.URL.Host)))
 	hold, err := t.policy.acquire(r.Context(), req)
 	if err != nil {
-		setCallCost(r.Context(), 0) // the transports around this one have held for nothing
+		noteRefusal(r.Context())
 		if r.Body != nil {
 			_ = r.Body.Close() // a RoundTripper must always close the body
 		}
@@ -88,10 +88,11 @@ func (t *transport) send(r *http.Request, hold *limit.Hold) (response *http.Resp
 	r, cost := withCallCost(r)
 	defer func() {
 		if response == nil || err != nil || response.Body == nil {
-			hold.Settle(cost.units.Load())
+			hold.Settle(cost.withoutBody())
 			return
 		}
 		response.Request = cmp.Or(response.Request, r) // for Spent
+		cost.sent.Store(response.Request)
 		response.Body = newHoldingBody(response.Body, hold, cost)
 	}()
 	return t.next().RoundTrip(r)
