@@ -2,8 +2,10 @@ package limiter
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
+	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -95,6 +97,22 @@ func (p *Policy) await(ctx context.Context, req limit.Request) error {
 		return w.Wait(ctx, req)
 	}
 	caller.Lines = &p.limiter.waiting
-	caller.RepeatsFailedChecks = true
+	caller.SitsOut = isTemporary
 	return caller.Admitted(ctx)
+}
+
+// isTemporary reports whether a check that has failed with err may succeed a moment later.
+func isTemporary(err error) bool {
+	_, isRefused := errors.AsType[interface {
+		error
+		Refused()
+	}](err)
+	if isRefused || errors.Is(err, ringlimit.ErrLeft) {
+		return false
+	}
+	failure, ok := errors.AsType[interface {
+		error
+		Unavailable() bool
+	}](err)
+	return ok && failure.Unavailable()
 }

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -72,22 +73,82 @@ func TestCallersThatGiveUpDoNotMakeTheLineTooLongForOthers(t *testing.T) {
 	})
 }
 
-// failingChecker answers no check while it is down.
+// A countingContext counts how often its deadline is read.
+type countingContext struct {
+	context.Context
+	reads atomic.Int64
+}
+
+func (c *countingContext) Deadline() (time.Time, bool) {
+	c.reads.Add(1)
+	return c.Context.Deadline()
+}
+
+func TestLateCallersDoNotEachGoThroughALongLine(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		const callers = 3000
+		p := New(newBubbleChecker()).Policy("api", 100, time.Second)
+		limited, cancel := context.WithTimeout(t.Context(), 9500*time.Millisecond)
+		defer cancel()
+		ctx := &countingContext{Context: limited}
+		var all sync.WaitGroup
+		var served, dropped atomic.Int64
+		for range callers {
+			all.Go(func() {
+				if p.Wait(ctx, "key") == nil {
+					served.Add(1)
+				} else {
+					dropped.Add(1)
+				}
+			})
+			synctest.Wait()
+		}
+		time.Sleep(100 * time.Millisecond)
+		expect(t, "the callers that give up at once", dropped.Load(), 2000)
+		all.Wait()
+		expect(t, "the callers that are served", served.Load(), 1000)
+		if reads := ctx.reads.Load(); reads > 20*callers {
+			t.Errorf("%d callers have read their deadlines %d times", callers, reads)
+		}
+	})
+}
+
+func TestDenialOfACanceledCallerDropsNobody(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		p := New(distantChecker{newBubbleChecker()}).Policy("api", 100, time.Minute)
+		expect(t, "the first call", p.WaitN(t.Context(), "key", 50), nil)
+		large, cancelLarge := context.WithCancel(t.Context())
+		var all sync.WaitGroup
+		all.Go(func() { expect(t, "the large call", p.WaitN(large, "key", 100), context.Canceled) })
+		time.Sleep(time.Second)
+		all.Go(func() { expect(t, "the call behind it", p.WaitN(t.Context(), "key", 2), nil) })
+		time.Sleep(time.Second)
+		cancelLarge()
+		synctest.Wait()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		expect(t, "a newcomer", p.Wait(ctx, "key"), nil)
+		all.Wait()
+	})
+}
+
+// failingChecker fails every check with err while it is down.
 type failingChecker struct {
 	front.Checker
+	err    error
 	isDown atomic.Bool
 }
 
 func (c *failingChecker) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
 	if c.isDown.Load() {
-		return limit.Verdict{}, client.ErrLost
+		return limit.Verdict{}, c.err
 	}
 	return c.Checker.Check(ctx, req)
 }
 
 func TestWaitingCallersSitOutAFailure(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		checker := &failingChecker{Checker: newBubbleChecker()}
+		checker := &failingChecker{Checker: newBubbleChecker(), err: client.ErrLost}
 		p := New(checker).Policy("api", 2, time.Second)
 		var all sync.WaitGroup
 		for range 10 {
@@ -100,6 +161,32 @@ func TestWaitingCallersSitOutAFailure(t *testing.T) {
 		checker.isDown.Store(false)
 		all.Wait()
 	})
+}
+
+// refusedToken is like the error of a client whose token a node has refused.
+type refusedToken struct{}
+
+func (refusedToken) Error() string { return "the token is refused" }
+func (refusedToken) Unwrap() error { return client.ErrUnavailable }
+func (refusedToken) Refused()      {}
+
+func TestWaitingCallersGiveUpAfterALastingFailure(t *testing.T) {
+	for _, err := range []error{client.ErrClosed, ringlimit.ErrLeft, refusedToken{}} {
+		bubble.Test(t, func(t *testing.T) {
+			checker := &failingChecker{Checker: newBubbleChecker(), err: err}
+			p := New(checker).Policy("api", 1, time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			mustAllow(t, p, "key", 1)
+			var all sync.WaitGroup
+			for range 3 {
+				all.Go(func() { expect(t, "Wait", p.Wait(ctx, "key"), err) })
+			}
+			synctest.Wait()
+			checker.isDown.Store(true)
+			all.Wait()
+		})
+	}
 }
 
 // A busyProvider answers its first request with status 429.
@@ -162,6 +249,24 @@ func TestPauseIsBoundedAndHasOneKey(t *testing.T) {
 	})
 }
 
+func TestCallerThatWaitsForASlotSitsOutAPause(t *testing.T) {
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		checker := newChecker(nil)
+		provider := &busyProvider{retryAfter: "3", now: checker.Now}
+		transport := New(checker, quiet()).Policy("slots", 1, AtOnce).Transport(provider)
+		var all sync.WaitGroup
+		for range 2 {
+			all.Go(func() {
+				body, err := roundTrip(t.Context(), transport, "model")
+				expect(t, "RoundTrip", err, nil)
+				body.Close()
+			})
+		}
+		all.Wait()
+		expect(t, "the pause", provider.calls[1].Sub(provider.calls[0]).Truncate(time.Second), 3*time.Second)
+	})
+}
+
 func TestRetryAfter(t *testing.T) {
 	now := time.Date(2027, 1, 4, 12, 0, 0, 0, time.UTC)
 	for _, test := range []struct {
@@ -206,5 +311,37 @@ func TestTransportSettlesTheCostThatSpentReports(t *testing.T) {
 		pass(time.Second)
 		expect(t, "slots", remainingOf(t, slots, "model"), 2)
 		expect(t, "tokens", remainingOf(t, tokens, "model"), 970)
+	})
+}
+
+func TestRequestWithTheContextOfAnotherKeepsItsCostToItself(t *testing.T) {
+	onEachChecker(t, nil, func(t *testing.T, rl *Limiter, pass func(time.Duration)) {
+		tokens := rl.Policy("tokens", 1000, time.Hour, Estimate(100))
+		calls := rl.Policy("calls", 2, time.Hour)
+		httpClient := http.Client{Transport: calls.Transport(tokens.Transport(emptyProvider{}))}
+		get := func(ctx context.Context) (*http.Response, error) {
+			r, _ := http.NewRequestWithContext(ctx, http.MethodGet, "http://model", http.NoBody)
+			return httpClient.Do(r)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		first, err := get(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		Spent(first, 300)
+		second, err := get(first.Request.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		Spent(second, 20)
+		if third, err := get(second.Request.Context()); err == nil {
+			third.Body.Close()
+			t.Error("the third call of an hour is sent")
+		}
+		second.Body.Close()
+		first.Body.Close()
+		pass(time.Second)
+		expect(t, "tokens", remainingOf(t, tokens, "model"), 680)
 	})
 }

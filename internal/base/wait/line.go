@@ -69,7 +69,9 @@ type line struct {
 	isDenied    bool          // some caller has been denied
 	firstDenial chan struct{} // closed at that moment
 	denial      limit.Verdict // that denial, or the latest that a first caller has got
-	retryAt     time.Time     // of that denial
+	retryAt     time.Time     // of that denial; zero once the first caller has left
+
+	nextDismissal time.Time // the earliest time for dismissLateCallers
 
 	// recentShare is the part of the limit that the line has been served between two denials of its first caller. It is a
 	// moving average from 0 to 1.
@@ -222,6 +224,9 @@ func (p *place) leave(v *limit.Verdict) {
 	l := p.line
 	p.lines.mu.Lock()
 	defer p.lines.mu.Unlock()
+	if l.first() == p {
+		l.retryAt = time.Time{} // the next caller may need less quota
+	}
 	p.withdrawRelease()
 	l.places.Remove(p.element)
 	if !p.isDismissed {

@@ -8,11 +8,18 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
+// A large batch would take quadratic time if each late caller went through the whole line. So in a line of more than
+// longLine callers, those that seem late are judged together, at an interval of restPerCaller for each caller.
+const (
+	longLine      = 256
+	restPerCaller = 5 * time.Microsecond
+)
+
 // awaitRelease waits until the caller may check. If that would take too long for its deadline, it gives up as soon as it
 // knows. The verdict and the error are then the result of the caller's Wait.
 func (p *place) awaitRelease() (denial limit.Verdict, released bool, err error) {
 	for {
-		woken, firstDenial := p.review(&denial)
+		woken, firstDenial, dismissal := p.review(&denial)
 		switch {
 		case woken != nil:
 		case !p.isDismissed: // a released caller is never dismissed, so this needs no lock
@@ -27,6 +34,7 @@ func (p *place) awaitRelease() (denial limit.Verdict, released bool, err error) 
 		select {
 		case <-woken:
 		case <-firstDenial:
+		case <-dismissal:
 		case <-p.ctx.Done():
 			return denial, false, p.ctx.Err()
 		}
@@ -34,8 +42,9 @@ func (p *place) awaitRelease() (denial limit.Verdict, released bool, err error) 
 }
 
 // review returns what the caller has to wait for, and sets the denial that it can expect. woken is nil if the caller is
-// released or dismissed, and firstDenial is nil once the line has a denial.
-func (p *place) review(denial *limit.Verdict) (woken, firstDenial <-chan struct{}) {
+// released or dismissed, and firstDenial is nil once the line has a denial. dismissal is nil unless the caller seems late,
+// and cannot be judged yet.
+func (p *place) review(denial *limit.Verdict) (woken, firstDenial <-chan struct{}, dismissal <-chan time.Time) {
 	p.lines.mu.Lock()
 	defer p.lines.mu.Unlock()
 	l := p.line
@@ -43,30 +52,43 @@ func (p *place) review(denial *limit.Verdict) (woken, firstDenial <-chan struct{
 		p.release() // its check will say so at once
 	}
 	if p.released {
-		return nil, nil
+		return nil, nil, nil
 	}
 	if l.isDenied {
 		*denial = l.denial
 		denial.RetryAfter = max(p.leastWait(p.joinedUntil.minus(l.left).minus(l.released)), p.neededWait)
 		if !p.isDismissed && denial.RetryAfter >= untilEnd(p.ctx) {
-			l.dismissLateCallers()
+			dismissal = l.dismissWhenDue()
 		}
 	} else {
 		firstDenial = l.firstDenial
 	}
 	if p.isDismissed {
-		return nil, nil
+		return nil, nil, nil
 	}
 	if p.woken == nil {
 		p.woken = make(chan struct{})
 	}
-	return p.woken, firstDenial
+	return p.woken, firstDenial, dismissal
 }
 
 // mayNeverFit requires the lock.
 func (p *place) mayNeverFit() bool {
 	rule := p.line.denial.Rule
 	return !p.hasChecked && rule != nil && rule.CostOf(int64(p.demand.units)) > max(rule.Limit, rule.Burst+1)
+}
+
+// dismissWhenDue dismisses the late callers and returns nil, or returns a channel that tells when to try again.
+func (l *line) dismissWhenDue() <-chan time.Time {
+	now := time.Now()
+	if now.Before(l.nextDismissal) {
+		return time.After(l.nextDismissal.Sub(now))
+	}
+	l.dismissLateCallers()
+	if l.places.Len() > longLine {
+		l.nextDismissal = time.Now().Add(time.Duration(l.places.Len()) * restPerCaller)
+	}
+	return nil
 }
 
 // dismissLateCallers sends away the callers that cannot be served in time. It goes through the line in order, because

@@ -25,9 +25,9 @@ type Caller struct {
 	BacksOff bool
 	// ChecksOnce makes the first denial final.
 	ChecksOnce bool
-	// RepeatsFailedChecks lets a caller that is already waiting sit out a check that no node has answered. That check may
-	// have been counted, which wastes quota but never exceeds a limit.
-	RepeatsFailedChecks bool
+	// SitsOut reports whether a caller that is already waiting repeats a check that has failed with an error. That check may
+	// have been counted, which wastes quota but never exceeds a limit. If SitsOut is nil, every error ends the wait.
+	SitsOut func(error) bool
 
 	// These belong to the latest check.
 	turn Turn
@@ -95,7 +95,7 @@ func (c *Caller) untilAllowed(ctx context.Context) (last limit.Verdict, _ error)
 			return denial, err
 		}
 		v, err := c.checkInTime(ctx)
-		if c.RepeatsFailedChecks && isUnanswered(err) && ctx.Err() == nil && place.isWaiting() {
+		if err != nil && c.SitsOut != nil && c.SitsOut(err) && ctx.Err() == nil && place.isWaiting() {
 			v, err = limit.Verdict{Reason: limit.Unavailable}, nil
 		}
 		if err != nil || v.Allowed || c.ChecksOnce {
@@ -117,15 +117,6 @@ func (c *Caller) untilAllowed(ctx context.Context) (last limit.Verdict, _ error)
 			next.denials, next.afterSettle = 0, true
 		}
 	}
-}
-
-// isUnanswered reports whether a check that has failed with err may succeed a moment later.
-func isUnanswered(err error) bool {
-	temporary, ok := errors.AsType[interface {
-		error
-		Unavailable() bool
-	}](err)
-	return ok && temporary.Unavailable()
 }
 
 // sleepUnlessFreed sleeps for the time d, or until this process settles a hold on the caller's counter.
