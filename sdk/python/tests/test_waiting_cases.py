@@ -12,7 +12,7 @@ from model_node import ModelNode
 from virtual_time import CANCELLATIONS, Tasks, Threads, World
 
 from ringlimit import Client, Decision, DeniedError, InputError, LostError, NodeError
-from ringlimit._line import Place
+from ringlimit._line import Line, Place
 from ringlimit._turns import SpareTurns
 from ringlimit._types import Json, parse_decision
 from ringlimit._wait import Lines, Wait
@@ -243,6 +243,34 @@ def test_callers_that_are_about_to_give_up_drop_nobody() -> None:
     assert last.next_step(now=0) == 5
     with pytest.raises(DeniedError):
         impatient.next_step(now=0)
+
+
+def test_late_callers_do_not_each_go_through_a_long_line(monkeypatch: pytest.MonkeyPatch) -> None:
+    limit = per_second("sliding_window", 100)
+    world = Tasks(ModelNode(limit), monkeypatch)
+    client = world.connect()
+    dropped_at = []
+    estimates = 0
+    least_wait = Line._least_wait
+
+    def count_estimate(*args: Any) -> float:
+        nonlocal estimates
+        estimates += 1
+        return least_wait(*args)
+
+    async def call() -> None:
+        try:
+            await world.wait(client, limit=in_code(limit), timeout=9.5)
+        except DeniedError:
+            dropped_at.append(world.now)
+
+    monkeypatch.setattr(Line, "_least_wait", count_estimate)
+    for i in range(2000):
+        world.add(call, at=i / 100_000)
+    world.run()
+    assert len(dropped_at) == 1000
+    assert max(dropped_at) < 0.1
+    assert estimates < 20_000
 
 
 def test_timeout_of_0_gets_its_check_in_a_large_batch(new_world: NewWorld) -> None:

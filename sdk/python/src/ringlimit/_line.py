@@ -15,6 +15,10 @@ from ._wait_request import BUCKETS, WaitRequest
 _MOST_UNINFORMED = 32
 # How many callers may check at the same time if a decision has shown that there is quota for them.
 _MOST_RELEASED = 256
+# A large batch would take quadratic time if each late caller went through the whole line. So in a long line, the
+# callers that seem late are judged together, at an interval of _REST_PER_CALLER seconds for each caller.
+_LONG_LINE = 256
+_REST_PER_CALLER = 20e-6
 
 
 class Place:
@@ -27,6 +31,7 @@ class Place:
         self.has_checked = False
         self.end = math.inf  # of the time that the caller has
         self.dismissal: Decision | None = None  # the caller has too little time, and its units have left the line
+        self.judged_at = math.inf  # the caller seems late, and has to ask for its dismissal again at this time
         self.joined_until = 0  # the line's joined units, including this caller's
         self.served_before = 0  # the line's served units at the release
 
@@ -43,6 +48,7 @@ class Line:
         self.is_freed = False  # this process has settled a hold since the first caller last looked
         self._retry_at = 0.0  # of that denial
         self._largest_cost = math.inf  # that the limit of that denial can allow
+        self._next_dismissal = -math.inf  # the earliest time to go through the line again
 
         # These count the least that the callers cost.
         self._joined = 0
@@ -129,14 +135,20 @@ class Line:
         if self.denial is None or place.dismissal is not None:
             return place.dismissal
         least = self._least_wait(place, place.joined_until - self._left - self._released, now)
+        seems_late = least >= place.end - now
+        place.judged_at = math.inf
         if now >= place.end:
             self._dismiss(place, self.denial, least)
-        elif least >= place.end - now:
+        elif seems_late and now < self._next_dismissal:
+            place.judged_at = self._next_dismissal
+        elif seems_late:
             self._dismiss_late_callers(self.denial, now)
         return place.dismissal
 
     def _dismiss_late_callers(self, denial: Decision, now: float) -> None:
         """Go through the line in order, because a caller does not wait for those ahead who are about to give up."""
+        if len(self.places) > _LONG_LINE:
+            self._next_dismissal = now + len(self.places) * _REST_PER_CALLER
         ahead = 0
         for place in self.places:
             if place.is_released or place.dismissal is not None or self._may_never_fit(place):

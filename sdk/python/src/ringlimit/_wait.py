@@ -106,7 +106,7 @@ class Wait:
         return self._line
 
     def _time_in_line(self, line: Line, now: float) -> float:
-        """Return how long the caller can still wait for its release, or 0 if it may check."""
+        """Return how long the caller can sleep unless it is released, or 0 if it may check."""
         if line.may_check(self._place):
             return 0
         time_left = self._end - now
@@ -115,7 +115,7 @@ class Wait:
             raise DeniedError(denial) from denial.error
         if time_left <= 0:  # nothing suggests that the quota is used up, so even a timeout of 0 gets its check
             line.release(self._place)
-        return max(time_left, 0)
+        return max(min(time_left, self._place.judged_at - now), 0)
 
     def _time_until_retry(self, line: Line, now: float) -> float:
         if self._sleeps_until is None:
