@@ -148,3 +148,18 @@ test("callers that are giving up do not make the line too long for a caller behi
     await batch;
   }
 });
+
+test("the denial of a canceled caller drops nobody", async () => {
+  const time = new VirtualTime();
+  const counter = new ModelCounter({ algorithm: "sliding_window", limit: 100, window_ms: 60_000 }, time);
+  const worker = new ModelWorker(counter, { oneWayMs: 10 });
+  await time.run(worker.wait({}, 50));
+  const job = new AbortController();
+  const large = assert.rejects(worker.wait({ signal: job.signal }, 100), { name: "AbortError" });
+  await time.run(time.sleep(1000));
+  const behind = worker.wait({}, 2);
+  job.abort();
+  await large;
+  assert.ok((await time.run(worker.wait({ maxWaitMs: 1000 }))).allowed);
+  assert.ok((await behind).allowed);
+});

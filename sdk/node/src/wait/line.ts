@@ -93,6 +93,9 @@ export class Line {
 
   /** Takes a caller out of the line. `last` is its last decision. */
   leave(place: Place, last: Decision | undefined): void {
+    if (place === this.#first) {
+      this.#retryAt = 0; // the next caller may need less quota
+    }
     this.#withdrawRelease(place);
     this.#unlink(place);
     this.#left += place.demand.least;
