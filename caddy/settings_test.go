@@ -88,7 +88,7 @@ func TestEveryNodeSettingIsAnOption(t *testing.T) {
 // there by mistake. Secret and OldSecret have no option, because Caddy reads them from the environment.
 // AdminRequireToken has none, because Caddy always requires a token if it has any; see TestAdminAPIRequiresAToken.
 func TestOtherSettingsAreForTheClientPorts(t *testing.T) {
-	known := strings.Fields(`Node Origins Spell SecretOptional Secret OldSecret embedded secretLike Servers
+	known := strings.Fields(`Node Origins Spell SecretOptional Secret OldSecret embedded secretLike given Servers Namespace
 		HTTP GRPC SPOE TLSCert TLSKey ClientCA ClientCerts TokenFile AdminNames TrustedNetwork EnvoyDeadline ShutdownDelay Identity
 		IdentityAttributes TrustedProxies ClientIPHeader ProxyCount MaxRetryWait AdminRequireToken`)
 	for field := range reflect.TypeFor[settings.Settings]().Fields() {
