@@ -139,7 +139,8 @@ func (r *waitRun) call(ctx context.Context, c *waitingCallers) (outcome string, 
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.MaxWait.duration(), time.Hour))
 	defer cancel()
 	if c.CancelAt != 0 {
-		defer time.AfterFunc(c.CancelAt.duration()-time.Since(r.began), cancel).Stop()
+		canceler := time.AfterFunc(c.CancelAt.duration()-time.Since(r.began), cancel)
+		defer canceler.Stop()
 	}
 	if c.Job == 0 {
 		err := r.policy.WaitN(ctx, "key", max(c.Cost, 1))
