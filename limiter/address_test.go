@@ -88,3 +88,14 @@ func TestOpenNamesConflictingProxySettings(t *testing.T) {
 		}
 	}
 }
+
+func TestAProxyCountOfZeroReplacesTheOption(t *testing.T) {
+	rl, err := open(t.Context(), []string{"RINGLIMIT_PROXY_COUNT=0"}, []Option{quiet(), TrustedProxies(balancer), ProxyCount(2)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer rl.Close()
+	h := rl.Limit("ip", 2, time.Hour)(ok())
+	expect(t, "a visitor", passed(h, "/", "X-Forwarded-For", "198.51.100.1, 198.51.100.7"), 2)
+	expect(t, "the same visitor with another first entry", passed(h, "/", "X-Forwarded-For", "198.51.100.2, 198.51.100.7"), 0)
+}

@@ -23,7 +23,7 @@ func (v *validation) proxies() {
 		v.Identity.ClientIPHeader = v.ClientIPHeader
 		names["client_ip_header"] = v.originOf("client-ip-header")
 	}
-	if v.ProxyCount != 0 {
+	if v.ProxyCount != 0 || v.IsGiven("proxy-count") {
 		v.Identity.ProxyCount = v.ProxyCount
 		names["proxy_count"] = v.originOf("proxy-count")
 	}
