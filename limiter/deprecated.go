@@ -21,7 +21,7 @@ func (l *Limiter) Config(name string, n int64, per time.Duration, opts ...Option
 }
 
 // Allow is [Policy.AllowN] for a limit that each call repeats. It uses the key as it is, and logs a warning for an option
-// that needs a middleware, such as [By]. It passes the function of its own [Cost] option an empty request with the
+// that needs a middleware, such as [By]. With [ByHeader], the key is a secret. It passes the function of its own [Cost] option an empty request with the
 // context ctx.
 //
 // Deprecated: Use [Policy.Allow] or [Policy.AllowN].
@@ -106,9 +106,11 @@ func setKeyAsItIs(req *limit.Request, key string) { req.Key = keytext.Fit(key) }
 func (l *Limiter) forOneCall(name string, n int64, per time.Duration, opts []Option) (*Policy, error) {
 	p := l.draft(&l.defaults, name, n, per, opts)
 	l.warnings.ofOptions(&p.options, p.limit.Name, "outside a middleware",
-		"By", "ByIP", "ByPath", "ByHeader", "Skip", "Number", "Estimate", "RefundIf", "Denied", "Headers",
+		"By", "ByIP", "ByPath", "Skip", "Number", "Estimate", "RefundIf", "Denied", "Headers",
 		"TrustedProxies", "ClientIPHeader", "ProxyCount")
+	isSecret := p.options.keyIsSecret && p.options.has("ByHeader")
 	p.options.setKey(nil)
+	p.options.keyIsSecret = isSecret // with hashed names, that selects the counter of the middleware
 	p.options.number = nil
 	return p, p.options.err
 }

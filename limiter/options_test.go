@@ -27,7 +27,7 @@ type method struct {
 }
 
 func methods() []method {
-	const direct = "By ByPath ByHeader Skip Estimate RefundIf Denied Headers TrustedProxies"
+	const direct = "By ByPath Skip Estimate RefundIf Denied Headers TrustedProxies"
 	return []method{
 		{"Limit", func(_ *testing.T, rl *Limiter, opts ...Option) error {
 			send(rl.Limit("a", 4, time.Hour, opts...)(ok()), "/")
@@ -142,11 +142,11 @@ func TestAMissingPathParameterWarnsOnce(t *testing.T) {
 func TestAnIgnoredOptionWarnsOnce(t *testing.T) {
 	log := warnings(t, func(rl *Limiter) {
 		for range 3 {
-			_, err := rl.Allow(t.Context(), "a", 4, time.Hour, "ann", ByHeader("X-Key"))
+			_, err := rl.Allow(t.Context(), "a", 4, time.Hour, "ann", ByPath("id"))
 			expect(t, "the error", err, nil)
 		}
 	})
-	expect(t, "warnings", strings.Count(log, "ByHeader"), 1)
+	expect(t, "warnings", strings.Count(log, "ByPath"), 1)
 }
 
 func TestAFreeRequestTakesASlot(t *testing.T) {

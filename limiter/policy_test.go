@@ -89,6 +89,8 @@ func TestDirectCallsFindAHashedKey(t *testing.T) {
 	send(p.Handler(ok()), "/", "X-Key", "secret")
 	mustAllow(t, p, "secret", 2)
 	expect(t, "remaining", remainingOf(t, p, "secret"), 7)
+	v, _ := rl.Peek(t.Context(), "api", 10, time.Hour, "secret", ByHeader("X-Key"))
+	expect(t, "remaining by Limiter.Peek", v.Remaining, 7)
 	expect(t, "Reset", p.Reset(t.Context(), "secret"), nil)
 	expect(t, "after the reset", passed(p.Handler(ok()), "/", "X-Key", "secret"), 10)
 }
