@@ -30,19 +30,33 @@ type denials struct {
 	cache countercache.Cache[denial]
 	seed  maphash.Seed
 
-	// generations has a number for each hash of a key. It is part of the keys of the cache, so increasing it forgets a client's
-	// denials, including the answers that are still on their way.
-	generations [256]atomic.Uint64
+	// generations has a number for each hash of a key. forget increases it, so that a denial that is still on its way is not
+	// remembered.
+	generations [4096]atomic.Uint32
+	// repeatedAt has the time at which a denial was last repeated, for each hash of a key.
+	repeatedAt [256]atomic.Int64
 	// exempt has the hashes of routes and addresses that were recently exempt.
 	exempt [256]atomic.Uint64
 }
 
 // A denial is a server's verdict. Its times are in Unix nanoseconds.
 type denial struct {
+	subject     subject
 	verdict     limit.Verdict
 	received    int64
 	repeatUntil int64
 	similar     *atomic.Int32 // in the entry of a client, how many denials the servers have sent until repeatUntil
+}
+
+// A subject has the hashes of a client's key and of the name of a limit in code. The rules count as one limit without a name.
+type subject struct{ key, limit uint64 }
+
+func (d *denials) subjectOf(req *limit.Request) subject {
+	s := subject{key: maphash.String(d.seed, req.Key)}
+	if req.Limit != nil {
+		s.limit = maphash.String(d.seed, req.Limit.Name)
+	}
+	return s
 }
 
 // denialKeys are the keys under which the denial of a request is remembered.
@@ -50,6 +64,8 @@ type denialKeys struct {
 	request        owner.ID
 	client         owner.ID // zero unless the request has its own limit
 	route, address uint64
+	subject        subject
+	generation     uint32 // of the key, before the request is sent
 }
 
 func newDenials() *denials {
@@ -59,7 +75,6 @@ func newDenials() *denials {
 // A charge has the fields of a request that select its counter, and say how much it takes.
 type charge struct {
 	key                        string
-	generation                 uint64
 	limit                      limit.CallerLimit
 	cost, estimate             int64
 	preflight, secret, literal bool
@@ -76,7 +91,7 @@ type circumstance struct {
 
 func (d *denials) keysOf(req *limit.Request) denialKeys {
 	c := charge{
-		key: req.Key, generation: d.generationOf(req.Key).Load(), cost: req.Cost, estimate: req.Estimate,
+		key: req.Key, cost: req.Cost, estimate: req.Estimate,
 		preflight: req.Preflight, secret: req.Secret, literal: req.Literal, holds: req.Holds != nil,
 	}
 	if req.Limit != nil {
@@ -91,15 +106,17 @@ func (d *denials) keysOf(req *limit.Request) denialKeys {
 		request: owner.ID{Hi: client, Lo: client ^ maphash.Comparable(d.seed, other)},
 		route:   maphash.String(d.seed, req.Route),
 		address: maphash.Comparable(d.seed, req.IP),
+		subject: d.subjectOf(req),
 	}
+	keys.generation = d.generationOf(keys.subject.key).Load()
 	if req.Limit != nil {
 		keys.client = owner.ID{Hi: client, Lo: client}
 	}
 	return keys
 }
 
-func (d *denials) generationOf(key string) *atomic.Uint64 {
-	return &d.generations[maphash.String(d.seed, key)%uint64(len(d.generations))]
+func (d *denials) generationOf(key uint64) *atomic.Uint32 {
+	return &d.generations[key%uint64(len(d.generations))]
 }
 
 func (d *denials) exemptSlot(hash uint64) *atomic.Uint64 {
@@ -110,10 +127,13 @@ func (d *denials) get(now int64, id owner.ID) *denial {
 	return d.cache.Find(now, id, func(*denial) bool { return true })
 }
 
-func (d *denials) put(sent, until int64, id owner.ID, known denial) {
+func (d *denials) put(sent, until int64, keys *denialKeys, id owner.ID, known denial) {
 	call := owner.Call{ID: id}
 	call.Rule = new(limit.Rule) // the id already covers the limit
 	d.cache.Put(sent, until, &call, known)
+	if d.generationOf(keys.subject.key).Load() != keys.generation { // checking first would leave a gap for forget
+		d.cache.Drop(id)
+	}
 }
 
 // ofClient returns the client's entry, unless the request may be exempt.
@@ -128,12 +148,22 @@ func (d *denials) ofClient(now int64, keys *denialKeys) *denial {
 // recent returns a denial that may be repeated without asking a server.
 func (d *denials) recent(now int64, keys *denialKeys) (v limit.Verdict, found bool) {
 	if known := d.get(now, keys.request); known != nil && now < known.repeatUntil {
-		return known.at(now), true
+		return d.repeat(now, known), true
 	}
 	if known := d.ofClient(now, keys); known != nil && now < known.repeatUntil && known.similar.Load() >= floodDenials {
-		return known.at(now), true
+		return d.repeat(now, known), true
 	}
 	return v, false
+}
+
+func (d *denials) repeat(now int64, known *denial) limit.Verdict {
+	d.repeatedAt[known.subject.key%uint64(len(d.repeatedAt))].Store(now)
+	return known.at(now)
+}
+
+// mayBeFlooding reports whether a denial of this client, or of a client with a similar hash, has just been repeated.
+func (d *denials) mayBeFlooding(now int64, s subject) bool {
+	return now-d.repeatedAt[s.key%uint64(len(d.repeatedAt))].Load() < int64(repeatFor)
 }
 
 // unexpired returns a denial whose wait is not over. It may be old, so it suits only a request that no server answers.
@@ -158,8 +188,8 @@ func (d *denials) learn(sent, received int64, keys *denialKeys, req *limit.Reque
 	if req.Peek || until <= received {
 		return
 	}
-	known := denial{verdict: aged(*v, 0), received: received, repeatUntil: min(until, sent+int64(repeatFor))}
-	d.put(sent, until, keys.request, known)
+	known := denial{subject: keys.subject, verdict: aged(*v, 0), received: received, repeatUntil: min(until, sent+int64(repeatFor))}
+	d.put(sent, until, keys, keys.request, known)
 	if req.Limit == nil || v.Reason == limit.Blocked { // a ban may be for one route or address
 		return
 	}
@@ -169,7 +199,7 @@ func (d *denials) learn(sent, received int64, keys *denialKeys, req *limit.Reque
 	}
 	known.similar = new(atomic.Int32)
 	known.similar.Store(1)
-	d.put(sent, until, keys.client, known)
+	d.put(sent, until, keys, keys.client, known)
 }
 
 // learnAllowed drops the denials that a verdict contradicts. A request that was sent before a denial arrived
@@ -221,26 +251,4 @@ func aged(v limit.Verdict, age time.Duration) limit.Verdict {
 		v.Source = limit.SourceDenyCache
 	}
 	return v
-}
-
-// forget drops the denials of a client who may have got quota back.
-func (d *denials) forget(key string) { d.generationOf(key).Add(1) }
-
-// forgetOnSettle returns a hold that makes the client's next request go to a server once it is settled. h may be nil.
-func (d *denials) forgetOnSettle(key string, h *limit.Hold) *limit.Hold {
-	if h == nil {
-		return nil
-	}
-	return new(limit.NewHold(forgettingHolder{d, key, h}))
-}
-
-type forgettingHolder struct {
-	denials *denials
-	key     string
-	hold    *limit.Hold
-}
-
-func (f forgettingHolder) Settle(cost int64) {
-	f.hold.Settle(cost)
-	f.denials.forget(f.key)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/failfast"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
+	"github.com/ringlimit/ringlimit/internal/base/undo"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
@@ -37,6 +38,7 @@ type Config struct {
 type Checker struct {
 	cfg      Config
 	denials  *denials
+	spares   *spareCharges
 	local    *lazyLocal
 	inOutage atomic.Bool
 	warnedAt atomic.Int64 // when an outage was last logged
@@ -44,11 +46,14 @@ type Checker struct {
 
 // New returns a Checker. Call Close when it is no longer needed.
 func New(cfg Config) *Checker {
-	return &Checker{cfg: cfg, denials: newDenials(), local: &lazyLocal{cfg: cfg}}
+	c := &Checker{cfg: cfg, denials: newDenials(), local: &lazyLocal{cfg: cfg}}
+	c.spares = newSpareCharges(c.refundSpare)
+	return c
 }
 
 // Close settles the remaining holds, and closes the client.
 func (c *Checker) Close() {
+	c.spares.close()
 	c.cfg.Client.Close()
 	c.local.close()
 }
@@ -67,7 +72,16 @@ func (c *Checker) Check(ctx context.Context, req limit.Request) (limit.Verdict, 
 		c.cfg.Metrics.Decided(&req, &v)
 		return v, nil
 	}
+	if req.Peek {
+		c.spares.refundAll(keys.subject)
+	} else if v, found := c.spares.take(sent, keys.request); found {
+		return v, nil
+	}
 	v, err := c.askServers(ctx, req)
+	if err == nil && !v.Allowed && c.spares.refundAll(keys.subject) { // they may have taken the last units
+		keys = c.denials.keysOf(&req)
+		v, err = c.askServers(ctx, req)
+	}
 	if err == nil {
 		c.endOutage()
 		c.denials.learn(sent, now(), &keys, &req, &v)
@@ -92,7 +106,7 @@ func (c *Checker) askServers(ctx context.Context, req limit.Request) (limit.Verd
 	}
 	req.Holds = new(limit.Holds)
 	v, err := c.cfg.Client.Check(ctx, req)
-	return callers.Collect(c.denials.forgetOnSettle(req.Key, req.Holds.Hold()), v, err)
+	return callers.Collect(c.denials.forgetOnSettle(&req, req.Holds.Hold()), v, err)
 }
 
 // isUnanswered reports whether an error means that no server has decided a valid request.
@@ -145,7 +159,8 @@ func (c *Checker) endOutage() {
 
 // Refund implements [front.Checker].
 func (c *Checker) Refund(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	defer c.denials.forget(keytext.Fit(req.Key))
+	keytext.FitRequest(&req)
+	defer c.forget(&req)
 	return c.cfg.Client.Refund(failfast.Context(ctx), req)
 }
 
@@ -154,14 +169,37 @@ func (c *Checker) RefundCharged(ctx context.Context, req limit.Request, checked 
 	if local := c.local.running(); local != nil && isLocal(&checked) {
 		return local.engine.RefundCharged(ctx, req, checked)
 	}
-	defer c.denials.forget(keytext.Fit(req.Key))
+	keytext.FitRequest(&req)
+	if age := undo.Age(ctx); age > 0 && c.keepCharge(req, &checked, age) {
+		return limit.Verdict{Allowed: true}, nil
+	}
+	defer c.forget(&req)
 	return c.cfg.Client.RefundCharged(failfast.Context(ctx), req, checked)
 }
 
+// keepCharge reports whether the charge of a request that an inner limit has denied has become a spare charge.
+func (c *Checker) keepCharge(req limit.Request, checked *limit.Verdict, age time.Duration) bool {
+	req.Holds = new(limit.Holds) // as in the middleware's check
+	keys := c.denials.keysOf(&req)
+	req.Holds = nil
+	at := now()
+	return c.denials.mayBeFlooding(at, keys.subject) && c.spares.keep(at, &keys, &req, checked, age)
+}
+
+func (c *Checker) refundSpare(req *limit.Request) {
+	defer c.forget(req)
+	_, _ = c.cfg.Client.Refund(failfast.Context(context.Background()), *req) // a lost refund expires with its charge
+}
+
+func (c *Checker) forget(req *limit.Request) { c.denials.forget(now(), c.denials.subjectOf(req)) }
+
 // Reset implements [front.Resetter].
 func (c *Checker) Reset(ctx context.Context, req limit.Request, rule string) (limit.ResetResult, error) {
+	keytext.FitRequest(&req)
+	subject := c.denials.subjectOf(&req)
+	c.spares.refundAll(subject) // afterwards, they would refund newer requests
 	result, err := c.cfg.Client.Reset(ctx, req, rule)
-	c.denials.forget(keytext.Fit(req.Key))
+	c.denials.forgetAll(now(), subject)
 	if local := c.local.running(); local != nil && err == nil {
 		local.reset(ctx, req)
 	}

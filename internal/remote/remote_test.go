@@ -307,3 +307,24 @@ func TestCloseAndInvalidRequestsAreErrors(t *testing.T) {
 		expect(t, "after Close", errors.Is(err, client.ErrClosed), true)
 	})
 }
+
+func TestARefundForgetsOnlyItsOwnClientAndLimit(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		f := newFixture(t, nil)
+		ann := perHour("ann", 1, limit.FailLocal)
+		expect(t, "allowed", f.allowed(2, ann), 1)
+		otherLimit := perHour("ann", 1, limit.FailLocal)
+		otherLimit.Limit.Name = "other"
+		refunds := []limit.Request{otherLimit}
+		for i := range 2000 {
+			refunds = append(refunds, perHour(fmt.Sprint("user", i), 1, limit.FailLocal))
+		}
+		for _, req := range refunds {
+			if _, err := f.Refund(t.Context(), req); err != nil {
+				t.Fatal(err)
+			}
+		}
+		f.stop()
+		expect(t, "allowed in an outage", f.allowed(3, ann), 0)
+	})
+}

@@ -119,6 +119,23 @@ func (m *Cache[Value]) Drop(id owner.ID) {
 	s.drop(id)
 }
 
+// DropIf removes the entries whose values match. It looks at every set that has an unexpired entry.
+func (m *Cache[Value]) DropIf(now int64, matches func(*Value) bool) {
+	for index := range m.sets {
+		if now >= m.untils[index].Load() {
+			continue
+		}
+		s := &m.sets[index]
+		for i := range s.entries {
+			if e := s.entries[i].Load(); e != nil && matches(&e.value) {
+				s.mu.Lock()
+				s.entries[i].CompareAndSwap(e, nil)
+				s.mu.Unlock()
+			}
+		}
+	}
+}
+
 // drop removes the entries of a counter. s.mu is held.
 func (s *set[Value]) drop(id owner.ID) {
 	for i := range s.entries {

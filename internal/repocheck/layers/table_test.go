@@ -148,7 +148,7 @@ var layers = map[string]layer{
 		"generated: what clients in every language speak"},
 	"internal/base/failfast": {nil,
 		"a mark in a context"},
-	"internal/remote": {[]string{"internal/base/keytext", "client", "forward", "front", "hold", "internal/base/failfast", "internal/engine", "internal/fallback/...", "internal/observe/metrics", "limit", "membership", "owner", "rules"},
+	"internal/remote": {[]string{"internal/base/undo", "internal/base/keytext", "client", "forward", "front", "hold", "internal/base/failfast", "internal/engine", "internal/fallback/...", "internal/observe/metrics", "limit", "membership", "owner", "rules"},
 		"adds a node's on_failure and deny cache to the Go client; it is no member of a cluster"},
 	"client": {[]string{"internal/base/keytext", "internal/base/failfast", "internal/base/refundable", "internal/base/logqueue", "internal/transport/batch", "internal/transport/dataconn", "internal/base/wait", "internal/transport/wire", "limit"},
 		"programs that ask a cluster get nothing of what one is made of"},
