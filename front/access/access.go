@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"net/http"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/front"
@@ -74,6 +75,9 @@ type Gate struct {
 	certificates Certificates
 	tokens       atomic.Pointer[Tokens] // nil: none are asked for
 	onReject     atomic.Pointer[func()]
+
+	mu      sync.Mutex
+	changed chan struct{} // closed by the next SetTokens; nil if nobody has asked for it
 }
 
 // NewGate returns a Gate. If tokens is nil, the Gate does not require a token.
@@ -84,7 +88,29 @@ func NewGate(certificates Certificates, tokens *Tokens) *Gate {
 }
 
 // SetTokens replaces the tokens.
-func (g *Gate) SetTokens(tokens *Tokens) { g.tokens.Store(tokens) }
+func (g *Gate) SetTokens(tokens *Tokens) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.tokens.Store(tokens)
+	if g.changed != nil {
+		close(g.changed)
+		g.changed = nil
+	}
+}
+
+// Changed returns a channel that is closed when the tokens are next replaced. A server that has authorized a
+// stream must then ask again. The channel of a nil Gate is never closed.
+func (g *Gate) Changed() <-chan struct{} {
+	if g == nil {
+		return nil
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.changed == nil {
+		g.changed = make(chan struct{})
+	}
+	return g.changed
+}
 
 // OnReject sets a function that Allow calls when a caller is not authenticated or may not check. Other missing
 // permissions do not count, because a server may ask about them in advance.
@@ -109,6 +135,10 @@ func (g *Gate) Allow(c Caller, needed Right) error {
 	}
 	return problem
 }
+
+// Permits reports whether Allow would return nil. It never calls the function of OnReject, so use it when the caller
+// has not asked for anything.
+func (g *Gate) Permits(c Caller, needed Right) bool { return g.Open() || g.examine(c, needed) == nil }
 
 func (g *Gate) examine(c Caller, needed Right) *front.Problem {
 	tokens := g.tokens.Load()

@@ -17,6 +17,10 @@ func (s *Server) Allow(ctx context.Context, needed access.Right) error {
 	if s.cfg.Access.Open() {
 		return nil
 	}
+	return s.cfg.Access.Allow(callerOf(ctx), needed)
+}
+
+func callerOf(ctx context.Context) access.Caller {
 	var state *tls.ConnectionState
 	if from, ok := peer.FromContext(ctx); ok {
 		if t, ok := from.AuthInfo.(credentials.TLSInfo); ok {
@@ -24,5 +28,5 @@ func (s *Server) Allow(ctx context.Context, needed access.Right) error {
 		}
 	}
 	md, _ := metadata.FromIncomingContext(ctx)
-	return s.cfg.Access.Allow(access.CallerOf(md.Get, state), needed)
+	return access.CallerOf(md.Get, state)
 }

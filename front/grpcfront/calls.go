@@ -79,11 +79,18 @@ func (c *activeCalls) unregister(s *stream) {
 	delete(c.streams, s)
 }
 
+// beginStop sends a goaway on all streams, including those that register later.
+func (c *activeCalls) beginStop() {
+	c.mu.Lock()
+	c.stopping = true
+	c.mu.Unlock()
+	c.sendGoaway()
+}
+
 // sendGoaway sends a goaway on all streams, so that their clients end them. It does not wait,
 // because one stream may be stuck.
 func (c *activeCalls) sendGoaway() {
 	c.mu.Lock()
-	c.stopping = true
 	streams := slices.Collect(maps.Keys(c.streams))
 	c.mu.Unlock()
 	for _, s := range streams {

@@ -56,6 +56,7 @@ type Config struct {
 	Checker   front.Checker
 	Explainer Explainer
 	// Access controls who may call. If it is nil, everyone may. It does not apply to health checks.
+	// A stream ends within two seconds if its token is removed, or gains or loses the permission to check or refund.
 	Access *access.Gate
 	// Ready returns an error if new streams must be rejected. If it is nil, they are always accepted.
 	Ready func() error
@@ -196,6 +197,10 @@ func (s *Server) SetReady(ready bool) {
 	}
 }
 
+// DismissStreams asks the clients of all open streams to end them, and to take their holds to another node. The
+// server answers a stream until its client ends it. Make Config.Ready fail first, so that the clients do not come back.
+func (s *Server) DismissStreams() { s.calls.sendGoaway() }
+
 // RegisterService adds a service. Call it before Serve. The service must call Allow itself before it
 // reads a message. It must answer within one second, which is how long Stop waits for its calls.
 func (s *Server) RegisterService(desc *grpc.ServiceDesc, impl any) {
@@ -217,7 +222,7 @@ func (s *Server) Serve(l net.Listener) error {
 func (s *Server) Stop(ctx context.Context) {
 	defer s.sessions.end(ctx)
 	s.health.Shutdown()
-	s.calls.sendGoaway()
+	s.calls.beginStop()
 	ctx, cut := context.WithCancel(ctx)
 	var ending sync.WaitGroup
 	ending.Go(func() {

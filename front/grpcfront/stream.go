@@ -13,7 +13,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/front/access"
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
@@ -32,17 +31,20 @@ type stream struct {
 
 // checkStream serves a stream. Its messages travel by a data connection if the client asks for one.
 func (s *Server) checkStream(in grpc.ServerStream) error {
+	// The token comes first, so that a client learns of a wrong token from any node that it reaches.
+	permit, err := s.authorizeStream(in.Context())
+	if err != nil {
+		return s.failure(err).status()
+	}
+	defer permit.release()
 	if err := s.cfg.Ready(); err != nil {
 		return s.failure(front.NewProblem(http.StatusServiceUnavailable, "", "the node is not accepting new streams: "+err.Error())).status()
-	}
-	if err := s.Allow(in.Context(), access.Check); err != nil {
-		return s.failure(err).status()
 	}
 	s.calls.begin()
 	defer s.calls.end()
 	session := s.sessions.open()
 	return s.dataConns.Serve(in, s.header(session), func(m dataconn.Messages) error {
-		err := s.serve(in.Context(), m, session)
+		err := s.serve(in.Context(), m, session, permit)
 		if _, ok := m.(*dataconn.Conn); ok && !errors.Is(err, dataconn.ErrClosed) { // the client does not always get this error
 			s.cfg.Logger.Warn("a client's data connection was closed because of an error", "error", err)
 		}
@@ -50,16 +52,17 @@ func (s *Server) checkStream(in grpc.ServerStream) error {
 	})
 }
 
-func (s *Server) serve(ctx context.Context, m dataconn.Messages, session *session) error {
+func (s *Server) serve(ctx context.Context, m dataconn.Messages, session *session, permit *permit) error {
 	st := &stream{
 		server: s, ctx: context.WithoutCancel(ctx), replies: newReplies(m, s.cfg.Now),
-		session: session, noRefunds: s.Allow(ctx, access.Refund),
+		session: session, noRefunds: permit.noRefunds,
 	}
 	st.workers = newWorkers()
 	if s.calls.register(st) {
 		st.replies.sendGoaway()
 	}
 	defer s.calls.unregister(st)
+	defer context.AfterFunc(permit.outdated, st.replies.sendGoaway)()
 	return st.run(m)
 }
 

@@ -2248,7 +2248,8 @@ type CheckStreamResponse struct {
 	// The rules that this stream refers to for the first time. An id stays valid for the
 	// rest of the stream, or until another rule is sent with the same id.
 	Rules []*Rule `protobuf:"bytes,3,rep,name=rules,proto3" json:"rules,omitempty"`
-	// The node is shutting down. The client should send further calls to another node and
+	// The node is shutting down or has withdrawn, or the permissions of the token have
+	// changed. The client should send further calls to another node or on a new stream, and
 	// close its side of the stream. It still receives replies to the calls that it has sent.
 	Farewell      bool `protobuf:"varint,4,opt,name=farewell,proto3" json:"farewell,omitempty"`
 	unknownFields protoimpl.UnknownFields
