@@ -233,6 +233,11 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !s.admit(w, r, c) {
 		return
 	}
+	if c.Token {
+		var stop func()
+		r, stop = s.endOnRevocation(w, r)
+		defer stop()
+	}
 	r = r.WithContext(author.With(r.Context(), c.String()))
 	e, isEntity := entityOf(r.URL.Path)
 	key, isKey := strings.CutPrefix(r.URL.Path, keysPath)

@@ -56,7 +56,7 @@ func (s *server) allUsage(cluster UsageLister) http.HandlerFunc {
 			refuse(w, err)
 			return
 		}
-		stream := &usageStream{response: w, allowsPartial: filter.Partial}
+		stream := &usageStream{ctx: r.Context(), response: w, allowsPartial: filter.Partial}
 		stream.end(cluster.AllUsage(r.Context(), filter, stream.send))
 	}
 }
@@ -96,6 +96,7 @@ func readCounterFilter(u *url.URL) (filter status.CounterFilter, err error) {
 
 // usageStream writes the response. It begins with the first page, so that earlier errors get their own status.
 type usageStream struct {
+	ctx      context.Context // the request's
 	response http.ResponseWriter
 	buffer   *bufio.Writer // nil until the response has begun
 	encoder  *jsontext.Encoder
@@ -117,6 +118,9 @@ func (s *usageStream) send(counters []status.Counter, done float64) error {
 	}
 	// Without support for deadlines, the server's own apply.
 	_ = http.NewResponseController(s.response).SetWriteDeadline(time.Now().Add(readerPatience))
+	if err := context.Cause(s.ctx); err != nil { // checked second, because a revocation sets the deadline too
+		return err
+	}
 	var line UsageLine
 	for i := range counters {
 		line.Counter = &counters[i]

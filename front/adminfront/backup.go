@@ -64,7 +64,7 @@ func (s *server) backup(b Backuper) http.HandlerFunc {
 		}
 		w.Header().Set("Content-Type", BackupType)
 		w.Header().Set("Cache-Control", "no-store")
-		body := &download{w: w}
+		body := &download{ctx: r.Context(), w: w}
 		if err := takeBackup(r.Context(), b, r.URL, author, body); err != nil && !body.begun {
 			refuse(w, err)
 		}
@@ -79,7 +79,7 @@ func (s *server) restore(b Backuper) http.HandlerFunc {
 		}
 		control := http.NewResponseController(w)
 		_ = control.SetWriteDeadline(time.Time{}) // fails only in a server that has no deadlines
-		restored, err := restoreBackup(r.Context(), b, r.URL, author, upload{r.Body, control})
+		restored, err := restoreBackup(r.Context(), b, r.URL, author, upload{r.Context(), r.Body, control})
 		_ = control.SetWriteDeadline(time.Now().Add(backupIdleTime))
 		var body []byte
 		if err == nil {
@@ -95,6 +95,7 @@ func (s *server) restore(b Backuper) http.HandlerFunc {
 
 // download is a response body that may take any time, as long as it does not stall.
 type download struct {
+	ctx   context.Context // the request's
 	w     http.ResponseWriter
 	begun bool
 }
@@ -102,17 +103,24 @@ type download struct {
 func (d *download) Write(b []byte) (int, error) {
 	d.begun = true
 	_ = http.NewResponseController(d.w).SetWriteDeadline(time.Now().Add(backupIdleTime))
+	if err := context.Cause(d.ctx); err != nil { // checked second, because a revocation sets the deadline too
+		return 0, err
+	}
 	return d.w.Write(b)
 }
 
 // upload is a request body that may take any time, as long as it does not stall.
 type upload struct {
+	ctx     context.Context // the request's
 	body    io.Reader
 	control *http.ResponseController
 }
 
 func (u upload) Read(b []byte) (int, error) {
 	_ = u.control.SetReadDeadline(time.Now().Add(backupIdleTime))
+	if err := context.Cause(u.ctx); err != nil { // checked second, because a revocation sets the deadline too
+		return 0, err
+	}
 	n, err := u.body.Read(b)
 	if err == io.EOF { // a deadline that passed later would cancel the request
 		_ = u.control.SetReadDeadline(time.Time{})
