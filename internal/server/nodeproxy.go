@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -24,6 +25,7 @@ type NodeProxy struct {
 	current     atomic.Pointer[ringlimit.Node]
 	draining    atomic.Bool
 	lastRequest atomic.Int64 // time of the last request while draining, in Unix nanoseconds
+	dismissal   dismissal
 }
 
 // The optional interfaces of a Checker. Without CheckAll, the servers would check a batch one
@@ -79,8 +81,8 @@ func (p *NodeProxy) Serving() error {
 	return n.Serving()
 }
 
-// Withdrawn returns why load balancers should prefer other nodes although this node is ready, or nil.
-// It must not fail a liveness probe or close a connection, because the node still answers.
+// Withdrawn returns why load balancers and clients should prefer other nodes although this node is ready, or nil.
+// It must not fail a liveness probe or break a connection, because the node still answers.
 func (p *NodeProxy) Withdrawn() error {
 	n := p.current.Load()
 	if n == nil {
@@ -102,7 +104,7 @@ func (p *NodeProxy) partitioned() error {
 // because load balancers send clients until they notice that it is not ready.
 func (p *NodeProxy) acceptsStreams() error {
 	if err := p.ready(); err != ErrDraining {
-		return err
+		return cmp.Or(err, p.dismissal.cause())
 	}
 	return nil
 }

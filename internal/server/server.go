@@ -243,7 +243,11 @@ func (s *Server) watchNode(ctx context.Context, node interface{ Serving() error 
 	}
 }
 
-func (s *Server) updateHealth() { s.grpc.SetReady(s.Ready() == nil && s.node.Withdrawn() == nil) }
+func (s *Server) updateHealth() {
+	withdrawn := s.node.Withdrawn()
+	s.grpc.SetReady(s.Ready() == nil && withdrawn == nil)
+	s.node.dismissal.update(withdrawn, s.grpc.Server)
+}
 
 // watchRules applies the rule file when it changes and on every reload, until ctx ends.
 func (s *Server) watchRules(ctx context.Context) {

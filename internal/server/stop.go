@@ -99,10 +99,14 @@ func (s *Server) waitForCallers(notice context.Context, node drainableNode) {
 // CloseWhenDraining makes clients close their connections while the node drains, each after its
 // next response: if the server closed them, requests that are on their way would be lost. Only
 // HTTP needs it; the gRPC server sends a GOAWAY when it stops, and answers earlier requests.
+// A withdrawn node does the same with some of its responses.
 func (p *NodeProxy) CloseWhenDraining(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if p.draining.Load() {
+		draining := p.draining.Load()
+		if draining {
 			p.noteRequest()
+		}
+		if draining || p.dismissal.closesConnection() {
 			w.Header().Set("Connection", "close")
 			w.Header().Set("Ringlimit-Draining", "1") // a sidecar does not pass on Connection
 		}
