@@ -20,6 +20,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/failfast"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
+	"github.com/ringlimit/ringlimit/internal/base/probing"
 	"github.com/ringlimit/ringlimit/internal/base/refundable"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
@@ -44,6 +45,10 @@ type Config struct {
 	TLS *tls.Config
 	// Token is a token from the nodes' token_file. Set it if the nodes require a token.
 	Token string
+	// Credentials, if not nil, returns the values to use instead of Token and TLS. The client calls it for each
+	// new connection, from several goroutines. Set it to rotate a token or a CA without a restart: when a node
+	// no longer accepts a token, the client reconnects.
+	Credentials func() (token string, tls *tls.Config)
 	// DialOptions are added to the client's own options, for example other credentials or stats
 	// handlers. If any are set, all traffic uses the single connection that gRPC opens with them,
 	// which costs more CPU.
@@ -69,6 +74,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.Timeout < 0 {
 		return c, errors.New("client: Timeout: is negative; it must be a duration such as 1s")
+	}
+	if c.Credentials == nil {
+		c.Credentials = func() (string, *tls.Config) { return c.Token, c.TLS }
 	}
 	c.Logger = logqueue.Wrap(c.Logger)
 	return c, nil
@@ -138,6 +146,9 @@ func (c *Client) now() int64 { return int64(time.Since(c.began)) }
 // A request whose own limit is a dry run is allowed at once unless it is banned, even by a node that knows no dry runs, and
 // even if no node answers. The verdict's Limits show what the limit would have decided.
 func (c *Client) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
+	if req.Peek && probing.Marked(ctx) {
+		return limit.Verdict{}, c.probe(ctx, req)
+	}
 	if req.Holds == nil {
 		return c.check(ctx, req)
 	}
@@ -211,9 +222,6 @@ func (c *Client) nobody() error {
 	err := c.because(ErrUnavailable)
 	if slices.ContainsFunc(c.nodes, (*node).lacksDescriptors) {
 		return busyError{err}
-	}
-	if slices.ContainsFunc(c.nodes, func(n *node) bool { return n.refuses.Load() }) {
-		return refusedError{err}
 	}
 	return err
 }

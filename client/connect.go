@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"net"
 	"net/netip"
@@ -90,6 +91,7 @@ func (n *node) connect(ctx context.Context, most int) (*link, error) {
 // openLink opens one connection and its stream. The link outlasts ctx.
 func (n *node) openLink(ctx context.Context) (*link, error) {
 	d := &dialer{custom: n.cfg.Dial}
+	d.token, d.tls = n.cfg.Credentials()
 	cc, err := grpc.NewClient(n.address, n.dialOptions(d)...)
 	if err != nil {
 		return nil, err
@@ -110,13 +112,13 @@ func (n *node) openLink(ctx context.Context) (*link, error) {
 }
 
 func (n *node) dialOptions(d *dialer) []grpc.DialOption {
-	own := dataconn.DialOptions(connectTimeout, n.cfg.TLS, grpc.MaxCallRecvMsgSize(maxReceived), grpc.ForceCodecV2(wire.Codec()))
+	own := dataconn.DialOptions(connectTimeout, d.tls, grpc.MaxCallRecvMsgSize(maxReceived), grpc.ForceCodecV2(wire.Codec()))
 	own = append(own, grpc.WithDefaultServiceConfig(shuffleAddresses))
 	if d.custom != nil {
 		own = append(own, grpc.WithContextDialer(d.dial))
 	}
-	if n.cfg.Token != "" {
-		own = append(own, grpc.WithPerRPCCredentials(token(n.cfg.Token)))
+	if d.token != "" {
+		own = append(own, grpc.WithPerRPCCredentials(token(d.token)))
 	}
 	return append(own, n.cfg.DialOptions...)
 }
@@ -148,7 +150,7 @@ func (n *node) awaitLookup(ctx context.Context, cc *grpc.ClientConn) {
 func (n *node) openStream(ctx context.Context, cc *grpc.ClientConn, d *dialer) (*dataconn.Stream, error) {
 	cfg := dataconn.Config{
 		Method: streamMethod, Timeout: connectTimeout,
-		Bounds: dataconn.Bounds{Longest: maxReceived, Ahead: maxAhead}, TLS: n.cfg.TLS,
+		Bounds: dataconn.Bounds{Longest: maxReceived, Ahead: maxAhead}, TLS: d.tls,
 	}
 	if len(n.cfg.DialOptions) == 0 && n.liveness.now() >= n.grpcUntil.Load() {
 		cfg.Dial = d.dialAgain
@@ -167,6 +169,8 @@ func (n *node) useGRPC(why error) {
 
 // dialer opens the two connections of one link.
 type dialer struct {
+	token   string
+	tls     *tls.Config                                     // nil for plain text
 	custom  func(context.Context, string) (net.Conn, error) // Config.Dial
 	dialled atomic.Pointer[string]                          // what custom was last called with
 }

@@ -42,6 +42,7 @@ type node struct {
 	grpcUntil atomic.Int64           // until when gRPC carries all messages, by the client's clock
 	why       atomic.Pointer[string] // the last stream has ended, or could not be had
 	refuses   atomic.Bool            // the latest attempt has failed because of the client's credentials
+	refusal   atomic.Pointer[string] // why the node last rejected the credentials; nil once it has accepted them
 	liveness  liveness
 
 	stream     atomic.Pointer[dataconn.Stream] // the latest; nil: there was none
@@ -109,7 +110,11 @@ func (n *node) run(ctx context.Context) {
 		reason := status.Convert(err).Message()
 		n.why.Store(&reason)
 		code := status.Code(err)
-		n.refuses.Store(code == codes.Unauthenticated || code == codes.PermissionDenied)
+		refuses := code == codes.Unauthenticated || code == codes.PermissionDenied
+		if refuses {
+			n.refusal.Store(&reason)
+		}
+		n.refuses.Store(refuses)
 		defer n.failedFrom.Store(n.attemptAt)
 		switch {
 		case time.Now().Before(n.successorBy):
@@ -156,6 +161,7 @@ func (n *node) attempt(ctx context.Context) (opened bool, err error) {
 		}
 	}
 	n.refuses.Store(false)
+	n.refusal.Store(nil)
 	n.stream.Store(l.stream)
 	n.conn.set(l.cc)
 	defer n.conn.leave()

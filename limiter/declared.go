@@ -12,8 +12,9 @@ const mostDeclared = 1024
 
 // declaredLimits remembers the limits of a program, to catch two limits that have the same name by mistake.
 type declaredLimits struct {
-	mu    sync.RWMutex
-	first map[limitName]counting
+	mu       sync.RWMutex
+	first    map[limitName]counting
+	earliest *limit.CallerLimit
 }
 
 // limitName tells a rate from a concurrency limit, because it is reasonable to give both the name of what they protect.
@@ -57,6 +58,8 @@ func (d *declaredLimits) add(l *limit.CallerLimit) counting {
 	}
 	if d.first == nil {
 		d.first = map[limitName]counting{}
+		earliest := *l
+		d.earliest = &earliest
 	}
 	if len(d.first) < mostDeclared {
 		d.first[name] = countingOf(l)
@@ -73,11 +76,11 @@ func (d *declaredLimits) has(name string) bool {
 	return isRate || isConcurrency
 }
 
-// isEmpty reports whether the program has neither declared nor used a limit.
-func (d *declaredLimits) isEmpty() bool {
+// example returns a limit that the program has declared or used, or nil if there is none. Do not change the limit.
+func (d *declaredLimits) example() *limit.CallerLimit {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	return len(d.first) == 0
+	return d.earliest
 }
 
 // record remembers a valid policy, and warns if another limit has its name but counts differently. That is no error,

@@ -14,7 +14,7 @@ import (
 //
 // The handler answers with status 503 while running instances refuse to let this instance join them, for example because
 // it has a new secret. The rollout then stops, instead of replacing the instances that have the counters. With a separate
-// cluster, it answers with status 503 while the servers refuse this instance's token or its limits. In every
+// cluster, it answers with status 503 if a server has refused this instance's token or its limits, and none accepts them. In every
 // other case it answers with status 200, even if on_failure has to decide. An instance that was ready once stays ready.
 //
 // If the Limiter comes from [New], the handler always answers with status 200.
@@ -33,7 +33,7 @@ func (l *Limiter) refusal(ctx context.Context) error {
 	case l.wasReady.Load():
 		return nil
 	case l.servers != nil:
-		if err := l.servers.refusal(ctx, !l.declared.isEmpty()); err != nil {
+		if err := l.servers.refusal(ctx, l.declared.example()); err != nil {
 			return err
 		}
 	case l.embedded != nil:

@@ -75,14 +75,12 @@ func clientConfigOf(s *settings.Settings, log *slog.Logger) (cfg client.Config, 
 	if s.IsGiven("deadline") {
 		cfg.Timeout = s.Deadline
 	}
-	cfg.Token, err = readToken(&s.Servers)
+	credentials, err := openCredentials(&s.Servers, log)
 	if err != nil {
 		return cfg, err
 	}
-	if s.Servers.TLS {
-		cfg.TLS, err = readTLS(&s.Servers)
-	}
-	return cfg, err
+	cfg.Credentials = credentials.current
+	return cfg, nil
 }
 
 // watchRules reads the rule file, and returns a function that returns its latest rules.
@@ -117,9 +115,9 @@ func (c *separateCluster) close() {
 	c.checker.Close()
 }
 
-// refusal returns an error if the servers refuse this instance's token, or its limits in code.
-func (c *separateCluster) refusal(ctx context.Context, hasLimitsInCode bool) error {
-	err := c.checker.Refusal(ctx, hasLimitsInCode)
+// refusal returns an error if the servers refuse this instance's token, or the declared limit, which may be nil.
+func (c *separateCluster) refusal(ctx context.Context, declared *limit.CallerLimit) error {
+	err := c.checker.Refusal(ctx, declared)
 	switch {
 	case err == nil:
 		return nil

@@ -42,6 +42,8 @@ type Checker struct {
 	local    *lazyLocal
 	inOutage atomic.Bool
 	warnedAt atomic.Int64 // when an outage was last logged
+
+	limitsRefusal atomic.Pointer[error] // why a server has rejected the limits; nil once a server has accepted them
 }
 
 // New returns a Checker. Call Close when it is no longer needed.
@@ -213,37 +215,3 @@ func (c *Checker) ResetDescriptors(ctx context.Context, domain string, descripto
 
 // Unidentified implements httpfront.Observer.
 func (c *Checker) Unidentified(reason string) { c.cfg.Metrics.Unidentified(reason) }
-
-// refusalWait is how long Refusal waits for a connection. Kubernetes gives a probe one second by default.
-const refusalWait = 700 * time.Millisecond
-
-// Refusal returns an error if the servers refuse this program's token, or its limits in code if it has any.
-// It returns nil if they cannot be reached.
-func (c *Checker) Refusal(ctx context.Context, hasLimitsInCode bool) error {
-	ctx, cancel := context.WithTimeout(ctx, refusalWait)
-	defer cancel()
-	const name = "ringlimit-readiness"
-	probe := limit.Request{Key: name, Peek: true}
-	if hasLimitsInCode {
-		probe.Limit = &limit.CallerLimit{Name: name, Algorithm: limit.FixedWindow, Limit: 1, Window: time.Second}
-	}
-	_, err := c.cfg.Client.Check(ctx, probe)
-	if !RefusesLimits(err) && !refusesToken(err) {
-		return nil
-	}
-	return err
-}
-
-// RefusesLimits reports whether an error of [Checker.Refusal] means that the servers accept no limits in code.
-func RefusesLimits(err error) bool {
-	invalid, ok := errors.AsType[*limit.InputError](err)
-	return ok && invalid.Field == "limit"
-}
-
-func refusesToken(err error) bool {
-	_, ok := errors.AsType[interface {
-		error
-		Refused()
-	}](err)
-	return ok
-}
