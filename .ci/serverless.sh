@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
 # Usage: serverless.sh DIRECTORY
 #
-# Checks that each user of the README's example gets exactly 2 text messages. The directory has the programs ringlimit and
-# example, and gets the logs. The step .ci/nightly-steps/serverless runs this script in new network and PID namespaces.
+# Checks that each user of the README's example gets exactly 2 text messages, and that no check fails, while the token is rotated
+# and the servers then restart in turn. The directory has the programs ringlimit and example, and gets the logs. The step
+# .ci/nightly-steps/serverless runs this script in new network and PID namespaces.
 set -euo pipefail
 cd "$1"
 
 readonly addresses=10.0.0.1,10.0.0.2,10.0.0.3 instance_count=4
+readonly old_token=the-token-before-the-rotation new_token=the-token-after-the-rotation
 servers=() instances=() users=0
 
 fail() {
@@ -27,13 +29,15 @@ await() {
 start_server() {
   local ip=10.0.0.$1
   ./ringlimit serve --name "server$1" --join "$addresses" --expect 3 --secret-file secret --trusted-network --deadline 500ms \
+    --token-file tokens \
     --http "$ip:7700" --grpc "$ip:7701" --peer "$ip:7702" --gossip "$ip:7703" --admin "127.0.0.$1:7704" >>"server$1.log" 2>&1 &
   servers[$1]=$!
 }
 
 # start_instance gives each instance a network namespace, because the example always listens on port 8080.
 start_instance() {
-  RINGLIMIT_SERVERS=$addresses unshare --net sh -c 'kill -STOP $$; exec ./example' 2>"instance$1.log" &
+  RINGLIMIT_SERVERS=$addresses RINGLIMIT_SERVERS_TOKEN_FILE=token \
+    unshare --net sh -c 'kill -STOP $$; exec ./example' 2>"instance$1.log" &
   instances[$1]=$!
   until grep -q stopped "/proc/$!/status"; do sleep 0.1; done
   ip link add "instance$1" up type veth peer name eth0 netns $!
@@ -68,7 +72,31 @@ traffic_for() {
   while ((SECONDS < end)); do traffic; done
 }
 
+# write_tokens FILE TOKEN... replaces a token file.
+write_tokens() {
+  (umask 077 && printf '%s\n' "${@:2}" >"$1.new")
+  mv "$1.new" "$1"
+}
+
+# rotate_token takes the steps of docs/security.md, and restarts nothing.
+rotate_token() {
+  local n status
+  write_tokens tokens "$new_token" "$old_token"
+  traffic_for 3
+  write_tokens token "$new_token"
+  traffic_for 2
+  write_tokens tokens "$new_token"
+  traffic_for 6
+  for n in 1 2 3; do
+    status=$(curl --noproxy '*' --silent --output /dev/null --write-out '%{http_code}' \
+      --header "Ringlimit-Token: $old_token" "http://10.0.0.$n:7700/v1/limits") || true
+    [ "$status" = 401 ] || fail "server $n answers the old token with status $status"
+  done
+}
+
 ip link set lo up
+write_tokens tokens "$old_token"
+write_tokens token "$old_token"
 (umask 077 && head -c 32 /dev/urandom | base64 >secret)
 for n in 1 2 3; do ip address add "10.0.0.$n/32" dev lo; done
 for n in 1 2 3; do start_server $n; done
@@ -76,6 +104,7 @@ for n in 1 2 3; do await "http://10.0.0.$n:7700/readyz"; done
 for n in $(seq $instance_count); do start_instance "$n"; done
 
 traffic_for 5
+rotate_token
 for n in 1 2 3; do
   kill "${servers[n]}"
   # The instances sleep through the second server's restart, and find their connections closed.
@@ -89,4 +118,5 @@ done
 
 for user in $(seq $((users - 4)) $users); do request "$user" 200; done
 for user in $(seq $users); do request "$user" 429; done
-echo "each of $users users got exactly 2 text messages"
+if grep 'no server answers' instance*.log >&2; then fail "an instance has decided a check alone"; fi
+echo "each of $users users got exactly 2 text messages, and no check failed"
