@@ -160,3 +160,25 @@ func TestARejectionOutlastsItsServer(t *testing.T) {
 		})
 	}
 }
+
+func TestARealServerAcceptsTheProbeOfEveryKindOfLimit(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		f := newFixture(t, nil)
+		for _, declared := range []*limit.CallerLimit{
+			nil,
+			declaredLimit,
+			{Name: "closed", Limit: 0, Window: time.Hour},
+			{Name: "jobs", Algorithm: limit.Concurrency, Limit: 2},
+			{Name: "queue", Algorithm: limit.LeakyBucket, Limit: 2, Window: time.Second},
+			{Name: "tokens", Limit: 1000, Window: time.Minute, Estimate: 100},
+			{Name: "quota", Limit: 1000, Calendar: limit.CalendarMonth, Timezone: "Europe/Berlin"},
+			{Name: "trial", Limit: 5, Window: time.Hour, Shadow: true},
+		} {
+			asked := f.asked.Load()
+			err := f.Refusal(t.Context(), declared)
+			if err != nil || f.asked.Load() != asked+1 {
+				t.Errorf("%+v: %v after %d checks", declared, err, f.asked.Load()-asked)
+			}
+		}
+	})
+}
