@@ -38,8 +38,8 @@ import (
 // Open then waits up to 10 seconds for the node to join the other instances and take over its counters. If
 // that takes longer, Open returns, and the node continues in the background.
 //
-// If another process has the default ports, as in a second container of a pod, the node uses free ports and only
-// forwards checks to the cluster. Open returns an error if such a node finds no other node.
+// If another process has the default ports, as in an overlapping restart, the node uses free ports. It only forwards
+// checks until that process stops, and then takes over. Open returns an error if such a node finds no other node.
 //
 // For a larger fleet, or on a serverless platform, one variable makes the program use a separate cluster.
 // Open then starts no node, and does not wait for the network:
@@ -106,6 +106,7 @@ func open(ctx context.Context, environ []string, defaults []Option) (*Limiter, e
 // An embeddedNode is a node together with the files that its settings name.
 type embeddedNode struct {
 	node     *ringlimit.Node
+	instance node.Instance
 	inputs   *nodeconfig.Inputs
 	identity *httpfront.Identity
 	metrics  *prometheus.Registry
@@ -113,26 +114,10 @@ type embeddedNode struct {
 
 	stopWatching context.CancelFunc
 	watching     sync.WaitGroup
-	owner        *embeddedNode // usually nil; see fillVacancy. Read it only after watching has ended.
 }
 
 // startInstance starts the node that answers the program's checks.
 func startInstance(ctx context.Context, s *settings.Settings, log *slog.Logger) (*embeddedNode, error) {
-	e, err := startNode(ctx, s, portFallback(s), log)
-	if err != nil || !e.lostItsPorts() {
-		return e, err
-	}
-	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	stopWatchingFiles := e.stopWatching
-	e.stopWatching = func() {
-		stopWatchingFiles()
-		cancel()
-	}
-	e.watching.Go(func() { e.fillVacancy(ctx, log) })
-	return e, nil
-}
-
-func startNode(ctx context.Context, s *settings.Settings, fallback node.PortFallback, log *slog.Logger) (*embeddedNode, error) {
 	inputs, err := nodeconfig.Read(s, nodeconfig.Options{}, log)
 	if err != nil {
 		return nil, err
@@ -152,7 +137,8 @@ func startNode(ctx context.Context, s *settings.Settings, fallback node.PortFall
 		cfg.Memory = 0 // the default of an embedded node, and not the server's
 	}
 	cfg.NoPorts = !s.AsksForCluster()
-	e.node, err = ringlimit.Start(node.AsInstance(ctx, node.Instance{IfPortsTaken: fallback}), cfg)
+	e.instance.MayUseFreePorts = !s.IsGiven("peer") && !s.IsGiven("gossip")
+	e.node, err = ringlimit.Start(node.AsInstance(ctx, &e.instance), cfg)
 	if err != nil {
 		return nil, s.LocateNodeError(err)
 	}
@@ -193,11 +179,7 @@ func (e *embeddedNode) close() error {
 func (e *embeddedNode) leave(ctx context.Context) error {
 	e.stopWatching()
 	e.watching.Wait()
-	err := e.node.Leave(ctx)
-	if e.owner != nil { // it leaves last, because the forwarder needs an owner for its last settles
-		err = errors.Join(err, e.owner.leave(ctx))
-	}
-	return err
+	return e.node.Leave(ctx)
 }
 
 // lastInstanceTimeout is the default timeout for closing the last instance, which may have to wait until DNS lists its

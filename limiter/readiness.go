@@ -17,6 +17,9 @@ import (
 // cluster, it answers with status 503 if a server has refused this instance's token or its limits, and none accepts them. In every
 // other case it answers with status 200, even if on_failure has to decide. An instance that was ready once stays ready.
 //
+// In an overlapping restart, the handler also answers with status 503 while the new process could not take over the counters
+// of the old process, for example because the old process has the data directory.
+//
 // If the Limiter comes from [New], the handler always answers with status 200.
 func (l *Limiter) Readiness() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -38,6 +41,9 @@ func (l *Limiter) refusal(ctx context.Context) error {
 		}
 	case l.embedded != nil:
 		if err := l.embedded.node.Ready(); errors.Is(err, node.ErrKeptOut) {
+			return err
+		}
+		if err := l.embedded.instance.CanTakeOver(ctx); err != nil {
 			return err
 		}
 	}

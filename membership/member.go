@@ -82,6 +82,9 @@ type Member struct {
 	// JoinName is the DNS name through which a node of an elastic cluster finds its members. Nodes with different
 	// names belong to different services, and do not form a cluster. It is empty if the node accepts any name.
 	JoinName string
+	// HomePort is the gossip port that the node wanted, if another process had that port and the node uses free ports
+	// instead. It is 0 for all other nodes.
+	HomePort uint16
 }
 
 // CurrentLevel is the Level of version 0.3.0. It keeps that value, because programs may compare a member's Level

@@ -91,6 +91,7 @@ type Config struct {
 
 	instance     *Instance // nil unless limiter.Open has started the node
 	firstProcess string    // the gossip address of the process that has this node's ports, or ""
+	homePort     uint16    // the port of firstProcess
 
 	machine        func() ownaddress.Machine
 	chosen         netip.Addr   // the address that the node has chosen for itself, if no setting names one
@@ -185,6 +186,7 @@ func (c *Config) self(peer string, placement uint64) membership.Member {
 
 		Memory:   c.derivedMemory,
 		JoinName: c.serviceName(),
+		HomePort: c.homePort,
 		Version:  buildinfo.Version(),
 	}
 }

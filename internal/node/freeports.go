@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -15,28 +16,31 @@ import (
 	"github.com/ringlimit/ringlimit/internal/node/roster"
 )
 
-// A second process in a pod, such as a worker or a command, has the variables of the service, and finds its ports taken.
-// It joins the service's cluster from free ports instead.
+// A second process on a host has the variables of the service, and finds its ports taken. It may be a job, a worker, or the
+// new process of an overlapping restart. It joins the service's cluster from free ports, as a spare.
 
 // longestName is the length of the longest name of a node.
 const longestName = 64
 
 // mayUseFreePorts reports whether a start that failed with err should be repeated on free ports.
 func (c *Config) mayUseFreePorts(err error) bool {
-	if c.instance == nil || !isPortError(err) {
-		return false
-	}
-	fallback := c.instance.IfPortsTaken
-	return fallback == ForwardOnFreePorts || fallback == OwnOnFreePorts && c.DataDir == ""
+	return c.instance != nil && c.instance.MayUseFreePorts && isPortError(err)
 }
 
 // beginOnFreePorts is begin for a node whose ports are taken. It fails if the node finds no member by the deadline.
 func beginOnFreePorts(ctx context.Context, cfg Config, deadline time.Time) (*Node, error) {
 	moved := cfg.onFreePorts()
-	cfg.Logger.Info("the default ports are taken, so this node joins the cluster from free ports", "name", moved.Name, "owner", !moved.Forwarder)
+	cfg.Logger.Info("the default ports are taken, so this node joins the cluster from free ports", "name", moved.Name)
 	n, err := begin(ctx, moved, deadline)
-	if err != nil || len(n.others()) > 0 {
-		return n, err
+	if err != nil {
+		return nil, err
+	}
+	if len(n.others()) > 0 || n.joiner.HasServed() && !moved.Forwarder {
+		if !cfg.Forwarder {
+			cfg.instance.second = n
+			cfg.instance.lacksDataDir = cfg.DataDir != ""
+		}
+		return n, nil
 	}
 	why := joining.Causes(n.roster.Search().Errors)
 	_ = n.Leave(ctx)                   // it has nothing to hand off
@@ -51,6 +55,8 @@ func beginOnFreePorts(ctx context.Context, cfg Config, deadline time.Time) (*Nod
 func (c Config) onFreePorts() Config {
 	host, port, _ := net.SplitHostPort(c.Gossip)
 	c.firstProcess = net.JoinHostPort(cmp.Or(c.Advertise, host), port)
+	number, _ := strconv.ParseUint(port, 10, 16) // the settings have been checked
+	c.homePort = uint16(number)
 	c.Join = slices.Clone(c.Join)
 	for i, address := range c.Join {
 		if _, _, err := net.SplitHostPort(address); err != nil { // it would get the port of this node
@@ -61,7 +67,8 @@ func (c Config) onFreePorts() Config {
 
 	suffix := "-" + strings.ToLower(rand.Text()[:8])
 	c.Name = c.Name[:min(len(c.Name), longestName-len(suffix))] + suffix
-	c.Forwarder = c.Forwarder || c.instance.IfPortsTaken == ForwardOnFreePorts
-	c.DataDir = "" // it belongs to the first process
+	// The data directory belongs to the first process. Counters that this node took over would no longer be on disk.
+	c.Forwarder = c.Forwarder || c.DataDir != ""
+	c.DataDir = ""
 	return c
 }

@@ -2,27 +2,44 @@ package node
 
 import (
 	"context"
+	"fmt"
 	"net"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/hashicorp/memberlist"
 
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 )
 
-// startSecond starts a process with the configuration of another. The memory network has no port 0, so the free
-// ports are 8802 and 8803.
-func startSecond(ctx context.Context, cfg Config) (*Node, error) {
-	listen, tune := cfg.Listen, cfg.TuneGossip
+// lastFreePort counts the ports that startProcess has given out, because the memory network has no port 0.
+var lastFreePort atomic.Int32
+
+// startProcess starts the node of a service's process, whose ports may be taken.
+func (m *memory) startProcess(ctx context.Context, cfg Config) (*Node, *Instance, error) {
+	freePort := func() string { return fmt.Sprint(":", 10_000+lastFreePort.Add(1)%50_000) }
+	tune, defaultPeer, defaultGossip := cfg.TuneGossip, cfg.Peer, cfg.Gossip
 	cfg.Listen = func(network, address string) (net.Listener, error) {
-		return listen(network, strings.Replace(address, ":0", ":8802", 1))
+		if address == defaultPeer { // TuneGossip cannot return an error
+			probe, err := m.gossip.Listen(defaultGossip)
+			if err != nil {
+				return nil, err
+			}
+			_ = probe.Shutdown()
+		}
+		return m.listen(network, strings.Replace(address, ":0", freePort(), 1))
 	}
 	cfg.TuneGossip = func(g *gossip.Config) {
-		g.Bind = strings.Replace(g.Bind, ":0", ":8803", 1)
+		g.Bind = strings.Replace(g.Bind, ":0", freePort(), 1)
+		g.ListenAtHome = func(address string) (memberlist.Transport, error) { return m.gossip.Listen(address) }
 		tune(g)
 	}
-	return Start(AsInstance(ctx, Instance{IfPortsTaken: ForwardOnFreePorts}), cfg)
+	instance := &Instance{MayUseFreePorts: true}
+	n, err := Start(AsInstance(ctx, instance), cfg)
+	return n, instance, err
 }
 
 func TestASecondProcessForwards(t *testing.T) {
@@ -39,11 +56,11 @@ func TestASecondProcessForwards(t *testing.T) {
 				defer stop(t, pods...)
 				wantDaily(t, pods[0], true)
 
-				second, err := startSecond(t.Context(), cfg)
+				second, _, err := p.startProcess(t.Context(), cfg)
 				if err != nil {
 					t.Fatal(err)
 				}
-				if name := second.Name(); second.me().Owner || name == cfg.Name || len(name) > longestName {
+				if name := second.Name(); !second.joiner.IsSpare() || name == cfg.Name || len(name) > longestName {
 					t.Errorf("the second process is %+v", second.me())
 				}
 				wantDaily(t, second, false)
@@ -67,7 +84,7 @@ func TestASecondProcessThatFindsNoClusterFails(t *testing.T) {
 		cfg := p.pod(t, 0, "peers")
 		defer stop(t, start(t, cfg))
 		cfg.Secrets = [][]byte{[]byte("the secret of another service")}
-		_, err := startSecond(t.Context(), cfg)
+		_, _, err := p.startProcess(t.Context(), cfg)
 		if !isPortError(err) || !strings.Contains(err.Error(), "secret") || !strings.HasSuffix(err.Error(), "address already in use") {
 			t.Errorf("the error is %v", err)
 		}
@@ -82,7 +99,7 @@ func TestASecondProcessTakesPortsThatBecomeFreeWhileItStarts(t *testing.T) {
 		cfg := p.pod(t, 0, "peers")
 		taken, _ := p.listen("tcp", cfg.Peer)
 		time.AfterFunc(time.Second, func() { taken.Close() })
-		n, err := startSecond(t.Context(), cfg)
+		n, _, err := p.startProcess(t.Context(), cfg)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -100,7 +117,7 @@ func TestASecondProcessHidesNoDiscoveryProblem(t *testing.T) {
 		p := newPlatform()
 		cfg := p.pod(t, 0, "misspelled")
 		first := start(t, cfg)
-		second, err := startSecond(t.Context(), cfg)
+		second, _, err := p.startProcess(t.Context(), cfg)
 		if err != nil {
 			t.Fatal(err)
 		}

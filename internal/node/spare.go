@@ -40,13 +40,14 @@ func (n *Node) drainToSpare(ctx context.Context) error {
 	return n.Drain(ctx)
 }
 
-// awaitsSpare reports whether no owner stays, and a smaller node has yet to become one.
+// awaitsSpare reports whether no owner stays, and a smaller node or a second process has yet to become one.
 func (n *Node) awaitsSpare() bool {
-	if !n.cfg.elastic() || n.driver.Self().State != membership.Serving { // only a stand-in has counters left
+	if n.driver.Self().State != membership.Serving { // only a stand-in has counters left
 		return false
 	}
 	isSpare := func(m membership.Member) bool {
-		return m.Owner && m.Memory != 0 && int64(m.Memory)<<20 < n.cfg.Memory
+		isSmaller := n.cfg.elastic() && m.Memory != 0 && int64(m.Memory)<<20 < n.cfg.Memory
+		return m.Owner && (isSmaller || m.HomePort != 0)
 	}
 	staying := n.stayingMembers()
 	return slices.ContainsFunc(staying, isSpare) && !slices.ContainsFunc(staying, membership.Member.Owns)

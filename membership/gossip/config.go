@@ -58,6 +58,8 @@ type Config struct {
 	MinLevel uint8
 	// Transport replaces real sockets; nil: real sockets.
 	Transport memberlist.Transport
+	// ListenAtHome opens the port Self.HomePort, and belongs with Transport. Default: TCP and UDP sockets.
+	ListenAtHome func(address string) (memberlist.Transport, error)
 	// Lookup resolves DNS names; nil: the system's resolver does.
 	Lookup func(ctx context.Context, host string) ([]string, error)
 	// Patience returns how much longer to wait for a member before suspecting it. It may be nil.

@@ -45,6 +45,7 @@ type Gossip struct {
 	joinCalled    atomic.Bool   // Join was called, so rejoin tries the join addresses too
 	joining       atomic.Int32  // how many calls of Join are running
 	joined        chan struct{} // signals that a Join has ended; see rejoin
+	hasHome       atomic.Bool   // the node listens on its home port; see claimHome
 
 	// ops guards memberlist's UpdateNode, Leave and Shutdown: UpdateNode races with itself, and
 	// Leave after Shutdown panics.
@@ -104,6 +105,9 @@ func Start(cfg Config) (*Gossip, error) {
 	g.spawn(func() { g.publishViews(first) })
 	g.spawn(g.rejoin)
 	g.spawn(g.repeatAnnouncements)
+	if _, ok := homeOf(cfg.Self, g.addr); ok {
+		g.spawn(g.claimHome)
+	}
 	return g, nil
 }
 

@@ -191,7 +191,7 @@ func mayWantAnotherKey(err error) bool {
 // joinAt exchanges member lists with one address. A silent address takes TCPTimeout, and memberlist accepts
 // no context.
 func (g *Gossip) joinAt(addr netip.AddrPort) error {
-	if addr == g.addr {
+	if g.isOwnAddress(addr) {
 		return ErrSelf
 	}
 	if err := g.inspect(addr); err != nil {

@@ -28,7 +28,8 @@ import (
 //	uint32  id of each of four secrets that it accepts, little endian; 0: there are fewer
 //	string  zone: a length in one byte, then the bytes; omitted if it is empty and nothing follows
 //	uint16  derived memory limit in MiB, little endian; omitted if it does not fit, or is 0 and nothing follows
-//	string  join name: a length in one byte, then the bytes; omitted if it is empty or does not fit
+//	string  join name: a length in one byte, then the bytes; omitted if it does not fit, or is empty and nothing follows
+//	uint16  home port, little endian; omitted if it is 0 or does not fit
 //
 // memberlist takes 512 bytes. A node whose id, addresses and zone are very long shortens its version.
 // Start refuses them if they leave no room for the rest. Nodes of earlier versions end
@@ -97,7 +98,7 @@ func encodeMeta(m membership.Member) ([]byte, error) {
 	return append(b, end...), nil
 }
 
-// appendOptional appends the memory limit and the join name to the encoded zone, as far as they fit into room bytes.
+// appendOptional appends the memory limit, the join name and the home port to the encoded zone, as far as they fit into room bytes.
 func appendOptional(zone []byte, m membership.Member, room int) []byte {
 	withMemory := zone
 	if len(zone) == 0 {
@@ -105,8 +106,11 @@ func appendOptional(zone []byte, m membership.Member, room int) []byte {
 	}
 	withMemory = binary.LittleEndian.AppendUint16(withMemory, m.Memory)
 	withName := slices.Concat(withMemory, []byte{byte(len(m.JoinName))}, []byte(m.JoinName))
+	withPort := binary.LittleEndian.AppendUint16(withName, m.HomePort)
 
 	switch {
+	case m.HomePort != 0 && len(m.JoinName) <= maxString && len(withPort) <= room:
+		return withPort
 	case m.JoinName != "" && len(m.JoinName) <= maxString && len(withName) <= room:
 		return withName
 	case m.Memory != 0 && len(withMemory) <= room:
@@ -186,15 +190,19 @@ func decodeTail(m *membership.Member, b []byte) bool {
 	m.Zone, b = string(b[1:1+int(b[0])]), b[1+int(b[0]):]
 	if len(b) >= 2 {
 		m.Memory = binary.LittleEndian.Uint16(b)
-		m.JoinName = decodeJoinName(b[2:])
+		m.JoinName, m.HomePort = decodeJoinNameAndPort(b[2:])
 	}
 	return true
 }
 
-// decodeJoinName returns the join name, or "" if b has none or only a part of it.
-func decodeJoinName(b []byte) string {
+// decodeJoinNameAndPort returns the join name and the home port. Each is zero if b lacks it, or has only a part of it.
+func decodeJoinNameAndPort(b []byte) (name string, port uint16) {
 	if len(b) == 0 || len(b) < 1+int(b[0]) {
-		return ""
+		return "", 0
 	}
-	return string(b[1 : 1+int(b[0])])
+	name, b = string(b[1:1+int(b[0])]), b[1+int(b[0]):]
+	if len(b) < 2 {
+		return name, 0
+	}
+	return name, binary.LittleEndian.Uint16(b)
 }

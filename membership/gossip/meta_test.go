@@ -66,7 +66,7 @@ func TestMetaRoundTrip(t *testing.T) {
 		if err != nil || got != fits(m) {
 			t.Fatalf("got %+v, %v, want %+v", got, err, fits(m))
 		}
-		if got, err := decodeMeta(append(b, "\x00\x00\x00a later version's fields"...)); err != nil || got != fits(m) {
+		if got, err := decodeMeta(append(b, "\x00\x00\x00\x00\x00\x00a later version's fields"...)); err != nil || got != fits(m) {
 			t.Fatalf("with further fields: got %+v, %v, want %+v", got, err, fits(m))
 		}
 		numbers := metaFixed + 3 + len(m.ID) + len(m.Peer) + len(m.HTTP)
@@ -92,6 +92,21 @@ func TestMetaWithMemory(t *testing.T) {
 			t.Fatalf("got %+v, %v, want %+v", got, err, fits(m))
 		}
 	})
+}
+
+func TestMetaWithHomePort(t *testing.T) {
+	for _, name := range []string{"", "peers"} {
+		m := membership.Member{ID: "n1", State: membership.Joining, JoinName: name}
+		without, _ := encodeMeta(m)
+		m.HomePort = 7703
+		b, err := encodeMeta(m)
+		if err != nil || !bytes.HasPrefix(b, without) {
+			t.Fatalf("%x does not extend %x: %v", b, without, err)
+		}
+		if got, err := decodeMeta(b); err != nil || got != m {
+			t.Errorf("got %+v, %v, want %+v", got, err, m)
+		}
+	}
 }
 
 // Nodes of earlier versions say less, and ignore what is new: all that they decode stays where it is.

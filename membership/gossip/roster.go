@@ -195,13 +195,20 @@ func (r *roster) alone() bool {
 	return len(r.live) == 0
 }
 
-// addresses returns the gossip addresses of the other processes.
+// addresses returns the addresses at which the other processes accept joins. It leaves out this node's own home,
+// where a third process may have started.
 func (r *roster) addresses() map[string]bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	all := map[string]bool{}
+	ownAddr, _ := netip.ParseAddrPort(r.self.Gossip)
+	ownHome, _ := homeOf(r.self, ownAddr)
 	for _, p := range r.live {
 		all[p.addr.String()] = true
+		home, ok := homeOf(p.member, p.addr)
+		if ok && home != ownHome {
+			all[home.String()] = true
+		}
 	}
 	return all
 }

@@ -61,7 +61,7 @@ func (j *Joiner) decide(ctx context.Context) (bootstrap.Decision, []bootstrap.No
 
 func (j *Joiner) situation(search *gossip.Search, others []bootstrap.Node) bootstrap.Situation {
 	gossipIsCurrent := search.Found == (len(others) > 0) // it shows members a moment after finding them
-	return bootstrap.Situation{
+	s := bootstrap.Situation{
 		Self:      bootstrap.Node{Member: j.cfg.Roster.Me(), List: *j.cfg.Host.List()},
 		Others:    others,
 		Expect:    j.expectedOwners(search),
@@ -71,6 +71,8 @@ func (j *Joiner) situation(search *gossip.Search, others []bootstrap.Node) boots
 		SameDisk:  j.cfg.Host.SameDisk(others),
 		SplitWait: j.cfg.SplitWait,
 	}
+	j.countHomesOnce(&s)
+	return s
 }
 
 // expectedOwners returns how many owners a new cluster needs at least. Unless that is configured, a node

@@ -29,7 +29,7 @@ type Joiner struct {
 
 	progress   atomic.Pointer[Progress]
 	hasServed  atomic.Bool
-	spare      atomic.Bool // the node owns nothing, because it would shrink the cluster
+	spare      atomic.Bool // see IsSpare
 	wasKeptOut atomic.Bool
 	forceBegin atomic.Bool   // begin with the nodes that are here
 	changed    chan struct{} // signals that the next decision may differ
@@ -43,6 +43,7 @@ type Joiner struct {
 	lastUnanswered time.Time // when members last served and none of them answered
 	arrivals       bootstrap.Arrivals
 	searched       bool      // all addresses had been tried at the last decision
+	metMember      bool      // the node has seen another member at some decision
 	onlySelfSince  time.Time // since when the addresses have led only to this node, or zero
 	aloneSince     time.Time // when the node last saw another member, or warned that it sees none
 	warnedAt       time.Time // when warnIfApart last warned of the present problem, or zero
@@ -68,7 +69,7 @@ func (j *Joiner) Progress() Progress { return *j.progress.Load() }
 // HasServed reports whether the node has ever served.
 func (j *Joiner) HasServed() bool { return j.hasServed.Load() }
 
-// IsSpare reports whether the node owns nothing because it would shrink the cluster.
+// IsSpare reports whether the node owns nothing because it would shrink the cluster, or is a second process.
 func (j *Joiner) IsSpare() bool { return j.spare.Load() }
 
 // MembersChanged wakes the Joiner, because its next decision may differ.

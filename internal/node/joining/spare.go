@@ -13,6 +13,7 @@ import (
 // All owners use only as much memory as the smallest has. So a node of an elastic cluster that would shrink the cluster
 // stays a spare: it answers checks like a forwarder, and keeps the state Joining. It becomes an owner when so many larger
 // owners have left, or so many spares have come, that the cluster is no longer better off without it.
+// A second process is a spare too, in every kind of cluster; see standsBy.
 
 const (
 	// A node becomes an owner if the cluster keeps at least ownFrom of its capacity, and steps back if it keeps at most
@@ -40,7 +41,7 @@ func capacityKept(memory uint16, others []membership.Member) (ratio float64, lar
 	}
 	all := larger + 1
 	for _, m := range others {
-		if m.Owner && m.State != membership.Draining && m.Memory >= memory && m.Memory < smallest {
+		if m.Owner && m.State != membership.Draining && m.Memory >= memory && m.Memory < smallest && !standsBy(m, others) {
 			all++
 		}
 	}
@@ -73,22 +74,27 @@ func costsTooMuch(ratio float64, larger int) bool {
 
 // ownOrStaySpare returns when the node has the counters that it owns, which are none for a spare.
 func (j *Joiner) ownOrStaySpare(ctx context.Context) error {
-	j.spare.Store(j.wouldShrinkCluster())
-	if j.spare.Load() {
+	switch {
+	case j.standsBy():
+		j.cfg.Logger.Info("another process on this host owns counters, so this node only forwards checks until that process stops")
+	case j.wouldShrinkCluster():
 		j.cfg.Logger.Info("this node has less memory than the others, so it only forwards checks until they leave")
-		return nil
+	default:
+		j.spare.Store(false)
+		return j.cfg.Driver.Serve(ctx)
 	}
-	return j.cfg.Driver.Serve(ctx)
+	j.spare.Store(true)
+	return nil
 }
 
 // isNeeded reports whether this node is a spare that should become an owner.
-func (j *Joiner) isNeeded() bool { return j.spare.Load() && !j.wouldShrinkCluster() }
+func (j *Joiner) isNeeded() bool { return j.spare.Load() && !j.standsBy() && !j.wouldShrinkCluster() }
 
 // reviewRole turns a spare into an owner, or an owner into a spare, if the members have changed enough.
 func (j *Joiner) reviewRole(ctx context.Context, now time.Time) error {
 	if j.isNeeded() {
 		j.spare.Store(false)
-		j.cfg.Logger.Info("the cluster no longer has more room without this node, so it takes over counters")
+		j.cfg.Logger.Info("this node no longer has a reason to only forward checks, so it takes over counters")
 		return j.cfg.Driver.Serve(ctx)
 	}
 	ratio, larger := j.capacityKept()

@@ -140,11 +140,11 @@ func (r *Roster) Others() []membership.Member {
 	return slices.DeleteFunc(slices.Clone(r.Members()), func(m membership.Member) bool { return m.ID == self })
 }
 
-// isSecondProcess reports whether a member is a forwarder on this node's host.
+// isSecondProcess reports whether a member is a forwarder or a spare on free ports, on this node's host.
 func (r *Roster) isSecondProcess(m membership.Member) bool {
 	own, _, _ := net.SplitHostPort(r.GossipAddr())
 	host, _, _ := net.SplitHostPort(m.Gossip)
-	return !m.Owner && host == own
+	return host == own && (!m.Owner || m.HomePort != 0 && !m.Owns())
 }
 
 // OtherInstances returns the other members, except second processes. Those find this node even if DNS or the

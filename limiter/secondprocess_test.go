@@ -2,14 +2,14 @@ package limiter
 
 import (
 	"log/slog"
-	"slices"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
-	"github.com/ringlimit/ringlimit/membership"
 )
 
 // A sharedHost starts processes that have the same default ports. Those are the free ports that the first process got,
@@ -57,47 +57,55 @@ func allowsOnce(t *testing.T, rl *Limiter) bool {
 	return verdict.Allowed
 }
 
-// awaitOwner waits until a Limiter serves beside an owner that did not start before the given time.
-func awaitOwner(t *testing.T, rl *Limiter, since time.Time) membership.Member {
+func readinessOf(t *testing.T, rl *Limiter) (status int, text string) {
 	t.Helper()
-	isNew := func(m membership.Member) bool { return m.Owns() && int64(m.Boot) >= since.UnixNano() }
-	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
-		members := rl.Node().Members()
-		if i := slices.IndexFunc(members, isNew); i >= 0 && rl.Node().Serving() == nil {
-			return members[i]
-		}
-	}
-	t.Fatalf("no new owner among %+v", rl.Node().Members())
-	return membership.Member{}
+	response := httptest.NewRecorder()
+	rl.Readiness().ServeHTTP(response, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/readyz", nil))
+	return response.Code, response.Body.String()
 }
 
-func TestASecondOpenSharesTheLimitsAndOutlivesTheFirst(t *testing.T) {
+func TestASecondOpenSharesTheLimitsAndTakesOver(t *testing.T) {
 	t.Parallel()
 	var host sharedHost
-	began := time.Now()
 	first := host.mustOpen(t)
 	second := host.mustOpen(t)
-	awaitOwner(t, second, began)
 	if !allowsOnce(t, first) || allowsOnce(t, second) || len(second.Node().Members()) != 2 {
 		t.Errorf("the limit is not shared among %+v", second.Node().Members())
 	}
-
-	began = time.Now()
+	if status, text := readinessOf(t, second); status != http.StatusOK {
+		t.Errorf("the second process is not ready: %s", text)
+	}
 	mustClose(t, first)
-	if owner := awaitOwner(t, second, began); owner.Gossip != host.gossip {
-		t.Errorf("the new owner is at %s instead of %s", owner.Gossip, host.gossip)
+	if allowsOnce(t, second) {
+		t.Error("the counter is lost")
+	}
+}
+
+func TestASecondProcessWithADataDirectoryIsReadyOnlyAsAWorker(t *testing.T) {
+	t.Parallel()
+	var host sharedHost
+	dataDir := "RINGLIMIT_DATA_DIR=" + t.TempDir()
+	first := host.mustOpen(t, dataDir)
+	second := host.mustOpen(t, dataDir)
+	if !allowsOnce(t, first) || allowsOnce(t, second) {
+		t.Error("the limit is not shared")
+	}
+	if status, text := readinessOf(t, second); status != http.StatusServiceUnavailable || !strings.Contains(text, "stop the old process before") {
+		t.Errorf("the second process answers with status %d: %s", status, text)
+	}
+	worker := host.mustOpen(t, dataDir, "RINGLIMIT_OWNER=false", "RINGLIMIT_JOIN="+host.gossip)
+	if status, text := readinessOf(t, worker); status != http.StatusOK {
+		t.Errorf("the worker is not ready: %s", text)
 	}
 }
 
 func TestAServiceOwnsCountersAlthoughAForwarderHasItsPorts(t *testing.T) {
-	longtest.Skip(t) // both starts wait 10 seconds for an owner
+	longtest.Skip(t) // the worker waits 10 seconds for an owner
 	t.Parallel()
 	var host sharedHost
-	began := time.Now()
-	worker := host.mustOpen(t, "RINGLIMIT_OWNER=false", "RINGLIMIT_JOIN=127.0.0.1:1")
+	host.mustOpen(t, "RINGLIMIT_OWNER=false", "RINGLIMIT_JOIN=127.0.0.1:1")
 	service := host.mustOpen(t, "RINGLIMIT_EXPECT=1")
-	awaitOwner(t, worker, began)
-	awaitOwner(t, service, began)
+	worker := host.mustOpen(t, "RINGLIMIT_OWNER=false", "RINGLIMIT_JOIN="+host.gossip)
 	if !allowsOnce(t, service) || allowsOnce(t, worker) {
 		t.Error("the limit is not shared")
 	}
