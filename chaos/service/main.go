@@ -48,7 +48,7 @@ func run(args []string, host string, crashAfter time.Duration) error {
 		return errors.New("crashing on purpose")
 	}
 
-	server := &http.Server{Addr: net.JoinHostPort(host, "7700"), Handler: routes(policies)}
+	server := &http.Server{Addr: net.JoinHostPort(host, "7700"), Handler: routes(policies, rl.Readiness())}
 	failed := make(chan error, 2)
 	go func() { failed <- server.ListenAndServe() }()
 	go func() { failed <- http.ListenAndServe(net.JoinHostPort(cmp.Or(host, "127.0.0.1"), "7704"), rl.Admin()) }()

@@ -24,11 +24,12 @@ type service struct {
 	policies map[string]*limiter.Policy // by route
 }
 
-func routes(policies map[string]*limiter.Policy) http.Handler {
+func routes(policies map[string]*limiter.Policy, readiness http.Handler) http.Handler {
 	s := service{policies}
 	mux := http.NewServeMux()
 	// Like most services, this one is ready as soon as it listens.
 	mux.HandleFunc("GET /readyz", func(http.ResponseWriter, *http.Request) {})
+	mux.Handle("GET /readiness", readiness)
 	mux.Handle("POST /v1/check", jsonHandler(s.check))
 	mux.Handle("POST /v1/checks", jsonHandler(s.checkAll))
 	return mux
