@@ -88,7 +88,10 @@ func (s *probedServers) set(behaviors ...behavior) {
 func (s *probedServers) dial(ctx context.Context, address string) (net.Conn, error) {
 	i, _ := strconv.Atoi(address)
 	s.mu.Lock()
-	target := s.servers[i]
+	target := probedServer{behavior: down}
+	if i < len(s.servers) { // gRPC may still dial after the test has closed the client
+		target = s.servers[i]
+	}
 	s.mu.Unlock()
 	switch target.behavior {
 	case down:
