@@ -78,6 +78,14 @@ func (n *Node) statusWarnings() []string {
 	return warnings
 }
 
+// scrapedWarnings returns the warnings for the metrics, which can be scraped before gossip has started.
+func (n *Node) scrapedWarnings() []string {
+	if n.roster.Gossip() == nil {
+		return nil
+	}
+	return n.statusWarnings()
+}
+
 func (n *Node) report() *watch.Report {
 	r := n.recorder.Report()
 	counters, partitions := n.table.Stats(), n.driver.Stats()
@@ -108,11 +116,26 @@ func (n *Node) report() *watch.Report {
 	r.Health.Unauthorized = n.recorder.Unauthorized()
 	r.Health.CallerMistakes = n.recorder.CallerMistakes()
 	r.Health.Network = n.faults.Status()
-	err := n.Serving()
-	if err != nil && !errors.Is(err, ErrPartitioned) && !n.life.State().Leaving() {
-		r.Health.Waiting = err.Error()
-	}
+	r.Health.Waiting = n.waitingFor()
 	return r
+}
+
+// waitingFor returns why the node does not serve yet, or "".
+func (n *Node) waitingFor() string {
+	err := n.Serving()
+	if err == nil || errors.Is(err, ErrPartitioned) || n.life.State().Leaving() {
+		return ""
+	}
+	return err.Error()
+}
+
+// hasLimits reports whether the node has rules, or its program has limits in code.
+func (n *Node) hasLimits() bool {
+	if n.cfg.LimitsInCode {
+		return true
+	}
+	sample, _ := sampleOf(n.Rules())
+	return len(sample) > 0
 }
 
 // CallerMistake counts a connection or request that a server turned away. Wrong credentials have a count and a metric
@@ -120,6 +143,7 @@ func (n *Node) report() *watch.Report {
 func (n *Node) CallerMistake(mistake status.Mistake) {
 	if mistake != status.WrongCredentials {
 		n.recorder.CallerMistake(mistake)
+		n.metrics.CallerMistake(mistake)
 		return
 	}
 	n.recorder.CallerRejected()

@@ -84,6 +84,7 @@ func (c *Checker) Check(ctx context.Context, req limit.Request) (limit.Verdict, 
 		keys = c.denials.keysOf(&req)
 		v, err = c.askServers(ctx, req)
 	}
+	c.countResult(ctx, err)
 	if err == nil {
 		c.endOutage()
 		c.denials.learn(sent, now(), &keys, &req, &v)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"net"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit"
+	"github.com/ringlimit/ringlimit/internal/server/servertest"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile/testca"
 	"github.com/ringlimit/ringlimit/status"
 )
@@ -149,6 +151,11 @@ func TestMistakesOnPlainPorts(t *testing.T) {
 	}
 	m.send(m.HTTP, nil, strings.Replace(forwarded, "Host:", "X-API-Key: a\r\nHost:", 1))
 	m.counted(status.MissingRoute)
+
+	for _, mistake := range []status.Mistake{status.TLSToPlain, status.WrongPort, status.WrongPath, status.MissingRoute} {
+		series := fmt.Sprintf(`ringlimit_caller_mistakes_total\{mistake=%q\} %d\n`, mistake, m.want[mistake])
+		servertest.AwaitPage(t, m.Admin.Addr().String()+"/metrics", series)
+	}
 }
 
 func TestMistakesOnTLSPorts(t *testing.T) {

@@ -32,6 +32,9 @@ type Node struct {
 	Partitions func() driver.Stats
 	Expect     int
 	LogDropped func() int64
+	Warnings   func() []string // those that the status shows
+	Waiting    func() string   // why the node does not serve yet, or ""
+	HasLimits  func() bool     // it has rules, or its program has limits in code
 }
 
 // Reports is the queue of fallback reports.
@@ -57,6 +60,12 @@ func (n *Node) collectors() []prometheus.Collector {
 			Name: "ringlimit_log_dropped_total",
 			Help: "Log lines that the node dropped because the log was too slow or could not be written.",
 		}, func() float64 { return float64(n.LogDropped()) }),
+		gauge("ringlimit_warnings", "Warnings that ringlimit status shows for this node, for example about a wrong setting or an outdated node.",
+			func() float64 { return float64(len(n.Warnings())) }),
+		gauge("ringlimit_waiting", "1 while this node has started but is not serving yet. To see why, run ringlimit status.",
+			func() float64 { return oneIf(n.Waiting() != "") }),
+		gauge("ringlimit_limits_configured", "1 if this node has rules, or is embedded in a program that has limits in code.",
+			func() float64 { return oneIf(n.HasLimits()) }),
 		gauge("ringlimit_members", "Cluster members that this node sees, including itself.",
 			func() float64 { return float64(len(n.Members())) }),
 		gauge("ringlimit_members_expected", "Expected number of nodes (the expect setting), or 0 if unset.",

@@ -15,6 +15,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/status"
 )
 
 // Metrics are those of one node. It is the observer of the node's parts: a
@@ -34,6 +35,7 @@ type Metrics struct {
 	fences       prometheus.Counter
 	unidentified *prometheus.CounterVec
 	unauthorized prometheus.Counter
+	mistakes     *prometheus.CounterVec
 	resets       *prometheus.CounterVec
 
 	registerer prometheus.Registerer
@@ -75,6 +77,16 @@ func New(n Node) *Metrics {
 			Help: "Requests on the HTTP, gRPC and SPOE ports that were rejected for a missing or unknown token, a token that may not check, or a missing client certificate.",
 		}),
 		unidentified: newUnidentified(),
+		mistakes: counterBy("mistake", connectionMistakes(), "ringlimit_caller_mistakes_total",
+			"Connections and requests of misconfigured callers. The mistake label is plain_to_tls, tls_to_plain, failed_handshake, unused_tls (the caller hung up after the handshake), wrong_port, wrong_path or missing_route. For advice, run ringlimit status."),
+	}
+}
+
+// connectionMistakes lists the mistakes that ringlimit_unauthorized_total and ringlimit_unidentified_total do not count.
+func connectionMistakes() []string {
+	return []string{
+		string(status.PlainToTLS), string(status.TLSToPlain), string(status.FailedHandshake), string(status.UnusedTLS),
+		string(status.WrongPort), string(status.WrongPath), string(status.MissingRoute),
 	}
 }
 
@@ -108,7 +120,7 @@ func counterBy(label string, values []string, name, help string) *prometheus.Cou
 // Collectors lists what a registerer gets.
 func (m *Metrics) Collectors() []prometheus.Collector {
 	return slices.Concat([]prometheus.Collector{
-		m.series, nearLimit{m.series}, &m.callers, m.duration, m.failures, m.fallback, m.mismatches, m.changes, m.handoffs, m.handoff, m.fences, m.unauthorized, m.unidentified, m.resets,
+		m.series, nearLimit{m.series}, &m.callers, m.duration, m.failures, m.fallback, m.mismatches, m.changes, m.handoffs, m.handoff, m.fences, m.unauthorized, m.unidentified, m.mistakes, m.resets,
 		holds{m.ends, m.node.Holds, m.node.Counters}, m.settled, m.ends.lost,
 	}, m.disk.collectors(), m.node.collectors())
 }
@@ -182,3 +194,10 @@ func (m *Metrics) Unidentified(reason string) { m.unidentified.WithLabelValues(r
 
 // CallerRejected counts a request that a server rejected for its credentials.
 func (m *Metrics) CallerRejected() { m.unauthorized.Inc() }
+
+// CallerMistake counts a connection or request of a misconfigured caller. It ignores mistakes that have no series.
+func (m *Metrics) CallerMistake(mistake status.Mistake) {
+	if slices.Contains(connectionMistakes(), string(mistake)) {
+		m.mistakes.WithLabelValues(string(mistake)).Inc()
+	}
+}

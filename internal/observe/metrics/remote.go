@@ -8,23 +8,46 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Remote has the metrics of a program that uses a separate cluster. It counts only the checks that no server has decided, under
-// the names that a node uses. A sum over the servers and the programs thus has each check once.
+// Remote has the metrics of a program that uses a separate cluster. Under the names that a node uses, it counts only
+// the checks that no server has decided. A sum over the servers and the programs thus has each check once. The checks
+// that the program sends have a metric of their own.
 type Remote struct {
 	checks       *checks
 	fallback     prometheus.Gauge
 	unidentified *prometheus.CounterVec
+	sent         *prometheus.CounterVec
+	byResult     [results]prometheus.Counter // the series of sent
 }
+
+// A Result says what became of a check that was meant for the servers.
+type Result int
+
+// These are the results of a check.
+const (
+	Answered   Result = iota
+	Unanswered        // no server was reachable, or none answered in time
+	Rejected          // the servers do not accept the program's credentials, or its limits in code
+	results
+)
 
 // NewRemote returns metrics that are not registered yet.
 func NewRemote() *Remote {
-	return &Remote{checks: newChecks(false), fallback: newFallbackGauge(), unidentified: newUnidentified()}
+	m := &Remote{checks: newChecks(false), fallback: newFallbackGauge(), unidentified: newUnidentified()}
+	m.sent = counterBy("result", nil, "ringlimit_remote_checks_total",
+		"Checks for which this instance needed the servers. The result label is answered, unanswered (no server decided in time) or rejected (the servers do not accept the instance's credentials or limits in code).")
+	for result, label := range [results]string{Answered: "answered", Unanswered: "unanswered", Rejected: "rejected"} {
+		m.byResult[result] = m.sent.WithLabelValues(label)
+	}
+	return m
 }
 
 // Collectors lists what a registerer gets.
 func (m *Remote) Collectors() []prometheus.Collector {
-	return []prometheus.Collector{m.checks.series, &m.checks.callers, m.fallback, m.unidentified}
+	return []prometheus.Collector{m.checks.series, &m.checks.callers, m.fallback, m.unidentified, m.sent}
 }
+
+// Asked counts a check that was meant for the servers.
+func (m *Remote) Asked(result Result) { m.byResult[result].Inc() }
 
 // Decided counts the verdict of a request under its most restrictive limit. If the request has only shadow limits, none is
 // the most restrictive, and each is counted.

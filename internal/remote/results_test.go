@@ -1,0 +1,86 @@
+package remote
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/internal/observe/metrics"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// expectResults compares the series of ringlimit_remote_checks_total.
+func expectResults(t *testing.T, m *metrics.Remote, answered, unanswered, rejected float64) {
+	t.Helper()
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(m.Collectors()...)
+	families, err := registry.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := map[string]float64{}
+	for _, family := range families {
+		if family.GetName() != "ringlimit_remote_checks_total" {
+			continue
+		}
+		for _, series := range family.GetMetric() {
+			got[series.GetLabel()[0].GetValue()] = series.GetCounter().GetValue()
+		}
+	}
+	want := map[string]float64{"answered": answered, "unanswered": unanswered, "rejected": rejected}
+	if !maps.Equal(got, want) {
+		t.Errorf("the results are %v, want %v", got, want)
+	}
+}
+
+func TestMetricsCountTheChecksThatNeedTheServers(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		f := newFixture(t, nil)
+		expectResults(t, f.cfg.Metrics, 0, 0, 0)
+
+		perHour := &limit.CallerLimit{Name: "sms", Algorithm: limit.FixedWindow, Limit: 2, Window: time.Hour}
+		f.allowed(10, limit.Request{Key: "ann", Limit: perHour}) // the instance repeats the denial
+		answered := float64(f.asked.Load())
+		if _, err := f.Check(t.Context(), limit.Request{Key: "bob", Limit: &limit.CallerLimit{Name: "sms", Limit: -1}}); err == nil {
+			t.Error("an invalid limit is accepted")
+		}
+		expectResults(t, f.cfg.Metrics, answered, 0, 0)
+
+		f.stop()
+		f.check(limit.Request{Key: "bob", Limit: perHour})
+		f.check(limit.Request{Key: "bob"}) // no rule is known, so ringlimit_checks_total leaves it out
+		expectResults(t, f.cfg.Metrics, answered, 2, 0)
+	})
+}
+
+type wrongToken struct{ error }
+
+func (wrongToken) Refused() {}
+
+func TestResultsOfErrors(t *testing.T) {
+	c := New(Config{Metrics: metrics.NewRemote()})
+	canceled, cancel := context.WithCancel(t.Context())
+	cancel()
+	c.countResult(canceled, client.ErrUnavailable)
+	expectResults(t, c.cfg.Metrics, 0, 0, 0)
+
+	late, cancel := context.WithTimeout(t.Context(), 0)
+	defer cancel()
+	c.countResult(late, late.Err())
+	expectResults(t, c.cfg.Metrics, 0, 1, 0)
+
+	c.countResult(t.Context(), fmt.Errorf("a: %w", wrongToken{client.ErrUnavailable}))
+	c.countResult(t.Context(), &limit.InputError{Field: "limit"})
+	expectResults(t, c.cfg.Metrics, 0, 1, 2)
+
+	ctx := t.Context()
+	if allocations := testing.AllocsPerRun(100, func() { c.countResult(ctx, nil) }); allocations > 0 {
+		t.Errorf("counting an answer takes %v allocations", allocations)
+	}
+}
