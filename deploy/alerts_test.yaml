@@ -45,6 +45,7 @@ tests:
   - name: nor shares that are small once what leases admit is counted
     interval: 1m
     input_series:
+      - {series: 'ringlimit_members{job="ringlimit",instance="a"}', values: 1x30}
       - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
       - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="allowed",source="lease"}', values: 0+9000x30}
       - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="allowed",source="forwarded"}', values: 0+100x30}
@@ -149,6 +150,7 @@ tests:
   - name: NoOwner
     interval: 1m
     input_series:
+      - {series: 'ringlimit_members{job="ringlimit",instance="a"}', values: 1x30}
       - {series: 'up{job="ringlimit",instance="b"}', values: 1x30}
       - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="allowed",source="fallback"}', values: 0+5x30}
       - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="allowed",source="owner"}', values: 0+95x30}
@@ -455,5 +457,306 @@ tests:
     input_series: []
     promql_expr_test:
       - expr: group by (alertname) (ALERTS{alertstate="firing",severity="critical"})
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitAllDown"}', value: 1}]
+  - name: one timeout in 2,000 checks of a service is no alarm
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_checks_total{job="shop",instance="a",rule="r",verdict="allowed",source="fallback"}', values: 0+1x30}
+      - {series: 'ringlimit_fallback_active{job="shop",instance="a"}', values: 0x30}
+      - {series: 'ringlimit_remote_checks_total{job="shop",instance="a",result="answered"}', values: 0+1999x30}
+      - {series: 'ringlimit_remote_checks_total{job="shop",instance="a",result="unanswered"}', values: 0+1x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: []
+  - name: ServersUnreachable
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_checks_total{job="shop",instance="a",rule="r",verdict="allowed",source="fallback"}', values: 0+40x30}
+      - {series: 'ringlimit_remote_checks_total{job="shop",instance="a",result="answered"}', values: 0+1960x30}
+      - {series: 'ringlimit_remote_checks_total{job="shop",instance="a",result="unanswered"}', values: 0+40x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitServersUnreachable"}', value: 1}]
+  - name: ServersUnreachable for one instance of many
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_remote_checks_total{job="shop",instance="a",result="rejected"}', values: 0+10x30}
+      - {series: 'ringlimit_remote_checks_total{job="shop",instance="b",result="answered"}', values: 0+9000x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitServersUnreachable"}', value: 1}]
+  - name: ServersUnreachable for an instance of 0.7.0
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_checks_total{job="shop",instance="a",rule="r",verdict="allowed",source="fallback"}', values: 0+40x30}
+      - {series: 'ringlimit_fallback_active{job="shop",instance="a"}', values: 1x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitServersUnreachable"}', value: 1}]
+  - name: one timeout a minute in an instance of 0.7.0 is no alarm
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_checks_total{job="shop",instance="a",rule="r",verdict="allowed",source="fallback"}', values: 0+1x30}
+      - {series: 'ringlimit_fallback_active{job="shop",instance="a"}', values: 0x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: []
+  - name: ClientErrors
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_client_errors_total{job="shop",instance="a"}', values: 0+5x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitClientErrors"}', value: 1}]
+  - name: one burst of errors in a client is no alarm
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_client_errors_total{job="shop",instance="a"}', values: 0x9 500x20}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: []
+  - name: CallersRejected
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_unauthorized_total{job="ringlimit",instance="a"}', values: 0+12x30}
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="allowed",source="owner"}', values: 0+90000x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitCallersRejected"}', value: 1}]
+  - name: CallersRejected in an idle cluster
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_unauthorized_total{job="ringlimit",instance="a"}', values: 0+3x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitCallersRejected"}', value: 1}]
+  - name: stray callers are no alarm
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_unauthorized_total{job="ringlimit",instance="a"}', values: 0+5x30}
+      - {series: 'ringlimit_caller_mistakes_total{job="ringlimit",instance="a",mistake="wrong_port"}', values: 0+50x30}
+      - {series: 'ringlimit_caller_mistakes_total{job="ringlimit",instance="a",mistake="unused_tls"}', values: 0+9000x30}
+      - {series: 'ringlimit_unidentified_total{job="ringlimit",instance="a",reason="missing"}', values: 0+9000x30}
+      - {series: 'ringlimit_checks_total{job="ringlimit",instance="a",rule="r",verdict="allowed",source="owner"}', values: 0+9000x30}
+      - {series: 'ringlimit_unidentified_total{job="shop",instance="a",reason="shared_address"}', values: 0+50x30}
+      - {series: 'ringlimit_remote_checks_total{job="shop",instance="a",result="answered"}', values: 0+9000x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: []
+  - name: CallersMisconfigured
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_caller_mistakes_total{job="ringlimit",instance="a",mistake="plain_to_tls"}', values: 0+50x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitCallersMisconfigured"}', value: 1}]
+  - name: CallersMisconfigured for an untrusted proxy
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_unidentified_total{job="shop",instance="a",reason="shared_address"}', values: 0+50x30}
+      - {series: 'ringlimit_remote_checks_total{job="shop",instance="a",result="answered"}', values: 0+50x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitCallersMisconfigured"}', value: 1}]
+  - name: NoLimits
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_limits_configured{job="ringlimit",instance="a"}', values: 0x60}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[50m]))
+        eval_time: 45m
+        exp_samples: [{labels: '{alertname="RinglimitNoLimits"}', value: 1}]
+  - name: servers for limits in code need no rules
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_limits_configured{job="ringlimit",instance="a"}', values: 0x60}
+      - {series: 'ringlimit_caller_limit_checks_total{job="ringlimit",instance="a",limit="ip",verdict="allowed"}', values: 1x60}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[50m]))
+        eval_time: 45m
+        exp_samples: []
+  - name: NotServing
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_waiting{job="ringlimit",instance="a"}', values: 1x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitNotServing"}', value: 1}]
+  - name: NodeWarns
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_warnings{job="ringlimit",instance="a"}', values: 2x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitNodeWarns"}', value: 1}]
+  - name: HandoffStuck
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_partitions_acquiring{job="ringlimit",instance="a"}', values: 9x30}
+      - {series: 'ringlimit_handoff_partitions_total{job="ringlimit",instance="a",direction="in"}', values: 300x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitHandoffStuck"}', value: 1}]
+  - name: RingsDiffer
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_ring_mismatches_total{job="ringlimit",instance="a"}', values: 0+9x30}
+      - {series: 'ringlimit_handoff_partitions_total{job="ringlimit",instance="a",direction="in"}', values: 300x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitRingsDiffer"}', value: 1}]
+  - name: a long rollout is no alarm
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_partitions_acquiring{job="ringlimit",instance="a"}', values: 9x30}
+      - {series: 'ringlimit_ring_mismatches_total{job="ringlimit",instance="a"}', values: 0+9x30}
+      - {series: 'ringlimit_handoff_partitions_total{job="ringlimit",instance="a",direction="in"}', values: 0+50x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: []
+  - name: ZonesUneven with a node that has no zone
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_zone_members{job="ringlimit",instance="a",member_zone=""}', values: 1x60}
+      - {series: 'ringlimit_zone_members{job="ringlimit",instance="a",member_zone="x"}', values: 1x60}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[50m]))
+        eval_time: 45m
+        exp_samples: [{labels: '{alertname="RinglimitZonesUneven"}', value: 1}]
+  - name: ZonesUneven with two zones
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_zone_members{job="ringlimit",instance="a",member_zone="x"}', values: 3x60}
+      - {series: 'ringlimit_zone_members{job="ringlimit",instance="a",member_zone="y"}', values: 1x60}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[50m]))
+        eval_time: 45m
+        exp_samples: [{labels: '{alertname="RinglimitZonesUneven"}', value: 1}]
+  - name: ZonesUneven with three zones
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_zone_members{job="ringlimit",instance="a",member_zone="x"}', values: 3x60}
+      - {series: 'ringlimit_zone_members{job="ringlimit",instance="a",member_zone="y"}', values: 1x60}
+      - {series: 'ringlimit_zone_members{job="ringlimit",instance="a",member_zone="z"}', values: 1x60}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[50m]))
+        eval_time: 45m
+        exp_samples: [{labels: '{alertname="RinglimitZonesUneven"}', value: 1}]
+  - name: three nodes in two zones, or nodes without zones, are no alarm
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_zone_members{job="ringlimit",instance="a",member_zone="x"}', values: 2x60}
+      - {series: 'ringlimit_zone_members{job="ringlimit",instance="a",member_zone="y"}', values: 1x60}
+      - {series: 'ringlimit_zone_members{job="shop",instance="a",member_zone=""}', values: 3x60}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[50m]))
+        eval_time: 45m
+        exp_samples: []
+  - name: RegionLimitsDiffer
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_region_limits_differ{job="ringlimit",instance="a",region="us"}', values: 1x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitRegionLimitsDiffer"}', value: 1}]
+  - name: FileRejected
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_file_refused_total{job="ringlimit",instance="a",file="token_file"}', values: 0x9 1x20}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitFileRejected"}', value: 1}]
+  - name: LogDropped
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - {series: 'ringlimit_log_dropped_total{job="ringlimit",instance="a"}', values: 0+9x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitLogDropped"}', value: 1}]
+  - name: a service may export the metrics under its own job name
+    interval: 1m
+    input_series:
+      - {series: 'up{job="shop",instance="a"}', values: 1x30}
+      - {series: 'ringlimit_members{job="shop",instance="a"}', values: 1x30}
+      - {series: 'ringlimit_fallback_active{job="shop",instance="a"}', values: 0x30}
+      - {series: 'up{job="other",instance="a"}', values: 0x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: []
+  - name: so may a Node.js service
+    interval: 1m
+    input_series:
+      - {series: 'up{job="shop",instance="a"}', values: 1x30}
+      - {series: 'ringlimit_client_errors_total{job="shop",instance="a"}', values: 0x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: []
+  - name: AllDown for embedded nodes under the job name of their service
+    interval: 1m
+    input_series:
+      - {series: 'up{job="shop",instance="a"}', values: 1x9 0x20}
+      - {series: 'ringlimit_members{job="shop",instance="a"}', values: 1x9 stale}
+      - {series: 'ringlimit_fallback_active{job="shop",instance="a"}', values: 0x9 stale}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="RinglimitAllDown"}', value: 1}, {labels: '{alertname="RinglimitDown"}', value: 1}]
+  - name: AllDown if the job of the servers vanishes, although a service is up
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ringlimit",instance="a"}', values: 1x9 stale}
+      - {series: 'up{job="shop",instance="a"}', values: 1x30}
+      - {series: 'ringlimit_fallback_active{job="shop",instance="a"}', values: 0x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
         eval_time: 25m
         exp_samples: [{labels: '{alertname="RinglimitAllDown"}', value: 1}]

@@ -97,7 +97,7 @@ func TestPanelsShowLimitsInCodeByName(t *testing.T) {
 
 // An alert on a metric that does not exist is silent for ever.
 func TestMetricsExist(t *testing.T) {
-	source := run(t, "git", "grep", "-h", `"ringlimit_`, "--", "../internal/observe/metrics/*.go", "../internal/server/*.go", ":!../*_test.go")
+	source := run(t, "git", "grep", "-h", `"ringlimit_`, "--", "../internal/observe/metrics/*.go", "../internal/server/*.go", "../sdk/*/examples/*", ":!../*_test.go")
 	for _, name := range regexp.MustCompile(`ringlimit_\w+`).FindAllString(read(t, alerts)+read(t, grafana), -1) {
 		if !strings.Contains(source, `"`+strings.TrimSuffix(name, "_bucket")+`"`) {
 			t.Errorf("no node has %s", name)
