@@ -26,7 +26,7 @@ before(() => {
   mkdirSync(installed, { recursive: true });
   cpSync(path.join(root, "package.json"), path.join(installed, "package.json"));
   symlinkSync(path.join(root, "build/src"), path.join(installed, "dist"));
-  for (const library of ["express", "hono", "@hono", "koa", "@koa"]) {
+  for (const library of ["express", "hono", "@hono", "koa", "@koa", "prom-client"]) {
     symlinkSync(path.join(root, "node_modules", library), path.join(project, "node_modules", library));
   }
 });
@@ -124,4 +124,27 @@ test("two processes of model-worker.mjs share the model's limits", async (t) => 
 test("docs/workers.md quotes model-worker.mjs", () => {
   const excerpt = /```js\n(.*?)```/s.exec(readFileSync(path.join(root, "../../docs/workers.md"), "utf8"))?.[1];
   assert.ok(excerpt && readFileSync(path.join(root, "examples/model-worker.mjs"), "utf8").includes(excerpt));
+});
+
+test("metrics.mjs counts failed calls, and the manual quotes it", async (t) => {
+  const file = path.join(project, "metrics.mjs");
+  const quoted = /```js\n(.*?)```/s.exec(readFileSync(path.join(root, "../../docs/monitoring.md"), "utf8"))?.[1];
+  assert.ok(quoted);
+  for (const paragraph of quoted.split("\n\n")) {
+    assert.ok(readFileSync(file, "utf8").includes(paragraph), paragraph);
+  }
+
+  const limiter = await startLimiter(t);
+  const port = String(await freePort());
+  const program = new Program(process.execPath, [file], { PORT: port, RINGLIMIT_ADDRESSES: limiter.address });
+  t.after(() => program.stop());
+  await program.waitFor("listening");
+  const get = (route: string) => fetch(`http://127.0.0.1:${port}${route}`);
+  for (const status of [200, 200, 429]) {
+    assert.equal((await get("/")).status, status);
+  }
+  assert.match(await (await get("/metrics")).text(), /^ringlimit_client_errors_total 0$/m);
+  await limiter.stop();
+  assert.equal((await get("/")).status, 200);
+  assert.match(await (await get("/metrics")).text(), /^ringlimit_client_errors_total 1$/m);
 });
