@@ -416,6 +416,8 @@ var layers = map[string]layer{
 		"a command that lists the members of any types, for the comparison with the last release"},
 	"internal/repocheck/doctest": {nil,
 		"only tests, which read the Markdown files"},
+	"internal/repocheck/alerts": {nil,
+		"only tests, which compare the problems in the source with the alerts"},
 	"internal/repocheck/layers": {nil,
 		"the judge stands apart"},
 }
