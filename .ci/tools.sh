@@ -21,6 +21,7 @@ need_buf() {
 
 need_c_compiler() { have "${CC:-gcc}" || apt_install gcc libc6-dev; }
 need_maven() { have mvn javac || apt_install --no-install-recommends maven default-jdk-headless; }
+need_prometheus() { have prometheus || apt_install --no-install-recommends prometheus; }
 need_promtool() { have promtool || apt_install --no-install-recommends prometheus; }
 need_redis() { have redis-server openssl || apt_install --no-install-recommends redis-server openssl; }
 need_python_venv() { python3 -c 'import ensurepip, venv' 2>/dev/null || apt_install python3-venv; }
