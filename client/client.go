@@ -223,6 +223,9 @@ func (c *Client) nobody() error {
 	if slices.ContainsFunc(c.nodes, (*node).lacksDescriptors) {
 		return busyError{err}
 	}
+	if slices.ContainsFunc(c.nodes, func(n *node) bool { return n.refuses.Load() }) {
+		return refusedError{err}
+	}
 	return err
 }
 

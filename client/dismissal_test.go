@@ -21,6 +21,7 @@ import (
 	"github.com/ringlimit/ringlimit/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 const (
@@ -181,5 +182,20 @@ func TestClientsLeaveAWithdrawnNodeUntilItServesAgain(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		n.stop("b")
 		checkFor(t, c, 100*time.Millisecond)
+	})
+}
+
+func TestADryRunWithARejectedTokenFails(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		n := newNodes(t)
+		n.startWith("a", grpcfront.Config{Checker: perMinute(t, 1000), Access: access.NewGate(access.Ignored, only(t, newToken))})
+		c := n.clientWith(func() string { return oldToken }, "a")
+		dryRun := limit.Request{Key: "ann", Limit: &limit.CallerLimit{Name: "search", Limit: 1, Window: time.Minute, Shadow: true}}
+		for range 2 { // while the client connects, and afterwards
+			if _, err := c.Check(t.Context(), dryRun); !errors.Is(err, client.ErrUnavailable) {
+				t.Errorf("got the error %v, want ErrUnavailable", err)
+			}
+			time.Sleep(time.Second)
+		}
 	})
 }
