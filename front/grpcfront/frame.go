@@ -159,8 +159,8 @@ func (f *frame) refundCall(call *wire.Call) (v limit.Verdict, err error) {
 	if f.overdue() {
 		return v, context.DeadlineExceeded
 	}
-	if f.stream.noRefunds != nil {
-		return v, f.stream.noRefunds
+	if f.stream.permit.noRefunds != nil {
+		return v, f.stream.permit.noRefunds
 	}
 	if err = f.stream.server.readRefund(call.Body, &c); err != nil {
 		return v, err

@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -23,8 +24,9 @@ var errPermissionsChanged = front.NewProblem(http.StatusServiceUnavailable, "", 
 // A permit has the permissions with which a stream was opened. It ends the stream when they change.
 type permit struct {
 	server    *Server
-	noRefunds error           // why the client may not refund; nil: it may
-	outdated  context.Context // ends when the permissions have changed; the stream must then send a goaway
+	noRefunds error                 // why the client may not refund; nil: it may
+	outdated  context.Context       // ends when the permissions have changed; the stream must then send a goaway
+	expired   atomic.Pointer[error] // why the stream must end; nil until leaveWithin has passed
 
 	stopWatching context.CancelFunc
 	watching     sync.WaitGroup
@@ -47,11 +49,21 @@ func (s *Server) authorizeStream(ctx context.Context) (*permit, error) {
 		select {
 		case <-time.After(leaveWithin):
 			reason := cmp.Or[error](s.Allow(ctx, access.Check), errPermissionsChanged)
-			abortStream(ctx, s.failure(reason).status())
+			err := s.failure(reason).status()
+			p.expired.Store(&err)
+			abortStream(ctx, err)
 		case <-ctx.Done():
 		}
 	})
 	return p, nil
+}
+
+// err returns why the stream may make no more calls, or nil if it may.
+func (p *permit) err() error {
+	if reason := p.expired.Load(); reason != nil {
+		return *reason
+	}
+	return nil
 }
 
 func (p *permit) release() {
@@ -79,7 +91,8 @@ func (p *permit) awaitChange(ctx context.Context, changed <-chan struct{}) bool 
 }
 
 // abortStream ends the stream with the given context, even if its handler is waiting to read or write. gRPC's public
-// API ends a stream only when the handler returns, so abortStream uses a method of gRPC's own stream type.
+// API ends a stream only when the handler returns, so abortStream uses a method of gRPC's own stream type. If an
+// interceptor hides that type, abortStream does nothing, and the stream ends at its next message.
 func abortStream(ctx context.Context, reason error) {
 	stream, ok := grpc.ServerTransportStreamFromContext(ctx).(interface{ WriteStatus(*status.Status) error })
 	if ok {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
@@ -86,4 +87,40 @@ func TestANodeThatTakesNoStreamsStillRejectsAWrongToken(t *testing.T) {
 			t.Errorf("%s: %v, want %v", token, got, want)
 		}
 	}
+}
+
+// wrappedStream hides gRPC's own stream type, as some interceptors for telemetry do.
+type wrappedStream struct{ grpc.ServerStream }
+
+func (s wrappedStream) Context() context.Context {
+	ctx := s.ServerStream.Context()
+	wrapped := struct{ grpc.ServerTransportStream }{grpc.ServerTransportStreamFromContext(ctx)}
+	return grpc.NewContextWithServerTransportStream(ctx, wrapped)
+}
+
+func TestARevokedTokenStopsWorkingBehindAnInterceptor(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		cfg := config(limited(t, 10))
+		cfg.Access = access.NewGate(access.Ignored, parseTokens(t, gateway))
+		wrap := func(server any, s grpc.ServerStream, _ *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
+			return handle(server, wrappedStream{s})
+		}
+		cfg.Options = append(cfg.Options, grpc.ChainStreamInterceptor(wrap))
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		stream, err := client(t, cfg).CheckStream(metadata.AppendToOutgoingContext(ctx, access.TokenHeader, gateway))
+		if err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		cfg.Access.SetTokens(parseTokens(t, checking))
+		time.Sleep(leaveWithin + time.Second)
+
+		if err := stream.Send(new(ringlimitv1.CheckStreamRequest)); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := readToEnd(stream); status.Code(err) != codes.Unauthenticated {
+			t.Errorf("the stream has ended with %v, want Unauthenticated", err)
+		}
+	})
 }

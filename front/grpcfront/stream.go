@@ -25,8 +25,7 @@ type stream struct {
 	workers *workers
 	replies *replies
 	session *session
-
-	noRefunds error // why the client may not refund; nil: it may
+	permit  *permit
 }
 
 // checkStream serves a stream. Its messages travel by a data connection if the client asks for one.
@@ -55,7 +54,7 @@ func (s *Server) checkStream(in grpc.ServerStream) error {
 func (s *Server) serve(ctx context.Context, m dataconn.Messages, session *session, permit *permit) error {
 	st := &stream{
 		server: s, ctx: context.WithoutCancel(ctx), replies: newReplies(m, s.cfg.Now),
-		session: session, noRefunds: permit.noRefunds,
+		session: session, permit: permit,
 	}
 	st.workers = newWorkers()
 	if s.calls.register(st) {
@@ -94,6 +93,9 @@ func (s *stream) run(m dataconn.Messages) error {
 
 // read parses a frame. Its calls refer to text.
 func (s *stream) read(text string) error {
+	if err := s.permit.err(); err != nil {
+		return err
+	}
 	s.session.heard.Store(true)
 	f := s.server.frames.get(s)
 	if err := f.parse(text); err != nil {
