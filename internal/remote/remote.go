@@ -75,12 +75,12 @@ func (c *Checker) Check(ctx context.Context, req limit.Request) (limit.Verdict, 
 		return v, nil
 	}
 	if req.Peek {
-		c.spares.refundAll(keys.subject)
+		c.spares.refundAll(sent, keys.subject)
 	} else if v, found := c.spares.take(sent, keys.request); found {
 		return v, nil
 	}
 	v, err := c.askServers(ctx, req)
-	if err == nil && !v.Allowed && c.spares.refundAll(keys.subject) { // they may have taken the last units
+	if err == nil && !v.Allowed && c.spares.refundAll(now(), keys.subject) { // they may have taken the last units
 		keys = c.denials.keysOf(&req)
 		v, err = c.askServers(ctx, req)
 	}
@@ -200,7 +200,7 @@ func (c *Checker) forget(req *limit.Request) { c.denials.forget(now(), c.denials
 func (c *Checker) Reset(ctx context.Context, req limit.Request, rule string) (limit.ResetResult, error) {
 	keytext.FitRequest(&req)
 	subject := c.denials.subjectOf(&req)
-	c.spares.refundAll(subject) // afterwards, they would refund newer requests
+	c.spares.refundAll(now(), subject) // afterwards, they would refund newer requests
 	result, err := c.cfg.Client.Reset(ctx, req, rule)
 	c.denials.forgetAll(now(), subject)
 	if local := c.local.running(); local != nil && err == nil {

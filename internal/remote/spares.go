@@ -34,7 +34,8 @@ type spare struct {
 	subject   subject
 	verdict   limit.Verdict
 	chargedAt int64
-	isIdle    bool // no request is trying to use it
+	paysUntil int64 // the timer does not suffice, because it fires late in a frozen instance
+	isIdle    bool  // no request is trying to use it
 	timer     *time.Timer
 }
 
@@ -67,6 +68,7 @@ func (ss *spareCharges) keep(now int64, keys *denialKeys, req *limit.Request, ch
 			return false
 		}
 		s = &spare{req: *req, id: keys.request, subject: keys.subject, verdict: *checked, chargedAt: now - int64(age)}
+		s.paysUntil = now + int64(life)
 		ss.add(s, life)
 	}
 	s.isIdle = true
@@ -84,7 +86,7 @@ func (ss *spareCharges) add(s *spare, life time.Duration) {
 	ss.timers.Add(1)
 	s.timer = time.AfterFunc(life, func() {
 		defer ss.timers.Done()
-		ss.end(func(other *spare) bool { return other == s })
+		ss.end(now(), func(other *spare) bool { return other == s })
 	})
 }
 
@@ -100,6 +102,9 @@ func (ss *spareCharges) take(now int64, id owner.ID) (v limit.Verdict, found boo
 		return v, false
 	}
 	s := idle[len(idle)-1]
+	if now >= s.paysUntil {
+		return v, false
+	}
 	ss.removeIdle(s)
 	v = s.verdict
 	v.ResetAfter = max(v.ResetAfter-time.Duration(now-s.chargedAt), 1)
@@ -116,13 +121,13 @@ func (ss *spareCharges) removeIdle(s *spare) {
 }
 
 // refundAll refunds a client's idle charges under one limit, and reports whether there were any.
-func (ss *spareCharges) refundAll(of subject) bool {
-	return ss.count.Load() > 0 && ss.end(func(s *spare) bool { return s.subject == of && s.isIdle })
+func (ss *spareCharges) refundAll(now int64, of subject) bool {
+	return ss.count.Load() > 0 && ss.end(now, func(s *spare) bool { return s.subject == of && s.isIdle })
 }
 
 // end forgets the spares that match. It refunds those that are idle, and reports whether there were any. The others belong
-// to their requests.
-func (ss *spareCharges) end(matches func(*spare) bool) bool {
+// to their requests. A charge that has expired is not refunded, because that would allow an extra request.
+func (ss *spareCharges) end(now int64, matches func(*spare) bool) bool {
 	var unused []*spare
 	ss.mu.Lock()
 	for rule, s := range ss.all {
@@ -142,7 +147,9 @@ func (ss *spareCharges) end(matches func(*spare) bool) bool {
 	ss.mu.Unlock()
 	var refunds sync.WaitGroup
 	for _, s := range unused {
-		refunds.Go(func() { ss.refund(&s.req) })
+		if now < s.chargedAt+int64(s.verdict.ResetAfter) {
+			refunds.Go(func() { ss.refund(&s.req) })
+		}
 	}
 	refunds.Wait()
 	return len(unused) > 0
@@ -153,6 +160,6 @@ func (ss *spareCharges) close() {
 	ss.mu.Lock()
 	ss.isClosed = true
 	ss.mu.Unlock()
-	ss.end(func(*spare) bool { return true })
+	ss.end(now(), func(*spare) bool { return true })
 	ss.timers.Wait()
 }
