@@ -124,7 +124,11 @@ func (c *separateCluster) refusal(ctx context.Context, declared *limit.CallerLim
 	case remote.RefusesLimits(err):
 		return fmt.Errorf("the servers refuse the limits in this program's code; check their setting caller_limits: %w", err)
 	}
-	return fmt.Errorf("the servers refuse this instance; check %s: %w", settings.ServersTokenVariable, err)
+	variable := settings.ServersTokenVariable
+	if c.settings.Servers.TokenFile != "" {
+		variable = settings.ServersTokenFileVariable
+	}
+	return fmt.Errorf("the servers refuse this instance; check %s: %w", variable, err)
 }
 
 // admin serves the metrics to the same callers as an embedded node does, and says where everything else is.
