@@ -2,7 +2,6 @@ package remote
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"testing"
 	"time"
@@ -59,9 +58,22 @@ func TestMetricsCountTheChecksThatNeedTheServers(t *testing.T) {
 	})
 }
 
-type wrongToken struct{ error }
-
-func (wrongToken) Refused() {}
+func TestMetricsTellARejectionFromAnOutage(t *testing.T) {
+	for b, want := range map[behavior]struct{ unanswered, rejected float64 }{
+		rejectsToken:  {0, 3},
+		rejectsLimits: {0, 3},
+		down:          {3, 0},
+		unreachable:   {3, 0},
+	} {
+		bubble.Test(t, func(t *testing.T) {
+			_, checker := startProbed(t, b, b)
+			for range 3 {
+				_, _ = checker.Check(t.Context(), limit.Request{Key: "ann"})
+			}
+			expectResults(t, checker.cfg.Metrics, 0, want.unanswered, want.rejected)
+		})
+	}
+}
 
 func TestResultsOfErrors(t *testing.T) {
 	c := New(Config{Metrics: metrics.NewRemote()})
@@ -74,10 +86,6 @@ func TestResultsOfErrors(t *testing.T) {
 	defer cancel()
 	c.countResult(late, late.Err())
 	expectResults(t, c.cfg.Metrics, 0, 1, 0)
-
-	c.countResult(t.Context(), fmt.Errorf("a: %w", wrongToken{client.ErrUnavailable}))
-	c.countResult(t.Context(), &limit.InputError{Field: "limit"})
-	expectResults(t, c.cfg.Metrics, 0, 1, 2)
 
 	ctx := t.Context()
 	if allocations := testing.AllocsPerRun(100, func() { c.countResult(ctx, nil) }); allocations > 0 {
