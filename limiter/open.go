@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -114,10 +115,16 @@ type embeddedNode struct {
 
 	stopWatching context.CancelFunc
 	watching     sync.WaitGroup
+	owner        atomic.Pointer[embeddedNode] // usually nil; see inheritDataDir
 }
 
 // startInstance starts the node that answers the program's checks.
 func startInstance(ctx context.Context, s *settings.Settings, log *slog.Logger) (*embeddedNode, error) {
+	mayUseFreePorts := !s.IsGiven("peer") && !s.IsGiven("gossip")
+	return startNode(ctx, s, mayUseFreePorts, log)
+}
+
+func startNode(ctx context.Context, s *settings.Settings, mayUseFreePorts bool, log *slog.Logger) (*embeddedNode, error) {
 	inputs, err := nodeconfig.Read(s, nodeconfig.Options{}, log)
 	if err != nil {
 		return nil, err
@@ -137,19 +144,22 @@ func startInstance(ctx context.Context, s *settings.Settings, log *slog.Logger) 
 		cfg.Memory = 0 // the default of an embedded node, and not the server's
 	}
 	cfg.NoPorts = !s.AsksForCluster()
-	e.instance.MayUseFreePorts = !s.IsGiven("peer") && !s.IsGiven("gossip")
+	e.instance.MayUseFreePorts = mayUseFreePorts
 	e.node, err = ringlimit.Start(node.AsInstance(ctx, &e.instance), cfg)
 	if err != nil {
 		return nil, s.LocateNodeError(err)
 	}
 	e.editor = admin.NewEditor(func() (*ringlimit.Node, error) { return e.node, nil }, inputs.Log, inputs.Log)
-	e.watchFiles(context.WithoutCancel(ctx))
+	ctx, e.stopWatching = context.WithCancel(context.WithoutCancel(ctx))
+	e.watchFiles(ctx)
+	if e.instance.LacksDataDir() {
+		e.watching.Go(func() { e.inheritDataDir(ctx, log) })
+	}
 	return e, nil
 }
 
 // watchFiles applies changes to the rule file, the secrets, the tokens and the certificates.
 func (e *embeddedNode) watchFiles(ctx context.Context) {
-	ctx, e.stopWatching = context.WithCancel(ctx)
 	in := e.inputs
 	e.watching.Go(func() { in.Credentials.Watch(ctx) })
 	e.watching.Go(func() { in.Credentials.WatchSecrets(ctx, in.Secrets, e.node.UseSecrets) })
@@ -179,7 +189,12 @@ func (e *embeddedNode) close() error {
 func (e *embeddedNode) leave(ctx context.Context) error {
 	e.stopWatching()
 	e.watching.Wait()
-	return e.node.Leave(ctx)
+	err := e.node.Leave(ctx)
+	owner := e.owner.Load()
+	if owner == nil {
+		return err
+	}
+	return errors.Join(err, owner.leave(ctx)) // it leaves last, because the forwarder needs an owner for its last settles
 }
 
 // lastInstanceTimeout is the default timeout for closing the last instance, which may have to wait until DNS lists its

@@ -40,13 +40,26 @@ func (l *Limiter) refusal(ctx context.Context) error {
 			return err
 		}
 	case l.embedded != nil:
-		if err := l.embedded.node.Ready(); errors.Is(err, node.ErrKeptOut) {
-			return err
-		}
-		if err := l.embedded.instance.CanTakeOver(ctx); err != nil {
+		if err := l.embedded.refusal(ctx); err != nil {
 			return err
 		}
 	}
 	l.wasReady.Store(true)
 	return nil
+}
+
+// refusal returns why the cluster keeps the node out, or why a second process could not replace the first.
+func (e *embeddedNode) refusal(ctx context.Context) error {
+	if err := e.node.Ready(); errors.Is(err, node.ErrKeptOut) {
+		return err
+	}
+	owner := e.owner.Load()
+	switch {
+	case owner == nil:
+		return e.instance.CanTakeOver(ctx)
+	case !e.hasMet(owner):
+		return errors.New("this process is taking over the data directory")
+	default:
+		return owner.refusal(ctx)
+	}
 }

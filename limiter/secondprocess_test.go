@@ -99,6 +99,35 @@ func TestASecondProcessWithADataDirectoryIsReadyOnlyAsAWorker(t *testing.T) {
 	}
 }
 
+func TestAServiceInheritsTheDataDirectoryOfAJob(t *testing.T) {
+	t.Parallel()
+	var host sharedHost
+	dataDir := "RINGLIMIT_DATA_DIR=" + t.TempDir()
+	job := host.mustOpen(t, dataDir)
+	service := host.mustOpen(t, dataDir)
+	if !allowsOnce(t, service) {
+		t.Error("the first request is denied")
+	}
+	mustClose(t, job)
+	for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+		status, text := readinessOf(t, service)
+		if status == http.StatusOK {
+			break
+		}
+		if time.Now().After(end) {
+			t.Fatalf("the service is not ready: %s", text)
+		}
+	}
+	if allowsOnce(t, service) {
+		t.Error("the counter is lost when the job ends")
+	}
+	mustClose(t, service)
+	restarted := host.mustOpen(t, dataDir)
+	if err := restarted.Node().Serving(); err != nil || allowsOnce(t, restarted) {
+		t.Errorf("the counter is lost in a restart: %v", err)
+	}
+}
+
 func TestAServiceOwnsCountersAlthoughAForwarderHasItsPorts(t *testing.T) {
 	longtest.Skip(t) // the worker waits 10 seconds for an owner
 	t.Parallel()

@@ -38,7 +38,7 @@ func beginOnFreePorts(ctx context.Context, cfg Config, deadline time.Time) (*Nod
 	if len(n.others()) > 0 || n.joiner.HasServed() && !moved.Forwarder {
 		if !cfg.Forwarder {
 			cfg.instance.second = n
-			cfg.instance.lacksDataDir = cfg.DataDir != ""
+			cfg.instance.takenDataDir = cfg.DataDir
 		}
 		return n, nil
 	}
