@@ -168,20 +168,27 @@ func TestASecondProcessIsNoPartOfTheQuorum(t *testing.T) {
 	})
 }
 
+// dialingOnlyDefaultPorts returns the configuration of a node whose connections to free ports time out.
+func dialingOnlyDefaultPorts(cfg Config) Config {
+	dial := cfg.Dial
+	cfg.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+		if !strings.HasSuffix(address, ":7702") {
+			<-ctx.Done()
+			return nil, ctx.Err()
+		}
+		return dial(ctx, address)
+	}
+	return cfg
+}
+
 func TestASecondProcessBehindAFirewallCannotTakeOver(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
-		s := newService(t, 2, true)
-		remote := s.configOf(1)
-		dial := remote.Dial
-		remote.Dial = func(ctx context.Context, address string) (net.Conn, error) {
-			if !strings.HasSuffix(address, ":7702") {
-				<-ctx.Done()
-				return nil, ctx.Err()
-			}
-			return dial(ctx, address)
-		}
-		defer stop(t, startAll(t, s.configOf(0), remote)...)
+		s := newService(t, 3, true)
+		nodes := startAll(t, s.configOf(0), dialingOnlyDefaultPorts(s.configOf(1)), dialingOnlyDefaultPorts(s.configOf(2)))
+		defer stop(t, nodes[1:]...)
+		settle(t, nodes...)
+		wantDaily(t, nodes[0], true)
 		second, instance, err := s.startProcess(t.Context(), s.configOf(0))
 		if err != nil {
 			t.Fatal(err)
@@ -189,6 +196,16 @@ func TestASecondProcessBehindAFirewallCannotTakeOver(t *testing.T) {
 		defer stop(t, second)
 		if err := instance.CanTakeOver(t.Context()); err == nil || !strings.Contains(err.Error(), "do not reach its free port") {
 			t.Errorf("the error is %v", err)
+		}
+
+		stop(t, nodes[0]) // it was a job
+		for range 10 {
+			wantDaily(t, nodes[1], false)
+			wantDaily(t, second, false)
+			if err := instance.CanTakeOver(t.Context()); err == nil || !strings.Contains(err.Error(), "start it again") {
+				t.Errorf("after the first process has ended, the error is %v", err)
+			}
+			time.Sleep(time.Second)
 		}
 	})
 }

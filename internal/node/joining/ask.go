@@ -124,6 +124,12 @@ func answering(others []bootstrap.Node) (members []membership.Member) {
 // askToConnect has the others connect to this node. The error says why all fail: a node that nobody
 // reaches must own no counters. It is nil if nobody can tell.
 func (j *Joiner) askToConnect(ctx context.Context, others []membership.Member) error {
+	_, err := j.testConnections(ctx, others)
+	return err
+}
+
+// testConnections is askToConnect, and also reports whether a member has connected.
+func (j *Joiner) testConnections(ctx context.Context, others []membership.Member) (reached bool, unreached error) {
 	ctx, cancel := context.WithTimeout(ctx, connectTime)
 	defer cancel()
 	answers := make(chan error, len(others))
@@ -131,7 +137,6 @@ func (j *Joiner) askToConnect(ctx context.Context, others []membership.Member) e
 	for _, i := range rand.Perm(len(others)) {
 		j.cfg.Background.Go(func() { answers <- j.askOneToConnect(ctx, others[i], slots) })
 	}
-	reached, unreached := false, error(nil)
 	for range others {
 		switch err := <-answers; {
 		case err == nil && !reached:
@@ -142,9 +147,9 @@ func (j *Joiner) askToConnect(ctx context.Context, others []membership.Member) e
 		}
 	}
 	if reached {
-		return nil
+		return true, nil
 	}
-	return unreached
+	return false, unreached
 }
 
 // askOneToConnect asks again while the member cannot tell. Each question takes one of the slots.

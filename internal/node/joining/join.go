@@ -48,6 +48,8 @@ type Joiner struct {
 	aloneSince     time.Time // when the node last saw another member, or warned that it sees none
 	warnedAt       time.Time // when warnIfApart last warned of the present problem, or zero
 	tooSmallSince  time.Time // since when this owner has had a reason to become a spare, or zero
+
+	warnedOfFirewall bool // the last call of isBehindFirewall returned true
 }
 
 // New returns a Joiner. Call Start, and then Await.

@@ -68,14 +68,42 @@ func (j *Joiner) countHomesOnce(s *bootstrap.Situation) {
 
 // CanTakeOver returns nil if this second process would get the counters of the first, should the first stop now.
 func (j *Joiner) CanTakeOver(ctx context.Context) error {
-	others := j.cfg.Roster.Others()
-	if is := j.Progress(); is.State != Serving && slices.ContainsFunc(others, membership.Member.Owns) {
+	self, others, is := j.me(), j.cfg.Roster.Others(), j.Progress()
+	if is.State == Unreached {
+		return unreachedFreePort(self)
+	}
+	if is.State != Serving && slices.ContainsFunc(others, membership.Member.Owns) {
 		return errors.New("it has not joined the cluster yet: " + is.Reason)
 	}
-	self := j.me()
-	onOtherHosts := slices.DeleteFunc(others, func(m membership.Member) bool { return home(m).Addr() == home(self).Addr() })
-	if err := j.askToConnect(ctx, onOtherHosts); err != nil {
-		return fmt.Errorf("other hosts do not reach its free port %s (%w); allow all TCP and UDP ports between the instances, or stop the old process before you start the new process", self.Peer, err)
+	if !j.otherHostsConnect(ctx) {
+		return unreachedFreePort(self)
 	}
 	return ctx.Err()
+}
+
+// otherHostsConnect reports whether an owner on another host connects to this node, or no such owner stays.
+func (j *Joiner) otherHostsConnect(ctx context.Context) bool {
+	ownHost := home(j.me()).Addr()
+	owners := slices.DeleteFunc(j.cfg.Host.StayingMembers(), func(m membership.Member) bool {
+		return !m.Owns() || home(m).Addr() == ownHost
+	})
+	reached, _ := j.testConnections(ctx, owners)
+	return reached || len(owners) == 0
+}
+
+// isBehindFirewall reports whether this node is a second process to which the owners on other hosts do not connect.
+// The node then stays a spare, because those owners could neither hand it counters nor send it checks.
+func (j *Joiner) isBehindFirewall(ctx context.Context) bool {
+	self := j.me()
+	unreached := self.Owner && self.HomePort != 0 && !j.otherHostsConnect(ctx)
+	if unreached && !j.warnedOfFirewall && ctx.Err() == nil {
+		j.cfg.Logger.Warn("this node cannot take over counters, so it only forwards checks", "reason", unreachedFreePort(self))
+	}
+	j.warnedOfFirewall = unreached
+	return unreached
+}
+
+// unreachedFreePort tells the operator what to do about a firewall that allows only the default ports.
+func unreachedFreePort(self membership.Member) error {
+	return fmt.Errorf("other hosts do not reach its free port %s; allow all TCP and UDP ports between the instances, or stop this process and start it again when no other process has the default ports", self.Peer)
 }

@@ -79,6 +79,9 @@ func (j *Joiner) ownOrStaySpare(ctx context.Context) error {
 		j.cfg.Logger.Info("another process on this host owns counters, so this node only forwards checks until that process stops")
 	case j.wouldShrinkCluster():
 		j.cfg.Logger.Info("this node has less memory than the others, so it only forwards checks until they leave")
+	case j.isBehindFirewall(ctx):
+	case ctx.Err() != nil: // the node must not serve for a moment before it drains
+		return ctx.Err()
 	default:
 		j.spare.Store(false)
 		return j.cfg.Driver.Serve(ctx)
@@ -92,7 +95,7 @@ func (j *Joiner) isNeeded() bool { return j.spare.Load() && !j.standsBy() && !j.
 
 // reviewRole turns a spare into an owner, or an owner into a spare, if the members have changed enough.
 func (j *Joiner) reviewRole(ctx context.Context, now time.Time) error {
-	if j.isNeeded() {
+	if j.isNeeded() && !j.isBehindFirewall(ctx) && ctx.Err() == nil {
 		j.spare.Store(false)
 		j.cfg.Logger.Info("this node no longer has a reason to only forward checks, so it takes over counters")
 		return j.cfg.Driver.Serve(ctx)
