@@ -12,7 +12,7 @@ func (o *Once) IsNew() bool { return !o.logged.Swap(true) }
 // Its zero value is ready for use.
 type Condition struct{ latest atomic.Pointer[string] }
 
-// IsNew reports whether a line is to be logged. An empty line means that the condition has ended.
+// IsNew reports whether a line should be logged. An empty line means that the condition has ended.
 func (c *Condition) IsNew(line string) bool {
 	before := c.latest.Swap(&line)
 	return line != "" && (before == nil || *before != line)

@@ -95,7 +95,7 @@ func TestOnlyAnElasticNodeThatWasKeptOutAndNeverServedYields(t *testing.T) {
 
 // A second cluster would give out every limit again, and a ready node lets a rollout stop the nodes that have the
 // counters. So while anything shows that a cluster serves, the node is never ready, whatever its settings are and
-// whoever waits with it. It serves soon after it can join.
+// whichever nodes wait with it. It serves soon after it can join.
 func TestANodeIsNeverReadyBesideAClusterThatItCannotJoin(t *testing.T) {
 	longtest.Checks(t, 50)
 	rapid.Check(t, func(rt *rapid.T) {

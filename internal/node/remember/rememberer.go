@@ -33,7 +33,8 @@ func (r *rememberer) run(ctx context.Context) {
 		if err != nil && !failed {
 			f.cfg.Logger.Warn("cannot write the member list or the cluster record; retrying", "error", err)
 		}
-		if failed = err != nil; failed {
+		failed = err != nil
+		if failed {
 			signal(f.listOutdated)
 		} else if !changed {
 			continue
