@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
+	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -61,6 +62,7 @@ func TestAFloodUnderNestedLimitsStaysAtTheInstance(t *testing.T) {
 
 // Whatever a client floods, the outer limit allows exactly its number of the requests that the inner limit lets pass.
 func TestLawAFloodCostsNoQuotaAndGainsNone(t *testing.T) {
+	longtest.Checks(t, 20)
 	rapid.Check(t, func(rt *rapid.T) {
 		outerLimit := rapid.IntRange(2, 8).Draw(rt, "outer")
 		paths := rapid.SliceOfN(rapid.SampledFrom([]string{"/a", "/a", "/a", "/a?skip=1", "/b?skip=1", "pause"}), 1, 40).Draw(rt, "paths")

@@ -196,6 +196,8 @@ var layers = map[string]layer{
 		"networks to be cut; it knows no checks"},
 	"chaos/platform": {[]string{"chaos/cluster", "chaos/netns", "chaos/scenario"},
 		"starts and stops pods; it knows no checks"},
+	"chaos/monitored": {[]string{"limiter"},
+		"a service as a user would write it"},
 	"chaos/serverless": {[]string{"chaos/cluster", "chaos/load", "chaos/mounts", "chaos/names", "chaos/scenario"},
 		"starts and freezes instances; it makes no checks"},
 	"chaos/service": {[]string{"limit", "limiter"},

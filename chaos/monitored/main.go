@@ -1,8 +1,9 @@
-// Service is the Go service of the nightly step monitoring. Its argument is its listen address.
+// Monitored is the Go service of the nightly step monitoring. Its argument is its listen address.
 package main
 
 import (
 	"context"
+	"errors"
 	"log"
 	"net/http"
 	"os"
@@ -14,13 +15,19 @@ import (
 )
 
 func main() {
+	if err := serve(os.Args[1]); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func serve(address string) (err error) {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	rl, err := limiter.Open(ctx, limiter.TrustedProxies("127.0.0.0/8"))
 	if err != nil {
-		log.Fatal(err)
+		return err
 	}
-	defer rl.Close()
+	defer func() { err = errors.Join(err, rl.Close()) }()
 
 	hello := http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
 	mux := http.NewServeMux()
@@ -30,11 +37,11 @@ func main() {
 	mux.Handle("/readyz", rl.Readiness())
 	mux.Handle("/metrics", rl.Admin())
 
-	server := &http.Server{Addr: os.Args[1], Handler: mux, ReadHeaderTimeout: time.Minute}
+	server := &http.Server{Addr: address, Handler: mux, ReadHeaderTimeout: time.Minute}
 	go func() {
 		log.Print(server.ListenAndServe())
 		stop()
 	}()
 	<-ctx.Done()
-	log.Print(server.Shutdown(context.Background()))
+	return server.Shutdown(context.Background())
 }
