@@ -86,7 +86,7 @@ func TestWhenANodeJoinsACluster(t *testing.T) {
 	tell(t, map[string]story{
 		"a member serves":  {settings: expects(5), given: all(untried, members(serving("a"))), states: "0s serving"},
 		"a forwarder":      {given: all(forwards, members(serving("a"))), states: "0s serving"},
-		"one of two hangs": {given: all(members(serving("a"), serving("b")), silent("a")), states: "0s looking, 0.1s serving"},
+		"one of two hangs": {given: all(members(serving("a"), serving("b")), hangs("a")), states: "0s looking, 0.1s serving"},
 		"the member does not answer": {
 			given:  all(members(serving("a")), silent("a")),
 			then:   at{100: begin},

@@ -113,7 +113,10 @@ type pool struct{ *world }
 
 func (pool) Open(context.Context, []membership.Member) {}
 
-func (p pool) List(_ context.Context, m membership.Member) (bootstrap.List, error) {
+func (p pool) List(ctx context.Context, m membership.Member) (bootstrap.List, error) {
+	if m.ID == p.now().hanging {
+		<-ctx.Done()
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.asked++

@@ -52,6 +52,7 @@ type facts struct {
 	network    driver.Network
 
 	silent    []membership.NodeID // members that do not answer
+	hanging   membership.NodeID   // a silent member whose silence takes time
 	strangers []membership.NodeID // members of another cluster
 
 	fenced, outnumbered bool
@@ -90,6 +91,10 @@ func silent(ids ...membership.NodeID) change     { return func(w *world) { w.sil
 func reach(err error) change                     { return func(w *world) { w.reachErr = err } }
 func forwards(w *world)                          { w.self.Owner = false }
 func begin(w *world)                             { w.joiner.Begin() }
+
+func hangs(id membership.NodeID) change {
+	return all(silent(id), func(w *world) { w.hanging = id })
+}
 
 // addresses sets the results of the join addresses.
 func addresses(errs map[string]error) change {
