@@ -68,7 +68,8 @@ func TestAllUsesOfAPolicyTogetherGetExactlyTheLimit(t *testing.T) {
 			algorithm := rapid.SampledFrom(algorithms).Draw(t, "algorithm")
 			key := rapid.SampledFrom([]string{"ann", "Zoë", "ip:192.0.2.9", ""}).Draw(t, "key")
 			mix := rapid.SliceOfN(rapid.SampledFrom([]string{"Handler", "Unary", "Allow", "Wait"}), n+1, 2*n+2).Draw(t, "mix")
-			concurrent := rapid.Bool().Draw(t, "concurrent")
+			// Simultaneous requests may get a leaky bucket's later turns in place of denials; see limit.Request.MaxDelay.
+			concurrent := algorithm != limit.LeakyBucket && rapid.Bool().Draw(t, "concurrent")
 
 			options := []Option{Algorithm(algorithm)}
 			if key == "" {
