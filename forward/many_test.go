@@ -3,7 +3,6 @@ package forward
 import (
 	"context"
 	"fmt"
-	"runtime"
 	"slices"
 	"sync"
 	"testing"
@@ -413,7 +412,7 @@ type pupil struct {
 }
 
 func (p pupil) Ask(calls []owner.Call, rules bool, deadline int64, to *batch.Inbox, first int) {
-	if n := runtime.NumGoroutine(); n > p.goroutines {
+	if n := bubble.Goroutines(); n > p.goroutines {
 		p.t.Errorf("%d goroutines, before %d", n, p.goroutines)
 	}
 	if rules {
@@ -432,7 +431,7 @@ func (p pupil) Ask(calls []owner.Call, rules bool, deadline int64, to *batch.Inb
 func TestDecideEachAsksAgainInOneGo(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		k := newTrio(t)
-		k.publish(t, map[membership.NodeID]Peer{other: pupil{k.b, t, runtime.NumGoroutine()}, third: k.c})
+		k.publish(t, map[membership.NodeID]Peer{other: pupil{k.b, t, bubble.Goroutines()}, third: k.c})
 		const counters = 300
 		rule, calls := tokens(t, 5), make([]limit.Charge, 0, 2*counters)
 		for range 2 {

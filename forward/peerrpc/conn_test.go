@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -213,13 +212,13 @@ func TestH55Refused(t *testing.T) {
 		peer := pool.peer(ownerMember)
 		rule := tokens(t, 1)
 		synctest.Wait()
-		before, start := runtime.NumGoroutine(), time.Now()
+		before, start := bubble.Goroutines(), time.Now()
 		for range 10_000 {
 			if _, err := check(context.Background(), peer, callOf(rule, "k", 1), within(50*time.Millisecond)); err != forward.ErrAbsent {
 				t.Fatal(err)
 			}
 		}
-		if n := runtime.NumGoroutine(); n > before+2 || time.Since(start) != 0 {
+		if n := bubble.Goroutines(); n > before+2 || time.Since(start) != 0 {
 			t.Errorf("%d goroutines, before %d; took %v", n, before, time.Since(start))
 		}
 	})
@@ -241,7 +240,7 @@ func TestH55Silent(t *testing.T) {
 			return time.Since(start), err
 		}
 		synctest.Wait()
-		before := runtime.NumGoroutine()
+		before := bubble.Goroutines()
 		var wg sync.WaitGroup
 		for range 100 {
 			wg.Go(func() {
@@ -252,7 +251,7 @@ func TestH55Silent(t *testing.T) {
 		}
 		wg.Wait()
 		synctest.Wait()
-		if n := runtime.NumGoroutine(); n > before+2 {
+		if n := bubble.Goroutines(); n > before+2 {
 			t.Errorf("%d goroutines, before %d", n, before)
 		}
 		time.Sleep(connectTimeout)

@@ -3,7 +3,6 @@ package peerrpc
 import (
 	"context"
 	"fmt"
-	"runtime"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -172,7 +171,7 @@ func TestH55OwnerDies(t *testing.T) {
 		if v := a.check(t, rule, name); v.Source != limit.SourceForwarded || v.Remaining != 99 {
 			t.Fatalf("before: %+v", v)
 		}
-		before := runtime.NumGoroutine()
+		before := bubble.Goroutines()
 		n.forget("b")
 		n.cut()
 		admitted, died := 0, time.Now()
@@ -191,7 +190,7 @@ func TestH55OwnerDies(t *testing.T) {
 		if admitted < 50 || admitted > share || a.failed.Load() != 1000 || a.outages.Load() != 1 {
 			t.Errorf("%d admitted of %d, %d counted in %d outages", admitted, share, a.failed.Load(), a.outages.Load())
 		}
-		if after := runtime.NumGoroutine(); after > before+2 {
+		if after := bubble.Goroutines(); after > before+2 {
 			t.Errorf("%d goroutines, before %d", after, before)
 		}
 		b.serve(t)
