@@ -5,17 +5,17 @@ import (
 	"runtime"
 )
 
-// Goroutines returns how many goroutines exist in bubbles.
+// Goroutines returns how many goroutines exist in the process.
 //
-// Tests cannot rely on [runtime.NumGoroutine], because it also counts goroutines that have ended while the garbage
-// collector is freeing their stacks.
+// Tests cannot rely on [runtime.NumGoroutine]. While the garbage collector frees the stacks of goroutines that have
+// ended, that function counts them too.
 func Goroutines() int {
 	for size := 64 << 10; ; size *= 2 {
 		stacks := make([]byte, size)
 		n := runtime.Stack(stacks, true)
 		if n < size {
-			// Each stack has a heading such as "goroutine 7 [running, synctest bubble 1]:".
-			return bytes.Count(stacks[:n], []byte(", synctest bubble "))
+			// A blank line separates each stack from the next.
+			return 1 + bytes.Count(stacks[:n], []byte("\n\ngoroutine "))
 		}
 	}
 }
