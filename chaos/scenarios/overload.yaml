@@ -1,6 +1,6 @@
 about: >-
   Three small nodes are offered twice and ten times their peak rate, through each protocol. Owners keep deciding at
-  close to the peak, memory is bounded, all nodes stay alive and ready, and used-up keys get nothing.
+  70% of the peak or more, memory is bounded, all nodes stay alive and ready, and used-up keys get nothing.
 nodes: 3
 needs: 3
 serve: [--deadline=100ms, --envoy-deadline=100ms] # on a fifth of a core, one garbage collection outlasts the defaults
