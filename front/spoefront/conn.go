@@ -28,9 +28,6 @@ const (
 	idleTimeout  = 2 * time.Minute
 	frameTimeout = 5 * time.Second // for the rest of a large frame
 	writeTimeout = 5 * time.Second
-	// firstMessageTime is how long a node that leaves waits for the first message of a connection, which decides
-	// the code that closes the connection. HAProxy 3 sends it right after the hello.
-	firstMessageTime = 500 * time.Millisecond
 	// lingerTime is how long HAProxy has to read a disconnect. If the agent closed at once, with frames
 	// unread, the kernel would reset the connection, and HAProxy lose the last answers.
 	lingerTime = time.Second
@@ -48,9 +45,8 @@ type conn struct {
 	frameSize int
 	caller    access.Caller // without the token, which each message has
 
-	authorized bool        // it has sent a message that it may send
-	endCode    uint32      // replaces codeNormal
-	awaited    atomic.Bool // it is greeted, and has sent nothing since
+	authorized bool   // it has sent a message that it may send
+	endCode    uint32 // replaces codeNormal
 	evicted    atomic.Bool
 	dismiss    context.CancelFunc // ends welcome
 	closed     chan struct{}
@@ -68,7 +64,7 @@ func newConn(welcome context.Context, s *Server, c net.Conn) *conn {
 	return &conn{Conn: c, server: s, welcome: welcome, dismiss: dismiss, closed: make(chan struct{}), in: bufio.NewReader(c)}
 }
 
-// evict ends the connection without waiting for anything that it may send.
+// evict ends the connection to make room for another connection.
 func (c *conn) evict() {
 	c.evicted.Store(true)
 	c.dismiss()
@@ -113,7 +109,7 @@ func (c *conn) serve() {
 func (c *conn) readAll(ctx context.Context) error {
 	interrupted := make(chan struct{})
 	callOff := context.AfterFunc(c.welcome, func() {
-		_ = c.SetReadDeadline(time.Now().Add(c.grace()))
+		_ = c.SetReadDeadline(time.Now())
 		close(interrupted)
 	})
 	defer func() {
@@ -140,25 +136,12 @@ var (
 	errGoodbye  = &ending{codeNormal, "normal"}
 )
 
-// grace returns how much longer the connection is read once it starts closing.
-func (c *conn) grace() time.Duration {
-	if c.awaited.Load() && !c.evicted.Load() {
-		return firstMessageTime
-	}
-	return 0
-}
-
 // allowTime sets the deadline for reading, and returns an error if reading should stop.
 func (c *conn) allowTime(timeout time.Duration) error {
 	_ = c.SetReadDeadline(time.Now().Add(timeout))
-	if c.welcome.Err() == nil { // checked second, because the new deadline may have replaced that of the stop
-		return nil
-	}
-	grace := c.grace()
-	if grace == 0 {
+	if c.welcome.Err() != nil { // checked second, because the new deadline may have replaced that of the stop
 		return errStopping
 	}
-	_ = c.SetReadDeadline(time.Now().Add(grace))
 	return nil
 }
 
@@ -234,13 +217,15 @@ func (c *conn) greet() error {
 	if err != nil {
 		return err
 	}
-	var versions string
+	var versions, capabilities string
 	var size int64
 	var healthCheck bool
 	err = f.eachValue(func(v *encoding.KVEntry) {
 		switch string(v.NameBytes()) {
 		case "supported-versions":
 			versions = string(v.ValueBytes())
+		case "capabilities":
+			capabilities = string(v.ValueBytes())
 		case "max-frame-size":
 			size = v.ValueInt()
 		case "healthcheck":
@@ -269,7 +254,7 @@ func (c *conn) greet() error {
 		c.caller = access.CallerOf(func(string) []string { return nil }, &state)
 	}
 	c.frameSize = int(size)
-	c.awaited.Store(true)
+	c.endCode = initialEndCode(capabilities)
 	c.write(helloOf(c.frameSize))
 	if healthCheck {
 		return io.EOF
@@ -277,12 +262,23 @@ func (c *conn) greet() error {
 	return nil
 }
 
+// initialEndCode returns the code that closes a connection whose first message has not arrived. It is chosen from the
+// capabilities in the hello, because a leaving node must not keep connections open to wait for that message: HAProxy
+// would spend one retry of a request on each of them.
+func initialEndCode(capabilities string) uint32 {
+	for capability := range strings.SplitSeq(capabilities, ",") {
+		if strings.TrimSpace(capability) == "async" { // only HAProxy before 3.1 offers it, and does so by default
+			return codeNormal
+		}
+	}
+	return codeRetry
+}
+
 // answerAll has each message decided by a goroutine of its own, and returns why no more are read.
 func (c *conn) answerAll(ctx context.Context) error {
 	waiting := make(chan struct{}, maxWaiting)
 	for {
 		f, err := c.read(c.frameSize, idleTimeout)
-		first := c.awaited.Swap(false)
 		switch {
 		case err != nil && !errors.Is(err, errNoMemory):
 			return err
@@ -297,14 +293,10 @@ func (c *conn) answerAll(ctx context.Context) error {
 		if err == nil {
 			m, err = c.accept(f)
 		}
-		switch {
-		case first && c.welcome.Err() != nil: // it was read only to learn endCode
-			f.memory.release()
-			return errStopping
-		case err != nil:
+		if err != nil {
 			f.memory.release()
 			c.write(c.server.refuse(f, err, c.frameSize))
-		default:
+		} else {
 			waiting <- struct{}{}
 			c.deciding.Go(func() {
 				answer := c.server.decide(ctx, f, m, c.frameSize)
@@ -325,6 +317,7 @@ func (c *conn) accept(f frame) (*message, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.endCode = codeNormal
 	if m.wantsRetryCode {
 		c.endCode = codeRetry
 	}

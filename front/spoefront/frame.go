@@ -65,7 +65,7 @@ const (
 	codeSize    = 9
 	// codeRetry, "an unknown error", replaces codeNormal for a HAProxy that asks for it. HAProxy 3.1 and later report
 	// codeNormal as error 257, just like a crash, after which a request may have been counted. Configurations that do
-	// not ask for it retry only after error 256.
+	// not ask for it retry only after error 256. initialEndCode chooses the code before the first message.
 	codeRetry = 99
 )
 

@@ -207,15 +207,20 @@ func TestALeavingNodeUsesTheCodeThatHAProxyAsksFor(t *testing.T) {
 	current.send(askingForRetryCode(question(1, "192.0.2.1", "/cheap")))
 	current.receive(ack)
 	old.ask("192.0.2.1", "/cheap")
-	fresh := connect(t, address)
+	fresh, oldWithoutAsync := dial(t, address), dial(t, address)
+	for _, h := range []*haproxy{fresh, oldWithoutAsync} {
+		h.send(helloOffering("pipelining", "2.0", 16380))
+		h.receive(agentHello)
+	}
+	oldWithoutAsync.ask("192.0.2.1", "/cheap")
 
 	leaving.Store(true)
 	late := dial(t, address)
 	late.send(hello("2.0", 16380))
 	late.ending()
 	fresh.send(askingForRetryCode(question(1, "192.0.2.1", "/"))) // was on its way
-	got := [...]int64{old.ending(), current.ending(), fresh.ending()}
-	if want := [...]int64{codeNormal, codeRetry, codeRetry}; got != want {
+	got := [...]int64{old.ending(), current.ending(), fresh.ending(), oldWithoutAsync.ending()}
+	if want := [...]int64{codeNormal, codeRetry, codeRetry, codeNormal}; got != want {
 		t.Errorf("codes %v, want %v", got, want)
 	}
 

@@ -71,9 +71,14 @@ func dial(t *testing.T, address string) *haproxy {
 	return &haproxy{t, c, bufio.NewReader(c)}
 }
 
+// hello returns the hello of HAProxy 2.6.
 func hello(version string, size uint32) frame {
+	return helloOffering("pipelining,async", version, size)
+}
+
+func helloOffering(capabilities, version string, size uint32) frame {
 	return valuesFrame(haproxyHello, func(w *encoding.KVWriter) error {
-		return errors.Join(w.SetString("supported-versions", version), w.SetUInt32("max-frame-size", size))
+		return errors.Join(w.SetString("supported-versions", version), w.SetUInt32("max-frame-size", size), w.SetString("capabilities", capabilities))
 	})
 }
 

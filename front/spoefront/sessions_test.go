@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/dropmorepackets/haproxy-go/pkg/encoding"
 )
@@ -81,4 +82,36 @@ func testHealthCheckOfLeavingNode(t *testing.T, stop bool) {
 	session.Close()
 	expect(true, "after HAProxy has closed the session")
 	check.ending()
+}
+
+// HAProxy before 3.1 opens connections that it does not use at once. If a leaving node kept them open, HAProxy would
+// spend one retry of a request on each.
+func TestALeavingNodeClosesUnusedConnectionsAtOnce(t *testing.T) {
+	for _, test := range []struct {
+		haproxy, capabilities string
+		code                  int64
+	}{
+		{"2.6", "pipelining,async", codeNormal},
+		{"2.6 without pipelining", "async", codeNormal},
+		{"with spaces", "pipelining, async, fragmentation", codeNormal},
+		{"3.1", "pipelining", codeRetry},
+		{"3.1 without pipelining", "", codeRetry},
+	} {
+		t.Run(test.haproxy, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s, _ := New(Config{Checker: oneAnHour()})
+				unused := pipe(t, s)
+				defer unused.Close()
+				unused.send(helloOffering(test.capabilities, "2.0", 16380))
+				unused.receive(agentHello)
+
+				began := time.Now()
+				go s.Stop(t.Context())
+				code := unused.ending()
+				if waited := time.Since(began); waited != 0 || code != test.code {
+					t.Errorf("closed after %v with code %d, want at once with code %d", waited, code, test.code)
+				}
+			})
+		})
+	}
 }
