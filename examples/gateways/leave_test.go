@@ -18,7 +18,7 @@ func TestLeavingNodesLetNothingPassBySPOE(t *testing.T) {
 	t.Parallel()
 	needReal(t)
 	l := newLand(t)
-	n := newNodes(t, l)
+	n := newNodes(t, l, "--shutdown-delay=3s") // the harness's 1s may end before HAProxy's next health check
 	app := l.serve(t, &http.Server{Handler: http.HandlerFunc(application)})
 	ctx, stop := context.WithCancel(t.Context())
 	var running sync.WaitGroup
@@ -33,13 +33,15 @@ func TestLeavingNodesLetNothingPassBySPOE(t *testing.T) {
 		for _, address := range n.addresses(&g) {
 			far = append(far, l.delay(t, address))
 		}
-		g.adds = [2]string{ // so that a busy machine causes no timeouts
-			"hello 250ms\n    timeout idle 30s\n    timeout processing 500ms",
-			"hello 5s\n    timeout idle 30s\n    timeout processing 5s",
+		g.edits = []string{ // so that a busy machine causes no timeouts
+			"timeout hello 250ms", "timeout hello 5s",
+			"timeout processing 500ms", "timeout processing 5s",
+			"timeout connect 250ms", "timeout connect 5s\n    timeout check 5s", // HAProxy 3 uses it for the hello, too
 		}
+		g.around = "global\n    nbthread 1\nFILE" // so that all clients share one pool of connections, on any machine
 		r := g.start(t, l, open, app, far...)
 		tr := &traffic{gateway: &g, whenGone: open, client: l.client(t), url: r.url, seen: map[string]int{}}
-		for range 8 {
+		for range 16 {
 			running.Go(func() { tr.run(ctx) })
 		}
 		c = append(c, tr)
