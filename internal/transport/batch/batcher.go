@@ -144,7 +144,8 @@ func (b *Batcher) Silence() time.Duration {
 	return time.Duration(b.cfg.Now() - b.silentSince.Load())
 }
 
-// HeardAt returns when the other side last sent anything, or 0.
+// HeardAt returns when the other side last sent anything, or 0. Every message increases the result, even if the clock
+// has not advanced, so a caller can compare two results to learn whether a message has arrived.
 func (b *Batcher) HeardAt() int64 { return b.heardAt.Load() }
 
 // claimLead makes the caller the one that sends the next frame, if one may leave. b.mu is

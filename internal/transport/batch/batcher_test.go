@@ -551,3 +551,16 @@ func TestCallerIsRemindedOnce(t *testing.T) {
 		t.Errorf("rung at %v, woken after %v, answers %v", rung, b.wakes, arrived)
 	}
 }
+
+func TestEveryMessageAdvancesHeardAt(t *testing.T) {
+	b := newTestBatcher(false)
+	for _, step := range []struct{ now, want int64 }{{100, 100}, {100, 101}, {100, 102}, {200, 200}} {
+		b.now = step.now
+		if err := b.Receive(0, nil); err != nil {
+			t.Fatal(err)
+		}
+		if got := b.HeardAt(); got != step.want {
+			t.Errorf("after a message at %d, HeardAt = %d, want %d", step.now, got, step.want)
+		}
+	}
+}
