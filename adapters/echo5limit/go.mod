@@ -6,7 +6,7 @@ replace github.com/ringlimit/ringlimit => ../..
 
 require (
 	github.com/labstack/echo/v5 v5.4.7
-	github.com/ringlimit/ringlimit v0.0.0-20270105143156-f4f430774dcf
+	github.com/ringlimit/ringlimit v0.0.0-20270105180948-21aeab778352
 )
 
 require (
