@@ -4,8 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
-	"fmt"
 	"log/slog"
 	"time"
 
@@ -13,10 +11,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/base/logqueue"
-	"github.com/ringlimit/ringlimit/internal/node"
-	"github.com/ringlimit/ringlimit/internal/transport/trust"
-	"github.com/ringlimit/ringlimit/internal/validate"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -31,7 +26,7 @@ type Config struct {
 	//
 	// A cluster may already have rules, from other nodes or from a data directory. In that case, a
 	// change to Rules takes effect once every node has been started with the same Rules. Only new tiers
-	// and rules apply on this node at once. Changes made at run time, for example with PutLimits, are
+	// and rules apply on this node at once. Changes made at run time through the admin API are
 	// kept unless the same tier or client also changed in Rules.
 	Rules *rules.Set
 	// IgnorePathCase makes rules match paths case-insensitively. Set it if your application treats
@@ -63,12 +58,6 @@ type Config struct {
 	// come from Peer and Gossip. If it is empty, the hosts of Peer and Gossip are used. They may be
 	// wildcard addresses only if Join is set, so that the node can find its host from the route to Join.
 	Advertise string
-	// NoPorts makes the node run alone, without listening on any port. It ignores Peer and Gossip, and
-	// cannot be combined with Join, Expect, Forwarder or Region.
-	NoPorts bool
-	// HTTP is an HTTP address that other nodes show for this node in their member lists. The node does
-	// not listen on it.
-	HTTP string
 
 	// Join lists the gossip addresses of other members, as host:port. An entry without a port gets the
 	// port of Gossip. Empty entries are ignored. If the list is empty, the node starts its own
@@ -80,12 +69,6 @@ type Config struct {
 	// Lookup resolves a name in Join to IP addresses. The node calls it every few seconds. It does not
 	// have to return all members. The default is DNS.
 	Lookup func(ctx context.Context, host string) ([]string, error)
-	// Probe reports whether the node at an IP address from Join is serving, using some channel other
-	// than gossip. The node calls it for addresses that it cannot join, and does not start a new
-	// cluster while another node is serving there. Probe should return within a second or two. If
-	// Probe is nil or returns an error, the other node is assumed to be serving only if it actively
-	// refuses this node.
-	Probe func(ctx context.Context, host string) (serves bool, err error)
 	// JoinTimeout is how long Start waits for the node to serve. After that time Start returns, and
 	// the node keeps trying in the background. The default is 10 seconds.
 	JoinTimeout time.Duration
@@ -157,7 +140,7 @@ type Config struct {
 	FallbackCapacity int64
 	// SplitWait is how long nodes wait before they take over the counters of two or more members that
 	// went silent together. Those members may still be deciding on the other side of a network
-	// partition. During the wait, on_failure decides the checks of their counters; see [Node.Begin].
+	// partition. During the wait, on_failure decides the checks of their counters.
 	// The default is [DefaultSplitWait], and the maximum is 5 minutes. [NoSplitWait] turns the wait
 	// off, and is the default in an elastic cluster; see Join. Use the same value on all nodes.
 	SplitWait time.Duration
@@ -168,9 +151,6 @@ type Config struct {
 	Leases bool
 	// NoCallerLimits makes the node refuse requests that have their own Limit (caller_limits: false).
 	NoCallerLimits bool
-	// LimitsInCode says that the program's requests have their own Limit. [Node.Status] then does not
-	// warn that there are no rules.
-	LimitsInCode bool
 	// Region makes the cluster one of several regions that share the limits with scope: global; see
 	// docs/reference/regions.md. If the rules list regions, every node that owns counters must set Region.
 	Region *Region
@@ -226,59 +206,18 @@ type Region struct {
 	Certificates func() (own *tls.Certificate, authorities *x509.CertPool)
 }
 
-// Validate checks the fields as [Start] does, without opening any port or file.
-func (c Config) Validate() error {
-	_, err := c.valid()
-	return err
-}
+// Values of Config.SplitWait.
+const (
+	DefaultSplitWait = nodeapi.DefaultSplitWait
+	NoSplitWait      = nodeapi.NoSplitWait
+)
 
-// valid returns the Config with Join read and a Logger set. The error names all fields that
-// are wrong.
-func (c Config) valid() (Config, error) {
-	c.Logger = logqueue.Wrap(c.Logger)
-	check := validate.Checker{ZeroIsDefault: true}
-	var joinErr, zoneErr error
-	c.Join, joinErr = check.Join(c.Join)
-	c.Zone, zoneErr = check.Zone(c.Zone)
-	return c, errors.Join(
-		validName(c.Name),
-		wrongIf("memory", check.Memory(c.Memory)),
-		wrongIf("deadline", check.Timeout(c.Deadline)),
-		wrongIf("join timeout", check.Timeout(c.JoinTimeout)),
-		wrongIf("expect", check.Expect(c.Expect)),
-		validQuotaShare(c.LogQuotas),
-		wrongIf("fallback-capacity", check.FallbackCapacity(c.FallbackCapacity)),
-		validSplitWait(check, c.SplitWait),
-		validCluster(c.Cluster),
-		wrongIf("zone", zoneErr),
-		c.validAdvertise(),
-		c.validAddress("peer", c.Peer),
-		c.validAddress("gossip", c.Gossip),
-		wrongIf("join", joinErr),
-		c.validNoPorts(),
-		c.validSecrets(),
-		c.validPeerTLS(),
-		wrongIf("names", check.Names(c.Names, len(c.secrets()) > 0)),
-		c.validRules(),
-		c.validRegion(check),
-	)
-}
+// ConfigError reports that a field of a [Config] is invalid, or that the node could not acquire the
+// resource that the field names.
+type ConfigError = nodeapi.ConfigError
 
-func (c *Config) validNoPorts() error {
-	needsPorts := len(c.Join) > 0 || c.Expect > 1 || c.Forwarder || c.Region != nil
-	if c.NoPorts && needsPorts {
-		return wrong("no ports", "is set, but Join, Expect, Forwarder or Region needs other nodes")
-	}
-	return nil
-}
-
-// internal is the Config in the form that package node takes.
-func (c *Config) internal() node.Config {
-	var region node.Region
-	if c.Region != nil {
-		region = node.Region(*c.Region)
-	}
-	return node.Config{
+func (c *Config) internal() nodeapi.Config {
+	return nodeapi.Config{
 		Name:             c.Name,
 		Rules:            c.Rules,
 		IgnorePathCase:   c.IgnorePathCase,
@@ -287,19 +226,17 @@ func (c *Config) internal() node.Config {
 		Peer:             c.Peer,
 		Gossip:           c.Gossip,
 		Advertise:        c.Advertise,
-		NoPorts:          c.NoPorts,
-		HTTP:             c.HTTP,
 		Join:             c.Join,
 		Lookup:           c.Lookup,
-		Probe:            c.Probe,
 		JoinTimeout:      c.JoinTimeout,
 		Expect:           c.Expect,
 		Cluster:          c.Cluster,
 		Zone:             c.Zone,
-		Secrets:          c.secrets(),
+		Secret:           c.Secret,
+		Secrets:          c.Secrets,
 		SecretOptional:   c.SecretOptional,
-		RequirePeerTLS:   c.RequirePeerTLS || c.PeerCertificates != nil && c.PeerCertificates.Only,
-		PeerCertificates: (*trust.Certificates)(c.PeerCertificates),
+		RequirePeerTLS:   c.RequirePeerTLS,
+		PeerCertificates: (*nodeapi.PeerCertificates)(c.PeerCertificates),
 		Forwarder:        c.Forwarder,
 		DataDir:          c.DataDir,
 		Memory:           c.Memory,
@@ -308,8 +245,7 @@ func (c *Config) internal() node.Config {
 		SplitWait:        c.SplitWait,
 		Leases:           c.Leases,
 		NoCallerLimits:   c.NoCallerLimits,
-		LimitsInCode:     c.LimitsInCode,
-		Region:           region,
+		Region:           (*nodeapi.Region)(c.Region),
 		Registerer:       c.Registerer,
 		Logger:           c.Logger,
 		LogRefusals:      c.LogRefusals,
@@ -317,20 +253,4 @@ func (c *Config) internal() node.Config {
 		LogQuotas:        c.LogQuotas,
 		Tracer:           c.Tracer,
 	}
-}
-
-// ConfigError reports that a field of a [Config] is invalid, or that the node could not acquire the
-// resource that the field names.
-type ConfigError struct {
-	// Field is the name of the setting in the ringlimit command, such as "name" or "peer".
-	Field string
-	Err   error
-}
-
-func (e *ConfigError) Error() string { return e.Field + ": " + e.Err.Error() }
-
-func (e *ConfigError) Unwrap() error { return e.Err }
-
-func wrong(field, format string, args ...any) error {
-	return &ConfigError{field, fmt.Errorf(format, args...)}
 }

@@ -58,8 +58,8 @@ func ExampleStart() {
 	defer first.Leave(context.Background())
 	defer second.Leave(context.Background())
 
-	fmt.Println(len(second.Members()), "members")
-	// Output: 2 members
+	fmt.Println(second.Serving())
+	// Output: <nil>
 }
 
 func ExampleNode_Check() {

@@ -14,11 +14,22 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/ringlimit/ringlimit"
-	"github.com/ringlimit/ringlimit/front/access"
-	"github.com/ringlimit/ringlimit/front/adminfront"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
+	"github.com/ringlimit/ringlimit/internal/front/access"
+	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
+)
+
+// A Token is a bearer token with a role and a name.
+type Token = access.AdminToken
+
+// The roles of a [Token]; see docs/reference/security.md.
+const (
+	RoleRead    = access.RoleRead
+	RoleSupport = access.RoleSupport
+	RoleFull    = access.RoleFull
 )
 
 // Config configures [Handler]. All fields are optional.
@@ -29,7 +40,7 @@ type Config struct {
 	// static files. Otherwise only callers on this machine are served.
 	Token []byte
 	// Tokens are more bearer tokens, each with a role and a name. A token without a role may do nothing.
-	Tokens []access.AdminToken
+	Tokens []Token
 	// Gatherer provides the data for /metrics. Set it to the registry that is the node's Registerer.
 	// The default is Prometheus's default gatherer.
 	Gatherer prometheus.Gatherer
@@ -43,7 +54,8 @@ type Config struct {
 
 // Handler returns the node's admin API; see docs/reference/http-api.md. The handler must be mounted at the root
 // of its server.
-func Handler(node *ringlimit.Node, cfg Config) http.Handler {
+func Handler(n *ringlimit.Node, cfg Config) http.Handler {
+	node := (*nodeapi.Node)(n)
 	if cfg.Gatherer == nil {
 		cfg.Gatherer = prometheus.DefaultGatherer
 	}
@@ -52,7 +64,7 @@ func Handler(node *ringlimit.Node, cfg Config) http.Handler {
 	}
 	cfg.Logger = logqueue.WrapUnflushed(cfg.Logger)
 	api := adminfront.Config{Metrics: promhttp.HandlerFor(cfg.Gatherer, promhttp.HandlerOpts{}), IgnorePathCase: cfg.IgnorePathCase}
-	editor := admin.NewEditor(func() (*ringlimit.Node, error) { return node, nil }, cfg.Logger, cfg.Logger)
+	editor := admin.NewEditor(func() (*nodeapi.Node, error) { return node, nil }, cfg.Logger, cfg.Logger)
 	if len(cfg.Token) > 0 {
 		api.Token = cfg.Token
 	}

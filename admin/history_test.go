@@ -12,14 +12,15 @@ import (
 
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/admin"
-	"github.com/ringlimit/ringlimit/front/access"
-	"github.com/ringlimit/ringlimit/status"
+	"github.com/ringlimit/ringlimit/internal/front/access"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/status"
 )
 
 func TestHistoryNamesTheTokenOfEachChange(t *testing.T) {
 	node := start(nil)
 	defer node.Leave(context.Background())
-	h := admin.Handler(node, admin.Config{Tokens: []access.AdminToken{
+	h := admin.Handler((*ringlimit.Node)(node), admin.Config{Tokens: []access.AdminToken{
 		{Secret: []byte("token-of-fay"), Role: access.RoleFull, Name: "fay"},
 		{Secret: []byte("token-of-sam"), Role: access.RoleSupport, Name: "sam"},
 		{Secret: []byte("token-of-ops"), Role: access.RoleFull, Name: "ops"},
@@ -38,7 +39,7 @@ func TestHistoryNamesTheTokenOfEachChange(t *testing.T) {
 	}
 	use := func(key string) {
 		t.Helper()
-		if _, err := node.Check(t.Context(), ringlimit.Request{Key: key}); err != nil {
+		if _, err := node.Check(t.Context(), nodeapi.Request{Key: key}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -48,7 +49,7 @@ func TestHistoryNamesTheTokenOfEachChange(t *testing.T) {
 	send("sam", "PATCH", "/v1/clients/ann", `{"overrides":{"all":{"temporary":{"limit":9,"until":"2099-01-01T00:00:00Z"}}}}`)
 	send("sam", "PUT", "/v1/blocked/ip=192.0.2.1", `{}`)
 	send("fay", "PATCH", "/v1/blocked", `{"add":["198.51.100.0/24"]}`)
-	if _, err := node.PutLimits("default", []byte(oneRule), ringlimit.Precondition{}); err != nil {
+	if _, err := node.PutLimits("default", []byte(oneRule), nodeapi.Precondition{}); err != nil {
 		t.Fatal(err)
 	}
 	send("ops", "POST", "/v1/restore", backup)
@@ -58,7 +59,7 @@ func TestHistoryNamesTheTokenOfEachChange(t *testing.T) {
 	send("sam", "POST", "/v1/lookup/reset", `{"subject":{"kind":"key","name":"ann"},"dry_run":true}`)
 	send("sam", "POST", "/v1/lookup/reset", `{"subject":{"kind":"key","name":"ann"}}`)
 	send("fay", "POST", "/v1/reset", `{"key":"bob"}`)
-	if _, err := node.Reset(t.Context(), ringlimit.Request{Key: "cat"}, ""); err != nil {
+	if _, err := node.Reset(t.Context(), nodeapi.Request{Key: "cat"}, ""); err != nil {
 		t.Fatal(err)
 	}
 

@@ -13,8 +13,9 @@ import (
 
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/admin"
-	"github.com/ringlimit/ringlimit/front/adminfront"
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 // startCluster starts nodes that hash secret keys, and returns their admin handlers once all know each other.
@@ -22,7 +23,7 @@ func startCluster(t *testing.T, size int, set *rules.Set) (handlers []http.Handl
 	t.Helper()
 	var join []string
 	for i := range size {
-		node, err := ringlimit.Start(t.Context(), ringlimit.Config{
+		node, err := nodeapi.Start(t.Context(), nodeapi.Config{
 			Name: fmt.Sprint("n", i), Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Join: join, Rules: set,
 			Names: rules.HashedNames, Secret: []byte("the secret of the test cluster"),
 		})
@@ -31,7 +32,7 @@ func startCluster(t *testing.T, size int, set *rules.Set) (handlers []http.Handl
 		}
 		t.Cleanup(func() { _ = node.Leave(context.Background()) })
 		join = append(join, node.GossipAddr())
-		handlers = append(handlers, admin.Handler(node, admin.Config{}))
+		handlers = append(handlers, admin.Handler((*ringlimit.Node)(node), admin.Config{}))
 	}
 	for _, h := range handlers {
 		for strings.Count(send(h, "GET", "/v1/members", "").Body.String(), `"serving"`) < size {

@@ -19,13 +19,14 @@ import (
 
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/admin"
-	"github.com/ringlimit/ringlimit/front/access"
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/internal/front/access"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 // hashingNode is a node with names: hashed that keeps its data and its log in one directory.
 type hashingNode struct {
-	*ringlimit.Node
+	*nodeapi.Node
 	t       *testing.T
 	dir     string
 	handler http.Handler
@@ -52,7 +53,7 @@ func startHashing(t *testing.T) *hashingNode {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.Node, err = ringlimit.Start(t.Context(), ringlimit.Config{
+	n.Node, err = nodeapi.Start(t.Context(), nodeapi.Config{
 		Name: "a", Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Rules: set, DataDir: filepath.Join(n.dir, "data"), Deadline: time.Minute,
 		Names: rules.HashedNames, Secret: []byte("the secret of the cluster"), Logger: log, LogRefusals: true, LogClients: true,
 	})
@@ -60,7 +61,7 @@ func startHashing(t *testing.T) *hashingNode {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { n.Leave(context.Background()) })
-	n.handler = admin.Handler(n.Node, admin.Config{Logger: log, Tokens: []access.AdminToken{{Secret: []byte("token"), Role: access.RoleFull, Name: "ann"}}})
+	n.handler = admin.Handler((*ringlimit.Node)(n.Node), admin.Config{Logger: log, Tokens: []access.AdminToken{{Secret: []byte("token"), Role: access.RoleFull, Name: "ann"}}})
 	return n
 }
 
@@ -85,7 +86,7 @@ func (n *hashingNode) expect(status int, method, target, body string, headers ..
 	return w.Body.String()
 }
 
-func (n *hashingNode) check(req ringlimit.Request) ringlimit.Verdict {
+func (n *hashingNode) check(req nodeapi.Request) nodeapi.Verdict {
 	n.t.Helper()
 	v, err := n.Check(n.t.Context(), req)
 	if err != nil {
@@ -180,12 +181,12 @@ func TestNoAdminActionStoresAnAPIKey(t *testing.T) {
 	const secret, busy, idle, public = "sk_live", "sk_live_busy", "sk_live_idle", "public_user"
 	const inCode = `{"name":"code","algorithm":"fixed_window","limit":500,"window":"1h"}`
 	n := startHashing(t)
-	n.check(ringlimit.Request{Key: public})
+	n.check(nodeapi.Request{Key: public})
 	n.expect(201, "PUT", "/v1/blocked/client="+public, `{"secret":false}`)
 	for _, key := range []string{busy, idle} {
 		for _, a := range actionsWithAKey {
 			if key == busy {
-				n.check(ringlimit.Request{Key: busy, Secret: true, Route: "GET /search"})
+				n.check(nodeapi.Request{Key: busy, Secret: true, Route: "GET /search"})
 				n.expect(200, "POST", "/v1/check", `{"key":"`+busy+`","secret":true,"limit":`+inCode+`}`)
 			}
 			method, target, _ := strings.Cut(strings.ReplaceAll(a.request, "KEY", key), " ")

@@ -18,11 +18,11 @@ import (
 	"github.com/caddyserver/caddy/v2/caddyconfig"
 	_ "github.com/caddyserver/caddy/v2/modules/standard"
 
-	"github.com/ringlimit/ringlimit"
-	"github.com/ringlimit/ringlimit/front/access"
-	"github.com/ringlimit/ringlimit/front/grpcfront"
+	"github.com/ringlimit/ringlimit/internal/front/access"
+	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // site is the Caddy of this process, with a folder and a port.
@@ -248,7 +248,7 @@ func TestRequestsHoldUntilTheBackendSaysTheirCost(t *testing.T) {
 
 func TestNodesApart(t *testing.T) {
 	const token = "0123456789abcdef"
-	node, err := ringlimit.Start(t.Context(), ringlimit.Config{
+	node, err := nodeapi.Start(t.Context(), nodeapi.Config{
 		Name: "apart", Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Rules: rules.MustNew(rules.Tier("default", rules.PerHour("all", 1))),
 	})
 	if err != nil {

@@ -15,14 +15,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/front/adminfront"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
+	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // node is the node of this process, from before it has started: Caddy starts its apps in any order, so that
@@ -34,7 +34,7 @@ type node struct {
 
 	started     chan struct{} // closed when the start has ended
 	markStarted func()
-	running     *ringlimit.Node // nil if it has failed
+	running     *nodeapi.Node // nil if it has failed
 	metrics     *prometheus.Registry
 
 	inputs       atomic.Pointer[nodeconfig.Inputs] // from the current configuration
@@ -94,7 +94,7 @@ func (n *node) start(in *nodeconfig.Inputs) (err error) {
 		}
 	}
 	n.inputs.Store(in)
-	n.running, err = ringlimit.Start(context.Background(), n.config(in))
+	n.running, err = nodeapi.Start(context.Background(), n.config(in))
 	if err != nil {
 		if l != nil {
 			l.Close()
@@ -113,7 +113,7 @@ func (n *node) start(in *nodeconfig.Inputs) (err error) {
 }
 
 // config returns the configuration to start with. Its certificates follow later reloads.
-func (n *node) config(in *nodeconfig.Inputs) ringlimit.Config {
+func (n *node) config(in *nodeconfig.Inputs) nodeapi.Config {
 	cfg := in.Config()
 	cfg.JoinTimeout = joinTimeout
 	cfg.Memory = n.settings.Memory // if it is not set, the default of an embedded node applies, and not the server's
@@ -156,7 +156,7 @@ func (n *node) setAdminAPI(in *nodeconfig.Inputs) {
 		cfg.Private = true
 	}
 	identity, _ := httpfront.NewIdentity(httpfront.IdentityConfig{}) // the default is valid
-	editor := admin.NewEditor(func() (*ringlimit.Node, error) { return n.running, nil }, in.Log, in.Log)
+	editor := admin.NewEditor(func() (*nodeapi.Node, error) { return n.running, nil }, in.Log, in.Log)
 	api := admin.Handler(cfg, editor, identity)
 	n.adminAPI.Store(&api)
 }
@@ -177,7 +177,7 @@ func (n *node) Destruct() error {
 }
 
 // get waits until the node has started.
-func (n *node) get(ctx context.Context) (*ringlimit.Node, error) {
+func (n *node) get(ctx context.Context) (*nodeapi.Node, error) {
 	select {
 	case <-n.started:
 	case <-ctx.Done():

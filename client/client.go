@@ -53,10 +53,6 @@ type Config struct {
 	// handlers. If any are set, all traffic uses the single connection that gRPC opens with them,
 	// which costs more CPU.
 	DialOptions []grpc.DialOption
-	// RetryReserve has no effect, unless it is negative. Wait then never repeats a check.
-	//
-	// Deprecated: Wait needs no retry budget, because only the first of its waiting callers checks again.
-	RetryReserve int
 	// Logger receives a message when a node cannot be reached. The same reason is logged only once. If
 	// Logger is nil, nothing is logged. Calls never wait for the logger, and Close waits up to a second.
 	Logger *slog.Logger

@@ -14,7 +14,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/front/grpcfront"
+	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -207,12 +207,9 @@ func (n *nodes) dial(ctx context.Context, name string) (net.Conn, error) {
 }
 
 // client asks the nodes of the given names.
-func (n *nodes) client(names ...string) *client.Client { return n.reserving(0, names...) }
-
-// reserving is a client with that RetryReserve.
-func (n *nodes) reserving(retries int, names ...string) *client.Client {
+func (n *nodes) client(names ...string) *client.Client {
 	n.t.Helper()
-	cfg := client.Config{RetryReserve: retries, Dial: n.dial}
+	cfg := client.Config{Dial: n.dial}
 	for _, name := range names {
 		cfg.Addresses = append(cfg.Addresses, "passthrough:///"+name)
 	}

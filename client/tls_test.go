@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/client"
-	"github.com/ringlimit/ringlimit/front/grpcfront"
+	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 )
 
 // serveTLS serves c with a certificate for example.com and 127.0.0.1, and returns the address and

@@ -37,12 +37,11 @@ import (
 // verdict is allowed; see [limit.Request].MaxDelay.
 func (c *Client) Wait(ctx context.Context, req limit.Request) (limit.Verdict, error) {
 	return wait.Caller{
-		Request:    req,
-		Check:      c.Check,
-		Sleep:      c.sleep,
-		Lines:      &c.waiting,
-		BacksOff:   true,
-		ChecksOnce: c.cfg.RetryReserve < 0,
+		Request:  req,
+		Check:    c.Check,
+		Sleep:    c.sleep,
+		Lines:    &c.waiting,
+		BacksOff: true,
 	}.Wait(ctx)
 }
 

@@ -71,18 +71,16 @@ func TestWaitInVain(t *testing.T) {
 	for name, test := range map[string]struct {
 		req     limit.Request
 		timeout time.Duration
-		reserve int
 	}{
 		"cost above the limit":       {req: limit.Request{Key: "k", Cost: 2}, timeout: time.Hour},
 		"no time":                    {req: limit.Request{Key: "k"}, timeout: 999 * time.Millisecond},
 		"time for the wait, no more": {req: limit.Request{Key: "k"}, timeout: time.Second},
-		"no retries":                 {req: limit.Request{Key: "k"}, timeout: time.Hour, reserve: -1},
 	} {
 		bubble.Test(t, func(t *testing.T) {
 			n := newNodes(t)
 			counters := everySecond(t)
 			n.start("a", counters)
-			c := n.reserving(test.reserve, "a")
+			c := n.client("a")
 			if v, err := c.Wait(t.Context(), limit.Request{Key: "k"}); err != nil || !v.Allowed {
 				t.Fatalf("%s: %+v, %v", name, v, err)
 			}

@@ -3,7 +3,7 @@ package forward
 import (
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/fallback/countercache"
+	"github.com/ringlimit/ringlimit/forward/fallback/countercache"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )

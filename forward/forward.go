@@ -19,7 +19,7 @@
 //	round               each owner is handed its calls
 //	answers             the answers are waited for
 //	search              what nobody has counted is asked anew
-//	look, onfailure     calls without an owner's answer go to package internal/fallback
+//	look, onfailure     calls without an owner's answer go to package forward/fallback
 //	corrections         tallies learn what became of a request
 //	overload            tallies are left out while owners are overloaded
 //	reports             allowed requests are counted later, and denied requests are refunded

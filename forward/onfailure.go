@@ -5,10 +5,10 @@ import (
 	"errors"
 	"time"
 
+	"github.com/ringlimit/ringlimit/forward/fallback"
+	"github.com/ringlimit/ringlimit/forward/fallback/copies"
 	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/base/localonly"
-	"github.com/ringlimit/ringlimit/internal/fallback"
-	"github.com/ringlimit/ringlimit/internal/fallback/copies"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"

@@ -3,7 +3,7 @@ package forward
 import (
 	"sync/atomic"
 
-	"github.com/ringlimit/ringlimit/internal/fallback/copies"
+	"github.com/ringlimit/ringlimit/forward/fallback/copies"
 	"github.com/ringlimit/ringlimit/membership"
 )
 

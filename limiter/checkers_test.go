@@ -7,13 +7,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/remote"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/ringlimittest"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // A checkerTest gets a Limiter, and a function that lets time pass for it.
@@ -57,8 +57,8 @@ func serversWith(t *testing.T, node front.Checker) *remote.Checker {
 
 func quiet() Option { return Logger(slog.New(slog.DiscardHandler)) }
 
-func nodeWith(t *testing.T, set *rules.Set) *ringlimit.Node {
-	node, err := ringlimit.Start(t.Context(), ringlimit.Config{Name: "a", NoPorts: true, Rules: set, Logger: slog.New(slog.DiscardHandler)})
+func nodeWith(t *testing.T, set *rules.Set) *nodeapi.Node {
+	node, err := nodeapi.Start(t.Context(), nodeapi.Config{Name: "a", NoPorts: true, Rules: set, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

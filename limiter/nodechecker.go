@@ -3,8 +3,8 @@ package limiter
 import (
 	"context"
 
-	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -23,7 +23,7 @@ type nodeChecker struct {
 	unidentified      func(string)
 }
 
-func newNodeChecker(n *ringlimit.Node) *nodeChecker {
+func newNodeChecker(n *nodeapi.Node) *nodeChecker {
 	return &nodeChecker{
 		check:             n.Check,
 		checkLists:        n.CheckLists,

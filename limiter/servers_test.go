@@ -13,10 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit"
-	"github.com/ringlimit/ringlimit/front/access"
-	"github.com/ringlimit/ringlimit/front/grpcfront"
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/front/access"
+	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile/testca"
 )
 
@@ -91,8 +91,8 @@ func TestAnInstanceIsNotReadyIfTheServersRefuseItsLimits(t *testing.T) {
 	expect(t, "a program without limits in code", send(onlyRules.Readiness(), "/readyz").Code, http.StatusOK)
 }
 
-func nodeWithoutCallerLimits(t *testing.T) *ringlimit.Node {
-	node, err := ringlimit.Start(t.Context(), ringlimit.Config{Name: "a", NoPorts: true, NoCallerLimits: true, Logger: slog.New(slog.DiscardHandler)})
+func nodeWithoutCallerLimits(t *testing.T) *nodeapi.Node {
+	node, err := nodeapi.Start(t.Context(), nodeapi.Config{Name: "a", NoPorts: true, NoCallerLimits: true, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,16 +8,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 )
 
 // enforcingNode ignores the field Shadow, as a node of 0.7.0 does.
-type enforcingNode struct{ node *ringlimit.Node }
+type enforcingNode struct{ node *nodeapi.Node }
 
 func enforced(req limit.Request) limit.Request {
 	if req.Limit != nil {

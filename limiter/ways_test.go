@@ -5,12 +5,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
 	"github.com/ringlimit/ringlimit/internal/remote"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/ringlimittest"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // A timedChecker is a checker whose time a test controls.
@@ -44,7 +44,7 @@ func inEachWay(t *testing.T, test func(t *testing.T, newChecker checkerMaker)) {
 // These types embed the concrete checkers, so that a middleware finds their optional methods.
 type (
 	timedNode struct {
-		*ringlimit.Node
+		*nodeapi.Node
 		bubbleClock
 	}
 	timedServers struct {

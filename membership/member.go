@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-
-	"github.com/ringlimit/ringlimit/internal/level"
 )
 
 // NodeID is the name that the operator gives a node. It is the same after a restart. Rings are
@@ -86,12 +84,6 @@ type Member struct {
 	// instead. It is 0 for all other nodes.
 	HomePort uint16
 }
-
-// CurrentLevel is the Level of version 0.3.0. It keeps that value, because programs may compare a member's Level
-// with it to learn whether the member has the features of 0.3.0.
-//
-// Deprecated: Later versions announce a higher Level. To learn a node's Level, read it from the node's [Member].
-const CurrentLevel = level.Refunds
 
 // SecretIDs returns the nonzero elements of Secrets as text.
 func (m Member) SecretIDs() (ids []string) {

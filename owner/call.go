@@ -5,9 +5,9 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"github.com/ringlimit/ringlimit/internal/callkind"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // Call is a charge and where its counter lies.
@@ -30,14 +30,6 @@ type Call struct {
 	FailsClosed bool
 	// Async says that another node's rule for this call has limit.DurabilityAsync. The Rule is then its stored form.
 	Async bool
-	// Older has no effect.
-	//
-	// Deprecated: Every node knows holds.
-	Older bool
-	// InUseOnly has no effect.
-	//
-	// Deprecated: Every node knows the reason [limit.TooManyHolds].
-	InUseOnly bool
 	// keepsCopies says that a Refund leaves no mark, and so lowers no other copy of the counter.
 	keepsCopies bool
 	// Check identifies a forwarded Take. A Look has the id of the Take that it asks about.

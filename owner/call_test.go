@@ -3,8 +3,8 @@ package owner
 import (
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/callkind"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 func TestKindOfACall(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 
 // A region is in debt when it has charged more than its share of a global limit, for example because the limit
 // was lowered. It pays by borrowing the excess and reporting it as spent, and records the payment in a receipt.
-// region/DESIGN.md has the reasons.
+// internal/region/DESIGN.md has the reasons.
 
 // Debts is what a table needs to pay debts to other regions.
 type Debts struct {

@@ -1,8 +1,8 @@
 package owner
 
 import (
-	"github.com/ringlimit/ringlimit/internal/callkind"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // A TallyStep says what a look does to the tally beside a copy; see [Call].Look. The values travel between nodes.

@@ -3,8 +3,8 @@ package owner
 import (
 	"sync/atomic"
 
-	"github.com/ringlimit/ringlimit/internal/callkind"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // A counter that has had a refund carries a limit.Mark, so that earlier copies do not undo the refund. Marks lie
@@ -160,11 +160,6 @@ func (t *Table) VoidMarks(until int64) {
 		}
 	}
 }
-
-// SetOlderMember does nothing.
-//
-// Deprecated: Nodes no longer run beside a version without marks. Use [Table.VoidMarks] for the data of such a version.
-func (t *Table) SetOlderMember(now int64, older bool) {}
 
 // MarksVoidUntil returns the latest time at which a version without marks is known to have run, or 0.
 func (t *Table) MarksVoidUntil(now int64) int64 {

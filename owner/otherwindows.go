@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/callkind"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // Two services may use one name for limits with different windows, and so share a counter. A counter follows the rule of

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/callkind"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // The owner of a counter sees all its charges, so it is the one node that can tell when the counter passes a share

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"errors"
 
-	"github.com/ringlimit/ringlimit/internal/callkind"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // answerReport answers a fallback report. A report that arrives twice is applied once.

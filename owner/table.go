@@ -27,10 +27,6 @@ type Config struct {
 	QuotaShare int
 	// Refused, unless it is nil, is called whenever a new counter finds no room. It must not block or use the table.
 	Refused func()
-	// ResetsWanted is never called.
-	//
-	// Deprecated: Resets move with their counters.
-	ResetsWanted func()
 }
 
 // DefaultMemory is room for over ten million counters with short names.

@@ -3,10 +3,10 @@ package ringlimittest
 import (
 	"context"
 
-	"github.com/ringlimit/ringlimit/internal/search"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/owner/search"
 )
 
 // fixedRules implements engine.Rules.

@@ -10,11 +10,11 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/ringlimit/ringlimit"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 func ExampleLimiter_Reserve() {
@@ -36,8 +36,8 @@ func ExampleLimiter_Reserve() {
 	// 900 left, 0 in use
 }
 
-func startNode(t *testing.T, set *rules.Set) *ringlimit.Node {
-	node, err := ringlimit.Start(t.Context(), ringlimit.Config{Name: "node", Rules: set, Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Deadline: time.Minute / 2})
+func startNode(t *testing.T, set *rules.Set) *nodeapi.Node {
+	node, err := nodeapi.Start(t.Context(), nodeapi.Config{Name: "node", Rules: set, Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Deadline: time.Minute / 2})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,11 +18,11 @@ import (
 	"github.com/getkin/kin-openapi/routers"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/descriptor"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 // The handlers cannot list their routes, so this test finds the paths in their source.
@@ -30,7 +30,7 @@ func TestEveryRouteIsDescribed(t *testing.T) {
 	doc := loadDescription(t)
 	packages := map[port][]string{
 		httpPort:  {"front/httpfront"},
-		adminPort: {"front/adminfront", "internal/admin", "internal/server"},
+		adminPort: {"internal/front/adminfront", "internal/admin", "internal/server"},
 	}
 	// The admin handler passes these paths to the HTTP port's handler.
 	borrowed := []string{"/v1/check", "/v1/reset", "/v1/usage"}

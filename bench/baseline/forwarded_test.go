@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/bench/cpu"
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 // BenchmarkForwarded is Node.Check of counters that the other of two nodes owns, beside plain
@@ -64,19 +64,19 @@ func forwarding(b *testing.B) ask {
 	if err != nil {
 		b.Fatal(err)
 	}
-	start := func(cfg ringlimit.Config) *ringlimit.Node {
+	start := func(cfg nodeapi.Config) *nodeapi.Node {
 		cfg.Rules, cfg.Peer, cfg.Gossip, cfg.Deadline = set, "127.0.0.1:0", "127.0.0.1:0", time.Second
-		n, err := ringlimit.Start(context.Background(), cfg)
+		n, err := nodeapi.Start(context.Background(), cfg)
 		if err != nil {
 			b.Fatal(err)
 		}
 		b.Cleanup(func() { _ = n.Leave(context.Background()) })
 		return n
 	}
-	owner := start(ringlimit.Config{Name: "owner"})
-	gateway := start(ringlimit.Config{Name: "gateway", Forwarder: true, Join: []string{owner.GossipAddr()}})
+	owner := start(nodeapi.Config{Name: "owner"})
+	gateway := start(nodeapi.Config{Name: "gateway", Forwarder: true, Join: []string{owner.GossipAddr()}})
 	return func(key string) (bool, error) {
-		v, err := gateway.Check(context.Background(), ringlimit.Request{Key: key, Route: "POST /v1/charges"})
+		v, err := gateway.Check(context.Background(), nodeapi.Request{Key: key, Route: "POST /v1/charges"})
 		if err == nil && v.Source.Decider() != "owner" {
 			return false, fmt.Errorf("the verdict is by %q", v.Source)
 		}

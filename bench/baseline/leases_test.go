@@ -8,19 +8,19 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit"
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 // BenchmarkLeases has an owner, three gateways that borrow and three that do not, all in this process. Each
 // figure is the median of ratios of processor time a check, or of checks a second, in short turns.
 func BenchmarkLeases(b *testing.B) {
 	set := rules.MustNew(rules.Tier("default", rules.PerMinute("all", 100_000_000_000)))
-	owner := startNode(b, "owner", set, ringlimit.Config{})
-	gateways := map[bool][]*ringlimit.Node{}
+	owner := startNode(b, "owner", set, nodeapi.Config{})
+	gateways := map[bool][]*nodeapi.Node{}
 	for i := range 6 {
 		borrows := i < 3
-		gateways[borrows] = append(gateways[borrows], startNode(b, fmt.Sprint("gateway-", i), set, ringlimit.Config{Forwarder: true, Leases: borrows, Join: []string{owner.GossipAddr()}}))
+		gateways[borrows] = append(gateways[borrows], startNode(b, fmt.Sprint("gateway-", i), set, nodeapi.Config{Forwarder: true, Leases: borrows, Join: []string{owner.GossipAddr()}}))
 	}
 	busy, many := []string{"busy"}, customers(100_000)
 	compare := func(name string, callers int, keys []string, ours, peer ask) {
@@ -49,10 +49,10 @@ func BenchmarkLeases(b *testing.B) {
 }
 
 // asking asks the nodes in turn.
-func asking(nodes ...*ringlimit.Node) ask {
+func asking(nodes ...*nodeapi.Node) ask {
 	var turn atomic.Uint32
 	return func(key string) (bool, error) {
-		v, err := nodes[int(turn.Add(1))%len(nodes)].Check(context.Background(), ringlimit.Request{Key: key, Route: "POST /v1/charges"})
+		v, err := nodes[int(turn.Add(1))%len(nodes)].Check(context.Background(), nodeapi.Request{Key: key, Route: "POST /v1/charges"})
 		if err == nil && !v.Source.ByOwner() {
 			return false, fmt.Errorf("the verdict is by %q", v.Source)
 		}
@@ -60,9 +60,9 @@ func asking(nodes ...*ringlimit.Node) ask {
 	}
 }
 
-func startNode(b *testing.B, name string, set *rules.Set, cfg ringlimit.Config) *ringlimit.Node {
+func startNode(b *testing.B, name string, set *rules.Set, cfg nodeapi.Config) *nodeapi.Node {
 	cfg.Name, cfg.Rules, cfg.Peer, cfg.Gossip, cfg.Deadline = name, set, "127.0.0.1:0", "127.0.0.1:0", time.Second
-	n, err := ringlimit.Start(context.Background(), cfg)
+	n, err := nodeapi.Start(context.Background(), cfg)
 	if err != nil {
 		b.Fatal(err)
 	}

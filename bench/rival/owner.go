@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/bench/load"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // deadline replaces the default of 50 ms, except in the benchmarks of the default settings. On a busy
@@ -42,18 +42,18 @@ func ruleText(l Limit) string {
 }
 
 // start is a node on free ports of loopback.
-func start(ctx context.Context, l Limit, cfg ringlimit.Config) (*ringlimit.Node, error) {
+func start(ctx context.Context, l Limit, cfg nodeapi.Config) (*nodeapi.Node, error) {
 	set, err := rules.Parse("rules.yaml", []byte(ruleText(l)))
 	if err != nil {
 		return nil, err
 	}
 	cfg.Rules, cfg.Peer, cfg.Gossip, cfg.Memory = set, "127.0.0.1:0", "127.0.0.1:0", room
 	cfg.Deadline = cmp.Or(cfg.Deadline, deadline)
-	return ringlimit.Start(ctx, cfg)
+	return nodeapi.Start(ctx, cfg)
 }
 
 // leave ends a node. Its counters may be lost.
-func leave(n *ringlimit.Node) {
+func leave(n *nodeapi.Node) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	_ = n.Leave(ctx)
@@ -62,17 +62,17 @@ func leave(n *ringlimit.Node) {
 // owner is one node that owns all counters, asked in its own process.
 type owner struct {
 	limit Limit
-	node  *ringlimit.Node
+	node  *nodeapi.Node
 }
 
 func (o *owner) Start(ctx context.Context, _ *Env) (err error) {
-	o.node, err = start(ctx, o.limit, ringlimit.Config{Name: "alone"})
+	o.node, err = start(ctx, o.limit, nodeapi.Config{Name: "alone"})
 	return err
 }
 
 func (o *owner) Caller(int) load.Ask {
 	return one(func(ctx context.Context, key string) (bool, error) {
-		v, err := o.node.Check(ctx, ringlimit.Request{Key: key})
+		v, err := o.node.Check(ctx, nodeapi.Request{Key: key})
 		return v.Allowed, expect(&v, limit.SourceOwner, err)
 	})
 }
@@ -82,7 +82,7 @@ func (o *owner) Stop() { leave(o.node) }
 func (o *owner) Used(context.Context) (int64, error) { return heap(), nil }
 
 // expect refuses a verdict of another source: on_failure answers fast.
-func expect(v *ringlimit.Verdict, source limit.Source, err error) error {
+func expect(v *nodeapi.Verdict, source limit.Source, err error) error {
 	if err == nil && v.Source != source {
 		return fmt.Errorf("the verdict is by %q, not by %q: %+v", v.Source, source, *v)
 	}

@@ -34,16 +34,6 @@ type Groups struct {
 // NewMemory makes groups whose processes get so many bytes of memory and no more.
 func NewMemory(bytes int64) (*Groups, error) { return newGroups(memory, bytes) }
 
-// Memory is the former name of Groups.
-//
-// Deprecated: Use Groups.
-type Memory = Groups
-
-// New is the former name of NewMemory.
-//
-// Deprecated: Use NewMemory.
-func New(bytes int64) (*Groups, error) { return NewMemory(bytes) }
-
 // newGroups finds out where groups can be made, and removes what earlier runs have left there.
 func newGroups(controller string, bytes int64) (*Groups, error) {
 	p, err := find(controller)

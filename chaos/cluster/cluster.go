@@ -39,11 +39,6 @@ type Config struct {
 	Files   int            // file descriptors that a node may have; 0: as many as we
 	Cgroups *cgroup.Groups // where each node gets a group of its own; nil: it gets none
 
-	// Memory is used if Cgroups is nil.
-	//
-	// Deprecated: Use Cgroups.
-	Memory *cgroup.Groups
-
 	Data    bool           // each node has a data directory
 	Mounts  mounts.Config  // what of the file system is each node's own
 	Static  bool           // a node is told of all others to join, and not only of those that run
@@ -189,4 +184,4 @@ func (c *Cluster) joinAddresses(n *Node, members []*Node) (all []string) {
 	return all
 }
 
-func (c *Config) cgroups() *cgroup.Groups { return cmp.Or(c.Cgroups, c.Memory) }
+func (c *Config) cgroups() *cgroup.Groups { return c.Cgroups }

@@ -118,22 +118,22 @@ func (t *Table) evict(p *partition, id ID, name []byte, log block) bool {
 		},
 	}},
 	{"parts", []Edit{{ // each region takes the whole limit for its part
-		File: "region/parts.go",
+		File: "internal/region/parts.go",
 		Old:  "is.rule = whole.WithPart(is.own)\n",
 		New:  "is.rule = whole\n",
 	}}},
 	{"early", []Edit{{ // a part grows as soon as all regions have the list, and not a window later
-		File: "region/history.go",
+		File: "internal/region/history.go",
 		Old:  "e.Until == 0 || e.Until > since",
 		New:  "e.Until == 0",
 	}}},
 	{"silent", []Edit{{ // holders do not say what they hold when a partition moves
-		File: "hold/report.go",
+		File: "internal/hold/report.go",
 		Old:  "{ return r.List(partition, now).Holds }",
 		New:  "{ return nil }",
 	}}},
 	{"immortal", []Edit{{ // the holds of a node that is gone stay
-		File: "hold/holders.go",
+		File: "internal/hold/holders.go",
 		Old:  "return max(r.heard, l.Heard), goneAfter",
 		New:  "return now, goneAfter",
 	}}},
@@ -147,7 +147,7 @@ func (t *Table) evict(p *partition, id ID, name []byte, log block) bool {
 		New:  "to == Holding\n",
 	}}},
 	{"links", []Edit{{ // nodes never notice a broken link
-		File: "internal/links/links.go",
+		File: "owner/links/links.go",
 		Old:  "l.state = broken\n",
 		New:  "l.state = suspect\n",
 	}}},

@@ -32,8 +32,6 @@ type Rates struct {
 	Answered float64 // got a verdict in time
 	Decided  float64 // got an owner's verdict in time
 
-	// Deprecated: Rates are no longer corrected for the speed of the machine.
-	Speed float64
 }
 
 func (r Rates) String() string {
@@ -53,8 +51,6 @@ type Overloaded struct {
 	Deaths  int   // how often a node declared another dead
 	Unready int   // how often a node stopped passing its readiness probes
 
-	// Deprecated: Rates are no longer corrected for the speed of the machine.
-	SpeedBefore, SpeedAfter float64
 }
 
 // NeedsRepeat reports whether the peaks differ too much to judge the rates, and another try is left.

@@ -3,10 +3,10 @@ package sim
 import (
 	"errors"
 
-	"github.com/ringlimit/ringlimit/hold"
-	"github.com/ringlimit/ringlimit/internal/fallback"
-	"github.com/ringlimit/ringlimit/internal/fallback/copies"
-	"github.com/ringlimit/ringlimit/internal/fallback/sharers"
+	"github.com/ringlimit/ringlimit/forward/fallback"
+	"github.com/ringlimit/ringlimit/forward/fallback/copies"
+	"github.com/ringlimit/ringlimit/forward/fallback/sharers"
+	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/hold"
-	"github.com/ringlimit/ringlimit/internal/fallback/reports"
+	"github.com/ringlimit/ringlimit/forward/fallback/reports"
+	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"

@@ -3,7 +3,7 @@ package sim
 import (
 	"slices"
 
-	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"

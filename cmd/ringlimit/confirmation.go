@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 )
 
 // warnUnlessStored warns if some nodes have not stored a change.

@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile/testca"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // Every kind of file is refused over its limits with a message that names the cause, by a process

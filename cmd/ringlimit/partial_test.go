@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/status"
+	"github.com/ringlimit/ringlimit/internal/status"
 )
 
 func TestMarkOfAPartialExportFitsItsFormat(t *testing.T) {

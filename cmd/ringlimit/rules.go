@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server/rulefile"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 func (c *command) rules() *cobra.Command {

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server/rulefile"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 const putOneHint = "to change one tier, run: ringlimit rules put TIER FILE"

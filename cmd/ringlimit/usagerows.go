@@ -18,7 +18,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/ringlimit/ringlimit/status"
+	"github.com/ringlimit/ringlimit/internal/status"
 )
 
 // A counterWriter prints the counters of usage --all. It writes only whole rows.

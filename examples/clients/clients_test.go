@@ -10,9 +10,9 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/ringlimit/ringlimit"
-	"github.com/ringlimit/ringlimit/front/grpcfront"
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 var runReal = flag.Bool("real", false, "install what the program needs, and run it; needs python3")
@@ -50,7 +50,7 @@ func shell(t *testing.T, dir, script string) string {
 
 // serve returns the gRPC address of a node that admits two charges an hour.
 func serve(t *testing.T) string {
-	node, err := ringlimit.Start(t.Context(), ringlimit.Config{
+	node, err := nodeapi.Start(t.Context(), nodeapi.Config{
 		Name: "node", Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0",
 		Rules: rules.MustNew(rules.Tier("default", rules.PerHour("charges", 2).For("POST /v1/charges"))),
 	})

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/examples/llm/fakemodel"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limiter"
 )
@@ -51,7 +51,7 @@ func newWorkers(t *testing.T, p *provider, n int) (workers []*model) {
 	original := http.DefaultTransport
 	http.DefaultTransport = p
 	t.Cleanup(func() { http.DefaultTransport = original })
-	node, err := ringlimit.Start(t.Context(), ringlimit.Config{Name: "alone", NoPorts: true})
+	node, err := nodeapi.Start(t.Context(), nodeapi.Config{Name: "alone", NoPorts: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,9 +3,9 @@ package peerrpc
 import (
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/callkind"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // A detail is the number in a record that peer.proto calls the age. Its meaning depends on the kind of the call:

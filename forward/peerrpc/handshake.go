@@ -9,8 +9,8 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/membership/level"
 )
 
 // The versions of the protocol; see peer.proto, also for the handshake. The version changes only if a message

@@ -10,7 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/holdrpc"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
-	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -19,10 +19,6 @@ import (
 type Holds interface {
 	// Reported takes a holder's report, and returns the partitions whose lists it is to send.
 	Reported(from membership.NodeID, boot membership.BootID, r *hold.Report) (differing []int)
-	// Kept settles holds that the node keeps for clients, or with a ttl renews them.
-	//
-	// Deprecated: Nodes call [Keeper.UpdateHolds] instead.
-	Kept(ids []string, cost int64, ttl time.Duration) (unknown []string)
 	// Holding says which nodes hold some of a counter that this node decides for.
 	Holding(counter []byte) []hold.Share
 }
@@ -81,26 +77,6 @@ func (p *Pool) Reconcile(ctx context.Context, to membership.NodeID, r *hold.Repo
 		differing = append(differing, int(partition))
 	}
 	return differing, err
-}
-
-// Kept implements the peer protocol.
-func (s *Server) Kept(ctx context.Context, in *peerpb.KeptRequest) (*peerpb.KeptResponse, error) {
-	if _, err := s.admitToHolds(ctx); err != nil {
-		return nil, err
-	}
-	return &peerpb.KeptResponse{Unknown: s.cfg.Holds.Kept(in.GetIds(), in.GetCost(), time.Duration(in.GetTtl()))}, nil
-}
-
-// Kept is Holds.Kept at another node.
-//
-// Deprecated: Use [Pool.UpdateHolds].
-func (p *Pool) Kept(ctx context.Context, at membership.NodeID, ids []string, cost int64, ttl time.Duration) (unknown []string, err error) {
-	ctx, peer, err := p.client(ctx, at)
-	if err != nil {
-		return nil, err
-	}
-	out, err := peer.Kept(ctx, &peerpb.KeptRequest{Ids: ids, Cost: cost, Ttl: int64(ttl)})
-	return out.GetUnknown(), err
 }
 
 // Holders implements the peer protocol.

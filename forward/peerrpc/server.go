@@ -56,10 +56,6 @@ type ServerConfig struct {
 	Part func(counter []byte, whole limit.RuleID) *limit.Rule
 	// Forget drops what this node remembers of counters that were reset.
 	Forget func([]owner.ID)
-	// RecentResets is never called.
-	//
-	// Deprecated: Resets move with their counters.
-	RecentResets func(now int64, maxAge time.Duration) []owner.Reset
 	// Flush returns when this node's changed counters are on disk.
 	Flush func(context.Context) error
 	// Restore merges a block of counters from a backup. Nil: this node restores none.

@@ -13,8 +13,8 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/ringlimit/ringlimit/front/grpclimit"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/ringlimittest"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 func Example() {

@@ -17,9 +17,9 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/grpclimit"
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 func limiter(r ...rules.Rule) *ringlimittest.Limiter {

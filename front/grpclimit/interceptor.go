@@ -15,8 +15,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/front/internal/grpcstatus"
-	"github.com/ringlimit/ringlimit/front/internal/spent"
+	"github.com/ringlimit/ringlimit/internal/front/grpcstatus"
+	"github.com/ringlimit/ringlimit/internal/front/spent"
 )
 
 // interceptor limits each call in an [httpfront.Exchange].

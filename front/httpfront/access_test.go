@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/front/access"
+	"github.com/ringlimit/ringlimit/internal/front/access"
 )
 
 // Each path wants its right. At /v1/authorize a bearer token is the client's, not the gateway's.

@@ -12,7 +12,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/front/internal/limitjson"
+	"github.com/ringlimit/ringlimit/internal/front/limitjson"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

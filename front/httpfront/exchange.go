@@ -12,9 +12,9 @@ import (
 	"google.golang.org/genproto/googleapis/rpc/status"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/front/internal/grpcstatus"
-	"github.com/ringlimit/ringlimit/front/internal/nested"
-	"github.com/ringlimit/ringlimit/front/internal/spent"
+	"github.com/ringlimit/ringlimit/internal/front/grpcstatus"
+	"github.com/ringlimit/ringlimit/internal/front/nested"
+	"github.com/ringlimit/ringlimit/internal/front/spent"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

@@ -8,10 +8,10 @@ import (
 	"testing/synctest"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // The module adapters/conformance tests Exchange in real frameworks.
@@ -81,23 +81,5 @@ func TestAnExchangeMatchesRulesAgainstTheRoutersPath(t *testing.T) {
 	x.Deny(w)
 	if w.Code != http.StatusTooManyRequests || w.Body.String() != "login" {
 		t.Errorf("got %d %q, want 429 from Denied", w.Code, w.Body)
-	}
-}
-
-func TestAnEntryRefundsAnInnerDenial(t *testing.T) {
-	l := holding()
-	entry, err := httpfront.NewLimiter(httpfront.Config{Checker: l}).Enter(http.Header{}, ofK())
-	if err != nil || !entry.Limited() || used(l) != "100 1 1" {
-		t.Fatalf("got %v, and used %q", err, used(l))
-	}
-	closed := ringlimittest.New(rules.MustNew(rules.Tier("default", rules.PerHour("closed", 0))))
-	inner := http.Header{}
-	if _, err := httpfront.NewLimiter(httpfront.Config{Checker: closed}).Enter(inner, ofK()); err == nil {
-		t.Fatal("the inner limit has allowed the request")
-	}
-	entry.Hold().Settle(0)
-	entry.RefundDenied(t.Context(), inner)
-	if got := used(l); got != "0 0 0" {
-		t.Errorf("used %q, want nothing", got)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/front/internal/grpcstatus"
+	"github.com/ringlimit/ringlimit/internal/front/grpcstatus"
 )
 
 // isGRPC reports whether this is a call by gRPC or gRPC-Web, with any encoding.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/front/access"
+	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/transport/localhost"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front/internal/nested"
 	"github.com/ringlimit/ringlimit/internal/base/applied"
 	"github.com/ringlimit/ringlimit/internal/base/undo"
+	"github.com/ringlimit/ringlimit/internal/front/nested"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -104,38 +104,4 @@ func withoutCharges(v limit.Verdict, omit func(*limit.Verdict) bool) (_ limit.Ve
 	}
 	v = limit.Combine(limits)
 	return v, len(v.Charged()) == len(limits)
-}
-
-// An Entry is a request that [Limiter.Enter] has checked.
-//
-// Deprecated: Use [Exchange].
-type Entry struct {
-	limiter   *Limiter
-	admission admission
-}
-
-// Enter is like [Limiter.Reserve], for servers whose nested limits each have their own response headers.
-//
-// Deprecated: Use [Limiter.Begin].
-func (l *Limiter) Enter(response http.Header, r *http.Request) (Entry, error) {
-	e := Entry{limiter: l}
-	e.admission.settles = true
-	err := l.admit(headersOnly{header: response}, r, r.URL.EscapedPath(), &e.admission)
-	return e, err
-}
-
-// Hold returns what the request holds, or nil. The caller must settle it.
-func (e *Entry) Hold() *limit.Hold { return e.admission.hold }
-
-// Limited reports whether any limit applies to the request.
-func (e *Entry) Limited() bool {
-	return e.admission.verdict.Rule != nil || len(e.admission.verdict.Limits()) > 0
-}
-
-// RefundDenied refunds the request as [Middleware] does if an inner limit has denied it. inner is the header map
-// that was passed to the inner limit's Enter. Call RefundDenied at most once.
-func (e *Entry) RefundDenied(ctx context.Context, inner http.Header) {
-	if denial, denied := nested.Find(inner); denied {
-		e.limiter.refundDenied(ctx, &e.admission, denial)
-	}
 }

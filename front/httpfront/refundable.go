@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front/internal/nested"
 	"github.com/ringlimit/ringlimit/internal/base/refundable"
+	"github.com/ringlimit/ringlimit/internal/front/nested"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // remoteCheck is a check as middleware in another language sends it.

@@ -3,7 +3,7 @@ package admin
 import (
 	"context"
 
-	"github.com/ringlimit/ringlimit/status"
+	"github.com/ringlimit/ringlimit/internal/status"
 )
 
 // AllUsage implements adminfront.UsageLister.

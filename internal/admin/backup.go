@@ -7,11 +7,11 @@ import (
 	"io"
 	"net/http"
 
-	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/backup"
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 // Backup implements adminfront.Backuper.
@@ -59,7 +59,7 @@ func (a cluster) RestoreWith(ctx context.Context, by adminfront.Author, from io.
 	if err != nil {
 		return adminfront.RestoreReport{}, err
 	}
-	r, err := n.RestoreWith(ctx, from, ringlimit.RestoreOptions{
+	r, err := n.RestoreWith(ctx, from, nodeapi.RestoreOptions{
 		DryRun:       options.DryRun,
 		ReplaceRules: options.Rules == adminfront.ReplaceRules,
 		KeepRules:    options.Rules == adminfront.KeepRules,
@@ -92,7 +92,7 @@ func (a cluster) RestoreWith(ctx context.Context, by adminfront.Author, from io.
 	}, nil
 }
 
-func (a cluster) logRestore(by adminfront.Author, r *ringlimit.Restored, err error) {
+func (a cluster) logRestore(by adminfront.Author, r *nodeapi.Restored, err error) {
 	switch {
 	case err != nil:
 		a.audit.Warn("a restore failed", "by", by.String(), "error", err)
@@ -133,7 +133,7 @@ func backupProblem(err error) error {
 		return front.NewProblem(http.StatusBadRequest, "", err.Error())
 	case isConflict:
 		return front.NewProblem(http.StatusConflict, "", err.Error())
-	case isBadRule, errors.Is(err, ringlimit.ErrFull):
+	case isBadRule, errors.Is(err, nodeapi.ErrFull):
 		return front.NewProblem(http.StatusConflict, "", "the cluster cannot take the backup's rules: "+err.Error())
 	}
 	return front.NewProblem(http.StatusServiceUnavailable, "", err.Error())

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit"
-	"github.com/ringlimit/ringlimit/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 func blockedName(entry string) rules.EntityName {
@@ -28,7 +28,7 @@ func (e *Editor) Bans(entry string) []adminfront.Ban {
 	return bansOf(n, entry)
 }
 
-func bansOf(n *ringlimit.Node, entry string) (bans []adminfront.Ban) {
+func bansOf(n *nodeapi.Node, entry string) (bans []adminfront.Ban) {
 	for _, ban := range n.Bans(blockedName(entry)) {
 		bans = append(bans, adminfront.Ban{Entry: entry, Source: string(ban.Source), Reason: ban.Reason, Until: ban.Until})
 	}
@@ -48,7 +48,7 @@ func (e *Editor) PreviewBan(asked adminfront.BanRequest) (adminfront.BanPreview,
 	return preview, nil
 }
 
-func previewBan(n *ringlimit.Node, asked adminfront.BanRequest, now time.Time) (adminfront.BanPreview, error) {
+func previewBan(n *nodeapi.Node, asked adminfront.BanRequest, now time.Time) (adminfront.BanPreview, error) {
 	body, _ := json.Marshal(map[string]string{"until": asked.Until}) // strings only
 	name := blockedName(asked.Entry)
 	entry, err := n.Rules().PlaceListEntry(name, body)
@@ -61,14 +61,14 @@ func previewBan(n *ringlimit.Node, asked adminfront.BanRequest, now time.Time) (
 	for _, wider := range entriesAround(n.Rules(), entry, p.key, now) {
 		p.Bans = append(p.Bans, bansOf(n, wider.Name())...)
 	}
-	dryRun := ringlimit.Precondition{DryRun: true}
+	dryRun := nodeapi.Precondition{DryRun: true}
 	if asked.Action == adminfront.BlockAction {
 		_, err = n.PutListEntry(name, body, dryRun)
 		p.describeBlock()
 		return p.BanPreview, err
 	}
 	_, err = n.DeleteListEntry(name, dryRun)
-	if errors.Is(err, ringlimit.ErrNotFound) {
+	if errors.Is(err, nodeapi.ErrNotFound) {
 		p.say("Nothing will change, because there is no ban of %s that was made by hand.", p.subject())
 		p.describeOthers(p.Bans, "Requests are denied by %s.")
 		return p.BanPreview, nil
@@ -95,7 +95,7 @@ func entriesAround(set *rules.Set, entry rules.ListEntry, key string, now time.T
 // banPreview collects the sentences about a change of one entry.
 type banPreview struct {
 	adminfront.BanPreview
-	node  *ringlimit.Node
+	node  *nodeapi.Node
 	entry rules.ListEntry // as it is stored
 	key   string          // the entry's client as the caller named it
 	now   time.Time
@@ -185,7 +185,7 @@ func endOr(until time.Time, never string) string {
 }
 
 // whyStillListed explains why a deletion has left an entry of blocked or exempt alone.
-func whyStillListed(n *ringlimit.Node, e adminfront.Entity) string {
+func whyStillListed(n *nodeapi.Node, e adminfront.Entity) string {
 	for _, ban := range n.Bans(nameOf(e)) {
 		if ban.Source == rules.ListBan {
 			return fmt.Sprintf("the entry has no manual ban, but the published list %q has it; "+

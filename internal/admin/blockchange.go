@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/ringlimit/ringlimit"
-	"github.com/ringlimit/ringlimit/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // ChangedBlocks is the body of the response to PATCH /v1/blocked.
@@ -26,7 +26,7 @@ func (e *Editor) ChangeBlocks(w adminfront.Write, body []byte) (adminfront.Docum
 		return adminfront.Document{}, err
 	}
 	if !e.lock(w.Abandoned) {
-		return adminfront.Document{}, e.problemOf(n, w.Entity, ringlimit.ErrAbandoned)
+		return adminfront.Document{}, e.problemOf(n, w.Entity, nodeapi.ErrAbandoned)
 	}
 	defer e.unlock()
 	changed, err := n.ChangeBlocksAs(w.Author.String(), body, w.Abandoned)

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 func TestAShellReadsAQuotedKeyUnchanged(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/ringlimit/ringlimit"
-	"github.com/ringlimit/ringlimit/front/adminfront"
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 // If this version could not read the old rules, the log has their whole text, also when they
@@ -19,7 +19,7 @@ func TestAuditOfWhatCannotBeRead(t *testing.T) {
 	for _, is := range []string{"", `{"rules":[{"name":"a","algorithm":"token_bucket","limit":1,"window":"1m"}]}`} {
 		var log bytes.Buffer
 		e := &Editor{audit: slog.New(slog.NewJSONHandler(&log, nil))}
-		written := ringlimit.Written{Was: []byte(newer), Name: "free"}
+		written := nodeapi.Written{Was: []byte(newer), Name: "free"}
 		if is != "" {
 			written.Is = []byte(is)
 		}

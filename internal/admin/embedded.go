@@ -4,9 +4,9 @@ import (
 	"net/http"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/front/adminfront"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 )
 
 // A Checker answers the commands check, reset and usage. A *ringlimit.Node is a Checker.

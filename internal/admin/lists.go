@@ -1,9 +1,9 @@
 package admin
 
 import (
-	"github.com/ringlimit/ringlimit"
-	"github.com/ringlimit/ringlimit/front/adminfront"
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 func nameOf(of adminfront.Entity) rules.EntityName {
@@ -11,7 +11,7 @@ func nameOf(of adminfront.Entity) rules.EntityName {
 }
 
 // listDocument returns an entry of blocked or exempt, or the whole list if the name is empty.
-func listDocument(n *ringlimit.Node, of adminfront.Entity) (adminfront.Document, bool) {
+func listDocument(n *nodeapi.Node, of adminfront.Entity) (adminfront.Document, bool) {
 	name := nameOf(of)
 	if of.Name == "" {
 		tag := n.RulesETag() // first; see Editor.All

@@ -4,14 +4,14 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/ringlimit/ringlimit"
-	"github.com/ringlimit/ringlimit/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // outcomeOf describes a change that has been made or tried.
-func outcomeOf(n *ringlimit.Node, c adminfront.Change, written ringlimit.Written) adminfront.Outcome {
+func outcomeOf(n *nodeapi.Node, c adminfront.Change, written nodeapi.Written) adminfront.Outcome {
 	name := rules.EntityName{Kind: rules.EntityKind(c.Entity.Kind), Name: written.Name}
 	o := adminfront.Outcome{
 		DryRun:       c.DryRun,
@@ -44,7 +44,7 @@ func outcomeOf(n *ringlimit.Node, c adminfront.Change, written ringlimit.Written
 
 // concernsCustomers reports whether there can be anything to say about a write. Compiling a domain again, or
 // removing a row from a long list, would be slow for nothing.
-func concernsCustomers(name rules.EntityName, written ringlimit.Written) bool {
+func concernsCustomers(name rules.EntityName, written nodeapi.Written) bool {
 	if name.Kind.IsList() {
 		return written.Was == nil
 	}
@@ -53,7 +53,7 @@ func concernsCustomers(name rules.EntityName, written ringlimit.Written) bool {
 
 // consequencesOf compares two sets that differ only in the written entity, so that it does not matter whether set has
 // the write, or has the writes of other nodes too.
-func consequencesOf(set *rules.Set, name rules.EntityName, written ringlimit.Written) (effects, warnings []string) {
+func consequencesOf(set *rules.Set, name rules.EntityName, written nodeapi.Written) (effects, warnings []string) {
 	before, _ := set.WithLenient(map[rules.EntityName][]byte{name: written.Was})
 	after, _ := set.WithLenient(map[rules.EntityName][]byte{name: written.Is})
 	report := consequence.Of(before, after, time.Now())

@@ -3,7 +3,7 @@ package admin
 import (
 	"log/slog"
 
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 // maxUndoneNamed is how many entries the warning about undone changes names.

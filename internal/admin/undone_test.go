@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 func TestWarningOfUndoneChangesIsBounded(t *testing.T) {

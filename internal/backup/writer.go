@@ -9,8 +9,8 @@ import (
 	"hash"
 	"io"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/packed"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // Writer writes a backup. Call Rule for all rules, then Counters for all counters, and then Finish or Fail.

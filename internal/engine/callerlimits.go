@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/oversize"
-	"github.com/ringlimit/ringlimit/internal/search"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/owner/search"
 )
 
 const (

@@ -4,8 +4,8 @@ import (
 	"hash/maphash"
 	"sync/atomic"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // cachedVariants is the size of a variantCache.

@@ -4,13 +4,13 @@ import (
 	"context"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/localonly"
 	"github.com/ringlimit/ringlimit/internal/base/refundable"
+	"github.com/ringlimit/ringlimit/internal/hold"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // scratch is the memory that one request needs while it is decided. Anything that is passed to an

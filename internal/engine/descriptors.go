@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
 // A Keeper keeps holds between Envoy's call at the start of a request and its call at the end.
@@ -34,7 +34,6 @@ func (e *Engine) CheckDescriptors(ctx context.Context, req *descriptor.Request) 
 	set := e.rules()
 	if set.HasRaises() {
 		withRaises := *req
-		//lint:ignore SA1019 deprecated only for other modules
 		withRaises.Raise = set.RaisedDescriptorRule
 		req = &withRaises
 	}

@@ -18,13 +18,13 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
-	"github.com/ringlimit/ringlimit/internal/search"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/owner/search"
 )
 
 // Counters decides calls. The methods are documented at forward.Router, which implements them for a cluster.

@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // nameUnknown reports whether the client is counted under a hash that cannot be computed yet.

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
 // Recall answers a check without asking or charging any counter, and reports whether it could. A denial

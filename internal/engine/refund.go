@@ -6,8 +6,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/refundable"
 	"github.com/ringlimit/ringlimit/internal/base/undo"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // beginRefund returns a scratch for a refund. Its cost stays below MaxCost, which an owner takes for a reset.

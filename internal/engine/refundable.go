@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/base/refundable"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // mayHoldRefundable reports whether a refundable request with these limits is held instead of charged. It is not if

@@ -4,10 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/internal/hold"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // Reserve is Check for a request that holds units of its limits until it is settled. The Hold is nil if

@@ -7,10 +7,10 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
-	"github.com/ringlimit/ringlimit/internal/search"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/status"
+	"github.com/ringlimit/ringlimit/owner/search"
 )
 
 // A store counts for another rate-limiting library. Its key and its limit's name are internal, and its limit may never

@@ -4,10 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/listing"
-	"github.com/ringlimit/ringlimit/internal/search"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/listing"
+	"github.com/ringlimit/ringlimit/owner/search"
 )
 
 // A Table decides calls as a node would that owns every counter. It is not safe for concurrent use.

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // A turn in a leaky bucket's queue cannot be given back, because the next request would then get the same turn

@@ -3,8 +3,8 @@ package engine
 import (
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // FillMissing sets limits[i] to the verdict of winners[i]. The answers are the verdicts of the calls that

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/node/backups"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership/gossip"
-	"github.com/ringlimit/ringlimit/rules/live"
 )
 
 // withoutPorts returns cfg with NoPorts, and fails the test if the node uses the network.

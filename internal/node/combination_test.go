@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // The combination test runs every pair of features through every event, on real nodes in virtual time.

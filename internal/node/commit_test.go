@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
-	"github.com/ringlimit/ringlimit/rules/live"
 )
 
 // setClock moves a new bubble's clock past the epoch of the versions of rules.

@@ -13,16 +13,16 @@ import (
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/buildinfo"
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/node/budget"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/transport/dial"
 	"github.com/ringlimit/ringlimit/internal/transport/joinname"
 	"github.com/ringlimit/ringlimit/internal/transport/ownaddress"
 	"github.com/ringlimit/ringlimit/internal/transport/trust"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/gossip"
+	"github.com/ringlimit/ringlimit/membership/level"
 	"github.com/ringlimit/ringlimit/ring"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // Config is what a Node needs to know. The zero value of a field is its default; only

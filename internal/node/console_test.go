@@ -3,9 +3,9 @@ package node
 import (
 	"context"
 
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 // In tests, a Node has the methods of its Console, as a node of package ringlimit does. The servers look for them.

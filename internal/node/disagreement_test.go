@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // reportedAfter is how long regions take at most to report a disagreement.

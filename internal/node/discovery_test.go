@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/transport/ownaddress"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 var daily = limit.Request{Key: "alice", Limit: &limit.CallerLimit{Name: "daily", Algorithm: limit.SlidingWindow, Limit: 10, Window: 24 * time.Hour}}

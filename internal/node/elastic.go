@@ -4,7 +4,7 @@ import (
 	"net"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
-	"github.com/ringlimit/ringlimit/status"
+	"github.com/ringlimit/ringlimit/internal/status"
 )
 
 // A cluster is elastic if a platform decides how many nodes it has, and lists them under one DNS name. No number of

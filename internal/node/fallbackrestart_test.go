@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/fallback/sharers"
+	"github.com/ringlimit/ringlimit/forward/fallback/sharers"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // The node waits for two others that never come, so on_failure decides all its checks.

@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 const endlessWindow = 100_000 * time.Hour

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/node/holds"
+	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
 // callers is enough keys for the counters to lie at all nodes, and for a hand-off to take several messages.

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/live"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 const fivePerHour = `tiers: {default: [{name: all, algorithm: fixed_window, limit: 5, window: 1h}]}`

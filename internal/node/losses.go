@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/listing"
 	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/owner/listing"
 )
 
 // reviewLossesEvery is how often a node looks for new losses, and asks whether the known ones are over.

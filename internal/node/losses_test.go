@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/listing"
 	"github.com/ringlimit/ringlimit/internal/node/backups"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
+	"github.com/ringlimit/ringlimit/owner/listing"
 	"github.com/ringlimit/ringlimit/ring"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 // lossyClients is how many clients have usage in a lossyCluster.

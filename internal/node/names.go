@@ -3,8 +3,8 @@ package node
 import (
 	"fmt"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/membership"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // newNamer returns what hashes the keys of clients, or nil if they are counted by their keys.

@@ -7,13 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/descriptor"
-	"github.com/ringlimit/ringlimit/rules/live"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 func raiseUntil(t *testing.T, n *Node, entry string, to int, until time.Time) {

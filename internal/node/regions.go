@@ -8,12 +8,12 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/ringlimit/ringlimit/internal/region"
 	"github.com/ringlimit/ringlimit/internal/transport/listen"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/borrow"
-	"github.com/ringlimit/ringlimit/region"
 )
 
 // Region is ringlimit.Region, which says what the fields are for.

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/node/rulebook"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/membership"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/live"
 )
 
 // RulesSummary tells which rules this node has.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/membership"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 // reportTime is how long the others have to send their reports.

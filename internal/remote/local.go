@@ -10,15 +10,15 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
-	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/forward/fallback"
+	"github.com/ringlimit/ringlimit/forward/fallback/copies"
+	"github.com/ringlimit/ringlimit/forward/fallback/shares"
 	"github.com/ringlimit/ringlimit/internal/engine"
-	"github.com/ringlimit/ringlimit/internal/fallback"
-	"github.com/ringlimit/ringlimit/internal/fallback/copies"
-	"github.com/ringlimit/ringlimit/internal/fallback/shares"
+	"github.com/ringlimit/ringlimit/internal/hold"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // local applies on_failure as a node does that reaches no other node, and whose share is the whole limit.

@@ -14,20 +14,20 @@ import (
 
 	"google.golang.org/grpc/test/bufconn"
 
-	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/client"
-	"github.com/ringlimit/ringlimit/front/grpcfront"
+	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // A fixture is a Checker with one server, which can be stopped and started again without losing its counters.
 type fixture struct {
 	*Checker
 	t        *testing.T
-	node     *ringlimit.Node
+	node     *nodeapi.Node
 	asked    atomic.Int64
 	listener atomic.Pointer[bufconn.Listener]
 	stop     func()
@@ -43,7 +43,7 @@ func parse(t *testing.T, file string) *rules.Set {
 
 func newFixture(t *testing.T, set *rules.Set, change ...func(*Config)) *fixture {
 	quiet := slog.New(slog.DiscardHandler)
-	node, err := ringlimit.Start(t.Context(), ringlimit.Config{Name: "a", NoPorts: true, Rules: set, Logger: quiet})
+	node, err := nodeapi.Start(t.Context(), nodeapi.Config{Name: "a", NoPorts: true, Rules: set, Logger: quiet})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,7 +3,7 @@ package server
 import (
 	"sync/atomic"
 
-	"github.com/ringlimit/ringlimit/front/grpcfront"
+	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 )
 
 // A dismissal sends the clients of a withdrawn node to the other nodes, which are known to answer better. A node that is

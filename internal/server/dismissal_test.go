@@ -13,16 +13,16 @@ import (
 
 	"google.golang.org/grpc/test/bufconn"
 
-	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/client"
-	"github.com/ringlimit/ringlimit/front/grpcfront"
+	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 func TestAWithdrawnNodeSendsItsClientsAway(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		node, err := ringlimit.Start(t.Context(), ringlimit.Config{Name: "a", NoPorts: true, Logger: slog.New(slog.DiscardHandler)})
+		node, err := nodeapi.Start(t.Context(), nodeapi.Config{Name: "a", NoPorts: true, Logger: slog.New(slog.DiscardHandler)})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/logonce"
-	"github.com/ringlimit/ringlimit/status"
+	"github.com/ringlimit/ringlimit/internal/status"
 )
 
 // A protocol is what a caller speaks, judging by its first bytes.

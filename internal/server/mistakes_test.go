@@ -14,10 +14,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile/testca"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 // These are the first bytes of each protocol.
@@ -31,7 +31,7 @@ const (
 type mistakeTest struct {
 	*testing.T
 	*Listeners
-	node *ringlimit.Node
+	node *nodeapi.Node
 	want map[status.Mistake]uint64
 }
 
@@ -44,7 +44,7 @@ func startMistakeTest(t *testing.T, f *fixture) *mistakeTest {
 	ctx, cancel := context.WithCancel(context.Background())
 	started, ended := make(chan struct{}, 2), make(chan error, 1)
 	go func() {
-		ended <- f.run(ctx, func(n *ringlimit.Node, l *Listeners) {
+		ended <- f.run(ctx, func(n *nodeapi.Node, l *Listeners) {
 			if m.node == nil {
 				m.node, m.Listeners = n, l
 			}
@@ -146,7 +146,7 @@ func TestMistakesOnPlainPorts(t *testing.T) {
 
 	// So far, no rule has needed the route that the gateway leaves out.
 	login := `{"rules":[{"name":"login","route_pattern":"/login","algorithm":"token_bucket","limit":5,"window":"1h"}]}`
-	if _, err := m.node.PutLimits("default", []byte(login), ringlimit.Precondition{}); err != nil {
+	if _, err := m.node.PutLimits("default", []byte(login), nodeapi.Precondition{}); err != nil {
 		t.Fatal(err)
 	}
 	m.send(m.HTTP, nil, strings.Replace(forwarded, "Host:", "X-API-Key: a\r\nHost:", 1))

@@ -8,13 +8,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/front/grpcfront"
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
 // NodeProxy represents the node for the services, which start earlier: while the node joins,
@@ -22,7 +22,7 @@ import (
 type NodeProxy struct {
 	initial     *rules.Set // the rules to show until the node has started
 	queue       checkQueue
-	current     atomic.Pointer[ringlimit.Node]
+	current     atomic.Pointer[nodeapi.Node]
 	draining    atomic.Bool
 	lastRequest atomic.Int64 // time of the last request while draining, in Unix nanoseconds
 	dismissal   dismissal
@@ -117,7 +117,7 @@ func (p *NodeProxy) warnings() []string {
 	return nil
 }
 
-func (p *NodeProxy) get() (*ringlimit.Node, error) {
+func (p *NodeProxy) get() (*nodeapi.Node, error) {
 	if p.draining.Load() {
 		p.noteRequest()
 	}
@@ -214,7 +214,7 @@ func (p *NodeProxy) EachLimits(reqs []limit.Request, each func(limits []*limit.R
 
 // translateLeft turns ErrLeft into a response that sends the client to another node.
 func translateLeft(err error) error {
-	if errors.Is(err, ringlimit.ErrLeft) {
+	if errors.Is(err, nodeapi.ErrLeft) {
 		return front.NewProblem(http.StatusServiceUnavailable, "", "the node has left its cluster; try another node")
 	}
 	return err

@@ -18,12 +18,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/files/watch"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/internal/server/tracing"
@@ -128,7 +128,7 @@ func (s *Server) Name() string { return s.inputs.Name }
 func (s *Server) Log() *slog.Logger { return s.log }
 
 // Node returns the node, or nil if it has not started yet.
-func (s *Server) Node() *ringlimit.Node { return s.node.current.Load() }
+func (s *Server) Node() *nodeapi.Node { return s.node.current.Load() }
 
 // Ready returns the reason why the server is not ready for requests, or nil. It ignores [NodeProxy.Withdrawn].
 func (s *Server) Ready() error {
@@ -180,7 +180,7 @@ func (s *Server) serve(ctx context.Context) error {
 
 // runNode starts the node, runs it until ctx ends, and then stops it and the services.
 func (s *Server) runNode(ctx context.Context) error {
-	node, err := ringlimit.Start(ctx, s.config())
+	node, err := nodeapi.Start(ctx, s.config())
 	if err != nil {
 		s.stopServices(context.WithoutCancel(ctx))
 		if ctx.Err() != nil {
@@ -204,7 +204,7 @@ func (s *Server) runNode(ctx context.Context) error {
 	return s.shutDown(context.WithoutCancel(ctx), node, delay)
 }
 
-func (s *Server) config() ringlimit.Config {
+func (s *Server) config() nodeapi.Config {
 	cfg := s.inputs.Config()
 	cfg.HTTP = announcedAddress(s.listeners.HTTP.Addr(), s.settings.Advertise)
 	cfg.Lookup = s.opts.Lookup

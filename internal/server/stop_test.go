@@ -17,8 +17,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ringlimit/ringlimit"
 	streams "github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -52,11 +52,11 @@ func (l *leaver) Members() []membership.Member {
 	return []membership.Member{{ID: "leaver", State: membership.Serving, Owner: true}, other}
 }
 
-func (l *leaver) Partitions() []ringlimit.PartitionInfo {
+func (l *leaver) Partitions() []nodeapi.PartitionInfo {
 	if l.owns {
-		return []ringlimit.PartitionInfo{{Owner: "leaver"}}
+		return []nodeapi.PartitionInfo{{Owner: "leaver"}}
 	}
-	return []ringlimit.PartitionInfo{{Owner: "other"}}
+	return []nodeapi.PartitionInfo{{Owner: "other"}}
 }
 
 func (l *leaver) Drain(ctx context.Context) error {
@@ -309,7 +309,7 @@ func endsSilentConnections(t *testing.T, fast bool) {
 
 // stuck is a node that cannot hand over its counters until its time is over.
 type stuck struct {
-	*ringlimit.Node
+	*nodeapi.Node
 	draining chan<- struct{}
 	giveUp   <-chan struct{}
 }
@@ -334,7 +334,7 @@ func TestStopThatMissesItsTime(t *testing.T) {
 	for _, s := range r.services {
 		go s.serve()
 	}
-	node, err := ringlimit.Start(t.Context(), r.config())
+	node, err := nodeapi.Start(t.Context(), r.config())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -358,7 +358,7 @@ func TestStopThatMissesItsTime(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v, err := late.Check(t.Context(), ringlimit.Request{Key: "k"}); err != nil || !v.Allowed {
+	if v, err := late.Check(t.Context(), nodeapi.Request{Key: "k"}); err != nil || !v.Allowed {
 		t.Errorf("a check on a stream that begins while draining: %+v, %v", v, err)
 	}
 	late.Close()
@@ -369,7 +369,7 @@ func TestStopThatMissesItsTime(t *testing.T) {
 	if got := log.String(); !strings.Contains(got, "level=ERROR") || !strings.Contains(got, `error="7 partitions are left"`) || !strings.Contains(got, "msg=left") {
 		t.Errorf("logged\n%s", got)
 	}
-	if _, err := node.Check(t.Context(), ringlimit.Request{Key: "k"}); !errors.Is(err, ringlimit.ErrLeft) {
+	if _, err := node.Check(t.Context(), nodeapi.Request{Key: "k"}); !errors.Is(err, nodeapi.ErrLeft) {
 		t.Errorf("the node has not left: a check gives %v", err)
 	}
 	if conn, err := net.Dial("tcp", at); err == nil {

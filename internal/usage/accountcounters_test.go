@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 // A search scans every counter of the cluster. So a program's reset causes one only if a rule of an account needs more values.

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 // addActions says which resets and raises would have an effect. The rows are those of the lookup's limits.
@@ -58,7 +58,6 @@ func raiseOf(r *row) *status.RaiseTarget {
 	if r.inactive || r.isOnlyCounted() || r.isLabeled() || r.winner.Rule.Quiet || r.winner.Rule.Scope == limit.ScopeGlobal {
 		return nil
 	}
-	//lint:ignore SA1019 deprecated only for other modules
 	raise, ok := rules.RaiseOfCounter(r.winner.Counter)
 	if !ok {
 		return nil

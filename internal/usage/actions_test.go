@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 // raise raises a limit to 50, as its button would.
@@ -21,7 +21,6 @@ func (w *world) raise(target *status.RaiseTarget) {
 	}
 	body, err := json.Marshal(raise)
 	w.must(err)
-	//lint:ignore SA1019 deprecated only for other modules
 	w.set = w.set.WithRaises(map[rules.EntityName][]byte{{Kind: rules.RaiseEntity, Name: raise.Name()}: body})
 }
 
@@ -76,7 +75,6 @@ func TestALimitInCodeIsLowerAgainAfterItsRaise(t *testing.T) {
 		w.raise(&status.RaiseTarget{Subject: key("ann"), Rule: "sms"})
 		w.check(req)
 		w.check(req)
-		//lint:ignore SA1019 deprecated only for other modules
 		w.set = w.set.WithRaises(map[rules.EntityName][]byte{{Kind: rules.RaiseEntity, Name: (&rules.Raise{Client: "ann", Rule: "sms"}).Name()}: nil})
 		if v := w.check(req); v.Allowed {
 			t.Fatalf("%v: after the raise, the verdict is %+v", algorithm, v)

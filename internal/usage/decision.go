@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/status"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/status"
 )
 
 // addDecision says what the client's next request gets, and why. The lookup must have its limits and blocks.

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/descriptor"
-	"github.com/ringlimit/ringlimit/status"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/status"
 )
 
 // applyRaises gives the limit of a descriptor the raises of its values, and says what a further raise must name. The
@@ -14,7 +14,6 @@ import (
 func (v *View) applyRaises(set *rules.Set, l *tierLimit, name string) {
 	own := v.ownValues(set, l, name)
 	for _, value := range own {
-		//lint:ignore SA1019 deprecated only for other modules
 		l.Rule = set.RaisedDescriptorRule(l.Rule, value)
 	}
 	customer := name

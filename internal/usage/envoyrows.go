@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/search"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/descriptor"
-	"github.com/ringlimit/ringlimit/status"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/owner/search"
 )
 
 // The name of a descriptor's counter is a hash, so no search finds it. A lookup computes the names of the descriptors

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // namesOf returns the requests that the client described by req may have sent. The first is req itself.

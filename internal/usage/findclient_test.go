@@ -7,10 +7,10 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 // A client at 192.0.2.1 may be counted as 192.0.2.1 or as ip:192.0.2.1.

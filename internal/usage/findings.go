@@ -10,9 +10,9 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/sorting"
-	"github.com/ringlimit/ringlimit/internal/search"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/owner/search"
 )
 
 const (
@@ -271,7 +271,6 @@ func codeLimits(set *rules.Set, counters []foundCounter) (limits []rules.Winner)
 		rule.Tier = limit.CallerTier
 		rule.Name = c.Name
 		rule.Shadow = c.shadow
-		//lint:ignore SA1019 deprecated only for other modules
 		rule = set.RaisedRule(c.Counter, rule)
 		limits = append(limits, rules.Winner{Rule: withAlias(rule, &c.alias), Counter: c.Counter})
 	}

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/searching"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/descriptor"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 const everySetup = `

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // A gateway can name a tier with each request. The rules then do not have the customer's plan, but its counters tell:
@@ -71,7 +71,6 @@ func tierEvidence(counters []foundCounter) []foundCounter {
 func (c *foundCounter) fittingTiers(set *rules.Set, req limit.Request, match matchFunc) (fitting []string, isShared bool) {
 	var charging, applied []string
 	var first *limit.Rule
-	//lint:ignore SA1019 deprecated only for other modules
 	last := set.RaisedRule(c.Counter, c.last)
 	for _, req.Tier = range allTiers(set) {
 		winners := c.winners(set, req, match)

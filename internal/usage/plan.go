@@ -3,8 +3,8 @@ package usage
 import (
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // A plan is what the rules say about a customer. If they give it no tier, a gateway may name one with each request.

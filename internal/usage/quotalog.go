@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // maxQuotaLines is how many quota events a node logs at a time, which is once a second.

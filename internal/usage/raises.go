@@ -1,9 +1,9 @@
 package usage
 
 import (
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 // addRaises adds the raises that have not ended, of the client under any of its names, its account and its address.
@@ -12,7 +12,6 @@ func (v *View) addRaises(found *status.Lookup, set *rules.Set, names []limit.Req
 		return
 	}
 	for _, req := range names {
-		//lint:ignore SA1019 deprecated only for other modules
 		for _, r := range set.RaisesOf(&req) {
 			if raise, isActive := v.cfg.Raise(r.Name()); isActive {
 				found.Raises = appendNew(found.Raises, raise)

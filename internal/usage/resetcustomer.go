@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/searching"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 // ResetCustomer is Reset for an operator. It accepts a hashed name as the key, reports the limits with their figures,

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/author"
-	"github.com/ringlimit/ringlimit/internal/history"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/status"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/internal/status/history"
 )
 
 // maxResetLines is how many limits of one reset the history names.

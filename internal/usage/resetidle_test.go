@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 func TestWhichIdleCountersAResetEmpties(t *testing.T) {

@@ -3,8 +3,8 @@ package usage
 import (
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // mayMeanLimitInCode reports whether a reset may be meant for a limit in code that the request does not describe. Only

@@ -3,8 +3,8 @@ package usage_test
 import (
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 func TestAResetSearchesOnlyIfItMayMeanALimitInCode(t *testing.T) {

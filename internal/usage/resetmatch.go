@@ -10,10 +10,10 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/searching"
-	"github.com/ringlimit/ringlimit/internal/listing"
-	"github.com/ringlimit/ringlimit/internal/search"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/owner/listing"
+	"github.com/ringlimit/ringlimit/owner/search"
 )
 
 // findTargets returns the rows of the counters that a reset empties.

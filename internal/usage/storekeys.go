@@ -3,9 +3,9 @@ package usage
 import (
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 // storeKeys returns the keys under which the stores for express-rate-limit, rate-limiter-flexible and

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 func TestASearchFindsTheKeysOfStores(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // Libraries such as express-rate-limit name an IPv6 visitor by a network, whose size the application chooses. Such a

@@ -3,9 +3,9 @@ package usage
 import (
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/search"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/owner/search"
 )
 
 func (r *row) storePart() search.StorePart {

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/search"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/status"
+	"github.com/ringlimit/ringlimit/owner/search"
 )
 
 // Some customers are only a value in their requests: an attribute such as an organization, or a value in a descriptor

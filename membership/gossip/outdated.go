@@ -10,8 +10,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/logonce"
 	"github.com/ringlimit/ringlimit/internal/base/sorting"
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/membership/level"
 )
 
 // A node is outdated if its level is below Config.MinLevel. Such a node cannot tell that it is outdated, and

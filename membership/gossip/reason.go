@@ -5,8 +5,8 @@ import (
 	"net"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/transport/errno"
+	"github.com/ringlimit/ringlimit/membership/level"
 )
 
 // reason is why an address did not lead to a member, in plain words.

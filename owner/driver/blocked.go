@@ -3,9 +3,9 @@ package driver
 import (
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/callkind"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // blocked reports whether a check has to wait before it is counted, because no node would confirm its charge now.

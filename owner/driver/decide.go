@@ -158,11 +158,6 @@ func (d *Driver) wake(p int) {
 	}
 }
 
-// ResumeReports does nothing.
-//
-// Deprecated: Fallback reports do not wait for resets.
-func (d *Driver) ResumeReports() {}
-
 // NotMine is the refusal of a call that was not counted. It names nobody who might
 // decide instead.
 func (d *Driver) NotMine() error { return &transfer.NotMine{Ring: d.ringFingerprint.Load()} }

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/live"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
 // leadPerWrite is how much of the clock's time one write uses up.

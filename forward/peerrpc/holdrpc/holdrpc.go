@@ -6,7 +6,6 @@ package holdrpc
 
 import (
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
@@ -45,20 +44,6 @@ func Encode(holds []owner.Hold) (_ *peerpb.Holds, whole bool) {
 		m.HoldCounters, m.Units, m.Ages = append(m.HoldCounters, counter), append(m.Units, h.Units), append(m.Ages, int64(h.Age))
 	}
 	return m, true
-}
-
-// Compatible returns a copy of the holds with rules that version 0.2.0 can read. That version rejects a
-// whole message for one unknown rule.
-//
-// Deprecated: Nodes no longer run beside version 0.2.0.
-func Compatible(holds []owner.Hold) []owner.Hold {
-	holds = slices.Clone(holds)
-	for i := range holds {
-		if h := &holds[i]; h.Rule != nil {
-			h.Rule = h.Rule.Compatible()
-		}
-	}
-	return holds
 }
 
 var errBadHolds = errors.New("holds: the columns differ in length or contain invalid values")

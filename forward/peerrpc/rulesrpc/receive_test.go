@@ -11,8 +11,8 @@ import (
 	"google.golang.org/grpc/mem"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/live"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
 // arrived is a stream on which these bytes have arrived.

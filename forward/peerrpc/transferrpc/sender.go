@@ -25,11 +25,6 @@ type Sender struct {
 	shortcut        shortcutWriter
 }
 
-// UseCompatibleRules does nothing.
-//
-// Deprecated: It converted rules for version 0.2.0, and nodes no longer run beside that version.
-func (s *Sender) UseCompatibleRules() {}
-
 // NewSender makes a Sender that keeps a few messages until its first connection.
 func NewSender(log *slog.Logger) *Sender {
 	return &Sender{log: log, handover: newQueue(), other: newQueue()}

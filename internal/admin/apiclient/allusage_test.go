@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/front/adminfront"
-	"github.com/ringlimit/ringlimit/status"
+	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/status"
 )
 
 func TestAllUsageFailsUnlessTheListIsComplete(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
+	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 )
 
 // backupTimeout limits a whole backup or restore, in case the node stops answering.

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 // blockChangeTime is the extra time that a node gets to write a long list.

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/base/address"
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 var listKinds = []rules.EntityKind{rules.BlockedEntity, rules.ExemptEntity}

@@ -8,9 +8,9 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // Restored is the result of [Client.Restore].

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 )
 
 // unknownPathDetails are the details with which nodes refuse a path that has no endpoint.

@@ -23,8 +23,6 @@ type Caller struct {
 	// BacksOff spreads the retries of a caller that waits alone, more with each denial. Set it if there may be
 	// any number of processes, whose Lines know nothing of each other.
 	BacksOff bool
-	// ChecksOnce makes the first denial final.
-	ChecksOnce bool
 	// SitsOut reports whether a caller that is already waiting repeats a check that has failed with an error. That check may
 	// have been counted, which wastes quota but never exceeds a limit. If SitsOut is nil, every error ends the wait.
 	SitsOut func(error) bool
@@ -98,7 +96,7 @@ func (c *Caller) untilAllowed(ctx context.Context) (last limit.Verdict, _ error)
 		if err != nil && c.SitsOut != nil && c.SitsOut(err) && ctx.Err() == nil && place.isWaiting() {
 			v, err = limit.Verdict{Reason: limit.Unavailable}, nil
 		}
-		if err != nil || v.Allowed || c.ChecksOnce {
+		if err != nil || v.Allowed {
 			return v, err
 		}
 		least, helps := leastPause(&v, place.isWaiting())

@@ -9,7 +9,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/backup"
 	"github.com/ringlimit/ringlimit/internal/node/merging"
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 // RestoreOptions change what [Backups.Restore] does. The root package describes the fields.

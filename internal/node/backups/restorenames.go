@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/listing"
 	"github.com/ringlimit/ringlimit/internal/node/merging"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/live"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
+	"github.com/ringlimit/ringlimit/owner/listing"
 )
 
 // A hash cannot be converted to another key, so a cluster that restores a backup takes over the backup's naming key.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/internal/hold"
 )
 
 // An owner that resumes after a stall knows nothing of what on_failure has allowed meanwhile, and may allow it again

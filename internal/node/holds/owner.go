@@ -2,9 +2,8 @@ package holds
 
 import (
 	"context"
-	"time"
 
-	"github.com/ringlimit/ringlimit/hold"
+	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -43,6 +42,3 @@ func (o *Owner) HoldingAt(ctx context.Context, node membership.NodeID, counter [
 	shares, _ := o.cfg.Peers.Holding(ctx, node, counter)
 	return shares
 }
-
-// Kept reports all ids as unknown. peerrpc.Holds requires the method, but nodes call Keeper.UpdateHolds instead.
-func (*Owner) Kept(ids []string, _ int64, _ time.Duration) (unknown []string) { return ids }

@@ -10,15 +10,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/forward/fallback/reports"
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
-	"github.com/ringlimit/ringlimit/internal/fallback/reports"
+	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/leakcheck"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
-	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
 // The tests in this package script the answers of other nodes. The tests with whole clusters are in internal/node.

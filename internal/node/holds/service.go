@@ -1,5 +1,5 @@
 // Package holds connects the holds of one node to its cluster. Package hold has the bookkeeping, without a clock
-// or a network, and hold/DESIGN.md explains the protocol. A node has three roles:
+// or a network, and internal/hold/DESIGN.md explains the protocol. A node has three roles:
 //
 //   - A [Holder] tells the owners of counters which requests are running, and what they have cost.
 //   - The [Owner] counts the holds that all holders have on this node's counters.
@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
-	"github.com/ringlimit/ringlimit/hold"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

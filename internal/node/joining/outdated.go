@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/gossip"
+	"github.com/ringlimit/ringlimit/membership/level"
 )
 
 // outdatedClusterLasts is how long a waiting node assumes that an outdated cluster is still running. The node

@@ -5,8 +5,8 @@ import (
 	"regexp"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // hashedName matches the hash of a client's key. The prefix alone would also match the bytes of an

@@ -3,8 +3,8 @@ package merging
 import (
 	"time"
 
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/live"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
 // loadBirth reads the record of the cluster in which this node ran last.

@@ -10,10 +10,10 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/files/hungdisk"
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 	"github.com/ringlimit/ringlimit/owner/transfer"
-	"github.com/ringlimit/ringlimit/rules/live"
 )
 
 // Config has what Files needs from the start.

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 	"github.com/ringlimit/ringlimit/owner/driver"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 // ErrPartitioned is found in the error of Serving if the node has joined its cluster, but cannot reach all of it.

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/transport/trust"
 	"github.com/ringlimit/ringlimit/membership"
-	"github.com/ringlimit/ringlimit/rules/live"
 )
 
 // secrets are those of the cluster. The gossip, TLS and the token follow one decision: which of them

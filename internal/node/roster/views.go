@@ -5,9 +5,9 @@ import (
 	"net"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/gossip"
+	"github.com/ringlimit/ringlimit/membership/level"
 )
 
 // followMembers adopts the gossip's views, in their order, until ctx ends.

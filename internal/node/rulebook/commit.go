@@ -2,8 +2,8 @@ package rulebook
 
 import (
 	"github.com/ringlimit/ringlimit/forward"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/live"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
 // Written is one write of a tier or client.

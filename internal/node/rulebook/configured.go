@@ -3,8 +3,8 @@ package rulebook
 import (
 	"cmp"
 
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/live"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
 // RulesFile says what became of the rules that this node was configured with, by file or by code:

@@ -1,8 +1,8 @@
 package rulebook
 
 import (
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/live"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
 // TierJSON is the rules of one tier; false when there is no such tier.

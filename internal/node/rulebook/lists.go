@@ -1,8 +1,8 @@
 package rulebook
 
 import (
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/live"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
 // ListEntry returns an entry of blocked or exempt and its entity tag, or false if there is no such entry.

@@ -1,6 +1,6 @@
 package rulebook
 
-import "github.com/ringlimit/ringlimit/rules"
+import "github.com/ringlimit/ringlimit/internal/rules"
 
 // Options are the settings of a node that affect its rules.
 type Options struct {

@@ -5,15 +5,14 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/base/sorting"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/live"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 // Raise returns a raise that has not ended, or false if there is none with this name.
 func (b *Book) Raise(name string) (status.Raise, bool) {
-	//lint:ignore SA1019 deprecated only for other modules
 	named, err := b.Rules().FindRaise(name)
 	if err != nil {
 		return status.Raise{}, false
@@ -49,7 +48,6 @@ func (b *Book) storedRaise(name rules.EntityName) (status.Raise, bool) {
 // PutRaise adds or replaces a raise.
 func (b *Book) PutRaise(name string, body []byte, p live.Precondition) (Written, error) {
 	return b.write(p, func() (Written, error) {
-		//lint:ignore SA1019 deprecated only for other modules
 		raise, err := b.Rules().PlaceRaise(name, body)
 		if err != nil {
 			return Written{}, err
@@ -71,9 +69,7 @@ func (b *Book) checkRaise(raise rules.Raise) error {
 	if raise.Expired(b.now()) { // it would silently end an active raise
 		return raiseError("until", "is in the past; give a later time, or delete the raise")
 	}
-	//lint:ignore SA1019 deprecated only for other modules
 	limits, _ := b.Rules().LimitsRaisedBy(raise)
-	//lint:ignore SA1019 deprecated only for other modules
 	isRegional := func(l rules.RaisedLimit) bool { return l.Base.Scope != limit.ScopeGlobal }
 	if len(limits) > 0 && !slices.ContainsFunc(limits, isRegional) {
 		return raiseError("rule", "has scope: global, so one region cannot raise it; set the same temporary override in every region")
@@ -88,7 +84,6 @@ func raiseError(field, text string) error {
 // DeleteRaise ends a raise.
 func (b *Book) DeleteRaise(name string, p live.Precondition) (Written, error) {
 	return b.write(p, func() (Written, error) {
-		//lint:ignore SA1019 deprecated only for other modules
 		named, err := b.Rules().FindRaise(name)
 		if err != nil {
 			return Written{}, err

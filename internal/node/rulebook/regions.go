@@ -3,8 +3,8 @@ package rulebook
 import (
 	"slices"
 
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/live"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
 // Regions is the list of regions as it was written, and its entity tag; false when there is none.

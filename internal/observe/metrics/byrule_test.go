@@ -3,8 +3,8 @@ package metrics
 import (
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 func TestWhatLeasesAdmitIsPartOfAllowed(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/sorting"
-	"github.com/ringlimit/ringlimit/status"
+	"github.com/ringlimit/ringlimit/internal/status"
 )
 
 // mergeDisagreements returns each disagreement that any node reports, once.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/status"
+	"github.com/ringlimit/ringlimit/internal/status"
 )
 
 const (

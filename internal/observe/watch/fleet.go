@@ -3,7 +3,7 @@ package watch
 import (
 	"fmt"
 
-	"github.com/ringlimit/ringlimit/status"
+	"github.com/ringlimit/ringlimit/internal/status"
 )
 
 // LargeFleet is the number of members from which a separate cluster costs a service less than embedded nodes do.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/status"
+	"github.com/ringlimit/ringlimit/internal/status"
 )
 
 func TestALargeFleetOfInstancesGetsANotice(t *testing.T) {

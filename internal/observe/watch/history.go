@@ -3,7 +3,7 @@ package watch
 import (
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/history"
+	"github.com/ringlimit/ringlimit/internal/status/history"
 	"github.com/ringlimit/ringlimit/membership"
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/apache/datasketches-go/hll"
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 const (

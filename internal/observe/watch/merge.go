@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/sorting"
-	"github.com/ringlimit/ringlimit/internal/history"
+	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/internal/status/history"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
-	"github.com/ringlimit/ringlimit/status"
 )
 
 // Survey is what one node knows, and what it has heard from all.

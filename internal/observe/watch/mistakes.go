@@ -3,7 +3,7 @@ package watch
 import (
 	"fmt"
 
-	"github.com/ringlimit/ringlimit/status"
+	"github.com/ringlimit/ringlimit/internal/status"
 )
 
 // mistakes describes each mistake of a caller. The severity applies from one mistake per hundred decisions, and

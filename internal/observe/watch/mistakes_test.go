@@ -3,7 +3,7 @@ package watch
 import (
 	"testing"
 
-	"github.com/ringlimit/ringlimit/status"
+	"github.com/ringlimit/ringlimit/internal/status"
 )
 
 func TestMistakesAreForgottenAfterAWindow(t *testing.T) {

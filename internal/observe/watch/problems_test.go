@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/history"
-	"github.com/ringlimit/ringlimit/internal/level"
-	"github.com/ringlimit/ringlimit/status"
+	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/internal/status/history"
+	"github.com/ringlimit/ringlimit/membership/level"
 )
 
 func TestEachFaultIsOneProblem(t *testing.T) {

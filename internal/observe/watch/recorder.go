@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/sorting"
-	"github.com/ringlimit/ringlimit/internal/listing"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
-	"github.com/ringlimit/ringlimit/status"
+	"github.com/ringlimit/ringlimit/owner/listing"
 )
 
 const (

@@ -13,8 +13,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // checkYAML validates an example as what its top-level keys say that it is. An example with a label, such as

@@ -76,7 +76,7 @@ func TestOffenders(t *testing.T) {
 		{"a ring in code", "forward/peerrpc/a.go", us + `/ring"`, "ring is no layer below forward/peerrpc: carries"},
 		{"a ring in another test", "owner/a_test.go", us + `/ring"`, "ring is no layer below owner"},
 		{"downwards", "forward/peerrpc/a.go", us + `/owner"`, ""},
-		{"below a pattern", "node.go", us + `/membership/gossip"`, ""},
+		{"below a pattern", "internal/server/a.go", us + `/front/httpfront"`, ""},
 		{"a folder nobody placed", "misc/a.go", "", "folder misc is not in the table"},
 		{"memberlist elsewhere", "forward/a.go", `import _ "github.com/hashicorp/memberlist"`, "only membership/gossip, membership/gossip/memnet may"},
 		{"a package of grpc", "node.go", `import _ "google.golang.org/grpc/codes"`, "may: policy and HTTP servers stay testable"},

@@ -7,8 +7,8 @@ import (
 	"net/netip"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/lockout"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // A List is the content of a published list.

@@ -1,6 +1,6 @@
 package consequence
 
-import "github.com/ringlimit/ringlimit/rules"
+import "github.com/ringlimit/ringlimit/internal/rules"
 
 // OnlyDomains is the warning about a ban in a cluster that has no rules except Envoy's.
 const OnlyDomains = "the cluster has only Envoy domains, and bans do not apply to their descriptors; " +

@@ -8,7 +8,7 @@ package consequence
 import (
 	"time"
 
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 // Report describes a change in sentences, such as `account/acme: loses the quota "monthly"`. Equal sentences about

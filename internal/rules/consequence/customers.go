@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 // standing is a client or an account in one set of rules.

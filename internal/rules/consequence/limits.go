@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // unlisted is the name of a key or account that has no entry. No entry can have it, because it is not UTF-8.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
 // OfRaise describes how a raise begins, changes or ends, in whole sentences. was is nil for a new raise, and is is nil
@@ -21,7 +21,6 @@ func OfRaise(set *rules.Set, was, is *rules.Raise, now time.Time, findUsed func(
 		return ofEndedRaise(set, was)
 	}
 	var r Report
-	//lint:ignore SA1019 deprecated only for other modules
 	limits, isNamed := set.LimitsRaisedBy(*is)
 	r.say("The limit %s will be at least %s until %s. Usage so far still counts.",
 		limitOf(is), numbersOf(is), is.Until.UTC().Format(time.RFC3339))
@@ -56,7 +55,6 @@ func OfRaise(set *rules.Set, was, is *rules.Raise, now time.Time, findUsed func(
 
 func ofEndedRaise(set *rules.Set, was *rules.Raise) (r Report) {
 	r.say("This ends the raise of the limit %s to %s. Usage so far still counts.", limitOf(was), numbersOf(was))
-	//lint:ignore SA1019 deprecated only for other modules
 	limits, _ := set.LimitsRaisedBy(*was)
 	for _, l := range limits[:min(len(limits), maxLines)] {
 		if l.Raised != l.Base {
@@ -66,16 +64,12 @@ func ofEndedRaise(set *rules.Set, was *rules.Raise) (r Report) {
 	return r
 }
 
-//lint:ignore SA1019 deprecated only for other modules
 func isGlobal(l rules.RaisedLimit) bool { return l.Base.Scope == limit.ScopeGlobal }
 
-//lint:ignore SA1019 deprecated only for other modules
 func (r *Report) checkRaisedLimits(limits []rules.RaisedLimit) {
-	//lint:ignore SA1019 deprecated only for other modules
 	if !slices.ContainsFunc(limits, func(l rules.RaisedLimit) bool { return l.Raised != l.Base }) {
 		r.warn("The raise has no effect now, because the limit is already at least as high.")
 	}
-	//lint:ignore SA1019 deprecated only for other modules
 	if slices.ContainsFunc(limits, func(l rules.RaisedLimit) bool { return l.Base.Block() != nil }) {
 		r.say("A block that the rule's block_for has started goes on. A reset ends it.")
 	}

@@ -3,7 +3,7 @@ package consequence
 import (
 	"fmt"
 
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 // describeTiers describes what happens to the members of the changed tiers. The rules of the default tier apply in

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
-	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
 // MaxDomainFileBytes is the maximum size of a configuration file for Envoy's rate limit service.

@@ -2,9 +2,9 @@ package schema
 
 import (
 	"github.com/ringlimit/ringlimit/internal/rules/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
-	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
 // Entity is a tier, client, account, domain, list of regions or list entry that has passed all checks. Its kind decides

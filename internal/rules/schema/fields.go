@@ -5,10 +5,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/level"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership/level"
 )
 
 // Rule is a rule that has passed all checks, with its defaults filled in.

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/membership/level"
 )
 
 // A node drops a whole tier or client that has a field which it does not know, so a cluster refuses to store such a

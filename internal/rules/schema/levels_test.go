@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/level"
+	"github.com/ringlimit/ringlimit/membership/level"
 )
 
 // A field without a level would be stored while the previous release is a member, and that release would drop

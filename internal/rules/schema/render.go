@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
 // ruleJSON is the start of a rule's canonical form. Defaults are filled in, but optional settings are absent unless

@@ -13,10 +13,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/ringlimit/ringlimit"
-	"github.com/ringlimit/ringlimit/front/access"
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
 	"github.com/ringlimit/ringlimit/internal/files/watch"
+	"github.com/ringlimit/ringlimit/internal/front/access"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/internal/transport/socket"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile"
@@ -24,9 +24,9 @@ import (
 
 // Store has the certificates and tokens of a server.
 type Store struct {
-	Peers  *ringlimit.PeerCertificates // nil if nodes authenticate each other by the secret
-	Region *ringlimit.Region           // nil if the cluster is not a region
-	Gate   *access.Gate                // authorizes calls to the HTTP and gRPC APIs
+	Peers  *nodeapi.PeerCertificates // nil if nodes authenticate each other by the secret
+	Region *nodeapi.Region           // nil if the cluster is not a region
+	Gate   *access.Gate              // authorizes calls to the HTTP and gRPC APIs
 
 	certificates *tlsfile.Files // for the client and admin ports; nil if they use plain text
 	tokens       *access.Tokens // the tokens in Gate; nil if it requires none

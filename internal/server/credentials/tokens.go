@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/front/access"
+	"github.com/ringlimit/ringlimit/internal/front/access"
 )
 
 // openTokens reads a file with tokens, if there is one, and adds it to the watched files.

@@ -19,9 +19,11 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/front/envoyfront"
-	"github.com/ringlimit/ringlimit/front/envoyfront/stats"
-	"github.com/ringlimit/ringlimit/front/grpcfront"
+	"github.com/ringlimit/ringlimit/internal/front/envoyfront"
+	"github.com/ringlimit/ringlimit/internal/front/envoyfront/stats"
+	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/server"
 	"github.com/ringlimit/ringlimit/internal/server/credentials"
 	"github.com/ringlimit/ringlimit/internal/server/envoy/replicas"
@@ -30,8 +32,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/internal/server/tracing"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile"
-	"github.com/ringlimit/ringlimit/rules"
-	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
 // Replica is the configuration of a server in Envoy mode.

@@ -15,16 +15,16 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/ringlimit/ringlimit/front/access"
-	"github.com/ringlimit/ringlimit/front/envoyfront"
-	"github.com/ringlimit/ringlimit/front/envoyfront/stats"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
+	"github.com/ringlimit/ringlimit/internal/front/access"
+	"github.com/ringlimit/ringlimit/internal/front/envoyfront"
+	"github.com/ringlimit/ringlimit/internal/front/envoyfront/stats"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server"
 	"github.com/ringlimit/ringlimit/internal/server/envoy/replicas"
 	"github.com/ringlimit/ringlimit/internal/transport/localhost"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // addServices opens the additional ports of Envoy's service, and adds the services of all ports. Envoy's calls wait in

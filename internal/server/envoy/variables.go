@@ -13,16 +13,16 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front/envoyfront"
-	"github.com/ringlimit/ringlimit/front/envoyfront/stats"
-	"github.com/ringlimit/ringlimit/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/duration"
+	"github.com/ringlimit/ringlimit/internal/front/envoyfront"
+	"github.com/ringlimit/ringlimit/internal/front/envoyfront/stats"
+	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
+	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/server/envoy/xds"
 	"github.com/ringlimit/ringlimit/internal/server/rulefile"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile"
-	"github.com/ringlimit/ringlimit/rules/descriptor"
 )
 
 // variables reads the environment as Envoy's rate limit service does, and collects what is wrong in it.

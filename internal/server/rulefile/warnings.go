@@ -3,7 +3,7 @@ package rulefile
 import (
 	"encoding/json"
 
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 const unlistedKeysWarning = `the tier "default" is missing or empty, so a key that is not listed under clients has no limit unless its request names a tier; ` +

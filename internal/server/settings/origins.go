@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
 	"github.com/ringlimit/ringlimit/internal/transport/errno"
 )
 
@@ -49,7 +49,7 @@ func (s *Settings) LocateNodeError(err error) error {
 		}
 		return errors.Join(placed...)
 	}
-	var wrong *ringlimit.ConfigError
+	var wrong *nodeapi.ConfigError
 	if !errors.As(err, &wrong) {
 		return err
 	}

@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/rules"
+	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 // Node has the settings of the node itself. They apply wherever a node is configured by name: in the command and in
@@ -106,7 +106,7 @@ func Default() *Settings {
 			PeerTLS:      "auto",
 			Memory:       1 << 30,
 			Deadline:     50 * time.Millisecond,
-			SplitWait:    ringlimit.DefaultSplitWait,
+			SplitWait:    nodeapi.DefaultSplitWait,
 			DrainTimeout: 15 * time.Second,
 			Names:        rules.PlainNames.String(),
 			LogRefusals:  "rules",

@@ -1,0 +1,158 @@
+package fallback
+
+import (
+	"sync"
+	"time"
+
+	"github.com/ringlimit/ringlimit/forward/fallback/copies"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+const (
+	// maxShareRules bounds how many rules' shares are kept.
+	maxShareRules = 1 << 10
+	// maxUsedShares bounds how many denials by shares are remembered.
+	maxUsedShares = 8 << 10
+
+	// retrySoon is the longest wait after a denial that says nothing about the client's quota. The owner may be back
+	// at any moment.
+	retrySoon = time.Second
+)
+
+// shares decides if no copy of a counter does. Each of n nodes then allows an n-th of the limit. The shares live on
+// between outages, because an owner that comes and goes must not cause a fresh share each time.
+//
+// Its methods take calls with the whole rule.
+type shares struct {
+	table   copies.Table
+	sharers func() int
+
+	// usedUp has the denials that the table may forget. They say nothing about the whole limit.
+	usedUp *usedUp
+
+	mu    sync.Mutex
+	n     int // for how many nodes the rules are made
+	rules map[limit.RuleID]*limit.Rule
+}
+
+func newShares(table copies.Table, sharers func() int, denials int) *shares {
+	return &shares{table: table, sharers: sharers, usedUp: newUsedUp(denials)}
+}
+
+// rule returns this node's share of a rule.
+func (s *shares) rule(whole *limit.Rule) *limit.Rule {
+	n := s.sharers()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	share := s.rules[whole.ID()]
+	if share != nil && s.n == n {
+		return share
+	}
+	if s.n != n || len(s.rules) == maxShareRules {
+		s.n = n
+		s.rules = map[limit.RuleID]*limit.Rule{}
+	}
+	share = copies.Share(whole, n)
+	s.rules[whole.ID()] = share
+	return share
+}
+
+// call returns a call for the table of shares.
+func (s *shares) call(whole *owner.Call) owner.Call {
+	c := owner.Call{ID: whole.ID, Charge: whole.Charge}
+	c.Rule = s.rule(whole.Rule)
+	return c
+}
+
+// decide answers a Take or a Peek.
+func (s *shares) decide(now int64, whole *owner.Call) (v limit.Verdict) {
+	c := s.call(whole)
+	if err := s.decideInTable(now, &c, &v); err != nil { // without room to count in, nothing can be allowed
+		return limit.Verdict{Reason: limit.Unavailable, Limit: whole.Rule.Capacity()}
+	}
+	if v.Reason == limit.CostExceedsLimit && c.Least() <= whole.Rule.Capacity() {
+		v.Reason = limit.Unavailable // only the share is too small
+	}
+	if !v.Allowed || v.Remaining == 0 { // some clients wait for the reset as soon as nothing remains
+		shortenWait(&v)
+	}
+	return v
+}
+
+func shortenWait(v *limit.Verdict) {
+	v.RetryAfter = min(v.RetryAfter, retrySoon)
+	v.ResetAfter = min(v.ResetAfter, retrySoon)
+}
+
+// forgetful is an optional interface of a table that may drop some shares to make room for others.
+type forgetful interface {
+	MayForget(id owner.ID) bool
+}
+
+// decideInTable answers a call whose rule is a share. If the table may forget the share, a denial is remembered
+// separately, so that a flood of new keys does not give a used-up client another share.
+func (s *shares) decideInTable(now int64, c *owner.Call, v *limit.Verdict) error {
+	isRunning := c.Hold.Kind == limit.Resumed // the table has to count it in any case
+	if !isRunning && s.usedUp.denies(now, c, v) {
+		return nil
+	}
+	if err := s.table.Decide(now, c, v); err != nil {
+		return err
+	}
+	if table, ok := s.table.(forgetful); ok && !v.Allowed && table.MayForget(c.ID) {
+		s.usedUp.add(now, now, c, v)
+	}
+	return nil
+}
+
+// allows reports whether the share has room for a call. It charges nothing.
+func (s *shares) allows(now int64, c *owner.Call) bool {
+	peek := owner.Call{ID: c.ID}
+	peek.Charge = limit.Charge{Counter: c.Counter, Rule: c.Rule, Cost: c.Least(), Mode: limit.Peek, Window: c.Window}
+	return s.decide(now, &peek).Allowed
+}
+
+// lowerTo keeps the share from exceeding what remains by the copies.
+func (s *shares) lowerTo(now int64, c *owner.Call, remaining int64) {
+	copies.LimitShare(s.table, now, c, s.rule(c.Rule), remaining)
+}
+
+// giveBack applies a Refund or a Settle.
+func (s *shares) giveBack(now int64, whole *owner.Call) (v limit.Verdict) {
+	c := s.call(whole)
+	_ = s.table.Decide(now, &c, &v) // neither needs room, so there is no error
+	s.usedUp.Forget(now, c.ID)
+	return v
+}
+
+// undo takes back a Take that decide has allowed at the given time.
+func (s *shares) undo(now, allowedAt int64, take *owner.Call) limit.Verdict {
+	c := *take
+	if c.Hold.Kind == limit.NoHold {
+		c.Mode = limit.Refund
+		c.Age = time.Duration(now - allowedAt)
+	} else {
+		c.Mode = limit.Settle
+		c.Cost = 0
+	}
+	return s.giveBack(now, &c)
+}
+
+// ruleFinder is an optional interface of the table, which *owner.Table implements.
+type ruleFinder interface {
+	RuleOf(partition int, id owner.ID) *limit.Rule
+}
+
+// reset empties the share of a counter.
+func (s *shares) reset(now int64, id owner.ID) {
+	s.usedUp.Forget(now, id)
+	table, ok := s.table.(ruleFinder)
+	if !ok {
+		return
+	}
+	if rule := table.RuleOf(0, id); rule != nil && rule.Algorithm != limit.Concurrency {
+		c := owner.Call{ID: id, Charge: limit.Charge{Rule: rule, Mode: limit.Refund, Cost: limit.MaxCost}}
+		_ = s.table.Decide(now, &c, new(limit.Verdict)) // a refund needs no room, so there is no error
+	}
+}

@@ -1,0 +1,48 @@
+"""Runs a node for the browser tests."""
+
+import contextlib
+import json
+import pathlib
+import sys
+import urllib.error
+import urllib.request
+from collections.abc import Iterator
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[4] / "sdk/python/src"))
+
+from ringlimit._node_process import NodeProcess as NodeProcess
+
+DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+def send(method: str, url: str, body: object = None, token: str = "") -> tuple[int, str]:
+    """Returns the status and the body of the response."""
+    headers = {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {token}"} if token else {})
+    data = None if body is None else json.dumps(body).encode()
+    try:
+        with DIRECT.open(urllib.request.Request(url, data, headers, method=method)) as response:
+            return response.status, response.read().decode(errors="replace")
+    except urllib.error.HTTPError as error:
+        return error.code, error.read().decode()
+
+
+class Node:
+    def __init__(self, process: NodeProcess) -> None:
+        self.http = "http://" + process.addresses["http"]
+        self.admin = "http://" + process.addresses["admin"]
+        self.log = process.log
+
+    def allows(self, key: str, **fields: object) -> bool:
+        """Makes a real check."""
+        status, body = send("POST", f"{self.http}/v1/check", {"key": key} | fields)
+        assert status in (200, 403, 429), body
+        return bool(json.loads(body)["allowed"])
+
+
+@contextlib.contextmanager
+def running_node(program: str, folder: pathlib.Path, files: dict[str, str], *flags: str) -> Iterator[Node]:
+    """Starts a node. files has the content of each file that a flag names, by the name of the flag."""
+    folder.mkdir()
+    with NodeProcess(program, folder, "node", ["--deadline=5s", *flags], files=files) as process:
+        process.wait_until_serving()
+        yield Node(process)

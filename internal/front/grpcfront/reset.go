@@ -1,0 +1,43 @@
+package grpcfront
+
+import (
+	"context"
+
+	"google.golang.org/grpc"
+
+	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/access"
+	"github.com/ringlimit/ringlimit/internal/transport/wire"
+)
+
+const resetsName = "ringlimit.v1.Resets"
+
+func (s *Server) resetsService() *grpc.ServiceDesc {
+	return &grpc.ServiceDesc{
+		ServiceName: resetsName,
+		HandlerType: (*any)(nil),
+		Methods:     []grpc.MethodDesc{s.unary(resetsName, "Reset", access.Refund, s.reset)},
+		Metadata:    ringlimitv1.File_ringlimit_v1_ratelimiter_proto.Path(),
+	}
+}
+
+func (s *Server) reset(ctx context.Context, ask string) (wire.Final, error) {
+	r, err := wire.ReadReset(ask)
+	if err != nil {
+		return nil, err
+	}
+	ip, err := front.ParseIP("ip", r.IP)
+	if err != nil {
+		return nil, err
+	}
+	if ip.IsValid() {
+		r.Request.IP = ip
+		r.Request.MaskIP(s.cfg.Network(ip))
+	}
+	result, err := front.Reset(ctx, s.cfg.Checker, &front.ResetRequest{Client: r.Request, Rule: r.Rule, Domain: r.Domain, Descriptors: r.Descriptors})
+	if err != nil {
+		return nil, err
+	}
+	return wire.AppendResetResult(nil, &result), nil
+}

@@ -1,0 +1,342 @@
+package rules
+
+import (
+	"encoding/binary"
+	"slices"
+	"unique"
+
+	"github.com/ringlimit/ringlimit/internal/rules/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/rules/route"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// entity is a compiled tier, client or domain. It is immutable; the zero entity stands for none.
+// Entities are stored by value, and have all that a search reads besides the plan: with thousands
+// of clients, each further pointer is a cache miss.
+type entity struct {
+	*plan
+	limits  []limit.Rule          // of plan.rules; the zero Rule for an unlimited one
+	tier    unique.Handle[string] // the tier's own name, or the name of the client's tier, "" for none
+	terms   *terms                // of a client or account; nil if it has none
+	account string                // that a client's key belongs to
+	*origin
+}
+
+// origin is the part of an entity that a search seldom reads. Two tiers are the same if
+// their origins are. Customers with equal rules share an origin.
+type origin struct {
+	template        []byte             // the canonical body, but with an empty account; see entity.body
+	secret          bool               // for a client: to be kept under a hash; see HashingNames
+	counterPrefixes []string           // for a tier: start of each rule's counter names, up to the values
+	byAddress       []*addressLimit    // for a tier: the limit beside each rule; nil if there are none
+	domain          *descriptor.Domain // nil for a tier or client
+	regions         []Region           // of their list
+	listed          *listEntry         // of an entry of blocked or exempt
+	warnings        []string
+	foreignPatterns []schema.ForeignPattern // route patterns in the syntax of another gateway
+}
+
+func (e entity) exists() bool { return e.plan != nil }
+
+// body returns the canonical JSON. Do not change it.
+func (e entity) body() []byte { return customer.WithAccount(e.template, e.account) }
+
+func (e entity) tierName() string { return e.tier.Value() }
+
+// counting yields the rules that count requests, and whether each has on_missing: deny.
+func (e entity) counting(yield func(r *limit.Rule, denyMissing bool) bool) {
+	for i, r := range e.rules {
+		if !r.unlimited && !yield(&e.limits[i], r.denyMissing) {
+			return
+		}
+	}
+	if e.domain == nil {
+		return
+	}
+	for entry := range e.domain.Entries() {
+		l := entry.Limit
+		if l != nil && !l.Unlimited && !yield(l.Rule, false) {
+			return
+		}
+	}
+}
+
+// plan holds what a search reads of an entity's rules: everything but their limits. It is
+// immutable. Entities that differ only in their limits share a plan, so ten thousand
+// clients with a limit each need few plans, which stay in the processor's caches.
+type plan struct {
+	dims   []schema.Dimension
+	levels [2]level // the most specific first
+	inline inlineRule
+	rules  []*rule // in the file's order
+	client bool    // of a client, not a tier
+	single bool    // there is one rule, and it has no pattern
+
+	hasTerms   bool // entity.terms is set
+	hasAccount bool // entity.account is set
+
+	accountDims dimensionMask // of the account rules
+}
+
+// inlineRule holds a plan's first rule and dimension inside the plan. Most clients have only one,
+// and choosing it then reads one piece of memory instead of several in turn.
+type inlineRule struct {
+	dims  [1]schema.Dimension
+	plain [1]*rule
+	rule  rule
+}
+
+// level holds the rules of one level, by the kind of their pattern.
+type level struct {
+	dims       [tracks]dimensionMask // that enforced rules have, and that any rules have
+	*patterned                       // nil: no rule has a pattern
+	plain      []*rule               // rules without a pattern
+}
+
+// patterned holds the rules of a level that have a pattern.
+type patterned struct {
+	paths    *route.Tree[*rule] // nil: no pattern is a path
+	byName   map[string][]*rule // by the name of the route
+	anyRoute []*rule            // the pattern is "*"
+}
+
+// rule holds what a search needs to choose a rule and to name its counter.
+type rule struct {
+	priority     int32
+	patternID    int32 // equal for equal patterns of the entity
+	index        int32 // index in plan.rules
+	dim          uint8 // index in plan.dims
+	level        uint8 // index in plan.levels
+	topPriority  bool  // no rule of its level and dimension has a higher priority
+	shadow       bool
+	denyMissing  bool // on_missing is deny
+	unlimited    bool
+	onlyByClient bool // it counts by the client and nothing else
+	always       bool
+	ofAccount    bool // see schema.IsAccountRule
+
+	by        []schema.Property
+	nameParts string // the part of its counter names that appendNameParts makes
+	pattern   string // as written; empty: none
+	name      string
+	shared    *sharedCounter // nil: it has no `counter`
+	costs     *costTable     // nil: it has no `costs`
+}
+
+// newRule returns memory for the plan's next rule.
+func (p *plan) newRule() *rule {
+	if len(p.rules) == 0 {
+		return &p.inline.rule
+	}
+	return new(rule)
+}
+
+// key returns the same bytes for equal plans only.
+func (p *plan) key() []byte {
+	key := []byte{flags(p.client, p.hasTerms, p.hasAccount)}
+	for _, r := range p.rules {
+		key = appendPart(key, r.nameParts)
+		key = appendPart(key, r.pattern)
+		key = appendPart(key, r.counterName())
+		key = appendPart(key, r.costsKey())
+		key = binary.AppendVarint(key, int64(r.priority))
+		key = append(key, r.level, flags(r.shadow, r.denyMissing, r.always, r.unlimited))
+	}
+	return key
+}
+
+func flags(list ...bool) (set byte) {
+	for i, f := range list {
+		if f {
+			set |= 1 << i
+		}
+	}
+	return set
+}
+
+// compileBody reads and compiles the body of an entity. See Set.IgnoringPathCase for ignoreCase.
+func compileBody(name EntityName, body []byte, ignoreCase bool) (entity, []Problem) {
+	ed, problems := schema.ReadBody(name, body, ignoreCase)
+	if len(problems) > 0 {
+		return entity{}, problems
+	}
+	return compileEntity(ed), nil
+}
+
+// compileEntity compiles an entity that package schema has checked. The plan of a domain or of the regions has no rules.
+func compileEntity(ed *schema.Entity) entity {
+	switch ed.Name.Kind {
+	case DomainEntity:
+		domain := descriptor.NewDomain(ed.Name.Name, ed.Entries)
+		return entity{plan: new(plan), origin: &origin{template: ed.Template, domain: domain, warnings: ed.Warnings}}
+	case RegionsEntity:
+		return entity{plan: new(plan), origin: &origin{template: ed.Template, regions: ed.Regions}}
+	case BlockedEntity, ExemptEntity:
+		return compileListEntry(ed)
+	}
+	tier := ed.Tier
+	if ed.Name.Kind == TierEntity {
+		tier = ed.Name.Name
+	}
+	e := entity{plan: compilePlan(ed), limits: make([]limit.Rule, len(ed.Rules)), tier: unique.Make(tier), origin: &origin{template: ed.Template, secret: ed.Secret}}
+	e.counterPrefixes, e.byAddress = counterPrefixes(ed.Name, e.rules), addressLimitsOf(ed)
+	e.terms = compileTerms(ed)
+	e.account = ed.Account
+	for i, d := range ed.Rules {
+		if !d.Unlimited {
+			if d.Counter == "" || slices.ContainsFunc(d.By, isClient) { // otherwise clients share the counter
+				d.Limit = onBillingDay(d.Limit, ed.BillingDay)
+			}
+			e.limits[i] = limitOf(d, ed.Name)
+		}
+	}
+	e.foreignPatterns = ed.ForeignPatterns
+	e.warnings = ed.Warnings
+	return e
+}
+
+// compilePlan compiles everything but the limits.
+func compilePlan(ed *schema.Entity) *plan {
+	p := &plan{client: ed.Name.Kind == ClientEntity, hasTerms: hasTerms(ed), hasAccount: ed.Account != ""}
+	p.dims = p.inline.dims[:0]
+	p.levels[levelOf(ed.Name, "")].plain = p.inline.plain[:0]
+	texts := map[string]int32{}
+	for i, d := range ed.Rules {
+		c := p.newRule()
+		*c = compileRule(d)
+		c.costs = compileCosts(d.Costs)
+		c.index, c.patternID = int32(i), numberOf(texts, d.Pattern.Text)
+		c.dim, c.level = p.dimensionIndex(d.Dimension), levelOf(ed.Name, d.RoutePattern)
+		p.levels[c.level].add(c, d.Pattern)
+		p.rules = append(p.rules, c)
+		if c.ofAccount {
+			p.accountDims |= 1 << c.dim
+		}
+	}
+	p.markTopPriority()
+	p.single = len(p.rules) == 1 && p.rules[0].pattern == ""
+	return p
+}
+
+// levelNames returns the names of the entity's levels, the most specific first. The tier
+// "default" is one level, whether or not its rules have patterns.
+func (e *entity) levelNames() [2]string {
+	switch {
+	case e.client:
+		return [2]string{"client and route", "client"}
+	case e.tierName() == DefaultTier:
+		return [2]string{DefaultTier}
+	}
+	return [2]string{"tier and route", "tier"}
+}
+
+func levelOf(name EntityName, pattern string) uint8 {
+	if pattern == "" && name != (EntityName{Kind: TierEntity, Name: DefaultTier}) {
+		return 1
+	}
+	return 0
+}
+
+func numberOf(texts map[string]int32, text string) int32 {
+	n, known := texts[text]
+	if !known {
+		n = int32(len(texts))
+		texts[text] = n
+	}
+	return n
+}
+
+// dimensionIndex returns the index of a dimension in the plan, and adds it if it is new.
+func (p *plan) dimensionIndex(dim schema.Dimension) uint8 {
+	i := slices.Index(p.dims, dim)
+	if i < 0 {
+		i = len(p.dims)
+		p.dims = append(p.dims, dim)
+	}
+	return uint8(i)
+}
+
+func (l *level) add(r *rule, p route.Pattern) {
+	bit := dimensionMask(1) << r.dim
+	l.dims[trackAll] |= bit
+	if !r.shadow {
+		l.dims[trackEnforced] |= bit
+	}
+	l.addByPattern(r, p)
+}
+
+func (l *level) addByPattern(r *rule, p route.Pattern) {
+	if r.pattern == "" {
+		l.plain = append(l.plain, r)
+		return
+	}
+	if l.patterned == nil {
+		l.patterned = &patterned{}
+	}
+	switch p.Kind {
+	case route.NeverMatches:
+	case route.AnyRoute:
+		l.anyRoute = append(l.anyRoute, r)
+	case route.RouteName:
+		if l.byName == nil {
+			l.byName = map[string][]*rule{}
+		}
+		l.byName[r.pattern] = append(l.byName[r.pattern], r)
+	default:
+		if l.paths == nil {
+			l.paths = new(route.Tree[*rule])
+		}
+		l.paths.Insert(p, r)
+	}
+}
+
+// markTopPriority marks the rules that no later one can beat: patterns are tried from the most
+// specific on, and no other rule has a higher priority.
+func (p *plan) markTopPriority() {
+	type contest struct{ level, dim uint8 }
+	top := map[contest]int32{}
+	for _, r := range p.rules {
+		c := contest{r.level, r.dim}
+		if t, known := top[c]; !known || r.priority > t {
+			top[c] = r.priority
+		}
+	}
+	for _, r := range p.rules {
+		r.topPriority = r.priority == top[contest{r.level, r.dim}]
+	}
+}
+
+// compileRule returns the rule without its place in the plan.
+func compileRule(d *schema.Rule) rule {
+	return rule{
+		name: d.Name, pattern: d.RoutePattern, by: d.By, priority: d.Priority,
+		shadow: d.Shadow, denyMissing: d.DenyMissing, unlimited: d.Unlimited, always: d.Always,
+		onlyByClient: len(d.By) == 1 && d.By[0].Kind == schema.ByClient,
+		nameParts:    string(appendNameParts(nil, d.Name, d.Spec.Algorithm, d.By)),
+		shared:       sharedCounterOf(d),
+		ofAccount:    schema.IsAccountRule(d.By),
+	}
+}
+
+// limitOf returns the rule's limit, complete with the fields that limit.NewRule does not set.
+func limitOf(d *schema.Rule, of EntityName) limit.Rule {
+	l := *d.Limit
+	l.Name, l.Tier, l.OnFailure, l.Jitter, l.Shadow = d.Name, ruleTier(of), d.OnFailure, d.Jitter, d.Shadow
+	l.PerRequest, l.Estimate = d.PerRequest, d.Estimate
+	l.PerAddress = schema.IsAddressRule(d.By)
+	if d.BlockFor > 0 {
+		_ = l.SetBlockFor(d.BlockFor) // package schema has reported any error
+	}
+	return l
+}
+
+// ruleTier returns the Tier of an entity's limit.Rules. Metrics have it as a label, so it
+// must not contain a client's id: for a client's own rules it is empty.
+func ruleTier(of EntityName) string {
+	if of.Kind == ClientEntity {
+		return ""
+	}
+	return of.Name
+}

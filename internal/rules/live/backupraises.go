@@ -1,0 +1,40 @@
+package live
+
+import (
+	"cmp"
+	"encoding/json"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/sorting"
+	"github.com/ringlimit/ringlimit/internal/rules"
+)
+
+// RaisesForBackup returns the raises that have not ended, sorted by name. To restore them, pass their entities to
+// [Rules.Restore].
+func (r *Rules) RaisesForBackup(now time.Time) (active []rules.Raise) {
+	for _, raise := range r.store.Rules().Raises() {
+		if !raise.Expired(now) {
+			active = append(active, raise)
+		}
+	}
+	sorting.Sort(active, func(a, b rules.Raise) int { return cmp.Compare(a.Name(), b.Name()) })
+	return active
+}
+
+// wouldRestoreRaise reports whether a restore writes a saved raise. It never replaces an active raise, which is
+// somebody's later decision. s.mu is held.
+func (s *Store) wouldRestoreRaise(name rules.EntityName, body []byte, now time.Time) bool {
+	var saved rules.Raise
+	return json.Unmarshal(body, &saved) == nil && !saved.Expired(now) && s.activeRaise(name, now).Body == nil
+}
+
+// addedRaises describes the raises among the changes of a restore, sorted by name.
+func addedRaises(changes map[rules.EntityName][]byte) (added []rules.Change) {
+	for name, body := range changes {
+		if isRaise(name) {
+			added = append(added, rules.Change{Entity: name, To: string(body)})
+		}
+	}
+	sorting.Sort(added, func(a, b rules.Change) int { return cmp.Compare(a.Entity.Name, b.Entity.Name) })
+	return added
+}

@@ -1,0 +1,79 @@
+package live
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/rules"
+)
+
+// A counter record has the name of a tier or client, and lists its [rules.FormerCounter]s. Its kind
+// is the entity's kind with this prefix. It is written together with the change that renames the
+// counters, so every node has it, including one that restarts or joins weeks later.
+const counterPrefix = "counter"
+
+// counterRecords returns the records that have to be written when the changes lead to next. s.mu is held.
+func (s *Store) counterRecords(changes map[rules.EntityName][]byte, next *rules.Set, now time.Time) map[rules.EntityName][]byte {
+	records := map[rules.EntityName][]byte{}
+	for name := range changes {
+		if !hasCounters(name.Kind) {
+			continue
+		}
+		if list, changed := s.Rules().FormerCountersAfter(name, next, now); changed {
+			records[rules.EntityName{Kind: counterPrefix + name.Kind, Name: name.Name}] = asJSON(list)
+		}
+	}
+	return records
+}
+
+func hasCounters(kind rules.EntityKind) bool {
+	return kind == rules.TierEntity || kind == rules.ClientEntity
+}
+
+// withCounterRecords returns set with the counter records among the entries. s.mu is held.
+func (s *Store) withCounterRecords(set *rules.Set, entries []Entry, now time.Time) *rules.Set {
+	changes := map[rules.EntityName][]rules.FormerCounter{}
+	for _, e := range entries {
+		kind, isRecord := strings.CutPrefix(string(e.Name.Kind), counterPrefix)
+		if !isRecord || !hasCounters(rules.EntityKind(kind)) {
+			continue
+		}
+		list := unexpired(e.Body, now)
+		changes[rules.EntityName{Kind: rules.EntityKind(kind), Name: e.Name.Name}] = list
+		if len(list) == 0 {
+			delete(s.counterExpiry, e.Name)
+			continue
+		}
+		s.counterExpiry[e.Name] = slices.MinFunc(list, func(a, b rules.FormerCounter) int { return a.Until.Compare(b.Until) }).Until
+	}
+	if len(changes) == 0 {
+		return set
+	}
+	return set.WithFormerCounters(changes)
+}
+
+// unexpired reads the body of a counter record. A deleted or unreadable record lists nothing.
+func unexpired(body []byte, now time.Time) []rules.FormerCounter {
+	var list []rules.FormerCounter
+	if json.Unmarshal(body, &list) != nil {
+		return nil
+	}
+	return slices.DeleteFunc(list, func(f rules.FormerCounter) bool {
+		return !now.Before(f.Until) || len(f.From) == 0 || len(f.To) == 0
+	})
+}
+
+// expireFormerCounters stops charging former names whose usage has expired.
+func (s *Store) expireFormerCounters(now time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var due []Entry
+	for record, expiry := range s.counterExpiry {
+		if !now.Before(expiry) {
+			due = append(due, s.entries.Get(record).Entry)
+		}
+	}
+	s.setRules(s.withCounterRecords(s.Rules(), due, now))
+}

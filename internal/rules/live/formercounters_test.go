@@ -1,0 +1,62 @@
+package live
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+func TestFormerCountersReachOtherNodesSurviveRestartsAndExpire(t *testing.T) {
+	expectNames := func(when string, s *Store, want int) {
+		t.Helper()
+		var m rules.Matches
+		if err := s.Rules().Match(&limit.Request{Key: "alice", Tier: "free"}, &m); err != nil || len(m.Winners) != want {
+			t.Errorf("%s: charged under %d names, want %d; %v", when, len(m.Winners), want, err)
+		}
+	}
+	dir, first, other, restarted := t.TempDir(), NewStore("a"), NewStore("b"), NewStore("a")
+	if _, err := first.keepIn(dir); err != nil {
+		t.Fatal(err)
+	}
+	put(t, first, tier("free"), limits(5))
+	if e := put(t, first, tier("free"), []byte(withCounter)); e.Name != tier("free") {
+		t.Errorf("Put returned %s", e.Name)
+	}
+	put(t, first, tier("pro"), limits(9))
+	copyAll(t, other, first)
+	if _, err := restarted.keepIn(dir); err != nil {
+		t.Fatal(err)
+	}
+	for when, s := range map[string]*Store{"the writer": first, "another node": other, "after a restart": restarted} {
+		s.expireFormerCounters(time.Now().Add(time.Minute))
+		expectNames(when, s, 2)
+		s.expireFormerCounters(time.Now().Add(3 * time.Minute))
+		expectNames(when+", later", s, 1)
+	}
+}
+
+func TestFormerCounterOfAMonthLastsAMonthAfterARestart(t *testing.T) {
+	const body = `{"rules":[{"name":"monthly",%s"algorithm":"fixed_window","limit":7,"window":"month"}]}`
+	const month = 31 * 24 * time.Hour
+	for _, name := range []rules.EntityName{tier("default"), {Kind: rules.ClientEntity, Name: "alice"}} {
+		dir, first, restarted := t.TempDir(), NewStore("a"), NewStore("a")
+		if _, err := first.keepIn(dir); err != nil {
+			t.Fatal(err)
+		}
+		put(t, first, name, fmt.Appendf(nil, body, ""))
+		var before, after rules.Matches
+		_ = first.Rules().Match(&limit.Request{Key: "alice"}, &before)
+		put(t, first, name, fmt.Appendf(nil, body, `"counter":"c",`))
+		if _, err := restarted.keepIn(dir); err != nil {
+			t.Fatal(err)
+		}
+		restarted.expireFormerCounters(time.Now().Add(month))
+		_ = restarted.Rules().Match(&limit.Request{Key: "alice"}, &after)
+		if len(after.Winners) != 2 || string(after.Winners[1].Counter) != string(before.Winners[0].Counter) {
+			t.Errorf("%s: a month later, the limits are %+v", name, after.Winners)
+		}
+	}
+}

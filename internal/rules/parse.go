@@ -1,0 +1,126 @@
+package rules
+
+import (
+	"slices"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
+)
+
+// Parse parses and compiles a rule file in YAML or JSON. The argument file is the name to use in
+// messages. The error is an *[Error] that lists all problems, not just the first. A route_pattern in
+// another gateway's syntax is only a warning here, but [Set.Check] rejects it. A configuration file
+// for Envoy's rate limit service is parsed as by [ParseDomains].
+func Parse(file string, data []byte) (*Set, error) {
+	b, err := schema.ReadFile(file, data, newSetBuilder)
+	if err != nil {
+		return nil, err
+	}
+	return b.set, nil
+}
+
+// File is the content of a file, with the name to use in error messages.
+type File struct {
+	Name string
+	Data []byte
+}
+
+// ParseDomains parses and compiles configuration files for Envoy's rate limit service. Each file
+// defines one domain. If merge is true, several files may add top-level entries to the same domain, in
+// the order given. The error is an *[Error].
+func ParseDomains(files []File, merge bool) (*Set, error) {
+	domainFiles := make([]schema.DomainFile, len(files))
+	for i, f := range files {
+		domainFiles[i] = schema.DomainFile(f)
+	}
+	b := newSetBuilder()
+	if err := schema.ReadDomainFiles(domainFiles, merge, b); err != nil {
+		return nil, err
+	}
+	return b.set, nil
+}
+
+// ParseTierBody parses the body of a PUT request for a tier, and returns the tier's new body in
+// canonical form. The request contains either all rules of the tier, {"rules":[…]}, or a single rule.
+// A single rule is merged into current, the tier's existing body, which is nil for a new tier:
+//
+//   - A rule with a name replaces the rule with that name, or is added at the end.
+//   - A rule without a name sets the limit for its route_pattern. It replaces the rule with
+//     that pattern, and keeps that rule's name and the omitted fields that api/openapi.yaml lists. If no
+//     rule has the pattern, the rule is added and named after the pattern. If several rules
+//     have it, the rule named after the pattern is replaced; without such a rule, the error
+//     lists the candidates.
+//
+// A route_pattern in another gateway's syntax is rejected, and the error shows how to write it. A
+// single rule is also rejected if this version cannot read current, which a newer version may have
+// written, because the other rules would be lost. The error is an *[Error].
+func ParseTierBody(tier string, body, current []byte) (canonical []byte, err error) {
+	return schema.CanonicalTier(tier, body, current)
+}
+
+// ParseClientBody reads the body of a PUT request for a client, {"tier":…,"rules":[…]}, and
+// returns it in canonical form. It does not check whether the tier exists; [Set.With] does.
+// The error is an *[Error].
+func ParseClientBody(id string, body []byte) (canonical []byte, err error) {
+	return schema.CanonicalBody(EntityName{Kind: ClientEntity, Name: id}, body)
+}
+
+// ParseAccountBody reads the body of a PUT request for an account, and returns it in canonical form. It does not
+// check whether the tier exists; [Set.With] does. The error is an *[Error].
+func ParseAccountBody(name string, body []byte) (canonical []byte, err error) {
+	return schema.CanonicalBody(EntityName{Kind: AccountEntity, Name: name}, body)
+}
+
+// ParseDomainBody reads the body of a PUT request for a domain, {"descriptors":[…]}, and returns it in
+// canonical form. The error is an *[Error].
+func ParseDomainBody(name string, body []byte) (canonical []byte, err error) {
+	return schema.CanonicalBody(EntityName{Kind: DomainEntity, Name: name}, body)
+}
+
+// ParseRegionsBody reads the body of a PUT request for the regions, {"eu":{…},…}, and returns it in canonical
+// form. The error is an *[Error].
+func ParseRegionsBody(body []byte) (canonical []byte, err error) {
+	return schema.CanonicalBody(EntityName{Kind: RegionsEntity, Name: RegionList}, body)
+}
+
+// ParseListBody reads the body of a PUT request for an entry of blocked or exempt, and returns it in
+// canonical form. The error is an *[Error].
+func ParseListBody(name EntityName, body []byte) (canonical []byte, err error) {
+	return schema.CanonicalBody(name, body)
+}
+
+// ParseBlockChange reads the JSON form of a BlockChange that is made at the given time. In the result, the addresses
+// are canonical, sorted and distinct. The error is an *[Error].
+func ParseBlockChange(body []byte, now time.Time) (BlockChange, error) {
+	return schema.ReadBlockChange(body, now)
+}
+
+// ListEntryFor returns the entry for an IP address or network, or else for a client's key. The argument may be
+// a line of a published list, with a comment after the address. It is an error if the argument was probably not
+// meant as a key, such as a mistyped address or a line that has only a comment.
+func ListEntryFor(addressOrKey string) (ListEntry, error) {
+	return schema.ListEntryFor(addressOrKey)
+}
+
+// Check rejects what Parse accepts only for compatibility with older files: patterns in the syntax of
+// other gateways, and entries for IP addresses that never apply. It checks the named entities, or all
+// entities if names is empty. The error is an *[Error].
+func (s *Set) Check(names ...EntityName) error {
+	var problems []Problem
+	for name, e := range s.entities() {
+		if len(names) == 0 || slices.Contains(names, name) {
+			problems = append(problems, e.problems()...)
+		}
+	}
+	if problems = append(problems, s.unusedProblems(names)...); len(problems) > 0 {
+		return schema.NewError(problems)
+	}
+	return nil
+}
+
+func (o *origin) problems() (all []Problem) {
+	for _, m := range o.foreignPatterns {
+		all = append(all, m.Problem)
+	}
+	return all
+}

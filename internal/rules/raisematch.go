@@ -1,0 +1,218 @@
+package rules
+
+import (
+	"encoding/binary"
+	"net/netip"
+	"slices"
+
+	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// A customer's raise applies only to counters that have the customer in their names. So all requests that share a
+// counter get the same raise, and the raise never gives anything to another customer.
+
+// subjects is a set of the kinds of customers that a raise can name.
+type subjects uint8
+
+const (
+	ofClient subjects = 1 << iota
+	ofAccount
+	ofIP
+)
+
+// counterHead is what a raise needs to know from the name of a counter.
+type counterHead struct {
+	rule     []byte // the name of the rule, or of its `counter`
+	subjects subjects
+}
+
+// headOf reads the name of a counter without allocating.
+func headOf(counter []byte) (head counterHead) {
+	tier, rest := nextPart(counter)
+	if len(tier) == 0 { // a client's own rule
+		var client []byte
+		if client, rest = nextPart(rest); len(client) == 0 {
+			return head
+		}
+		head.subjects = ofClient
+	}
+	head.rule, rest = nextPart(rest)
+	_, rest = nextPart(rest) // the algorithm
+	for label, rest := nextPart(rest); len(label) > 0; label, rest = nextPart(rest) {
+		switch string(label) {
+		case "client":
+			head.subjects |= ofClient
+		case "account":
+			head.subjects |= ofAccount
+		case "ip":
+			head.subjects |= ofIP
+		case addressProperty.Label: // a backstop is shared by all keys of an address
+			return counterHead{}
+		}
+	}
+	return head
+}
+
+// nextPart is like cutPart, but copies nothing. Both results are empty if the name is not valid.
+func nextPart(name []byte) (part, rest []byte) {
+	n, size := binary.Uvarint(name)
+	if size <= 0 || n > uint64(len(name)-size) {
+		return nil, nil
+	}
+	return name[size:][:n], name[size:][n:]
+}
+
+// customerRaises has the raises of the customers of one request or counter.
+type customerRaises struct{ byKey, byHash, byAccount, byIP []*raise }
+
+func (c *customerRaises) isEmpty() bool {
+	return len(c.byKey)+len(c.byHash)+len(c.byAccount)+len(c.byIP) == 0
+}
+
+// raisesFor finds the raises of a request's customers. hashed is the hash of the key, or nil if the caller does not
+// know it. The Set must have raises.
+func (s *Set) raisesFor(key string, hashed []byte, account string, ip netip.Addr, m *Matches) (found customerRaises) {
+	t := s.raises
+	found.byKey = t.byClient[key]
+	if t.hasHashes && s.namer != nil {
+		if hashed == nil { // a hashed raise also applies to requests that do not mark the key as secret
+			m.raisedKey = s.namer.appendHash(m.raisedKey[:0], key)
+			hashed = m.raisedKey
+		}
+		found.byHash = t.byClient[string(hashed)]
+	}
+	found.byAccount = t.byAccount[account]
+	if len(t.byIP) > 0 && ip.IsValid() {
+		found.byIP = s.raisesOfAddress(address.Normal(ip))
+	}
+	return found
+}
+
+func (s *Set) raisesOfAddress(ip netip.Addr) []*raise {
+	if ip.Is4() {
+		raw := ip.As4()
+		return s.raises.byIP[string(raw[:])]
+	}
+	network, _ := ip.Prefix(s.networks.ipv6Prefix()) // no error: the length fits an IPv6 address
+	raw := network.Addr().As16()
+	return s.raises.byIP[string(raw[:])]
+}
+
+// applyRaises replaces the rules of the winners with the customers' raised versions. The counters stay.
+func (s *Set) applyRaises(q *search, hashed []byte) {
+	found := s.raisesFor(q.req.Key, hashed, q.account, q.req.IP, q.m)
+	if found.isEmpty() {
+		return
+	}
+	for i := range q.m.Winners {
+		w := &q.m.Winners[i]
+		if raised := s.raise(&found, w.Counter, w.Rule, (*raise).versionOf); raised != w.Rule {
+			w.Rule = raised
+			w.byAddress = nil // the tier's backstop would cap the raise
+		}
+	}
+}
+
+// raise returns the rule with all raises that apply to the counter and have not ended. apply applies one of them.
+func (s *Set) raise(found *customerRaises, counter []byte, rule *limit.Rule, apply func(*raise, *limit.Rule) *limit.Rule) *limit.Rule {
+	head := headOf(counter)
+	applyAll := func(list []*raise, subject subjects) {
+		for _, r := range list {
+			isNamed := r.Rule == rule.Name || r.Rule == string(head.rule)
+			if isNamed && head.subjects&subject != 0 && !r.Expired(s.endings.passed) {
+				rule = apply(r, rule)
+			}
+		}
+	}
+	applyAll(found.byKey, ofClient)
+	applyAll(found.byHash, ofClient)
+	applyAll(found.byAccount, ofAccount)
+	applyAll(found.byIP, ofIP)
+	return rule
+}
+
+// raisesOfCounter finds the raises of the customers that a counter's name has. keysByHash may be nil.
+func (s *Set) raisesOfCounter(counter []byte, keysByHash map[string]string) customerRaises {
+	client := clientOfCounter(counter)
+	if of, _, _ := cutEntity(counter); of.Kind == ClientEntity {
+		client = of.Name
+	}
+	ip, _ := netip.AddrFromSlice([]byte(valueInCounter(counter, schema.ByIP)))
+	account := valueInCounter(counter, schema.ByAccount)
+	if key, known := keysByHash[client]; known {
+		return s.raisesFor(key, []byte(client), account, ip, new(Matches))
+	}
+	return s.raisesFor(client, nil, account, ip, new(Matches))
+}
+
+// RaisedRule returns a rule with the raises that apply to a counter. It returns the rule itself if no
+// raise is higher.
+func (s *Set) RaisedRule(counter []byte, rule *limit.Rule) *limit.Rule {
+	if s.raises == nil {
+		return rule
+	}
+	found := s.raisesOfCounter(counter, nil)
+	rule = s.raise(&found, counter, rule, (*raise).compile) // the rule may be a copy, which must not fill the cache
+	return s.raiseForEveryone(counter, rule, (*raise).compile)
+}
+
+// raisedVersion is RaisedRule for a rule of the Set, or a customer's version of one. It returns the same pointer as
+// Match does.
+func (s *Set) raisedVersion(counter []byte, rule *limit.Rule, keysByHash map[string]string) *limit.Rule {
+	if s.raises == nil {
+		return rule
+	}
+	found := s.raisesOfCounter(counter, keysByHash)
+	return s.raise(&found, counter, rule, (*raise).versionOf)
+}
+
+// RaisedDescriptorRule returns the rule of an Envoy descriptor with the raises of one of its values. It returns the
+// rule itself if no raise is higher.
+func (s *Set) RaisedDescriptorRule(rule *limit.Rule, value string) *limit.Rule {
+	if s.raises == nil {
+		return rule
+	}
+	found := s.raisesFor(value, nil, "", netip.Addr{}, new(Matches))
+	for _, r := range slices.Concat(found.byKey, found.byHash) {
+		if r.Rule == rule.Name && !r.Expired(s.endings.passed) {
+			rule = r.versionOf(rule)
+		}
+	}
+	return rule
+}
+
+// RaisesOf returns the raises of a request's key, account and address. Some may have ended.
+func (s *Set) RaisesOf(req *limit.Request) (all []Raise) {
+	if s.raises == nil {
+		return nil
+	}
+	found := s.raisesFor(req.Key, nil, s.AccountOf(req), req.IP, new(Matches))
+	for _, r := range slices.Concat(found.byKey, found.byHash, found.byAccount, found.byIP) {
+		if !slices.Contains(all, r.Raise) {
+			all = append(all, r.Raise)
+		}
+	}
+	return all
+}
+
+// RaiseOfCounter returns a Raise with the customer and the rule by which a counter's limit can be raised. It returns
+// false if the counter belongs to no single key, account or address.
+func RaiseOfCounter(counter []byte) (Raise, bool) {
+	head := headOf(counter)
+	r := Raise{Rule: string(head.rule)}
+	switch of, _, _ := cutEntity(counter); {
+	case head.subjects == 0:
+		return Raise{}, false
+	case of.Kind == ClientEntity:
+		r.Client = of.Name
+	case head.subjects&ofClient != 0:
+		r.Client = clientOfCounter(counter)
+	case head.subjects&ofAccount != 0:
+		r.Account = valueInCounter(counter, schema.ByAccount)
+	default:
+		r.IP, _ = addrText(valueInCounter(counter, schema.ByIP))
+	}
+	return r, true
+}
