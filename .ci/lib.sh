@@ -57,6 +57,15 @@ read_lines() { IFS=$'\n' read -r -d '' -a "$1" || true; }
 
 has_commit() { git cat-file -e "$1^{commit}" 2>/dev/null; }
 
+# last_release prints the version and the commit of the newest release whose section in the changelog has a line such as
+# "Commit `1a16a003`." A release's own commit cannot name itself, so there it prints the release before.
+last_release() {
+  awk -F '[][`]' '
+    /^## / { version = $2 }
+    version ~ /^[0-9]/ && /^Commit `[0-9a-f]+`\.$/ { print version, $2; found = 1; exit }
+    END { exit !found }' CHANGELOG.md || fail "CHANGELOG.md names no release's commit; see docs/internals/releasing.md"
+}
+
 # build_release COMMIT builds the program of an earlier release as $work/released.
 build_release() {
   mkdir "$work/released-source"
