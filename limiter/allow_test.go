@@ -12,17 +12,18 @@ import (
 func TestPeekCountsNothing(t *testing.T) {
 	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
 		rl := New(newChecker(nil))
+		sms := rl.Policy("sms", 2, time.Hour)
 		for _, remaining := range []int64{2, 1, 0, 0} {
-			peeked, err := rl.Peek(t.Context(), "sms", 2, time.Hour, "ann")
+			peeked, err := sms.Peek(t.Context(), "ann")
 			if err != nil {
 				t.Fatal(err)
 			}
-			v, _ := rl.Allow(t.Context(), "sms", 2, time.Hour, "ann")
+			v, _ := sms.Allow(t.Context(), "ann")
 			expect(t, "remaining", peeked.Remaining, remaining)
 			expect(t, "allowed", peeked.Allowed, v.Allowed)
 		}
 		send(rl.Limit("slots", 3, AtOnce)(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
-			v, _ := rl.Peek(t.Context(), "slots", 3, AtOnce, addressKey)
+			v, _ := rl.Policy("slots", 3, AtOnce).Peek(t.Context(), addressKey)
 			expect(t, "free slots", v.Remaining, 2)
 		})), "/")
 	})
@@ -31,15 +32,15 @@ func TestPeekCountsNothing(t *testing.T) {
 func TestWaitWithACost(t *testing.T) {
 	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
 		clock := newChecker(nil)
-		rl := New(clock, Algorithm(limit.LeakyBucket))
+		tokens := New(clock, Algorithm(limit.LeakyBucket)).Policy("tokens", 100, time.Minute)
 		began := clock.Now()
 		for range 3 {
-			if err := rl.Wait(t.Context(), "tokens", 100, time.Minute, "model", costOf(50)); err != nil {
+			if err := tokens.WaitN(t.Context(), "model", 50); err != nil {
 				t.Fatal(err)
 			}
 		}
 		expect(t, "the time until the third call", clock.Now().Sub(began), time.Minute)
-		err := rl.Wait(t.Context(), "tokens", 100, time.Minute, "model", costOf(500))
+		err := tokens.WaitN(t.Context(), "model", 500)
 		if _, denied := errors.AsType[*limit.DeniedError](err); !denied {
 			t.Errorf("a cost above the limit: %v", err)
 		}
@@ -57,11 +58,12 @@ func TestAFreeRequestIsAllowedAndNotCounted(t *testing.T) {
 		expect(t, "free requests at the limit", passed(gratis, "/"), 10)
 		expect(t, "their header", send(gratis, "/").Header().Get("RateLimit-Remaining"), "0")
 
-		v, err := rl.Allow(t.Context(), "api", 2, time.Hour, addressKey, costOf(Free))
+		api := rl.Policy("api", 2, time.Hour)
+		v, err := api.AllowN(t.Context(), addressKey, Free)
 		if err != nil || !v.Allowed || v.Remaining != 0 {
 			t.Error(v, err)
 		}
-		expect(t, "Wait", rl.Wait(t.Context(), "api", 2, time.Hour, addressKey, costOf(Free)), nil)
+		expect(t, "Wait", api.WaitN(t.Context(), addressKey, Free), nil)
 		expect(t, "the time", clock.Now(), began)
 	})
 }

@@ -1,7 +1,6 @@
 package limiter
 
 import (
-	"context"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -54,7 +53,7 @@ func BenchmarkDefaultWindow(b *testing.B) {
 	}
 }
 
-// BenchmarkAllow compares a declared policy with a call that repeats its limit. The node runs alone, and allows every request.
+// BenchmarkAllow measures a direct call. The node runs alone, and allows every request.
 func BenchmarkAllow(b *testing.B) {
 	rl, err := Open(b.Context())
 	if err != nil {
@@ -65,22 +64,13 @@ func BenchmarkAllow(b *testing.B) {
 	for i := range keys {
 		keys[i] = fmt.Sprint("user-", i)
 	}
-	measure := func(name string, allow func(ctx context.Context, key string) (limit.Verdict, error)) {
-		b.Run(name, func(b *testing.B) {
-			b.ReportAllocs()
-			ctx := b.Context()
-			for i := 0; b.Loop(); i++ {
-				verdict, err := allow(ctx, keys[i%len(keys)])
-				if err != nil || !verdict.Allowed {
-					b.Fatalf("got %+v and the error %v, want an allowed request", verdict, err)
-				}
-			}
-		})
+	policy := rl.Policy("api", 1_000_000_000, time.Minute)
+	b.ReportAllocs()
+	ctx := b.Context()
+	for i := 0; b.Loop(); i++ {
+		verdict, err := policy.Allow(ctx, keys[i%len(keys)])
+		if err != nil || !verdict.Allowed {
+			b.Fatalf("got %+v and the error %v, want an allowed request", verdict, err)
+		}
 	}
-
-	const plenty = 1_000_000_000
-	measure("Policy", rl.Policy("declared", plenty, time.Minute).Allow)
-	measure("Limiter", func(ctx context.Context, key string) (limit.Verdict, error) {
-		return rl.Allow(ctx, "repeated", plenty, time.Minute, key)
-	})
 }

@@ -25,7 +25,8 @@ func (emptyResponses) RoundTrip(*http.Request) (*http.Response, error) {
 // pacedCalls returns each way to make a call that is paced at one per second.
 func pacedCalls(rl *Limiter) map[string]func(context.Context) error {
 	queue := Algorithm(limit.LeakyBucket)
-	outgoing := &http.Client{Transport: rl.Transport(emptyResponses{}, "outgoing", 60, time.Minute)}
+	jobs := rl.Policy("jobs", 60, time.Minute, queue)
+	outgoing := &http.Client{Transport: rl.Policy("outgoing", 60, time.Minute, queue).Transport(emptyResponses{})}
 	serve := func(h http.Handler) func(context.Context) error {
 		return func(ctx context.Context) error {
 			w := httptest.NewRecorder()
@@ -37,7 +38,7 @@ func pacedCalls(rl *Limiter) map[string]func(context.Context) error {
 		}
 	}
 	calls := map[string]func(context.Context) error{
-		"Wait":       func(ctx context.Context) error { return rl.Wait(ctx, "jobs", 60, time.Minute, "api", queue) },
+		"Wait":       func(ctx context.Context) error { return jobs.Wait(ctx, "api") },
 		"Transport":  func(ctx context.Context) error { return post(ctx, outgoing, "http://a.example", nil) },
 		"middleware": serve(rl.Limit("incoming", 60, time.Minute, queue)(ok())),
 		"rules":      serve(httpfront.Middleware(rl.Rules())(ok())),

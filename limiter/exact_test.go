@@ -15,7 +15,7 @@ func TestLawASmallDefaultLimitIsAnExactLog(t *testing.T) {
 		n := rapid.Int64Range(1, limit.MaxExact).Draw(rt, "limit")
 		window := rapid.SampledFrom([]time.Duration{time.Second, time.Hour, 24 * time.Hour}).Draw(rt, "window")
 		clock := ringlimittest.New(nil)
-		rl := New(clock)
+		sms := New(clock).Policy("sms", n, window)
 		var elapsed time.Duration
 		var recent []time.Duration // the allowed requests of the last window
 		for range 60 {
@@ -31,7 +31,7 @@ func TestLawASmallDefaultLimitIsAnExactLog(t *testing.T) {
 			} else {
 				recent = append(recent, elapsed)
 			}
-			v, err := rl.Allow(t.Context(), "sms", n, window, "alice")
+			v, err := sms.Allow(t.Context(), "alice")
 			if err != nil || v.Allowed != (wait == 0) || v.RetryAfter != wait || v.Remaining != n-int64(len(recent)) {
 				rt.Fatalf("after %v: %+v, %v; want a wait of %v", elapsed, v, err, wait)
 			}
@@ -56,7 +56,7 @@ func TestUsageCarriesOverBetweenTheLogAndTheCounter(t *testing.T) {
 			{limit.MaxLimit, nil, limit.SlidingWindow},
 		} {
 			used++
-			v, err := rl.Allow(t.Context(), "sms", step.n, time.Hour, "alice", step.opts...)
+			v, err := rl.Policy("sms", step.n, time.Hour, step.opts...).Allow(t.Context(), "alice")
 			if err != nil || v.Remaining != step.n-used || v.Rule.Algorithm != step.want {
 				t.Errorf("request %d: %+v by %v, %v", used, v, v.Rule.Algorithm, err)
 			}

@@ -184,20 +184,20 @@ func TestFailingOpen(t *testing.T) {
 func TestAllowSharesTheCounterOfTheMiddleware(t *testing.T) {
 	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
 		rl := New(newChecker(nil))
-		v, err := rl.Allow(t.Context(), "sms", 2, time.Hour, "ann")
+		v, err := rl.Policy("sms", 2, time.Hour).Allow(t.Context(), "ann")
 		if err != nil || !v.Allowed {
 			t.Fatal(v, err)
 		}
 		expect(t, "requests", passed(rl.Limit("sms", 2, time.Hour, By(userOf))(ok()), "/?user=ann"), 1)
-		v, err = rl.Allow(t.Context(), "sms", 2, time.Hour, "ann")
+		v, err = rl.Policy("sms", 2, time.Hour).Allow(t.Context(), "ann")
 		if err != nil || v.Allowed || v.RetryAfter <= 0 {
 			t.Error(v, err)
 		}
-		v, err = rl.Allow(t.Context(), "sms", 600, time.Minute, "bob")
+		v, err = rl.Policy("sms", 600, time.Minute).Allow(t.Context(), "bob")
 		if err != nil || !v.Allowed {
 			t.Errorf("a client whose plan has another period gets %+v, %v", v, err)
 		}
-		if _, err := rl.Allow(t.Context(), "sms", 2, AtOnce, "ann"); err == nil {
+		if _, err := rl.Policy("sms", 2, AtOnce).Allow(t.Context(), "ann"); err == nil {
 			t.Error("Allow has taken a slot that nobody can give back")
 		}
 	})
@@ -211,7 +211,7 @@ func TestLawChangingTheNumberKeepsTheUsage(t *testing.T) {
 		releases := rapid.SliceOfN(rapid.Int64Range(1, 20), 2, 2).Draw(t, "limits")
 		used := int64(0)
 		for _, n := range rapid.SliceOfN(rapid.SampledFrom(releases), 1, 50).Draw(t, "requests") {
-			v, err := rl.Allow(t.Context(), "api", n, time.Hour, "ann")
+			v, err := rl.Policy("api", n, time.Hour).Allow(t.Context(), "ann")
 			if err != nil || v.Allowed != (used < n) {
 				t.Fatalf("with %d of %d used: %+v, %v", used, n, v, err)
 			}
@@ -229,7 +229,6 @@ func TestAnInvalidLimitPanicsAtOnce(t *testing.T) {
 		"limit.limit":   func() { rl.Limit("a", -1, time.Hour) },
 		"window":        func() { rl.Limit("a", 1, 60) },
 		"not a network": func() { rl.Limit("a", 1, time.Hour, TrustedProxies("lb")) },
-		"AtOnce":        func() { rl.Transport(nil, "a", 1, AtOnce) },
 	} {
 		func() {
 			defer func() {

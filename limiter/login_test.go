@@ -91,7 +91,7 @@ func TestOnlyFailedLoginsCauseALongWait(t *testing.T) {
 			name := "login" + algorithm.String()
 			checkLogins(t, name, rl.Limit(name, 5, time.Hour, RefundIf(succeeded), Algorithm(algorithm)))
 		}
-		checkLogins(t, "an adapter", inSteps(rl.Config("adapter", 5, time.Hour, RefundIf(succeeded))))
+		checkLogins(t, "an adapter", inSteps(rl.Policy("adapter", 5, time.Hour, RefundIf(succeeded)).Config()))
 	})
 }
 
@@ -138,8 +138,8 @@ func TestAnInnerDenialRefundsAHeldRequestOnlyForTheSameKey(t *testing.T) {
 		send(rl.Limit("user", 5, time.Hour, never, By(userOf))(deny), "/?user=ann")
 		send(rl.Limit("address", 5, time.Hour, never)(deny), "/?user=ann")
 		pass(time.Second)
-		user, _ := rl.Peek(t.Context(), "user", 5, time.Hour, "ann")
-		address, _ := rl.Peek(t.Context(), "address", 5, time.Hour, "ip:192.0.2.1")
+		user, _ := rl.Policy("user", 5, time.Hour).Peek(t.Context(), "ann")
+		address, _ := rl.Policy("address", 5, time.Hour).Peek(t.Context(), "ip:192.0.2.1")
 		expect(t, "the user's quota", user.Remaining, 5)
 		expect(t, "the address's quota", address.Remaining, 4)
 	})

@@ -16,7 +16,7 @@ func TestNamespacesKeepLimitsApart(t *testing.T) {
 		expect(t, "support", passed(support.Limit("ip", 3, time.Hour)(ok()), "/"), 3)
 		expect(t, "no namespace", passed(New(checker).Limit("ip", 3, time.Hour)(ok()), "/"), 3)
 		expect(t, "a limit that support shares with the shop", passed(support.Limit("ip", 3, time.Hour, Namespace("shop"))(ok()), "/"), 0)
-		v, err := shop.Peek(t.Context(), "ip", 3, time.Hour, "ip:192.0.2.1")
+		v, err := shop.Policy("ip", 3, time.Hour).Peek(t.Context(), "ip:192.0.2.1")
 		expect(t, "Peek", err, nil)
 		expect(t, "the name", v.Rule.Name, "shop:ip")
 		expect(t, "remaining", v.Remaining, 0)

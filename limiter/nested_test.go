@@ -121,10 +121,10 @@ func TestFailedLoginsStayCounted(t *testing.T) {
 		byRules := closed.Rules()
 		byRules.Request = nameUser
 		withKeySetting := byRules
-		withKeySetting.Identity = closed.Config("unused", 1, time.Hour).Identity
+		withKeySetting.Identity = closed.Policy("unused", 1, time.Hour).Config().Identity
 
 		for name, inner := range map[string]httpfront.Config{
-			"a limit in code":   closed.Config("user", 0, time.Hour, By(userOf)),
+			"a limit in code":   closed.Policy("user", 0, time.Hour, By(userOf)).Config(),
 			"a rule by address": byRules,
 			"a key setting":     withKeySetting,
 		} {

@@ -78,14 +78,15 @@ func TestNoNumberIsTooLarge(t *testing.T) {
 				opt := Algorithm(algorithm)
 				w := send(rl.Limit(name, 0, time.Hour, Number(numberInQuery), opt)(ok()), fmt.Sprint("/?n=", n))
 				expect(t, name+": Number", w.Code, http.StatusOK)
-				v, err := rl.Allow(t.Context(), name, n, time.Hour, "ann", opt)
+				p := rl.Policy(name, n, time.Hour, opt)
+				v, err := p.Allow(t.Context(), "ann")
 				if err != nil || !v.Allowed || v.Limit < min(n, limit.MaxLimit) {
 					t.Errorf("%s: Allow returns %+v, %v", name, v, err)
 				}
-				_, err = rl.Peek(t.Context(), name, n, time.Hour, "ann", opt)
+				_, err = p.Peek(t.Context(), "ann")
 				expect(t, name+": Peek", err, nil)
-				expect(t, name+": Wait", rl.Wait(t.Context(), name, n, time.Hour, "ann", opt), nil)
-				expect(t, name+": Reset", rl.Reset(t.Context(), name, n, time.Hour, "ann", opt), nil)
+				expect(t, name+": Wait", p.Wait(t.Context(), "ann"), nil)
+				expect(t, name+": Reset", p.Reset(t.Context(), "ann"), nil)
 			}
 		}
 		atOnce := rl.Limit("at once", 0, AtOnce, Number(numberInQuery))(ok())
@@ -102,7 +103,7 @@ func TestALimitMayBeDeclaredWithAnyLargeNumber(t *testing.T) {
 				name := fmt.Sprint(algorithm, n)
 				w := send(rl.Limit(name, n, time.Hour, Algorithm(algorithm))(ok()), "/")
 				expect(t, name+": Limit", w.Code, http.StatusOK)
-				transport := rl.Transport(new(countingTransport), name, n, time.Hour, Algorithm(algorithm))
+				transport := rl.Policy(name, n, time.Hour, Algorithm(algorithm)).Transport(new(countingTransport))
 				_, err := transport.RoundTrip(httptest.NewRequest(http.MethodGet, "http://example.com/", nil))
 				expect(t, name+": Transport", err, nil)
 			}

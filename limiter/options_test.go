@@ -23,35 +23,36 @@ func costOf(n int64) Option { return Cost(func(*http.Request) int64 { return n }
 type method struct {
 	name    string
 	use     func(t *testing.T, rl *Limiter, opts ...Option) error
-	ignored string
+	warnsOf string // the options that cause a warning
+	ignores string // the options that are meant for the policy's other methods
 }
 
 func methods() []method {
-	const direct = "By ByPath Skip Estimate RefundIf Denied Headers TrustedProxies"
+	const direct = "By Skip Estimate RefundIf"
 	return []method{
 		{"Limit", func(_ *testing.T, rl *Limiter, opts ...Option) error {
 			send(rl.Limit("a", 4, time.Hour, opts...)(ok()), "/")
 			return nil
-		}, ""},
+		}, "", ""},
 		{"AtOnce", func(_ *testing.T, rl *Limiter, opts ...Option) error {
 			send(rl.Limit("a", 4, AtOnce, opts...)(ok()), "/")
 			return nil
-		}, "Cost Estimate RefundIf Algorithm Burst Durability"},
+		}, "Cost Estimate RefundIf Algorithm Burst Durability", ""},
 		{"Allow", func(t *testing.T, rl *Limiter, opts ...Option) error {
-			_, err := rl.Allow(t.Context(), "a", 4, time.Hour, "ann", opts...)
+			_, err := rl.Policy("a", 4, time.Hour, opts...).Allow(t.Context(), "ann")
 			return err
-		}, direct},
+		}, "Cost", direct},
 		{"Peek", func(t *testing.T, rl *Limiter, opts ...Option) error {
-			_, err := rl.Peek(t.Context(), "a", 4, time.Hour, "ann", opts...)
+			_, err := rl.Policy("a", 4, time.Hour, opts...).Peek(t.Context(), "ann")
 			return err
-		}, direct},
+		}, "", direct + " Cost"},
 		{"Wait", func(t *testing.T, rl *Limiter, opts ...Option) error {
-			return rl.Wait(t.Context(), "a", 4, time.Hour, "ann", opts...)
-		}, direct},
+			return rl.Policy("a", 4, time.Hour, opts...).Wait(t.Context(), "ann")
+		}, "Cost", direct},
 		{"Transport", func(_ *testing.T, rl *Limiter, opts ...Option) error {
-			_, err := rl.Transport(new(countingTransport), "a", 4, time.Hour, opts...).RoundTrip(httptest.NewRequest(http.MethodGet, "http://a.example", nil))
+			_, err := rl.Policy("a", 4, time.Hour, opts...).Transport(new(countingTransport)).RoundTrip(httptest.NewRequest(http.MethodGet, "http://a.example", nil))
 			return err
-		}, "Estimate RefundIf Denied Headers TrustedProxies"},
+		}, "", "RefundIf"},
 	}
 }
 
@@ -73,7 +74,7 @@ func (m method) try(t *testing.T, checker front.Checker, defaults []Option, opts
 	return log
 }
 
-func TestEachMethodAppliesAnOptionOrWarnsOfIt(t *testing.T) {
+func TestEachMethodAppliesItsOptions(t *testing.T) {
 	for _, m := range methods() {
 		var called bool // by the option's function
 		wasCalled := func(*limit.Request) bool { return called }
@@ -100,11 +101,12 @@ func TestEachMethodAppliesAnOptionOrWarnsOfIt(t *testing.T) {
 			checker := &recordingChecker{Checker: ringlimittest.New(nil)}
 			bucket := Algorithm(limit.TokenBucket)
 			log := m.try(t, checker, []Option{bucket}, test.option)
-			ignored := slices.Contains(strings.Fields(m.ignored), name)
-			if ignored != strings.Contains(log, "option="+name+"\n") {
+			warns := slices.Contains(strings.Fields(m.warnsOf), name)
+			if warns != strings.Contains(log, "option="+name+"\n") {
 				t.Errorf("%s with %s: the log is %q", m.name, name, log)
 			}
-			if !ignored && test.effect != nil && !test.effect(&checker.asked) {
+			applies := !warns && !slices.Contains(strings.Fields(m.ignores), name)
+			if applies && test.effect != nil && !test.effect(&checker.asked) {
 				t.Errorf("%s with %s: asked %+v", m.name, name, checker.asked)
 			}
 			if log := m.try(t, ringlimittest.New(nil), []Option{bucket, test.option}); strings.Contains(log, "option=") {
@@ -127,7 +129,7 @@ func (c *recordingChecker) Check(ctx context.Context, req limit.Request) (limit.
 
 func TestADefaultCostAppliesOnlyToMiddleware(t *testing.T) {
 	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
-		v, err := New(newChecker(nil), costOf(3)).Allow(t.Context(), "a", 4, time.Hour, "ann")
+		v, err := New(newChecker(nil), costOf(3)).Policy("a", 4, time.Hour).Allow(t.Context(), "ann")
 		if err != nil || v.Remaining != 3 {
 			t.Error(v, err)
 		}
@@ -142,11 +144,10 @@ func TestAMissingPathParameterWarnsOnce(t *testing.T) {
 func TestAnIgnoredOptionWarnsOnce(t *testing.T) {
 	log := warnings(t, func(rl *Limiter) {
 		for range 3 {
-			_, err := rl.Allow(t.Context(), "a", 4, time.Hour, "ann", ByPath("id"))
-			expect(t, "the error", err, nil)
+			rl.Policy("a", 4, AtOnce, Burst(9))
 		}
 	})
-	expect(t, "warnings", strings.Count(log, "ByPath"), 1)
+	expect(t, "warnings", strings.Count(log, "Burst"), 1)
 }
 
 func TestAFreeRequestTakesASlot(t *testing.T) {

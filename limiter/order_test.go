@@ -48,13 +48,13 @@ func TestWaitingCallersAreServedInOrder(t *testing.T) {
 	const callers, perSecond = 200, 10
 	for _, algorithm := range []limit.Algorithm{limit.LeakyBucket, limit.TokenBucket, limit.SlidingWindowLog, limit.FixedWindow} {
 		withLines(t, func(t *testing.T, checker front.Checker) {
-			rl := New(checker, Algorithm(algorithm))
+			api := New(checker, Algorithm(algorithm)).Policy("api", perSecond, time.Second)
 			began := time.Now()
 			served := make([]time.Duration, callers)
 			var all sync.WaitGroup
 			for i := range callers {
 				all.Go(func() {
-					expect(t, "the error", rl.Wait(t.Context(), "api", perSecond, time.Second, "key"), nil)
+					expect(t, "the error", api.Wait(t.Context(), "key"), nil)
 					served[i] = time.Since(began)
 				})
 				time.Sleep(20 * time.Millisecond)
@@ -70,10 +70,8 @@ func TestWaitingCallersAreServedInOrder(t *testing.T) {
 
 func TestALongLineFailsLateCallersAtOnceAndForgetsThoseThatGiveUp(t *testing.T) {
 	withLines(t, func(t *testing.T, checker front.Checker) {
-		rl := New(checker, Algorithm(limit.LeakyBucket))
-		wait := func(ctx context.Context, opts ...Option) error {
-			return rl.Wait(ctx, "api", 2, time.Second, "key", opts...)
-		}
+		api := New(checker, Algorithm(limit.LeakyBucket)).Policy("api", 2, time.Second)
+		wait := func(ctx context.Context) error { return api.Wait(ctx, "key") }
 		crowd, giveUp := context.WithCancel(t.Context())
 		var all sync.WaitGroup
 		for range 100 {
@@ -84,7 +82,7 @@ func TestALongLineFailsLateCallersAtOnceAndForgetsThoseThatGiveUp(t *testing.T) 
 		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 		defer cancel()
 		expect(t, "behind 100 callers", wait(ctx), context.DeadlineExceeded)
-		_, denied := errors.AsType[*limit.DeniedError](wait(t.Context(), costOf(50)))
+		_, denied := errors.AsType[*limit.DeniedError](api.WaitN(t.Context(), "key", 50))
 		expect(t, "a cost above the limit is denied", denied, true)
 		expect(t, "the time for both", time.Since(began), 0)
 
@@ -105,15 +103,15 @@ func (c distantChecker) Check(ctx context.Context, req limit.Request) (limit.Ver
 
 func TestALineServesMoreThanOneCallerPerRoundTrip(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		rl := New(distantChecker{newBubbleChecker()}, Algorithm(limit.TokenBucket))
-		expect(t, "the error", rl.Wait(t.Context(), "api", 10_000, time.Second, "key", costOf(10_000)), nil)
+		api := New(distantChecker{newBubbleChecker()}, Algorithm(limit.TokenBucket)).Policy("api", 10_000, time.Second)
+		expect(t, "the error", api.WaitN(t.Context(), "key", 10_000), nil)
 		began := time.Now()
 		var all sync.WaitGroup
 		for i := range 2000 {
 			if i >= 100 { // the first callers come at once, and are denied
 				time.Sleep(time.Millisecond)
 			}
-			all.Go(func() { expect(t, "the error", rl.Wait(t.Context(), "api", 10_000, time.Second, "key"), nil) })
+			all.Go(func() { expect(t, "the error", api.Wait(t.Context(), "key"), nil) })
 		}
 		all.Wait()
 		if took := time.Since(began); took > 2*time.Second {
@@ -128,10 +126,10 @@ func TestTheLinesOfTwoReplicasBothMove(t *testing.T) {
 		var all sync.WaitGroup
 		served := make(chan int, 1000)
 		for replica := range 2 {
-			rl := New(checker, Algorithm(limit.LeakyBucket))
+			api := New(checker, Algorithm(limit.LeakyBucket)).Policy("api", 10, time.Second)
 			for range 400 {
 				all.Go(func() {
-					if rl.Wait(ctx, "api", 10, time.Second, "key") == nil {
+					if api.Wait(ctx, "key") == nil {
 						served <- replica
 					}
 				})

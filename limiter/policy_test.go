@@ -89,8 +89,6 @@ func TestDirectCallsFindAHashedKey(t *testing.T) {
 	send(p.Handler(ok()), "/", "X-Key", "secret")
 	mustAllow(t, p, "secret", 2)
 	expect(t, "remaining", remainingOf(t, p, "secret"), 7)
-	v, _ := rl.Peek(t.Context(), "api", 10, time.Hour, "secret", ByHeader("X-Key"))
-	expect(t, "remaining by Limiter.Peek", v.Remaining, 7)
 	expect(t, "Reset", p.Reset(t.Context(), "secret"), nil)
 	expect(t, "after the reset", passed(p.Handler(ok()), "/", "X-Key", "secret"), 10)
 }
@@ -242,7 +240,7 @@ func TestNewPolicyReturnsAnErrorThatNamesTheMistake(t *testing.T) {
 func TestSharingANameLogsOneWarning(t *testing.T) {
 	for want, second := range map[string]func(*Limiter){
 		"different periods":    func(rl *Limiter) { rl.Policy("api", 10, time.Minute) },
-		"different algorithms": func(rl *Limiter) { rl.Transport(nil, "api", 10, time.Hour) },
+		"different algorithms": func(rl *Limiter) { rl.Policy("api", 10, time.Hour, Algorithm(limit.LeakyBucket)) },
 		"":                     func(rl *Limiter) { rl.Policy("api", 20, time.Hour); rl.Policy("api", 3, AtOnce) },
 	} {
 		rl, log := logOf()

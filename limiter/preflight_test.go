@@ -157,7 +157,7 @@ func TestARequestWithABodyIsNotAPreflight(t *testing.T) {
 }
 
 func TestACopyOfAPreflightHasNoBodyEither(t *testing.T) {
-	l := httpfront.NewLimiter(New(ringlimittest.New(nil)).Config("hourly", 2, time.Hour, By(userOf)))
+	l := httpfront.NewLimiter(New(ringlimittest.New(nil)).Policy("hourly", 2, time.Hour, By(userOf)).Config())
 	body, client := io.Pipe()
 	r := preflightFrom(1, "/?user=ann", body)
 	r.ProtoMajor = 2

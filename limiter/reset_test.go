@@ -13,15 +13,17 @@ import (
 
 func TestResetCoversOneLimitOfOneKey(t *testing.T) {
 	onEachChecker(t, nil, func(t *testing.T, rl *Limiter, _ func(time.Duration)) {
-		sms := rl.Limit("sms", 2, time.Hour, By(userOf))(ok())
+		perUser := rl.Policy("sms", 2, time.Hour, By(userOf))
+		perAddress := rl.Policy("sms", 2, time.Hour)
+		sms := perUser.Handler(ok())
 		mail := rl.Limit("mail", 2, time.Hour, By(userOf))(ok())
 		for _, h := range []http.Handler{sms, mail} {
 			passed(h, "/?user=ann")
 			passed(h, "/?user=192.0.2.1")
 			passed(h, "/")
 		}
-		expect(t, "the error", rl.Reset(t.Context(), "sms", 2, time.Hour, "ann"), nil)
-		expect(t, "the error", rl.Reset(t.Context(), "sms", 2, time.Hour, "ip:192.0.2.1"), nil)
+		expect(t, "the error", perUser.Reset(t.Context(), "ann"), nil)
+		expect(t, "the error", perAddress.Reset(t.Context(), "ip:192.0.2.1"), nil)
 		expect(t, "the key", passed(sms, "/?user=ann"), 2)
 		expect(t, "the address", passed(sms, "/"), 2)
 		expect(t, "another key", passed(sms, "/?user=192.0.2.1"), 0)
@@ -32,9 +34,9 @@ func TestResetCoversOneLimitOfOneKey(t *testing.T) {
 func TestResetReportsWhatItCannotDo(t *testing.T) {
 	clock := ringlimittest.New(nil)
 	for name, err := range map[string]error{
-		"AtOnce":         New(clock).Reset(t.Context(), "exports", 2, AtOnce, "ann"),
-		"no key":         New(clock).Reset(t.Context(), "sms", 2, time.Hour, ""),
-		"a bare Checker": New(struct{ front.Checker }{clock}).Reset(t.Context(), "sms", 2, time.Hour, "ann"),
+		"AtOnce":         New(clock).Policy("exports", 2, AtOnce).Reset(t.Context(), "ann"),
+		"no key":         New(clock).Policy("sms", 2, time.Hour).Reset(t.Context(), ""),
+		"a bare Checker": New(struct{ front.Checker }{clock}).Policy("sms", 2, time.Hour).Reset(t.Context(), "ann"),
 	} {
 		if err == nil {
 			t.Errorf("%s: no error", name)
@@ -46,14 +48,15 @@ func TestEachResetCoversALimitInCodeUnderAnyName(t *testing.T) {
 	for _, names := range []string{"plain", "hashed", "both"} {
 		bubble.Test(t, func(t *testing.T) {
 			rl := mustOpen(t, "RINGLIMIT_NAMES="+names, "RINGLIMIT_SECRET="+secret)
-			h := rl.Limit("api", 2, time.Hour, ByHeader("X-API-Key"))(ok())
+			api := rl.Policy("api", 2, time.Hour, ByHeader("X-API-Key"))
+			h := api.Handler(ok())
 			onNode := func(rule string) error {
 				_, err := rl.Node().Reset(t.Context(), limit.Request{Key: "key-1"}, rule)
 				return err
 			}
 			passed(h, "/", "X-API-Key", "key-1")
 			for name, reset := range map[string]func() error{
-				"Limiter.Reset":          func() error { return rl.Reset(t.Context(), "api", 2, time.Hour, "key-1") },
+				"Policy.Reset":           func() error { return api.Reset(t.Context(), "key-1") },
 				"Node.Reset":             func() error { return onNode("") },
 				"Node.Reset with a rule": func() error { return onNode("api") },
 			} {

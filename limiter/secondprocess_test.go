@@ -51,7 +51,7 @@ func (h *sharedHost) mustOpen(t *testing.T, environ ...string) *Limiter {
 
 func allowsOnce(t *testing.T, rl *Limiter) bool {
 	t.Helper()
-	verdict, err := rl.Allow(t.Context(), "once", 1, time.Hour, "ann")
+	verdict, err := rl.Policy("once", 1, time.Hour).Allow(t.Context(), "ann")
 	if err != nil {
 		t.Fatal(err)
 	}

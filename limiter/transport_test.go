@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
+	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 )
 
@@ -51,7 +52,7 @@ func TestTransportPacesEachHost(t *testing.T) {
 	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
 		clock := newChecker(nil)
 		base := new(countingTransport)
-		client := &http.Client{Transport: New(clock).Transport(base, "payments", 50, time.Second)}
+		client := &http.Client{Transport: New(clock).Policy("payments", 50, time.Second, Algorithm(limit.LeakyBucket)).Transport(base)}
 		began := clock.Now()
 		for range 101 {
 			for _, url := range []string{"http://a.example", "http://b.example"} {
@@ -74,7 +75,7 @@ func TestTransportDoesNotSendARequestWhoseTurnIsTooLate(t *testing.T) {
 	} {
 		bubble.Test(t, func(t *testing.T) {
 			base := new(countingTransport)
-			transport := New(newChecker(t)).Transport(base, "payments", 1, time.Minute, Burst(10))
+			transport := New(newChecker(t)).Policy("payments", 1, time.Minute, Algorithm(limit.LeakyBucket), Burst(10)).Transport(base)
 			client := &http.Client{Transport: transport, Timeout: time.Second}
 			if err := post(t.Context(), client, "http://a.example", nil); err != nil {
 				t.Fatal(err)

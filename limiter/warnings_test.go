@@ -43,7 +43,8 @@ func TestWrappingTheDefaultMuxWarns(t *testing.T) {
 
 func TestCountingARequestTwiceWarnsOnce(t *testing.T) {
 	allow := func(rl *Limiter, name string) http.Handler {
-		return http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { rl.Allow(r.Context(), name, 50, time.Hour, addressKey) })
+		p := rl.Policy(name, 50, time.Hour)
+		return http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { p.Allow(r.Context(), addressKey) })
 	}
 	for name, test := range map[string]struct {
 		inner func(rl *Limiter) http.Handler

@@ -28,14 +28,14 @@ func TestLawEachWindowOfOneNameHolds(t *testing.T) {
 			clock.Advance(rapid.SampledFrom(pauses).Draw(t, "pause"))
 			i := rapid.IntRange(0, len(windows)-1).Draw(t, "service")
 			service := New(clock, algorithm)
-			shared, err := service.Allow(t.Context(), "api", limits[i], windows[i], "ann")
+			shared, err := service.Policy("api", limits[i], windows[i]).Allow(t.Context(), "ann")
 			if err != nil {
 				t.Fatal(err)
 			}
 			if !shared.Allowed {
 				continue
 			}
-			if alone, _ := service.Allow(t.Context(), windows[i].String(), limits[i], windows[i], "ann"); !alone.Allowed {
+			if alone, _ := service.Policy(windows[i].String(), limits[i], windows[i]).Allow(t.Context(), "ann"); !alone.Allowed {
 				t.Fatalf("a request has passed %d per %v", limits[i], windows[i])
 			}
 		}
@@ -90,7 +90,7 @@ func TestANestedRefundReachesAKeptWindow(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	err := launch.Await(ctx, func(ctx context.Context) error {
-		v, err := newer.Peek(ctx, "daily", 8, 48*time.Hour, addressKey)
+		v, err := newer.Policy("daily", 8, 48*time.Hour).Peek(ctx, addressKey)
 		if err == nil && v.Remaining < 6 {
 			return fmt.Errorf("only %d remain", v.Remaining)
 		}
