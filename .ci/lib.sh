@@ -58,7 +58,7 @@ read_lines() { IFS=$'\n' read -r -d '' -a "$1" || true; }
 has_commit() { git cat-file -e "$1^{commit}" 2>/dev/null; }
 
 # last_release prints the version and the commit of the newest release whose section in the changelog has a line such as
-# "Commit `1a16a003`." A release's own commit cannot name itself, so there it prints the release before.
+# "Commit `d9c3094b`." A release's own commit cannot name itself, so there it prints the release before.
 last_release() {
   awk -F '[][`]' '
     /^## / { version = $2 }

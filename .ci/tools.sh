@@ -6,7 +6,6 @@
 readonly cache=${CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/ringlimit-ci}
 
 need_actionlint() { conda_tool actionlint actionlint 1.7.12; }
-need_apidiff() { go_tool golang.org/x/exp/cmd/apidiff v0.0.0-20261211212107-2c960c75c82f; }
 need_golangci_lint() { conda_tool golangci-lint golangci-lint 2.12.2; }
 need_helm() { conda_tool helm kubernetes-helm 4.2.0; }
 need_shellcheck() { conda_tool shellcheck shellcheck 0.11.0; }
