@@ -60,8 +60,6 @@ func anyNodeError(st *status.Status) error {
 		return ErrTimeout
 	case codes.Canceled: // by Close
 		return ErrLost
-	case codes.Unimplemented:
-		return &NodeError{codes.Unimplemented, "the node does not support this call; upgrade it"}
 	}
 	return &NodeError{st.Code(), st.Message()}
 }

@@ -38,10 +38,8 @@ func (c *Client) CheckBatch(ctx context.Context, reqs []limit.Request) ([]Result
 		}
 	}
 	for _, i := range b.sent {
-		req, result := &reqs[i], &b.results[i]
-		asShadow(req, &result.Verdict)
-		err := limitError("that got the batch", req, result.Err)
-		result.Verdict, result.Err = allowUnanswered(ctx, req, result.Verdict, err)
+		result := &b.results[i]
+		result.Verdict, result.Err = allowUnanswered(ctx, &reqs[i], result.Verdict, result.Err)
 	}
 	var checking sync.WaitGroup
 	for _, indexes := range b.holding {

@@ -46,8 +46,7 @@ func (n *node) ask(ctx context.Context, req *limit.Request, k kind, deadline int
 		}
 		if ok, err := to.TakeOne(v); ok {
 			n.inboxes.Put(to)
-			asShadow(req, v)
-			return limitError(n.address, req, err)
+			return err
 		}
 	}
 }

@@ -139,8 +139,8 @@ func (c *Client) now() int64 { return int64(time.Since(c.began)) }
 // retried. A denial is a verdict, not an error. See the package's error variables for the errors that
 // Check returns.
 //
-// A request whose own limit is a dry run is allowed at once unless it is banned, even by a node that knows no dry runs, and
-// even if no node answers. The verdict's Limits show what the limit would have decided.
+// A request whose own limit is a dry run is allowed at once unless it is banned, even if no node answers.
+// The verdict's Limits show what the limit would have decided.
 func (c *Client) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
 	if req.Peek && probing.Marked(ctx) {
 		return limit.Verdict{}, c.probe(ctx, req)
@@ -215,6 +215,9 @@ func (c *Client) nobody() error {
 	if c.ctx.Err() != nil {
 		return ErrClosed
 	}
+	if err := c.outdatedError(); err != nil {
+		return err
+	}
 	err := c.because(ErrUnavailable)
 	if slices.ContainsFunc(c.nodes, (*node).lacksDescriptors) {
 		return busyError{err}
@@ -239,7 +242,7 @@ func (c *Client) overdueError(n *node) error {
 	if n.is(batch.Up) {
 		return c.because(errOverdue)
 	}
-	return c.because(errNoConnection)
+	return cmp.Or(c.outdatedError(), c.because(errNoConnection))
 }
 
 // because wraps err with the nodes that cannot be asked, and why each cannot.
@@ -264,12 +267,9 @@ func (c *Client) because(err error) error {
 // maxReasons bounds how many nodes an error names.
 const maxReasons = 5
 
-// prepare makes a request fit for nodes of any version. It refuses what a node would refuse, which saves a round trip.
+// prepare hashes a key that cannot be sent as it is. It refuses what a node would refuse, which saves a round trip.
 func prepare(req *limit.Request) error {
 	keytext.FitRequest(req)
-	if req.IsShadow() {
-		req.MaxDelay = 0 // a node that enforces the limit would not count a request whose turn comes later
-	}
 	if err := req.Validate(); err != nil {
 		return err
 	}

@@ -108,7 +108,12 @@ func (n *node) openLink(ctx context.Context) (*link, error) {
 		_ = cc.Close() // fails only when called twice
 		return nil, err
 	}
-	return &link{cc: cc, stream: s}, nil
+	l := &link{cc: cc, stream: s}
+	if err := l.checkRelease(ctx); err != nil {
+		l.close()
+		return nil, err
+	}
+	return l, nil
 }
 
 func (n *node) dialOptions(d *dialer) []grpc.DialOption {

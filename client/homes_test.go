@@ -75,7 +75,7 @@ func TestDenialsAreSpread(t *testing.T) {
 	})
 }
 
-// A node of an earlier version says no number, and a client may know other nodes than
+// A node may have no number, and a client may know other nodes than
 // the one that decides.
 func TestHomesThatNobodyKnows(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {

@@ -43,6 +43,7 @@ type node struct {
 	why       atomic.Pointer[string] // the last stream has ended, or could not be had
 	refuses   atomic.Bool            // the latest attempt has failed because of the client's credentials
 	refusal   atomic.Pointer[string] // why the node last rejected the credentials; nil once it has accepted them
+	outdated  atomic.Bool            // the latest attempt has failed with errOutdated
 	liveness  liveness
 
 	stream     atomic.Pointer[dataconn.Stream] // the latest; nil: there was none
@@ -70,7 +71,7 @@ func newNode(address string, cfg *Config, now func() int64, release func()) *nod
 
 // isRestarting reports whether the node has shut down properly a short while ago. A refusal is never expected.
 func (n *node) isRestarting() bool {
-	return !n.refuses.Load() && time.Since(n.successorBy) < restartWithin
+	return !n.refuses.Load() && !n.outdated.Load() && time.Since(n.successorBy) < restartWithin
 }
 
 func (n *node) is(s batch.State) bool { return n.calls.State() == s }
@@ -115,6 +116,7 @@ func (n *node) run(ctx context.Context) {
 			n.refusal.Store(&reason)
 		}
 		n.refuses.Store(refuses)
+		n.outdated.Store(err == errOutdated)
 		defer n.failedFrom.Store(n.attemptAt)
 		switch {
 		case time.Now().Before(n.successorBy):
@@ -161,6 +163,7 @@ func (n *node) attempt(ctx context.Context) (opened bool, err error) {
 		}
 	}
 	n.refuses.Store(false)
+	n.outdated.Store(false)
 	n.refusal.Store(nil)
 	n.stream.Store(l.stream)
 	n.conn.set(l.cc)

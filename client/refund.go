@@ -2,9 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
-
-	"google.golang.org/grpc/codes"
 
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/limit"
@@ -24,19 +21,11 @@ func (c *Client) RefundCharged(ctx context.Context, req limit.Request, checked l
 	switch {
 	case req.Peek || len(charged) == 0:
 		return limit.Verdict{Allowed: true}, nil
-	case len(charged) == max(1, len(checked.Limits())): // which every node knows
+	case len(charged) == max(1, len(checked.Limits())):
 		return c.Refund(ctx, req)
 	}
-	v, err := c.call(ctx, &req, kind{refund: true, only: charged})
-	if bad, ok := errors.AsType[*limit.InputError](err); ok && bad.Field == "key" && req.Validate() == nil {
-		err = errNotPartial
-	}
-	return v, err
+	return c.call(ctx, &req, kind{refund: true, only: charged})
 }
-
-// errNotPartial is for a node that has looked for a check where a refund for some of the
-// limits was, and has missed its key.
-var errNotPartial error = &NodeError{codes.Unimplemented, "the node's version cannot refund only some of a request's limits; nothing was refunded"}
 
 // Refund refunds req.Cost to each limit of the request, whether or not an earlier check charged that
 // limit. Use [Client.RefundCharged] to refund only what was charged.

@@ -3,11 +3,8 @@ package client
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"math/rand/v2"
-
-	"google.golang.org/grpc/codes"
 
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -25,9 +22,7 @@ import (
 // needs no renewal and survives the failure of its node. An unsettled Hold ends when the client is
 // closed, or 5 to 6 seconds after this process exits.
 //
-// Reserve returns the same errors as Check, and holds nothing after an error. A node that does not
-// support holds treats a request with AsRuled as a Check. It answers other requests with a
-// *[NodeError] whose code is Unimplemented.
+// Reserve returns the same errors as Check, and holds nothing after an error.
 func (c *Client) Reserve(ctx context.Context, req limit.Request) (*limit.Hold, limit.Verdict, error) {
 	hold, v, err := c.reserve(ctx, req)
 	v, err = allowUnanswered(ctx, &req, v, err)
@@ -61,24 +56,10 @@ func (c *Client) reserve(ctx context.Context, req limit.Request) (_ *limit.Hold,
 			c.denied.add(req.Key)
 		}
 		c.homes.learn(&req, n, &v)
-		return nil, v, reserveError(c.checkError(n, req.Key, began, deadline, err))
+		return nil, v, c.checkError(n, req.Key, began, deadline, err)
 	}
 	return nil, v, c.nobody()
 }
-
-// errNoHolds is for a node that has looked for a check where a reserve was, and has missed
-// its key.
-var errNoHolds error = &NodeError{codes.Unimplemented, "the node's version does not support holds; upgrade the nodes. Nothing was counted"}
-
-func reserveError(err error) error {
-	if bad, ok := errors.AsType[*limit.InputError](err); ok && bad.Field == "key" && bad.Problem == missingKey {
-		return errNoHolds
-	}
-	return err
-}
-
-// missingKey is what nodes of 0.1.0 say of a call that they do not know.
-const missingKey = "is missing or empty; it must name who is limited"
 
 // holderOf is the node to ask for a reserve. The holds of a key stay with one node, so that a
 // settle is not overtaken by the next reserve. A request that may well hold nothing goes the

@@ -22,7 +22,7 @@ const (
 // seconds after the stream's last message.
 type session struct {
 	node  *node
-	id    string       // empty: the node knows no holds
+	id    string
 	heard atomic.Bool  // a message has come since the last tick
 	over  atomic.Bool  // the stream has ended, or its node has said goodbye
 	quiet atomic.Int32 // ticks for which it has had tickets, and no message
@@ -65,7 +65,7 @@ func (s *session) lost() bool { return s.over.Load() || s.silent() }
 // takesHolds says whether the node is a good place for a new hold.
 func (n *node) takesHolds() bool {
 	s := n.session.Load()
-	return s != nil && s.id != "" && !s.lost() && n.answers()
+	return s != nil && !s.lost() && n.answers()
 }
 
 // settle puts a settle into the open frame, before all later calls. It does not wait: the

@@ -3,29 +3,10 @@ package client
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/base/failfast"
 	"github.com/ringlimit/ringlimit/limit"
 )
-
-// asShadow turns a verdict into that of a dry run, if the request is one. Nodes of 0.7.0 and earlier ignore
-// CallerLimit.Shadow and enforce the limit. They count in the same counter, so only their answer has to change.
-func asShadow(req *limit.Request, v *limit.Verdict) {
-	if !req.IsShadow() || v.Rule == nil || v.Reason == limit.Blocked {
-		return
-	}
-	limits := slices.Clone(v.Limits())
-	if limits == nil {
-		limits = []limit.Verdict{*v}
-	}
-	for i := range limits {
-		rule := *limits[i].Rule // other verdicts share it
-		rule.Shadow = true
-		limits[i].Rule = &rule
-	}
-	*v = limit.Combine(limits)
-}
 
 // allowUnanswered returns the verdict and error of a check as they are, unless the check is a dry run that no node
 // has answered. That request is allowed, and its entry in Limits has the reason Unavailable. A refused token stays

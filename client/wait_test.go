@@ -178,7 +178,7 @@ func TestWaitDoesNotRepeatWhatMayHaveBeenCounted(t *testing.T) {
 	}
 }
 
-// An admitted request waits for its turn. This node ignores MaxDelay, as version 0.4.0 does, so a request
+// An admitted request waits for its turn. This node ignores MaxDelay, so a request
 // whose turn comes after its deadline fails at once, and leaves the turn to the next caller.
 func TestWaitForATurn(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {

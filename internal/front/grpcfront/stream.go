@@ -66,7 +66,7 @@ func (s *Server) serve(ctx context.Context, m dataconn.Messages, session *sessio
 }
 
 func (s *Server) header(session *session) metadata.MD {
-	header := metadata.MD{}
+	header := metadata.Pairs(wire.ProtocolHeader, "1")
 	if s.cfg.Number != 0 {
 		header.Set(wire.NodeHeader, strconv.FormatUint(uint64(s.cfg.Number), 10))
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 
-	"github.com/ringlimit/ringlimit/internal/base/oversize"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -27,16 +26,10 @@ const (
 	lShadow     = n15
 )
 
-// appendKey appends a request's key, and its limit if it has one. The key is then inside the limit. A node
-// that skips the limit as an unknown field misses the key too, and refuses the request.
-func appendKey(b []byte, req *limit.Request) []byte {
-	if req.Limit == nil {
-		return appendString(b, one, req.Key)
-	}
-	l := *req.Limit
-	oversize.Fit(&l) // nodes of 0.6.0 would refuse it
-	if l.Algorithm == 0 {
-		l.Algorithm = l.EffectiveAlgorithm() // nodes of 0.7.0 have no default
+// appendLimit appends a request's limit, which may be nil.
+func appendLimit(b []byte, l *limit.CallerLimit) []byte {
+	if l == nil {
+		return b
 	}
 	b, at := begin(b, n14)
 	b = appendString(b, lName, l.Name)
@@ -47,12 +40,13 @@ func appendKey(b []byte, req *limit.Request) []byte {
 	}
 	b = appendString(b, lCalendar, l.Calendar.String())
 	b = appendString(b, lTimezone, l.Timezone)
-	b = appendString(b, lStarts, l.Starts.String())
+	if l.Starts != limit.StartsClock { // naming it would change the default algorithm
+		b = appendString(b, lStarts, l.Starts.String())
+	}
 	b = appendNumber(b, lBurst, uint64(l.Burst))
 	b = appendNumber(b, lEstimate, uint64(l.Estimate))
 	b = appendString(b, lOnFailure, l.OnFailure.String())
 	b = appendString(b, lDurability, l.Durability.String())
-	b = appendString(b, lKey, req.Key)
 	b = appendBool(b, lExact, l.Exact)
 	b = appendNumber(b, lNominal, uint64(l.NominalLimit))
 	b = appendBool(b, lShadow, l.Shadow)

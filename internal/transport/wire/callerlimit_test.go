@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding"
 	"errors"
+	"math"
 	"reflect"
 	"testing"
 	"time"
@@ -16,15 +17,16 @@ import (
 
 // requestsWithLimits returns encoded requests with valid and invalid limits.
 func requestsWithLimits() []string {
-	whole := string(AppendCheck(nil, &limit.Request{Key: "inner", Limit: &limit.CallerLimit{
+	whole := string(AppendCheck(nil, &limit.Request{Key: "ann", Limit: &limit.CallerLimit{
 		Name: "exports", Algorithm: limit.TokenBucket, Limit: 5, Window: time.Minute, Burst: 7, OnFailure: limit.FailDeny,
 	}}))
 	part := func(fields []byte) string { return string(appendString(nil, n14, string(fields))) }
 	key := string(appendString(nil, one, "outer"))
+	innerKey := part(appendString(nil, lKey, "inner"))
 	return []string{
 		whole,
-		key + whole,
-		whole + key,
+		whole + innerKey,
+		innerKey + whole + key,
 		key + "\x72\x00", // an empty limit
 		part(appendString(nil, lTimezone, "UTC")) + whole,
 		whole + part(appendPresent(nil, lLimit, 0)),
@@ -110,5 +112,19 @@ func sameLimit(t *testing.T, got, want *limit.CallerLimit) {
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Fatalf("read the limit %+v, want %+v", got, want)
+	}
+}
+
+func TestALimitArrivesAsItWasWritten(t *testing.T) {
+	for _, sent := range []limit.CallerLimit{
+		{Name: "default", Limit: 5, Window: time.Minute, Shadow: true},
+		{Name: "monthly", Limit: math.MaxInt64, Calendar: limit.CalendarMonth},
+		{Name: "first", Algorithm: limit.FixedWindow, Limit: 5, Window: time.Minute, Starts: limit.StartsFirstRequest},
+	} {
+		var got Check
+		err := ReadCheck(string(AppendCheck(nil, &limit.Request{Key: "ann", Limit: &sent})), &got)
+		if err != nil || got.Key != "ann" || *got.Limit != sent {
+			t.Errorf("sent %+v, and read %+v of %q: %v", sent, got.Limit, got.Key, err)
+		}
 	}
 }

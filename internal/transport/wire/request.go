@@ -29,7 +29,8 @@ func AppendCheck(b []byte, req *limit.Request) []byte {
 
 // AppendRefund appends the fields of a RefundRequest.
 func AppendRefund(b []byte, req *limit.Request) []byte {
-	b = appendKey(b, req)
+	b = appendString(b, one, req.Key)
+	b = appendLimit(b, req.Limit)
 	b = appendString(b, two, req.Route)
 	if req.Cost != 0 {
 		b = appendPresent(b, three, uint64(req.Cost))

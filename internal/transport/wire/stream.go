@@ -18,6 +18,10 @@ const (
 // digits.
 const NodeHeader = "ringlimit-node"
 
+// ProtocolHeader is the field of a stream's header that has the version of the protocol, which is 1. It spares
+// a client the call that tells a node of 0.8.0 from an older node. Neither of those sends the field.
+const ProtocolHeader = "ringlimit-protocol"
+
 // Call is one call on a stream: a check, unless it says otherwise.
 type Call struct {
 	ID      uint64
@@ -43,8 +47,7 @@ func AppendCheckCall(b []byte, req *limit.Request) []byte {
 }
 
 // AppendRefundCall writes a refund for AppendCall. With only, it is for some of the limits
-// that req meets. To nodes that do not know of such it is a check without a key, which is
-// refused.
+// that req meets.
 func AppendRefundCall(b []byte, req *limit.Request, only []*limit.Rule) []byte {
 	if only == nil {
 		b, at := begin(b, three)

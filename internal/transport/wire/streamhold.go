@@ -6,13 +6,10 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// SessionHeader is the field of a stream's header that names the session of its holds. Nodes
-// that know no holds have none.
+// SessionHeader is the field of a stream's header that names the session of its holds.
 const SessionHeader = "ringlimit-session"
 
-// AppendReserveCall writes a reserve for AppendCall, whose hold is to have that number. To
-// nodes that know no holds it is a check: with req.AsRuled that of req, and else one without
-// a key, which is refused.
+// AppendReserveCall writes a reserve for AppendCall, whose hold is to have that number.
 func AppendReserveCall(b []byte, req *limit.Request, number uint64) []byte {
 	kind := uint64(five)
 	if req.AsRuled {

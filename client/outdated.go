@@ -1,0 +1,51 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/ringlimit/ringlimit/internal/transport/wire"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+const checkMethod = "/ringlimit.v1.RateLimiter/Check"
+
+var errOutdated = errors.New("runs a release before 0.8.0; upgrade the nodes before their clients")
+
+// checkRelease returns errOutdated if the node of a new link is too old. Such a node would ignore the fields that it
+// does not know, and would for example enforce a dry run.
+//
+// Release 0.8.0 does not announce its protocol, but it is the first that accepts a key of any length. So the client
+// sends a check whose key and route are both too long. Every node refuses it, but only an older node blames the key.
+func (l *link) checkRelease(ctx context.Context) error {
+	if len(l.stream.Header.Get(wire.ProtocolHeader)) > 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	defer cancel()
+	invalid := limit.Request{Key: strings.Repeat("k", limit.MaxKeyBytes+1), Route: strings.Repeat("r", limit.MaxRouteBytes+1)}
+	ask := wire.Out(wire.AppendCheck(nil, &invalid))
+	refusal := status.Convert(l.cc.Invoke(ctx, checkMethod, &ask, new(wire.In)))
+	if refusal.Code() != codes.InvalidArgument {
+		return refusal.Err()
+	}
+	if strings.HasPrefix(refusal.Message(), "key:") {
+		return errOutdated
+	}
+	return nil
+}
+
+// outdatedError returns the error of a call that no node could take, if a node is too old, and otherwise nil. It is not an
+// outage, so that nobody allows the request instead.
+func (c *Client) outdatedError() error {
+	for _, n := range c.nodes {
+		if n.outdated.Load() {
+			return &NodeError{codes.Unimplemented, n.address + " " + errOutdated.Error()}
+		}
+	}
+	return nil
+}
