@@ -33,13 +33,13 @@ func (c *Client) CheckBatch(ctx context.Context, reqs []limit.Request) ([]Result
 		return nil, err
 	}
 	if len(b.sent) > 0 || len(b.holding) == 0 {
-		if err := c.send(ctx, b); err != nil && !b.leaveToShadows(ctx, reqs, err) {
+		if err := c.send(ctx, b); err != nil && (c.cfg.FailFast || !b.leaveToShadows(ctx, reqs, err)) {
 			return nil, err
 		}
 	}
 	for _, i := range b.sent {
 		result := &b.results[i]
-		result.Verdict, result.Err = allowUnanswered(ctx, &reqs[i], result.Verdict, result.Err)
+		result.Verdict, result.Err = c.allowUnanswered(ctx, &reqs[i], result.Verdict, result.Err)
 	}
 	var checking sync.WaitGroup
 	for _, indexes := range b.holding {

@@ -17,10 +17,8 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/ringlimit/ringlimit/internal/base/failfast"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
-	"github.com/ringlimit/ringlimit/internal/base/probing"
 	"github.com/ringlimit/ringlimit/internal/base/refundable"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
@@ -37,6 +35,10 @@ type Config struct {
 	// Timeout limits the duration of a call, unless its context ends sooner. The default is 1 second.
 	// Nodes answer within their own deadline, which is 50 ms by default.
 	Timeout time.Duration
+	// FailFast is for programs that decide a request themselves when no node answers. Once all nodes have been
+	// silent for two seconds, a check or a refund fails at once instead of waiting for Timeout. A dry run that no
+	// node answers returns its error instead of being allowed.
+	FailFast bool
 	// Dial opens a connection to a resolved address. If it is nil, the client dials as gRPC does. The
 	// client opens up to two connections per node, one of which carries only checks.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
@@ -142,9 +144,6 @@ func (c *Client) now() int64 { return int64(time.Since(c.began)) }
 // A request whose own limit is a dry run is allowed at once unless it is banned, even if no node answers.
 // The verdict's Limits show what the limit would have decided.
 func (c *Client) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	if req.Peek && probing.Marked(ctx) {
-		return limit.Verdict{}, c.probe(ctx, req)
-	}
 	if req.Holds == nil {
 		return c.check(ctx, req)
 	}
@@ -158,7 +157,7 @@ func (c *Client) Check(ctx context.Context, req limit.Request) (limit.Verdict, e
 // check is Check for a request that holds nothing.
 func (c *Client) check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
 	v, err := c.call(ctx, &req, check)
-	return allowUnanswered(ctx, &req, v, err)
+	return c.allowUnanswered(ctx, &req, v, err)
 }
 
 func (c *Client) call(ctx context.Context, req *limit.Request, k kind) (v limit.Verdict, err error) {
@@ -174,7 +173,7 @@ func (c *Client) call(ctx context.Context, req *limit.Request, k kind) (v limit.
 		if n == nil {
 			n = c.pick()
 		}
-		if n == nil || c.givesUpOn(ctx, n) {
+		if n == nil || c.givesUpOn(n) {
 			break
 		}
 		if err = n.ask(ctx, req, k, deadline, &v); err == errNotSent {
@@ -228,9 +227,9 @@ func (c *Client) nobody() error {
 	return err
 }
 
-// givesUpOn reports whether a call fails at once, although n is the best node to ask; see package failfast.
-func (c *Client) givesUpOn(ctx context.Context, n *node) bool {
-	if n.rank() != hangs || !failfast.Marked(ctx) {
+// givesUpOn reports whether a call fails at once, although n is the best node to ask; see Config.FailFast.
+func (c *Client) givesUpOn(n *node) bool {
+	if !c.cfg.FailFast || n.rank() != hangs {
 		return false
 	}
 	// A flood can delay the answers for a while, and must not look like an outage.

@@ -42,7 +42,6 @@ type node struct {
 	grpcUntil atomic.Int64           // until when gRPC carries all messages, by the client's clock
 	why       atomic.Pointer[string] // the last stream has ended, or could not be had
 	refuses   atomic.Bool            // the latest attempt has failed because of the client's credentials
-	refusal   atomic.Pointer[string] // why the node last rejected the credentials; nil once it has accepted them
 	outdated  atomic.Bool            // the latest attempt has failed with errOutdated
 	liveness  liveness
 
@@ -111,11 +110,7 @@ func (n *node) run(ctx context.Context) {
 		reason := status.Convert(err).Message()
 		n.why.Store(&reason)
 		code := status.Code(err)
-		refuses := code == codes.Unauthenticated || code == codes.PermissionDenied
-		if refuses {
-			n.refusal.Store(&reason)
-		}
-		n.refuses.Store(refuses)
+		n.refuses.Store(code == codes.Unauthenticated || code == codes.PermissionDenied)
 		n.outdated.Store(err == errOutdated)
 		defer n.failedFrom.Store(n.attemptAt)
 		switch {
@@ -164,7 +159,6 @@ func (n *node) attempt(ctx context.Context) (opened bool, err error) {
 	}
 	n.refuses.Store(false)
 	n.outdated.Store(false)
-	n.refusal.Store(nil)
 	n.stream.Store(l.stream)
 	n.conn.set(l.cc)
 	defer n.conn.leave()

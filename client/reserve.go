@@ -25,7 +25,7 @@ import (
 // Reserve returns the same errors as Check, and holds nothing after an error.
 func (c *Client) Reserve(ctx context.Context, req limit.Request) (*limit.Hold, limit.Verdict, error) {
 	hold, v, err := c.reserve(ctx, req)
-	v, err = allowUnanswered(ctx, &req, v, err)
+	v, err = c.allowUnanswered(ctx, &req, v, err)
 	return hold, v, err
 }
 
@@ -41,7 +41,7 @@ func (c *Client) reserve(ctx context.Context, req limit.Request) (_ *limit.Hold,
 	}
 	for range len(c.nodes) + 1 { // as in call
 		n := c.holderOf(&req)
-		if n == nil || c.givesUpOn(ctx, n) {
+		if n == nil || c.givesUpOn(n) {
 			break
 		}
 		if err = n.ask(ctx, &req, kind{hold: number}, deadline, &v); err == errNotSent {

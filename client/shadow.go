@@ -4,15 +4,14 @@ import (
 	"context"
 	"errors"
 
-	"github.com/ringlimit/ringlimit/internal/base/failfast"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // allowUnanswered returns the verdict and error of a check as they are, unless the check is a dry run that no node
 // has answered. That request is allowed, and its entry in Limits has the reason Unavailable. A refused token stays
 // an error, because the dry run would otherwise count nothing without anybody noticing.
-func allowUnanswered(ctx context.Context, req *limit.Request, v limit.Verdict, err error) (limit.Verdict, error) {
-	if err == nil || !req.IsShadow() || !isOutage(err) || ctx.Err() != nil || failfast.Marked(ctx) {
+func (c *Client) allowUnanswered(ctx context.Context, req *limit.Request, v limit.Verdict, err error) (limit.Verdict, error) {
+	if err == nil || !req.IsShadow() || !isOutage(err) || ctx.Err() != nil || c.cfg.FailFast {
 		return v, err
 	}
 	rule := &limit.Rule{Tier: limit.CallerTier, Name: req.Limit.Name, Shadow: true}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/client"
-	"github.com/ringlimit/ringlimit/internal/base/failfast"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 
@@ -82,13 +81,17 @@ func TestAFreezeDoesNotDelayTheErrorOfAnOutage(t *testing.T) {
 	})
 }
 
-func TestAMarkedCallDoesNotWaitForANodeThatHangs(t *testing.T) {
+func TestFailFastDoesNotWaitForANodeThatHangs(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		n := newNodes(t)
 		n.start("a", perMinute(t, 100))
 		s := newService(n, "a")
-		c := clientOfService(t, s)
-		ctx := failfast.Context(t.Context())
+		c, err := client.New(client.Config{Addresses: []string{"passthrough:///service"}, Dial: s.dial, FailFast: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		ctx := t.Context()
 		if _, err := c.Check(ctx, key(1)); err != nil {
 			t.Fatal(err)
 		}

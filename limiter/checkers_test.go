@@ -49,8 +49,11 @@ func onNodes(t *testing.T, set *rules.Set, test checkerTest) {
 
 // serversWith returns the checker that Open uses with RINGLIMIT_SERVERS, on a network in memory.
 func serversWith(t *testing.T, node front.Checker) *remote.Checker {
-	cfg := remote.Config{Client: goClientOf(t, node), Metrics: metrics.NewRemote(), Log: slog.New(slog.DiscardHandler), Memory: outageMemory}
-	checker := remote.New(cfg)
+	cfg := remote.Config{Client: clientConfigFor(t, node), Metrics: metrics.NewRemote(), Log: slog.New(slog.DiscardHandler), Memory: outageMemory}
+	checker, err := remote.New(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
 	t.Cleanup(checker.Close)
 	return checker
 }

@@ -20,24 +20,27 @@ import (
 )
 
 // clientOf returns a Go client that reaches the node through its gRPC server.
-func clientOf(t *testing.T, node front.Checker) front.Checker { return goClientOf(t, node) }
+func clientOf(t *testing.T, node front.Checker) front.Checker {
+	c, err := client.New(clientConfigFor(t, node))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Close)
+	return c
+}
 
-func goClientOf(t *testing.T, node front.Checker) *client.Client {
+// clientConfigFor starts a gRPC server for the node, and returns the settings of its clients.
+func clientConfigFor(t *testing.T, node front.Checker) client.Config {
 	listener := bufconn.Listen(1 << 20)
 	server := grpcfront.New(grpcfront.Config{Checker: node})
 	var serving sync.WaitGroup
 	serving.Go(func() { server.Serve(listener) })
 	dial := func(ctx context.Context, _ string) (net.Conn, error) { return listener.DialContext(ctx) }
-	c, err := client.New(client.Config{Addresses: []string{"passthrough:///node"}, Dial: dial, Timeout: time.Minute})
-	if err != nil {
-		t.Fatal(err)
-	}
 	t.Cleanup(func() {
-		c.Close()
 		server.Stop(context.Background())
 		serving.Wait()
 	})
-	return c
+	return client.Config{Addresses: []string{"passthrough:///node"}, Dial: dial, Timeout: time.Minute}
 }
 
 // usageOfAnn describes the usage of each of Ann's rules.

@@ -44,6 +44,7 @@ func connect(s *settings.Settings, o *options) (*separateCluster, error) {
 		return nil, err
 	}
 	cfg := remote.Config{
+		Client:     clientConfig,
 		Metrics:    metrics.NewRemote(),
 		Log:        o.logger,
 		FailClosed: o.limit.OnFailure == limit.FailDeny,
@@ -61,12 +62,11 @@ func connect(s *settings.Settings, o *options) (*separateCluster, error) {
 			return nil, err
 		}
 	}
-	cfg.Client, err = client.New(clientConfig)
+	c.checker, err = remote.New(cfg)
 	if err != nil {
 		c.stopWatching()
 		return nil, fmt.Errorf("%s: %w", settings.ServersVariable, err)
 	}
-	c.checker = remote.New(cfg)
 	return c, nil
 }
 
@@ -119,8 +119,8 @@ func (c *separateCluster) close() {
 func (c *separateCluster) refusal(ctx context.Context, declared *limit.CallerLimit) error {
 	err := c.checker.Refusal(ctx, declared)
 	switch {
-	case err == nil:
-		return nil
+	case err == nil, remote.IsOutdated(err):
+		return err
 	case remote.RefusesLimits(err):
 		return fmt.Errorf("the servers refuse the limits in this program's code; check their setting caller_limits: %w", err)
 	}

@@ -110,11 +110,10 @@ func startProbed(t *testing.T, behaviors ...behavior) (*probedServers, *Checker)
 	for i := range behaviors {
 		cfg.Addresses = append(cfg.Addresses, "passthrough:///"+strconv.Itoa(i))
 	}
-	c, err := client.New(cfg)
+	checker, err := New(Config{Client: cfg, Metrics: metrics.NewRemote(), Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	checker := New(Config{Client: c, Metrics: metrics.NewRemote(), Log: slog.New(slog.DiscardHandler)})
 	t.Cleanup(func() {
 		checker.Close()
 		servers.set()

@@ -6,12 +6,12 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/base/failfast"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/undo"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
@@ -21,7 +21,7 @@ import (
 
 // Config holds the parts of a Checker.
 type Config struct {
-	Client  *client.Client // the Checker closes it
+	Client  client.Config
 	Metrics *metrics.Remote
 	Log     *slog.Logger
 
@@ -37,26 +37,33 @@ type Config struct {
 // A Checker decides requests through the servers. It is safe for concurrent use.
 type Checker struct {
 	cfg      Config
+	client   *client.Client
 	denials  *denials
 	spares   *spareCharges
 	local    *lazyLocal
 	inOutage atomic.Bool
 	warnedAt atomic.Int64 // when an outage was last logged
 
-	limitsRefusal atomic.Pointer[error] // why a server has rejected the limits; nil once a server has accepted them
+	mu      sync.Mutex
+	refusal error // the latest result of Refusal, which outlasts the server that has refused
 }
 
 // New returns a Checker. Call Close when it is no longer needed.
-func New(cfg Config) *Checker {
-	c := &Checker{cfg: cfg, denials: newDenials(), local: &lazyLocal{cfg: cfg}}
+func New(cfg Config) (*Checker, error) {
+	cfg.Client.FailFast = true
+	servers, err := client.New(cfg.Client)
+	if err != nil {
+		return nil, err
+	}
+	c := &Checker{cfg: cfg, client: servers, denials: newDenials(), local: &lazyLocal{cfg: cfg}}
 	c.spares = newSpareCharges(c.refundSpare)
-	return c
+	return c, nil
 }
 
 // Close settles the remaining holds, and closes the client.
 func (c *Checker) Close() {
 	c.spares.close()
-	c.cfg.Client.Close()
+	c.client.Close()
 	c.local.close()
 }
 
@@ -104,13 +111,12 @@ func (c *Checker) Check(ctx context.Context, req limit.Request) (limit.Verdict, 
 }
 
 func (c *Checker) askServers(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	ctx = failfast.Context(ctx)
 	callers := req.Holds
 	if callers == nil {
-		return c.cfg.Client.Check(ctx, req)
+		return c.client.Check(ctx, req)
 	}
 	req.Holds = new(limit.Holds)
-	v, err := c.cfg.Client.Check(ctx, req)
+	v, err := c.client.Check(ctx, req)
 	return callers.Collect(c.denials.forgetOnSettle(&req, req.Holds.Hold()), v, err)
 }
 
@@ -166,7 +172,7 @@ func (c *Checker) endOutage() {
 func (c *Checker) Refund(ctx context.Context, req limit.Request) (limit.Verdict, error) {
 	keytext.FitRequest(&req)
 	defer c.forget(&req)
-	return c.cfg.Client.Refund(failfast.Context(ctx), req)
+	return c.client.Refund(ctx, req)
 }
 
 // RefundCharged refunds what a check has charged, in the place where the check was counted.
@@ -179,7 +185,7 @@ func (c *Checker) RefundCharged(ctx context.Context, req limit.Request, checked 
 		return limit.Verdict{Allowed: true}, nil
 	}
 	defer c.forget(&req)
-	return c.cfg.Client.RefundCharged(failfast.Context(ctx), req, checked)
+	return c.client.RefundCharged(ctx, req, checked)
 }
 
 // keepCharge reports whether the charge of a request that an inner limit has denied has become a spare charge.
@@ -193,7 +199,7 @@ func (c *Checker) keepCharge(req limit.Request, checked *limit.Verdict, age time
 
 func (c *Checker) refundSpare(req *limit.Request) {
 	defer c.forget(req)
-	_, _ = c.cfg.Client.Refund(failfast.Context(context.Background()), *req) // a lost refund expires with its charge
+	_, _ = c.client.Refund(context.Background(), *req) // a lost refund expires with its charge
 }
 
 func (c *Checker) forget(req *limit.Request) { c.denials.forget(now(), c.denials.subjectOf(req)) }
@@ -203,7 +209,7 @@ func (c *Checker) Reset(ctx context.Context, req limit.Request, rule string) (li
 	keytext.FitRequest(&req)
 	subject := c.denials.subjectOf(&req)
 	c.spares.refundAll(now(), subject) // afterwards, they would refund newer requests
-	result, err := c.cfg.Client.Reset(ctx, req, rule)
+	result, err := c.client.Reset(ctx, req, rule)
 	c.denials.forgetAll(now(), subject)
 	if local := c.local.running(); local != nil && err == nil {
 		local.reset(ctx, req)
@@ -213,7 +219,7 @@ func (c *Checker) Reset(ctx context.Context, req limit.Request, rule string) (li
 
 // ResetDescriptors implements [front.Resetter].
 func (c *Checker) ResetDescriptors(ctx context.Context, domain string, descriptors ...string) (limit.ResetResult, error) {
-	return c.cfg.Client.ResetDescriptors(ctx, domain, descriptors...)
+	return c.client.ResetDescriptors(ctx, domain, descriptors...)
 }
 
 // Unidentified implements httpfront.Observer.

@@ -50,15 +50,15 @@ func newFixture(t *testing.T, set *rules.Set, change ...func(*Config)) *fixture 
 	f := &fixture{t: t, node: node}
 	f.start()
 	dial := func(ctx context.Context, _ string) (net.Conn, error) { return f.listener.Load().DialContext(ctx) }
-	c, err := client.New(client.Config{Addresses: []string{"passthrough:///a"}, Dial: dial})
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := client.Config{Addresses: []string{"passthrough:///a"}, Dial: dial}
 	cfg := Config{Client: c, Metrics: metrics.NewRemote(), Log: quiet, Memory: 1 << 20, Capacity: limit.MaxLimit}
 	for _, apply := range change {
 		apply(&cfg)
 	}
-	f.Checker = New(cfg)
+	f.Checker, err = New(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
 	t.Cleanup(func() {
 		f.Close()
 		f.stop()

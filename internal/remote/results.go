@@ -15,7 +15,7 @@ func (c *Checker) countResult(ctx context.Context, err error) {
 	case err == nil:
 		c.cfg.Metrics.Asked(metrics.Answered)
 	case errors.Is(ctx.Err(), context.Canceled):
-	case refusesToken(err), refusesValidLimit(err):
+	case refusesToken(err), IsOutdated(err), refusesValidLimit(err):
 		c.cfg.Metrics.Asked(metrics.Rejected)
 	case isUnanswered(err), ctx.Err() != nil:
 		c.cfg.Metrics.Asked(metrics.Unanswered)

@@ -76,7 +76,7 @@ func TestMetricsTellARejectionFromAnOutage(t *testing.T) {
 }
 
 func TestResultsOfErrors(t *testing.T) {
-	c := New(Config{Metrics: metrics.NewRemote()})
+	c := &Checker{cfg: Config{Metrics: metrics.NewRemote()}}
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
 	c.countResult(canceled, client.ErrUnavailable)

@@ -18,7 +18,11 @@ func TestAnOutageFailsNoDryRun(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, nil, func(cfg *Config) { cfg.FailClosed = true })
 		f.stop()
-		c := f.cfg.Client
+		c, err := client.New(client.Config{Addresses: f.cfg.Client.Addresses, Dial: f.cfg.Client.Dial})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
 		for _, onFailure := range []limit.OnFailure{limit.FailLocal, limit.FailLocal, limit.FailDeny} {
 			req := dryRun(onFailure)
 			results := []client.Result{{Verdict: f.check(req)}, {}, {}, {}}

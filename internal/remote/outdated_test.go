@@ -1,0 +1,47 @@
+package remote
+
+import (
+	"context"
+	"net"
+	"strings"
+	"testing"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+	"google.golang.org/grpc/test/bufconn"
+
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// serveOutdated accepts a stream, and refuses the key of any other call, as release 0.7.0 refuses a long key.
+func serveOutdated(_ any, call grpc.ServerStream) error {
+	if method, _ := grpc.MethodFromServerStream(call); !strings.HasSuffix(method, "/CheckStream") {
+		return status.Error(codes.InvalidArgument, "key: is 513 bytes long; at most 512 are allowed")
+	}
+	err := call.SendHeader(metadata.MD{})
+	<-call.Context().Done()
+	return err
+}
+
+func TestAnOutdatedServerIsNotAnOutage(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		server := grpc.NewServer(grpc.UnknownServiceHandler(serveOutdated))
+		listener := bufconn.Listen(1 << 20)
+		go server.Serve(listener)
+		defer server.Stop()
+		f := newFixture(t, nil, func(cfg *Config) {
+			cfg.Client.Dial = func(ctx context.Context, _ string) (net.Conn, error) { return listener.DialContext(ctx) }
+		})
+
+		_, checkErr := f.Check(t.Context(), limit.Request{Key: "ann", Limit: declaredLimit})
+		for _, err := range []error{checkErr, f.Refusal(t.Context(), declaredLimit)} {
+			if !IsOutdated(err) || !strings.Contains(err.Error(), "upgrade the nodes") {
+				t.Errorf("got %v, want advice to upgrade", err)
+			}
+		}
+		expectResults(t, f.cfg.Metrics, 0, 0, 1)
+	})
+}
