@@ -15,7 +15,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/rules/consequence"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
 
@@ -25,9 +24,8 @@ func (c *command) ban() *cobra.Command {
 	var secret, literal, replace, dryRun, force bool
 	var from, reason string
 	cmd := &cobra.Command{
-		Use:     "ban {IP-OR-KEY | --account NAME}",
-		Aliases: []string{"block"},
-		Short:   "Ban an IP address, a network or a client in the whole cluster",
+		Use:   "ban {IP-OR-KEY | --account NAME}",
+		Short: "Ban an IP address, a network or a client in the whole cluster",
 		Long: `Deny all requests from an IP address, a network or a client's key. Requests from a banned
 address are denied whatever key they carry. An IPv6 address stands for its whole /64, unless
 you add /128. The argument may be a line of a published list, with a comment after # or ;.
@@ -129,9 +127,6 @@ func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rul
 		return err
 	}
 	c.printWarnings(a.Warnings)
-	if !slices.Contains(a.Warnings, consequence.OnlyDomains) { // nodes of 0.6.0 do not send this warning
-		c.warnIfOnlyDomains(cmd, node)
-	}
 	c.warnUnlessStored(node.Confirmation())
 	created := a.Status == http.StatusCreated
 	result := state{Entity: blockName(stored).String(), ETag: a.ETag, Created: &created, Body: a.Body, Warnings: a.Warnings, Confirmation: node.Confirmation()}
@@ -140,11 +135,9 @@ func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rul
 		if !stored.Outlasts(entry) {
 			return
 		}
-		causes := otherSources(node.OwnBans(cmd.Context(), stored))
-		if len(causes) == 0 { // the node runs version 0.4.0
-			causes = []string{ruleFileUntil(endOf(stored, adminfront.Forever))}
+		if causes := otherSources(node.OwnBans(cmd.Context(), stored)); len(causes) > 0 {
+			fmt.Fprintln(w, "it is also banned by", strings.Join(causes, " and "))
 		}
-		fmt.Fprintln(w, "it is also banned by", strings.Join(causes, " and "))
 	})
 }
 
@@ -162,12 +155,6 @@ func otherSources(bans []adminfront.Ban) (sources []string) {
 		}
 	}
 	return sources
-}
-
-func (c *command) warnIfOnlyDomains(cmd *cobra.Command, node *apiclient.Client) {
-	if onlyDomains, _ := node.HasOnlyDomains(cmd.Context()); onlyDomains { // the write has succeeded anyway
-		c.printWarnings([]string{consequence.OnlyDomains})
-	}
 }
 
 // subjectOf names the address or client of an entry, so that a mistyped address is seen to be taken for a key.
@@ -203,9 +190,8 @@ const blockForNote = `note: blocks that a rule's block_for has started are not i
 func (c *command) bans() *cobra.Command {
 	var admin adminFlags
 	cmd := &cobra.Command{
-		Use:     "bans",
-		Aliases: []string{"blocks"},
-		Short:   "List the banned addresses, networks and clients",
+		Use:   "bans",
+		Short: "List the banned addresses, networks and clients",
 		Long: `Show the active bans, whether they come from "ringlimit ban" or from the rule file's "blocked"
 list. Blocks that a rule's block_for has started are not shown. To see such a
 block, use "ringlimit usage". To lift it, use "ringlimit reset".`,

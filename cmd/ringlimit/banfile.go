@@ -14,6 +14,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/blocklist"
+	"github.com/ringlimit/ringlimit/internal/rules/consequence"
 )
 
 // readBlockFile returns the addresses and networks in a published list. The file "-" is stdin.
@@ -141,8 +142,8 @@ func (c *command) changeBlocks(cmd *cobra.Command, node *apiclient.Client, chang
 	if err != nil {
 		return err
 	}
-	if len(change.Add) > 0 {
-		c.warnIfOnlyDomains(cmd, node)
+	if slices.Contains(changed.Warnings, consequence.OnlyDomains) { // the others are about networks that --force has kept
+		c.printWarnings([]string{consequence.OnlyDomains})
 	}
 	c.warnUnlessStored(node.Confirmation())
 	result := changedBlocks{changed.BlockCounts, change.DryRun, changed.Examples, skipped, node.Confirmation()}

@@ -135,7 +135,7 @@ func query(pairs ...string) string {
 
 // textFor also returns the key if it is not the requested one.
 func (l location) textFor(asked string) string {
-	if l.Key == asked || l.Key == "" { // an older node does not return the key
+	if l.Key == asked {
 		return l.text()
 	}
 	return l.Key + ": " + l.text()

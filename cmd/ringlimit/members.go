@@ -69,7 +69,7 @@ be lost if the node crashed. For details, use GET /v1/ring on the admin port.`,
 	return cmd
 }
 
-// unsaid is what older nodes do not say. It keeps the columns in place for scripts.
+// unsaid stands for a value that a node has not reported. It keeps the columns in place for scripts.
 const unsaid = "-"
 
 func (l *memberList) text(w io.Writer) {

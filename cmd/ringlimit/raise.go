@@ -125,7 +125,7 @@ func (c *command) sendRaise(cmd *cobra.Command, f *raiseFlags, raise rules.Raise
 		ask.Body = raiseBody(raise)
 	}
 	a, err := node.Send(cmd.Context(), ask)
-	if f.end && apiclient.IsNotFound(err) && !apiclient.IsUnsupported(err) {
+	if f.end && apiclient.IsNotFound(err) {
 		return missingRaise(raise)
 	}
 	if err != nil {

@@ -2,21 +2,16 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
-	"github.com/ringlimit/ringlimit/internal/base/clientname"
-	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 // resetRequest is the body of POST /v1/reset.
@@ -40,7 +35,7 @@ type resetResult struct {
 	Rules            []string       `json:"rules"`
 	UnreachedNodes   []string       `json:"unreached_nodes,omitempty"`
 	UnreachedRegions []string       `json:"unreached_regions,omitempty"`
-	Cleared          []clearedLimit `json:"cleared,omitzero"` // nil if the node is too old to tell
+	Cleared          []clearedLimit `json:"cleared"`
 	Global           bool           `json:"global,omitzero"`
 	Blocked          bool           `json:"blocked,omitzero"`
 }
@@ -141,12 +136,12 @@ func (r *resetRequest) complete(args, attributes []string) (err error) {
 }
 
 func (c *command) askReset(cmd *cobra.Command, node *apiclient.Client, req *resetRequest) error {
-	result, err := postReset(cmd.Context(), node, req)
-	if err == nil && result.Cleared == nil {
-		fmt.Fprintln(c.stderr, "warning: this node resets only one tier, and does not say whether the client had usage; upgrade it")
-		err = resetOtherKeys(cmd.Context(), node, *req, &result)
-	}
+	body, err := node.Post(cmd.Context(), "/v1/reset?search=true", req)
 	if err != nil {
+		return err
+	}
+	var result resetResult
+	if err := node.Decode(body, &result); err != nil {
 		return err
 	}
 	if err := brokenAddress(req.Key, req.Literal); err != nil && result.foundNoClient() {
@@ -161,61 +156,13 @@ func (c *command) askReset(cmd *cobra.Command, node *apiclient.Client, req *rese
 	return nil
 }
 
-func postReset(ctx context.Context, node *apiclient.Client, req *resetRequest) (resetResult, error) {
-	var result resetResult
-	body, err := node.Post(ctx, "/v1/reset?search=true", req)
-	if err == nil {
-		err = node.Decode(body, &result)
-	}
-	return result, err
-}
-
-// resetOtherKeys resets the other keys of an IP address at a node of version 0.3.0, which takes each key literally.
-func resetOtherKeys(ctx context.Context, node *apiclient.Client, req resetRequest, result *resetResult) error {
-	reader := clientname.Reader{IPv6Prefix: rules.DefaultIPv6Prefix}
-	client := limit.Request{Key: req.Key}
-	client.IP, _ = reader.Address(&client)
-	for _, name := range reader.Read(client) {
-		if name.Key == req.Key {
-			continue
-		}
-		req.Key = name.Key
-		part, err := postReset(ctx, node, &req)
-		if err != nil {
-			return err
-		}
-		result.add(&part)
-	}
-	return nil
-}
-
 // foundNoClient reports whether the node is sure that the client had no usage and is not blocked.
 func (r *resetResult) foundNoClient() bool {
-	return r.Cleared != nil && len(r.Cleared) == 0 && !r.Global && !r.Blocked
-}
-
-// add merges the result of another reset into r.
-func (r *resetResult) add(other *resetResult) {
-	r.Rules = appendNew(r.Rules, other.Rules)
-	r.UnreachedNodes = appendNew(r.UnreachedNodes, other.UnreachedNodes)
-	r.UnreachedRegions = appendNew(r.UnreachedRegions, other.UnreachedRegions)
-}
-
-// appendNew appends the names that list does not have yet.
-func appendNew(list, names []string) []string {
-	for _, name := range names {
-		if !slices.Contains(list, name) {
-			list = append(list, name)
-		}
-	}
-	return list
+	return len(r.Cleared) == 0 && !r.Global && !r.Blocked
 }
 
 // clearedNames returns the names of the limits that had usage.
 func (r *resetResult) clearedNames() []string {
-	if r.Cleared == nil {
-		return r.Rules
-	}
 	var names []string
 	for _, l := range r.Cleared {
 		names = append(names, limitName(l.Rule, l.Tier))
@@ -235,8 +182,6 @@ func (r *resetResult) print(w io.Writer) {
 	switch cleared := r.clearedNames(); {
 	case len(cleared) > 0:
 		fmt.Fprintln(w, "reset", strings.Join(cleared, ", "))
-	case r.Cleared == nil: // a node of version 0.3.0 does not look at usage
-		fmt.Fprintln(w, "nothing to reset: no rule matched; check the spelling, and whether the limit needs --tier, --ip, --attribute, --route or --rule")
 	case r.Global:
 		fmt.Fprintln(w, "nothing to reset in this region; the reset of global limits was also sent to the other regions")
 	default:

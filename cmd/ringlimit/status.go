@@ -191,11 +191,7 @@ func printChange(w io.Writer, c *status.Change) {
 	if c.Version > 0 {
 		what = fmt.Sprintf("version %d, changed", c.Version)
 	}
-	if c.Sentence == "" { // the node runs version 0.5.0
-		fmt.Fprintf(w, "%s  %s on %s\n", when, what, printable(c.Node))
-	} else {
-		fmt.Fprintf(w, "%s  %s\n  %s on %s\n", when, printable(c.Sentence), what, printable(c.Node))
-	}
+	fmt.Fprintf(w, "%s  %s\n  %s on %s\n", when, printable(c.Sentence), what, printable(c.Node))
 	for _, line := range c.Lines {
 		fmt.Fprintln(w, " ", printable(line))
 	}

@@ -19,9 +19,8 @@ func (c *command) unban() *cobra.Command {
 	var literal, liftFile bool
 	var from, reason string
 	cmd := &cobra.Command{
-		Use:     "unban {IP-OR-KEY | --account NAME}",
-		Aliases: []string{"unblock"},
-		Short:   "End the ban of an IP address, a network or a client",
+		Use:   "unban {IP-OR-KEY | --account NAME}",
+		Short: "End the ban of an IP address, a network or a client",
 		Long: `End the ban of an address, network or key. The argument must match the ban exactly:
 unbanning one address does not lift a ban on its network. The output names any ban that
 remains.
@@ -81,7 +80,7 @@ type unblocking struct {
 }
 
 func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry rules.ListEntry, liftFile bool) error {
-	entry, a, err := node.Unblock(cmd.Context(), entry, liftFile)
+	a, err := node.Unblock(cmd.Context(), entry, liftFile)
 	c.warnUnlessStored(node.Confirmation())
 	if errors.Is(err, apiclient.ErrOnlyInRuleFile) {
 		return fmt.Errorf("%s: %w; to lift it, remove it from the file or add --rule-file", subjectOf(entry), err)
@@ -89,7 +88,7 @@ func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry 
 	if inList, ok := errors.AsType[*apiclient.InListError](err); ok {
 		return fmt.Errorf("%s: %w; to end that ban until the list is loaded again, add --reason %q", entry.IP, err, inList.List)
 	}
-	if apiclient.IsNotFound(err) && !apiclient.IsUnsupported(err) {
+	if apiclient.IsNotFound(err) {
 		return errNotListed(entry)
 	}
 	if err != nil {

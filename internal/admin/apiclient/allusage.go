@@ -89,12 +89,12 @@ func filterQuery(filter status.CounterFilter) url.Values {
 
 // openStream sends a GET whose response may take any time. The caller closes the body.
 func (c *Client) openStream(ctx context.Context, path string) (*http.Response, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.Base+path, nil)
+	req, err := c.newRequest(ctx, Request{Method: http.MethodGet, Path: path})
+	if err == nil {
+		err = c.checkRelease(req)
+	}
 	if err != nil {
 		return nil, err
-	}
-	for name, value := range new(Request).headers(c.Token) {
-		req.Header.Set(name, value)
 	}
 	resp, err := (&http.Client{Transport: c.http.Transport}).Do(req)
 	if err != nil {

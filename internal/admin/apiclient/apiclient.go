@@ -36,7 +36,8 @@ type Client struct {
 	Token     string // sent as a bearer token, unless it is empty
 	TokenFlag string // the flag that an error suggests when the node wants a token
 
-	http *http.Client
+	http     *http.Client
+	isRecent bool // see checkRelease
 
 	// These are learned from the headers of responses.
 	ignorePathCase bool // the node ignores the letter case of paths
@@ -111,12 +112,12 @@ func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 	if ask.DryRun {
 		ask.Path = adminfront.DryRunPrefix + strings.TrimPrefix(ask.Path, "/v1/")
 	}
-	req, err := http.NewRequestWithContext(ctx, ask.Method, c.Base+ask.Path, bytes.NewReader(ask.Body))
+	req, err := c.newRequest(ctx, ask)
+	if err == nil {
+		err = c.checkRelease(req)
+	}
 	if err != nil {
 		return Response{}, err
-	}
-	for name, value := range ask.headers(c.Token) {
-		req.Header.Set(name, value)
 	}
 	var connected atomic.Bool
 	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }}
@@ -139,7 +140,7 @@ func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 	case !isResult(ask, resp):
 		return Response{}, c.refusal(resp, body)
 	}
-	tag := cmp.Or(resp.Header.Get(adminfront.WrittenETag), resp.Header.Get("ETag")) // earlier versions only have ETag
+	tag := cmp.Or(resp.Header.Get(adminfront.WrittenETag), resp.Header.Get("ETag")) // a GET has only ETag
 	return Response{
 		Status:         resp.StatusCode,
 		Body:           body,
@@ -156,7 +157,7 @@ func (c *Client) Confirmation() adminfront.Confirmation { return c.confirmation 
 
 // Confirm asks the node to wait until the members have stored its rules, and adds the answer to [Client.Confirmation].
 // It is for commands that find nothing to change, because they may be repeating an unconfirmed change. A refusal is
-// not an error: older nodes lack the endpoint, and such a command needs no permission to write.
+// not an error, because such a command needs no permission to write.
 func (c *Client) Confirm(ctx context.Context) error {
 	_, err := c.Post(ctx, adminfront.ConfirmPath, struct{}{})
 	if _, refused := errors.AsType[*Error](err); refused || errors.Is(err, errNeedsToken) {
@@ -190,21 +191,24 @@ func isResult(ask Request, resp *http.Response) bool {
 	return false
 }
 
-func (ask *Request) headers(token string) map[string]string {
-	h := map[string]string{}
+func (c *Client) newRequest(ctx context.Context, ask Request) (*http.Request, error) {
+	req, err := http.NewRequestWithContext(ctx, ask.Method, c.Base+ask.Path, bytes.NewReader(ask.Body))
+	if err != nil {
+		return nil, err
+	}
 	if ask.Body != nil {
-		h["Content-Type"] = "application/json"
+		req.Header.Set("Content-Type", "application/json")
 	}
 	if ask.IfMatch != "" {
-		h["If-Match"] = ask.IfMatch
+		req.Header.Set("If-Match", ask.IfMatch)
 	}
 	if ask.IfAbsent {
-		h["If-None-Match"] = "*"
+		req.Header.Set("If-None-Match", "*")
 	}
-	if token != "" {
-		h["Authorization"] = "Bearer " + token
+	if c.Token != "" {
+		req.Header.Set("Authorization", "Bearer "+c.Token)
 	}
-	return h
+	return req, nil
 }
 
 // withoutURL removes the URL, which may contain a secret key, from an error of net/http.
@@ -225,8 +229,6 @@ type Error struct {
 		Line, Column  int
 	}
 	Clients []string // the clients that prevent the change
-
-	unknownPath bool // the node has no such endpoint
 }
 
 // Error leaves out lines and columns, because the user has not seen a body that a command made. For a body
@@ -250,6 +252,9 @@ func (e *Error) Lines(where string) (all []string) {
 	return all
 }
 
+// unknownPathDetails are the details with which the HTTP port and the admin port refuse a path that has no endpoint.
+var unknownPathDetails = []string{"there is nothing at this path", "no such path"}
+
 func (c *Client) refusal(resp *http.Response, body []byte) error {
 	problem := &Error{}
 	switch {
@@ -259,9 +264,10 @@ func (c *Client) refusal(resp *http.Response, body []byte) error {
 		return fmt.Errorf("%s responded with %s; is it a ringlimit node?", c.Base, resp.Status)
 	case resp.StatusCode == http.StatusUnauthorized:
 		return fmt.Errorf("%s %w; pass the token file with %s", c.Base, errNeedsToken, c.TokenFlag)
+	case resp.StatusCode == http.StatusNotFound && slices.Contains(unknownPathDetails, problem.Detail):
+		return fmt.Errorf("%s does not support this command; check the port", c.Base)
 	}
 	problem.Status = resp.StatusCode
-	c.adviseUpgrade(resp.Request, problem)
 	return problem
 }
 

@@ -2,7 +2,6 @@ package apiclient
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -33,11 +32,6 @@ func (c *Client) UploadBackup(ctx context.Context, backup io.Reader, options adm
 	if options.Rules != "" {
 		path += "?rules=" + options.Rules
 	}
-	if options.Rules == adminfront.KeepRules {
-		if err := c.checkRestoreOptions(ctx); err != nil {
-			return nil, err
-		}
-	}
 	body, err := c.transferBackup(ctx, http.MethodPost, path, backup)
 	if err != nil {
 		return nil, err
@@ -46,25 +40,12 @@ func (c *Client) UploadBackup(ctx context.Context, backup io.Reader, options adm
 	return textfile.ReadAll(body, c.Base+path, maxResponseBytes)
 }
 
-// checkRestoreOptions returns an error if the node would ignore the options of a restore, as version 0.4.0 does.
-func (c *Client) checkRestoreOptions(ctx context.Context) error {
-	body, err := c.transferBackup(ctx, http.MethodPost, adminfront.DryRunRestorePath, nil)
-	if err == nil {
-		return body.Close()
-	}
-	refusal, isRefusal := errors.AsType[*Error](err)
-	switch {
-	case isRefusal && refusal.Status == http.StatusBadRequest:
-		return nil // the node knows dry runs, and has refused the empty backup
-	case isRefusal && refusal.Status == http.StatusNotFound:
-		return fmt.Errorf("%s does not support --keep-rules, and has changed nothing; check the port, or upgrade that node", c.Base)
-	}
-	return err
-}
-
 // transferBackup sends a request without holding either body in memory, and returns the body of a successful response.
 func (c *Client) transferBackup(ctx context.Context, method, path string, backup io.Reader) (io.ReadCloser, error) {
 	req, err := http.NewRequestWithContext(ctx, method, c.Base+path, backup)
+	if err == nil {
+		err = c.checkRelease(req)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -3,8 +3,6 @@ package apiclient
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"net/http"
 	"slices"
 	"time"
@@ -25,13 +23,6 @@ func (c *Client) ChangeBlocks(ctx context.Context, change rules.BlockChange) (ch
 	}
 	c.ExtendTimeout(blockChangeTime)
 	response, err := c.Send(ctx, Request{Method: http.MethodPatch, Path: "/v1/blocked", Body: body})
-	refused, isRefused := errors.AsType[*Error](err)
-	if isRefused && refused.Field == "dry_run" {
-		return changed, fmt.Errorf("%s does not support --dry-run for this command; upgrade that node", c.Base)
-	}
-	if isRefused && refused.Status == http.StatusMethodNotAllowed {
-		return changed, fmt.Errorf("%s cannot change many blocks at once; upgrade that node", c.Base)
-	}
 	if err != nil {
 		return changed, err
 	}
@@ -39,7 +30,7 @@ func (c *Client) ChangeBlocks(ctx context.Context, change rules.BlockChange) (ch
 	return changed, err
 }
 
-// OwnBans returns the active bans of an entry of blocked. It returns none if the node does not know their sources.
+// OwnBans returns the active bans of an entry of blocked. It returns none if the request fails.
 func (c *Client) OwnBans(ctx context.Context, entry rules.ListEntry) (bans []adminfront.Ban) {
 	body, _ := json.Marshal(adminfront.BanRequest{Action: adminfront.UnblockAction, Entry: entry.Name()}) // strings only
 	response, err := c.Send(ctx, Request{Method: http.MethodPost, Path: adminfront.BanPreviewPath, Body: body})

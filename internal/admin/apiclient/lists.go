@@ -57,24 +57,8 @@ func (e *InListError) Error() string {
 	return fmt.Sprintf("is blocked by the published list %q", e.List)
 }
 
-// Unblock deletes an entry of blocked, and returns the entry that it has deleted. With liftFile, it also lifts the rule
-// file's entry. If an IPv6 address has no entry, it tries the address with /128, because version 0.3.0 took both for
-// the same entry.
-func (c *Client) Unblock(ctx context.Context, e rules.ListEntry, liftFile bool) (rules.ListEntry, Response, error) {
-	response, err := c.deleteBlock(ctx, e, liftFile)
-	network, _ := address.ParsePrefix(e.IP)
-	if !IsNotFound(err) || network.Bits() != 128 || e.IP == network.String() {
-		return e, response, err
-	}
-	other := e
-	other.IP = network.String()
-	if response, err = c.deleteBlock(ctx, other, liftFile); IsNotFound(err) {
-		return e, response, err
-	}
-	return other, response, err
-}
-
-func (c *Client) deleteBlock(ctx context.Context, e rules.ListEntry, liftFile bool) (Response, error) {
+// Unblock deletes an entry of blocked. With liftFile, it also lifts the rule file's entry.
+func (c *Client) Unblock(ctx context.Context, e rules.ListEntry, liftFile bool) (Response, error) {
 	path := EntityPath(rules.EntityName{Kind: rules.BlockedEntity, Name: e.Name()})
 	response, err := c.Send(ctx, Request{Method: http.MethodDelete, Path: path})
 	mayRemain := IsNotFound(err) || liftFile && response.RuleFileUntil != ""
@@ -121,31 +105,6 @@ func (c *Client) networkOf(ip string) netip.Prefix {
 	return network
 }
 
-// HasOnlyDomains reports whether the node has Envoy domains, but no tiers and no clients with rules of their own.
-func (c *Client) HasOnlyDomains(ctx context.Context) (bool, error) {
-	_, err := c.Get(ctx, EntityPath(rules.EntityName{Kind: rules.TierEntity, Name: rules.DefaultTier}))
-	if !IsNotFound(err) { // most clusters have this tier, which saves fetching all rules
-		return false, err
-	}
-	body, err := c.Get(ctx, "/v1/limits")
-	if err != nil {
-		return false, err
-	}
-	var all struct {
-		Tiers, Domains map[string]struct{}
-		Clients        map[string]struct{ Rules []struct{} }
-	}
-	if err := c.Decode(body, &all); err != nil {
-		return false, err
-	}
-	for _, client := range all.Clients {
-		if len(client.Rules) > 0 {
-			return false, nil
-		}
-	}
-	return len(all.Tiers) == 0 && len(all.Domains) > 0, nil
-}
-
 // addListBodies adds the entries of a list to bodies. It keeps their text, so that a field of a later version
 // is noticed.
 func (c *Client) addListBodies(bodies map[rules.EntityName][]byte, kind rules.EntityKind, entries []json.RawMessage) error {
@@ -165,7 +124,7 @@ func (c *Client) withLists(ctx context.Context, set *rules.Set, key string) (*ru
 	bodies := map[rules.EntityName][]byte{}
 	for _, kind := range listKinds {
 		entries, err := c.List(ctx, kind)
-		if err != nil && !IsUnsupported(err) { // version 0.2.0 has no lists
+		if err != nil {
 			return nil, err
 		}
 		candidates := map[rules.ListEntry]bool{} // the hashed entries, as they would be for this key
