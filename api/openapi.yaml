@@ -1472,7 +1472,7 @@ paths:
         Each request gets the higher of the raise and the limit that would otherwise apply. The role `support` is enough,
         but setting or ending a raise for everyone needs a token with the role `full`, or that token's support session.
         The status is 400 for a rule with `scope: global`, or if the cluster has 10,000 raises. It is also 400 for a raise
-        for everyone that names a rule, or while a node runs a release before 0.8.0.
+        for everyone that names a rule.
         A raise that has no effect is stored, and gets a `Ringlimit-Warning`. So does a raise of a limit in code that the
         customer has not used yet.
       security: [{}, {adminToken: []}, {session: []}]

@@ -406,7 +406,7 @@ type CheckRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The client to limit, such as a client id, an API key or an IP address. It must be UTF-8,
 	// and may contain NUL and line breaks. A key over 512 bytes stands for "sha256:" and its
-	// SHA-256 hash in lowercase hex. Nodes of version 0.7.0 and earlier refuse such a key.
+	// SHA-256 hash in lowercase hex.
 	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	// The route that the client calls: "METHOD /path", or any string. At most 8 KiB.
 	Route string `protobuf:"bytes,2,opt,name=route,proto3" json:"route,omitempty"`
@@ -439,14 +439,12 @@ type CheckRequest struct {
 	Literal bool `protobuf:"varint,15,opt,name=literal,proto3" json:"literal,omitempty"`
 	// The longest that the caller will wait for its turn under a leaky_bucket rule, in
 	// nanoseconds. If the turn would come later, the request is denied with
-	// REASON_TURN_TOO_LATE. Zero accepts any delay, and a negative value accepts none. Nodes of
-	// version 0.4.0 and earlier ignore this field.
+	// REASON_TURN_TOO_LATE. Zero accepts any delay, and a negative value accepts none.
 	MaxDelayNs int64 `protobuf:"varint,19,opt,name=max_delay_ns,json=maxDelayNs,proto3" json:"max_delay_ns,omitempty"`
 	// The request is a CORS preflight, which uses no client's quota. Limits by key, account or
 	// attribute count it separately from other requests, with the same numbers. Rules by IP address,
 	// concurrency limits and, with claimed, the per-IP backstop count it as usual. If the key is only
 	// the IP address, as in "ip:192.0.2.1", it skips the limits by that key.
-	// Nodes of version 0.5.0 and earlier ignore this field.
 	Preflight     bool `protobuf:"varint,20,opt,name=preflight,proto3" json:"preflight,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -595,7 +593,6 @@ type CallerLimit struct {
 	// Required. At most 128 characters of printable ASCII.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// See Rule. The default is "sliding_window", or "fixed_window" with calendar or starts.
-	// Nodes of version 0.7.0 and earlier require it.
 	Algorithm string `protobuf:"bytes,2,opt,name=algorithm,proto3" json:"algorithm,omitempty"`
 	// Required. 0 denies every request.
 	Limit *int64 `protobuf:"varint,3,opt,name=limit,proto3,oneof" json:"limit,omitempty"`
@@ -613,17 +610,15 @@ type CallerLimit struct {
 	OnFailure string `protobuf:"bytes,10,opt,name=on_failure,json=onFailure,proto3" json:"on_failure,omitempty"`
 	// "auto" (the default), "async", "sync", "disk" or "none".
 	Durability string `protobuf:"bytes,11,opt,name=durability,proto3" json:"durability,omitempty"`
-	// Replaces the key of the request. A node of version 0.2.0 ignores the limit and applies
-	// its rules. If you send the key only here, such a node refuses the request instead.
+	// Replaces the key of the request.
 	Key string `protobuf:"bytes,12,opt,name=key,proto3" json:"key,omitempty"`
-	// Turns a sliding_window_counter into a sliding_window. Nodes of earlier versions accept this too.
-	// The counter stays the same. Nodes of version 0.5.0 and earlier ignore this field.
+	// Turns a sliding_window_counter into a sliding_window. The counter stays the same.
 	Exact bool `protobuf:"varint,13,opt,name=exact,proto3" json:"exact,omitempty"`
 	// For a caller that only counts, with a fixed_window whose limit is 9007199254740991: the limit
 	// that the caller compares the count with. Lookups show it. It never affects a decision.
 	NominalLimit int64 `protobuf:"varint,14,opt,name=nominal_limit,json=nominalLimit,proto3" json:"nominal_limit,omitempty"`
 	// Makes the limit a dry run, which counts requests but never denies or delays them. The counter
-	// stays the same. Nodes of version 0.7.0 and earlier ignore this field, and enforce the limit.
+	// stays the same.
 	Shadow        bool `protobuf:"varint,15,opt,name=shadow,proto3" json:"shadow,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -777,8 +772,7 @@ type RefundRequest struct {
 	Attributes map[string]string      `protobuf:"bytes,6,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	Claimed    bool                   `protobuf:"varint,9,opt,name=claimed,proto3" json:"claimed,omitempty"`
 	// The limits to refund, each identified by its name and tier. If empty, all limits are
-	// refunded. On a stream, send such a refund as a partial_refund, which no node can
-	// mistake for a refund of all limits.
+	// refunded. On a stream, send such a refund as a partial_refund.
 	Only          []*Rule      `protobuf:"bytes,10,rep,name=only,proto3" json:"only,omitempty"`
 	Secret        bool         `protobuf:"varint,11,opt,name=secret,proto3" json:"secret,omitempty"`
 	Limit         *CallerLimit `protobuf:"bytes,14,opt,name=limit,proto3" json:"limit,omitempty"`
@@ -1962,8 +1956,7 @@ type Call struct {
 	//	*Call_Settle
 	Call isCall_Call `protobuf_oneof:"call"`
 	// The terms of a reserve or a check. In a check, only concurrency limits and rules with
-	// an estimate hold quota, and a node that does not support holds charges all limits
-	// instead.
+	// an estimate hold quota.
 	Terms         *HoldTerms `protobuf:"bytes,7,opt,name=terms,proto3" json:"terms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2078,14 +2071,12 @@ type Call_Refund struct {
 }
 
 type Call_PartialRefund struct {
-	// A refund that sets "only". A node that does not know this field reports a missing
-	// key and refunds nothing.
+	// A refund that sets "only".
 	PartialRefund *RefundRequest `protobuf:"bytes,4,opt,name=partial_refund,json=partialRefund,proto3,oneof"`
 }
 
 type Call_Reserve struct {
-	// Requires terms. A node that does not know this field reports a missing key and
-	// counts nothing.
+	// Requires terms.
 	Reserve *CheckRequest `protobuf:"bytes,5,opt,name=reserve,proto3,oneof"`
 }
 
@@ -2587,7 +2578,6 @@ type ResetResponse struct {
 	// The other regions that did not confirm the reset of a global limit. Repeat the reset.
 	UnreachedRegions []string `protobuf:"bytes,3,rep,name=unreached_regions,json=unreachedRegions,proto3" json:"unreached_regions,omitempty"`
 	// The limits that had usage or a block. If empty, the reset changed nothing in this region.
-	// Nodes of version 0.3.0 always leave it empty.
 	Cleared []*ClearedLimit `protobuf:"bytes,4,rep,name=cleared,proto3" json:"cleared,omitempty"`
 	// The reset included a limit that is divided among regions.
 	Global bool `protobuf:"varint,5,opt,name=global,proto3" json:"global,omitempty"`

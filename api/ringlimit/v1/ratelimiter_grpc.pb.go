@@ -283,8 +283,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Usage reports what clients have used. It is a separate service so that existing
-// implementations of RateLimiter keep compiling.
+// Usage reports what clients have used.
 type UsageClient interface {
 	// GetUsage lists the limits of the request's client on all routes, and charges nothing. It
 	// ignores cost, peek and explain, needs the permission check, and is safe to retry.
@@ -315,8 +314,7 @@ func (c *usageClient) GetUsage(ctx context.Context, in *CheckRequest, opts ...gr
 // All implementations must embed UnimplementedUsageServer
 // for forward compatibility.
 //
-// Usage reports what clients have used. It is a separate service so that existing
-// implementations of RateLimiter keep compiling.
+// Usage reports what clients have used.
 type UsageServer interface {
 	// GetUsage lists the limits of the request's client on all routes, and charges nothing. It
 	// ignores cost, peek and explain, needs the permission check, and is safe to retry.
@@ -402,7 +400,6 @@ const (
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
 // Holds reserves quota for running requests. It uses the same status codes as RateLimiter.
-// It is a separate service so that existing implementations of RateLimiter keep compiling.
 type HoldsClient interface {
 	// Reserve is like Check, for a request that occupies a slot of a concurrency limit or
 	// whose cost is known only afterwards. The verdict's hold field identifies the hold.
@@ -459,7 +456,6 @@ func (c *holdsClient) Renew(ctx context.Context, in *RenewRequest, opts ...grpc.
 // for forward compatibility.
 //
 // Holds reserves quota for running requests. It uses the same status codes as RateLimiter.
-// It is a separate service so that existing implementations of RateLimiter keep compiling.
 type HoldsServer interface {
 	// Reserve is like Check, for a request that occupies a slot of a concurrency limit or
 	// whose cost is known only afterwards. The verdict's hold field identifies the hold.
@@ -597,8 +593,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Resets gives clients their whole quota back. It is a separate service so that existing
-// implementations of RateLimiter keep compiling.
+// Resets gives clients their whole quota back.
 type ResetsClient interface {
 	// Reset empties a client's counters and lifts the blocks of block_for. It needs the permission
 	// refund, and is safe to retry. UNAVAILABLE means that some counters may not have been reset.
@@ -627,8 +622,7 @@ func (c *resetsClient) Reset(ctx context.Context, in *ResetRequest, opts ...grpc
 // All implementations must embed UnimplementedResetsServer
 // for forward compatibility.
 //
-// Resets gives clients their whole quota back. It is a separate service so that existing
-// implementations of RateLimiter keep compiling.
+// Resets gives clients their whole quota back.
 type ResetsServer interface {
 	// Reset empties a client's counters and lifts the blocks of block_for. It needs the permission
 	// refund, and is safe to retry. UNAVAILABLE means that some counters may not have been reset.

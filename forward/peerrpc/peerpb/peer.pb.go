@@ -30,7 +30,7 @@
 //
 // A node works with version 5, which the previous release also speaks, and with version 6, so that a
 // cluster can be upgraded node by node. A feature that the previous release lacks gets a level in
-// package internal/level.
+// package membership/level.
 //
 // The number and type of a field never change, nor its meaning. A reader ignores fields that it
 // does not know, and skips a TransferMessage of a kind that it does not know. What can be added
@@ -4162,7 +4162,7 @@ func (x *HeartbeatReply) GetRecords() *Records {
 	return nil
 }
 
-// RulesRequest says what rules the caller has. The terms are those of package rules/live.
+// RulesRequest says what rules the caller has. The terms are those of package internal/rules/live.
 type RulesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Of all that it has; in the first message only.
@@ -4648,7 +4648,7 @@ func (x *ReachResponse) GetError() string {
 type ReportRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The caller's history of changes, which the member merges into its own: a JSON array of the items of package
-	// internal/history. It may be empty.
+	// internal/status/history. It may be empty.
 	History       []byte `protobuf:"bytes,1,opt,name=history,proto3" json:"history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -30,7 +30,7 @@
 //
 // A node works with version 5, which the previous release also speaks, and with version 6, so that a
 // cluster can be upgraded node by node. A feature that the previous release lacks gets a level in
-// package internal/level.
+// package membership/level.
 //
 // The number and type of a field never change, nor its meaning. A reader ignores fields that it
 // does not know, and skips a TransferMessage of a kind that it does not know. What can be added
