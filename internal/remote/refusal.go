@@ -83,7 +83,11 @@ func peekUntilReached(ctx context.Context, c *client.Client, req limit.Request) 
 		if !errors.Is(err, client.ErrUnavailable) || refusesToken(err) || time.Until(deadline) < 5*peekEvery {
 			return err
 		}
-		time.Sleep(peekEvery)
+		select {
+		case <-time.After(peekEvery):
+		case <-ctx.Done():
+			return err
+		}
 	}
 }
 
