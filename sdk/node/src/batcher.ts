@@ -1,7 +1,5 @@
-import { withoutNominalLimit } from "./encoder.js";
-import { errorOfProblem, type Problem, RinglimitError } from "./errors.js";
+import { errorOfProblem, RinglimitError } from "./errors.js";
 import { afterIo, beforeIo } from "./real-time.js";
-import { refusesShadow } from "./shadow.js";
 import type { Call, Cluster } from "./transport/cluster.js";
 import { crowdSize } from "./transport/liveness.js";
 import type { NamedRequest, WireBatch, WireDecision } from "./wire.js";
@@ -9,9 +7,6 @@ import type { NamedRequest, WireBatch, WireDecision } from "./wire.js";
 const maxBatchChecks = 1000;
 const maxBatchLength = 1024 * 1024; // a node accepts 4 MiB, and a UTF-16 code unit takes at most 3 bytes
 const maxRunningBatches = 32;
-const newFields = ["response", "limit", "claimed"]; // version 0.2.0 does not know them
-const tooOld = "the node is too old for this call; upgrade it to a version after 0.2.0";
-const upgradePollMs = 60_000;
 
 interface Check {
   json: string;
@@ -30,8 +25,6 @@ export class Batcher {
   #running = 0;
   #checksInFlight = 0;
   #lastBatchSize = 0;
-  /** Nodes of version 0.5.0 refuse `nominal_limit`, so calls with an earlier deadline leave it out. */
-  #omitNominalUntil = -Infinity;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -104,16 +97,13 @@ export class Batcher {
     this.#lastBatchSize = batch.length;
     try {
       while (undecided.length > 0) {
-        call.body = encodeBatch(undecided, deadline < this.#omitNominalUntil);
+        call.body = encodeBatch(undecided);
         const response = await this.#cluster.post<WireBatch>(call);
         this.#learnOwners(undecided, response, call);
         const { verdicts } = response;
         undecided = deliver(undecided, response, call);
         if (undecided.length > 0 && verdicts?.some(isShed)) {
           this.#cluster.noteOverload(call);
-        }
-        if (undecided.length > 0 && verdicts) {
-          this.#learnRefusedFields(verdicts, call);
         }
       }
     } catch (error) {
@@ -127,20 +117,6 @@ export class Batcher {
     this.#schedule();
   }
 
-  #learnRefusedFields(verdicts: WireDecision[], call: Call): void {
-    const lacksNominal = verdicts.some(refusesNominal);
-    const lacksShadow = verdicts.some(({ error }) => error && refusesShadow(error));
-    if (lacksNominal) {
-      this.#omitNominalUntil = call.deadline + upgradePollMs;
-    }
-    if (lacksShadow) {
-      call.tried.at(-1)?.noteRefusedShadow();
-    }
-    if (lacksNominal || lacksShadow) {
-      call.tried.pop(); // the same node can decide the checks now
-    }
-  }
-
   #learnOwners(checks: Check[], { verdicts, node }: WireBatch, call: Call): void {
     const { owners } = this.#cluster;
     const asked = call.tried.at(-1);
@@ -152,13 +128,9 @@ export class Batcher {
   }
 }
 
-function encodeBatch(checks: Check[], omitNominal: boolean): string {
+function encodeBatch(checks: Check[]): string {
   let list = "";
-  for (const check of checks) {
-    if (omitNominal) {
-      check.json = withoutNominalLimit(check.json);
-    }
-    const { json } = check;
+  for (const { json } of checks) {
     list += list ? `,${json}` : json;
   }
   return `{"checks":[${list}]}`;
@@ -176,15 +148,14 @@ function deliver(checks: Check[], { verdicts, nodeTime }: WireBatch, call: Call)
       verdict.nodeTime = nodeTime;
       verdict.answeredBy = call.tried.at(-1);
       check.resolve(verdict);
-    } else if (refusesNominal(verdict) && withoutNominalLimit(check.json) !== check.json) {
-      declined.push(check);
-    } else if (refusesShadow(verdict.error)) {
-      declined.push(check);
-    } else if (verdict.error.status === 503 || isFromOldNode(verdict.error)) {
-      declined.push(check);
-      failure = isFromOldNode(verdict.error) ? tooOld : errorOfProblem(verdict.error).message;
     } else {
-      check.reject(errorOfProblem(verdict.error));
+      const error = errorOfProblem(verdict.error);
+      if (error.code === "unavailable") {
+        declined.push(check);
+        failure = error.message;
+      } else {
+        check.reject(error);
+      }
     }
   });
   if (failure !== undefined) {
@@ -195,12 +166,4 @@ function deliver(checks: Check[], { verdicts, nodeTime }: WireBatch, call: Call)
 
 function isShed({ error }: WireDecision): boolean {
   return error !== undefined && errorOfProblem(error).overloaded;
-}
-
-function refusesNominal({ error }: WireDecision): boolean {
-  return error?.field === "limit.nominal_limit" && /unknown field|not a field/.test(error.detail ?? "");
-}
-
-function isFromOldNode({ status, field = "", detail = "" }: Problem): boolean {
-  return status === 400 && newFields.includes(field) && detail.startsWith(`${field}: is not a field here`);
 }

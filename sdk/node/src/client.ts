@@ -5,11 +5,10 @@ import { asError, invalid, overloadRetryMs, RinglimitError } from "./errors.js";
 import { missingEstimateWarning } from "./estimate.js";
 import { DeniedError, Hold, type Post, type Reservation, ttlSecondsOf, waitingTtlSeconds } from "./hold.js";
 import { namespacePrefix } from "./namespace.js";
-import { OlderNodes, type Send } from "./older-nodes.js";
 import { booleanOption, functionOption, isUnset, listOption, numberOption, parseBoolean } from "./options.js";
 import { sleep } from "./real-time.js";
 import { type Refund, Refunds } from "./refunds.js";
-import { asShadow, isShadow } from "./shadow.js";
+import { isShadow } from "./shadow.js";
 import { Cluster } from "./transport/cluster.js";
 import type { Endpoint } from "./transport/endpoint.js";
 import type { CheckRequest, Decision, ExplainableRequest, Loose, ReserveRequest } from "./types.js";
@@ -40,8 +39,6 @@ export interface ClientOptions {
    * failures become process warnings, at most one every 10 seconds.
    */
   onError?: (error: Error) => void;
-  /** @deprecated It has no effect, because only the first of the waiting callers checks again. */
-  retryReserve?: number | string;
   /** The authentication token, if the nodes require one. */
   token?: string;
   /** Turns on TLS. The options are those of `tls.connect`, such as `ca`, `cert` and `key`. */
@@ -66,7 +63,6 @@ const maxTimeoutMs = 2 ** 31 - 1; // the longest timer
 /** A client for a ringlimit cluster. It batches concurrent checks, so share one client across your program. */
 export class Client {
   readonly #warnOfMissingEstimate = missingEstimateWarning();
-  readonly #olderNodes = new OlderNodes();
   readonly #encoder: Encoder;
   readonly #refunds: Refunds;
   readonly #cluster: Cluster;
@@ -129,8 +125,7 @@ export class Client {
 
   /** Gives `cost` units back. Do not repeat a refund whose error has `mayHaveCounted`. */
   async refund(request: Loose<CheckRequest>): Promise<Decision> {
-    const send: Send<WireDecision> = (sent) => this.#post("/v1/refund", this.#encoder.encodeForCounter(sent), false);
-    return decodeDecision(inModeOf(request, await this.#send(request, send)));
+    return decodeDecision(await this.#post<WireDecision>("/v1/refund", this.#encoder.encode(request), false));
   }
 
   /** Gives a client or an account its whole quota back. */
@@ -138,14 +133,13 @@ export class Client {
     refuseNullishKey(request);
     const namesItsLimit = "limit" in request && request.rule === request.limit?.name;
     const extra = { rule: namesItsLimit ? this.#encoder.fullName(request.rule) : request.rule };
-    const send: Send<WireReset> = (sent) => this.#post("/v1/reset", this.#encoder.encodeForCounter(sent, extra), true);
-    return decodeReset(await this.#send(request, send));
+    return decodeReset(await this.#post<WireReset>("/v1/reset", this.#encoder.encode(request, extra), true));
   }
 
   /** Reports how much of each limit a client or an account has used. */
   async usage(request: Loose<CheckRequest> | AccountRequest): Promise<Usage> {
     refuseNullishKey(request);
-    return decodeUsage(await this.#post<WireUsage>("/v1/usage", this.#encoder.encodeForCounter(request), true));
+    return decodeUsage(await this.#post<WireUsage>("/v1/usage", this.#encoder.encode(asEnforced(request)), true));
   }
 
   /**
@@ -197,10 +191,9 @@ export class Client {
   async decideForMiddleware(request: MiddlewareCheck): Promise<MiddlewareDecision> {
     try {
       const ttlSeconds = ttlSecondsOf(request.ttlSeconds);
-      // An old node names the first field that it does not know, and the batcher looks for the name "response".
       const { estimate, preflight } = request;
       const json = this.#encoder.encode(request, { response: true, ttl_s: ttlSeconds, estimate, preflight });
-      const wire = inModeOf(request, await this.#batcher.check(request, json, this.#deadline()));
+      const wire = await this.#batcher.check(request, json, this.#deadline());
       const hold = this.#holdOf(request, wire, ttlSeconds);
       const refund = this.#refunds.prepare(request, wire, (body) => this.#postRefund(body, wire.answeredBy));
       const byAddressRule = wire.per_address?.includes(wire.rule ?? "");
@@ -237,11 +230,10 @@ export class Client {
     try {
       const extra = peek || explain ? { peek, explain } : undefined;
       const deadline = this.#deadline();
+      const json = this.#encoder.encode(request, extra);
       // A node limits the explanations in a batch, and may refuse the whole batch because of an explanation.
-      const call = explain
-        ? this.#post<WireDecision>("/v1/check", this.#encoder.encode(request, extra), false)
-        : this.#send(request, (sent) => this.#batcher.check(sent, this.#encoder.encode(sent, extra), deadline));
-      return decodeDecision(inModeOf(request, await call));
+      const call = explain ? this.#post<WireDecision>("/v1/check", json, false) : this.#batcher.check(request, json, deadline);
+      return decodeDecision(await call);
     } catch (error) {
       return this.#decideAfter(error, request);
     }
@@ -251,17 +243,13 @@ export class Client {
     try {
       const ttlSeconds = ttlSecondsOf(request.ttlSeconds);
       const body = this.#encoder.encode(request, { estimate: request.estimate, ttl_s: ttlSeconds });
-      const wire = inModeOf(request, await this.#post<WireDecision>("/v1/reserve", body, false));
+      const wire = await this.#post<WireDecision>("/v1/reserve", body, false);
       const decision = decodeDecision(wire);
       this.#warnOfMissingEstimate(request, decision);
       return { ...decision, hold: this.#holdOf(request, wire, ttlSeconds) };
     } catch (error) {
       return this.#decideAfter(error, request);
     }
-  }
-
-  #send<Body>(request: Partial<NamedRequest>, send: Send<Body>): Promise<Body> {
-    return fromStore in request ? this.#olderNodes.send(request, send) : send(request);
   }
 
   async #post<Body>(path: string, body: string, idempotent: boolean): Promise<Body> {
@@ -317,9 +305,9 @@ export class Client {
   }
 }
 
-/** Returns a node's decision as it applies to the request, whose limit may be in shadow mode. */
-function inModeOf(request: Partial<NamedRequest>, decision: WireDecision): WireDecision {
-  return isShadow(request) ? asShadow(decision) : decision;
+/** A lookup leaves out a shadow limit, but finds the same counter if the limit is enforced. */
+function asEnforced(request: Partial<NamedRequest>): Partial<NamedRequest> {
+  return request.limit && isShadow(request) ? { ...request, limit: { ...request.limit, shadow: false } } : request;
 }
 
 /** A node would treat such a key as omitted, so a failed lookup of one client could reset its whole account. */

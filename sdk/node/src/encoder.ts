@@ -3,8 +3,7 @@ import { attributesAsText } from "./attributes.js";
 import { invalid } from "./errors.js";
 import { directKey } from "./key.js";
 import { booleanOption } from "./options.js";
-import { withoutShadow } from "./shadow.js";
-import type { Amount, Limit, Loose } from "./types.js";
+import type { Amount, Loose } from "./types.js";
 import { type LabeledLimit, type NamedRequest, ownKey } from "./wire.js";
 
 interface ExtraFields {
@@ -64,11 +63,6 @@ export class Encoder {
     return json;
   }
 
-  /** Encodes a refund, a reset or a lookup. A shadow limit has the enforced limit's counter, which every node can find. */
-  encodeForCounter(request: Partial<NamedRequest>, extra?: ExtraFields): string {
-    return withoutShadow(this.encode(request, extra));
-  }
-
   /** Returns the name by which the cluster knows a limit. A name that is missing or empty stays invalid. */
   fullName(name: string | undefined): string | undefined {
     return typeof name === "string" && name !== "" ? this.#namePrefix + name : name;
@@ -85,14 +79,13 @@ export class Encoder {
     return json;
   }
 
-  /** The fields that older nodes refuse come first and last, so that they can be removed from the text. */
+  /** A limit always begins with `shadow`, so that a node older than 0.8.0 refuses it instead of counting differently. */
   #wireLimitOf({ shadow, onFailure, nominalLimit, ...fields }: Loose<LabeledLimit>): object {
     return {
-      shadow: booleanOption("limit.shadow", shadow) || undefined,
+      shadow: booleanOption("limit.shadow", shadow) ?? false,
       ...fields,
       name: this.fullName(fields.name),
       label: this.fullName(fields.label),
-      algorithm: fields.algorithm ?? defaultAlgorithm(fields),
       limit: allowanceOf("limit.limit", fields.limit),
       burst: burstOf(fields.burst),
       estimate: unitsOf("limit.estimate", fields.estimate),
@@ -100,11 +93,6 @@ export class Encoder {
       nominal_limit: isGiven(nominalLimit) ? allowanceOf("limit.nominal_limit", nominalLimit) : undefined,
     };
   }
-}
-
-/** Nodes of version 0.7.0 have no default. */
-function defaultAlgorithm({ window, starts }: Pick<Limit, "window" | "starts">): Limit["algorithm"] {
-  return window === "day" || window === "month" || starts ? "fixed_window" : "sliding_window";
 }
 
 function burstOf(burst: unknown): number | undefined {
@@ -143,9 +131,4 @@ function stringify(value: unknown): string {
     throw invalid("request", "contains a string that is not valid Unicode");
   }
   return json;
-}
-
-/** Removes `nominal_limit` from an encoded request, where it is always the last field. */
-export function withoutNominalLimit(json: string): string {
-  return json.replace(/,"nominal_limit":\d+}}$/, "}}");
 }

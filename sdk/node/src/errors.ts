@@ -13,8 +13,9 @@ export type ErrorCode = "invalid" | "unavailable" | "lost" | "timeout" | "reject
 /** How long a client should wait after its request was refused because of overload. */
 export const overloadRetryMs = 1000;
 
-// Nodes of version 0.3.0 mark a call that they shed only with these words.
-const overloadDetail = "the node is overloaded";
+// Every node from 0.8.0 on knows these fields. Any other unknown field is the application's mistake.
+const newerFields = ["claimed", "client", "limit", "limit.shadow", "only", "preflight", "response"];
+const unknownField = /unknown field|not a field/;
 
 interface Details {
   mayHaveCounted?: boolean;
@@ -68,12 +69,14 @@ export function invalid(field: string, problem: string): RinglimitError {
 
 export function errorOfProblem({ status, detail, field, overloaded }: Problem): RinglimitError {
   const message = detail ?? `the node returned status ${status}`;
+  if (status === 400 && newerFields.includes(field ?? "") && unknownField.test(message)) {
+    return new RinglimitError("unavailable", "the node is too old; upgrade the servers to 0.8.0 or later");
+  }
   if (status === 400 || status === 413) {
     return new RinglimitError("invalid", message, { status, field });
   }
   if (status === 503) {
-    const shed = overloaded ?? message.startsWith(overloadDetail);
-    return new RinglimitError("unavailable", message, { status, overloaded: shed });
+    return new RinglimitError("unavailable", message, { status, overloaded });
   }
   return new RinglimitError("rejected", message, { status, field, mayHaveCounted: status === 424 || status >= 500 });
 }

@@ -34,8 +34,8 @@ export class Refunds {
       const limits = limitsOf(decision);
       const kept = [
         ...namesOf(limits.filter((limit) => !isStillCharged(limit, nodeTime))),
-        ...delayedRules(decision),
-        ...(includesAddressRules ? [] : addressRules(request, decision)),
+        ...(decision.delayed ?? []),
+        ...(includesAddressRules ? [] : (decision.per_address ?? [])),
       ];
       // Rules of several tiers can share a name, which then stands for all of them.
       return namesOf(limits).filter((rule) => !kept.includes(rule));
@@ -46,25 +46,23 @@ export class Refunds {
       }
       await this.#inTurn(async () => {
         const rules = refundableRules(includesAddressRules); // a window may have ended during the wait
-        // Nodes of version 0.5.0 do not know the field, so it is sent only if it is needed.
-        const only = rules.length < limitsOf(decision).length ? rules : undefined;
         if (rules.length > 0) {
-          await this.#send(request, only, post);
+          await this.#send(request, rules, post);
         }
       });
     };
   }
 
-  async #send(request: MiddlewareCheck, only: string[] | undefined, post: PostRefund): Promise<void> {
+  async #send(request: MiddlewareCheck, only: string[], post: PostRefund): Promise<void> {
     const extra = { only, preflight: request.preflight };
     try {
-      await post(this.#encoder.encodeForCounter(request, extra));
+      await post(this.#encoder.encode(request, extra));
     } catch (error) {
       // The middleware's check has ignored an unknown tier, but a refund is refused for it.
       if (!request.tier || !(error instanceof RinglimitError) || error.field !== "tier") {
         throw error;
       }
-      await post(this.#encoder.encodeForCounter({ ...request, tier: undefined }, extra));
+      await post(this.#encoder.encode({ ...request, tier: undefined }, extra));
     }
   }
 
@@ -104,16 +102,6 @@ function limitsOf(decision: WireDecision): WireDecision[] {
 
 function namesOf(limits: WireDecision[]): string[] {
   return limits.flatMap(({ rule }) => rule ?? []);
-}
-
-/** If the node does not say, any rule may have caused the delay. */
-function delayedRules(decision: WireDecision): string[] {
-  return decision.delayed ?? (decision.delay_ms ? namesOf(limitsOf(decision)) : []);
-}
-
-/** If the node does not say, any rule may count by IP address. A limit in code counts by its key. */
-function addressRules({ limit }: MiddlewareCheck, decision: WireDecision): string[] {
-  return decision.per_address ?? (limit ? [] : namesOf(limitsOf(decision)));
 }
 
 /** A shadow denial and a held limit were never charged. After a reset, a refund would add to the next window. */

@@ -39,7 +39,7 @@ export interface WireDecision
   hold?: string;
   explain?: WireExplanation[];
   response?: WireResponse;
-  /** The rules that count by IP address. Nodes of version 0.5.0 send neither this list nor `delayed`. */
+  /** The rules that count by IP address. */
   per_address?: string[];
   /** The rules in whose queues the request waits. */
   delayed?: string[];

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { text } from "node:stream/consumers";
 import { after, before, test, type TestContext } from "node:test";
 import { Client, DeniedError, type Limit } from "../src/index.js";
 import { dailyRule, freeAddress, startNode, TestCluster } from "./support/cluster.js";
@@ -339,21 +338,6 @@ for (const [cause, status, body] of [
     assert.ok(refusing.posts.length > 0);
   });
 }
-
-test("a node that does not know the nominal limit gets checks without it", async (t) => {
-  const refusal = { error: { status: 400, detail: "limit.nominal_limit: unknown field", field: "limit.nominal_limit" } };
-  const sentNominal: boolean[] = [];
-  const old = await startProxy(t, "", async (response) => {
-    const hasNominal = (await text(response.req)).includes("nominal_limit");
-    sentNominal.push(hasNominal);
-    response.end(JSON.stringify({ verdicts: [hasNominal ? refusal : { allowed: true }] }));
-  });
-  const client = cluster.client({ addresses: [old.address] });
-  const limit = { name: "n", algorithm: "fixed_window", limit: 2 ** 53 - 1, window: "1m", nominalLimit: 3 } as const;
-  assert.equal((await client.check({ key: "a", limit })).allowed, true);
-  assert.equal((await client.check({ key: "a", limit })).allowed, true);
-  assert.deepEqual(sentNominal, [true, false, false]);
-});
 
 test("each customer may have another number", async () => {
   const numbers = Array.from({ length: 1500 }, (_, i) => 1 + i);

@@ -222,16 +222,6 @@ for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
     assert.equal(await send("Transfer-Encoding: chunked"), 429);
   });
 
-  test(`${name}: a preflight is checked again for a node of version 0.5.0`, async (t) => {
-    const body = '{"verdicts":[{"error":{"status":400,"detail":"preflight: unknown field","field":"preflight"}}]}';
-    const old = await startProxy(t, cluster.addresses[0] ?? "", (response, forward) => {
-      return old.posts.length === 1 ? void response.end(body) : relay(response, forward);
-    });
-    const app = await start(t, behindProxy, cluster.client({ addresses: [old.address] }));
-    assert.equal(await statusOf(app, "OPTIONS /never", [...preflight, "X-Forwarded-For: 192.0.2.1"]), 429);
-    assert.equal(old.posts.length, 2);
-  });
-
   test(`${name}: a client cannot push out the proxy's header`, async (t) => {
     const app = await start(t, behindProxy);
     const headers = ["X-Forwarded-For: 192.0.2.1", ...Array<string>(1100).fill("a: b"), "X-Forwarded-For: 192.0.2.2"];
@@ -271,7 +261,7 @@ for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
     assert.deepEqual(posts, ["/v1/checks"]);
   });
 
-  test(`${name}: a node of version 0.2.0 is a failure of that node`, async (t) => {
+  test(`${name}: a node that is too old is a failure of that node`, async (t) => {
     const body = '{"verdicts":[{"error":{"status":400,"detail":"response: is not a field here","field":"response"}}]}';
     const old = await startProxy(t, "", (response) => void response.end(body));
     const mixed = await start(t, {}, cluster.client({ addresses: [old.address, cluster.addresses[0] ?? ""] }));
@@ -281,7 +271,7 @@ for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
       const errors: Error[] = [];
       const client = cluster.client({ addresses: [old.address], failOpen, onError: (error) => errors.push(error) });
       assert.equal((await get(await start(t, {}, client), "/never")).status, failOpen ? 200 : 503);
-      assert.match(String(errors), /too old/);
+      assert.match(String(errors), /upgrade the servers to 0.8.0 or later/);
     }
   });
 

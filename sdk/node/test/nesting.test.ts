@@ -223,18 +223,6 @@ test("a rule by address keeps counting for an anonymous user, unless a limit per
   }
 });
 
-test("a node of version 0.5.0 gets refunds only for limits in code", async (t) => {
-  const old = await startProxy(t, limiter.address, async (response, forward) => {
-    response.end((await forward()).replace(/"per_address":\[.*?\],/, ""));
-  });
-  const proxied = new Client({ addresses: [old.address], timeoutMs: 60_000 });
-  const key = "old";
-  const layers = [layer({ key }, proxied), layer({ key, limit: outer }, proxied), layer({ key, limit: never })];
-  assert.equal((await (await start(t, "Express", layers)).visit()).status, 429);
-  await untilUsed(key, outer, 0);
-  assert.deepEqual(old.posts, ["/v1/checks", "/v1/checks", "/v1/refund"]);
-});
-
 test("a refund leaves out shadow denials, held limits and rules by address", async (t) => {
   const key = "mixed";
   const { ip, visit } = await start(t, "Express", [layer({ key }), layer({ key, limit: never })]);

@@ -33,7 +33,6 @@ after(() => node.stop());
 const ignore = () => undefined;
 const passProbe = (response: ServerResponse) => void response.end();
 const marked = { "Ringlimit-Overloaded": "1" };
-const oldProblem = { status: 503, detail: "the node is overloaded; the check was not counted" };
 
 function answer(status: number, body: object, headers = {}): Behavior {
   return (response) => void response.writeHead(status, headers).end(JSON.stringify(body));
@@ -66,7 +65,6 @@ async function fillQueue(client: Client): Promise<Decision[]> {
 
 for (const [name, behavior] of Object.entries({
   "a shed batch": shed,
-  "a shed batch of version 0.3.0": answer(503, oldProblem),
   "a shed check": answer(200, { verdicts: [{ error: { status: 503 } }] }, marked),
   "a shed check without the header": answer(200, { verdicts: [{ error: { status: 503, overloaded: true } }] }),
 })) {

@@ -61,7 +61,6 @@ test("a client that lacks an owner's address still reaches the other owners", as
 class Pair {
   asked: string[] = [];
   decision: object = { allowed: true, source: "owner" };
-  numbered = true;
   fault: ((response: ServerResponse) => void) | undefined;
 
   /** Returns a client that knows the owner of the keys a and b. */
@@ -83,10 +82,8 @@ class Pair {
     this.asked.push(name);
     if (this.fault && name === "owner") {
       this.fault(response);
-    } else if (this.numbered) {
-      response.end(JSON.stringify({ verdicts: [{ ...this.decision, ...hint }], node }));
     } else {
-      response.end(JSON.stringify({ verdicts: [this.decision] }));
+      response.end(JSON.stringify({ verdicts: [{ ...this.decision, ...hint }], node }));
     }
   }
 }
@@ -113,13 +110,6 @@ for (const [name, change] of Object.entries({
     assert.deepEqual([pair.timesAsked("owner"), pair.timesAsked("other")], [5, 2]);
   });
 }
-
-test("nodes of version 0.3.0 take turns", async (t) => {
-  const pair = new Pair();
-  pair.numbered = false;
-  await checkEach(await pair.connect(t), "aaaa");
-  assert.equal(pair.timesAsked("owner"), 2);
-});
 
 test("an owner that is not ready gets one batch", async (t) => {
   const pair = new Pair();

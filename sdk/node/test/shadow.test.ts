@@ -1,17 +1,15 @@
-// Tests limits in shadow mode, on a current node and on a node of version 0.7.0, which refuses the field.
+// Tests limits in shadow mode.
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { text } from "node:stream/consumers";
-import { after, before, describe, test, type TestContext } from "node:test";
+import { after, before, test } from "node:test";
 import type { RequestHandler } from "express";
 import Fastify from "fastify";
 import { Client, type Hold, type Limit } from "../src/index.js";
 import { ringlimit } from "../src/middleware/express.js";
 import { ringlimit as fastifyHook } from "../src/middleware/fastify.js";
 import type { NodeProcess } from "../src/node-process.js";
-import { performance } from "../src/real-time.js";
 import { freeAddress, startNode } from "./support/cluster.js";
 import { serve } from "./support/express.js";
 import { get } from "./support/http.js";
@@ -43,167 +41,124 @@ function limitHeaders(headers: object): string[] {
   return Object.keys(headers).filter((name) => /ratelimit|retry-after/i.test(name));
 }
 
-for (const [version, binary, skip] of [
-  ["this version", process.env.RINGLIMIT_BIN, false],
-  ["0.7.0", process.env.RINGLIMIT_070_BIN, !process.env.RINGLIMIT_070_BIN && "RINGLIMIT_070_BIN is not set"],
-] as const) {
-  void describe(`on a node of ${version}`, { skip }, () => {
-    let node: NodeProcess;
-    let address: string;
-    // Each client must learn anew what the node refuses. An error would hide a failure behind an allowed request.
-    const newClient = () => new Client({ addresses: address, timeoutMs: 60_000, onError: assert.ifError });
+let node: NodeProcess;
+let address: string;
+// An error would hide a failure behind an allowed request.
+const newClient = () => new Client({ addresses: address, timeoutMs: 60_000, onError: assert.ifError });
 
-    before(async () => {
-      node = startNode({ rules }, binary);
-      address = await node.ready;
-    });
-    after(() => node.stop());
+before(async () => {
+  node = startNode({ rules });
+  address = await node.ready;
+});
+after(() => node.stop());
 
-    test("a shadow limit reports its decision, and keeps its usage when it is enforced", async () => {
-      const client = newClient();
-      const request = { key: "ann", limit: shadow };
-      const decisions = [await client.check(request), await client.check(request), await client.check(request)];
-      const outcomes = decisions.map(({ allowed, rule, limits }) => [allowed, rule, limits?.[0]?.allowed, limits?.[0]?.shadow]);
-      assert.deepEqual(outcomes, [
-        [true, undefined, true, true],
-        [true, undefined, true, true],
-        [true, undefined, false, true],
-      ]);
-      assert.equal((await client.check({ key: "ann", limit: { ...enforced, shadow: false } })).allowed, false);
-    });
+test("a shadow limit reports its decision, and keeps its usage when it is enforced", async () => {
+  const client = newClient();
+  const request = { key: "ann", limit: shadow };
+  const decisions = [await client.check(request), await client.check(request), await client.check(request)];
+  const outcomes = decisions.map(({ allowed, rule, limits }) => [allowed, rule, limits?.[0]?.allowed, limits?.[0]?.shadow]);
+  assert.deepEqual(outcomes, [
+    [true, undefined, true, true],
+    [true, undefined, true, true],
+    [true, undefined, false, true],
+  ]);
+  assert.equal((await client.check({ key: "ann", limit: { ...enforced, shadow: false } })).allowed, false);
+});
 
-    test("no call denies or delays a request", async () => {
-      for (const limit of strictLimits) {
-        const request = { key: "bob", cost: 1, limit };
-        for (let i = 0; i < 3; i++) {
-          const decisions = [
-            await newClient().reserve(request),
-            await newClient().check(request),
-            await newClient().check({ ...request, explain: true }),
-            await newClient().peek(request),
-            await newClient().wait(request, { maxWaitMs: 1 }),
-          ];
-          for (const { allowed, delayMs, retryAfterMs, reason } of decisions) {
-            assert.deepEqual([allowed, delayMs, retryAfterMs, reason], [true, undefined, undefined, undefined], limit.name);
-          }
-          assert.equal(await newClient().withHold(request, () => "done"), "done");
-        }
+test("no call denies or delays a request", async () => {
+  for (const limit of strictLimits) {
+    const request = { key: "bob", cost: 1, limit };
+    for (let i = 0; i < 3; i++) {
+      const decisions = [
+        await newClient().reserve(request),
+        await newClient().check(request),
+        await newClient().check({ ...request, explain: true }),
+        await newClient().peek(request),
+        await newClient().wait(request, { maxWaitMs: 1 }),
+      ];
+      for (const { allowed, delayMs, retryAfterMs, reason } of decisions) {
+        assert.deepEqual([allowed, delayMs, retryAfterMs, reason], [true, undefined, undefined, undefined], limit.name);
       }
-    });
-
-    test("enforced limits in the same batch still deny", async () => {
-      const client = newClient();
-      const limits = [shadow, enforced, shadow, enforced];
-      const decisions = await Promise.all(limits.map((limit) => client.check({ key: "cat", cost: 3, limit })));
-      assert.deepEqual(decisions.map(({ allowed }) => allowed), [true, false, true, false]);
-    });
-
-    test("holds, refunds, lookups and resets find the counter", async () => {
-      const request = { key: "dan", limit: { ...shadow, limit: 10 } };
-      const used = () => usedOf(newClient(), request.key, request.limit);
-      await newClient().withHold({ ...request, estimate: 8 }, (hold) => (hold.cost = 5));
-      assert.equal(await used(), 5);
-      await newClient().refund({ ...request, cost: 2 });
-      assert.equal(await used(), 3);
-      await newClient().reset(request);
-      assert.equal(await used(), 0);
-    });
-
-    test("a ban still denies", async (t) => {
-      const request = { key: "mallory", limit: shadow };
-      assert.equal((await newClient().check(request)).reason, "blocked");
-      assert.equal((await newClient().reserve(request)).allowed, false);
-      const app = await serve(t, ringlimit(newClient(), { ...proxies, request: () => request }));
-      assert.equal((await get(app, "/")).status, 429);
-    });
-
-    test("the error of an invalid request goes to onError, and only a ban denies the request", async (t) => {
-      const errors: string[] = [];
-      const client = new Client({ addresses: address, timeoutMs: 60_000, onError: ({ message }) => errors.push(message) });
-      const badNumber = await serve(t, ringlimit(client, { ...proxies, request: () => ({ limit: { ...shadow, limit: NaN } }) }));
-      const badKey = await serve(t, ringlimit(client, { ...proxies, keyHeader: "X-API-Key", request: () => ({ limit: shadow }) }));
-      const headers = { "X-API-Key": "ip:a" };
-      assert.deepEqual([(await get(badNumber, "/")).status, (await get(badKey, "/", headers)).status], [200, 200]);
-      assert.match(errors.join("\n"), /^limit.limit: is NaN.*\nX-API-Key: must not begin with "ip:".*$/i);
-      assert.equal((await get(badKey, "/closed", headers)).status, 429);
-    });
-
-    test("the middleware allows every request, and sets no headers", async (t) => {
-      for (const limit of strictLimits) {
-        const options = { ...proxies, request: () => ({ key: "eve", limit }) };
-        const app = await serve(t, ringlimit(newClient(), options));
-        const fastify = Fastify().addHook("onRequest", fastifyHook(newClient(), options)).get("/", () => "ok");
-        for (let i = 0; i < 3; i++) {
-          const { status, headers } = await get(app, "/");
-          assert.deepEqual([status, limitHeaders(headers)], [200, []], limit.name);
-          const reply = await fastify.inject("/");
-          assert.deepEqual([reply.statusCode, limitHeaders(reply.headers)], [200, []], limit.name);
-        }
-      }
-    });
-
-    test("a shadow limit counts as it would if it were enforced around another limit", async (t) => {
-      const client = newClient();
-      const outer = { ...shadow, name: "outer", limit: 10 };
-      const middleware = [outer, enforced].map((limit) => {
-        return ringlimit(client, { ...proxies, request: () => ({ key: "fay", limit }) });
-      });
-      const app = await serve(t, ...middleware);
-      assert.equal((await get(app, "/")).headers["ratelimit-limit"], "2");
-      assert.deepEqual([(await get(app, "/")).status, (await get(app, "/")).status], [200, 429]);
-      await eventually("the denial is refunded", async () => (await usedOf(client, "fay", outer)) === 2);
-    });
-
-    test("an inner shadow limit does not take the cost that is meant for an outer hold", async (t) => {
-      // The node may stop before the shadow limit's hold is settled.
-      const client = new Client({ addresses: address, timeoutMs: 60_000, onError: () => undefined });
-      const tokens = { ...enforced, name: "tokens", limit: 100, estimate: 50 };
-      const limits: Limit[] = [tokens, { name: "slots", algorithm: "concurrency", limit: 1, shadow: true }];
-      const middleware = limits.map((limit) => ringlimit(client, { ...proxies, request: () => ({ key: "gus", limit }) }));
-      const reportCost: RequestHandler = (_, response, next) => {
-        (response.locals.ringlimitHold as Hold).cost = 7;
-        next();
-      };
-      await get(await serve(t, ...middleware, reportCost), "/");
-      await eventually("the cost is counted", async () => (await usedOf(client, "gus", tokens)) === 7);
-    });
-  });
-}
-
-/** Starts a node that denies every check. Until it is upgraded, it refuses the field as version 0.7.0 does. */
-async function startDenier(t: TestContext, isOld: boolean) {
-  const refusal = { status: 400, field: "limit.shadow", detail: "limit.shadow: unknown field; expected one of: name" };
-  const state = { isOld, sentShadow: [] as boolean[] };
-  const { address } = await startProxy(t, "", async (response) => {
-    const hasShadow = (await text(response.req)).includes('"shadow":true');
-    state.sentShadow.push(hasShadow);
-    const verdict = hasShadow ? { allowed: true } : { allowed: false, rule: "api", reason: "unavailable" };
-    response.end(JSON.stringify({ verdicts: [hasShadow && state.isOld ? { error: refusal } : verdict] }));
-  });
-  return Object.assign(state, { address });
-}
-
-test("the client remembers which node refuses the field, and notices an upgrade", async (t) => {
-  const old = await startDenier(t, true);
-  const current = await startDenier(t, false);
-  const client = new Client({ addresses: [old.address, current.address], timeoutMs: 60_000, onError: assert.ifError });
-  const checkTenTimes = async () => {
-    for (let i = 0; i < 10; i++) {
-      assert.equal((await client.check({ key: "ann", limit: shadow })).allowed, true);
+      assert.equal(await newClient().withHold(request, () => "done"), "done");
     }
-  };
-  await checkTenTimes();
-  assert.deepEqual(old.sentShadow.slice(0, 2), [true, false]);
-  assert.equal(old.sentShadow.lastIndexOf(true), 0);
-  assert.deepEqual([...new Set(current.sentShadow)], [true]);
-  assert.equal(old.sentShadow.length + current.sentShadow.length, 11);
+  }
+});
 
-  old.isOld = false;
-  old.sentShadow = [];
-  const now = performance.now.bind(performance);
-  t.mock.method(performance, "now", () => now() + 60_000);
-  await checkTenTimes();
-  assert.deepEqual([...new Set(old.sentShadow)], [true]);
+test("enforced limits in the same batch still deny", async () => {
+  const client = newClient();
+  const limits = [shadow, enforced, shadow, enforced];
+  const decisions = await Promise.all(limits.map((limit) => client.check({ key: "cat", cost: 3, limit })));
+  assert.deepEqual(decisions.map(({ allowed }) => allowed), [true, false, true, false]);
+});
+
+test("holds, refunds, lookups and resets find the counter", async () => {
+  const request = { key: "dan", limit: { ...shadow, limit: 10 } };
+  const used = () => usedOf(newClient(), request.key, request.limit);
+  await newClient().withHold({ ...request, estimate: 8 }, (hold) => (hold.cost = 5));
+  assert.equal(await used(), 5);
+  await newClient().refund({ ...request, cost: 2 });
+  assert.equal(await used(), 3);
+  await newClient().reset(request);
+  assert.equal(await used(), 0);
+});
+
+test("a ban still denies", async (t) => {
+  const request = { key: "mallory", limit: shadow };
+  assert.equal((await newClient().check(request)).reason, "blocked");
+  assert.equal((await newClient().reserve(request)).allowed, false);
+  const app = await serve(t, ringlimit(newClient(), { ...proxies, request: () => request }));
+  assert.equal((await get(app, "/")).status, 429);
+});
+
+test("the error of an invalid request goes to onError, and only a ban denies the request", async (t) => {
+  const errors: string[] = [];
+  const client = new Client({ addresses: address, timeoutMs: 60_000, onError: ({ message }) => errors.push(message) });
+  const badNumber = await serve(t, ringlimit(client, { ...proxies, request: () => ({ limit: { ...shadow, limit: NaN } }) }));
+  const badKey = await serve(t, ringlimit(client, { ...proxies, keyHeader: "X-API-Key", request: () => ({ limit: shadow }) }));
+  const headers = { "X-API-Key": "ip:a" };
+  assert.deepEqual([(await get(badNumber, "/")).status, (await get(badKey, "/", headers)).status], [200, 200]);
+  assert.match(errors.join("\n"), /^limit.limit: is NaN.*\nX-API-Key: must not begin with "ip:".*$/i);
+  assert.equal((await get(badKey, "/closed", headers)).status, 429);
+});
+
+test("the middleware allows every request, and sets no headers", async (t) => {
+  for (const limit of strictLimits) {
+    const options = { ...proxies, request: () => ({ key: "eve", limit }) };
+    const app = await serve(t, ringlimit(newClient(), options));
+    const fastify = Fastify().addHook("onRequest", fastifyHook(newClient(), options)).get("/", () => "ok");
+    for (let i = 0; i < 3; i++) {
+      const { status, headers } = await get(app, "/");
+      assert.deepEqual([status, limitHeaders(headers)], [200, []], limit.name);
+      const reply = await fastify.inject("/");
+      assert.deepEqual([reply.statusCode, limitHeaders(reply.headers)], [200, []], limit.name);
+    }
+  }
+});
+
+test("a shadow limit counts as it would if it were enforced around another limit", async (t) => {
+  const client = newClient();
+  const outer = { ...shadow, name: "outer", limit: 10 };
+  const middleware = [outer, enforced].map((limit) => {
+    return ringlimit(client, { ...proxies, request: () => ({ key: "fay", limit }) });
+  });
+  const app = await serve(t, ...middleware);
+  assert.equal((await get(app, "/")).headers["ratelimit-limit"], "2");
+  assert.deepEqual([(await get(app, "/")).status, (await get(app, "/")).status], [200, 429]);
+  await eventually("the denial is refunded", async () => (await usedOf(client, "fay", outer)) === 2);
+});
+
+test("an inner shadow limit does not take the cost that is meant for an outer hold", async (t) => {
+  // The node may stop before the shadow limit's hold is settled.
+  const client = new Client({ addresses: address, timeoutMs: 60_000, onError: () => undefined });
+  const tokens = { ...enforced, name: "tokens", limit: 100, estimate: 50 };
+  const limits: Limit[] = [tokens, { name: "slots", algorithm: "concurrency", limit: 1, shadow: true }];
+  const middleware = limits.map((limit) => ringlimit(client, { ...proxies, request: () => ({ key: "gus", limit }) }));
+  const reportCost: RequestHandler = (_, response, next) => {
+    (response.locals.ringlimitHold as Hold).cost = 7;
+    next();
+  };
+  await get(await serve(t, ...middleware, reportCost), "/");
+  await eventually("the cost is counted", async () => (await usedOf(client, "gus", tokens)) === 7);
 });
 
 test("a shadow limit allows a request that no node decides, without failOpen", async (t) => {

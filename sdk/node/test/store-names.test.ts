@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { text } from "node:stream/consumers";
 import { test, type TestContext } from "node:test";
 import { Client } from "../src/index.js";
-import { performance } from "../src/real-time.js";
 import { RinglimitStore } from "../src/stores/express-rate-limit.js";
 import { ringlimitStore } from "../src/stores/fastify-rate-limit.js";
 import { labelOf } from "../src/stores/label.js";
@@ -17,18 +16,14 @@ interface Sent {
   limit: { name: string; limit: number; label?: string; durability: string };
 }
 
-const refusal = { status: 400, field: "client", detail: "client: unknown field" };
-
-/** Returns a client whose node allows and records everything. An old node refuses the field `client`. */
-async function startRecorder(t: TestContext, isOld = false): Promise<{ client: Client; sent: Sent[] }> {
+/** Returns a client whose node allows and records everything. */
+async function startRecorder(t: TestContext): Promise<{ client: Client; sent: Sent[] }> {
   const sent: Sent[] = [];
-  const isRefused = (request: Sent) => isOld && "client" in request;
   const { address } = await startProxy(t, "", async (response) => {
     const body = JSON.parse(await text(response.req)) as Sent & { checks?: Sent[] };
     sent.push(...(body.checks ?? [body]));
-    const verdicts = body.checks?.map((check) => (isRefused(check) ? { error: refusal } : { allowed: true }));
-    response.statusCode = isRefused(body) ? 400 : 200;
-    response.end(JSON.stringify(isRefused(body) ? refusal : { verdicts, allowed: true }));
+    const verdicts = body.checks?.map(() => ({ allowed: true }));
+    response.end(JSON.stringify({ verdicts, allowed: true }));
   });
   return { client: new Client({ addresses: address, timeoutMs: 60_000 }), sent };
 }
@@ -86,19 +81,6 @@ test("a denial that no count has caused is reported under the limit's name", asy
   const { client, sent } = await startRecorder(t);
   await new RinglimitThrottlerStorage(client).increment("frank", 1000, 0, 0, "short");
   assert.deepEqual(takeNames(sent.filter(({ limit }) => limit.limit === 0)), ["throttler:frank:short | frank | short"]);
-});
-
-test("a node that refuses the names gets requests without them, and with sync, for a minute", async (t) => {
-  const { client, sent } = await startRecorder(t, true);
-  const store = expressStore(client);
-  await useEveryMethod(store);
-  const summary = sent.splice(0).map(({ client, limit }) => [client, limit.label, limit.durability].join());
-  assert.deepEqual(summary, ["frank,5 per hour,auto", ",,sync", ",,sync", ",,sync", ",,sync"]);
-
-  const now = performance.now.bind(performance);
-  t.mock.method(performance, "now", () => now() + 61_000);
-  await store.resetKey("frank");
-  assert.deepEqual(takeNames(sent), ["rl:frank | frank | 5 per hour", "rl:frank |  | "]);
 });
 
 test("labels are printable and few", () => {

@@ -96,9 +96,8 @@ test("a turn that is too late for maxWaitMs is left to other callers", async (t)
   assert.equal((await client.peek(request)).remaining, 5);
 });
 
-test("retryReserve is accepted, and drops no call", async (t) => {
-  const options = { addresses: "127.0.0.1:7700", retryReserve: 1 };
-  const client = new Client(options);
+test("a long line drops no call", async (t) => {
+  const client = new Client({ addresses: "127.0.0.1:7700" });
   t.mock.method(client, "check", () => Promise.resolve(denied(60_000)));
   const waits = Array.from({ length: 900 }, () => assert.rejects(client.wait({ key: "alice" }), { code: "closed" }));
   setImmediate(() => client.close());

@@ -179,14 +179,7 @@ export class Gate<Request> {
     const perAddress = !call.subject.namesUsers && this.#identity.usesOnlyAddress;
     const context = { secret: Boolean(fields.secret), hasLimit: Boolean(fields.limit), perAddress };
     const preflight = this.#identity.identifyPreflight(client, context);
-    try {
-      return preflight && (await this.#check(call, preflight));
-    } catch (error) {
-      if (isInvalid(error) && error.field === "preflight") {
-        return undefined; // nodes of version 0.5.0 do not know the field
-      }
-      throw error;
-    }
+    return preflight && this.#check(call, preflight);
   }
 
   async #check(call: Call, client: ClientFields): Promise<Outcome> {

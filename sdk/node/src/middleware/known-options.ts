@@ -13,7 +13,6 @@ const sharedOptions: Record<keyof MiddlewareOptions<never>, true> = {
   trustedProxies: true,
 };
 
-/** It only warns, because earlier versions accepted any option. */
 export function warnOfUnknownOptions(options: object, frameworkOptions: readonly string[] = []): void {
   const known = [...Object.keys(sharedOptions), ...frameworkOptions].sort();
   for (const [name, value] of Object.entries(options)) {

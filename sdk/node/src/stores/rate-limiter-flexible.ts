@@ -50,8 +50,8 @@ export interface RateLimiterRinglimitOptions extends IRateLimiterStoreOptions, F
 /**
  * A limiter for rate-limiter-flexible. A counter's end cannot be moved, so a block is a timer next to the counter.
  *
- * A `set` that exceeds both `points` and `duration` blocks the key, and a block lasts at most 22 years. Concurrent `set`
- * calls can add up, and concurrent calls that shorten a block can lift the block for a moment.
+ * A block lasts at most 22 years. Concurrent `set` calls can add up, and concurrent calls that shorten a block can lift
+ * the block for a moment.
  *
  * `failOpen` covers `consume`, `get` and `delete`. During overload, methods other than `consume` throw.
  */
@@ -228,17 +228,9 @@ export class RateLimiterRinglimit extends BaseStore {
     if (amount < 0) {
       throw invalid("points", `is ${amount}; a count cannot be below zero`);
     }
-    // A node of version 0.3.0 would cut the count short at the limiter's duration, so a long ban needs a block too.
-    const isBan = amount > this.points && windowOf(durationMs) > windowOf(this.duration * 1000);
-    if (isBan) {
-      await this.#blocks.set(subject, durationMs > 0 ? durationMs : Infinity);
-    }
-    const terms = { limit: this.points, windowMs: windowOf(durationMs) };
-    const count = await this.#counters.replace(subject, amount, terms);
-    if (!isBan) {
-      await this.#blocks.clear(subject);
-    }
-    return { ...markEndless(count), blocked: isBan };
+    const count = await this.#counters.replace(subject, amount, { limit: this.points, windowMs: windowOf(durationMs) });
+    await this.#blocks.clear(subject);
+    return markEndless(count);
   }
 
   /** The library starts its blocks at certain counts, so every request counts until they are passed. */

@@ -1,6 +1,5 @@
 import { type ErrorCode, errorOfProblem, invalid, type Problem, RinglimitError } from "../errors.js";
 import { performance } from "../real-time.js";
-import { refusesShadow, withoutShadow } from "../shadow.js";
 import type { Timed } from "../wire.js";
 import { LoopClock } from "./clock.js";
 import { Timeout } from "./connection.js";
@@ -80,8 +79,7 @@ export class Cluster {
       const startedAt = performance.now();
       const overdue = this.clock.after(this.#timeoutMs * overdueShare, () => suspect(endpoint, call));
       try {
-        const sent = endpoint.acceptsShadow() ? call.body : withoutShadow(call.body);
-        const response = await endpoint.post(call.path, sent, call.idempotent ? shareMs : leftMs, shareMs);
+        const response = await endpoint.post(call.path, call.body, call.idempotent ? shareMs : leftMs, shareMs);
         if (response.overloaded) {
           this.noteOverload(call);
         }
@@ -89,11 +87,6 @@ export class Cluster {
         body.nodeTime = nodeTimeOf(response.date, Date.now(), performance.now() - startedAt);
         return body;
       } catch (error) {
-        if (error instanceof RinglimitError && refusesShadow({ field: error.field, detail: error.message })) {
-          endpoint.noteRefusedShadow();
-          call.tried.pop(); // the same node can decide the call now
-          continue;
-        }
         if (error instanceof RinglimitError && error.status === 401) {
           unauthorized = error; // another node may know the token, for example while tokens are rotated
           failures.push(`${endpoint.address}: ${error.message}`);

@@ -29,9 +29,6 @@ const promptMs = 10;
 // Nor does a node for this long after it has shed a call.
 const shedMemoryMs = 2000;
 
-// A node that has refused the field `shadow` gets it again after this time, because it may have been upgraded.
-const upgradePollMs = 60_000;
-
 /** What the endpoints of a cluster have in common. */
 export interface Timing {
   timeoutMs: number;
@@ -62,7 +59,6 @@ export class Endpoint {
   readonly #timing: Timing;
   readonly #requests: number[] = []; // when each running request began, oldest first
   #shedAt = -Infinity;
-  #refusedShadowAt = -Infinity;
   #greetingMs = 0; // how long the latest greeting took
   #nextProbe = 0;
   #awaitsLateAnswer = false;
@@ -103,15 +99,6 @@ export class Endpoint {
     return this.healthy && now - oldest < promptMs && now - this.#shedAt > shedMemoryMs;
   }
 
-  /** Reports whether limits may be sent with the field `shadow`. */
-  acceptsShadow(): boolean {
-    return performance.now() - this.#refusedShadowAt >= upgradePollMs;
-  }
-
-  noteRefusedShadow(): void {
-    this.#refusedShadowAt = performance.now();
-  }
-
   post(path: string, body: string, timeoutMs: number, connectTimeoutMs: number): Promise<Response> {
     const bodyHeaders = `Content-Type: application/json\r\nContent-Length: ${Buffer.byteLength(body)}\r\n`;
     const message = `POST ${path} HTTP/1.1\r\n${this.#headers}${bodyHeaders}\r\n${body}`;
@@ -141,7 +128,7 @@ export class Endpoint {
     this.#nextProbe = now + probeIntervalMs;
     const message = `GET /readyz?serving=joined HTTP/1.1\r\n${this.#headers}\r\n`;
     this.#send(this.#connection(probeTimeoutMs), message, probeTimeoutMs).then(
-      (response) => (this.healthy = response.status === 200 && !isStopping(response)),
+      (response) => (this.healthy = response.status === 200 && !response.draining),
       () => (this.healthy = false),
     );
   }
@@ -235,10 +222,10 @@ export class Endpoint {
       if (response.overloaded) {
         this.#shedAt = now;
       }
-      if (isStopping(response)) {
+      if (response.draining) {
         this.avoid();
       }
-      if (isStopping(response) || isServerError(response)) {
+      if (response.closes || response.draining || isServerError(response)) {
         connection.close();
       } else {
         this.#keep(connection, now);
@@ -284,11 +271,6 @@ export class Endpoint {
       connection.close();
     }
   }
-}
-
-/** Nodes of version 0.5.0 and earlier show that they are stopping only by closing the connection. */
-function isStopping({ closes, draining }: Response): boolean {
-  return closes || draining === true;
 }
 
 export function parseAddress(address: string, secure: boolean): URL {

@@ -65,9 +65,6 @@ export class Owners {
   }
 
   #indexOf(owner: number | undefined, asked: Endpoint): number {
-    if (asked.number === undefined) {
-      return -1; // a node of version 0.3.0 does not say whether it has forwarded a check
-    }
     if (owner === undefined) {
       return this.#endpoints.indexOf(asked);
     }

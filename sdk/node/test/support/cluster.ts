@@ -11,7 +11,8 @@ export async function freeAddress(): Promise<string> {
 }
 
 /** Starts a real node. Its deadline is long enough for a busy machine. */
-export function startNode(flags: Flags = {}, binary = process.env.RINGLIMIT_BIN): NodeProcess {
+export function startNode(flags: Flags = {}): NodeProcess {
+  const binary = process.env.RINGLIMIT_BIN;
   if (!binary) {
     throw new Error("set RINGLIMIT_BIN to the path of the ringlimit binary");
   }

@@ -1,0 +1,92 @@
+// Tests what happens if a node is older than 0.8.0.
+import assert from "node:assert/strict";
+import { text } from "node:stream/consumers";
+import { test, type TestContext } from "node:test";
+import { RateLimiterMemory } from "rate-limiter-flexible";
+import { Client, type ClientOptions } from "../src/index.js";
+import { ringlimit } from "../src/middleware/express.js";
+import { RateLimiterRinglimit } from "../src/stores/rate-limiter-flexible.js";
+import { TestLimiter } from "../src/testing.js";
+import { serve } from "./support/express.js";
+import { startProxy } from "./support/proxy.js";
+
+const upgrade = /upgrade the servers to 0\.8\.0 or later/;
+const limit = { name: "api", limit: 2, window: "1h" };
+const proxies = { trustedProxies: "127.0.0.1" };
+
+/** Returns a client whose node refuses the field as unknown, and allows every request without the field. */
+async function connect(t: TestContext, field: string, options: Partial<ClientOptions> = {}) {
+  const refusal = { status: 400, field, detail: `${field}: unknown field; expected one of: name` };
+  const allowed = { allowed: true, rule: "api", response: { headers: {} } };
+  const { address } = await startProxy(t, "", async (response) => {
+    const body = await text(response.req);
+    const isRefused = body.includes(`"${field.replace("limit.", "")}":`);
+    if (response.req.url === "/v1/checks") {
+      const { checks } = JSON.parse(body) as { checks: unknown[] };
+      response.end(JSON.stringify({ verdicts: checks.map(() => (isRefused ? { error: refusal } : allowed)) }));
+    } else {
+      response.writeHead(isRefused ? 400 : 200).end(JSON.stringify(isRefused ? refusal : allowed));
+    }
+  });
+  const errors: Error[] = [];
+  const client = new Client({ addresses: address, timeoutMs: 60_000, onError: (error) => errors.push(error), ...options });
+  return { client, errors };
+}
+
+test("every call with a limit in code says to upgrade", async (t) => {
+  const { client } = await connect(t, "limit.shadow");
+  const request = { key: "ann", limit };
+  for (const { allowed, error } of [await client.check(request), await client.peek(request), await client.reserve(request)]) {
+    assert.equal(allowed, false);
+    assert.match(String(error), upgrade);
+  }
+  for (const method of ["refund", "reset", "usage"] as const) {
+    await assert.rejects(client[method](request), { code: "unavailable", message: upgrade, mayHaveCounted: false });
+  }
+});
+
+test("a request that is allowed without a decision is reported", async (t) => {
+  const { client, errors } = await connect(t, "limit.shadow", { failOpen: true });
+  const options = { storeClient: client, points: 2, duration: 60 };
+  const calls = [
+    () => client.check({ key: "ann", limit }),
+    () => client.check({ key: "ann", limit: { ...limit, shadow: true } }),
+    () => new RateLimiterRinglimit({ ...options, failOpen: true }).consume("ann"),
+    () => new RateLimiterRinglimit({ ...options, insuranceLimiter: new RateLimiterMemory(options) }).consume("ann"),
+  ];
+  for (const call of calls) {
+    await call();
+    assert.match(String(errors.splice(0)), upgrade);
+  }
+  assert.equal(client.failedOpen, 2);
+});
+
+test("a store throws the error", async (t) => {
+  for (const field of ["client", "limit.shadow"]) {
+    const { client } = await connect(t, field);
+    await assert.rejects(new RateLimiterRinglimit({ storeClient: client, points: 2, duration: 60 }).consume("ann"), upgrade);
+  }
+});
+
+test("the middleware does not blame the visitor for a refused preflight", async (t) => {
+  const { client, errors } = await connect(t, "preflight");
+  const app = await serve(t, ringlimit(client, proxies));
+  const headers = { Origin: "https://app.test", "Access-Control-Request-Method": "GET" };
+  assert.equal((await fetch(`http://${app}/`, { method: "OPTIONS", headers })).status, 503);
+  assert.match(String(errors), upgrade);
+});
+
+test("a node that cannot tell which rules to refund gives nothing back", async (t) => {
+  const { client } = await connect(t, "only");
+  const { refund } = await client.decideForMiddleware({ key: "ann" });
+  assert.ok(refund);
+  await assert.rejects(refund(false), upgrade);
+});
+
+test("a misspelled field is invalid, and does not fail open", async (t) => {
+  const limiter = await TestLimiter.start();
+  t.after(() => limiter.stop());
+  const misspelled = { ...limit, brust: 1 };
+  const check = limiter.client({ failOpen: true }).check({ key: "ann", limit: misspelled });
+  await assert.rejects(check, { code: "invalid", field: "limit.brust" });
+});
