@@ -13,16 +13,25 @@ Request = dict[str, Any]
 Reply = tuple[int, object] | None  # None closes the connection without a response
 
 UNAVAILABLE = {"status": 503, "detail": "the node is joining"}
-OVERLOADED = {"status": 503, "detail": "the node is overloaded; the check was not counted"}
-
-
-def refuse_as_version_020(field: str) -> Reply:
-    detail = f"{field}: is not a field here; there are key, route, cost, tier, ip, attributes, secret, peek, explain"
-    return 200, {"verdicts": [{"error": {"status": 400, "detail": detail, "field": field}}]}
+OVERLOADED = {"status": 503, "detail": "the node is overloaded; the check was not counted", "overloaded": True}
 
 
 def allow_all(request: Request) -> Reply:
     return 200, {"verdicts": [{"allowed": True} for _ in request["checks"]]}
+
+
+def refuse(field: str, words: str = "unknown field") -> Callable[[Request], Reply]:
+    """Answer as a node that does not know the field, and allow every request without the field."""
+    refusal = {"status": 400, "field": field, "detail": f"{field}: {words}"}
+    allowed = {"allowed": True, "rule": "daily", "response": {"headers": {}}}
+
+    def answer(request: Request) -> Reply:
+        is_refused = f'"{field.removeprefix("limit.")}":' in json.dumps(request)
+        if "checks" in request:
+            return 200, {"verdicts": [{"error": refusal} if is_refused else allowed for _ in request["checks"]]}
+        return (400, refusal) if is_refused else (200, allowed)
+
+    return answer
 
 
 @contextmanager

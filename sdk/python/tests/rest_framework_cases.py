@@ -15,7 +15,7 @@ from django.conf import settings
 from django.core.cache import CacheKeyWarning, cache, caches
 from django.core.exceptions import ImproperlyConfigured
 from django.test import override_settings
-from fake_node import OVERLOADED, Reply, allow_all, fake_node
+from fake_node import OVERLOADED, Reply, allow_all, fake_node, refuse
 from lookups import assert_lookups_agree, look_up
 
 import ringlimit
@@ -54,9 +54,6 @@ class CachingThrottle(UserRateThrottle):
         self.history.insert(0, self.now)
         self.cache.set(self.key, self.history, self.duration)
         return True
-
-
-as_for_old_nodes = mock.patch("ringlimit._store_fields.StoreFields.are_refused", True)
 
 
 def clear_caches() -> None:
@@ -99,16 +96,6 @@ def check_client_and_scope_are_named() -> None:
     assert (check["key"], check["client"], check["limit"]["label"]) == (":1:throttle_user_ann", "ann", "user")
 
 
-def check_denial_by_a_peek_is_reported() -> None:
-    throttle = with_rate(UserRateThrottle, "101/day")
-    with as_for_old_nodes:
-        assert statuses(101, "pia", throttle) == [200] * 101
-        with mock.patch.object(ringlimit.Client, "check", autospec=True, side_effect=ringlimit.Client.check) as check:
-            assert statuses(1, "pia", throttle) == [429]
-    (sent,) = (call.kwargs for call in check.call_args_list)
-    assert (sent["limit"]["name"], sent["limit"]["limit"]) == ("store-denial", 0)
-
-
 def check_flood_does_not_reach_the_nodes() -> None:
     assert statuses(102, "flo", UserRateThrottle) == [200] * 2 + [429] * 100
     with mock.patch("ringlimit._denials._clock") as clock, mock.patch.object(ringlimit.Client, "check") as check:
@@ -126,13 +113,6 @@ def check_concurrent_requests_do_not_exceed_the_rate() -> None:
         with ThreadPoolExecutor(16) as pool:
             responses = list(pool.map(get, requests, throttles))
         assert sum(response.status_code == 200 for response in responses) == rate
-
-
-def check_concurrent_requests_do_not_exceed_a_rounded_rate() -> None:
-    throttles = [with_rate(UserRateThrottle, "101/day")] * 121
-    with as_for_old_nodes, ThreadPoolExecutor(16) as pool:
-        responses = list(pool.map(get, [request_of("rory") for _ in throttles], throttles))
-    assert sum(response.status_code == 200 for response in responses) == 101
 
 
 def check_lookups_show_the_rate_and_agree_with_the_next_request() -> None:
@@ -162,18 +142,14 @@ def is_allowed(user: str, throttle: type) -> bool:
     return statuses(1, user, throttle) == [200]
 
 
-def check_many_rates_need_few_limits_on_old_nodes() -> None:
-    node = fake_node(allow_all)
+def check_node_that_is_too_old_is_reported() -> None:
     with (
-        as_for_old_nodes,
-        node as (address, requests),
-        override_settings(RINGLIMIT={"addresses": address, "deadline": 60}),
+        fake_node(refuse("limit.shadow")) as (address, _),
+        override_settings(RINGLIMIT={"addresses": address, "deadline": 60, "fail_open": True}),
+        TestCase().assertLogs("ringlimit") as logs,
     ):
-        throttle = with_rate(UserRateThrottle, "1/s")()
-        for rate in range(1001, 1101):
-            throttle.num_requests = rate
-            assert throttle.allow_request(request_of("carl"), None)
-    assert {request["checks"][0]["limit"]["limit"] for request in requests} == {1100}
+        assert statuses(1, "olga", UserRateThrottle) == [200]
+    assert "upgrade the servers to 0.8.0 or later" in logs.output[0]
 
 
 def check_usage_from_version_040_counts() -> None:

@@ -12,7 +12,7 @@ from uuid import uuid4
 import pytest
 from blocking import Connect
 from cluster import free_address, run_cluster, wait_until
-from fake_node import UNAVAILABLE, Reply, Request, allow_all, fake_node, refuse_as_version_020
+from fake_node import UNAVAILABLE, Reply, Request, allow_all, fake_node
 
 from ringlimit import (
     AsyncClient,
@@ -154,13 +154,6 @@ def test_each_customer_may_have_another_number(connect: Connect, addresses: list
     for number in range(1, 1101):
         limit = Limit(name="credits", algorithm="fixed_window", limit=number, window="month")
         assert client.check(f"{key}-{number}", limit=limit).remaining == number - 1
-
-
-def test_skips_a_node_that_is_too_old(connect: Connect, addresses: list[str], key: str) -> None:
-    limit = Limit(name="login", algorithm="sliding_window_log", limit=5, window="1h")
-    with fake_node(lambda _: refuse_as_version_020("limit")) as (address, _):
-        assert "too old" in str(connect([address]).check(key, limit=limit).error)
-        assert connect([address, *addresses]).check(key, limit=limit).remaining == 4
 
 
 def test_deadline(connect: Connect) -> None:

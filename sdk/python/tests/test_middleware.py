@@ -14,7 +14,7 @@ from apps import ASGI_APPS, WSGI_APPS
 from cluster import free_address, run_cluster, wait_until
 from django.core.asgi import get_asgi_application
 from django.test import override_settings
-from fake_node import OVERLOADED, fake_node, refuse_as_version_020
+from fake_node import OVERLOADED, fake_node
 from fastapi import FastAPI, Response, WebSocket
 from flask import Flask
 from starlette.testclient import TestClient, WebSocketDenialResponse
@@ -118,16 +118,6 @@ def test_missing_key_gets_the_response_of_a_node(tmp_path: Path) -> None:
         theirs = httpx.get(f"http://{node.address}/v1/authorize/hello", trust_env=False, timeout=60)
     assert ours.status_code == 429
     assert without_times(ours) == without_times(theirs)
-
-
-@pytest.mark.parametrize("fail_open", [False, True])
-def test_node_that_is_too_old(
-    framework: str, addresses: list[str], fail_open: bool, caplog: pytest.LogCaptureFixture
-) -> None:
-    with fake_node(lambda request: refuse_as_version_020(next(iter(request["checks"][0])))) as (old, _):
-        assert Site(framework, [old], fail_open).get().status_code == (200 if fail_open else 503)
-        assert "too old" in caplog.text
-        assert Site(framework, [old, *addresses], fail_open).get().headers["RateLimit-Remaining"] == "2"
 
 
 def test_overload_never_fails_open(framework: str) -> None:

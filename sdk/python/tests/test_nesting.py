@@ -44,8 +44,7 @@ RULES = [
     {"name": "slots", "route_pattern": "/mixed", "algorithm": "concurrency", "limit": 100},
 ]
 
-OLD_VERDICT = {"allowed": True, "rule": "daily", "response": {"headers": {}}}
-VERDICT = OLD_VERDICT | {"per_address": []}
+VERDICT = {"allowed": True, "rule": "daily", "per_address": [], "response": {"headers": {}}}
 ALLOWED = 200, {"verdicts": [VERDICT]}
 
 
@@ -225,21 +224,16 @@ def test_request_that_failed_open_is_not_refunded(site: Site, key: str) -> None:
 
 @each_protocol
 @pytest.mark.parametrize(
-    ("verdict", "limit", "refunds"),
+    ("verdict", "refunds"),
     [
-        (VERDICT, None, 1),
-        (VERDICT | {"reset_at": "2020-01-01T00:00:00.000Z"}, None, 0),
-        (VERDICT | {"delay_ms": 1, "delayed": ["daily"]}, None, 0),
-        (OLD_VERDICT, None, 0),
-        (OLD_VERDICT, OUTER, 1),
-        (OLD_VERDICT | {"delay_ms": 1}, OUTER, 0),
+        (VERDICT, 1),
+        (VERDICT | {"reset_at": "2020-01-01T00:00:00.000Z"}, 0),
+        (VERDICT | {"delay_ms": 1, "delayed": ["daily"]}, 0),
     ],
 )
-def test_no_refund_after_a_reset_or_a_delay_or_for_a_rule_of_unknown_kind(
-    site: Site, key: str, verdict: object, limit: Limit | None, refunds: int
-) -> None:
+def test_no_refund_after_a_reset_or_a_delay(site: Site, key: str, verdict: object, refunds: int) -> None:
     with fake_node(lambda _: (200, {"allowed": True, "verdicts": [verdict]})) as (address, requests):
-        site.build(by_key(key, limit) | {"client": site.connect([address])}, by_key(key, NEVER))
+        site.build(by_key(key) | {"client": site.connect([address])}, by_key(key, NEVER))
         assert site.get().status_code == 429
     assert len(requests) == 1 + refunds
 

@@ -179,15 +179,3 @@ def test_http2_body_needs_no_header(addresses: list[str], chunks: list[bytes], l
     asyncio.run(call())
     assert dict(sent[0]["headers"])[b"ratelimit-limit"] == limit
     assert b"".join(read) == b"".join(chunks)
-
-
-def test_node_of_version_050_gets_an_ordinary_check(protocol: str) -> None:
-    def answer(request: Request) -> Reply:
-        if "preflight" in request["checks"][0]:
-            error = {"status": 400, "detail": "preflight: unknown field", "field": "preflight"}
-            return 200, {"verdicts": [{"error": error}]}
-        return 200, {"verdicts": [{"allowed": True, "response": {"headers": {"RateLimit-Limit": "3"}}}]}
-
-    with fake_node(answer) as (old, requests), browser(protocol, [old]) as http:
-        assert http.options("/hello", headers=PREFLIGHT).headers["RateLimit-Limit"] == "3"
-    assert "claimed" not in requests[1]["checks"][0]

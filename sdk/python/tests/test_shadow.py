@@ -1,21 +1,18 @@
-"""Shadow limits. To test against a real node of version 0.7.0 too, set RINGLIMIT_070_BIN to its program."""
+"""Shadow limits."""
 
 import asyncio
 import math
-import os
 from collections.abc import Iterator
 from typing import Any
 
 import pytest
 from apps import flask_app
 from blocking import Connect
-from cluster import RULES, free_address, wait_until
+from cluster import free_address, wait_until
 from fake_node import OVERLOADED, fake_node
-from old_node import OldNode, run_old_node
 from test_middleware import Site
 
-from ringlimit import AsyncClient, Client, DeniedError, Error, Identity, InputError, Limit, _clock, wsgi
-from ringlimit.testing import LocalNode
+from ringlimit import AsyncClient, Client, DeniedError, Error, Identity, InputError, Limit, wsgi
 
 ENFORCED = Limit(name="trial", limit=2, window="1h")
 SHADOW = ENFORCED | {"shadow": True}
@@ -27,30 +24,8 @@ STRICT_LIMITS = [
     Limit(name="words", limit=10, window="1h", estimate=10, shadow=True),
 ]
 
-VERSIONS = ["current", "imitated 0.7.0", *(["real 0.7.0"] if "RINGLIMIT_070_BIN" in os.environ else [])]
-
 each_middleware = pytest.mark.parametrize("framework", ["fastapi", "flask"])
 each_strict_limit = pytest.mark.parametrize("limit", STRICT_LIMITS, ids=lambda limit: limit["name"])
-
-
-@pytest.fixture(scope="module", params=VERSIONS)
-def nodes(request: pytest.FixtureRequest, addresses: list[str], tmp_path_factory: Any) -> Iterator[list[str]]:
-    if request.param == "current":
-        yield addresses
-    elif request.param == "imitated 0.7.0":
-        with run_old_node(addresses[0]) as old:
-            yield [old.address]
-    else:
-        rules = tmp_path_factory.mktemp("old") / "rules.yaml"
-        rules.write_text(RULES)
-        with LocalNode(rules, binary=os.environ["RINGLIMIT_070_BIN"]) as real:
-            yield [real.address]
-
-
-@pytest.fixture
-def old_node(addresses: list[str]) -> Iterator[OldNode]:
-    with run_old_node(addresses[0]) as node:
-        yield node
 
 
 def fail_test(error: Error) -> None:
@@ -58,8 +33,8 @@ def fail_test(error: Error) -> None:
     raise AssertionError(error)
 
 
-def test_counts_in_the_counter_of_the_enforced_limit(connect: Connect, nodes: list[str], key: str) -> None:
-    client = connect(nodes, on_error=fail_test)
+def test_counts_in_the_counter_of_the_enforced_limit(connect: Connect, addresses: list[str], key: str) -> None:
+    client = connect(addresses, on_error=fail_test)
     decisions = [client.check(key, limit=SHADOW) for _ in range(3)] + [client.peek(key, limit=SHADOW)]
     assert [(each.allowed, each.rule, each.retry_after) for each in decisions] == [(True, None, None)] * 4
     shown = [(limit.rule, limit.shadow, limit.allowed, limit.remaining) for each in decisions for limit in each.limits]
@@ -73,8 +48,8 @@ def test_counts_in_the_counter_of_the_enforced_limit(connect: Connect, nodes: li
 
 
 @each_strict_limit
-def test_never_denies_or_delays(connect: Connect, nodes: list[str], key: str, limit: Limit) -> None:
-    client = connect(nodes, on_error=fail_test)
+def test_never_denies_or_delays(connect: Connect, addresses: list[str], key: str, limit: Limit) -> None:
+    client = connect(addresses, on_error=fail_test)
     with client.reserve(key, cost=1, limit=limit) as first, client.reserve(key, cost=1, limit=limit) as second:
         decisions = [first.decision, second.decision]
         decisions += [client.wait(key, limit=limit, timeout=timeout) for timeout in (0, None)]
@@ -83,8 +58,8 @@ def test_never_denies_or_delays(connect: Connect, nodes: list[str], key: str, li
     assert not decisions[-1].limits[0].allowed
 
 
-def test_hold_counts_the_real_cost(connect: Connect, nodes: list[str], key: str) -> None:
-    client = connect(nodes, on_error=fail_test)
+def test_hold_counts_the_real_cost(connect: Connect, addresses: list[str], key: str) -> None:
+    client = connect(addresses, on_error=fail_test)
     limit = SHADOW | {"limit": 100}
     with client.reserve(key, estimate=30, limit=limit) as hold:
         assert hold.decision.limits[0].held == 30
@@ -92,17 +67,17 @@ def test_hold_counts_the_real_cost(connect: Connect, nodes: list[str], key: str)
     assert [each.used for each in client.usage(key, limit=limit).limits] == [12]
 
 
-def test_ban_still_denies(connect: Connect, nodes: list[str]) -> None:
-    client = connect(nodes, on_error=fail_test)
+def test_ban_still_denies(connect: Connect, addresses: list[str]) -> None:
+    client = connect(addresses, on_error=fail_test)
     decision = client.check("banned", limit=SHADOW)
     assert (decision.allowed, decision.reason) == (False, "blocked")
     with pytest.raises(DeniedError), client.reserve("banned", cost=1, limit=SHADOW):
         pass
 
 
-def test_batch_with_enforced_limits_counts_each_check_once(nodes: list[str], key: str) -> None:
+def test_batch_with_enforced_limits_counts_each_check_once(addresses: list[str], key: str) -> None:
     async def check_all() -> list[tuple[bool, bool]]:
-        async with AsyncClient(nodes, deadline=60, on_error=fail_test) as client:
+        async with AsyncClient(addresses, deadline=60, on_error=fail_test) as client:
             checks = [client.check(key, limit=limit) for limit in [SHADOW, ENFORCED | {"name": "real"}] * 3]
             return [(each.allowed, (each.limits or [each])[0].allowed) for each in await asyncio.gather(*checks)]
 
@@ -111,36 +86,12 @@ def test_batch_with_enforced_limits_counts_each_check_once(nodes: list[str], key
     assert sorted(results[1::2]) == [(False, False), (True, True), (True, True)]
 
 
-def test_refusal_is_remembered_until_the_node_may_be_upgraded(
-    connect: Connect, old_node: OldNode, key: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    client = connect([old_node.address], on_error=fail_test)
-    assert all(client.check(key, limit=SHADOW) for _ in range(3))
-    old_node.upgraded = True
-    now = _clock.now
-    monkeypatch.setattr(_clock, "now", lambda: now() + 61)
-    assert all(client.check(key, limit=SHADOW) for _ in range(2))
-    sent = ["shadow" in request["checks"][0]["limit"] for request in old_node.requests]
-    assert sent == [True, False, False, False, True, True]
-
-
-def test_refusal_applies_only_to_its_node(connect: Connect, addresses: list[str], old_node: OldNode, key: str) -> None:
-    with run_old_node(addresses[0]) as new_node:
-        new_node.upgraded = True
-        client = connect([old_node.address, new_node.address], on_error=fail_test)
-        assert client.check(key, limit=SHADOW)
-        assert not new_node.requests
-        client._nodes.order.reverse()
-        assert client.check(key, limit=SHADOW)
-        assert [request["checks"][0]["limit"].get("shadow") for request in new_node.requests] == [True]
-
-
-@pytest.fixture(params=["down", "overloaded", "unauthorized", "always refusing"])
+@pytest.fixture(params=["down", "overloaded", "unauthorized", "too old"])
 def failing_node(request: pytest.FixtureRequest) -> Iterator[str]:
     problems = {
         "overloaded": (503, OVERLOADED),
         "unauthorized": (401, {"status": 401}),
-        "always refusing": (400, {"status": 400, "field": "limit.shadow"}),
+        "too old": (400, {"status": 400, "field": "limit.shadow", "detail": "limit.shadow: unknown field"}),
     }
     if request.param == "down":
         yield free_address()
@@ -160,9 +111,9 @@ def test_failure_allows(connect: Connect, failing_node: str, fail_open: bool) ->
     assert client.failed_open == 0
 
 
-def test_mistake_is_reported_and_allows(connect: Connect, nodes: list[str], key: str) -> None:
+def test_mistake_is_reported_and_allows(connect: Connect, addresses: list[str], key: str) -> None:
     errors: list[Error] = []
-    client = connect(nodes, on_error=errors.append)
+    client = connect(addresses, on_error=errors.append)
     assert client.check(key, limit=SHADOW | {"limit": math.nan})
     assert client.check(key, limit=SHADOW | {"window": "soon"})
     assert [error.field for error in errors if isinstance(error, InputError)] == ["limit.limit", "limit.window"]
@@ -179,8 +130,8 @@ def test_shadow_may_be_a_string(client: Client, key: str) -> None:
 
 @each_middleware
 @each_strict_limit
-def test_middleware_allows_without_headers(framework: str, nodes: list[str], key: str, limit: Limit) -> None:
-    site = Site(framework, nodes, fields=lambda _: {"limit": limit})
+def test_middleware_allows_without_headers(framework: str, addresses: list[str], key: str, limit: Limit) -> None:
+    site = Site(framework, addresses, fields=lambda _: {"limit": limit})
     site.client._on_error = fail_test
     for _ in range(3):
         response = site.get(key=key)
@@ -191,8 +142,8 @@ def test_middleware_allows_without_headers(framework: str, nodes: list[str], key
 
 @each_middleware
 @pytest.mark.parametrize("key", [None, "ip:192.0.2.1"], ids=["missing", "unusable"])
-def test_middleware_needs_no_key(framework: str, nodes: list[str], key: str | None) -> None:
-    site = Site(framework, nodes, identity=Identity(key=["header:X-API-Key"]), fields=lambda _: {"limit": SHADOW})
+def test_middleware_needs_no_key(framework: str, addresses: list[str], key: str | None) -> None:
+    site = Site(framework, addresses, identity=Identity(key=["header:X-API-Key"]), fields=lambda _: {"limit": SHADOW})
     site.client._on_error = fail_test
     assert site.get(key=key).status_code == 200
     site.peer = "2001:db8:bad::5"
@@ -210,8 +161,8 @@ def nested(client: Client, key: str, outer: Limit, inner: Limit) -> Any:
     return app.test_client()
 
 
-def test_inner_denial_refunds_a_shadow_limit(nodes: list[str], key: str) -> None:
-    with Client(nodes, deadline=60, namespace="shop", on_error=fail_test) as client:
+def test_inner_denial_refunds_a_shadow_limit(addresses: list[str], key: str) -> None:
+    with Client(addresses, deadline=60, namespace="shop", on_error=fail_test) as client:
         http = nested(client, key, SHADOW, Limit(name="once", limit=1, window="1h"))
         assert [http.get("/a").status_code for _ in range(2)] == [200, 429]
         wait_until(lambda: client.peek(key, limit=ENFORCED).remaining == 1)

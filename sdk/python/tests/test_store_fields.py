@@ -3,11 +3,10 @@
 from typing import Any
 
 import pytest
-from fake_node import Reply, Request, allow_all, fake_node
+from fake_node import allow_all, fake_node
 from limits import parse
 from limits.strategies import STRATEGIES
 
-from ringlimit import _clock
 from ringlimit._storage_names import client_of
 from ringlimit._store_fields import StoreFields
 from ringlimit.limits import RinglimitStorage
@@ -42,28 +41,6 @@ def test_storage_names_the_client_and_the_limit(strategy: str, nominal_limit: in
     limit = check["limit"]
     assert limit["label"] == "5 per 2 hours"
     assert (limit.get("nominal_limit"), limit.get("durability")) == (nominal_limit, durability)
-
-
-def answer_as_version_060(request: Request) -> Reply:
-    if "client" not in request["checks"][0]:
-        return allow_all(request)
-    return 200, {"verdicts": [{"error": {"status": 400, "field": "client", "detail": "client: unknown field"}}]}
-
-
-def test_older_node_gets_the_plain_request_for_a_minute(monkeypatch: pytest.MonkeyPatch) -> None:
-    key = parse("5/minute").key_for("frank")
-    now = _clock.now
-    with fake_node(answer_as_version_060) as (address, requests):
-        storage = RinglimitStorage(f"ringlimit://{address}", deadline=60)
-        with storage.storage:
-            storage.incr(key, 60)
-            storage.incr(key, 60)
-            monkeypatch.setattr(_clock, "now", lambda: now() + 61)
-            storage.incr(key, 60)
-    checks = [request["checks"][0] for request in requests]
-    assert ["client" in check for check in checks] == [True, False, False, True, False]
-    assert checks[1]["limit"]["durability"] == "sync"
-    assert not {"label", "nominal_limit"} & checks[1]["limit"].keys()
 
 
 def test_labels_are_printable_and_few() -> None:

@@ -13,7 +13,6 @@ from zoneinfo import ZoneInfo
 import httpx
 import pytest
 from blocking import Connect
-from old_node import run_old_node
 from test_middleware import Site
 
 from ringlimit import Client, Identity, InputError, Limit
@@ -38,9 +37,9 @@ HUGE = [math.inf, 1e30, sys.maxsize, 10**400, Decimal("Infinity"), Decimal("1e99
 )
 def test_default_algorithm(addresses: list[str], key: str, fields: Any, algorithm: str) -> None:
     limit: Any = {"name": "default", "limit": 5, **fields}
-    with run_old_node(addresses[0]) as node, Client(node.address, deadline=60) as client:
+    with Client(addresses, deadline=60) as client:
         assert client.check(key, limit=limit).remaining == 4
-    assert node.requests[0]["checks"][0]["limit"]["algorithm"] == algorithm
+        assert client.check(key, limit=limit | {"algorithm": algorithm}).remaining == 3  # the same counter
     assert limit.get("algorithm") is None
 
 

@@ -7,7 +7,7 @@ from typing import Any, TypeVar
 
 from ._async_transport import AsyncTransport
 from ._errors import DeadlineError, Error
-from ._exchange import MAX_BATCHES_IN_FLIGHT, Batch, Check, encode, encode_fallback, expired_in_queue, take_batch
+from ._exchange import MAX_BATCHES_IN_FLIGHT, Batch, Check, encode, expired_in_queue, take_batch
 from ._owners import hash_of
 from ._refunds import MAX_REFUNDS_IN_FLIGHT
 from ._types import Decision, Json
@@ -17,7 +17,7 @@ T = TypeVar("T")
 
 class _TaskCheck(Check):
     def __init__(self, request: Json, deadline: float, wakeup: asyncio.Future[None]) -> None:
-        super().__init__(encode(request), hash_of(request), encode_fallback(request))
+        super().__init__(encode(request), hash_of(request))
         self.deadline = deadline
         self.wakeup = wakeup
         self.sent = False

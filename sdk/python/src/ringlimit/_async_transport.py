@@ -164,8 +164,6 @@ class AsyncTransport:
                 request = node.request(exchange.path, exchange.body_for(node))
                 return read_response(exchange, await self._round_trip(node, request, connect_timeout, deadline))
             except Error as error:
-                if failover.retries_without_shadow(node, error):
-                    continue
                 if not is_node_failure(error):
                     raise
                 if not error.overloaded and not isinstance(error, TooLateError):
@@ -190,12 +188,13 @@ class AsyncTransport:
             connection.close()
             raise
         self.monitor.note_response(node, response)
-        if response.is_stopping:
+        if response.closes or response.draining:
             connection.close()
-            self.monitor.demote(node)
-            self._close_idle(node)
         else:
             self._idle[node].append(connection)
+        if response.draining:
+            self.monitor.demote(node)
+            self._close_idle(node)
         return response
 
     async def _dial(self, node: Node, seconds: float, deadline: float, idle: _Connection | None) -> _Connection:

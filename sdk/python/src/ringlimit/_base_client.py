@@ -23,7 +23,7 @@ from ._numbers import Number
 from ._options import check_function, read_namespace, to_flag, to_list, to_seconds, to_tls, to_token
 from ._requests import prepare
 from ._settle_retries import SettleRetries
-from ._shadow import is_shadow, without_shadow
+from ._shadow import is_shadow
 from ._transport import Transport
 from ._turns import SpareTurns
 from ._types import Decision, Fields, Json, parse_decision
@@ -116,7 +116,10 @@ class BaseClient:
 
     def _counter_call(self, path: bytes, request: Json, parse: Callable[[Json], T]) -> Call[T]:
         """Return a call that reads or resets counters, which are the same whether or not a limit is enforced."""
-        return Call(path, without_shadow(prepare(request, self._namespace)), parse, repeatable=True)
+        prepared = prepare(request, self._namespace)
+        if is_shadow(prepared):
+            prepared["limit"]["shadow"] = False  # a lookup leaves out shadow limits
+        return Call(path, prepared, parse, repeatable=True)
 
     def _send_blocking(self, call: Call[T]) -> T:
         self._notice_fork()

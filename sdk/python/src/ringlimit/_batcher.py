@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from ._deadline import Deadline
 from ._errors import DeadlineError, Error, LostError
-from ._exchange import MAX_BATCHES_IN_FLIGHT, Batch, Check, encode, encode_fallback, expired_in_queue, take_batch
+from ._exchange import MAX_BATCHES_IN_FLIGHT, Batch, Check, encode, expired_in_queue, take_batch
 from ._owners import hash_of
 from ._refunds import MAX_REFUNDS_IN_FLIGHT
 from ._transport import Transport
@@ -15,7 +15,7 @@ from ._types import Decision, Json
 
 class _ThreadCheck(Check):
     def __init__(self, request: Json, deadline: Deadline) -> None:
-        super().__init__(encode(request), hash_of(request), encode_fallback(request))
+        super().__init__(encode(request), hash_of(request))
         self.deadline = deadline
         self.batch_to_send: list[_ThreadCheck] = []
         self.wakeup = threading.Lock()  # released when the check has an outcome or a batch to send

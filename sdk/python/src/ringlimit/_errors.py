@@ -1,19 +1,17 @@
 """The errors of a call."""
 
+import re
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     from ._types import Decision
 
-# The fields of a check that nodes of version 0.2.0 do not know, and the words with which those nodes refuse a field.
-_NEWER_FIELDS = ("claimed", "limit")
-_OLD_REFUSAL = "is not a field here"
+# Every node from 0.8.0 on knows these fields. Any other unknown field is the application's mistake.
+_NEWER_FIELDS = ("claimed", "client", "limit", "limit.shadow", "only", "preflight", "response")
+_UNKNOWN_FIELD = re.compile("unknown field|not a field")
 
 # The words with which the admin port refuses a call.
 _ADMIN_REFUSAL = "no such path"
-
-# Nodes of version 0.3.0 mark a call that they shed only with these words.
-_OVERLOAD_REFUSAL = "the node is overloaded"
 
 # How long a client should wait after its request was refused because of overload.
 OVERLOAD_RETRY_SECONDS = 1
@@ -36,10 +34,6 @@ class InputError(Error, ValueError):
 
 class UnavailableError(Error):
     """No node accepted the call. Nothing was counted."""
-
-
-class ShadowRefusedError(UnavailableError):
-    """A node of version 0.7.0 does not know shadow limits. It accepts the same request without the field."""
 
 
 class LostError(Error):
@@ -82,21 +76,14 @@ def problem_error(problem: dict[str, Any]) -> Error:
     status = problem["status"]
     detail = problem.get("detail", "")
     field = problem.get("field", "")
-    if status == 400 and _is_too_old(field, detail):
-        return UnavailableError(f"the node is too old, because it does not know the field {field}; upgrade the node")
-    if status == 400 and field == "limit.shadow":  # the client never sends an invalid value
-        return ShadowRefusedError(detail)
+    if status == 400 and field in _NEWER_FIELDS and _UNKNOWN_FIELD.search(detail):
+        return UnavailableError("the node is too old; upgrade the servers to 0.8.0 or later")
     if status in (400, 413):
         return InputError(detail, field)
     if status == 404 and detail == _ADMIN_REFUSAL:
         return UnavailableError("this is the node's admin port; use its HTTP port")
     if status == 503:
         error = UnavailableError(detail)
-        error.overloaded = problem.get("overloaded") or detail.startswith(_OVERLOAD_REFUSAL)
+        error.overloaded = problem.get("overloaded", False)
         return error
     return NodeError(f"status {status}: {detail}", status)
-
-
-def _is_too_old(field: str, detail: str) -> bool:
-    """Only the middleware sets the field response, so that field is never invalid."""
-    return field == "response" or (field in _NEWER_FIELDS and _OLD_REFUSAL in detail)

@@ -9,7 +9,6 @@ from ._errors import DeadlineError, Error, InputError, LostError, UnavailableErr
 from ._http import Response
 from ._keys import Key
 from ._nodes import Node
-from ._shadow import as_shadow, is_shadow, without_shadow
 from ._types import Decision, Json, parse_decision
 
 T = TypeVar("T")
@@ -34,11 +33,6 @@ def encode(request: Mapping[str, object]) -> bytes:
     if len(body) > _MAX_REQUEST_BYTES:
         raise InputError(f"the request is larger than {_MAX_REQUEST_BYTES} bytes")
     return body
-
-
-def encode_fallback(request: Json) -> bytes | None:
-    """Return the body for a node that refuses shadow limits, or None if the request has no shadow limit."""
-    return encode(without_shadow(request)) if is_shadow(request) else None
 
 
 class Omitted:
@@ -77,29 +71,22 @@ class Call(Generic[T]):
         self, path: bytes, request: Mapping[str, object], parse: Callable[[Json], T], *, repeatable: bool = False
     ) -> None:
         self.path = path
-        # Nodes of version 0.2.0 refuse null.
-        fields = {name: value for name, value in request.items() if value is not None}
-        self.body = encode(fields)
+        self.body = encode({name: value for name, value in request.items() if value is not None})
         self.repeatable = repeatable
-        self._fallback = encode_fallback(fields)
         self._parse = parse
-        self._imitates_shadow = False
 
     def body_for(self, node: Node) -> bytes:
-        fallback = self._fallback if node.refuses_shadow() else None
-        self._imitates_shadow = fallback is not None
-        return fallback or self.body
+        return self.body
 
     def parse(self, body: Json) -> T:
-        return self._parse(as_shadow(body) if self._imitates_shadow else body)
+        return self._parse(body)
 
 
 class Check:
     """A check that waits for the response to its batch."""
 
-    def __init__(self, body: bytes, hashed: int = 0, fallback: bytes | None = None) -> None:
+    def __init__(self, body: bytes, hashed: int = 0) -> None:
         self.body = body
-        self.fallback = fallback  # see encode_fallback
         self.hash = hashed  # identifies the counter in the table of owners
         self.owner: int | None = None  # the number of the node that has decided
         self.outcome: Decision | Error | None = None
@@ -139,20 +126,14 @@ class Batch:
         self.answered_by: int | None = None  # the number of the node that answered last
         self._undecided = checks
         self._asked: Node | None = None
-        self._imitates_shadow = False
 
     def body_for(self, node: Node) -> bytes:
         self._asked = node
-        self._imitates_shadow = node.refuses_shadow()
-        if self._imitates_shadow:
-            bodies = [check.fallback or check.body for check in self._undecided]
-        else:
-            bodies = [check.body for check in self._undecided]
-        return b'{"checks":[%b]}' % b",".join(bodies)
+        return b'{"checks":[%b]}' % b",".join([check.body for check in self._undecided])
 
     def parse(self, body: Json) -> None:
         verdicts = body["verdicts"]
-        outcomes = [self._outcome(check, verdict) for check, verdict in zip(self._undecided, verdicts, strict=True)]
+        outcomes = [self._outcome(verdict) for _, verdict in zip(self._undecided, verdicts, strict=True)]
         self.answered_by = body.get("node")
         refused = []
         refusal = None
@@ -172,11 +153,9 @@ class Batch:
         for check in self._undecided:
             check.outcome = error
 
-    def _outcome(self, check: Check, verdict: Json) -> Decision | Error:
+    def _outcome(self, verdict: Json) -> Decision | Error:
         if "error" in verdict:
             return problem_error(verdict["error"])
-        if self._imitates_shadow and check.fallback:
-            verdict = as_shadow(verdict)
         decision = parse_decision(verdict)
         if decision.response and self._asked:
             decision.node_address = self._asked.address

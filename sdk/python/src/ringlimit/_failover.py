@@ -1,7 +1,7 @@
 """When a call may go to another node, and which error it ends with."""
 
 from . import _clock
-from ._errors import DeadlineError, Error, InputError, NodeError, ShadowRefusedError, UnavailableError
+from ._errors import DeadlineError, Error, InputError, NodeError, UnavailableError
 from ._monitor import Monitor
 from ._nodes import Node
 
@@ -28,7 +28,6 @@ class Failover:
             self._untried.remove(preferred)
             self._untried.append(preferred)
         self._repeatable = repeatable
-        self._refused_shadow: tuple[Node, ...] = ()
         self._failures: list[str] = []
         self._error_type: type[Error] = UnavailableError
         self._attempt_started_at = 0.0
@@ -45,15 +44,6 @@ class Failover:
         self._attempt_started_at = _clock.now()
         connect_timeout = time_left / len(self._untried)
         return self._untried.pop(), connect_timeout
-
-    def retries_without_shadow(self, node: Node, error: Error) -> bool:
-        """Report whether the node has only refused a shadow limit. The next attempt then goes to the same node."""
-        if not isinstance(error, ShadowRefusedError) or node in self._refused_shadow:
-            return False
-        node.note_shadow_refusal()
-        self._refused_shadow += (node,)
-        self._untried.append(node)
-        return True
 
     def suspect(self, node: Node) -> None:
         """Report only a call's first slow node, so that failing over from busy nodes to a hung one is no outage."""

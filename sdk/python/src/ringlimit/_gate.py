@@ -73,10 +73,6 @@ class Refusal(Exception):
         return Denial(self.status.value, kept, self.body)
 
 
-class PreflightsUnsupported(Exception):
-    """Nodes of version 0.5.0 do not know the field preflight. They get an ordinary check instead."""
-
-
 class Gate:
     def __init__(self, identity: Identity | None, has_own_keys: bool, hold_ttl: int | str) -> None:
         if identity is not None and not isinstance(identity, Identity):
@@ -104,7 +100,6 @@ class Gate:
         if "ip" not in fields and not self._warned_of_socket and self._identity.distrusts_socket(request):
             self._warned_of_socket = True
             _logger.warning(_UNTRUSTED_SOCKET)
-        # The field response comes first, so that a node that is too old names that field in its error.
         check = {"response": True, "ttl_s": self.hold_ttl, **fields}
         if key:
             check["key"] = key
@@ -129,8 +124,6 @@ class Gate:
 
     def decide_rejected(self, request: HttpRequest, check: Json, error: InputError) -> Decision:
         """Decide a request whose check the node has rejected. Only a request that needs no key can pass."""
-        if error.field == "preflight" and "preflight" in check:
-            raise PreflightsUnsupported
         if error.field.partition(".")[0] == "limit":  # the application's own limit, which no visitor can correct
             _logger.error("ringlimit refused the limit that the fields function returned: %s", error)
             raise problem(HTTPStatus.INTERNAL_SERVER_ERROR, {"detail": "the rate limit is not set up correctly"})

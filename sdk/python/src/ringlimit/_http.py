@@ -18,11 +18,6 @@ class Response(NamedTuple):
     draining: bool = False
     """Whether the node is shutting down. Behind a proxy, the connection may stay open."""
 
-    @property
-    def is_stopping(self) -> bool:
-        """Nodes of version 0.5.0 and earlier show that they are stopping only by closing the connection."""
-        return self.closes or self.draining
-
 
 class ResponseParser:
     """Reads one response from the bytes of a connection."""

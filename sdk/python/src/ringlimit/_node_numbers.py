@@ -53,7 +53,7 @@ class NodeNumbers:
         self._next_question[node] = _clock.now() + _REFRESH_SECONDS
 
     def _ask(self, node: Node) -> int | None:
-        """Send an empty batch. Return None if the node fails, is shutting down, or is too old to have a number."""
+        """Send an empty batch. Return None if the node fails or is shutting down."""
         wait = partial(wait_for, seconds=self._timeout)
         try:
             with closing(Connection(node, wait)) as connection:
@@ -61,4 +61,4 @@ class NodeNumbers:
             number = json.loads(response.body)["node"]
         except (Error, KeyError, TypeError, ValueError):
             return None
-        return number if isinstance(number, int) and not response.is_stopping else None
+        return number if isinstance(number, int) and not response.draining else None

@@ -1,13 +1,10 @@
 """The nodes of a cluster, and the order in which a client tries them."""
 
-import math
 import random
 import ssl
 from collections.abc import Sequence
 from typing import TypeVar
 from urllib.parse import urlsplit
-
-from . import _clock
 
 _DEFAULT_PORT = 7700
 
@@ -18,9 +15,6 @@ GREET_AFTER_SECONDS = 4
 
 # Nodes close a connection after two idle minutes.
 MAX_IDLE_SECONDS = 60
-
-# A node that has refused a field is asked again after this time, because it may have been upgraded.
-UPGRADE_POLL_SECONDS = 60
 
 T = TypeVar("T")
 
@@ -51,13 +45,6 @@ class Node:
         self.last_greeting_seconds = 0.0
         self.unreachable = False  # the last call that needed a new connection got none
         self.rotation = 0  # grows with each connection that finds no node
-        self._refuses_shadow_until = -math.inf
-
-    def refuses_shadow(self) -> bool:
-        return _clock.now() < self._refuses_shadow_until
-
-    def note_shadow_refusal(self) -> None:
-        self._refuses_shadow_until = _clock.now() + UPGRADE_POLL_SECONDS
 
     def has_time_to_greet(self, seconds: float) -> bool:
         """Report whether both a greeting and a call should fit into the given time."""

@@ -24,9 +24,9 @@ class Refund:
     def __init__(self, check: Json, decision: Decision, *, includes_address_rules: bool) -> None:
         self._limits = decision.limits or ((decision,) if decision.rule else ())
         self._names = [limit.rule or "" for limit in self._limits]
-        self._kept = set(_delayed_rules(decision, self._names))
+        self._kept = set(decision.delayed or ())
         if not includes_address_rules:
-            self._kept.update(_address_rules(check, decision, self._names))
+            self._kept.update(decision.per_address or ())
         self._request = {name: value for name, value in check.items() if name not in _FIELDS_OF_CHECKS_ONLY}
         self._node_address = decision.node_address
         self._created_at = _clock.now()
@@ -47,8 +47,7 @@ class Refund:
         rules = self._refundable_rules()
         if not rules:
             return None
-        if len(rules) < len(self._limits):  # nodes of version 0.5.0 do not know the field, so it is sent only if needed
-            self._request["only"] = rules
+        self._request["only"] = rules
         if _clock.now() - self._created_at > _MAX_QUEUED_DEADLINES * timeout:
             raise UnavailableError("a refund was dropped because too many refunds are waiting")
         call = Call(b"/v1/refund", prepare(self._request, namespace), parse_decision)
@@ -59,20 +58,6 @@ class Refund:
         """The middleware's check has ignored an unknown tier, but a refund is refused for it. Raise any other error."""
         if error.field != "tier" or not self._request.pop("tier", None):
             raise error
-
-
-def _delayed_rules(decision: Decision, all_rules: Sequence[str]) -> Sequence[str]:
-    """If the node does not say, any rule may have caused the delay."""
-    if decision.delayed is not None:
-        return decision.delayed
-    return all_rules if decision.delay else ()
-
-
-def _address_rules(check: Json, decision: Decision, all_rules: Sequence[str]) -> Sequence[str]:
-    """If the node does not say, any rule may count by IP address. A limit in code counts by its key."""
-    if decision.per_address is not None:
-        return decision.per_address
-    return () if check.get("limit") else all_rules
 
 
 def _is_still_charged(limit: Decision) -> bool:

@@ -106,11 +106,11 @@ class RequestLog:
     def _take_from_nodes(self, count: int) -> Decision:
         earlier = self._earlier_usage()
         room = max(self._rate.requests - earlier.requests, 0)
-        decision = self._take(self._log(min(room, _MAX_LOG_LIMIT)), count)
+        decision = self._decide(self._log(min(room, _MAX_LOG_LIMIT)), count, peek=False)
         if room > _MAX_LOG_LIMIT and not decision.allowed:  # nodes refuse a longer log, so estimate the rest
             rest = self._log(room - _MAX_LOG_LIMIT)
             rest["algorithm"] = "sliding_window_counter"
-            decision = self._take(rest, count)
+            decision = self._decide(rest, count, peek=False)
         if decision.allowed or decision.remaining is None:
             return decision
         if earlier.requests:
@@ -125,7 +125,7 @@ class RequestLog:
 
         A lookup shows the limit of the latest check, so the last check always has the rate's limit.
         """
-        if not 0 < self._rate.requests <= _MAX_LOG_LIMIT or self._cluster.store_fields.are_refused:
+        if not 0 < self._rate.requests <= _MAX_LOG_LIMIT:
             return self._decide(self._longest_log(), count, peek=False)
         log = self._log(self._rate.requests)
         decision = self._decide(log, count, peek=False)
@@ -164,35 +164,6 @@ class RequestLog:
     def ages(self) -> list[float]:
         """Return the age of each request in seconds, the newest first."""
         return self._usage(self._longest_log()).ages() + self._earlier_usage().ages()
-
-    def _take(self, limit: Limit, count: int) -> Decision:
-        """Nodes of version 0.5.0 accept only so many different numbers, whereas each user may have another rate.
-
-        An old node therefore gets a limit such as 1,234 as 1,300, and a request must leave the spare 66 unused.
-        """
-        requests = int(limit["limit"])
-        spare = _round_up(requests) - requests if self._cluster.store_fields.are_refused else 0
-        rounded: Limit = {**limit, "limit": requests + spare}
-        if spare == 0:
-            return self._decide(limit, count, peek=False)
-        preview = self._decide(rounded, spare + count, peek=True)
-        if not preview.allowed and preview.reason != "unavailable":
-            self._report_denial(preview)
-            return preview
-        decision = self._decide(rounded, count, peek=False)
-        if decision.allowed and decision.source == "owner" and (decision.remaining or 0) < spare:
-            self.remove(count)  # a concurrent request has taken the last place
-            return Decision(allowed=False, retry_after=self._decide(rounded, spare + count, peek=True).retry_after)
-        return decision
-
-    def _report_denial(self, peeked: Decision) -> None:
-        """Make the statistics show a denial by a peek. A limit of zero denies every check, and keeps no count."""
-        if peeked.error or peeked.remaining is None:  # the cluster has not decided, or the key is banned
-            return
-        try:
-            self._call(self._client.check, Limit(name="store-denial", algorithm="fixed_window", limit=0, window="1s"))
-        except Error as error:
-            self._client._report(error)
 
     def _usage(self, limit: Limit) -> _Usage:
         decision = self._decide(limit, 1, peek=True)
@@ -245,12 +216,7 @@ class RequestLog:
 
     def _call(self, method: Callable[..., T], limit: Limit, **extra: int) -> T:
         plain: Json = {**extra, "limit": limit, "secret": True}
-        try:
-            return method(self._key, **self._cluster.store_fields.add(plain, self._names.client, self._names.label))
-        except InputError as error:
-            if not self._cluster.store_fields.note_refusal(error):
-                raise
-        return method(self._key, **plain)
+        return method(self._key, **self._cluster.store_fields.add(plain, self._names.client, self._names.label))
 
     def _decide_without_owner(self) -> Decision:
         """A flood can make the owner answer too late, so a key that has used up its rate stays denied."""
@@ -276,9 +242,3 @@ class RequestLog:
             limit=requests,
             window=self._rate.window,
         )
-
-
-def _round_up(number: int) -> int:
-    """Round up to two significant digits."""
-    step: int = 10 ** max(len(str(number)) - 2, 0)
-    return (number + step - 1) // step * step

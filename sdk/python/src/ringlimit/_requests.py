@@ -11,8 +11,6 @@ from ._types import Json
 
 MAX_WINDOW_SECONDS = 36525 * 86400
 
-_CALENDAR_WINDOWS = ("day", "month")
-
 
 def prepare(arguments: Mapping[str, Any], namespace: str) -> Json:
     """Return a new request, or raise InputError. Mistakes that this function does not know are left to the node."""
@@ -45,20 +43,13 @@ def _attribute(value: object) -> object:
 
 
 def _prepare_limit(given: Mapping[str, Any], namespace: str) -> Json:
-    limit = dict(given)
-    if limit.get("algorithm") is None:  # nodes of version 0.7.0 have no default
-        limit["algorithm"] = _default_algorithm(limit)
-    if "shadow" in limit and _to_shadow(limit.pop("shadow")):  # those nodes refuse even "shadow": false
-        limit["shadow"] = True
+    """A limit always begins with shadow, so that a node older than 0.8.0 refuses it instead of counting differently."""
+    limit = {"shadow": False, **given}
+    limit["shadow"] = _to_shadow(limit["shadow"])
     _fit_numbers(limit)
     if namespace:
         _add_namespace(limit, namespace)
     return limit
-
-
-def _default_algorithm(limit: Json) -> str:
-    has_fixed_start = limit.get("window") in _CALENDAR_WINDOWS or limit.get("starts")
-    return "fixed_window" if has_fixed_start else "sliding_window"
 
 
 def _to_shadow(value: object) -> bool:

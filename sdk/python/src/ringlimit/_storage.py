@@ -177,12 +177,7 @@ class Operations:
         fields = self._store_fields.add(plain, client, label_of(key), _nominal_limit(key, limit))
         if "nominal_limit" in fields["limit"]:
             fields["limit"]["durability"] = self._durability or "auto"  # a node applies this to the nominal limit
-        try:
-            return (yield Step(method, self._key(key), fields))
-        except InputError as error:
-            if not self._store_fields.note_refusal(error):
-                raise
-        return (yield Step(method, self._key(key), plain))
+        return (yield Step(method, self._key(key), fields))
 
     def _decide_without_owner(self, key: str) -> Decision:
         """A flood can make the owner answer too late, so a key that has used up its limit stays denied."""

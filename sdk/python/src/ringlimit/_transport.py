@@ -85,8 +85,6 @@ class Transport:
                 request = node.request(exchange.path, exchange.body_for(node))
                 return read_response(exchange, self._round_trip(node, request, attempt))
             except Error as error:
-                if failover.retries_without_shadow(node, error):
-                    continue
                 if not is_node_failure(error):
                     raise
                 if not error.overloaded and not isinstance(error, TooLateError):
@@ -109,12 +107,13 @@ class Transport:
             connection.close()
             raise
         self.monitor.note_response(node, response)
-        if response.is_stopping:
+        if response.closes or response.draining:
             connection.close()
-            self.monitor.demote(node)
-            self._close_idle(node)
         else:
             self._idle[node].append(connection)
+        if response.draining:
+            self.monitor.demote(node)
+            self._close_idle(node)
         return response
 
     def _dial(self, attempt: _Attempt, idle: Connection | None) -> Connection:

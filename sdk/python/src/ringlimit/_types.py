@@ -81,7 +81,7 @@ class Decision:
     response: Json | None = field(default=None, repr=False)
     """The HTTP response that the node has prepared. Only the middleware asks for it."""
     per_address: Sequence[str] | None = field(default=None, repr=False)
-    """The rules that count by IP address. Only the middleware gets them, and not from nodes of version 0.5.0."""
+    """The rules that count by IP address. Only the middleware gets them."""
     delayed: Sequence[str] | None = field(default=None, repr=False)
     """The rules in whose queues the request waits. They come with per_address."""
     node_address: str | None = field(default=None, repr=False, compare=False)

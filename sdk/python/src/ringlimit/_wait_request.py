@@ -36,9 +36,10 @@ class WaitRequest:
         self.holds = holds
         self.counter = counter_of(request)
         self.name = repr([self.counter, cost, request.get("claimed"), request.get("secret")])  # of its turns
-        self.algorithm: str | None = limit.get("algorithm")  # None for rules
+        # None for rules. The nodes' default may also be fixed_window, for which a caller waits in the same way.
+        self.algorithm: str | None = (limit.get("algorithm") or "sliding_window") if limit else None
         self.may_delay = not limit or (self.algorithm == "leaky_bucket" and bool(limit.get("burst")))
-        self.rate = _rate_of(limit)
+        self.rate = _rate_of(self.algorithm, limit)
         self.cost: int = cost or 1  # unlike an estimate, it must fit into the limit
         self.least_units = 1 if holds else self.cost  # a job may turn out to cost next to nothing
         self.units: int = cost or estimate or 1
@@ -97,8 +98,7 @@ def _sorted(fields: object) -> object:
     return sorted(map(repr, fields.items())) if isinstance(fields, Mapping) else fields
 
 
-def _rate_of(limit: Mapping[str, object]) -> Rate | None:
-    algorithm = limit.get("algorithm")
+def _rate_of(algorithm: str | None, limit: Mapping[str, object]) -> Rate | None:
     units = limit.get("limit")
     window = limit.get("window_s") or _seconds_of(limit.get("window"))
     if isinstance(algorithm, str) and isinstance(units, int) and isinstance(window, int | float) and units and window:

@@ -4,14 +4,13 @@ import asyncio
 import inspect
 import sys
 from collections.abc import Awaitable, Callable, MutableMapping
-from contextlib import suppress
 from http import HTTPStatus
 from typing import Any, TypeVar
 from urllib.parse import quote
 
 from ._async_client import AsyncClient, AsyncHold
 from ._errors import InputError
-from ._gate import IP_KEY, Denial, Gate, Headers, OwnKey, PreflightsUnsupported, Refusal, Subject, problem
+from ._gate import IP_KEY, Denial, Gate, Headers, OwnKey, Refusal, Subject, problem
 from ._holds import DEFAULT_TTL
 from ._identity import HttpRequest, Identity, is_preflight
 from ._keys import Key, to_key
@@ -111,12 +110,7 @@ class RateLimitMiddleware:
         own_key = await _resolve(self._key(scope)) if self._key else None
         own_fields = await _resolve(self._fields(scope)) if self._fields else None
         check = self._gate.read(request, own_key, own_fields)
-        if preflight := self._gate.read_preflight(request, own_key, own_fields):
-            with suppress(PreflightsUnsupported):
-                return await self._admit_check(request, preflight, own_key)
-        return await self._admit_check(request, check, own_key)
-
-    async def _admit_check(self, request: HttpRequest, check: Json, own_key: OwnKey) -> Layer[AsyncHold]:
+        check = self._gate.read_preflight(request, own_key, own_fields) or check
         decision = None
         try:
             decision = await self._decide(request, check)

@@ -44,7 +44,7 @@ class SimpleRateThrottle(throttling.SimpleRateThrottle):
         problem = next(problems(cls), None)
         if problem is not None:
             raise ImproperlyConfigured(f"the throttle {cls.__qualname__} cannot count in ringlimit: {problem}")
-        if never_counts(cls):  # version 0.4.0 counted before it called throttle_success
+        if never_counts(cls):
             _logger.warning(
                 "the throttle %s counts no requests, because its throttle_success does not call super()",
                 cls.__qualname__,

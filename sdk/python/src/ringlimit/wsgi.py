@@ -3,7 +3,6 @@
 import inspect
 import socket
 from collections.abc import Callable, Iterable
-from contextlib import suppress
 from typing import Any
 from urllib.parse import quote
 from wsgiref.types import StartResponse, WSGIApplication, WSGIEnvironment
@@ -12,7 +11,7 @@ from . import _clock
 from ._addresses import parse_address
 from ._client import Client, Hold
 from ._errors import InputError
-from ._gate import IP_KEY, Denial, Gate, Headers, OwnKey, PreflightsUnsupported, Refusal, Subject
+from ._gate import IP_KEY, Denial, Gate, Headers, OwnKey, Refusal, Subject
 from ._held_body import SelfClosingBody, settle_on_close
 from ._holds import DEFAULT_TTL
 from ._identity import HttpRequest, Identity
@@ -100,12 +99,7 @@ class RateLimitMiddleware:
         own_key = self._key(environ) if self._key else None
         own_fields = self._fields(environ) if self._fields else None
         check = self._gate.read(request, own_key, own_fields)
-        if preflight := self._gate.read_preflight(request, own_key, own_fields):
-            with suppress(PreflightsUnsupported):
-                return self._admit_check(request, preflight, own_key)
-        return self._admit_check(request, check, own_key)
-
-    def _admit_check(self, request: HttpRequest, check: Json, own_key: OwnKey) -> Layer[Hold]:
+        check = self._gate.read_preflight(request, own_key, own_fields) or check
         decision = None
         try:
             decision = self._decide(request, check)

@@ -1,0 +1,76 @@
+"""What happens if a node is older than 0.8.0."""
+
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+from apps import flask_app
+from blocking import Connect
+from cluster import wait_until
+from fake_node import fake_node, refuse
+from limits import parse
+from limits.strategies import STRATEGIES
+from test_middleware import Site
+from test_preflight import PREFLIGHT
+
+from ringlimit import Client, Error, InputError, Limit, UnavailableError, wsgi
+from ringlimit.limits import RinglimitStorage
+
+UPGRADE = "upgrade the servers to 0.8.0 or later"
+LIMIT = Limit(name="login", limit=5, window="1h")
+
+
+@pytest.fixture(params=[("limit.shadow", "unknown field"), ("limit", "is not a field here")], ids=["0.7.0", "0.2.0"])
+def old(request: pytest.FixtureRequest) -> Iterator[str]:
+    with fake_node(refuse(*request.param)) as (address, _):
+        yield address
+
+
+def test_every_call_with_a_limit_in_code_says_to_upgrade(connect: Connect, old: str) -> None:
+    client = connect([old])
+    for decision in (client.check("ann", limit=LIMIT), client.peek("ann", limit=LIMIT)):
+        assert not decision
+        assert UPGRADE in str(decision.error)
+    for call in (client.refund, client.reset, client.usage):
+        with pytest.raises(UnavailableError, match=UPGRADE):
+            call("ann", limit=LIMIT)
+
+
+def test_another_node_decides(connect: Connect, old: str, addresses: list[str], key: str) -> None:
+    assert connect([old, *addresses]).check(key, limit=LIMIT).remaining == 4
+
+
+@pytest.mark.parametrize("framework", ["fastapi", "flask"])
+@pytest.mark.parametrize("fail_open", [False, True])
+def test_middleware_reports_it(framework: str, old: str, fail_open: bool, caplog: pytest.LogCaptureFixture) -> None:
+    site = Site(framework, [old], fail_open, fields=lambda _: {"limit": LIMIT})
+    assert site.get().status_code == (200 if fail_open else 503)
+    assert UPGRADE in caplog.text
+
+
+def test_middleware_does_not_blame_the_visitor_for_a_preflight(caplog: pytest.LogCaptureFixture) -> None:
+    with fake_node(refuse("preflight")) as (address, _), Client(address, deadline=60) as client:
+        assert flask_app(client).test_client().options("/a", headers=PREFLIGHT).status_code == 503
+    assert UPGRADE in caplog.text
+
+
+def test_node_that_cannot_tell_which_rules_to_refund_gives_nothing_back(client: Client, key: str) -> None:
+    errors: list[Error] = []
+    app = flask_app(client, key=lambda _: key, fields=lambda _: {"limit": LIMIT | {"limit": 0}})
+    with fake_node(refuse("only")) as (address, _), Client(address, deadline=60, on_error=errors.append) as outer:
+        app.wsgi_app = wsgi.RateLimitMiddleware(app.wsgi_app, outer, key=lambda _: key)
+        assert app.test_client().get("/a").status_code == 429
+        wait_until(lambda: UPGRADE in str(errors))
+
+
+@pytest.mark.parametrize("strategy", STRATEGIES)
+def test_storage_raises_the_error(old: str, strategy: str) -> None:
+    storage = RinglimitStorage(f"ringlimit://{old}", deadline=60)
+    with storage.storage, pytest.raises(UnavailableError, match=UPGRADE):
+        STRATEGIES[strategy](storage).hit(parse("5/minute"), "ann")
+
+
+def test_misspelled_field_is_invalid_and_does_not_fail_open(connect: Connect, addresses: list[str], key: str) -> None:
+    misspelled: Any = {**LIMIT, "brust": 1}
+    with pytest.raises(InputError, match="brust: unknown field"):
+        connect(addresses, fail_open=True).check(key, limit=misspelled)
