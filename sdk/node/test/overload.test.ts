@@ -370,7 +370,7 @@ test("limiters with different points agree on a shared count while its owner is 
   await large.block("blocked by large", 600);
   await assert.rejects(small.consume("blocked by large"));
   await small.block("blocked by small", 600);
-  await small.set("banned", 2, 7200);
+  await small.set("set to two", 2, 7200);
   await small.block("unblocked", 600);
   await large.set("unblocked", 0, 600);
 
@@ -380,7 +380,9 @@ test("limiters with different points agree on a shared count while its owner is 
   await assert.doesNotReject(large.consume("used twice"));
   await assert.rejects(small.consume("used twice"), { consumedPoints: 3 });
   await assert.rejects(small.consume("used up"), { consumedPoints: 11 });
-  for (const key of ["blocked by large", "blocked by small", "banned"]) {
+  await assert.rejects(small.consume("set to two"), { consumedPoints: 3 });
+  await assert.doesNotReject(large.consume("set to two"));
+  for (const key of ["blocked by large", "blocked by small"]) {
     await assert.rejects(large.consume(key), { remainingPoints: 0 }, key);
   }
   await assert.doesNotReject(small.consume("unblocked"));

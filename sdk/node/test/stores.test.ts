@@ -323,6 +323,8 @@ test("rate-limiter-flexible gives a count the duration of its first call, as it 
       await limiter.reward("above", 20),
       await limiter.consume("above"),
       await limiter.set("ban", 25, 7 * 86_400).then(() => limiter.get("ban")),
+      await limiter.reward("ban", 20),
+      await limiter.consume("ban"),
     ];
     limiter.duration = 9 * 86_400;
     list.push(await limiter.consume("changed"), await limiter.consume("custom"));
