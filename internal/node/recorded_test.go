@@ -36,6 +36,14 @@ func (r recording) tiers() []string {
 	return tiers
 }
 
+// raisesForEveryone returns how many such raises the script has made.
+func (r recording) raisesForEveryone() int {
+	if level.Has(r.level, level.RaisesForEveryone) {
+		return 1
+	}
+	return 0
+}
+
 // withEachRecording calls test with the configuration of a node that has no rules and an empty data directory.
 func withEachRecording(t *testing.T, test func(t *testing.T, r recording, cfg Config)) {
 	for _, r := range []recording{
@@ -43,6 +51,7 @@ func withEachRecording(t *testing.T, test func(t *testing.T, r recording, cfg Co
 		{"0.5.0", level.ResetMarks, time.Date(2027, 1, 1, 13, 0, 0, 0, time.UTC), `"1263238110-2f0eda15c0421dde"`},
 		{"0.6.0", level.ExactWindows, time.Date(2027, 1, 4, 4, 0, 0, 0, time.UTC), `"1272321346-ba8fe0188b83a6ea"`},
 		{"0.7.0", level.SlidingWindows, time.Date(2027, 1, 4, 19, 0, 0, 0, time.UTC), `"1274461992-3a2a462abe514b10"`},
+		{"0.8.0", level.RaisesForEveryone, time.Date(2027, 1, 6, 6, 0, 0, 0, time.UTC), `"1279546115-4483918459cdbcd3"`},
 	} {
 		t.Run(r.version, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
@@ -107,10 +116,13 @@ func (r recording) expectEverything(t *testing.T, n *Node) {
 		}
 	}
 	if level.Has(r.level, level.Raises) {
-		expectAdditionsOf060(t, n)
+		r.expectAdditionsOf060(t, n)
 	}
 	if level.Has(r.level, level.SlidingWindows) {
 		expectAdditionsOf070(t, n)
+	}
+	if level.Has(r.level, level.RaisesForEveryone) {
+		expectAdditionsOf080(t, n)
 	}
 	for key, allowed := range map[string]bool{"guesser": false, "mallory": false, "b1001": false, "b7": true, "pardoned": true} {
 		v := check(t, n, limit.Request{Key: key, Tier: "login"})
@@ -121,7 +133,7 @@ func (r recording) expectEverything(t *testing.T, n *Node) {
 }
 
 // expectAdditionsOf060 fails unless the node has the raises and the kinds of counters that version 0.6.0 has added.
-func expectAdditionsOf060(t *testing.T, n *Node) {
+func (r recording) expectAdditionsOf060(t *testing.T, n *Node) {
 	t.Helper()
 	sms := limit.CallerLimit{Name: "sms", Algorithm: limit.SlidingWindowCounter, Exact: true, Limit: 10, Window: 300 * 24 * time.Hour}
 	for _, c := range []struct {
@@ -139,7 +151,7 @@ func expectAdditionsOf060(t *testing.T, n *Node) {
 			t.Errorf("%s gets %+v, want %d remaining", c.req.Key, v, c.remaining)
 		}
 	}
-	if raises := n.Raises(); len(raises) != 1 || raises[0].Reason != "ticket 81" {
+	if raises := n.Raises(); len(raises) != 1+r.raisesForEveryone() || raises[0].Reason != "ticket 81" {
 		t.Errorf("the raises are %+v", raises)
 	}
 }
@@ -165,12 +177,26 @@ func expectAdditionsOf070(t *testing.T, n *Node) {
 	}
 }
 
+// expectAdditionsOf080 fails unless the node has the raise for everyone, and the counter of a shadow limit in code.
+func expectAdditionsOf080(t *testing.T, n *Node) {
+	t.Helper()
+	const window = 300 * 24 * time.Hour
+	shop := limit.CallerLimit{Name: "shop:ip", Algorithm: limit.SlidingWindow, Limit: 3, Window: window}
+	if v := check(t, n, limit.Request{Key: "shopper", Limit: &shop}); v.Limit != 9 || v.Remaining != 3 {
+		t.Errorf("shopper had used 5 of a limit that is raised to 9, but gets %+v", v)
+	}
+	trial := limit.CallerLimit{Name: "trial", Algorithm: limit.SlidingWindow, Limit: 10, Window: window}
+	if v := check(t, n, limit.Request{Key: "tried", Limit: &trial}); v.Remaining != 5 {
+		t.Errorf("tried had used 4 of 10 in a dry run, but gets %+v", v)
+	}
+}
+
 // expectHistory fails unless the node shows the changes and the reset of the recording. Backups have no history.
-func expectHistory(t *testing.T, n *Node) {
+func (r recording) expectHistory(t *testing.T, n *Node) {
 	t.Helper()
 	shown := n.Status(t.Context())
 	isBan := func(c status.Change) bool { return strings.HasSuffix(c.Sentence, ": card testing") }
-	if len(shown.History) != 8 || !slices.ContainsFunc(shown.History, isBan) || len(shown.Resets) != 1 {
+	if len(shown.History) != 8+r.raisesForEveryone() || !slices.ContainsFunc(shown.History, isBan) || len(shown.Resets) != 1 {
 		t.Errorf("the history has the changes %+v and the resets %+v", shown.History, shown.Resets)
 	}
 }
@@ -185,7 +211,7 @@ func TestRecordedDataOpensWhole(t *testing.T) {
 		defer stop(t, n)
 		r.expectEverything(t, n)
 		if level.Has(r.level, level.Raises) {
-			expectHistory(t, n)
+			r.expectHistory(t, n)
 		}
 		// The ETag has the digest, by which members of different versions tell that they have the same rules.
 		if got := n.RulesETag(); got != r.rulesETag {
