@@ -1,7 +1,7 @@
 about: >-
-  Under load a cluster of version 0.7.0 is upgraded, requires TLS, and goes
+  Under load a cluster of version 0.8.0 is upgraded, requires TLS, and goes
   over to certificates of its own.
-from: 1a16a003
+from: d9c3094b
 serve: [--deadline=500ms]
 nodes: 3
 needs: 2

@@ -1,7 +1,7 @@
 about: >-
-  Nodes of version 0.7.0 are replaced by this version, one after the other, under load, and back.
+  Nodes of version 0.8.0 are replaced by this version, one after the other, under load, and back.
   Then all are stopped, and each version starts from the counters that the other has written.
-from: 1a16a003
+from: d9c3094b
 serve: [--deadline=500ms]
 nodes: 3
 needs: 2
