@@ -114,19 +114,6 @@ func TestARaiseForEveryoneServesDeniedClientsAndIsRestored(t *testing.T) {
 	})
 }
 
-func TestARaiseForEveryoneWaitsForTheUpgrade(t *testing.T) {
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		nodes := mixedCluster(t)
-		defer stop(t, nodes...)
-		_, err := nodes[1].PutRaise("everyone&rule=sms", []byte(`{"limit":9,"until":"2099-01-01"}`), live.Precondition{})
-		if err == nil || !strings.Contains(err.Error(), "runs a version before 0.8.0") {
-			t.Errorf("the error is %v", err)
-		}
-		raiseUntil(t, nodes[1], "client=everyone&rule=sms", 9, time.Now().Add(time.Hour))
-	})
-}
-
 // The counter keeps the raised rule, because the denied request does not change it.
 func TestALookupShowsTheLimitInCodeThatDeniesAfterARaise(t *testing.T) {
 	t.Parallel()

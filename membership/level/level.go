@@ -55,7 +55,7 @@ const (
 	// Current is the level that this version announces.
 	Current = RaisesForEveryone
 	// Minimum is the lowest level that this version accepts in its cluster: the level of the previous release.
-	Minimum = SlidingWindows
+	Minimum = RaisesForEveryone
 	// Highest is the highest level that fits into the four bits which gossip has for it.
 	Highest = 15
 )

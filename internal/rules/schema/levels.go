@@ -33,9 +33,6 @@ var entityFieldLevels = map[string]uint8{
 	"reason":  level.ListReasons,
 }
 
-// raiseFieldLevels has the capability that a field of a raise needs, unless every node with raises knows the field.
-var raiseFieldLevels = map[string]uint8{"everyone": level.RaisesForEveryone}
-
 // A Need is a part of an entity, and the capability that a node must have to enforce that part.
 type Need struct {
 	Field      string // such as "rules[0].counter", or the kind if the whole entity needs the capability
@@ -86,9 +83,7 @@ func downgradeRules(rules []object, announced uint8) (kept []object, missing []N
 	return kept, missing
 }
 
-func entityFieldLevel(field string) uint8 {
-	return max(entityFieldLevels[field], raiseFieldLevels[field])
-}
+func entityFieldLevel(field string) uint8 { return entityFieldLevels[field] }
 
 func ruleFieldLevel(field string) uint8 { return fieldNamed(field).level }
 
