@@ -492,26 +492,6 @@ tests:
       - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
         eval_time: 25m
         exp_samples: [{labels: '{alertname="RinglimitServersUnreachable"}', value: 1}]
-  - name: ServersUnreachable for an instance of 0.7.0
-    interval: 1m
-    input_series:
-      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
-      - {series: 'ringlimit_checks_total{job="shop",instance="a",rule="r",verdict="allowed",source="fallback"}', values: 0+40x30}
-      - {series: 'ringlimit_fallback_active{job="shop",instance="a"}', values: 1x30}
-    promql_expr_test:
-      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
-        eval_time: 25m
-        exp_samples: [{labels: '{alertname="RinglimitServersUnreachable"}', value: 1}]
-  - name: one timeout a minute in an instance of 0.7.0 is no alarm
-    interval: 1m
-    input_series:
-      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
-      - {series: 'ringlimit_checks_total{job="shop",instance="a",rule="r",verdict="allowed",source="fallback"}', values: 0+1x30}
-      - {series: 'ringlimit_fallback_active{job="shop",instance="a"}', values: 0x30}
-    promql_expr_test:
-      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
-        eval_time: 25m
-        exp_samples: []
   - name: ClientErrors
     interval: 1m
     input_series:

@@ -71,15 +71,12 @@ groups:
           summary: "on_failure decides more than 1% of the checks in {{ $labels.job }}"
           runbook: "See ringlimit_forward_errors_total for the reasons. Look for packet loss and for a node that is short of CPU or memory."
       - alert: RinglimitServersUnreachable
-        # It takes 1% of a service's checks, or half of an instance's. The last part is for instances of version 0.7.0.
+        # It takes 1% of a service's checks, or half of an instance's.
         expr: >-
           sum by (job) (rate(ringlimit_remote_checks_total{result!="answered"}[2m]))
           / sum by (job) (rate(ringlimit_remote_checks_total[2m])) > 0.01
           or on (job) sum by (job, instance) (rate(ringlimit_remote_checks_total{result!="answered"}[2m]))
           / sum by (job, instance) (rate(ringlimit_remote_checks_total[2m])) > 0.5
-          or on (job) sum by (job) (
-          rate(ringlimit_checks_total{source="fallback"}[2m]) > 0 and on (job, instance) min_over_time(ringlimit_fallback_active[2m]) == 1
-          unless on (job, instance) (ringlimit_members or ringlimit_remote_checks_total))
         for: 3m
         labels: {severity: critical}
         annotations:
