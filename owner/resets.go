@@ -1,23 +1,13 @@
 package owner
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"sync"
-	"time"
-
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 )
 
 // keptResets is the least number of counters whose latest reset a table remembers. It remembers at most twice as many.
 const keptResets = 1 << 15
-
-// A Reset says how long ago a counter was reset. Nodes exchange ages, because their clocks differ.
-type Reset struct {
-	ID  ID
-	Age time.Duration
-}
 
 // recentResets remembers the resets that this node was told of, mainly for its fallback counters, which have no marks.
 // The zero value is empty. Its lock is taken last.
@@ -67,28 +57,8 @@ func (r *recentResets) has(id ID, since int64) bool {
 	return found && at >= since
 }
 
-// within returns the latest reset of each counter that was reset at most maxAge ago, in no particular order.
-func (r *recentResets) within(now int64, maxAge time.Duration) (resets []Reset) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for id, at := range r.times {
-		age := time.Duration(max(0, now-at))
-		if age <= maxAge {
-			resets = append(resets, Reset{ID: id, Age: age})
-		}
-	}
-	return resets
-}
-
 // NoteReset records that a counter was reset, so that this node ignores earlier fallback usage.
 func (t *Table) NoteReset(now int64, id ID) { t.resets.add(id, now) }
 
 // ResetSince reports whether [Table.NoteReset] may have recorded a reset of the counter at or after the given time.
 func (t *Table) ResetSince(id ID, at int64) bool { return t.resets.since(id, at) }
-
-// RecentResets returns the resets that are at most maxAge old, oldest first.
-func (t *Table) RecentResets(now int64, maxAge time.Duration) []Reset {
-	resets := t.resets.within(now, maxAge)
-	sorting.Sort(resets, func(a, b Reset) int { return cmp.Compare(b.Age, a.Age) })
-	return resets
-}

@@ -114,19 +114,6 @@ func TestResetsOfTheLargestLimitKeepReachingTheReplica(t *testing.T) {
 	}
 }
 
-func TestRecentResetsListsEachCounterOnce(t *testing.T) {
-	table, second := NewTable(Config{}), int64(time.Second)
-	table.NoteReset(minuteStart-3*second, ID{Hi: 1})
-	table.NoteReset(minuteStart-60*second, ID{Hi: 3})
-	table.NoteReset(minuteStart-second, ID{Hi: 1})
-	table.NoteReset(minuteStart-2*second, ID{Hi: 2})
-	table.NoteReset(minuteStart-4*second, ID{Hi: 2})
-	want := []Reset{{ID{Hi: 2}, 2 * time.Second}, {ID{Hi: 1}, time.Second}}
-	if got := table.RecentResets(minuteStart, 5*time.Second); !slices.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
-	}
-}
-
 // Law: in whatever order a table learns of resets, every reset stays effective, and saved fallback usage of another counter
 // is ignored only if keptResets resets came after it.
 func TestLawResetsAreForgottenOldestFirst(t *testing.T) {
@@ -145,7 +132,7 @@ func TestLawResetsAreForgottenOldestFirst(t *testing.T) {
 		if table.ResetSince(ID{Hi: 1}, timeOf(resets-keptResets)) {
 			t.Errorf("seed %d: recent usage of a counter without a reset would be ignored", seed)
 		}
-		if kept := len(table.RecentResets(timeOf(resets), time.Hour)); kept > 2*keptResets {
+		if kept := len(table.resets.times); kept > 2*keptResets {
 			t.Errorf("seed %d: the table remembers %d resets", seed, kept)
 		}
 	}

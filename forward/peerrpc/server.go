@@ -43,7 +43,7 @@ type Decider interface {
 	NotMine() error
 }
 
-// ServerConfig is what a Server needs. All fields but Boot, Lender, Borrow, Part, Forget, RecentResets, Flush, Restore, Counters, Holds, Rules, StoreRules, List, Reach, Report, MergeHistory and those of TLS are required.
+// ServerConfig is what a Server needs. All fields but Boot, Lender, Borrow, Part, Forget, Flush, Restore, Counters, Holds, Rules, StoreRules, List, Reach, Report, MergeHistory and those of TLS are required.
 type ServerConfig struct {
 	Self    membership.NodeID
 	Boot    membership.BootID       // 0: calls that are meant for any process with this name are accepted

@@ -33,7 +33,7 @@ func (n *Node) answerSearch(ctx context.Context, in *peerpb.SearchRequest) *peer
 		Addresses:  textsOf(in.GetAddresses()),
 		Attributes: textsOf(in.GetAttributes()),
 		Networks:   textsOf(in.GetNetworks()),
-		AllAliases: in.GetAllAliases() && len(in.GetNetworks()) == 0,
+		AllAliases: in.GetAllAliases() && len(in.GetNetworks()) == 0, // version 0.8.0 sets it whenever it sends networks
 	}
 	answer := n.searchOwn(ctx, owner.Seed(in.GetSeed()), &q)
 	return encodeAnswer(&answer)
@@ -63,16 +63,12 @@ func (c *listedCluster) Search(ctx context.Context, id membership.NodeID, q *sea
 		Addresses:  bytesOf(q.Addresses),
 		Attributes: bytesOf(q.Attributes),
 		Networks:   bytesOf(q.Networks),
-		AllAliases: q.AllAliases || len(q.Networks) > 0,
+		AllAliases: q.AllAliases,
 	})
 	if err != nil {
 		return search.Answer{}, err
 	}
-	answer, err := decodeAnswer(out, c.Partitions())
-	if len(q.Networks) > 0 { // a member of version 0.7.0 has sent all its aliases
-		answer.Aliases = q.SelectAliases(answer.Aliases)
-	}
-	return answer, err
+	return decodeAnswer(out, c.Partitions())
 }
 
 func encodeAnswer(answer *search.Answer) *peerpb.SearchResponse {

@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/cespare/xxhash/v2"
-
-	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 const (
@@ -154,16 +152,6 @@ func (q *Query) aliasSelector() func(*Alias) bool {
 	return func(a *Alias) bool {
 		return q.AllAliases || networks[a.Client] || slices.Contains(q.Clients, a.Client) || slices.Contains(q.Clients, a.Key)
 	}
-}
-
-// SelectAliases removes the aliases that the query does not select from another member's answer.
-func (q *Query) SelectAliases(aliases []Alias) []Alias {
-	selects := q.aliasSelector()
-	return slices.DeleteFunc(aliases, func(a Alias) bool {
-		counted, _ := rules.ParseCounter(a.Counter)
-		a.Key = counted.Client
-		return !selects(&a)
-	})
 }
 
 // AliasesByCounter has at most one alias for the name of each counter.

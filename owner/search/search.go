@@ -122,7 +122,7 @@ func Run(ctx context.Context, cluster Cluster, q *Query) (Result, error) {
 	})
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
-		return result, fmt.Errorf("a node did not answer in time, or is too old to search quickly: %w", err)
+		return result, fmt.Errorf("a node did not answer in time: %w", err)
 	case err != nil:
 		return result, err
 	case result.Truncated:

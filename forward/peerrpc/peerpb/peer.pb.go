@@ -154,111 +154,6 @@ func (*ForgetResponse) Descriptor() ([]byte, []int) {
 	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{1}
 }
 
-type RecentResetsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	MaxAge        int64                  `protobuf:"varint,1,opt,name=max_age,json=maxAge,proto3" json:"max_age,omitempty"` // nanoseconds
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RecentResetsRequest) Reset() {
-	*x = RecentResetsRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[2]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RecentResetsRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RecentResetsRequest) ProtoMessage() {}
-
-func (x *RecentResetsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[2]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RecentResetsRequest.ProtoReflect.Descriptor instead.
-func (*RecentResetsRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{2}
-}
-
-func (x *RecentResetsRequest) GetMaxAge() int64 {
-	if x != nil {
-		return x.MaxAge
-	}
-	return 0
-}
-
-// RecentResetsResponse has the latest reset of each counter, oldest first, as three columns; see owner.Reset.
-type RecentResetsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	High          []uint64               `protobuf:"fixed64,1,rep,packed,name=high,proto3" json:"high,omitempty"`
-	Low           []uint64               `protobuf:"fixed64,2,rep,packed,name=low,proto3" json:"low,omitempty"`
-	Age           []int64                `protobuf:"varint,3,rep,packed,name=age,proto3" json:"age,omitempty"` // nanoseconds
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RecentResetsResponse) Reset() {
-	*x = RecentResetsResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[3]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RecentResetsResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RecentResetsResponse) ProtoMessage() {}
-
-func (x *RecentResetsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[3]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RecentResetsResponse.ProtoReflect.Descriptor instead.
-func (*RecentResetsResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{3}
-}
-
-func (x *RecentResetsResponse) GetHigh() []uint64 {
-	if x != nil {
-		return x.High
-	}
-	return nil
-}
-
-func (x *RecentResetsResponse) GetLow() []uint64 {
-	if x != nil {
-		return x.Low
-	}
-	return nil
-}
-
-func (x *RecentResetsResponse) GetAge() []int64 {
-	if x != nil {
-		return x.Age
-	}
-	return nil
-}
-
 type FlushRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -267,7 +162,7 @@ type FlushRequest struct {
 
 func (x *FlushRequest) Reset() {
 	*x = FlushRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[4]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -279,7 +174,7 @@ func (x *FlushRequest) String() string {
 func (*FlushRequest) ProtoMessage() {}
 
 func (x *FlushRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[4]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -292,7 +187,7 @@ func (x *FlushRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlushRequest.ProtoReflect.Descriptor instead.
 func (*FlushRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{4}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{2}
 }
 
 type FlushResponse struct {
@@ -303,7 +198,7 @@ type FlushResponse struct {
 
 func (x *FlushResponse) Reset() {
 	*x = FlushResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[5]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -315,7 +210,7 @@ func (x *FlushResponse) String() string {
 func (*FlushResponse) ProtoMessage() {}
 
 func (x *FlushResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[5]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -328,7 +223,7 @@ func (x *FlushResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlushResponse.ProtoReflect.Descriptor instead.
 func (*FlushResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{5}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{3}
 }
 
 type ReceiptsRequest struct {
@@ -341,7 +236,7 @@ type ReceiptsRequest struct {
 
 func (x *ReceiptsRequest) Reset() {
 	*x = ReceiptsRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[6]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -353,7 +248,7 @@ func (x *ReceiptsRequest) String() string {
 func (*ReceiptsRequest) ProtoMessage() {}
 
 func (x *ReceiptsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[6]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -366,7 +261,7 @@ func (x *ReceiptsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReceiptsRequest.ProtoReflect.Descriptor instead.
 func (*ReceiptsRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{6}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ReceiptsRequest) GetStream() string {
@@ -392,7 +287,7 @@ type ReceiptsResponse struct {
 
 func (x *ReceiptsResponse) Reset() {
 	*x = ReceiptsResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[7]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -404,7 +299,7 @@ func (x *ReceiptsResponse) String() string {
 func (*ReceiptsResponse) ProtoMessage() {}
 
 func (x *ReceiptsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[7]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -417,7 +312,7 @@ func (x *ReceiptsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReceiptsResponse.ProtoReflect.Descriptor instead.
 func (*ReceiptsResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{7}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ReceiptsResponse) GetCounted() []uint64 {
@@ -437,7 +332,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[8]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -449,7 +344,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[8]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -462,7 +357,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{8}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RestoreRequest) GetBlock() []byte {
@@ -488,7 +383,7 @@ type RestoreResponse struct {
 
 func (x *RestoreResponse) Reset() {
 	*x = RestoreResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[9]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -500,7 +395,7 @@ func (x *RestoreResponse) String() string {
 func (*RestoreResponse) ProtoMessage() {}
 
 func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[9]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -513,7 +408,7 @@ func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreResponse.ProtoReflect.Descriptor instead.
 func (*RestoreResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{9}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RestoreResponse) GetFull() bool {
@@ -534,7 +429,7 @@ type CountersRequest struct {
 
 func (x *CountersRequest) Reset() {
 	*x = CountersRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[10]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -546,7 +441,7 @@ func (x *CountersRequest) String() string {
 func (*CountersRequest) ProtoMessage() {}
 
 func (x *CountersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[10]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -559,7 +454,7 @@ func (x *CountersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersRequest.ProtoReflect.Descriptor instead.
 func (*CountersRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{10}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CountersRequest) GetSeed() uint64 {
@@ -600,7 +495,7 @@ type CountersResponse struct {
 
 func (x *CountersResponse) Reset() {
 	*x = CountersResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[11]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -612,7 +507,7 @@ func (x *CountersResponse) String() string {
 func (*CountersResponse) ProtoMessage() {}
 
 func (x *CountersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[11]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -625,7 +520,7 @@ func (x *CountersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersResponse.ProtoReflect.Descriptor instead.
 func (*CountersResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{11}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CountersResponse) GetPage() *Chunks {
@@ -672,22 +567,21 @@ func (x *CountersResponse) GetBorrowed() map[uint32]int64 {
 
 // SearchRequest names a customer; see search.Query.
 type SearchRequest struct {
-	state      protoimpl.MessageState `protogen:"open.v1"`
-	Seed       uint64                 `protobuf:"fixed64,1,opt,name=seed,proto3" json:"seed,omitempty"` // as in CountersRequest
-	Clients    [][]byte               `protobuf:"bytes,2,rep,name=clients,proto3" json:"clients,omitempty"`
-	Accounts   [][]byte               `protobuf:"bytes,3,rep,name=accounts,proto3" json:"accounts,omitempty"`
-	Addresses  [][]byte               `protobuf:"bytes,4,rep,name=addresses,proto3" json:"addresses,omitempty"`
-	Attributes [][]byte               `protobuf:"bytes,5,rep,name=attributes,proto3" json:"attributes,omitempty"`
-	AllAliases bool                   `protobuf:"varint,6,opt,name=all_aliases,json=allAliases,proto3" json:"all_aliases,omitempty"`
-	// If there are networks, all_aliases is set only for members of version 0.7.0, which do not know this field.
-	Networks      [][]byte `protobuf:"bytes,7,rep,name=networks,proto3" json:"networks,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Seed          uint64                 `protobuf:"fixed64,1,opt,name=seed,proto3" json:"seed,omitempty"` // as in CountersRequest
+	Clients       [][]byte               `protobuf:"bytes,2,rep,name=clients,proto3" json:"clients,omitempty"`
+	Accounts      [][]byte               `protobuf:"bytes,3,rep,name=accounts,proto3" json:"accounts,omitempty"`
+	Addresses     [][]byte               `protobuf:"bytes,4,rep,name=addresses,proto3" json:"addresses,omitempty"`
+	Attributes    [][]byte               `protobuf:"bytes,5,rep,name=attributes,proto3" json:"attributes,omitempty"`
+	AllAliases    bool                   `protobuf:"varint,6,opt,name=all_aliases,json=allAliases,proto3" json:"all_aliases,omitempty"` // ignored if there are networks, because version 0.8.0 sets it in every such request
+	Networks      [][]byte               `protobuf:"bytes,7,rep,name=networks,proto3" json:"networks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SearchRequest) Reset() {
 	*x = SearchRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[12]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -699,7 +593,7 @@ func (x *SearchRequest) String() string {
 func (*SearchRequest) ProtoMessage() {}
 
 func (x *SearchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[12]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -712,7 +606,7 @@ func (x *SearchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchRequest.ProtoReflect.Descriptor instead.
 func (*SearchRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{12}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SearchRequest) GetSeed() uint64 {
@@ -771,14 +665,14 @@ type SearchResponse struct {
 	Truncated     bool                   `protobuf:"varint,3,opt,name=truncated,proto3" json:"truncated,omitempty"` // further counters were left out
 	Denials       []*FoundDenial         `protobuf:"bytes,4,rep,name=denials,proto3" json:"denials,omitempty"`
 	Aliases       []*FoundAlias          `protobuf:"bytes,5,rep,name=aliases,proto3" json:"aliases,omitempty"`
-	Uses          []*LimitUse            `protobuf:"bytes,6,rep,name=uses,proto3" json:"uses,omitempty"` // nodes of 0.7.0 and earlier send none
+	Uses          []*LimitUse            `protobuf:"bytes,6,rep,name=uses,proto3" json:"uses,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SearchResponse) Reset() {
 	*x = SearchResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -790,7 +684,7 @@ func (x *SearchResponse) String() string {
 func (*SearchResponse) ProtoMessage() {}
 
 func (x *SearchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -803,7 +697,7 @@ func (x *SearchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchResponse.ProtoReflect.Descriptor instead.
 func (*SearchResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{13}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SearchResponse) GetPartitions() []uint32 {
@@ -860,7 +754,7 @@ type LimitUse struct {
 
 func (x *LimitUse) Reset() {
 	*x = LimitUse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -872,7 +766,7 @@ func (x *LimitUse) String() string {
 func (*LimitUse) ProtoMessage() {}
 
 func (x *LimitUse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -885,7 +779,7 @@ func (x *LimitUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitUse.ProtoReflect.Descriptor instead.
 func (*LimitUse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{14}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *LimitUse) GetName() string {
@@ -923,7 +817,7 @@ type FoundAlias struct {
 
 func (x *FoundAlias) Reset() {
 	*x = FoundAlias{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -935,7 +829,7 @@ func (x *FoundAlias) String() string {
 func (*FoundAlias) ProtoMessage() {}
 
 func (x *FoundAlias) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -948,7 +842,7 @@ func (x *FoundAlias) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundAlias.ProtoReflect.Descriptor instead.
 func (*FoundAlias) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{15}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *FoundAlias) GetCounter() []byte {
@@ -998,7 +892,7 @@ type FoundCounter struct {
 
 func (x *FoundCounter) Reset() {
 	*x = FoundCounter{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1010,7 +904,7 @@ func (x *FoundCounter) String() string {
 func (*FoundCounter) ProtoMessage() {}
 
 func (x *FoundCounter) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1023,7 +917,7 @@ func (x *FoundCounter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundCounter.ProtoReflect.Descriptor instead.
 func (*FoundCounter) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{16}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *FoundCounter) GetName() []byte {
@@ -1064,7 +958,7 @@ type FoundDenial struct {
 
 func (x *FoundDenial) Reset() {
 	*x = FoundDenial{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1076,7 +970,7 @@ func (x *FoundDenial) String() string {
 func (*FoundDenial) ProtoMessage() {}
 
 func (x *FoundDenial) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1089,7 +983,7 @@ func (x *FoundDenial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundDenial.ProtoReflect.Descriptor instead.
 func (*FoundDenial) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{17}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *FoundDenial) GetCounter() []byte {
@@ -1160,7 +1054,7 @@ type Holds struct {
 
 func (x *Holds) Reset() {
 	*x = Holds{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1172,7 +1066,7 @@ func (x *Holds) String() string {
 func (*Holds) ProtoMessage() {}
 
 func (x *Holds) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1185,7 +1079,7 @@ func (x *Holds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Holds.ProtoReflect.Descriptor instead.
 func (*Holds) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{18}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Holds) GetRules() [][]byte {
@@ -1263,7 +1157,7 @@ type HoldReport struct {
 
 func (x *HoldReport) Reset() {
 	*x = HoldReport{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[19]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1275,7 +1169,7 @@ func (x *HoldReport) String() string {
 func (*HoldReport) ProtoMessage() {}
 
 func (x *HoldReport) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[19]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1288,7 +1182,7 @@ func (x *HoldReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldReport.ProtoReflect.Descriptor instead.
 func (*HoldReport) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{19}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *HoldReport) GetHolder() uint64 {
@@ -1321,7 +1215,7 @@ type HoldDifferences struct {
 
 func (x *HoldDifferences) Reset() {
 	*x = HoldDifferences{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[20]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1333,7 +1227,7 @@ func (x *HoldDifferences) String() string {
 func (*HoldDifferences) ProtoMessage() {}
 
 func (x *HoldDifferences) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[20]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1346,117 +1240,12 @@ func (x *HoldDifferences) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldDifferences.ProtoReflect.Descriptor instead.
 func (*HoldDifferences) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{20}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *HoldDifferences) GetPartitions() []uint32 {
 	if x != nil {
 		return x.Partitions
-	}
-	return nil
-}
-
-// KeptRequest settles holds, or with a ttl renews them.
-type KeptRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ids           []string               `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
-	Cost          int64                  `protobuf:"varint,2,opt,name=cost,proto3" json:"cost,omitempty"`
-	Ttl           int64                  `protobuf:"varint,3,opt,name=ttl,proto3" json:"ttl,omitempty"` // nanoseconds
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *KeptRequest) Reset() {
-	*x = KeptRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[21]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *KeptRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*KeptRequest) ProtoMessage() {}
-
-func (x *KeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[21]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use KeptRequest.ProtoReflect.Descriptor instead.
-func (*KeptRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{21}
-}
-
-func (x *KeptRequest) GetIds() []string {
-	if x != nil {
-		return x.Ids
-	}
-	return nil
-}
-
-func (x *KeptRequest) GetCost() int64 {
-	if x != nil {
-		return x.Cost
-	}
-	return 0
-}
-
-func (x *KeptRequest) GetTtl() int64 {
-	if x != nil {
-		return x.Ttl
-	}
-	return 0
-}
-
-type KeptResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Unknown       []string               `protobuf:"bytes,1,rep,name=unknown,proto3" json:"unknown,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *KeptResponse) Reset() {
-	*x = KeptResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[22]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *KeptResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*KeptResponse) ProtoMessage() {}
-
-func (x *KeptResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[22]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use KeptResponse.ProtoReflect.Descriptor instead.
-func (*KeptResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{22}
-}
-
-func (x *KeptResponse) GetUnknown() []string {
-	if x != nil {
-		return x.Unknown
 	}
 	return nil
 }
@@ -1474,7 +1263,7 @@ type UpdateHoldsRequest struct {
 
 func (x *UpdateHoldsRequest) Reset() {
 	*x = UpdateHoldsRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[23]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1486,7 +1275,7 @@ func (x *UpdateHoldsRequest) String() string {
 func (*UpdateHoldsRequest) ProtoMessage() {}
 
 func (x *UpdateHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[23]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1499,7 +1288,7 @@ func (x *UpdateHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateHoldsRequest.ProtoReflect.Descriptor instead.
 func (*UpdateHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{23}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *UpdateHoldsRequest) GetIds() []string {
@@ -1541,7 +1330,7 @@ type UpdateHoldsResponse struct {
 
 func (x *UpdateHoldsResponse) Reset() {
 	*x = UpdateHoldsResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[24]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1553,7 +1342,7 @@ func (x *UpdateHoldsResponse) String() string {
 func (*UpdateHoldsResponse) ProtoMessage() {}
 
 func (x *UpdateHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[24]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1566,7 +1355,7 @@ func (x *UpdateHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateHoldsResponse.ProtoReflect.Descriptor instead.
 func (*UpdateHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{24}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *UpdateHoldsResponse) GetEnded() []string {
@@ -1603,7 +1392,7 @@ type HoldHandoff struct {
 
 func (x *HoldHandoff) Reset() {
 	*x = HoldHandoff{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[25]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1615,7 +1404,7 @@ func (x *HoldHandoff) String() string {
 func (*HoldHandoff) ProtoMessage() {}
 
 func (x *HoldHandoff) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[25]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1628,7 +1417,7 @@ func (x *HoldHandoff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff.ProtoReflect.Descriptor instead.
 func (*HoldHandoff) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{25}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *HoldHandoff) GetHolder() uint64 {
@@ -1668,7 +1457,7 @@ type AdoptHoldsResponse struct {
 
 func (x *AdoptHoldsResponse) Reset() {
 	*x = AdoptHoldsResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[26]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1680,7 +1469,7 @@ func (x *AdoptHoldsResponse) String() string {
 func (*AdoptHoldsResponse) ProtoMessage() {}
 
 func (x *AdoptHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[26]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1693,7 +1482,7 @@ func (x *AdoptHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptHoldsResponse.ProtoReflect.Descriptor instead.
 func (*AdoptHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{26}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AdoptHoldsResponse) GetAdopted() bool {
@@ -1711,7 +1500,7 @@ type FindHoldsRequest struct {
 
 func (x *FindHoldsRequest) Reset() {
 	*x = FindHoldsRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[27]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1723,7 +1512,7 @@ func (x *FindHoldsRequest) String() string {
 func (*FindHoldsRequest) ProtoMessage() {}
 
 func (x *FindHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[27]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1736,7 +1525,7 @@ func (x *FindHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindHoldsRequest.ProtoReflect.Descriptor instead.
 func (*FindHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{27}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{23}
 }
 
 type FindHoldsResponse struct {
@@ -1748,7 +1537,7 @@ type FindHoldsResponse struct {
 
 func (x *FindHoldsResponse) Reset() {
 	*x = FindHoldsResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[28]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1760,7 +1549,7 @@ func (x *FindHoldsResponse) String() string {
 func (*FindHoldsResponse) ProtoMessage() {}
 
 func (x *FindHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[28]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1773,7 +1562,7 @@ func (x *FindHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindHoldsResponse.ProtoReflect.Descriptor instead.
 func (*FindHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{28}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *FindHoldsResponse) GetRuns() []*FindHoldsResponse_Run {
@@ -1792,7 +1581,7 @@ type HoldersRequest struct {
 
 func (x *HoldersRequest) Reset() {
 	*x = HoldersRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[29]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1804,7 +1593,7 @@ func (x *HoldersRequest) String() string {
 func (*HoldersRequest) ProtoMessage() {}
 
 func (x *HoldersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[29]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1817,7 +1606,7 @@ func (x *HoldersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldersRequest.ProtoReflect.Descriptor instead.
 func (*HoldersRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{29}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *HoldersRequest) GetCounter() []byte {
@@ -1836,7 +1625,7 @@ type HoldersResponse struct {
 
 func (x *HoldersResponse) Reset() {
 	*x = HoldersResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[30]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1848,7 +1637,7 @@ func (x *HoldersResponse) String() string {
 func (*HoldersResponse) ProtoMessage() {}
 
 func (x *HoldersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[30]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1861,7 +1650,7 @@ func (x *HoldersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldersResponse.ProtoReflect.Descriptor instead.
 func (*HoldersResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{30}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *HoldersResponse) GetHolders() []*HoldersResponse_Holder {
@@ -1880,7 +1669,7 @@ type ResetCountersRequest struct {
 
 func (x *ResetCountersRequest) Reset() {
 	*x = ResetCountersRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[31]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1892,7 +1681,7 @@ func (x *ResetCountersRequest) String() string {
 func (*ResetCountersRequest) ProtoMessage() {}
 
 func (x *ResetCountersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[31]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1905,7 +1694,7 @@ func (x *ResetCountersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetCountersRequest.ProtoReflect.Descriptor instead.
 func (*ResetCountersRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{31}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ResetCountersRequest) GetCounters() []*ResetCountersRequest_Counter {
@@ -1923,7 +1712,7 @@ type ResetCountersResponse struct {
 
 func (x *ResetCountersResponse) Reset() {
 	*x = ResetCountersResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[32]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1935,7 +1724,7 @@ func (x *ResetCountersResponse) String() string {
 func (*ResetCountersResponse) ProtoMessage() {}
 
 func (x *ResetCountersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[32]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1948,7 +1737,7 @@ func (x *ResetCountersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetCountersResponse.ProtoReflect.Descriptor instead.
 func (*ResetCountersResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{32}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{28}
 }
 
 type HelloRequest struct {
@@ -1962,7 +1751,7 @@ type HelloRequest struct {
 
 func (x *HelloRequest) Reset() {
 	*x = HelloRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[33]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1974,7 +1763,7 @@ func (x *HelloRequest) String() string {
 func (*HelloRequest) ProtoMessage() {}
 
 func (x *HelloRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[33]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1987,7 +1776,7 @@ func (x *HelloRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HelloRequest.ProtoReflect.Descriptor instead.
 func (*HelloRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{33}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *HelloRequest) GetBucketDigests() []byte {
@@ -2012,7 +1801,7 @@ type HelloResponse struct {
 
 func (x *HelloResponse) Reset() {
 	*x = HelloResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[34]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2024,7 +1813,7 @@ func (x *HelloResponse) String() string {
 func (*HelloResponse) ProtoMessage() {}
 
 func (x *HelloResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[34]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2037,7 +1826,7 @@ func (x *HelloResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HelloResponse.ProtoReflect.Descriptor instead.
 func (*HelloResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{34}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *HelloResponse) GetHistory() []byte {
@@ -2096,7 +1885,7 @@ type GlobalLimit struct {
 
 func (x *GlobalLimit) Reset() {
 	*x = GlobalLimit{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[35]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2108,7 +1897,7 @@ func (x *GlobalLimit) String() string {
 func (*GlobalLimit) ProtoMessage() {}
 
 func (x *GlobalLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[35]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2121,7 +1910,7 @@ func (x *GlobalLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GlobalLimit.ProtoReflect.Descriptor instead.
 func (*GlobalLimit) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{35}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GlobalLimit) GetKey() uint64 {
@@ -2169,7 +1958,7 @@ type LeaseRequests struct {
 
 func (x *LeaseRequests) Reset() {
 	*x = LeaseRequests{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[36]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2181,7 +1970,7 @@ func (x *LeaseRequests) String() string {
 func (*LeaseRequests) ProtoMessage() {}
 
 func (x *LeaseRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[36]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2194,7 +1983,7 @@ func (x *LeaseRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRequests.ProtoReflect.Descriptor instead.
 func (*LeaseRequests) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{36}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *LeaseRequests) GetRequests() []*LeaseRequests_Request {
@@ -2214,7 +2003,7 @@ type LeaseReplies struct {
 
 func (x *LeaseReplies) Reset() {
 	*x = LeaseReplies{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[37]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2226,7 +2015,7 @@ func (x *LeaseReplies) String() string {
 func (*LeaseReplies) ProtoMessage() {}
 
 func (x *LeaseReplies) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[37]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2239,7 +2028,7 @@ func (x *LeaseReplies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseReplies.ProtoReflect.Descriptor instead.
 func (*LeaseReplies) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{37}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *LeaseReplies) GetReplies() []*LeaseReplies_Reply {
@@ -2339,7 +2128,7 @@ type Frame struct {
 
 func (x *Frame) Reset() {
 	*x = Frame{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[38]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2351,7 +2140,7 @@ func (x *Frame) String() string {
 func (*Frame) ProtoMessage() {}
 
 func (x *Frame) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[38]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2364,7 +2153,7 @@ func (x *Frame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame.ProtoReflect.Descriptor instead.
 func (*Frame) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{38}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Frame) GetId() uint64 {
@@ -2404,7 +2193,7 @@ type Goaway struct {
 
 func (x *Goaway) Reset() {
 	*x = Goaway{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[39]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2416,7 +2205,7 @@ func (x *Goaway) String() string {
 func (*Goaway) ProtoMessage() {}
 
 func (x *Goaway) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[39]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2429,7 +2218,7 @@ func (x *Goaway) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Goaway.ProtoReflect.Descriptor instead.
 func (*Goaway) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{39}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{35}
 }
 
 // TransferMessage is one message of package owner/transfer. What a node makes of each of them, in
@@ -2476,7 +2265,7 @@ type TransferMessage struct {
 
 func (x *TransferMessage) Reset() {
 	*x = TransferMessage{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[40]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2488,7 +2277,7 @@ func (x *TransferMessage) String() string {
 func (*TransferMessage) ProtoMessage() {}
 
 func (x *TransferMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[40]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2501,7 +2290,7 @@ func (x *TransferMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferMessage.ProtoReflect.Descriptor instead.
 func (*TransferMessage) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{40}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *TransferMessage) GetMessage() isTransferMessage_Message {
@@ -2783,7 +2572,7 @@ type Records struct {
 
 func (x *Records) Reset() {
 	*x = Records{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[41]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2795,7 +2584,7 @@ func (x *Records) String() string {
 func (*Records) ProtoMessage() {}
 
 func (x *Records) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[41]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2808,7 +2597,7 @@ func (x *Records) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Records.ProtoReflect.Descriptor instead.
 func (*Records) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{41}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Records) GetNodes() [][]byte {
@@ -2897,7 +2686,7 @@ type Links struct {
 
 func (x *Links) Reset() {
 	*x = Links{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[42]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2909,7 +2698,7 @@ func (x *Links) String() string {
 func (*Links) ProtoMessage() {}
 
 func (x *Links) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[42]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2922,7 +2711,7 @@ func (x *Links) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Links.ProtoReflect.Descriptor instead.
 func (*Links) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{42}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Links) GetNames() [][]byte {
@@ -2994,10 +2783,9 @@ type Chunks struct {
 	Held map[uint32]int64 `protobuf:"bytes,7,rep,name=held,proto3" json:"held,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// With the last chunk for a new owner, by the index of the chunk: what the sender's requests hold, and if it
 	// has decided for the partition, what all hold. What has no room is left out, and comes by Reconcile.
-	Holds map[uint32]*Holds `protobuf:"bytes,8,rep,name=holds,proto3" json:"holds,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// Always set, because version 0.7.0 takes its absence to mean that the sender keeps no marks.
-	Marks     *Marks       `protobuf:"bytes,9,opt,name=marks,proto3" json:"marks,omitempty"`
-	Fallbacks []*Fallbacks `protobuf:"bytes,10,rep,name=fallbacks,proto3" json:"fallbacks,omitempty"`
+	Holds     map[uint32]*Holds `protobuf:"bytes,8,rep,name=holds,proto3" json:"holds,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Marks     *Marks            `protobuf:"bytes,9,opt,name=marks,proto3" json:"marks,omitempty"`
+	Fallbacks []*Fallbacks      `protobuf:"bytes,10,rep,name=fallbacks,proto3" json:"fallbacks,omitempty"`
 	// The ids of the latest checks that the sender knows to be counted, and how many of them each chunk has.
 	Checks        []uint32 `protobuf:"fixed32,11,rep,packed,name=checks,proto3" json:"checks,omitempty"`
 	CheckCounts   []uint32 `protobuf:"varint,12,rep,packed,name=check_counts,json=checkCounts,proto3" json:"check_counts,omitempty"`
@@ -3007,7 +2795,7 @@ type Chunks struct {
 
 func (x *Chunks) Reset() {
 	*x = Chunks{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[43]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3019,7 +2807,7 @@ func (x *Chunks) String() string {
 func (*Chunks) ProtoMessage() {}
 
 func (x *Chunks) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[43]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3032,7 +2820,7 @@ func (x *Chunks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Chunks.ProtoReflect.Descriptor instead.
 func (*Chunks) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{43}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Chunks) GetCounters() []byte {
@@ -3134,7 +2922,7 @@ type Fallbacks struct {
 
 func (x *Fallbacks) Reset() {
 	*x = Fallbacks{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[44]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3146,7 +2934,7 @@ func (x *Fallbacks) String() string {
 func (*Fallbacks) ProtoMessage() {}
 
 func (x *Fallbacks) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[44]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3159,7 +2947,7 @@ func (x *Fallbacks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fallbacks.ProtoReflect.Descriptor instead.
 func (*Fallbacks) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{44}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Fallbacks) GetPlace() uint32 {
@@ -3211,7 +2999,7 @@ type Marks struct {
 
 func (x *Marks) Reset() {
 	*x = Marks{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[45]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3223,7 +3011,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[45]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3236,7 +3024,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{45}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Marks) GetMarks() []*Mark {
@@ -3276,7 +3064,7 @@ type Mark struct {
 
 func (x *Mark) Reset() {
 	*x = Mark{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[46]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3288,7 +3076,7 @@ func (x *Mark) String() string {
 func (*Mark) ProtoMessage() {}
 
 func (x *Mark) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[46]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3301,7 +3089,7 @@ func (x *Mark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mark.ProtoReflect.Descriptor instead.
 func (*Mark) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{46}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Mark) GetPlace() uint32 {
@@ -3369,7 +3157,7 @@ type Members struct {
 
 func (x *Members) Reset() {
 	*x = Members{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[47]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3381,7 +3169,7 @@ func (x *Members) String() string {
 func (*Members) ProtoMessage() {}
 
 func (x *Members) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[47]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3394,7 +3182,7 @@ func (x *Members) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Members.ProtoReflect.Descriptor instead.
 func (*Members) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{47}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Members) GetRecords() *Records {
@@ -3438,7 +3226,7 @@ type Acquire struct {
 
 func (x *Acquire) Reset() {
 	*x = Acquire{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[48]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3450,7 +3238,7 @@ func (x *Acquire) String() string {
 func (*Acquire) ProtoMessage() {}
 
 func (x *Acquire) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[48]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3463,7 +3251,7 @@ func (x *Acquire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquire.ProtoReflect.Descriptor instead.
 func (*Acquire) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{48}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Acquire) GetRecords() *Records {
@@ -3556,7 +3344,7 @@ type AcquireReply struct {
 
 func (x *AcquireReply) Reset() {
 	*x = AcquireReply{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[49]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3568,7 +3356,7 @@ func (x *AcquireReply) String() string {
 func (*AcquireReply) ProtoMessage() {}
 
 func (x *AcquireReply) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[49]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3581,7 +3369,7 @@ func (x *AcquireReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcquireReply.ProtoReflect.Descriptor instead.
 func (*AcquireReply) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{49}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *AcquireReply) GetRecords() *Records {
@@ -3689,7 +3477,7 @@ type Releases struct {
 
 func (x *Releases) Reset() {
 	*x = Releases{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[50]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3701,7 +3489,7 @@ func (x *Releases) String() string {
 func (*Releases) ProtoMessage() {}
 
 func (x *Releases) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[50]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3714,7 +3502,7 @@ func (x *Releases) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Releases.ProtoReflect.Descriptor instead.
 func (*Releases) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{50}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Releases) GetPartitions() []uint32 {
@@ -3759,7 +3547,7 @@ type Offer struct {
 
 func (x *Offer) Reset() {
 	*x = Offer{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[51]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3771,7 +3559,7 @@ func (x *Offer) String() string {
 func (*Offer) ProtoMessage() {}
 
 func (x *Offer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[51]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3784,7 +3572,7 @@ func (x *Offer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Offer.ProtoReflect.Descriptor instead.
 func (*Offer) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{51}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Offer) GetRecords() *Records {
@@ -3847,7 +3635,7 @@ type Replicate struct {
 
 func (x *Replicate) Reset() {
 	*x = Replicate{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[52]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3859,7 +3647,7 @@ func (x *Replicate) String() string {
 func (*Replicate) ProtoMessage() {}
 
 func (x *Replicate) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[52]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3872,7 +3660,7 @@ func (x *Replicate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicate.ProtoReflect.Descriptor instead.
 func (*Replicate) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{52}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Replicate) GetPartitions() []uint32 {
@@ -3931,7 +3719,7 @@ type ReplicateReply struct {
 
 func (x *ReplicateReply) Reset() {
 	*x = ReplicateReply{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[53]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3943,7 +3731,7 @@ func (x *ReplicateReply) String() string {
 func (*ReplicateReply) ProtoMessage() {}
 
 func (x *ReplicateReply) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[53]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3956,7 +3744,7 @@ func (x *ReplicateReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicateReply.ProtoReflect.Descriptor instead.
 func (*ReplicateReply) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{53}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ReplicateReply) GetPartitions() []uint32 {
@@ -4001,7 +3789,7 @@ type Drop struct {
 
 func (x *Drop) Reset() {
 	*x = Drop{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[54]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4013,7 +3801,7 @@ func (x *Drop) String() string {
 func (*Drop) ProtoMessage() {}
 
 func (x *Drop) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[54]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4026,7 +3814,7 @@ func (x *Drop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drop.ProtoReflect.Descriptor instead.
 func (*Drop) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{54}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Drop) GetPartitions() []uint32 {
@@ -4059,7 +3847,7 @@ type Heartbeat struct {
 
 func (x *Heartbeat) Reset() {
 	*x = Heartbeat{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[55]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4071,7 +3859,7 @@ func (x *Heartbeat) String() string {
 func (*Heartbeat) ProtoMessage() {}
 
 func (x *Heartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[55]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4084,7 +3872,7 @@ func (x *Heartbeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
 func (*Heartbeat) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{55}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Heartbeat) GetAt() int64 {
@@ -4120,7 +3908,7 @@ type HeartbeatReply struct {
 
 func (x *HeartbeatReply) Reset() {
 	*x = HeartbeatReply{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[56]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4132,7 +3920,7 @@ func (x *HeartbeatReply) String() string {
 func (*HeartbeatReply) ProtoMessage() {}
 
 func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[56]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4145,7 +3933,7 @@ func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatReply.ProtoReflect.Descriptor instead.
 func (*HeartbeatReply) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{56}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *HeartbeatReply) GetAt() int64 {
@@ -4181,7 +3969,7 @@ type RulesRequest struct {
 
 func (x *RulesRequest) Reset() {
 	*x = RulesRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[57]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4193,7 +3981,7 @@ func (x *RulesRequest) String() string {
 func (*RulesRequest) ProtoMessage() {}
 
 func (x *RulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[57]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4206,7 +3994,7 @@ func (x *RulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesRequest.ProtoReflect.Descriptor instead.
 func (*RulesRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{57}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RulesRequest) GetDigest() uint64 {
@@ -4266,7 +4054,7 @@ type RulesResponse struct {
 
 func (x *RulesResponse) Reset() {
 	*x = RulesResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[58]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4278,7 +4066,7 @@ func (x *RulesResponse) String() string {
 func (*RulesResponse) ProtoMessage() {}
 
 func (x *RulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[58]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4291,7 +4079,7 @@ func (x *RulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesResponse.ProtoReflect.Descriptor instead.
 func (*RulesResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{58}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RulesResponse) GetUnknown() bool {
@@ -4329,7 +4117,7 @@ type RulesEntry struct {
 
 func (x *RulesEntry) Reset() {
 	*x = RulesEntry{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[59]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4341,7 +4129,7 @@ func (x *RulesEntry) String() string {
 func (*RulesEntry) ProtoMessage() {}
 
 func (x *RulesEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[59]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4354,7 +4142,7 @@ func (x *RulesEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesEntry.ProtoReflect.Descriptor instead.
 func (*RulesEntry) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{59}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RulesEntry) GetKind() []byte {
@@ -4400,7 +4188,7 @@ type StoreRulesRequest struct {
 
 func (x *StoreRulesRequest) Reset() {
 	*x = StoreRulesRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[60]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4412,7 +4200,7 @@ func (x *StoreRulesRequest) String() string {
 func (*StoreRulesRequest) ProtoMessage() {}
 
 func (x *StoreRulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[60]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4425,7 +4213,7 @@ func (x *StoreRulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreRulesRequest.ProtoReflect.Descriptor instead.
 func (*StoreRulesRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{60}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{56}
 }
 
 type StoreRulesResponse struct {
@@ -4436,7 +4224,7 @@ type StoreRulesResponse struct {
 
 func (x *StoreRulesResponse) Reset() {
 	*x = StoreRulesResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[61]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4448,7 +4236,7 @@ func (x *StoreRulesResponse) String() string {
 func (*StoreRulesResponse) ProtoMessage() {}
 
 func (x *StoreRulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[61]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4461,7 +4249,7 @@ func (x *StoreRulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreRulesResponse.ProtoReflect.Descriptor instead.
 func (*StoreRulesResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{61}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{57}
 }
 
 // ListRequest asks for a list.
@@ -4473,7 +4261,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[62]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4485,7 +4273,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[62]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4498,7 +4286,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{62}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{58}
 }
 
 // ListResponse is the members that owned counters when the node last knew. It is empty when it
@@ -4514,7 +4302,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[63]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4526,7 +4314,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[63]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4539,7 +4327,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{63}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ListResponse) GetCount() uint64 {
@@ -4572,7 +4360,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[64]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4584,7 +4372,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[64]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4597,7 +4385,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{64}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{60}
 }
 
 // ReachResponse says what came of it.
@@ -4610,7 +4398,7 @@ type ReachResponse struct {
 
 func (x *ReachResponse) Reset() {
 	*x = ReachResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[65]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4622,7 +4410,7 @@ func (x *ReachResponse) String() string {
 func (*ReachResponse) ProtoMessage() {}
 
 func (x *ReachResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[65]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4635,7 +4423,7 @@ func (x *ReachResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachResponse.ProtoReflect.Descriptor instead.
 func (*ReachResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{65}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ReachResponse) GetError() string {
@@ -4656,7 +4444,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[66]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4668,7 +4456,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[66]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4681,7 +4469,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{66}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ReportRequest) GetHistory() []byte {
@@ -4701,7 +4489,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[67]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4713,7 +4501,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[67]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4726,7 +4514,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{67}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ReportResponse) GetJson() []byte {
@@ -4748,7 +4536,7 @@ type HoldReport_Sum struct {
 
 func (x *HoldReport_Sum) Reset() {
 	*x = HoldReport_Sum{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[70]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4760,7 +4548,7 @@ func (x *HoldReport_Sum) String() string {
 func (*HoldReport_Sum) ProtoMessage() {}
 
 func (x *HoldReport_Sum) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[70]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4773,7 +4561,7 @@ func (x *HoldReport_Sum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldReport_Sum.ProtoReflect.Descriptor instead.
 func (*HoldReport_Sum) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{19, 0}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{17, 0}
 }
 
 func (x *HoldReport_Sum) GetPartition() uint32 {
@@ -4815,7 +4603,7 @@ type HoldReport_List struct {
 
 func (x *HoldReport_List) Reset() {
 	*x = HoldReport_List{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[71]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4827,7 +4615,7 @@ func (x *HoldReport_List) String() string {
 func (*HoldReport_List) ProtoMessage() {}
 
 func (x *HoldReport_List) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[71]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4840,7 +4628,7 @@ func (x *HoldReport_List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldReport_List.ProtoReflect.Descriptor instead.
 func (*HoldReport_List) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{19, 1}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{17, 1}
 }
 
 func (x *HoldReport_List) GetPartition() uint32 {
@@ -4875,7 +4663,7 @@ type HoldHandoff_Rule struct {
 
 func (x *HoldHandoff_Rule) Reset() {
 	*x = HoldHandoff_Rule{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[72]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4887,7 +4675,7 @@ func (x *HoldHandoff_Rule) String() string {
 func (*HoldHandoff_Rule) ProtoMessage() {}
 
 func (x *HoldHandoff_Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[72]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4900,7 +4688,7 @@ func (x *HoldHandoff_Rule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff_Rule.ProtoReflect.Descriptor instead.
 func (*HoldHandoff_Rule) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{25, 0}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{21, 0}
 }
 
 func (x *HoldHandoff_Rule) GetSpec() []byte {
@@ -4944,7 +4732,7 @@ type HoldHandoff_Part struct {
 
 func (x *HoldHandoff_Part) Reset() {
 	*x = HoldHandoff_Part{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[73]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4956,7 +4744,7 @@ func (x *HoldHandoff_Part) String() string {
 func (*HoldHandoff_Part) ProtoMessage() {}
 
 func (x *HoldHandoff_Part) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[73]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4969,7 +4757,7 @@ func (x *HoldHandoff_Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff_Part.ProtoReflect.Descriptor instead.
 func (*HoldHandoff_Part) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{25, 1}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{21, 1}
 }
 
 func (x *HoldHandoff_Part) GetSerial() uint64 {
@@ -5061,7 +4849,7 @@ type HoldHandoff_Hold struct {
 
 func (x *HoldHandoff_Hold) Reset() {
 	*x = HoldHandoff_Hold{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[74]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5073,7 +4861,7 @@ func (x *HoldHandoff_Hold) String() string {
 func (*HoldHandoff_Hold) ProtoMessage() {}
 
 func (x *HoldHandoff_Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[74]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5086,7 +4874,7 @@ func (x *HoldHandoff_Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff_Hold.ProtoReflect.Descriptor instead.
 func (*HoldHandoff_Hold) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{25, 2}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{21, 2}
 }
 
 func (x *HoldHandoff_Hold) GetId() []byte {
@@ -5127,7 +4915,7 @@ type FindHoldsResponse_Run struct {
 
 func (x *FindHoldsResponse_Run) Reset() {
 	*x = FindHoldsResponse_Run{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[75]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5139,7 +4927,7 @@ func (x *FindHoldsResponse_Run) String() string {
 func (*FindHoldsResponse_Run) ProtoMessage() {}
 
 func (x *FindHoldsResponse_Run) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[75]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5152,7 +4940,7 @@ func (x *FindHoldsResponse_Run) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindHoldsResponse_Run.ProtoReflect.Descriptor instead.
 func (*FindHoldsResponse_Run) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{28, 0}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{24, 0}
 }
 
 func (x *FindHoldsResponse_Run) GetTag() string {
@@ -5181,7 +4969,7 @@ type HoldersResponse_Holder struct {
 
 func (x *HoldersResponse_Holder) Reset() {
 	*x = HoldersResponse_Holder{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[76]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5193,7 +4981,7 @@ func (x *HoldersResponse_Holder) String() string {
 func (*HoldersResponse_Holder) ProtoMessage() {}
 
 func (x *HoldersResponse_Holder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[76]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5206,7 +4994,7 @@ func (x *HoldersResponse_Holder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldersResponse_Holder.ProtoReflect.Descriptor instead.
 func (*HoldersResponse_Holder) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{30, 0}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{26, 0}
 }
 
 func (x *HoldersResponse_Holder) GetNode() []byte {
@@ -5247,7 +5035,7 @@ type ResetCountersRequest_Counter struct {
 
 func (x *ResetCountersRequest_Counter) Reset() {
 	*x = ResetCountersRequest_Counter{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[77]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5259,7 +5047,7 @@ func (x *ResetCountersRequest_Counter) String() string {
 func (*ResetCountersRequest_Counter) ProtoMessage() {}
 
 func (x *ResetCountersRequest_Counter) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[77]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5272,7 +5060,7 @@ func (x *ResetCountersRequest_Counter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetCountersRequest_Counter.ProtoReflect.Descriptor instead.
 func (*ResetCountersRequest_Counter) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{31, 0}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{27, 0}
 }
 
 func (x *ResetCountersRequest_Counter) GetName() []byte {
@@ -5307,7 +5095,7 @@ type LeaseRequests_Request struct {
 
 func (x *LeaseRequests_Request) Reset() {
 	*x = LeaseRequests_Request{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[78]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5319,7 +5107,7 @@ func (x *LeaseRequests_Request) String() string {
 func (*LeaseRequests_Request) ProtoMessage() {}
 
 func (x *LeaseRequests_Request) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[78]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5332,7 +5120,7 @@ func (x *LeaseRequests_Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRequests_Request.ProtoReflect.Descriptor instead.
 func (*LeaseRequests_Request) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{36, 0}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{32, 0}
 }
 
 func (x *LeaseRequests_Request) GetCounter() []byte {
@@ -5419,7 +5207,7 @@ type LeaseReplies_Reply struct {
 
 func (x *LeaseReplies_Reply) Reset() {
 	*x = LeaseReplies_Reply{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[79]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5431,7 +5219,7 @@ func (x *LeaseReplies_Reply) String() string {
 func (*LeaseReplies_Reply) ProtoMessage() {}
 
 func (x *LeaseReplies_Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[79]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5444,7 +5232,7 @@ func (x *LeaseReplies_Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseReplies_Reply.ProtoReflect.Descriptor instead.
 func (*LeaseReplies_Reply) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{37, 0}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{33, 0}
 }
 
 func (x *LeaseReplies_Reply) GetDecided() bool {
@@ -5497,13 +5285,7 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\rForgetRequest\x12\x12\n" +
 	"\x04high\x18\x01 \x03(\x06R\x04high\x12\x10\n" +
 	"\x03low\x18\x02 \x03(\x06R\x03low\"\x10\n" +
-	"\x0eForgetResponse\".\n" +
-	"\x13RecentResetsRequest\x12\x17\n" +
-	"\amax_age\x18\x01 \x01(\x03R\x06maxAge\"N\n" +
-	"\x14RecentResetsResponse\x12\x12\n" +
-	"\x04high\x18\x01 \x03(\x06R\x04high\x12\x10\n" +
-	"\x03low\x18\x02 \x03(\x06R\x03low\x12\x10\n" +
-	"\x03age\x18\x03 \x03(\x03R\x03age\"\x0e\n" +
+	"\x0eForgetResponse\"\x0e\n" +
 	"\fFlushRequest\"\x0f\n" +
 	"\rFlushResponse\"J\n" +
 	"\x0fReceiptsRequest\x12\x16\n" +
@@ -5605,13 +5387,7 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\x0fHoldDifferences\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\rR\n" +
-	"partitions\"E\n" +
-	"\vKeptRequest\x12\x10\n" +
-	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\x12\n" +
-	"\x04cost\x18\x02 \x01(\x03R\x04cost\x12\x10\n" +
-	"\x03ttl\x18\x03 \x01(\x03R\x03ttl\"(\n" +
-	"\fKeptResponse\x12\x18\n" +
-	"\aunknown\x18\x01 \x03(\tR\aunknown\"f\n" +
+	"partitions\"f\n" +
 	"\x12UpdateHoldsRequest\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\x12\n" +
 	"\x04cost\x18\x02 \x01(\x03R\x04cost\x12\x10\n" +
@@ -5910,7 +5686,7 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\rReportRequest\x12\x18\n" +
 	"\ahistory\x18\x01 \x01(\fR\ahistory\"$\n" +
 	"\x0eReportResponse\x12\x12\n" +
-	"\x04json\x18\x01 \x01(\fR\x04json2\xb1\r\n" +
+	"\x04json\x18\x01 \x01(\fR\x04json2\x87\f\n" +
 	"\x04Peer\x12@\n" +
 	"\x06Checks\x12\x18.ringlimit.peer.v1.Frame\x1a\x18.ringlimit.peer.v1.Frame(\x010\x01\x12M\n" +
 	"\bTransfer\x12\".ringlimit.peer.v1.TransferMessage\x1a\x19.ringlimit.peer.v1.Goaway(\x010\x01\x12N\n" +
@@ -5921,15 +5697,13 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\x05Reach\x12\x1f.ringlimit.peer.v1.ReachRequest\x1a .ringlimit.peer.v1.ReachResponse\x12M\n" +
 	"\x06Report\x12 .ringlimit.peer.v1.ReportRequest\x1a!.ringlimit.peer.v1.ReportResponse\x12J\n" +
 	"\x05Lease\x12 .ringlimit.peer.v1.LeaseRequests\x1a\x1f.ringlimit.peer.v1.LeaseReplies\x12N\n" +
-	"\tReconcile\x12\x1d.ringlimit.peer.v1.HoldReport\x1a\".ringlimit.peer.v1.HoldDifferences\x12G\n" +
-	"\x04Kept\x12\x1e.ringlimit.peer.v1.KeptRequest\x1a\x1f.ringlimit.peer.v1.KeptResponse\x12\\\n" +
+	"\tReconcile\x12\x1d.ringlimit.peer.v1.HoldReport\x1a\".ringlimit.peer.v1.HoldDifferences\x12\\\n" +
 	"\vUpdateHolds\x12%.ringlimit.peer.v1.UpdateHoldsRequest\x1a&.ringlimit.peer.v1.UpdateHoldsResponse\x12U\n" +
 	"\n" +
 	"AdoptHolds\x12\x1e.ringlimit.peer.v1.HoldHandoff\x1a%.ringlimit.peer.v1.AdoptHoldsResponse(\x01\x12V\n" +
 	"\tFindHolds\x12#.ringlimit.peer.v1.FindHoldsRequest\x1a$.ringlimit.peer.v1.FindHoldsResponse\x12P\n" +
 	"\aHolders\x12!.ringlimit.peer.v1.HoldersRequest\x1a\".ringlimit.peer.v1.HoldersResponse\x12M\n" +
-	"\x06Forget\x12 .ringlimit.peer.v1.ForgetRequest\x1a!.ringlimit.peer.v1.ForgetResponse\x12_\n" +
-	"\fRecentResets\x12&.ringlimit.peer.v1.RecentResetsRequest\x1a'.ringlimit.peer.v1.RecentResetsResponse\x12J\n" +
+	"\x06Forget\x12 .ringlimit.peer.v1.ForgetRequest\x1a!.ringlimit.peer.v1.ForgetResponse\x12J\n" +
 	"\x05Flush\x12\x1f.ringlimit.peer.v1.FlushRequest\x1a .ringlimit.peer.v1.FlushResponse\x12S\n" +
 	"\bReceipts\x12\".ringlimit.peer.v1.ReceiptsRequest\x1a#.ringlimit.peer.v1.ReceiptsResponse\x12P\n" +
 	"\aRestore\x12!.ringlimit.peer.v1.RestoreRequest\x1a\".ringlimit.peer.v1.RestoreResponse\x12S\n" +
@@ -5952,188 +5726,180 @@ func file_ringlimit_peer_v1_peer_proto_rawDescGZIP() []byte {
 	return file_ringlimit_peer_v1_peer_proto_rawDescData
 }
 
-var file_ringlimit_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 82)
+var file_ringlimit_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 78)
 var file_ringlimit_peer_v1_peer_proto_goTypes = []any{
 	(*ForgetRequest)(nil),                // 0: ringlimit.peer.v1.ForgetRequest
 	(*ForgetResponse)(nil),               // 1: ringlimit.peer.v1.ForgetResponse
-	(*RecentResetsRequest)(nil),          // 2: ringlimit.peer.v1.RecentResetsRequest
-	(*RecentResetsResponse)(nil),         // 3: ringlimit.peer.v1.RecentResetsResponse
-	(*FlushRequest)(nil),                 // 4: ringlimit.peer.v1.FlushRequest
-	(*FlushResponse)(nil),                // 5: ringlimit.peer.v1.FlushResponse
-	(*ReceiptsRequest)(nil),              // 6: ringlimit.peer.v1.ReceiptsRequest
-	(*ReceiptsResponse)(nil),             // 7: ringlimit.peer.v1.ReceiptsResponse
-	(*RestoreRequest)(nil),               // 8: ringlimit.peer.v1.RestoreRequest
-	(*RestoreResponse)(nil),              // 9: ringlimit.peer.v1.RestoreResponse
-	(*CountersRequest)(nil),              // 10: ringlimit.peer.v1.CountersRequest
-	(*CountersResponse)(nil),             // 11: ringlimit.peer.v1.CountersResponse
-	(*SearchRequest)(nil),                // 12: ringlimit.peer.v1.SearchRequest
-	(*SearchResponse)(nil),               // 13: ringlimit.peer.v1.SearchResponse
-	(*LimitUse)(nil),                     // 14: ringlimit.peer.v1.LimitUse
-	(*FoundAlias)(nil),                   // 15: ringlimit.peer.v1.FoundAlias
-	(*FoundCounter)(nil),                 // 16: ringlimit.peer.v1.FoundCounter
-	(*FoundDenial)(nil),                  // 17: ringlimit.peer.v1.FoundDenial
-	(*Holds)(nil),                        // 18: ringlimit.peer.v1.Holds
-	(*HoldReport)(nil),                   // 19: ringlimit.peer.v1.HoldReport
-	(*HoldDifferences)(nil),              // 20: ringlimit.peer.v1.HoldDifferences
-	(*KeptRequest)(nil),                  // 21: ringlimit.peer.v1.KeptRequest
-	(*KeptResponse)(nil),                 // 22: ringlimit.peer.v1.KeptResponse
-	(*UpdateHoldsRequest)(nil),           // 23: ringlimit.peer.v1.UpdateHoldsRequest
-	(*UpdateHoldsResponse)(nil),          // 24: ringlimit.peer.v1.UpdateHoldsResponse
-	(*HoldHandoff)(nil),                  // 25: ringlimit.peer.v1.HoldHandoff
-	(*AdoptHoldsResponse)(nil),           // 26: ringlimit.peer.v1.AdoptHoldsResponse
-	(*FindHoldsRequest)(nil),             // 27: ringlimit.peer.v1.FindHoldsRequest
-	(*FindHoldsResponse)(nil),            // 28: ringlimit.peer.v1.FindHoldsResponse
-	(*HoldersRequest)(nil),               // 29: ringlimit.peer.v1.HoldersRequest
-	(*HoldersResponse)(nil),              // 30: ringlimit.peer.v1.HoldersResponse
-	(*ResetCountersRequest)(nil),         // 31: ringlimit.peer.v1.ResetCountersRequest
-	(*ResetCountersResponse)(nil),        // 32: ringlimit.peer.v1.ResetCountersResponse
-	(*HelloRequest)(nil),                 // 33: ringlimit.peer.v1.HelloRequest
-	(*HelloResponse)(nil),                // 34: ringlimit.peer.v1.HelloResponse
-	(*GlobalLimit)(nil),                  // 35: ringlimit.peer.v1.GlobalLimit
-	(*LeaseRequests)(nil),                // 36: ringlimit.peer.v1.LeaseRequests
-	(*LeaseReplies)(nil),                 // 37: ringlimit.peer.v1.LeaseReplies
-	(*Frame)(nil),                        // 38: ringlimit.peer.v1.Frame
-	(*Goaway)(nil),                       // 39: ringlimit.peer.v1.Goaway
-	(*TransferMessage)(nil),              // 40: ringlimit.peer.v1.TransferMessage
-	(*Records)(nil),                      // 41: ringlimit.peer.v1.Records
-	(*Links)(nil),                        // 42: ringlimit.peer.v1.Links
-	(*Chunks)(nil),                       // 43: ringlimit.peer.v1.Chunks
-	(*Fallbacks)(nil),                    // 44: ringlimit.peer.v1.Fallbacks
-	(*Marks)(nil),                        // 45: ringlimit.peer.v1.Marks
-	(*Mark)(nil),                         // 46: ringlimit.peer.v1.Mark
-	(*Members)(nil),                      // 47: ringlimit.peer.v1.Members
-	(*Acquire)(nil),                      // 48: ringlimit.peer.v1.Acquire
-	(*AcquireReply)(nil),                 // 49: ringlimit.peer.v1.AcquireReply
-	(*Releases)(nil),                     // 50: ringlimit.peer.v1.Releases
-	(*Offer)(nil),                        // 51: ringlimit.peer.v1.Offer
-	(*Replicate)(nil),                    // 52: ringlimit.peer.v1.Replicate
-	(*ReplicateReply)(nil),               // 53: ringlimit.peer.v1.ReplicateReply
-	(*Drop)(nil),                         // 54: ringlimit.peer.v1.Drop
-	(*Heartbeat)(nil),                    // 55: ringlimit.peer.v1.Heartbeat
-	(*HeartbeatReply)(nil),               // 56: ringlimit.peer.v1.HeartbeatReply
-	(*RulesRequest)(nil),                 // 57: ringlimit.peer.v1.RulesRequest
-	(*RulesResponse)(nil),                // 58: ringlimit.peer.v1.RulesResponse
-	(*RulesEntry)(nil),                   // 59: ringlimit.peer.v1.RulesEntry
-	(*StoreRulesRequest)(nil),            // 60: ringlimit.peer.v1.StoreRulesRequest
-	(*StoreRulesResponse)(nil),           // 61: ringlimit.peer.v1.StoreRulesResponse
-	(*ListRequest)(nil),                  // 62: ringlimit.peer.v1.ListRequest
-	(*ListResponse)(nil),                 // 63: ringlimit.peer.v1.ListResponse
-	(*ReachRequest)(nil),                 // 64: ringlimit.peer.v1.ReachRequest
-	(*ReachResponse)(nil),                // 65: ringlimit.peer.v1.ReachResponse
-	(*ReportRequest)(nil),                // 66: ringlimit.peer.v1.ReportRequest
-	(*ReportResponse)(nil),               // 67: ringlimit.peer.v1.ReportResponse
-	nil,                                  // 68: ringlimit.peer.v1.CountersResponse.InUseEntry
-	nil,                                  // 69: ringlimit.peer.v1.CountersResponse.BorrowedEntry
-	(*HoldReport_Sum)(nil),               // 70: ringlimit.peer.v1.HoldReport.Sum
-	(*HoldReport_List)(nil),              // 71: ringlimit.peer.v1.HoldReport.List
-	(*HoldHandoff_Rule)(nil),             // 72: ringlimit.peer.v1.HoldHandoff.Rule
-	(*HoldHandoff_Part)(nil),             // 73: ringlimit.peer.v1.HoldHandoff.Part
-	(*HoldHandoff_Hold)(nil),             // 74: ringlimit.peer.v1.HoldHandoff.Hold
-	(*FindHoldsResponse_Run)(nil),        // 75: ringlimit.peer.v1.FindHoldsResponse.Run
-	(*HoldersResponse_Holder)(nil),       // 76: ringlimit.peer.v1.HoldersResponse.Holder
-	(*ResetCountersRequest_Counter)(nil), // 77: ringlimit.peer.v1.ResetCountersRequest.Counter
-	(*LeaseRequests_Request)(nil),        // 78: ringlimit.peer.v1.LeaseRequests.Request
-	(*LeaseReplies_Reply)(nil),           // 79: ringlimit.peer.v1.LeaseReplies.Reply
-	nil,                                  // 80: ringlimit.peer.v1.Chunks.HeldEntry
-	nil,                                  // 81: ringlimit.peer.v1.Chunks.HoldsEntry
+	(*FlushRequest)(nil),                 // 2: ringlimit.peer.v1.FlushRequest
+	(*FlushResponse)(nil),                // 3: ringlimit.peer.v1.FlushResponse
+	(*ReceiptsRequest)(nil),              // 4: ringlimit.peer.v1.ReceiptsRequest
+	(*ReceiptsResponse)(nil),             // 5: ringlimit.peer.v1.ReceiptsResponse
+	(*RestoreRequest)(nil),               // 6: ringlimit.peer.v1.RestoreRequest
+	(*RestoreResponse)(nil),              // 7: ringlimit.peer.v1.RestoreResponse
+	(*CountersRequest)(nil),              // 8: ringlimit.peer.v1.CountersRequest
+	(*CountersResponse)(nil),             // 9: ringlimit.peer.v1.CountersResponse
+	(*SearchRequest)(nil),                // 10: ringlimit.peer.v1.SearchRequest
+	(*SearchResponse)(nil),               // 11: ringlimit.peer.v1.SearchResponse
+	(*LimitUse)(nil),                     // 12: ringlimit.peer.v1.LimitUse
+	(*FoundAlias)(nil),                   // 13: ringlimit.peer.v1.FoundAlias
+	(*FoundCounter)(nil),                 // 14: ringlimit.peer.v1.FoundCounter
+	(*FoundDenial)(nil),                  // 15: ringlimit.peer.v1.FoundDenial
+	(*Holds)(nil),                        // 16: ringlimit.peer.v1.Holds
+	(*HoldReport)(nil),                   // 17: ringlimit.peer.v1.HoldReport
+	(*HoldDifferences)(nil),              // 18: ringlimit.peer.v1.HoldDifferences
+	(*UpdateHoldsRequest)(nil),           // 19: ringlimit.peer.v1.UpdateHoldsRequest
+	(*UpdateHoldsResponse)(nil),          // 20: ringlimit.peer.v1.UpdateHoldsResponse
+	(*HoldHandoff)(nil),                  // 21: ringlimit.peer.v1.HoldHandoff
+	(*AdoptHoldsResponse)(nil),           // 22: ringlimit.peer.v1.AdoptHoldsResponse
+	(*FindHoldsRequest)(nil),             // 23: ringlimit.peer.v1.FindHoldsRequest
+	(*FindHoldsResponse)(nil),            // 24: ringlimit.peer.v1.FindHoldsResponse
+	(*HoldersRequest)(nil),               // 25: ringlimit.peer.v1.HoldersRequest
+	(*HoldersResponse)(nil),              // 26: ringlimit.peer.v1.HoldersResponse
+	(*ResetCountersRequest)(nil),         // 27: ringlimit.peer.v1.ResetCountersRequest
+	(*ResetCountersResponse)(nil),        // 28: ringlimit.peer.v1.ResetCountersResponse
+	(*HelloRequest)(nil),                 // 29: ringlimit.peer.v1.HelloRequest
+	(*HelloResponse)(nil),                // 30: ringlimit.peer.v1.HelloResponse
+	(*GlobalLimit)(nil),                  // 31: ringlimit.peer.v1.GlobalLimit
+	(*LeaseRequests)(nil),                // 32: ringlimit.peer.v1.LeaseRequests
+	(*LeaseReplies)(nil),                 // 33: ringlimit.peer.v1.LeaseReplies
+	(*Frame)(nil),                        // 34: ringlimit.peer.v1.Frame
+	(*Goaway)(nil),                       // 35: ringlimit.peer.v1.Goaway
+	(*TransferMessage)(nil),              // 36: ringlimit.peer.v1.TransferMessage
+	(*Records)(nil),                      // 37: ringlimit.peer.v1.Records
+	(*Links)(nil),                        // 38: ringlimit.peer.v1.Links
+	(*Chunks)(nil),                       // 39: ringlimit.peer.v1.Chunks
+	(*Fallbacks)(nil),                    // 40: ringlimit.peer.v1.Fallbacks
+	(*Marks)(nil),                        // 41: ringlimit.peer.v1.Marks
+	(*Mark)(nil),                         // 42: ringlimit.peer.v1.Mark
+	(*Members)(nil),                      // 43: ringlimit.peer.v1.Members
+	(*Acquire)(nil),                      // 44: ringlimit.peer.v1.Acquire
+	(*AcquireReply)(nil),                 // 45: ringlimit.peer.v1.AcquireReply
+	(*Releases)(nil),                     // 46: ringlimit.peer.v1.Releases
+	(*Offer)(nil),                        // 47: ringlimit.peer.v1.Offer
+	(*Replicate)(nil),                    // 48: ringlimit.peer.v1.Replicate
+	(*ReplicateReply)(nil),               // 49: ringlimit.peer.v1.ReplicateReply
+	(*Drop)(nil),                         // 50: ringlimit.peer.v1.Drop
+	(*Heartbeat)(nil),                    // 51: ringlimit.peer.v1.Heartbeat
+	(*HeartbeatReply)(nil),               // 52: ringlimit.peer.v1.HeartbeatReply
+	(*RulesRequest)(nil),                 // 53: ringlimit.peer.v1.RulesRequest
+	(*RulesResponse)(nil),                // 54: ringlimit.peer.v1.RulesResponse
+	(*RulesEntry)(nil),                   // 55: ringlimit.peer.v1.RulesEntry
+	(*StoreRulesRequest)(nil),            // 56: ringlimit.peer.v1.StoreRulesRequest
+	(*StoreRulesResponse)(nil),           // 57: ringlimit.peer.v1.StoreRulesResponse
+	(*ListRequest)(nil),                  // 58: ringlimit.peer.v1.ListRequest
+	(*ListResponse)(nil),                 // 59: ringlimit.peer.v1.ListResponse
+	(*ReachRequest)(nil),                 // 60: ringlimit.peer.v1.ReachRequest
+	(*ReachResponse)(nil),                // 61: ringlimit.peer.v1.ReachResponse
+	(*ReportRequest)(nil),                // 62: ringlimit.peer.v1.ReportRequest
+	(*ReportResponse)(nil),               // 63: ringlimit.peer.v1.ReportResponse
+	nil,                                  // 64: ringlimit.peer.v1.CountersResponse.InUseEntry
+	nil,                                  // 65: ringlimit.peer.v1.CountersResponse.BorrowedEntry
+	(*HoldReport_Sum)(nil),               // 66: ringlimit.peer.v1.HoldReport.Sum
+	(*HoldReport_List)(nil),              // 67: ringlimit.peer.v1.HoldReport.List
+	(*HoldHandoff_Rule)(nil),             // 68: ringlimit.peer.v1.HoldHandoff.Rule
+	(*HoldHandoff_Part)(nil),             // 69: ringlimit.peer.v1.HoldHandoff.Part
+	(*HoldHandoff_Hold)(nil),             // 70: ringlimit.peer.v1.HoldHandoff.Hold
+	(*FindHoldsResponse_Run)(nil),        // 71: ringlimit.peer.v1.FindHoldsResponse.Run
+	(*HoldersResponse_Holder)(nil),       // 72: ringlimit.peer.v1.HoldersResponse.Holder
+	(*ResetCountersRequest_Counter)(nil), // 73: ringlimit.peer.v1.ResetCountersRequest.Counter
+	(*LeaseRequests_Request)(nil),        // 74: ringlimit.peer.v1.LeaseRequests.Request
+	(*LeaseReplies_Reply)(nil),           // 75: ringlimit.peer.v1.LeaseReplies.Reply
+	nil,                                  // 76: ringlimit.peer.v1.Chunks.HeldEntry
+	nil,                                  // 77: ringlimit.peer.v1.Chunks.HoldsEntry
 }
 var file_ringlimit_peer_v1_peer_proto_depIdxs = []int32{
-	43, // 0: ringlimit.peer.v1.CountersResponse.page:type_name -> ringlimit.peer.v1.Chunks
-	68, // 1: ringlimit.peer.v1.CountersResponse.in_use:type_name -> ringlimit.peer.v1.CountersResponse.InUseEntry
-	69, // 2: ringlimit.peer.v1.CountersResponse.borrowed:type_name -> ringlimit.peer.v1.CountersResponse.BorrowedEntry
-	16, // 3: ringlimit.peer.v1.SearchResponse.counters:type_name -> ringlimit.peer.v1.FoundCounter
-	17, // 4: ringlimit.peer.v1.SearchResponse.denials:type_name -> ringlimit.peer.v1.FoundDenial
-	15, // 5: ringlimit.peer.v1.SearchResponse.aliases:type_name -> ringlimit.peer.v1.FoundAlias
-	14, // 6: ringlimit.peer.v1.SearchResponse.uses:type_name -> ringlimit.peer.v1.LimitUse
-	70, // 7: ringlimit.peer.v1.HoldReport.sums:type_name -> ringlimit.peer.v1.HoldReport.Sum
-	71, // 8: ringlimit.peer.v1.HoldReport.lists:type_name -> ringlimit.peer.v1.HoldReport.List
-	72, // 9: ringlimit.peer.v1.HoldHandoff.rules:type_name -> ringlimit.peer.v1.HoldHandoff.Rule
-	74, // 10: ringlimit.peer.v1.HoldHandoff.holds:type_name -> ringlimit.peer.v1.HoldHandoff.Hold
-	75, // 11: ringlimit.peer.v1.FindHoldsResponse.runs:type_name -> ringlimit.peer.v1.FindHoldsResponse.Run
-	76, // 12: ringlimit.peer.v1.HoldersResponse.holders:type_name -> ringlimit.peer.v1.HoldersResponse.Holder
-	77, // 13: ringlimit.peer.v1.ResetCountersRequest.counters:type_name -> ringlimit.peer.v1.ResetCountersRequest.Counter
-	35, // 14: ringlimit.peer.v1.HelloResponse.limits:type_name -> ringlimit.peer.v1.GlobalLimit
-	78, // 15: ringlimit.peer.v1.LeaseRequests.requests:type_name -> ringlimit.peer.v1.LeaseRequests.Request
-	79, // 16: ringlimit.peer.v1.LeaseReplies.replies:type_name -> ringlimit.peer.v1.LeaseReplies.Reply
-	47, // 17: ringlimit.peer.v1.TransferMessage.members:type_name -> ringlimit.peer.v1.Members
-	48, // 18: ringlimit.peer.v1.TransferMessage.acquire:type_name -> ringlimit.peer.v1.Acquire
-	49, // 19: ringlimit.peer.v1.TransferMessage.acquire_reply:type_name -> ringlimit.peer.v1.AcquireReply
-	50, // 20: ringlimit.peer.v1.TransferMessage.ack:type_name -> ringlimit.peer.v1.Releases
-	50, // 21: ringlimit.peer.v1.TransferMessage.nack:type_name -> ringlimit.peer.v1.Releases
-	51, // 22: ringlimit.peer.v1.TransferMessage.offer:type_name -> ringlimit.peer.v1.Offer
-	52, // 23: ringlimit.peer.v1.TransferMessage.replicate:type_name -> ringlimit.peer.v1.Replicate
-	53, // 24: ringlimit.peer.v1.TransferMessage.replicate_reply:type_name -> ringlimit.peer.v1.ReplicateReply
-	54, // 25: ringlimit.peer.v1.TransferMessage.drop:type_name -> ringlimit.peer.v1.Drop
-	55, // 26: ringlimit.peer.v1.TransferMessage.heartbeat:type_name -> ringlimit.peer.v1.Heartbeat
-	56, // 27: ringlimit.peer.v1.TransferMessage.heartbeat_reply:type_name -> ringlimit.peer.v1.HeartbeatReply
-	42, // 28: ringlimit.peer.v1.TransferMessage.links:type_name -> ringlimit.peer.v1.Links
-	80, // 29: ringlimit.peer.v1.Chunks.held:type_name -> ringlimit.peer.v1.Chunks.HeldEntry
-	81, // 30: ringlimit.peer.v1.Chunks.holds:type_name -> ringlimit.peer.v1.Chunks.HoldsEntry
-	45, // 31: ringlimit.peer.v1.Chunks.marks:type_name -> ringlimit.peer.v1.Marks
-	44, // 32: ringlimit.peer.v1.Chunks.fallbacks:type_name -> ringlimit.peer.v1.Fallbacks
-	46, // 33: ringlimit.peer.v1.Marks.marks:type_name -> ringlimit.peer.v1.Mark
-	41, // 34: ringlimit.peer.v1.Members.records:type_name -> ringlimit.peer.v1.Records
-	41, // 35: ringlimit.peer.v1.Acquire.records:type_name -> ringlimit.peer.v1.Records
-	41, // 36: ringlimit.peer.v1.AcquireReply.records:type_name -> ringlimit.peer.v1.Records
-	43, // 37: ringlimit.peer.v1.AcquireReply.chunks:type_name -> ringlimit.peer.v1.Chunks
-	41, // 38: ringlimit.peer.v1.Offer.records:type_name -> ringlimit.peer.v1.Records
-	50, // 39: ringlimit.peer.v1.Offer.releases:type_name -> ringlimit.peer.v1.Releases
-	43, // 40: ringlimit.peer.v1.Replicate.chunks:type_name -> ringlimit.peer.v1.Chunks
-	41, // 41: ringlimit.peer.v1.HeartbeatReply.records:type_name -> ringlimit.peer.v1.Records
-	59, // 42: ringlimit.peer.v1.RulesResponse.entries:type_name -> ringlimit.peer.v1.RulesEntry
-	18, // 43: ringlimit.peer.v1.HoldReport.List.holds:type_name -> ringlimit.peer.v1.Holds
-	73, // 44: ringlimit.peer.v1.HoldHandoff.Hold.parts:type_name -> ringlimit.peer.v1.HoldHandoff.Part
-	18, // 45: ringlimit.peer.v1.Chunks.HoldsEntry.value:type_name -> ringlimit.peer.v1.Holds
-	38, // 46: ringlimit.peer.v1.Peer.Checks:input_type -> ringlimit.peer.v1.Frame
-	40, // 47: ringlimit.peer.v1.Peer.Transfer:input_type -> ringlimit.peer.v1.TransferMessage
-	57, // 48: ringlimit.peer.v1.Peer.Rules:input_type -> ringlimit.peer.v1.RulesRequest
-	60, // 49: ringlimit.peer.v1.Peer.StoreRules:input_type -> ringlimit.peer.v1.StoreRulesRequest
-	62, // 50: ringlimit.peer.v1.Peer.List:input_type -> ringlimit.peer.v1.ListRequest
-	64, // 51: ringlimit.peer.v1.Peer.Reach:input_type -> ringlimit.peer.v1.ReachRequest
-	66, // 52: ringlimit.peer.v1.Peer.Report:input_type -> ringlimit.peer.v1.ReportRequest
-	36, // 53: ringlimit.peer.v1.Peer.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
-	19, // 54: ringlimit.peer.v1.Peer.Reconcile:input_type -> ringlimit.peer.v1.HoldReport
-	21, // 55: ringlimit.peer.v1.Peer.Kept:input_type -> ringlimit.peer.v1.KeptRequest
-	23, // 56: ringlimit.peer.v1.Peer.UpdateHolds:input_type -> ringlimit.peer.v1.UpdateHoldsRequest
-	25, // 57: ringlimit.peer.v1.Peer.AdoptHolds:input_type -> ringlimit.peer.v1.HoldHandoff
-	27, // 58: ringlimit.peer.v1.Peer.FindHolds:input_type -> ringlimit.peer.v1.FindHoldsRequest
-	29, // 59: ringlimit.peer.v1.Peer.Holders:input_type -> ringlimit.peer.v1.HoldersRequest
-	0,  // 60: ringlimit.peer.v1.Peer.Forget:input_type -> ringlimit.peer.v1.ForgetRequest
-	2,  // 61: ringlimit.peer.v1.Peer.RecentResets:input_type -> ringlimit.peer.v1.RecentResetsRequest
-	4,  // 62: ringlimit.peer.v1.Peer.Flush:input_type -> ringlimit.peer.v1.FlushRequest
-	6,  // 63: ringlimit.peer.v1.Peer.Receipts:input_type -> ringlimit.peer.v1.ReceiptsRequest
-	8,  // 64: ringlimit.peer.v1.Peer.Restore:input_type -> ringlimit.peer.v1.RestoreRequest
-	10, // 65: ringlimit.peer.v1.Peer.Counters:input_type -> ringlimit.peer.v1.CountersRequest
-	12, // 66: ringlimit.peer.v1.Peer.Search:input_type -> ringlimit.peer.v1.SearchRequest
-	33, // 67: ringlimit.peer.v1.Region.Hello:input_type -> ringlimit.peer.v1.HelloRequest
-	36, // 68: ringlimit.peer.v1.Region.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
-	31, // 69: ringlimit.peer.v1.Region.ResetCounters:input_type -> ringlimit.peer.v1.ResetCountersRequest
-	38, // 70: ringlimit.peer.v1.Peer.Checks:output_type -> ringlimit.peer.v1.Frame
-	39, // 71: ringlimit.peer.v1.Peer.Transfer:output_type -> ringlimit.peer.v1.Goaway
-	58, // 72: ringlimit.peer.v1.Peer.Rules:output_type -> ringlimit.peer.v1.RulesResponse
-	61, // 73: ringlimit.peer.v1.Peer.StoreRules:output_type -> ringlimit.peer.v1.StoreRulesResponse
-	63, // 74: ringlimit.peer.v1.Peer.List:output_type -> ringlimit.peer.v1.ListResponse
-	65, // 75: ringlimit.peer.v1.Peer.Reach:output_type -> ringlimit.peer.v1.ReachResponse
-	67, // 76: ringlimit.peer.v1.Peer.Report:output_type -> ringlimit.peer.v1.ReportResponse
-	37, // 77: ringlimit.peer.v1.Peer.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
-	20, // 78: ringlimit.peer.v1.Peer.Reconcile:output_type -> ringlimit.peer.v1.HoldDifferences
-	22, // 79: ringlimit.peer.v1.Peer.Kept:output_type -> ringlimit.peer.v1.KeptResponse
-	24, // 80: ringlimit.peer.v1.Peer.UpdateHolds:output_type -> ringlimit.peer.v1.UpdateHoldsResponse
-	26, // 81: ringlimit.peer.v1.Peer.AdoptHolds:output_type -> ringlimit.peer.v1.AdoptHoldsResponse
-	28, // 82: ringlimit.peer.v1.Peer.FindHolds:output_type -> ringlimit.peer.v1.FindHoldsResponse
-	30, // 83: ringlimit.peer.v1.Peer.Holders:output_type -> ringlimit.peer.v1.HoldersResponse
-	1,  // 84: ringlimit.peer.v1.Peer.Forget:output_type -> ringlimit.peer.v1.ForgetResponse
-	3,  // 85: ringlimit.peer.v1.Peer.RecentResets:output_type -> ringlimit.peer.v1.RecentResetsResponse
-	5,  // 86: ringlimit.peer.v1.Peer.Flush:output_type -> ringlimit.peer.v1.FlushResponse
-	7,  // 87: ringlimit.peer.v1.Peer.Receipts:output_type -> ringlimit.peer.v1.ReceiptsResponse
-	9,  // 88: ringlimit.peer.v1.Peer.Restore:output_type -> ringlimit.peer.v1.RestoreResponse
-	11, // 89: ringlimit.peer.v1.Peer.Counters:output_type -> ringlimit.peer.v1.CountersResponse
-	13, // 90: ringlimit.peer.v1.Peer.Search:output_type -> ringlimit.peer.v1.SearchResponse
-	34, // 91: ringlimit.peer.v1.Region.Hello:output_type -> ringlimit.peer.v1.HelloResponse
-	37, // 92: ringlimit.peer.v1.Region.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
-	32, // 93: ringlimit.peer.v1.Region.ResetCounters:output_type -> ringlimit.peer.v1.ResetCountersResponse
-	70, // [70:94] is the sub-list for method output_type
-	46, // [46:70] is the sub-list for method input_type
+	39, // 0: ringlimit.peer.v1.CountersResponse.page:type_name -> ringlimit.peer.v1.Chunks
+	64, // 1: ringlimit.peer.v1.CountersResponse.in_use:type_name -> ringlimit.peer.v1.CountersResponse.InUseEntry
+	65, // 2: ringlimit.peer.v1.CountersResponse.borrowed:type_name -> ringlimit.peer.v1.CountersResponse.BorrowedEntry
+	14, // 3: ringlimit.peer.v1.SearchResponse.counters:type_name -> ringlimit.peer.v1.FoundCounter
+	15, // 4: ringlimit.peer.v1.SearchResponse.denials:type_name -> ringlimit.peer.v1.FoundDenial
+	13, // 5: ringlimit.peer.v1.SearchResponse.aliases:type_name -> ringlimit.peer.v1.FoundAlias
+	12, // 6: ringlimit.peer.v1.SearchResponse.uses:type_name -> ringlimit.peer.v1.LimitUse
+	66, // 7: ringlimit.peer.v1.HoldReport.sums:type_name -> ringlimit.peer.v1.HoldReport.Sum
+	67, // 8: ringlimit.peer.v1.HoldReport.lists:type_name -> ringlimit.peer.v1.HoldReport.List
+	68, // 9: ringlimit.peer.v1.HoldHandoff.rules:type_name -> ringlimit.peer.v1.HoldHandoff.Rule
+	70, // 10: ringlimit.peer.v1.HoldHandoff.holds:type_name -> ringlimit.peer.v1.HoldHandoff.Hold
+	71, // 11: ringlimit.peer.v1.FindHoldsResponse.runs:type_name -> ringlimit.peer.v1.FindHoldsResponse.Run
+	72, // 12: ringlimit.peer.v1.HoldersResponse.holders:type_name -> ringlimit.peer.v1.HoldersResponse.Holder
+	73, // 13: ringlimit.peer.v1.ResetCountersRequest.counters:type_name -> ringlimit.peer.v1.ResetCountersRequest.Counter
+	31, // 14: ringlimit.peer.v1.HelloResponse.limits:type_name -> ringlimit.peer.v1.GlobalLimit
+	74, // 15: ringlimit.peer.v1.LeaseRequests.requests:type_name -> ringlimit.peer.v1.LeaseRequests.Request
+	75, // 16: ringlimit.peer.v1.LeaseReplies.replies:type_name -> ringlimit.peer.v1.LeaseReplies.Reply
+	43, // 17: ringlimit.peer.v1.TransferMessage.members:type_name -> ringlimit.peer.v1.Members
+	44, // 18: ringlimit.peer.v1.TransferMessage.acquire:type_name -> ringlimit.peer.v1.Acquire
+	45, // 19: ringlimit.peer.v1.TransferMessage.acquire_reply:type_name -> ringlimit.peer.v1.AcquireReply
+	46, // 20: ringlimit.peer.v1.TransferMessage.ack:type_name -> ringlimit.peer.v1.Releases
+	46, // 21: ringlimit.peer.v1.TransferMessage.nack:type_name -> ringlimit.peer.v1.Releases
+	47, // 22: ringlimit.peer.v1.TransferMessage.offer:type_name -> ringlimit.peer.v1.Offer
+	48, // 23: ringlimit.peer.v1.TransferMessage.replicate:type_name -> ringlimit.peer.v1.Replicate
+	49, // 24: ringlimit.peer.v1.TransferMessage.replicate_reply:type_name -> ringlimit.peer.v1.ReplicateReply
+	50, // 25: ringlimit.peer.v1.TransferMessage.drop:type_name -> ringlimit.peer.v1.Drop
+	51, // 26: ringlimit.peer.v1.TransferMessage.heartbeat:type_name -> ringlimit.peer.v1.Heartbeat
+	52, // 27: ringlimit.peer.v1.TransferMessage.heartbeat_reply:type_name -> ringlimit.peer.v1.HeartbeatReply
+	38, // 28: ringlimit.peer.v1.TransferMessage.links:type_name -> ringlimit.peer.v1.Links
+	76, // 29: ringlimit.peer.v1.Chunks.held:type_name -> ringlimit.peer.v1.Chunks.HeldEntry
+	77, // 30: ringlimit.peer.v1.Chunks.holds:type_name -> ringlimit.peer.v1.Chunks.HoldsEntry
+	41, // 31: ringlimit.peer.v1.Chunks.marks:type_name -> ringlimit.peer.v1.Marks
+	40, // 32: ringlimit.peer.v1.Chunks.fallbacks:type_name -> ringlimit.peer.v1.Fallbacks
+	42, // 33: ringlimit.peer.v1.Marks.marks:type_name -> ringlimit.peer.v1.Mark
+	37, // 34: ringlimit.peer.v1.Members.records:type_name -> ringlimit.peer.v1.Records
+	37, // 35: ringlimit.peer.v1.Acquire.records:type_name -> ringlimit.peer.v1.Records
+	37, // 36: ringlimit.peer.v1.AcquireReply.records:type_name -> ringlimit.peer.v1.Records
+	39, // 37: ringlimit.peer.v1.AcquireReply.chunks:type_name -> ringlimit.peer.v1.Chunks
+	37, // 38: ringlimit.peer.v1.Offer.records:type_name -> ringlimit.peer.v1.Records
+	46, // 39: ringlimit.peer.v1.Offer.releases:type_name -> ringlimit.peer.v1.Releases
+	39, // 40: ringlimit.peer.v1.Replicate.chunks:type_name -> ringlimit.peer.v1.Chunks
+	37, // 41: ringlimit.peer.v1.HeartbeatReply.records:type_name -> ringlimit.peer.v1.Records
+	55, // 42: ringlimit.peer.v1.RulesResponse.entries:type_name -> ringlimit.peer.v1.RulesEntry
+	16, // 43: ringlimit.peer.v1.HoldReport.List.holds:type_name -> ringlimit.peer.v1.Holds
+	69, // 44: ringlimit.peer.v1.HoldHandoff.Hold.parts:type_name -> ringlimit.peer.v1.HoldHandoff.Part
+	16, // 45: ringlimit.peer.v1.Chunks.HoldsEntry.value:type_name -> ringlimit.peer.v1.Holds
+	34, // 46: ringlimit.peer.v1.Peer.Checks:input_type -> ringlimit.peer.v1.Frame
+	36, // 47: ringlimit.peer.v1.Peer.Transfer:input_type -> ringlimit.peer.v1.TransferMessage
+	53, // 48: ringlimit.peer.v1.Peer.Rules:input_type -> ringlimit.peer.v1.RulesRequest
+	56, // 49: ringlimit.peer.v1.Peer.StoreRules:input_type -> ringlimit.peer.v1.StoreRulesRequest
+	58, // 50: ringlimit.peer.v1.Peer.List:input_type -> ringlimit.peer.v1.ListRequest
+	60, // 51: ringlimit.peer.v1.Peer.Reach:input_type -> ringlimit.peer.v1.ReachRequest
+	62, // 52: ringlimit.peer.v1.Peer.Report:input_type -> ringlimit.peer.v1.ReportRequest
+	32, // 53: ringlimit.peer.v1.Peer.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
+	17, // 54: ringlimit.peer.v1.Peer.Reconcile:input_type -> ringlimit.peer.v1.HoldReport
+	19, // 55: ringlimit.peer.v1.Peer.UpdateHolds:input_type -> ringlimit.peer.v1.UpdateHoldsRequest
+	21, // 56: ringlimit.peer.v1.Peer.AdoptHolds:input_type -> ringlimit.peer.v1.HoldHandoff
+	23, // 57: ringlimit.peer.v1.Peer.FindHolds:input_type -> ringlimit.peer.v1.FindHoldsRequest
+	25, // 58: ringlimit.peer.v1.Peer.Holders:input_type -> ringlimit.peer.v1.HoldersRequest
+	0,  // 59: ringlimit.peer.v1.Peer.Forget:input_type -> ringlimit.peer.v1.ForgetRequest
+	2,  // 60: ringlimit.peer.v1.Peer.Flush:input_type -> ringlimit.peer.v1.FlushRequest
+	4,  // 61: ringlimit.peer.v1.Peer.Receipts:input_type -> ringlimit.peer.v1.ReceiptsRequest
+	6,  // 62: ringlimit.peer.v1.Peer.Restore:input_type -> ringlimit.peer.v1.RestoreRequest
+	8,  // 63: ringlimit.peer.v1.Peer.Counters:input_type -> ringlimit.peer.v1.CountersRequest
+	10, // 64: ringlimit.peer.v1.Peer.Search:input_type -> ringlimit.peer.v1.SearchRequest
+	29, // 65: ringlimit.peer.v1.Region.Hello:input_type -> ringlimit.peer.v1.HelloRequest
+	32, // 66: ringlimit.peer.v1.Region.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
+	27, // 67: ringlimit.peer.v1.Region.ResetCounters:input_type -> ringlimit.peer.v1.ResetCountersRequest
+	34, // 68: ringlimit.peer.v1.Peer.Checks:output_type -> ringlimit.peer.v1.Frame
+	35, // 69: ringlimit.peer.v1.Peer.Transfer:output_type -> ringlimit.peer.v1.Goaway
+	54, // 70: ringlimit.peer.v1.Peer.Rules:output_type -> ringlimit.peer.v1.RulesResponse
+	57, // 71: ringlimit.peer.v1.Peer.StoreRules:output_type -> ringlimit.peer.v1.StoreRulesResponse
+	59, // 72: ringlimit.peer.v1.Peer.List:output_type -> ringlimit.peer.v1.ListResponse
+	61, // 73: ringlimit.peer.v1.Peer.Reach:output_type -> ringlimit.peer.v1.ReachResponse
+	63, // 74: ringlimit.peer.v1.Peer.Report:output_type -> ringlimit.peer.v1.ReportResponse
+	33, // 75: ringlimit.peer.v1.Peer.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
+	18, // 76: ringlimit.peer.v1.Peer.Reconcile:output_type -> ringlimit.peer.v1.HoldDifferences
+	20, // 77: ringlimit.peer.v1.Peer.UpdateHolds:output_type -> ringlimit.peer.v1.UpdateHoldsResponse
+	22, // 78: ringlimit.peer.v1.Peer.AdoptHolds:output_type -> ringlimit.peer.v1.AdoptHoldsResponse
+	24, // 79: ringlimit.peer.v1.Peer.FindHolds:output_type -> ringlimit.peer.v1.FindHoldsResponse
+	26, // 80: ringlimit.peer.v1.Peer.Holders:output_type -> ringlimit.peer.v1.HoldersResponse
+	1,  // 81: ringlimit.peer.v1.Peer.Forget:output_type -> ringlimit.peer.v1.ForgetResponse
+	3,  // 82: ringlimit.peer.v1.Peer.Flush:output_type -> ringlimit.peer.v1.FlushResponse
+	5,  // 83: ringlimit.peer.v1.Peer.Receipts:output_type -> ringlimit.peer.v1.ReceiptsResponse
+	7,  // 84: ringlimit.peer.v1.Peer.Restore:output_type -> ringlimit.peer.v1.RestoreResponse
+	9,  // 85: ringlimit.peer.v1.Peer.Counters:output_type -> ringlimit.peer.v1.CountersResponse
+	11, // 86: ringlimit.peer.v1.Peer.Search:output_type -> ringlimit.peer.v1.SearchResponse
+	30, // 87: ringlimit.peer.v1.Region.Hello:output_type -> ringlimit.peer.v1.HelloResponse
+	33, // 88: ringlimit.peer.v1.Region.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
+	28, // 89: ringlimit.peer.v1.Region.ResetCounters:output_type -> ringlimit.peer.v1.ResetCountersResponse
+	68, // [68:90] is the sub-list for method output_type
+	46, // [46:68] is the sub-list for method input_type
 	46, // [46:46] is the sub-list for extension type_name
 	46, // [46:46] is the sub-list for extension extendee
 	0,  // [0:46] is the sub-list for field type_name
@@ -6144,8 +5910,8 @@ func file_ringlimit_peer_v1_peer_proto_init() {
 	if File_ringlimit_peer_v1_peer_proto != nil {
 		return
 	}
-	file_ringlimit_peer_v1_peer_proto_msgTypes[34].OneofWrappers = []any{}
-	file_ringlimit_peer_v1_peer_proto_msgTypes[40].OneofWrappers = []any{
+	file_ringlimit_peer_v1_peer_proto_msgTypes[30].OneofWrappers = []any{}
+	file_ringlimit_peer_v1_peer_proto_msgTypes[36].OneofWrappers = []any{
 		(*TransferMessage_Members)(nil),
 		(*TransferMessage_Acquire)(nil),
 		(*TransferMessage_AcquireReply)(nil),
@@ -6161,14 +5927,14 @@ func file_ringlimit_peer_v1_peer_proto_init() {
 		(*TransferMessage_ProbeReply)(nil),
 		(*TransferMessage_Links)(nil),
 	}
-	file_ringlimit_peer_v1_peer_proto_msgTypes[46].OneofWrappers = []any{}
+	file_ringlimit_peer_v1_peer_proto_msgTypes[42].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringlimit_peer_v1_peer_proto_rawDesc), len(file_ringlimit_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   82,
+			NumMessages:   78,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

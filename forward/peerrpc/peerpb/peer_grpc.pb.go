@@ -63,27 +63,25 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Peer_Checks_FullMethodName       = "/ringlimit.peer.v1.Peer/Checks"
-	Peer_Transfer_FullMethodName     = "/ringlimit.peer.v1.Peer/Transfer"
-	Peer_Rules_FullMethodName        = "/ringlimit.peer.v1.Peer/Rules"
-	Peer_StoreRules_FullMethodName   = "/ringlimit.peer.v1.Peer/StoreRules"
-	Peer_List_FullMethodName         = "/ringlimit.peer.v1.Peer/List"
-	Peer_Reach_FullMethodName        = "/ringlimit.peer.v1.Peer/Reach"
-	Peer_Report_FullMethodName       = "/ringlimit.peer.v1.Peer/Report"
-	Peer_Lease_FullMethodName        = "/ringlimit.peer.v1.Peer/Lease"
-	Peer_Reconcile_FullMethodName    = "/ringlimit.peer.v1.Peer/Reconcile"
-	Peer_Kept_FullMethodName         = "/ringlimit.peer.v1.Peer/Kept"
-	Peer_UpdateHolds_FullMethodName  = "/ringlimit.peer.v1.Peer/UpdateHolds"
-	Peer_AdoptHolds_FullMethodName   = "/ringlimit.peer.v1.Peer/AdoptHolds"
-	Peer_FindHolds_FullMethodName    = "/ringlimit.peer.v1.Peer/FindHolds"
-	Peer_Holders_FullMethodName      = "/ringlimit.peer.v1.Peer/Holders"
-	Peer_Forget_FullMethodName       = "/ringlimit.peer.v1.Peer/Forget"
-	Peer_RecentResets_FullMethodName = "/ringlimit.peer.v1.Peer/RecentResets"
-	Peer_Flush_FullMethodName        = "/ringlimit.peer.v1.Peer/Flush"
-	Peer_Receipts_FullMethodName     = "/ringlimit.peer.v1.Peer/Receipts"
-	Peer_Restore_FullMethodName      = "/ringlimit.peer.v1.Peer/Restore"
-	Peer_Counters_FullMethodName     = "/ringlimit.peer.v1.Peer/Counters"
-	Peer_Search_FullMethodName       = "/ringlimit.peer.v1.Peer/Search"
+	Peer_Checks_FullMethodName      = "/ringlimit.peer.v1.Peer/Checks"
+	Peer_Transfer_FullMethodName    = "/ringlimit.peer.v1.Peer/Transfer"
+	Peer_Rules_FullMethodName       = "/ringlimit.peer.v1.Peer/Rules"
+	Peer_StoreRules_FullMethodName  = "/ringlimit.peer.v1.Peer/StoreRules"
+	Peer_List_FullMethodName        = "/ringlimit.peer.v1.Peer/List"
+	Peer_Reach_FullMethodName       = "/ringlimit.peer.v1.Peer/Reach"
+	Peer_Report_FullMethodName      = "/ringlimit.peer.v1.Peer/Report"
+	Peer_Lease_FullMethodName       = "/ringlimit.peer.v1.Peer/Lease"
+	Peer_Reconcile_FullMethodName   = "/ringlimit.peer.v1.Peer/Reconcile"
+	Peer_UpdateHolds_FullMethodName = "/ringlimit.peer.v1.Peer/UpdateHolds"
+	Peer_AdoptHolds_FullMethodName  = "/ringlimit.peer.v1.Peer/AdoptHolds"
+	Peer_FindHolds_FullMethodName   = "/ringlimit.peer.v1.Peer/FindHolds"
+	Peer_Holders_FullMethodName     = "/ringlimit.peer.v1.Peer/Holders"
+	Peer_Forget_FullMethodName      = "/ringlimit.peer.v1.Peer/Forget"
+	Peer_Flush_FullMethodName       = "/ringlimit.peer.v1.Peer/Flush"
+	Peer_Receipts_FullMethodName    = "/ringlimit.peer.v1.Peer/Receipts"
+	Peer_Restore_FullMethodName     = "/ringlimit.peer.v1.Peer/Restore"
+	Peer_Counters_FullMethodName    = "/ringlimit.peer.v1.Peer/Counters"
+	Peer_Search_FullMethodName      = "/ringlimit.peer.v1.Peer/Search"
 )
 
 // PeerClient is the client API for Peer service.
@@ -124,8 +122,6 @@ type PeerClient interface {
 	// Reconcile tells an owner what the caller's requests hold. A node that has holds calls it each second, at
 	// all owners, with sums. Where they differ it calls it again, with lists. See package hold.
 	Reconcile(ctx context.Context, in *HoldReport, opts ...grpc.CallOption) (*HoldDifferences, error)
-	// Kept is obsolete, and reports every id as unknown. Nodes call UpdateHolds instead.
-	Kept(ctx context.Context, in *KeptRequest, opts ...grpc.CallOption) (*KeptResponse, error)
 	// UpdateHolds settles or renews holds that the other node keeps for callers in other processes.
 	UpdateHolds(ctx context.Context, in *UpdateHoldsRequest, opts ...grpc.CallOption) (*UpdateHoldsResponse, error)
 	// AdoptHolds gives the other node the holds that a leaving node has kept. It adopts all or none.
@@ -136,8 +132,6 @@ type PeerClient interface {
 	Holders(ctx context.Context, in *HoldersRequest, opts ...grpc.CallOption) (*HoldersResponse, error)
 	// Forget tells a member that counters were reset, so that it drops its cached denials of them.
 	Forget(ctx context.Context, in *ForgetRequest, opts ...grpc.CallOption) (*ForgetResponse, error)
-	// RecentResets is no longer served. It remains because programs may use its generated names.
-	RecentResets(ctx context.Context, in *RecentResetsRequest, opts ...grpc.CallOption) (*RecentResetsResponse, error)
 	// Flush returns when the member has written its changed counters to disk, or at once if it has no
 	// data directory. A leaving node calls it after it has handed off its counters.
 	Flush(ctx context.Context, in *FlushRequest, opts ...grpc.CallOption) (*FlushResponse, error)
@@ -261,16 +255,6 @@ func (c *peerClient) Reconcile(ctx context.Context, in *HoldReport, opts ...grpc
 	return out, nil
 }
 
-func (c *peerClient) Kept(ctx context.Context, in *KeptRequest, opts ...grpc.CallOption) (*KeptResponse, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(KeptResponse)
-	err := c.cc.Invoke(ctx, Peer_Kept_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
 func (c *peerClient) UpdateHolds(ctx context.Context, in *UpdateHoldsRequest, opts ...grpc.CallOption) (*UpdateHoldsResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(UpdateHoldsResponse)
@@ -318,16 +302,6 @@ func (c *peerClient) Forget(ctx context.Context, in *ForgetRequest, opts ...grpc
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ForgetResponse)
 	err := c.cc.Invoke(ctx, Peer_Forget_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *peerClient) RecentResets(ctx context.Context, in *RecentResetsRequest, opts ...grpc.CallOption) (*RecentResetsResponse, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(RecentResetsResponse)
-	err := c.cc.Invoke(ctx, Peer_RecentResets_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -422,8 +396,6 @@ type PeerServer interface {
 	// Reconcile tells an owner what the caller's requests hold. A node that has holds calls it each second, at
 	// all owners, with sums. Where they differ it calls it again, with lists. See package hold.
 	Reconcile(context.Context, *HoldReport) (*HoldDifferences, error)
-	// Kept is obsolete, and reports every id as unknown. Nodes call UpdateHolds instead.
-	Kept(context.Context, *KeptRequest) (*KeptResponse, error)
 	// UpdateHolds settles or renews holds that the other node keeps for callers in other processes.
 	UpdateHolds(context.Context, *UpdateHoldsRequest) (*UpdateHoldsResponse, error)
 	// AdoptHolds gives the other node the holds that a leaving node has kept. It adopts all or none.
@@ -434,8 +406,6 @@ type PeerServer interface {
 	Holders(context.Context, *HoldersRequest) (*HoldersResponse, error)
 	// Forget tells a member that counters were reset, so that it drops its cached denials of them.
 	Forget(context.Context, *ForgetRequest) (*ForgetResponse, error)
-	// RecentResets is no longer served. It remains because programs may use its generated names.
-	RecentResets(context.Context, *RecentResetsRequest) (*RecentResetsResponse, error)
 	// Flush returns when the member has written its changed counters to disk, or at once if it has no
 	// data directory. A leaving node calls it after it has handed off its counters.
 	Flush(context.Context, *FlushRequest) (*FlushResponse, error)
@@ -487,9 +457,6 @@ func (UnimplementedPeerServer) Lease(context.Context, *LeaseRequests) (*LeaseRep
 func (UnimplementedPeerServer) Reconcile(context.Context, *HoldReport) (*HoldDifferences, error) {
 	return nil, status.Error(codes.Unimplemented, "method Reconcile not implemented")
 }
-func (UnimplementedPeerServer) Kept(context.Context, *KeptRequest) (*KeptResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method Kept not implemented")
-}
 func (UnimplementedPeerServer) UpdateHolds(context.Context, *UpdateHoldsRequest) (*UpdateHoldsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method UpdateHolds not implemented")
 }
@@ -504,9 +471,6 @@ func (UnimplementedPeerServer) Holders(context.Context, *HoldersRequest) (*Holde
 }
 func (UnimplementedPeerServer) Forget(context.Context, *ForgetRequest) (*ForgetResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Forget not implemented")
-}
-func (UnimplementedPeerServer) RecentResets(context.Context, *RecentResetsRequest) (*RecentResetsResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method RecentResets not implemented")
 }
 func (UnimplementedPeerServer) Flush(context.Context, *FlushRequest) (*FlushResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Flush not implemented")
@@ -673,24 +637,6 @@ func _Peer_Reconcile_Handler(srv interface{}, ctx context.Context, dec func(inte
 	return interceptor(ctx, in, info, handler)
 }
 
-func _Peer_Kept_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(KeptRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(PeerServer).Kept(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Peer_Kept_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(PeerServer).Kept(ctx, req.(*KeptRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
 func _Peer_UpdateHolds_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(UpdateHoldsRequest)
 	if err := dec(in); err != nil {
@@ -766,24 +712,6 @@ func _Peer_Forget_Handler(srv interface{}, ctx context.Context, dec func(interfa
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(PeerServer).Forget(ctx, req.(*ForgetRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _Peer_RecentResets_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(RecentResetsRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(PeerServer).RecentResets(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Peer_RecentResets_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(PeerServer).RecentResets(ctx, req.(*RecentResetsRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -910,10 +838,6 @@ var Peer_ServiceDesc = grpc.ServiceDesc{
 			Handler:    _Peer_Reconcile_Handler,
 		},
 		{
-			MethodName: "Kept",
-			Handler:    _Peer_Kept_Handler,
-		},
-		{
 			MethodName: "UpdateHolds",
 			Handler:    _Peer_UpdateHolds_Handler,
 		},
@@ -928,10 +852,6 @@ var Peer_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Forget",
 			Handler:    _Peer_Forget_Handler,
-		},
-		{
-			MethodName: "RecentResets",
-			Handler:    _Peer_RecentResets_Handler,
 		},
 		{
 			MethodName: "Flush",

@@ -7,8 +7,7 @@ import (
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
-// marksOf collects the marks of a message's counters. The result is never nil, because version 0.7.0 voids the
-// refunds of a message that has no marks.
+// marksOf collects the marks of a message's counters.
 func marksOf(chunks []*transfer.Chunk) *peerpb.Marks {
 	all := &peerpb.Marks{SinceOlder: column(chunks, func(k **transfer.Chunk) int64 { return (*k).SinceOlder })}
 	place := uint32(0)

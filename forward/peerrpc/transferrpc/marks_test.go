@@ -27,16 +27,6 @@ func TestMarksTravel(t *testing.T) {
 	same(t, mustDecode(t, newDecoder(stranger()), travel(t, sent)), markedReply(t))
 }
 
-// Version 0.7.0 takes a message without the field for one from a sender that keeps no marks.
-func TestTheFieldForMarksIsAlwaysSent(t *testing.T) {
-	reply := markedReply(t)
-	reply.Answers = reply.Answers[:1]
-	sent := travel(t, mustEncode(t, newEncoder(), reply))
-	if sent.GetAcquireReply().GetChunks().GetMarks() == nil {
-		t.Error("counters without marks are sent without the field")
-	}
-}
-
 func TestMarksOfNoCounterAreRefused(t *testing.T) {
 	for _, marks := range []*peerpb.Marks{
 		{Marks: []*peerpb.Mark{{Place: 3, Returned: 1}}},
