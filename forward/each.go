@@ -17,13 +17,13 @@ import (
 // together. One that has to wait, or to be looked for, holds up no other; those of
 // one counter are decided in their order, but while it changes hands.
 //
-// The caller fills in the Charge of each call; the rest is DecideEach's to change.
+// The caller fills in the Charge and LocalOnly of each call; the rest is DecideEach's to change.
 func (r *Router) DecideEach(ctx context.Context, calls []owner.Call, answer func(i int, v *limit.Verdict, err error)) {
 	if len(calls) == 0 {
 		return
 	}
 	q := r.newRound()
-	q.begin(ctx, r, r.cfg.Now(), r.routes.Load())
+	q.begin(ctx, r, r.cfg.Now(), r.routes.Load(), calls[0].LocalOnly)
 	q.answer = answer
 	for i := range calls {
 		to := r.locate(q.began, q.routes, &calls[i], &q.known)

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/fallback"
-	"github.com/ringlimit/ringlimit/internal/base/localonly"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -115,7 +114,7 @@ func (r *round) look(k int) {
 		r.looks = &looks{deadline: r.lookDeadline(), inbox: batch.NewInbox(), inquiries: map[int]*fallback.Inquiry{}}
 	}
 	l := r.looks
-	if localonly.Is(r.ctx) {
+	if r.calls[k].LocalOnly {
 		l.inquiries[k] = nil
 		return
 	}

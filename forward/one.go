@@ -11,7 +11,7 @@ import (
 )
 
 // Decide answers a call into v: the owner's verdict, or on_failure's. The caller
-// fills in the call's Charge; the rest of the call is Decide's to change.
+// fills in the call's Charge and LocalOnly; the rest of the call is Decide's to change.
 //
 // The error of a Take or a Peek is context.Canceled, and nothing else: a
 // deadline that passes is a failure like another. If the caller gives up while another node
@@ -38,7 +38,7 @@ func (r *Router) Decide(ctx context.Context, c *owner.Call, v *limit.Verdict) er
 	}
 	q := r.newRound()
 	defer q.release()
-	q.begin(ctx, r, now, t)
+	q.begin(ctx, r, now, t, c.LocalOnly)
 	if late != nil {
 		q.inbox, err = late, owner.ErrLater
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/ringlimit/ringlimit/forward/fallback"
 	"github.com/ringlimit/ringlimit/forward/fallback/copies"
 	"github.com/ringlimit/ringlimit/internal/base/admission"
-	"github.com/ringlimit/ringlimit/internal/base/localonly"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -84,7 +83,7 @@ func (r *round) failure(k int) fallback.Failure {
 	return fallback.Failure{
 		Inquiry:     r.inquiry(k),
 		OwnerIsBusy: mayBeLoad(r.results[k].Err) && !r.router.routes.Load().seemsDown(r.states[k].node),
-		Unreported:  localonly.Is(r.ctx) || admission.CallerHasLeft(r.ctx),
+		Unreported:  r.calls[k].LocalOnly || admission.CallerHasLeft(r.ctx),
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/admission"
-	"github.com/ringlimit/ringlimit/internal/base/localonly"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
@@ -88,20 +87,53 @@ func TestAParkedCallIsReportedOnlyIfItWasNotCounted(t *testing.T) {
 func TestWhichCallersAreReported(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		for name, c := range map[string]struct {
-			ctx      context.Context
-			reported int64
+			ctx       context.Context
+			localOnly bool
+			reported  int64
 		}{
-			"a caller that waits":          {t.Context(), 1},
-			"a caller that has left":       {admission.AnswerBy(t.Context(), time.Now()), 0},
-			"a call that has to stay here": {localonly.Context(t.Context()), 0},
+			"a caller that waits":          {t.Context(), false, 1},
+			"a caller that has left":       {admission.AnswerBy(t.Context(), time.Now()), false, 0},
+			"a call that has to stay here": {t.Context(), true, 0},
 		} {
 			var reports reportedCost
 			p := newTap(t, func(cfg *Config) { cfg.Reports = &reports })
-			v := p.decideOne(c.ctx, p.call(t, "x", other, third, response{err: ErrUnreachable}))
+			call := p.call(t, "x", other, third, response{err: ErrUnreachable})
+			call.LocalOnly = c.localOnly
+			v := p.decideOne(c.ctx, call)
 			if !v.Allowed || reports.total != c.reported {
 				t.Errorf("%s: got %+v and reports of %d", name, v, reports.total)
 			}
 		}
+	})
+}
+
+func TestLocalOnlyCallsAskNoOtherNode(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		p := newTap(t, func(*Config) {})
+		newCall := func(label string) owner.Call {
+			call := p.call(t, label, other, third, response{})
+			call.LocalOnly = true
+			return call
+		}
+		began := time.Now()
+		verdicts := make([]limit.Verdict, 2)
+		err := p.DecideAll(t.Context(), []owner.Call{newCall("a"), newCall("b")}, verdicts)
+		if err != nil {
+			t.Fatal(err)
+		}
+		verdicts = append(verdicts, p.decideOne(t.Context(), newCall("c")))
+		p.DecideEach(t.Context(), []owner.Call{newCall("d")}, func(_ int, v *limit.Verdict, _ error) {
+			verdicts = append(verdicts, *v)
+		})
+		for i, v := range verdicts {
+			if v.Source != limit.SourceFallback {
+				t.Errorf("call %d got %+v", i, v)
+			}
+		}
+		if took := time.Since(began); took > 0 {
+			t.Errorf("the calls took %v", took)
+		}
+		p.expectLooks(t, "local calls", "")
 	})
 }
 

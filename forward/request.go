@@ -20,7 +20,7 @@ import (
 // charged nothing: they are shown, as ViewAll does. So are those that have still to be
 // looked for when an owner has refused. What a call holds is not given back: its verdict says how much that is.
 //
-// The caller fills in the Charge of each call; the rest is DecideAll's to change.
+// The caller fills in the Charge and LocalOnly of each call; the rest is DecideAll's to change.
 // The error of Refunds is a *limit.RefundError, else it is as Decide's, or ErrLeft.
 func (r *Router) DecideAll(ctx context.Context, calls []owner.Call, verdicts []limit.Verdict) error {
 	if r.ended.Load() {
@@ -46,7 +46,7 @@ func (r *Router) decideAll(ctx context.Context, calls []owner.Call, verdicts []l
 	}
 	q := request{round: r.newRound(), all: calls, verdicts: verdicts, viewOnly: refused}
 	defer q.release()
-	q.begin(ctx, r, r.cfg.Now(), r.routes.Load())
+	q.begin(ctx, r, r.cfg.Now(), r.routes.Load(), calls[0].LocalOnly)
 	q.joined = true
 	take := calls[0].Mode == limit.Take
 	refused = q.locate() || refused

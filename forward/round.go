@@ -80,9 +80,12 @@ func (r *Router) newRound() *round {
 }
 
 // begin is for calls that were made now, and whose owners are those of t.
-func (r *round) begin(ctx context.Context, router *Router, now int64, t *routes) {
+func (r *round) begin(ctx context.Context, router *Router, now int64, t *routes, localOnly bool) {
 	r.router, r.ctx, r.began, r.now, r.routes = router, ctx, now, now, t
 	r.deadline = router.deadline(ctx, now)
+	if localOnly {
+		r.deadline = 0 // after the deadline, a round asks no other node and waits for nothing
+	}
 	r.inbox.RemindAt = r.halfway()
 }
 

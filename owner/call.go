@@ -30,6 +30,9 @@ type Call struct {
 	FailsClosed bool
 	// Async says that another node's rule for this call has limit.DurabilityAsync. The Rule is then its stored form.
 	Async bool
+	// LocalOnly says that no other node may be asked, now or later. For the counters of other nodes, on_failure
+	// answers at once, and what it allows is not reported. Calls that are decided together have the same value.
+	LocalOnly bool
 	// keepsCopies says that a Refund leaves no mark, and so lowers no other copy of the counter.
 	keepsCopies bool
 	// Check identifies a forwarded Take. A Look has the id of the Take that it asks about.

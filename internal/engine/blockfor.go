@@ -172,6 +172,9 @@ func (e *Engine) askWithBlocks(ctx context.Context, s *scratch, limits []limit.V
 	blockCtx := ctx
 	return Blocker{
 		DecideAll: func(calls []owner.Call, verdicts []limit.Verdict) error {
+			for i := range calls {
+				calls[i].LocalOnly = s.terms.LocalOnly
+			}
 			return e.cfg.Counters.DecideAll(blockCtx, calls, verdicts)
 		},
 		Ask: func(winners []rules.Winner, refused bool, limits []limit.Verdict) error {

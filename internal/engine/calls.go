@@ -14,7 +14,9 @@ type Terms struct {
 	Mode limit.Mode
 	// Refused says that the request is denied whatever its limits say, so that nothing may be charged.
 	Refused bool
-	Cost    int64
+	// LocalOnly keeps the request's calls on this node; see [owner.Call].
+	LocalOnly bool
+	Cost      int64
 	// Age is how long ago a denied request was counted, for its refund. It is 0 for any other refund.
 	Age time.Duration
 
@@ -57,10 +59,11 @@ func AppendCalls(calls []owner.Call, winners []rules.Winner, terms *Terms) (_ []
 			continue
 		}
 		calls = append(calls, owner.Call{})
-		charge := &calls[len(calls)-1].Charge
-		terms.fill(charge, &winners[i])
+		call := &calls[len(calls)-1]
+		call.LocalOnly = terms.LocalOnly
+		terms.fill(&call.Charge, &winners[i])
 		if refused {
-			viewOnly(charge)
+			viewOnly(&call.Charge)
 		}
 	}
 	return calls, refused

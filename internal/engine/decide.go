@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
-	"github.com/ringlimit/ringlimit/internal/base/localonly"
 	"github.com/ringlimit/ringlimit/internal/base/refundable"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -55,6 +54,7 @@ func (e *Engine) release(s *scratch) {
 	}
 	s.terms.Reservation = nil
 	s.terms.Refundable = false
+	s.terms.LocalOnly = false
 	s.terms.Age = 0
 	s.hold = nil
 	s.isStore = false
@@ -76,9 +76,7 @@ func (e *Engine) decide(ctx context.Context, set *rules.Set, req *limit.Request,
 	if req.Holds != nil && s.terms.Reservation != nil && refundable.Marked(ctx) {
 		s.terms.Refundable = mayHoldRefundable(s.matches.Winners)
 	}
-	if e.nameUnknown(req) {
-		ctx = localonly.Context(ctx)
-	}
+	s.terms.LocalOnly = e.nameUnknown(req)
 	s.isStore = isFromStore(req)
 	var err error
 	if req.MaxDelay == 0 || req.Resume || s.terms.Mode == limit.Refund {
@@ -137,6 +135,7 @@ func (e *Engine) ask(ctx context.Context, s *scratch) error {
 	}
 	w := &s.matches.Winners[0]
 	call, v := &s.call[0], &s.verdict[0]
+	call.LocalOnly = s.terms.LocalOnly
 	s.terms.fill(&call.Charge, w)
 	e.useRegionShare(call)
 	var err error
@@ -184,7 +183,7 @@ func (e *Engine) askAll(ctx context.Context, s *scratch) error {
 			e.record(w.Counter, s.terms.Mode, tightestName(winners, limits, i))
 		}
 	}
-	if s.terms.Mode == limit.Take && s.hold == nil && !s.terms.Refused && hasSeveralNames(winners) {
+	if s.terms.Mode == limit.Take && s.hold == nil && !s.terms.Refused && !s.terms.LocalOnly && hasSeveralNames(winners) {
 		e.levelBuckets(ctx, winners, limits)
 	}
 	s.verdict[0] = Combine(limits, winners)

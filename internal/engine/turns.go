@@ -45,7 +45,7 @@ func (e *Engine) askInTime(ctx context.Context, s *scratch, maxDelay time.Durati
 
 // peek returns how one limit would decide the request.
 func (e *Engine) peek(ctx context.Context, terms Terms, w *rules.Winner) (v limit.Verdict, err error) {
-	var call owner.Call
+	call := owner.Call{LocalOnly: terms.LocalOnly}
 	terms.Mode = limit.Peek
 	terms.fill(&call.Charge, w)
 	err = e.cfg.Counters.Decide(ctx, &call, &v)

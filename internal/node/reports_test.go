@@ -1,14 +1,12 @@
 package node
 
 import (
-	"context"
 	"fmt"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/admission"
-	"github.com/ringlimit/ringlimit/internal/base/localonly"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -187,17 +185,15 @@ func TestARefundCancelsWhatOnFailureAllowed(t *testing.T) {
 	})
 }
 
-func TestCallsThatAreNotReported(t *testing.T) {
+func TestTheCallOfACallerThatHasLeftIsNotReported(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		owners, gateway := startCutOffGateway(t, m)
 		defer stop(t, append(owners, gateway)...)
 		req := limit.Request{Key: "alice"}
 		impatient := admission.AnswerBy(t.Context(), time.Now().Add(10*time.Millisecond))
-		for _, ctx := range []context.Context{impatient, localonly.Context(t.Context())} {
-			if v, err := gateway.Check(ctx, req); err != nil || !v.Allowed {
-				t.Fatalf("got %+v, %v", v, err)
-			}
+		if v, err := gateway.Check(impatient, req); err != nil || !v.Allowed {
+			t.Fatalf("got %+v, %v", v, err)
 		}
 		if waiting := gateway.reports.Bytes(); waiting > 0 {
 			t.Errorf("%d bytes of reports are waiting", waiting)
