@@ -34,7 +34,7 @@ func TestWith(t *testing.T) {
 	if a.tiers["free"].origin != b.tiers["free"].origin {
 		t.Error("a tier that did not change was compiled again")
 	}
-	if _, ok := a.ClientJSON("d"); ok {
+	if _, ok := a.Entity(clientName("d")); ok {
 		t.Error("the old Set has changed")
 	}
 	if got := ruleNames(matchAll(t, b, limit.Request{Key: "c/1\x00"})); got != "free/all" {

@@ -44,9 +44,3 @@ func bodies(entities iter.Seq2[string, entity]) map[string]json.RawMessage {
 func (s *Set) TierJSON(tier string) ([]byte, bool) {
 	return s.Entity(EntityName{Kind: TierEntity, Name: tier})
 }
-
-// ClientJSON returns the body of GET /v1/clients/{client}, {"tier":…,"rules":[…]}, or false if
-// the client has no entry. The bytes are shared; do not change them.
-func (s *Set) ClientJSON(id string) ([]byte, bool) {
-	return s.Entity(EntityName{Kind: ClientEntity, Name: id})
-}

@@ -280,16 +280,11 @@ func (s *Set) Entity(n EntityName) (body []byte, ok bool) {
 
 // Rules yields all rules that count requests, which excludes unlimited rules. They are in the order of
 // Entities, and then in file order.
-func (s *Set) Rules() iter.Seq[*limit.Rule] { return s.counting(false) }
-
-// DenyingMissing is like Rules, but yields only the rules that have on_missing: deny.
-func (s *Set) DenyingMissing() iter.Seq[*limit.Rule] { return s.counting(true) }
-
-func (s *Set) counting(onlyDenyingMissing bool) iter.Seq[*limit.Rule] {
+func (s *Set) Rules() iter.Seq[*limit.Rule] {
 	return func(yield func(*limit.Rule) bool) {
 		for _, e := range s.entities(TierEntity, ClientEntity, DomainEntity) {
-			for r, denyMissing := range e.counting {
-				if (denyMissing || !onlyDenyingMissing) && !yield(r) {
+			for r := range e.counting {
+				if !yield(r) {
 					return
 				}
 			}

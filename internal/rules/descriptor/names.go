@@ -48,15 +48,6 @@ func (d *Domain) indexNames() map[string]*Entry {
 	return index
 }
 
-// MetricName returns the metric name of the limit for the descriptor with these pairs. If the name
-// contains values from the request, fixed is false, and the number of such names is unbounded.
-func (s *Status) MetricName(pairs []Pair) (name string, fixed bool) {
-	if s.HasFixedName() {
-		return s.Entry.name, true
-	}
-	return s.MetricNameFunc(pairs, func(p Pair) Pair { return p }), false
-}
-
 // HasFixedName reports whether the metric name is always the entry's name, regardless of the request's
 // values.
 func (s *Status) HasFixedName() bool {
@@ -64,7 +55,8 @@ func (s *Status) HasFixedName() bool {
 	return e != nil && !e.DetailedMetric && !slices.ContainsFunc(e.trail, func(e *Entry) bool { return e.ValueToMetric })
 }
 
-// MetricNameFunc is like MetricName, but passes the pair of each level through rewrite.
+// MetricNameFunc returns the metric name of the limit for the descriptor with these pairs, each of which it passes
+// through rewrite. The number of such names is unbounded, unless the status has a fixed name.
 func (s *Status) MetricNameFunc(pairs []Pair, rewrite func(Pair) Pair) string {
 	e := s.Entry
 	levels := make([]string, len(pairs))

@@ -52,7 +52,8 @@ func TestMetricNamesHaveValuesOnlyOnRequest(t *testing.T) {
 		c.change(plan, user)
 		ann := pairs("plan=free,user=ann")
 		status := match(t, NewDomain("web", []*Entry{plan}), ann)[0]
-		if got, isFixed := status.MetricName(ann); got != c.want || isFixed != c.fixed {
+		got := status.MetricNameFunc(ann, func(p Pair) Pair { return p })
+		if isFixed := status.HasFixedName(); got != c.want || isFixed != c.fixed {
 			t.Errorf("got %q, %v; want %q, %v", got, isFixed, c.want, c.fixed)
 		}
 	}
