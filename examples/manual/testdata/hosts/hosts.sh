@@ -85,12 +85,11 @@ check_traffic() {
   grep -E "^monthly +$sent +100000 " usage.log
 }
 
-# finish_upgrade gives the nodes the part of the rule file that the previous release lacked. See systemctl.
-finish_upgrade() {
+# check_upgrade fails unless every node has the new program.
+check_upgrade() {
   local node
   for node in "${nodes[@]}"; do
     ssh "$node" cmp /usr/bin/ringlimit "$PWD/ringlimit" || return
-    put "$node" ringlimit /etc/ringlimit/rules.yaml <rules.yaml || return
   done
 }
 
