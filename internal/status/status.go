@@ -16,7 +16,7 @@ const (
 type Cluster struct {
 	Name     string    `json:"cluster"`
 	Node     string    `json:"node"`           // the node that collected the reports
-	Kind     Kind      `json:"kind,omitempty"` // according to that node's settings; empty if it runs version 0.5.0 or earlier
+	Kind     Kind      `json:"kind,omitempty"` // according to that node's settings
 	Problems []Problem `json:"problems"`       // worst first
 	Nodes    []Node    `json:"nodes"`
 	Traffic  []Counts  `json:"traffic"` // up to ten minutes, newest last
@@ -219,7 +219,7 @@ type Change struct {
 	Node    string    `json:"node"`  // where the change was made
 	Lines   []string  `json:"lines"` // like "tier/free: charges.limit: 100 -> 200"
 	// Sentence says who did what, such as "ann banned the key mallory until 2027-01-02T10:00:00Z: scraping". Times in
-	// it are in UTC. It is empty if the collecting node runs version 0.5.0 or earlier.
+	// it are in UTC.
 	Sentence string `json:"sentence,omitempty"`
 	// By names the admin token or certificate and its address, such as "ann at 10.0.0.7:5555". It is empty if the
 	// change was not made through the admin API, or if Node crashed right after it.
