@@ -12,7 +12,6 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/fault"
 	"github.com/ringlimit/ringlimit/chaos/judge"
 	"github.com/ringlimit/ringlimit/chaos/play"
-	builder "github.com/ringlimit/ringlimit/chaos/process"
 	"github.com/ringlimit/ringlimit/chaos/report"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
 )
@@ -139,7 +138,7 @@ func (s *settings) buildOthers(ctx context.Context, dir string, scenarios []*sce
 			}
 		}
 		if sc.From != "" {
-			if err := s.buildOther(ctx, dir, sc.From, builder.BuildRevision, problems); err != nil {
+			if err := s.buildOther(ctx, dir, sc.From, buildRevision, problems); err != nil {
 				return err
 			}
 		}

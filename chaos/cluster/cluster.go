@@ -24,7 +24,7 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/load"
 	"github.com/ringlimit/ringlimit/chaos/mounts"
 	"github.com/ringlimit/ringlimit/chaos/names"
-	"github.com/ringlimit/ringlimit/chaos/process"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile/testca"
 )
 
@@ -39,11 +39,11 @@ type Config struct {
 	Files   int            // file descriptors that a node may have; 0: as many as we
 	Cgroups *cgroup.Groups // where each node gets a group of its own; nil: it gets none
 
-	Data    bool           // each node has a data directory
-	Mounts  mounts.Config  // what of the file system is each node's own
-	Static  bool           // a node is told of all others to join, and not only of those that run
-	Names   *names.Server  // … of one name, which this server resolves; nil: of addresses
-	Group   *process.Group // ends the processes
+	Data    bool          // each node has a data directory
+	Mounts  mounts.Config // what of the file system is each node's own
+	Static  bool          // a node is told of all others to join, and not only of those that run
+	Names   *names.Server // … of one name, which this server resolves; nil: of addresses
+	Group   *launch.Group // ends the processes
 	History *history.History
 }
 

@@ -17,7 +17,7 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/history"
 	"github.com/ringlimit/ringlimit/chaos/load"
 	"github.com/ringlimit/ringlimit/chaos/mounts"
-	"github.com/ringlimit/ringlimit/chaos/process"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // The standard ports; every node has a host of its own. Those by which nodes find
@@ -46,7 +46,7 @@ type Node struct {
 	life    atomic.Pointer[load.Life] // of its latest process, until that is told to end
 
 	mu     sync.Mutex
-	proc   *process.Process // nil: never started
+	proc   *launch.Process // nil: never started
 	state  state
 	logged int64 // bytes of its log that are of earlier processes
 	health health
@@ -164,7 +164,7 @@ func (n *Node) command(join []string, ahead time.Duration) []string {
 		command = append(command, "prlimit", fmt.Sprint("--nofile=", files), "--")
 	}
 	// The harness stops asking a node as soon as it is not ready, so the node need not wait
-	// for that. It is told by a variable, because earlier versions refuse an unknown flag.
+	// for that.
 	command = append(command, "env", "RINGLIMIT_SHUTDOWN_DELAY=1s")
 	zones := n.cluster.Zones
 	if len(zones) > 0 {
@@ -189,7 +189,7 @@ func (n *Node) command(join []string, ahead time.Duration) []string {
 
 // watch notes the process's end. kills is how often one of this node had been
 // ended for its memory before this one began.
-func (n *Node) watch(p *process.Process, kills int) {
+func (n *Node) watch(p *launch.Process, kills int) {
 	<-p.Done()
 	if !n.cluster.closing() { // else ended by the harness, which is done
 		e := history.Event{Kind: history.Exited, Node: n.Number, Text: n.Name, Code: p.ExitCode()}

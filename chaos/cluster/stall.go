@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/history"
-	"github.com/ringlimit/ringlimit/chaos/process"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // Stall stops the node's process for d, or until ctx ends. Unlike Pause, it does not change the node's state, so
@@ -33,7 +33,7 @@ func (n *Node) Stall(ctx context.Context, d time.Duration) error {
 }
 
 // endStall lets the process continue, unless the scenario has frozen the node.
-func (n *Node) endStall(proc *process.Process) error {
+func (n *Node) endStall(proc *launch.Process) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.state == paused {

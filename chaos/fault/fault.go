@@ -16,7 +16,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/chaos/process"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // A Fault is what a build does wrong.
@@ -32,19 +32,17 @@ type Edit struct{ File, Old, New string }
 // Build builds the program into the folder dir, with the fault of that name if there is
 // one, and returns its path. The working directory must be in the repository.
 func Build(ctx context.Context, dir, name string) (string, error) {
-	return build(ctx, process.Build, filepath.Join(dir, "ringlimit"), name)
+	return build(ctx, launch.Program, filepath.Join(dir, "ringlimit"), name)
 }
 
 // BuildService is like Build, but builds the service that embeds ringlimit.
 func BuildService(ctx context.Context, dir, name string) (string, error) {
-	return build(ctx, process.BuildService, filepath.Join(dir, "service"), name)
+	return build(ctx, "github.com/ringlimit/ringlimit/chaos/service", filepath.Join(dir, "service"), name)
 }
 
-type compiler func(ctx context.Context, binary string, flags ...string) (string, error)
-
-func build(ctx context.Context, compile compiler, binary, name string) (string, error) {
+func build(ctx context.Context, pkg, binary, name string) (string, error) {
 	if name == "" {
-		return compile(ctx, binary)
+		return launch.BuildPackage(ctx, ".", pkg, binary)
 	}
 	binary += "-" + name
 	f, err := find(name)
@@ -59,7 +57,7 @@ func build(ctx context.Context, compile compiler, binary, name string) (string, 
 	if err != nil {
 		return "", fmt.Errorf("fault %s: %w", name, err)
 	}
-	return compile(ctx, binary, "-overlay", overlay)
+	return launch.BuildPackage(ctx, ".", pkg, binary, "-overlay", overlay)
 }
 
 func find(name string) (Fault, error) {
@@ -103,7 +101,7 @@ func (f Fault) overlay(ctx context.Context, dir string) (string, error) {
 
 // original is the path of the file to be changed.
 func (e *Edit) original(ctx context.Context) (string, error) {
-	ask, file := []string{"list", "-find", "-f", "{{.Module.Dir}}", process.Program}, e.File
+	ask, file := []string{"list", "-find", "-f", "{{.Module.Dir}}", launch.Program}, e.File
 	if rest, ok := strings.CutPrefix(file, "$GOROOT/"); ok {
 		ask, file = []string{"env", "GOROOT"}, rest
 	}

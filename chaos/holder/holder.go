@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/chaos/process"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // ErrUnable is why there are no namespaces here. A scenario that needs them is skipped.
@@ -63,7 +63,7 @@ const longest = "86400"
 
 // Hold starts a process that holds a new namespace. group ends it; log is the file for what
 // it prints.
-func Hold(group *process.Group, log string, kind Kind) (Namespace, error) {
+func Hold(group *launch.Group, log string, kind Kind) (Namespace, error) {
 	p, err := group.Start(log, "unshare", kind.option(), "--", "sleep", longest)
 	if err != nil {
 		return Namespace{}, fmt.Errorf("%w: %w", ErrUnable, err)

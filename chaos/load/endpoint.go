@@ -34,7 +34,7 @@ type ask struct {
 	Route string `json:"route"`
 	Peek  bool   `json:"peek,omitempty"`
 
-	Secret bool `json:"secret,omitempty"` // nodes of earlier versions refuse the field
+	Secret bool `json:"secret,omitempty"`
 
 	Cost       int               `json:"cost,omitempty"`
 	Attributes map[string]string `json:"attributes,omitempty"`

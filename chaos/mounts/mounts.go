@@ -15,7 +15,7 @@ import (
 	"syscall"
 
 	"github.com/ringlimit/ringlimit/chaos/holder"
-	"github.com/ringlimit/ringlimit/chaos/process"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // Config is what the nodes of a cluster get.
@@ -32,7 +32,7 @@ type View struct {
 
 // New makes the view of a node whose data directory is the folder data, or nil if there is
 // nothing to change. Files of the view lie beside that folder.
-func New(cfg Config, group *process.Group, data string) (*View, error) {
+func New(cfg Config, group *launch.Group, data string) (*View, error) {
 	if cfg == (Config{}) {
 		return nil, nil
 	}

@@ -11,7 +11,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/ringlimit/ringlimit/chaos/holder"
-	"github.com/ringlimit/ringlimit/chaos/process"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -19,7 +19,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // view makes a view, or skips the test where that is impossible.
 func view(t *testing.T, cfg Config) (v *View, data string) {
 	t.Helper()
-	group := &process.Group{}
+	group := &launch.Group{}
 	t.Cleanup(group.Kill)
 	data = filepath.Join(t.TempDir(), "node.data")
 	if err := os.Mkdir(data, 0o700); err != nil {

@@ -12,9 +12,9 @@ import (
 
 	"github.com/ringlimit/ringlimit/chaos/cluster"
 	"github.com/ringlimit/ringlimit/chaos/holder"
-	"github.com/ringlimit/ringlimit/chaos/process"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
 	"github.com/ringlimit/ringlimit/chaos/tap"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // tools are the programs that are needed.
@@ -22,7 +22,7 @@ var tools = [...]string{"unshare", "nsenter", "ip", "nft", "sleep"}
 
 // Net is the nodes' namespaces and what joins them.
 type Net struct {
-	group      *process.Group
+	group      *launch.Group
 	log        string
 	fabric     fabric
 	namespaces []namespace
@@ -42,7 +42,7 @@ type namespace struct{ holder.Namespace }
 
 // New makes a network of a kind that has namespaces. group ends the processes that
 // hold them; dir is for their log; seed chooses the delays of a switch.
-func New(group *process.Group, dir string, kind scenario.Net, seed uint64) (*Net, error) {
+func New(group *launch.Group, dir string, kind scenario.Net, seed uint64) (*Net, error) {
 	for _, tool := range tools {
 		if _, err := exec.LookPath(tool); err != nil {
 			return nil, fmt.Errorf("%w: %w (Debian: apt-get install iproute2 nftables util-linux)", holder.ErrUnable, err)

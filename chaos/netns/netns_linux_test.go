@@ -12,8 +12,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/chaos/cluster"
 	"github.com/ringlimit/ringlimit/chaos/holder"
-	"github.com/ringlimit/ringlimit/chaos/process"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 )
 
@@ -59,7 +59,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // pair makes a network of two nodes, or skips the test where that is impossible.
 func pair(t *testing.T, kind scenario.Net) (*Net, [2]cluster.Place) {
 	t.Helper()
-	group := &process.Group{}
+	group := &launch.Group{}
 	t.Cleanup(group.Kill)
 	n, err := New(group, t.TempDir(), kind, 1)
 	var places [2]cluster.Place

@@ -29,9 +29,9 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/names"
 	"github.com/ringlimit/ringlimit/chaos/netns"
 	"github.com/ringlimit/ringlimit/chaos/platform"
-	"github.com/ringlimit/ringlimit/chaos/process"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
 	"github.com/ringlimit/ringlimit/chaos/serverless"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // Options are what the caller decides.
@@ -182,7 +182,7 @@ func newStage(s *scenario.Scenario, opts Options) (*stage, error) {
 
 // build makes the cluster's network, and the cluster without a node.
 func (st *stage) build() error {
-	group := &process.Group{}
+	group := &launch.Group{}
 	cgroups, err := st.cgroups()
 	if err != nil {
 		return err
@@ -225,7 +225,7 @@ func (st *stage) cgroups() (*cgroup.Groups, error) {
 	return nil, nil
 }
 
-func (st *stage) network(group *process.Group) (cluster.Network, error) {
+func (st *stage) network(group *launch.Group) (cluster.Network, error) {
 	if st.Net == scenario.Loopback {
 		return cluster.NewLoopback()
 	}

@@ -18,7 +18,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/chaos/process"
 	"github.com/ringlimit/ringlimit/examples/internal/suite"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
@@ -33,8 +32,8 @@ func TestMain(m *testing.M) { os.Exit(tests.Run(m)) }
 type site struct {
 	*testing.T
 	dir, network, program string
-	group                 process.Group
-	replicas              map[int]*process.Process // by the last number of their address
+	group                 launch.Group
+	replicas              map[int]*launch.Process // by the last number of their address
 	client                *http.Client
 	env                   []string // overrides the replicas' environment variables
 }
@@ -57,7 +56,7 @@ func newSite(t *testing.T) *site {
 		t.Skip("needs -real")
 	}
 	s := &site{
-		T: t, dir: t.TempDir(), network: fmt.Sprintf("127.%d.%d.", 1+rand.N(254), rand.N(256)), replicas: map[int]*process.Process{},
+		T: t, dir: t.TempDir(), network: fmt.Sprintf("127.%d.%d.", 1+rand.N(254), rand.N(256)), replicas: map[int]*launch.Process{},
 		client: &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{MaxIdleConnsPerHost: callers}},
 	}
 	t.Cleanup(s.group.Kill)

@@ -12,14 +12,14 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/cluster"
-	"github.com/ringlimit/ringlimit/chaos/process"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // land has the addresses and processes of a test: a range of loopback addresses that nobody
 // else uses, and a group that ends the processes.
 type land struct {
 	net   cluster.Network
-	group process.Group
+	group launch.Group
 	proxy string // the address of a proxy in front of the gateways
 
 	mu    sync.Mutex

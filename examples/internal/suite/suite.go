@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/chaos/process"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // parallel is the default of go test's -parallel. The tests mostly wait, so it does not depend on the CPUs.
@@ -42,7 +42,7 @@ func (s *Suite) Run(m *testing.M) (exitCode int) {
 // Binary returns the path of ringlimit, which the first call builds under the given name.
 func (s *Suite) Binary(name string) (string, error) {
 	s.build.Do(func() {
-		s.binary, s.err = process.Build(context.Background(), filepath.Join(s.dir, name))
+		s.binary, s.err = launch.Build(context.Background(), ".", filepath.Join(s.dir, name))
 	})
 	return s.binary, s.err
 }

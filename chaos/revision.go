@@ -1,4 +1,4 @@
-package process
+package main
 
 import (
 	"context"
@@ -10,24 +10,10 @@ import (
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
-// Program is the package of the program that chaos is about.
-const Program = launch.Program
-
-// Build builds the program as the file binary, and returns its path. The working directory
-// must be in the repository.
-func Build(ctx context.Context, binary string, flags ...string) (string, error) {
-	return launch.Build(ctx, ".", binary, flags...)
-}
-
-// BuildService is like Build, but builds the service that embeds ringlimit.
-func BuildService(ctx context.Context, binary string, flags ...string) (string, error) {
-	return launch.BuildPackage(ctx, ".", "github.com/ringlimit/ringlimit/chaos/service", binary, flags...)
-}
-
-// BuildRevision builds the program as it was at a commit into the folder dir, and
+// buildRevision builds the program as it was at a commit into the folder dir, and
 // returns its path. The working directory must be in the repository, and the commit in
 // its history.
-func BuildRevision(ctx context.Context, dir, revision string) (string, error) {
+func buildRevision(ctx context.Context, dir, revision string) (string, error) {
 	source := filepath.Join(dir, "source-"+revision)
 	if err := os.Mkdir(source, 0o700); err != nil {
 		return "", err
