@@ -28,8 +28,7 @@
 //	reset               what a node forgets when a counter is reset
 //	leases              beside the checks: units of busy counters are borrowed
 //
-// This package is part of a node's machinery: programs should use the packages ringlimit (to embed a node),
-// client (to call a cluster) and ringlimittest (in tests) instead.
+// This package carries no promise of compatibility.
 package forward
 
 import (

@@ -1,5 +1,7 @@
 // Package membership is internal machinery that defines the types that describe a cluster: its members, their
 // states, and the [View] of all members from which a ring is computed.
+//
+// This package carries no promise of compatibility.
 package membership
 
 import (

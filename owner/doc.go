@@ -38,6 +38,5 @@
 // A partition changes hands by plain steps, each under its lock: SetPhase and Export on
 // one node, Import on the other. Which node takes them, and when, is not decided here.
 //
-// This package is part of a node's machinery: programs should use the packages ringlimit (to embed a node),
-// client (to call a cluster) and ringlimittest (in tests) instead.
+// This package carries no promise of compatibility.
 package owner

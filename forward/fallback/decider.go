@@ -1,6 +1,6 @@
-// Package fallback decides the calls that no owner has answered in time, and sees to it that each counter ends up with
-// the cost of exactly the allowed requests. It has no clock, no network and no goroutines, so package forward and the
-// simulation run the same code. forward/DESIGN.md explains the design.
+// Package fallback is internal machinery that decides the calls that no owner has answered in time, and sees to it that
+// each counter ends up with the cost of exactly the allowed requests. It has no clock, no network and no goroutines, so
+// package forward and the simulation run the same code. forward/DESIGN.md explains the design.
 //
 // A node uses a [Decider] like this:
 //
@@ -9,6 +9,8 @@
 //  3. [Inquiry.Correct] is repeated until the copies know what became of the request.
 //
 // All times are in Unix nanoseconds of the node's clock.
+//
+// This package carries no promise of compatibility.
 package fallback
 
 import (

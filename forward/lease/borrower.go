@@ -9,8 +9,7 @@
 // A lease never refuses. Package owner/borrow has what is said, and what may be spent.
 // DESIGN.md in this folder has the invariants, and the tests that check them.
 //
-// This package is part of a node's machinery: programs should use the packages ringlimit (to embed a node),
-// client (to call a cluster) and ringlimittest (in tests) instead.
+// This package carries no promise of compatibility.
 package lease
 
 import (

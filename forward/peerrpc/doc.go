@@ -37,6 +37,5 @@
 // pool's Refused hears of it at once (dialer.go). If the process still runs, the caller asks it which
 // of the lost calls it has counted, so that they are not reported as well (lostcalls.go, receipts.go).
 //
-// This package is part of a node's machinery: programs should use the packages ringlimit (to embed a node),
-// client (to call a cluster) and ringlimittest (in tests) instead.
+// This package carries no promise of compatibility.
 package peerrpc

@@ -14,4 +14,6 @@
 //
 // Everything but Load and Save is a pure function. The package's test runs whole clusters with
 // it in virtual time.
+//
+// This package carries no promise of compatibility.
 package bootstrap

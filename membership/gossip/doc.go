@@ -21,4 +21,6 @@
 //
 // Two nodes that do not fit together both log why, once (refusals.go). reason.go puts the errors of
 // memberlist into plain words, and logger.go its log.
+//
+// This package carries no promise of compatibility.
 package gossip

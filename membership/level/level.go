@@ -1,4 +1,4 @@
-// Package level is the table of what each release of ringlimit can do in a cluster.
+// Package level is internal machinery that has the table of what each release of ringlimit can do in a cluster.
 //
 // Every node announces its level by gossip. A level stands for all the capabilities up to its line in the table.
 // Code that needs a capability of another node asks for it by name:
@@ -15,6 +15,8 @@
 // A node runs beside the previous release only. So after each release, raise [Minimum] to that release's level,
 // and delete the code that asks for a capability which all nodes now have. Delete the capability's name too, unless it
 // is still used. Stored data is another matter: the files of every release must still open.
+//
+// This package carries no promise of compatibility.
 package level
 
 // The table of levels. A number never changes its meaning once it has been released. No release announces 2 to 5.

@@ -7,8 +7,7 @@
 // Nodes borrow from the owner of a counter (package forward/lease), and owners from those of other regions
 // (owner/global.go). owner/lease.go has the lender's side, and limit/lease.go says why it is exact.
 //
-// This package is part of a node's machinery: programs should use the packages ringlimit (to embed a node),
-// client (to call a cluster) and ringlimittest (in tests) instead.
+// This package carries no promise of compatibility.
 package borrow
 
 import (

@@ -1,5 +1,7 @@
-// Package callkind names the kinds of calls that a counter's owner answers. A call has exactly one kind, which
-// owner.Call.Kind derives from its fields. forward/DESIGN.md has a table of them.
+// Package callkind is internal machinery that names the kinds of calls that a counter's owner answers. A call has
+// exactly one kind, which owner.Call.Kind derives from its fields. forward/DESIGN.md has a table of them.
+//
+// This package carries no promise of compatibility.
 package callkind
 
 // A Kind says what a call asks for. The values are neither sent nor stored.

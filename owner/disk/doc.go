@@ -21,6 +21,5 @@
 // The disk serves the node and never the other way round: whatever happens to it, checks are
 // answered. What could not be written stays marked as changed in the table, and is tried again.
 //
-// This package is part of a node's machinery: programs should use the packages ringlimit (to embed a node),
-// client (to call a cluster) and ringlimittest (in tests) instead.
+// This package carries no promise of compatibility.
 package disk

@@ -20,6 +20,5 @@
 //	stats    what can be seen of a driver
 //	store    the table, and what is measured about it
 //
-// This package is part of a node's machinery: programs should use the packages ringlimit (to embed a node),
-// client (to call a cluster) and ringlimittest (in tests) instead.
+// This package carries no promise of compatibility.
 package driver

@@ -1,4 +1,5 @@
-// Package links finds the broken network links of a cluster, and decides what a node does about them.
+// Package links is internal machinery that finds the broken network links of a cluster, and decides what a node does
+// about them.
 //
 // Suppose that nodes a and b cannot reach each other, but both reach c. Each end of the link notices that its
 // probes get no answer, and reports the link to the other nodes. From these reports, every node works out:
@@ -18,6 +19,8 @@
 //
 // A [Table] has no clock, network or goroutines. It counts time in beats, of which there are ten per second,
 // so that a pause of this node is not held against its peers.
+//
+// This package carries no promise of compatibility.
 package links
 
 import (

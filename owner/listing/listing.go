@@ -1,4 +1,4 @@
-// Package listing reads all counters of a cluster, each of them once.
+// Package listing is internal machinery that reads all counters of a cluster, each of them once.
 //
 // It reads one partition after the other, page by page, from the node that decides for the partition at that
 // moment. Within a partition, counters are ordered by their IDs, which are the same on all nodes. So if the
@@ -10,6 +10,8 @@
 //
 // If both nodes that have a counter fail, another node starts its partition without it, and the partition can be read
 // like any other. So each node remembers such losses (see [Witness]), and a listing asks for them (see [Census]).
+//
+// This package carries no promise of compatibility.
 package listing
 
 import (

@@ -1,4 +1,4 @@
-// Package search finds the counters of one customer among all counters of a cluster.
+// Package search is internal machinery that finds the counters of one customer among all counters of a cluster.
 //
 // A customer's counters are spread over all owners, and there is no index. So every member scans the names of the
 // counters that it decides for, and returns those that a [Query] selects. It also says which partitions it has scanned.
@@ -6,6 +6,8 @@
 //
 // The name of a counter does not always tell who has used it. So each node also remembers whom such counters have
 // denied; see [Denials]. Likewise, it remembers whose counters those of stores are; see [Aliases].
+//
+// This package carries no promise of compatibility.
 package search
 
 import (

@@ -51,6 +51,5 @@
 //	standby    the standby's side: the replicas that this node keeps
 //	disk       replicas that it has read from its disk
 //
-// This package is part of a node's machinery: programs should use the packages ringlimit (to embed a node),
-// client (to call a cluster) and ringlimittest (in tests) instead.
+// This package carries no promise of compatibility.
 package transfer

@@ -1,4 +1,7 @@
-// Package countercache remembers answers about counters for a limited time, in a fixed amount of memory.
+// Package countercache is internal machinery that remembers answers about counters for a limited time, in a fixed
+// amount of memory.
+//
+// This package carries no promise of compatibility.
 package countercache
 
 import (

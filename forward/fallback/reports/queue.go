@@ -1,9 +1,12 @@
-// Package reports makes sure that a counter ends up with the cost of exactly the allowed requests. It has the
-// requests counted that on_failure allowed, and it gives back what was counted for requests that were denied.
+// Package reports is internal machinery that makes sure that a counter ends up with the cost of exactly the allowed
+// requests. It has the requests counted that on_failure allowed, and it gives back what was counted for requests that
+// were denied.
 //
 // A [Queue] collects their costs by counter. It turns the costs into charges in the node's [hold.Registry], which
 // delivers them like the cost of a hold: with an id, until the owner answers. The package has no clock and no
 // network, so that the simulation can run it.
+//
+// This package carries no promise of compatibility.
 package reports
 
 import (

@@ -1,8 +1,10 @@
-// Package sharers counts the nodes that divide a limit under on_failure: local.
+// Package sharers is internal machinery that counts the nodes that divide a limit under on_failure: local.
 //
 // A member that disappears may be restarting or cut off, and may have used its share. If the other members
 // divided that share among themselves at once, clients would get it twice. So the count rises at once, but
 // falls only after a delay.
+//
+// This package carries no promise of compatibility.
 package sharers
 
 import "time"

@@ -1,9 +1,12 @@
-// Package shares counts what a node allows for on_failure: local if no copy of a counter decides.
+// Package shares is internal machinery that counts what a node allows for on_failure: local if no copy of a counter
+// decides.
 //
 // Shares are kept in a table that never evicts them. When that table is full, there are two bad ways to treat further
 // clients: denying them takes the service down, and allowing them uncounted lets a flood of new keys lift their
 // limits. So they are counted in an overflow table, which starts empty again whenever it is full. Such a client gets
 // at most one more share each time that happens.
+//
+// This package carries no promise of compatibility.
 package shares
 
 import (

@@ -1,7 +1,6 @@
 // Package holdrpc is internal machinery that encodes holds, for hand-overs and for the reports of their holders.
 //
-// This package is part of a node's machinery: programs should use the packages ringlimit (to embed a node),
-// client (to call a cluster) and ringlimittest (in tests) instead.
+// This package carries no promise of compatibility.
 package holdrpc
 
 import (

@@ -1,8 +1,7 @@
 // Package leaserpc is internal machinery that carries requests about leases and their replies, between nodes and
 // between regions.
 //
-// This package is part of a node's machinery: programs should use the packages ringlimit (to embed a node),
-// client (to call a cluster) and ringlimittest (in tests) instead.
+// This package carries no promise of compatibility.
 package leaserpc
 
 import (

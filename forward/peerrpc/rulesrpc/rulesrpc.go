@@ -6,8 +6,7 @@
 //	3  Ask   if not: sends what it has, entity by entity
 //	4  Give  sends what the caller has in an older version, or not at all
 //
-// This package is part of a node's machinery: programs should use the packages ringlimit (to embed a node),
-// client (to call a cluster) and ringlimittest (in tests) instead.
+// This package carries no promise of compatibility.
 package rulesrpc
 
 import (

@@ -11,6 +11,5 @@
 // A rule goes over a stream once, with the first of its counters. Therefore an encoder and
 // a decoder belong to one stream, and no message may be left out between them.
 //
-// This package is part of a node's machinery: programs should use the packages ringlimit (to embed a node),
-// client (to call a cluster) and ringlimittest (in tests) instead.
+// This package carries no promise of compatibility.
 package transferrpc

@@ -1,6 +1,8 @@
 // Package memnet is a part of the test harness that provides a network in memory. Many gossiping nodes run in one
 // synctest bubble, with broken links and paused hosts. Packets are buffered, and dropped when nobody reads them,
 // like UDP. Streams are pipes. No method holds a mutex for long, so that the bubble's clock can advance.
+//
+// This package carries no promise of compatibility.
 package memnet
 
 import (
