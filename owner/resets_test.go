@@ -2,7 +2,6 @@ package owner
 
 import (
 	"math/rand/v2"
-	"slices"
 	"testing"
 	"time"
 
