@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"log/slog"
 	"time"
 
@@ -11,7 +12,8 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/internal/transport/trust"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -208,16 +210,39 @@ type Region struct {
 
 // Values of Config.SplitWait.
 const (
-	DefaultSplitWait = nodeapi.DefaultSplitWait
-	NoSplitWait      = nodeapi.NoSplitWait
+	DefaultSplitWait = node.DefaultSplitWait
+	NoSplitWait      = node.NoSplitWait
 )
 
 // ConfigError reports that a field of a [Config] is invalid, or that the node could not acquire the
 // resource that the field names.
-type ConfigError = nodeapi.ConfigError
+type ConfigError struct {
+	// Field is the name of the setting in the ringlimit command, such as "name" or "peer".
+	Field string
+	Err   error
+}
 
-func (c *Config) internal() nodeapi.Config {
-	return nodeapi.Config{
+func (e *ConfigError) Error() string { return e.Field + ": " + e.Err.Error() }
+
+func (e *ConfigError) Unwrap() error { return e.Err }
+
+// publicError returns an error of the node, or several joined errors, with ConfigErrors that programs can find.
+func publicError(err error) error {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		var errs []error
+		for _, part := range joined.Unwrap() {
+			errs = append(errs, publicError(part))
+		}
+		return errors.Join(errs...)
+	}
+	if wrong, ok := errors.AsType[*node.ConfigError](err); ok {
+		return (*ConfigError)(wrong)
+	}
+	return err
+}
+
+func (c *Config) internal() node.Config {
+	return node.Config{
 		Name:             c.Name,
 		Rules:            c.Rules,
 		IgnorePathCase:   c.IgnorePathCase,
@@ -236,7 +261,7 @@ func (c *Config) internal() nodeapi.Config {
 		Secrets:          c.Secrets,
 		SecretOptional:   c.SecretOptional,
 		RequirePeerTLS:   c.RequirePeerTLS,
-		PeerCertificates: (*nodeapi.PeerCertificates)(c.PeerCertificates),
+		PeerCertificates: (*trust.Certificates)(c.PeerCertificates),
 		Forwarder:        c.Forwarder,
 		DataDir:          c.DataDir,
 		Memory:           c.Memory,
@@ -245,7 +270,7 @@ func (c *Config) internal() nodeapi.Config {
 		SplitWait:        c.SplitWait,
 		Leases:           c.Leases,
 		NoCallerLimits:   c.NoCallerLimits,
-		Region:           (*nodeapi.Region)(c.Region),
+		Region:           (*node.Region)(c.Region),
 		Registerer:       c.Registerer,
 		Logger:           c.Logger,
 		LogRefusals:      c.LogRefusals,

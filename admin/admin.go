@@ -19,7 +19,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 )
 
 // A Token is a bearer token with a role and a name.
@@ -55,7 +55,7 @@ type Config struct {
 // Handler returns the node's admin API; see docs/reference/http-api.md. The handler must be mounted at the root
 // of its server.
 func Handler(n *ringlimit.Node, cfg Config) http.Handler {
-	node := (*nodeapi.Node)(n)
+	running := (*node.Handle)(n).Node()
 	if cfg.Gatherer == nil {
 		cfg.Gatherer = prometheus.DefaultGatherer
 	}
@@ -64,12 +64,12 @@ func Handler(n *ringlimit.Node, cfg Config) http.Handler {
 	}
 	cfg.Logger = logqueue.WrapUnflushed(cfg.Logger)
 	api := adminfront.Config{Metrics: promhttp.HandlerFor(cfg.Gatherer, promhttp.HandlerOpts{}), IgnorePathCase: cfg.IgnorePathCase}
-	editor := admin.NewEditor(func() (*nodeapi.Node, error) { return node, nil }, cfg.Logger, cfg.Logger)
+	editor := admin.NewEditor(func() (*node.Node, error) { return running, nil }, cfg.Logger, cfg.Logger)
 	if len(cfg.Token) > 0 {
 		api.Token = cfg.Token
 	}
 	if len(cfg.Tokens) > 0 {
 		api.NamedTokens = func() []access.AdminToken { return cfg.Tokens }
 	}
-	return admin.Embedded(api, editor, cfg.Identity, node)
+	return admin.Embedded(api, editor, cfg.Identity, running)
 }

@@ -13,11 +13,12 @@ import (
 
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/admin"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
-func start(metrics prometheus.Registerer) *nodeapi.Node {
-	node, err := nodeapi.Start(context.Background(), nodeapi.Config{Name: "gateway-1", Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Registerer: metrics})
+func start(metrics prometheus.Registerer) *node.Node {
+	node, err := node.Start(context.Background(), node.Config{Name: "gateway-1", Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Registerer: metrics})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -29,7 +30,7 @@ const oneRule = `{"name":"all","algorithm":"token_bucket","limit":500,"window_s"
 func ExampleHandler() {
 	node := start(nil)
 	defer node.Leave(context.Background())
-	server := httptest.NewServer(admin.Handler((*ringlimit.Node)(node), admin.Config{}))
+	server := httptest.NewServer(admin.Handler((*ringlimit.Node)(node.Handle()), admin.Config{}))
 	defer server.Close()
 
 	put, _ := http.NewRequest("PUT", server.URL+"/v1/limits/default", strings.NewReader(oneRule))
@@ -39,7 +40,7 @@ func ExampleHandler() {
 		log.Fatal(err)
 	}
 	response.Body.Close()
-	verdict, _ := node.Check(context.Background(), nodeapi.Request{Key: "cust_42"})
+	verdict, _ := node.Check(context.Background(), limit.Request{Key: "cust_42"})
 	fmt.Println(response.Status, verdict.Remaining)
 	// Output: 201 Created 499
 }
@@ -74,7 +75,7 @@ func TestWhoIsAnswered(t *testing.T) {
 		if test.shown != "" {
 			r.Header.Set("Authorization", "Bearer "+test.shown)
 		}
-		admin.Handler((*ringlimit.Node)(node), admin.Config{Token: []byte(test.token), Gatherer: metrics}).ServeHTTP(w, r)
+		admin.Handler((*ringlimit.Node)(node.Handle()), admin.Config{Token: []byte(test.token), Gatherer: metrics}).ServeHTTP(w, r)
 		if w.Code != test.status || !strings.Contains(w.Body.String(), test.body) {
 			t.Errorf("%+v: %d %.200s", test, w.Code, w.Body)
 		}

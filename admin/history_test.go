@@ -13,14 +13,15 @@ import (
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/admin"
 	"github.com/ringlimit/ringlimit/internal/front/access"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 func TestHistoryNamesTheTokenOfEachChange(t *testing.T) {
 	node := start(nil)
 	defer node.Leave(context.Background())
-	h := admin.Handler((*ringlimit.Node)(node), admin.Config{Tokens: []access.AdminToken{
+	h := admin.Handler((*ringlimit.Node)(node.Handle()), admin.Config{Tokens: []access.AdminToken{
 		{Secret: []byte("token-of-fay"), Role: access.RoleFull, Name: "fay"},
 		{Secret: []byte("token-of-sam"), Role: access.RoleSupport, Name: "sam"},
 		{Secret: []byte("token-of-ops"), Role: access.RoleFull, Name: "ops"},
@@ -39,7 +40,7 @@ func TestHistoryNamesTheTokenOfEachChange(t *testing.T) {
 	}
 	use := func(key string) {
 		t.Helper()
-		if _, err := node.Check(t.Context(), nodeapi.Request{Key: key}); err != nil {
+		if _, err := node.Check(t.Context(), limit.Request{Key: key}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -49,7 +50,7 @@ func TestHistoryNamesTheTokenOfEachChange(t *testing.T) {
 	send("sam", "PATCH", "/v1/clients/ann", `{"overrides":{"all":{"temporary":{"limit":9,"until":"2099-01-01T00:00:00Z"}}}}`)
 	send("sam", "PUT", "/v1/blocked/ip=192.0.2.1", `{}`)
 	send("fay", "PATCH", "/v1/blocked", `{"add":["198.51.100.0/24"]}`)
-	if _, err := node.PutLimits("default", []byte(oneRule), nodeapi.Precondition{}); err != nil {
+	if _, err := node.PutLimits("default", []byte(oneRule), live.Precondition{}); err != nil {
 		t.Fatal(err)
 	}
 	send("ops", "POST", "/v1/restore", backup)
@@ -59,7 +60,7 @@ func TestHistoryNamesTheTokenOfEachChange(t *testing.T) {
 	send("sam", "POST", "/v1/lookup/reset", `{"subject":{"kind":"key","name":"ann"},"dry_run":true}`)
 	send("sam", "POST", "/v1/lookup/reset", `{"subject":{"kind":"key","name":"ann"}}`)
 	send("fay", "POST", "/v1/reset", `{"key":"bob"}`)
-	if _, err := node.Reset(t.Context(), nodeapi.Request{Key: "cat"}, ""); err != nil {
+	if _, err := node.Reset(t.Context(), limit.Request{Key: "cat"}, ""); err != nil {
 		t.Fatal(err)
 	}
 

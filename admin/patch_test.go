@@ -14,7 +14,7 @@ import (
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/admin"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -23,7 +23,7 @@ func startCluster(t *testing.T, size int, set *rules.Set) (handlers []http.Handl
 	t.Helper()
 	var join []string
 	for i := range size {
-		node, err := nodeapi.Start(t.Context(), nodeapi.Config{
+		node, err := node.Start(t.Context(), node.Config{
 			Name: fmt.Sprint("n", i), Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Join: join, Rules: set,
 			Names: rules.HashedNames, Secret: []byte("the secret of the test cluster"),
 		})
@@ -32,7 +32,7 @@ func startCluster(t *testing.T, size int, set *rules.Set) (handlers []http.Handl
 		}
 		t.Cleanup(func() { _ = node.Leave(context.Background()) })
 		join = append(join, node.GossipAddr())
-		handlers = append(handlers, admin.Handler((*ringlimit.Node)(node), admin.Config{}))
+		handlers = append(handlers, admin.Handler((*ringlimit.Node)(node.Handle()), admin.Config{}))
 	}
 	for _, h := range handlers {
 		for strings.Count(send(h, "GET", "/v1/members", "").Body.String(), `"serving"`) < size {

@@ -20,13 +20,14 @@ import (
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/admin"
 	"github.com/ringlimit/ringlimit/internal/front/access"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 // hashingNode is a node with names: hashed that keeps its data and its log in one directory.
 type hashingNode struct {
-	*nodeapi.Node
+	*node.Node
 	t       *testing.T
 	dir     string
 	handler http.Handler
@@ -53,7 +54,7 @@ func startHashing(t *testing.T) *hashingNode {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.Node, err = nodeapi.Start(t.Context(), nodeapi.Config{
+	n.Node, err = node.Start(t.Context(), node.Config{
 		Name: "a", Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Rules: set, DataDir: filepath.Join(n.dir, "data"), Deadline: time.Minute,
 		Names: rules.HashedNames, Secret: []byte("the secret of the cluster"), Logger: log, LogRefusals: true, LogClients: true,
 	})
@@ -61,7 +62,7 @@ func startHashing(t *testing.T) *hashingNode {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { n.Leave(context.Background()) })
-	n.handler = admin.Handler((*ringlimit.Node)(n.Node), admin.Config{Logger: log, Tokens: []access.AdminToken{{Secret: []byte("token"), Role: access.RoleFull, Name: "ann"}}})
+	n.handler = admin.Handler((*ringlimit.Node)(n.Node.Handle()), admin.Config{Logger: log, Tokens: []access.AdminToken{{Secret: []byte("token"), Role: access.RoleFull, Name: "ann"}}})
 	return n
 }
 
@@ -86,7 +87,7 @@ func (n *hashingNode) expect(status int, method, target, body string, headers ..
 	return w.Body.String()
 }
 
-func (n *hashingNode) check(req nodeapi.Request) nodeapi.Verdict {
+func (n *hashingNode) check(req limit.Request) limit.Verdict {
 	n.t.Helper()
 	v, err := n.Check(n.t.Context(), req)
 	if err != nil {
@@ -181,12 +182,12 @@ func TestNoAdminActionStoresAnAPIKey(t *testing.T) {
 	const secret, busy, idle, public = "sk_live", "sk_live_busy", "sk_live_idle", "public_user"
 	const inCode = `{"name":"code","algorithm":"fixed_window","limit":500,"window":"1h"}`
 	n := startHashing(t)
-	n.check(nodeapi.Request{Key: public})
+	n.check(limit.Request{Key: public})
 	n.expect(201, "PUT", "/v1/blocked/client="+public, `{"secret":false}`)
 	for _, key := range []string{busy, idle} {
 		for _, a := range actionsWithAKey {
 			if key == busy {
-				n.check(nodeapi.Request{Key: busy, Secret: true, Route: "GET /search"})
+				n.check(limit.Request{Key: busy, Secret: true, Route: "GET /search"})
 				n.expect(200, "POST", "/v1/check", `{"key":"`+busy+`","secret":true,"limit":`+inCode+`}`)
 			}
 			method, target, _ := strings.Cut(strings.ReplaceAll(a.request, "KEY", key), " ")

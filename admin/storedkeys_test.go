@@ -4,15 +4,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 // Nothing tells whether an idle key is a secret, so its hashed entries must apply to both kinds of request.
 func TestHashedEntriesApplyWhetherOrNotTheKeyIsSecret(t *testing.T) {
 	n := startHashing(t)
 	for key, secret := range map[string]bool{"sk_live": true, "alice": false} {
-		req := nodeapi.Request{Key: key, Secret: secret}
+		req := limit.Request{Key: key, Secret: secret}
 		n.expect(200, "PATCH", "/v1/clients/"+key, `{"tier":"paid"}`)
 		if v := n.check(req); v.Remaining != 999 {
 			t.Errorf("%s in the tier paid: %d remain", key, v.Remaining)
@@ -57,7 +57,7 @@ func TestReadableEntriesKeepTheirNames(t *testing.T) {
 		n.expect(404, "GET", path, "")
 	}
 	n.expect(201, "PUT", "/v1/clients/192.0.2.0%2F24", `{"tier":"paid"}`)
-	if v := n.check(nodeapi.Request{Key: "ip:192.0.2.7"}); v.Remaining != 999 {
+	if v := n.check(limit.Request{Key: "ip:192.0.2.7"}); v.Remaining != 999 {
 		t.Errorf("an address in a network of the tier paid: %d remain", v.Remaining)
 	}
 }
@@ -69,7 +69,7 @@ func TestLocatingAKeyWithAHashedEntry(t *testing.T) {
 		if at := n.expect(200, "GET", "/v1/keys/"+key, ""); strings.Contains(at, key) {
 			t.Errorf("%s without usage is not located by its hash: %s", key, at)
 		}
-		n.check(nodeapi.Request{Key: key, Secret: secret})
+		n.check(limit.Request{Key: key, Secret: secret})
 		if at := n.expect(200, "GET", "/v1/keys/"+key, ""); !strings.Contains(at, `"remaining":999,`) {
 			t.Errorf("%s after one check: %s", key, at)
 		}
@@ -120,7 +120,7 @@ func TestAChangeReachesBothEntriesOfAClient(t *testing.T) {
 func (n *hashingNode) expectLimit(when, key string, want int64) {
 	n.t.Helper()
 	for _, secret := range []bool{true, false} {
-		if v := n.check(nodeapi.Request{Key: key, Secret: secret}); v.Limit != want {
+		if v := n.check(limit.Request{Key: key, Secret: secret}); v.Limit != want {
 			n.t.Errorf("%s, secret %t: the limit is %d, want %d", when, secret, v.Limit, want)
 		}
 	}

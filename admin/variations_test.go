@@ -16,7 +16,7 @@ func TestOrdinaryVariationsOfJSON(t *testing.T) {
 	node := start(nil)
 	defer node.Leave(context.Background())
 	const token = "0123456789abcdef"
-	h := admin.Handler((*ringlimit.Node)(node), admin.Config{Token: []byte(token)})
+	h := admin.Handler((*ringlimit.Node)(node.Handle()), admin.Config{Token: []byte(token)})
 	steps := []struct{ method, path, body, want string }{
 		{"PUT", "/v1/limits/default", `{"name":"all","algorithm":"sliding_window_log","limit":5,"window_s":3600}`, `"all"`},
 		{"PUT", "/v1/clients/ann", `{"tier":"default","overrides":[]}`, `"default"`},

@@ -27,7 +27,7 @@ type App struct {
 	// SecretFiles are the paths of the cluster's secrets, newest first.
 	SecretFiles []string `json:"secret_files,omitempty"`
 
-	node   *node
+	node   *pooledNode
 	inputs *nodeconfig.Inputs
 }
 
@@ -55,7 +55,7 @@ func (a *App) Provision(ctx caddy.Context) error {
 	}
 	hasSecret := a.inputs.Settings.HasSecret()
 	pooled, _, _ := nodes.LoadOrNew(appName, func() (caddy.Destructor, error) { return newNode(a.Settings, hasSecret), nil })
-	a.node = pooled.(*node)
+	a.node = pooled.(*pooledNode)
 	if !reflect.DeepEqual(a.node.settings, a.Settings) || a.node.hasSecret != hasSecret {
 		return errors.New("a reload changes only the rules and secrets of the running node; restart Caddy to change its other settings")
 	}

@@ -20,7 +20,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
 )
@@ -248,7 +248,7 @@ func TestRequestsHoldUntilTheBackendSaysTheirCost(t *testing.T) {
 
 func TestNodesApart(t *testing.T) {
 	const token = "0123456789abcdef"
-	node, err := nodeapi.Start(t.Context(), nodeapi.Config{
+	node, err := node.Start(t.Context(), node.Config{
 		Name: "apart", Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Rules: rules.MustNew(rules.Tier("default", rules.PerHour("all", 1))),
 	})
 	if err != nil {

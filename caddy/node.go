@@ -19,22 +19,22 @@ import (
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// node is the node of this process, from before it has started: Caddy starts its apps in any order, so that
+// A pooledNode is the node of this process, from before it has started: Caddy starts its apps in any order, so that
 // requests may come first. Caddy loads one configuration at a time, and so calls run, drop and Destruct in turn.
-type node struct {
+type pooledNode struct {
 	settings  Settings
 	hasSecret bool
 	apps      []*App // started and not yet cleaned up; the last one is the current configuration
 
 	started     chan struct{} // closed when the start has ended
 	markStarted func()
-	running     *nodeapi.Node // nil if it has failed
+	running     *node.Node // nil if it has failed
 	metrics     *prometheus.Registry
 
 	inputs       atomic.Pointer[nodeconfig.Inputs] // from the current configuration
@@ -44,13 +44,13 @@ type node struct {
 	adminAPI atomic.Pointer[http.Handler]
 }
 
-func newNode(s Settings, hasSecret bool) *node {
+func newNode(s Settings, hasSecret bool) *pooledNode {
 	started := make(chan struct{})
-	return &node{settings: s, hasSecret: hasSecret, started: started, markStarted: sync.OnceFunc(func() { close(started) }), metrics: prometheus.NewRegistry()}
+	return &pooledNode{settings: s, hasSecret: hasSecret, started: started, markStarted: sync.OnceFunc(func() { close(started) }), metrics: prometheus.NewRegistry()}
 }
 
 // run starts the node, or gives the running node the rules and credentials of another configuration.
-func (n *node) run(in *nodeconfig.Inputs) error {
+func (n *pooledNode) run(in *nodeconfig.Inputs) error {
 	if n.running == nil {
 		return n.start(in)
 	}
@@ -71,7 +71,7 @@ func (n *node) run(in *nodeconfig.Inputs) error {
 
 // drop forgets an app. If it is the latest, its reload has failed, as for a port that is in use, and Caddy goes
 // on with the configuration before. So does the node.
-func (n *node) drop(a *App) error {
+func (n *pooledNode) drop(a *App) error {
 	i := slices.Index(n.apps, a)
 	if i < 0 {
 		return nil
@@ -84,7 +84,7 @@ func (n *node) drop(a *App) error {
 }
 
 // start is called once: if it fails, so does the configuration, and the node is dropped with it.
-func (n *node) start(in *nodeconfig.Inputs) (err error) {
+func (n *pooledNode) start(in *nodeconfig.Inputs) (err error) {
 	defer n.markStarted()
 	var l net.Listener
 	if n.settings.Admin != "" { // first, so that the cluster gets no member that leaves at once
@@ -94,7 +94,7 @@ func (n *node) start(in *nodeconfig.Inputs) (err error) {
 		}
 	}
 	n.inputs.Store(in)
-	n.running, err = nodeapi.Start(context.Background(), n.config(in))
+	n.running, err = node.Start(context.Background(), n.config(in))
 	if err != nil {
 		if l != nil {
 			l.Close()
@@ -113,7 +113,7 @@ func (n *node) start(in *nodeconfig.Inputs) (err error) {
 }
 
 // config returns the configuration to start with. Its certificates follow later reloads.
-func (n *node) config(in *nodeconfig.Inputs) nodeapi.Config {
+func (n *pooledNode) config(in *nodeconfig.Inputs) node.Config {
 	cfg := in.Config()
 	cfg.JoinTimeout = joinTimeout
 	cfg.Memory = n.settings.Memory // if it is not set, the default of an embedded node applies, and not the server's
@@ -132,7 +132,7 @@ func (n *node) config(in *nodeconfig.Inputs) nodeapi.Config {
 }
 
 // useCredentials switches to the certificates and admin tokens of a configuration, and watches their files.
-func (n *node) useCredentials(in *nodeconfig.Inputs) {
+func (n *pooledNode) useCredentials(in *nodeconfig.Inputs) {
 	n.inputs.Store(in)
 	n.setAdminAPI(in)
 	metrics := in.Credentials.Metrics()
@@ -149,20 +149,20 @@ func (n *node) useCredentials(in *nodeconfig.Inputs) {
 	}
 }
 
-func (n *node) setAdminAPI(in *nodeconfig.Inputs) {
+func (n *pooledNode) setAdminAPI(in *nodeconfig.Inputs) {
 	cfg := adminfront.Config{Metrics: promhttp.HandlerFor(n.metrics, promhttp.HandlerOpts{}), IgnorePathCase: in.Settings.IgnorePathCase}
 	if in.Settings.AdminTokenFile != "" { // without tokens, validation allows only a loopback address
 		cfg.NamedTokens = in.Credentials.AdminTokens
 		cfg.Private = true
 	}
 	identity, _ := httpfront.NewIdentity(httpfront.IdentityConfig{}) // the default is valid
-	editor := admin.NewEditor(func() (*nodeapi.Node, error) { return n.running, nil }, in.Log, in.Log)
+	editor := admin.NewEditor(func() (*node.Node, error) { return n.running, nil }, in.Log, in.Log)
 	api := admin.Handler(cfg, editor, identity)
 	n.adminAPI.Store(&api)
 }
 
 // Destruct implements caddy.Destructor.
-func (n *node) Destruct() error {
+func (n *pooledNode) Destruct() error {
 	if n.running == nil {
 		n.markStarted() // another app has failed first, and requests may be waiting
 		return nil
@@ -177,7 +177,7 @@ func (n *node) Destruct() error {
 }
 
 // get waits until the node has started.
-func (n *node) get(ctx context.Context) (*nodeapi.Node, error) {
+func (n *pooledNode) get(ctx context.Context) (*node.Node, error) {
 	select {
 	case <-n.started:
 	case <-ctx.Done():
@@ -190,7 +190,7 @@ func (n *node) get(ctx context.Context) (*nodeapi.Node, error) {
 }
 
 // Check implements front.Checker.
-func (n *node) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
+func (n *pooledNode) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
 	running, err := n.get(ctx)
 	if err != nil {
 		return limit.Verdict{}, err
@@ -199,7 +199,7 @@ func (n *node) Check(ctx context.Context, req limit.Request) (limit.Verdict, err
 }
 
 // Refund implements front.Checker.
-func (n *node) Refund(ctx context.Context, req limit.Request) (limit.Verdict, error) {
+func (n *pooledNode) Refund(ctx context.Context, req limit.Request) (limit.Verdict, error) {
 	running, err := n.get(ctx)
 	if err != nil {
 		return limit.Verdict{}, err
@@ -208,7 +208,7 @@ func (n *node) Refund(ctx context.Context, req limit.Request) (limit.Verdict, er
 }
 
 // RefundCharged lets a handler refund exactly what its check has charged.
-func (n *node) RefundCharged(ctx context.Context, req limit.Request, checked limit.Verdict) (limit.Verdict, error) {
+func (n *pooledNode) RefundCharged(ctx context.Context, req limit.Request, checked limit.Verdict) (limit.Verdict, error) {
 	running, err := n.get(ctx)
 	if err != nil {
 		return limit.Verdict{}, err
@@ -217,7 +217,7 @@ func (n *node) RefundCharged(ctx context.Context, req limit.Request, checked lim
 }
 
 // CheckLists implements httpfront.ListChecker.
-func (n *node) CheckLists(req limit.Request) (v limit.Verdict, listed bool) {
+func (n *pooledNode) CheckLists(req limit.Request) (v limit.Verdict, listed bool) {
 	select {
 	case <-n.started:
 		if n.running != nil {
@@ -229,7 +229,7 @@ func (n *node) CheckLists(req limit.Request) (v limit.Verdict, listed bool) {
 }
 
 // CountedAttributes implements httpfront.AttributeLister.
-func (n *node) CountedAttributes() map[string]string {
+func (n *pooledNode) CountedAttributes() map[string]string {
 	select {
 	case <-n.started:
 		if n.running != nil {
@@ -241,7 +241,7 @@ func (n *node) CountedAttributes() map[string]string {
 }
 
 // Unidentified implements httpfront.Observer.
-func (n *node) Unidentified(reason string) {
+func (n *pooledNode) Unidentified(reason string) {
 	select {
 	case <-n.started:
 		if n.running != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/base/searching"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -45,7 +45,7 @@ func (l *Limiter) Admin() http.Handler {
 
 // commands makes a node's resets and usage reports search the counters, so that they cover the program's own limits.
 type commands struct {
-	*nodeapi.Node
+	*node.Node
 	declared *declaredLimits
 }
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/remote"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -60,8 +60,8 @@ func serversWith(t *testing.T, node front.Checker) *remote.Checker {
 
 func quiet() Option { return Logger(slog.New(slog.DiscardHandler)) }
 
-func nodeWith(t *testing.T, set *rules.Set) *nodeapi.Node {
-	node, err := nodeapi.Start(t.Context(), nodeapi.Config{Name: "a", NoPorts: true, Rules: set, Logger: slog.New(slog.DiscardHandler)})
+func nodeWith(t *testing.T, set *rules.Set) *node.Node {
+	node, err := node.Start(t.Context(), node.Config{Name: "a", NoPorts: true, Rules: set, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

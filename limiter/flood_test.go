@@ -11,7 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -19,7 +19,7 @@ import (
 
 // A callCountingNode counts the checks and refunds that a server gets.
 type callCountingNode struct {
-	*nodeapi.Node
+	*node.Node
 	calls atomic.Int64
 }
 

@@ -82,7 +82,7 @@ func (l *Limiter) Node() *ringlimit.Node {
 	if l.embedded == nil {
 		return nil
 	}
-	return (*ringlimit.Node)(l.embedded.node)
+	return (*ringlimit.Node)(l.embedded.node.Handle())
 }
 
 // Close hands the counters over to the other instances, or writes them to RINGLIMIT_DATA_DIR, and stops the node.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -23,7 +23,7 @@ type nodeChecker struct {
 	unidentified      func(string)
 }
 
-func newNodeChecker(n *nodeapi.Node) *nodeChecker {
+func newNodeChecker(n *node.Node) *nodeChecker {
 	return &nodeChecker{
 		check:             n.Check,
 		checkLists:        n.CheckLists,

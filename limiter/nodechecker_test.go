@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 )
 
 // The middleware finds optional methods by type assertions, so it would silently do without a method that is missing.
@@ -23,7 +23,7 @@ func TestNodeCheckerHasTheMethodsThatPoliciesLookFor(t *testing.T) {
 		t.Fatalf("the interfaces of the middleware were not found, only the methods %v", names)
 	}
 	for _, name := range names {
-		_, nodeHas := reflect.TypeFor[*nodeapi.Node]().MethodByName(name)
+		_, nodeHas := reflect.TypeFor[*node.Node]().MethodByName(name)
 		_, checkerHas := reflect.TypeFor[*nodeChecker]().MethodByName(name)
 		if nodeHas && !checkerHas && !slices.Contains(unused, name) {
 			t.Errorf("add %s to nodeChecker, or list it here if the middleware never calls it", name)

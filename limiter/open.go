@@ -19,7 +19,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/files/watch"
 	"github.com/ringlimit/ringlimit/internal/node"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
@@ -107,7 +106,7 @@ func open(ctx context.Context, environ []string, defaults []Option) (*Limiter, e
 
 // An embeddedNode is a node together with the files that its settings name.
 type embeddedNode struct {
-	node     *nodeapi.Node
+	node     *node.Node
 	instance node.Instance
 	inputs   *nodeconfig.Inputs
 	identity *httpfront.Identity
@@ -146,11 +145,11 @@ func startNode(ctx context.Context, s *settings.Settings, mayUseFreePorts bool, 
 	}
 	cfg.NoPorts = !s.AsksForCluster()
 	e.instance.MayUseFreePorts = mayUseFreePorts
-	e.node, err = nodeapi.Start(node.AsInstance(ctx, &e.instance), cfg)
+	e.node, err = node.Start(node.AsInstance(ctx, &e.instance), cfg)
 	if err != nil {
 		return nil, s.LocateNodeError(err)
 	}
-	e.editor = admin.NewEditor(func() (*nodeapi.Node, error) { return e.node, nil }, inputs.Log, inputs.Log)
+	e.editor = admin.NewEditor(func() (*node.Node, error) { return e.node, nil }, inputs.Log, inputs.Log)
 	ctx, e.stopWatching = context.WithCancel(context.WithoutCancel(ctx))
 	e.watchFiles(ctx)
 	if e.instance.LacksDataDir() {

@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -53,10 +52,10 @@ func TestProgramsWithoutVariablesCountAlone(t *testing.T) {
 	for range 2 {
 		rl := mustOpen(t)
 		expect(t, "allowed", passed(rl.Limit("ip", 3, time.Hour)(ok()), "/"), 3)
-		for _, problem := range (*nodeapi.Node)(rl.Node()).Status(t.Context()).Problems {
+		for _, problem := range rl.embedded.node.Status(t.Context()).Problems {
 			expect(t, fmt.Sprint(problem), strings.Contains(fmt.Sprint(problem), "no limits"), false)
 		}
-		expect(t, "the peer address", (*nodeapi.Node)(rl.Node()).PeerAddr(), "")
+		expect(t, "the peer address", rl.embedded.node.PeerAddr(), "")
 	}
 }
 

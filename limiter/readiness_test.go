@@ -9,7 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 )
@@ -24,10 +24,10 @@ func getLocally(t *testing.T, handler http.Handler, path string) *httptest.Respo
 }
 
 // startUnjoined starts a node that does not wait for its cluster, as Open does for 10 seconds.
-func startUnjoined(t *testing.T, cfg nodeapi.Config) *Limiter {
+func startUnjoined(t *testing.T, cfg node.Config) *Limiter {
 	t.Helper()
 	cfg.Name, cfg.Peer, cfg.Gossip, cfg.JoinTimeout = "new", "127.0.0.1:0", "127.0.0.1:0", 1
-	node, err := nodeapi.Start(t.Context(), cfg)
+	node, err := node.Start(t.Context(), cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,7 +37,7 @@ func startUnjoined(t *testing.T, cfg nodeapi.Config) *Limiter {
 
 func TestOnlyARefusalMakesANewInstanceUnready(t *testing.T) {
 	old := mustOpen(t, "RINGLIMIT_NAME=old", "RINGLIMIT_PEER=127.0.0.1:0", "RINGLIMIT_GOSSIP=127.0.0.1:0", "RINGLIMIT_SECRET="+secret)
-	refused := startUnjoined(t, nodeapi.Config{Join: []string{old.Node().GossipAddr()}, Secret: []byte("the secret after a change")})
+	refused := startUnjoined(t, node.Config{Join: []string{old.Node().GossipAddr()}, Secret: []byte("the secret after a change")})
 	err := launch.Await(t.Context(), func(context.Context) error {
 		if err := refused.Node().Ready(); !strings.Contains(err.Error(), "different secret;") {
 			return err
@@ -55,7 +55,7 @@ func TestOnlyARefusalMakesANewInstanceUnready(t *testing.T) {
 	for name, rl := range map[string]*Limiter{
 		"serving":              old,
 		"ready before":         refused,
-		"waiting for a quorum": startUnjoined(t, nodeapi.Config{Join: []string{"127.0.0.1:1"}, Expect: 3}),
+		"waiting for a quorum": startUnjoined(t, node.Config{Join: []string{"127.0.0.1:1"}, Expect: 3}),
 		"without a node":       New(ringlimittest.New(nil)),
 	} {
 		expect(t, name, getLocally(t, rl.Readiness(), "/readyz").Code, http.StatusOK)

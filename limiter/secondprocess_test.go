@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 )
@@ -70,8 +69,8 @@ func TestASecondOpenSharesTheLimitsAndTakesOver(t *testing.T) {
 	var host sharedHost
 	first := host.mustOpen(t)
 	second := host.mustOpen(t)
-	if !allowsOnce(t, first) || allowsOnce(t, second) || len((*nodeapi.Node)(second.Node()).Members()) != 2 {
-		t.Errorf("the limit is not shared among %+v", (*nodeapi.Node)(second.Node()).Members())
+	if !allowsOnce(t, first) || allowsOnce(t, second) || len(second.embedded.node.Members()) != 2 {
+		t.Errorf("the limit is not shared among %+v", second.embedded.node.Members())
 	}
 	if status, text := readinessOf(t, second); status != http.StatusOK {
 		t.Errorf("the second process is not ready: %s", text)

@@ -16,7 +16,7 @@ import (
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile/testca"
 )
 
@@ -91,8 +91,8 @@ func TestAnInstanceIsNotReadyIfTheServersRefuseItsLimits(t *testing.T) {
 	expect(t, "a program without limits in code", send(onlyRules.Readiness(), "/readyz").Code, http.StatusOK)
 }
 
-func nodeWithoutCallerLimits(t *testing.T) *nodeapi.Node {
-	node, err := nodeapi.Start(t.Context(), nodeapi.Config{Name: "a", NoPorts: true, NoCallerLimits: true, Logger: slog.New(slog.DiscardHandler)})
+func nodeWithoutCallerLimits(t *testing.T) *node.Node {
+	node, err := node.Start(t.Context(), node.Config{Name: "a", NoPorts: true, NoCallerLimits: true, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

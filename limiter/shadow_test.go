@@ -10,14 +10,14 @@ import (
 
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 )
 
 // enforcingNode ignores the field Shadow, as a node of 0.7.0 does.
-type enforcingNode struct{ node *nodeapi.Node }
+type enforcingNode struct{ node *node.Node }
 
 func enforced(req limit.Request) limit.Request {
 	if req.Limit != nil {

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -117,7 +117,7 @@ func isTemporary(err error) bool {
 		error
 		Refused()
 	}](err)
-	if isRefused || errors.Is(err, nodeapi.ErrLeft) {
+	if isRefused || errors.Is(err, forward.ErrLeft) {
 		return false
 	}
 	failure, ok := errors.AsType[interface {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/remote"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -44,7 +44,7 @@ func inEachWay(t *testing.T, test func(t *testing.T, newChecker checkerMaker)) {
 // These types embed the concrete checkers, so that a middleware finds their optional methods.
 type (
 	timedNode struct {
-		*nodeapi.Node
+		*node.Node
 		bubbleClock
 	}
 	timedServers struct {

@@ -10,7 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
@@ -36,8 +36,8 @@ func ExampleLimiter_Reserve() {
 	// 900 left, 0 in use
 }
 
-func startNode(t *testing.T, set *rules.Set) *nodeapi.Node {
-	node, err := nodeapi.Start(t.Context(), nodeapi.Config{Name: "node", Rules: set, Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Deadline: time.Minute / 2})
+func startNode(t *testing.T, set *rules.Set) *node.Node {
+	node, err := node.Start(t.Context(), node.Config{Name: "node", Rules: set, Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Deadline: time.Minute / 2})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -28,7 +28,7 @@ import (
 // request would have to wait. A Limiter is safe for concurrent use.
 type Limiter struct {
 	engine *engine.Engine
-	view   usage.Console
+	view   *usage.View
 	holds  *hold.Registry
 
 	mu      sync.Mutex
@@ -48,7 +48,7 @@ func New(set *rules.Set) *Limiter {
 	l.engine = engine.New(engine.Config{Rules: fixedRules{set}, Counters: counters{l}, Holds: l.holds, Now: func() int64 { return l.Now().UnixNano() }})
 	view := l.engine.ViewConfig()
 	view.Search = counters{l}.search
-	l.view = usage.Console{View: usage.New(view)}
+	l.view = usage.New(view)
 	return l
 }
 

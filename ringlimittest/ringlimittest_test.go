@@ -12,7 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
@@ -67,7 +67,7 @@ func TestLawDecidesAsANode(t *testing.T) {
 	set := rules.MustNew(
 		rules.Tier("default", rules.Per("user", 5, year), rules.Per("address", 13, year).CountBy("ip"), strict),
 		rules.Tier("gold", rules.Per("user", 7, year), shadow))
-	node, err := nodeapi.Start(t.Context(), nodeapi.Config{Name: "node", Rules: set, Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Deadline: time.Minute / 2})
+	node, err := node.Start(t.Context(), node.Config{Name: "node", Rules: set, Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Deadline: time.Minute / 2})
 	if err != nil {
 		t.Fatal(err)
 	}

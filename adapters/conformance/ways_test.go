@@ -9,7 +9,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limiter"
 	"github.com/ringlimit/ringlimit/ringlimittest"
@@ -61,7 +61,7 @@ func openWithServer(t *testing.T, set *rules.Set, defaults ...limiter.Option) *l
 }
 
 func startServer(t *testing.T, set *rules.Set) (address string) {
-	node, err := nodeapi.Start(t.Context(), nodeapi.Config{Name: "a", NoPorts: true, Rules: set, Logger: slog.New(slog.DiscardHandler)})
+	node, err := node.Start(t.Context(), node.Config{Name: "a", NoPorts: true, Rules: set, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,8 +12,9 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/bench/cpu"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 // BenchmarkForwarded is Node.Check of counters that the other of two nodes owns, beside plain
@@ -64,19 +65,19 @@ func forwarding(b *testing.B) ask {
 	if err != nil {
 		b.Fatal(err)
 	}
-	start := func(cfg nodeapi.Config) *nodeapi.Node {
+	start := func(cfg node.Config) *node.Node {
 		cfg.Rules, cfg.Peer, cfg.Gossip, cfg.Deadline = set, "127.0.0.1:0", "127.0.0.1:0", time.Second
-		n, err := nodeapi.Start(context.Background(), cfg)
+		n, err := node.Start(context.Background(), cfg)
 		if err != nil {
 			b.Fatal(err)
 		}
 		b.Cleanup(func() { _ = n.Leave(context.Background()) })
 		return n
 	}
-	owner := start(nodeapi.Config{Name: "owner"})
-	gateway := start(nodeapi.Config{Name: "gateway", Forwarder: true, Join: []string{owner.GossipAddr()}})
+	owner := start(node.Config{Name: "owner"})
+	gateway := start(node.Config{Name: "gateway", Forwarder: true, Join: []string{owner.GossipAddr()}})
 	return func(key string) (bool, error) {
-		v, err := gateway.Check(context.Background(), nodeapi.Request{Key: key, Route: "POST /v1/charges"})
+		v, err := gateway.Check(context.Background(), limit.Request{Key: key, Route: "POST /v1/charges"})
 		if err == nil && v.Source.Decider() != "owner" {
 			return false, fmt.Errorf("the verdict is by %q", v.Source)
 		}

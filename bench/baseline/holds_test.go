@@ -9,23 +9,23 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/bench/cpu"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // ownerAndGateway starts two nodes in this process, of which only the first owns counters.
-func ownerAndGateway(b *testing.B, rule rules.Rule) (owner, gateway *nodeapi.Node) {
+func ownerAndGateway(b *testing.B, rule rules.Rule) (owner, gateway *node.Node) {
 	set := rules.MustNew(rules.Tier("default", rule))
-	owner = startNode(b, "owner", set, nodeapi.Config{})
-	return owner, startNode(b, "gateway", set, nodeapi.Config{Forwarder: true, Join: []string{owner.GossipAddr()}})
+	owner = startNode(b, "owner", set, node.Config{})
+	return owner, startNode(b, "gateway", set, node.Config{Forwarder: true, Join: []string{owner.GossipAddr()}})
 }
 
 // BenchmarkHolds reports the processor time of a Reserve and its Settle, over that of a Check: the median of short turns.
 func BenchmarkHolds(b *testing.B) {
 	owner, gateway := ownerAndGateway(b, rules.PerMinute("all", 100_000_000_000))
 	keys := customers(10_000)
-	compare := func(name string, n *nodeapi.Node, callers int) {
+	compare := func(name string, n *node.Node, callers int) {
 		b.Run(fmt.Sprintf("%s/%d callers", name, callers), func(b *testing.B) {
 			const turns = 21
 			var ratios []float64
@@ -43,9 +43,9 @@ func BenchmarkHolds(b *testing.B) {
 	compare("forwarded", gateway, 64)
 }
 
-func holding(n *nodeapi.Node) ask {
+func holding(n *node.Node) ask {
 	return func(key string) (bool, error) {
-		hold, v, err := n.Reserve(context.Background(), nodeapi.Request{Key: key, Route: "POST /v1/charges", Cost: 100})
+		hold, v, err := n.Reserve(context.Background(), limit.Request{Key: key, Route: "POST /v1/charges", Cost: 100})
 		hold.Settle(40)
 		return v.Allowed && v.Source.ByOwner(), err
 	}

@@ -8,19 +8,20 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 // BenchmarkLeases has an owner, three gateways that borrow and three that do not, all in this process. Each
 // figure is the median of ratios of processor time a check, or of checks a second, in short turns.
 func BenchmarkLeases(b *testing.B) {
 	set := rules.MustNew(rules.Tier("default", rules.PerMinute("all", 100_000_000_000)))
-	owner := startNode(b, "owner", set, nodeapi.Config{})
-	gateways := map[bool][]*nodeapi.Node{}
+	owner := startNode(b, "owner", set, node.Config{})
+	gateways := map[bool][]*node.Node{}
 	for i := range 6 {
 		borrows := i < 3
-		gateways[borrows] = append(gateways[borrows], startNode(b, fmt.Sprint("gateway-", i), set, nodeapi.Config{Forwarder: true, Leases: borrows, Join: []string{owner.GossipAddr()}}))
+		gateways[borrows] = append(gateways[borrows], startNode(b, fmt.Sprint("gateway-", i), set, node.Config{Forwarder: true, Leases: borrows, Join: []string{owner.GossipAddr()}}))
 	}
 	busy, many := []string{"busy"}, customers(100_000)
 	compare := func(name string, callers int, keys []string, ours, peer ask) {
@@ -49,10 +50,10 @@ func BenchmarkLeases(b *testing.B) {
 }
 
 // asking asks the nodes in turn.
-func asking(nodes ...*nodeapi.Node) ask {
+func asking(nodes ...*node.Node) ask {
 	var turn atomic.Uint32
 	return func(key string) (bool, error) {
-		v, err := nodes[int(turn.Add(1))%len(nodes)].Check(context.Background(), nodeapi.Request{Key: key, Route: "POST /v1/charges"})
+		v, err := nodes[int(turn.Add(1))%len(nodes)].Check(context.Background(), limit.Request{Key: key, Route: "POST /v1/charges"})
 		if err == nil && !v.Source.ByOwner() {
 			return false, fmt.Errorf("the verdict is by %q", v.Source)
 		}
@@ -60,9 +61,9 @@ func asking(nodes ...*nodeapi.Node) ask {
 	}
 }
 
-func startNode(b *testing.B, name string, set *rules.Set, cfg nodeapi.Config) *nodeapi.Node {
+func startNode(b *testing.B, name string, set *rules.Set, cfg node.Config) *node.Node {
 	cfg.Name, cfg.Rules, cfg.Peer, cfg.Gossip, cfg.Deadline = name, set, "127.0.0.1:0", "127.0.0.1:0", time.Second
-	n, err := nodeapi.Start(context.Background(), cfg)
+	n, err := node.Start(context.Background(), cfg)
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/load"
 	"github.com/ringlimit/ringlimit/bench/report"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -80,18 +80,18 @@ func MeasureDisk(ctx context.Context, p DiskPlan, say func(string)) (d Disk, err
 }
 
 // hourly is a node with counters of an hour that refuse nobody.
-func hourly(ctx context.Context, dataDir string) (*nodeapi.Node, error) {
+func hourly(ctx context.Context, dataDir string) (*node.Node, error) {
 	set, err := rules.Parse("rules.yaml", []byte("tiers: {default: [{name: all, algorithm: fixed_window, limit: 1000000000, window: 1h}]}"))
 	if err != nil {
 		return nil, err
 	}
-	return nodeapi.Start(ctx, nodeapi.Config{
+	return node.Start(ctx, node.Config{
 		Name: "alone", Rules: set, Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Memory: 8 << 30, DataDir: dataDir,
 	})
 }
 
 // leave ends a node, which writes all its counters.
-func leave(n *nodeapi.Node) (time.Duration, error) {
+func leave(n *node.Node) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	began := time.Now()
@@ -99,7 +99,7 @@ func leave(n *nodeapi.Node) (time.Duration, error) {
 	return time.Since(began), err
 }
 
-func ask(n *nodeapi.Node) load.Ask {
+func ask(n *node.Node) load.Ask {
 	return func(ctx context.Context, keys []string) (admitted int, err error) {
 		for _, key := range keys {
 			v, err := n.Check(ctx, limit.Request{Key: key})
@@ -136,7 +136,7 @@ func compare(ctx context.Context, p DiskPlan) (report.Figure, error) {
 		return report.Figure{}, err
 	}
 	keys := load.NewKeys(spread)
-	rate := func(n *nodeapi.Node) (float64, error) {
+	rate := func(n *node.Node) (float64, error) {
 		if err := sleep(ctx, p.Pause); err != nil {
 			return 0, err
 		}
@@ -182,7 +182,7 @@ func (p *DiskPlan) fill(ctx context.Context, dataDir string) (w Waits, stop time
 }
 
 // steadily checks about 30,000 times a second, by callers so many that a stall meets some.
-func steadily(ctx context.Context, n *nodeapi.Node, counters int, lasts time.Duration) (Waits, error) {
+func steadily(ctx context.Context, n *node.Node, counters int, lasts time.Duration) (Waits, error) {
 	const callers, pause = 32, time.Millisecond
 	over, end := context.WithTimeout(ctx, lasts)
 	defer end()

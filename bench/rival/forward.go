@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/ringlimit/ringlimit/bench/load"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -16,14 +16,14 @@ type forward struct {
 	fleet  Fleet
 	owners int
 	tier   string
-	node   *nodeapi.Node
+	node   *node.Node
 }
 
 func (f *forward) Start(ctx context.Context, env *Env) (err error) {
 	if err := f.fleet.Start(ctx, env, f.owners, 0); err != nil {
 		return err
 	}
-	f.node, err = start(ctx, f.fleet.limit, nodeapi.Config{
+	f.node, err = start(ctx, f.fleet.limit, node.Config{
 		Name: "gateway", Forwarder: true, Join: []string{f.fleet.nodes[0].Gossip}, Secret: []byte(f.fleet.secret),
 		Deadline: f.fleet.deadline(),
 	})
@@ -34,7 +34,7 @@ func (f *forward) Start(ctx context.Context, env *Env) (err error) {
 }
 
 // seesAll waits until each node sees so many members.
-func seesAll(ctx context.Context, members int, nodes ...*nodeapi.Node) error {
+func seesAll(ctx context.Context, members int, nodes ...*node.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	return launch.Await(ctx, func(context.Context) error {
@@ -49,7 +49,7 @@ func seesAll(ctx context.Context, members int, nodes ...*nodeapi.Node) error {
 
 func (f *forward) Caller(int) load.Ask {
 	return one(func(ctx context.Context, key string) (bool, error) {
-		v, err := f.node.Check(ctx, nodeapi.Request{Key: key, Tier: f.tier})
+		v, err := f.node.Check(ctx, limit.Request{Key: key, Tier: f.tier})
 		return v.Allowed, expect(&v, limit.SourceForwarded, err)
 	})
 }
@@ -64,13 +64,13 @@ func (d *denied) Start(ctx context.Context, env *Env) error {
 	if err := d.forward.Start(ctx, env); err != nil {
 		return err
 	}
-	_, err := d.node.Check(ctx, nodeapi.Request{Key: load.Name(0), Tier: "refused"})
+	_, err := d.node.Check(ctx, limit.Request{Key: load.Name(0), Tier: "refused"})
 	return err
 }
 
 func (d *denied) Caller(int) load.Ask {
 	return one(func(ctx context.Context, key string) (bool, error) {
-		v, err := d.node.Check(ctx, nodeapi.Request{Key: key, Tier: "refused"})
+		v, err := d.node.Check(ctx, limit.Request{Key: key, Tier: "refused"})
 		if v.Source == limit.SourceForwarded {
 			return v.Allowed, err
 		}

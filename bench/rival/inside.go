@@ -6,7 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/load"
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -14,14 +14,14 @@ import (
 // in the caller's process: its figures are of both ends of the hop.
 type inside struct {
 	limit          Limit
-	owner, gateway *nodeapi.Node
+	owner, gateway *node.Node
 }
 
 func (b *inside) Start(ctx context.Context, _ *Env) (err error) {
-	if b.owner, err = start(ctx, b.limit, nodeapi.Config{Name: "owner"}); err != nil {
+	if b.owner, err = start(ctx, b.limit, node.Config{Name: "owner"}); err != nil {
 		return err
 	}
-	b.gateway, err = start(ctx, b.limit, nodeapi.Config{Name: "gateway", Forwarder: true, Join: []string{b.owner.GossipAddr()}})
+	b.gateway, err = start(ctx, b.limit, node.Config{Name: "gateway", Forwarder: true, Join: []string{b.owner.GossipAddr()}})
 	if err != nil {
 		leave(b.owner)
 		return err
@@ -31,7 +31,7 @@ func (b *inside) Start(ctx context.Context, _ *Env) (err error) {
 
 func (b *inside) Caller(int) load.Ask {
 	return one(func(ctx context.Context, key string) (bool, error) {
-		v, err := b.gateway.Check(ctx, nodeapi.Request{Key: key})
+		v, err := b.gateway.Check(ctx, limit.Request{Key: key})
 		return v.Allowed, expect(&v, limit.SourceForwarded, err)
 	})
 }
@@ -45,13 +45,13 @@ func (b *inside) Stop() {
 type insideAll struct{ inside }
 
 func (b *insideAll) Caller(int) load.Ask {
-	var reqs []nodeapi.Request
+	var reqs []limit.Request
 	return func(ctx context.Context, keys []string) (admitted int, err error) {
 		reqs = reqs[:0]
 		for _, key := range keys {
-			reqs = append(reqs, nodeapi.Request{Key: key})
+			reqs = append(reqs, limit.Request{Key: key})
 		}
-		b.gateway.CheckAll(ctx, reqs, func(_ int, v *nodeapi.Verdict, wrong error) {
+		b.gateway.CheckAll(ctx, reqs, func(_ int, v *limit.Verdict, wrong error) {
 			if wrong == nil {
 				wrong = expect(v, limit.SourceForwarded, nil)
 			}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/bench/load"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -42,18 +42,18 @@ func ruleText(l Limit) string {
 }
 
 // start is a node on free ports of loopback.
-func start(ctx context.Context, l Limit, cfg nodeapi.Config) (*nodeapi.Node, error) {
+func start(ctx context.Context, l Limit, cfg node.Config) (*node.Node, error) {
 	set, err := rules.Parse("rules.yaml", []byte(ruleText(l)))
 	if err != nil {
 		return nil, err
 	}
 	cfg.Rules, cfg.Peer, cfg.Gossip, cfg.Memory = set, "127.0.0.1:0", "127.0.0.1:0", room
 	cfg.Deadline = cmp.Or(cfg.Deadline, deadline)
-	return nodeapi.Start(ctx, cfg)
+	return node.Start(ctx, cfg)
 }
 
 // leave ends a node. Its counters may be lost.
-func leave(n *nodeapi.Node) {
+func leave(n *node.Node) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	_ = n.Leave(ctx)
@@ -62,17 +62,17 @@ func leave(n *nodeapi.Node) {
 // owner is one node that owns all counters, asked in its own process.
 type owner struct {
 	limit Limit
-	node  *nodeapi.Node
+	node  *node.Node
 }
 
 func (o *owner) Start(ctx context.Context, _ *Env) (err error) {
-	o.node, err = start(ctx, o.limit, nodeapi.Config{Name: "alone"})
+	o.node, err = start(ctx, o.limit, node.Config{Name: "alone"})
 	return err
 }
 
 func (o *owner) Caller(int) load.Ask {
 	return one(func(ctx context.Context, key string) (bool, error) {
-		v, err := o.node.Check(ctx, nodeapi.Request{Key: key})
+		v, err := o.node.Check(ctx, limit.Request{Key: key})
 		return v.Allowed, expect(&v, limit.SourceOwner, err)
 	})
 }
@@ -82,7 +82,7 @@ func (o *owner) Stop() { leave(o.node) }
 func (o *owner) Used(context.Context) (int64, error) { return heap(), nil }
 
 // expect refuses a verdict of another source: on_failure answers fast.
-func expect(v *nodeapi.Verdict, source limit.Source, err error) error {
+func expect(v *limit.Verdict, source limit.Source, err error) error {
 	if err == nil && v.Source != source {
 		return fmt.Errorf("the verdict is by %q, not by %q: %+v", v.Source, source, *v)
 	}

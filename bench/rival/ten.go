@@ -8,8 +8,9 @@ import (
 	pb "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/bench/baseline"
 	"github.com/ringlimit/ringlimit/bench/load"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 // nodesInside is n nodes of ringlimit in the caller's process, each with every n-th
@@ -17,12 +18,12 @@ import (
 type nodesInside struct {
 	limit Limit
 	n     int
-	nodes []*nodeapi.Node
+	nodes []*node.Node
 }
 
 func (t *nodesInside) Start(ctx context.Context, _ *Env) error {
 	for i := range t.n {
-		cfg := nodeapi.Config{Name: fmt.Sprintf("node-%d", i)}
+		cfg := node.Config{Name: fmt.Sprintf("node-%d", i)}
 		if i > 0 {
 			cfg.Join = []string{t.nodes[0].GossipAddr()}
 		}
@@ -38,7 +39,7 @@ func (t *nodesInside) Start(ctx context.Context, _ *Env) error {
 func (t *nodesInside) Caller(i int) load.Ask {
 	n := t.nodes[i%t.n]
 	return one(func(ctx context.Context, key string) (bool, error) {
-		v, err := n.Check(ctx, nodeapi.Request{Key: key})
+		v, err := n.Check(ctx, limit.Request{Key: key})
 		if err == nil && v.Source.Decider() != "owner" {
 			return false, fmt.Errorf("the verdict is by %q: %+v", v.Source, v)
 		}

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -50,7 +50,7 @@ func shell(t *testing.T, dir, script string) string {
 
 // serve returns the gRPC address of a node that admits two charges an hour.
 func serve(t *testing.T) string {
-	node, err := nodeapi.Start(t.Context(), nodeapi.Config{
+	node, err := node.Start(t.Context(), node.Config{
 		Name: "node", Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0",
 		Rules: rules.MustNew(rules.Tier("default", rules.PerHour("charges", 2).For("POST /v1/charges"))),
 	})

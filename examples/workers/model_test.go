@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/examples/llm/fakemodel"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limiter"
 )
@@ -51,7 +51,7 @@ func newWorkers(t *testing.T, p *provider, n int) (workers []*model) {
 	original := http.DefaultTransport
 	http.DefaultTransport = p
 	t.Cleanup(func() { http.DefaultTransport = original })
-	node, err := nodeapi.Start(t.Context(), nodeapi.Config{Name: "alone", NoPorts: true})
+	node, err := node.Start(t.Context(), node.Config{Name: "alone", NoPorts: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,8 +10,9 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/backup"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node/backups"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
 // Backup implements adminfront.Backuper.
@@ -20,7 +21,7 @@ func (a cluster) Backup(ctx context.Context, by adminfront.Author, to io.Writer)
 	if err != nil {
 		return err
 	}
-	if err := n.Backup(ctx, to); err != nil {
+	if err := n.Backups().Take(ctx, to); err != nil {
 		a.audit.Warn("a backup failed", "by", by.String(), "error", err)
 		return backupProblem(err)
 	}
@@ -34,7 +35,7 @@ func (a cluster) PartialBackup(ctx context.Context, by adminfront.Author, to io.
 	if err != nil {
 		return err
 	}
-	reason, err := n.PartialBackup(ctx, to)
+	reason, err := n.Backups().TakePartial(ctx, to)
 	switch {
 	case err != nil:
 		a.audit.Warn("a backup failed", "by", by.String(), "error", err)
@@ -59,7 +60,7 @@ func (a cluster) RestoreWith(ctx context.Context, by adminfront.Author, from io.
 	if err != nil {
 		return adminfront.RestoreReport{}, err
 	}
-	r, err := n.RestoreWith(ctx, from, nodeapi.RestoreOptions{
+	r, err := n.Backups().Restore(ctx, from, backups.RestoreOptions{
 		DryRun:       options.DryRun,
 		ReplaceRules: options.Rules == adminfront.ReplaceRules,
 		KeepRules:    options.Rules == adminfront.KeepRules,
@@ -92,7 +93,7 @@ func (a cluster) RestoreWith(ctx context.Context, by adminfront.Author, from io.
 	}, nil
 }
 
-func (a cluster) logRestore(by adminfront.Author, r *nodeapi.Restored, err error) {
+func (a cluster) logRestore(by adminfront.Author, r *backups.Restored, err error) {
 	switch {
 	case err != nil:
 		a.audit.Warn("a restore failed", "by", by.String(), "error", err)
@@ -133,7 +134,7 @@ func backupProblem(err error) error {
 		return front.NewProblem(http.StatusBadRequest, "", err.Error())
 	case isConflict:
 		return front.NewProblem(http.StatusConflict, "", err.Error())
-	case isBadRule, errors.Is(err, nodeapi.ErrFull):
+	case isBadRule, errors.Is(err, live.ErrFull):
 		return front.NewProblem(http.StatusConflict, "", "the cluster cannot take the backup's rules: "+err.Error())
 	}
 	return front.NewProblem(http.StatusServiceUnavailable, "", err.Error())

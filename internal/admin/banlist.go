@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
@@ -23,7 +23,7 @@ func (e *Editor) ListBans() (adminfront.BanList, error) {
 	return listBans(n, time.Now()), nil
 }
 
-func listBans(n *nodeapi.Node, now time.Time) (list adminfront.BanList) {
+func listBans(n *node.Node, now time.Time) (list adminfront.BanList) {
 	lists := publishedLists{node: n, byReason: map[string]bool{}}
 	var customers, others []string
 	for entry := range rules.ListEntries(n.Rules(), rules.BlockedEntity) {
@@ -50,7 +50,7 @@ func listBans(n *nodeapi.Node, now time.Time) (list adminfront.BanList) {
 }
 
 // blockOf describes an entry of blocked. It returns false if the entry has just been deleted.
-func blockOf(n *nodeapi.Node, name rules.EntityName) (status.Block, bool) {
+func blockOf(n *node.Node, name rules.EntityName) (status.Block, bool) {
 	body, etag, exists := n.ListEntry(name)
 	var e rules.ListEntry
 	err := json.Unmarshal(body, &e)
@@ -67,7 +67,7 @@ func blockOf(n *nodeapi.Node, name rules.EntityName) (status.Block, bool) {
 // publishedLists recognizes the entries of published lists by their reason, which is the name of their list. It asks
 // the node once for each reason, because a list may have a hundred thousand entries.
 type publishedLists struct {
-	node     *nodeapi.Node
+	node     *node.Node
 	byReason map[string]bool
 }
 

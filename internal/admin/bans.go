@@ -9,9 +9,10 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -28,7 +29,7 @@ func (e *Editor) Bans(entry string) []adminfront.Ban {
 	return bansOf(n, entry)
 }
 
-func bansOf(n *nodeapi.Node, entry string) (bans []adminfront.Ban) {
+func bansOf(n *node.Node, entry string) (bans []adminfront.Ban) {
 	for _, ban := range n.Bans(blockedName(entry)) {
 		bans = append(bans, adminfront.Ban{Entry: entry, Source: string(ban.Source), Reason: ban.Reason, Until: ban.Until})
 	}
@@ -48,7 +49,7 @@ func (e *Editor) PreviewBan(asked adminfront.BanRequest) (adminfront.BanPreview,
 	return preview, nil
 }
 
-func previewBan(n *nodeapi.Node, asked adminfront.BanRequest, now time.Time) (adminfront.BanPreview, error) {
+func previewBan(n *node.Node, asked adminfront.BanRequest, now time.Time) (adminfront.BanPreview, error) {
 	body, _ := json.Marshal(map[string]string{"until": asked.Until}) // strings only
 	name := blockedName(asked.Entry)
 	entry, err := n.Rules().PlaceListEntry(name, body)
@@ -61,14 +62,14 @@ func previewBan(n *nodeapi.Node, asked adminfront.BanRequest, now time.Time) (ad
 	for _, wider := range entriesAround(n.Rules(), entry, p.key, now) {
 		p.Bans = append(p.Bans, bansOf(n, wider.Name())...)
 	}
-	dryRun := nodeapi.Precondition{DryRun: true}
+	dryRun := live.Precondition{DryRun: true}
 	if asked.Action == adminfront.BlockAction {
 		_, err = n.PutListEntry(name, body, dryRun)
 		p.describeBlock()
 		return p.BanPreview, err
 	}
 	_, err = n.DeleteListEntry(name, dryRun)
-	if errors.Is(err, nodeapi.ErrNotFound) {
+	if errors.Is(err, live.ErrNotFound) {
 		p.say("Nothing will change, because there is no ban of %s that was made by hand.", p.subject())
 		p.describeOthers(p.Bans, "Requests are denied by %s.")
 		return p.BanPreview, nil
@@ -95,7 +96,7 @@ func entriesAround(set *rules.Set, entry rules.ListEntry, key string, now time.T
 // banPreview collects the sentences about a change of one entry.
 type banPreview struct {
 	adminfront.BanPreview
-	node  *nodeapi.Node
+	node  *node.Node
 	entry rules.ListEntry // as it is stored
 	key   string          // the entry's client as the caller named it
 	now   time.Time
@@ -185,7 +186,7 @@ func endOr(until time.Time, never string) string {
 }
 
 // whyStillListed explains why a deletion has left an entry of blocked or exempt alone.
-func whyStillListed(n *nodeapi.Node, e adminfront.Entity) string {
+func whyStillListed(n *node.Node, e adminfront.Entity) string {
 	for _, ban := range n.Bans(nameOf(e)) {
 		if ban.Source == rules.ListBan {
 			return fmt.Sprintf("the entry has no manual ban, but the published list %q has it; "+

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
 // ChangedBlocks is the body of the response to PATCH /v1/blocked.
@@ -26,10 +26,10 @@ func (e *Editor) ChangeBlocks(w adminfront.Write, body []byte) (adminfront.Docum
 		return adminfront.Document{}, err
 	}
 	if !e.lock(w.Abandoned) {
-		return adminfront.Document{}, e.problemOf(n, w.Entity, nodeapi.ErrAbandoned)
+		return adminfront.Document{}, e.problemOf(n, w.Entity, live.ErrAbandoned)
 	}
 	defer e.unlock()
-	changed, err := n.ChangeBlocksAs(w.Author.String(), body, w.Abandoned)
+	changed, err := n.ChangeBlocks(w.Author.String(), body, w.Abandoned)
 	if err != nil {
 		return adminfront.Document{}, e.problemOf(n, w.Entity, err)
 	}

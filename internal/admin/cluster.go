@@ -9,10 +9,11 @@ import (
 	"log/slog"
 	"net/http"
 
+	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -20,7 +21,7 @@ import (
 )
 
 // Node returns the node, or the response to a request that comes before there is one.
-type Node func() (*nodeapi.Node, error)
+type Node func() (*node.Node, error)
 
 // Handler completes cfg with what leads to the editor's node, and returns the admin API.
 func Handler(cfg adminfront.Config, e *Editor, identity *httpfront.Identity) http.Handler {
@@ -143,7 +144,7 @@ func (a cluster) Locate(ctx context.Context, req limit.Request) (adminfront.Loca
 }
 
 // hasHashedEntry reports whether the request matches an entry of clients, blocked or exempt by the hash of its key.
-func hasHashedEntry(n *nodeapi.Node, req limit.Request) bool {
+func hasHashedEntry(n *node.Node, req limit.Request) bool {
 	if n.Rules().EntryOf(req.Key).Name != req.Key {
 		return true
 	}
@@ -162,7 +163,7 @@ func (a cluster) LocateDescriptor(ctx context.Context, domain, descriptor string
 	return shownLocation(&at), err
 }
 
-func shownLocation(at *nodeapi.Location) adminfront.Location {
+func shownLocation(at *node.Location) adminfront.Location {
 	shown := adminfront.Location{Key: at.Name, Partition: at.Partition, Owner: string(at.Owner), Verdict: at.Verdict}
 	if at.Holding != nil {
 		shown.Holding = new(adminfront.Holding)
@@ -202,7 +203,7 @@ func (a cluster) Begin(ctx context.Context, by adminfront.Author) (adminfront.Be
 	a.audit.Info("received the command to start serving without the missing nodes", "by", by.String())
 	err = n.Begin(ctx)
 	switch {
-	case errors.Is(err, nodeapi.ErrLeft):
+	case errors.Is(err, forward.ErrLeft):
 		return adminfront.Begun{}, front.NewProblem(http.StatusServiceUnavailable, "", "the node has left its cluster; try another node")
 	case err != nil && ctx.Err() != nil:
 		return adminfront.Begun{}, front.NewProblem(http.StatusServiceUnavailable, "", err.Error())

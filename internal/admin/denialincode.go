@@ -3,14 +3,14 @@ package admin
 import (
 	"context"
 
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // denialInCode returns the verdict of a limit in code that denies the client of req, if there is one. The rules do not
 // lead to such a limit, so only a lookup finds it.
-func denialInCode(ctx context.Context, n *nodeapi.Node, req limit.Request) (limit.Verdict, bool) {
+func denialInCode(ctx context.Context, n *node.Node, req limit.Request) (limit.Verdict, bool) {
 	subject := status.Subject{Name: req.Key}
 	if req.Literal {
 		subject.Kind = status.KeySubject

@@ -11,11 +11,14 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
+	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -109,7 +112,7 @@ func (e *Editor) Change(c adminfront.Change) (adminfront.Outcome, error) {
 	written, err := e.write(n, c)
 	if err != nil {
 		failed := adminfront.Outcome{Confirmation: adminfront.Confirmation(written.Confirmation)}
-		if errors.Is(err, nodeapi.ErrNotFound) && isListed(n, c.Entity) {
+		if errors.Is(err, live.ErrNotFound) && isListed(n, c.Entity) {
 			return failed, front.NewProblem(http.StatusNotFound, string(c.Entity.Kind), whyStillListed(n, c.Entity))
 		}
 		return failed, e.problemOf(n, adminfront.Entity{Kind: c.Entity.Kind, Name: cmp.Or(written.Name, c.Entity.Name)}, err)
@@ -122,12 +125,12 @@ func (e *Editor) Change(c adminfront.Change) (adminfront.Outcome, error) {
 }
 
 // write makes and logs a change, or tries it.
-func (e *Editor) write(n *nodeapi.Node, c adminfront.Change) (written nodeapi.Written, err error) {
+func (e *Editor) write(n *node.Node, c adminfront.Change) (written rulebook.Written, err error) {
 	if !e.lock(c.Abandoned) {
-		return written, nodeapi.ErrAbandoned
+		return written, live.ErrAbandoned
 	}
 	defer e.unlock()
-	record := func(written nodeapi.Written) { e.logWrite(n.Rules(), c.Write, written) }
+	record := func(written rulebook.Written) { e.logWrite(n.Rules(), c.Write, written) }
 	switch c.Method {
 	case http.MethodPatch:
 		return patch(n, c, record)
@@ -165,7 +168,7 @@ const onlyInRuleFile = "the entry is already deleted, and only the rule file's e
 	"to lift that one, remove it from the file, or delete it with its ETag in If-Match"
 
 // isListed reports whether an entity is an existing entry of blocked or exempt.
-func isListed(n *nodeapi.Node, e adminfront.Entity) bool {
+func isListed(n *node.Node, e adminfront.Entity) bool {
 	if !e.Kind.IsList() {
 		return false
 	}
@@ -203,7 +206,7 @@ func (e *Editor) Apply(set *rules.Set, by string, everything bool) error {
 	return err
 }
 
-func document(n *nodeapi.Node, of adminfront.Entity) (adminfront.Document, bool) {
+func document(n *node.Node, of adminfront.Entity) (adminfront.Document, bool) {
 	switch of.Kind {
 	case adminfront.Blocked, adminfront.Exempt:
 		return listDocument(n, of)
@@ -226,11 +229,11 @@ func document(n *nodeapi.Node, of adminfront.Entity) (adminfront.Document, bool)
 	return adminfront.Document{Body: body, ETag: etag}, ok
 }
 
-func preconditionOf(c adminfront.Change) nodeapi.Precondition {
-	return nodeapi.Precondition{IfMatch: c.IfMatch, IfNoneMatch: c.IfNoneMatch, Abandoned: c.Abandoned, DryRun: c.DryRun, Author: c.Author.String()}
+func preconditionOf(c adminfront.Change) live.Precondition {
+	return live.Precondition{IfMatch: c.IfMatch, IfNoneMatch: c.IfNoneMatch, Abandoned: c.Abandoned, DryRun: c.DryRun, Author: c.Author.String()}
 }
 
-func put(n *nodeapi.Node, of adminfront.Entity, body []byte, p nodeapi.Precondition) (nodeapi.Written, error) {
+func put(n *node.Node, of adminfront.Entity, body []byte, p live.Precondition) (rulebook.Written, error) {
 	switch of.Kind {
 	case adminfront.Blocked, adminfront.Exempt:
 		return n.PutListEntry(nameOf(of), body, p)
@@ -248,7 +251,7 @@ func put(n *nodeapi.Node, of adminfront.Entity, body []byte, p nodeapi.Precondit
 	return n.PutLimits(of.Name, body, p)
 }
 
-func remove(n *nodeapi.Node, of adminfront.Entity, p nodeapi.Precondition) (nodeapi.Written, error) {
+func remove(n *node.Node, of adminfront.Entity, p live.Precondition) (rulebook.Written, error) {
 	switch of.Kind {
 	case adminfront.Blocked, adminfront.Exempt:
 		return n.DeleteListEntry(nameOf(of), p)
@@ -267,29 +270,29 @@ func remove(n *nodeapi.Node, of adminfront.Entity, p nodeapi.Precondition) (node
 }
 
 // problemOf returns the response of the admin API to a change that failed.
-func (e *Editor) problemOf(n *nodeapi.Node, of adminfront.Entity, err error) error {
+func (e *Editor) problemOf(n *node.Node, of adminfront.Entity, err error) error {
 	bad, isBad := errors.AsType[*rules.Error](err)
 	_, isInput := errors.AsType[*limit.InputError](err)
 	_, isProblem := errors.AsType[*front.Problem](err)
 	switch {
 	case isInput, isProblem:
 		return err
-	case errors.Is(err, nodeapi.ErrInUse): // first, because this error also is a *rules.Error
+	case errors.Is(err, live.ErrInUse): // first, because this error also is a *rules.Error
 		return inUse(n.Rules(), of.Name)
 	case isBad:
 		return badRules(bad)
-	case errors.Is(err, nodeapi.ErrPrecondition):
+	case errors.Is(err, live.ErrPrecondition):
 		return front.NewProblem(http.StatusPreconditionFailed, "", err.Error())
-	case errors.Is(err, nodeapi.ErrNotFound):
+	case errors.Is(err, live.ErrNotFound):
 		return notFound(of)
-	case errors.Is(err, nodeapi.ErrFull):
+	case errors.Is(err, live.ErrFull):
 		return front.NewProblem(http.StatusInsufficientStorage, "", err.Error())
-	case errors.Is(err, nodeapi.ErrAbandoned):
+	case errors.Is(err, live.ErrAbandoned):
 		e.log.Warn("a rule change was not made, because its caller had closed the connection", "kind", string(of.Kind))
 		return front.NewProblem(http.StatusRequestTimeout, "", "the change was not made, because the connection was closed")
-	case errors.Is(err, nodeapi.ErrNoRules):
+	case errors.Is(err, live.ErrNoRules):
 		return front.NewProblem(http.StatusServiceUnavailable, "", "this node has not received the cluster's rules yet; try another node")
-	case errors.Is(err, nodeapi.ErrLeft):
+	case errors.Is(err, forward.ErrLeft):
 		return front.NewProblem(http.StatusServiceUnavailable, "", "the node is leaving its cluster; try another node")
 	}
 	e.log.Error("a rule change could not be saved, so it was not applied", "entity", of.ForLog(n.Rules().StoredKey), "error", err)
@@ -342,7 +345,7 @@ func someOf(names iter.Seq[string]) (some []string) {
 }
 
 // logWrite logs the changes of a PUT or DELETE.
-func (e *Editor) logWrite(set *rules.Set, w adminfront.Write, written nodeapi.Written) {
+func (e *Editor) logWrite(set *rules.Set, w adminfront.Write, written rulebook.Written) {
 	by := w.Author.String()
 	name := rules.EntityName{Kind: rules.EntityKind(w.Entity.Kind), Name: written.Name}
 	changes := changesOf(name, written)
@@ -354,7 +357,7 @@ func (e *Editor) logWrite(set *rules.Set, w adminfront.Write, written nodeapi.Wr
 
 // changesOf compares only the changed entity, because there may be a hundred thousand. If this
 // version cannot read the old body, the result has both bodies.
-func changesOf(name rules.EntityName, written nodeapi.Written) []rules.Change {
+func changesOf(name rules.EntityName, written rulebook.Written) []rules.Change {
 	if name.Kind == rules.RaiseEntity {
 		return []rules.Change{{Entity: name, From: string(written.Was), To: string(written.Is)}}
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -19,7 +19,7 @@ func TestAuditOfWhatCannotBeRead(t *testing.T) {
 	for _, is := range []string{"", `{"rules":[{"name":"a","algorithm":"token_bucket","limit":1,"window":"1m"}]}`} {
 		var log bytes.Buffer
 		e := &Editor{audit: slog.New(slog.NewJSONHandler(&log, nil))}
-		written := nodeapi.Written{Was: []byte(newer), Name: "free"}
+		written := rulebook.Written{Was: []byte(newer), Name: "free"}
 		if is != "" {
 			written.Is = []byte(is)
 		}

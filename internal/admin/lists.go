@@ -2,7 +2,7 @@ package admin
 
 import (
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -11,7 +11,7 @@ func nameOf(of adminfront.Entity) rules.EntityName {
 }
 
 // listDocument returns an entry of blocked or exempt, or the whole list if the name is empty.
-func listDocument(n *nodeapi.Node, of adminfront.Entity) (adminfront.Document, bool) {
+func listDocument(n *node.Node, of adminfront.Entity) (adminfront.Document, bool) {
 	name := nameOf(of)
 	if of.Name == "" {
 		tag := n.RulesETag() // first; see Editor.All

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage"
@@ -88,7 +88,7 @@ func isUnknown(found *status.Lookup) bool {
 }
 
 // checkKey returns an error if the key looks like a broken address, and the cluster knows no such client.
-func checkKey(ctx context.Context, n *nodeapi.Node, req limit.Request) error {
+func checkKey(ctx context.Context, n *node.Node, req limit.Request) error {
 	broken := clientname.CheckTyped(&req, "add --literal to the command, or literal=true to the query")
 	if broken == nil {
 		return nil
@@ -100,7 +100,7 @@ func checkKey(ctx context.Context, n *nodeapi.Node, req limit.Request) error {
 	return err
 }
 
-func (a cluster) nameReader(n *nodeapi.Node) clientname.Reader {
+func (a cluster) nameReader(n *node.Node) clientname.Reader {
 	return clientname.Reader{IPv6Prefix: a.identity.IPv6Prefix(), Hashing: n.Rules().Names() != rules.PlainNames}
 }
 
@@ -111,7 +111,7 @@ func (a cluster) setIP(req *limit.Request, reader clientname.Reader) {
 }
 
 // otherTiers returns the tiers to try for a client, if req has no tier.
-func otherTiers(ctx context.Context, n *nodeapi.Node, req limit.Request) []string {
+func otherTiers(ctx context.Context, n *node.Node, req limit.Request) []string {
 	if req.Tier != "" || req.Limit != nil {
 		return nil
 	}

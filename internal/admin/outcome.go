@@ -5,13 +5,14 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
 )
 
 // outcomeOf describes a change that has been made or tried.
-func outcomeOf(n *nodeapi.Node, c adminfront.Change, written nodeapi.Written) adminfront.Outcome {
+func outcomeOf(n *node.Node, c adminfront.Change, written rulebook.Written) adminfront.Outcome {
 	name := rules.EntityName{Kind: rules.EntityKind(c.Entity.Kind), Name: written.Name}
 	o := adminfront.Outcome{
 		DryRun:       c.DryRun,
@@ -44,7 +45,7 @@ func outcomeOf(n *nodeapi.Node, c adminfront.Change, written nodeapi.Written) ad
 
 // concernsCustomers reports whether there can be anything to say about a write. Compiling a domain again, or
 // removing a row from a long list, would be slow for nothing.
-func concernsCustomers(name rules.EntityName, written nodeapi.Written) bool {
+func concernsCustomers(name rules.EntityName, written rulebook.Written) bool {
 	if name.Kind.IsList() {
 		return written.Was == nil
 	}
@@ -53,7 +54,7 @@ func concernsCustomers(name rules.EntityName, written nodeapi.Written) bool {
 
 // consequencesOf compares two sets that differ only in the written entity, so that it does not matter whether set has
 // the write, or has the writes of other nodes too.
-func consequencesOf(set *rules.Set, name rules.EntityName, written nodeapi.Written) (effects, warnings []string) {
+func consequencesOf(set *rules.Set, name rules.EntityName, written rulebook.Written) (effects, warnings []string) {
 	before, _ := set.WithLenient(map[rules.EntityName][]byte{name: written.Was})
 	after, _ := set.WithLenient(map[rules.EntityName][]byte{name: written.Is})
 	report := consequence.Of(before, after, time.Now())

@@ -3,7 +3,7 @@ package admin
 import (
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
@@ -12,7 +12,7 @@ import (
 const staleTag = `"stale"`
 
 // tagOverrides gives each override of a lookup the entity tag of its client or account.
-func tagOverrides(found *status.Lookup, n *nodeapi.Node) {
+func tagOverrides(found *status.Lookup, n *node.Node) {
 	for i := range found.Overrides {
 		found.Overrides[i].ETag = tagOfOverride(&found.Overrides[i], n)
 	}
@@ -20,7 +20,7 @@ func tagOverrides(found *status.Lookup, n *nodeapi.Node) {
 
 // tagOfOverride returns staleTag if the override has changed since it was looked up. The current tag would let the
 // reader overwrite a change that they have not seen.
-func tagOfOverride(seen *status.Override, n *nodeapi.Node) string {
+func tagOfOverride(seen *status.Override, n *node.Node) string {
 	name := rules.EntityName{Kind: rules.ClientEntity, Name: seen.Of.Name}
 	read := n.Client
 	if seen.Of.Kind == status.AccountSubject {

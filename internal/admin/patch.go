@@ -10,9 +10,11 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/entrypatch"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
 // maxPatchAttempts is how often a patch starts again because the entry has changed.
@@ -25,26 +27,26 @@ const maxPatchAttempts = 16
 // after each write it starts again, until it finds that the cluster's entry already has the patch. By then all members
 // have stored the write, so every competing write has either been seen or will fail its own condition.
 type patching struct {
-	node   *nodeapi.Node
+	node   *node.Node
 	change adminfront.Change
 	patch  entrypatch.Patch
 	now    time.Time
 }
 
 // patch applies a PATCH, and returns the last write. It passes each write to record.
-func patch(n *nodeapi.Node, c adminfront.Change, record func(nodeapi.Written)) (nodeapi.Written, error) {
+func patch(n *node.Node, c adminfront.Change, record func(rulebook.Written)) (rulebook.Written, error) {
 	parsed, err := entrypatch.Parse(c.Body)
 	if err != nil {
-		return nodeapi.Written{}, err
+		return rulebook.Written{}, err
 	}
 	p := patching{node: n, change: c, patch: parsed, now: time.Now()}
-	var last *nodeapi.Written
+	var last *rulebook.Written
 	for range maxPatchAttempts {
 		written, err := p.attempt()
 		switch {
 		case errors.Is(err, errEntryChanged):
 			continue
-		case errors.Is(err, nodeapi.ErrAbandoned) && last != nil: // the change has been made, but not verified
+		case errors.Is(err, live.ErrAbandoned) && last != nil: // the change has been made, but not verified
 			return *last, nil
 		case err != nil, c.DryRun:
 			return written, err
@@ -59,7 +61,7 @@ func patch(n *nodeapi.Node, c adminfront.Change, record func(nodeapi.Written)) (
 		p.change.Entity.Name = written.Name // a new entry may be stored under a hash
 		p.patch = p.patch.WithoutSecret()
 	}
-	return nodeapi.Written{}, front.NewProblem(http.StatusConflict, "", "others keep changing the entry, so the change may not have been made; try again")
+	return rulebook.Written{}, front.NewProblem(http.StatusConflict, "", "others keep changing the entry, so the change may not have been made; try again")
 }
 
 // errEntryChanged means that the cluster's entry is not the one that was read.
@@ -68,10 +70,10 @@ var errEntryChanged = errors.New("the entry has changed")
 func (p *patching) isConditional() bool { return p.change.IfMatch != "" || p.change.IfNoneMatch != "" }
 
 // attempt reads and patches the entry once. It writes the entry only if the patch changes it.
-func (p *patching) attempt() (nodeapi.Written, error) {
+func (p *patching) attempt() (rulebook.Written, error) {
 	entity, err := p.target()
 	if err != nil {
-		return nodeapi.Written{}, err
+		return rulebook.Written{}, err
 	}
 	current, _ := document(p.node, entity)
 	body, err := p.patch.Apply(current.Body, p.now)
@@ -79,18 +81,18 @@ func (p *patching) attempt() (nodeapi.Written, error) {
 		_, err = p.check(entity, preconditionOf(p.change))
 	}
 	if err != nil {
-		return nodeapi.Written{}, err
+		return rulebook.Written{}, err
 	}
 	written, err := p.replace(entity, current, body)
-	if errors.Is(err, nodeapi.ErrPrecondition) || errors.Is(err, nodeapi.ErrNotFound) {
+	if errors.Is(err, live.ErrPrecondition) || errors.Is(err, live.ErrNotFound) {
 		err = errEntryChanged
 	}
 	return written, err
 }
 
 // replace stores body, or deletes the entry if body is nil, provided that the cluster still has the current entry.
-func (p *patching) replace(entity adminfront.Entity, current adminfront.Document, body []byte) (nodeapi.Written, error) {
-	condition := nodeapi.Precondition{IfMatch: current.ETag, Abandoned: p.change.Abandoned, DryRun: p.change.DryRun, Author: p.change.Author.String()}
+func (p *patching) replace(entity adminfront.Entity, current adminfront.Document, body []byte) (rulebook.Written, error) {
+	condition := live.Precondition{IfMatch: current.ETag, Abandoned: p.change.Abandoned, DryRun: p.change.DryRun, Author: p.change.Author.String()}
 	if current.Body == nil {
 		condition.IfMatch, condition.IfNoneMatch = "", "*"
 	}
@@ -119,13 +121,13 @@ func isSameEntry(entity adminfront.Entity, canonical, body []byte) bool {
 
 // check returns ErrPrecondition unless a condition holds for the cluster's entry. It asks by a dry run, because that
 // first fetches the members' rules. The body of the dry run does not matter, and neither does its refusal.
-func (p *patching) check(entity adminfront.Entity, condition nodeapi.Precondition) (nodeapi.Written, error) {
+func (p *patching) check(entity adminfront.Entity, condition live.Precondition) (rulebook.Written, error) {
 	condition.DryRun = true
 	tried, err := put(p.node, entity, []byte(`{"billing_day":1}`), condition)
-	if _, refused := errors.AsType[*rules.Error](err); refused || errors.Is(err, nodeapi.ErrFull) {
+	if _, refused := errors.AsType[*rules.Error](err); refused || errors.Is(err, live.ErrFull) {
 		err = nil
 	}
-	return nodeapi.Written{Name: tried.Name, Confirmation: tried.Confirmation}, err
+	return rulebook.Written{Name: tried.Name, Confirmation: tried.Confirmation}, err
 }
 
 // target returns the entry to patch. A new entry must not hide another one, because the client would lose its tier.

@@ -9,7 +9,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -25,7 +26,7 @@ func (e *Editor) ListRaises() ([]status.Raise, error) {
 	return n.Raises(), nil
 }
 
-func raiseDocument(n *nodeapi.Node, name string) (adminfront.Document, bool) {
+func raiseDocument(n *node.Node, name string) (adminfront.Document, bool) {
 	r, exists := n.Raise(name)
 	stored := rules.Raise{
 		Client: r.Client, Account: r.Account, IP: r.IP, Everyone: r.Everyone, Rule: r.Rule,
@@ -36,7 +37,7 @@ func raiseDocument(n *nodeapi.Node, name string) (adminfront.Document, bool) {
 }
 
 // consequencesOfRaise describes a write of a raise.
-func consequencesOfRaise(n *nodeapi.Node, written nodeapi.Written) (effects, warnings []string) {
+func consequencesOfRaise(n *node.Node, written rulebook.Written) (effects, warnings []string) {
 	is := raiseIn(written.Is)
 	findUsed := func() consequence.UsedLimits { return usedLimits(n, is) }
 	report := consequence.OfRaise(n.Rules(), raiseIn(written.Was), is, time.Now(), findUsed)
@@ -47,7 +48,7 @@ func consequencesOfRaise(n *nodeapi.Node, written nodeapi.Written) (effects, war
 const raiseLookupTime = 2 * time.Second
 
 // usedLimits finds the limits in code that a raise may be meant for.
-func usedLimits(n *nodeapi.Node, r *rules.Raise) (used consequence.UsedLimits) {
+func usedLimits(n *node.Node, r *rules.Raise) (used consequence.UsedLimits) {
 	ctx, cancel := context.WithTimeout(context.Background(), raiseLookupTime)
 	defer cancel()
 	var cluster status.Cluster
@@ -77,8 +78,8 @@ func usedLimits(n *nodeapi.Node, r *rules.Raise) (used consequence.UsedLimits) {
 const inCodePrefix = limit.CallerTier + "/"
 
 // limitsInCode returns the limits in code that a key or an address has used, as far as a lookup finds them.
-func limitsInCode(ctx context.Context, n *nodeapi.Node, subject status.Subject) (used []consequence.LimitInCode) {
-	found, err := n.FindCustomer(ctx, subject, nodeapi.Request{})
+func limitsInCode(ctx context.Context, n *node.Node, subject status.Subject) (used []consequence.LimitInCode) {
+	found, err := n.FindCustomer(ctx, subject, limit.Request{})
 	if err != nil { // the raise then gets the warning that nothing was found
 		return nil
 	}

@@ -101,7 +101,7 @@ func TestCallerLimitsCanBeUnavailable(t *testing.T) {
 	expectRefusal(t, err, "limit", words)
 	_, _, err = e.Reserve(t.Context(), req)
 	expectRefusal(t, err, "limit", words)
-	_, err = usage.Console{View: usage.New(e.ViewConfig())}.Reset(t.Context(), req, "")
+	_, err = usage.New(e.ViewConfig()).Reset(t.Context(), req, "")
 	expectRefusal(t, err, "limit", words)
 	_, _, err = e.Inspect(t.Context(), req)
 	expectRefusal(t, err, "limit", words)

@@ -71,7 +71,7 @@ func (c *Config) chooseAddress(peers ownaddress.Peers) (err error) {
 		return nil
 	}
 	if err != nil {
-		return &StartError{"advertise", fmt.Errorf("%w; set it to the address at which they reach this node", err)}
+		return &ConfigError{"advertise", fmt.Errorf("%w; set it to the address at which they reach this node", err)}
 	}
 	return nil
 }

@@ -12,13 +12,13 @@ import (
 // asksForCluster reports whether c, before it has its defaults, says that the node is to work with other nodes.
 func (c *Config) asksForCluster() bool {
 	hasAddress := c.Peer != "" || c.Gossip != "" || c.Advertise != ""
-	expectsOthers := len(c.Join) > 0 || c.Expect != 0 || c.Forwarder || c.Region.Name != ""
+	expectsOthers := len(c.Join) > 0 || c.Expect != 0 || c.Forwarder || c.Region != nil
 	return hasAddress || expectsOthers
 }
 
 // isPortError reports whether err says that the peer port or the gossip port could not be opened.
 func isPortError(err error) bool {
-	failure, ok := errors.AsType[*StartError](err)
+	failure, ok := errors.AsType[*ConfigError](err)
 	return ok && (failure.Field == "peer" || failure.Field == "gossip")
 }
 

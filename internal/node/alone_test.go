@@ -36,8 +36,8 @@ func TestNodeWithoutPorts(t *testing.T) {
 		cfg := withoutPorts(t, Config{Name: "app", Rules: holdRules(), Ring: smallRing, DataDir: t.TempDir(), Logger: log.logger()})
 		began := time.Now()
 		n := start(t, cfg)
-		if took := time.Since(began); n.Serving() != nil || took > 0 {
-			t.Errorf("after %v, Serving() = %v", took, n.Serving())
+		if took := time.Since(began); n.whyNotServing() != nil || took > 0 {
+			t.Errorf("after %v, Serving() = %v", took, n.whyNotServing())
 		}
 		if n.PeerAddr() != "" || n.GossipAddr() != "" {
 			t.Errorf("the node has the addresses %q and %q", n.PeerAddr(), n.GossipAddr())
@@ -56,7 +56,7 @@ func TestNodeWithoutPorts(t *testing.T) {
 		}
 		check(t, n, bob)
 		var backup bytes.Buffer
-		if err := BackupsOf(n).Take(t.Context(), &backup); err != nil {
+		if err := n.Backups().Take(t.Context(), &backup); err != nil {
 			t.Error(err)
 		}
 		time.Sleep(2 * time.Minute)
@@ -74,7 +74,7 @@ func TestNodeWithoutPorts(t *testing.T) {
 		wantLeft(t, n, bob, "all 4+0; ")
 		cfg.DataDir = ""
 		restored := start(t, cfg)
-		if _, err := BackupsOf(restored).Restore(t.Context(), &backup, backups.RestoreOptions{}); err != nil {
+		if _, err := restored.Backups().Restore(t.Context(), &backup, backups.RestoreOptions{}); err != nil {
 			t.Error(err)
 		}
 		wantLeft(t, restored, bob, "all 4+0; ")
@@ -96,7 +96,7 @@ func TestNodeWithoutPortsWaitsForNoFormerMember(t *testing.T) {
 		cfg := withoutPorts(t, r.configs[1])
 		cfg.Rules, cfg.Logger = tiers(t, 11, 20, 30), log.logger()
 		n := start(t, cfg)
-		if err := n.Serving(); err != nil {
+		if err := n.whyNotServing(); err != nil {
 			t.Error(err)
 		}
 		if log.count("belongs to a member of a cluster") != 1 {
@@ -124,8 +124,8 @@ func TestSecondProgramRunsAlone(t *testing.T) {
 		cfg := onDefaultPorts(t, m, "second")
 		cfg.Logger = log.logger()
 		second := start(t, cfg)
-		if second.Serving() != nil || second.GossipAddr() != "" || log.count("runs alone and no other node can join it") != 1 {
-			t.Errorf("Serving() = %v, with gossip on %q and the log:\n%s", second.Serving(), second.GossipAddr(), &log.text)
+		if second.whyNotServing() != nil || second.GossipAddr() != "" || log.count("runs alone and no other node can join it") != 1 {
+			t.Errorf("Serving() = %v, with gossip on %q and the log:\n%s", second.whyNotServing(), second.GossipAddr(), &log.text)
 		}
 
 		cfg = m.config(t, 1, nil)
@@ -172,9 +172,9 @@ func TestBusyPortIsAnErrorForAClusterMember(t *testing.T) {
 		} {
 			cfg := onDefaultPorts(t, m, "second")
 			change(&cfg)
-			_, err := Start(t.Context(), cfg)
-			if failure, ok := errors.AsType[*StartError](err); !ok || failure.Field != "peer" {
-				t.Errorf("with %s, Start() = %v, want an error about the peer port", name, err)
+			_, err := launch(t.Context(), cfg)
+			if failure, ok := errors.AsType[*ConfigError](err); !ok || failure.Field != "peer" {
+				t.Errorf("with %s, launch() = %v, want an error about the peer port", name, err)
 			}
 		}
 		stop(t, first)

@@ -16,8 +16,8 @@ import (
 // restoreFlushTime is how long the members may take to write the restored counters to disk.
 const restoreFlushTime = 2 * time.Minute
 
-// BackupsOf returns the Backups of a node.
-func BackupsOf(n *Node) *backups.Backups {
+// Backups returns what takes and restores the backups of the node's cluster.
+func (n *Node) Backups() *backups.Backups {
 	return &backups.Backups{
 		Settings: backups.Settings{
 			DataDir: n.cfg.DataDir, Names: n.cfg.Names, IgnorePathCase: n.cfg.IgnorePathCase, IPv6Prefix: n.ipv6Prefix(),
@@ -34,7 +34,7 @@ func BackupsOf(n *Node) *backups.Backups {
 // backupHost implements backups.Host.
 type backupHost struct{ node *Node }
 
-func (h backupHost) Serving() error            { return h.node.Serving() }
+func (h backupHost) Serving() error            { return h.node.whyNotServing() }
 func (h backupHost) Now() int64                { return h.node.clock.Now() }
 func (h backupHost) Patience() time.Duration   { return h.node.driver.Patience() }
 func (h backupHost) CountRuleChange(err error) { h.node.metrics.RuleChange(err) }
@@ -47,10 +47,10 @@ func (c backupCounters) List(ctx context.Context, visit func(*listing.Page) erro
 }
 
 func (c backupCounters) ListHeld(ctx context.Context, visit func(*listing.Page) error) error {
-	return HeldCounters(c.node)(ctx, visit)
+	return c.node.listHeldCounters(ctx, visit)
 }
 
-func (c backupCounters) ListPartial() *listing.Partial { return PartialListing(c.node) }
+func (c backupCounters) ListPartial() *listing.Partial { return c.node.partialListing() }
 
 func (c backupCounters) Owner(name []byte) membership.NodeID {
 	_, id, _ := c.node.router.Locate(name)

@@ -225,7 +225,7 @@ func TestLeave(t *testing.T) {
 		if !agree(nodes[:2]) {
 			t.Errorf("Leave is over and unheard: %v", nodes[0].Members())
 		}
-		if _, err := nodes[2].Check(t.Context(), limit.Request{Key: key}); err != forward.ErrLeft || nodes[2].Ready() == nil {
+		if _, err := nodes[2].Check(t.Context(), limit.Request{Key: key}); err != forward.ErrLeft || nodes[2].whyNotReady() == nil {
 			t.Errorf("a check after Leave: %v", err)
 		}
 		stop(t, nodes[:2]...)

@@ -132,7 +132,7 @@ func (f *fleet) config(i int, m *fleetMember) Config {
 	}
 	if !cfg.Forwarder {
 		own := f.ca.Pair(region)
-		cfg.Region = Region{region, host(i) + ":7705", func() (*tls.Certificate, *x509.CertPool) { return &own, f.ca.Pool() }}
+		cfg.Region = &Region{region, host(i) + ":7705", func() (*tls.Certificate, *x509.CertPool) { return &own, f.ca.Pool() }}
 	}
 	return cfg
 }
@@ -144,7 +144,7 @@ func (f *fleet) startNodes(hosts ...int) {
 		m := new(fleetMember)
 		cfg := f.config(i, m)
 		all.Go(func() {
-			n, err := Start(f.t.Context(), cfg)
+			n, err := launch(f.t.Context(), cfg)
 			if err != nil {
 				f.t.Errorf("%s: %v", cfg.Name, err)
 				return
@@ -179,9 +179,9 @@ func (f *fleet) awaitAgreement() {
 func (f *fleet) awaitOwners(owners int, nodes ...*fleetMember) {
 	deadline := time.Now().Add(time.Minute)
 	for _, m := range nodes {
-		for m.Serving() != nil || len(membership.NewView(m.Members()).Owners()) != owners {
+		for m.whyNotServing() != nil || len(membership.NewView(m.Members()).Owners()) != owners {
 			if time.Now().After(deadline) {
-				f.t.Errorf("%s does not see %d owners: %v, %v", m.Name(), owners, m.Members(), m.Serving())
+				f.t.Errorf("%s does not see %d owners: %v, %v", m.Name(), owners, m.Members(), m.whyNotServing())
 				return
 			}
 			time.Sleep(50 * time.Millisecond)

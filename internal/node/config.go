@@ -27,7 +27,7 @@ import (
 
 // Config is what a Node needs to know. The zero value of a field is its default; only
 // Name is required. The fields without a comment are those of ringlimit.Config, which
-// says what they are for, and Start trusts them to be valid.
+// says what they are for.
 type Config struct {
 	Name             string
 	Rules            *rules.Set
@@ -37,15 +37,15 @@ type Config struct {
 	Peer             string
 	Gossip           string
 	Advertise        string
-	HTTP             string
 	Join             []string
 	Lookup           func(ctx context.Context, host string) ([]string, error)
-	Probe            func(ctx context.Context, host string) (serves bool, err error)
 	JoinTimeout      time.Duration
 	Expect           int
 	Cluster          string
 	Zone             string
+	Secret           []byte
 	Secrets          [][]byte
+	SecretOptional   bool
 	RequirePeerTLS   bool
 	PeerCertificates *trust.Certificates
 	Forwarder        bool
@@ -56,8 +56,7 @@ type Config struct {
 	SplitWait        time.Duration
 	Leases           bool
 	NoCallerLimits   bool
-	LimitsInCode     bool
-	Region           Region
+	Region           *Region
 	Registerer       prometheus.Registerer
 	Logger           *slog.Logger
 	LogRefusals      bool
@@ -65,12 +64,21 @@ type Config struct {
 	LogQuotas        int
 	Tracer           trace.Tracer
 
-	// NoPorts makes the node run alone. It opens no peer port and no gossip port, and serves at once, even if
-	// its data directory lists other members. Peer, Gossip, Advertise, Join, Expect and Forwarder are ignored.
+	// NoPorts makes the node run alone. It opens no peer port and no gossip port, and serves at once, even if its data
+	// directory lists other members. It ignores Peer and Gossip, and cannot be combined with Join, Expect, Forwarder or Region.
 	NoPorts bool
-	// SecretOptional says that other machines may reach the node although it has no secret. The node then does not
-	// warn about that.
-	SecretOptional bool
+	// HTTP is an HTTP address that other nodes show for this node in their member lists. The node does
+	// not listen on it.
+	HTTP string
+	// Probe reports whether the node at an IP address from Join is serving, using some channel other
+	// than gossip. The node calls it for addresses that it cannot join, and does not start a new
+	// cluster while another node is serving there. Probe should return within a second or two. If
+	// Probe is nil or returns an error, the other node is assumed to be serving only if it actively
+	// refuses this node.
+	Probe func(ctx context.Context, host string) (serves bool, err error)
+	// LimitsInCode says that the program's requests have their own Limit. [Node.Status] then does not
+	// warn that there are no rules.
+	LimitsInCode bool
 
 	// Boot tells the runs of a node apart. Default: the time of the start.
 	Boot membership.BootID
@@ -139,6 +147,7 @@ func (c *Config) setDefaults() {
 	}
 	setDefault(&c.SplitWait, DefaultSplitWait)
 	setDefault(&c.Deadline, forward.DefaultDeadline)
+	setDefault(&c.Region, new(Region))
 	setDefault(&c.Rules, new(rules.Set))
 	setDefault(&c.Logger, slog.New(slog.DiscardHandler))
 	setDefault(&c.Boot, newBootID())
@@ -190,13 +199,3 @@ func (c *Config) self(peer string, placement uint64) membership.Member {
 		Version:  buildinfo.Version(),
 	}
 }
-
-// StartError says which field of a Config asks for what could not be had.
-type StartError struct {
-	Field string
-	Err   error
-}
-
-func (e *StartError) Error() string { return e.Field + ": " + e.Err.Error() }
-
-func (e *StartError) Unwrap() error { return e.Err }

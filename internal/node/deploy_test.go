@@ -218,8 +218,8 @@ func TestRulesThatAWaitingNodeEnforces(t *testing.T) {
 				admitted++
 			}
 		}
-		if n.Serving() == nil || admitted != 10/3 {
-			t.Errorf("admitted %d; it waits for %v", admitted, n.Serving())
+		if n.whyNotServing() == nil || admitted != 10/3 {
+			t.Errorf("admitted %d; it waits for %v", admitted, n.whyNotServing())
 		}
 		hasLimit(t, n, "free", 10)
 		hasFile(t, n, live.FileWaiting)

@@ -143,7 +143,7 @@ func TestNewInstancesWithAnotherSecretAreKeptOutEvenAsAMajority(t *testing.T) {
 		defer stop(t, newcomers...)
 		time.Sleep(20 * time.Second)
 		for _, n := range newcomers {
-			if err := n.Ready(); !errors.Is(err, ErrKeptOut) || !strings.Contains(err.Error(), "RINGLIMIT_OLD_SECRET") {
+			if err := n.whyNotReady(); !errors.Is(err, ErrKeptOut) || !strings.Contains(err.Error(), "RINGLIMIT_OLD_SECRET") {
 				t.Errorf("%s: %v", n.Name(), err)
 			}
 		}
@@ -279,11 +279,11 @@ func TestAKeptOutInstanceKeepsNobodyOut(t *testing.T) {
 			p.list("peers", []int{1, 2})
 			replacement := start(t, p.pod(t, 2, "peers"))
 			defer stop(t, stuck, replacement)
-			if err := replacement.Serving(); err != nil {
+			if err := replacement.whyNotServing(); err != nil {
 				t.Errorf("%s: the service has no instance: %v", name, err)
 			}
 			time.Sleep(time.Minute)
-			if err := stuck.Ready(); !errors.Is(err, ErrKeptOut) {
+			if err := stuck.whyNotReady(); !errors.Is(err, ErrKeptOut) {
 				t.Errorf("%s: the rollout has not stayed stopped: %v", name, err)
 			}
 		})

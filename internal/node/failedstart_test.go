@@ -16,7 +16,7 @@ import (
 // the test if a goroutine remains.
 func TestFailedStartClosesWhatItOpened(t *testing.T) {
 	for field, spoil := range map[string]func(*Config){
-		"region-listen": func(cfg *Config) { cfg.Region.Listen = cfg.Peer },
+		"region-listen": func(cfg *Config) { cfg.Region = &Region{Listen: cfg.Peer} },
 		"gossip": func(cfg *Config) {
 			cfg.TuneGossip = func(g *gossip.Config) { g.Join = []string{"not:an:address"} }
 		},
@@ -27,9 +27,9 @@ func TestFailedStartClosesWhatItOpened(t *testing.T) {
 				cfg.Registerer = prometheus.NewPedanticRegistry()
 				spoiled := cfg
 				spoil(&spoiled)
-				_, err := Start(t.Context(), spoiled)
-				if failure, ok := errors.AsType[*StartError](err); !ok || failure.Field != field {
-					t.Fatalf("Start() = %v, want an error about %s", err, field)
+				_, err := launch(t.Context(), spoiled)
+				if failure, ok := errors.AsType[*ConfigError](err); !ok || failure.Field != field {
+					t.Fatalf("launch() = %v, want an error about %s", err, field)
 				}
 				stop(t, start(t, cfg))
 			})
@@ -45,8 +45,8 @@ func TestCanceledStartClosesWhatItOpened(t *testing.T) {
 		waiting.Expect = 3
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if _, err := Start(ctx, waiting); !errors.Is(err, context.DeadlineExceeded) {
-			t.Fatalf("Start() = %v, want the error of its context", err)
+		if _, err := launch(ctx, waiting); !errors.Is(err, context.DeadlineExceeded) {
+			t.Fatalf("launch() = %v, want the error of its context", err)
 		}
 		stop(t, start(t, cfg))
 	})

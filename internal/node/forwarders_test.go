@@ -89,7 +89,7 @@ func TestSomebodyHasToOwn(t *testing.T) {
 		}
 		defer stop(t, gateways...)
 		for _, n := range gateways {
-			if err := n.Ready(); err == nil || !strings.Contains(err.Error(), "no member owns counters") {
+			if err := n.whyNotReady(); err == nil || !strings.Contains(err.Error(), "no member owns counters") {
 				t.Errorf("%s: %v", n.Name(), err)
 			}
 		}
@@ -102,7 +102,7 @@ func TestSomebodyHasToOwn(t *testing.T) {
 		time.Sleep(time.Second)
 		for _, when := range []string{"with an owner", "after it"} {
 			for _, n := range gateways {
-				if err := n.Ready(); err != nil {
+				if err := n.whyNotReady(); err != nil {
 					t.Errorf("%s, %s: %v", n.Name(), when, err)
 				}
 			}

@@ -45,7 +45,7 @@ func beginOnFreePorts(ctx context.Context, cfg Config, deadline time.Time) (*Nod
 	why := joining.Causes(n.roster.Search().Errors)
 	_ = n.Leave(ctx)                   // it has nothing to hand off
 	n, err = begin(ctx, cfg, deadline) // the other process may have ended meanwhile
-	if failure, ok := errors.AsType[*StartError](err); ok {
+	if failure, ok := errors.AsType[*ConfigError](err); ok {
 		failure.Err = fmt.Errorf("found no cluster to join from free ports%s; %w", why, failure.Err)
 	}
 	return n, err

@@ -38,7 +38,7 @@ func (m *memory) startProcess(ctx context.Context, cfg Config) (*Node, *Instance
 		tune(g)
 	}
 	instance := &Instance{MayUseFreePorts: true}
-	n, err := Start(AsInstance(ctx, instance), cfg)
+	n, err := launch(AsInstance(ctx, instance), cfg)
 	return n, instance, err
 }
 

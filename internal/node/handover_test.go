@@ -254,7 +254,7 @@ func TestRestartWithClockSetBack(t *testing.T) {
 		m.revive(1)
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
-		again, err := Start(ctx, m.config(t, 1, set))
+		again, err := launch(ctx, m.config(t, 1, set))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -306,7 +306,7 @@ func TestCutOffNodeIsFenced(t *testing.T) {
 		if !nodes[2].driver.Stats().Fenced {
 			t.Error("decides on, cut off from everybody")
 		}
-		if err := nodes[2].Ready(); err != nil {
+		if err := nodes[2].whyNotReady(); err != nil {
 			t.Errorf("not ready (%v), as all would be in a network that is down", err)
 		}
 		m.heal(2)
@@ -454,7 +454,7 @@ func TestShutdownInMidTransfer(t *testing.T) {
 				joined := make(chan struct{})
 				go func() {
 					defer close(joined)
-					if n, err := Start(ctx, m.config(t, 2, set)); err == nil {
+					if n, err := launch(ctx, m.config(t, 2, set)); err == nil {
 						n.close(t.Context())
 					}
 				}()

@@ -52,7 +52,7 @@ func cluster(t *testing.T, m *memory, n int, set *rules.Set) []*Node {
 
 func start(t *testing.T, cfg Config) *Node {
 	t.Helper()
-	n, err := Start(t.Context(), cfg)
+	n, err := launch(t.Context(), cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -133,7 +133,7 @@ tiers:
 // alone is a node that owns every counter, on free ports.
 func alone(tb testing.TB) *Node {
 	tb.Helper()
-	n, err := Start(context.Background(), Config{
+	n, err := launch(context.Background(), Config{
 		Name: "alone", Rules: parseRules(tb, benchRules), Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0",
 	})
 	if err != nil {
@@ -157,7 +157,7 @@ func onLoopback(tb testing.TB, cfg Config, others ...*Node) *Node {
 	if len(others) > 0 {
 		cfg.Join = []string{others[0].GossipAddr()}
 	}
-	n, err := Start(context.Background(), cfg)
+	n, err := launch(context.Background(), cfg)
 	if err != nil {
 		tb.Fatal(err)
 	}

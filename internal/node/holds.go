@@ -49,16 +49,20 @@ func (h holdHost) Members() []membership.Member { return h.node.faults.WithUnsee
 func (h holdHost) HasJoined() bool              { return h.node.joiner.Progress().State == joining.Serving }
 func (h holdHost) HasStopped() bool             { return h.node.life.State().Stopped() }
 
-// Keep returns an id for a hold, and settles the hold with limit.AsHeld if nobody renews or settles it within ttl.
+// Keep returns an id with which a caller in another process can settle or renew the hold. If the
+// caller does neither within ttl, the hold is settled with [limit.AsHeld]. When this node leaves, another
+// node takes over the hold, and the id remains valid.
 func (n *Node) Keep(h *limit.Hold, ttl time.Duration) (id string) { return n.holds.Keeper.Keep(h, ttl) }
 
-// Settle settles the hold with that id, at whichever node keeps it, and waits until the owners of its counters
-// have the cost. A negative cost is limit.AsHeld.
+// Settle settles the hold with the given id, on whichever node keeps it. It returns when the cost is
+// stored as durably as the rules require. A second call within 10 seconds does nothing. The error is
+// [limit.ErrNoHold], or reports that a node did not answer. In the second case it is safe to retry.
 func (n *Node) Settle(ctx context.Context, id string, cost int64) error {
 	return n.holds.Settle(ctx, id, cost)
 }
 
-// Renew keeps the holds with these ids for ttl from now, and returns the ids of those that have ended.
+// Renew extends the holds with the given ids until ttl from now. The maximum ttl is
+// [limit.MaxHoldTTL]. Renew returns the ids of the holds that have already ended.
 func (n *Node) Renew(ctx context.Context, ids []string, ttl time.Duration) (unknown []string, err error) {
 	return n.holds.Renew(ctx, ids, ttl)
 }

@@ -38,7 +38,7 @@ func startAll(t *testing.T, configs ...Config) []*Node {
 	for i, cfg := range configs {
 		all.Go(func() {
 			var err error
-			if nodes[i], err = Start(t.Context(), cfg); err != nil {
+			if nodes[i], err = launch(t.Context(), cfg); err != nil {
 				t.Errorf("%s: %v", cfg.Name, err)
 			}
 		})
@@ -60,9 +60,9 @@ func stopAll(t *testing.T, nodes ...*Node) {
 // awaitServing waits until a node serves.
 func awaitServing(t *testing.T, n *Node, atMost time.Duration) {
 	t.Helper()
-	for end := time.Now().Add(atMost); n.Serving() != nil; time.Sleep(50 * time.Millisecond) {
+	for end := time.Now().Add(atMost); n.whyNotServing() != nil; time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatalf("%s does not serve after %v: %v", n.Name(), atMost, n.Serving())
+			t.Fatalf("%s does not serve after %v: %v", n.Name(), atMost, n.whyNotServing())
 		}
 	}
 }
@@ -70,10 +70,10 @@ func awaitServing(t *testing.T, n *Node, atMost time.Duration) {
 // saysWhy checks what a node says that does not serve.
 func saysWhy(t *testing.T, n *Node, ready bool, why string) {
 	t.Helper()
-	if err := n.Serving(); err == nil || !strings.Contains(err.Error(), why) {
+	if err := n.whyNotServing(); err == nil || !strings.Contains(err.Error(), why) {
 		t.Errorf("%s: serving: %v, want %q", n.Name(), err, why)
 	}
-	if err := n.Ready(); (err == nil) != ready {
+	if err := n.whyNotReady(); (err == nil) != ready {
 		t.Errorf("%s: ready: %v, want %v", n.Name(), err, ready)
 	}
 }
@@ -179,8 +179,8 @@ func TestBegin(t *testing.T) {
 		cfg.Expect, cfg.JoinTimeout = 3, time.Second
 		first := start(t, cfg)
 		saysWhy(t, first, false, "waiting for more nodes (1 of 3 are here)")
-		if err := first.Begin(t.Context()); err != nil || first.Serving() != nil || first.Ready() != nil {
-			t.Errorf("begins: %v, %v", err, first.Serving())
+		if err := first.Begin(t.Context()); err != nil || first.whyNotServing() != nil || first.whyNotReady() != nil {
+			t.Errorf("begins: %v, %v", err, first.whyNotServing())
 		}
 		second := start(t, m.config(t, 1, set))
 		for _, n := range []*Node{first, second} {
@@ -226,7 +226,7 @@ func TestUnreached(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		m.shutPort(2)
 		time.Sleep(4 * time.Second)
-		if err := late.Ready(); err != nil {
+		if err := late.whyNotReady(); err != nil {
 			t.Errorf("it gives up at the first attempts, which lost packets may spoil: %v", err)
 		}
 		time.Sleep(11 * time.Second)

@@ -43,7 +43,7 @@ func (h joinHost) ProgressChanged()                    { h.node.sharers.Update()
 func (h joinHost) FetchRules(ctx context.Context) error {
 	n := h.node
 	if err := n.rules.Recover(ctx); err != nil {
-		return &StartError{"data-dir", err}
+		return &ConfigError{"data-dir", err}
 	}
 	h.beginRules.Do(func() { n.rules.Begin(ctx) })
 	n.cluster.LearnBirth() // the record comes with the rules

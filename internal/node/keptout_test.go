@@ -85,7 +85,7 @@ func TestKeptOutUntilTheClusterHasTheNewKey(t *testing.T) {
 		for _, old := range olds { // they get the file at different times
 			time.Sleep(15 * time.Second)
 			saysWhy(t, pod, false, "")
-			if err := old.UseSecrets([][]byte{renewed, before}); err != nil {
+			if err := old.UseSecrets(renewed, before); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/owner"
@@ -82,6 +83,7 @@ const leaveTime = roster.LeaveTime
 // of the node has ended. The error says what was lost. Later calls return what the first one
 // returned.
 func (n *Node) Leave(ctx context.Context) error {
+	defer logqueue.Flush(n.cfg.Logger)
 	return n.life.Leave(func() error { return n.shutDown(ctx) })
 }
 

@@ -6,11 +6,29 @@ import (
 	"fmt"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/transferrpc"
+	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/listing"
 )
+
+// AllUsage calls visit with every counter of the cluster that the filter selects, some at a time and in no
+// particular order. Each counter appears once, even while nodes join or leave. done is the part of the work that
+// is complete, from 0 to 1. visit may get no counters, and must not keep the slice.
+//
+// AllUsage stops at the first error of visit. If counters may be missing, for example because two nodes are down, it
+// fails with a *[status.IncompleteError]. With filter.Partial, it first lists the counters that are there.
+func (n *Node) AllUsage(ctx context.Context, filter status.CounterFilter, visit func(counters []status.Counter, done float64) error) error {
+	if !filter.Partial {
+		return n.ListUsage(ctx, n.ListCounters, filter, visit)
+	}
+	partial := n.partialListing()
+	if err := n.ListUsage(ctx, partial.List, filter, visit); err != nil {
+		return err
+	}
+	return partial.Missing()
+}
 
 // ListCounters calls visit with every counter of the cluster, each exactly once; see package listing. It
 // stops at the first error of visit, and returns it.
@@ -18,19 +36,17 @@ func (n *Node) ListCounters(ctx context.Context, visit func(*listing.Page) error
 	return listing.List(ctx, newListedCluster(n), visit)
 }
 
-// HeldCounters returns a function like [Node.ListCounters] that also succeeds after the cluster has lost counters.
-func HeldCounters(n *Node) func(context.Context, func(*listing.Page) error) error {
-	return func(ctx context.Context, visit func(*listing.Page) error) error {
-		partitions := make([]int, n.params.Partitions)
-		for i := range partitions {
-			partitions[i] = i
-		}
-		return listing.ListHeld(ctx, newListedCluster(n), partitions, visit)
+// listHeldCounters is like [Node.ListCounters], but also succeeds after the cluster has lost counters.
+func (n *Node) listHeldCounters(ctx context.Context, visit func(*listing.Page) error) error {
+	partitions := make([]int, n.params.Partitions)
+	for i := range partitions {
+		partitions[i] = i
 	}
+	return listing.ListHeld(ctx, newListedCluster(n), partitions, visit)
 }
 
-// PartialListing returns a listing of those counters of a node's cluster that can be read.
-func PartialListing(n *Node) *listing.Partial { return listing.NewPartial(newListedCluster(n)) }
+// partialListing returns a listing of those counters of the cluster that can be read.
+func (n *Node) partialListing() *listing.Partial { return listing.NewPartial(newListedCluster(n)) }
 
 // ownPage returns a page of this node's counters to a listing that places counters by the given seed.
 func (n *Node) ownPage(seed owner.Seed, partition int, from owner.Cursor) (owner.Page, error) {
@@ -85,7 +101,7 @@ func (c *listedCluster) Check() error {
 	if n.life.State().Leaving() {
 		return errors.New("this node is stopping; ask another node")
 	}
-	if err := n.Serving(); err != nil && !errors.Is(err, ErrPartitioned) {
+	if err := n.whyNotServing(); err != nil && !errors.Is(err, roster.ErrPartitioned) {
 		return fmt.Errorf("this node does not serve: %w", err)
 	}
 	owners := 0
@@ -105,7 +121,7 @@ func (c *listedCluster) Check() error {
 }
 
 func (c *listedCluster) Census(ctx context.Context) (*listing.Census, error) {
-	if err := c.node.Serving(); errors.Is(err, ErrPartitioned) {
+	if err := c.node.whyNotServing(); errors.Is(err, roster.ErrPartitioned) {
 		return nil, &status.IncompleteError{Reason: err.Error()}
 	}
 	return takeCensus(ctx, c.node)

@@ -137,7 +137,7 @@ func TestListingFailsIfTwoNodesRestartAtOnceWithoutTheirDisks(t *testing.T) {
 
 func TestPartialBackupAndRecovery(t *testing.T) {
 	withLossyCluster(t, 3, nil, func(c *lossyCluster) {
-		t, ctx, saver := c.t, c.t.Context(), BackupsOf(c.nodes[0])
+		t, ctx, saver := c.t, c.t.Context(), c.nodes[0].Backups()
 		var good, partial bytes.Buffer
 		if reason, err := saver.TakePartial(ctx, &good); reason != "" || err != nil {
 			t.Fatalf("in a healthy cluster, TakePartial() = %q, %v", reason, err)
@@ -219,7 +219,7 @@ func TestListingFailsUntilANetworkPartitionHeals(t *testing.T) {
 		c.isolate(0)
 		time.Sleep(30 * time.Second)
 		c.wantRefusal("split_wait")
-		if reason, err := BackupsOf(c.nodes[0]).TakePartial(c.t.Context(), io.Discard); reason == "" || err != nil {
+		if reason, err := c.nodes[0].Backups().TakePartial(c.t.Context(), io.Discard); reason == "" || err != nil {
 			c.t.Errorf("TakePartial() = %q, %v", reason, err)
 		}
 		time.Sleep(time.Minute)

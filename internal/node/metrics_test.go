@@ -44,7 +44,7 @@ func TestRegistererOfAnother(t *testing.T) {
 			configs[i].Registerer = registry
 		}
 		n := start(t, configs[0])
-		if _, err := Start(t.Context(), configs[1]); err == nil {
+		if _, err := launch(t.Context(), configs[1]); err == nil {
 			t.Error("started")
 		}
 		stop(t, n)

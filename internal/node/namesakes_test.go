@@ -56,7 +56,7 @@ func TestTwoProcessesUnderOneName(t *testing.T) {
 				}
 				time.Sleep(time.Second)
 				for _, n := range all {
-					if err := n.Ready(); err != nil {
+					if err := n.whyNotReady(); err != nil {
 						t.Errorf("%s at %s: %v", n.Name(), n.PeerAddr(), err)
 					}
 				}
@@ -188,7 +188,7 @@ func TestANodeReturnsAfterItsReplacementHasLeft(t *testing.T) {
 		m.heal(2)
 		time.Sleep(15 * time.Second)
 
-		if err := nodes[2].Ready(); err != nil {
+		if err := nodes[2].whyNotReady(); err != nil {
 			t.Fatalf("the node is not ready: %v", err)
 		}
 		settle(t, nodes...)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
@@ -104,7 +105,7 @@ func (c *faultyCluster) repair() {
 	c.split()
 	settle(c.t, c.nodes...)
 	for _, n := range c.nodes {
-		c.await(n.Name()+" serves", 30*time.Second, func() bool { return n.Serving() == nil })
+		c.await(n.Name()+" serves", 30*time.Second, func() bool { return n.whyNotServing() == nil })
 	}
 	time.Sleep(5 * time.Second)
 }
@@ -162,14 +163,14 @@ func TestSplitWaitIsShownAndBeginEndsIt(t *testing.T) {
 	longest := func(cfg *Config) { cfg.SplitWait = 5 * time.Minute }
 	withFaultyCluster(t, 3, longest, func(t *testing.T, c *faultyCluster) {
 		c.split(0)
-		c.await("the node notices that it is cut off", 3*time.Second, func() bool { return c.nodes[0].Serving() != nil })
+		c.await("the node notices that it is cut off", 3*time.Second, func() bool { return c.nodes[0].whyNotServing() != nil })
 		c.awaitSilent(0, 2)
 		c.wantExact(1)
 		time.Sleep(70 * time.Second) // longer than shares and addresses are usually kept
 		n := c.nodes[0]
-		err := n.Serving()
-		if !errors.Is(err, ErrPartitioned) || !strings.Contains(err.Error(), "node-1, node-2") || n.Ready() != nil {
-			t.Errorf("serving: %v; ready: %v", err, n.Ready())
+		err := n.whyNotServing()
+		if !errors.Is(err, roster.ErrPartitioned) || !strings.Contains(err.Error(), "node-1, node-2") || n.whyNotReady() != nil {
+			t.Errorf("serving: %v; ready: %v", err, n.whyNotReady())
 		}
 		c.wantProblems(0, "for silent members: node-1, node-2", "not Lost", "not Not serving")
 		_, hasAddress := n.pool.Member("node-1")
@@ -182,7 +183,7 @@ func TestSplitWaitIsShownAndBeginEndsIt(t *testing.T) {
 			}
 		}
 
-		if err := errors.Join(n.Begin(t.Context()), n.Serving()); err != nil {
+		if err := errors.Join(n.Begin(t.Context()), n.whyNotServing()); err != nil {
 			t.Fatal(err)
 		}
 		if got := c.allowed(0, "new"); got != faultyClients {
@@ -202,7 +203,7 @@ func TestBeginAtAForwarderEndsTheSplitWait(t *testing.T) {
 		if err := c.nodes[3].Begin(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		c.await("the owner serves", time.Second, func() bool { return c.nodes[0].Serving() == nil })
+		c.await("the owner serves", time.Second, func() bool { return c.nodes[0].whyNotServing() == nil })
 	})
 }
 
@@ -233,8 +234,8 @@ func TestRestartDoesNotSkipTheSplitWait(t *testing.T) {
 				c.awaitSilent(0, 2)
 				c.restart(test.restarted...)
 				time.Sleep(15 * time.Second)
-				if got := c.allowed(0, "old"); got > 0 || c.nodes[0].Serving() == nil {
-					t.Errorf("%d used-up clients are allowed; serving: %v", got, c.nodes[0].Serving())
+				if got := c.allowed(0, "old"); got > 0 || c.nodes[0].whyNotServing() == nil {
+					t.Errorf("%d used-up clients are allowed; serving: %v", got, c.nodes[0].whyNotServing())
 				}
 				if !test.noDisk || len(test.restarted) == 1 {
 					c.repair()
@@ -268,11 +269,11 @@ func TestBrokenLinkIsShownAndHeals(t *testing.T) {
 			t.Helper()
 			time.Sleep(15 * time.Second)
 			out := 0
-			if c.nodes[0].Ready() == nil {
+			if c.nodes[0].whyNotReady() == nil {
 				out = 1
 			}
-			if !errors.Is(c.nodes[out].Ready(), ErrPartitioned) || c.nodes[1-out].Serving() != nil {
-				t.Fatalf("want one end withdrawn: %v; %v", c.nodes[0].Ready(), c.nodes[1].Ready())
+			if !errors.Is(c.nodes[out].whyNotReady(), roster.ErrPartitioned) || c.nodes[1-out].whyNotServing() != nil {
+				t.Fatalf("want one end withdrawn: %v; %v", c.nodes[0].whyNotReady(), c.nodes[1].whyNotReady())
 			}
 			for i := range c.nodes {
 				c.wantProblems(i, "The link is broken between node-0 and node-1\n", "broken link: "+c.nodes[out].Name(), "not No answer", "not UDP")
@@ -324,8 +325,8 @@ func TestNoSplitWaitTakesOverAtOnce(t *testing.T) {
 		c.split(0)
 		settle(t, c.nodes[0])
 		time.Sleep(2 * time.Second)
-		if got := c.allowed(0, "new"); got != faultyClients || c.nodes[0].Serving() != nil {
-			t.Errorf("%d new clients are allowed, want all; serving: %v", got, c.nodes[0].Serving())
+		if got := c.allowed(0, "new"); got != faultyClients || c.nodes[0].whyNotServing() != nil {
+			t.Errorf("%d new clients are allowed, want all; serving: %v", got, c.nodes[0].whyNotServing())
 		}
 	})
 }

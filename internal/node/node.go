@@ -46,9 +46,10 @@ import (
 // is safe for concurrent use.
 type Node struct {
 	*engine.Engine // decides requests
-	*usage.View    // reads usage; see Console
+	*usage.View    // reports and resets usage
 	*rulebook.Book // reads and changes rules
 
+	handle  Handle
 	cfg     Config
 	files   *remember.Files
 	cluster *merging.Cluster
@@ -113,14 +114,16 @@ func (n *Node) GossipAddr() string { return n.roster.GossipAddr() }
 // Members lists the cluster as this node sees it, itself included.
 func (n *Node) Members() []membership.Member { return n.roster.Members() }
 
-// UseSecrets replaces Config.Secrets.
-func (n *Node) UseSecrets(given [][]byte) error { return n.roster.UseSecrets(given) }
-
-// MostSecrets is how many secrets a node accepts at once.
-const MostSecrets = roster.MostSecrets
-
-// ErrPartitioned is found in the error of Serving if the node has joined its cluster, but cannot reach all of it.
-var ErrPartitioned = roster.ErrPartitioned
+// UseSecrets replaces the secrets of a running node, which must have been started with a secret.
+func (n *Node) UseSecrets(secrets ...[]byte) error {
+	if len(secrets) == 0 {
+		return wrong("secret", "no secret is set")
+	}
+	if err := validSecrets(secrets); err != nil {
+		return err
+	}
+	return wrongIf("secret", n.roster.UseSecrets(secrets))
+}
 
 // PartitionInfo says what the nodes do with one part of the counters, as far as this node
 // knows.

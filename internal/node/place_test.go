@@ -132,7 +132,7 @@ func TestForwarderKeepsItsCluster(t *testing.T) {
 		expectBirth(t, anotherBirth, n)
 		owner.close(t.Context()) // without leaving
 		time.Sleep(time.Minute)
-		if err := n.Ready(); err != nil {
+		if err := n.whyNotReady(); err != nil {
 			t.Errorf("without an owner: %v", err)
 		}
 		expectBirth(t, anotherBirth, n)

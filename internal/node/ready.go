@@ -8,14 +8,22 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/internal/node/joining"
+	"github.com/ringlimit/ringlimit/internal/node/roster"
 )
 
 // ErrServing is found in the error of Begin if a member serves already.
 var ErrServing = errors.New("is already serving, and waiting nodes will join it")
 
-// Begin makes a waiting node serve with the nodes that are here. Clients get back what they had used of
-// the counters on the missing nodes. Begin returns when the node serves. If ctx ends first, the error says
-// what the node waits for. During a split wait, Begin ends that wait.
+// Begin makes a node that is waiting for other nodes (see [Node.Serving]) start serving with the nodes
+// that are present. Use it when some nodes of a cluster will never return. Usage that only the absent
+// nodes recorded is lost, so clients can use that quota again. If Begin is called on two nodes that
+// cannot reach each other, they form two clusters, and each cluster allows the whole of every limit
+// until the two find each other.
+//
+// During a split wait (see Config.SplitWait), Begin ends the wait on all nodes that this node reaches.
+//
+// Begin returns when the node is serving. If ctx ends first, the error describes what the node is
+// still waiting for, and the node starts serving as soon as it can.
 func (n *Node) Begin(ctx context.Context) error {
 	if !n.life.State().Stopped() && n.driver.EndWait() && n.driver.HasOwner() {
 		n.driver.AwaitPartitions(ctx)
@@ -29,11 +37,11 @@ func (n *Node) Begin(ctx context.Context) error {
 	if n.cfg.Forwarder {
 		return joining.ErrNobodyOwns
 	}
-	err := n.Serving()
+	err := n.whyNotServing()
 	if err == nil { // the members show that a moment later
 		return fmt.Errorf("%s %w", n.id(), ErrServing)
 	}
-	if errors.Is(err, ErrPartitioned) {
+	if errors.Is(err, roster.ErrPartitioned) {
 		return err
 	}
 	n.joiner.Begin()
@@ -52,9 +60,40 @@ func (n *Node) Begin(ctx context.Context) error {
 	return nil
 }
 
-// Serving returns nil while the node serves: it has the counters that it owns, and knows the owners of
+// Serving returns nil once the node has joined a cluster and taken over the counters that it owns. Until then, the
+// error says what the node waits for. Later network faults do not change the result; see [Node.Partitioned].
+func (n *Node) Serving() error { return exceptNetworkFault(n.whyNotServing()) }
+
+// Ready returns nil if requests may be sent to the node. It ignores network faults; see [Node.Withdrawn].
+func (n *Node) Ready() error { return exceptNetworkFault(n.whyNotReady()) }
+
+// Partitioned returns an error if the node has joined its cluster, but is now cut off, is in a split wait (see
+// Config.SplitWait), or has withdrawn because of a broken link. All nodes may wait at once, so use Partitioned for
+// monitoring, and not to route requests.
+func (n *Node) Partitioned() error { return onlyNetworkFault(n.whyNotServing()) }
+
+// Withdrawn returns an error if the node has handed off its counters because of a broken link, while it still
+// reaches other nodes. The node then uses on_failure for some checks that those nodes can decide exactly. Add
+// Withdrawn to a readiness probe if you want requests to go to the other nodes.
+func (n *Node) Withdrawn() error { return onlyNetworkFault(n.whyNotReady()) }
+
+func onlyNetworkFault(err error) error {
+	if errors.Is(err, roster.ErrPartitioned) {
+		return err
+	}
+	return nil
+}
+
+func exceptNetworkFault(err error) error {
+	if errors.Is(err, roster.ErrPartitioned) {
+		return nil
+	}
+	return err
+}
+
+// whyNotServing returns nil while the node serves: it has the counters that it owns, and knows the owners of
 // the others. Otherwise the error says what the node waits for.
-func (n *Node) Serving() error {
+func (n *Node) whyNotServing() error {
 	switch is := n.joiner.Progress(); {
 	case n.life.State().Leaving():
 		return errors.New("draining")
@@ -69,14 +108,14 @@ func (n *Node) Serving() error {
 	}
 }
 
-// Ready returns nil while the node serves, and while it allows its share of each limit because no other
+// whyNotReady returns nil while the node serves, and while it allows its share of each limit because no other
 // node can be expected soon. The node also stays ready during a split wait.
-func (n *Node) Ready() error {
+func (n *Node) whyNotReady() error {
 	if n.shares() {
 		return nil
 	}
-	err := n.Serving()
-	if errors.Is(err, ErrPartitioned) {
+	err := n.whyNotServing()
+	if errors.Is(err, roster.ErrPartitioned) {
 		return n.faults.Ready()
 	}
 	return err

@@ -228,7 +228,7 @@ func TestRecordedBackupRestoresWhole(t *testing.T) {
 	withEachRecording(t, func(t *testing.T, r recording, cfg Config) {
 		n := start(t, cfg)
 		defer stop(t, n)
-		_, err := BackupsOf(n).Restore(t.Context(), bytes.NewReader(r.read(t, ".backup")), backups.RestoreOptions{})
+		_, err := n.Backups().Restore(t.Context(), bytes.NewReader(r.read(t, ".backup")), backups.RestoreOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -49,7 +49,7 @@ func (n *Node) openRegionPort() error {
 	}
 	l, err := n.cfg.Listen("tcp", n.cfg.Region.Listen)
 	if err != nil {
-		return &StartError{"region-listen", err}
+		return &ConfigError{"region-listen", err}
 	}
 	n.regionPort = listen.LogErrors(l, n.cfg.Logger)
 	n.life.OnClose(func() error {

@@ -45,7 +45,7 @@ func (p *planet) config(i int, set *rules.Set) Config {
 	cfg := p.memory.config(p.t, i, set)
 	name := fmt.Sprint("r", i/2)
 	own := p.ca.Pair(name)
-	cfg.Region = Region{name, host(i) + ":7705", func() (*tls.Certificate, *x509.CertPool) { return &own, p.ca.Pool() }}
+	cfg.Region = &Region{name, host(i) + ":7705", func() (*tls.Certificate, *x509.CertPool) { return &own, p.ca.Pool() }}
 	if cfg.Secrets, cfg.Join = [][]byte{[]byte("the secret of the region " + name)}, nil; i%2 == 1 {
 		cfg.Join = []string{host(i-1) + ":7703"}
 	}
@@ -199,7 +199,7 @@ func TestANodeWithoutTheSettingHasItsClustersPart(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		p := newPlanet(t)
 		gateway := p.config(1, p.rules(2))
-		gateway.Region, gateway.Forwarder = Region{}, true
+		gateway.Region, gateway.Forwarder = nil, true
 		nodes := []*Node{start(t, p.config(0, p.rules(2))), start(t, gateway)}
 		defer stop(t, nodes...)
 		wantAdmitted(t, nodes[1:], "key", globalLimit/2)

@@ -48,7 +48,7 @@ func TestANodeThatStopsJustAfterAMemberLeftRestartsAlone(t *testing.T) {
 
 		n = restart()
 		defer stop(t, n)
-		if err := n.Serving(); err != nil {
+		if err := n.whyNotServing(); err != nil {
 			t.Errorf("after the restart: %v", err)
 		}
 	})

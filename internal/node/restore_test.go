@@ -74,7 +74,7 @@ func (s *site) stop() { stop(s.t, s.nodes...) }
 func (s *site) backup() []byte {
 	s.t.Helper()
 	var file bytes.Buffer
-	if err := BackupsOf(s.nodes[0]).Take(s.t.Context(), &file); err != nil {
+	if err := s.nodes[0].Backups().Take(s.t.Context(), &file); err != nil {
 		s.t.Fatal(err)
 	}
 	return file.Bytes()
@@ -82,7 +82,7 @@ func (s *site) backup() []byte {
 
 func (s *site) restore(file []byte) backups.Restored {
 	s.t.Helper()
-	r, err := BackupsOf(s.nodes[len(s.nodes)-1]).Restore(s.t.Context(), bytes.NewReader(file), backups.RestoreOptions{})
+	r, err := s.nodes[len(s.nodes)-1].Backups().Restore(s.t.Context(), bytes.NewReader(file), backups.RestoreOptions{})
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -319,7 +319,7 @@ func TestRefusedRestoreChangesNothing(t *testing.T) {
 			defer target.stop()
 			n := target.nodes[0]
 			before := n.RulesETag()
-			_, err := BackupsOf(n).Restore(t.Context(), bytes.NewReader(file), backups.RestoreOptions{})
+			_, err := n.Backups().Restore(t.Context(), bytes.NewReader(file), backups.RestoreOptions{})
 			_, isBadFile := errors.AsType[*backup.FileError](err)
 			_, isConflict := errors.AsType[*backup.ConflictError](err)
 			if !isBadFile && !isConflict || !strings.Contains(err.Error(), want) {

@@ -48,7 +48,7 @@ func withPlansBackup(t *testing.T, test func(target *site, file []byte)) {
 // wantRestore restores a backup through the first node, and compares what the result says about the rules.
 func (s *site) wantRestore(file []byte, options backups.RestoreOptions, want string) backups.Restored {
 	s.t.Helper()
-	r, err := BackupsOf(s.nodes[0]).Restore(s.t.Context(), bytes.NewReader(file), options)
+	r, err := s.nodes[0].Backups().Restore(s.t.Context(), bytes.NewReader(file), options)
 	got := fmt.Sprintf("added %v, replaced %v, skipped %v", r.Added, r.Replaced, r.Skipped)
 	if err != nil || got != want {
 		s.t.Errorf("with %+v: %s, error %v; want %s", options, got, err, want)
@@ -92,7 +92,7 @@ func TestRetriedRestoreKeepsLaterChanges(t *testing.T) {
 	withPlansBackup(t, func(target *site, file []byte) {
 		// The first attempt ends when it has written the rules.
 		n := target.nodes[0]
-		r, err := BackupsOf(n).Restore(canceledOnce{target.t.Context(), func() bool { return n.Rules().Clients("pro") > 0 }}, bytes.NewReader(file), backups.RestoreOptions{})
+		r, err := n.Backups().Restore(canceledOnce{target.t.Context(), func() bool { return n.Rules().Clients("pro") > 0 }}, bytes.NewReader(file), backups.RestoreOptions{})
 		if err == nil || len(r.Replaced) != 1 {
 			target.t.Fatalf("the first attempt returned %+v, %v", r, err)
 		}
@@ -115,7 +115,7 @@ func TestRetriedRestoreKeepsLaterRefunds(t *testing.T) {
 	withPlansBackup(t, func(target *site, file []byte) {
 		// The first attempt ends when it has sent the counters, before its last step.
 		t, n, alice := target.t, target.nodes[0], secretKey("alice")
-		first := BackupsOf(n)
+		first := n.Backups()
 		first.Counters = interruptedFlush{first.Counters}
 		if _, err := first.Restore(t.Context(), bytes.NewReader(file), backups.RestoreOptions{}); !errors.Is(err, errInterrupted) {
 			t.Fatalf("the first attempt returned %v", err)
@@ -180,7 +180,7 @@ func TestDryRunNamesTheCustomersThatARestoreBansAgain(t *testing.T) {
 		wantBanned := func(options backups.RestoreOptions, want string) {
 			target.t.Helper()
 			options.DryRun = true
-			preview, err := BackupsOf(target.nodes[0]).Restore(target.t.Context(), bytes.NewReader(file), options)
+			preview, err := target.nodes[0].Backups().Restore(target.t.Context(), bytes.NewReader(file), options)
 			if got := fmt.Sprint(preview.Banned); err != nil || got != want {
 				target.t.Errorf("with %+v, the restore would ban %s (%v), want %s", options, got, err, want)
 			}
@@ -244,7 +244,7 @@ func TestRestoreDuringAPacedJoin(t *testing.T) {
 		target.restore(usedOnce)
 		joined := make(chan *Node)
 		go func() {
-			n, err := Start(t.Context(), target.memory.config(t, 2, set))
+			n, err := launch(t.Context(), target.memory.config(t, 2, set))
 			if err != nil {
 				t.Error(err)
 			}

@@ -46,7 +46,7 @@ func TestRotation(t *testing.T) {
 		}
 		for _, secrets := range stages {
 			for _, n := range nodes {
-				if err := n.UseSecrets(secrets); err != nil {
+				if err := n.UseSecrets(secrets...); err != nil {
 					t.Fatal(err)
 				}
 				ask(700)
@@ -121,7 +121,7 @@ func TestHastyRotation(t *testing.T) {
 		nodes := []*Node{start(t, cfg), start(t, m.config(t, 1, nil)), start(t, m.config(t, 2, nil))}
 		settle(t, nodes...)
 		for _, n := range nodes[:2] {
-			if err := n.UseSecrets(stages[2]); err != nil {
+			if err := n.UseSecrets(stages[2]...); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -129,7 +129,7 @@ func TestHastyRotation(t *testing.T) {
 		if !agree(nodes) || log.count("taken away too early") != 1 {
 			t.Errorf("%v; told %d times", nodes[0].Members(), log.count("taken away too early"))
 		}
-		if err := nodes[2].UseSecrets(stages[1]); err != nil {
+		if err := nodes[2].UseSecrets(stages[1]...); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Minute)
@@ -153,7 +153,7 @@ func TestRotationBesideAPartition(t *testing.T) {
 		nodes := cluster(t, m, 3, nil)
 		m.isolate(2)
 		for _, n := range nodes[:2] {
-			if err := n.UseSecrets(stages[1]); err != nil {
+			if err := n.UseSecrets(stages[1]...); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -176,7 +176,7 @@ func TestWhoHasLeftStillCounts(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		nodes := cluster(t, newMemory(), 2, nil)
-		if err := nodes[0].UseSecrets(stages[1]); err != nil {
+		if err := nodes[0].UseSecrets(stages[1]...); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Minute) // nothing changes meanwhile

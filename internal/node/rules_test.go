@@ -263,7 +263,7 @@ func TestAJoinerHasTheRulesBeforeItIsReady(t *testing.T) {
 			cfg := m.config(t, 3+i, c.set)
 			cfg.Logger = log.logger()
 			joiner := start(t, cfg)
-			if joiner.Ready() != nil || joiner.RulesSummary().Digest != nodes[0].RulesSummary().Digest {
+			if joiner.whyNotReady() != nil || joiner.RulesSummary().Digest != nodes[0].RulesSummary().Digest {
 				t.Errorf("ready with %+v, want %+v", joiner.RulesSummary(), nodes[0].RulesSummary())
 			}
 			time.Sleep(2 * time.Second)
@@ -298,14 +298,14 @@ func TestAJoinerMakesNoInitialRulesWhereOthersMayHaveSome(t *testing.T) {
 		)
 		began := time.Now()
 		n := start(t, cfg)
-		for n.Serving() != nil && time.Since(began) < time.Minute {
+		for n.whyNotServing() != nil && time.Since(began) < time.Minute {
 			time.Sleep(100 * time.Millisecond)
 		}
 		if took := time.Since(began); took < answerTime+catchUpTime || took > answerTime+catchUpTime+11*time.Second {
 			t.Errorf("serves after %v; the rules are to be waited for %v", took, catchUpTime)
 		}
-		if s := n.RulesSummary(); s.Version != 0 || s.Digest != 0 || n.Ready() != nil || log.count("cannot get the rules from any member") != 1 {
-			t.Errorf("made rules the cluster's, %+v; ready: %v", s, n.Ready())
+		if s := n.RulesSummary(); s.Version != 0 || s.Digest != 0 || n.whyNotReady() != nil || log.count("cannot get the rules from any member") != 1 {
+			t.Errorf("made rules the cluster's, %+v; ready: %v", s, n.whyNotReady())
 		}
 		if v := check(t, n, limit.Request{Key: "k"}); v.Limit != 100 {
 			t.Errorf("without the cluster's rules those of the file are enforced; got %+v", v)
@@ -375,7 +375,7 @@ func TestNodesThatStartAtOnceBeginAlike(t *testing.T) {
 			all.Go(func() {
 				cfg := m.config(t, i, parseRules(t, eachAlgorithm))
 				cfg.Join = []string{host(0) + ":7703", host(1) + ":7703"}
-				nodes[i], _ = Start(t.Context(), cfg)
+				nodes[i], _ = launch(t.Context(), cfg)
 			})
 		}
 		all.Wait()
@@ -434,8 +434,8 @@ func TestADamagedDataDirectoryIsNamed(t *testing.T) {
 			t.Fatal(err)
 		}
 		for range 2 {
-			_, err := Start(t.Context(), cfg)
-			if bad, ok := errors.AsType[*StartError](err); !ok || bad.Field != "data-dir" || !strings.Contains(err.Error(), path+" is damaged") {
+			_, err := launch(t.Context(), cfg)
+			if bad, ok := errors.AsType[*ConfigError](err); !ok || bad.Field != "data-dir" || !strings.Contains(err.Error(), path+" is damaged") {
 				t.Fatalf("error %v", err)
 			}
 		}

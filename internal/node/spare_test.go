@@ -35,7 +35,7 @@ func wantDaily(t *testing.T, n *Node, allowed bool) {
 func wantServingWell(t *testing.T, nodes ...*Node) {
 	t.Helper()
 	for _, n := range nodes {
-		if err := n.Serving(); err != nil {
+		if err := n.whyNotServing(); err != nil {
 			t.Errorf("%s: %v", n.Name(), err)
 		}
 		wantHealthy(t, n)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/node/joining"
+	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/membership"
@@ -17,7 +18,8 @@ import (
 // reportTime is how long the others have to send their reports.
 const reportTime = 1500 * time.Millisecond
 
-// Status asks all members how they are.
+// Status collects reports from all members: problems, the most-denied clients, and clients near their
+// limits. It takes up to 1.5 seconds if a member does not answer.
 func (n *Node) Status(ctx context.Context) status.Cluster {
 	ctx, cancel := context.WithTimeout(ctx, reportTime)
 	defer cancel()
@@ -122,8 +124,8 @@ func (n *Node) report() *watch.Report {
 
 // waitingFor returns why the node does not serve yet, or "".
 func (n *Node) waitingFor() string {
-	err := n.Serving()
-	if err == nil || errors.Is(err, ErrPartitioned) || n.life.State().Leaving() {
+	err := n.whyNotServing()
+	if err == nil || errors.Is(err, roster.ErrPartitioned) || n.life.State().Leaving() {
 		return ""
 	}
 	return err.Error()
@@ -171,7 +173,7 @@ func (n *Node) Warnings() []string {
 		warnings = append(warnings, watch.DiscoveryWarning+problem.Text)
 	}
 	if n.shares() {
-		warnings = append(warnings, n.Serving().Error())
+		warnings = append(warnings, n.whyNotServing().Error())
 	}
 	return append(warnings, n.regions.Warnings()...)
 }

@@ -16,7 +16,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -27,7 +27,7 @@ import (
 type fixture struct {
 	*Checker
 	t        *testing.T
-	node     *nodeapi.Node
+	node     *node.Node
 	asked    atomic.Int64
 	listener atomic.Pointer[bufconn.Listener]
 	stop     func()
@@ -43,7 +43,7 @@ func parse(t *testing.T, file string) *rules.Set {
 
 func newFixture(t *testing.T, set *rules.Set, change ...func(*Config)) *fixture {
 	quiet := slog.New(slog.DiscardHandler)
-	node, err := nodeapi.Start(t.Context(), nodeapi.Config{Name: "a", NoPorts: true, Rules: set, Logger: quiet})
+	node, err := node.Start(t.Context(), node.Config{Name: "a", NoPorts: true, Rules: set, Logger: quiet})
 	if err != nil {
 		t.Fatal(err)
 	}

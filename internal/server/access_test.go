@@ -11,7 +11,7 @@ import (
 	"time"
 
 	streams "github.com/ringlimit/ringlimit/client"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile/testca"
 	"github.com/ringlimit/ringlimit/limit"
@@ -22,7 +22,7 @@ func up(t *testing.T, i *fixture) *Listeners {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	at, ended := make(chan *Listeners, 1), make(chan error, 1)
-	go func() { ended <- i.run(ctx, func(_ *nodeapi.Node, l *Listeners) { at <- l }) }()
+	go func() { ended <- i.run(ctx, func(_ *node.Node, l *Listeners) { at <- l }) }()
 	t.Cleanup(func() {
 		cancel()
 		if err := <-ended; err != nil {

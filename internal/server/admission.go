@@ -9,7 +9,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/admission"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
@@ -26,7 +26,7 @@ type checkQueue interface {
 // admit returns the node once a request with this number of checks may start. Unless there is an error, the
 // caller must pass the ticket to p.queue.Leave. Only new checks are queued: rejecting a refund or a
 // settlement would leave a counter wrong.
-func (p *NodeProxy) admit(ctx context.Context, checks int) (*nodeapi.Node, admission.Ticket, error) {
+func (p *NodeProxy) admit(ctx context.Context, checks int) (*node.Node, admission.Ticket, error) {
 	n, err := p.get()
 	if err != nil {
 		return nil, admission.Ticket{}, err
@@ -68,7 +68,7 @@ func (p *NodeProxy) skipQueue(req *limit.Request) (limit.Verdict, bool) {
 }
 
 // notAdmitted answers a check for which admit has returned n and err.
-func notAdmitted(n *nodeapi.Node, req *limit.Request, err error) (limit.Verdict, error) {
+func notAdmitted(n *node.Node, req *limit.Request, err error) (limit.Verdict, error) {
 	if front.IsOverloaded(err) {
 		if v, ok := n.Recall(*req, true); ok {
 			return v, nil

@@ -15,14 +15,14 @@ import (
 
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 func TestAWithdrawnNodeSendsItsClientsAway(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		node, err := nodeapi.Start(t.Context(), nodeapi.Config{Name: "a", NoPorts: true, Logger: slog.New(slog.DiscardHandler)})
+		node, err := node.Start(t.Context(), node.Config{Name: "a", NoPorts: true, Logger: slog.New(slog.DiscardHandler)})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 )
 
 // FuzzPutLimits checks that a body is either refused and changes nothing, or is in force as the
@@ -82,7 +82,7 @@ func live(t testing.TB, i *fixture) *Server {
 		t.Fatal(err)
 	}
 	up, ended := make(chan struct{}), make(chan error, 1)
-	i.up = func(*nodeapi.Node, *Listeners) { close(up) }
+	i.up = func(*node.Node, *Listeners) { close(up) }
 	go func() { ended <- r.serve(ctx) }()
 	<-up
 	t.Cleanup(func() { cancel(); <-ended })

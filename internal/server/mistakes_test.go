@@ -14,7 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
+	liverules "github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile/testca"
@@ -31,7 +32,7 @@ const (
 type mistakeTest struct {
 	*testing.T
 	*Listeners
-	node *nodeapi.Node
+	node *node.Node
 	want map[status.Mistake]uint64
 }
 
@@ -44,7 +45,7 @@ func startMistakeTest(t *testing.T, f *fixture) *mistakeTest {
 	ctx, cancel := context.WithCancel(context.Background())
 	started, ended := make(chan struct{}, 2), make(chan error, 1)
 	go func() {
-		ended <- f.run(ctx, func(n *nodeapi.Node, l *Listeners) {
+		ended <- f.run(ctx, func(n *node.Node, l *Listeners) {
 			if m.node == nil {
 				m.node, m.Listeners = n, l
 			}
@@ -146,7 +147,7 @@ func TestMistakesOnPlainPorts(t *testing.T) {
 
 	// So far, no rule has needed the route that the gateway leaves out.
 	login := `{"rules":[{"name":"login","route_pattern":"/login","algorithm":"token_bucket","limit":5,"window":"1h"}]}`
-	if _, err := m.node.PutLimits("default", []byte(login), nodeapi.Precondition{}); err != nil {
+	if _, err := m.node.PutLimits("default", []byte(login), liverules.Precondition{}); err != nil {
 		t.Fatal(err)
 	}
 	m.send(m.HTTP, nil, strings.Replace(forwarded, "Host:", "X-API-Key: a\r\nHost:", 1))

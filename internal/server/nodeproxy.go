@@ -8,10 +8,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/limit"
@@ -22,7 +23,7 @@ import (
 type NodeProxy struct {
 	initial     *rules.Set // the rules to show until the node has started
 	queue       checkQueue
-	current     atomic.Pointer[nodeapi.Node]
+	current     atomic.Pointer[node.Node]
 	draining    atomic.Bool
 	lastRequest atomic.Int64 // time of the last request while draining, in Unix nanoseconds
 	dismissal   dismissal
@@ -117,7 +118,7 @@ func (p *NodeProxy) warnings() []string {
 	return nil
 }
 
-func (p *NodeProxy) get() (*nodeapi.Node, error) {
+func (p *NodeProxy) get() (*node.Node, error) {
 	if p.draining.Load() {
 		p.noteRequest()
 	}
@@ -214,7 +215,7 @@ func (p *NodeProxy) EachLimits(reqs []limit.Request, each func(limits []*limit.R
 
 // translateLeft turns ErrLeft into a response that sends the client to another node.
 func translateLeft(err error) error {
-	if errors.Is(err, nodeapi.ErrLeft) {
+	if errors.Is(err, forward.ErrLeft) {
 		return front.NewProblem(http.StatusServiceUnavailable, "", "the node has left its cluster; try another node")
 	}
 	return err

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 )
 
 const productionRules = `
@@ -64,7 +64,7 @@ func startProductionCluster(b *testing.B) (addresses []string) {
 			b.Fatal(err)
 		}
 	}
-	var nodes []*nodeapi.Node
+	var nodes []*node.Node
 	for i := range 3 {
 		f := alone()
 		s := f.settings
@@ -94,13 +94,13 @@ func startProductionCluster(b *testing.B) (addresses []string) {
 	return addresses
 }
 
-func runUntilCleanup(b *testing.B, f *fixture) (node *nodeapi.Node, httpAddress string) {
+func runUntilCleanup(b *testing.B, f *fixture) (running *node.Node, httpAddress string) {
 	ctx, stop := context.WithCancel(context.Background())
 	up := make(chan *Listeners, 2)
-	nodes := make(chan *nodeapi.Node, 2)
+	nodes := make(chan *node.Node, 2)
 	ended := make(chan error, 1)
 	go func() {
-		ended <- f.run(ctx, func(n *nodeapi.Node, l *Listeners) {
+		ended <- f.run(ctx, func(n *node.Node, l *Listeners) {
 			nodes <- n
 			up <- l
 		})
@@ -113,12 +113,12 @@ func runUntilCleanup(b *testing.B, f *fixture) (node *nodeapi.Node, httpAddress 
 	select {
 	case err := <-ended:
 		b.Fatal(err)
-	case node = <-nodes:
+	case running = <-nodes:
 	}
-	return node, (<-up).HTTP.Addr().String()
+	return running, (<-up).HTTP.Addr().String()
 }
 
-func allReplicated(ctx context.Context, nodes []*nodeapi.Node) bool {
+func allReplicated(ctx context.Context, nodes []*node.Node) bool {
 	reports := nodes[0].Status(ctx).Nodes
 	for _, n := range reports {
 		if n.Silent != "" || n.Partitions == 0 || n.Acquiring > 0 || n.Unguarded > 0 {

@@ -23,10 +23,11 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/files/watch"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/internal/server/tracing"
+	"github.com/ringlimit/ringlimit/internal/status"
 )
 
 // Options are what a server needs besides its settings. Only Log is required.
@@ -128,7 +129,7 @@ func (s *Server) Name() string { return s.inputs.Name }
 func (s *Server) Log() *slog.Logger { return s.log }
 
 // Node returns the node, or nil if it has not started yet.
-func (s *Server) Node() *nodeapi.Node { return s.node.current.Load() }
+func (s *Server) Node() *node.Node { return s.node.current.Load() }
 
 // Ready returns the reason why the server is not ready for requests, or nil. It ignores [NodeProxy.Withdrawn].
 func (s *Server) Ready() error {
@@ -180,7 +181,7 @@ func (s *Server) serve(ctx context.Context) error {
 
 // runNode starts the node, runs it until ctx ends, and then stops it and the services.
 func (s *Server) runNode(ctx context.Context) error {
-	node, err := nodeapi.Start(ctx, s.config())
+	node, err := node.Start(ctx, s.config())
 	if err != nil {
 		s.stopServices(context.WithoutCancel(ctx))
 		if ctx.Err() != nil {
@@ -188,7 +189,7 @@ func (s *Server) runNode(ctx context.Context) error {
 		}
 		return s.settings.LocateNodeError(err)
 	}
-	s.inputs.Credentials.Gate.OnReject(node.CallerRejected)
+	s.inputs.Credentials.Gate.OnReject(func() { node.CallerMistake(status.WrongCredentials) })
 	s.node.current.Store(node)
 	var background sync.WaitGroup
 	background.Go(func() { s.watchRules(ctx) })
@@ -204,7 +205,7 @@ func (s *Server) runNode(ctx context.Context) error {
 	return s.shutDown(context.WithoutCancel(ctx), node, delay)
 }
 
-func (s *Server) config() nodeapi.Config {
+func (s *Server) config() node.Config {
 	cfg := s.inputs.Config()
 	cfg.HTTP = announcedAddress(s.listeners.HTTP.Addr(), s.settings.Advertise)
 	cfg.Lookup = s.opts.Lookup

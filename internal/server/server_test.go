@@ -20,11 +20,12 @@ import (
 
 	streams "github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/leakcheck"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 func TestMain(m *testing.M) {
@@ -44,7 +45,7 @@ type fixture struct {
 	log, audit      *slog.Logger
 	requestsTimeout time.Duration
 	queue           checkQueue // nil: the real queue
-	up              func(*nodeapi.Node, *Listeners)
+	up              func(*node.Node, *Listeners)
 }
 
 // alone returns a fixture for a server on free loopback ports.
@@ -73,7 +74,7 @@ func (f *fixture) start() (*Server, error) {
 	return srv, srv.open()
 }
 
-func (f *fixture) run(ctx context.Context, up func(*nodeapi.Node, *Listeners)) error {
+func (f *fixture) run(ctx context.Context, up func(*node.Node, *Listeners)) error {
 	f.up = up
 	srv, err := f.build()
 	if err != nil {
@@ -99,7 +100,7 @@ func TestHealthFollowsReadiness(t *testing.T) {
 	up := make(chan string, 1)
 	ended := make(chan error, 1)
 	go func() {
-		ended <- alone().run(ctx, func(_ *nodeapi.Node, d *Listeners) { up <- d.GRPC.Addr().String() })
+		ended <- alone().run(ctx, func(_ *node.Node, d *Listeners) { up <- d.GRPC.Addr().String() })
 	}()
 	conn, err := grpc.NewClient(<-up, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
@@ -136,7 +137,7 @@ func TestStopSaysFarewell(t *testing.T) {
 	up := make(chan string, 1)
 	ended := make(chan error, 1)
 	go func() {
-		ended <- alone().run(ctx, func(_ *nodeapi.Node, d *Listeners) { up <- d.GRPC.Addr().String() })
+		ended <- alone().run(ctx, func(_ *node.Node, d *Listeners) { up <- d.GRPC.Addr().String() })
 	}()
 	c, err := streams.New(streams.Config{Addresses: []string{<-up}, Timeout: patience})
 	if err != nil {
@@ -144,7 +145,7 @@ func TestStopSaysFarewell(t *testing.T) {
 	}
 	defer c.Close()
 	for stopping := false; ; {
-		v, err := c.Check(t.Context(), nodeapi.Request{Key: "k"})
+		v, err := c.Check(t.Context(), limit.Request{Key: "k"})
 		if stopping && errors.Is(err, streams.ErrUnavailable) {
 			break
 		}
@@ -171,9 +172,9 @@ func TestHealthFollowsTheNode(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	up := make(chan *nodeapi.Node, 1)
+	up := make(chan *node.Node, 1)
 	i := alone()
-	i.up = func(n *nodeapi.Node, _ *Listeners) { up <- n }
+	i.up = func(n *node.Node, _ *Listeners) { up <- n }
 	r, err := i.start()
 	if err != nil {
 		t.Fatal(err)
@@ -250,7 +251,7 @@ func TestBrokenPortEndsTheServer(t *testing.T) {
 		"grpc":  func(d *Listeners) net.Listener { return d.GRPC },
 		"admin": func(d *Listeners) net.Listener { return d.Admin },
 	} {
-		err := alone().run(t.Context(), func(_ *nodeapi.Node, d *Listeners) { listenerOf(d).Close() })
+		err := alone().run(t.Context(), func(_ *node.Node, d *Listeners) { listenerOf(d).Close() })
 		if err == nil || !strings.Contains(err.Error(), "closed") {
 			t.Errorf("%s: ended with %v", name, err)
 		}
@@ -309,7 +310,7 @@ func TestLongRequestLeavesTimeForTheGoodbye(t *testing.T) {
 	up := make(chan string, 1)
 	ended := make(chan error, 1)
 	go func() {
-		ended <- i.run(ctx, func(_ *nodeapi.Node, d *Listeners) { up <- d.HTTP.Addr().String() })
+		ended <- i.run(ctx, func(_ *node.Node, d *Listeners) { up <- d.HTTP.Addr().String() })
 	}()
 	conn, err := net.Dial("tcp", <-up)
 	if err != nil {
@@ -337,7 +338,7 @@ func TestHeadersAreBounded(t *testing.T) {
 	up := make(chan string, 1)
 	ended := make(chan error, 1)
 	go func() {
-		ended <- alone().run(ctx, func(_ *nodeapi.Node, d *Listeners) { up <- d.HTTP.Addr().String() })
+		ended <- alone().run(ctx, func(_ *node.Node, d *Listeners) { up <- d.HTTP.Addr().String() })
 	}()
 	req, err := http.NewRequest(http.MethodGet, "http://"+<-up+"/livez", nil)
 	if err != nil {

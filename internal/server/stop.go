@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner/disk"
 )
@@ -31,7 +31,7 @@ func (e *CountersLeftError) Unwrap() error { return e.Err }
 type drainableNode interface {
 	Name() string
 	Members() []membership.Member
-	Partitions() []nodeapi.PartitionInfo
+	Partitions() []node.PartitionInfo
 	// Drain hands all counters over to other nodes. If ctx ends first, the error says how many are
 	// left. The node still answers requests.
 	Drain(ctx context.Context) error
@@ -73,10 +73,10 @@ func replaceable(node drainableNode) bool {
 }
 
 // ownsForStoppingNodes reports whether this node owns partitions while other nodes are stopping.
-func ownsForStoppingNodes(node drainableNode) bool {
-	name := membership.NodeID(node.Name())
-	othersStop := slices.ContainsFunc(node.Members(), func(m membership.Member) bool { return m.State == membership.Draining && m.ID != name })
-	return othersStop && slices.ContainsFunc(node.Partitions(), func(p nodeapi.PartitionInfo) bool { return p.Owner == name })
+func ownsForStoppingNodes(n drainableNode) bool {
+	name := membership.NodeID(n.Name())
+	othersStop := slices.ContainsFunc(n.Members(), func(m membership.Member) bool { return m.State == membership.Draining && m.ID != name })
+	return othersStop && slices.ContainsFunc(n.Partitions(), func(p node.PartitionInfo) bool { return p.Owner == name })
 }
 
 // quiet is the time without requests after which a node assumes that no more will come.

@@ -18,7 +18,8 @@ import (
 	"time"
 
 	streams "github.com/ringlimit/ringlimit/client"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -52,11 +53,11 @@ func (l *leaver) Members() []membership.Member {
 	return []membership.Member{{ID: "leaver", State: membership.Serving, Owner: true}, other}
 }
 
-func (l *leaver) Partitions() []nodeapi.PartitionInfo {
+func (l *leaver) Partitions() []node.PartitionInfo {
 	if l.owns {
-		return []nodeapi.PartitionInfo{{Owner: "leaver"}}
+		return []node.PartitionInfo{{Owner: "leaver"}}
 	}
-	return []nodeapi.PartitionInfo{{Owner: "other"}}
+	return []node.PartitionInfo{{Owner: "other"}}
 }
 
 func (l *leaver) Drain(ctx context.Context) error {
@@ -309,7 +310,7 @@ func endsSilentConnections(t *testing.T, fast bool) {
 
 // stuck is a node that cannot hand over its counters until its time is over.
 type stuck struct {
-	*nodeapi.Node
+	*node.Node
 	draining chan<- struct{}
 	giveUp   <-chan struct{}
 }
@@ -334,7 +335,7 @@ func TestStopThatMissesItsTime(t *testing.T) {
 	for _, s := range r.services {
 		go s.serve()
 	}
-	node, err := nodeapi.Start(t.Context(), r.config())
+	node, err := node.Start(t.Context(), r.config())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -358,7 +359,7 @@ func TestStopThatMissesItsTime(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v, err := late.Check(t.Context(), nodeapi.Request{Key: "k"}); err != nil || !v.Allowed {
+	if v, err := late.Check(t.Context(), limit.Request{Key: "k"}); err != nil || !v.Allowed {
 		t.Errorf("a check on a stream that begins while draining: %+v, %v", v, err)
 	}
 	late.Close()
@@ -369,7 +370,7 @@ func TestStopThatMissesItsTime(t *testing.T) {
 	if got := log.String(); !strings.Contains(got, "level=ERROR") || !strings.Contains(got, `error="7 partitions are left"`) || !strings.Contains(got, "msg=left") {
 		t.Errorf("logged\n%s", got)
 	}
-	if _, err := node.Check(t.Context(), nodeapi.Request{Key: "k"}); !errors.Is(err, nodeapi.ErrLeft) {
+	if _, err := node.Check(t.Context(), limit.Request{Key: "k"}); !errors.Is(err, forward.ErrLeft) {
 		t.Errorf("the node has not left: a check gives %v", err)
 	}
 	if conn, err := net.Dial("tcp", at); err == nil {

@@ -31,7 +31,7 @@ const (
 //
 // If the subject has no Kind, its name may be a key, an address, an account, an attribute, a value in Envoy's
 // descriptors, or the client of a store. The result is then for the first of these that the cluster knows.
-func (v Console) FindCustomer(ctx context.Context, subject status.Subject, req limit.Request) (status.Lookup, error) {
+func (v *View) FindCustomer(ctx context.Context, subject status.Subject, req limit.Request) (status.Lookup, error) {
 	set := v.cfg.Rules()
 	f := &findings{patience: lookupSearchTime}
 	readings, err := v.readingsOf(ctx, set, subject, req, f)

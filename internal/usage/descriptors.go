@@ -12,7 +12,7 @@ import (
 )
 
 // ResetDescriptors empties the counters of Envoy's descriptors, each written like plan=free,user=ann.
-func (v Console) ResetDescriptors(ctx context.Context, domain string, descriptors ...string) (limit.ResetResult, error) {
+func (v *View) ResetDescriptors(ctx context.Context, domain string, descriptors ...string) (limit.ResetResult, error) {
 	counters, err := v.descriptorCounters(domain, descriptors)
 	if err != nil {
 		return limit.ResetResult{}, err

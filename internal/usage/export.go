@@ -21,7 +21,7 @@ import (
 
 // ListUsage calls visit with the usage of all counters that list yields and the filter selects, some at a time.
 // done grows to 1. visit may get no counters, and must not keep the slice.
-func (v Console) ListUsage(ctx context.Context, list Lister, filter status.CounterFilter, visit func(counters []status.Counter, done float64) error) error {
+func (v *View) ListUsage(ctx context.Context, list Lister, filter status.CounterFilter, visit func(counters []status.Counter, done float64) error) error {
 	set := v.cfg.Rules()
 	if err := checkFilter(set, &filter); err != nil {
 		return err

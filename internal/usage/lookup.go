@@ -14,7 +14,7 @@ import (
 
 // Lookup is Usage for an operator. It also shows the plan, the bans, shadow rules and the reasons for a denial. It
 // accepts a hashed name as the key, and marks a limit whose owner does not answer instead of failing.
-func (v Console) Lookup(ctx context.Context, req limit.Request) (status.Lookup, error) {
+func (v *View) Lookup(ctx context.Context, req limit.Request) (status.Lookup, error) {
 	keytext.FitRequest(&req)
 	set := v.cfg.Rules()
 	found, err := v.lookUp(ctx, set, req, &findings{patience: lookupSearchTime})

@@ -18,7 +18,7 @@ import (
 // Usage reports what the client of req has used of its limits on all routes. It charges nothing, and
 // neither metrics nor the lists of refused clients count it. It fails if an owner of the client's own tier
 // does not answer. Only for a context from [searching.With] does it search for the counters that req does not lead to.
-func (v Console) Usage(ctx context.Context, req limit.Request) (limit.Usage, error) {
+func (v *View) Usage(ctx context.Context, req limit.Request) (limit.Usage, error) {
 	keytext.FitRequest(&req)
 	if err := v.cfg.Namer.Check(&req); err != nil {
 		return limit.Usage{}, err

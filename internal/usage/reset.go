@@ -50,7 +50,7 @@ func (r *row) mayCountPreflightsSeparately() bool {
 //
 // The counters of an account are emptied only if req has no key, or if rule names their rule. They include the
 // counters for every value of an attribute that req lacks, such as each model.
-func (v Console) Reset(ctx context.Context, req limit.Request, rule string) (limit.ResetResult, error) {
+func (v *View) Reset(ctx context.Context, req limit.Request, rule string) (limit.ResetResult, error) {
 	if req.Peek {
 		return limit.ResetResult{}, &limit.InputError{Field: "peek", Problem: "is not supported by a reset; leave it out"}
 	}

@@ -14,7 +14,7 @@ import (
 
 // ResetCustomer is Reset for an operator. It accepts a hashed name as the key, reports the limits with their figures,
 // and can show what it would do.
-func (v Console) ResetCustomer(ctx context.Context, asked status.ResetRequest) (status.ResetReport, error) {
+func (v *View) ResetCustomer(ctx context.Context, asked status.ResetRequest) (status.ResetReport, error) {
 	set := v.cfg.Rules()
 	if isValue(asked.Subject) {
 		return v.resetValue(ctx, set, &asked)

@@ -69,7 +69,7 @@ type Config struct {
 	Denied func(context.Context) []status.Client
 }
 
-// A View reads and empties the counters of customers; see also [Console]. It is safe for concurrent use.
+// A View reads and empties the counters of customers. It is safe for concurrent use.
 type View struct{ cfg Config }
 
 // New returns a View.

@@ -28,7 +28,7 @@ var hashKey = [16]byte{1}
 
 // A world is an engine and a view on one table, with a clock and rules that a test changes.
 type world struct {
-	usage.Console
+	*usage.View
 	cfg     usage.Config
 	t       tester
 	engine  *engine.Engine

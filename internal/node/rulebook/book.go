@@ -59,7 +59,11 @@ func New(cfg Config) *Book {
 
 func (b *Book) now() time.Time { return time.Unix(0, b.clock.Now()) }
 
-// Rules is what this node enforces.
+// Rules returns the rules that this node enforces. The Set is immutable; a rule change creates a new
+// Set.
+//
+// During a deploy, the Set also has the tiers and rules that Config.Rules adds to the cluster's rules.
+// The methods that return rules as JSON or change them see only the cluster's rules.
 func (b *Book) Rules() *rules.Set { return b.rules.Set() }
 
 // CountedAttributes implements httpfront.AttributeLister.

@@ -11,8 +11,9 @@ import (
 // applied, waiting, broken, or nothing if there are none; and which nodes they wait for.
 func (b *Book) RulesFile() (state string, waitsFor []string) { return b.rules.FileState() }
 
-// ApplyRules puts each tier and client of set that differs from what is in force, all of
-// them or none, and returns what has changed.
+// ApplyRules atomically writes every tier and client of set that differs from the active rules, and
+// returns the changes. Tiers and clients that are not in set stay unchanged. See also [Book.PutLimits]
+// and [Book.ConfirmRules].
 func (b *Book) ApplyRules(set *rules.Set) (made []rules.Change, err error) {
 	_, err = b.CommitRules(nil, func() (err error) {
 		if err := b.checkSet(set); err != nil {

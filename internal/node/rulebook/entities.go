@@ -14,7 +14,11 @@ func (b *Book) Limits(tier string) (body []byte, etag string, ok bool) {
 	return b.rules.Entity(tierOf(tier))
 }
 
-// PutLimits replaces a tier, or sets one rule of it.
+// PutLimits replaces a tier, or sets one of its rules; see [rules.ParseTierBody]. It returns when
+// all members enforce the change and have stored it, but waits for them for at most 3 seconds. A node
+// makes one change at a time, so the call may first wait for earlier changes. The
+// result's Confirmation says which members are missing. The change survives a restart of all nodes if
+// they have data directories.
 func (b *Book) PutLimits(tier string, body []byte, p live.Precondition) (Written, error) {
 	return b.put(tierOf(tier), body, p)
 }

@@ -5,7 +5,8 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
-// ListEntry returns an entry of blocked or exempt and its entity tag, or false if there is no such entry.
+// ListEntry returns an entry of blocked or exempt, and its entity tag. It returns false if there is no such
+// entry. The name's Kind is [rules.BlockedEntity] or [rules.ExemptEntity]; [rules.ListEntry] describes its Name.
 func (b *Book) ListEntry(name rules.EntityName) (body []byte, etag string, ok bool) {
 	stored, err := b.Rules().FindListEntry(name)
 	if err != nil {
@@ -14,7 +15,8 @@ func (b *Book) ListEntry(name rules.EntityName) (body []byte, etag string, ok bo
 	return b.rules.Entity(stored)
 }
 
-// Bans returns the active bans of an entry of blocked.
+// Bans returns the active bans of an entry of blocked: the one that was made by hand, one for each published list that
+// has the entry, and that of the configured rules. See [Book.ListEntry] for the name.
 func (b *Book) Bans(name rules.EntityName) []rules.Ban {
 	stored, err := b.Rules().FindListEntry(name)
 	if err != nil {
@@ -23,7 +25,8 @@ func (b *Book) Bans(name rules.EntityName) []rules.Ban {
 	return b.rules.Bans(stored, b.now())
 }
 
-// PutListEntry adds or replaces an entry of blocked or exempt.
+// PutListEntry adds or replaces an entry of blocked or exempt. The body is {} or has the fields until, reason and
+// secret. See [Book.ListEntry] for the name, and [Book.PutLimits] for when the change takes effect.
 func (b *Book) PutListEntry(name rules.EntityName, body []byte, p live.Precondition) (Written, error) {
 	entry, err := b.Rules().PlaceListEntry(name, body)
 	if err == nil && entry.Expired(b.now()) { // it would silently end an active entry
@@ -53,7 +56,10 @@ func (b *Book) ignoringEnded(name rules.EntityName, p live.Precondition) live.Pr
 	return p
 }
 
-// DeleteListEntry deletes an entry of blocked or exempt.
+// DeleteListEntry deletes an entry of blocked or exempt; see [Book.PutListEntry]. If both PutListEntry and the
+// configured rules have written the entry, the configured one remains, and the result has it in Is. A repeated
+// call then returns [live.ErrNotFound], unless p.IfMatch has the entity tag of the configured entry. The bans of published
+// lists always remain; see [Book.ChangeBlocks].
 func (b *Book) DeleteListEntry(name rules.EntityName, p live.Precondition) (Written, error) {
 	stored, err := b.Rules().FindListEntry(name)
 	if err != nil {
@@ -85,7 +91,9 @@ type ChangedBlocks struct {
 	live.Confirmation
 }
 
-// ChangeBlocks makes the change in the JSON form of a [rules.BlockChange].
+// ChangeBlocks blocks or unblocks many addresses and networks, all or none. The body is the JSON form of a
+// [rules.BlockChange]. It never lifts an entry of the configured rules. The channel may be nil; see
+// [live.Precondition].Abandoned.
 func (b *Book) ChangeBlocks(author string, body []byte, abandoned <-chan struct{}) (changed ChangedBlocks, err error) {
 	now := b.now()
 	change, err := rules.ParseBlockChange(body, now)

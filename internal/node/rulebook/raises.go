@@ -11,7 +11,8 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Raise returns a raise that has not ended, or false if there is none with this name.
+// Raise returns the raise with a name such as "client=alice&rule=monthly". It returns false if there is none, or if
+// it has ended.
 func (b *Book) Raise(name string) (status.Raise, bool) {
 	named, err := b.Rules().FindRaise(name)
 	if err != nil {
@@ -21,7 +22,7 @@ func (b *Book) Raise(name string) (status.Raise, bool) {
 	return b.storedRaise(stored)
 }
 
-// Raises returns the raises that have not ended, sorted by name.
+// Raises returns the raises that have not ended, sorted by name; see [rules.Raise].
 func (b *Book) Raises() []status.Raise {
 	all := []status.Raise{}
 	for name := range b.Rules().Raises() {
@@ -45,7 +46,9 @@ func (b *Book) storedRaise(name rules.EntityName) (status.Raise, bool) {
 	}, true
 }
 
-// PutRaise adds or replaces a raise.
+// PutRaise gives a customer a higher limit for a while, and replaces the customer's earlier raise of that rule. A name
+// such as "everyone&rule=login" raises a limit in code for everyone. The body has the fields limit and until, and
+// may have burst and reason. See [Book.Raise] for the name, and [Book.PutLimits] for when the change takes effect.
 func (b *Book) PutRaise(name string, body []byte, p live.Precondition) (Written, error) {
 	return b.write(p, func() (Written, error) {
 		raise, err := b.Rules().PlaceRaise(name, body)
@@ -81,7 +84,7 @@ func raiseError(field, text string) error {
 	return &rules.Error{Problems: []rules.Problem{{File: string(rules.RaiseEntity), Line: 1, Column: 1, Field: field, Text: text}}}
 }
 
-// DeleteRaise ends a raise.
+// DeleteRaise ends a raise; see [Book.PutRaise]. The customer's usage stays.
 func (b *Book) DeleteRaise(name string, p live.Precondition) (Written, error) {
 	return b.write(p, func() (Written, error) {
 		named, err := b.Rules().FindRaise(name)

@@ -32,7 +32,8 @@ func (b *Book) CheckRegion(set *rules.Set) error {
 	}}}
 }
 
-// DeleteRegions deletes the list of regions.
+// DeleteRegions deletes the list of regions; see [Book.PutLimits]. The cluster keeps enforcing only
+// its share of global limits.
 func (b *Book) DeleteRegions(p live.Precondition) (Written, error) { return b.delete(regionList(), p) }
 
 func regionList() rules.EntityName {

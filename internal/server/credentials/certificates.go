@@ -9,7 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile"
 	"github.com/ringlimit/ringlimit/internal/transport/trust"
@@ -45,7 +45,7 @@ func (c *Store) openPeers(s *settings.Settings) error {
 	if err != nil {
 		return err
 	}
-	c.Peers = &nodeapi.PeerCertificates{Name: s.PeerName, Current: files.Current, Only: s.PeerTLS == "certificates"}
+	c.Peers = &trust.Certificates{Name: s.PeerName, Current: files.Current, Only: s.PeerTLS == "certificates"}
 	return nil
 }
 
@@ -58,7 +58,7 @@ func (c *Store) openRegion(s *settings.Settings) error {
 	if err != nil {
 		return err
 	}
-	c.Region = &nodeapi.Region{Name: s.Region, Listen: s.RegionListen, Certificates: files.Current}
+	c.Region = &node.Region{Name: s.Region, Listen: s.RegionListen, Certificates: files.Current}
 	return nil
 }
 

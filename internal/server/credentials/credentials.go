@@ -16,17 +16,18 @@ import (
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
 	"github.com/ringlimit/ringlimit/internal/files/watch"
 	"github.com/ringlimit/ringlimit/internal/front/access"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/internal/transport/socket"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile"
+	"github.com/ringlimit/ringlimit/internal/transport/trust"
 )
 
 // Store has the certificates and tokens of a server.
 type Store struct {
-	Peers  *nodeapi.PeerCertificates // nil if nodes authenticate each other by the secret
-	Region *nodeapi.Region           // nil if the cluster is not a region
-	Gate   *access.Gate              // authorizes calls to the HTTP and gRPC APIs
+	Peers  *trust.Certificates // nil if nodes authenticate each other by the secret
+	Region *node.Region        // nil if the cluster is not a region
+	Gate   *access.Gate        // authorizes calls to the HTTP and gRPC APIs
 
 	certificates *tlsfile.Files // for the client and admin ports; nil if they use plain text
 	tokens       *access.Tokens // the tokens in Gate; nil if it requires none

@@ -4,11 +4,11 @@ import (
 	"log/slog"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
 
-func configOf(t *testing.T, environ ...string) nodeapi.Config {
+func configOf(t *testing.T, environ ...string) node.Config {
 	t.Helper()
 	s := settings.Default()
 	if _, err := s.LoadEmbedded(environ); err != nil {
@@ -30,7 +30,7 @@ func TestTheNodeChoosesWhatNoSettingGives(t *testing.T) {
 
 func TestASettingCountsEvenIfItEqualsTheDefault(t *testing.T) {
 	cfg := configOf(t, "RINGLIMIT_JOIN=peers", "RINGLIMIT_PEER=127.0.0.1:7702", "RINGLIMIT_GOSSIP=127.0.0.1:7703", "RINGLIMIT_SPLIT_WAIT=60s")
-	if cfg.Peer != "127.0.0.1:7702" || cfg.Gossip != "127.0.0.1:7703" || cfg.SplitWait != nodeapi.DefaultSplitWait {
+	if cfg.Peer != "127.0.0.1:7702" || cfg.Gossip != "127.0.0.1:7703" || cfg.SplitWait != node.DefaultSplitWait {
 		t.Errorf("peer %q, gossip %q, split wait %v", cfg.Peer, cfg.Gossip, cfg.SplitWait)
 	}
 }

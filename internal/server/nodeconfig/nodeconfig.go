@@ -8,7 +8,7 @@ import (
 	"log/slog"
 	"os"
 
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server/credentials"
 	"github.com/ringlimit/ringlimit/internal/server/rulefile"
@@ -110,10 +110,10 @@ func (in *Inputs) Names() rules.Names {
 }
 
 // Config returns the node's configuration. The caller adds what is not a setting, such as the registry for metrics.
-func (in *Inputs) Config() nodeapi.Config {
+func (in *Inputs) Config() node.Config {
 	s := in.Settings
 	quotaShare, _ := s.QuotaShare() // it has been validated
-	cfg := nodeapi.Config{
+	cfg := node.Config{
 		Name:             in.Name,
 		Peer:             s.Peer,
 		Gossip:           s.Gossip,
@@ -133,7 +133,7 @@ func (in *Inputs) Config() nodeapi.Config {
 		Deadline:         s.Deadline,
 		Forwarder:        !s.Owner,
 		FallbackCapacity: s.FallbackCapacity,
-		SplitWait:        cmp.Or(s.SplitWait, nodeapi.NoSplitWait),
+		SplitWait:        cmp.Or(s.SplitWait, node.NoSplitWait),
 		Leases:           s.Leases,
 		NoCallerLimits:   !s.CallerLimits,
 		Region:           in.Credentials.Region,
@@ -148,7 +148,7 @@ func (in *Inputs) Config() nodeapi.Config {
 }
 
 // leaveDefaultsToNode clears the fields whose defaults depend on the join list, unless a setting gives them a value.
-func leaveDefaultsToNode(s *settings.Settings, cfg *nodeapi.Config) {
+func leaveDefaultsToNode(s *settings.Settings, cfg *node.Config) {
 	if len(s.Join) == 0 {
 		return
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/transport/errno"
 )
 
@@ -49,7 +49,7 @@ func (s *Settings) LocateNodeError(err error) error {
 		}
 		return errors.Join(placed...)
 	}
-	var wrong *nodeapi.ConfigError
+	var wrong *node.ConfigError
 	if !errors.As(err, &wrong) {
 		return err
 	}

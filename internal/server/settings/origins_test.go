@@ -4,14 +4,14 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 )
 
 // Errors of the node itself name the origins of the settings, one each.
 func TestRefusedConfigIsPlaced(t *testing.T) {
 	s := Default()
 	s.Origins = map[string]string{"name": "f.yaml:1:7: name", "secret-file": "RINGLIMIT_SECRET_FILE"}
-	wrong := func(field string) error { return &nodeapi.ConfigError{Field: field, Err: errors.New("is wrong")} }
+	wrong := func(field string) error { return &node.ConfigError{Field: field, Err: errors.New("is wrong")} }
 	for _, tt := range []struct {
 		err  error
 		want string

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/nodeapi"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -106,7 +106,7 @@ func Default() *Settings {
 			PeerTLS:      "auto",
 			Memory:       1 << 30,
 			Deadline:     50 * time.Millisecond,
-			SplitWait:    nodeapi.DefaultSplitWait,
+			SplitWait:    node.DefaultSplitWait,
 			DrainTimeout: 15 * time.Second,
 			Names:        rules.PlainNames.String(),
 			LogRefusals:  "rules",

@@ -1,4 +1,4 @@
-package nodeapi
+package node
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 func TestAStalledLogAndAStalledBackupHoldUpNothing(t *testing.T) {
@@ -33,10 +34,10 @@ func TestAStalledLogAndAStalledBackupHoldUpNothing(t *testing.T) {
 	}
 	download, backup := stalled()
 	var writing sync.WaitGroup
-	writing.Go(func() { n.Backup(ctx, backup) })
+	writing.Go(func() { n.Backups().Take(ctx, backup) })
 	download.Read(make([]byte, 1))
 
-	v, err := n.Check(ctx, Request{Key: "alice"})
+	v, err := n.Check(ctx, limit.Request{Key: "alice"})
 	if err != nil || v.Remaining != 9 {
 		t.Errorf("Check: %+v, %v", v, err)
 	}

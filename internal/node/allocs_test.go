@@ -1,12 +1,13 @@
 //go:build !race
 
-package nodeapi
+package node
 
 import (
 	"context"
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 // The race detector makes pools forget, and so a check allocate.
@@ -20,7 +21,7 @@ func TestCheckOfOwnCounterAllocatesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = n.Leave(context.Background()) }()
-	req := Request{Key: "cust_42", Route: "POST /v1/charges"}
+	req := limit.Request{Key: "cust_42", Route: "POST /v1/charges"}
 	if a := testing.AllocsPerRun(1000, func() { _, _ = n.Check(t.Context(), req) }); a != 0 {
 		t.Errorf("%v allocations, want 0", a)
 	}

@@ -1,4 +1,4 @@
-package nodeapi
+package node
 
 import (
 	"context"
@@ -11,12 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/testkit/leakcheck"
 )
-
-func TestMain(m *testing.M) { os.Exit(leakcheck.Run(m)) }
 
 func TestAdvertise(t *testing.T) {
 	n, err := Start(context.Background(), Config{Name: "n", Peer: "0.0.0.0:0", Gossip: "0.0.0.0:0", Advertise: "127.0.0.2"})
@@ -39,7 +35,7 @@ func TestNobodyToJoin(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = n.Leave(context.Background()) }()
-	if took := time.Since(began); took >= node.DefaultJoinTimeout || n.Ready() != nil {
+	if took := time.Since(began); took >= DefaultJoinTimeout || n.Ready() != nil {
 		t.Errorf("after %v: %v", took, n.Ready())
 	}
 }

@@ -1,4 +1,4 @@
-package nodeapi
+package node
 
 import (
 	"context"
@@ -11,7 +11,6 @@ import (
 
 	"google.golang.org/grpc/test/bufconn"
 
-	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 	"github.com/ringlimit/ringlimit/membership/gossip/memnet"
@@ -35,7 +34,7 @@ func startWithBrokenLink(t *testing.T) (nodes []*Node) {
 	}
 	network := memnet.New()
 	for i, address := range addresses {
-		cfg := node.Config{
+		cfg := Config{
 			Name:   fmt.Sprint("n", i),
 			Ring:   ring.Params{Partitions: 64, VirtualNodes: 20, Load: 1.25},
 			Peer:   address,
@@ -57,11 +56,11 @@ func startWithBrokenLink(t *testing.T) (nodes []*Node) {
 		if i > 0 {
 			cfg.Join = []string{"10.0.0.1:7703"}
 		}
-		n, err := node.Start(t.Context(), cfg)
+		n, err := Start(t.Context(), cfg)
 		if err != nil {
 			t.Fatal(err)
 		}
-		nodes = append(nodes, &Node{node: n})
+		nodes = append(nodes, n)
 	}
 	return nodes
 }
@@ -87,7 +86,7 @@ func TestNetworkFaultLeavesANodeReady(t *testing.T) {
 		}
 		for i := range nodes {
 			n := nodes[len(nodes)-1-i]
-			err := errors.Join(n.node.Leave(t.Context()), n.Withdrawn(), n.Partitioned())
+			err := errors.Join(n.Leave(t.Context()), n.Withdrawn(), n.Partitioned())
 			if err != nil || n.Ready() == nil || n.Serving() == nil {
 				t.Errorf("%s has left: %v; ready: %v; serving: %v", n.Name(), err, n.Ready(), n.Serving())
 			}

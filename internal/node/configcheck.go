@@ -1,8 +1,9 @@
-package nodeapi
+package node
 
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"net"
 	"net/netip"
 	"strings"
@@ -10,16 +11,86 @@ import (
 	"unicode/utf8"
 
 	"github.com/ringlimit/ringlimit/forward"
-	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/node/validate"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 )
 
-const maxName = 64
+// ConfigError reports that a field of a [Config] is invalid, or that the node could not acquire the
+// resource that the field names.
+type ConfigError struct {
+	// Field is the name of the setting in the ringlimit command, such as "name" or "peer".
+	Field string
+	Err   error
+}
+
+func (e *ConfigError) Error() string { return e.Field + ": " + e.Err.Error() }
+
+func (e *ConfigError) Unwrap() error { return e.Err }
+
+// Validate checks the fields as [Start] does, without opening any port or file.
+func (c Config) Validate() error {
+	_, err := c.valid()
+	return err
+}
+
+// valid returns the Config in the form that the node uses, with all its secrets in Secrets. The error names
+// all fields that are wrong.
+func (c Config) valid() (Config, error) {
+	check := validate.Checker{ZeroIsDefault: true}
+	var joinErr, zoneErr error
+	c.Join, joinErr = check.Join(c.Join)
+	c.Zone, zoneErr = check.Zone(c.Zone)
+	err := errors.Join(
+		validName(c.Name),
+		wrongIf("memory", check.Memory(c.Memory)),
+		wrongIf("deadline", check.Timeout(c.Deadline)),
+		wrongIf("join timeout", check.Timeout(c.JoinTimeout)),
+		wrongIf("expect", check.Expect(c.Expect)),
+		validQuotaShare(c.LogQuotas),
+		wrongIf("fallback-capacity", check.FallbackCapacity(c.FallbackCapacity)),
+		validSplitWait(check, c.SplitWait),
+		validCluster(c.Cluster),
+		wrongIf("zone", zoneErr),
+		c.validAdvertise(),
+		c.validAddress("peer", c.Peer),
+		c.validAddress("gossip", c.Gossip),
+		wrongIf("join", joinErr),
+		c.validNoPorts(),
+		c.validSecrets(),
+		c.validPeerTLS(),
+		wrongIf("names", check.Names(c.Names, len(c.secrets()) > 0)),
+		c.validRules(),
+		c.validRegion(check),
+	)
+	c.Secret, c.Secrets = nil, c.secrets()
+	if c.PeerCertificates != nil && c.PeerCertificates.Only {
+		c.RequirePeerTLS = true
+	}
+	return c, err
+}
+
+func (c *Config) validNoPorts() error {
+	needsPorts := len(c.Join) > 0 || c.Expect > 1 || c.Forwarder || c.Region != nil
+	if c.NoPorts && needsPorts {
+		return wrong("no ports", "is set, but Join, Expect, Forwarder or Region needs other nodes")
+	}
+	return nil
+}
+
+func validSplitWait(check validate.Checker, wait time.Duration) error {
+	switch {
+	case wait == NoSplitWait:
+		return nil
+	case wait < 0:
+		return wrongIf("split-wait", fmt.Errorf("is %v; to turn the wait off, use NoSplitWait", wait))
+	}
+	return wrongIf("split-wait", check.SplitWait(wait))
+}
 
 func validName(name string) error {
-	if name == "" || len(name) > maxName {
-		return wrong("name", "must be 1 to %d bytes long, but is %d; choose a name that is unique in the cluster and stays the same after a restart, such as %q", maxName, len(name), "gateway-1")
+	if name == "" || len(name) > longestName {
+		return wrong("name", "must be 1 to %d bytes long, but is %d; choose a name that is unique in the cluster and stays the same after a restart, such as %q", longestName, len(name), "gateway-1")
 	}
 	strange := func(c rune) bool { return c <= ' ' || c > '~' || c == '/' }
 	if i := strings.IndexFunc(name, strange); i >= 0 {
@@ -60,7 +131,7 @@ func (c *Config) warnings() error {
 	return errors.Join(
 		warnIf(c.Memory != 0 && c.Memory < leastMemory, "memory", "%d bytes is too little to store counters, so on_failure decides every check; if you meant mebibytes, use %[1]d<<20 bytes, or %[1]dMiB", c.Memory),
 		warnIf(c.Deadline != 0 && c.Deadline < leastTime, "deadline", "%v is too short for another node to answer; the default is %v", c.Deadline, forward.DefaultDeadline),
-		warnIf(c.JoinTimeout != 0 && c.JoinTimeout < leastTime, "join timeout", "%v is too short for another node to answer; the default is %v", c.JoinTimeout, node.DefaultJoinTimeout),
+		warnIf(c.JoinTimeout != 0 && c.JoinTimeout < leastTime, "join timeout", "%v is too short for another node to answer; the default is %v", c.JoinTimeout, DefaultJoinTimeout),
 		warnIf(c.SplitWait > 0 && c.SplitWait < leastTime, "split-wait", "%v is too short to outlast a network partition; the default is %v", c.SplitWait, DefaultSplitWait),
 	)
 }
@@ -138,8 +209,8 @@ func (c *Config) validSecrets() error {
 }
 
 func validSecrets(secrets [][]byte) error {
-	if len(secrets) > node.MostSecrets {
-		return wrong("secret", "%d secrets are set; at most %d are accepted at once", len(secrets), node.MostSecrets)
+	if len(secrets) > roster.MostSecrets {
+		return wrong("secret", "%d secrets are set; at most %d are accepted at once", len(secrets), roster.MostSecrets)
 	}
 	for _, secret := range secrets {
 		if len(secret) < minSecret {
@@ -195,4 +266,8 @@ func wrongIf(field string, err error) error {
 		return nil
 	}
 	return &ConfigError{field, err}
+}
+
+func wrong(field, format string, args ...any) error {
+	return &ConfigError{field, fmt.Errorf(format, args...)}
 }
