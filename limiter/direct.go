@@ -60,7 +60,7 @@ func (p *Policy) Reset(ctx context.Context, key string) error {
 	if p.isConcurrency() {
 		return fmt.Errorf("limiter: the limit %q: AtOnce counts only running requests, so there is nothing to reset", p.limit.Name)
 	}
-	resetter, ok := p.limiter.wholeChecker().(front.Resetter)
+	resetter, ok := p.limiter.checker.(front.Resetter)
 	if !ok {
 		return fmt.Errorf("limiter: cannot reset the limit %q, because %T does not implement front.Resetter", p.limit.Name, p.limiter.checker)
 	}

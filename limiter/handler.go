@@ -32,7 +32,7 @@ func (p *Policy) Handler(next http.Handler) http.Handler {
 // frameworks, and for settings that have no [Option].
 //
 //	router.Use(ginlimit.Middleware(api.Config()))
-func (p *Policy) Config() httpfront.Config { return p.config(p.limiter.wholeChecker()) }
+func (p *Policy) Config() httpfront.Config { return p.config(p.limiter.checker) }
 
 func (p *Policy) config(checker front.Checker) httpfront.Config {
 	cfg := p.limiter.middlewareConfig(checker, &p.options, p.identity)

@@ -61,7 +61,7 @@ func (l *Limiter) Rules() httpfront.Config {
 	if err != nil {
 		panic("limiter: " + err.Error())
 	}
-	return l.middlewareConfig(l.wholeChecker(), &l.defaults, identity)
+	return l.middlewareConfig(l.checker, &l.defaults, identity)
 }
 
 func (l *Limiter) middlewareConfig(checker front.Checker, o *options, identity *httpfront.Identity) httpfront.Config {

@@ -19,7 +19,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/files/watch"
 	"github.com/ringlimit/ringlimit/internal/node"
-	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/limit"
@@ -101,7 +100,7 @@ func open(ctx context.Context, environ []string, defaults []Option) (*Limiter, e
 	if err != nil {
 		return nil, s.NameGiven(err)
 	}
-	return &Limiter{checker: newNodeChecker(embedded.node), defaults: o, clock: limit.NewClock(), embedded: embedded}, nil
+	return &Limiter{checker: embedded.node, defaults: o, clock: limit.NewClock(), embedded: embedded}, nil
 }
 
 // An embeddedNode is a node together with the files that its settings name.
@@ -165,16 +164,8 @@ func (e *embeddedNode) watchFiles(ctx context.Context) {
 	e.watching.Go(func() { in.Credentials.WatchSecrets(ctx, in.Secrets, e.node.UseSecrets) })
 	if in.RuleFile != nil {
 		log := in.Log.With("setting", "rules")
-		e.watching.Go(func() { watch.Run(ctx, log, func() { in.RuleFile.Poll(applyFunc(e.editor.Apply)) }) })
+		e.watching.Go(func() { watch.Run(ctx, log, func() { in.RuleFile.Poll(e.editor) }) })
 	}
-}
-
-// An applyFunc applies a rule file. The editor itself must not be put into an interface, because the linker would then
-// keep all its methods, even in programs that never call [Limiter.Admin].
-type applyFunc func(set *rules.Set, by string, everything bool) error
-
-func (f applyFunc) Apply(set *rules.Set, by string, everything bool) error {
-	return f(set, by, everything)
 }
 
 // close also logs its error, because most programs defer Close and never see the error.

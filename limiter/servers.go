@@ -91,22 +91,31 @@ func (c *separateCluster) watchRules(log *slog.Logger) (func() *rules.Set, error
 		return nil, err
 	}
 	log.Info("the rule file applies only while no server answers; the servers need the same file", "file", s.Rules)
-	var current atomic.Pointer[rules.Set]
-	use := func(set *rules.Set) {
-		if s.IgnorePathCase {
-			set = set.IgnoringPathCase()
-		}
-		current.Store(set)
-	}
-	use(first)
-	apply := applyFunc(func(set *rules.Set, _ string, _ bool) error {
-		use(set)
-		return nil
-	})
+	latest := &latestRules{ignorePathCase: s.IgnorePathCase}
+	latest.use(first)
 	var ctx context.Context
 	ctx, c.stopWatching = context.WithCancel(context.Background())
-	c.watching.Go(func() { watch.Run(ctx, log.With("setting", "rules"), func() { file.Poll(apply) }) })
-	return current.Load, nil
+	c.watching.Go(func() { watch.Run(ctx, log.With("setting", "rules"), func() { file.Poll(latest) }) })
+	return latest.set.Load, nil
+}
+
+// latestRules keeps the rules that were last read from the rule file.
+type latestRules struct {
+	set            atomic.Pointer[rules.Set]
+	ignorePathCase bool
+}
+
+// Apply implements [rulefile.Applier].
+func (l *latestRules) Apply(set *rules.Set, _ string, _ bool) error {
+	l.use(set)
+	return nil
+}
+
+func (l *latestRules) use(set *rules.Set) {
+	if l.ignorePathCase {
+		set = set.IgnoringPathCase()
+	}
+	l.set.Store(set)
 }
 
 func (c *separateCluster) close() {
@@ -141,7 +150,7 @@ func (c *separateCluster) admin() http.Handler {
 		caller, _, _ := net.SplitHostPort(r.RemoteAddr)
 		maySeeMetrics := c.settings.AdminTokenFile != "" || caller == "127.0.0.1" || caller == "::1"
 		if r.URL.Path == "/metrics" && maySeeMetrics {
-			serveMetrics(w, r)
+			serveMetrics.ServeHTTP(w, r)
 			return
 		}
 		front.NewProblem(http.StatusNotImplemented, "", elsewhere).Write(w)

@@ -3,8 +3,6 @@ package membership
 import (
 	"cmp"
 	"slices"
-
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 )
 
 // View is the list of members as one node sees it, sorted by ID, with one entry per ID. It is
@@ -17,7 +15,7 @@ type View struct {
 // latest boot.
 func NewView(members []Member) View {
 	sorted := slices.Clone(members)
-	sorting.Sort(sorted, func(a, b Member) int {
+	slices.SortFunc(sorted, func(a, b Member) int {
 		return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(b.Boot, a.Boot))
 	})
 	return View{slices.CompactFunc(sorted, func(a, b Member) bool { return a.ID == b.ID })}

@@ -2,9 +2,9 @@ package owner
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -52,7 +52,7 @@ func (ts Tallies) Counters(partition int) []ID {
 	for id := range p.tallies {
 		ids = append(ids, id)
 	}
-	sorting.Sort(ids, func(a, b ID) int { return cmp.Or(cmp.Compare(a.Hi, b.Hi), cmp.Compare(a.Lo, b.Lo)) })
+	slices.SortFunc(ids, func(a, b ID) int { return cmp.Or(cmp.Compare(a.Hi, b.Hi), cmp.Compare(a.Lo, b.Lo)) })
 	return ids
 }
 

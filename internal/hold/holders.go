@@ -3,10 +3,10 @@ package hold
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
@@ -77,7 +77,7 @@ func (h *Holders) Shares(now int64, partition int, id owner.ID) []Share {
 		s := byHolder[held.Holder]
 		byHolder[held.Holder] = Share{h.known[held.Holder].node, s.Holds + 1, s.Units + held.Units, max(s.Oldest, held.Age)}
 	}
-	return sorting.Sorted(maps.Values(byHolder), func(a, b Share) int { return cmp.Compare(a.Node, b.Node) })
+	return slices.SortedFunc(maps.Values(byHolder), func(a, b Share) int { return cmp.Compare(a.Node, b.Node) })
 }
 
 // Tend lets holds lapse, and ends those of holders that have a later run; that are gone and have said nothing for a

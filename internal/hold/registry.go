@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -437,7 +436,7 @@ func (r *Registry) due(now int64, limits repeatLimits) (again []owner.Call, lost
 			}
 		}
 	})
-	sorting.Sort(again, func(a, b owner.Call) int { return cmp.Compare(a.Hold.Serial, b.Hold.Serial) }) // so that a seed replays it
+	slices.SortFunc(again, func(a, b owner.Call) int { return cmp.Compare(a.Hold.Serial, b.Hold.Serial) }) // so that a seed replays it
 	return again, lost
 }
 

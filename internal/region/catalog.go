@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"encoding/binary"
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/owner/borrow"
 )
@@ -128,5 +128,5 @@ func (c *catalog) differences(reply *peerpb.HelloResponse) []difference {
 	maps.DeleteFunc(found, func(_ uint64, d difference) bool {
 		return d.here != nil && d.there != nil && d.here.Digest == d.there.GetDigest()
 	})
-	return sorting.Sorted(maps.Values(found), func(a, b difference) int { return cmp.Compare(a.key, b.key) })
+	return slices.SortedFunc(maps.Values(found), func(a, b difference) int { return cmp.Compare(a.key, b.key) })
 }

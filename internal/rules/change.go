@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
@@ -102,7 +101,7 @@ func (s *Set) compile(name EntityName, body []byte) (entity, []Problem) {
 
 func sortedNames(changes map[EntityName][]byte) []EntityName {
 	names := slices.AppendSeq(make([]EntityName, 0, len(changes)), maps.Keys(changes))
-	sorting.Sort(names, func(a, b EntityName) int {
+	slices.SortFunc(names, func(a, b EntityName) int {
 		if a.Kind != b.Kind {
 			return cmp.Compare(b.Kind, a.Kind) // tiers first
 		}

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -27,7 +26,7 @@ func (s *Set) BlocksOf(req *limit.Request, now time.Time) []ListEntry {
 			blocks = append(blocks, e)
 		}
 	}
-	sorting.Sort(blocks, func(a, b ListEntry) int { return strings.Compare(a.Name(), b.Name()) })
+	slices.SortFunc(blocks, func(a, b ListEntry) int { return strings.Compare(a.Name(), b.Name()) })
 	return blocks
 }
 

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
@@ -88,7 +87,7 @@ func newRaiseTable(byName map[string]*raise) *raiseTable {
 	for _, name := range slices.Sorted(maps.Keys(byName)) { // so that all nodes apply several raises in the same order
 		t.index(byName[name])
 	}
-	sorting.Sort(t.ends, time.Time.Compare)
+	slices.SortFunc(t.ends, time.Time.Compare)
 	return t
 }
 

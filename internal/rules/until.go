@@ -6,7 +6,6 @@ import (
 	"sort"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
@@ -78,7 +77,7 @@ func (t *terms) afterEachEnd() (later []*terms) {
 			ends = append(ends, end)
 		}
 	}
-	sorting.Sort(ends, time.Time.Compare)
+	slices.SortFunc(ends, time.Time.Compare)
 	for _, end := range slices.CompactFunc(ends, time.Time.Equal) {
 		later = append(later, &terms{ofAccount: t.ofAccount, billingDay: t.billingDay, overrides: t.overrides, passed: end})
 	}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/search"
@@ -71,13 +70,13 @@ func (v *View) searchOnce(ctx context.Context, f *findings, q *search.Query) {
 			f.counters = append(f.counters, foundCounter{Counted: c, last: withoutRaise(found.Rule), used: found.Used, shadow: f.uses.IsShadow(c.Name)})
 		}
 	}
-	sorting.Stable(f.counters, func(a, b foundCounter) int {
+	slices.SortStableFunc(f.counters, func(a, b foundCounter) int {
 		return cmp.Or(bytes.Compare(a.Counter, b.Counter), blocksLast(&a, &b))
 	})
 	f.counters = slices.CompactFunc(f.counters, func(a, b foundCounter) bool { return bytes.Equal(a.Counter, b.Counter) })
 	if f.denials == nil {
 		f.denials = result.Denials
-		sorting.Stable(f.denials, func(a, b search.Denial) int { return cmp.Compare(b.At, a.At) })
+		slices.SortStableFunc(f.denials, func(a, b search.Denial) int { return cmp.Compare(b.At, a.At) })
 	}
 }
 
@@ -274,6 +273,6 @@ func codeLimits(set *rules.Set, counters []foundCounter) (limits []rules.Winner)
 		rule = set.RaisedRule(c.Counter, rule)
 		limits = append(limits, rules.Winner{Rule: withAlias(rule, &c.alias), Counter: c.Counter})
 	}
-	sorting.Stable(limits, func(a, b rules.Winner) int { return cmp.Compare(a.Rule.Name, b.Rule.Name) })
+	slices.SortStableFunc(limits, func(a, b rules.Winner) int { return cmp.Compare(a.Rule.Name, b.Rule.Name) })
 	return limits
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -62,7 +61,7 @@ func (l List) Equal(m List) bool {
 }
 
 func (l List) sort() {
-	sorting.Stable(l.Members, func(a, b Member) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortStableFunc(l.Members, func(a, b Member) int { return cmp.Compare(a.ID, b.ID) })
 }
 
 // Has reports whether the node is on the list.

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/logonce"
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/level"
 )
@@ -101,6 +100,6 @@ func (o *outdatedNodes) recent(now time.Time) []Outdated {
 	nodes = slices.DeleteFunc(nodes, func(node Outdated) bool {
 		return slices.ContainsFunc(members, func(m membership.Member) bool { return m.Name() == node.Name() && m.Boot > node.Boot })
 	})
-	sorting.Sort(nodes, func(a, b Outdated) int { return cmp.Compare(a.Name(), b.Name()) })
+	slices.SortFunc(nodes, func(a, b Outdated) int { return cmp.Compare(a.Name(), b.Name()) })
 	return nodes
 }

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"sync"
 	"time"
-
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 )
 
 // Search is how the search for members goes. It is about the addresses in Config.Join and
@@ -119,10 +117,10 @@ func (s *search) aim(next targets, members map[string]bool, now time.Time) []net
 	s.tried = tried
 	s.judge(now)
 
-	sorting.Sort(addrs, netip.AddrPort.Compare)
+	slices.SortFunc(addrs, netip.AddrPort.Compare)
 	addrs = slices.Compact(addrs)
 	rand.Shuffle(len(addrs), func(i, j int) { addrs[i], addrs[j] = addrs[j], addrs[i] })
-	sorting.Stable(addrs, func(a, b netip.AddrPort) int {
+	slices.SortStableFunc(addrs, func(a, b netip.AddrPort) int {
 		return tried[a.String()].at.Compare(tried[b.String()].at)
 	})
 	addrs = addrs[:min(len(addrs), dialsAtOnce)]

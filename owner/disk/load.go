@@ -16,7 +16,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -161,7 +160,7 @@ func (l *loader) keep(block *parser) {
 	of := func(e *owner.Entry) int { return l.cfg.Partition(e.ID.Hi) }
 	byPartition := func(a, b owner.Entry) int { return cmp.Compare(of(&a), of(&b)) }
 	if !slices.IsSortedFunc(entries, byPartition) { // the secret has changed, and with it all IDs
-		sorting.Sort(entries, byPartition)
+		slices.SortFunc(entries, byPartition)
 	}
 	for len(entries) > 0 {
 		p, n := of(&entries[0]), 1

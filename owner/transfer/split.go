@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -47,7 +46,7 @@ func (w *splitWait) update(now, length int64, silent []silence) {
 	if len(silent) == 0 {
 		w.reunion = 0
 	}
-	sorting.Stable(silent, func(a, b silence) int { return cmp.Compare(b.since, a.since) })
+	slices.SortStableFunc(silent, func(a, b silence) int { return cmp.Compare(b.since, a.since) })
 	w.silent, w.until = silent, w.reunion
 	for i, s := range silent {
 		if i > 0 && (s.zone == "" || s.zone != silent[0].zone) {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/author"
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -78,7 +77,7 @@ func newBans(restored []rules.EntityName, before, after *rules.Set) []rules.Enti
 		is, _ := after.ListEntry(name)
 		return existed && !is.Outlasts(was)
 	})
-	sorting.Sort(banned, func(a, b rules.EntityName) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(banned, func(a, b rules.EntityName) int { return strings.Compare(a.Name, b.Name) })
 	return banned
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -30,7 +29,7 @@ func (b *Book) Raises() []status.Raise {
 			all = append(all, raise)
 		}
 	}
-	sorting.Sort(all, func(a, b status.Raise) int { return cmp.Compare(a.Entry, b.Entry) })
+	slices.SortFunc(all, func(a, b status.Raise) int { return cmp.Compare(a.Entry, b.Entry) })
 	return all
 }
 

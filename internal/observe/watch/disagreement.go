@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
@@ -23,7 +22,7 @@ func mergeDisagreements(nodes []status.Node) []status.Disagreement {
 			}
 		}
 	}
-	sorting.Stable(all, func(a, b status.Disagreement) int { return cmp.Compare(a.Region, b.Region) })
+	slices.SortStableFunc(all, func(a, b status.Disagreement) int { return cmp.Compare(a.Region, b.Region) })
 	return all
 }
 

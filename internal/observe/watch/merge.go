@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/status/history"
 	"github.com/ringlimit/ringlimit/limit"
@@ -102,7 +101,7 @@ func fold[T any, K comparable](all []T, key func(T) K, both func(a, b T) T) map[
 
 // first lists the first items by an order.
 func first[T any, K comparable](all map[K]T, most int, order func(a, b T) int) []T {
-	return sorting.Sorted(maps.Values(all), order)[:min(len(all), most)]
+	return slices.SortedFunc(maps.Values(all), order)[:min(len(all), most)]
 }
 
 func earlier(a, b time.Time) time.Time {

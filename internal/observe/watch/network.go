@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
@@ -23,7 +22,7 @@ func (f *findings) links(reported func(*status.Network) []string) []link {
 			all = append(all, linkBetween(n.ID, other))
 		}
 	}
-	sorting.Sort(all, func(a, b link) int { return slices.Compare(a[:], b[:]) })
+	slices.SortFunc(all, func(a, b link) int { return slices.Compare(a[:], b[:]) })
 	return slices.Compact(all)
 }
 

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership/level"
@@ -63,7 +62,7 @@ func (s *Survey) problems(c *status.Cluster) []status.Problem {
 		f.ofFleetSize()
 	}
 	order := []status.Severity{status.Critical, status.Warning, status.Notice}
-	sorting.Stable(f.found, func(a, b status.Problem) int {
+	slices.SortStableFunc(f.found, func(a, b status.Problem) int {
 		return cmp.Compare(slices.Index(order, a.Severity), slices.Index(order, b.Severity))
 	})
 	return f.found

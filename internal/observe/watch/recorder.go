@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -102,7 +101,7 @@ func (r *Recorder) Advance() {
 
 // logRefusals has a line for each of the clients that were refused most, one for a rule.
 func (r *Recorder) logRefusals(refused []status.Client) {
-	sorting.Sort(refused, mostOften)
+	slices.SortFunc(refused, mostOften)
 	logged := map[string]bool{}
 	for _, c := range refused {
 		if logged[c.Rule] || len(logged) == mostLogged {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -90,7 +89,7 @@ func (s *sentences) lines() []string {
 	for _, g := range s.groups {
 		groups = append(groups, g)
 	}
-	sorting.Sort(groups, compareGroups)
+	slices.SortFunc(groups, compareGroups)
 	var lines []string
 	for _, g := range groups[:min(len(groups), maxLines)] {
 		who := g.first.String()

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -128,8 +127,8 @@ func (r *Rules) Differences(saved map[rules.EntityName][]byte, now time.Time) (a
 			replaced = append(replaced, name)
 		}
 	}
-	sorting.Sort(added, tiersFirst)
-	sorting.Sort(replaced, tiersFirst)
+	slices.SortFunc(added, tiersFirst)
+	slices.SortFunc(replaced, tiersFirst)
 	return added, replaced
 }
 

@@ -3,9 +3,9 @@ package live
 import (
 	"cmp"
 	"encoding/json"
+	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -17,7 +17,7 @@ func (r *Rules) RaisesForBackup(now time.Time) (active []rules.Raise) {
 			active = append(active, raise)
 		}
 	}
-	sorting.Sort(active, func(a, b rules.Raise) int { return cmp.Compare(a.Name(), b.Name()) })
+	slices.SortFunc(active, func(a, b rules.Raise) int { return cmp.Compare(a.Name(), b.Name()) })
 	return active
 }
 
@@ -35,6 +35,6 @@ func addedRaises(changes map[rules.EntityName][]byte) (added []rules.Change) {
 			added = append(added, rules.Change{Entity: name, To: string(body)})
 		}
 	}
-	sorting.Sort(added, func(a, b rules.Change) int { return cmp.Compare(a.Entity.Name, b.Entity.Name) })
+	slices.SortFunc(added, func(a, b rules.Change) int { return cmp.Compare(a.Entity.Name, b.Entity.Name) })
 	return added
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -66,7 +65,7 @@ func (src listSources) withBans(ip string, bans []commandBan) listSources {
 	if len(bans) == 0 {
 		return src
 	}
-	sorting.Sort(bans, func(a, b commandBan) int { return cmp.Compare(a.Reason, b.Reason) })
+	slices.SortFunc(bans, func(a, b commandBan) int { return cmp.Compare(a.Reason, b.Reason) })
 	last := bans[0]
 	for _, b := range bans[1:] {
 		if b.outlasts(last) || b.Manual && !last.outlasts(b) {

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/status/history"
@@ -64,7 +63,7 @@ func (h *historian) note(changed []Entry, from, to *rules.Set) {
 		}
 	}
 	now := h.now()
-	versions := sorting.Sorted(maps.Keys(written), Version.Compare)
+	versions := slices.SortedFunc(maps.Keys(written), Version.Compare)
 	for _, v := range versions[max(0, len(versions)-history.MaxItems):] {
 		changes := firstChanges(written[v], from, to)
 		if len(changes) == 0 {
@@ -80,7 +79,7 @@ func (h *historian) note(changed []Entry, from, to *rules.Set) {
 // firstChanges returns the changes of the named entities, but at most one more than an item has lines. It begins with
 // tiers, which concern most clients.
 func firstChanges(names []rules.EntityName, from, to *rules.Set) (changes []rules.Change) {
-	sorting.Sort(names, tiersFirst)
+	slices.SortFunc(names, tiersFirst)
 	reported := map[rules.EntityKind]bool{} // a table sorts before the other entries of its list
 	for _, name := range names {
 		switch {

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/recovery"
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
 )
@@ -156,7 +155,7 @@ func (p *puller) differing(members []membership.Member) (differ []membership.Mem
 			delete(p.peers, id)
 		}
 	}
-	sorting.Stable(differ, func(a, b membership.Member) int { return p.source(a.ID).retry.Compare(p.source(b.ID).retry) })
+	slices.SortStableFunc(differ, func(a, b membership.Member) int { return p.source(a.ID).retry.Compare(p.source(b.ID).retry) })
 	return differ
 }
 

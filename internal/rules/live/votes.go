@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -96,7 +96,7 @@ func (v *votes) against(now time.Time, self membership.Member) (all []objection)
 	if len(all) == 0 && !v.complete(now, self) {
 		all = append(all, objection{self.ID, "started less than a minute ago and may not have discovered all nodes"})
 	}
-	sorting.Sort(all, func(a, b objection) int { return cmp.Compare(a.by, b.by) })
+	slices.SortFunc(all, func(a, b objection) int { return cmp.Compare(a.by, b.by) })
 	return all
 }
 

@@ -6,8 +6,6 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
-
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 )
 
 // A network with a shorter prefix is huge. No single organization has a larger one.
@@ -53,7 +51,7 @@ type Guard struct {
 // NewGuard returns a Guard that also protects the exempt networks.
 func NewGuard(exempt []netip.Prefix) *Guard {
 	g := &Guard{special: specialRanges()}
-	for _, network := range sorting.Sorted(slices.Values(exempt), byAddressWidestFirst) {
+	for _, network := range slices.SortedFunc(slices.Values(exempt), byAddressWidestFirst) {
 		if len(g.exempt) == 0 || !g.exempt[len(g.exempt)-1].Overlaps(network) {
 			g.exempt = append(g.exempt, network)
 		}

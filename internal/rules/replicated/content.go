@@ -5,8 +5,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 )
 
 // Stored is an entry of a [Map], with the values that the map has computed for it.
@@ -96,7 +94,7 @@ func (m *Map[N, F]) snapshot(changed []Entry[N, F]) snapshot[N, F] {
 // sort sorts the entries of each kind by key.
 func (s snapshot[N, F]) sort() {
 	for _, list := range s {
-		sorting.Sort(list, func(a, b keyedContent[N, F]) int { return cmp.Compare(a.key, b.key) })
+		slices.SortFunc(list, func(a, b keyedContent[N, F]) int { return cmp.Compare(a.key, b.key) })
 	}
 }
 

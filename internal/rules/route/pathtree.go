@@ -2,9 +2,8 @@ package route
 
 import (
 	"cmp"
+	"slices"
 	"strings"
-
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 )
 
 // Tree holds rules of type R by their path patterns. The zero Tree is empty.
@@ -79,7 +78,7 @@ func addRule[R any](leaves []leaf[R], method string, r R) []leaf[R] {
 		}
 	}
 	leaves = append(leaves, leaf[R]{method, []R{r}})
-	sorting.Sort(leaves, func(a, b leaf[R]) int {
+	slices.SortFunc(leaves, func(a, b leaf[R]) int {
 		return cmp.Or(cmp.Compare(methodRank(a.method), methodRank(b.method)), cmp.Compare(a.method, b.method))
 	})
 	return leaves

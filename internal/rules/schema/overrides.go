@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -67,7 +66,7 @@ func (r *reader) readOverrides(ed *entityDraft, v *document.Value, path string) 
 			ed.Overrides = append(ed.Overrides, o)
 		}
 	}
-	sorting.Stable(ed.Overrides, func(a, b Override) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(ed.Overrides, func(a, b Override) int { return cmp.Compare(a.Name, b.Name) })
 }
 
 // isOverrideField reports whether a member of overrides is a field of an override, rather than a rule that is named like a field.

@@ -3,9 +3,8 @@ package schema
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
-
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 )
 
 // maxProblems is how many problems an Error lists. It only counts the others.
@@ -60,7 +59,7 @@ func (e *Error) Error() string {
 
 // NewError sorts the problems by place, because some are found later than others.
 func NewError(problems []Problem) *Error {
-	sorting.Stable(problems, func(a, b Problem) int {
+	slices.SortStableFunc(problems, func(a, b Problem) int {
 		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column))
 	})
 	listed := min(len(problems), maxProblems)

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"net"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
 )
 
@@ -54,7 +54,7 @@ func (r *reader) readRegions(ed *entityDraft, v *document.Value) {
 		}
 		ed.Regions = append(ed.Regions, r.readRegion(e, path))
 	}
-	sorting.Sort(ed.Regions, func(a, b Region) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(ed.Regions, func(a, b Region) int { return cmp.Compare(a.Name, b.Name) })
 	if r.found == before && len(Weights(ed.Regions)) == 0 {
 		r.report(v.At, ed.path, "has no region with a weight; add at least one, like eu: %s", regionExample)
 	}

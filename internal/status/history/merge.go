@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/base/sorting"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
@@ -51,7 +50,7 @@ func Merge(lists ...[]Item) []Item {
 			merged = append(merged, item)
 		}
 	}
-	sorting.Sort(merged, newestFirst)
+	slices.SortFunc(merged, newestFirst)
 	return trim(merged)
 }
 
@@ -121,7 +120,7 @@ func Show(items []Item) (changes, resets []status.Change) {
 			changes = append(changes, item.Shown())
 		}
 	}
-	sorting.Sort(changes, func(a, b status.Change) int {
+	slices.SortFunc(changes, func(a, b status.Change) int {
 		return cmp.Or(cmp.Compare(b.Version, a.Version), cmp.Compare(b.Node, a.Node))
 	})
 	position := 0
