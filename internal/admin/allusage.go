@@ -6,7 +6,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
-// AllUsage implements adminfront.UsageLister.
+// AllUsage implements adminfront.Cluster.
 func (a cluster) AllUsage(ctx context.Context, filter status.CounterFilter, visit func([]status.Counter, float64) error) error {
 	n, err := a.get()
 	if err != nil {

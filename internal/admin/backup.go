@@ -15,7 +15,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
-// Backup implements adminfront.Backuper.
+// Backup implements adminfront.Cluster.
 func (a cluster) Backup(ctx context.Context, by adminfront.Author, to io.Writer) error {
 	n, err := a.get()
 	if err != nil {
@@ -29,7 +29,7 @@ func (a cluster) Backup(ctx context.Context, by adminfront.Author, to io.Writer)
 	return nil
 }
 
-// PartialBackup implements adminfront.BackuperWithOptions.
+// PartialBackup implements adminfront.Cluster.
 func (a cluster) PartialBackup(ctx context.Context, by adminfront.Author, to io.Writer) error {
 	n, err := a.get()
 	if err != nil {
@@ -48,14 +48,8 @@ func (a cluster) PartialBackup(ctx context.Context, by adminfront.Author, to io.
 	return nil
 }
 
-// Restore implements adminfront.Backuper.
-func (a cluster) Restore(ctx context.Context, by adminfront.Author, from io.Reader) (adminfront.Restored, error) {
-	report, err := a.RestoreWith(ctx, by, from, adminfront.RestoreOptions{})
-	return report.Restored, err
-}
-
-// RestoreWith implements adminfront.BackuperWithOptions.
-func (a cluster) RestoreWith(ctx context.Context, by adminfront.Author, from io.Reader, options adminfront.RestoreOptions) (adminfront.RestoreReport, error) {
+// Restore implements adminfront.Cluster.
+func (a cluster) Restore(ctx context.Context, by adminfront.Author, from io.Reader, options adminfront.RestoreOptions) (adminfront.RestoreReport, error) {
 	n, err := a.get()
 	if err != nil {
 		return adminfront.RestoreReport{}, err

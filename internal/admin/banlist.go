@@ -14,7 +14,7 @@ import (
 // maxListedBans is how many bans GET /v1/bans shows.
 const maxListedBans = 100
 
-// ListBans implements adminfront.BanLister.
+// ListBans implements adminfront.Rules.
 func (e *Editor) ListBans() (adminfront.BanList, error) {
 	n, err := e.get()
 	if err != nil {

@@ -20,7 +20,7 @@ func blockedName(entry string) rules.EntityName {
 	return rules.EntityName{Kind: rules.BlockedEntity, Name: entry}
 }
 
-// Bans implements adminfront.BanPreviewer.
+// Bans implements adminfront.Rules.
 func (e *Editor) Bans(entry string) []adminfront.Ban {
 	n, err := e.get()
 	if err != nil {
@@ -36,7 +36,7 @@ func bansOf(n *node.Node, entry string) (bans []adminfront.Ban) {
 	return bans
 }
 
-// PreviewBan implements adminfront.BanPreviewer.
+// PreviewBan implements adminfront.Rules.
 func (e *Editor) PreviewBan(asked adminfront.BanRequest) (adminfront.BanPreview, error) {
 	n, err := e.get()
 	if err != nil {

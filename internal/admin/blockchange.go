@@ -19,7 +19,7 @@ type ChangedBlocks struct {
 	Warnings []string            `json:"warnings,omitempty"`
 }
 
-// ChangeBlocks implements adminfront.BlockChanger. It logs one line, because a list may have very many entries.
+// ChangeBlocks implements adminfront.Rules. It logs one line, because a list may have very many entries.
 func (e *Editor) ChangeBlocks(w adminfront.Write, body []byte) (adminfront.Document, error) {
 	n, err := e.get()
 	if err != nil {

@@ -153,7 +153,7 @@ func hasHashedEntry(n *node.Node, req limit.Request) bool {
 	return listed != "" && listed != req.Key
 }
 
-// LocateDescriptor implements adminfront.DescriptorLocator.
+// LocateDescriptor implements adminfront.Cluster.
 func (a cluster) LocateDescriptor(ctx context.Context, domain, descriptor string) (adminfront.Location, error) {
 	n, err := a.get()
 	if err != nil {

@@ -91,19 +91,7 @@ func notFound(of adminfront.Entity) error {
 	return front.NewProblem(http.StatusNotFound, string(of.Kind), problem)
 }
 
-// Put implements adminfront.Rules.
-func (e *Editor) Put(w adminfront.Write, body []byte) (now adminfront.Document, created bool, err error) {
-	o, err := e.Change(adminfront.Change{Write: w, Method: http.MethodPut, Body: body})
-	return adminfront.Document{Body: o.Body, ETag: o.ETag, Confirmation: o.Confirmation}, o.Created, err
-}
-
-// Delete implements adminfront.Rules.
-func (e *Editor) Delete(w adminfront.Write) error {
-	_, err := e.Change(adminfront.Change{Write: w, Method: http.MethodDelete})
-	return err
-}
-
-// Change implements adminfront.Changer.
+// Change implements adminfront.Rules.
 func (e *Editor) Change(c adminfront.Change) (adminfront.Outcome, error) {
 	n, err := e.get()
 	if err != nil {
@@ -145,7 +133,7 @@ func (e *Editor) write(n *node.Node, c adminfront.Change) (written rulebook.Writ
 	return written, err
 }
 
-// StoredKey implements adminfront.KeyHasher. Until the node has started, it hides every key.
+// StoredKey implements adminfront.Rules. Until the node has started, it hides every key.
 func (e *Editor) StoredKey(key string) string {
 	n, err := e.get()
 	if err != nil {
@@ -154,7 +142,7 @@ func (e *Editor) StoredKey(key string) string {
 	return n.Rules().StoredKey(key)
 }
 
-// Confirm implements adminfront.Confirmer.
+// Confirm implements adminfront.Rules.
 func (e *Editor) Confirm() (adminfront.Confirmation, error) {
 	n, err := e.get()
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Lookup implements adminfront.ClientFinder.
+// Lookup implements adminfront.Cluster.
 func (a cluster) Lookup(ctx context.Context, req limit.Request) (status.Lookup, error) {
 	n, err := a.get()
 	if err != nil {
@@ -33,7 +33,7 @@ func (a cluster) Lookup(ctx context.Context, req limit.Request) (status.Lookup, 
 	return found, nil
 }
 
-// FindCustomer implements adminfront.CustomerFinder.
+// FindCustomer implements adminfront.Cluster.
 func (a cluster) FindCustomer(ctx context.Context, subject status.Subject, req limit.Request) (status.Lookup, error) {
 	n, err := a.get()
 	if err != nil {
@@ -55,7 +55,7 @@ func (a cluster) FindCustomer(ctx context.Context, subject status.Subject, req l
 	return found, err
 }
 
-// ResetCustomer implements adminfront.CustomerFinder.
+// ResetCustomer implements adminfront.Cluster.
 func (a cluster) ResetCustomer(ctx context.Context, req status.ResetRequest) (status.ResetReport, error) {
 	n, err := a.get()
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// ListRaises implements adminfront.RaiseLister.
+// ListRaises implements adminfront.Rules.
 func (e *Editor) ListRaises() ([]status.Raise, error) {
 	n, err := e.get()
 	if err != nil {

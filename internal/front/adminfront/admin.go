@@ -6,6 +6,7 @@ package adminfront
 import (
 	"context"
 	"fmt"
+	"io"
 	"log/slog"
 	"net/http"
 	"slices"
@@ -35,6 +36,24 @@ type Cluster interface {
 	// is an address, Locate may look up the key that the servers make of it. The error is a
 	// *[limit.InputError] for an invalid request.
 	Locate(ctx context.Context, req limit.Request) (Location, error)
+	// LocateDescriptor is Locate for one of Envoy's descriptors, written like plan=free,user=ann.
+	LocateDescriptor(ctx context.Context, domain, descriptor string) (Location, error)
+
+	// Lookup returns a client's tier, limits and blocks. It charges nothing.
+	Lookup(ctx context.Context, req limit.Request) (status.Lookup, error)
+	// FindCustomer is Lookup for a subject. If the subject has no Kind, its name may be a key, an account or an address.
+	FindCustomer(ctx context.Context, subject status.Subject, req limit.Request) (status.Lookup, error)
+	// ResetCustomer resets a customer's limits, or reports what that would do.
+	ResetCustomer(ctx context.Context, req status.ResetRequest) (status.ResetReport, error)
+	// AllUsage calls visit with the counters that the filter selects, and with the part of the work that is done.
+	AllUsage(ctx context.Context, filter status.CounterFilter, visit func(counters []status.Counter, done float64) error) error
+
+	// Backup writes a backup. If it fails after it has begun to write, the backup itself must say so.
+	Backup(ctx context.Context, by Author, to io.Writer) error
+	// PartialBackup is like Backup, but marks the backup as partial instead of failing if counters may be missing.
+	PartialBackup(ctx context.Context, by Author, to io.Writer) error
+	// Restore checks a whole backup, and then merges it into the cluster.
+	Restore(ctx context.Context, by Author, from io.Reader, options RestoreOptions) (RestoreReport, error)
 }
 
 // Member is a node as /v1/members shows it.
@@ -153,26 +172,17 @@ func New(cfg Config) http.Handler {
 	s := &server{Config: cfg, guard: newGuard(&cfg), mux: http.NewServeMux()}
 	s.mux.HandleFunc("/v1/members", get(s.members))
 	s.mux.HandleFunc("/v1/ring", get(s.ring))
-	if locator, ok := cfg.Cluster.(DescriptorLocator); ok {
-		s.mux.HandleFunc("/v1/descriptors", get(locateDescriptor(locator)))
-	}
-	if confirmer, ok := cfg.Rules.(Confirmer); ok {
-		s.mux.HandleFunc(ConfirmPath, s.confirm(confirmer))
-	}
-	if previewer, ok := cfg.Rules.(BanPreviewer); ok {
-		s.mux.HandleFunc(BanPreviewPath, previewBan(previewer))
-	}
-	if lister, ok := cfg.Rules.(BanLister); ok {
-		s.mux.HandleFunc(bansPath, get(listBans(lister)))
-	}
-	if lister, ok := cfg.Rules.(RaiseLister); ok {
-		s.mux.HandleFunc(RaisesPath, get(listRaises(lister)))
-	}
-	if backuper, ok := cfg.Cluster.(Backuper); ok {
-		s.mux.HandleFunc(BackupPath, s.backup(backuper))
-		s.mux.HandleFunc(RestorePath, s.restore(backuper))
-		s.mux.HandleFunc(DryRunRestorePath, s.restore(backuper))
-	}
+	s.mux.HandleFunc("/v1/descriptors", get(s.locateDescriptor))
+	s.mux.HandleFunc(ConfirmPath, s.confirm)
+	s.mux.HandleFunc(BanPreviewPath, s.previewBan)
+	s.mux.HandleFunc(bansPath, get(s.listBans))
+	s.mux.HandleFunc(RaisesPath, get(s.listRaises))
+	s.mux.HandleFunc(BackupPath, s.backup)
+	s.mux.HandleFunc(RestorePath, s.restore)
+	s.mux.HandleFunc(DryRunRestorePath, s.restore)
+	s.mux.HandleFunc(lookupPath, lookUp(cfg.Cluster))
+	s.mux.HandleFunc(lookupResetPath, resetCustomer(cfg.Cluster))
+	s.mux.HandleFunc(AllUsagePath, get(s.allUsage))
 	if cfg.Begin != nil {
 		s.mux.HandleFunc("/v1/begin", s.begin)
 	}
@@ -180,15 +190,6 @@ func New(cfg Config) http.Handler {
 		for _, path := range []string{checkPath, resetPath, usagePath} {
 			s.mux.HandleFunc(path, s.checks)
 		}
-	}
-	if finder, ok := cfg.Cluster.(ClientFinder); ok {
-		s.mux.HandleFunc(lookupPath, lookUp(finder))
-	}
-	if finder, ok := cfg.Cluster.(CustomerFinder); ok {
-		s.mux.HandleFunc(lookupResetPath, resetCustomer(finder))
-	}
-	if lister, ok := cfg.Cluster.(UsageLister); ok {
-		s.mux.HandleFunc(AllUsagePath, get(s.allUsage(lister)))
 	}
 	if cfg.Status != nil {
 		s.mux.HandleFunc(statusPath, get(s.status(func(c *status.Cluster) any { return c })))

@@ -16,6 +16,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -48,6 +49,33 @@ func (c *cluster) Locate(_ context.Context, req limit.Request) (Location, error)
 func (c *cluster) Begin(ctx context.Context, by Author) (Begun, error) {
 	c.begun = append(c.begun, by)
 	return Begun{"n1", []string{"n1", "n2"}}, c.begin(ctx)
+}
+
+func (c *cluster) LocateDescriptor(context.Context, string, string) (Location, error) {
+	return c.at, c.err
+}
+
+func (c *cluster) Lookup(context.Context, limit.Request) (status.Lookup, error) {
+	return status.Lookup{}, c.err
+}
+
+func (c *cluster) FindCustomer(context.Context, status.Subject, limit.Request) (status.Lookup, error) {
+	return status.Lookup{}, c.err
+}
+
+func (c *cluster) ResetCustomer(context.Context, status.ResetRequest) (status.ResetReport, error) {
+	return status.ResetReport{}, c.err
+}
+
+func (c *cluster) AllUsage(context.Context, status.CounterFilter, func([]status.Counter, float64) error) error {
+	return c.err
+}
+
+func (c *cluster) Backup(context.Context, Author, io.Writer) error        { return c.err }
+func (c *cluster) PartialBackup(context.Context, Author, io.Writer) error { return c.err }
+
+func (c *cluster) Restore(context.Context, Author, io.Reader, RestoreOptions) (RestoreReport, error) {
+	return RestoreReport{}, c.err
 }
 
 var metrics = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "metrics") })

@@ -28,12 +28,6 @@ const (
 	streamBuffer   = 64 << 10
 )
 
-// UsageLister is an optional interface of a [Cluster]. Without it, there is no /v1/usage/all.
-type UsageLister interface {
-	// AllUsage calls visit with the counters that the filter selects, and with the part of the work that is done.
-	AllUsage(ctx context.Context, filter status.CounterFilter, visit func(counters []status.Counter, done float64) error) error
-}
-
 // UsageLine is one line of the response. It has one of its fields. The last line has Done or Error, and Done may come
 // with Partial.
 type UsageLine struct {
@@ -45,20 +39,18 @@ type UsageLine struct {
 }
 
 // allUsage needs the same permission as a change, because the response has the key of every client.
-func (s *server) allUsage(cluster UsageLister) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		if _, err := s.guard.checkWrite(r); err != nil {
-			refuse(w, err)
-			return
-		}
-		filter, err := readCounterFilter(r.URL)
-		if err != nil {
-			refuse(w, err)
-			return
-		}
-		stream := &usageStream{ctx: r.Context(), response: w, allowsPartial: filter.Partial}
-		stream.end(cluster.AllUsage(r.Context(), filter, stream.send))
+func (s *server) allUsage(w http.ResponseWriter, r *http.Request) {
+	if _, err := s.guard.checkWrite(r); err != nil {
+		refuse(w, err)
+		return
 	}
+	filter, err := readCounterFilter(r.URL)
+	if err != nil {
+		refuse(w, err)
+		return
+	}
+	stream := &usageStream{ctx: r.Context(), response: w, allowsPartial: filter.Partial}
+	stream.end(s.Cluster.AllUsage(r.Context(), filter, stream.send))
 }
 
 // readCounterFilter refuses unknown parameters, because a misspelled one would select more than was meant.

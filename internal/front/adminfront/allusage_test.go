@@ -23,7 +23,7 @@ func (c *listingCluster) AllUsage(_ context.Context, _ status.CounterFilter, vis
 // Other reads from this machine need no token, but the keys of all clients do.
 func TestAllUsageNeedsTheToken(t *testing.T) {
 	token := []byte("the admin token")
-	h := New(Config{Cluster: new(listingCluster), Metrics: metrics, Token: token})
+	h := New(Config{Cluster: new(listingCluster), Rules: &store{}, Metrics: metrics, Token: token})
 	session := newSession(token, time.Now().Add(time.Hour).Unix())
 	for shown, want := range map[string]int{"": 401, "wrong": 401, session: 401, string(token): 200} {
 		r, w := httptest.NewRequest("GET", "http://localhost"+AllUsagePath, nil), httptest.NewRecorder()
@@ -40,7 +40,7 @@ func TestAllUsageNeedsTheToken(t *testing.T) {
 func TestAllUsageBreaksTheResponseAfterAnError(t *testing.T) {
 	c := new(listingCluster)
 	c.err = errors.New("partition 7 could not be read")
-	server := httptest.NewServer(New(Config{Cluster: c, Metrics: metrics}))
+	server := httptest.NewServer(New(Config{Cluster: c, Rules: &store{}, Metrics: metrics}))
 	defer server.Close()
 	resp, err := server.Client().Get(server.URL + AllUsagePath)
 	if err != nil {
@@ -56,7 +56,7 @@ func TestAllUsageBreaksTheResponseAfterAnError(t *testing.T) {
 func TestPartialUsageEndsWithItsReason(t *testing.T) {
 	c := new(listingCluster)
 	c.err = &status.IncompleteError{Reason: "d and e are down"}
-	w := call(New(Config{Cluster: c, Metrics: metrics}), "GET", AllUsagePath+"?partial=true", "")
+	w := call(New(Config{Cluster: c, Rules: &store{}, Metrics: metrics}), "GET", AllUsagePath+"?partial=true", "")
 	if body := w.Body.String(); !strings.Contains(body, "alice") || !strings.HasSuffix(body, `{"done":true,"partial":"d and e are down"}`+"\n") {
 		t.Errorf("status %d, body:\n%s", w.Code, body)
 	}

@@ -23,14 +23,6 @@ const (
 // backupIdleTime is how long the transfer of a backup may stall. It replaces the server's limits on a whole request.
 const backupIdleTime = time.Minute
 
-// Backuper is implemented by a [Cluster] that can serve [BackupPath] and [RestorePath].
-type Backuper interface {
-	// Backup writes a backup. If it fails after it has begun to write, the backup itself must say so.
-	Backup(ctx context.Context, by Author, to io.Writer) error
-	// Restore checks a whole backup, and then merges it into the cluster.
-	Restore(ctx context.Context, by Author, from io.Reader) (Restored, error)
-}
-
 // Restored is the result of a restore. A [RestoreReport] has more.
 type Restored struct {
 	Created     time.Time `json:"created"`      // when the backup was taken
@@ -56,41 +48,37 @@ func (s *server) admitBackup(w http.ResponseWriter, r *http.Request, method stri
 	return author, err == nil
 }
 
-func (s *server) backup(b Backuper) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		author, ok := s.admitBackup(w, r, http.MethodGet)
-		if !ok {
-			return
-		}
-		w.Header().Set("Content-Type", BackupType)
-		w.Header().Set("Cache-Control", "no-store")
-		body := &download{ctx: r.Context(), w: w}
-		if err := takeBackup(r.Context(), b, r.URL, author, body); err != nil && !body.begun {
-			refuse(w, err)
-		}
+func (s *server) backup(w http.ResponseWriter, r *http.Request) {
+	author, ok := s.admitBackup(w, r, http.MethodGet)
+	if !ok {
+		return
+	}
+	w.Header().Set("Content-Type", BackupType)
+	w.Header().Set("Cache-Control", "no-store")
+	body := &download{ctx: r.Context(), w: w}
+	if err := s.takeBackup(r.Context(), r.URL, author, body); err != nil && !body.begun {
+		refuse(w, err)
 	}
 }
 
-func (s *server) restore(b Backuper) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		author, ok := s.admitBackup(w, r, http.MethodPost)
-		if !ok {
-			return
-		}
-		control := http.NewResponseController(w)
-		_ = control.SetWriteDeadline(time.Time{}) // fails only in a server that has no deadlines
-		restored, err := restoreBackup(r.Context(), b, r.URL, author, upload{r.Context(), r.Body, control})
-		_ = control.SetWriteDeadline(time.Now().Add(backupIdleTime))
-		var body []byte
-		if err == nil {
-			body, err = json.Marshal(restored, jsontext.AllowInvalidUTF8(true))
-		}
-		if err != nil {
-			refuse(w, err)
-			return
-		}
-		writeJSON(w, body)
+func (s *server) restore(w http.ResponseWriter, r *http.Request) {
+	author, ok := s.admitBackup(w, r, http.MethodPost)
+	if !ok {
+		return
 	}
+	control := http.NewResponseController(w)
+	_ = control.SetWriteDeadline(time.Time{}) // fails only in a server that has no deadlines
+	restored, err := s.restoreBackup(r.Context(), r.URL, author, upload{r.Context(), r.Body, control})
+	_ = control.SetWriteDeadline(time.Now().Add(backupIdleTime))
+	var body []byte
+	if err == nil {
+		body, err = json.Marshal(restored, jsontext.AllowInvalidUTF8(true))
+	}
+	if err != nil {
+		refuse(w, err)
+		return
+	}
+	writeJSON(w, body)
 }
 
 // download is a response body that may take any time, as long as it does not stall.

@@ -12,9 +12,10 @@ import (
 // backuper is a cluster that writes some text as its backup, and then returns err.
 type backuper struct {
 	cluster
-	text  string
-	err   error
-	calls int
+	text    string
+	err     error
+	calls   int
+	options RestoreOptions // of the latest restore
 }
 
 func (b *backuper) Backup(_ context.Context, _ Author, to io.Writer) error {
@@ -25,9 +26,10 @@ func (b *backuper) Backup(_ context.Context, _ Author, to io.Writer) error {
 	return b.err
 }
 
-func (b *backuper) Restore(context.Context, Author, io.Reader) (Restored, error) {
+func (b *backuper) Restore(_ context.Context, _ Author, _ io.Reader, options RestoreOptions) (RestoreReport, error) {
 	b.calls++
-	return Restored{}, b.err
+	b.options = options
+	return RestoreReport{}, b.err
 }
 
 func TestBackupsNeedTheToken(t *testing.T) {
@@ -58,20 +60,6 @@ func TestBackupsNeedTheToken(t *testing.T) {
 	}
 }
 
-// optionsBackuper remembers the options of its latest restore.
-type optionsBackuper struct {
-	backuper
-	options RestoreOptions
-}
-
-func (b *optionsBackuper) PartialBackup(context.Context, Author, io.Writer) error { return nil }
-
-func (b *optionsBackuper) RestoreWith(_ context.Context, _ Author, _ io.Reader, options RestoreOptions) (RestoreReport, error) {
-	b.calls++
-	b.options = options
-	return RestoreReport{}, nil
-}
-
 func TestRestoreOptionsAreNeverIgnored(t *testing.T) {
 	post := func(cluster Cluster, target string) int {
 		server := New(Config{Cluster: cluster, Rules: &store{}, Metrics: metrics, Token: []byte(token)})
@@ -82,17 +70,13 @@ func TestRestoreOptionsAreNeverIgnored(t *testing.T) {
 		DryRunRestorePath:                    {DryRun: true},
 		DryRunRestorePath + "?rules=replace": {DryRun: true, Rules: ReplaceRules},
 	} {
-		b := new(optionsBackuper)
+		b := new(backuper)
 		if status := post(b, target); status != 200 || b.options != want {
 			t.Errorf("%s: status %d with %+v", target, status, b.options)
 		}
-		plain := new(backuper)
-		if status := post(plain, target); status != 400 || plain.calls > 0 {
-			t.Errorf("%s: a cluster without options got %d calls, and the status is %d", target, plain.calls, status)
-		}
 	}
 	for _, query := range []string{"dry-run=true", "dry_run", "dry_run=true", "rules=keep&rules=replace", "rules=", "rules=all", "%"} {
-		b := new(optionsBackuper)
+		b := new(backuper)
 		if status := post(b, RestorePath+"?"+query); status != 400 || b.calls > 0 {
 			t.Errorf("%s: status %d after %d calls", query, status, b.calls)
 		}

@@ -19,14 +19,6 @@ const (
 	KeepRules    = "keep"    // restore only the counters
 )
 
-// BackuperWithOptions is an optional interface of a [Backuper]. Without it, backups and restores take no parameters.
-type BackuperWithOptions interface {
-	// PartialBackup is like Backup, but marks the backup as partial instead of failing if counters may be missing.
-	PartialBackup(ctx context.Context, by Author, to io.Writer) error
-	// RestoreWith is like Restore, but takes options and reports more.
-	RestoreWith(ctx context.Context, by Author, from io.Reader, options RestoreOptions) (RestoreReport, error)
-}
-
 // RestoreOptions are the parameters of a POST to [RestorePath].
 type RestoreOptions struct {
 	DryRun bool
@@ -101,36 +93,23 @@ func readBackupFlag(query url.Values, name string) (bool, error) {
 	return value, nil
 }
 
-var errNoBackupOptions = &limit.InputError{Field: "query", Problem: "this node takes no options for backups and restores"}
-
 // takeBackup writes the backup that a URL asks for.
-func takeBackup(ctx context.Context, b Backuper, u *url.URL, by Author, to io.Writer) error {
+func (s *server) takeBackup(ctx context.Context, u *url.URL, by Author, to io.Writer) error {
 	partial, err := readPartial(u)
 	if err != nil {
 		return err
 	}
-	if !partial {
-		return b.Backup(ctx, by, to)
+	if partial {
+		return s.Cluster.PartialBackup(ctx, by, to)
 	}
-	withOptions, ok := b.(BackuperWithOptions)
-	if !ok {
-		return errNoBackupOptions
-	}
-	return withOptions.PartialBackup(ctx, by, to)
+	return s.Cluster.Backup(ctx, by, to)
 }
 
 // restoreBackup restores a backup with the options in a URL.
-func restoreBackup(ctx context.Context, b Backuper, u *url.URL, by Author, from io.Reader) (RestoreReport, error) {
+func (s *server) restoreBackup(ctx context.Context, u *url.URL, by Author, from io.Reader) (RestoreReport, error) {
 	options, err := readRestoreOptions(u)
 	if err != nil {
 		return RestoreReport{}, err
 	}
-	if withOptions, ok := b.(BackuperWithOptions); ok {
-		return withOptions.RestoreWith(ctx, by, from, options)
-	}
-	if options != (RestoreOptions{}) {
-		return RestoreReport{}, errNoBackupOptions
-	}
-	restored, err := b.Restore(ctx, by, from)
-	return RestoreReport{Restored: restored}, err
+	return s.Cluster.Restore(ctx, by, from, options)
 }

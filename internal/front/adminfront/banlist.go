@@ -11,11 +11,6 @@ import (
 
 const bansPath = "/v1/bans"
 
-// BanLister is implemented by [Rules] that can serve GET /v1/bans.
-type BanLister interface {
-	ListBans() (BanList, error)
-}
-
 // BanList is an overview of the active bans. Unlike GET /v1/blocked, it stays small enough for the dashboard to poll.
 type BanList struct {
 	// Bans has the first of the bans that were made by hand or are in the rule file. Keys and accounts come first.
@@ -26,18 +21,16 @@ type BanList struct {
 	Published int `json:"published"`
 }
 
-func listBans(lister BanLister) http.HandlerFunc {
-	return func(w http.ResponseWriter, _ *http.Request) {
-		list, err := lister.ListBans()
-		var body []byte
-		if err == nil {
-			body, err = json.Marshal(list, jsontext.AllowInvalidUTF8(true))
-		}
-		if err != nil {
-			refuse(w, err)
-			return
-		}
-		w.Header().Set("Cache-Control", "no-store") // it may have clients' keys
-		writeJSON(w, body)
+func (s *server) listBans(w http.ResponseWriter, _ *http.Request) {
+	list, err := s.Rules.ListBans()
+	var body []byte
+	if err == nil {
+		body, err = json.Marshal(list, jsontext.AllowInvalidUTF8(true))
 	}
+	if err != nil {
+		refuse(w, err)
+		return
+	}
+	w.Header().Set("Cache-Control", "no-store") // it may have clients' keys
+	writeJSON(w, body)
 }

@@ -33,14 +33,6 @@ const (
 	RuleFileBan = "rule_file"
 )
 
-// BanPreviewer is implemented by [Rules] that know the sources of bans.
-type BanPreviewer interface {
-	// Bans returns the active bans of an entry of blocked.
-	Bans(entry string) []Ban
-	// PreviewBan says what a PUT or DELETE of an entry would do.
-	PreviewBan(BanRequest) (BanPreview, error)
-}
-
 // A Ban is one source's reason to deny the requests that match an entry of blocked.
 type Ban struct {
 	Entry  string    `json:"entry"` // such as "ip=192.0.2.0/24"
@@ -64,23 +56,21 @@ type BanPreview struct {
 	Bans     []Ban    `json:"bans"` // now, including those of a network or account that covers the entry
 }
 
-func previewBan(previewer BanPreviewer) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		if r.Method != http.MethodPost {
-			refuseMethod(w, http.MethodPost)
-			return
-		}
-		body, err := answerBanRequest(previewer, w, r)
-		if err != nil {
-			refuse(w, err)
-			return
-		}
-		w.Header().Set("Cache-Control", "no-store") // it may have a client's key
-		writeJSON(w, body)
+func (s *server) previewBan(w http.ResponseWriter, r *http.Request) {
+	if r.Method != http.MethodPost {
+		refuseMethod(w, http.MethodPost)
+		return
 	}
+	body, err := s.answerBanRequest(w, r)
+	if err != nil {
+		refuse(w, err)
+		return
+	}
+	w.Header().Set("Cache-Control", "no-store") // it may have a client's key
+	writeJSON(w, body)
 }
 
-func answerBanRequest(previewer BanPreviewer, w http.ResponseWriter, r *http.Request) ([]byte, error) {
+func (s *server) answerBanRequest(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	body, err := readBody(w, r, maxBody)
 	if err != nil {
 		return nil, err
@@ -92,7 +82,7 @@ func answerBanRequest(previewer BanPreviewer, w http.ResponseWriter, r *http.Req
 	if asked.Action != BlockAction && asked.Action != UnblockAction {
 		return nil, front.NewProblem(http.StatusBadRequest, "action", "action: must be block or unblock")
 	}
-	preview, err := previewer.PreviewBan(asked)
+	preview, err := s.Rules.PreviewBan(asked)
 	if err != nil {
 		return nil, err
 	}

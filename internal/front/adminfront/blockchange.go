@@ -9,27 +9,19 @@ import (
 // maxBlockChangeBody is room for a full list of IPv6 networks.
 const maxBlockChangeBody = 12 << 20
 
-// BlockChanger is implemented by [Rules] that can serve PATCH /v1/blocked, which blocks or unblocks many addresses
-// in one change.
-type BlockChanger interface {
-	// ChangeBlocks returns the body of the response. The Document has no entity tag.
-	ChangeBlocks(w Write, body []byte) (Document, error)
-}
-
 // blocked serves the list blocked as a whole.
 func (s *server) blocked(w http.ResponseWriter, r *http.Request) {
-	changer, canChange := s.Rules.(BlockChanger)
 	switch {
-	case !canChange || isRead(r):
+	case isRead(r):
 		get(s.list(Blocked))(w, r)
 	case r.Method == http.MethodPatch:
-		s.changeBlocks(w, r, changer)
+		s.changeBlocks(w, r)
 	default:
 		refuseMethod(w, "GET, HEAD, PATCH")
 	}
 }
 
-func (s *server) changeBlocks(w http.ResponseWriter, r *http.Request, changer BlockChanger) {
+func (s *server) changeBlocks(w http.ResponseWriter, r *http.Request) {
 	list := Entity{Kind: Blocked}
 	write, err := s.readWrite(r, list)
 	if err == nil && write.IfMatch+write.IfNoneMatch != "" {
@@ -41,7 +33,7 @@ func (s *server) changeBlocks(w http.ResponseWriter, r *http.Request, changer Bl
 	}
 	var result Document
 	if err == nil {
-		result, err = changer.ChangeBlocks(write, body)
+		result, err = s.Rules.ChangeBlocks(write, body)
 	}
 	if err != nil {
 		s.refuseWrite(w, r, err)

@@ -7,19 +7,11 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/rules/entrypatch"
 	"github.com/ringlimit/ringlimit/limit"
 )
-
-// Changer is implemented by [Rules] that support PATCH and dry runs, and that say what a change does. The server then
-// calls Change instead of Put and Delete.
-type Changer interface {
-	// Change makes a change. If it deletes what does not exist, the result has a Confirmation beside the error.
-	Change(Change) (Outcome, error)
-}
 
 // Change is a request to change one entity.
 type Change struct {
@@ -45,8 +37,8 @@ type Outcome struct {
 	Confirmation `json:",inline"`
 }
 
-// DryRunPrefix, in place of /v1/ in the path of an entity, asks for a dry run. It is part of the path because version
-// 0.4.0 would ignore a parameter and make the change.
+// DryRunPrefix, in place of /v1/ in the path of an entity, asks for a dry run. It is part of the path because a
+// server that ignored a parameter would make the change.
 const DryRunPrefix = "/v1/dry-run/"
 
 // cutDryRunPrefix turns the dry run of a change to an entity into the request for the real change, which decides what
@@ -95,22 +87,6 @@ func (s *server) authorizePatch(r *http.Request, c Change) error {
 		return nil
 	}
 	return s.guard.require(r, access.RoleFull)
-}
-
-// apply makes a change with the methods that the Rules have.
-func (s *server) apply(c Change) (Outcome, error) {
-	if changer, ok := s.Rules.(Changer); ok {
-		return changer.Change(c)
-	}
-	switch {
-	case c.DryRun, c.Method == http.MethodPatch:
-		return Outcome{}, front.NewProblem(http.StatusNotImplemented, "", "this server supports neither PATCH nor dry runs")
-	case c.Method == http.MethodDelete:
-		confirmation, err := s.deleteConfirmed(c.Write)
-		return Outcome{Confirmation: confirmation}, err
-	}
-	now, created, err := s.Rules.Put(c.Write, c.Body)
-	return Outcome{Created: created, ETag: now.ETag, Body: now.Body, Confirmation: now.Confirmation}, err
 }
 
 func writeOutcome(w http.ResponseWriter, o Outcome) {

@@ -69,16 +69,6 @@ func TestNoWriteIgnoresADryRunParameter(t *testing.T) {
 	}
 }
 
-func TestRulesThatCannotTryAChangeDoNotMakeIt(t *testing.T) {
-	s := &store{}
-	for _, method := range []string{"PUT", "PATCH", "DELETE"} {
-		w := call(New(withRoles(s)), method, "/v1/dry-run/accounts/a", `{"tier":"pro"}`, asFull, asJSON)
-		if w.Code != http.StatusNotImplemented || len(s.done) > 0 {
-			t.Errorf("%s: status %d and %d writes", method, w.Code, len(s.done))
-		}
-	}
-}
-
 func TestSupportMayOnlyChangeOneCustomerForAWhile(t *testing.T) {
 	const raise = `{"overrides":{"m":{"temporary":{"limit":9,"until":"2099-01-01"}}}}`
 	for _, c := range []struct {

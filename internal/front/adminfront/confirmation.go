@@ -21,46 +21,26 @@ type Confirmation struct {
 	UnreachedNodes []string `json:"unreached_nodes,omitempty"`
 }
 
-// ConfirmedDeleter is implemented by [Rules] that report how far a deletion has spread. The server then calls
-// DeleteConfirmed instead of Delete.
-type ConfirmedDeleter interface {
-	DeleteConfirmed(Write) (Confirmation, error)
-}
-
 // ConfirmPath is where a POST waits until the members have stored the node's rules. The response has the headers of
 // a [Confirmation].
 const ConfirmPath = "/v1/confirm"
 
-// Confirmer is implemented by [Rules] that can serve [ConfirmPath].
-type Confirmer interface {
-	Confirm() (Confirmation, error)
-}
-
-func (s *server) confirm(confirmer Confirmer) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		if r.Method != http.MethodPost {
-			refuseMethod(w, http.MethodPost)
-			return
-		}
-		_, err := s.guard.checkWrite(r) // it delays other changes
-		var confirmation Confirmation
-		if err == nil {
-			confirmation, err = confirmer.Confirm()
-		}
-		if err != nil {
-			refuse(w, err)
-			return
-		}
-		confirmation.setHeaders(w.Header())
-		w.WriteHeader(http.StatusNoContent)
+func (s *server) confirm(w http.ResponseWriter, r *http.Request) {
+	if r.Method != http.MethodPost {
+		refuseMethod(w, http.MethodPost)
+		return
 	}
-}
-
-func (s *server) deleteConfirmed(w Write) (Confirmation, error) {
-	if deleter, ok := s.Rules.(ConfirmedDeleter); ok {
-		return deleter.DeleteConfirmed(w)
+	_, err := s.guard.checkWrite(r) // it delays other changes
+	var confirmation Confirmation
+	if err == nil {
+		confirmation, err = s.Rules.Confirm()
 	}
-	return Confirmation{}, s.Rules.Delete(w)
+	if err != nil {
+		refuse(w, err)
+		return
+	}
+	confirmation.setHeaders(w.Header())
+	w.WriteHeader(http.StatusNoContent)
 }
 
 func (c Confirmation) setHeaders(h http.Header) {

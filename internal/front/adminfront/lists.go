@@ -55,8 +55,8 @@ const Forever = "forever"
 
 // reportRemaining sets the headers that say why a deleted entry is still active, if it is.
 func (s *server) reportRemaining(w http.ResponseWriter, e Entity) {
-	if previewer, ok := s.Rules.(BanPreviewer); ok && e.Kind == Blocked {
-		reportBans(w.Header(), previewer.Bans(e.Name))
+	if e.Kind == Blocked {
+		reportBans(w.Header(), s.Rules.Bans(e.Name))
 		return
 	}
 	var entry struct{ Until time.Time }

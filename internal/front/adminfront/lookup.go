@@ -1,7 +1,6 @@
 package adminfront
 
 import (
-	"context"
 	"errors"
 	"io"
 	"net/http"
@@ -23,21 +22,6 @@ const (
 	lookupResetPath = "/v1/lookup/reset"
 	maxLookupBytes  = 1 << 20
 )
-
-// ClientFinder is an optional interface of a [Cluster]. Without it, there is no /v1/lookup.
-type ClientFinder interface {
-	// Lookup returns a client's tier, limits and blocks. It charges nothing.
-	Lookup(ctx context.Context, req limit.Request) (status.Lookup, error)
-}
-
-// CustomerFinder is an optional interface of a [ClientFinder]. Without it, a lookup takes only a key, and there is
-// no /v1/lookup/reset.
-type CustomerFinder interface {
-	// FindCustomer is Lookup for a subject. If the subject has no Kind, its name may be a key, an account or an address.
-	FindCustomer(ctx context.Context, subject status.Subject, req limit.Request) (status.Lookup, error)
-	// ResetCustomer resets a customer's limits, or reports what that would do.
-	ResetCustomer(ctx context.Context, req status.ResetRequest) (status.ResetReport, error)
-}
 
 type lookupRequest struct {
 	Search  *string         `json:"search"`
@@ -67,7 +51,7 @@ func (m *stringMap) UnmarshalJSON(data []byte) error {
 	return json.Unmarshal(data, (*map[string]string)(m))
 }
 
-func lookUp(cluster ClientFinder) http.HandlerFunc {
+func lookUp(cluster Cluster) http.HandlerFunc {
 	const example = `{"key":"alice"}; it may have search or subject in place of key, and also ip, tier, route, attributes and literal`
 	return postJSON(example, func(r *http.Request, asked *lookupRequest) (any, error) {
 		req, err := asked.request()
@@ -81,11 +65,7 @@ func lookUp(cluster ClientFinder) http.HandlerFunc {
 		if err != nil {
 			return nil, err
 		}
-		finder, ok := cluster.(CustomerFinder)
-		if !ok {
-			return nil, front.NewProblem(http.StatusNotImplemented, "", "this server looks up only keys")
-		}
-		return finder.FindCustomer(r.Context(), subject, req)
+		return cluster.FindCustomer(r.Context(), subject, req)
 	})
 }
 
@@ -112,7 +92,7 @@ func (l *lookupRequest) subject() (status.Subject, error) {
 	return status.Subject{Name: *l.Search}, nil
 }
 
-func resetCustomer(cluster CustomerFinder) http.HandlerFunc {
+func resetCustomer(cluster Cluster) http.HandlerFunc {
 	const example = `{"subject":{"kind":"key","name":"alice"}}; it may also have rule, tier, by and dry_run`
 	return postJSON(example, func(r *http.Request, asked *resetRequest) (any, error) {
 		asked.ResetRequest.By = asked.By

@@ -38,26 +38,16 @@ func moveNameToPath(r *http.Request) (*http.Request, error) {
 	return named, nil
 }
 
-// KeyHasher is implemented by [Rules] that may hash the keys of clients.
-type KeyHasher interface {
-	// StoredKey returns the key or its hash, whichever may be stored and logged.
-	StoredKey(key string) string
-}
-
 // describeTarget names what a path refers to, for the log.
 func (s *server) describeTarget(path string) string {
-	storedKey := func(key string) string { return key }
-	if hasher, ok := s.Rules.(KeyHasher); ok {
-		storedKey = hasher.StoredKey
-	}
 	if e, ok := entityOf(path); ok {
-		return e.ForLog(storedKey)
+		return e.ForLog(s.Rules.StoredKey)
 	}
 	// In any other path, even a misspelled one, a key may follow the first two segments.
 	const keptSlashes = 3
 	parts := strings.SplitAfterN(path, "/", keptSlashes+1)
 	if len(parts) > keptSlashes {
-		parts[keptSlashes] = storedKey(parts[keptSlashes])
+		parts[keptSlashes] = s.Rules.StoredKey(parts[keptSlashes])
 	}
 	return fmt.Sprintf("%.256s", strings.Join(parts, ""))
 }

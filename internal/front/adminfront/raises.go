@@ -18,33 +18,25 @@ const Raise Kind = "raise"
 // RaisesPath answers with a [RaiseList]. Each raise is below it, under its name.
 const RaisesPath = "/v1/raises"
 
-// RaiseLister is implemented by [Rules] that can serve [RaisesPath].
-type RaiseLister interface {
-	// ListRaises returns the raises that have not ended, sorted by name.
-	ListRaises() ([]status.Raise, error)
-}
-
 // RaiseList has the raises that have not ended.
 type RaiseList struct {
 	Raises []status.Raise `json:"raises"`
 	Total  int            `json:"total"` // including the raises that the parameter max has left out
 }
 
-func listRaises(lister RaiseLister) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		body, err := raiseListJSON(lister, r.URL.Query().Get("max"))
-		if err != nil {
-			refuse(w, err)
-			return
-		}
-		w.Header().Set("Cache-Control", "no-store") // it may have clients' keys
-		writeJSON(w, body)
+func (s *server) listRaises(w http.ResponseWriter, r *http.Request) {
+	body, err := s.raiseListJSON(r.URL.Query().Get("max"))
+	if err != nil {
+		refuse(w, err)
+		return
 	}
+	w.Header().Set("Cache-Control", "no-store") // it may have clients' keys
+	writeJSON(w, body)
 }
 
 // raiseListJSON returns all raises if most is empty.
-func raiseListJSON(lister RaiseLister, most string) ([]byte, error) {
-	all, err := lister.ListRaises()
+func (s *server) raiseListJSON(most string) ([]byte, error) {
+	all, err := s.Rules.ListRaises()
 	if err != nil {
 		return nil, err
 	}

@@ -39,8 +39,8 @@ func (*slowCluster) Backup(_ context.Context, _ Author, to io.Writer) error {
 	})
 }
 
-func (*slowCluster) Restore(_ context.Context, _ Author, from io.Reader) (Restored, error) {
-	return Restored{}, eachSecond(func() error {
+func (*slowCluster) Restore(_ context.Context, _ Author, from io.Reader, _ RestoreOptions) (RestoreReport, error) {
+	return RestoreReport{}, eachSecond(func() error {
 		_, err := from.Read(make([]byte, 1))
 		return err
 	})
@@ -63,7 +63,7 @@ func TestALongRequestEndsWithItsToken(t *testing.T) {
 		bubble.Test(t, func(t *testing.T) {
 			var tokens atomic.Value
 			tokens.Store([]access.AdminToken{{Secret: []byte(fullToken), Role: access.RoleFull}})
-			h := New(Config{Cluster: new(slowCluster), Metrics: metrics, NamedTokens: func() []access.AdminToken { return tokens.Load().([]access.AdminToken) }})
+			h := New(Config{Cluster: new(slowCluster), Rules: &store{}, Metrics: metrics, NamedTokens: func() []access.AdminToken { return tokens.Load().([]access.AdminToken) }})
 			time.AfterFunc(revokeAfter, func() {
 				if test.role == "" {
 					tokens.Store([]access.AdminToken(nil))

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/transport/contenttype"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -22,10 +23,24 @@ type Rules interface {
 	All() (Document, error)
 	// Get returns a tier or a client. If it does not exist, the error is a problem with status 404.
 	Get(Entity) (Document, error)
-	// Put writes the body, and returns the one that is now in force. created is true if the tier or
-	// client did not exist before.
-	Put(w Write, body []byte) (now Document, created bool, err error)
-	Delete(Write) error
+	// Change makes a change. If it deletes what does not exist, the result has a Confirmation beside the error.
+	Change(Change) (Outcome, error)
+	// Confirm waits until the members have stored the node's rules.
+	Confirm() (Confirmation, error)
+	// StoredKey returns a client's key or its hash, whichever may be stored and logged.
+	StoredKey(key string) string
+
+	// ChangeBlocks blocks or unblocks many addresses in one change. It returns the body of the response to
+	// PATCH /v1/blocked. The Document has no entity tag.
+	ChangeBlocks(w Write, body []byte) (Document, error)
+	// Bans returns the active bans of an entry of blocked.
+	Bans(entry string) []Ban
+	// PreviewBan says what a PUT or DELETE of an entry of blocked would do.
+	PreviewBan(BanRequest) (BanPreview, error)
+	// ListBans returns the body of GET /v1/bans.
+	ListBans() (BanList, error)
+	// ListRaises returns the raises that have not ended, sorted by name.
+	ListRaises() ([]status.Raise, error)
 }
 
 // Kind tells tiers, clients, accounts, domains and the list of regions apart.
@@ -53,7 +68,7 @@ type Document struct {
 	ETag string
 	Name string // of the tier or client, if it is kept under another name than was asked for
 
-	Confirmation Confirmation // of the PUT that has written it
+	Confirmation Confirmation // only in the result of ChangeBlocks
 }
 
 // Write is a change of rules by somebody who may make it.
@@ -189,7 +204,7 @@ func (s *server) change(w http.ResponseWriter, r *http.Request, e Entity, dryRun
 	c.DryRun = dryRun
 	var outcome Outcome
 	if err == nil {
-		outcome, err = s.apply(c)
+		outcome, err = s.Rules.Change(c)
 	}
 	outcome.setHeaders(w.Header()) // also for 404, which answers a repeated deletion
 	switch {

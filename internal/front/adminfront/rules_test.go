@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 
@@ -38,24 +39,36 @@ func (s *store) Get(e Entity) (Document, error) {
 	return d, nil
 }
 
-func (s *store) Put(w Write, body []byte) (Document, bool, error) {
-	s.done, s.body = append(s.done, w), string(body)
-	if s.wrong != nil {
-		return Document{}, false, s.wrong
+func (s *store) Change(c Change) (Outcome, error) {
+	s.done = append(s.done, c.Write)
+	if c.Method == http.MethodDelete {
+		delete(s.now, c.Entity)
+		return Outcome{}, s.wrong
 	}
-	_, was := s.now[w.Entity]
+	s.body = string(c.Body)
+	if s.wrong != nil {
+		return Outcome{}, s.wrong
+	}
+	_, was := s.now[c.Entity]
 	if s.now == nil {
 		s.now = map[Entity]Document{}
 	}
-	s.now[w.Entity] = Document{Body: body, ETag: fmt.Sprintf(`"%d-n1"`, len(s.done))}
-	return s.now[w.Entity], !was, nil
+	etag := fmt.Sprintf(`"%d-n1"`, len(s.done))
+	s.now[c.Entity] = Document{Body: c.Body, ETag: etag}
+	return Outcome{Created: !was, ETag: etag, Body: c.Body}, nil
 }
 
-func (s *store) Delete(w Write) error {
+func (s *store) ChangeBlocks(w Write, _ []byte) (Document, error) {
 	s.done = append(s.done, w)
-	delete(s.now, w.Entity)
-	return s.wrong
+	return Document{}, s.wrong
 }
+
+func (*store) Confirm() (Confirmation, error)            { return Confirmation{}, nil }
+func (*store) StoredKey(key string) string               { return key }
+func (*store) Bans(string) []Ban                         { return nil }
+func (*store) PreviewBan(BanRequest) (BanPreview, error) { return BanPreview{}, nil }
+func (*store) ListBans() (BanList, error)                { return BanList{}, nil }
+func (*store) ListRaises() ([]status.Raise, error)       { return nil, nil }
 
 // call sends a request as from this machine. headers are "Name: value".
 func call(h http.Handler, method, target, body string, headers ...string) *httptest.ResponseRecorder {

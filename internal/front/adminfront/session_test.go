@@ -17,6 +17,7 @@ func TestSessionReadsTheStatusAlone(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		tokens := [][]byte{[]byte("the first token"), []byte("the second token")}
 		h := New(Config{
+			Rules:   &store{},
 			Metrics: http.NotFoundHandler(), Private: true, Tokens: func() [][]byte { return tokens },
 			Status: func(context.Context) (status.Cluster, error) { return status.Cluster{}, nil },
 		})
