@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/ringlimit/ringlimit/internal/base/searching"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -16,6 +15,15 @@ type Resetter interface {
 	ResetDescriptors(ctx context.Context, domain string, descriptors ...string) (limit.ResetResult, error)
 }
 
+// Searcher is a [Checker] that can search all counters of its cluster for those of a client. An operator may ask a
+// server for that. It costs too much for the reports and resets that programs make for each request.
+type Searcher interface {
+	// SearchUsage is like [UsageReporter].Usage, but also finds the counters that req does not lead to.
+	SearchUsage(ctx context.Context, req limit.Request) (limit.Usage, error)
+	// ResetWith resets a client or descriptors. It searches only if req.Search is set.
+	ResetWith(ctx context.Context, req ResetRequest) (limit.ResetResult, error)
+}
+
 // ResetRequest is a reset as a server receives it. It has either a client or descriptors.
 type ResetRequest struct {
 	Client limit.Request
@@ -23,21 +31,31 @@ type ResetRequest struct {
 
 	Domain      string
 	Descriptors []string
+
+	Search bool   // also reset the client's counters that Client does not lead to, such as those of limits in code
+	Author string // for the log and the history, such as "helpdesk at 10.0.0.7:5555"; empty except in the admin API
 }
 
-// Reset passes a reset to c. The error has status 501 if c is not a [Resetter].
+// Reset passes a reset to c. The error has status 501 if c is neither a [Searcher] nor a [Resetter].
 func Reset(ctx context.Context, c Checker, req *ResetRequest) (limit.ResetResult, error) {
+	if req.NamesDescriptors() && req.namesClient() {
+		return limit.ResetResult{}, &limit.InputError{Field: "domain", Problem: "cannot be combined with key, route, tier, ip, attributes, limit, peek or rule; send only domain and descriptors"}
+	}
+	if searcher, ok := c.(Searcher); ok {
+		return searcher.ResetWith(ctx, *req)
+	}
 	resetter, ok := c.(Resetter)
 	switch {
 	case !ok:
 		return limit.ResetResult{}, NewProblem(http.StatusNotImplemented, "", "this server does not support resets; send the request to a node")
-	case req.Domain == "" && len(req.Descriptors) == 0:
-		return resetter.Reset(searching.OnlyIfWanted(ctx), req.Client, req.Rule)
-	case req.namesClient():
-		return limit.ResetResult{}, &limit.InputError{Field: "domain", Problem: "cannot be combined with key, route, tier, ip, attributes, limit, peek or rule; send only domain and descriptors"}
+	case req.NamesDescriptors():
+		return resetter.ResetDescriptors(ctx, req.Domain, req.Descriptors...)
 	}
-	return resetter.ResetDescriptors(ctx, req.Domain, req.Descriptors...)
+	return resetter.Reset(ctx, req.Client, req.Rule)
 }
+
+// NamesDescriptors reports whether the reset is for Envoy's descriptors.
+func (r *ResetRequest) NamesDescriptors() bool { return r.Domain != "" || len(r.Descriptors) > 0 }
 
 func (r *ResetRequest) namesClient() bool {
 	c := &r.Client

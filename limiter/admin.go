@@ -7,7 +7,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/admin"
-	"github.com/ringlimit/ringlimit/internal/base/searching"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/limit"
@@ -50,13 +49,14 @@ type commands struct {
 }
 
 func (c commands) Usage(ctx context.Context, req limit.Request) (limit.Usage, error) {
-	return c.Node.Usage(searching.With(ctx), req)
+	return c.SearchUsage(ctx, req)
 }
 
-func (c commands) Reset(ctx context.Context, req limit.Request, rule string) (limit.ResetResult, error) {
-	result, err := c.Node.Reset(searching.With(ctx), req, rule)
-	if invalid, ok := errors.AsType[*limit.InputError](err); ok && invalid.Field == "rule" && c.declared.has(rule) {
-		return limit.ResetResult{Rules: []string{rule}}, nil // the client has not used the limit
+func (c commands) ResetWith(ctx context.Context, req front.ResetRequest) (limit.ResetResult, error) {
+	req.Search = true
+	result, err := c.Node.ResetWith(ctx, req)
+	if invalid, ok := errors.AsType[*limit.InputError](err); ok && invalid.Field == "rule" && c.declared.has(req.Rule) {
+		return limit.ResetResult{Rules: []string{req.Rule}}, nil // the client has not used the limit
 	}
 	return result, err
 }

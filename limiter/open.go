@@ -144,7 +144,8 @@ func startNode(ctx context.Context, s *settings.Settings, mayUseFreePorts bool, 
 	}
 	cfg.NoPorts = !s.AsksForCluster()
 	e.instance.MayUseFreePorts = mayUseFreePorts
-	e.node, err = node.Start(node.AsInstance(ctx, &e.instance), cfg)
+	cfg.Instance = &e.instance
+	e.node, err = node.Start(ctx, cfg)
 	if err != nil {
 		return nil, s.LocateNodeError(err)
 	}

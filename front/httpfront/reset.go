@@ -43,7 +43,8 @@ func (s *server) answerReset(w http.ResponseWriter, r *http.Request) ([]byte, er
 		return nil, err
 	}
 	req.Client.MaskIP(s.Identity.Network(req.Client.IP))
-	result, err := front.Reset(searchContext(r), s.Checker, req)
+	req.Search = asksForSearch(r)
+	result, err := front.Reset(r.Context(), s.Checker, req)
 	if err != nil {
 		return nil, err
 	}

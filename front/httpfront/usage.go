@@ -1,14 +1,12 @@
 package httpfront
 
 import (
-	"context"
 	"net/http"
 	"time"
 
 	"github.com/go-json-experiment/json"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/base/searching"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -57,7 +55,7 @@ func (s *server) answerUsage(w http.ResponseWriter, r *http.Request) ([]byte, er
 	if err != nil {
 		return nil, err
 	}
-	usage, err := front.Usage(searchContext(r), s.Checker, req.Request)
+	usage, err := s.readUsage(r, req.Request)
 	if err != nil {
 		return nil, err
 	}
@@ -74,12 +72,16 @@ func (s *server) answerUsage(w http.ResponseWriter, r *http.Request) ([]byte, er
 	return json.Marshal(response)
 }
 
-// searchContext returns the context of a report or a reset, which searches all counters if the query has search=true.
-func searchContext(r *http.Request) context.Context {
-	if r.URL.RawQuery != "" && r.URL.Query().Get("search") == "true" {
-		return searching.With(r.Context())
+func (s *server) readUsage(r *http.Request, req limit.Request) (limit.Usage, error) {
+	if searcher, ok := s.Checker.(front.Searcher); ok && asksForSearch(r) {
+		return searcher.SearchUsage(r.Context(), req)
 	}
-	return r.Context()
+	return front.Usage(r.Context(), s.Checker, req)
+}
+
+// asksForSearch reports whether a report or a reset is to search all counters.
+func asksForSearch(r *http.Request) bool {
+	return r.URL.RawQuery != "" && r.URL.Query().Get("search") == "true"
 }
 
 func limitUsageOf(l limit.LimitUsage) limitUsage {

@@ -55,6 +55,7 @@ func (a cluster) Restore(ctx context.Context, by adminfront.Author, from io.Read
 		return adminfront.RestoreReport{}, err
 	}
 	r, err := n.Backups().Restore(ctx, from, backups.RestoreOptions{
+		Author:       by.String(),
 		DryRun:       options.DryRun,
 		ReplaceRules: options.Rules == adminfront.ReplaceRules,
 		KeepRules:    options.Rules == adminfront.KeepRules,

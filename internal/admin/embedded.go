@@ -9,19 +9,11 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 )
 
-// A Checker answers the commands check, reset and usage. A *ringlimit.Node is a Checker.
-type Checker interface {
-	front.Checker
-	front.Resetter
-	front.UsageReporter
-	httpfront.Explainer
-}
-
 // Embedded is [Handler] for a node inside another program. Such a node has no HTTP port, so the handler also
 // serves the commands that use that port. If cfg has a token, everything but /metrics and the dashboard's
 // files needs it. Otherwise only callers on this machine are served.
 func Embedded(cfg adminfront.Config, e *Editor, identity *httpfront.Identity, checker Checker) http.Handler {
-	cfg.Checks = httpfront.New(httpfront.Config{Checker: checker, Explainer: checker, Identity: identity, Logger: e.log})
+	ServeChecks(&cfg, checker, httpfront.Config{Identity: identity, Logger: e.log})
 	cfg.Private = cfg.Token != nil || cfg.Tokens != nil || cfg.NamedTokens != nil
 	if cfg.Private {
 		return Handler(cfg, e, identity)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
+	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -56,12 +57,12 @@ func (a cluster) FindCustomer(ctx context.Context, subject status.Subject, req l
 }
 
 // ResetCustomer implements adminfront.Cluster.
-func (a cluster) ResetCustomer(ctx context.Context, req status.ResetRequest) (status.ResetReport, error) {
+func (a cluster) ResetCustomer(ctx context.Context, by adminfront.Author, req status.ResetRequest) (status.ResetReport, error) {
 	n, err := a.get()
 	if err != nil {
 		return status.ResetReport{}, err
 	}
-	return n.ResetCustomer(ctx, req)
+	return n.ResetCustomer(ctx, req, by.String())
 }
 
 // addCommands adds the commands that help the client whom req has found.

@@ -79,6 +79,8 @@ type Config struct {
 	// LimitsInCode says that the program's requests have their own Limit. [Node.Status] then does not
 	// warn that there are no rules.
 	LimitsInCode bool
+	// Instance is nil unless limiter.Open starts the node.
+	Instance *Instance
 
 	// Boot tells the runs of a node apart. Default: the time of the start.
 	Boot membership.BootID
@@ -97,9 +99,8 @@ type Config struct {
 	// confined says that the node listens only on loopback for lack of a secret, although Join leads elsewhere.
 	confined bool
 
-	instance     *Instance // nil unless limiter.Open has started the node
-	firstProcess string    // the gossip address of the process that has this node's ports, or ""
-	homePort     uint16    // the port of firstProcess
+	firstProcess string // the gossip address of the process that has this node's ports, or ""
+	homePort     uint16 // the port of firstProcess
 
 	machine        func() ownaddress.Machine
 	chosen         netip.Addr   // the address that the node has chosen for itself, if no setting names one

@@ -65,7 +65,7 @@ tiers: {team: [{name: monthly, by: [account], algorithm: fixed_window, limit: 1,
 				if err != nil || found.State != status.CustomerDenied || found.Incomplete || len(found.Limits) != 1 || !found.Limits[0].CanReset {
 					t.Fatalf("node %d finds %+v, %v", i, found, err)
 				}
-				if _, err := n.ResetCustomer(t.Context(), *found.Limits[0].Reset); err != nil {
+				if _, err := n.ResetCustomer(t.Context(), *found.Limits[0].Reset, ""); err != nil {
 					t.Fatal(err)
 				}
 				time.Sleep(time.Second)

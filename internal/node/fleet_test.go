@@ -9,7 +9,7 @@ import (
 func TestOnlyInstancesLogTheAdviceForALargeFleetOnce(t *testing.T) {
 	for instance, want := range map[*Instance]int{nil: 0, {}: 1} {
 		var log logged
-		n := &Node{cfg: Config{instance: instance, Logger: log.logger()}}
+		n := &Node{cfg: Config{Instance: instance, Logger: log.logger()}}
 		n.adviseLargeFleet(watch.LargeFleet - 1)
 		early := log.count("RINGLIMIT_SERVERS")
 		for _, members := range []int{watch.LargeFleet, 1, watch.LargeFleet} {

@@ -24,7 +24,7 @@ const longestName = 64
 
 // mayUseFreePorts reports whether a start that failed with err should be repeated on free ports.
 func (c *Config) mayUseFreePorts(err error) bool {
-	return c.instance != nil && c.instance.MayUseFreePorts && isPortError(err)
+	return c.Instance != nil && c.Instance.MayUseFreePorts && isPortError(err)
 }
 
 // beginOnFreePorts is begin for a node whose ports are taken. It fails if the node finds no member by the deadline.
@@ -37,8 +37,8 @@ func beginOnFreePorts(ctx context.Context, cfg Config, deadline time.Time) (*Nod
 	}
 	if len(n.others()) > 0 || n.joiner.HasServed() && !moved.Forwarder {
 		if !cfg.Forwarder {
-			cfg.instance.second = n
-			cfg.instance.takenDataDir = cfg.DataDir
+			cfg.Instance.second = n
+			cfg.Instance.takenDataDir = cfg.DataDir
 		}
 		return n, nil
 	}

@@ -38,7 +38,8 @@ func (m *memory) startProcess(ctx context.Context, cfg Config) (*Node, *Instance
 		tune(g)
 	}
 	instance := &Instance{MayUseFreePorts: true}
-	n, err := launch(AsInstance(ctx, instance), cfg)
+	cfg.Instance = instance
+	n, err := launch(ctx, cfg)
 	return n, instance, err
 }
 

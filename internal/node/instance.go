@@ -13,8 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/owner/disk"
 )
 
-// An Instance connects limiter.Open with its node. It travels in the context of Start, because a field of
-// ringlimit.Config would offer it to every program.
+// An Instance connects limiter.Open with its node.
 type Instance struct {
 	// MayUseFreePorts lets the node join from free ports if it cannot have its peer port or its gossip port.
 	MayUseFreePorts bool
@@ -58,17 +57,4 @@ func (i *Instance) CanTakeOver(ctx context.Context) error {
 		i.second.cfg.Logger.Warn("this instance is not ready", "reason", err)
 	}
 	return err
-}
-
-type instanceKey struct{}
-
-// AsInstance returns a context with which Start starts the node of a service's instance.
-func AsInstance(ctx context.Context, instance *Instance) context.Context {
-	return context.WithValue(ctx, instanceKey{}, instance)
-}
-
-// instanceOf returns the argument of AsInstance, or nil.
-func instanceOf(ctx context.Context) *Instance {
-	instance, _ := ctx.Value(instanceKey{}).(*Instance)
-	return instance
 }

@@ -68,7 +68,7 @@ func TestKeyThatNeedsAHash(t *testing.T) {
 			_, err = n.Reset(ctx, req, "")
 			expectLeft("Reset", 5, err)
 			check(t, n, req)
-			_, err = n.ResetCustomer(ctx, status.ResetRequest{Subject: status.Subject{Kind: status.KeySubject, Name: key}})
+			_, err = n.ResetCustomer(ctx, status.ResetRequest{Subject: status.Subject{Kind: status.KeySubject, Name: key}}, "")
 			expectLeft("ResetCustomer", 5, err)
 		}
 

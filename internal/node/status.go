@@ -44,7 +44,7 @@ func (n *Node) Status(ctx context.Context) status.Cluster {
 	survey := watch.Survey{
 		Cluster: n.cfg.Cluster, Node: n.Name(), Time: time.Now(), Expect: n.cfg.Expect,
 		Rules: sample, HasBlocks: n.Rules().HasBlocks(), LimitsInCode: n.cfg.LimitsInCode, Answers: answers,
-		Instance: n.cfg.instance != nil,
+		Instance: n.cfg.Instance != nil,
 	}
 	cluster := survey.Status()
 	cluster.Kind = n.cfg.kind()

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/author"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -89,7 +88,7 @@ func expectLockedOut(t *testing.T, n *Node, client string) {
 		t.Errorf("the export has %+v, %v", blocked, err)
 	}
 
-	if _, err := n.ResetCustomer(author.With(t.Context(), "ann"), *login.Reset); err != nil {
+	if _, err := n.ResetCustomer(t.Context(), *login.Reset, "ann"); err != nil {
 		t.Fatal(err)
 	}
 	isOwnReset := func(c status.Change) bool { return slices.Contains(c.Subjects, found.Denials[0].Subject) }

@@ -27,16 +27,8 @@ func newRegistry(in *nodeconfig.Inputs) *prometheus.Registry {
 }
 
 func (s *Server) adminHandler() http.Handler {
-	checks := httpfront.Config{
-		Checker:      s.node,
-		Explainer:    s.node,
-		Identity:     s.identity,
-		Logger:       s.log,
-		MaxRetryWait: s.settings.MaxRetryWait,
-	}
 	cfg := adminfront.Config{
 		Metrics:        promhttp.HandlerFor(s.registry, promhttp.HandlerOpts{Registry: s.registry}),
-		Checks:         httpfront.New(checks),
 		Names:          s.settings.AdminNames,
 		Private:        s.settings.AdminRequireToken || !address.Loopback(s.settings.Admin),
 		IgnorePathCase: s.settings.IgnorePathCase,
@@ -44,5 +36,6 @@ func (s *Server) adminHandler() http.Handler {
 	if s.settings.AdminTokenFile != "" {
 		cfg.NamedTokens = s.inputs.Credentials.AdminTokens
 	}
+	admin.ServeChecks(&cfg, s.node, httpfront.Config{Identity: s.identity, Logger: s.log, MaxRetryWait: s.settings.MaxRetryWait})
 	return admin.Handler(cfg, s.editor, s.identity)
 }

@@ -7,7 +7,10 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-var _ front.UsageReporter = (*NodeProxy)(nil)
+var _ interface {
+	front.UsageReporter
+	front.Searcher
+} = (*NodeProxy)(nil)
 
 // Usage implements front.UsageReporter.
 func (p *NodeProxy) Usage(ctx context.Context, req limit.Request) (limit.Usage, error) {
@@ -17,4 +20,24 @@ func (p *NodeProxy) Usage(ctx context.Context, req limit.Request) (limit.Usage, 
 	}
 	usage, err := n.Usage(ctx, req)
 	return usage, translateLeft(err)
+}
+
+// SearchUsage implements front.Searcher.
+func (p *NodeProxy) SearchUsage(ctx context.Context, req limit.Request) (limit.Usage, error) {
+	n, err := p.get()
+	if err != nil {
+		return limit.Usage{}, err
+	}
+	usage, err := n.SearchUsage(ctx, req)
+	return usage, translateLeft(err)
+}
+
+// ResetWith implements front.Searcher.
+func (p *NodeProxy) ResetWith(ctx context.Context, req front.ResetRequest) (limit.ResetResult, error) {
+	n, err := p.get()
+	if err != nil {
+		return limit.ResetResult{}, err
+	}
+	result, err := n.ResetWith(ctx, req)
+	return result, translateLeft(err)
 }

@@ -147,7 +147,7 @@ func TestResetOfEachRowOfALookup(t *testing.T) {
 		t.Errorf("%q remain", got)
 	}
 	for _, by := range []map[string]string{{"model": "large"}, {"ip": "nowhere"}} {
-		if _, err := w.ResetCustomer(t.Context(), status.ResetRequest{Subject: account("acme"), By: by}); err == nil {
+		if _, err := w.ResetCustomer(t.Context(), status.ResetRequest{Subject: account("acme"), By: by}, ""); err == nil {
 			t.Errorf("%v is accepted", by)
 		}
 	}

@@ -13,6 +13,10 @@ import (
 
 // ResetDescriptors empties the counters of Envoy's descriptors, each written like plan=free,user=ann.
 func (v *View) ResetDescriptors(ctx context.Context, domain string, descriptors ...string) (limit.ResetResult, error) {
+	return v.resetDescriptors(ctx, domain, descriptors, "")
+}
+
+func (v *View) resetDescriptors(ctx context.Context, domain string, descriptors []string, author string) (limit.ResetResult, error) {
 	counters, err := v.descriptorCounters(domain, descriptors)
 	if err != nil {
 		return limit.ResetResult{}, err
@@ -27,7 +31,7 @@ func (v *View) ResetDescriptors(ctx context.Context, domain string, descriptors 
 	if err != nil {
 		return limit.ResetResult{}, err
 	}
-	return v.reset(ctx, resetTargets{active: rows}, v.loggedClient(strings.Join(descriptors, " "), false))
+	return v.reset(ctx, resetTargets{active: rows}, author, v.loggedClient(strings.Join(descriptors, " "), false))
 }
 
 // InspectDescriptor peeks at the counter of one of Envoy's descriptors, and also returns its name. Of the two counters of a monthly limit,

@@ -138,7 +138,7 @@ func TestErrorsReachTheCaller(t *testing.T) {
 func TestAPreviewReportsAFailedListing(t *testing.T) {
 	w := newWorld(t, rules.PlainNames, saas)
 	w.listErr = errDown
-	if _, err := w.ResetCustomer(t.Context(), status.ResetRequest{Subject: account("acme"), DryRun: true}); err == nil {
+	if _, err := w.ResetCustomer(t.Context(), status.ResetRequest{Subject: account("acme"), DryRun: true}, ""); err == nil {
 		t.Error("the preview looks complete")
 	}
 }

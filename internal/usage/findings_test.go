@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/searching"
+	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -172,19 +172,19 @@ func TestOnlyOperatorsSearch(t *testing.T) {
 	w.check(limit.Request{Key: "ann", Limit: sms(1)})
 	w.check(limit.Request{Key: "ann", IP: netip.MustParseAddr("192.0.2.1")})
 	w.report(ann)
-	_, err := w.Reset(searching.OnlyIfWanted(t.Context()), ann, "")
+	_, err := w.ResetWith(t.Context(), front.ResetRequest{Client: ann})
 	w.must(err)
 	if w.listings != 0 {
 		t.Errorf("a program's report and reset took %d searches", w.listings)
 	}
-	report, err := w.Usage(searching.With(t.Context()), ann)
+	report, err := w.SearchUsage(t.Context(), ann)
 	w.must(err)
 	var limits []string
 	for _, l := range report.Limits {
 		limits = append(limits, fmt.Sprintf("%s(%s) %d", l.Rule, l.By, l.Used))
 	}
 	expect(t, "an operator's report", limits, "monthly() 0", `login(ip "192.0.2.1") 1`, "sms() 1")
-	result, err := w.Reset(searching.With(t.Context()), ann, "")
+	result, err := w.ResetWith(t.Context(), front.ResetRequest{Client: ann, Search: true})
 	if err != nil || len(result.Cleared) != 2 {
 		t.Errorf("an operator's reset returns %+v, %v", result, err)
 	}
@@ -219,7 +219,7 @@ func TestCustomersBehindEnvoy(t *testing.T) {
 		if found := w.searchFor("idle"); found.State != status.CustomerUnknown || found.CanBan || len(found.Reasons) > 0 {
 			t.Errorf("%v: a ban without an effect gives %+v", names, found)
 		}
-		if _, err := w.ResetCustomer(t.Context(), status.ResetRequest{Subject: w.searchFor("acme").Subject}); err == nil {
+		if _, err := w.ResetCustomer(t.Context(), status.ResetRequest{Subject: w.searchFor("acme").Subject}, ""); err == nil {
 			t.Errorf("%v: the members of acme were reset together", names)
 		}
 		for name, text := range map[string]string{"ann": "user=ann", "bob": "org=acme,member=bob"} {

@@ -11,7 +11,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/ringlimit/ringlimit/internal/base/searching"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
@@ -128,7 +127,7 @@ func TestLawAllViewsAgreeWithTheNextCheck(t *testing.T) {
 
 // expectReport compares the usage report with the limits that a lookup has for the same request.
 func expectReport(w *world, req limit.Request, found *status.Lookup) {
-	report, err := w.Usage(searching.With(w.t.Context()), req)
+	report, err := w.SearchUsage(w.t.Context(), req)
 	w.must(err)
 	const form = "%s in %q: %d+%d of %d, %d left, resets %v"
 	var reported, shown []string

@@ -9,7 +9,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
-	"github.com/ringlimit/ringlimit/internal/base/searching"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -17,17 +16,23 @@ import (
 
 // Usage reports what the client of req has used of its limits on all routes. It charges nothing, and
 // neither metrics nor the lists of refused clients count it. It fails if an owner of the client's own tier
-// does not answer. Only for a context from [searching.With] does it search for the counters that req does not lead to.
+// does not answer. It does not search for the counters that req does not lead to.
 func (v *View) Usage(ctx context.Context, req limit.Request) (limit.Usage, error) {
+	return v.report(ctx, req, nil)
+}
+
+// SearchUsage is like [View.Usage], but searches all counters of the cluster for the client's.
+func (v *View) SearchUsage(ctx context.Context, req limit.Request) (limit.Usage, error) {
+	return v.report(ctx, req, &findings{patience: lookupSearchTime})
+}
+
+// report searches unless f is nil.
+func (v *View) report(ctx context.Context, req limit.Request, f *findings) (limit.Usage, error) {
 	keytext.FitRequest(&req)
 	if err := v.cfg.Namer.Check(&req); err != nil {
 		return limit.Usage{}, err
 	}
 	set := v.cfg.Rules()
-	var f *findings
-	if searching.Wanted(ctx) {
-		f = &findings{patience: lookupSearchTime}
-	}
 	names, err := v.searchNames(ctx, set, req, f)
 	if err != nil {
 		return limit.Usage{}, err

@@ -9,7 +9,6 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/preflight"
-	"github.com/ringlimit/ringlimit/internal/base/searching"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -50,7 +49,19 @@ func (r *row) mayCountPreflightsSeparately() bool {
 //
 // The counters of an account are emptied only if req has no key, or if rule names their rule. They include the
 // counters for every value of an attribute that req lacks, such as each model.
+//
+// Reset searches all counters of the cluster if it may be meant for a limit in code.
 func (v *View) Reset(ctx context.Context, req limit.Request, rule string) (limit.ResetResult, error) {
+	keytext.FitRequest(&req)
+	return v.ResetWith(ctx, front.ResetRequest{Client: req, Rule: rule, Search: v.mayMeanLimitInCode(v.cfg.Rules(), req, rule)})
+}
+
+// ResetWith is [View.Reset] or [View.ResetDescriptors] for a server, whose caller chooses whether to search.
+func (v *View) ResetWith(ctx context.Context, asked front.ResetRequest) (limit.ResetResult, error) {
+	if asked.NamesDescriptors() {
+		return v.resetDescriptors(ctx, asked.Domain, asked.Descriptors, asked.Author)
+	}
+	req := asked.Client
 	if req.Peek {
 		return limit.ResetResult{}, &limit.InputError{Field: "peek", Problem: "is not supported by a reset; leave it out"}
 	}
@@ -58,15 +69,11 @@ func (v *View) Reset(ctx context.Context, req limit.Request, rule string) (limit
 	if err := v.cfg.Namer.Check(&req); err != nil {
 		return limit.ResetResult{}, err
 	}
-	set := v.cfg.Rules()
-	if !searching.Decided(ctx) && v.mayMeanLimitInCode(set, req, rule) {
-		ctx = searching.With(ctx)
-	}
-	targets, err := v.findTargets(ctx, set, req, rule)
+	targets, err := v.findTargets(ctx, v.cfg.Rules(), req, asked.Rule, asked.Search)
 	if err != nil {
 		return limit.ResetResult{}, err
 	}
-	result, err := v.reset(ctx, targets, v.loggedSubject(&req))
+	result, err := v.reset(ctx, targets, asked.Author, v.loggedSubject(&req))
 	if err != nil {
 		return limit.ResetResult{}, err
 	}
@@ -81,22 +88,23 @@ func (v *View) isBanned(set *rules.Set, names []limit.Request) bool {
 	})
 }
 
-// reset empties the counters of the targets, and reports what their rows showed before. The fields go into the log.
-func (v *View) reset(ctx context.Context, targets resetTargets, fields []any) (result limit.ResetResult, err error) {
+// reset empties the counters of the targets, and reports what their rows showed before. The author, who may be
+// empty, and the fields go into the log.
+func (v *View) reset(ctx context.Context, targets resetTargets, author string, fields []any) (result limit.ResetResult, err error) {
 	// A reset stops at the first failure, so it starts with the owners that have just answered.
 	answered := slices.DeleteFunc(slices.Clone(targets.active), func(r row) bool { return r.unanswered })
 	unanswered := slices.DeleteFunc(slices.Clone(targets.active), func(r row) bool { return !r.unanswered })
 	counters := slices.Concat(countersOf(answered), countersOf(unanswered))
 	idle := countersOf(targets.idle)
 	if v.cfg.Cluster != nil {
-		result, err = v.resetEverywhere(ctx, counters, idle, fields)
+		result, err = v.resetEverywhere(ctx, counters, idle, author, fields)
 	} else {
 		err = v.EmptyCounters(ctx, slices.Concat(counters, idle))
 	}
 	if err := cmp.Or(err, targets.missed); err != nil {
 		return limit.ResetResult{}, err
 	}
-	v.noteReset(ctx, targets.active)
+	v.noteReset(author, targets.active)
 	describeReset(&result, targets.active)
 	return result, nil
 }

@@ -88,11 +88,11 @@ func TestInvalidResets(t *testing.T) {
 	_, err := w.Reset(t.Context(), limit.Request{Key: "alice"}, "r")
 	expectInputError(t, err, "rule", "it has none")
 
-	_, err = w.ResetCustomer(t.Context(), status.ResetRequest{Subject: key("alice"), By: map[string]string{"ip": "192.0.2.1", "color": "red"}})
+	_, err = w.ResetCustomer(t.Context(), status.ResetRequest{Subject: key("alice"), By: map[string]string{"ip": "192.0.2.1", "color": "red"}}, "")
 	expectInputError(t, err, "by", "color")
 
 	w = newWorld(t, rules.BothNames, dailyLimit)
-	_, err = w.ResetCustomer(t.Context(), status.ResetRequest{Subject: key(w.namer.Hash("alice"))})
+	_, err = w.ResetCustomer(t.Context(), status.ResetRequest{Subject: key(w.namer.Hash("alice"))}, "")
 	expectInputError(t, err, "subject", "needs the key itself")
 }
 

@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/base/author"
 	"github.com/ringlimit/ringlimit/internal/status/history"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -29,9 +28,9 @@ type Cluster struct {
 }
 
 // resetEverywhere resets counters in this cluster, and those of global limits also in the other regions.
-func (v *View) resetEverywhere(ctx context.Context, counters, idle []limit.Charge, fields []any) (result limit.ResetResult, err error) {
-	if by := author.Of(ctx); by != "" {
-		fields = append(fields, "by", by)
+func (v *View) resetEverywhere(ctx context.Context, counters, idle []limit.Charge, author string, fields []any) (result limit.ResetResult, err error) {
+	if author != "" {
+		fields = append(fields, "by", author)
 	}
 	result.UnreachedNodes, err = v.resetInCluster(ctx, counters, idle, fields)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/base/author"
+	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/preflight"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -86,7 +86,7 @@ tiers:
 	const global = "Global limits are reset in all regions. The figures cover only this region."
 	expect(t, "the preview", w.reset(status.ResetRequest{Subject: key("alice"), DryRun: true}).Notes, global)
 
-	report, err := w.ResetCustomer(author.With(t.Context(), "ann"), status.ResetRequest{Subject: key("alice")})
+	report, err := w.ResetCustomer(t.Context(), status.ResetRequest{Subject: key("alice")}, "ann")
 	w.must(err)
 	expect(t, "the steps", cluster.steps,
 		"empty used/r of 40", "empty used/r preflights of 40",
@@ -160,17 +160,16 @@ func TestHistoryOfResets(t *testing.T) {
 		file += fmt.Sprintf("  t%02d: [{name: r, algorithm: fixed_window, limit: 5, window: day}]\n", i)
 	}
 	w := newWorld(t, rules.PlainNames, file)
-	byAnn := author.With(t.Context(), "ann")
-	reset := func(ctx context.Context, rule string) {
-		_, err := w.Reset(ctx, limit.Request{Key: "alice"}, rule)
+	reset := func(author, rule string) {
+		_, err := w.ResetWith(t.Context(), front.ResetRequest{Client: limit.Request{Key: "alice"}, Rule: rule, Author: author})
 		w.must(err)
 	}
 	w.check(limit.Request{Key: "alice", Tier: "t00"})
-	reset(byAnn, "") // a single table has no history
+	reset("ann", "") // a single table has no history
 	cluster := w.joinCluster()
-	reset(byAnn, "") // there is nothing to clear
+	reset("ann", "") // there is nothing to clear
 	w.check(limit.Request{Key: "alice", Tier: "t00"})
-	reset(t.Context(), "") // a program's reset
+	reset("", "") // a program's reset
 	if cluster.history != nil {
 		t.Fatalf("the history has %+v", cluster.history)
 	}
@@ -178,8 +177,8 @@ func TestHistoryOfResets(t *testing.T) {
 	for i := range 21 {
 		w.check(limit.Request{Key: "alice", Tier: fmt.Sprintf("t%02d", i)})
 	}
-	reset(byAnn, "")
-	reset(byAnn, "all")
+	reset("ann", "")
+	reset("ann", "all")
 	want := []status.Change{
 		{Sentence: "ann reset the limit r of the key alice", By: "ann", Lines: append(slices.Repeat([]string{`reset r of "alice"`}, 20), "… and more"), Subjects: []status.Subject{key("alice")}},
 		{Sentence: "ann reset the limit all of everyone", By: "ann", Lines: []string{`reset all of "everyone"`}},
@@ -197,7 +196,7 @@ func TestHistoryOfResetsHasNoPlainKey(t *testing.T) {
 		cluster := w.joinCluster()
 		request := limit.Request{Key: "sk_live_1", Route: "/a", Secret: secret}
 		w.check(request)
-		_, err := w.Reset(author.With(t.Context(), "ann"), request, "")
+		_, err := w.ResetWith(t.Context(), front.ResetRequest{Client: request, Author: "ann"})
 		w.must(err)
 		if got := fmt.Sprint(cluster.history); strings.Contains(got, "sk_live_1") || !strings.Contains(got, "of the key "+rules.HashedPrefix) {
 			t.Errorf("secret %v: the history is %s", secret, got)

@@ -6,29 +6,27 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/searching"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // ResetCustomer is Reset for an operator. It accepts a hashed name as the key, reports the limits with their figures,
-// and can show what it would do.
-func (v *View) ResetCustomer(ctx context.Context, asked status.ResetRequest) (status.ResetReport, error) {
+// and can show what it would do. The author is for the log and the history.
+func (v *View) ResetCustomer(ctx context.Context, asked status.ResetRequest, author string) (status.ResetReport, error) {
 	set := v.cfg.Rules()
 	if isValue(asked.Subject) {
-		return v.resetValue(ctx, set, &asked)
+		return v.resetValue(ctx, set, &asked, author)
 	}
-	ctx = searching.With(ctx)
 	req, err := v.resetRequest(set, &asked)
 	if err != nil {
 		return status.ResetReport{}, err
 	}
-	targets, err := v.findTargets(ctx, set, req, asked.Rule)
+	targets, err := v.findTargets(ctx, set, req, asked.Rule, true)
 	if err != nil {
 		return status.ResetReport{}, err
 	}
-	result, err := v.resetOrPreview(ctx, targets, asked.DryRun, v.loggedSubject(&req))
+	result, err := v.resetOrPreview(ctx, targets, asked.DryRun, author, v.loggedSubject(&req))
 	if err != nil {
 		return status.ResetReport{}, err
 	}
@@ -42,12 +40,12 @@ func (v *View) ResetCustomer(ctx context.Context, asked status.ResetRequest) (st
 }
 
 // resetValue is ResetCustomer for an attribute or a descriptor.
-func (v *View) resetValue(ctx context.Context, set *rules.Set, asked *status.ResetRequest) (status.ResetReport, error) {
+func (v *View) resetValue(ctx context.Context, set *rules.Set, asked *status.ResetRequest, author string) (status.ResetReport, error) {
 	targets, err := v.valueTargets(ctx, set, asked)
 	if err != nil {
 		return status.ResetReport{}, err
 	}
-	result, err := v.resetOrPreview(ctx, targets, asked.DryRun, v.loggedClient(asked.Subject.Name, false))
+	result, err := v.resetOrPreview(ctx, targets, asked.DryRun, author, v.loggedClient(asked.Subject.Name, false))
 	if err != nil {
 		return status.ResetReport{}, err
 	}
@@ -59,9 +57,9 @@ func (v *View) resetValue(ctx context.Context, set *rules.Set, asked *status.Res
 	return report, nil
 }
 
-func (v *View) resetOrPreview(ctx context.Context, targets resetTargets, dryRun bool, fields []any) (result limit.ResetResult, err error) {
+func (v *View) resetOrPreview(ctx context.Context, targets resetTargets, dryRun bool, author string, fields []any) (result limit.ResetResult, err error) {
 	if !dryRun {
-		return v.reset(ctx, targets, fields)
+		return v.reset(ctx, targets, author, fields)
 	}
 	describeReset(&result, targets.active)
 	return result, targets.missed

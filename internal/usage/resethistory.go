@@ -1,11 +1,9 @@
 package usage
 
 import (
-	"context"
 	"fmt"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/author"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/status/history"
@@ -16,8 +14,8 @@ const maxResetLines = 20
 
 // noteReset puts a reset into the history, if it came through the admin API. Programs may reset a client after each
 // login, and would push the operators' resets out.
-func (v *View) noteReset(ctx context.Context, rows []row) {
-	reset := history.Item{Change: status.Change{By: author.Of(ctx)}, Kind: history.Reset}
+func (v *View) noteReset(author string, rows []row) {
+	reset := history.Item{Change: status.Change{By: author}, Kind: history.Reset}
 	if reset.By == "" || v.cfg.Cluster == nil {
 		return
 	}

@@ -9,15 +9,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/searching"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/listing"
 	"github.com/ringlimit/ringlimit/owner/search"
 )
 
-// findTargets returns the rows of the counters that a reset empties.
-func (v *View) findTargets(ctx context.Context, set *rules.Set, req limit.Request, rule string) (resetTargets, error) {
+// findTargets returns the rows of the counters that a reset empties. With searches, it looks for them among all
+// counters of the cluster.
+func (v *View) findTargets(ctx context.Context, set *rules.Set, req limit.Request, rule string, searches bool) (resetTargets, error) {
 	if err := v.checkResettable(req, rule); err != nil {
 		return resetTargets{}, err
 	}
@@ -30,7 +30,7 @@ func (v *View) findTargets(ctx context.Context, set *rules.Set, req limit.Reques
 	var f *findings
 	names := v.namesOf(set, req)
 	switch {
-	case searching.Wanted(ctx) && req.Limit == nil:
+	case searches && req.Limit == nil:
 		f = &findings{patience: resetSearchTime}
 		names = v.searchClient(ctx, set, req, f)
 	case isOpenRule || len(open) > 0 && rule == "" && req.Key == "":
@@ -40,9 +40,9 @@ func (v *View) findTargets(ctx context.Context, set *rules.Set, req limit.Reques
 	var targets resetTargets
 	var err error
 	if req.Key == "" && rule != "" {
-		targets, err = v.findKeylessCounters(ctx, set, req, f, rule)
+		targets, err = v.findKeylessCounters(ctx, set, req, f, rule, searches)
 	} else {
-		targets, err = v.findClientCounters(ctx, set, names, f, rule)
+		targets, err = v.findClientCounters(ctx, set, names, f, rule, searches)
 	}
 	if isOpenRule && foundNoCounter(err) { // the account has the rule, but has not used it
 		err = nil
@@ -97,9 +97,9 @@ func (v *View) checkResettable(req limit.Request, rule string) error {
 }
 
 // findClientCounters is findTargets for a key, or for all rules of an account. The first of the names is the request.
-func (v *View) findClientCounters(ctx context.Context, set *rules.Set, names []limit.Request, f *findings, rule string) (resetTargets, error) {
+func (v *View) findClientCounters(ctx context.Context, set *rules.Set, names []limit.Request, f *findings, rule string, searches bool) (resetTargets, error) {
 	req := names[0]
-	all, err := v.readResettable(ctx, set, withBackstops(names), f)
+	all, err := v.readResettable(ctx, set, withBackstops(names), f, searches)
 	if err != nil {
 		return resetTargets{}, err
 	}
@@ -125,11 +125,11 @@ func (v *View) findClientCounters(ctx context.Context, set *rules.Set, names []l
 const absentKey = "\x00 a reset without a key \x00"
 
 // findKeylessCounters returns the rows of a rule that does not count by client.
-func (v *View) findKeylessCounters(ctx context.Context, set *rules.Set, req limit.Request, f *findings, rule string) (resetTargets, error) {
+func (v *View) findKeylessCounters(ctx context.Context, set *rules.Set, req limit.Request, f *findings, rule string, searches bool) (resetTargets, error) {
 	req.Key = absentKey
 	req.Secret = false
 	req.Claimed = false
-	all, err := v.readResettable(ctx, set, []limit.Request{req}, f)
+	all, err := v.readResettable(ctx, set, []limit.Request{req}, f, searches)
 	if err != nil {
 		return resetTargets{}, err
 	}
@@ -145,7 +145,7 @@ func (v *View) findKeylessCounters(ctx context.Context, set *rules.Set, req limi
 }
 
 // readResettable returns the rows of the requests' counters that can be reset, in all tiers.
-func (v *View) readResettable(ctx context.Context, set *rules.Set, names []limit.Request, f *findings) ([]row, error) {
+func (v *View) readResettable(ctx context.Context, set *rules.Set, names []limit.Request, f *findings, searches bool) ([]row, error) {
 	var found limitSet
 	var namedTiers []string
 	for _, req := range names {
@@ -157,7 +157,7 @@ func (v *View) readResettable(ctx context.Context, set *rules.Set, names []limit
 		}
 		counters := v.countersOf(set, &req, f)
 		var tiers []string
-		if searching.Wanted(ctx) {
+		if searches {
 			tiers = lastTiers(set, req, counters, v.matchCounters)
 		}
 		if len(tiers) > 0 {

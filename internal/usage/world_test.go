@@ -196,7 +196,7 @@ func (w *world) find(subject status.Subject, req limit.Request) status.Lookup {
 
 func (w *world) reset(req status.ResetRequest) status.ResetReport {
 	w.t.Helper()
-	report, err := w.ResetCustomer(w.t.Context(), req)
+	report, err := w.ResetCustomer(w.t.Context(), req, "")
 	w.must(err)
 	return report
 }

@@ -17,7 +17,6 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/base/author"
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront/dashboard"
@@ -44,7 +43,7 @@ type Cluster interface {
 	// FindCustomer is Lookup for a subject. If the subject has no Kind, its name may be a key, an account or an address.
 	FindCustomer(ctx context.Context, subject status.Subject, req limit.Request) (status.Lookup, error)
 	// ResetCustomer resets a customer's limits, or reports what that would do.
-	ResetCustomer(ctx context.Context, req status.ResetRequest) (status.ResetReport, error)
+	ResetCustomer(ctx context.Context, by Author, req status.ResetRequest) (status.ResetReport, error)
 	// AllUsage calls visit with the counters that the filter selects, and with the part of the work that is done.
 	AllUsage(ctx context.Context, filter status.CounterFilter, visit func(counters []status.Counter, done float64) error) error
 
@@ -130,8 +129,10 @@ type Config struct {
 	Cluster Cluster
 	Rules   Rules
 	Metrics http.Handler // serves /metrics
-	// Checks, if not nil, serves /v1/check, /v1/reset and /v1/usage to callers with the roles full, support and read.
+	// Checks, if not nil, serves /v1/check to callers with the role full, and /v1/usage to those with the role read.
 	Checks http.Handler
+	// Resets returns the handler of /v1/reset for a caller with the role support. Checks requires it.
+	Resets func(by Author) http.Handler
 	// Begin has a node that waits for others serve without them, and returns when it does. The
 	// error is a problem with status 409 if that is not to be done, and 503 if ctx ends first. If
 	// Begin is nil, there is no /v1/begin.
@@ -180,8 +181,8 @@ func New(cfg Config) http.Handler {
 	s.mux.HandleFunc(BackupPath, s.backup)
 	s.mux.HandleFunc(RestorePath, s.restore)
 	s.mux.HandleFunc(DryRunRestorePath, s.restore)
-	s.mux.HandleFunc(lookupPath, lookUp(cfg.Cluster))
-	s.mux.HandleFunc(lookupResetPath, resetCustomer(cfg.Cluster))
+	s.mux.HandleFunc(lookupPath, s.lookUp())
+	s.mux.HandleFunc(lookupResetPath, s.resetCustomer())
 	s.mux.HandleFunc(AllUsagePath, get(s.allUsage))
 	if cfg.Begin != nil {
 		s.mux.HandleFunc("/v1/begin", s.begin)
@@ -239,7 +240,6 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		r, stop = s.endOnRevocation(w, r)
 		defer stop()
 	}
-	r = r.WithContext(author.With(r.Context(), c.String()))
 	e, isEntity := entityOf(r.URL.Path)
 	key, isKey := strings.CutPrefix(r.URL.Path, keysPath)
 	switch {
@@ -279,6 +279,10 @@ func (s *server) logRejection(r *http.Request, err error) {
 func (s *server) checks(w http.ResponseWriter, r *http.Request) {
 	r = r.Clone(r.Context())
 	r.Header.Del("Origin")
+	if r.URL.Path == resetPath {
+		s.Resets(s.guard.identify(r).Author).ServeHTTP(w, r)
+		return
+	}
 	s.Checks.ServeHTTP(w, r)
 }
 

@@ -63,7 +63,7 @@ func (c *cluster) FindCustomer(context.Context, status.Subject, limit.Request) (
 	return status.Lookup{}, c.err
 }
 
-func (c *cluster) ResetCustomer(context.Context, status.ResetRequest) (status.ResetReport, error) {
+func (c *cluster) ResetCustomer(context.Context, Author, status.ResetRequest) (status.ResetReport, error) {
 	return status.ResetReport{}, c.err
 }
 

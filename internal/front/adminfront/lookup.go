@@ -51,7 +51,7 @@ func (m *stringMap) UnmarshalJSON(data []byte) error {
 	return json.Unmarshal(data, (*map[string]string)(m))
 }
 
-func lookUp(cluster Cluster) http.HandlerFunc {
+func (s *server) lookUp() http.HandlerFunc {
 	const example = `{"key":"alice"}; it may have search or subject in place of key, and also ip, tier, route, attributes and literal`
 	return postJSON(example, func(r *http.Request, asked *lookupRequest) (any, error) {
 		req, err := asked.request()
@@ -59,13 +59,13 @@ func lookUp(cluster Cluster) http.HandlerFunc {
 			return nil, err
 		}
 		if asked.Search == nil && asked.Subject == nil {
-			return cluster.Lookup(r.Context(), req)
+			return s.Cluster.Lookup(r.Context(), req)
 		}
 		subject, err := asked.subject()
 		if err != nil {
 			return nil, err
 		}
-		return cluster.FindCustomer(r.Context(), subject, req)
+		return s.Cluster.FindCustomer(r.Context(), subject, req)
 	})
 }
 
@@ -92,11 +92,11 @@ func (l *lookupRequest) subject() (status.Subject, error) {
 	return status.Subject{Name: *l.Search}, nil
 }
 
-func resetCustomer(cluster Cluster) http.HandlerFunc {
+func (s *server) resetCustomer() http.HandlerFunc {
 	const example = `{"subject":{"kind":"key","name":"alice"}}; it may also have rule, tier, by and dry_run`
 	return postJSON(example, func(r *http.Request, asked *resetRequest) (any, error) {
 		asked.ResetRequest.By = asked.By
-		return cluster.ResetCustomer(r.Context(), asked.ResetRequest)
+		return s.Cluster.ResetCustomer(r.Context(), s.guard.identify(r).Author, asked.ResetRequest)
 	})
 }
 

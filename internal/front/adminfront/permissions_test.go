@@ -26,6 +26,7 @@ func withRoles(s *store) Config {
 	c := &cluster{begin: func(context.Context) error { return nil }}
 	return Config{
 		Cluster: c, Begin: c.Begin, Rules: s, Metrics: metrics, Checks: metrics, IPv6Prefix: 64,
+		Resets: func(Author) http.Handler { return metrics },
 		Status: func(context.Context) (status.Cluster, error) { return status.Cluster{}, nil },
 		NamedTokens: func() []access.AdminToken {
 			return []access.AdminToken{

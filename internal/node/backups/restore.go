@@ -12,28 +12,33 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
-// RestoreOptions change what [Backups.Restore] does. The root package describes the fields.
+// RestoreOptions change what [Backups.Restore] does. Set at most one of ReplaceRules and KeepRules.
 type RestoreOptions struct {
-	DryRun       bool
+	// DryRun checks the backup and reports what a restore would do, but changes nothing.
+	DryRun bool
+	// ReplaceRules writes the backup's rules even if the cluster has restored this backup before.
 	ReplaceRules bool
-	KeepRules    bool
+	// KeepRules restores only the counters.
+	KeepRules bool
+	// Author is named in the history of the rules.
+	Author string
 }
 
-// Restored is the result of [Backups.Restore]. The root package describes the fields.
+// Restored is the result of [Backups.Restore].
 type Restored struct {
-	Created  time.Time
-	Changes  []rules.Change
-	Counters int
-	Expired  int
+	Created  time.Time      // when the backup was taken
+	Changes  []rules.Change // the changes of the rules; empty in a dry run
+	Counters int            // how many counters were merged
+	Expired  int            // how many counters have ended since the backup
 
-	Partial  string
-	Repeated bool
-	Added    []rules.EntityName
-	Replaced []rules.EntityName
-	Skipped  []rules.EntityName
-	Banned   []rules.EntityName
-	Effects  []string
-	Warnings []string
+	Partial  string             // why the backup may lack counters; empty if it is complete
+	Repeated bool               // the cluster has restored this backup before
+	Added    []rules.EntityName // the items of the rules that the cluster did not have
+	Replaced []rules.EntityName // the items that the cluster had in another form
+	Skipped  []rules.EntityName // the items that differ from the backup, but were left alone
+	Banned   []rules.EntityName // the entries of blocked among Added and Replaced that ban anew or for longer
+	Effects  []string           // what the change of the rules means for clients, in sentences
+	Warnings []string           // the effects that are probably not intended, and a warning if no other node has confirmed the restore
 }
 
 // restore is the state of one call of [Backups.Restore].
@@ -45,7 +50,10 @@ type restore struct {
 }
 
 // Restore merges a backup into the cluster. It changes nothing until it has checked the whole backup. If it fails
-// later, the result says what has changed, and Restore can be called again.
+// later, the result says what has changed, and Restore can be called again. It never lowers a counter.
+//
+// The first restore of a backup replaces the items of the rules that have the same names. Restoring the same backup
+// again leaves the rules alone, so that it does not undo later changes.
 func (b *Backups) Restore(ctx context.Context, from io.Reader, options RestoreOptions) (Restored, error) {
 	if options.ReplaceRules && options.KeepRules {
 		return Restored{}, errors.New("a restore cannot both replace and keep the rules")

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/author"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -21,7 +20,7 @@ func (r *restore) restoreRules(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	write := b.Rules.By(author.Of(ctx), func() error { return r.writeRules(naming) })
+	write := b.Rules.By(r.options.Author, func() error { return r.writeRules(naming) })
 	confirmation, err := b.Book.CommitRules(ctx.Done(), write)
 	if err != nil || len(r.result.Changes) > 0 {
 		b.Host.CountRuleChange(err)
