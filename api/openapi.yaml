@@ -2392,7 +2392,7 @@ components:
     ETag:
       description: >-
         Identifies this version of the rules. The response to a `PUT` has this header only if the request body was
-        identical to the stored version, or if the caller is Go's HTTP client.
+        identical to the stored version.
       schema: {type: string}
     Ringlimit-ETag:
       description: The ETag of the version that the `PUT` stored.

@@ -56,23 +56,6 @@ func FuzzPutLimits(f *testing.F) {
 	})
 }
 
-// The command of earlier versions reads the tag of what it has put from ETag only. Without it,
-// a script's next --if-match would be empty, and overwrite anything.
-func TestPutTellsEarlierCommandsTheTag(t *testing.T) {
-	api := live(t, alone()).adminHandler()
-	for client, want := range map[string]bool{"Go-http-client/1.1": true, "curl/8.14.1": false, "": false} {
-		r := httptest.NewRequest("PUT", "http://127.0.0.1/v1/limits/t", strings.NewReader(`{"name":"a","algorithm":"fixed_window","limit":5,"window_s":60}`))
-		r.Header.Set("Content-Type", "application/json")
-		r.Header.Set("User-Agent", client)
-		w := httptest.NewRecorder()
-		api.ServeHTTP(w, r)
-		tag, written := w.Header().Get("ETag"), w.Header().Get("Ringlimit-ETag")
-		if written == "" || want && tag != written || !want && tag != "" {
-			t.Errorf("%q is answered %d, ETag %q, Ringlimit-ETag %q", client, w.Code, tag, written)
-		}
-	}
-}
-
 // live starts a server whose node runs until the test ends.
 func live(t testing.TB, i *fixture) *Server {
 	t.Helper()

@@ -106,3 +106,8 @@ func (r *row) countedName() string {
 	c, _ := rules.ParseCounter(r.winner.Counter)
 	return c.Name
 }
+
+// storedNames returns what stands for a store's key in the names of counters. Stores mark their keys as secrets.
+func (v *View) storedNames(set *rules.Set, key string) []string {
+	return v.countedNames(set, &limit.Request{Key: key, Secret: v.isHashing()})
+}

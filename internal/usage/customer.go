@@ -92,9 +92,6 @@ func (v *View) readingsOf(ctx context.Context, set *rules.Set, subject status.Su
 	q := v.queryFor(set, v.namesOf(set, req))
 	q.Add(&search.Query{Accounts: []string{name}, Attributes: []string{name, value}})
 	q.Add(v.descriptorQuery(name))
-	for _, key := range storeKeys(name) {
-		q.Add(&search.Query{Clients: v.storedNames(set, key)})
-	}
 	v.search(ctx, f, q)
 
 	readings := append(v.clientsOfKey(set, name, f), first, status.Subject{Kind: status.AccountSubject, Name: name})
@@ -105,7 +102,7 @@ func (v *View) readingsOf(ctx context.Context, set *rules.Set, subject status.Su
 	if len(set.Domains()) > 0 {
 		readings = append(readings, status.Subject{Kind: status.DescriptorSubject, Name: name})
 	}
-	return append(readings, v.foundStoreKeys(set, name, f)...), nil
+	return readings, nil
 }
 
 func isAddress(text string) bool {

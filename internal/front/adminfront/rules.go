@@ -113,11 +113,6 @@ const (
 // cache its own version with the tag (RFC 9110, section 9.3.4).
 const WrittenETag = "Ringlimit-Etag"
 
-// isGoClient reports whether the client is Go's, which has no cache. It gets an ETag in any
-// case, because older versions of the ringlimit command do not know WrittenETag. Without a tag
-// their next change would have an empty condition, which always holds.
-func isGoClient(r *http.Request) bool { return strings.HasPrefix(r.UserAgent(), "Go-http-client/") }
-
 // entityOf returns the entity that an unescaped path names.
 func entityOf(path string) (Entity, bool) {
 	if tier, ok := strings.CutPrefix(path, limitsPath+"/"); ok {
@@ -237,7 +232,7 @@ func (s *server) readChange(w http.ResponseWriter, r *http.Request, e Entity) (c
 
 func answerPut(w http.ResponseWriter, r *http.Request, sent []byte, o Outcome) {
 	h := w.Header()
-	if bytes.Equal(sent, o.Body) || isGoClient(r) {
+	if bytes.Equal(sent, o.Body) {
 		h.Set("ETag", o.ETag)
 	}
 	h.Set(WrittenETag, o.ETag)
