@@ -105,9 +105,11 @@ type latestRules struct {
 	ignorePathCase bool
 }
 
-// Apply implements [rulefile.Applier].
+// Apply implements [rulefile.Applier]. The previous rules stay while the file is broken.
 func (l *latestRules) Apply(set *rules.Set, _ string, _ bool) error {
-	l.use(set)
+	if set != nil {
+		l.use(set)
+	}
 	return nil
 }
 
