@@ -101,7 +101,7 @@ type Config struct {
 	// SecretOptional turns off the warning that other machines can reach a node without a Secret. Set
 	// it only if a firewall protects the node's ports.
 	SecretOptional bool
-	// RequirePeerTLS rejects other nodes that connect without TLS, as nodes of version 0.1.0 do. Nodes
+	// RequirePeerTLS rejects other nodes that connect without TLS. Nodes
 	// with a Secret use TLS with each other even if it is false.
 	RequirePeerTLS bool
 	// PeerCertificates makes nodes authenticate with certificates from your own CA. The nodes still
@@ -138,7 +138,7 @@ type Config struct {
 	// Right after the process was frozen for more than a second, a check may wait up to seven times as long.
 	Deadline time.Duration
 	// FallbackCapacity is how many checks per second the whole cluster may allow under on_failure:
-	// local. Each node allows its share. See forward.Config for the default.
+	// local. Each node allows its share. The default is 10,000.
 	FallbackCapacity int64
 	// SplitWait is how long nodes wait before they take over the counters of two or more members that
 	// went silent together. Those members may still be deciding on the other side of a network
@@ -208,10 +208,13 @@ type Region struct {
 	Certificates func() (own *tls.Certificate, authorities *x509.CertPool)
 }
 
-// Values of Config.SplitWait.
+// These are special values of Config.SplitWait.
 const (
-	DefaultSplitWait = node.DefaultSplitWait
-	NoSplitWait      = node.NoSplitWait
+	// DefaultSplitWait is 60 seconds.
+	DefaultSplitWait time.Duration = node.DefaultSplitWait
+	// NoSplitWait makes nodes take over from silent members at once. Each side of a network partition
+	// may then allow the whole of every limit.
+	NoSplitWait time.Duration = node.NoSplitWait
 )
 
 // ConfigError reports that a field of a [Config] is invalid, or that the node could not acquire the

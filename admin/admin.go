@@ -23,13 +23,20 @@ import (
 )
 
 // A Token is a bearer token with a role and a name.
-type Token = access.AdminToken
+type Token struct {
+	Secret []byte // what callers send as a bearer token
+	Role   Role
+	Name   string // identifies the token in the history and the log; it may be empty
+}
 
-// The roles of a [Token]; see docs/reference/security.md.
+// A Role says what a [Token] may do; see docs/reference/security.md.
+type Role string
+
+// Each role includes the ones before it.
 const (
-	RoleRead    = access.RoleRead
-	RoleSupport = access.RoleSupport
-	RoleFull    = access.RoleFull
+	RoleRead    Role = "read"    // read everything but backups, and change nothing
+	RoleSupport Role = "support" // also reset, temporarily override, ban and unban one customer
+	RoleFull    Role = "full"    // do everything
 )
 
 // Config configures [Handler]. All fields are optional.
@@ -69,7 +76,11 @@ func Handler(n *ringlimit.Node, cfg Config) http.Handler {
 		api.Token = cfg.Token
 	}
 	if len(cfg.Tokens) > 0 {
-		api.NamedTokens = func() []access.AdminToken { return cfg.Tokens }
+		var tokens []access.AdminToken
+		for _, t := range cfg.Tokens {
+			tokens = append(tokens, access.AdminToken{Secret: t.Secret, Role: access.Role(t.Role), Name: t.Name})
+		}
+		api.NamedTokens = func() []access.AdminToken { return tokens }
 	}
 	return admin.Embedded(api, editor, cfg.Identity, running)
 }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/admin"
-	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -21,10 +20,10 @@ import (
 func TestHistoryNamesTheTokenOfEachChange(t *testing.T) {
 	node := start(nil)
 	defer node.Leave(context.Background())
-	h := admin.Handler((*ringlimit.Node)(node.Handle()), admin.Config{Tokens: []access.AdminToken{
-		{Secret: []byte("token-of-fay"), Role: access.RoleFull, Name: "fay"},
-		{Secret: []byte("token-of-sam"), Role: access.RoleSupport, Name: "sam"},
-		{Secret: []byte("token-of-ops"), Role: access.RoleFull, Name: "ops"},
+	h := admin.Handler((*ringlimit.Node)(node.Handle()), admin.Config{Tokens: []admin.Token{
+		{Secret: []byte("token-of-fay"), Role: admin.RoleFull, Name: "fay"},
+		{Secret: []byte("token-of-sam"), Role: admin.RoleSupport, Name: "sam"},
+		{Secret: []byte("token-of-ops"), Role: admin.RoleFull, Name: "ops"},
 	}})
 	send := func(name, method, path, body string) string {
 		t.Helper()

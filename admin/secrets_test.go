@@ -19,7 +19,6 @@ import (
 
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/admin"
-	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
@@ -62,7 +61,7 @@ func startHashing(t *testing.T) *hashingNode {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { n.Leave(context.Background()) })
-	n.handler = admin.Handler((*ringlimit.Node)(n.Node.Handle()), admin.Config{Logger: log, Tokens: []access.AdminToken{{Secret: []byte("token"), Role: access.RoleFull, Name: "ann"}}})
+	n.handler = admin.Handler((*ringlimit.Node)(n.Node.Handle()), admin.Config{Logger: log, Tokens: []admin.Token{{Secret: []byte("token"), Role: admin.RoleFull, Name: "ann"}}})
 	return n
 }
 

@@ -17,10 +17,10 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/hold"
-	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // Limiter decides requests like a node that owns all counters, with the same rules and algorithms. Its
@@ -98,12 +98,6 @@ func (l *Limiter) CheckAll(ctx context.Context, reqs []limit.Request, answer fun
 // CheckLists answers a request that is blocked or exempt, as ringlimit.Node.CheckLists does.
 func (l *Limiter) CheckLists(req limit.Request) (v limit.Verdict, listed bool) {
 	return l.engine.CheckLists(req)
-}
-
-// CheckExplained decides a request and lists the rules that could apply to it, as
-// ringlimit.Node.CheckExplained does.
-func (l *Limiter) CheckExplained(ctx context.Context, req limit.Request) (limit.Verdict, []byte, error) {
-	return l.engine.CheckExplained(ctx, req)
 }
 
 // Wait is like ringlimit.Node.Wait, but advances the time instead of sleeping. Time does not free a slot of

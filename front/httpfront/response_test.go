@@ -158,6 +158,12 @@ type keepingLimiter struct {
 	kept map[string]*limit.Hold
 }
 
+// CheckExplained lists no rules, because the middleware has no explanation to compare.
+func (k *keepingLimiter) CheckExplained(ctx context.Context, req limit.Request) (limit.Verdict, []byte, error) {
+	v, err := k.Check(ctx, req)
+	return v, []byte("[]"), err
+}
+
 func (k *keepingLimiter) Keep(h *limit.Hold, _ time.Duration) string {
 	id := fmt.Sprint(len(k.kept))
 	k.kept[id] = h

@@ -27,7 +27,7 @@ type CountersLeftError struct{ Err error }
 func (e *CountersLeftError) Error() string { return e.Err.Error() }
 func (e *CountersLeftError) Unwrap() error { return e.Err }
 
-// drainableNode is the part of a *ringlimit.Node that a stop needs.
+// drainableNode is the part of a node that a stop needs.
 type drainableNode interface {
 	Name() string
 	Members() []membership.Member
