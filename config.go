@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/node"
+	internal "github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/transport/trust"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -247,9 +248,9 @@ func publicError(err error) error {
 func (c *Config) internal() node.Config {
 	return node.Config{
 		Name:             c.Name,
-		Rules:            c.Rules,
+		Rules:            (*internal.Set)(c.Rules),
 		IgnorePathCase:   c.IgnorePathCase,
-		Names:            c.Names,
+		Names:            internal.Names(c.Names),
 		Identity:         c.Identity,
 		Peer:             c.Peer,
 		Gossip:           c.Gossip,

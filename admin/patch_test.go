@@ -15,7 +15,8 @@ import (
 	"github.com/ringlimit/ringlimit/admin"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/node"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	internal "github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // startCluster starts nodes that hash secret keys, and returns their admin handlers once all know each other.
@@ -24,8 +25,8 @@ func startCluster(t *testing.T, size int, set *rules.Set) (handlers []http.Handl
 	var join []string
 	for i := range size {
 		node, err := node.Start(t.Context(), node.Config{
-			Name: fmt.Sprint("n", i), Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Join: join, Rules: set,
-			Names: rules.HashedNames, Secret: []byte("the secret of the test cluster"),
+			Name: fmt.Sprint("n", i), Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Join: join, Rules: (*internal.Set)(set),
+			Names: internal.HashedNames, Secret: []byte("the secret of the test cluster"),
 		})
 		if err != nil {
 			t.Fatal(err)

@@ -21,8 +21,9 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/node"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // site is the Caddy of this process, with a folder and a port.
@@ -249,7 +250,7 @@ func TestRequestsHoldUntilTheBackendSaysTheirCost(t *testing.T) {
 func TestNodesApart(t *testing.T) {
 	const token = "0123456789abcdef"
 	node, err := node.Start(t.Context(), node.Config{
-		Name: "apart", Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Rules: rules.MustNew(rules.Tier("default", rules.PerHour("all", 1))),
+		Name: "apart", Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Rules: rulestest.MustNew(rules.Tier("default", rules.PerHour("all", 1))),
 	})
 	if err != nil {
 		t.Fatal(err)

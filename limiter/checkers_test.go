@@ -11,9 +11,10 @@ import (
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/remote"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/ringlimittest"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // A checkerTest gets a Limiter, and a function that lets time pass for it.
@@ -61,7 +62,7 @@ func serversWith(t *testing.T, node front.Checker) *remote.Checker {
 func quiet() Option { return Logger(slog.New(slog.DiscardHandler)) }
 
 func nodeWith(t *testing.T, set *rules.Set) *node.Node {
-	node, err := node.Start(t.Context(), node.Config{Name: "a", NoPorts: true, Rules: set, Logger: slog.New(slog.DiscardHandler)})
+	node, err := node.Start(t.Context(), node.Config{Name: "a", NoPorts: true, Rules: (*rulestest.Set)(set), Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,9 +5,9 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 func TestRouteCostMultipliesEveryAmount(t *testing.T) {
@@ -45,7 +45,7 @@ func TestRouteCostMultipliesEveryAmount(t *testing.T) {
 		requests := units
 		requests.Name = "requests"
 		requests.PerRequest = true
-		l := ringlimittest.New(rules.MustNew(rules.Tier(rules.DefaultTier, units, requests)))
+		l := ringlimittest.New(rules.MustNew(rules.Tier("default", units, requests)))
 		c.do(l)
 		v, err := l.Check(ctx, limit.Request{Key: "k", Peek: true})
 		if err != nil {
@@ -62,7 +62,7 @@ func TestRouteCostMultipliesEveryAmount(t *testing.T) {
 func TestRouteCostAppliesInTheMiddleware(t *testing.T) {
 	hourly := rules.PerHour("hourly", 15)
 	hourly.Costs = map[string]int64{"POST /export": 10}
-	handler := ringlimittest.New(rules.MustNew(rules.Tier(rules.DefaultTier, hourly))).Middleware(http.NotFoundHandler())
+	handler := ringlimittest.New(rules.MustNew(rules.Tier("default", hourly))).Middleware(http.NotFoundHandler())
 	for _, want := range []int{http.StatusNotFound, http.StatusTooManyRequests} {
 		w := httptest.NewRecorder()
 		handler.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/export", nil))

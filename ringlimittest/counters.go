@@ -3,16 +3,17 @@ package ringlimittest
 import (
 	"context"
 
-	"github.com/ringlimit/ringlimit/internal/rules"
+	internal "github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/search"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // fixedRules implements engine.Rules.
 type fixedRules struct{ set *rules.Set }
 
-func (r fixedRules) Set() *rules.Set { return r.set }
+func (r fixedRules) Set() *internal.Set { return (*internal.Set)(r.set) }
 
 // counters implements engine.Counters with the table and the clock of a Limiter.
 type counters struct{ limiter *Limiter }

@@ -9,9 +9,10 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 const tieredRules = `
@@ -39,7 +40,7 @@ func tieredSet(t *testing.T) *rules.Set {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return set.WithIPv6Prefix(56)
+	return (*rules.Set)((*rulestest.Set)(set).WithIPv6Prefix(56))
 }
 
 // Whichever key and tier a client was counted under, usage finds the denial by any name of the client, and a

@@ -11,10 +11,11 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/internal/node"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 func ExampleLimiter_Reserve() {
@@ -37,7 +38,7 @@ func ExampleLimiter_Reserve() {
 }
 
 func startNode(t *testing.T, set *rules.Set) *node.Node {
-	node, err := node.Start(t.Context(), node.Config{Name: "node", Rules: set, Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Deadline: time.Minute / 2})
+	node, err := node.Start(t.Context(), node.Config{Name: "node", Rules: (*rulestest.Set)(set), Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Deadline: time.Minute / 2})
 	if err != nil {
 		t.Fatal(err)
 	}

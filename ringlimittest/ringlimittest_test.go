@@ -13,9 +13,10 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/internal/node"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 func Example() {
@@ -67,7 +68,7 @@ func TestLawDecidesAsANode(t *testing.T) {
 	set := rules.MustNew(
 		rules.Tier("default", rules.Per("user", 5, year), rules.Per("address", 13, year).CountBy("ip"), strict),
 		rules.Tier("gold", rules.Per("user", 7, year), shadow))
-	node, err := node.Start(t.Context(), node.Config{Name: "node", Rules: set, Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Deadline: time.Minute / 2})
+	node, err := node.Start(t.Context(), node.Config{Name: "node", Rules: (*rulestest.Set)(set), Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Deadline: time.Minute / 2})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,9 +17,9 @@ import (
 	"github.com/ringlimit/ringlimit/adapters/connectlimit"
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/limiter"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 type textClient = connect.Client[text, text]

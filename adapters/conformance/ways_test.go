@@ -10,9 +10,10 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/node"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/limiter"
 	"github.com/ringlimit/ringlimit/ringlimittest"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // A way says whether a Limiter counts in its own process or in a separate cluster. A test that needs a fake clock
@@ -61,7 +62,7 @@ func openWithServer(t *testing.T, set *rules.Set, defaults ...limiter.Option) *l
 }
 
 func startServer(t *testing.T, set *rules.Set) (address string) {
-	node, err := node.Start(t.Context(), node.Config{Name: "a", NoPorts: true, Rules: set, Logger: slog.New(slog.DiscardHandler)})
+	node, err := node.Start(t.Context(), node.Config{Name: "a", NoPorts: true, Rules: (*rulestest.Set)(set), Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,13 +10,14 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/cpu"
 	"github.com/ringlimit/ringlimit/internal/node"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // ownerAndGateway starts two nodes in this process, of which only the first owns counters.
 func ownerAndGateway(b *testing.B, rule rules.Rule) (owner, gateway *node.Node) {
-	set := rules.MustNew(rules.Tier("default", rule))
+	set := rulestest.MustNew(rules.Tier("default", rule))
 	owner = startNode(b, "owner", set, node.Config{})
 	return owner, startNode(b, "gateway", set, node.Config{Forwarder: true, Join: []string{owner.GossipAddr()}})
 }

@@ -9,14 +9,15 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/node"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // BenchmarkLeases has an owner, three gateways that borrow and three that do not, all in this process. Each
 // figure is the median of ratios of processor time a check, or of checks a second, in short turns.
 func BenchmarkLeases(b *testing.B) {
-	set := rules.MustNew(rules.Tier("default", rules.PerMinute("all", 100_000_000_000)))
+	set := rulestest.MustNew(rules.Tier("default", rules.PerMinute("all", 100_000_000_000)))
 	owner := startNode(b, "owner", set, node.Config{})
 	gateways := map[bool][]*node.Node{}
 	for i := range 6 {
@@ -61,7 +62,7 @@ func asking(nodes ...*node.Node) ask {
 	}
 }
 
-func startNode(b *testing.B, name string, set *rules.Set, cfg node.Config) *node.Node {
+func startNode(b *testing.B, name string, set *rulestest.Set, cfg node.Config) *node.Node {
 	cfg.Name, cfg.Rules, cfg.Peer, cfg.Gossip, cfg.Deadline = name, set, "127.0.0.1:0", "127.0.0.1:0", time.Second
 	n, err := node.Start(context.Background(), cfg)
 	if err != nil {

@@ -12,7 +12,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/node"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 var runReal = flag.Bool("real", false, "install what the program needs, and run it; needs python3")
@@ -52,7 +53,7 @@ func shell(t *testing.T, dir, script string) string {
 func serve(t *testing.T) string {
 	node, err := node.Start(t.Context(), node.Config{
 		Name: "node", Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0",
-		Rules: rules.MustNew(rules.Tier("default", rules.PerHour("charges", 2).For("POST /v1/charges"))),
+		Rules: rulestest.MustNew(rules.Tier("default", rules.PerHour("charges", 2).For("POST /v1/charges"))),
 	})
 	if err != nil {
 		t.Fatal(err)

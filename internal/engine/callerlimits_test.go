@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
+	public "github.com/ringlimit/ringlimit/rules"
 )
 
 func loginLimit() *limit.CallerLimit {
@@ -26,8 +27,8 @@ func expectRefusal(t *testing.T, err error, field, words string) {
 }
 
 func TestCallerLimitsHaveTheirOwnCounters(t *testing.T) {
-	same := rules.Rule{Name: "login", Algorithm: limit.FixedWindow, Limit: 5, Window: time.Minute}
-	e := newEngine(rules.Tier("default", same), rules.Tier(limit.CallerTier, same))
+	same := public.Rule{Name: "login", Algorithm: limit.FixedWindow, Limit: 5, Window: time.Minute}
+	e := newEngine(public.Tier("default", same), public.Tier(limit.CallerTier, same))
 	expect := func(req limit.Request, remaining int64) {
 		t.Helper()
 		if v, err := e.Check(t.Context(), req); err != nil || v.Remaining != remaining {

@@ -8,9 +8,10 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/hold"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // The law that all APIs agree is tested in internal/node, where they can be put in front of a node.
@@ -18,7 +19,7 @@ import (
 // local implements Rules, Counters and Metrics for one goroutine. Its clock never advances.
 type local struct {
 	noMetrics
-	set     *rules.Set
+	set     *rulestest.Set
 	table   *Table
 	stripes int
 }
@@ -27,12 +28,12 @@ const now = int64(1000 * time.Hour)
 
 func newEngine(entries ...rules.Entry) *Engine {
 	clock := func() int64 { return now }
-	l := &local{set: rules.MustNew(entries...), table: NewTable(owner.Config{Partitions: 4, Now: clock})}
+	l := &local{set: rulestest.MustNew(entries...), table: NewTable(owner.Config{Partitions: 4, Now: clock})}
 	holds := hold.NewRegistry(hold.Config{Holder: 1, Partitions: 4, Locate: l.table.Locate, Now: clock, Send: func(owner.Call, bool) {}})
 	return New(Config{Rules: l, Counters: l, Holds: holds, Metrics: l, Now: clock})
 }
 
-func (l *local) Set() *rules.Set { return l.set }
+func (l *local) Set() *rulestest.Set { return l.set }
 
 func (l *local) Stripe() int {
 	l.stripes++

@@ -11,15 +11,16 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // callerCluster starts three nodes whose rules deny everything. The registry has the metrics of the first node.
 func callerCluster(t *testing.T) ([]*Node, *prometheus.Registry) {
 	m, registry := newMemory(), prometheus.NewRegistry()
-	set := rules.MustNew(rules.Tier("default", rules.PerMinute("none", 0)))
+	set := rulestest.MustNew(rules.Tier("default", rules.PerMinute("none", 0)))
 	var nodes []*Node
 	for i := range 3 {
 		cfg := m.config(t, i, set)

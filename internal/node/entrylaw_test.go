@@ -17,11 +17,13 @@ import (
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/plan"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	internal "github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 var lawSeeds = flag.Int("law.seeds", 12, "number of rule sets in the laws about entry points, with -long")
@@ -108,7 +110,7 @@ func (g generator) listEntries() []rules.ListEntry {
 	return []rules.ListEntry{e}
 }
 
-func (g generator) rules() *rules.Set {
+func (g generator) rules() *internal.Set {
 	defaults, gold := g.validRules("default"), g.validRules("gold")
 	overridden := rules.Client("b", "").WithBillingDay(1 + g.IntN(limit.MaxBillingDay))
 	for _, r := range slices.Concat(defaults, gold) {
@@ -116,7 +118,7 @@ func (g generator) rules() *rules.Set {
 			overridden = overridden.WithOverride(r.Name, rules.Override{Limit: 1 + g.Int64N(40)})
 		}
 	}
-	return rules.MustNew(
+	return rulestest.MustNew(
 		rules.Blocked(g.listEntries()...),
 		rules.Exempt(g.listEntries()...),
 		rules.Tier("default", defaults...),
@@ -178,7 +180,7 @@ func (g generator) callerLimit() *limit.CallerLimit {
 		if g.oneIn(5) {
 			l.Algorithm = 0
 		}
-		if _, err := rules.CompileCallerLimit(l); err == nil {
+		if _, err := internal.CompileCallerLimit(l); err == nil {
 			return &l
 		}
 	}
@@ -195,7 +197,7 @@ func forEachSeed(t *testing.T, seeds int, law func(*testing.T, generator)) {
 }
 
 // entryPoints puts each API in front of a node of its own.
-func entryPoints(t *testing.T, set *rules.Set, names rules.Names) (map[string]entryPoint, []*Node) {
+func entryPoints(t *testing.T, set *internal.Set, names internal.Names) (map[string]entryPoint, []*Node) {
 	var nodes []*Node
 	var stopServers []func()
 	t.Cleanup(func() {
@@ -255,10 +257,10 @@ func TestLawEntryPointsAgree(t *testing.T) {
 	t.Parallel()
 	forEachSeed(t, longtest.Size(2, *lawSeeds), func(t *testing.T, g generator) {
 		set := g.rules()
-		naming := oneOf(g, rules.PlainNames, rules.PlainNames, rules.HashedNames, rules.BothNames)
+		naming := oneOf(g, internal.PlainNames, internal.PlainNames, internal.HashedNames, internal.BothNames)
 		entries, nodes := entryPoints(t, set, naming)
-		limiter := ringlimittest.New(set)
-		if naming == rules.PlainNames { // it hashes no names
+		limiter := ringlimittest.New((*rules.Set)(set))
+		if naming == internal.PlainNames { // it hashes no names
 			entries["ringlimittest"] = viaGo(t, limiter, limiter.Check)
 		}
 		names := slices.Sorted(maps.Keys(entries))

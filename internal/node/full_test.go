@@ -7,11 +7,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 const endlessWindow = 100_000 * time.Hour
@@ -50,7 +51,7 @@ func TestFullNodeKeepsServingNewClients(t *testing.T) {
 	tier := func(name string, algorithm limit.Algorithm, onFailure limit.OnFailure) rules.Entry {
 		return rules.Tier(name, rules.Rule{Name: "r", Algorithm: algorithm, Limit: 6, Window: 1000 * time.Hour, OnFailure: onFailure})
 	}
-	set := rules.MustNew(
+	set := rulestest.MustNew(
 		tier("default", limit.FixedWindow, limit.FailLocal),
 		tier("token", limit.TokenBucket, limit.FailLocal),
 		tier("counter", limit.SlidingWindowCounter, limit.FailLocal),
@@ -145,9 +146,9 @@ func wantRoomForHolds(t *testing.T, n *Node, clients int) {
 	}
 }
 
-func onceOrDeny() *rules.Set {
+func onceOrDeny() *rulestest.Set {
 	once := rules.Rule{Name: "once", Algorithm: limit.FixedWindow, Limit: 1, Window: endlessWindow, OnFailure: limit.FailDeny}
-	return rules.MustNew(rules.Tier("default", once))
+	return rulestest.MustNew(rules.Tier("default", once))
 }
 
 func TestSmallNodesAcceptAllCountersOfLargerNodes(t *testing.T) {

@@ -5,9 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 func TestAClientWithTooManyHoldsIsDeniedAndOthersAreNot(t *testing.T) {
@@ -17,7 +18,7 @@ func TestAClientWithTooManyHoldsIsDeniedAndOthersAreNot(t *testing.T) {
 	trial := slots
 	trial.Shadow = true
 	calls := rules.Rule{Name: "calls", Algorithm: limit.FixedWindow, Limit: 100_000, Window: 100_000 * time.Hour, PerRequest: true}
-	set := rules.MustNew(rules.Tier("default", slots, calls), rules.Tier("trial", trial, calls))
+	set := rulestest.MustNew(rules.Tier("default", slots, calls), rules.Tier("trial", trial, calls))
 
 	// The first node is asked. Memory runs out at that node, or at the other node if it owns the counter.
 	for name, memory := range map[string][2]int64{"holder": {1 << 20, 1 << 30}, "owner": {1 << 30, 1 << 20}} {

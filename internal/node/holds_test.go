@@ -7,16 +7,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
-func holdRules() *rules.Set {
+func holdRules() *rulestest.Set {
 	tokens := rules.Rule{Name: "tokens", Algorithm: limit.FixedWindow, Limit: 10_000, Window: 100_000 * time.Hour, Estimate: 2000, Durability: limit.DurabilitySync}
 	calls := rules.Rule{Name: "calls", Algorithm: limit.FixedWindow, Limit: 100, Window: 100_000 * time.Hour, PerRequest: true}
-	return rules.MustNew(rules.Tier("default", rules.AtOnce("parallel", 3)), rules.Tier("llm", rules.AtOnce("parallel", 4), tokens, calls))
+	return rulestest.MustNew(rules.Tier("default", rules.AtOnce("parallel", 3)), rules.Tier("llm", rules.AtOnce("parallel", 4), tokens, calls))
 }
 
 func holding(t *testing.T, m *memory, n int) (nodes []*Node) {
@@ -260,7 +261,7 @@ func TestKeptHolds(t *testing.T) {
 func TestReserveAsRuledAndResumed(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
-		set := rules.MustNew(rules.Tier("default", rules.AtOnce("parallel", 1), rules.PerHour("plain", 10)), rules.Tier("plain", rules.PerHour("plain", 10)))
+		set := rulestest.MustNew(rules.Tier("default", rules.AtOnce("parallel", 1), rules.PerHour("plain", 10)), rules.Tier("plain", rules.PerHour("plain", 10)))
 		n := start(t, newMemory().config(t, 0, set))
 		defer stop(t, n)
 		req := limit.Request{Key: "k", AsRuled: true}

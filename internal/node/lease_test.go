@@ -4,18 +4,19 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 const leasedLimit = 5000
 
-func leaseRules() *rules.Set {
+func leaseRules() *rulestest.Set {
 	total := rules.Rule{Name: "total", Algorithm: limit.FixedWindow, Limit: leasedLimit, Window: 100_000 * time.Hour}
 	small := rules.Rule{Name: "small", By: []string{"attribute org"}, Algorithm: limit.FixedWindow, Limit: 300, Window: 100_000 * time.Hour}
-	return rules.MustNew(rules.Tier("default", total, small))
+	return rulestest.MustNew(rules.Tier("default", total, small))
 }
 
 func borrowing(t *testing.T, m *memory, i int) *Node {
@@ -136,7 +137,7 @@ func TestAResetWithoutATierWorksWithLeases(t *testing.T) {
 	t.Parallel()
 	const lendable = leasedLimit / 50
 	total := rules.Rule{Name: "total", Algorithm: limit.FixedWindow, Limit: leasedLimit, Window: 100_000 * time.Hour}
-	set := rules.MustNew(rules.Tier("default"), rules.Tier("pro", total), rules.Tier("idle", total))
+	set := rulestest.MustNew(rules.Tier("default"), rules.Tier("pro", total), rules.Tier("idle", total))
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()
 		var nodes []*Node

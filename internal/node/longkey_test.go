@@ -16,6 +16,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
+	public "github.com/ringlimit/ringlimit/rules"
 )
 
 const fivePerHour = `tiers: {default: [{name: all, algorithm: fixed_window, limit: 5, window: 1h}]}`
@@ -101,7 +102,7 @@ func TestEveryEntryPointAcceptsHugeNumbersAndLongKeys(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		set := parseRules(t, fivePerHour)
 		entries, _ := entryPoints(t, set, rules.PlainNames)
-		limiter := ringlimittest.New(set)
+		limiter := ringlimittest.New((*public.Set)(set))
 		entries["ringlimittest"] = viaGo(t, limiter, limiter.Check)
 		for name, entry := range entries {
 			for i, l := range limits {

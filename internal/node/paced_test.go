@@ -17,9 +17,10 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // A pacedWay waits for a turn, and reports whether it got one.
@@ -30,7 +31,7 @@ type pacedWay func(ctx context.Context, key string) bool
 func TestLawCallersWithDeadlinesUseAllTurns(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
-		nodes := cluster(t, newMemory(), 2, rules.MustNew(rules.Tier("default", rules.Paced("calls", 50, time.Second, 1000))))
+		nodes := cluster(t, newMemory(), 2, rulestest.MustNew(rules.Tier("default", rules.Paced("calls", 50, time.Second, 1000))))
 		defer stop(t, nodes...)
 		var ways []map[string]pacedWay
 		for _, n := range nodes {
@@ -138,7 +139,7 @@ func connectImpatiently(t *testing.T, n *Node) (_ *client.Client, disconnect fun
 func TestClientWaitsLongerThanItsTimeout(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
-		n := cluster(t, newMemory(), 1, rules.MustNew(rules.Tier("default", rules.Paced("calls", 1, time.Second, 5))))[0]
+		n := cluster(t, newMemory(), 1, rulestest.MustNew(rules.Tier("default", rules.Paced("calls", 1, time.Second, 5))))[0]
 		defer stop(t, n)
 		c, disconnect := connectImpatiently(t, n)
 		defer disconnect()

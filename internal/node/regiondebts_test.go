@@ -9,6 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
+	public "github.com/ringlimit/ringlimit/rules"
 )
 
 // wantAboutAdmitted checks how much a region admits. The other region may keep 1% of the limit in reserve.
@@ -165,7 +166,7 @@ func TestHoldsBorrowFromOtherRegions(t *testing.T) {
 				p := newPlanet(t)
 				body := `{"rules":[{"name":"quota","scope":"global","algorithm":"sliding_window_counter","limit":600,"window":"1h","estimate":50},
 					{"name":"calls","by":["attribute org"],"algorithm":"concurrency","limit":100}]}`
-				set, err := p.rules(2, func(r *rules.Region) { r.Weight = weight }).With(map[rules.EntityName][]byte{tierOf("default"): []byte(body)})
+				set, err := p.rules(2, func(r *public.Region) { r.Weight = weight }).With(map[rules.EntityName][]byte{tierOf("default"): []byte(body)})
 				if err != nil {
 					t.Fatal(err)
 				}

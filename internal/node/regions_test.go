@@ -10,11 +10,13 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile/testca"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/borrow"
+	public "github.com/ringlimit/ringlimit/rules"
 )
 
 // planet is clusters of two nodes each. Region i is called ri, and has the hosts 2i and 2i+1.
@@ -29,16 +31,16 @@ const globalLimit = 600
 func newPlanet(t *testing.T) *planet { return &planet{newMemory(), t, testca.New()} }
 
 // rules lists so many regions. The log's window is an hour.
-func (p *planet) rules(regions int, change ...func(*rules.Region)) *rules.Set {
-	list := make([]rules.Region, regions)
+func (p *planet) rules(regions int, change ...func(*public.Region)) *rules.Set {
+	list := make([]public.Region, regions)
 	for i := range list {
-		list[i] = rules.Region{Name: fmt.Sprint("r", i), Weight: 1, Connect: []string{host(2*i) + ":7705", host(2*i+1) + ":7705"}}
+		list[i] = public.Region{Name: fmt.Sprint("r", i), Weight: 1, Connect: []string{host(2*i) + ":7705", host(2*i+1) + ":7705"}}
 	}
 	for _, change := range change {
 		change(&list[regions-1])
 	}
-	quota := rules.Rule{Name: "quota", Algorithm: limit.SlidingWindowLog, Limit: globalLimit, Window: time.Hour, Scope: limit.ScopeGlobal}
-	return rules.MustNew(rules.Tier("default", quota), rules.Regions(list...))
+	quota := public.Rule{Name: "quota", Algorithm: limit.SlidingWindowLog, Limit: globalLimit, Window: time.Hour, Scope: limit.ScopeGlobal}
+	return rulestest.MustNew(public.Tier("default", quota), public.Regions(list...))
 }
 
 func (p *planet) config(i int, set *rules.Set) Config {
@@ -153,7 +155,7 @@ func TestRegionsComeAndGo(t *testing.T) {
 		if s := a[1].report().Health.Region; fmt.Sprint(s.WaitsFor) != "[r1]" {
 			t.Errorf("%+v", s)
 		}
-		apply(a, p.rules(2, func(r *rules.Region) { r.Gone = true }))
+		apply(a, p.rules(2, func(r *public.Region) { r.Gone = true }))
 		wantAdmitted(t, a, "it may have used its part", globalLimit/2)
 		time.Sleep(40 * time.Second)
 		wantAdmitted(t, a, "a window later", globalLimit)

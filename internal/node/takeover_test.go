@@ -7,10 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 func TestFullNodesTakeOverWithinTheirMemory(t *testing.T) {
@@ -18,7 +19,7 @@ func TestFullNodesTakeOverWithinTheirMemory(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		const memory = 1 << 20
 		once := rules.Rule{Name: "once", Algorithm: limit.FixedWindow, Limit: 1, Window: 100_000 * time.Hour, OnFailure: limit.FailDeny}
-		set := rules.MustNew(rules.Tier("default", once))
+		set := rulestest.MustNew(rules.Tier("default", once))
 		m := newMemory()
 		var nodes []*Node
 		for i := range 3 {

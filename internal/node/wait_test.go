@@ -9,9 +9,10 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // More callers than the queue or the bucket holds, at all nodes: all pass, and none before its time.
@@ -19,7 +20,7 @@ func TestWaitKeepsTheRate(t *testing.T) {
 	t.Parallel()
 	for _, rule := range []rules.Rule{rules.Paced("calls", 10, time.Second, 5), rules.Per("calls", 1, 100*time.Millisecond)} {
 		bubble.Test(t, func(t *testing.T) {
-			nodes := cluster(t, newMemory(), 3, rules.MustNew(rules.Tier("default", rule)))
+			nodes := cluster(t, newMemory(), 3, rulestest.MustNew(rules.Tier("default", rule)))
 			defer stop(t, nodes...)
 			passed, began := make([]time.Duration, 30), time.Now()
 			var callers sync.WaitGroup
@@ -45,7 +46,7 @@ func TestWaitKeepsTheRate(t *testing.T) {
 func TestWaitEnds(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
-		set := rules.MustNew(rules.Tier("default", rules.PerHour("calls", 1)), rules.Tier("queue", rules.Paced("calls", 1, time.Hour, 5)))
+		set := rulestest.MustNew(rules.Tier("default", rules.PerHour("calls", 1)), rules.Tier("queue", rules.Paced("calls", 1, time.Hour, 5)))
 		n := cluster(t, newMemory(), 1, set)[0]
 		req, queued := limit.Request{Key: "a"}, limit.Request{Key: "a", Tier: "queue"}
 		check(t, n, req)
@@ -81,7 +82,7 @@ func TestWaitEnds(t *testing.T) {
 func TestNoTwoCallersShareATurn(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
-		n := cluster(t, newMemory(), 1, rules.MustNew(rules.Tier("default", rules.Paced("calls", 1, time.Second, 10))))[0]
+		n := cluster(t, newMemory(), 1, rulestest.MustNew(rules.Tier("default", rules.Paced("calls", 1, time.Second, 10))))[0]
 		defer stop(t, n)
 		req := limit.Request{Key: "a"}
 		check(t, n, req)

@@ -4,20 +4,21 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // zoneRules has the tier of llmCall, and a default tier whose limit is large enough for leases.
-func zoneRules() *rules.Set {
+func zoneRules() *rulestest.Set {
 	const forever = 100_000 * time.Hour
 	tokens := rules.Rule{Name: "tokens", Algorithm: limit.FixedWindow, Limit: 10_000, Window: forever, Estimate: 2000, Durability: limit.DurabilitySync}
 	total := rules.Rule{Name: "total", Algorithm: limit.FixedWindow, Limit: leasedLimit, Window: forever}
-	return rules.MustNew(rules.Tier("default", total), rules.Tier("llm", rules.AtOnce("parallel", 4), tokens))
+	return rulestest.MustNew(rules.Tier("default", total), rules.Tier("llm", rules.AtOnce("parallel", 4), tokens))
 }
 
 // The nodes have no data directories, so only handoffs and replicas can keep the counters.

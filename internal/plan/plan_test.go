@@ -14,8 +14,10 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
+	public "github.com/ringlimit/ringlimit/rules"
 )
 
 // line is a request in a log. Its time is from midnight.
@@ -92,11 +94,11 @@ func TestLawAProposalIsTheSmallestThatSparesTheOthers(t *testing.T) {
 		if !strings.Contains(text, comment) {
 			t.Errorf("no comment says %q:\n%s", comment, text)
 		}
-		smaller := rules.Rule{Name: "smaller", Algorithm: spec.Algorithm, Limit: spec.Limit, Window: spec.Window, Burst: spec.Burst - 1, NoDelay: spec.Police}
+		smaller := public.Rule{Name: "smaller", Algorithm: spec.Algorithm, Limit: spec.Limit, Window: spec.Window, Burst: spec.Burst - 1, NoDelay: spec.Police}
 		if spec.Burst == 0 {
 			smaller.Limit, smaller.Burst = spec.Limit-1, 0
 		}
-		tighter := must(traffic.Replay(t.Context(), Question{Rules: rules.MustNew(rules.Tier("default", smaller))}))(t)
+		tighter := must(traffic.Replay(t.Context(), Question{Rules: rulestest.MustNew(public.Tier("default", smaller))}))(t)
 		if result.RefusedClients > busiest || tighter.RefusedClients <= busiest {
 			t.Errorf("%d of %d clients are refused, and %d by one unit less:\n%s", result.RefusedClients, result.Clients, tighter.RefusedClients, text)
 		}
@@ -113,7 +115,7 @@ func TestLawAReplayIsWhatTheAlgorithmDoes(t *testing.T) {
 		algorithm := rapid.SampledFrom([]limit.Algorithm{
 			limit.TokenBucket, limit.LeakyBucket, limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter, limit.SlidingWindow,
 		}).Draw(rt, "algorithm")
-		set := rules.MustNew(rules.Tier("default", rules.Rule{Name: "r", Algorithm: algorithm, Limit: 6, Window: 10 * time.Second}))
+		set := rulestest.MustNew(public.Tier("default", public.Rule{Name: "r", Algorithm: algorithm, Limit: 6, Window: 10 * time.Second}))
 		var lines []line
 		for _, ms := range rapid.SliceOfNDistinct(rapid.IntRange(0, 40_000), 1, 60, rapid.ID).Draw(rt, "times") {
 			lines = append(lines, line{at: time.Duration(ms) * time.Millisecond, key: fmt.Sprint("c", ms%3), path: "/", cost: 1 + int64(ms%2)})

@@ -106,7 +106,7 @@ func (t *Traffic) classify(w Wish) *proposal {
 	}
 	tiers := slices.SortedFunc(maps.Keys(byTier), func(a, b string) int { return cmp.Or(len(byTier[b])-len(byTier[a]), cmp.Compare(a, b)) })
 	for i, tier := range tiers {
-		if _, err := rules.New(rules.Tier(tier)); tier != rules.DefaultTier && tier != anonymous && (err != nil || i >= mostTiers) {
+		if tier != rules.DefaultTier && tier != anonymous && (i >= mostTiers || !isValidTier(tier)) {
 			continue // its requests are of the default tier
 		}
 		routes := byTier[tier]

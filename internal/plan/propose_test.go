@@ -7,8 +7,9 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 func TestClientsShareTheRuleForARoute(t *testing.T) {
@@ -51,7 +52,7 @@ func TestAProposedSlidingWindowHasRoomForMergedRequests(t *testing.T) {
 		t.Fatalf("%d requests are denied by\n%s", result.Refused, text)
 	}
 	smaller := rules.Rule{Name: "smaller", Algorithm: spec.Algorithm, Limit: spec.Limit - 1, Window: spec.Window}
-	tighter := must(traffic.Replay(t.Context(), Question{Rules: rules.MustNew(rules.Tier("default", smaller))}))(t)
+	tighter := must(traffic.Replay(t.Context(), Question{Rules: rulestest.MustNew(rules.Tier("default", smaller))}))(t)
 	if tighter.Refused == 0 {
 		t.Errorf("a limit of %d denies nothing either:\n%s", smaller.Limit, text)
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 const (
@@ -38,11 +38,17 @@ func frequentRoutes(routes []route, most int) (patterns []string) {
 			break
 		}
 		more := append(taken, rules.PerSecond(pattern, 1).For(pattern))
-		if _, err := rules.New(rules.Tier(rules.DefaultTier, more...)); err == nil { // else it conflicts with one of those
+		if isValidTier("default", more...) { // else it conflicts with one of those
 			taken, patterns = more, append(patterns, pattern)
 		}
 	}
 	return patterns
+}
+
+// isValidTier reports whether a rule file may have a tier with this name and these rules.
+func isValidTier(name string, list ...rules.Rule) bool {
+	_, err := rules.New(rules.Tier(name, list...))
+	return err == nil
 }
 
 // countRoutes counts the routes that begin with prefix, which stands for so many segments, by their patterns.

@@ -10,7 +10,9 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/limit"
+	public "github.com/ringlimit/ringlimit/rules"
 )
 
 func clientsWithQuota(t *testing.T, base *rules.Set, clients, quota int) *rules.Set {
@@ -112,8 +114,8 @@ func TestAMalformedReplyIsCutShort(t *testing.T) {
 
 func TestOnlyAListedRegionGetsTheLimitsThatItAsksFor(t *testing.T) {
 	connect := []string{"localhost:7705"}
-	list := rules.Regions(rules.Region{Name: "eu", Weight: 1, Connect: connect}, rules.Region{Name: "us", Weight: 1, Connect: connect})
-	set := clientsWithQuota(t, rules.MustNew(list), 1, 100)
+	list := public.Regions(public.Region{Name: "eu", Weight: 1, Connect: connect}, public.Region{Name: "us", Weight: 1, Connect: connect})
+	set := clientsWithQuota(t, rulestest.MustNew(list), 1, 100)
 	r := New(Config{Name: "eu", Rules: fixedRules{set: set}, Now: func() int64 { return 0 }})
 	for _, test := range []struct {
 		from                 string

@@ -99,22 +99,20 @@ func TestLimitsOfAccounts(t *testing.T) {
 func TestLawAllKeysHaveTheLimitsOfTheirAccount(t *testing.T) {
 	tiers := []string{DefaultTier, "a", "b"}
 	rapid.Check(t, func(t *rapid.T) {
-		entries := []Entry{
-			Account("acme", rapid.SampledFrom(tiers).Draw(t, "account's tier")).WithBillingDay(5),
-			Client("key", rapid.SampledFrom(append(tiers, "")).Draw(t, "key's tier")).InAccount("acme"),
-		}
+		file := fmt.Sprintf("accounts: {acme: {tier: %s, billing_day: 5}}\nclients: {key: {tier: %q, account: acme}}\ntiers:\n",
+			rapid.SampledFrom(tiers).Draw(t, "account's tier"), rapid.SampledFrom(append(tiers, "")).Draw(t, "key's tier"))
 		for _, tier := range tiers {
-			var list []Rule
+			var list []string
 			for i := range rapid.IntRange(0, 4).Draw(t, "rules") {
-				r := PerMinute(fmt.Sprint(tier, i), 5).For(rapid.SampledFrom([]string{"", "/x", "/y/"}).Draw(t, "pattern"))
-				r.By = rapid.SampledFrom([][]string{{"client"}, {"account"}, {"account", "route"}, {"account", "client"}}).Draw(t, "by")
-				r.Shadow = rapid.Bool().Draw(t, "shadow")
-				r.Always = rapid.Bool().Draw(t, "always")
-				list = append(list, r)
+				list = append(list, hourly(fmt.Sprint(tier, i), 5,
+					"route_pattern: "+rapid.SampledFrom([]string{"null", "/x", "/y/"}).Draw(t, "pattern"),
+					"by: "+rapid.SampledFrom([]string{"[client]", "[account]", "[account, route]", "[account, client]"}).Draw(t, "by"),
+					fmt.Sprint("shadow: ", rapid.Bool().Draw(t, "shadow")),
+					fmt.Sprint("always: ", rapid.Bool().Draw(t, "always"))))
 			}
-			entries = append(entries, Tier(tier, list...))
+			file += fmt.Sprintf("  %s: [%s]\n", tier, strings.Join(list, ", "))
 		}
-		set := MustNew(entries...)
+		set := parse(t, file)
 		route := rapid.SampledFrom([]string{"GET /x", "GET /z", "GET /y/..;/x"}).Draw(t, "route")
 		match := func(req limit.Request) (ofAccount, names []string) {
 			req.Route = route
@@ -154,14 +152,14 @@ func TestLawAllKeysHaveTheLimitsOfTheirAccount(t *testing.T) {
 }
 
 func TestAnAccountsTierAppliesWithoutClientsOrAccountRules(t *testing.T) {
-	set := MustNew(Tier(DefaultTier, PerSecond("rate", 1)), Tier("pro", PerSecond("rate", 2)), Account("acme", "pro"))
+	set := parsef(t, "{tiers: {default: [%s], pro: [%s]}, accounts: {acme: {tier: pro}}}", hourly("rate", 1), hourly("rate", 2))
 	if got := limitsOfRequest(set, keyIn("new", "acme", "")); got != "pro/rate=2" {
 		t.Errorf("got %q", got)
 	}
 }
 
 func TestTheAttributeAccountKeepsItsMeaning(t *testing.T) {
-	set := MustNew(Tier(DefaultTier, PerSecond("org", 1).CountBy("attribute account")), Client("key", "").InAccount("acme"))
+	set := parsef(t, "{tiers: {default: [%s]}, clients: {key: {account: acme}}}", hourly("org", 1, "by: [attribute account]"))
 	if got := limitsOfRequest(set, keyIn("key", "", "")); got != "" {
 		t.Errorf("without the attribute: got %q", got)
 	}
@@ -206,7 +204,7 @@ func TestOtherRegionsFindTheVersionOfAnAccount(t *testing.T) {
 func TestLawOverridesEnd(t *testing.T) {
 	at := func(hour int) time.Time { return overrideEnd.Add(time.Duration(hour) * time.Hour) }
 	rapid.Check(t, func(t *rapid.T) {
-		set := MustNew(Tier(DefaultTier, PerMinute("r", 1)))
+		set := parsef(t, "tiers: {default: [%s]}", hourly("r", 1))
 		ends := map[string]int{}
 		keys := []string{"a", "b", "c"}
 		earliest := 0

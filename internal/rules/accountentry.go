@@ -7,18 +7,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
-// Account returns the argument of [New] for an account. Its tier, which may be empty, has the limits that count by
-// account. It also applies to the account's keys that have no tier of their own.
-func Account(name, tier string) Entry {
-	return Entry{name: EntityName{Kind: AccountEntity, Name: name}, tier: tier}
-}
-
-// InAccount returns a copy of a client's entry whose key belongs to the account, whatever account its requests name.
-func (e Entry) InAccount(name string) Entry {
-	e.account = name
-	return e
-}
-
 // AccountsOf yields the names of the accounts in the tier, in no particular order. It may visit every account.
 func (s *Set) AccountsOf(tier string) iter.Seq[string] { return s.accounts.inTier(tier) }
 

@@ -75,10 +75,8 @@ clients:
 }
 
 func TestAlwaysKeepsTheCounter(t *testing.T) {
-	rule := PerHour("hourly", 5)
-	before := winnersFor(t, MustNew(Tier(DefaultTier, rule)), limit.Request{Key: "a"})
-	rule.Always = true
-	set := MustNew(Tier(DefaultTier, rule))
+	before := winnersFor(t, parsef(t, "tiers: {default: [%s]}", hourly("hourly", 5)), limit.Request{Key: "a"})
+	set := parsef(t, "tiers: {default: [%s]}", hourly("hourly", 5, "always: true"))
 	after := winnersFor(t, set, limit.Request{Key: "a"})
 	if !bytes.Equal(before[0].Counter, after[0].Counter) || !bytes.Contains(set.LimitsJSON(), []byte(`"always":true`)) {
 		t.Errorf("counters %q and %q, rules %s", before[0].Counter, after[0].Counter, set.LimitsJSON())
@@ -86,7 +84,7 @@ func TestAlwaysKeepsTheCounter(t *testing.T) {
 }
 
 func TestEveryoneSharesOneCounter(t *testing.T) {
-	set := MustNew(Tier(DefaultTier, PerHour("total", 5).CountBy("everyone")), Tier("pro", PerHour("hourly", 9)))
+	set := parsef(t, "tiers: {default: [%s], pro: [%s]}", hourly("total", 5, "by: [everyone]"), hourly("hourly", 9))
 	a := winnersFor(t, set, limit.Request{Key: "a"})
 	b := winnersFor(t, set, limit.Request{Key: "b", Tier: "pro", Route: "GET /x"})
 	if len(a) != 1 || len(b) != 2 || !bytes.Equal(a[0].Counter, b[1].Counter) {
@@ -98,14 +96,13 @@ func TestEveryoneSharesOneCounter(t *testing.T) {
 }
 
 func TestMistakesWithAlwaysAndEveryone(t *testing.T) {
-	hourly := PerHour("hourly", 5)
-	for want, entry := range map[string]Entry{
-		"by: combines everyone":   Tier("free", hourly.CountBy("everyone", "ip")),
-		"move the rule to a tier": Client("a", "", hourly.CountBy("everyone")),
-		"always: has no effect":   Tier("free", Rule{Name: "r", Always: true, Unlimited: true}),
-		"priority: has no effect": Tier("free", Rule{Name: "r", Always: true, Priority: 1, Algorithm: limit.Concurrency, Limit: 1}),
+	for want, file := range map[string]string{
+		"by: combines everyone":   tierOf("by: [everyone, ip]"),
+		"move the rule to a tier": "{tiers: {default: []}, clients: {a: {rules: [" + hourly("r", 5, "by: [everyone]") + "]}}}",
+		"always: has no effect":   "tiers: {free: [{name: r, always: true, unlimited: true}]}",
+		"priority: has no effect": "tiers: {free: [{name: r, always: true, priority: 1, algorithm: concurrency, limit: 1}]}",
 	} {
-		if _, err := New(entry); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Parse("rules.yaml", []byte(file)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

@@ -6,10 +6,10 @@ import (
 )
 
 func TestCountedAttributes(t *testing.T) {
-	set := MustNew(
-		Tier("default", PerHour("all", 1), PerHour("per-org", 1).CountBy("attribute org")),
-		Tier("pro", PerHour("both", 1).CountBy("attribute org", "attribute host")),
-		Client("acme", "pro", PerHour("own", 1).CountBy("client", "attribute team")))
+	set := parsef(t, "{tiers: {default: [%s, %s], pro: [%s]}, clients: {acme: {tier: pro, rules: [%s]}}}",
+		hourly("all", 1), hourly("per-org", 1, "by: [attribute org]"),
+		hourly("both", 1, "by: [attribute org, attribute host]"),
+		hourly("own", 1, "by: [client, attribute team]"))
 	want := map[string]string{"org": "both", "host": "both", "team": "own"}
 	if got := set.CountedAttributes(); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)

@@ -3,6 +3,7 @@ package rules
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
@@ -23,12 +24,7 @@ type CallerRule struct {
 // CompileCallerLimit validates and compiles a limit in the same way as a rule. The result does not refer to
 // the strings of l. The error is a *[limit.InputError] with a field such as "limit.window".
 func CompileCallerLimit(l limit.CallerLimit) (*CallerRule, error) {
-	written := Rule{
-		Name: l.Name, Algorithm: l.EffectiveAlgorithm(), Limit: l.Limit, Window: l.Window, Calendar: l.Calendar, Timezone: l.Timezone,
-		Starts: l.Starts, Burst: l.Burst, Estimate: l.Estimate, OnFailure: l.OnFailure, Durability: l.Durability,
-		Shadow: l.Shadow,
-	}
-	body, _ := json.Marshal(written.fields()) // cannot fail: it has only numbers and strings
+	body, _ := json.Marshal(fieldsOfCallerLimit(&l)) // cannot fail: it has only numbers and strings
 	checked, problems := schema.ReadRule(body, "limit")
 	if len(problems) > 0 {
 		return nil, &limit.InputError{Field: problems[0].Field, Problem: problems[0].Text}
@@ -39,6 +35,38 @@ func CompileCallerLimit(l limit.CallerLimit) (*CallerRule, error) {
 	}
 	tier := &schema.Entity{Name: EntityName{Kind: TierEntity, Name: callerCounters}, Rules: []*schema.Rule{checked}}
 	return newCallerRule(compileEntity(tier), &l), nil
+}
+
+// fieldsOfCallerLimit returns the limit as a rule file has it, without the fields that have their default.
+func fieldsOfCallerLimit(l *limit.CallerLimit) map[string]any {
+	fields := map[string]any{"name": l.Name, "algorithm": l.EffectiveAlgorithm().String(), "limit": l.Limit}
+	var windows []string // with both, the rule is refused
+	if l.Calendar != limit.NoCalendar {
+		windows = append(windows, l.Calendar.String())
+	}
+	if l.Window != 0 {
+		windows = append(windows, schema.DurationText(l.Window))
+	}
+	putUnlessZero(fields, "window", strings.Join(windows, " "))
+	putUnlessZero(fields, "timezone", l.Timezone)
+	putUnlessZero(fields, "starts", l.Starts)
+	putUnlessZero(fields, "burst", l.Burst)
+	putUnlessZero(fields, "estimate", l.Estimate)
+	putUnlessZero(fields, "on_failure", l.OnFailure)
+	putUnlessZero(fields, "durability", l.Durability)
+	putUnlessZero(fields, "shadow", l.Shadow)
+	return fields
+}
+
+func putUnlessZero[T comparable](fields map[string]any, name string, value T) {
+	var zero T
+	if value == zero {
+		return
+	}
+	fields[name] = value
+	if named, ok := any(value).(fmt.Stringer); ok {
+		fields[name] = named.String()
+	}
 }
 
 func hasValidNominal(l *limit.CallerLimit) bool {

@@ -68,9 +68,7 @@ func TestRouteCosts(t *testing.T) {
 }
 
 func TestRouteCostsApplyToASingleRuleWithoutAllocating(t *testing.T) {
-	daily := PerHour("hourly", 100)
-	daily.Costs = map[string]int64{"POST /v1/Export": 10}
-	set := MustNew(Tier(DefaultTier, daily)).IgnoringPathCase()
+	set := parsef(t, "tiers: {default: [%s]}", hourly("hourly", 100, "costs: {POST /v1/Export: 10}")).IgnoringPathCase()
 	req := limit.Request{Key: "k", Route: "POST /v1/export"}
 	var m Matches
 	allocations := testing.AllocsPerRun(10, func() { _ = set.Match(&req, &m) })

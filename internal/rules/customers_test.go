@@ -127,11 +127,10 @@ func TestLawEndedOverridesAreAsIfRemoved(t *testing.T) {
 }
 
 func TestOverridesOfOneClientEndOneByOne(t *testing.T) {
-	client := Client("key", "").
-		WithOverride("a", Override{Limit: 2, Until: overrideEnd.Add(time.Hour)}).
-		WithOverride("b", Override{Limit: 2, Until: overrideEnd}).
-		WithOverride("c", Override{Limit: 2})
-	set := MustNew(Tier(DefaultTier, PerHour("a", 1), PerHour("b", 1), PerHour("c", 1)), client)
+	set := parsef(t, `
+tiers: {default: [%s, %s, %s]}
+clients: {key: {overrides: {a: {limit: 2, until: %q}, b: {limit: 2, until: %q}, c: {limit: 2}}}}`,
+		hourly("a", 1), hourly("b", 1), hourly("c", 1), overrideEnd.Add(time.Hour).Format(time.RFC3339), overrideEnd.Format(time.RFC3339))
 	for after, want := range map[time.Duration]string{
 		-1:        "default/a=2, default/b=2, default/c=2",
 		0:         "default/a=2, default/b=1, default/c=2",
@@ -146,12 +145,12 @@ func TestOverridesOfOneClientEndOneByOne(t *testing.T) {
 // A check calls At, so At must not visit the customers.
 func TestEndingManyOverridesIsCheap(t *testing.T) {
 	for _, apart := range []time.Duration{0, time.Second} {
-		entries := []Entry{Tier(DefaultTier, PerHour("r", 1))}
+		var clients strings.Builder
 		for i := range longtest.Size(500, 20_000) {
-			override := Override{Limit: int64(i + 2), Until: overrideEnd.Add(-time.Duration(i) * apart)}
-			entries = append(entries, Client(fmt.Sprint("c", i), "").WithOverride("r", override))
+			until := overrideEnd.Add(-time.Duration(i) * apart).Format(time.RFC3339)
+			fmt.Fprintf(&clients, "  c%d: {overrides: {r: {limit: %d, until: %q}}}\n", i, i+2, until)
 		}
-		set := MustNew(entries...)
+		set := parsef(t, "tiers: {default: [%s]}\nclients:\n%s", hourly("r", 1), &clients)
 		var later *Set
 		if bytes := allocatedBy(func() { later = set.At(overrideEnd) }); bytes > 16<<10 {
 			t.Errorf("ending overrides that are %v apart allocates %d bytes", apart, bytes)

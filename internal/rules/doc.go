@@ -2,7 +2,7 @@
 // Set is immutable and safe for concurrent use.
 //
 // [Parse] reads a rule file in YAML or JSON. It returns a Set, or an error that lists every problem
-// with its line and field. [New] builds a Set from rules written in Go. [Set.With] returns a copy of a
+// with its line and field. [Set.With] returns a copy of a
 // Set with some tiers and clients changed. [ParseDomains] reads the configuration files of Envoy's
 // rate limit service. A Set stores those domains alongside its tiers and clients, and package
 // descriptor matches requests against them.

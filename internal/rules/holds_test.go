@@ -15,11 +15,9 @@ func TestRulesThatHold(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tokens, calls := PerMinute("tokens", 100_000), PerMinute("calls", 60)
-	tokens.Estimate, calls.PerRequest = 2000, true
 	body, _ := file.TierJSON("default")
 	travelled, err := new(Set).With(map[EntityName][]byte{{Kind: TierEntity, Name: "default"}: body})
-	if changes := Diff(travelled, MustNew(Tier("default", AtOnce("parallel", 20), tokens, calls))); err != nil || len(changes) > 0 {
+	if changes := Diff(travelled, file); err != nil || len(changes) > 0 {
 		t.Fatal(err, changes)
 	}
 	var m Matches

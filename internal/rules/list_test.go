@@ -154,7 +154,7 @@ func TestLawListsEqualAScan(t *testing.T) {
 
 func TestVerdictOfABlock(t *testing.T) {
 	for until, want := range map[time.Time]time.Duration{{}: 0, listNow.Add(time.Hour): time.Hour, listNow.AddDate(7000, 0, 0): limit.MaxWindow} {
-		l := MustNew(Blocked(ListEntry{Client: "a", Until: until})).Listing(&limit.Request{Key: "a"}, listNow)
+		l := parseList(t, BlockedEntity, ListEntry{Client: "a", Until: until}).Listing(&limit.Request{Key: "a"}, listNow)
 		if v := l.Verdict(listNow); v.Allowed || v.Reason != limit.Blocked || v.RetryAfter != want || v.Rule.Name != "blocked" {
 			t.Errorf("until %v: got %+v", until, v)
 		}
@@ -163,7 +163,7 @@ func TestVerdictOfABlock(t *testing.T) {
 
 func TestListsSurviveJSON(t *testing.T) {
 	set := parseLists(t, listFile+"clients: {}\n")
-	long := MustNew(Exempt(ListEntry{Client: strings.Repeat("&", limit.MaxKeyBytes)}))
+	long := parseList(t, ExemptEntity, ListEntry{Client: strings.Repeat("&", limit.MaxKeyBytes)})
 	for _, set := range []*Set{set, long} {
 		if changes := Diff(set, parseLists(t, string(set.LimitsJSON()))); len(changes) > 0 {
 			t.Errorf("changes: %v", changes)
@@ -199,7 +199,7 @@ func TestBadListEntries(t *testing.T) {
 }
 
 func TestSecretListEntries(t *testing.T) {
-	file := MustNew(Blocked(ListEntry{Client: "sk_1", Secret: true}, ListEntry{Client: "plain"}))
+	file := parseList(t, BlockedEntity, ListEntry{Client: "sk_1", Secret: true}, ListEntry{Client: "plain"})
 	if file.CheckNames(PlainNames) == nil {
 		t.Error("a secret key is accepted with plain names")
 	}
@@ -219,8 +219,7 @@ func TestSecretListEntries(t *testing.T) {
 }
 
 func TestWarningOfABanByLimitZero(t *testing.T) {
-	never := Per("never", 0, time.Hour)
-	warnings := MustNew(Client("192.0.2.0/24", "", never), Client("alice", "", never)).Warnings()
+	warnings := parsef(t, "{tiers: {default: []}, clients: {192.0.2.0/24: {rules: [%s]}, alice: {rules: [%[1]s]}}}", hourly("never", 0)).Warnings()
 	if len(warnings) != 1 || !strings.Contains(warnings[0], `write blocked: [{ip: "192.0.2.0/24"}]`) {
 		t.Errorf("warnings: %q", warnings)
 	}
@@ -275,7 +274,7 @@ func BenchmarkLists(b *testing.B) {
 }
 
 func TestBlocksOfFollowsTheIPv6Prefix(t *testing.T) {
-	set := MustNew(Blocked(ListEntry{IP: "2001:db8::1"}))
+	set := parseList(t, BlockedEntity, ListEntry{IP: "2001:db8::1"})
 	for _, req := range []limit.Request{{IP: netip.MustParseAddr("2001:db8::2")}, {Key: "ip:2001:db8::"}} {
 		if blocks := set.BlocksOf(&req, listNow); len(blocks) != 1 {
 			t.Errorf("%+v: got %v", req, blocks)

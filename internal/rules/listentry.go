@@ -8,16 +8,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
-// Blocked returns the argument of [New] for requests that are always denied. It wins over [Exempt].
-func Blocked(entries ...ListEntry) Entry {
-	return Entry{name: EntityName{Kind: BlockedEntity}, listed: entries}
-}
-
-// Exempt returns the argument of [New] for requests that are never limited or counted.
-func Exempt(entries ...ListEntry) Entry {
-	return Entry{name: EntityName{Kind: ExemptEntity}, listed: entries}
-}
-
 // listEntry is a compiled ListEntry.
 type listEntry struct {
 	ListEntry

@@ -29,7 +29,7 @@ func TestListLines(t *testing.T) {
 
 func TestBrokenAddressAsClientLoadsWithAWarning(t *testing.T) {
 	for _, client := range []string{"192.0.2.256", "192.0.2.1 # note"} {
-		warnings := MustNew(Blocked(ListEntry{Client: client})).Warnings()
+		warnings := parseList(t, BlockedEntity, ListEntry{Client: client}).Warnings()
 		if !strings.Contains(strings.Join(warnings, "\n"), "matches only a key") {
 			t.Errorf("%q: the warnings are %q", client, warnings)
 		}

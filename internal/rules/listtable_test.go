@@ -26,7 +26,7 @@ func TestLawTableEqualsSeparateEntries(t *testing.T) {
 		entries = append(entries, ListEntry{IP: ip() + []string{"", "/128", "/127", "/47"}[i%4], Until: until},
 			ListEntry{Client: key(), Until: until, Secret: i%2 == 0})
 	}
-	table := MustNew(Blocked(entries...))
+	table := parseList(t, BlockedEntity, entries...)
 	separate, err := new(Set).With(maps.Collect(table.Entities()))
 	if err != nil || table.ListTable(BlockedEntity) == nil {
 		t.Fatal("there is no table, or", err)
@@ -55,7 +55,7 @@ func TestLawTableEqualsSeparateEntries(t *testing.T) {
 func TestExplicitIPv6PrefixIsExact(t *testing.T) {
 	prefix := netip.MustParseAddr("2001:db8::")
 	for _, ip := range []string{"2001:db8::10/128", "2001:db8::/120"} {
-		blocked, exempt := MustNew(Blocked(ListEntry{IP: ip})), MustNew(Exempt(ListEntry{IP: ip}))
+		blocked, exempt := parseList(t, BlockedEntity, ListEntry{IP: ip}), parseList(t, ExemptEntity, ListEntry{IP: ip})
 		for addr, want := range map[string]EntityKind{"2001:db8::10": "blocked,exempt", "2001:db8::999": ",", "2001:db8::": "blocked,"} {
 			req := limit.Request{Key: "ip:2001:db8::", IP: netip.MustParseAddr(addr)}
 			req.MaskIP(prefix)

@@ -29,13 +29,13 @@ func TestLockoutsRespectOnlyExemptionsOfNetworks(t *testing.T) {
 
 func TestAPublishedListInTheRuleFileGetsAWarning(t *testing.T) {
 	entries := []ListEntry{{IP: "10.0.0.0/8"}, {IP: "127.0.0.0/8"}}
-	if warnings := MustNew(Blocked(entries...)).Warnings(); len(warnings) > 0 {
+	if warnings := parseList(t, BlockedEntity, entries...).Warnings(); len(warnings) > 0 {
 		t.Errorf("a list that was written by hand has the warnings %q", warnings)
 	}
 	for i := range publishedListSize {
 		entries = append(entries, ListEntry{IP: fmt.Sprint("192.0.2.", i)})
 	}
-	warnings := MustNew(Blocked(entries...)).Warnings()
+	warnings := parseList(t, BlockedEntity, entries...).Warnings()
 	if len(warnings) != 1 || !strings.Contains(warnings[0], "10.0.0.0/8 includes private addresses") {
 		t.Errorf("the warnings are %q", warnings)
 	}

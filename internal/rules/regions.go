@@ -17,11 +17,6 @@ func (s *Set) Regions() []Region {
 	return nil
 }
 
-// Regions returns the entry for the list of regions, to pass to [New].
-func Regions(regions ...Region) Entry {
-	return Entry{name: EntityName{Kind: RegionsEntity, Name: RegionList}, regions: regions}
-}
-
 // CheckRegionName returns an error if name is not a valid region name.
 func CheckRegionName(name string) error {
 	return schema.CheckRegionName(name)

@@ -3,24 +3,22 @@ package rules
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 const globalTier = "tiers: {default: [{name: q, scope: Global, algorithm: token_bucket, limit: 600, window: 1m}]}\n"
 
-func TestRegionsInAFileAndInGo(t *testing.T) {
+func TestRegionsInAFile(t *testing.T) {
 	file, err := Parse("f", []byte(globalTier+`regions: {us: {connect: " us:7705"}, eu: {weight: 2, connect: ["[::1]:1", b:2]}, old: {gone: yes, weight: }}`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	quota := Per("q", 600, time.Minute)
-	quota.Scope = limit.ScopeGlobal
-	built := MustNew(Tier("default", quota), Regions(
-		Region{Name: "eu", Weight: 2, Connect: []string{"[::1]:1", "b:2"}}, Region{Name: "old", Weight: 1, Gone: true}, Region{Name: "us", Weight: 1, Connect: []string{"us:7705"}},
-	))
-	if changes := Diff(file, built); len(changes) > 0 || len(file.Warnings()) > 0 {
+	plain := parse(t, globalTier+`regions:
+  eu: {weight: 2, connect: ["[::1]:1", "b:2"]}
+  old: {weight: 1, gone: true}
+  us: {weight: 1, connect: ["us:7705"]}`)
+	if changes := Diff(file, plain); len(changes) > 0 || len(file.Warnings()) > 0 {
 		t.Errorf("%v %v", changes, file.Warnings())
 	}
 	bodies := map[EntityName][]byte{}

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 
@@ -21,6 +22,27 @@ func parse(t failer, file string) *Set {
 		t.Fatalf("%v\nin\n%.2000s", err, file)
 	}
 	return s
+}
+
+// hourly returns a token bucket rule as a rule file has it, with any further fields.
+func hourly(name string, units int, fields ...string) string {
+	return fmt.Sprintf("{name: %s, algorithm: token_bucket, limit: %d, window: 1h, %s}", name, units, strings.Join(fields, ", "))
+}
+
+// parsef is parse for a file that is formatted as by fmt.Sprintf.
+func parsef(t failer, format string, args ...any) *Set {
+	t.Helper()
+	return parse(t, fmt.Sprintf(format, args...))
+}
+
+// parseList returns the Set of a rule file whose list blocked or exempt has the entries.
+func parseList(t failer, kind EntityKind, entries ...ListEntry) *Set {
+	t.Helper()
+	list, err := json.Marshal(entries)
+	if err != nil {
+		t.Fatalf("%v", err)
+	}
+	return parsef(t, `{"tiers": {"default": []}, %q: %s}`, kind, list)
 }
 
 // tierOf returns a rule file with the tier "default" and rules named r0, r1 and so on. Each rule is

@@ -103,7 +103,7 @@ func TestOverridesDoNotAllocate(t *testing.T) {
 }
 
 func TestTheBackstopDoesNotCapAnOverride(t *testing.T) {
-	set := MustNew(Tier(DefaultTier, PerHour("hourly", 1)), Client("acme", "").WithOverride("hourly", Override{Limit: 99}))
+	set := parsef(t, "{tiers: {default: [%s]}, clients: {acme: {overrides: {hourly: {limit: 99}}}}}", hourly("hourly", 1))
 	req := limit.Request{Key: "acme", Claimed: true, IP: netip.MustParseAddr("192.0.2.1")}
 	if got := limitsFor(t, set, req); got != "default/hourly=99" {
 		t.Errorf("got %s", got)
@@ -111,7 +111,7 @@ func TestTheBackstopDoesNotCapAnOverride(t *testing.T) {
 }
 
 func TestOverridesFollowTheirTier(t *testing.T) {
-	set := MustNew(Tier("pro", PerHour("hourly", 5)), Client("acme", "pro").WithOverride("hourly", Override{Limit: 9}))
+	set := parsef(t, "{tiers: {pro: [%s]}, clients: {acme: {tier: pro, overrides: {hourly: {limit: 9}}}}}", hourly("hourly", 5))
 	tier, req := EntityName{Kind: TierEntity, Name: "pro"}, limit.Request{Key: "acme"}
 	body := func(name string, minutes int) map[EntityName][]byte {
 		return map[EntityName][]byte{tier: fmt.Appendf(nil, `{"rules":[{"name":%q,"algorithm":"token_bucket","limit":5,"window":"%dm"}]}`, name, minutes)}
@@ -210,9 +210,9 @@ clients:
 }
 
 func TestRegionsCompareOnlyTermsOfGlobalRules(t *testing.T) {
-	monthly := Rule{Name: "monthly", Algorithm: limit.FixedWindow, Limit: 100, Calendar: limit.CalendarMonth, Scope: limit.ScopeGlobal}
-	digest := func(client Entry) uint64 {
-		set := MustNew(Tier("pro", monthly, PerHour("hourly", 5)), client)
+	const monthly = "{name: monthly, algorithm: fixed_window, limit: 100, window: month, scope: global}"
+	digest := func(terms string) uint64 {
+		set := parsef(t, "{tiers: {pro: [%s, %s]}, clients: {acme: {tier: pro, %s}}}", monthly, hourly("hourly", 5), terms)
 		var sum uint64
 		for l := range set.GlobalLimits() {
 			sum += l.Digest
@@ -222,14 +222,12 @@ func TestRegionsCompareOnlyTermsOfGlobalRules(t *testing.T) {
 		}
 		return sum
 	}
-	acme := Client("acme", "pro")
-	if digest(acme) != digest(acme.WithOverride("hourly", Override{Limit: 9})) {
+	if digest("") != digest("overrides: {hourly: {limit: 9}}") {
 		t.Error("an override of a regional rule changes the digest")
 	}
 	seen := map[uint64]bool{}
-	for _, client := range []Entry{acme, acme.WithBillingDay(2), acme.WithBillingDay(3),
-		acme.WithOverride("monthly", Override{Limit: 200}), acme.WithOverride("monthly", Override{Limit: 300})} {
-		seen[digest(client)] = true
+	for _, terms := range []string{"", "billing_day: 2", "billing_day: 3", "overrides: {monthly: {limit: 200}}", "overrides: {monthly: {limit: 300}}"} {
+		seen[digest(terms)] = true
 	}
 	if len(seen) != 5 {
 		t.Errorf("five different sets have %d digests", len(seen))

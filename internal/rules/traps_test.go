@@ -4,44 +4,42 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 func TestWarningsOfTraps(t *testing.T) {
-	monthly := Rule{Name: "monthly", Algorithm: limit.FixedWindow, Limit: 1000, Calendar: limit.CalendarMonth}
-	burst, exports := PerSecond("burst", 5), PerHour("exports", 2).For("POST /exports")
-	always, preferred, shadow, ownQuota := monthly, exports, exports, monthly.For("POST /exports")
-	always.Always = true
-	preferred.Priority = 1
-	shadow.Shadow = true
-	ownQuota.Name = "monthly-exports"
+	const quota, route = "algorithm: fixed_window, limit: 1000, window: month", "route_pattern: POST /exports"
+	definitions := strings.NewReplacer(
+		"MONTHLY", "{name: monthly, "+quota+"}",
+		"ALWAYS", "{name: monthly, always: true, "+quota+"}",
+		"OWN_QUOTA", "{name: monthly-exports, "+route+", "+quota+"}",
+		"BURST", "{name: burst, algorithm: token_bucket, limit: 5, window: 1s}",
+		"FAST", "{name: fast, algorithm: token_bucket, limit: 50, window: 1s}",
+		"EXPORTS", hourly("exports", 2, route),
+		"PREFERRED", hourly("exports", 2, route, "priority: 1"),
+		"SHADOW", hourly("exports", 2, route, "shadow: true"),
+		"BY_ROUTE", hourly("exports", 2, route, "by: [client, route]"))
 	const outside, hidden = `"exports" takes the route "POST /exports" out of the quota "monthly"`, `switch off the rule "burst"`
-	for name, c := range map[string]struct {
-		want    string
-		entries []Entry
-	}{
-		"route rule":           {outside, []Entry{Tier("free", monthly, exports)}},
-		"in the default tier":  {outside, []Entry{Tier(DefaultTier, monthly, exports)}},
-		"default tier's quota": {outside, []Entry{Tier(DefaultTier, monthly), Tier("free", exports)}},
-		"client's route rule":  {outside, []Entry{Tier("free", monthly), Client("a", "free", exports)}},
-		"client's rule":        {hidden, []Entry{Tier("free", monthly, burst), Client("a", "free", monthly)}},
-		"client without tier":  {hidden, []Entry{Tier(DefaultTier, monthly, burst), Client("a", "", monthly)}},
+	for name, c := range map[string]struct{ want, tiers, clients string }{
+		"route rule":           {outside, "free: [MONTHLY, EXPORTS]", ""},
+		"in the default tier":  {outside, "default: [MONTHLY, EXPORTS]", ""},
+		"default tier's quota": {outside, "default: [MONTHLY], free: [EXPORTS]", ""},
+		"client's route rule":  {outside, "free: [MONTHLY]", "a: {tier: free, rules: [EXPORTS]}"},
+		"client's rule":        {hidden, "free: [MONTHLY, BURST]", "a: {tier: free, rules: [MONTHLY]}"},
+		"client without tier":  {hidden, "default: [MONTHLY, BURST]", "a: {rules: [MONTHLY]}"},
 
-		"always":              {"", []Entry{Tier("free", always, exports)}},
-		"priority":            {"", []Entry{Tier("free", monthly, preferred)}},
-		"shadow":              {"", []Entry{Tier("free", monthly, shadow)}},
-		"route with a quota":  {"", []Entry{Tier("free", monthly, exports, ownQuota)}},
-		"another dimension":   {"", []Entry{Tier("free", monthly, exports.CountBy("client", "route"))}},
-		"no quota":            {"", []Entry{Tier("free", burst, exports)}},
-		"exempt route":        {"", []Entry{Tier("free", monthly, Rule{Name: "health", RoutePattern: "/healthz", Unlimited: true})}},
-		"tier replaces quota": {"", []Entry{Tier(DefaultTier, monthly), Tier("pro", burst, exports)}},
-		"exempt client":       {"", []Entry{Tier("free", monthly, burst), Client("a", "free", Rule{Name: "all", Unlimited: true})}},
-		"all rules replaced":  {"", []Entry{Tier("free", monthly, burst), Client("a", "free", monthly, PerSecond("fast", 50))}},
-		"added rule":          {"", []Entry{Tier("free", burst), Client("a", "free", always)}},
+		"always":              {"", "free: [ALWAYS, EXPORTS]", ""},
+		"priority":            {"", "free: [MONTHLY, PREFERRED]", ""},
+		"shadow":              {"", "free: [MONTHLY, SHADOW]", ""},
+		"route with a quota":  {"", "free: [MONTHLY, EXPORTS, OWN_QUOTA]", ""},
+		"another dimension":   {"", "free: [MONTHLY, BY_ROUTE]", ""},
+		"no quota":            {"", "free: [BURST, EXPORTS]", ""},
+		"exempt route":        {"", "free: [MONTHLY, {name: health, route_pattern: /healthz, unlimited: true}]", ""},
+		"tier replaces quota": {"", "default: [MONTHLY], pro: [BURST, EXPORTS]", ""},
+		"exempt client":       {"", "free: [MONTHLY, BURST]", "a: {tier: free, rules: [{name: all, unlimited: true}]}"},
+		"all rules replaced":  {"", "free: [MONTHLY, BURST]", "a: {tier: free, rules: [MONTHLY, FAST]}"},
+		"added rule":          {"", "free: [BURST]", "a: {tier: free, rules: [ALWAYS]}"},
 	} {
-		got := MustNew(c.entries...).Warnings()
+		got := parsef(t, "{tiers: {%s}, clients: {%s}}", definitions.Replace(c.tiers), definitions.Replace(c.clients)).Warnings()
 		if c.want == "" && len(got) > 0 || c.want != "" && (len(got) != 1 || !strings.Contains(got[0], c.want)) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
@@ -49,15 +47,14 @@ func TestWarningsOfTraps(t *testing.T) {
 }
 
 func TestWarningsAboutClientsStayFew(t *testing.T) {
-	var entries []Entry
+	var tiers, clients strings.Builder
 	for i := range 200 {
-		tier := fmt.Sprint("tier", i%20)
 		if i < 20 {
-			entries = append(entries, Tier(tier, PerSecond("burst", 5)))
+			fmt.Fprintf(&tiers, "  tier%d: [{name: burst, algorithm: token_bucket, limit: 5, window: 1s}]\n", i)
 		}
-		entries = append(entries, Client(fmt.Sprint("c", i), tier, Per("own", int64(1+i), time.Hour)))
+		fmt.Fprintf(&clients, "  c%d: {tier: tier%d, rules: [%s]}\n", i, i%20, hourly("own", 1+i))
 	}
-	got := MustNew(entries...).Warnings()
+	got := parsef(t, "tiers:\n%sclients:\n%s", &tiers, &clients).Warnings()
 	if len(got) != maxClientWarnings+1 || !strings.HasPrefix(got[0], "client/c0 and 9 more: ") {
 		t.Errorf("got %q", got)
 	}

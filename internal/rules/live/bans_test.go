@@ -30,7 +30,7 @@ func TestLawEachBanBelongsToItsSource(t *testing.T) {
 	longtest.Checks(t, 30)
 	rapid.Check(t, func(rt *rapid.T) {
 		a, b := NewStore("a"), NewStore("b")
-		a.Initialize(rules.MustNew(rules.Blocked(rules.ListEntry{Client: "other"})), Birth{})
+		a.Initialize(blocking(t, rules.ListEntry{Client: "other"}), Birth{})
 		name := blockOf(bannedIP)
 		want := map[string]time.Time{} // by source, and for a list by name
 		anyEnd := func(rt *rapid.T) time.Time {
@@ -50,7 +50,7 @@ func TestLawEachBanBelongsToItsSource(t *testing.T) {
 			}
 		}
 		applyFile := func(entries ...rules.ListEntry) {
-			c := newConfigured(rules.MustNew(rules.Blocked(append(entries, rules.ListEntry{Client: "other"})...)))
+			c := newConfigured(blocking(t, append(entries, rules.ListEntry{Client: "other"})...))
 			a.setOwnFile(c.set)
 			a.applyConfigured(c, nil)
 		}

@@ -100,7 +100,7 @@ func TestBlocksThatLeaveTheFileMakeRoom(t *testing.T) {
 		for i := range 10 {
 			feed = append(feed, rules.ListEntry{IP: fmt.Sprintf("10.0.%d.%d", round, i)})
 		}
-		c := newConfigured(rules.MustNew(rules.Blocked(feed...)))
+		c := newConfigured(blocking(t, feed...))
 		if _, err := s.applyConfigured(c, nil); err != nil {
 			t.Fatalf("round %d: %v", round, err)
 		}

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 	"time"
@@ -85,8 +86,8 @@ func TestConcurrentBlocksBothHold(t *testing.T) {
 
 func TestLiveBlocksSurviveTheRuleFile(t *testing.T) {
 	short := rules.ListEntry{Client: "both", Until: blockEnd}
-	first := rules.MustNew(rules.Blocked(short, rules.ListEntry{Client: "dropped"}))
-	second := rules.MustNew(rules.Blocked(short))
+	first := blocking(t, short, rules.ListEntry{Client: "dropped"})
+	second := blocking(t, short)
 	s := NewStore("a")
 	if _, err := s.Initialize(first, Birth{}); err != nil {
 		t.Fatal(err)
@@ -104,7 +105,7 @@ func TestLiveBlocksSurviveTheRuleFile(t *testing.T) {
 
 func TestExpiredBlocksAreDeleted(t *testing.T) {
 	a, b := NewStore("a"), NewStore("b")
-	if _, err := a.Initialize(rules.MustNew(rules.Blocked(rules.ListEntry{Client: "file", Until: blockEnd})), Birth{}); err != nil {
+	if _, err := a.Initialize(blocking(t, rules.ListEntry{Client: "file", Until: blockEnd}), Birth{}); err != nil {
 		t.Fatal(err)
 	}
 	putBlock(t, a, rules.ListEntry{Client: "over", Until: blockEnd})
@@ -123,4 +124,18 @@ func TestExpiredBlocksAreDeleted(t *testing.T) {
 	for _, s := range []*Store{a, b} {
 		wantBlocks(t, s, `{"client":"again"},{"client":"file","until":"2030-01-01T00:00:00Z"}`)
 	}
+}
+
+// blocking returns the Set of a rule file that blocks the entries.
+func blocking(t *testing.T, entries ...rules.ListEntry) *rules.Set {
+	t.Helper()
+	file, err := json.Marshal(map[string]any{"tiers": map[string][]any{rules.DefaultTier: {}}, "blocked": entries})
+	if err != nil {
+		t.Fatal(err)
+	}
+	set, err := rules.Parse("rules.json", file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return set
 }
