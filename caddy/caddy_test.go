@@ -257,7 +257,7 @@ func TestNodesApart(t *testing.T) {
 	}
 	defer node.Leave(context.Background())
 	tokens, _ := access.ParseTokens([]byte(token))
-	server := grpcfront.New(grpcfront.Config{Checker: node, Explainer: node, Access: access.NewGate(access.Ignored, tokens)})
+	server := grpcfront.New(grpcfront.Config{Checker: node, Access: access.NewGate(access.Ignored, tokens)})
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

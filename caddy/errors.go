@@ -10,6 +10,7 @@ import (
 	"github.com/caddyserver/caddy/v2/modules/caddyhttp"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 )
 
 // errorHeaders runs before a server's error routes, and keeps a backend in those routes from repeating the headers of
@@ -62,7 +63,7 @@ type firstValueWriter struct {
 func (w firstValueWriter) WriteHeader(status int) {
 	header := w.Header()
 	for name, values := range header {
-		if len(values) > 1 && (front.IsLimitHeader(name) || name == "Retry-After" || name == front.ShouldRetryHeader) {
+		if len(values) > 1 && (front.IsLimitHeader(name) || name == "Retry-After" || name == limitheaders.ShouldRetryHeader) {
 			header[name] = values[:1]
 		}
 	}

@@ -19,6 +19,8 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -104,7 +106,7 @@ func (h *Handler) Provision(ctx caddy.Context) error {
 		TrustedProxies: h.TrustedProxies, ClientIPHeader: h.ClientIPHeader, ProxyCount: h.ProxyCount, SettingNames: h.settingNames(),
 	}
 	if h.User == "" {
-		who = who.WithDefaults()
+		who = httpfront.IdentityConfig(gate.IdentityConfig(who).WithDefaults())
 	}
 	identity, err := httpfront.NewIdentity(who)
 	if err != nil {
@@ -210,7 +212,7 @@ func (h *Handler) complete(r *http.Request, q *limit.Request) error {
 	if proxied, _ := caddyhttp.GetVar(ctx, caddyhttp.TrustedProxyVarKey).(bool); proxied && !h.hasProxySettings() {
 		h.warnOfLooseTrust(r)
 		text, _ := caddyhttp.GetVar(ctx, caddyhttp.ClientIPVarKey).(string)
-		if client, err := front.ParseIP("ip", text); err == nil && client.IsValid() {
+		if client, err := respond.ParseIP("ip", text); err == nil && client.IsValid() {
 			q.IP = client
 		}
 	}

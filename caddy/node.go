@@ -19,6 +19,7 @@ import (
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
@@ -216,7 +217,13 @@ func (n *pooledNode) RefundCharged(ctx context.Context, req limit.Request, check
 	return running.RefundCharged(ctx, req, checked)
 }
 
-// CheckLists implements httpfront.ListChecker.
+// The middleware looks for these at run time, and would do less without them.
+var _ interface {
+	backend.ChargeRefunder
+	backend.Local
+} = (*pooledNode)(nil)
+
+// CheckLists implements backend.Local.
 func (n *pooledNode) CheckLists(req limit.Request) (v limit.Verdict, listed bool) {
 	select {
 	case <-n.started:
@@ -228,7 +235,7 @@ func (n *pooledNode) CheckLists(req limit.Request) (v limit.Verdict, listed bool
 	return v, false
 }
 
-// CountedAttributes implements httpfront.AttributeLister.
+// CountedAttributes implements backend.Local.
 func (n *pooledNode) CountedAttributes() map[string]string {
 	select {
 	case <-n.started:
@@ -240,7 +247,7 @@ func (n *pooledNode) CountedAttributes() map[string]string {
 	return nil
 }
 
-// Unidentified implements httpfront.Observer.
+// Unidentified implements backend.Local.
 func (n *pooledNode) Unidentified(reason string) {
 	select {
 	case <-n.started:

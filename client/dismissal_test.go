@@ -18,6 +18,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/internal/front/access"
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
@@ -78,7 +79,7 @@ func TestARotationFailsNoCheckAndKeepsTheHolds(t *testing.T) {
 		r := &reserver{counters: perMinute(t, 1000)}
 		gate := access.NewGate(access.Ignored, only(t, oldToken))
 		gate.OnReject(func() { t.Error("a caller counts as rejected") })
-		n.startWith("a", grpcfront.Config{Checker: r, Access: gate})
+		n.startWith("a", grpcfront.Config{Checker: fronttest.Node(r), Access: gate})
 		var token atomic.Value
 		token.Store(oldToken)
 		c := n.clientWith(func() string { return token.Load().(string) }, "a")
@@ -105,7 +106,7 @@ func TestARevokedTokenStopsWorking(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		n := newNodes(t)
 		gate := access.NewGate(access.Ignored, only(t, oldToken))
-		n.startWith("a", grpcfront.Config{Checker: perMinute(t, 1000), Access: gate})
+		n.startWith("a", grpcfront.Config{Checker: fronttest.Node(perMinute(t, 1000)), Access: gate})
 		c := n.clientWith(func() string { return oldToken }, "a")
 		checkFor(t, c, 20*time.Millisecond)
 		gate.SetTokens(only(t, newToken))
@@ -121,7 +122,7 @@ func TestARevokedTokenLosesItsDataConnection(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		n := newNodes(t)
 		gate := access.NewGate(access.Ignored, only(t, oldToken))
-		n.startWith("a", grpcfront.Config{Checker: perMinute(t, 1000), Access: gate})
+		n.startWith("a", grpcfront.Config{Checker: fronttest.Node(perMinute(t, 1000)), Access: gate})
 		dial := func(ctx context.Context, _ string) (net.Conn, error) { return n.dial(ctx, "a") }
 		cc, err := grpc.NewClient("passthrough:///a", append(dataconn.DialOptions(time.Second, nil), grpc.WithContextDialer(dial))...)
 		if err != nil {
@@ -157,13 +158,13 @@ func TestClientsLeaveAWithdrawnNodeUntilItServesAgain(t *testing.T) {
 			return nil
 		}
 		leaving, other := &reserver{counters: perMinute(t, 1000)}, &reserver{counters: perMinute(t, 1000)}
-		a := n.startWith("a", grpcfront.Config{Checker: leaving, Ready: ready})
+		a := n.startWith("a", grpcfront.Config{Checker: fronttest.Node(leaving), Ready: ready})
 		c := n.client("a", "b")
 		h, _, err := c.Reserve(t.Context(), key(0))
 		if err != nil {
 			t.Fatal(err)
 		}
-		n.startWith("b", grpcfront.Config{Checker: other})
+		n.startWith("b", grpcfront.Config{Checker: fronttest.Node(other)})
 		time.Sleep(2 * time.Second)
 
 		withdrawn.Store(true)
@@ -188,7 +189,7 @@ func TestClientsLeaveAWithdrawnNodeUntilItServesAgain(t *testing.T) {
 func TestADryRunWithARejectedTokenFails(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		n := newNodes(t)
-		n.startWith("a", grpcfront.Config{Checker: perMinute(t, 1000), Access: access.NewGate(access.Ignored, only(t, newToken))})
+		n.startWith("a", grpcfront.Config{Checker: fronttest.Node(perMinute(t, 1000)), Access: access.NewGate(access.Ignored, only(t, newToken))})
 		c := n.clientWith(func() string { return oldToken }, "a")
 		dryRun := limit.Request{Key: "ann", Limit: &limit.CallerLimit{Name: "search", Limit: 1, Window: time.Minute, Shadow: true}}
 		for range 2 { // while the client connects, and afterwards

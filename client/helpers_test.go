@@ -14,6 +14,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -140,7 +141,7 @@ func (n *nodes) all() map[string]*door {
 
 func (n *nodes) start(name string, c *counters) {
 	d := &door{
-		Server: grpcfront.New(grpcfront.Config{Checker: c, Explainer: c, Now: c.now, Number: c.number}),
+		Server: grpcfront.New(grpcfront.Config{Checker: fronttest.Node(c), Now: c.now, Number: c.number}),
 		l:      bufconn.Listen(1 << 20),
 	}
 	d.serving.Go(func() {

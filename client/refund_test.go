@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -20,7 +21,7 @@ import (
 func lost(t *testing.T, err, cause error) {
 	t.Helper()
 	_, ok := errors.AsType[*limit.RefundError](err)
-	if status := front.ProblemOf(err).Status; !ok || status != http.StatusFailedDependency || !errors.Is(err, cause) {
+	if status := respond.ProblemOf(err).Status; !ok || status != http.StatusFailedDependency || !errors.Is(err, cause) {
 		t.Errorf("a refund that may have arrived: %d, %v; want %v", status, err, cause)
 	}
 }
@@ -29,7 +30,7 @@ func lost(t *testing.T, err, cause error) {
 func notSent(t *testing.T, err, cause error) {
 	t.Helper()
 	_, refund := errors.AsType[*limit.RefundError](err)
-	if status := front.ProblemOf(err).Status; refund || status != http.StatusServiceUnavailable || !errors.Is(err, cause) {
+	if status := respond.ProblemOf(err).Status; refund || status != http.StatusServiceUnavailable || !errors.Is(err, cause) {
 		t.Errorf("a refund that was not sent: %d, %v; want %v", status, err, cause)
 	}
 }
@@ -81,7 +82,7 @@ func TestRefundThatANodeDidNotDeliver(t *testing.T) {
 			counters.before = func(limit.Request) error { return test.err }
 			n.start("a", counters)
 			_, err := n.client("a").Refund(t.Context(), limit.Request{Key: "k"})
-			if got := front.ProblemOf(err).Status; err == nil || got != test.status {
+			if got := respond.ProblemOf(err).Status; err == nil || got != test.status {
 				t.Errorf("%s: %d, %v", name, got, err)
 			}
 			if node, ok := errors.AsType[*client.NodeError](err); name == "lost" && (!ok || node.Code != codes.FailedPrecondition) {

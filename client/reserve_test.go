@@ -11,13 +11,11 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 
 	"github.com/ringlimit/ringlimit/client"
-	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
-
-var _ front.Reserver = (*client.Client)(nil)
 
 // reserver gives each request a hold after a delay, and notes the costs. Package
 // internal/node has the tests with real nodes.
@@ -53,7 +51,7 @@ func (r *reserver) want(t *testing.T, costs ...int64) {
 
 func (n *nodes) startReserver(name string, delay time.Duration) *reserver {
 	r := &reserver{counters: perMinute(n.t, 100), delay: delay}
-	d := &door{Server: grpcfront.New(grpcfront.Config{Checker: r, Explainer: r}), l: bufconn.Listen(1 << 20)}
+	d := &door{Server: grpcfront.New(grpcfront.Config{Checker: fronttest.Node(r)}), l: bufconn.Listen(1 << 20)}
 	d.serving.Go(func() { _ = d.Serve(d.l) })
 	n.mu.Lock()
 	defer n.mu.Unlock()

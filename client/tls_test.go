@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 )
 
@@ -24,7 +25,7 @@ func serveTLS(t *testing.T, c *counters, ask tls.ClientAuthType) (address string
 	ca = x509.NewCertPool()
 	ca.AddCert(maker.Certificate())
 	cert = maker.TLS.Certificates[0]
-	server := grpcfront.New(grpcfront.Config{Checker: c, Explainer: c, TLS: &tls.Config{Certificates: []tls.Certificate{cert}, ClientAuth: ask}})
+	server := grpcfront.New(grpcfront.Config{Checker: fronttest.Node(c), TLS: &tls.Config{Certificates: []tls.Certificate{cert}, ClientAuth: ask}})
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
@@ -25,7 +24,7 @@ tiers: {default: [{name: all, by: [ip], algorithm: sliding_window_log, limit: 3,
 	for _, variable := range []string{"RINGLIMIT_CLIENT_IP_HEADER=CF-Connecting-IP", "RINGLIMIT_PROXY_COUNT=2"} {
 		test := func(t *testing.T, environ ...string) {
 			rl := mustOpen(t, append(environ, variable, "RINGLIMIT_TRUSTED_PROXIES="+balancer)...)
-			for _, h := range []http.Handler{rl.Limit("ip", 3, time.Hour)(ok()), httpfront.Middleware(rl.Rules())(ok())} {
+			for _, h := range []http.Handler{rl.Limit("ip", 3, time.Hour)(ok()), rl.RulesHandler(ok())} {
 				visit := func(ip string) int {
 					return passed(h, "/", "X-Forwarded-For", ip+", 192.0.2.9", "CF-Connecting-IP", ip)
 				}

@@ -8,6 +8,7 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -52,7 +53,7 @@ func (c commands) Usage(ctx context.Context, req limit.Request) (limit.Usage, er
 	return c.SearchUsage(ctx, req)
 }
 
-func (c commands) ResetWith(ctx context.Context, req front.ResetRequest) (limit.ResetResult, error) {
+func (c commands) ResetWith(ctx context.Context, req backend.ResetRequest) (limit.ResetResult, error) {
 	req.Search = true
 	result, err := c.Node.ResetWith(ctx, req)
 	if invalid, ok := errors.AsType[*limit.InputError](err); ok && invalid.Field == "rule" && c.declared.has(req.Rule) {

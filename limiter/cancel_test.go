@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/client"
-	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -41,9 +40,9 @@ func pacedCalls(rl *Limiter) map[string]func(context.Context) error {
 		"Wait":       func(ctx context.Context) error { return jobs.Wait(ctx, "api") },
 		"Transport":  func(ctx context.Context) error { return post(ctx, outgoing, "http://a.example", nil) },
 		"middleware": serve(rl.Limit("incoming", 60, time.Minute, queue)(ok())),
-		"rules":      serve(httpfront.Middleware(rl.Rules())(ok())),
+		"rules":      serve(rl.RulesHandler(ok())),
 	}
-	if c, ok := rl.checker.(*client.Client); ok {
+	if c, ok := rl.checker.Checker.(*client.Client); ok {
 		calls["Client.Wait"] = func(ctx context.Context) error {
 			_, err := c.Wait(ctx, limit.Request{Key: "mailer"})
 			return err

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/applied"
 	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
@@ -42,12 +41,8 @@ func (p *Policy) AllowN(ctx context.Context, key string, n int64) (limit.Verdict
 // Peek reports what [Policy.Allow] would answer, and counts nothing. The verdict's Remaining is the quota that the
 // client has now. Peek also works with [AtOnce].
 func (p *Policy) Peek(ctx context.Context, key string) (limit.Verdict, error) {
-	return p.peek(ctx, key, 0)
-}
-
-func (p *Policy) peek(ctx context.Context, key string, cost int64) (limit.Verdict, error) {
 	p.warnOfUnusedNumber()
-	req := p.request(key, cost)
+	req := p.request(key, 0)
 	req.Peek = true
 	return p.check(ctx, req)
 }
@@ -60,13 +55,12 @@ func (p *Policy) Reset(ctx context.Context, key string) error {
 	if p.isConcurrency() {
 		return fmt.Errorf("limiter: the limit %q: AtOnce counts only running requests, so there is nothing to reset", p.limit.Name)
 	}
-	resetter, ok := p.limiter.checker.(front.Resetter)
-	if !ok {
-		return fmt.Errorf("limiter: cannot reset the limit %q, because %T does not implement front.Resetter", p.limit.Name, p.limiter.checker)
+	if p.limiter.checker.Reset == nil {
+		return fmt.Errorf("limiter: cannot reset the limit %q, because %T has no method Reset", p.limit.Name, p.limiter.checker.Checker)
 	}
 	req := p.request(key, 0)
 	req.Literal = true // as in a check
-	_, err := resetter.Reset(ctx, req, "")
+	_, err := p.limiter.checker.Reset(ctx, req, "")
 	return err
 }
 

@@ -9,7 +9,6 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/limiter"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 )
@@ -54,7 +53,7 @@ func ExampleLimiter_Rules() {
 	handler := routes(rl)
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) {}) // probes stay outside the rules
-	mux.Handle("/", httpfront.Middleware(rl.Rules())(handler))
+	mux.Handle("/", rl.RulesHandler(handler))
 	log.Print(http.ListenAndServe("127.0.0.1:8080", mux))
 }
 

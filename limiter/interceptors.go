@@ -19,7 +19,7 @@ import (
 //
 // An option such as [By] gets a request that has the call's context, its metadata as headers, and its method as the path.
 // [RefundIf] gets the HTTP status of the call's code, and [Denied] has no effect. A handler reports its cost with
-// [grpclimit.Spent].
+// [ReportCost].
 func (p *Policy) Unary(methods ...string) grpc.UnaryServerInterceptor {
 	selected := p.selectMethods(methods)
 	limited, _ := grpclimit.Interceptors(p.config(p.limiter.checker))

@@ -198,8 +198,7 @@ func TestAShadowLimitDeniesNoCall(t *testing.T) {
 func TestANilNodeIsRefusedBeforeTheFirstCall(t *testing.T) {
 	rl, _ := logOf()
 	for _, build := range []func(){
-		func() { grpclimit.Unary(grpclimit.Config{Checker: rl.Node()}) },
-		func() { grpclimit.Stream(grpclimit.Config{Checker: rl.Node()}) },
+		func() { grpclimit.Interceptors(httpfront.Config{Checker: rl.Node()}) },
 		func() { httpfront.Middleware(httpfront.Config{Checker: rl.Node()}) },
 	} {
 		message := panicOf(build)

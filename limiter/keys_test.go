@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -52,7 +51,7 @@ func TestAKeyNeverReachesTheCounterOfAnotherAddress(t *testing.T) {
 func TestAVisitorWithItsAddressAsKeyStaysCountedInOuterRules(t *testing.T) {
 	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
 		rl := New(newChecker(rules.MustNew(rules.Tier("default", rules.PerHour("logins", 3)))))
-		outer := httpfront.Middleware(rl.Rules())
+		outer := rl.RulesHandler
 		passed(outer(rl.Limit("api", 1, time.Hour, By(userOf))(ok())), "/?user=ip:192.0.2.1")
 		expect(t, "requests that the rule still allows", passed(outer(ok()), "/"), 0)
 	})

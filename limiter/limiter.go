@@ -3,6 +3,7 @@ package limiter
 import (
 	"cmp"
 	"net/http"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -10,12 +11,13 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // A Limiter counts for the limits that a program declares with [Limiter.Policy]. It is safe for concurrent use.
 type Limiter struct {
-	checker  front.Checker
+	checker  *backend.Checker
 	defaults options
 	declared declaredLimits
 	warnings warner
@@ -23,6 +25,9 @@ type Limiter struct {
 	pauses   wait.Pauses  // see Policy.Transport
 	clock    *limit.Clock // of the pauses
 	wasReady atomic.Bool  // see Readiness
+
+	buildRulesMiddleware sync.Once
+	rulesMiddleware      func(next http.Handler) http.Handler
 
 	// Open sets one of these.
 	embedded *embeddedNode
@@ -41,7 +46,7 @@ func New(checker front.Checker, defaults ...Option) *Limiter {
 	if o.has("Setting") {
 		o.log().Warn("limiter.Setting has no effect in New, which starts nothing; use Open")
 	}
-	return &Limiter{checker: checker, defaults: o, clock: limit.NewClock()}
+	return &Limiter{checker: backend.Probe(checker), defaults: o, clock: limit.NewClock()}
 }
 
 // Limit is the short form of a [Policy] that is used only as a middleware. It panics if the limit is invalid.
@@ -51,10 +56,20 @@ func (l *Limiter) Limit(name string, n int64, per time.Duration, opts ...Option)
 	return l.Policy(name, n, per, opts...).Handler
 }
 
-// Rules returns the configuration of a middleware that applies the rules of the cluster, such as
-// those in the file that RINGLIMIT_RULES names. It identifies clients as the server does.
+// RulesHandler is like [Policy.Handler] for the rules of the cluster, such as those in the file that RINGLIMIT_RULES
+// names. It identifies clients as the server does, by default by X-API-Key or else by IP address.
 //
-//	r.Use(httpfront.Middleware(rl.Rules()))
+//	r.Use(rl.RulesHandler)
+func (l *Limiter) RulesHandler(next http.Handler) http.Handler {
+	// Some routers call their middlewares again for each request.
+	l.buildRulesMiddleware.Do(func() { l.rulesMiddleware = httpfront.Middleware(l.Rules()) })
+	return l.rulesMiddleware(next)
+}
+
+// Rules returns the configuration of the middleware behind [Limiter.RulesHandler]. It is for the adapters to other
+// frameworks, and for settings that have no [Option].
+//
+//	router.Use(ginlimit.Middleware(rl.Rules()))
 func (l *Limiter) Rules() httpfront.Config {
 	identity, err := httpfront.NewIdentity(l.defaults.identity)
 	err = cmp.Or(l.defaults.err, err)

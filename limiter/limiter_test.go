@@ -11,7 +11,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/testkit/leakcheck"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
@@ -66,7 +65,7 @@ func TestEachMiddlewareAppliesOnlyItsOwnLimit(t *testing.T) {
 		expect(t, "the 22nd request", send(h, "/?user=cy").Code, http.StatusOK)
 		expect(t, "di", passed(h, "/?user=di"), 2)
 		expect(t, "after 25 requests", passed(h, "/?user=ed"), 0)
-		expect(t, "the rules", passed(httpfront.Middleware(rl.Rules())(ok()), "/"), 1)
+		expect(t, "the rules", passed(rl.RulesHandler(ok()), "/"), 1)
 	})
 }
 
@@ -133,7 +132,7 @@ func TestOptions(t *testing.T) {
 			mux.Handle("/", limited(ok()))
 			mux.Handle("/users/{id}", limited(ok()))
 			mux.Handle("/fail", limited(http.NotFoundHandler()))
-			mux.Handle("/spend", limited(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { httpfront.Spent(r, 2) })))
+			mux.Handle("/spend", limited(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { ReportCost(r.Context(), 2) })))
 			var got []int
 			for _, target := range test.targets {
 				got = append(got, passed(mux, target, "X-Api-Key", "key"))

@@ -111,7 +111,7 @@ func TestOnlyFailedLoginsStartABlock(t *testing.T) {
 func TestARefundableRequestIsCountedLikeAnyOther(t *testing.T) {
 	onEachChecker(t, nil, func(t *testing.T, rl *Limiter, pass func(time.Duration)) {
 		spending := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			httpfront.Spent(r, 50) // only a limit with an estimate takes this cost
+			ReportCost(r.Context(), 50) // only a limit with an estimate takes this cost
 			w.WriteHeader(http.StatusUnauthorized)
 		})
 		for _, algorithm := range []limit.Algorithm{0, limit.TokenBucket, limit.FixedWindow, limit.SlidingWindowCounter} {

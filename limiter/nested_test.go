@@ -133,7 +133,7 @@ func TestFailedLoginsStayCounted(t *testing.T) {
 
 			c := newChecker(rules.MustNew(rules.Tier("default", rules.PerHour("quota", 100))))
 			rl := New(c)
-			passed(httpfront.Middleware(rl.Rules())(rl.Limit("ip", 100, time.Hour)(perUser)), "/")
+			passed(rl.RulesHandler(rl.Limit("ip", 100, time.Hour)(perUser)), "/")
 			expect(t, name+": the limit per address", used(c, "ip", addressKey), 10)
 			v, err := c.Check(t.Context(), limit.Request{Key: addressKey, Peek: true})
 			expect(t, name+": the error", err, nil)
@@ -203,7 +203,7 @@ func TestOuterRulesRefundOnlyWhatTheKeyWasCharged(t *testing.T) {
 		dryRun.Always = true
 		c := newChecker(rules.MustNew(rules.Tier("default", rules.PerHour("quota", 100), perAddress, dryRun)))
 		rl := New(c)
-		h := httpfront.Middleware(rl.Rules())(rl.Limit("burst", 2, time.Hour, ByHeader("X-API-Key"))(ok()))
+		h := rl.RulesHandler(rl.Limit("burst", 2, time.Hour, ByHeader("X-API-Key"))(ok()))
 		expect(t, "served", passed(h, "/", "X-API-Key", "ann"), 2)
 
 		v, err := c.Check(t.Context(), limit.Request{Key: "ann", IP: netip.MustParseAddr("192.0.2.1"), Peek: true})

@@ -14,7 +14,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -32,7 +32,7 @@ func clientOf(t *testing.T, node front.Checker) front.Checker {
 // clientConfigFor starts a gRPC server for the node, and returns the settings of its clients.
 func clientConfigFor(t *testing.T, node front.Checker) client.Config {
 	listener := bufconn.Listen(1 << 20)
-	server := grpcfront.New(grpcfront.Config{Checker: node})
+	server := grpcfront.New(grpcfront.Config{Checker: fronttest.Node(node)})
 	var serving sync.WaitGroup
 	serving.Go(func() { server.Serve(listener) })
 	dial := func(ctx context.Context, _ string) (net.Conn, error) { return listener.DialContext(ctx) }
@@ -70,7 +70,7 @@ func TestNestedLimitsAndPreflightsOnANode(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			node := mustOpen(t, "RINGLIMIT_RULES="+file).Node()
 			rl := New(connect(t, node), Algorithm(limit.SlidingWindowLog))
-			h := httpfront.Middleware(rl.Rules())(rl.Limit("burst", 2, time.Hour, ByHeader("X-API-Key"))(ok()))
+			h := rl.RulesHandler(rl.Limit("burst", 2, time.Hour, ByHeader("X-API-Key"))(ok()))
 			expect(t, "served", passed(h, "/", "X-API-Key", "ann"), 2)
 			expect(t, "preflights", preflightsPassed(h, "/"), 20)
 

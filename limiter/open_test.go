@@ -15,7 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -105,7 +104,7 @@ func TestTheRuleFileReloadsAndBlocksApplyToLimits(t *testing.T) {
 	t.Parallel()
 	file := writeFile(t, filepath.Join(t.TempDir(), "rules.yaml"), "tiers: {default: [{name: all, algorithm: sliding_window_log, limit: 2, window: 1h}]}")
 	rl := mustOpen(t, "RINGLIMIT_RULES="+file, "RINGLIMIT_TRUSTED_PROXIES=192.0.2.1")
-	byRules := httpfront.Middleware(rl.Rules())(ok())
+	byRules := rl.RulesHandler(ok())
 	expect(t, "by the rules", passed(byRules, "/", "X-Forwarded-For", "198.51.100.1"), 2)
 	expect(t, "another address", passed(byRules, "/", "X-Forwarded-For", "198.51.100.2"), 2)
 

@@ -12,9 +12,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/free"
+	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -203,7 +203,7 @@ func Cost(cost func(r *http.Request) int64) Option {
 }
 
 // Estimate makes a request hold the given number of units while it runs. A handler reports the
-// actual cost with [httpfront.Spent], and a caller of [Policy.Acquire] with [limit.Hold.Settle].
+// actual cost with [ReportCost], and a caller of [Policy.Acquire] with [limit.Hold.Settle].
 func Estimate(units int64) Option {
 	return named("Estimate", func(o *options) { o.limit.Estimate = units })
 }
@@ -226,7 +226,7 @@ func Denied(write func(w http.ResponseWriter, r *http.Request, v *limit.Verdict)
 // With nested limits, the option of the most restrictive limit applies.
 func Headers(names ...string) Option {
 	for _, name := range names {
-		if !front.IsLimitHeader(name) && !strings.EqualFold(name, "Retry-After") {
+		if !limitheaders.Includes(name) && !strings.EqualFold(name, "Retry-After") {
 			return invalid(fmt.Errorf("limiter.Headers: %q is not a rate limit header, such as RateLimit or X-RateLimit-Remaining", name))
 		}
 	}

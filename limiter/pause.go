@@ -1,7 +1,6 @@
 package limiter
 
 import (
-	"context"
 	"net/http"
 	"strconv"
 	"strings"
@@ -52,15 +51,9 @@ func retryAfter(now time.Time, h http.Header) time.Duration {
 	return min(until.Sub(now), longestPause)
 }
 
-// A virtualClock is the limiter of package ringlimittest.
-type virtualClock interface {
-	Now() time.Time
-	Sleep(ctx context.Context, d time.Duration) error
-}
-
 func (l *Limiter) now() time.Time {
-	if clock, ok := l.checker.(virtualClock); ok {
-		return clock.Now()
+	if l.checker.Clock != nil {
+		return l.checker.Clock.Now()
 	}
 	return time.Unix(0, l.clock.Now())
 }

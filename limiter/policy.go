@@ -54,7 +54,7 @@ func (l *Limiter) Policy(name string, n int64, per time.Duration, opts ...Option
 //
 // If the program has used the name with another period or algorithm, NewPolicy logs a warning.
 func (l *Limiter) NewPolicy(name string, n int64, per time.Duration, opts ...Option) (*Policy, error) {
-	p := l.draft(&l.defaults, name, n, per, opts)
+	p := l.draft(name, n, per, opts)
 	if err := p.declare(); err != nil {
 		return nil, err
 	}
@@ -62,16 +62,8 @@ func (l *Limiter) NewPolicy(name string, n int64, per time.Duration, opts ...Opt
 }
 
 // draft returns a policy that has not been validated.
-func (l *Limiter) draft(defaults *options, name string, n int64, per time.Duration, opts []Option) *Policy {
-	both := new(struct { // one allocation, because Limiter.Allow makes a draft for each call
-		policy      Policy
-		declaration declaration
-	})
-	p := &both.policy
-	p.declaration = &both.declaration
-	p.limiter = l
-	p.options = *defaults
-	p.options.add(opts)
+func (l *Limiter) draft(name string, n int64, per time.Duration, opts []Option) *Policy {
+	p := &Policy{declaration: &declaration{limiter: l, options: l.defaults.with(opts)}}
 	p.limit = p.options.callerLimit(name, n, per)
 	if per == AtOnce {
 		l.warnings.ofOptionsWithAtOnce(&p.options, p.limit.Name)

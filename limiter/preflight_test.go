@@ -62,7 +62,7 @@ func TestAPreflightDoesNotCostTheEstimate(t *testing.T) {
 		tokens := New(newChecker(nil)).Limit("tokens", 1000, time.Hour, By(userOf), Estimate(1000))
 		expect(t, "preflights", preflightsPassed(tokens(ok()), "/"), 50)
 
-		model := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { httpfront.Spent(r, 5000) })
+		model := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { ReportCost(r.Context(), 5000) })
 		expect(t, "forged preflights that do work", preflightsPassed(tokens(model), "/"), 2)
 	})
 }
@@ -161,7 +161,7 @@ func TestACopyOfAPreflightHasNoBodyEither(t *testing.T) {
 	body, client := io.Pipe()
 	r := preflightFrom(1, "/?user=ann", body)
 	r.ProtoMajor = 2
-	expect(t, "the error", l.Admit(http.Header{}, r.WithContext(t.Context())), nil)
+	expect(t, "the error", l.Begin(httptest.NewRecorder(), r.WithContext(t.Context()), "/").Err(), nil)
 	client.Close()
 	_, err := r.Body.Read(make([]byte, 1))
 	expect(t, "reading the original", err, io.ErrClosedPipe)

@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/node"
@@ -87,7 +86,7 @@ func TestAnInstanceIsNotReadyIfTheServersRefuseItsLimits(t *testing.T) {
 	expect(t, "the status", w.Code, http.StatusServiceUnavailable)
 	expect(t, w.Body.String(), strings.Contains(w.Body.String(), "check their setting caller_limits"), true)
 
-	expect(t, "a request under the rules", send(httpfront.Middleware(onlyRules.Rules())(ok()), "/").Code, http.StatusOK)
+	expect(t, "a request under the rules", send(onlyRules.RulesHandler(ok()), "/").Code, http.StatusOK)
 	expect(t, "a program without limits in code", send(onlyRules.Readiness(), "/readyz").Code, http.StatusOK)
 }
 
@@ -107,7 +106,7 @@ func TestAnInstanceServesWithoutItsServers(t *testing.T) {
 	for _, want := range []int{http.StatusOK, http.StatusOK, http.StatusOK, http.StatusTooManyRequests} {
 		expect(t, "the status", send(limited, "/").Code, want)
 	}
-	expect(t, "by the rules", passed(httpfront.Middleware(rl.Rules())(ok()), "/"), 2)
+	expect(t, "by the rules", passed(rl.RulesHandler(ok()), "/"), 2)
 	expect(t, "readiness", send(rl.Readiness(), "/readyz").Code, http.StatusOK)
 
 	metrics := call(rl.Admin(), local, "GET", "/metrics", "").Body.String()

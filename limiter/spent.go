@@ -5,8 +5,19 @@ import (
 	"net/http"
 	"sync/atomic"
 
+	"github.com/ringlimit/ringlimit/internal/front/spent"
 	"github.com/ringlimit/ringlimit/limit"
 )
+
+// ReportCost reports the real cost of an incoming HTTP request or gRPC call, for limits with an [Estimate]. The context
+// must be the handler's, or be derived from it. Without such a call, the request costs what it held.
+//
+//	answer := generate(r)
+//	limiter.ReportCost(r.Context(), answer.Tokens)
+//
+// n is the total cost, so the last call before the handler returns wins. ReportCost does nothing if n is negative or the
+// request holds nothing. It may be called from any goroutine.
+func ReportCost(ctx context.Context, n int64) { spent.Report(ctx, n) }
 
 // Spent reports the real cost of a request that went through [Policy.Transport], for a policy with [Estimate]. Call it
 // before you close the response's body. Without such a call, the request costs what it held.
@@ -16,7 +27,7 @@ import (
 //	limiter.Spent(response, answer.Tokens)
 //
 // Spent does nothing if n is negative or the request holds nothing. The handler of an incoming request reports its cost
-// with [github.com/ringlimit/ringlimit/front/httpfront.Spent] instead.
+// with [ReportCost] instead.
 func Spent(response *http.Response, n int64) {
 	if n < 0 || response == nil || response.Request == nil {
 		return

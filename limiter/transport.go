@@ -27,7 +27,7 @@ import (
 // To apply several policies, nest their transports. The outermost transport waits first, and the cost that you pass to
 // [Spent] applies to each policy with [Estimate].
 func (p *Policy) Transport(base http.RoundTripper) http.RoundTripper {
-	return &transport{base: base, policy: p, options: p.options.forOutgoing(), setKey: p.setKey, obeysRetryAfter: true}
+	return &transport{base: base, policy: p, options: p.options.forOutgoing()}
 }
 
 // forOutgoing returns the options without the defaults that read a request.
@@ -49,9 +49,6 @@ type transport struct {
 	base    http.RoundTripper // nil means http.DefaultTransport, which tests may replace at any time
 	policy  *Policy
 	options options
-	setKey  func(req *limit.Request, key string)
-
-	obeysRetryAfter bool
 }
 
 func (t *transport) next() http.RoundTripper {
@@ -67,7 +64,7 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	req := limit.Request{Limit: &t.policy.limit}
 	t.options.describe(r, &req)
-	t.setKey(&req, cmp.Or(req.Key, strings.ToLower(r.URL.Host)))
+	t.policy.setKey(&req, cmp.Or(req.Key, strings.ToLower(r.URL.Host)))
 	hold, err := t.policy.acquire(r.Context(), req)
 	if err != nil {
 		noteRefusal(r.Context())
@@ -77,7 +74,7 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	response, err := t.send(r, hold)
-	if err == nil && response != nil && t.obeysRetryAfter {
+	if err == nil && response != nil {
 		t.policy.pauseOf(req.Key).obey(response)
 	}
 	return response, err

@@ -90,11 +90,6 @@ func (p *Policy) acquire(ctx context.Context, req limit.Request) (*limit.Hold, e
 	return req.Holds.Hold(), err
 }
 
-// A waiter is a node, or the limiter of package ringlimittest, which waits by its own clock.
-type waiter interface {
-	Wait(ctx context.Context, req limit.Request) error
-}
-
 // await returns nil once req is allowed and its turn has come.
 func (p *Policy) await(ctx context.Context, req limit.Request) error {
 	p.warnIfCounted(ctx, &req)
@@ -103,8 +98,8 @@ func (p *Policy) await(ctx context.Context, req limit.Request) error {
 		return caller.Admitted(ctx)
 	}
 	ctx = wait.WithPause(ctx, p.pauseOf(req.Key).left)
-	if w, ok := p.limiter.checker.(waiter); ok {
-		return w.Wait(ctx, req)
+	if p.limiter.checker.Wait != nil {
+		return p.limiter.checker.Wait(ctx, req)
 	}
 	caller.Lines = &p.limiter.waiting
 	caller.SitsOut = isTemporary

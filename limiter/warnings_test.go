@@ -8,7 +8,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 )
@@ -64,7 +63,7 @@ func TestCountingARequestTwiceWarnsOnce(t *testing.T) {
 }
 
 func TestSpentWithoutAnEstimateWarnsOnce(t *testing.T) {
-	spend := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { httpfront.Spent(r, 2) })
+	spend := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { ReportCost(r.Context(), 2) })
 	skipAll := Skip(func(*http.Request) bool { return true })
 	for name, test := range map[string]struct {
 		per     time.Duration

@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/remote"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -15,8 +15,7 @@ import (
 
 // A timedChecker is a checker whose time a test controls.
 type timedChecker interface {
-	front.Checker
-	front.Resetter
+	backend.Complete
 	Now() time.Time
 	Advance(time.Duration)
 }

@@ -9,7 +9,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
@@ -44,7 +43,7 @@ func TestLawEachWindowOfOneNameHolds(t *testing.T) {
 
 func TestTwoServicesWithOneName(t *testing.T) {
 	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
-		spend := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { httpfront.Spent(r, 1) })
+		spend := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { ReportCost(r.Context(), 1) })
 		for _, estimate := range []int64{0, 1} {
 			clock := newChecker(nil)
 			hourly := New(clock).Limit("api", 5, time.Hour, Estimate(estimate))(spend)

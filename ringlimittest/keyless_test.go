@@ -7,6 +7,9 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
+	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 	"github.com/ringlimit/ringlimit/rules"
@@ -39,7 +42,7 @@ func TestAnUnusableRouteDoesNotEvadeTheLists(t *testing.T) {
 			"X-Forwarded-Method": {"GET"}, "X-Forwarded-Uri": c.clientURI,
 		}
 		w := httptest.NewRecorder()
-		httpfront.New(httpfront.Config{Checker: l, Identity: identity}).ServeHTTP(w, r)
+		httpapi.New(httpapi.Config{Checker: fronttest.Node(l), Identity: (*gate.Identity)(identity)}).ServeHTTP(w, r)
 		if w.Code != c.want {
 			t.Errorf("%s: got status %d, want %d", name, w.Code, c.want)
 		}

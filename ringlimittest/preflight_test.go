@@ -8,6 +8,9 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
+	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 	"github.com/ringlimit/ringlimit/rules"
@@ -83,7 +86,7 @@ func TestAnonymousPreflightsCountOnlyByAddress(t *testing.T) {
 		}
 		for _, target := range []string{"/orders", "/v1/authorize"} {
 			cfg := httpfront.Config{Checker: limiterWithDefaults(t, test.tier, test.more), Identity: identity}
-			var h http.Handler = httpfront.New(cfg)
+			var h http.Handler = httpapi.New(httpapi.Config{Checker: fronttest.Node(cfg.Checker), Identity: (*gate.Identity)(identity)})
 			if target == "/orders" {
 				h = httpfront.Middleware(cfg)(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 			}
@@ -103,7 +106,7 @@ func TestPreflightInACheck(t *testing.T) {
 	r := httptest.NewRequest(http.MethodPost, "/v1/check", strings.NewReader(body))
 	r.Header.Set("Content-Type", "application/json")
 	w := httptest.NewRecorder()
-	httpfront.New(httpfront.Config{Checker: l, Explainer: l}).ServeHTTP(w, r)
+	httpapi.New(httpapi.Config{Checker: fronttest.Node(l)}).ServeHTTP(w, r)
 	got := w.Body.String()
 	if !strings.Contains(got, `"rule":"per-ip"`) || strings.Count(got, "skipped: the request is a CORS preflight") != 1 {
 		t.Errorf("the response is %s", got)

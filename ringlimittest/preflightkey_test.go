@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
+	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 )
@@ -180,7 +182,7 @@ func TestAnonymousPreflightsSkipARuleByClientAndAttribute(t *testing.T) {
 // The gateway forwards the body, whatever ringlimit does with its own copy.
 func TestAuthorizeTakesNoUnknownLengthForAPreflight(t *testing.T) {
 	for _, proto := range []int{1, 2, 3} {
-		server := httpfront.New(httpfront.Config{Checker: limiterWithDefaults(t, anonymousQuota, "")})
+		server := httpapi.New(httpapi.Config{Checker: fronttest.Node(limiterWithDefaults(t, anonymousQuota, ""))})
 		gateway := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			r.ProtoMajor = proto
 			r.ContentLength = -1
@@ -198,7 +200,7 @@ func TestExplanationOfAPreflightWithAKey(t *testing.T) {
 		r := httptest.NewRequest(http.MethodPost, "/v1/check", strings.NewReader(`{"key":"ann","preflight":true,"explain":true`+fields+`}`))
 		r.Header.Set("Content-Type", "application/json")
 		w := httptest.NewRecorder()
-		httpfront.New(httpfront.Config{Checker: l, Explainer: l}).ServeHTTP(w, r)
+		httpapi.New(httpapi.Config{Checker: fronttest.Node(l)}).ServeHTTP(w, r)
 		if got := w.Body.String(); !strings.Contains(got, "; CORS preflights have a separate counter") {
 			t.Errorf("the response is %s", got)
 		}

@@ -10,8 +10,3 @@ import (
 func (l *Limiter) Reset(ctx context.Context, req limit.Request, rule string) (limit.ResetResult, error) {
 	return l.view.Reset(ctx, req, rule)
 }
-
-// ResetDescriptors resets the counters of Envoy's descriptors, as ringlimit.Node.ResetDescriptors does.
-func (l *Limiter) ResetDescriptors(ctx context.Context, domain string, descriptors ...string) (limit.ResetResult, error) {
-	return l.view.ResetDescriptors(ctx, domain, descriptors...)
-}

@@ -16,6 +16,7 @@ import (
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/engine"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
@@ -27,6 +28,7 @@ import (
 // clock starts at midnight on 2000-01-01 UTC. The clock moves only when you call Advance, or when a
 // request would have to wait. A Limiter is safe for concurrent use.
 type Limiter struct {
+	hidden
 	engine *engine.Engine
 	view   *usage.View
 	holds  *hold.Registry
@@ -36,6 +38,24 @@ type Limiter struct {
 	table   *engine.Table
 	settled chan struct{} // closed and replaced by each settle
 }
+
+type hidden = backend.Hidden
+
+// The middleware and package limiter look for these at run time, and would do less without them.
+var _ interface {
+	backend.Complete
+	backend.Waiter
+	backend.Clock
+	backend.Hider
+} = (*Limiter)(nil)
+
+// lists applies blocked and exempt to requests without a key.
+type lists struct {
+	backend.NoLocal
+	engine *engine.Engine
+}
+
+func (l lists) CheckLists(req limit.Request) (limit.Verdict, bool) { return l.engine.CheckLists(req) }
 
 // New returns a Limiter with no usage recorded. If there are no rules, it allows every request.
 func New(set *rules.Set) *Limiter {
@@ -49,6 +69,7 @@ func New(set *rules.Set) *Limiter {
 	view := l.engine.ViewConfig()
 	view.Search = counters{l}.search
 	l.view = usage.New(view)
+	l.hidden = backend.Hide(lists{engine: l.engine})
 	return l
 }
 
@@ -93,11 +114,6 @@ func (l *Limiter) Check(ctx context.Context, req limit.Request) (limit.Verdict, 
 // CheckAll decides many requests, as ringlimit.Node.CheckAll does.
 func (l *Limiter) CheckAll(ctx context.Context, reqs []limit.Request, answer func(i int, v *limit.Verdict, err error)) {
 	l.engine.CheckAll(ctx, reqs, answer)
-}
-
-// CheckLists answers a request that is blocked or exempt, as ringlimit.Node.CheckLists does.
-func (l *Limiter) CheckLists(req limit.Request) (v limit.Verdict, listed bool) {
-	return l.engine.CheckLists(req)
 }
 
 // Wait is like ringlimit.Node.Wait, but advances the time instead of sleeping. Time does not free a slot of

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/bench/load"
-	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/sidebyside"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -74,7 +74,7 @@ func (b *insideEach) Caller(i int) load.Ask {
 	return func(ctx context.Context, keys []string) (int, error) {
 		var admitted atomic.Int64
 		var failed atomic.Pointer[error]
-		front.SideBySide(len(keys), func(i int) (string, bool) { return keys[i], true }, func(i int) {
+		sidebyside.Run(len(keys), func(i int) (string, bool) { return keys[i], true }, func(i int) {
 			n, err := ask(ctx, keys[i:i+1])
 			if err != nil {
 				failed.Store(&err)

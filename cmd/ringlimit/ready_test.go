@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 )
 
 func TestReadyJudgesOneNode(t *testing.T) {
@@ -21,10 +21,10 @@ func TestReadyJudgesOneNode(t *testing.T) {
 		code int
 		want string
 	}{
-		{httpfront.New(httpfront.Config{}), exitOK, "ready\n"},
-		{httpfront.New(httpfront.Config{Joined: works, Serving: fails("n2 and n3 are silent")}), exitOK, "ready\n"},
-		{httpfront.New(httpfront.Config{Joined: fails("waiting for n2")}), exitNo, "not ready: waiting for n2\n"},
-		{httpfront.New(httpfront.Config{Ready: fails("leaving")}), exitNo, "not ready: leaving\n"},
+		{httpapi.New(httpapi.Config{}), exitOK, "ready\n"},
+		{httpapi.New(httpapi.Config{Joined: works, Serving: fails("n2 and n3 are silent")}), exitOK, "ready\n"},
+		{httpapi.New(httpapi.Config{Joined: fails("waiting for n2")}), exitNo, "not ready: waiting for n2\n"},
+		{httpapi.New(httpapi.Config{Ready: fails("leaving")}), exitNo, "not ready: leaving\n"},
 		{http.NotFoundHandler(), exitError, "is it a ringlimit node?\n"},
 	} {
 		server := httptest.NewServer(test.node)

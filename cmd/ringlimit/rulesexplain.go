@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -44,7 +44,7 @@ uses no quota.`,
 				fmt.Fprintln(c.stderr, "warning:", err)
 			}
 			addr := addressInKey(req.Key, req.Literal)
-			if req.IP, err = front.ParseIP("ip", cmp.Or(ip, addr)); err != nil {
+			if req.IP, err = respond.ParseIP("ip", cmp.Or(ip, addr)); err != nil {
 				return err
 			}
 			if account != "" {

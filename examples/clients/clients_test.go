@@ -62,7 +62,7 @@ func serve(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := grpcfront.New(grpcfront.Config{Checker: node, Explainer: node})
+	server := grpcfront.New(grpcfront.Config{Checker: node})
 	go server.Serve(l)
 	t.Cleanup(func() {
 		server.Stop(t.Context())

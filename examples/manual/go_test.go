@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/admin"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/limiter"
 	"github.com/ringlimit/ringlimit/rules"
 )
 
@@ -95,7 +96,7 @@ func Example_httpMiddleware() {
 	})
 	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		answer := generate(r)
-		httpfront.Spent(r, answer.Tokens) // the total cost; a later call replaces it
+		limiter.ReportCost(r.Context(), answer.Tokens) // the total cost; a later call replaces it
 	})
 	log.Print(http.ListenAndServe("127.0.0.1:8080", limited(handler)))
 }

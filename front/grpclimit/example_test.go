@@ -13,13 +13,14 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/ringlimit/ringlimit/front/grpclimit"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/ringlimittest"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 func Example() {
 	limiter := ringlimittest.New(rules.MustNew(rules.Tier("default", rules.PerMinute("calls", 2)))) // or a node, or a client
-	service, stop := serve(grpclimit.Config{Checker: limiter})
+	service, stop := serve(httpfront.Config{Checker: limiter})
 	defer stop()
 	for range 3 {
 		_, err := service.Check(context.Background(), &healthpb.HealthCheckRequest{})
@@ -32,8 +33,9 @@ func Example() {
 }
 
 // serve starts a limited server, and returns a client of it.
-func serve(cfg grpclimit.Config) (_ healthpb.HealthClient, stop func()) {
-	server := grpc.NewServer(grpc.UnaryInterceptor(grpclimit.Unary(cfg)), grpc.StreamInterceptor(grpclimit.Stream(cfg)))
+func serve(cfg httpfront.Config) (_ healthpb.HealthClient, stop func()) {
+	unary, stream := grpclimit.Interceptors(cfg)
+	server := grpc.NewServer(grpc.UnaryInterceptor(unary), grpc.StreamInterceptor(stream))
 	healthpb.RegisterHealthServer(server, health.NewServer())
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

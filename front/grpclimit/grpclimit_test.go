@@ -3,6 +3,7 @@ package grpclimit_test
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"slices"
 	"testing"
 	"time"
@@ -17,9 +18,9 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/grpclimit"
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 func limiter(r ...rules.Rule) *ringlimittest.Limiter {
@@ -34,7 +35,7 @@ func call(t *testing.T, c healthpb.HealthClient, pairs ...string) codes.Code {
 func TestCallsAreToldTheirLimits(t *testing.T) {
 	rule := rules.PerMinute("calls", 1)
 	rule.NoJitter = true
-	c, stop := serve(grpclimit.Config{Checker: limiter(rule)})
+	c, stop := serve(httpfront.Config{Checker: limiter(rule)})
 	defer stop()
 	var header, trailer metadata.MD
 	if _, err := c.Check(t.Context(), &healthpb.HealthCheckRequest{}, grpc.Header(&header)); err != nil || !slices.Equal(header["ratelimit-remaining"], []string{"0"}) {
@@ -51,7 +52,7 @@ func TestCallsAreToldTheirLimits(t *testing.T) {
 }
 
 func TestStreamsHaveTheirRoute(t *testing.T) {
-	c, stop := serve(grpclimit.Config{Checker: limiter(rules.PerMinute("watches", 1).For("POST /grpc.health.v1.Health/Watch"))})
+	c, stop := serve(httpfront.Config{Checker: limiter(rules.PerMinute("watches", 1).For("POST /grpc.health.v1.Health/Watch"))})
 	defer stop()
 	for _, want := range []codes.Code{codes.OK, codes.ResourceExhausted} {
 		stream, err := c.Watch(t.Context(), &healthpb.HealthCheckRequest{})
@@ -68,7 +69,7 @@ func TestStreamsHaveTheirRoute(t *testing.T) {
 }
 
 func TestMadeUpKeysAreBoundByTheAddress(t *testing.T) {
-	c, stop := serve(grpclimit.Config{Checker: limiter(rules.PerMinute("calls", 1))})
+	c, stop := serve(httpfront.Config{Checker: limiter(rules.PerMinute("calls", 1))})
 	defer stop()
 	admitted := 0
 	for i := range 30 {
@@ -84,7 +85,8 @@ func TestMadeUpKeysAreBoundByTheAddress(t *testing.T) {
 func TestRequest(t *testing.T) {
 	l := limiter(rules.Paced("calls", 1, time.Hour, 1))
 	began := l.Now()
-	c, stop := serve(grpclimit.Config{Checker: l, Request: func(ctx context.Context, q *limit.Request) error {
+	c, stop := serve(httpfront.Config{Checker: l, Request: func(r *http.Request, q *limit.Request) error {
+		ctx := r.Context()
 		switch q.Key = metadata.ValueFromIncomingContext(ctx, "user")[0]; q.Key {
 		case "banned":
 			return status.Error(codes.PermissionDenied, "no")
@@ -107,7 +109,7 @@ func TestWithoutANode(t *testing.T) {
 	for open, want := range map[bool]codes.Code{false: codes.Unavailable, true: codes.OK} {
 		l := limiter(rules.PerMinute("calls", 1))
 		l.Fail(context.DeadlineExceeded)
-		c, stop := serve(grpclimit.Config{Checker: l, FailOpen: open})
+		c, stop := serve(httpfront.Config{Checker: l, FailOpen: open})
 		if got := call(t, c); got != want {
 			t.Errorf("FailOpen %v: %v, want %v", open, got, want)
 		}
@@ -126,7 +128,7 @@ func (h hurried) Check(ctx context.Context, req limit.Request) (limit.Verdict, e
 }
 
 func TestADeadlineIsNoWayAroundTheLimit(t *testing.T) {
-	intercept := grpclimit.Unary(grpclimit.Config{Checker: hurried{limiter(rules.PerMinute("calls", 0))}})
+	intercept := unaryInterceptor(httpfront.Config{Checker: hurried{limiter(rules.PerMinute("calls", 0))}})
 	for timeout, want := range map[time.Duration]codes.Code{time.Hour: codes.ResourceExhausted, 0: codes.DeadlineExceeded} {
 		ctx, cancel := context.WithTimeout(metadata.NewIncomingContext(t.Context(), metadata.Pairs("x-api-key", "a")), timeout)
 		_, err := intercept(ctx, nil, &grpc.UnaryServerInfo{FullMethod: "/a.B/C"}, func(context.Context, any) (any, error) { return nil, nil })
@@ -142,7 +144,7 @@ func TestTheAuthorityIsTheHost(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, stop := serve(grpclimit.Config{Checker: limiter(rule), Identity: identity})
+	c, stop := serve(httpfront.Config{Checker: limiter(rule), Identity: identity})
 	defer stop()
 	for _, want := range []codes.Code{codes.OK, codes.ResourceExhausted} {
 		if got := call(t, c, "x-api-key", want.String()); got != want {
@@ -154,7 +156,7 @@ func TestTheAuthorityIsTheHost(t *testing.T) {
 func TestACallTakesNoTurnAfterItsDeadline(t *testing.T) {
 	l := limiter(rules.Paced("calls", 1, time.Hour, 10))
 	began := l.Now()
-	c, stop := serve(grpclimit.Config{Checker: l})
+	c, stop := serve(httpfront.Config{Checker: l})
 	defer stop()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -166,4 +168,14 @@ func TestACallTakesNoTurnAfterItsDeadline(t *testing.T) {
 	if code := call(t, c); code != codes.OK || l.Now().Sub(began) != time.Hour {
 		t.Errorf("a call without a deadline: %v after %v, want the turn after an hour", code, l.Now().Sub(began))
 	}
+}
+
+func unaryInterceptor(cfg httpfront.Config) grpc.UnaryServerInterceptor {
+	unary, _ := grpclimit.Interceptors(cfg)
+	return unary
+}
+
+func streamInterceptor(cfg httpfront.Config) grpc.StreamServerInterceptor {
+	_, stream := grpclimit.Interceptors(cfg)
+	return stream
 }

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 
-	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/internal/front/nested"
 )
 
@@ -90,6 +90,6 @@ func (c *call) withoutLimitHeaders(md metadata.MD) metadata.MD {
 		return md
 	}
 	md = maps.Clone(md)
-	maps.DeleteFunc(md, func(key string, _ []string) bool { return front.IsLimitHeader(key) })
+	maps.DeleteFunc(md, func(key string, _ []string) bool { return limitheaders.Includes(key) })
 	return md
 }

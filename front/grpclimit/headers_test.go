@@ -11,8 +11,8 @@ import (
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/metadata"
 
-	"github.com/ringlimit/ringlimit/front/grpclimit"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // proxy passes on the header metadata of a backend that has its own limits.
@@ -32,11 +32,11 @@ func (proxy) Watch(_ *healthpb.HealthCheckRequest, stream healthpb.Health_WatchS
 }
 
 func TestHeadersAreSentOnce(t *testing.T) {
-	first := grpclimit.Config{Checker: limiter(rules.PerMinute("first", 9))}
-	second := grpclimit.Config{Checker: limiter(rules.PerMinute("second", 5))}
+	first := httpfront.Config{Checker: limiter(rules.PerMinute("first", 9))}
+	second := httpfront.Config{Checker: limiter(rules.PerMinute("second", 5))}
 	server := grpc.NewServer(
-		grpc.ChainUnaryInterceptor(grpclimit.Unary(first), grpclimit.Unary(second)),
-		grpc.ChainStreamInterceptor(grpclimit.Stream(first), grpclimit.Stream(second)))
+		grpc.ChainUnaryInterceptor(unaryInterceptor(first), unaryInterceptor(second)),
+		grpc.ChainStreamInterceptor(streamInterceptor(first), streamInterceptor(second)))
 	healthpb.RegisterHealthServer(server, proxy{})
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

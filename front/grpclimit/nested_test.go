@@ -2,6 +2,7 @@ package grpclimit_test
 
 import (
 	"context"
+	"net/http"
 	"testing"
 
 	"google.golang.org/grpc"
@@ -9,9 +10,9 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
-	"github.com/ringlimit/ringlimit/front/grpclimit"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // contextStream is a stream that has nothing but a context.
@@ -22,18 +23,18 @@ type contextStream struct {
 
 func (s contextStream) Context() context.Context { return s.ctx }
 
-func callUnaryChain(ctx context.Context, outer, inner grpclimit.Config) error {
+func callUnaryChain(ctx context.Context, outer, inner httpfront.Config) error {
 	info := &grpc.UnaryServerInfo{FullMethod: "/a.B/C"}
-	_, err := grpclimit.Unary(outer)(ctx, nil, info, func(ctx context.Context, req any) (any, error) {
-		return grpclimit.Unary(inner)(ctx, req, info, func(context.Context, any) (any, error) { return nil, nil })
+	_, err := unaryInterceptor(outer)(ctx, nil, info, func(ctx context.Context, req any) (any, error) {
+		return unaryInterceptor(inner)(ctx, req, info, func(context.Context, any) (any, error) { return nil, nil })
 	})
 	return err
 }
 
-func callStreamChain(ctx context.Context, outer, inner grpclimit.Config) error {
+func callStreamChain(ctx context.Context, outer, inner httpfront.Config) error {
 	info := &grpc.StreamServerInfo{FullMethod: "/a.B/C"}
-	return grpclimit.Stream(outer)(nil, contextStream{ctx: ctx}, info, func(_ any, stream grpc.ServerStream) error {
-		return grpclimit.Stream(inner)(nil, stream, info, func(any, grpc.ServerStream) error { return nil })
+	return streamInterceptor(outer)(nil, contextStream{ctx: ctx}, info, func(_ any, stream grpc.ServerStream) error {
+		return streamInterceptor(inner)(nil, stream, info, func(any, grpc.ServerStream) error { return nil })
 	})
 }
 
@@ -41,17 +42,17 @@ func TestALaterInterceptorsDenialIsRefunded(t *testing.T) {
 	tokens := rules.PerHour("tokens", 1000)
 	tokens.Estimate = 100
 	ctx := metadata.NewIncomingContext(t.Context(), metadata.Pairs("x-api-key", "ann"))
-	chains := map[string]func(context.Context, grpclimit.Config, grpclimit.Config) error{"unary": callUnaryChain, "stream": callStreamChain}
+	chains := map[string]func(context.Context, httpfront.Config, httpfront.Config) error{"unary": callUnaryChain, "stream": callStreamChain}
 	for kind, callChain := range chains {
 		for innerKey, wantCalls := range map[string]int64{"ann": 2, "acme": 5} {
 			outer := limiter(rules.PerHour("calls", 10), tokens)
-			inner := grpclimit.Config{Checker: limiter(rules.PerHour("burst", 2)), Request: func(_ context.Context, q *limit.Request) error {
+			inner := httpfront.Config{Checker: limiter(rules.PerHour("burst", 2)), Request: func(_ *http.Request, q *limit.Request) error {
 				q.Key = innerKey
 				return nil
 			}}
 			var err error
 			for range 5 {
-				err = callChain(ctx, grpclimit.Config{Checker: outer}, inner)
+				err = callChain(ctx, httpfront.Config{Checker: outer}, inner)
 			}
 			v, _ := outer.Check(ctx, limit.Request{Key: "ann", Peek: true})
 			calls, spent := 10-v.Limits()[0].Remaining, 1000-v.Limits()[1].Remaining

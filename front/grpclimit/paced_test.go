@@ -10,10 +10,10 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
-	"github.com/ringlimit/ringlimit/front/grpclimit"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/ringlimittest"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // concurrentCallers is a limiter whose clock does not move while a call waits, as if each call had its own goroutine.
@@ -28,7 +28,7 @@ func (concurrentCallers) Sleep(ctx context.Context, d time.Duration) error {
 func TestCallsWithDeadlinesUseAllTurns(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		l := ringlimittest.New(rules.MustNew(rules.Tier("default", rules.Paced("calls", 50, time.Second, 1000))))
-		intercept := grpclimit.Unary(grpclimit.Config{Checker: concurrentCallers{l}})
+		intercept := unaryInterceptor(httpfront.Config{Checker: concurrentCallers{l}})
 		caller := metadata.NewIncomingContext(t.Context(), metadata.Pairs("x-api-key", "alice"))
 		handler := func(context.Context, any) (any, error) { return "served", nil }
 		served := 0

@@ -13,8 +13,9 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/ringlimit/ringlimit/front/grpclimit"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // working is a service whose calls and streams do the same work.
@@ -33,8 +34,8 @@ func (s working) Watch(_ *healthpb.HealthCheckRequest, stream healthpb.Health_Wa
 	return nil
 }
 
-func serveWork(t *testing.T, cfg grpclimit.Config, work func(context.Context)) healthpb.HealthClient {
-	server := grpc.NewServer(grpc.UnaryInterceptor(grpclimit.Unary(cfg)), grpc.StreamInterceptor(grpclimit.Stream(cfg)))
+func serveWork(t *testing.T, cfg httpfront.Config, work func(context.Context)) healthpb.HealthClient {
+	server := grpc.NewServer(grpc.UnaryInterceptor(unaryInterceptor(cfg)), grpc.StreamInterceptor(streamInterceptor(cfg)))
 	healthpb.RegisterHealthServer(server, working{work: work})
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -65,7 +66,7 @@ func TestCallsAndStreamsHoldUntilTheirCostIsKnown(t *testing.T) {
 		}, 100},
 	} {
 		l, peek := limiter(tokens, rules.AtOnce("slots", 1)), limit.Request{Key: "k", Peek: true}
-		c := serveWork(t, grpclimit.Config{Checker: l, CostHeader: "X-Cost"}, func(ctx context.Context) {
+		c := serveWork(t, httpfront.Config{Checker: l, CostHeader: "X-Cost"}, func(ctx context.Context) {
 			if v, _ := l.Check(ctx, peek); v.Reason != limit.InUse {
 				t.Errorf("%s: the slot is not taken", name)
 			}

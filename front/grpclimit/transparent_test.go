@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -17,11 +18,12 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/grpc/test/bufconn"
 
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/grpclimit"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 const retryPolicy = `{"methodConfig": [{"name": [{}], "retryPolicy": {"maxAttempts": 3, "initialBackoff": "1s",
@@ -130,7 +132,7 @@ func recoverInto(err *error) {
 	}
 }
 
-func (o *observed) serve(t *testing.T, configs []grpclimit.Config) healthpb.HealthClient {
+func (o *observed) serve(t *testing.T, configs []httpfront.Config) healthpb.HealthClient {
 	options := []grpc.ServerOption{
 		grpc.UnaryInterceptor(func(ctx context.Context, req any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (_ any, err error) {
 			defer recoverInto(&err)
@@ -142,7 +144,7 @@ func (o *observed) serve(t *testing.T, configs []grpclimit.Config) healthpb.Heal
 		}),
 	}
 	for _, cfg := range configs {
-		options = append(options, grpc.ChainUnaryInterceptor(grpclimit.Unary(cfg)), grpc.ChainStreamInterceptor(grpclimit.Stream(cfg)))
+		options = append(options, grpc.ChainUnaryInterceptor(unaryInterceptor(cfg)), grpc.ChainStreamInterceptor(streamInterceptor(cfg)))
 	}
 	server := grpc.NewServer(options...)
 	healthpb.RegisterHealthServer(server, o)
@@ -162,7 +164,7 @@ func (o *observed) serve(t *testing.T, configs []grpclimit.Config) healthpb.Heal
 }
 
 // observe makes a call. It returns what was observed apart from the rate limit headers, and where these were.
-func observe(t *testing.T, kind callKind, streaming bool, configs ...grpclimit.Config) (transcript, where string) {
+func observe(t *testing.T, kind callKind, streaming bool, configs ...httpfront.Config) (transcript, where string) {
 	o := &observed{handle: kind.handle}
 	client := o.serve(t, configs)
 	ctx, cancel := context.WithTimeout(metadata.AppendToOutgoingContext(t.Context(), "x-api-key", "k"), time.Hour)
@@ -180,24 +182,24 @@ func observe(t *testing.T, kind callKind, streaming bool, configs ...grpclimit.C
 		_, err = client.Check(ctx, new(healthpb.HealthCheckRequest), grpc.Header(&header), grpc.Trailer(&trailer))
 	}
 	where = strings.Repeat("header", len(header["ratelimit-policy"])) + strings.Repeat("trailer", len(trailer["ratelimit-policy"]))
-	ours := func(key string, _ []string) bool { return front.IsLimitHeader(key) }
+	ours := func(key string, _ []string) bool { return limitheaders.Includes(key) }
 	maps.DeleteFunc(header, ours)
 	maps.DeleteFunc(trailer, ours)
 	o.note("client:", header, messages, err, trailer)
 	return o.transcript.String(), where
 }
 
-func everyOption() map[string][]grpclimit.Config {
+func everyOption() map[string][]httpfront.Config {
 	calls := rules.PerHour("calls", 1000)
 	tokens := rules.PerHour("tokens", 1000)
 	tokens.Estimate = 1
 	unreachable := limiter(calls)
 	unreachable.Fail(context.DeadlineExceeded)
-	user := func(_ context.Context, q *limit.Request) error {
+	user := func(_ *http.Request, q *limit.Request) error {
 		q.Key = "user"
 		return nil
 	}
-	return map[string][]grpclimit.Config{
+	return map[string][]httpfront.Config{
 		"defaults":   {{Checker: limiter(calls)}},
 		"a delay":    {{Checker: limiter(rules.Paced("pace", 1, time.Second, 1000))}},
 		"a hold":     {{Checker: limiter(rules.AtOnce("slots", 1000))}},
@@ -230,7 +232,7 @@ func TestAnAllowedCallBehavesAsWithoutTheLimiter(t *testing.T) {
 
 func TestALaterDenialKeepsItsHeaders(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		client := new(observed).serve(t, []grpclimit.Config{
+		client := new(observed).serve(t, []httpfront.Config{
 			{Checker: limiter(rules.PerHour("open", 5))},
 			{Checker: limiter(rules.PerHour("shut", 0))},
 		})

@@ -11,16 +11,18 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // gateHandler returns /v1/authorize or the middleware.
-func gateHandler(cfg Config, via entrypoint) http.Handler {
-	if via == viaAuthorize {
-		return New(cfg)
+func gateHandler(cfg Config, via gate.Entrypoint) http.Handler {
+	if via == gate.ViaAuthorize {
+		return NewAPI(cfg)
 	}
-	cfg.Edge = via == viaEdge
+	cfg.Edge = via == gate.ViaEdge
 	return Middleware(cfg)(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 }
 
@@ -35,61 +37,61 @@ func TestAttributeValues(t *testing.T) {
 	forwarded := func(uri string) []string { return []string{"X-Forwarded-Method: GET", "X-Forwarded-Uri: " + uri} }
 	for _, test := range []struct {
 		source       string
-		via          entrypoint
+		via          gate.Entrypoint
 		addr, target string
 		lines        []string
 		want         string
 	}{
-		{"header:x-org-ID", viaAuthorize, proxy, authorizePath, []string{"X-ORG-id:  Acme "}, "Acme"},
-		{"header:X-Org", viaMiddleware, client, "/", []string{"X-Org: acme"}, "acme"},
-		{"header:X-Org", viaEdge, client, "/", nil, absent},
-		{"header:X-Org", viaEdge, client, "/", []string{"X-Org: "}, absent},
-		{"header:X-Org", viaEdge, client, "/", []string{"X-Org: ", "X-Org: acme"}, refused},
-		{"header:X-Org", viaEdge, client, "/", []string{"X-Org: \xff"}, keytext.Hash("\xff")},
-		{"header:X-Org", viaEdge, client, "/", []string{"X-Org: " + long}, keytext.Hash(long)},
+		{"header:x-org-ID", gate.ViaAuthorize, proxy, gate.AuthorizePath, []string{"X-ORG-id:  Acme "}, "Acme"},
+		{"header:X-Org", gate.ViaMiddleware, client, "/", []string{"X-Org: acme"}, "acme"},
+		{"header:X-Org", gate.ViaEdge, client, "/", nil, absent},
+		{"header:X-Org", gate.ViaEdge, client, "/", []string{"X-Org: "}, absent},
+		{"header:X-Org", gate.ViaEdge, client, "/", []string{"X-Org: ", "X-Org: acme"}, refused},
+		{"header:X-Org", gate.ViaEdge, client, "/", []string{"X-Org: \xff"}, keytext.Hash("\xff")},
+		{"header:X-Org", gate.ViaEdge, client, "/", []string{"X-Org: " + long}, keytext.Hash(long)},
 
-		{"host", viaAuthorize, proxy, authorizePath, []string{"X-Forwarded-Host: API.Example.:8443"}, "api.example"},
-		{"host", viaAuthorize, proxy, "http://Own.example:80/v1/authorize/a", nil, "own.example"},
-		{"host", viaAuthorize, proxy, authorizePath, []string{"X-Forwarded-Host: a.example:80:81"}, "a.example"},
-		{"host", viaAuthorize, proxy, authorizePath, []string{"X-Forwarded-Host: [2001:DB8:0::1]:80"}, "2001:db8::1"},
-		{"host", viaAuthorize, proxy, authorizePath, []string{"X-Forwarded-Host: a.example, b.example"}, refused},
-		{"host", viaAuthorize, proxy, authorizePath, []string{"X-Forwarded-Host: a.example", "X-Forwarded-Host: b"}, refused},
-		{"host", viaEdge, client, "http://:80/", nil, refused},
-		{"host", viaEdge, client, "http://./", nil, refused},
-		{"host", viaMiddleware, proxy, "http://own.example/", []string{"X-Forwarded-Host: a.example"}, "own.example"},
-		{"host:x-forwarded-host", viaMiddleware, proxy, "http://own.example/", []string{"X-Forwarded-Host: A.example:80"}, "a.example"},
-		{"host:x-forwarded-host", viaMiddleware, proxy, "http://own.example/", nil, "own.example"},
-		{"host:x-forwarded-host", viaMiddleware, client, "http://own.example/", []string{"X-Forwarded-Host: a.example"}, "own.example"},
-		{"host:X-Site", viaAuthorize, proxy, authorizePath, []string{"X-Forwarded-Host: a.example", "X-Site: b.example"}, "b.example"},
-		{"host", viaMiddleware, client, "http://own.example/", []string{"X-Forwarded-Host: a.example"}, "own.example"},
-		{"host", viaEdge, proxy, "http://own.example/", []string{"X-Forwarded-Host: a.example"}, "own.example"},
+		{"host", gate.ViaAuthorize, proxy, gate.AuthorizePath, []string{"X-Forwarded-Host: API.Example.:8443"}, "api.example"},
+		{"host", gate.ViaAuthorize, proxy, "http://Own.example:80/v1/authorize/a", nil, "own.example"},
+		{"host", gate.ViaAuthorize, proxy, gate.AuthorizePath, []string{"X-Forwarded-Host: a.example:80:81"}, "a.example"},
+		{"host", gate.ViaAuthorize, proxy, gate.AuthorizePath, []string{"X-Forwarded-Host: [2001:DB8:0::1]:80"}, "2001:db8::1"},
+		{"host", gate.ViaAuthorize, proxy, gate.AuthorizePath, []string{"X-Forwarded-Host: a.example, b.example"}, refused},
+		{"host", gate.ViaAuthorize, proxy, gate.AuthorizePath, []string{"X-Forwarded-Host: a.example", "X-Forwarded-Host: b"}, refused},
+		{"host", gate.ViaEdge, client, "http://:80/", nil, refused},
+		{"host", gate.ViaEdge, client, "http://./", nil, refused},
+		{"host", gate.ViaMiddleware, proxy, "http://own.example/", []string{"X-Forwarded-Host: a.example"}, "own.example"},
+		{"host:x-forwarded-host", gate.ViaMiddleware, proxy, "http://own.example/", []string{"X-Forwarded-Host: A.example:80"}, "a.example"},
+		{"host:x-forwarded-host", gate.ViaMiddleware, proxy, "http://own.example/", nil, "own.example"},
+		{"host:x-forwarded-host", gate.ViaMiddleware, client, "http://own.example/", []string{"X-Forwarded-Host: a.example"}, "own.example"},
+		{"host:X-Site", gate.ViaAuthorize, proxy, gate.AuthorizePath, []string{"X-Forwarded-Host: a.example", "X-Site: b.example"}, "b.example"},
+		{"host", gate.ViaMiddleware, client, "http://own.example/", []string{"X-Forwarded-Host: a.example"}, "own.example"},
+		{"host", gate.ViaEdge, proxy, "http://own.example/", []string{"X-Forwarded-Host: a.example"}, "own.example"},
 
-		{"query:org", viaAuthorize, proxy, authorizePath + "?org=own", forwarded("/a?x=%zz;y&%6frg=a%20b"), "a b"},
-		{"query:org", viaAuthorize, proxy, authorizePath + "?org=own", nil, absent},
-		{"query:org", viaAuthorize, proxy, authorizePath + "/a?org=acme", nil, "acme"},
-		{"query:org", viaAuthorize, proxy, authorizePath, append(forwarded("/a"), "X-Original-Method: GET", "X-Original-URI: /a?org=a"), refused},
-		{"query:org", viaMiddleware, client, "/?org=own", forwarded("/?org=forged"), "own"},
-		{"query:org", viaMiddleware, proxy, "/?org=own", forwarded("/?org=forged"), "own"},
-		{"query:org", viaEdge, client, "/?org=a&org=a", nil, "a"},
-		{"query:org", viaEdge, client, "/?org=", nil, absent},
-		{"query:org", viaEdge, client, "/?org=&org=a", nil, refused},
-		{"query:org", viaEdge, client, "/?org=%zz", nil, refused},
-		{"query:org", viaEdge, client, "/?org=%ff", nil, keytext.Hash("\xff")},
-		{"query:org", viaEdge, client, "/?x=1;org=a", nil, refused},
-		{"query:org", viaAuthorize, proxy, authorizePath, forwarded("/?org=a#1"), refused},
+		{"query:org", gate.ViaAuthorize, proxy, gate.AuthorizePath + "?org=own", forwarded("/a?x=%zz;y&%6frg=a%20b"), "a b"},
+		{"query:org", gate.ViaAuthorize, proxy, gate.AuthorizePath + "?org=own", nil, absent},
+		{"query:org", gate.ViaAuthorize, proxy, gate.AuthorizePath + "/a?org=acme", nil, "acme"},
+		{"query:org", gate.ViaAuthorize, proxy, gate.AuthorizePath, append(forwarded("/a"), "X-Original-Method: GET", "X-Original-URI: /a?org=a"), refused},
+		{"query:org", gate.ViaMiddleware, client, "/?org=own", forwarded("/?org=forged"), "own"},
+		{"query:org", gate.ViaMiddleware, proxy, "/?org=own", forwarded("/?org=forged"), "own"},
+		{"query:org", gate.ViaEdge, client, "/?org=a&org=a", nil, "a"},
+		{"query:org", gate.ViaEdge, client, "/?org=", nil, absent},
+		{"query:org", gate.ViaEdge, client, "/?org=&org=a", nil, refused},
+		{"query:org", gate.ViaEdge, client, "/?org=%zz", nil, refused},
+		{"query:org", gate.ViaEdge, client, "/?org=%ff", nil, keytext.Hash("\xff")},
+		{"query:org", gate.ViaEdge, client, "/?x=1;org=a", nil, refused},
+		{"query:org", gate.ViaAuthorize, proxy, gate.AuthorizePath, forwarded("/?org=a#1"), refused},
 
-		{"cookie:org", viaEdge, client, "/", []string{"Cookie: a=b", `Cookie: xorg=c; org="%61cme"`}, "acme"},
-		{"cookie:org", viaEdge, client, "/", []string{`Cookie: org=ü\100%`}, `ü\100%`},
-		{"cookie:org", viaEdge, client, "/", []string{"Cookie: org=a", "Cookie: org=b"}, refused},
-		{"cookie:org", viaEdge, client, "/", []string{"Cookie: org="}, absent},
+		{"cookie:org", gate.ViaEdge, client, "/", []string{"Cookie: a=b", `Cookie: xorg=c; org="%61cme"`}, "acme"},
+		{"cookie:org", gate.ViaEdge, client, "/", []string{`Cookie: org=ü\100%`}, `ü\100%`},
+		{"cookie:org", gate.ViaEdge, client, "/", []string{"Cookie: org=a", "Cookie: org=b"}, refused},
+		{"cookie:org", gate.ViaEdge, client, "/", []string{"Cookie: org="}, absent},
 	} {
-		c := limited(t, 10)
+		c := fronttest.Limited(t, 10)
 		cfg := config(c)
 		cfg.Identity = identity(t, IdentityConfig{TrustedProxies: []string{"10.0.0.1"}, Attributes: map[string]string{"a": test.source}})
-		w := do(gateHandler(cfg, test.via), from(test.addr, "GET", test.target, test.lines...))
+		w := fronttest.Do(gateHandler(cfg, test.via), fronttest.From(test.addr, "GET", test.target, test.lines...))
 		got := fmt.Sprint("status ", w.Code)
-		if len(c.asked) > 0 {
-			value, ok := c.asked[0].Attributes["a"]
+		if len(c.Asked) > 0 {
+			value, ok := c.Asked[0].Attributes["a"]
 			got = value
 			if !ok {
 				got = absent
@@ -102,7 +104,7 @@ func TestAttributeValues(t *testing.T) {
 }
 
 func TestAttributesOfTheProgramTakePrecedence(t *testing.T) {
-	c := limited(t, 10)
+	c := fronttest.Limited(t, 10)
 	own := map[string]string{"org": "verified"}
 	cfg := config(c)
 	cfg.Identity = identity(t, IdentityConfig{Attributes: map[string]string{"org": "header:X-Org", "team": "query:team"}})
@@ -111,9 +113,9 @@ func TestAttributesOfTheProgramTakePrecedence(t *testing.T) {
 		q.Attributes = own
 		return nil
 	}
-	do(gateHandler(cfg, viaMiddleware), from("192.0.2.1:1", "GET", "/?team=rewritten", "X-Org: forged"))
+	fronttest.Do(gateHandler(cfg, gate.ViaMiddleware), fronttest.From("192.0.2.1:1", "GET", "/?team=rewritten", "X-Org: forged"))
 	want := map[string]string{"org": "verified", "team": "original"}
-	if got := c.asked[0].Attributes; !maps.Equal(got, want) || len(own) != 1 {
+	if got := c.Asked[0].Attributes; !maps.Equal(got, want) || len(own) != 1 {
 		t.Errorf("got %v, want %v; the program's map is now %v", got, want, own)
 	}
 }
@@ -134,14 +136,14 @@ func TestInvalidAttributeSettings(t *testing.T) {
 		`identity.attributes: has 33 entries`:                many,
 	} {
 		_, err := NewIdentity(IdentityConfig{Attributes: sources})
-		if _, ok := errors.AsType[*SettingError](err); !ok || !strings.Contains(err.Error(), want) {
+		if _, ok := errors.AsType[*gate.SettingError](err); !ok || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}
 }
 
 // countingByOrg is a Checker with a rule that counts by the attribute org.
-type countingByOrg struct{ *counters }
+type countingByOrg struct{ *fronttest.Counters }
 
 func (countingByOrg) CountedAttributes() map[string]string {
 	return map[string]string{"org": "per-org"}
@@ -158,21 +160,21 @@ func TestWarningAboutAnAttributeThatRequestsNeverHave(t *testing.T) {
 		}{
 			"not configured":    {nil, []string{"X-Org: a"}, 1, "add the attribute to identity.attributes"},
 			"logged once":       {nil, nil, 100, "add the attribute to identity.attributes"},
-			"not passed on":     {configured, nil, attributePatience, "passes on header:X-Org"},
-			"too early to tell": {configured, nil, attributePatience - 1, ""},
+			"not passed on":     {configured, nil, gate.AttributePatience, "passes on header:X-Org"},
+			"too early to tell": {configured, nil, gate.AttributePatience - 1, ""},
 			"sometimes there":   {configured, []string{"X-Org: a"}, 100, ""},
 		} {
 			var log bytes.Buffer
-			c := limited(t, 1000)
+			c := fronttest.Limited(t, 1000)
 			cfg := config(c)
 			cfg.Checker = countingByOrg{c}
 			cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
 			cfg.Identity = identity(t, IdentityConfig{Attributes: test.sources})
-			h := New(cfg)
-			post(h, "/v1/check", `{"key":"not a gateway"}`)
-			do(h, from("192.0.2.1:1", "GET", authorizePath, test.first...))
+			h := NewAPI(cfg)
+			fronttest.Post(h, "/v1/check", `{"key":"not a gateway"}`)
+			fronttest.Do(h, fronttest.From("192.0.2.1:1", "GET", gate.AuthorizePath, test.first...))
 			for range test.requests - 1 {
-				do(h, from("192.0.2.1:1", "GET", authorizePath))
+				fronttest.Do(h, fronttest.From("192.0.2.1:1", "GET", gate.AuthorizePath))
 			}
 			warnings := strings.Count(log.String(), "rule=per-org attribute=org")
 			if warnings != min(len(test.want), 1) || !strings.Contains(log.String(), test.want) {
@@ -185,7 +187,7 @@ func TestWarningAboutAnAttributeThatRequestsNeverHave(t *testing.T) {
 func TestNoWarningAboutARequestWithItsOwnLimit(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
-		c := limited(t, 1000)
+		c := fronttest.Limited(t, 1000)
 		cfg := config(c)
 		cfg.Checker = countingByOrg{c}
 		cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
@@ -193,12 +195,12 @@ func TestNoWarningAboutARequestWithItsOwnLimit(t *testing.T) {
 			q.Limit = &limit.CallerLimit{Name: "own"}
 			return nil
 		}
-		h := gateHandler(cfg, viaMiddleware)
-		for range attributePatience {
-			do(h, from("192.0.2.1:1", "GET", "/"))
+		h := gateHandler(cfg, gate.ViaMiddleware)
+		for range gate.AttributePatience {
+			fronttest.Do(h, fronttest.From("192.0.2.1:1", "GET", "/"))
 		}
-		if len(c.asked) != attributePatience || strings.Contains(log.String(), "attribute=org") {
-			t.Errorf("after %d checks, the log is %q", len(c.asked), log.String())
+		if len(c.Asked) != gate.AttributePatience || strings.Contains(log.String(), "attribute=org") {
+			t.Errorf("after %d checks, the log is %q", len(c.Asked), log.String())
 		}
 	})
 }

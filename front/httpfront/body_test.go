@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 )
 
 // connection talks to a server like a gateway with faults.
@@ -53,14 +55,14 @@ func TestAuthorizeWaitsForNoBody(t *testing.T) {
 	t.Parallel()
 	for _, announced := range []string{"Content-Length: 77", "Transfer-Encoding: chunked", "Content-Length: 1000000", "Content-Length: 77; Expect: 100-continue"} {
 		for status, limit := range map[int]int64{200: 5, 429: 0} {
-			checker := limited(t, limit)
-			c := connect(t, New(config(checker)))
+			checker := fronttest.Limited(t, limit)
+			c := connect(t, NewAPI(config(checker)))
 			if got := c.ask(t, "POST /v1/authorize HTTP/1.1; "+announced, ""); got.StatusCode != status || !got.Close {
 				t.Errorf("%s: %d, closing: %v", announced, got.StatusCode, got.Close)
 			}
 			io.WriteString(c, strings.Repeat("GET /v1/authorize HTTP/1.1\r\nHost: a\r\n\r\n", 3))
-			if rest, _ := io.ReadAll(c.in); len(rest) > 0 || len(checker.asked) != 1 {
-				t.Errorf("%s: then %q, %d checks", announced, rest, len(checker.asked))
+			if rest, _ := io.ReadAll(c.in); len(rest) > 0 || len(checker.Asked) != 1 {
+				t.Errorf("%s: then %q, %d checks", announced, rest, len(checker.Asked))
 			}
 		}
 	}
@@ -68,7 +70,7 @@ func TestAuthorizeWaitsForNoBody(t *testing.T) {
 
 // A client that announces no body keeps its connection.
 func TestAuthorizeKeepsConnections(t *testing.T) {
-	c := connect(t, New(config(limited(t, 1))))
+	c := connect(t, NewAPI(config(fronttest.Limited(t, 1))))
 	for i, want := range []int{200, 429, 429} {
 		head := []string{"GET /v1/authorize HTTP/1.1", "POST /v1/authorize HTTP/1.1", "POST /v1/authorize HTTP/1.1; Content-Length: 0"}[i]
 		if got := c.ask(t, head, ""); got.StatusCode != want || got.Close {
@@ -81,7 +83,7 @@ func TestAuthorizeKeepsConnections(t *testing.T) {
 // small body, it keeps its connection.
 func TestRefusedUploads(t *testing.T) {
 	t.Parallel()
-	h := Middleware(config(limited(t, 0)))(http.NotFoundHandler())
+	h := Middleware(config(fronttest.Limited(t, 0)))(http.NotFoundHandler())
 	for _, test := range []struct {
 		head, body string
 		closes     bool

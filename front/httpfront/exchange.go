@@ -11,8 +11,9 @@ import (
 
 	"google.golang.org/genproto/googleapis/rpc/status"
 
-	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/grpcstatus"
+	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/internal/front/nested"
 	"github.com/ringlimit/ringlimit/internal/front/spent"
 	"github.com/ringlimit/ringlimit/limit"
@@ -32,11 +33,11 @@ const StatusUnknown = 0
 //  5. calls End when it knows the final status.
 type Exchange struct {
 	limiter   *Limiter
-	admission admission
+	admission gate.Admission
 	err       error
 	checked   *http.Request // the argument of Begin, until Request has allowed the handler to run
 	header    http.Header   // of the response
-	pinned    front.PinnedHeaders
+	pinned    limitheaders.Pinned
 
 	// Request sets these.
 	ctx               context.Context
@@ -62,12 +63,12 @@ type Exchange struct {
 // If an earlier Exchange or middleware has set rate limit headers in w, the most restrictive ones remain.
 func (l *Limiter) Begin(w http.ResponseWriter, r *http.Request, path string) *Exchange {
 	x := &Exchange{limiter: l, checked: r, header: w.Header()}
-	x.admission.settles = true
-	x.admission.refundable = l.mayHoldCharges()
-	earlier := front.PinHeaders(x.header)
+	x.admission.Settles = true
+	x.admission.Refundable = l.mayHoldCharges()
+	earlier := limitheaders.Pin(x.header)
 	x.err = l.admit(w, r, path, &x.admission)
 	earlier.Restore(x.header)
-	x.pinned = front.PinHeaders(x.header)
+	x.pinned = limitheaders.Pin(x.header)
 	return x
 }
 
@@ -83,7 +84,7 @@ func (x *Exchange) Request(r *http.Request) *http.Request {
 	}
 	x.checked = nil
 	x.ctx = r.Context()
-	watchesBody := x.mayRefund() && hasBody(r)
+	watchesBody := x.mayRefund() && gate.HasBody(r)
 	if !x.Holds() && !watchesBody && x.admission.Limit == nil {
 		return r
 	}
@@ -120,8 +121,8 @@ func (x *Exchange) prepareForCost() {
 	ctx, cost := spent.With(x.limiter.handlerContext(x.ctx, &x.admission))
 	x.cost = cost
 	x.copied.setContext(ctx)
-	x.copied.hideHeader(x.limiter.gate.CostHeader)
-	x.earlierCostHeader = headerOrTrailer(x.header, x.limiter.gate.CostHeader)
+	x.copied.hideHeader(x.limiter.costHeader)
+	x.earlierCostHeader = headerOrTrailer(x.header, x.limiter.costHeader)
 }
 
 // Err returns nil if the request may continue. Otherwise it returns the error from [Config].Request, or a
@@ -129,17 +130,17 @@ func (x *Exchange) prepareForCost() {
 func (x *Exchange) Err() error { return x.err }
 
 // Holds reports whether the request holds a concurrency limit, an estimate, or a cost that [Config].RefundIf may refund.
-func (x *Exchange) Holds() bool { return x.admission.hold != nil }
+func (x *Exchange) Holds() bool { return x.admission.Hold != nil }
 
 func (x *Exchange) mayRefund() bool {
-	return x.limiter.gate.RefundIf != nil && (x.Holds() || len(x.admission.verdict.Charged()) > 0)
+	return x.limiter.refundIf != nil && (x.Holds() || len(x.admission.Verdict.Charged()) > 0)
 }
 
 // Deny answers a request that may not continue, as [Middleware] does. w must have the same header map as
 // the writer that Begin got.
 func (x *Exchange) Deny(w http.ResponseWriter) {
 	defer x.limiter.recordDenial(x.header, &x.admission)
-	problem := x.limiter.gate.problem(x.err)
+	problem := x.limiter.gate.Problem(x.err)
 	if isGRPC(x.checked.Header) {
 		writeGRPC(w, x.checked, problem)
 		return
@@ -151,7 +152,7 @@ func (x *Exchange) Deny(w http.ResponseWriter) {
 // It also releases the holds of an HTTP middleware around the framework, which cannot see the denial.
 func (x *Exchange) DenialStatus() *status.Status {
 	spent.Waive(x.checked.Context())
-	return grpcstatus.Of(x.limiter.gate.problem(x.err), x.header)
+	return grpcstatus.Of(x.limiter.gate.Problem(x.err), x.header)
 }
 
 // RestoreHeaders undoes the handler's changes to the rate limit headers.
@@ -168,7 +169,7 @@ func (x *Exchange) Returned() {
 		clientFailed = clientFailed || x.copied.watched.broken.Load()
 	}
 	if x.Holds() {
-		x.costHeader = unlessSame(headerOrTrailer(x.header, x.limiter.gate.CostHeader), x.earlierCostHeader)
+		x.costHeader = unlessSame(headerOrTrailer(x.header, x.limiter.costHeader), x.earlierCostHeader)
 	}
 	x.refundable = x.mayRefund() && !clientFailed
 	x.isRPC = x.refundable && mayBeFailedRPC(x.header)
@@ -198,7 +199,7 @@ func (x *Exchange) End(status int) {
 		defer x.settle(false) // if RefundIf panics
 		known := status != StatusUnknown && (status != http.StatusOK || !x.isRPC)
 		switch {
-		case x.refundable && known && x.limiter.gate.RefundIf(status):
+		case x.refundable && known && x.limiter.refundIf(status):
 			x.settle(true)
 			x.limiter.refundAll(x.ctx, &x.admission)
 		case x.denied:
@@ -213,15 +214,15 @@ func (x *Exchange) settle(refund bool) {
 		return
 	}
 	x.settled.Do(func() {
-		if a := &x.admission; a.holdsCharge() {
-			a.settleCharge(refund || x.denied && x.limiter.refundsAllHeld(a, x.denial))
+		if a := &x.admission; a.HoldsCharge() {
+			a.SettleCharge(refund || x.denied && x.limiter.refundsAllHeld(a, x.denial))
 			return
 		}
 		cost, usable := x.cost.Units(x.costHeader)
 		if cost == limit.AsHeld && (refund || x.denied) {
 			cost = 0
 		}
-		x.admission.hold.Settle(cost)
+		x.admission.Hold.Settle(cost)
 		if !usable {
 			x.limiter.warnOfCost()
 		}

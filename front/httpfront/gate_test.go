@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -59,20 +60,20 @@ X-Ratelimit-Reset: 1738411260
 func TestGoldenResponses(t *testing.T) {
 	served := 0
 	servers := map[string]func(Config) http.Handler{
-		"/v1/authorize": New,
+		"/v1/authorize": NewAPI,
 		"/anything": func(cfg Config) http.Handler {
 			return Middleware(cfg)(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { served++ }))
 		},
 	}
 	for path, newServer := range servers {
 		for _, method := range []string{"GET", "POST", "HEAD", "OPTIONS", "PROPFIND"} {
-			h := newServer(config(limited(t, 2)))
-			r := from("192.0.2.1:1", method, path)
-			if got := golden(do(h, r)); got != admitted {
+			h := newServer(config(fronttest.Limited(t, 2)))
+			r := fronttest.From("192.0.2.1:1", method, path)
+			if got := golden(fronttest.Do(h, r)); got != admitted {
 				t.Errorf("%s %s:\n%s, want\n%s", method, path, got, admitted)
 			}
-			do(h, r)
-			if got := golden(do(h, r)); got != refused {
+			fronttest.Do(h, r)
+			if got := golden(fronttest.Do(h, r)); got != refused {
 				t.Errorf("%s %s:\n%s, want\n%s", method, path, got, refused)
 			}
 		}
@@ -84,9 +85,9 @@ func TestGoldenResponses(t *testing.T) {
 
 // Of five requests with a limit of 3, three are admitted.
 func TestRemainingCountsDown(t *testing.T) {
-	h := New(config(limited(t, 3)))
+	h := NewAPI(config(fronttest.Limited(t, 3)))
 	for i, want := range []string{"2", "1", "0", "0", "0"} {
-		w := do(h, from("192.0.2.1:1", "GET", "/v1/authorize"))
+		w := fronttest.Do(h, fronttest.From("192.0.2.1:1", "GET", "/v1/authorize"))
 		if got := w.Header().Get("RateLimit-Remaining"); got != want || (w.Code == 200) != (i < 3) {
 			t.Errorf("%d: %d, %s left; want %s", i, w.Code, got, want)
 		}
@@ -104,8 +105,8 @@ func TestDenyStatus(t *testing.T) {
 		"?deny_status=open": 429, "?deny_status=200": 429, "?deny_status=500": 429, "?deny_status=0403": 429,
 		"/?deny_status=403": 429, "/v1/charges?deny_status=200": 429,
 	} {
-		h := New(config(limited(t, 0)))
-		w := do(h, from("192.0.2.1:1", "GET", "/v1/authorize"+query))
+		h := NewAPI(config(fronttest.Limited(t, 0)))
+		w := fronttest.Do(h, fronttest.From("192.0.2.1:1", "GET", "/v1/authorize"+query))
 		if w.Code != want || !strings.Contains(w.Body.String(), `"status":`+strconv.Itoa(want)) {
 			t.Errorf("%s: %d %s", query, w.Code, w.Body)
 		}
@@ -118,60 +119,55 @@ func TestDenyStatus(t *testing.T) {
 // An unavailable owner and a missing property lead to refusals too.
 func TestDenyStatusOfOtherDenials(t *testing.T) {
 	for reason, want := range map[limit.Reason]int{limit.Unavailable: 503, limit.MissingDimension: 429} {
-		cfg := config(limited(t, 3))
-		cfg.Checker = says{limit.Verdict{Rule: perMinute(t, 3), Reason: reason}}
+		cfg := config(fronttest.Limited(t, 3))
+		cfg.Checker = fronttest.Says{Verdict: limit.Verdict{Rule: fronttest.PerMinute(t, 3), Reason: reason}}
 		for query, want := range map[string]int{"": want, "?deny_status=403": 403} {
-			if w := do(New(cfg), from("192.0.2.1:1", "GET", "/v1/authorize"+query)); w.Code != want {
+			if w := fronttest.Do(NewAPI(cfg), fronttest.From("192.0.2.1:1", "GET", "/v1/authorize"+query)); w.Code != want {
 				t.Errorf("%v%s: %d %s", reason, query, w.Code, w.Body)
 			}
 		}
 	}
 }
 
-type says struct{ verdict limit.Verdict }
-
-func (s says) Check(context.Context, limit.Request) (limit.Verdict, error)  { return s.verdict, nil }
-func (s says) Refund(context.Context, limit.Request) (limit.Verdict, error) { return s.verdict, nil }
-
 // Clients do not share a counter because a header is missing.
 func TestMissingKey(t *testing.T) {
 	for missing, want := range map[string]int{"deny": 429, "allow": 200} {
-		c := limited(t, 3)
+		c := fronttest.Limited(t, 3)
 		cfg := config(c)
 		cfg.Identity = identity(t, IdentityConfig{Key: []string{"header:X-API-Key"}, Missing: missing})
-		w := do(New(cfg), from("192.0.2.1:1", "GET", "/v1/authorize"))
+		w := fronttest.Do(NewAPI(cfg), fronttest.From("192.0.2.1:1", "GET", "/v1/authorize"))
 		if w.Code != want || w.Header().Get("RateLimit") != "" || w.Header().Get("Retry-After") != "" {
 			t.Errorf("%s: %d %v", missing, w.Code, w.Header())
 		}
 		if want == 429 && !strings.Contains(w.Body.String(), "it needs the header X-Api-Key") {
 			t.Errorf("%s", w.Body)
 		}
-		if w := do(New(cfg), from("192.0.2.1:1", "GET", "/v1/authorize?deny_status=403")); missing == "deny" && w.Code != 403 {
+		if w := fronttest.Do(NewAPI(cfg), fronttest.From("192.0.2.1:1", "GET", "/v1/authorize?deny_status=403")); missing == "deny" && w.Code != 403 {
 			t.Errorf("%d", w.Code)
 		}
-		if len(c.asked) != 0 {
-			t.Errorf("asked for %q", c.keys())
+		if len(c.Asked) != 0 {
+			t.Errorf("asked for %q", c.Keys())
 		}
 	}
 }
 
 func TestWithoutRule(t *testing.T) {
-	h := New(config(newCounters(map[string]*limit.Rule{"default": nil})))
-	if got := golden(do(h, from("192.0.2.1:1", "GET", "/v1/authorize"))); got != "200\n" {
+	h := NewAPI(config(fronttest.NewCounters(map[string]*limit.Rule{"default": nil})))
+	if got := golden(fronttest.Do(h, fronttest.From("192.0.2.1:1", "GET", "/v1/authorize"))); got != "200\n" {
 		t.Errorf("%s", got)
 	}
 }
 
 func TestUnknownTierIsTheDefault(t *testing.T) {
-	c := limited(t, 3)
+	c := fronttest.Limited(t, 3)
 	cfg := config(c)
 	cfg.Identity = identity(t, IdentityConfig{Tier: "X-Tier"})
-	h := New(cfg)
+	h := NewAPI(cfg)
 	for tier, want := range map[string]string{"gold": "", "free": "free"} {
-		c.asked = nil
-		w := do(h, from("192.0.2.1:1", "GET", "/v1/authorize", "X-Tier: "+tier))
-		if w.Code != 200 || len(c.asked) != 1 || c.asked[0].Tier != want {
-			t.Errorf("%s: %d, %+v", tier, w.Code, c.asked)
+		c.Asked = nil
+		w := fronttest.Do(h, fronttest.From("192.0.2.1:1", "GET", "/v1/authorize", "X-Tier: "+tier))
+		if w.Code != 200 || len(c.Asked) != 1 || c.Asked[0].Tier != want {
+			t.Errorf("%s: %d, %+v", tier, w.Code, c.Asked)
 		}
 	}
 }
@@ -184,18 +180,18 @@ func TestAuthorizeRoute(t *testing.T) {
 		"/v1/authorize/":                   "POST /",
 		"/v1/authorize//v1/../charges?x=1": "POST //v1/../charges",
 	} {
-		c := limited(t, 3)
-		do(New(config(c)), from("192.0.2.1:1", "POST", target))
-		if len(c.asked) != 1 || c.asked[0].Route != want {
-			t.Errorf("%s: %+v", target, c.asked)
+		c := fronttest.Limited(t, 3)
+		fronttest.Do(NewAPI(config(c)), fronttest.From("192.0.2.1:1", "POST", target))
+		if len(c.Asked) != 1 || c.Asked[0].Route != want {
+			t.Errorf("%s: %+v", target, c.Asked)
 		}
 	}
 }
 
-func queue(t *testing.T) *counters {
-	rule := newRule(t, "queue", limit.Spec{Algorithm: limit.LeakyBucket, Limit: 1, Window: time.Second, Burst: 2})
-	c := newCounters(map[string]*limit.Rule{"default": rule})
-	c.now = time.Now
+func queue(t *testing.T) *fronttest.Counters {
+	rule := fronttest.NewRule(t, "queue", limit.Spec{Algorithm: limit.LeakyBucket, Limit: 1, Window: time.Second, Burst: 2})
+	c := fronttest.NewCounters(map[string]*limit.Rule{"default": rule})
+	c.Now = time.Now
 	return c
 }
 
@@ -203,15 +199,15 @@ func queue(t *testing.T) *counters {
 // delay at once.
 func TestDelayIsWaitedOut(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		h := New(config(queue(t)))
+		h := NewAPI(config(queue(t)))
 		start := time.Now()
 		for i := range 3 {
-			w := do(h, from("192.0.2.1:1", "GET", "/v1/authorize"))
+			w := fronttest.Do(h, fronttest.From("192.0.2.1:1", "GET", "/v1/authorize"))
 			if took := time.Since(start); w.Code != 200 || took != time.Duration(i)*time.Second {
 				t.Errorf("%d: %d after %v", i, w.Code, took)
 			}
 		}
-		_, body := answer(post(h, "/v1/check", `{"key":"ip:192.0.2.1"}`))
+		_, body := fronttest.Answer(fronttest.Post(h, "/v1/check", `{"key":"ip:192.0.2.1"}`))
 		if !strings.Contains(body, `"delay_ms":1000`) || time.Since(start) != 2*time.Second {
 			t.Errorf("%s after %v", body, time.Since(start))
 		}
@@ -222,10 +218,10 @@ func TestDelayIsWaitedOut(t *testing.T) {
 // request's own second is left.
 func TestHeadersAfterTheDelay(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		h := New(config(queue(t)))
+		h := NewAPI(config(queue(t)))
 		start := time.Now().Unix()
 		for i := range int64(3) {
-			w := do(h, from("192.0.2.1:1", "GET", "/v1/authorize"))
+			w := fronttest.Do(h, fronttest.From("192.0.2.1:1", "GET", "/v1/authorize"))
 			reset := strconv.FormatInt(start+i+1, 10)
 			if got := w.Header(); got.Get("RateLimit-Reset") != "1" || got.Get("X-RateLimit-Reset") != reset {
 				t.Errorf("%d: %v, want 1 and %s", i, got, reset)
@@ -239,11 +235,11 @@ func TestHeadersAfterTheDelay(t *testing.T) {
 func TestDelayOutlastsTheWriteTimeout(t *testing.T) {
 	longtest.Skip(t)
 	const timeout = 500 * time.Millisecond
-	verdict := limit.Verdict{Allowed: true, Rule: perMinute(t, 3), Delay: timeout + timeout/2}
-	cfg := config(limited(t, 3))
-	cfg.Checker = says{verdict}
+	verdict := limit.Verdict{Allowed: true, Rule: fronttest.PerMinute(t, 3), Delay: timeout + timeout/2}
+	cfg := config(fronttest.Limited(t, 3))
+	cfg.Checker = fronttest.Says{Verdict: verdict}
 	next := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "served") })
-	for path, h := range map[string]http.Handler{"/v1/authorize": New(cfg), "/": Middleware(cfg)(next)} {
+	for path, h := range map[string]http.Handler{"/v1/authorize": NewAPI(cfg), "/": Middleware(cfg)(next)} {
 		server := httptest.NewUnstartedServer(h)
 		server.Config.WriteTimeout = timeout
 		server.Start()
@@ -265,11 +261,11 @@ func TestDelayEndsWithTheRequest(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		served := 0
 		h := Middleware(config(queue(t)))(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { served++ }))
-		do(h, from("192.0.2.1:1", "GET", "/"))
+		fronttest.Do(h, fronttest.From("192.0.2.1:1", "GET", "/"))
 		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 		defer cancel()
 		start := time.Now()
-		w := do(h, from("192.0.2.1:1", "GET", "/").WithContext(ctx))
+		w := fronttest.Do(h, fronttest.From("192.0.2.1:1", "GET", "/").WithContext(ctx))
 		if w.Code != http.StatusServiceUnavailable || served != 1 || time.Since(start) != 300*time.Millisecond {
 			t.Errorf("%d, %d served, after %v", w.Code, served, time.Since(start))
 		}
@@ -278,7 +274,7 @@ func TestDelayEndsWithTheRequest(t *testing.T) {
 
 // The handler behind the middleware can flush and hijack.
 func TestMiddlewareLeavesTheWriterAlone(t *testing.T) {
-	h := Middleware(config(limited(t, 3)))(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	h := Middleware(config(fronttest.Limited(t, 3)))(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.(http.Flusher).Flush()
 		conn, buf, err := w.(http.Hijacker).Hijack()
 		if err != nil {
@@ -306,13 +302,40 @@ func TestMiddlewareLeavesTheWriterAlone(t *testing.T) {
 
 // A client of the middleware cannot choose its route, tier or address.
 func TestMiddlewareIgnoresForgedHeaders(t *testing.T) {
-	c := limited(t, 3)
+	c := fronttest.Limited(t, 3)
 	cfg := config(c)
 	cfg.Identity = identity(t, IdentityConfig{Tier: "X-Tier", TrustedProxies: []string{"10.0.0.0/8"}})
 	h := Middleware(cfg)(http.NotFoundHandler())
-	do(h, from("203.0.113.9:1", "POST", "/dear", "X-Forwarded-Method: GET", "X-Forwarded-Uri: /cheap", "X-Tier: free", "X-Forwarded-For: 1.1.1.1"))
-	got := c.asked[0]
+	fronttest.Do(h, fronttest.From("203.0.113.9:1", "POST", "/dear", "X-Forwarded-Method: GET", "X-Forwarded-Uri: /cheap", "X-Tier: free", "X-Forwarded-For: 1.1.1.1"))
+	got := c.Asked[0]
 	if got.Key != "ip:203.0.113.9" || got.Route != "POST /dear" || got.Tier != "" {
 		t.Errorf("%+v", got)
+	}
+}
+
+// A request with an invalid key is refused. It must not pass uncounted.
+func TestUnusableKeys(t *testing.T) {
+	for name, test := range map[string]struct {
+		lines        []string
+		field, right string
+	}{
+		"two keys":               {[]string{"X-API-Key: a", "X-API-Key: b"}, "X-Api-Key", "appears 2 times; send it only once"},
+		"another's address":      {[]string{"X-API-Key: ip:192.0.2.1"}, "X-Api-Key", "must not begin with"},
+		"routes that contradict": {[]string{"X-Forwarded-Method: GET", "X-Forwarded-Uri: /cheap", "X-Original-Method: POST", "X-Original-URI: /dear"}, "X-Original-Uri", "contradicts"},
+		"two routes":             {[]string{"X-Forwarded-Method: GET", "X-Forwarded-Uri: /a", "X-Forwarded-Uri: /b"}, "X-Forwarded-Uri", "once"},
+		"two tiers":              {[]string{"X-Tier: free", "X-Tier: gold"}, "X-Tier", "once"},
+		"a route over the bound": {[]string{"X-Forwarded-Method: GET", "X-Forwarded-Uri: /" + strings.Repeat("a/", 4500)}, "route", "at most 8192"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := fronttest.Limited(t, 3)
+			cfg := config(c)
+			cfg.Identity = identity(t, IdentityConfig{Tier: "X-Tier"})
+			h := NewAPI(cfg)
+			fronttest.WantProblem(t, fronttest.Do(h, fronttest.From("192.0.2.1:1", "GET", "/v1/authorize", test.lines...)), 400, test.field, test.right)
+			fronttest.WantProblem(t, fronttest.Do(h, fronttest.From("192.0.2.1:1", "GET", "/v1/authorize?deny_status=403", test.lines...)), 403, test.field, test.right)
+			if len(c.Asked) != 0 {
+				t.Errorf("asked for %q", c.Keys())
+			}
+		})
 	}
 }

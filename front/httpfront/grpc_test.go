@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/emptypb"
 
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -27,14 +28,14 @@ func TestRefusedGRPCCall(t *testing.T) {
 		code    codes.Code
 		retry   time.Duration
 	}{
-		"a limit":            {limit.Verdict{Rule: perMinute(t, 3), Limit: 3, RetryAfter: 5500 * time.Millisecond}, nil, codes.ResourceExhausted, 6 * time.Second},
-		"for good":           {limit.Verdict{Rule: perMinute(t, 3), Limit: 3, Reason: limit.CostExceedsLimit}, nil, codes.ResourceExhausted, 0},
-		"nobody to be asked": {limit.Verdict{Rule: perMinute(t, 3), Reason: limit.Unavailable}, nil, codes.Unavailable, time.Second},
+		"a limit":            {limit.Verdict{Rule: fronttest.PerMinute(t, 3), Limit: 3, RetryAfter: 5500 * time.Millisecond}, nil, codes.ResourceExhausted, 6 * time.Second},
+		"for good":           {limit.Verdict{Rule: fronttest.PerMinute(t, 3), Limit: 3, Reason: limit.CostExceedsLimit}, nil, codes.ResourceExhausted, 0},
+		"nobody to be asked": {limit.Verdict{Rule: fronttest.PerMinute(t, 3), Reason: limit.Unavailable}, nil, codes.Unavailable, time.Second},
 		"two keys":           {limit.Verdict{}, []string{"x-api-key", "a", "x-api-key", "b"}, codes.InvalidArgument, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			cfg := config(limited(t, 3))
-			cfg.Checker = says{test.verdict}
+			cfg := config(fronttest.Limited(t, 3))
+			cfg.Checker = fronttest.Says{Verdict: test.verdict}
 			err := call(t, Middleware(cfg)(http.NotFoundHandler()), test.keys...)
 			st := status.Convert(err)
 			if st.Code() != test.code || st.Message() == "" || strings.Contains(st.Message(), "%") {
@@ -70,14 +71,14 @@ func call(t *testing.T, h http.Handler, metadatas ...string) error {
 // gRPC-Web reads the same status from the headers. A gateway always gets a 429, whatever
 // protocol the client uses, because it has to understand the response itself.
 func TestRefusedCallsOverHTTP1(t *testing.T) {
-	cfg := config(limited(t, 0))
+	cfg := config(fronttest.Limited(t, 0))
 	for kind, want := range map[string]int{"application/grpc-web+proto": 200, "application/grpc": 200, "application/json": 429} {
 		lines := []string{"Content-Type: " + kind}
-		w := do(Middleware(cfg)(http.NotFoundHandler()), from("192.0.2.1:1", "POST", "/shop.Orders/Place", lines...))
+		w := fronttest.Do(Middleware(cfg)(http.NotFoundHandler()), fronttest.From("192.0.2.1:1", "POST", "/shop.Orders/Place", lines...))
 		if w.Code != want || want == 200 && (w.Header().Get("Content-Type") != kind || w.Header().Get("Grpc-Status") != "8" || w.Body.Len() > 0) {
 			t.Errorf("%s: %d %v %s", kind, w.Code, w.Header(), w.Body)
 		}
-		if w := do(New(cfg), from("192.0.2.1:1", "POST", "/v1/authorize", lines...)); w.Code != 429 {
+		if w := fronttest.Do(NewAPI(cfg), fronttest.From("192.0.2.1:1", "POST", "/v1/authorize", lines...)); w.Code != 429 {
 			t.Errorf("/v1/authorize, %s: %d", kind, w.Code)
 		}
 	}

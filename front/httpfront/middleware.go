@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/applied"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/nested"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -59,11 +60,16 @@ func ServerError(status int) bool { return status >= http.StatusInternalServerEr
 // Limiter implements [Middleware]. Use it directly in servers that chain their handlers in another
 // way, or that do not use HTTP. It is safe for concurrent use.
 type Limiter struct {
-	gate         gate
-	via          entrypoint
+	gate       *gate.Gate
+	denied     func(w http.ResponseWriter, r *http.Request, v *limit.Verdict)
+	refundIf   func(status int) bool
+	costHeader string // in canonical form
+
 	hasNamedUser atomic.Bool // Config.Request has set the key of some request
 	warnings     applied.Warnings
 
+	lostRefunds     gate.LogThrottle
+	unusableCosts   gate.LogThrottle
 	unwrittenLogged sync.Once // logs the line of unwrittenStatus
 }
 
@@ -72,48 +78,21 @@ func NewLimiter(cfg Config) *Limiter {
 	checker := reflect.ValueOf(cfg.Checker)
 	if checker.Kind() == reflect.Pointer && checker.IsNil() {
 		panic(fmt.Sprintf("ringlimit: the Checker is a nil %T, as Limiter.Node returns with RINGLIMIT_SERVERS; "+
-			"use Policy.Handler, Policy.Unary, Policy.Stream or Limiter.Rules of package limiter", cfg.Checker))
+			"use Policy.Handler, Policy.Unary, Policy.Stream or Limiter.RulesHandler of package limiter", cfg.Checker))
 	}
-	l := &Limiter{gate: gate{Config: cfg.withDefaults()}, via: viaMiddleware}
-	l.gate.Identity = l.gate.Identity.forMiddleware()
-	l.gate.Identity.warnIfAllAreTrusted(l.gate.Logger)
+	l := &Limiter{
+		gate:       gate.ForMiddleware(cfg.forGate()),
+		denied:     cfg.Denied,
+		refundIf:   cfg.RefundIf,
+		costHeader: http.CanonicalHeaderKey(cfg.CostHeader),
+	}
 	l.warnings.Logger = l.gate.Logger
-	if cfg.Edge {
-		l.via = viaEdge
-	}
 	return l
 }
 
-// Admit returns nil if the request may continue, after waiting for any delay. It reads the request's
-// method, path, headers, address and context, and adds the rate limit headers to response. The error
-// comes from [Config].Request, or is a *[front.Problem]. If a CORS preflight has a body of unknown length,
-// Admit closes that body and replaces it with an empty one.
-//
-// Admit does not know when the request ends, so it performs a plain check and holds nothing.
-func (l *Limiter) Admit(response http.Header, r *http.Request) error {
-	var a admission
-	return l.gate.admit(headersOnly{header: response}, r, l.via, r.URL.EscapedPath(), &a)
-}
-
-// Reserve is like Admit, for a caller that settles the Hold when the request ends. It holds the same
-// limits as [Middleware]. The Hold is nil if nothing is held.
-func (l *Limiter) Reserve(response http.Header, r *http.Request) (*limit.Hold, error) {
-	a := admission{settles: true}
-	err := l.gate.admit(headersOnly{header: response}, r, l.via, r.URL.EscapedPath(), &a)
-	return a.hold, err
-}
-
-// headersOnly is a response that admit only sets the headers of.
-type headersOnly struct {
-	http.ResponseWriter
-	header http.Header
-}
-
-func (h headersOnly) Header() http.Header { return h.header }
-
 // Serve passes the request to next or denies it, as described for [Middleware].
 func (l *Limiter) Serve(w http.ResponseWriter, r *http.Request, next http.Handler) {
-	var a admission
+	var a gate.Admission
 	if problem := l.serve(w, r, next, &a); problem != nil {
 		l.refuse(w, r, problem, &a)
 		l.recordDenial(w.Header(), &a)
@@ -124,24 +103,24 @@ func (l *Limiter) Serve(w http.ResponseWriter, r *http.Request, next http.Handle
 // and returns the problem instead of writing it, and does not call [Config].Denied. It still answers a
 // denied gRPC call itself, and then returns nil.
 func (l *Limiter) TryServe(w http.ResponseWriter, r *http.Request, next http.Handler) *front.Problem {
-	var a admission
+	var a gate.Admission
 	return l.serve(w, r, next, &a)
 }
 
-func (l *Limiter) serve(w http.ResponseWriter, r *http.Request, next http.Handler, a *admission) *front.Problem {
-	a.settles = true
-	a.refundable = l.mayHoldCharges()
+func (l *Limiter) serve(w http.ResponseWriter, r *http.Request, next http.Handler, a *gate.Admission) *front.Problem {
+	a.Settles = true
+	a.Refundable = l.mayHoldCharges()
 	ctx := r.Context()
 	header := w.Header()
 	var refund bool
 	switch err := l.admit(w, r, r.URL.EscapedPath(), a); {
 	case err != nil && isGRPC(r.Header):
-		writeGRPC(w, r, l.gate.problem(err))
+		writeGRPC(w, r, l.gate.Problem(err))
 		l.recordDenial(header, a)
 		return nil
 	case err != nil:
-		return l.gate.problem(err)
-	case a.hold != nil:
+		return l.gate.Problem(err)
+	case a.Hold != nil:
 		refund = l.serveHolding(newResponseWriter(w, a), r, next, a)
 	case a.Limit != nil:
 		copied := newRequestCopy(r)
@@ -160,7 +139,7 @@ func (l *Limiter) serve(w http.ResponseWriter, r *http.Request, next http.Handle
 
 // run calls the handler of a request that holds nothing, and reports whether to refund the request.
 func (l *Limiter) run(w *responseWriter, r *http.Request, next http.Handler) (refund bool) {
-	if l.gate.RefundIf != nil && hasBody(r) {
+	if l.refundIf != nil && gate.HasBody(r) {
 		return l.runOnCopy(w, newRequestCopy(r), next)
 	}
 	return l.handle(w, r, next)
@@ -168,7 +147,7 @@ func (l *Limiter) run(w *responseWriter, r *http.Request, next http.Handler) (re
 
 // runOnCopy is like run, but gives the handler a copy of the request.
 func (l *Limiter) runOnCopy(w *responseWriter, copied *requestCopy, next http.Handler) (refund bool) {
-	if l.gate.RefundIf != nil || copied.mayGainTrailer() {
+	if l.refundIf != nil || copied.mayGainTrailer() {
 		copied.watchBody()
 	}
 	w.copied = copied
@@ -183,7 +162,7 @@ func (l *Limiter) handle(response *responseWriter, r *http.Request, next http.Ha
 	response.request = r
 	defer response.prepare() // for a response that is written after the handler has returned or panicked
 	next.ServeHTTP(response.withOptionalInterfaces(), r)
-	if l.gate.RefundIf == nil || ctx.Err() != nil {
+	if l.refundIf == nil || ctx.Err() != nil {
 		return false
 	}
 	if response.copied != nil && response.copied.watched.broken.Load() {
@@ -193,18 +172,18 @@ func (l *Limiter) handle(response *responseWriter, r *http.Request, next http.Ha
 		response.status = l.unwrittenStatus()
 	}
 	status, known := response.outcome()
-	return known && l.gate.RefundIf(status)
+	return known && l.refundIf(status)
 }
 
-func (l *Limiter) refuse(w http.ResponseWriter, r *http.Request, p *front.Problem, a *admission) {
-	v := a.verdict
-	if l.gate.Denied == nil || v.Allowed || v.Rule == nil {
+func (l *Limiter) refuse(w http.ResponseWriter, r *http.Request, p *front.Problem, a *gate.Admission) {
+	v := a.Verdict
+	if l.denied == nil || v.Allowed || v.Rule == nil {
 		p.Write(w)
 		return
 	}
 	response := newResponseWriter(w, a)
 	response.defaultStatus = p.Status // a client would take 200 for a success
 	defer response.restoreHeaders()
-	l.gate.Denied(response.withOptionalInterfaces(), r, &v)
+	l.denied(response.withOptionalInterfaces(), r, &v)
 	response.beginBody()
 }

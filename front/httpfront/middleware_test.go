@@ -16,13 +16,11 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
-
-func responds(status int) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) })
-}
 
 // userOfQuery takes the key from where a client can write what it likes.
 func userOfQuery(r *http.Request, q *limit.Request) error {
@@ -41,28 +39,28 @@ func TestRequestKeepsTheGuards(t *testing.T) {
 		r        *http.Request
 		want     limit.Request
 	}{
-		"a key is bound by its address": {r: from("192.0.2.1:1", "GET", "/x?user=a"),
+		"a key is bound by its address": {r: fronttest.From("192.0.2.1:1", "GET", "/x?user=a"),
 			want: limit.Request{Key: "a", IP: client, Route: "GET /x", Claimed: true}},
-		"a long key is hashed": {r: from("192.0.2.1:1", "GET", "/x?user="+long),
+		"a long key is hashed": {r: fronttest.From("192.0.2.1:1", "GET", "/x?user="+long),
 			want: limit.Request{Key: keytext.Hash(long), IP: client, Route: "GET /x", Claimed: true}},
-		"a stranger cannot name a user": {r: from("192.0.2.1:1", "GET", "/x", "X-API-Key: a"), want: byAddress},
-		"nor with trusted proxies":      {identity: behindProxy, r: from("192.0.2.1:1", "GET", "/x", "X-API-Key: a", "X-Tier: free"), want: byAddress},
-		"a header that was asked for": {identity: IdentityConfig{Key: []string{"header:X-Key"}}, r: from("192.0.2.1:1", "GET", "/x", "X-Key: a"),
+		"a stranger cannot name a user": {r: fronttest.From("192.0.2.1:1", "GET", "/x", "X-API-Key: a"), want: byAddress},
+		"nor with trusted proxies":      {identity: behindProxy, r: fronttest.From("192.0.2.1:1", "GET", "/x", "X-API-Key: a", "X-Tier: free"), want: byAddress},
+		"a header that was asked for": {identity: IdentityConfig{Key: []string{"header:X-Key"}}, r: fronttest.From("192.0.2.1:1", "GET", "/x", "X-Key: a"),
 			want: limit.Request{Key: "a", IP: client, Route: "GET /x", Claimed: true, Secret: true}},
-		"behind a proxy": {identity: behindProxy, r: from("10.0.0.1:1", "GET", "/x?user=a", "X-Forwarded-For: 203.0.113.9, 192.0.2.1", "X-Tier: free"),
+		"behind a proxy": {identity: behindProxy, r: fronttest.From("10.0.0.1:1", "GET", "/x?user=a", "X-Forwarded-For: 203.0.113.9, 192.0.2.1", "X-Tier: free"),
 			want: limit.Request{Key: "a", IP: client, Route: "GET /x", Tier: "free", Claimed: true}},
-		"an unknown proxy's address is not bound": {r: from("192.0.2.1:1", "GET", "/x?user=a", "Via: proxy"),
+		"an unknown proxy's address is not bound": {r: fronttest.From("192.0.2.1:1", "GET", "/x?user=a", "Via: proxy"),
 			want: limit.Request{Key: "a", IP: client, Route: "GET /x"}},
-		"at the edge no header lifts the bound": {edge: true, r: from("192.0.2.1:1", "GET", "/x?user=a", "Via: proxy"),
+		"at the edge no header lifts the bound": {edge: true, r: fronttest.From("192.0.2.1:1", "GET", "/x?user=a", "Via: proxy"),
 			want: limit.Request{Key: "a", IP: client, Route: "GET /x", Claimed: true}},
 		"at the edge a proxy names only the address": {edge: true, identity: behindProxy, want: byAddress,
-			r: from("10.0.0.1:1", "GET", "/x", "X-Forwarded-For: 192.0.2.1", "X-Tier: free", "X-Forwarded-Method: GET", "X-Forwarded-Uri: /cheap")},
-		"an address that the program has found is bound": {r: from("10.0.0.1:1", "GET", "/x", "X-Forwarded-For: 192.0.2.1"),
+			r: fronttest.From("10.0.0.1:1", "GET", "/x", "X-Forwarded-For: 192.0.2.1", "X-Tier: free", "X-Forwarded-Method: GET", "X-Forwarded-Uri: /cheap")},
+		"an address that the program has found is bound": {r: fronttest.From("10.0.0.1:1", "GET", "/x", "X-Forwarded-For: 192.0.2.1"),
 			complete: func(_ *http.Request, q *limit.Request) error { q.Key, q.IP = "a", client; return nil },
 			want:     limit.Request{Key: "a", IP: client, Route: "GET /x", Claimed: true}},
-		"an unknown tier is the default": {r: from("192.0.2.1:1", "GET", "/x"), want: byAddress,
+		"an unknown tier is the default": {r: fronttest.From("192.0.2.1:1", "GET", "/x"), want: byAddress,
 			complete: func(_ *http.Request, q *limit.Request) error { q.Tier = "platinum"; return nil }},
-		"another address is cut to its network": {r: from("192.0.2.1:1", "GET", "/x"),
+		"another address is cut to its network": {r: fronttest.From("192.0.2.1:1", "GET", "/x"),
 			complete: func(_ *http.Request, q *limit.Request) error {
 				q.IP, q.Cost = netip.MustParseAddr("2001:db8::7"), 2
 				return nil
@@ -70,17 +68,17 @@ func TestRequestKeepsTheGuards(t *testing.T) {
 			want: limit.Request{Key: "ip:2001:db8::", IP: netip.MustParseAddr("2001:db8::"), Route: "GET /x", Cost: 2, FullIP: netip.MustParseAddr("2001:db8::7")}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := limited(t, 5)
+			c := fronttest.Limited(t, 5)
 			cfg := Config{Checker: c, Identity: identity(t, test.identity), Edge: test.edge, Request: userOfQuery}
 			if test.complete != nil {
 				cfg.Request = test.complete
 			}
-			w := do(Middleware(cfg)(responds(204)), test.r)
-			if len(c.asked) == 1 {
-				test.want.Holds = c.asked[0].Holds
+			w := fronttest.Do(Middleware(cfg)(fronttest.Responds(204)), test.r)
+			if len(c.Asked) == 1 {
+				test.want.Holds = c.Asked[0].Holds
 			}
-			if w.Code != 204 || len(c.asked) != 1 || !reflect.DeepEqual(c.asked[0], test.want) {
-				t.Errorf("%d; asked %+v, want %+v", w.Code, c.asked, test.want)
+			if w.Code != 204 || len(c.Asked) != 1 || !reflect.DeepEqual(c.Asked[0], test.want) {
+				t.Errorf("%d; asked %+v, want %+v", w.Code, c.Asked, test.want)
 			}
 		})
 	}
@@ -94,11 +92,11 @@ func TestErrorsOfRequestCountNothing(t *testing.T) {
 		401: func(*http.Request, *limit.Request) error { return front.NewProblem(401, "", "log in") },
 		500: func(*http.Request, *limit.Request) error { return errors.New("the database's password is wrong") },
 	} {
-		c := limited(t, 5)
+		c := fronttest.Limited(t, 5)
 		cfg := Config{Checker: c, Request: complete, FailOpen: true, Denied: func(http.ResponseWriter, *http.Request, *limit.Verdict) { t.Error("no limit has refused") }}
-		code, body := answer(do(Middleware(cfg)(responds(204)), from("192.0.2.1:1", "GET", "/x")))
-		if code != want || len(c.asked) > 0 || strings.Contains(body, "password") {
-			t.Errorf("%d %s, asked %v; want %d", code, body, c.asked, want)
+		code, body := fronttest.Answer(fronttest.Do(Middleware(cfg)(fronttest.Responds(204)), fronttest.From("192.0.2.1:1", "GET", "/x")))
+		if code != want || len(c.Asked) > 0 || strings.Contains(body, "password") {
+			t.Errorf("%d %s, asked %v; want %d", code, body, c.Asked, want)
 		}
 	}
 }
@@ -111,13 +109,13 @@ func TestDenied(t *testing.T) {
 			http.Error(w, "no", http.StatusForbidden)
 		},
 	} {
-		h := Middleware(Config{Checker: limited(t, 1), Denied: denied})(responds(204))
-		do(h, from("192.0.2.1:1", "GET", "/"))
-		w := do(h, from("192.0.2.1:1", "GET", "/"))
+		h := Middleware(Config{Checker: fronttest.Limited(t, 1), Denied: denied})(fronttest.Responds(204))
+		fronttest.Do(h, fronttest.From("192.0.2.1:1", "GET", "/"))
+		w := fronttest.Do(h, fronttest.From("192.0.2.1:1", "GET", "/"))
 		if got := fmt.Sprint(w.Code, " ", w.Body); got != want || w.Header().Get("Retry-After") == "" || w.Header().Get("RateLimit") == "" || w.Header().Get("Cache-Control") != "no-store" {
 			t.Errorf("%q with %v, want %q", got, w.Header(), want)
 		}
-		if w := do(h, from("192.0.2.1:1", "POST", "/", "Content-Type: application/grpc")); w.Header().Get("Grpc-Status") != "8" {
+		if w := fronttest.Do(h, fronttest.From("192.0.2.1:1", "POST", "/", "Content-Type: application/grpc")); w.Header().Get("Grpc-Status") != "8" {
 			t.Errorf("a gRPC call gets %d %v", w.Code, w.Header())
 		}
 	}
@@ -130,7 +128,7 @@ func TestRefundIf(t *testing.T) {
 		refunded bool
 	}{"failed": {502, false, true}, "served": {200, false, false}, "the client's fault": {404, false, false}, "the client has gone": {502, true, false}} {
 		ctx, hangUp := context.WithCancel(t.Context())
-		h := Middleware(Config{Checker: limited(t, 1), RefundIf: ServerError})(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		h := Middleware(Config{Checker: fronttest.Limited(t, 1), RefundIf: ServerError})(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			if _, ok := w.(http.Flusher); !ok {
 				t.Error("the handler cannot flush")
 			}
@@ -139,8 +137,8 @@ func TestRefundIf(t *testing.T) {
 			}
 			w.WriteHeader(test.status)
 		}))
-		do(h, from("192.0.2.1:1", "GET", "/").WithContext(ctx))
-		if next := do(h, from("192.0.2.1:1", "GET", "/")); (next.Code != 429) != test.refunded {
+		fronttest.Do(h, fronttest.From("192.0.2.1:1", "GET", "/").WithContext(ctx))
+		if next := fronttest.Do(h, fronttest.From("192.0.2.1:1", "GET", "/")); (next.Code != 429) != test.refunded {
 			t.Errorf("%s: the next request gets %d", name, next.Code)
 		}
 		hangUp()
@@ -148,13 +146,13 @@ func TestRefundIf(t *testing.T) {
 }
 
 func TestABrokenBodyEarnsNoRefund(t *testing.T) {
-	h := Middleware(Config{Checker: limited(t, 1), RefundIf: ServerError})(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	h := Middleware(Config{Checker: fronttest.Limited(t, 1), RefundIf: ServerError})(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		io.Copy(io.Discard, r.Body)
 		w.WriteHeader(502)
 	}))
 	var got []int
 	for _, body := range []io.Reader{strings.NewReader("whole"), iotest.ErrReader(io.ErrUnexpectedEOF), nil} {
-		got = append(got, do(h, httptest.NewRequest("POST", "/", body)).Code)
+		got = append(got, fronttest.Do(h, httptest.NewRequest("POST", "/", body)).Code)
 	}
 	if want := []int{502, 502, 429}; !reflect.DeepEqual(got, want) {
 		t.Errorf("%v, want %v", got, want)
@@ -173,19 +171,19 @@ func TestFailOpen(t *testing.T) {
 		var log strings.Builder
 		gone, hangUp := context.WithCancel(t.Context())
 		hangUp()
-		open := Middleware(Config{Checker: unreachable{}, FailOpen: true, RefundIf: ServerError, Logger: slog.New(slog.NewTextHandler(&log, nil))})(responds(500))
+		open := Middleware(Config{Checker: unreachable{}, FailOpen: true, RefundIf: ServerError, Logger: slog.New(slog.NewTextHandler(&log, nil))})(fronttest.Responds(500))
 		for name, test := range map[string]struct {
 			h    http.Handler
 			r    *http.Request
 			want int
 		}{
-			"closed":              {Middleware(Config{Checker: unreachable{}})(responds(500)), from("192.0.2.1:1", "GET", "/"), 503},
-			"open":                {open, from("192.0.2.1:1", "GET", "/"), 500},
-			"open again":          {open, from("192.0.2.1:1", "GET", "/"), 500},
-			"bad input":           {open, from("192.0.2.1:1", "GET", "/", "X-API-Key: a", "X-API-Key: b"), 400},
+			"closed":              {Middleware(Config{Checker: unreachable{}})(fronttest.Responds(500)), fronttest.From("192.0.2.1:1", "GET", "/"), 503},
+			"open":                {open, fronttest.From("192.0.2.1:1", "GET", "/"), 500},
+			"open again":          {open, fronttest.From("192.0.2.1:1", "GET", "/"), 500},
+			"bad input":           {open, fronttest.From("192.0.2.1:1", "GET", "/", "X-API-Key: a", "X-API-Key: b"), 400},
 			"the client has gone": {open, httptest.NewRequestWithContext(gone, "GET", "/", nil), 503},
 		} {
-			if w := do(test.h, test.r); w.Code != test.want {
+			if w := fronttest.Do(test.h, test.r); w.Code != test.want {
 				t.Errorf("%s: %d, want %d", name, w.Code, test.want)
 			}
 		}
@@ -211,29 +209,29 @@ func TestOnlyNamedHeadersSetTheRoute(t *testing.T) {
 		"X-Forwarded-Uri":    {balanced, forwarded, "POST /login"},
 		"X-Original-URI":     {balanced, original, "POST /login"},
 		"a forged preflight": {balanced, preflight, "POST /login"},
-		"with defaults":      {balanced.WithDefaults(), forwarded, "POST /login"},
+		"with defaults":      {IdentityConfig(gate.IdentityConfig(balanced).WithDefaults()), forwarded, "POST /login"},
 		"a named pair":       {named, forwarded, "GET /healthz"},
 		"another pair":       {named, original, "POST /login"},
 	} {
 		for _, complete := range []func(*http.Request, *limit.Request) error{nil, userOfQuery} {
-			c := limited(t, 5)
-			h := Middleware(Config{Checker: c, Identity: identity(t, test.identity), Request: complete})(responds(204))
-			do(h, from("10.0.0.1:1", "POST", "/login", test.lines...))
-			if len(c.asked) != 1 || c.asked[0].Route != test.want {
-				t.Errorf("%s: asked %+v, want the route %q", name, c.asked, test.want)
+			c := fronttest.Limited(t, 5)
+			h := Middleware(Config{Checker: c, Identity: identity(t, test.identity), Request: complete})(fronttest.Responds(204))
+			fronttest.Do(h, fronttest.From("10.0.0.1:1", "POST", "/login", test.lines...))
+			if len(c.Asked) != 1 || c.Asked[0].Route != test.want {
+				t.Errorf("%s: asked %+v, want the route %q", name, c.Asked, test.want)
 			}
 		}
 	}
 }
 
 func TestAuthorizeKeepsItsRouteHeadersWhenItSharesAnIdentity(t *testing.T) {
-	c := limited(t, 5)
+	c := fronttest.Limited(t, 5)
 	cfg := config(c)
-	cfg.Identity = identity(t, IdentityConfig{}.WithDefaults())
+	cfg.Identity = identity(t, IdentityConfig(gate.IdentityConfig{}.WithDefaults()))
 	NewLimiter(cfg)
-	do(New(cfg), from("10.0.0.1:1", "GET", authorizePath, "X-Original-Method: POST", "X-Original-URI: /login"))
-	if len(c.asked) != 1 || c.asked[0].Route != "POST /login" {
-		t.Errorf("asked %+v, want the route POST /login", c.asked)
+	fronttest.Do(NewAPI(cfg), fronttest.From("10.0.0.1:1", "GET", gate.AuthorizePath, "X-Original-Method: POST", "X-Original-URI: /login"))
+	if len(c.Asked) != 1 || c.Asked[0].Route != "POST /login" {
+		t.Errorf("asked %+v, want the route POST /login", c.Asked)
 	}
 }
 
@@ -266,9 +264,9 @@ func TestAnUnseenOutcomeIsNotASuccess(t *testing.T) {
 	} {
 		succeeded := func(status int) bool { return status < 400 }
 		handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { test.respond(w) })
-		limiter := Middleware(Config{Checker: limited(t, 1), RefundIf: succeeded})
-		recovering(limiter(handler)).ServeHTTP(&capable{nowhere{header: http.Header{}}}, from("192.0.2.1:1", "POST", "/"))
-		next := do(limiter(responds(204)), from("192.0.2.1:1", "POST", "/"))
+		limiter := Middleware(Config{Checker: fronttest.Limited(t, 1), RefundIf: succeeded})
+		recovering(limiter(handler)).ServeHTTP(&capable{fronttest.Nowhere{Headers: http.Header{}}}, fronttest.From("192.0.2.1:1", "POST", "/"))
+		next := fronttest.Do(limiter(fronttest.Responds(204)), fronttest.From("192.0.2.1:1", "POST", "/"))
 		if refunded := next.Code == 204; refunded != test.refunded {
 			t.Errorf("%s: refunded is %v, want %v", name, refunded, test.refunded)
 		}

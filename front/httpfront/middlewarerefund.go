@@ -4,30 +4,26 @@ import (
 	"context"
 	"errors"
 
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// chargeRefunder gives back to exactly those limits that a check has charged. Nodes and clients do.
-type chargeRefunder interface {
-	RefundCharged(ctx context.Context, req limit.Request, checked limit.Verdict) (limit.Verdict, error)
-}
-
 // refundAll refunds everything that a request was charged, for [Config].RefundIf.
-func (l *Limiter) refundAll(ctx context.Context, a *admission) {
-	l.refund(ctx, a, a.verdict, true)
+func (l *Limiter) refundAll(ctx context.Context, a *gate.Admission) {
+	l.refund(ctx, a, a.Verdict, true)
 }
 
 // refund refunds the limits that checked lists as charged, even if ctx has ended. complete reports whether a
 // Checker without RefundCharged may refund all limits of the request instead.
-func (l *Limiter) refund(ctx context.Context, a *admission, checked limit.Verdict, complete bool) {
+func (l *Limiter) refund(ctx context.Context, a *gate.Admission, checked limit.Verdict, complete bool) {
 	if a.Peek || len(checked.Charged()) == 0 {
 		return
 	}
 	ctx = context.WithoutCancel(ctx)
 	var err error
-	if exact, ok := l.gate.Checker.(chargeRefunder); ok {
-		_, err = exact.RefundCharged(ctx, a.Request, checked)
-	} else if complete && a.hold == nil { // Refund would also give to limits that were only held
+	if refundCharged := l.gate.Backend.RefundCharged; refundCharged != nil {
+		_, err = refundCharged(ctx, a.Request, checked)
+	} else if complete && a.Hold == nil { // Refund would also give to limits that were only held
 		_, err = l.gate.Checker.Refund(ctx, a.Request)
 	} else {
 		err = errors.New("only some limits of the request may be refunded, but the Checker has no RefundCharged method")
@@ -35,7 +31,7 @@ func (l *Limiter) refund(ctx context.Context, a *admission, checked limit.Verdic
 	if err == nil {
 		return
 	}
-	if n, due := l.gate.lostRefunds.count(l.gate.Now()); due {
+	if n, due := l.lostRefunds.Count(l.gate.Now()); due {
 		l.gate.Logger.Warn("a refund may have been lost", "requests", n, "error", err)
 	}
 }

@@ -8,15 +8,16 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/applied"
 	"github.com/ringlimit/ringlimit/internal/base/undo"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/nested"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // admit is gate.admit for a middleware. It tells outer middlewares whether the request may continue.
-func (l *Limiter) admit(w http.ResponseWriter, r *http.Request, path string, a *admission) error {
-	err := l.gate.admit(w, r, l.via, path, a)
+func (l *Limiter) admit(w http.ResponseWriter, r *http.Request, path string, a *gate.Admission) error {
+	err := l.gate.Admit(w, r, path, a)
 	applied.WarnIfCounted(r.Context(), &a.Request, l.gate.Logger)
-	if a.named && !l.hasNamedUser.Load() {
+	if a.Named && !l.hasNamedUser.Load() {
 		l.hasNamedUser.Store(true)
 	}
 	if err != nil {
@@ -30,42 +31,42 @@ func (l *Limiter) admit(w http.ResponseWriter, r *http.Request, path string, a *
 
 // recordDenial leaves a denial in h for outer middlewares. It has to be repeated after the response is written,
 // because setting Cache-Control erases the record.
-func (l *Limiter) recordDenial(h http.Header, a *admission) {
-	deniedByAddressRule := a.byAddress && a.verdict.Rule != nil && a.verdict.Rule.PerAddress
+func (l *Limiter) recordDenial(h http.Header, a *gate.Admission) {
+	deniedByAddressRule := a.ByAddress && a.Verdict.Rule != nil && a.Verdict.Rule.PerAddress
 	nested.Record(h, nested.Denial{
 		Key:        a.Key,
 		PerAddress: l.limitsAddresses(a) || deniedByAddressRule,
-		Anonymous:  !a.named && (l.namesUsers() || l.hasNamedUser.Load()),
+		Anonymous:  !a.Named && (l.namesUsers() || l.hasNamedUser.Load()),
 	})
 }
 
 // namesUsers reports whether the configuration leaves the keys to Config.Request. If the Identity has a key
 // setting too, Request may set only other fields, and nothing but its results can tell.
 func (l *Limiter) namesUsers() bool {
-	return l.gate.Request != nil && !l.gate.Identity.keysGiven
+	return l.gate.Request != nil && !l.gate.Identity.KeysGiven
 }
 
 // limitsAddresses reports whether the request is counted by its IP address because all requests are, and not
 // because its client is anonymous.
-func (l *Limiter) limitsAddresses(a *admission) bool {
-	return a.byAddress && l.gate.Identity.hasOnlyAddressKeys()
+func (l *Limiter) limitsAddresses(a *gate.Admission) bool {
+	return a.ByAddress && l.gate.Identity.HasOnlyAddressKeys()
 }
 
 // refundDenied refunds an allowed request that an inner middleware has denied.
-func (l *Limiter) refundDenied(ctx context.Context, a *admission, inner nested.Denial) {
+func (l *Limiter) refundDenied(ctx context.Context, a *gate.Admission, inner nested.Denial) {
 	if !l.isSameClient(a, inner) {
 		return
 	}
-	elapsed := l.gate.Now().Sub(a.allowedAt)
+	elapsed := l.gate.Now().Sub(a.AllowedAt)
 	keepsCharge := func(v *limit.Verdict) bool {
-		return l.protectsLogin(a, v, inner) || isTooLateToRefund(v, elapsed, a.waited)
+		return l.protectsLogin(a, v, inner) || isTooLateToRefund(v, elapsed, a.Waited)
 	}
-	checked, complete := withoutCharges(a.verdict, keepsCharge)
+	checked, complete := withoutCharges(a.Verdict, keepsCharge)
 	l.refund(undo.Context(ctx, elapsed), a, checked, complete)
 }
 
 // isSameClient reports whether an inner middleware has denied the client that this middleware has counted.
-func (l *Limiter) isSameClient(a *admission, inner nested.Denial) bool {
+func (l *Limiter) isSameClient(a *gate.Admission, inner nested.Denial) bool {
 	if inner.Anonymous && !l.namesUsers() {
 		return false // the keys may be equal only because a login has failed
 	}
@@ -74,7 +75,7 @@ func (l *Limiter) isSameClient(a *admission, inner nested.Denial) bool {
 
 // protectsLogin reports whether a limit keeps counting a denied request because it counts by address. If it refunded
 // the requests of anonymous clients, an attacker could try any number of passwords.
-func (l *Limiter) protectsLogin(a *admission, v *limit.Verdict, inner nested.Denial) bool {
+func (l *Limiter) protectsLogin(a *gate.Admission, v *limit.Verdict, inner nested.Denial) bool {
 	perAddress := l.limitsAddresses(a) || v.Rule.PerAddress
 	return perAddress && !inner.PerAddress
 }

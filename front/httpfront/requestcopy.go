@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"unsafe"
+
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 )
 
 // requestCopy gives a handler a request with another context, body or header map.
@@ -55,7 +57,7 @@ func (c *requestCopy) hideHeader(name string) {
 
 // watchBody makes c.watched record whether the body can be read.
 func (c *requestCopy) watchBody() {
-	if !hasBody(&c.request) {
+	if !gate.HasBody(&c.request) {
 		return
 	}
 	c.watched.ReadCloser = c.request.Body
@@ -138,8 +140,6 @@ func (b *watchedBody) Read(p []byte) (int, error) {
 	}
 	return n, err
 }
-
-func hasBody(r *http.Request) bool { return r.Body != nil && r.Body != http.NoBody }
 
 var maxBytesReaderType = reflect.TypeOf(http.MaxBytesReader(nil, nil, 0))
 

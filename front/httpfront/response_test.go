@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // remoteCheck is a check as middleware in another language sends it.
@@ -152,7 +152,7 @@ tiers:
     - {name: watched, always: true, shadow: true, by: [ip], algorithm: fixed_window, limit: 2, window: 1m}
 `
 
-// keepingLimiter is a front.Keeper, as far as /v1/check needs one.
+// keepingLimiter keeps holds, as far as /v1/check needs that.
 type keepingLimiter struct {
 	*ringlimittest.Limiter
 	kept map[string]*limit.Hold
@@ -206,8 +206,8 @@ func newResponseLaw(t *testing.T, seed uint64, seen map[string]bool) *responseLa
 	for i := range l.servers {
 		l.limiters[i] = &keepingLimiter{ringlimittest.New(set), map[string]*limit.Hold{}}
 		cfg := l.cfg
-		cfg.Checker, cfg.Explainer = l.limiters[i], l.limiters[i]
-		l.servers[i] = httpfront.New(cfg)
+		cfg.Checker = l.limiters[i]
+		l.servers[i] = httpfront.NewAPI(cfg)
 	}
 	return l
 }
@@ -344,7 +344,7 @@ func TestResponseDuringFailures(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := httpfront.Config{Checker: failing{holding(), change}, Rand: func() float64 { return 0.9 }, MaxRetryWait: time.Second}
-			d := ask(t, httpfront.New(cfg), &remoteCheck{Key: "k", Response: true}, false)
+			d := ask(t, httpfront.NewAPI(cfg), &remoteCheck{Key: "k", Response: true}, false)
 			w := httptest.NewRecorder()
 			httpfront.Middleware(cfg)(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})).ServeHTTP(w, ofK())
 			wantResponse(t, &d, w)

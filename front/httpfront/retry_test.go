@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -21,7 +23,7 @@ func TestMaxRetryWait(t *testing.T) {
 		"off":                 {0, 0, ""},
 	}
 	handlers := map[string]func(Config) http.Handler{
-		"authorize":  New,
+		"authorize":  NewAPI,
 		"middleware": func(cfg Config) http.Handler { return Middleware(cfg)(http.NotFoundHandler()) },
 		"own response": func(cfg Config) http.Handler {
 			cfg.Denied = func(http.ResponseWriter, *http.Request, *limit.Verdict) {}
@@ -31,10 +33,10 @@ func TestMaxRetryWait(t *testing.T) {
 	for name, test := range tests {
 		for kind, newHandler := range handlers {
 			t.Run(name+"/"+kind, func(t *testing.T) {
-				rule := perMinute(t, test.limit)
+				rule := fronttest.PerMinute(t, test.limit)
 				rule.Jitter = true
-				checker := newCounters(map[string]*limit.Rule{"default": rule})
-				handler := newHandler(Config{Checker: checker, Now: checker.now, MaxRetryWait: test.maxWait})
+				checker := fronttest.NewCounters(map[string]*limit.Rule{"default": rule})
+				handler := newHandler(Config{Checker: checker, Now: checker.Now, MaxRetryWait: test.maxWait})
 				for range test.limit {
 					expectShouldRetry(t, handler, "")
 				}
@@ -51,16 +53,16 @@ func TestARequestWithoutAKeyShouldNotBeRetried(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg := Config{Checker: newCounters(nil), Identity: identity}
-	expectShouldRetry(t, New(cfg), "")
+	cfg := Config{Checker: fronttest.NewCounters(nil), Identity: identity}
+	expectShouldRetry(t, NewAPI(cfg), "")
 	cfg.MaxRetryWait = time.Minute
-	expectShouldRetry(t, New(cfg), "false")
+	expectShouldRetry(t, NewAPI(cfg), "false")
 }
 
 func expectShouldRetry(t *testing.T, handler http.Handler, want string) (status int) {
 	t.Helper()
 	w := httptest.NewRecorder()
-	handler.ServeHTTP(w, httptest.NewRequest(http.MethodGet, authorizePath, nil))
+	handler.ServeHTTP(w, httptest.NewRequest(http.MethodGet, gate.AuthorizePath, nil))
 	if got := w.Result().Header.Get("X-Should-Retry"); got != want {
 		t.Errorf("status %d: X-Should-Retry is %q, want %q", w.Code, got, want)
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -17,7 +18,7 @@ func TestADryRunPassesRequestsThatItCannotIdentify(t *testing.T) {
 		"two attributes": {"X-Key: a", "X-Org: x", "X-Org: y"},
 	} {
 		for _, shadow := range []bool{false, true} {
-			cfg := config(limited(t, 5))
+			cfg := config(fronttest.Limited(t, 5))
 			cfg.Logger = slog.New(slog.DiscardHandler)
 			cfg.Identity = identity(t, IdentityConfig{
 				Key: []string{"header:X-Key"}, Tier: "X-Tier", Attributes: map[string]string{"org": "header:X-Org"},
@@ -27,7 +28,7 @@ func TestADryRunPassesRequestsThatItCannotIdentify(t *testing.T) {
 				req.Limit = &limit.CallerLimit{Name: "api", Limit: 5, Window: time.Minute, Shadow: shadow}
 				return nil
 			}
-			w := do(Middleware(cfg)(http.NotFoundHandler()), from("10.0.0.1:1", http.MethodGet, "/", headers...))
+			w := fronttest.Do(Middleware(cfg)(http.NotFoundHandler()), fronttest.From("10.0.0.1:1", http.MethodGet, "/", headers...))
 			if passed := w.Code == http.StatusNotFound; passed != shadow {
 				t.Errorf("%s, shadow %v: the status is %d", name, shadow, w.Code)
 			}

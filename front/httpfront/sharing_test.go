@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 
@@ -30,20 +31,20 @@ func TestWarnsOfASharedAddressAlthoughSomeProxiesAreTrusted(t *testing.T) {
 			t.Run(name+"/"+entry, func(t *testing.T) {
 				bubble.Test(t, func(t *testing.T) {
 					var log bytes.Buffer
-					c := &observed{counters: limited(t, 1)}
-					cfg := config(c.counters)
+					c := &observed{Counters: fronttest.Limited(t, 1)}
+					cfg := config(c.Counters)
 					cfg.Checker, cfg.Logger, cfg.Edge = c, slog.New(slog.NewTextHandler(&log, nil)), entry == "edge"
 					cfg.Identity = identity(t, IdentityConfig{TrustedProxies: []string{"10.0.0.0/8"}})
 					h := Middleware(cfg)(http.NotFoundHandler())
 					if entry == "authorize" {
-						h = New(cfg)
+						h = NewAPI(cfg)
 					}
 					var lines []string
 					if test.forwardedFor != "" {
 						lines = append(lines, "X-Forwarded-For: "+test.forwardedFor)
 					}
-					do(h, from(test.peer, "GET", "/v1/authorize", lines...))
-					do(h, from(test.peer, "GET", "/v1/authorize", lines...)) // is denied
+					fronttest.Do(h, fronttest.From(test.peer, "GET", "/v1/authorize", lines...))
+					fronttest.Do(h, fronttest.From(test.peer, "GET", "/v1/authorize", lines...)) // is denied
 					if test.proxy == "" && (log.Len() > 0 || len(c.reasons) > 0) {
 						t.Errorf("a false alarm: %q, %s", c.reasons, log.String())
 					}
@@ -61,16 +62,16 @@ func TestWarnsOfASharedAddressAlthoughSomeProxiesAreTrusted(t *testing.T) {
 func TestWarnsOfAPublicProxyOnceItIsDenied(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
-		c := &observed{counters: limited(t, 1)}
-		cfg := config(c.counters)
+		c := &observed{Counters: fronttest.Limited(t, 1)}
+		cfg := config(c.Counters)
 		cfg.Checker, cfg.Logger = c, slog.New(slog.NewTextHandler(&log, nil))
 		cfg.Identity = identity(t, IdentityConfig{TrustedProxies: []string{"10.0.0.0/8"}})
 		h := Middleware(cfg)(http.NotFoundHandler())
-		do(h, from("192.0.2.1:1", "GET", "/", "X-Forwarded-For: 203.0.113.1"))
+		fronttest.Do(h, fronttest.From("192.0.2.1:1", "GET", "/", "X-Forwarded-For: 203.0.113.1"))
 		if log.Len() > 0 {
 			t.Errorf("before a denial: %s", log.String())
 		}
-		w := do(h, from("192.0.2.1:1", "GET", "/", "X-Forwarded-For: 203.0.113.2"))
+		w := fronttest.Do(h, fronttest.From("192.0.2.1:1", "GET", "/", "X-Forwarded-For: 203.0.113.2"))
 		if w.Code != http.StatusTooManyRequests || !strings.Contains(log.String(), "address=192.0.2.1") || len(c.reasons) > 0 {
 			t.Errorf("%d, %q, %s", w.Code, c.reasons, log.String())
 		}
@@ -91,16 +92,16 @@ func TestWarnsOfASidecarThatNamesNoClient(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
 				var log bytes.Buffer
-				c := &observed{counters: limited(t, 1)}
-				cfg := config(c.counters)
+				c := &observed{Counters: fronttest.Limited(t, 1)}
+				cfg := config(c.Counters)
 				cfg.Checker, cfg.Logger, cfg.Edge = c, slog.New(slog.NewTextHandler(&log, nil)), test.edge
 				cfg.Identity = identity(t, IdentityConfig{TrustedProxies: []string{test.trusted}})
 				h := Middleware(cfg)(http.NotFoundHandler())
-				do(h, from("127.0.0.6:1", "GET", "/"))
+				fronttest.Do(h, fronttest.From("127.0.0.6:1", "GET", "/"))
 				if silent := log.Len() == 0 && len(c.reasons) == 0; silent != test.afterDenial {
 					t.Errorf("before a denial: %q, %s", c.reasons, log.String())
 				}
-				do(h, from("127.0.0.6:1", "GET", "/"))
+				fronttest.Do(h, fronttest.From("127.0.0.6:1", "GET", "/"))
 				if !strings.Contains(log.String(), "clients share one limit") || len(c.reasons) == 0 {
 					t.Errorf("after a denial: %q, %s", c.reasons, log.String())
 				}

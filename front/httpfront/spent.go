@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/applied"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/nested"
 	"github.com/ringlimit/ringlimit/internal/front/spent"
 	"github.com/ringlimit/ringlimit/limit"
@@ -16,39 +17,35 @@ import (
 // it. The last call before the handler returns wins. Spent does nothing if n is negative or the
 // request holds nothing. If the request has limits in code and none has an estimate, Spent logs a
 // warning. It may be called from any goroutine.
-func Spent(r *http.Request, n int64) {
-	ctx := r.Context()
-	spent.Tell(ctx, n)
-	applied.WarnIfNoEstimate(ctx, spent.Holders(ctx))
-}
+func Spent(r *http.Request, n int64) { spent.Report(r.Context(), n) }
 
 // handlerContext returns ctx with a record of the request's limit in code, if it has one.
-func (l *Limiter) handlerContext(ctx context.Context, a *admission) context.Context {
+func (l *Limiter) handlerContext(ctx context.Context, a *gate.Admission) context.Context {
 	if a.Limit == nil {
 		return ctx
 	}
-	return applied.With(ctx, &a.Request, a.hold != nil, &l.warnings)
+	return applied.With(ctx, &a.Request, a.Hold != nil, &l.warnings)
 }
 
 // serveHolding is run for a request that holds something. It settles that, also after a panic.
-func (l *Limiter) serveHolding(w *responseWriter, r *http.Request, next http.Handler, a *admission) (refund bool) {
+func (l *Limiter) serveHolding(w *responseWriter, r *http.Request, next http.Handler, a *gate.Admission) (refund bool) {
 	ctx, told := spent.With(l.handlerContext(r.Context(), a))
-	name, response := l.gate.CostHeader, w.Header()
+	name, response := l.costHeader, w.Header()
 	copied := newRequestCopy(r)
 	copied.setContext(ctx)
 	copied.hideHeader(name) // a handler might echo it
 	earlier := headerOrTrailer(response, name)
 	defer func() {
 		inner, denied := nested.Find(response)
-		if a.holdsCharge() {
-			a.settleCharge(refund || denied && l.refundsAllHeld(a, inner))
+		if a.HoldsCharge() {
+			a.SettleCharge(refund || denied && l.refundsAllHeld(a, inner))
 			return
 		}
 		cost, usable := told.Units(unlessSame(headerOrTrailer(response, name), earlier))
 		if cost == limit.AsHeld && (refund || denied) {
 			cost = 0
 		}
-		a.hold.Settle(cost)
+		a.Hold.Settle(cost)
 		if !usable {
 			l.warnOfCost()
 		}
@@ -80,7 +77,7 @@ func headerOrTrailer(response http.Header, name string) []string {
 }
 
 func (l *Limiter) warnOfCost() {
-	if n, due := l.gate.unusableCosts.count(l.gate.Now()); due {
-		l.gate.Logger.Warn(spent.Unusable, "requests", n, "header", l.gate.CostHeader)
+	if n, due := l.unusableCosts.Count(l.gate.Now()); due {
+		l.gate.Logger.Warn(spent.Unusable, "requests", n, "header", l.costHeader)
 	}
 }

@@ -14,9 +14,10 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // holding returns a limiter with tokens that are estimated, one slot, and calls that are charged at once.
@@ -92,7 +93,7 @@ func TestSpentReachesEveryMiddleware(t *testing.T) {
 
 func TestAdmitHoldsNothing(t *testing.T) {
 	l := holding()
-	if err := httpfront.NewLimiter(httpfront.Config{Checker: l}).Admit(http.Header{}, ofK()); err != nil || used(l) != "1 0 1" {
+	if err := gate.ForMiddleware(gate.Config{Checker: l}).AdmitHeaders(http.Header{}, ofK()); err != nil || used(l) != "1 0 1" {
 		t.Errorf("%s are used, %v", used(l), err)
 	}
 }

@@ -10,13 +10,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // observed is a Checker that is also an Observer.
 type observed struct {
-	*counters
+	*fronttest.Counters
 	reasons []string
 }
 
@@ -42,19 +44,19 @@ func TestUnidentified(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
 				var log bytes.Buffer
-				c := &observed{counters: limited(t, 3)}
-				now := noon
-				cfg := config(c.counters)
+				c := &observed{Counters: fronttest.Limited(t, 3)}
+				now := fronttest.Noon
+				cfg := config(c.Counters)
 				cfg.Checker, cfg.Now, cfg.Logger = c, func() time.Time { return now }, slog.New(slog.NewTextHandler(&log, nil))
 				cfg.Identity = identity(t, IdentityConfig{Key: []string{"header:Authorization"}, Tier: "X-Tier", AddressLimit: "off"})
-				h := New(cfg)
+				h := NewAPI(cfg)
 				for range 50 {
-					if w := do(h, from("192.0.2.1:1", "GET", "/v1/authorize", test.lines...)); w.Code != test.status {
+					if w := fronttest.Do(h, fronttest.From("192.0.2.1:1", "GET", "/v1/authorize", test.lines...)); w.Code != test.status {
 						t.Fatalf("%d %s", w.Code, w.Body)
 					}
 					now = now.Add(2 * time.Second)
 				}
-				if len(c.reasons) != 50 || !slices.Contains(UnidentifiedReasons(), test.reason) || slices.ContainsFunc(c.reasons, func(r string) bool { return r != test.reason }) {
+				if len(c.reasons) != 50 || !slices.Contains(gate.UnidentifiedReasons(), test.reason) || slices.ContainsFunc(c.reasons, func(r string) bool { return r != test.reason }) {
 					t.Errorf("told %q", c.reasons)
 				}
 				lines := strings.Split(strings.TrimSpace(log.String()), "\n")
@@ -82,23 +84,23 @@ func TestSharedAddress(t *testing.T) {
 		"a client":                      {nil, nil, 0},
 		"clients that say who they are": {nil, []string{"X-Forwarded-For: 203.0.113.9", "X-API-Key: a"}, 0},
 	} {
-		c := &observed{counters: limited(t, 3)}
-		cfg := config(c.counters)
+		c := &observed{Counters: fronttest.Limited(t, 3)}
+		cfg := config(c.Counters)
 		cfg.Checker, cfg.Identity = c, identity(t, IdentityConfig{TrustedProxies: test.trusted})
-		if w := do(New(cfg), from("10.0.0.1:1", "GET", "/v1/authorize", test.lines...)); w.Code != 200 || len(c.reasons) != test.told {
+		if w := fronttest.Do(NewAPI(cfg), fronttest.From("10.0.0.1:1", "GET", "/v1/authorize", test.lines...)); w.Code != 200 || len(c.reasons) != test.told {
 			t.Errorf("%s: %d, told %q", name, w.Code, c.reasons)
 		}
 	}
 }
 
 // exceptSharedPreflights allows anonymous preflights whose own IP address is unknown, as a rule by client does.
-type exceptSharedPreflights struct{ *counters }
+type exceptSharedPreflights struct{ *fronttest.Counters }
 
 func (c exceptSharedPreflights) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	if req.Preflight && req.Key == unknownAddressKey && !req.Claimed {
+	if req.Preflight && req.Key == gate.UnknownAddressKey && !req.Claimed {
 		return limit.Verdict{Allowed: true}, nil
 	}
-	return c.counters.Check(ctx, req)
+	return c.Counters.Check(ctx, req)
 }
 
 // A browser sends a preflight without the key, and sends no request if it is refused.
@@ -117,11 +119,11 @@ func TestPreflight(t *testing.T) {
 		"OPTIONS of another reason": {"OPTIONS", "/v1/authorize", asks[:1], 429},
 		"with a key it is counted":  {"OPTIONS", "/v1/authorize", with("X-API-Key: used up"), 429},
 	} {
-		c := limited(t, 0)
+		c := fronttest.Limited(t, 0)
 		cfg := config(c)
 		cfg.Checker = exceptSharedPreflights{c}
 		cfg.Identity = identity(t, IdentityConfig{Key: []string{"header:X-API-Key"}})
-		if w := do(New(cfg), from("10.0.0.1:1", test.method, test.target, test.lines...)); w.Code != test.status {
+		if w := fronttest.Do(NewAPI(cfg), fronttest.From("10.0.0.1:1", test.method, test.target, test.lines...)); w.Code != test.status {
 			t.Errorf("%s: %d %s", name, w.Code, w.Body)
 		}
 	}
@@ -138,10 +140,10 @@ func TestPreflightOfSharedAddress(t *testing.T) {
 		"from a client":   {nil, 429},
 	} {
 		lines := append(test.lines, "Origin: https://app.example", "Access-Control-Request-Method: POST")
-		c := limited(t, 0)
+		c := fronttest.Limited(t, 0)
 		cfg := config(c)
 		cfg.Checker = exceptSharedPreflights{c}
-		if w := do(New(cfg), from("10.0.0.1:1", "OPTIONS", "/v1/authorize", lines...)); w.Code != test.status {
+		if w := fronttest.Do(NewAPI(cfg), fronttest.From("10.0.0.1:1", "OPTIONS", "/v1/authorize", lines...)); w.Code != test.status {
 			t.Errorf("%s: %d %s", name, w.Code, w.Body)
 		}
 	}
@@ -152,15 +154,15 @@ func TestPreflightOfSharedAddress(t *testing.T) {
 func TestWarnsOfUnknownProxy(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
-		cfg := config(limited(t, 9))
+		cfg := config(fronttest.Limited(t, 9))
 		cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
 		h := Middleware(cfg)(http.NotFoundHandler())
-		do(h, from("192.0.2.1:1", "GET", "/", "X-API-Key: a"))
+		fronttest.Do(h, fronttest.From("192.0.2.1:1", "GET", "/", "X-API-Key: a"))
 		if log.Len() > 0 {
 			t.Errorf("%s", log.String())
 		}
 		for range 3 {
-			do(h, from("10.0.0.1:1", "GET", "/", "X-API-Key: a", "X-Forwarded-For: 192.0.2.1"))
+			fronttest.Do(h, fronttest.From("10.0.0.1:1", "GET", "/", "X-API-Key: a", "X-Forwarded-For: 192.0.2.1"))
 		}
 		if strings.Count(log.String(), "\n") != 1 || !strings.Contains(log.String(), "to IdentityConfig.TrustedProxies") || !strings.Contains(log.String(), "proxy=10.0.0.1") {
 			t.Errorf("%s", log.String())
@@ -175,13 +177,13 @@ func TestTellsOfCrowdedAddress(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		for _, byAddress := range []bool{true, false} {
 			var log bytes.Buffer
-			rule := perMinute(t, 0)
+			rule := fronttest.PerMinute(t, 0)
 			rule.Quiet = byAddress
-			cfg := config(newCounters(map[string]*limit.Rule{"default": rule}))
+			cfg := config(fronttest.NewCounters(map[string]*limit.Rule{"default": rule}))
 			cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
-			h := New(cfg)
+			h := NewAPI(cfg)
 			for range 3 {
-				if w := do(h, from("10.0.0.1:1", "GET", "/v1/authorize", "X-API-Key: s3cret")); w.Code != 429 {
+				if w := fronttest.Do(h, fronttest.From("10.0.0.1:1", "GET", "/v1/authorize", "X-API-Key: s3cret")); w.Code != 429 {
 					t.Fatalf("%d %s", w.Code, w.Body)
 				}
 			}

@@ -8,7 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
+	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 )
 
 // responseWriter is the writer that the middleware gives a handler. It restores the headers of the limits just before
@@ -16,7 +17,7 @@ import (
 // example, clears the header map after a 1xx response, and adds the backend's headers to ours.
 type responseWriter struct {
 	inner         http.ResponseWriter
-	pinned        front.PinnedHeaders
+	pinned        limitheaders.Pinned
 	defaultStatus int // for a handler that writes no status; 0: that of inner
 	status        int // 0 until a final status or a body is written
 	hijacked      bool
@@ -25,8 +26,8 @@ type responseWriter struct {
 	copied  *requestCopy  // nil if the handler has the original request
 }
 
-func newResponseWriter(w http.ResponseWriter, a *admission) *responseWriter {
-	return &responseWriter{inner: w, pinned: a.pinnedHeaders(w.Header())}
+func newResponseWriter(w http.ResponseWriter, a *gate.Admission) *responseWriter {
+	return &responseWriter{inner: w, pinned: a.PinnedHeaders(w.Header())}
 }
 
 func (w *responseWriter) restoreHeaders() { w.pinned.Restore(w.inner.Header()) }

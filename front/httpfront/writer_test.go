@@ -17,7 +17,10 @@ import (
 	"testing/iotest"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
+	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -30,13 +33,13 @@ func limitHeaders(h http.Header) http.Header {
 
 // limitTo returns a middleware with new counters and a fixed clock.
 func limitTo(t *testing.T, n int64) func(http.Handler) http.Handler {
-	return Middleware(Config{Checker: limited(t, n), Edge: true, Now: func() time.Time { return noon }})
+	return Middleware(Config{Checker: fronttest.Limited(t, n), Edge: true, Now: func() time.Time { return fronttest.Noon }})
 }
 
 // expectHeadersOf checks that a response has exactly the headers of the first request to a limit of n.
 func expectHeadersOf(t *testing.T, n int64, response http.Header) {
 	t.Helper()
-	want := limitHeaders(do(limitTo(t, n)(responds(204)), from("192.0.2.1:1", "GET", "/")).Header())
+	want := limitHeaders(fronttest.Do(limitTo(t, n)(fronttest.Responds(204)), fronttest.From("192.0.2.1:1", "GET", "/")).Header())
 	got := limitHeaders(response)
 	if len(want) != 8 || !maps.EqualFunc(got, want, slices.Equal) {
 		t.Errorf("got %v, want %v", got, want)
@@ -203,7 +206,7 @@ func TestNestedMiddlewaresShowTheStricterLimit(t *testing.T) {
 				expectHeadersOf(t, 5, fetch(t, limitTo(t, 5)(between(limitTo(t, 9)(handler))), false, nil).Header)
 				expectHeadersOf(t, 5, fetch(t, limitTo(t, 9)(between(limitTo(t, 5)(handler))), false, nil).Header)
 			}
-			nested := limitTo(t, 2)(between(limitTo(t, 1)(responds(204))))
+			nested := limitTo(t, 2)(between(limitTo(t, 1)(fronttest.Responds(204))))
 			fetch(t, nested, false, nil)
 			refusal := fetch(t, nested, false, nil)
 			if refusal.StatusCode != 429 || !slices.Equal(refusal.Header.Values("RateLimit-Limit"), []string{"1"}) {
@@ -214,10 +217,10 @@ func TestNestedMiddlewaresShowTheStricterLimit(t *testing.T) {
 }
 
 func TestAHandlersOwnDenialKeepsItsHeaders(t *testing.T) {
-	v := limit.Verdict{Rule: limited(t, 7).tiers["default"], Limit: 7, Reason: limit.InUse} // it has no Reset headers
+	v := limit.Verdict{Rule: fronttest.Limited(t, 7).Tiers["default"], Limit: 7, Reason: limit.InUse} // it has no Reset headers
 	want := http.Header{}
-	front.SetHeaders(want, &v, noon)
-	denies := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { front.WriteDenial(w, &v, noon, 0, 0) })
+	limitheaders.Set(want, &v, fronttest.Noon)
+	denies := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { respond.WriteDenial(w, &v, fronttest.Noon, 0, 0) })
 	got := limitHeaders(fetch(t, limitTo(t, 5)(denies), false, nil).Header)
 	if !maps.EqualFunc(got, want, slices.Equal) {
 		t.Errorf("got %v, want %v", got, want)
@@ -225,7 +228,7 @@ func TestAHandlersOwnDenialKeepsItsHeaders(t *testing.T) {
 }
 
 func TestWithoutALimitTheHandlersHeadersStay(t *testing.T) {
-	unlimited := Middleware(Config{Checker: newCounters(map[string]*limit.Rule{"default": nil})})
+	unlimited := Middleware(Config{Checker: fronttest.NewCounters(map[string]*limit.Rule{"default": nil})})
 	handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("RateLimit", "own") })
 	if got := fetch(t, unlimited(handler), false, nil).Header.Get("RateLimit"); got != "own" {
 		t.Errorf("RateLimit is %q, want the handler's", got)
@@ -238,7 +241,7 @@ func TestDeniedKeepsStatusAndHeaders(t *testing.T) {
 			headerChanges["early hints"](w)
 			responseStarts[start](w)
 		}
-		h := Middleware(Config{Checker: limited(t, 1), Denied: denied})(responds(204))
+		h := Middleware(Config{Checker: fronttest.Limited(t, 1), Denied: denied})(fronttest.Responds(204))
 		fetch(t, h, false, nil)
 		refusal := fetch(t, h, false, nil)
 		if refusal.StatusCode != 429 || len(limitHeaders(refusal.Header)) != 8 {
@@ -248,7 +251,7 @@ func TestDeniedKeepsStatusAndHeaders(t *testing.T) {
 }
 
 func TestAFailedCopyCanStillBeRefunded(t *testing.T) {
-	h := Middleware(Config{Checker: limited(t, 1), RefundIf: ServerError})(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	h := Middleware(Config{Checker: fronttest.Limited(t, 1), RefundIf: ServerError})(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		io.Copy(w, iotest.ErrReader(io.ErrUnexpectedEOF))
 		w.WriteHeader(http.StatusBadGateway)
 	}))
@@ -260,7 +263,7 @@ func TestAFailedCopyCanStillBeRefunded(t *testing.T) {
 }
 
 // capable has the methods of every capability.
-type capable struct{ nowhere }
+type capable struct{ fronttest.Nowhere }
 
 func (*capable) Flush()                                       {}
 func (*capable) Hijack() (net.Conn, *bufio.ReadWriter, error) { return nil, nil, nil }
@@ -283,7 +286,7 @@ func capabilitiesOf(w http.ResponseWriter) (has capabilities) {
 func TestTheWriterKeepsItsCapabilities(t *testing.T) {
 	all := new(capable)
 	for want := range notifies << 1 {
-		if got := capabilitiesOf(newResponseWriter(all, &admission{}).with(want, all, all)); got != want {
+		if got := capabilitiesOf(newResponseWriter(all, &gate.Admission{}).with(want, all, all)); got != want {
 			t.Errorf("capabilities %04b, want %04b", got, want)
 		}
 	}
@@ -303,14 +306,14 @@ func TestTheWriterKeepsItsCapabilities(t *testing.T) {
 }
 
 func TestTheWriterAllocatesTwice(t *testing.T) {
-	w := &capable{nowhere{header: http.Header{}}}
-	l := NewLimiter(Config{Checker: limited(t, 5)})
-	r := from("192.0.2.1:1", "GET", "/")
-	if err := l.Admit(w.header, r); err != nil {
+	w := &capable{fronttest.Nowhere{Headers: http.Header{}}}
+	l := NewLimiter(Config{Checker: fronttest.Limited(t, 5)})
+	r := fronttest.From("192.0.2.1:1", "GET", "/")
+	if err := l.gate.AdmitHeaders(w.Headers, r); err != nil {
 		t.Fatal(err)
 	}
-	handler := responds(204)
-	if got := testing.AllocsPerRun(100, func() { l.run(newResponseWriter(w, &admission{}), r, handler) }); got > 2 {
+	handler := fronttest.Responds(204)
+	if got := testing.AllocsPerRun(100, func() { l.run(newResponseWriter(w, &gate.Admission{}), r, handler) }); got > 2 {
 		t.Errorf("%v allocations, want at most 2", got)
 	}
 }

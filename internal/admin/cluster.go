@@ -13,6 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -27,7 +28,7 @@ type Node func() (*node.Node, error)
 func Handler(cfg adminfront.Config, e *Editor, identity *httpfront.Identity) http.Handler {
 	c := cluster{e.get, identity, e.audit}
 	cfg.Cluster, cfg.Begin, cfg.Status, cfg.Rules = c, c.Begin, c.Status, e
-	cfg.IPv6Prefix, cfg.Logger = identity.IPv6Prefix(), e.log
+	cfg.IPv6Prefix, cfg.Logger = (*gate.Identity)(identity).IPv6Prefix(), e.log
 	return adminfront.New(cfg)
 }
 

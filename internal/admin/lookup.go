@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -102,7 +103,7 @@ func checkKey(ctx context.Context, n *node.Node, req limit.Request) error {
 }
 
 func (a cluster) nameReader(n *node.Node) clientname.Reader {
-	return clientname.Reader{IPv6Prefix: a.identity.IPv6Prefix(), Hashing: n.Rules().Names() != rules.PlainNames}
+	return clientname.Reader{IPv6Prefix: (*gate.Identity)(a.identity).IPv6Prefix(), Hashing: n.Rules().Names() != rules.PlainNames}
 }
 
 // setIP cuts the request's address to its network, as the HTTP server does. The default is the address in the key.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
+	"github.com/ringlimit/ringlimit/internal/base/sidebyside"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -159,7 +159,7 @@ func (b *batch) separateByKey() {
 // checkSeparately checks the separate requests. Requests with different keys run concurrently.
 func (b *batch) checkSeparately() {
 	key := func(k int) (string, bool) { return b.reqs[b.separate[k]].Key, true }
-	front.SideBySide(len(b.separate), key, func(k int) {
+	sidebyside.Run(len(b.separate), key, func(k int) {
 		i := b.separate[k]
 		v := new(limit.Verdict)
 		err := b.engine.CheckWith(b.ctx, b.set, &b.reqs[i], v)

@@ -183,8 +183,8 @@ func (e *Engine) askAll(ctx context.Context, s *scratch) error {
 			e.record(w.Counter, s.terms.Mode, tightestName(winners, limits, i))
 		}
 	}
-	if s.terms.Mode == limit.Take && s.hold == nil && !s.terms.Refused && !s.terms.LocalOnly && hasSeveralNames(winners) {
-		e.levelBuckets(ctx, winners, limits)
+	if s.terms.Mode == limit.Take && s.hold == nil && !s.terms.Refused && hasSeveralNames(winners) {
+		e.levelBuckets(ctx, s.terms.LocalOnly, winners, limits)
 	}
 	s.verdict[0] = Combine(limits, winners)
 	if s.verdict[0].Limits() == nil { // otherwise the verdict refers to limits

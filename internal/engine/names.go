@@ -21,7 +21,7 @@ func (e *Engine) nameUnknown(req *limit.Request) bool {
 //
 // The old name is the plain key with names: both, the hash that the client had in a former cluster, or the
 // name from before a rule got its `counter`.
-func (e *Engine) levelBuckets(ctx context.Context, winners []rules.Winner, limits []limit.Verdict) {
+func (e *Engine) levelBuckets(ctx context.Context, localOnly bool, winners []rules.Winner, limits []limit.Verdict) {
 	for i := range limits {
 		rule := limits[i].Rule
 		isBucket := rule.Algorithm == limit.TokenBucket || rule.Algorithm == limit.LeakyBucket
@@ -32,12 +32,12 @@ func (e *Engine) levelBuckets(ctx context.Context, winners []rules.Winner, limit
 		case winners[i].Former:
 			for k := range limits {
 				if !winners[k].Former && limits[k].Rule == rule && isEmptiestFormer(winners, limits, i) {
-					e.levelBucket(ctx, &winners[k], &limits[k], &limits[i])
+					e.levelBucket(ctx, localOnly, &winners[k], &limits[k], &limits[i])
 				}
 			}
 		case winners[i].Hashed:
 			plain := slices.IndexFunc(limits, func(v limit.Verdict) bool { return v.Rule == rule })
-			e.levelBucket(ctx, &winners[i], &limits[i], &limits[plain])
+			e.levelBucket(ctx, localOnly, &winners[i], &limits[i], &limits[plain])
 		}
 	}
 }
@@ -60,7 +60,7 @@ func isEmptiestFormer(winners []rules.Winner, limits []limit.Verdict, i int) boo
 // levelBucket takes from the counter of w, whose verdict is current, what it has left beyond old. Other
 // requests may do the same concurrently, so it refunds what turns out to be too much. If the owner does not
 // answer, the next request tries again.
-func (e *Engine) levelBucket(ctx context.Context, w *rules.Winner, current, old *limit.Verdict) {
+func (e *Engine) levelBucket(ctx context.Context, localOnly bool, w *rules.Winner, current, old *limit.Verdict) {
 	excess := uncharged(current) - uncharged(old)
 	if excess <= 0 || old.Reason == limit.Blocked || !isFromOwner(current) || !isFromOwner(old) {
 		return
@@ -68,7 +68,7 @@ func (e *Engine) levelBucket(ctx context.Context, w *rules.Winner, current, old 
 	rule := *w.Rule
 	rule.OnFailure = limit.FailDeny // the fallback must not be charged in the owner's place
 	charge := func(mode limit.Mode, cost int64) (v limit.Verdict) {
-		call := owner.Call{Charge: limit.Charge{Counter: w.Counter, Rule: &rule, Cost: cost, Mode: mode}}
+		call := owner.Call{Charge: limit.Charge{Counter: w.Counter, Rule: &rule, Cost: cost, Mode: mode}, LocalOnly: localOnly}
 		_ = e.cfg.Counters.Decide(ctx, &call, &v)
 		return v
 	}

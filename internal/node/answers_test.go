@@ -93,7 +93,7 @@ func TestLongAnswersAreNotCharged(t *testing.T) {
 // throughGRPC is a client of the node's gRPC door as other programs have it.
 func throughGRPC(t *testing.T, n *Node) ringlimitv1.RateLimiterClient {
 	t.Helper()
-	door, l := grpcfront.New(grpcfront.Config{Checker: n, Explainer: n}), bufconn.Listen(1<<20)
+	door, l := grpcfront.New(grpcfront.Config{Checker: n}), bufconn.Listen(1<<20)
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = door.Serve(l) })
 	cc, err := grpc.NewClient("passthrough:///door", grpc.WithTransportCredentials(insecure.NewCredentials()),

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
@@ -119,8 +120,8 @@ func TestGatewaysTakeNoLimitFromARequest(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		nodes, _ := callerCluster(t)
 		const own = `{"name":"a","algorithm":"token_bucket","limit":5,"window_s":1}`
-		cfg := httpfront.Config{Checker: nodes[0], Limits: nodes[0]}
-		for _, handler := range []http.Handler{httpfront.New(cfg), httpfront.Middleware(cfg)(http.NotFoundHandler())} {
+		cfg := httpfront.Config{Checker: nodes[0]}
+		for _, handler := range []http.Handler{httpapi.New(httpapi.Config{Checker: nodes[0]}), httpfront.Middleware(cfg)(http.NotFoundHandler())} {
 			request := httptest.NewRequest(http.MethodPost, "http://localhost/v1/authorize?limit="+own, strings.NewReader(`{"key":"a","limit":`+own+`}`))
 			request.Header.Set("Content-Type", "application/json")
 			response := httptest.NewRecorder()

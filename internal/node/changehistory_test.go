@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
@@ -22,7 +22,7 @@ func helpCustomers(t *testing.T, n *Node) []string {
 	}
 	alice := limit.Request{Key: "alice"}
 	check(t, n, alice)
-	if _, err := n.ResetWith(t.Context(), front.ResetRequest{Client: alice, Author: ann}); err != nil {
+	if _, err := n.ResetWith(t.Context(), backend.ResetRequest{Client: alice, Author: ann}); err != nil {
 		t.Fatal(err)
 	}
 	return []string{"ann added an entry for the key bob: tier default", "ann reset the limit daily of the key alice"}

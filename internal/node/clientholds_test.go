@@ -39,7 +39,7 @@ func withClient(t *testing.T, test func(*testing.T, *served)) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			server := grpcfront.New(grpcfront.Config{Checker: n, Explainer: n, Number: ring.Number(n.id())})
+			server := grpcfront.New(grpcfront.Config{Checker: n, Number: ring.Number(n.id())})
 			serving.Go(func() { _ = server.Serve(l) })
 			s.servers, cfg.Addresses = append(s.servers, server), append(cfg.Addresses, "passthrough:///"+host(i)+":7701")
 		}

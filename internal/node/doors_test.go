@@ -21,8 +21,8 @@ import (
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/client"
-	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
+	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -176,7 +176,7 @@ func askNode(c checker) way {
 }
 
 func askHTTP(t *testing.T, n *Node) way {
-	s := httptest.NewServer(httpfront.New(httpfront.Config{Checker: n, Limits: n, Explainer: n}))
+	s := httptest.NewServer(httpapi.New(httpapi.Config{Checker: n, Limits: n}))
 	t.Cleanup(s.Close)
 	t.Cleanup(s.Client().CloseIdleConnections)
 	return func(t *testing.T, req limit.Request, refund bool) outcome {
@@ -253,7 +253,7 @@ func askGRPC(t *testing.T, n *Node) map[string]way {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := grpcfront.New(grpcfront.Config{Checker: n, Explainer: n})
+	s := grpcfront.New(grpcfront.Config{Checker: n})
 	var serving sync.WaitGroup
 	serving.Go(func() {
 		if err := s.Serve(l); err != nil {

@@ -23,8 +23,8 @@ import (
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/client"
-	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
+	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -149,7 +149,7 @@ func checkExplainedOf(n *Node) checkFunc {
 
 // viaHTTP uses the JSON API. What that cannot express goes to the node directly, to keep its counters in step.
 func viaHTTP(t *testing.T, n *Node, batch bool) entryPoint {
-	handler := httpfront.New(httpfront.Config{Checker: n, Limits: n, Explainer: n})
+	handler := httpapi.New(httpapi.Config{Checker: n, Limits: n})
 	post := func(path string, body, result any) {
 		text, err := json.Marshal(body)
 		if err != nil {
@@ -237,7 +237,7 @@ func serveGRPC(t *testing.T, m *memory, n *Node) (_ *client.Client, _ *grpc.Clie
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := grpcfront.New(grpcfront.Config{Checker: n, Explainer: n})
+	server := grpcfront.New(grpcfront.Config{Checker: n})
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = server.Serve(l) })
 	dial := func(ctx context.Context, to string) (net.Conn, error) { return m.dial(ctx, host(clientHost), to) }

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
-	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/owner/disk"
 )
@@ -33,7 +33,7 @@ func TestDoorsOfANodeThatHasLeft(t *testing.T) {
 		if served.ServeHTTP(w, httptest.NewRequest("GET", "/", nil)); w.Code != http.StatusServiceUnavailable || log.Len() > 0 {
 			t.Errorf("Middleware: %d %s; logged %q", w.Code, w.Body, &log)
 		}
-		if p := front.ProblemOf(fmt.Errorf("a refund: %w", forward.ErrLeft)); p.Status != http.StatusServiceUnavailable {
+		if p := respond.ProblemOf(fmt.Errorf("a refund: %w", forward.ErrLeft)); p.Status != http.StatusServiceUnavailable {
 			t.Errorf("forward.ErrLeft is a %d", p.Status)
 		}
 	})

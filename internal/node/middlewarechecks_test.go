@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -18,7 +18,7 @@ import (
 
 // postCalls starts one call for each of that many keys, in one batch, as middleware in another process does.
 // It returns the ids of the holds.
-func postCalls(ctx context.Context, t *testing.T, cfg httpfront.Config, keys int) (ids []string) {
+func postCalls(ctx context.Context, t *testing.T, cfg httpapi.Config, keys int) (ids []string) {
 	t.Helper()
 	var checks []string
 	for key := range keys {
@@ -28,7 +28,7 @@ func postCalls(ctx context.Context, t *testing.T, cfg httpfront.Config, keys int
 	r := httptest.NewRequestWithContext(ctx, http.MethodPost, "/v1/checks", strings.NewReader(body))
 	r.Header.Set("Content-Type", "application/json")
 	w := httptest.NewRecorder()
-	httpfront.New(cfg).ServeHTTP(w, r)
+	httpapi.New(cfg).ServeHTTP(w, r)
 	var response struct{ Verdicts []struct{ Hold string } }
 	if err := json.Unmarshal(w.Body.Bytes(), &response); err != nil {
 		t.Fatal(err)
@@ -53,7 +53,7 @@ func TestTheHoldsOfAFullBatchOutliveTheirNode(t *testing.T) {
 			awaitServing(t, n, time.Minute)
 			time.Sleep(10 * time.Second) // until the counters have moved
 
-			ids := postCalls(t.Context(), t, httpfront.Config{Checker: n}, 1000)
+			ids := postCalls(t.Context(), t, httpapi.Config{Checker: n}, 1000)
 			stop(t, n)
 			time.Sleep(time.Second) // an owner ends the holds of a node 300 ms after it has gone
 			wantAllLeft(t, others[0], oneCallRuns)
@@ -87,7 +87,7 @@ func TestABatchWhoseCallerHangsUpHoldsNothing(t *testing.T) {
 		defer stop(t, nodes...)
 		ctx, hangUp := context.WithCancel(t.Context())
 		defer hangUp()
-		if ids := postCalls(ctx, t, httpfront.Config{Checker: hangingUp{nodes[0], hangUp}}, callers); len(ids) > 0 {
+		if ids := postCalls(ctx, t, httpapi.Config{Checker: hangingUp{nodes[0], hangUp}}, callers); len(ids) > 0 {
 			t.Errorf("got %d ids", len(ids))
 		}
 		time.Sleep(5 * time.Second)

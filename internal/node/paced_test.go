@@ -113,7 +113,7 @@ func turnsUsed(t *testing.T, awaitTurn func(ctx context.Context, caller int) boo
 func connectImpatiently(t *testing.T, n *Node) (_ *client.Client, disconnect func()) {
 	t.Helper()
 	listener := bufconn.Listen(1 << 16)
-	server := grpcfront.New(grpcfront.Config{Checker: n, Explainer: n})
+	server := grpcfront.New(grpcfront.Config{Checker: n})
 	var serving sync.WaitGroup
 	serving.Go(func() {
 		if err := server.Serve(listener); err != nil {

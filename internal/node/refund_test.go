@@ -55,7 +55,7 @@ func refunds(t *testing.T, test func(t *testing.T, m *memory, nodes []*Node, a c
 // through asks the node through its gRPC door.
 func through(t *testing.T, n *Node) *client.Client {
 	t.Helper()
-	door, l := grpcfront.New(grpcfront.Config{Checker: n, Explainer: n}), bufconn.Listen(1<<20)
+	door, l := grpcfront.New(grpcfront.Config{Checker: n}), bufconn.Listen(1<<20)
 	var serving sync.WaitGroup
 	serving.Go(func() {
 		if err := door.Serve(l); err != nil {

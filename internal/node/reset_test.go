@@ -9,7 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
@@ -26,7 +27,7 @@ domains:
       - {key: user, rate_limit: {requests_per_unit: 2, unit: month}}
 `
 
-func mustReset(t *testing.T, r front.Resetter, req limit.Request, rule string) limit.ResetResult {
+func mustReset(t *testing.T, r backend.Complete, req limit.Request, rule string) limit.ResetResult {
 	t.Helper()
 	result, err := r.Reset(t.Context(), req, rule)
 	if err != nil {
@@ -60,7 +61,7 @@ func TestEveryNodeAllowsAClientAfterAReset(t *testing.T) {
 
 		plain := limit.Request{Key: "sk-alice", Secret: true}
 		export := limit.Request{Key: "sk-alice", Secret: true, Route: "POST /exports"}
-		for _, asked := range []front.Resetter{nodes[0], through(t, nodes[3])} {
+		for _, asked := range []backend.Complete{nodes[0], through(t, nodes[3])} {
 			for _, n := range nodes {
 				denyEverywhere(t, nodes, plain)
 				denyEverywhere(t, nodes, export)
@@ -110,7 +111,7 @@ func TestAResetReachesOnFailure(t *testing.T) {
 		if v := check(t, nodes[0], req); !v.Allowed || v.Source != limit.SourceFallback {
 			t.Errorf("on_failure after a reset: %+v", v)
 		}
-		if _, err := nodes[0].Reset(t.Context(), req, "daily"); err == nil || front.ProblemOf(err).Status != 503 {
+		if _, err := nodes[0].Reset(t.Context(), req, "daily"); err == nil || respond.ProblemOf(err).Status != 503 {
 			t.Errorf("a reset without the owner: %v", err)
 		}
 	})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
@@ -21,7 +22,7 @@ func (n *Node) ruleOptions() rulebook.Options {
 		Region:         n.cfg.Region.Name,
 	}
 	if n.cfg.Identity != nil {
-		options.IPv6Prefix = n.cfg.Identity.IPv6Prefix()
+		options.IPv6Prefix = (*gate.Identity)(n.cfg.Identity).IPv6Prefix()
 	}
 	return options
 }
@@ -99,7 +100,7 @@ func (n *Node) ipv6Prefix() int {
 	if n.cfg.Identity == nil {
 		return rules.DefaultIPv6Prefix
 	}
-	return n.cfg.Identity.IPv6Prefix()
+	return (*gate.Identity)(n.cfg.Identity).IPv6Prefix()
 }
 
 // storeRulesFrom answers a member that has changed the rules. The change may include a new naming key.

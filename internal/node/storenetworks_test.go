@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -49,7 +49,7 @@ func TestAResetOfAnAddressReachesItsNetworkOnlyIfTheKeyIsMeantAsAnAddress(t *tes
 		const visitor = "2001:db8:0:105::7"
 		lockOut(t, s.nodes[0], "2001:db8:0:100::/56")
 		for wantCleared, ip := range []netip.Addr{{}, netip.MustParseAddr(visitor)} {
-			result, err := s.nodes[1].ResetWith(t.Context(), front.ResetRequest{Client: limit.Request{Key: visitor, IP: ip}, Search: true})
+			result, err := s.nodes[1].ResetWith(t.Context(), backend.ResetRequest{Client: limit.Request{Key: visitor, IP: ip}, Search: true})
 			if err != nil || len(result.Cleared) != 2*wantCleared {
 				t.Errorf("with the IP %v, got %+v, %v", ip, result, err)
 			}
@@ -77,7 +77,7 @@ func TestALookupShowsTheBanOfAnotherAddressInAStoresNetwork(t *testing.T) {
 				t.Errorf("%s: got %+v", typed, found)
 			}
 		}
-		result, err := n.ResetWith(t.Context(), front.ResetRequest{Client: limit.Request{Key: "ip:" + visitor}, Search: true})
+		result, err := n.ResetWith(t.Context(), backend.ResetRequest{Client: limit.Request{Key: "ip:" + visitor}, Search: true})
 		if err != nil || !result.Blocked {
 			t.Errorf("the reset gave %+v, %v", result, err)
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 
@@ -25,7 +26,7 @@ func TestUnidentifiedIsCounted(t *testing.T) {
 		n := start(t, cfg)
 		defer stop(t, n)
 		for want := range 3 {
-			if got := unidentified(t, registry); len(got) != len(httpfront.UnidentifiedReasons()) || got["missing"] != float64(want) {
+			if got := unidentified(t, registry); len(got) != len(gate.UnidentifiedReasons()) || got["missing"] != float64(want) {
 				t.Errorf("%v, want %d missing", got, want)
 			}
 			w := httptest.NewRecorder()

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -69,7 +69,7 @@ func TestUsageComesFromTheOwner(t *testing.T) {
 
 func expectUnknownUsage(t *testing.T, n *Node, req limit.Request) {
 	t.Helper()
-	if usage, err := n.Usage(t.Context(), req); err == nil || front.ProblemOf(err).Status != http.StatusServiceUnavailable {
+	if usage, err := n.Usage(t.Context(), req); err == nil || respond.ProblemOf(err).Status != http.StatusServiceUnavailable {
 		t.Errorf("without the owner: %+v, %v", usage, err)
 	}
 	// The search may outlast the failover. The lookup then has the replica's figures.

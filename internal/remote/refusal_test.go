@@ -15,6 +15,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/internal/front/access"
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -64,7 +65,7 @@ type probedServer struct {
 func (s *probedServers) set(behaviors ...behavior) {
 	var servers []probedServer
 	for _, b := range behaviors {
-		cfg := grpcfront.Config{Checker: b}
+		cfg := grpcfront.Config{Checker: fronttest.Node(b)}
 		switch b {
 		case rejectsToken:
 			tokens, _ := access.ParseTokens([]byte("another-token-0123456789"))

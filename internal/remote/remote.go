@@ -14,6 +14,7 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/undo"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
@@ -36,6 +37,8 @@ type Config struct {
 
 // A Checker decides requests through the servers. It is safe for concurrent use.
 type Checker struct {
+	backend.NoLocal // the lists are on the servers
+
 	cfg      Config
 	client   *client.Client
 	denials  *denials
@@ -204,7 +207,7 @@ func (c *Checker) refundSpare(req *limit.Request) {
 
 func (c *Checker) forget(req *limit.Request) { c.denials.forget(now(), c.denials.subjectOf(req)) }
 
-// Reset implements [front.Resetter].
+// Reset implements [backend.Complete].
 func (c *Checker) Reset(ctx context.Context, req limit.Request, rule string) (limit.ResetResult, error) {
 	keytext.FitRequest(&req)
 	subject := c.denials.subjectOf(&req)
@@ -217,10 +220,12 @@ func (c *Checker) Reset(ctx context.Context, req limit.Request, rule string) (li
 	return result, err
 }
 
-// ResetDescriptors implements [front.Resetter].
-func (c *Checker) ResetDescriptors(ctx context.Context, domain string, descriptors ...string) (limit.ResetResult, error) {
-	return c.client.ResetDescriptors(ctx, domain, descriptors...)
-}
-
-// Unidentified implements httpfront.Observer.
+// Unidentified implements backend.Local.
 func (c *Checker) Unidentified(reason string) { c.cfg.Metrics.Unidentified(reason) }
+
+// The middleware and package limiter look for these at run time, and would do less without them.
+var (
+	_ backend.Complete = (*Checker)(nil)
+	_ backend.Local    = (*Checker)(nil)
+	_ backend.Complete = (*client.Client)(nil)
+)

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 
 	"github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
@@ -86,7 +87,7 @@ func (s countingServer) Refund(ctx context.Context, req limit.Request) (limit.Ve
 
 func (f *fixture) start() {
 	listener := bufconn.Listen(1 << 20)
-	server := grpcfront.New(grpcfront.Config{Checker: countingServer{f}})
+	server := grpcfront.New(grpcfront.Config{Checker: fronttest.Node(countingServer{f})})
 	var serving sync.WaitGroup
 	serving.Go(func() { server.Serve(listener) })
 	f.listener.Store(listener)

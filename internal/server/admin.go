@@ -7,10 +7,11 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
+	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 )
 
@@ -36,6 +37,6 @@ func (s *Server) adminHandler() http.Handler {
 	if s.settings.AdminTokenFile != "" {
 		cfg.NamedTokens = s.inputs.Credentials.AdminTokens
 	}
-	admin.ServeChecks(&cfg, s.node, httpfront.Config{Identity: s.identity, Logger: s.log, MaxRetryWait: s.settings.MaxRetryWait})
+	admin.ServeChecks(&cfg, s.node, httpapi.Config{Identity: (*gate.Identity)(s.identity), Logger: s.log, MaxRetryWait: s.settings.MaxRetryWait})
 	return admin.Handler(cfg, s.editor, s.identity)
 }

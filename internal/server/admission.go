@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/admission"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
@@ -33,7 +34,7 @@ func (p *NodeProxy) admit(ctx context.Context, checks int) (*node.Node, admissio
 	}
 	ticket, err := p.queue.Enter(ctx, checks)
 	if errors.Is(err, admission.ErrOverloaded) {
-		err = front.NewOverloadProblem(wire.OverloadedMessage)
+		err = respond.NewOverloadProblem(wire.OverloadedMessage)
 	}
 	return n, ticket, err
 }

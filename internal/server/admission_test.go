@@ -19,9 +19,9 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	streams "github.com/ringlimit/ringlimit/client"
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/admission"
+	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
@@ -126,7 +126,7 @@ func TestOverloadOverHTTP(t *testing.T) {
 		}
 		body, _ := io.ReadAll(resp.Body)
 		resp.Body.Close()
-		got := fmt.Sprintf("%d overloaded=%s retry=%s %s", resp.StatusCode, resp.Header.Get(front.OverloadedHeader), resp.Header.Get("Retry-After"), body)
+		got := fmt.Sprintf("%d overloaded=%s retry=%s %s", resp.StatusCode, resp.Header.Get(limitheaders.OverloadedHeader), resp.Header.Get("Retry-After"), body)
 		if !regexp.MustCompile("^" + test.want).MatchString(got) {
 			t.Errorf("%+v: got %s", test, got)
 		}
@@ -165,7 +165,7 @@ func TestOverloadOverEnvoysProtocol(t *testing.T) {
 		before := queue.entered.Load()
 		entries := []*common.RateLimitDescriptor_Entry{{Key: key, Value: value}}
 		resp, err := service.ShouldRateLimit(t.Context(), &rls.RateLimitRequest{Domain: "web", Descriptors: []*common.RateLimitDescriptor{{Entries: entries}}})
-		overloaded := strings.Contains(resp.String(), front.OverloadedHeader)
+		overloaded := strings.Contains(resp.String(), limitheaders.OverloadedHeader)
 		got := fmt.Sprintf("%v queued=%d overloaded=%v", resp.GetOverallCode(), queue.entered.Load()-before, overloaded)
 		if err != nil || got != want {
 			t.Errorf("%s=%s: got %s, %v; want %s", key, value, got, err, want)

@@ -138,7 +138,8 @@ func grpcApplication(t *testing.T, c front.Checker, reached *atomic.Int64) func(
 		reached.Add(1)
 		return handler(ctx, req)
 	}
-	server := grpc.NewServer(grpc.ChainUnaryInterceptor(grpclimit.Unary(grpclimit.Config{Checker: c, FailOpen: true}), count))
+	limited, _ := grpclimit.Interceptors(httpfront.Config{Checker: c, FailOpen: true})
+	server := grpc.NewServer(grpc.ChainUnaryInterceptor(limited, count))
 	healthpb.RegisterHealthServer(server, health.NewServer())
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -8,12 +8,13 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/front/envoyfront"
 	"github.com/ringlimit/ringlimit/internal/front/envoyfront/stats"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
+	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/transport/listen"
 	"github.com/ringlimit/ringlimit/membership"
@@ -81,7 +82,6 @@ func (p *Parts) AddGRPC(port GRPCPort) (*grpcfront.Server, *envoyfront.Service) 
 	s := p.server
 	api := port.API
 	api.Checker = s.node
-	api.Explainer = s.node
 	api.Ready = s.node.acceptsStreams
 	api.Access = s.inputs.Credentials.Gate
 	api.Network = s.identity.Network
@@ -125,27 +125,26 @@ type nativeMode struct{}
 func (nativeMode) Setup(p *Parts) error {
 	s := p.server
 	store := p.Inputs.Credentials
-	if advice := s.identity.Advice(); advice != "" {
+	if advice := (*gate.Identity)(s.identity).Advice(); advice != "" {
 		s.log.Info(advice)
 	}
 	counted := stats.New(stats.DefaultNear)
 	metrics, _ := counted.Collector(stats.DefaultMapping) // the default is valid
 	p.Registry.MustRegister(metrics)
 	p.AddGRPC(GRPCPort{API: grpcfront.Config{TLS: store.TLS("h2")}, Envoy: envoyfront.Config{Checker: p.Node, Stats: counted}})
-	api := httpfront.New(httpfront.Config{
-		Checker:   p.Node,
-		Limits:    currentRules{p.Node},
-		Explainer: p.Node,
-		Access:    store.Gate,
-		Loopback:  address.Loopback(s.settings.HTTP),
-		Ready:     func() error { return cmp.Or(p.Node.ready(), p.Node.Withdrawn()) },
-		Serving:   func() error { return cmp.Or(p.Node.Serving(), p.Node.partitioned()) },
-		Joined:    p.Node.Serving,
-		Warnings:  p.Node.warnings,
-		Number:    ring.Number(membership.NodeID(s.Name())),
-		Identity:  s.identity,
-		Logger:    s.log,
-		Unrouted:  s.mistakes.unrouted,
+	api := httpapi.New(httpapi.Config{
+		Checker:  p.Node,
+		Limits:   currentRules{p.Node},
+		Access:   store.Gate,
+		Loopback: address.Loopback(s.settings.HTTP),
+		Ready:    func() error { return cmp.Or(p.Node.ready(), p.Node.Withdrawn()) },
+		Serving:  func() error { return cmp.Or(p.Node.Serving(), p.Node.partitioned()) },
+		Joined:   p.Node.Serving,
+		Warnings: p.Node.warnings,
+		Number:   ring.Number(membership.NodeID(s.Name())),
+		Identity: (*gate.Identity)(s.identity),
+		Logger:   s.log,
+		Unrouted: s.mistakes.unrouted,
 
 		MissingRoute: s.mistakes.missingRoute,
 		MaxRetryWait: s.settings.MaxRetryWait,

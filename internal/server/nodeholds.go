@@ -4,15 +4,11 @@ import (
 	"context"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Without these methods the servers would take no holds.
-var _ front.Keeper = (*NodeProxy)(nil)
-
-// Reserve implements front.Reserver.
+// Reserve implements backend.Node.
 func (p *NodeProxy) Reserve(ctx context.Context, req limit.Request) (*limit.Hold, limit.Verdict, error) {
 	n, err := p.get()
 	if err != nil {
@@ -34,12 +30,12 @@ func (p *NodeProxy) Reserve(ctx context.Context, req limit.Request) (*limit.Hold
 	return h, v, translateLeft(err)
 }
 
-// Keep implements front.Keeper. The node exists, because it has created the hold.
+// Keep implements backend.Node. The node exists, because it has created the hold.
 func (p *NodeProxy) Keep(h *limit.Hold, ttl time.Duration) (id string) {
 	return p.current.Load().Keep(h, ttl)
 }
 
-// Settle implements front.Keeper.
+// Settle implements backend.Node.
 func (p *NodeProxy) Settle(ctx context.Context, id string, cost int64) error {
 	n, err := p.get()
 	if err != nil {
@@ -48,7 +44,7 @@ func (p *NodeProxy) Settle(ctx context.Context, id string, cost int64) error {
 	return translateLeft(n.Settle(ctx, id, cost))
 }
 
-// Renew implements front.Keeper.
+// Renew implements backend.Node.
 func (p *NodeProxy) Renew(ctx context.Context, ids []string, ttl time.Duration) (unknown []string, err error) {
 	n, err := p.get()
 	if err != nil {

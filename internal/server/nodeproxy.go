@@ -10,8 +10,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
+	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
@@ -29,18 +29,7 @@ type NodeProxy struct {
 	dismissal   dismissal
 }
 
-// The optional interfaces of a Checker. Without CheckAll, the servers would check a batch one
-// by one; without Unidentified, requests without a usable key would not be counted; without
-// RefundCharged, clients could not refund only some of several limits; and without EachLimits,
-// a batch could be charged whose response is too large for its client.
-var (
-	_ front.BatchChecker        = (*NodeProxy)(nil)
-	_ httpfront.AttributeLister = (*NodeProxy)(nil)
-	_ httpfront.ListChecker     = (*NodeProxy)(nil)
-	_ httpfront.Observer        = (*NodeProxy)(nil)
-	_ grpcfront.PartialRefunder = (*NodeProxy)(nil)
-	_ grpcfront.LimitLister     = (*NodeProxy)(nil)
-)
+var _ backend.Node = (*NodeProxy)(nil)
 
 // These errors are reasons why a server is not ready.
 var (
@@ -142,7 +131,7 @@ func (p *NodeProxy) Check(ctx context.Context, req limit.Request) (limit.Verdict
 	return v, translateLeft(err)
 }
 
-// CheckAll implements front.BatchChecker. A batch never skips the queue: to look for known verdicts first
+// CheckAll implements backend.Node. A batch never skips the queue: to look for known verdicts first
 // would cost nearly as much as to decide it.
 func (p *NodeProxy) CheckAll(ctx context.Context, reqs []limit.Request, answer func(i int, v *limit.Verdict, err error)) {
 	n, ticket, err := p.admit(ctx, len(reqs))
@@ -177,7 +166,7 @@ func (p *NodeProxy) Refund(ctx context.Context, req limit.Request) (limit.Verdic
 	return v, translateLeft(err)
 }
 
-// Unidentified implements httpfront.Observer. Until there is a node, all requests are refused
+// Unidentified implements backend.Local. Until there is a node, all requests are refused
 // anyway.
 func (p *NodeProxy) Unidentified(reason string) {
 	if n := p.current.Load(); n != nil {
@@ -185,10 +174,10 @@ func (p *NodeProxy) Unidentified(reason string) {
 	}
 }
 
-// CountedAttributes implements httpfront.AttributeLister.
+// CountedAttributes implements backend.Local.
 func (p *NodeProxy) CountedAttributes() map[string]string { return p.rules().CountedAttributes() }
 
-// CheckLists implements httpfront.ListChecker.
+// CheckLists implements backend.Local.
 func (p *NodeProxy) CheckLists(req limit.Request) (v limit.Verdict, listed bool) {
 	if n := p.current.Load(); n != nil {
 		return n.CheckLists(req)
@@ -196,7 +185,7 @@ func (p *NodeProxy) CheckLists(req limit.Request) (v limit.Verdict, listed bool)
 	return v, false
 }
 
-// RefundCharged implements grpcfront.PartialRefunder.
+// RefundCharged implements backend.Node.
 func (p *NodeProxy) RefundCharged(ctx context.Context, req limit.Request, checked limit.Verdict) (limit.Verdict, error) {
 	n, err := p.get()
 	if err != nil {
@@ -206,7 +195,7 @@ func (p *NodeProxy) RefundCharged(ctx context.Context, req limit.Request, checke
 	return v, translateLeft(err)
 }
 
-// EachLimits implements grpcfront.LimitLister.
+// EachLimits implements backend.Node.
 func (p *NodeProxy) EachLimits(reqs []limit.Request, each func(limits []*limit.Rule)) {
 	if n := p.current.Load(); n != nil {
 		n.EachLimits(reqs, each)
@@ -247,13 +236,13 @@ func (p *NodeProxy) rules() *rules.Set {
 // currentRules shows the node's rules, or its initial rules until it has started.
 type currentRules struct{ node *NodeProxy }
 
-// LimitsJSON implements httpfront.Limits.
+// LimitsJSON implements httpapi.Limits.
 func (f currentRules) LimitsJSON() []byte { return f.source().LimitsJSON() }
 
-// TierJSON implements httpfront.Limits.
+// TierJSON implements httpapi.Limits.
 func (f currentRules) TierJSON(tier string) ([]byte, bool) { return f.source().TierJSON(tier) }
 
-func (f currentRules) source() httpfront.Limits {
+func (f currentRules) source() httpapi.Limits {
 	if n := f.node.current.Load(); n != nil {
 		return n
 	}

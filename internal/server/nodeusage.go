@@ -3,16 +3,11 @@ package server
 import (
 	"context"
 
-	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-var _ interface {
-	front.UsageReporter
-	front.Searcher
-} = (*NodeProxy)(nil)
-
-// Usage implements front.UsageReporter.
+// Usage implements backend.Node.
 func (p *NodeProxy) Usage(ctx context.Context, req limit.Request) (limit.Usage, error) {
 	n, err := p.get()
 	if err != nil {
@@ -22,7 +17,7 @@ func (p *NodeProxy) Usage(ctx context.Context, req limit.Request) (limit.Usage, 
 	return usage, translateLeft(err)
 }
 
-// SearchUsage implements front.Searcher.
+// SearchUsage implements backend.Node.
 func (p *NodeProxy) SearchUsage(ctx context.Context, req limit.Request) (limit.Usage, error) {
 	n, err := p.get()
 	if err != nil {
@@ -32,8 +27,8 @@ func (p *NodeProxy) SearchUsage(ctx context.Context, req limit.Request) (limit.U
 	return usage, translateLeft(err)
 }
 
-// ResetWith implements front.Searcher.
-func (p *NodeProxy) ResetWith(ctx context.Context, req front.ResetRequest) (limit.ResetResult, error) {
+// ResetWith implements backend.Node.
+func (p *NodeProxy) ResetWith(ctx context.Context, req backend.ResetRequest) (limit.ResetResult, error) {
 	n, err := p.get()
 	if err != nil {
 		return limit.ResetResult{}, err

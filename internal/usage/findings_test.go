@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -172,7 +172,7 @@ func TestOnlyOperatorsSearch(t *testing.T) {
 	w.check(limit.Request{Key: "ann", Limit: sms(1)})
 	w.check(limit.Request{Key: "ann", IP: netip.MustParseAddr("192.0.2.1")})
 	w.report(ann)
-	_, err := w.ResetWith(t.Context(), front.ResetRequest{Client: ann})
+	_, err := w.ResetWith(t.Context(), backend.ResetRequest{Client: ann})
 	w.must(err)
 	if w.listings != 0 {
 		t.Errorf("a program's report and reset took %d searches", w.listings)
@@ -184,7 +184,7 @@ func TestOnlyOperatorsSearch(t *testing.T) {
 		limits = append(limits, fmt.Sprintf("%s(%s) %d", l.Rule, l.By, l.Used))
 	}
 	expect(t, "an operator's report", limits, "monthly() 0", `login(ip "192.0.2.1") 1`, "sms() 1")
-	result, err := w.ResetWith(t.Context(), front.ResetRequest{Client: ann, Search: true})
+	result, err := w.ResetWith(t.Context(), backend.ResetRequest{Client: ann, Search: true})
 	if err != nil || len(result.Cleared) != 2 {
 		t.Errorf("an operator's reset returns %+v, %v", result, err)
 	}

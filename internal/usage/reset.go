@@ -9,6 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/preflight"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -53,11 +54,11 @@ func (r *row) mayCountPreflightsSeparately() bool {
 // Reset searches all counters of the cluster if it may be meant for a limit in code.
 func (v *View) Reset(ctx context.Context, req limit.Request, rule string) (limit.ResetResult, error) {
 	keytext.FitRequest(&req)
-	return v.ResetWith(ctx, front.ResetRequest{Client: req, Rule: rule, Search: v.mayMeanLimitInCode(v.cfg.Rules(), req, rule)})
+	return v.ResetWith(ctx, backend.ResetRequest{Client: req, Rule: rule, Search: v.mayMeanLimitInCode(v.cfg.Rules(), req, rule)})
 }
 
 // ResetWith is [View.Reset] or [View.ResetDescriptors] for a server, whose caller chooses whether to search.
-func (v *View) ResetWith(ctx context.Context, asked front.ResetRequest) (limit.ResetResult, error) {
+func (v *View) ResetWith(ctx context.Context, asked backend.ResetRequest) (limit.ResetResult, error) {
 	if asked.NamesDescriptors() {
 		return v.resetDescriptors(ctx, asked.Domain, asked.Descriptors, asked.Author)
 	}

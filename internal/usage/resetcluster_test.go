@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/preflight"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/status/history"
@@ -161,7 +161,7 @@ func TestHistoryOfResets(t *testing.T) {
 	}
 	w := newWorld(t, rules.PlainNames, file)
 	reset := func(author, rule string) {
-		_, err := w.ResetWith(t.Context(), front.ResetRequest{Client: limit.Request{Key: "alice"}, Rule: rule, Author: author})
+		_, err := w.ResetWith(t.Context(), backend.ResetRequest{Client: limit.Request{Key: "alice"}, Rule: rule, Author: author})
 		w.must(err)
 	}
 	w.check(limit.Request{Key: "alice", Tier: "t00"})
@@ -196,7 +196,7 @@ func TestHistoryOfResetsHasNoPlainKey(t *testing.T) {
 		cluster := w.joinCluster()
 		request := limit.Request{Key: "sk_live_1", Route: "/a", Secret: secret}
 		w.check(request)
-		_, err := w.ResetWith(t.Context(), front.ResetRequest{Client: request, Author: "ann"})
+		_, err := w.ResetWith(t.Context(), backend.ResetRequest{Client: request, Author: "ann"})
 		w.must(err)
 		if got := fmt.Sprint(cluster.history); strings.Contains(got, "sk_live_1") || !strings.Contains(got, "of the key "+rules.HashedPrefix) {
 			t.Errorf("secret %v: the history is %s", secret, got)

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -154,7 +154,7 @@ func (c *Client) entitiesFor(ctx context.Context, req *limit.Request) (*rules.Se
 	if err != nil {
 		return nil, err
 	}
-	if _, err := front.ParseIP("key", strings.TrimPrefix(req.Key, "ip:")); err == nil && len(bodies) == 0 {
+	if _, err := respond.ParseIP("key", strings.TrimPrefix(req.Key, "ip:")); err == nil && len(bodies) == 0 {
 		return c.Rules(ctx) // any client's entry may be for its network
 	}
 	accountName := cmp.Or(client.Account, req.Attributes[limit.AccountAttribute])

@@ -20,6 +20,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront/dashboard"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -271,7 +272,7 @@ func (s *server) admit(w http.ResponseWriter, r *http.Request, c caller) bool {
 // logRejection logs a change that its caller may not make. It cuts the texts that the caller chose.
 func (s *server) logRejection(r *http.Request, err error) {
 	s.Logger.Warn("a rule change was rejected", "address", r.RemoteAddr, "method", fmt.Sprintf("%.16s", r.Method),
-		"entity", s.describeTarget(r.URL.Path), "why", front.ProblemOf(err).Detail, "by", s.guard.identify(r).String())
+		"entity", s.describeTarget(r.URL.Path), "why", respond.ProblemOf(err).Detail, "by", s.guard.identify(r).String())
 }
 
 // checks passes a request on without its Origin. The guard has checked that already, and the check API would take
@@ -306,7 +307,7 @@ func (s *server) members(w http.ResponseWriter, _ *http.Request) {
 	}
 	body, err := json.Marshal(map[string][]Member{"members": members})
 	if err != nil {
-		front.ProblemOf(err).Write(w)
+		respond.ProblemOf(err).Write(w)
 		return
 	}
 	writeJSON(w, body)

@@ -10,9 +10,9 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/front/limitjson"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -26,7 +26,7 @@ func (s *server) key(w http.ResponseWriter, r *http.Request, key string) {
 		at, err = s.Cluster.Locate(r.Context(), req)
 	}
 	if err != nil {
-		front.ProblemOf(err).Write(w)
+		respond.ProblemOf(err).Write(w)
 		return
 	}
 	writeJSON(w, appendLocation(nil, &at, time.Now()))
@@ -61,7 +61,7 @@ func locateRequest(key string, u *url.URL) (limit.Request, error) {
 				return req, err
 			}
 		case name == "ip":
-			if req.IP, err = front.ParseIP("ip", value); err != nil {
+			if req.IP, err = respond.ParseIP("ip", value); err != nil {
 				return req, err
 			}
 		default:
@@ -105,7 +105,7 @@ func appendLocation(b []byte, at *Location, now time.Time) []byte {
 		b = appendHolders(b, at.Holding.Holders)
 	}
 	start := len(b)
-	b = front.AppendVerdict(b, &at.Verdict, now)
+	b = respond.AppendVerdict(b, &at.Verdict, now)
 	b[start] = ',' // continue our object with the verdict's members
 	return b
 }

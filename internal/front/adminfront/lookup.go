@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/transport/contenttype"
 	"github.com/ringlimit/ringlimit/limit"
@@ -72,7 +73,7 @@ func (s *server) lookUp() http.HandlerFunc {
 func (l *lookupRequest) request() (req limit.Request, err error) {
 	req = limit.Request{Key: l.Key, Tier: l.Tier, Route: l.Route, Attributes: l.Attributes, Literal: l.Literal}
 	if l.IP != "" {
-		req.IP, err = front.ParseIP("ip", l.IP)
+		req.IP, err = respond.ParseIP("ip", l.IP)
 	}
 	return req, err
 }
@@ -102,7 +103,7 @@ func (s *server) resetCustomer() http.HandlerFunc {
 
 // postJSON serves a POST whose body is a T in JSON, like the example.
 func postJSON[T any](example string, answer func(*http.Request, *T) (any, error)) http.HandlerFunc {
-	respond := func(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+	bodyOf := func(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 		var asked T
 		if err := readJSON(w, r, &asked, example); err != nil {
 			return nil, err
@@ -118,9 +119,9 @@ func postJSON[T any](example string, answer func(*http.Request, *T) (any, error)
 			refuseMethod(w, http.MethodPost)
 			return
 		}
-		body, err := respond(w, r)
+		body, err := bodyOf(w, r)
 		if err != nil {
-			front.ProblemOf(err).Write(w)
+			respond.ProblemOf(err).Write(w)
 			return
 		}
 		w.Header().Set("Cache-Control", "no-store") // it has the client's key

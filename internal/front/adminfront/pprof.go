@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -33,7 +34,7 @@ func profile(w http.ResponseWriter, r *http.Request) {
 	}
 	debug, err := queryInt(r, "debug", 0, 0, 2)
 	if err != nil {
-		front.ProblemOf(err).Write(w)
+		respond.ProblemOf(err).Write(w)
 		return
 	}
 	w.Header().Set("Content-Type", "application/octet-stream")
@@ -47,7 +48,7 @@ func profile(w http.ResponseWriter, r *http.Request) {
 func cpuProfile(w http.ResponseWriter, r *http.Request) {
 	seconds, err := queryInt(r, "seconds", 30, 1, maxProfileSeconds)
 	if err != nil {
-		front.ProblemOf(err).Write(w)
+		respond.ProblemOf(err).Write(w)
 		return
 	}
 	w.Header().Set("Content-Type", "application/octet-stream") // set first, because the profiler writes to w

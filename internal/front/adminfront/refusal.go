@@ -8,6 +8,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 )
 
 // Refusal is a problem with details that only this server has.
@@ -31,14 +32,14 @@ type FieldError struct {
 	Column int    `json:"column"` // in characters, from 1
 }
 
-// Unwrap lets front.ProblemOf find the problem.
+// Unwrap lets respond.ProblemOf find the problem.
 func (r *Refusal) Unwrap() error { return r.Problem }
 
 // refuse responds with an error.
 func refuse(w http.ResponseWriter, err error) {
 	r, ok := errors.AsType[*Refusal](err)
 	if !ok {
-		r = &Refusal{Problem: front.ProblemOf(err)}
+		r = &Refusal{Problem: respond.ProblemOf(err)}
 	}
 	h := w.Header()
 	if r.authenticate != "" {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 )
 
 // Ring says who owns and who holds each partition, as one node sees it. The partitions are read
@@ -49,7 +49,7 @@ func (s *server) ring(w http.ResponseWriter, _ *http.Request) {
 		body, err = json.Marshal(newRingResponse(&ring), json.Deterministic(true))
 	}
 	if err != nil {
-		front.ProblemOf(err).Write(w)
+		respond.ProblemOf(err).Write(w)
 		return
 	}
 	writeJSON(w, body)

@@ -11,13 +11,14 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/transport/contenttype"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // Rules reads and changes the cluster's rules. Errors are a *[Refusal], or any error that
-// front.ProblemOf translates.
+// respond.ProblemOf translates.
 type Rules interface {
 	// All returns the body of GET /v1/limits.
 	All() (Document, error)
@@ -262,7 +263,7 @@ func (s *server) readWrite(r *http.Request, e Entity) (Write, error) {
 
 // refuseWrite also logs attempts without permission.
 func (s *server) refuseWrite(w http.ResponseWriter, r *http.Request, err error) {
-	if p := front.ProblemOf(err); p.Status == http.StatusUnauthorized || p.Status == http.StatusForbidden {
+	if p := respond.ProblemOf(err); p.Status == http.StatusUnauthorized || p.Status == http.StatusForbidden {
 		s.logRejection(r, err)
 	}
 	refuse(w, err)

@@ -8,18 +8,14 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/sidebyside"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // MaxExplained limits the size of a response: an explanation lists every rule of a tier, of
 // which there may be a thousand.
 const MaxExplained = 32
-
-// Explainer decides a request, and also returns the rules for it as JSON.
-type Explainer interface {
-	CheckExplained(ctx context.Context, req limit.Request) (v limit.Verdict, explanation []byte, err error)
-}
 
 // Batch holds the checks of one request and their results. A verdict is only valid for a moment,
 // so each result is encoded when it arrives. Results returns them in the order of the checks.
@@ -99,11 +95,11 @@ func (b *Batch) Explained() iter.Seq[limit.Request] {
 
 // Decide has all checks decided together. If one is to be explained, they are decided one by one:
 // otherwise it would not be known in which order those with the same key are decided.
-func (b *Batch) Decide(ctx context.Context, checker front.Checker, explainer Explainer) {
-	b.decideValid(ctx, checker, explainer)
+func (b *Batch) Decide(ctx context.Context, node backend.Node) {
+	b.decideValid(ctx, node)
 	for len(b.retried) > 0 {
 		b.keepRetried()
-		b.decideValid(ctx, checker, explainer)
+		b.decideValid(ctx, node)
 	}
 }
 
@@ -119,24 +115,24 @@ func (b *Batch) keepRetried() {
 	b.retried = nil
 }
 
-func (b *Batch) decideValid(ctx context.Context, checker front.Checker, explainer Explainer) {
+func (b *Batch) decideValid(ctx context.Context, node backend.Node) {
 	if !b.Explains() {
-		front.CheckAll(ctx, checker, b.Valid, func(i int, v *limit.Verdict, err error) {
+		node.CheckAll(ctx, b.Valid, func(i int, v *limit.Verdict, err error) {
 			b.decided(i, v, nil, err)
 		})
 		return
 	}
 	var finishing sync.Mutex
-	front.SideBySide(len(b.Valid),
+	sidebyside.Run(len(b.Valid),
 		func(i int) (string, bool) { return b.Valid[i].Key, true },
 		func(i int) {
 			var v limit.Verdict
 			var explanation []byte
 			var err error
 			if b.explain[i] {
-				v, explanation, err = explainer.CheckExplained(ctx, b.Valid[i])
+				v, explanation, err = node.CheckExplained(ctx, b.Valid[i])
 			} else {
-				v, err = checker.Check(ctx, b.Valid[i])
+				v, err = node.Check(ctx, b.Valid[i])
 			}
 			finishing.Lock()
 			defer finishing.Unlock()

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
@@ -57,7 +58,7 @@ func TestAdmitRejectsChecksButNotRefunds(t *testing.T) {
 
 func TestOverloadRejectsNothingInShadowMode(t *testing.T) {
 	s := New(Config{Checker: new(budgets), Shadow: true, Admit: func(context.Context, int) (func(), error) {
-		return nil, front.NewOverloadProblem("overloaded")
+		return nil, respond.NewOverloadProblem("overloaded")
 	}})
 	response, err := s.ShouldRateLimit(t.Context(), &rls.RateLimitRequest{})
 	if err != nil || response.GetOverallCode() != rls.RateLimitResponse_OK {

@@ -9,7 +9,7 @@ import (
 	core "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	rls "github.com/envoyproxy/go-control-plane/envoy/service/ratelimit/v3"
 
-	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -39,10 +39,10 @@ func (h *Headers) of(out *rls.RateLimitResponse, resp *descriptor.Response) []*c
 
 // retryHeaders returns X-Should-Retry: false if the client should not retry a denied request.
 func retryHeaders(resp *descriptor.Response, maxWait time.Duration) []*core.HeaderValue {
-	if front.ShouldRetry(&limit.Verdict{RetryAfter: resp.Wait()}, maxWait) {
+	if limitheaders.ShouldRetry(&limit.Verdict{RetryAfter: resp.Wait()}, maxWait) {
 		return nil
 	}
-	return []*core.HeaderValue{{Key: front.ShouldRetryHeader, Value: "false"}}
+	return []*core.HeaderValue{{Key: limitheaders.ShouldRetryHeader, Value: "false"}}
 }
 
 // perUnitHeaders returns two headers for each unit of time, such as RateLimit-Limit-Minutes and

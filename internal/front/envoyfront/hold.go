@@ -8,7 +8,7 @@ import (
 	rls "github.com/envoyproxy/go-control-plane/envoy/service/ratelimit/v3"
 	"google.golang.org/protobuf/types/known/structpb"
 
-	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 )
 
@@ -38,7 +38,7 @@ func (s *Service) abandon(ctx context.Context, domain, id string) error {
 	end := descriptor.Descriptor{Pairs: []descriptor.Pair{{Key: descriptor.HoldKey, Value: id}}, OwnHits: true}
 	// It fails only at a node that has left, and so has ended its holds.
 	_, _ = s.cfg.Checker.CheckDescriptors(ctx, &descriptor.Request{Domain: domain, Descriptors: []descriptor.Descriptor{end}})
-	return front.NewOverloadProblem("the caller has disconnected or is about to time out; nothing is reserved for the request")
+	return respond.NewOverloadProblem("the caller has disconnected or is about to time out; nothing is reserved for the request")
 }
 
 // onlyShadowsHold reports whether all held limits are in shadow mode, and so must not deny the request.

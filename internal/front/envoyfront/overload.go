@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/admission"
+	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 )
 
@@ -39,7 +40,7 @@ func (s *Service) reject(req *descriptor.Request, err error) (*rls.RateLimitResp
 	}
 	out := &rls.RateLimitResponse{
 		OverallCode:          rls.RateLimitResponse_OVER_LIMIT,
-		ResponseHeadersToAdd: []*core.HeaderValue{{Key: front.OverloadedHeader, Value: "1"}, {Key: "Retry-After", Value: "1"}},
+		ResponseHeadersToAdd: []*core.HeaderValue{{Key: limitheaders.OverloadedHeader, Value: "1"}, {Key: "Retry-After", Value: "1"}},
 	}
 	for range req.Descriptors {
 		out.Statuses = append(out.Statuses, &rls.RateLimitResponse_DescriptorStatus{Code: rls.RateLimitResponse_OVER_LIMIT})

@@ -34,6 +34,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/front/envoyfront/stats"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 )
 
@@ -82,7 +83,7 @@ type Config struct {
 	RequestHeaders *Headers // headers for Envoy to add to the request that it forwards; nil: none
 	PerUnitHeaders bool     // add response headers for each unit of time, such as RateLimit-Remaining-Minutes
 	// MaxRetryWait, if positive, adds the response header X-Should-Retry: false to a denial whose wait
-	// is longer, or for which waiting does not help. See [front.ShouldRetry].
+	// is longer, or for which waiting does not help. See [limitheaders.ShouldRetry].
 	MaxRetryWait time.Duration
 
 	Stats  *stats.Stats // nil: statistics are not exported
@@ -186,7 +187,7 @@ func (s *Service) decided(ctx context.Context, in *rls.RateLimitRequest, req *de
 
 // failed tells the operator, too: Envoy lets such a request pass, and says nothing.
 func (s *Service) failed(err error) *front.Problem {
-	problem := front.ProblemOf(err)
+	problem := respond.ProblemOf(err)
 	s.cfg.Stats.Failed()
 	s.warn("a call from Envoy failed", "error", problem.Detail)
 	return problem

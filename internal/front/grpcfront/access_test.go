@@ -12,6 +12,7 @@ import (
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/internal/front/access"
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 )
 
 const (
@@ -26,7 +27,7 @@ func TestAccess(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := &keeper{counters: limited(t, 10)}
-	_, cc := serve(t, Config{Checker: c, Explainer: c, Access: access.NewGate(access.Ignored, tokens)})
+	_, cc := serve(t, Config{Checker: fronttest.Node(c), Access: access.NewGate(access.Ignored, tokens)})
 	api, holds := ringlimitv1.NewRateLimiterClient(cc), ringlimitv1.NewHoldsClient(cc)
 	for token, want := range map[string]struct{ check, refund codes.Code }{
 		"":        {codes.Unauthenticated, codes.Unauthenticated},

@@ -35,7 +35,7 @@ func (s *Server) checkBatch(ctx context.Context, ask string) (wire.Final, error)
 	if err := b.checkResponseSize(ctx); err != nil {
 		return nil, err
 	}
-	b.Decide(ctx, s.cfg.Checker, s.cfg.Explainer)
+	b.Decide(ctx, s.cfg.Checker)
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -85,14 +85,6 @@ func (b *batch) response() wire.Final {
 	return wire.AppendRules(out, &b.rules)
 }
 
-// LimitLister is an optional interface of [Config].Checker. It lists the limits that apply to a
-// request, which lets the server estimate the size of the response.
-type LimitLister interface {
-	// EachLimits calls each once for every request, in order, with the rules that apply to the
-	// request. The slice is valid only during that call. An invalid request has no rules.
-	EachLimits(reqs []limit.Request, each func(limits []*limit.Rule))
-}
-
 // maxResponseBytes is the largest message that gRPC clients accept by default. They would lose
 // a larger response, although its checks were charged.
 const maxResponseBytes = 4 << 20
@@ -117,8 +109,7 @@ func (b *batch) checkResponseSize(ctx context.Context) error {
 	}
 	errors, _ := b.Size() // of invalid checks
 	room := maxResponseBytes - errors - explanations
-	lister, ok := b.server.cfg.Checker.(LimitLister)
-	if !ok || len(b.Valid)*worstBytes <= room || b.responseSize(lister, nil) <= room || b.responseSize(lister, map[*limit.Rule]bool{}) <= room {
+	if len(b.Valid)*worstBytes <= room || b.responseSize(nil) <= room || b.responseSize(map[*limit.Rule]bool{}) <= room {
 		return nil
 	}
 	return &limit.InputError{Field: "checks", Problem: "would produce a response larger than 4 MiB, which clients reject; split the batch"}
@@ -126,8 +117,8 @@ func (b *batch) checkResponseSize(ctx context.Context) error {
 
 // responseSize returns an upper bound for the response. If seen is nil, it counts a rule each
 // time that a check needs it: that is faster, and usually small enough.
-func (b *batch) responseSize(lister LimitLister, seen map[*limit.Rule]bool) (bytes int) {
-	lister.EachLimits(b.Valid, func(limits []*limit.Rule) {
+func (b *batch) responseSize(seen map[*limit.Rule]bool) (bytes int) {
+	b.server.cfg.Checker.EachLimits(b.Valid, func(limits []*limit.Rule) {
 		if len(limits) == 0 {
 			bytes += errorBytes
 			return
@@ -152,7 +143,7 @@ func (b *batch) responseSize(lister LimitLister, seen map[*limit.Rule]bool) (byt
 func (b *batch) explanationsSize(ctx context.Context) (bytes int, err error) {
 	for req := range b.Explained() {
 		req.Peek = true
-		_, explanation, err := b.server.cfg.Explainer.CheckExplained(ctx, req)
+		_, explanation, err := b.server.cfg.Checker.CheckExplained(ctx, req)
 		if err != nil && ctx.Err() != nil {
 			return 0, err
 		}

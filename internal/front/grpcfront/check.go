@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -40,11 +41,11 @@ func (s *Server) complete(c *wire.Check, err error) error {
 
 func (s *Server) readAddresses(c *wire.Check) (err error) {
 	if c.IP != "" {
-		c.Request.IP, err = front.ParseIP("ip", c.IP)
+		c.Request.IP, err = respond.ParseIP("ip", c.IP)
 		c.MaskIP(s.cfg.Network(c.Request.IP))
 	}
 	if err == nil && c.FullIP != "" {
-		c.Request.FullIP, err = front.ParseIP("full_ip", c.FullIP)
+		c.Request.FullIP, err = respond.ParseIP("full_ip", c.FullIP)
 	}
 	return err
 }
@@ -64,17 +65,10 @@ func (s *Server) check(ctx context.Context, ask string) (wire.Final, error) {
 
 func (s *Server) answer(ctx context.Context, c *wire.Check) (v limit.Verdict, explanation []byte, err error) {
 	if c.Explain {
-		return s.cfg.Explainer.CheckExplained(ctx, c.Request)
+		return s.cfg.Checker.CheckExplained(ctx, c.Request)
 	}
 	v, err = s.cfg.Checker.Check(ctx, c.Request)
 	return v, nil, err
-}
-
-// PartialRefunder is an optional interface of [Config].Checker. It refunds only the limits that a
-// check charged, which may be fewer than the limits that apply. The argument checked is the verdict of
-// that check.
-type PartialRefunder interface {
-	RefundCharged(ctx context.Context, req limit.Request, checked limit.Verdict) (limit.Verdict, error)
 }
 
 func (s *Server) refund(ctx context.Context, ask string) (wire.Final, error) {
@@ -97,7 +91,7 @@ func (s *Server) refundRequest(ctx context.Context, c *wire.Check) (v limit.Verd
 	} else {
 		v, err = s.refundPartially(ctx, c)
 	}
-	if err != nil && front.ProblemOf(err).Status == http.StatusInternalServerError {
+	if err != nil && respond.ProblemOf(err).Status == http.StatusInternalServerError {
 		err = front.NewProblem(http.StatusServiceUnavailable, "", "the refund was not sent")
 	}
 	return v, err
@@ -105,21 +99,17 @@ func (s *Server) refundRequest(ctx context.Context, c *wire.Check) (v limit.Verd
 
 // refundPartially trusts the client about which limits have charged the check.
 func (s *Server) refundPartially(ctx context.Context, c *wire.Check) (limit.Verdict, error) {
-	checker, ok := s.cfg.Checker.(PartialRefunder)
-	if !ok {
-		return limit.Verdict{}, &limit.InputError{Field: "only", Problem: "is not supported by this server; nothing was refunded"}
-	}
 	charged := make([]limit.Verdict, len(c.Only))
 	for i, r := range c.Only {
 		charged[i] = limit.Verdict{Allowed: true, Source: limit.SourceOwner, Rule: r}
 	}
-	return checker.RefundCharged(ctx, c.Request, limit.Combine(charged))
+	return s.cfg.Checker.RefundCharged(ctx, c.Request, limit.Combine(charged))
 }
 
 // failure is the error that a client gets instead of a verdict.
 type failure wire.Error
 
-// failure translates an error as [front.ProblemOf] does. It logs errors whose text the client
+// failure translates an error as [respond.ProblemOf] does. It logs errors whose text the client
 // does not see.
 func (s *Server) failure(err error) *failure {
 	_, refund := errors.AsType[*limit.RefundError](err)
@@ -131,10 +121,8 @@ func (s *Server) failure(err error) *failure {
 		return &failure{Code: codes.DeadlineExceeded, Message: "the call ended before it was decided"}
 	case errors.Is(err, limit.ErrNoHold):
 		return &failure{Code: codes.NotFound, Message: limit.ErrNoHold.Error()}
-	case errors.Is(err, errNoHolds):
-		return &failure{Code: codes.Unimplemented, Message: errNoHolds.Error()}
 	}
-	p := front.ProblemOf(err)
+	p := respond.ProblemOf(err)
 	f := &failure{
 		Code:    codes.Internal, // the texts below may quote the client, and were cut
 		Message: strings.ToValidUTF8(p.Detail, "\uFFFD"),

@@ -5,7 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
@@ -97,7 +96,7 @@ func (f *frame) decideChecks() {
 		f.withdrawHolding()
 	}
 	if len(f.checks) > 0 {
-		front.CheckAll(f.context(), f.checker(), f.checks, f.onVerdict)
+		f.stream.server.cfg.Checker.CheckAll(f.context(), f.checks, f.onVerdict)
 	}
 	s.replies.sendIfComplete(f)
 	if !f.shared {
@@ -169,27 +168,4 @@ func (f *frame) refundCall(call *wire.Call) (v limit.Verdict, err error) {
 		return v, &limit.InputError{Field: "only", Problem: "is empty; it must name the limits that get the refund"}
 	}
 	return f.stream.server.refundRequest(f.stream.ctx, &c)
-}
-
-// checker returns the Checker for the frame. One that decides the checks one by one may come
-// to some of them when they are overdue.
-func (f *frame) checker() front.Checker {
-	c := f.stream.server.cfg.Checker
-	if _, all := c.(front.BatchChecker); all || f.deadline.IsZero() {
-		return c
-	}
-	return deadlineChecker{c, f}
-}
-
-// deadlineChecker is a Checker that refuses overdue checks.
-type deadlineChecker struct {
-	front.Checker
-	frame *frame
-}
-
-func (t deadlineChecker) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	if t.frame.overdue() {
-		return limit.Verdict{}, context.DeadlineExceeded
-	}
-	return t.Checker.Check(ctx, req)
 }

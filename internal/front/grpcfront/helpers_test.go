@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -107,7 +108,7 @@ func perMinute(t testing.TB, name string, n int64) *limit.Rule {
 }
 
 func config(c *counters) Config {
-	return Config{Checker: c, Explainer: c, Now: func() time.Time { return noon }}
+	return Config{Checker: fronttest.Node(c), Now: func() time.Time { return noon }}
 }
 
 // serve runs a server until the test ends, and connects to it.

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	pb "github.com/ringlimit/ringlimit/api/ringlimit/v1"
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -85,7 +86,7 @@ func (k *keeper) EachLimits(reqs []limit.Request, each func([]*limit.Rule)) {
 func keeping(t *testing.T) (*keeper, clients) {
 	k := &keeper{counters: limited(t, 10)}
 	cfg := config(k.counters)
-	cfg.Checker = k
+	cfg.Checker = fronttest.Node(k)
 	return k, clientsOf(t, cfg)
 }
 
@@ -135,9 +136,6 @@ func TestBadInputHoldsNothing(t *testing.T) {
 		}
 	}
 	k.want(t)
-	if _, err := clientsOf(t, config(k.counters)).Reserve(ctx, &pb.ReserveRequest{Key: "k"}); status.Code(err) != codes.Unimplemented {
-		t.Errorf("without a Keeper: %v", err)
-	}
 }
 
 func TestHoldsOnAStream(t *testing.T) {

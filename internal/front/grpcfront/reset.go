@@ -6,8 +6,9 @@ import (
 	"google.golang.org/grpc"
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/front/access"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 )
 
@@ -27,7 +28,7 @@ func (s *Server) reset(ctx context.Context, ask string) (wire.Final, error) {
 	if err != nil {
 		return nil, err
 	}
-	ip, err := front.ParseIP("ip", r.IP)
+	ip, err := respond.ParseIP("ip", r.IP)
 	if err != nil {
 		return nil, err
 	}
@@ -35,7 +36,7 @@ func (s *Server) reset(ctx context.Context, ask string) (wire.Final, error) {
 		r.Request.IP = ip
 		r.Request.MaskIP(s.cfg.Network(ip))
 	}
-	result, err := front.Reset(ctx, s.cfg.Checker, &front.ResetRequest{Client: r.Request, Rule: r.Rule, Domain: r.Domain, Descriptors: r.Descriptors})
+	result, err := backend.Reset(ctx, s.cfg.Checker, &backend.ResetRequest{Client: r.Request, Rule: r.Rule, Domain: r.Domain, Descriptors: r.Descriptors})
 	if err != nil {
 		return nil, err
 	}

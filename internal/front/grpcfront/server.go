@@ -32,29 +32,20 @@ import (
 	"google.golang.org/grpc/reflection"
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/front/access"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
 	"github.com/ringlimit/ringlimit/internal/transport/grpcguard"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Explainer decides a request like a front.Checker, and also returns a JSON list of the rules that
-// were considered and whether each applies.
-type Explainer interface {
-	CheckExplained(ctx context.Context, req limit.Request) (v limit.Verdict, explanation []byte, err error)
-}
-
-// Config configures [New]. Checker and Explainer are required.
+// Config configures [New]. Only Checker is required.
 type Config struct {
 	// Checker must enforce its own deadline, because calls that were read from a stream are decided
-	// even if the stream breaks. Holds on streams require a front.Reserver. The methods Reserve,
-	// Settle and Renew require a front.Keeper.
-	Checker   front.Checker
-	Explainer Explainer
+	// even if the stream breaks.
+	Checker backend.Node
 	// Access controls who may call. If it is nil, everyone may. It does not apply to health checks.
 	// A stream ends within two seconds if its token is removed, or gains or loses the permission to check or refund.
 	Access *access.Gate

@@ -70,9 +70,7 @@ func (s *Server) header(session *session) metadata.MD {
 	if s.cfg.Number != 0 {
 		header.Set(wire.NodeHeader, strconv.FormatUint(uint64(s.cfg.Number), 10))
 	}
-	if _, ok := s.cfg.Checker.(front.Reserver); ok {
-		header.Set(wire.SessionHeader, session.id)
-	}
+	header.Set(wire.SessionHeader, session.id)
 	return header
 }
 

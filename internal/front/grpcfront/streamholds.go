@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -28,17 +27,8 @@ func (f *frame) settleAll() {
 // withdrawHolding takes those checks with terms out of f.checks of which a rule holds. The
 // others are decided together, as plain checks are: middleware sends terms with every request.
 func (f *frame) withdrawHolding() {
-	checker := f.stream.server.cfg.Checker
-	if _, ok := checker.(front.Reserver); !ok {
-		return
-	}
 	f.sorted, f.kept = 0, 0
-	if lister, ok := checker.(LimitLister); ok {
-		lister.EachLimits(f.checks, f.onLimits)
-	}
-	for f.sorted < len(f.checks) { // their rules are not known
-		f.sortNext(true)
-	}
+	f.stream.server.cfg.Checker.EachLimits(f.checks, f.onLimits)
 	f.checks, f.indexOf = f.checks[:f.kept], f.indexOf[:f.kept]
 }
 
@@ -76,16 +66,12 @@ func (f *frame) decideReserve(call int) {
 
 func (f *frame) reserveCall(call *wire.Call) (v limit.Verdict, _ wire.Held, err error) {
 	s := f.stream
-	reserver, ok := s.server.cfg.Checker.(front.Reserver)
-	if !ok {
-		return v, wire.Held{}, errNoHolds
-	}
 	var c wire.Check
 	number, err := f.readReserve(call, &c)
 	if err != nil {
 		return v, wire.Held{}, err
 	}
-	h, v, err := reserver.Reserve(f.context(), c.Request)
+	h, v, err := s.server.cfg.Checker.Reserve(f.context(), c.Request)
 	if h == nil {
 		return v, wire.Held{}, err
 	}

@@ -6,7 +6,6 @@ import (
 	"google.golang.org/grpc"
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 )
@@ -33,7 +32,7 @@ func (s *Server) usage(ctx context.Context, ask string) (wire.Final, error) {
 	if err != nil {
 		return nil, err
 	}
-	usage, err := front.Usage(ctx, s.cfg.Checker, c.Request)
+	usage, err := s.cfg.Checker.Usage(ctx, c.Request)
 	if err != nil {
 		return nil, err
 	}

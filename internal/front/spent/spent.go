@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/ringlimit/ringlimit/internal/base/applied"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -18,7 +19,7 @@ type Cost struct {
 
 type key struct{}
 
-// With returns the context for a handler, and what Tell will be told by it.
+// With returns the context for a handler, and the Cost that [Report] sets in that context.
 func With(ctx context.Context) (context.Context, *Cost) {
 	c := new(Cost)
 	c.units.Store(limit.AsHeld)
@@ -26,19 +27,16 @@ func With(ctx context.Context) (context.Context, *Cost) {
 	return context.WithValue(ctx, key{}, c), c
 }
 
-// Tell sets the cost for each middleware that holds for the request. It ignores a negative one.
-func Tell(ctx context.Context, units int64) {
-	for c, _ := ctx.Value(key{}).(*Cost); c != nil && units >= 0; c = c.outer {
-		c.units.Store(units)
-	}
-}
-
-// Holders returns how many middlewares hold something for the request.
-func Holders(ctx context.Context) (n int) {
+// Report sets the cost for each middleware that holds for the request. It ignores a negative one.
+func Report(ctx context.Context, units int64) {
+	holders := 0
 	for c, _ := ctx.Value(key{}).(*Cost); c != nil; c = c.outer {
-		n++
+		holders++
+		if units >= 0 {
+			c.units.Store(units)
+		}
 	}
-	return n
+	applied.WarnIfNoEstimate(ctx, holders)
 }
 
 // Waive sets the cost to 0 for each middleware that holds for the request, unless it has been told a cost.

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/ringlimittest"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 func TestAttributes(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/front/access"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -145,9 +146,9 @@ func (s *Server) decide(ctx context.Context, f frame, m *message, frameSize int)
 		s.logOnce("cannot read identity.attributes from the query string", errNoQuery)
 	}
 	headers := http.Header{}
-	err = s.limiter.Admit(headers, r)
+	err = s.gate.AdmitHeaders(headers, r)
 	if err != nil && m.wantsBadRequest {
-		err = front.ProblemOf(err).BadRequestIfUnidentified(headers)
+		err = respond.BadRequestIfUnidentified(respond.ProblemOf(err), headers)
 	}
 	return ackOf(f, err, headers, frameSize)
 }
@@ -176,7 +177,7 @@ func variables(refusal error, headers http.Header, room int) []byte {
 	if refusal == nil {
 		_ = w.SetInt32(encoding.VarScopeTransaction, "status", http.StatusOK)
 	} else {
-		p := front.ProblemOf(refusal).ForGateway()
+		p := respond.ForGateway(respond.ProblemOf(refusal))
 		_ = w.SetInt32(encoding.VarScopeTransaction, "status", int32(statusOf(p)))
 		set("body", string(p.JSON()))
 	}

@@ -33,6 +33,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/front/access"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 )
 
 // Config configures a [Server]. Only Checker is required.
@@ -55,7 +56,7 @@ type Config struct {
 // Server answers HAProxy's messages.
 type Server struct {
 	cfg        Config
-	limiter    *httpfront.Limiter
+	gate       *gate.Gate
 	logged     logonce.Lines
 	readsQuery bool // an attribute comes from the query string
 
@@ -76,7 +77,7 @@ type Server struct {
 
 // New returns a Server. The error comes from [httpfront.NewIdentity].
 func New(cfg Config) (*Server, error) {
-	identity, err := httpfront.NewIdentity(cfg.Identity.WithDefaults())
+	identity, err := gate.NewIdentity(gate.IdentityConfig(cfg.Identity).WithDefaults())
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +87,7 @@ func New(cfg Config) (*Server, error) {
 	}
 	s := &Server{cfg: cfg, strangersMemory: semaphore.NewWeighted(strangersBytes), authorizedMemory: semaphore.NewWeighted(authorizedBytes)}
 	s.readsQuery = identity.ReadsQuery()
-	s.limiter = httpfront.NewLimiter(httpfront.Config{
+	s.gate = gate.ForMiddleware(gate.Config{
 		Checker: cfg.Checker, Identity: identity, Edge: true, Request: complete, Logger: cfg.Logger, MaxRetryWait: cfg.MaxRetryWait,
 	})
 	s.killed, s.kill = context.WithCancel(context.Background())

@@ -21,9 +21,10 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/front/access"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -252,7 +253,7 @@ func TestWhatIsNotDecidedIsLeftToHAProxy(t *testing.T) {
 
 func TestOverloadIsADenial(t *testing.T) {
 	l := oneAnHour()
-	l.Fail(front.NewOverloadProblem("busy"))
+	l.Fail(respond.NewOverloadProblem("busy"))
 	_, address := serve(t, Config{Checker: l})
 	v := connect(t, address).ask("192.0.2.1", "/")
 	if v["status"] != "429" || v["retry_after"] != "1" || v["ringlimit_overloaded"] != "1" {

@@ -66,7 +66,7 @@ func (b *Book) now() time.Time { return time.Unix(0, b.clock.Now()) }
 // The methods that return rules as JSON or change them see only the cluster's rules.
 func (b *Book) Rules() *rules.Set { return b.rules.Set() }
 
-// CountedAttributes implements httpfront.AttributeLister.
+// CountedAttributes implements backend.Local.
 func (b *Book) CountedAttributes() map[string]string { return b.Rules().CountedAttributes() }
 
 // RulesETag is an entity tag of all that LimitsJSON has, quotes included.

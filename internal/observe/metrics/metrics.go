@@ -14,12 +14,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/ringlimit/ringlimit/forward"
-	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
 // Metrics are those of one node. It is the observer of the node's parts: a
-// forward.Observer, driver.Observer, disk.Observer and httpfront.Observer.
+// forward.Observer, driver.Observer and disk.Observer.
 type Metrics struct {
 	*checks
 	*disk
@@ -98,7 +98,7 @@ func newFallbackGauge() prometheus.Gauge {
 }
 
 func newUnidentified() *prometheus.CounterVec {
-	return counterBy("reason", httpfront.UnidentifiedReasons(), "ringlimit_unidentified_total",
+	return counterBy("reason", gate.UnidentifiedReasons(), "ringlimit_unidentified_total",
 		"Requests for which /v1/authorize or the Go middleware could not identify the client. With reason=missing (no key) or reason=unusable (a repeated or invalid header), the request was rejected. With reason=shared_address, the request was counted under a proxy's IP address. This happens when the proxy is not in identity.trusted_proxies or does not send the client's address.")
 }
 
@@ -189,7 +189,7 @@ func (m *Metrics) Reset(err error) {
 }
 
 // Unidentified counts a request whose client an HTTP server could not identify; see
-// httpfront.Observer.
+// backend.Local.
 func (m *Metrics) Unidentified(reason string) { m.unidentified.WithLabelValues(reason).Inc() }
 
 // CallerRejected counts a request that a server rejected for its credentials.

@@ -75,7 +75,7 @@ func (r *Recorder) CallerMistake(kind status.Mistake) {
 	}
 }
 
-// Unidentified counts a request whose client is unknown. The reasons are those of httpfront.Observer.
+// Unidentified counts a request whose client is unknown. The reasons are those of gate.UnidentifiedReasons.
 func (r *Recorder) Unidentified(reason string) {
 	switch reason {
 	case "missing":

@@ -15,12 +15,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
 	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/front/envoyfront"
 	"github.com/ringlimit/ringlimit/internal/front/envoyfront/stats"
+	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server"
 	"github.com/ringlimit/ringlimit/internal/server/envoy/replicas"
@@ -158,7 +158,7 @@ func (m *mode) httpHandler(service *envoyfront.Service) http.Handler {
 	}
 	mux := http.NewServeMux()
 	calls := service.JSON(gate)
-	resets := httpfront.New(httpfront.Config{Checker: m.parts.Node, Access: gate})
+	resets := httpapi.New(httpapi.Config{Checker: m.parts.Node, Access: gate})
 	if gate == nil { // a call can refund, and may have any Content-Type, so even a form could send it
 		calls = localhost.NoWebPages(calls)
 	}

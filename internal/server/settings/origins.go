@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/transport/errno"
 )
@@ -62,7 +62,7 @@ func (s *Settings) LocateNodeError(err error) error {
 
 // locateIdentityError adds the origin to an error in the identity settings.
 func (s *Settings) locateIdentityError(err error) error {
-	var setting *httpfront.SettingError
+	var setting *gate.SettingError
 	if errors.As(err, &setting) {
 		if origin, ok := s.Origins[setting.Field]; ok {
 			return fmt.Errorf("%s: %w", origin, s.hideSecrets(errors.New(setting.Problem)))

@@ -1,0 +1,67 @@
+// Package backend says what the servers, the middleware and package limiter ask of whatever decides their requests.
+// The servers require a [Node]. The others take any [front.Checker], which [Probe] completes.
+package backend
+
+import (
+	"context"
+	"time"
+
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Complete has the methods that all of ringlimit's own checkers have. A program's wrapper may lack some.
+type Complete interface {
+	front.Checker
+	ChargeRefunder
+	resetter
+}
+
+// A ChargeRefunder refunds only the limits that the verdict of an earlier check lists as charged.
+type ChargeRefunder interface {
+	RefundCharged(ctx context.Context, req limit.Request, checked limit.Verdict) (limit.Verdict, error)
+}
+
+type resetter interface {
+	// Reset gives a client its whole quota back; see ringlimit.Node.Reset.
+	Reset(ctx context.Context, req limit.Request, rule string) (limit.ResetResult, error)
+}
+
+// A Waiter has its own way to wait until a request is allowed.
+type Waiter interface {
+	Wait(ctx context.Context, req limit.Request) error
+}
+
+// A Clock replaces the real time in response headers, delays and pauses. Only the limiter of package ringlimittest has one.
+type Clock interface {
+	Now() time.Time
+	Sleep(ctx context.Context, d time.Duration) error // returns the error of ctx if ctx ends
+}
+
+// A Checker is a [front.Checker] with everything else that it can do.
+type Checker struct {
+	front.Checker
+	Local
+
+	// These are nil if the checker lacks the methods.
+	RefundCharged func(ctx context.Context, req limit.Request, checked limit.Verdict) (limit.Verdict, error)
+	Reset         func(ctx context.Context, req limit.Request, rule string) (limit.ResetResult, error)
+	Wait          func(ctx context.Context, req limit.Request) error
+	Clock         Clock
+}
+
+// Probe finds out what c can do. No other code looks for the methods of a checker at run time.
+func Probe(c front.Checker) *Checker {
+	probed := &Checker{Checker: c, Local: localOf(c)}
+	if c, ok := c.(ChargeRefunder); ok {
+		probed.RefundCharged = c.RefundCharged
+	}
+	if c, ok := c.(resetter); ok {
+		probed.Reset = c.Reset
+	}
+	if c, ok := c.(Waiter); ok {
+		probed.Wait = c.Wait
+	}
+	probed.Clock, _ = c.(Clock)
+	return probed
+}

@@ -1,0 +1,47 @@
+package backend
+
+import (
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Local has the methods that need the rules and the metrics in this process.
+type Local interface {
+	// CheckLists answers a request that is blocked or exempt, and reports whether it is. The request needs no key, and
+	// its Route may be longer than limit.MaxRouteBytes.
+	CheckLists(req limit.Request) (v limit.Verdict, listed bool)
+	// CountedAttributes maps each attribute that a rule counts by to the name of one such rule. The caller must not
+	// change the map.
+	CountedAttributes() map[string]string
+	// Unidentified counts a request whose client could not be identified.
+	Unidentified(reason string)
+}
+
+// NoLocal is the Local of a checker that has neither rules nor metrics.
+type NoLocal struct{}
+
+func (NoLocal) CheckLists(limit.Request) (limit.Verdict, bool) { return limit.Verdict{}, false }
+func (NoLocal) CountedAttributes() map[string]string           { return nil }
+func (NoLocal) Unidentified(string)                            {}
+
+// Hidden carries a Local in a public type, without adding to the methods that programs see. The type embeds it, so
+// [Probe] also finds it in a program's wrapper that embeds that type.
+type Hidden struct{ local Local }
+
+// Hide returns a Hidden that carries local.
+func Hide(local Local) Hidden { return Hidden{local} }
+
+func (h Hidden) hiddenLocal() Local { return h.local }
+
+// A Hider is a type that embeds [Hidden].
+type Hider interface{ hiddenLocal() Local }
+
+func localOf(c front.Checker) Local {
+	switch c := c.(type) {
+	case Local:
+		return c
+	case Hider:
+		return c.hiddenLocal()
+	}
+	return NoLocal{}
+}

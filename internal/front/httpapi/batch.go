@@ -1,0 +1,134 @@
+package httpapi
+
+import (
+	"fmt"
+	"net/http"
+
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+const maxChecks = 1000
+
+func (s *server) checks(w http.ResponseWriter, r *http.Request) {
+	buf := s.getBuffers()
+	defer s.putBuffers(buf)
+	defer buf.middlewareChecks.release()
+	buf.overloaded = false
+	err := s.readChecks(buf, w, r)
+	if err == nil && buf.batch.Explains() {
+		err = s.mayExplain(r)
+	}
+	if err == nil {
+		buf.batch.Decide(buf.middlewareChecks.context(r.Context()), s.Checker)
+		err = r.Context().Err()
+	}
+	if err != nil {
+		s.gate.Problem(err).Write(w)
+		return
+	}
+	if buf.overloaded {
+		w.Header().Set(limitheaders.OverloadedHeader, "1")
+	}
+	buf.response = s.appendResults(buf.response[:0], buf)
+	s.writeJSON(w, http.StatusOK, buf.response)
+}
+
+// readChecks reads {"checks":[…]}. A body that is not valid JSON is refused as a whole; an
+// invalid check only gets an error as its result.
+func (s *server) readChecks(buf *buffers, w http.ResponseWriter, r *http.Request) error {
+	if err := buf.readBody(w, r, maxChecksBytes); err != nil {
+		return err
+	}
+	seen := false
+	err := buf.decoder.object("body", func(name []byte) error {
+		switch {
+		case string(name) != "checks":
+			return &limit.InputError{Field: fmt.Sprintf("%.60s", name), Problem: "unknown field; expected checks"}
+		case seen:
+			return errDuplicate("checks")
+		}
+		seen = true
+		return s.readBatch(buf)
+	})
+	if err == nil && !seen {
+		err = &limit.InputError{Field: "checks", Problem: "is missing; it must be a list of checks"}
+	}
+	if err == nil {
+		err = buf.decoder.end()
+	}
+	return err
+}
+
+func (s *server) readBatch(buf *buffers) error {
+	list := buf.decoder.json
+	if list.PeekKind() != '[' {
+		return buf.decoder.notList("checks")
+	}
+	if _, err := list.ReadToken(); err != nil {
+		return errSyntax(err)
+	}
+	for list.PeekKind() != ']' {
+		raw, err := list.ReadValue()
+		if err != nil {
+			return errSyntax(err)
+		}
+		if buf.batch.Len() == maxChecks {
+			return &limit.InputError{Field: "checks", Problem: fmt.Sprintf("has more than %d entries; split the batch", maxChecks)}
+		}
+		end := int(list.InputOffset())
+		buf.item.reset(raw, buf.decoder.text[end-len(raw):end])
+		s.readBatchItem(buf)
+	}
+	if _, err := list.ReadToken(); err != nil {
+		return errSyntax(err)
+	}
+	return nil
+}
+
+// readBatchItem reads the check in buf.item.
+func (s *server) readBatchItem(buf *buffers) {
+	req, err := buf.item.check("check", checkFields)
+	req.MaskIP(s.gate.Identity.Network(req.IP))
+	if err == nil && req.response {
+		c := newMiddlewareCheck(&req)
+		buf.middlewareChecks.add(buf.batch.Len(), c)
+		req = c.checkRequest
+	}
+	buf.batch.Add(req.Request, req.explain, err)
+}
+
+// appendResult appends the result of the check with index i.
+func (s *server) appendResult(b []byte, buf *buffers, i int, v *limit.Verdict, explanation []byte, err error) []byte {
+	if c := buf.middlewareChecks.at(i); c != nil {
+		b, err = s.appendMiddlewareDecision(b, &buf.recorder, c, v, explanation, err)
+	} else if err == nil {
+		b = appendVerdict(b, v, explanation, s.gate.Now())
+	}
+	if err == nil {
+		return b
+	}
+	if front.IsOverloaded(err) {
+		buf.overloaded = true
+	}
+	b = append(b, `{"error":`...)
+	b = append(b, s.gate.Problem(err).JSON()...)
+	return append(b, '}')
+}
+
+// appendResults appends the response to a batch that has succeeded, and keeps the holds of its checks.
+func (s *server) appendResults(b []byte, buf *buffers) []byte {
+	b = append(b, `{"verdicts":[`...)
+	for i, result := range buf.batch.Results() {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = append(b, result...)
+		if c := buf.middlewareChecks.at(i); c != nil {
+			b = s.keepHold(b, c)
+		}
+	}
+	b = append(b, "]}"...)
+	return appendNodeNumber(b, `,"node":`, s.Number)
+}

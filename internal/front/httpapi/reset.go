@@ -1,0 +1,93 @@
+package httpapi
+
+import (
+	"net/http"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/ringlimit/ringlimit/internal/front/backend"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+const resetFields = usageFields | fieldRule | fieldDomain | fieldDescriptors
+
+// resetResponse is the body of the response to POST /v1/reset.
+type resetResponse struct {
+	Rules            []string       `json:"rules"`
+	UnreachedNodes   []string       `json:"unreached_nodes,omitempty"`
+	UnreachedRegions []string       `json:"unreached_regions,omitempty"`
+	Cleared          []clearedLimit `json:"cleared"`
+	Global           bool           `json:"global,omitzero"`
+	Blocked          bool           `json:"blocked,omitzero"`
+}
+
+type clearedLimit struct {
+	Rule string `json:"rule"`
+	Tier string `json:"tier,omitzero"`
+}
+
+func (s *server) reset(w http.ResponseWriter, r *http.Request) {
+	body, err := s.answerReset(w, r)
+	if err != nil {
+		s.gate.Problem(err).Write(w)
+		return
+	}
+	s.writeJSON(w, http.StatusOK, body)
+}
+
+func (s *server) answerReset(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+	buf := s.getBuffers()
+	defer s.putBuffers(buf)
+	req, err := buf.readReset(w, r)
+	if err != nil {
+		return nil, err
+	}
+	req.Client.MaskIP(s.gate.Identity.Network(req.Client.IP))
+	req.Search = asksForSearch(r)
+	result, err := backend.Reset(r.Context(), s.Checker, req)
+	if err != nil {
+		return nil, err
+	}
+	response := resetResponse{
+		Rules: result.Rules, UnreachedNodes: result.UnreachedNodes, UnreachedRegions: result.UnreachedRegions,
+		Global: result.Global, Blocked: result.Blocked,
+	}
+	for _, l := range result.Cleared {
+		response.Cleared = append(response.Cleared, clearedLimit(l))
+	}
+	return json.Marshal(response)
+}
+
+func (buf *buffers) readReset(w http.ResponseWriter, r *http.Request) (*backend.ResetRequest, error) {
+	var req backend.ResetRequest
+	var check checkRequest
+	d := &buf.decoder
+	hasKey := false
+	_, err := buf.readFields(w, r, maxCheckBytes, resetFields, func(f fieldSet) (err error) {
+		switch f {
+		case fieldRule:
+			req.Rule, err = d.string("rule")
+			if err == nil && req.Rule == "" { // an unset variable in a script must not reset everything
+				err = &limit.InputError{Field: "rule", Problem: "is empty; name a rule, or leave it out to reset all rules"}
+			}
+		case fieldKey:
+			hasKey = true
+			err = d.value(f, &check)
+		case fieldDomain:
+			req.Domain, err = d.string("domain")
+		case fieldDescriptors:
+			req.Descriptors, err = d.strings("descriptors", limit.MaxLimits)
+		default:
+			err = d.value(f, &check)
+		}
+		return err
+	})
+	if err == nil && check.explain {
+		err = &limit.InputError{Field: "explain", Problem: "is not supported by a reset; leave it out"}
+	}
+	if err == nil && hasKey && req.Rule == "" && check.IsForAccount() {
+		err = errEmptyKeyOfAccount()
+	}
+	req.Client = check.Request
+	return &req, err
+}

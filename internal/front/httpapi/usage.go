@@ -1,0 +1,103 @@
+package httpapi
+
+import (
+	"net/http"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+const usageFields = plainCheckFields&^fieldPreflight | fieldLiteral
+
+// usageResponse is the body of the response to POST /v1/usage.
+type usageResponse struct {
+	Limits       []limitUsage `json:"limits"`
+	Exempt       bool         `json:"exempt,omitzero"`
+	Blocked      bool         `json:"blocked,omitzero"`
+	BlockedUntil string       `json:"blocked_until,omitzero"`
+	Key          string       `json:"key,omitzero"`
+	OtherTiers   []limitUsage `json:"other_tiers,omitzero"`
+	Incomplete   bool         `json:"incomplete,omitzero"`
+	PlanUnknown  bool         `json:"plan_unknown,omitzero"`
+}
+
+type limitUsage struct {
+	Rule         string `json:"rule"`
+	Limit        int64  `json:"limit"`
+	Used         int64  `json:"used"`
+	Remaining    int64  `json:"remaining"`
+	ResetAt      string `json:"reset_at"`
+	InUse        int64  `json:"in_use,omitzero"`
+	BlockedUntil string `json:"blocked_until,omitzero"`
+	Shared       bool   `json:"shared,omitzero"`
+	RegionShare  *int64 `json:"region_share,omitzero"`
+	Tier         string `json:"tier,omitzero"`
+	Over         int64  `json:"over,omitzero"`
+	By           string `json:"by,omitzero"`
+}
+
+func (s *server) usage(w http.ResponseWriter, r *http.Request) {
+	body, err := s.answerUsage(w, r)
+	if err != nil {
+		s.gate.Problem(err).Write(w)
+		return
+	}
+	s.writeJSON(w, http.StatusOK, body)
+}
+
+func (s *server) answerUsage(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+	buf := s.getBuffers()
+	defer s.putBuffers(buf)
+	req, err := s.readCheck(buf, w, r, usageFields)
+	if err != nil {
+		return nil, err
+	}
+	usage, err := s.readUsage(r, req.Request)
+	if err != nil {
+		return nil, err
+	}
+	response := usageResponse{
+		Exempt: usage.Exempt, Blocked: usage.Blocked, BlockedUntil: timeText(usage.BlockedUntil),
+		Key: usage.Key, Incomplete: usage.Incomplete, PlanUnknown: usage.PlanUnknown,
+	}
+	for _, l := range usage.Limits {
+		response.Limits = append(response.Limits, limitUsageOf(l))
+	}
+	for _, l := range usage.OtherTiers {
+		response.OtherTiers = append(response.OtherTiers, limitUsageOf(l))
+	}
+	return json.Marshal(response)
+}
+
+func (s *server) readUsage(r *http.Request, req limit.Request) (limit.Usage, error) {
+	if asksForSearch(r) {
+		return s.Checker.SearchUsage(r.Context(), req)
+	}
+	return s.Checker.Usage(r.Context(), req)
+}
+
+// asksForSearch reports whether a report or a reset is to search all counters.
+func asksForSearch(r *http.Request) bool {
+	return r.URL.RawQuery != "" && r.URL.Query().Get("search") == "true"
+}
+
+func limitUsageOf(l limit.LimitUsage) limitUsage {
+	shown := limitUsage{
+		Rule: l.Rule, Limit: l.Limit, Used: l.Used, Remaining: l.Remaining, ResetAt: timeText(l.ResetAt),
+		InUse: l.InUse, BlockedUntil: timeText(l.BlockedUntil), Shared: l.Shared, Tier: l.Tier, Over: l.Over, By: l.By,
+	}
+	if l.Regional {
+		shown.RegionShare = &l.RegionShare
+	}
+	return shown
+}
+
+// timeText formats a time as verdicts do. It returns "" for the zero Time.
+func timeText(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return t.UTC().Format("2006-01-02T15:04:05.000Z07:00")
+}

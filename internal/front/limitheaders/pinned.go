@@ -1,0 +1,218 @@
+package limitheaders
+
+import (
+	"math"
+	"net/http"
+	"strconv"
+	"strings"
+)
+
+// Includes reports whether name, in any letter case, is one of the headers that [SetHeaders] sets.
+func Includes(name string) bool { return fieldOf(name) >= 0 }
+
+// fieldOf returns the index of a header in names, ignoring case, or -1.
+func fieldOf(name string) int {
+	for i, known := range names[:] {
+		if len(name) == len(known) && strings.EqualFold(name, known) {
+			return i
+		}
+	}
+	return -1
+}
+
+// canonicalFieldOf is like fieldOf for a name in canonical form. It is much faster.
+func canonicalFieldOf(name string) int {
+	switch name {
+	case "Ratelimit-Policy":
+		return 0
+	case "Ratelimit":
+		return 1
+	case "Ratelimit-Limit":
+		return 2
+	case "Ratelimit-Remaining":
+		return 3
+	case "X-Ratelimit-Limit":
+		return 4
+	case "X-Ratelimit-Remaining":
+		return 5
+	case "Ratelimit-Reset":
+		return 6
+	case "X-Ratelimit-Reset":
+		return 7
+	}
+	return -1
+}
+
+// The marks by which SetHeaders records its verdict.
+const (
+	admittedMark = "ringlimit: admitted"
+	refusedMark  = "ringlimit: refused"
+)
+
+// A policyLines is the array behind the slice of RateLimit-Policy. Only its first element is ever sent, and not even
+// that element if the header is omitted. The rest disappears when the header is set or added to.
+//
+// The header map is the only thing that nested limiters are sure to share: a handler calls [WriteDenial] without a
+// request, and other middlewares hide the writer.
+type policyLines = [3]string // the header's value, the mark, and the remaining quota
+
+// linesOf returns what SetHeaders has left in h, or nil if the headers come from elsewhere, such as a backend.
+func linesOf(h http.Header) *policyLines { return linesIn(h[names[policyField]]) }
+
+func linesIn(policy []string) *policyLines {
+	if len(policy) > 1 || cap(policy) != len(policyLines{}) {
+		return nil
+	}
+	lines := (*policyLines)(policy[:cap(policy)])
+	if mark := lines[1]; mark != admittedMark && mark != refusedMark {
+		return nil
+	}
+	return lines
+}
+
+// Pinned saves the headers that [SetHeaders] set while other code has access to the header map,
+// so that they can be restored before the response is written.
+type Pinned struct {
+	values [len(names)]string // "": the header is absent
+	mark   string             // "": nothing is pinned
+	left   string             // the remaining quota, even if no header shows it
+	policy *policyLines       // what the map had for RateLimit-Policy, to recognize a later verdict
+}
+
+// Pin saves the headers that [SetHeaders] has set in h, if any.
+func Pin(h http.Header) Pinned {
+	lines := linesOf(h)
+	if lines == nil {
+		return Pinned{}
+	}
+	p := Pinned{mark: lines[1], left: lines[2], policy: lines}
+	for name, values := range h {
+		if i := canonicalFieldOf(name); i >= 0 && len(values) > 0 {
+			p.values[i] = values[0]
+		}
+	}
+	return p
+}
+
+// Keep removes the headers that [SetHeaders] has set in h, except for the given ones, and pins the result.
+func Keep(h http.Header, keep []string) Pinned {
+	p := Pin(h)
+	if p.mark == "" {
+		return p
+	}
+	var kept [len(names)]string
+	for _, name := range keep {
+		if i := fieldOf(name); i >= 0 {
+			kept[i] = p.values[i]
+		}
+	}
+	p.values = kept
+	p.copyTo(h)
+	return p
+}
+
+// copyTo sets the headers that have a value, and deletes the others.
+func (p *Pinned) copyTo(h http.Header) {
+	lines := make([]string, len(names)-1+len(policyLines{})) // one allocation for all headers
+	p.setPolicy(h, (*policyLines)(lines[len(names)-1:]))
+	for i := policyField + 1; i < len(names); i++ {
+		if p.values[i] == "" {
+			delete(h, names[i])
+			continue
+		}
+		lines[i-1] = p.values[i]
+		h[names[i]] = lines[i-1 : i : i]
+	}
+}
+
+// setPolicy sets RateLimit-Policy and its mark, using lines for storage.
+func (p *Pinned) setPolicy(h http.Header, lines *policyLines) {
+	*lines = policyLines{p.values[policyField], p.mark, p.left}
+	p.policy = lines
+	sent := 1
+	if lines[0] == "" {
+		sent = 0
+	}
+	h[names[policyField]] = lines[:sent]
+}
+
+// Restore replaces all rate limit headers in h with the pinned headers. It does nothing if no headers
+// are pinned.
+//
+// If [SetHeaders] was called on h in the meantime, for example by a second limiter, Restore keeps the
+// verdict that matters more to the client: a denial, or otherwise the verdict with the least remaining
+// quota.
+func (p *Pinned) Restore(h http.Header) {
+	if p.mark == "" || p.areIntactIn(h) {
+		return
+	}
+	p.adoptStricter(h)
+	if p.areIntactIn(h) { // as is usual after a stricter inner limit
+		return
+	}
+	for name := range h {
+		i := fieldOf(name)
+		if i >= 0 && (name != names[i] || p.values[i] == "") {
+			delete(h, name)
+		}
+	}
+	for i, value := range &p.values {
+		current := h[names[i]]
+		switch {
+		case i == policyField:
+			p.setPolicy(h, new(policyLines))
+		case value == "":
+		case len(current) != 1 || current[0] != value:
+			h[names[i]] = []string{value}
+		}
+	}
+}
+
+// areIntactIn reports whether h has exactly the pinned headers, as it does for nearly all responses.
+func (p *Pinned) areIntactIn(h http.Header) bool {
+	if linesOf(h) != p.policy {
+		return false
+	}
+	missing := 0
+	for _, value := range &p.values {
+		if value != "" {
+			missing++
+		}
+	}
+	for name, values := range h {
+		i := canonicalFieldOf(name)
+		switch {
+		case i < 0 && Includes(name):
+			return false
+		case i < 0, i == policyField && len(values) == 0:
+		case len(values) != 1 || values[0] == "" || values[0] != p.values[i]:
+			return false
+		default:
+			missing--
+		}
+	}
+	return missing == 0
+}
+
+// adoptStricter pins the headers in h if they belong to a later verdict that is at least as strict.
+func (p *Pinned) adoptStricter(h http.Header) {
+	if lines := linesOf(h); lines == nil || lines == p.policy {
+		return
+	}
+	later := Pin(h)
+	if later.remaining() <= p.remaining() {
+		*p = later
+	}
+}
+
+// remaining orders verdicts by strictness. A refusal comes first, and a verdict without a counter last.
+func (p *Pinned) remaining() int64 {
+	if p.mark == refusedMark {
+		return -1
+	}
+	n, err := strconv.ParseInt(p.left, 10, 64)
+	if err != nil {
+		return math.MaxInt64
+	}
+	return n
+}
