@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
@@ -101,7 +102,7 @@ func newChecks(reqs []limit.Request) *checks {
 // leaveToShadows gives each request that was sent the error of an outage, and reports whether it did. It does so only if all
 // of them are dry runs, which an outage does not fail.
 func (b *checks) leaveToShadows(ctx context.Context, reqs []limit.Request, err error) bool {
-	isEnforced := func(i int) bool { return !reqs[i].IsShadow() }
+	isEnforced := func(i int) bool { return !requests.IsShadow(&reqs[i]) }
 	if !isOutage(err) || ctx.Err() != nil || len(b.sent) == 0 || slices.ContainsFunc(b.sent, isEnforced) {
 		return false
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -22,7 +23,7 @@ func TestCheckBatch(t *testing.T) {
 	}
 	for i, remaining := range map[int]int64{0: 1, 2: 0, 4: 0} {
 		v := got[i].Verdict
-		if got[i].Err != nil || v.Remaining != remaining || v.Allowed != (i < 4) || v.Rule == nil || v.Rule.WindowSeconds(0) != 60 {
+		if got[i].Err != nil || v.Remaining != remaining || v.Allowed != (i < 4) || v.Rule == nil || algorithm.RuleOf(v.Rule).WindowSeconds(0) != 60 {
 			t.Errorf("check %d: %+v", i, got[i])
 		}
 	}

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
@@ -11,8 +12,8 @@ import (
 // kind is what a call asks for its request.
 type kind struct {
 	refund bool
-	only   []*limit.Rule // of a refund: the limits that get it; nil: all of the request
-	hold   uint64        // of a reserve: the number of its hold
+	only   []*algorithm.Rule // of a refund: the limits that get it; nil: all of the request
+	hold   uint64            // of a reserve: the number of its hold
 }
 
 var check kind

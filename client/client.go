@@ -20,6 +20,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/base/refundable"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
@@ -269,7 +270,7 @@ const maxReasons = 5
 // prepare hashes a key that cannot be sent as it is. It refuses what a node would refuse, which saves a round trip.
 func prepare(req *limit.Request) error {
 	keytext.FitRequest(req)
-	if err := req.Validate(); err != nil {
+	if err := requests.Validate(req); err != nil {
 		return err
 	}
 	if wire.MaxCallSize(req) > wire.MaxCallBytes {

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -20,8 +21,8 @@ func TestCheck(t *testing.T) {
 		if err != nil || v.Allowed != want.allowed || v.Remaining != want.remaining || v.Limit != 3 {
 			t.Errorf("%+v, %v; want %v", v, err, want)
 		}
-		if v.Rule == nil || v.Rule.Name != "global" || v.Rule.Tier != "default" || !v.Rule.Jitter || v.Rule.WindowSeconds(0) != 60 || v.Source != limit.SourceForwarded {
-			t.Errorf("rule %+v, source %v", v.Rule, v.Source)
+		if v.Rule == nil || v.Rule.Name != "global" || v.Rule.Tier != "default" || !v.Rule.Jitter || algorithm.RuleOf(v.Rule).WindowSeconds(0) != 60 || v.Source != limit.SourceForwarded {
+			t.Errorf("rule %+v, source %v", algorithm.RuleOf(v.Rule), v.Source)
 		}
 	}
 	v, err := c.Refund(t.Context(), limit.Request{Key: "k", Cost: 2})

@@ -14,6 +14,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/limit"
@@ -25,12 +27,12 @@ var _ front.Checker = (*client.Client)(nil)
 
 // counters is a checker: one counter for each key under one rule.
 type counters struct {
-	rule *limit.Rule
+	rule *algorithm.Rule
 	now  func() time.Time
 
 	mu     sync.Mutex
 	number uint32 // of the node that asks it; 0: none
-	states map[string]limit.State
+	states map[string]algorithm.State
 	taken  map[string]int            // how often each key was asked for
 	before func(limit.Request) error // is asked first, without the lock; nil: not
 	amend  func(*limit.Verdict)      // is asked last; nil: not
@@ -38,12 +40,12 @@ type counters struct {
 
 func counting(t testing.TB, spec limit.Spec) *counters {
 	t.Helper()
-	r, err := limit.NewRule(spec)
+	r, err := algorithm.NewRule(spec)
 	if err != nil {
 		t.Fatal(err)
 	}
 	r.Name, r.Tier, r.Jitter = "global", "default", true
-	return &counters{rule: r, now: time.Now, states: map[string]limit.State{}, taken: map[string]int{}}
+	return &counters{rule: r, now: time.Now, states: map[string]algorithm.State{}, taken: map[string]int{}}
 }
 
 func perMinute(t testing.TB, n int64) *counters {
@@ -51,19 +53,19 @@ func perMinute(t testing.TB, n int64) *counters {
 }
 
 func (c *counters) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	mode := limit.Take
+	mode := algorithm.Take
 	if req.Peek {
-		mode = limit.Peek
+		mode = algorithm.Peek
 	}
 	return c.decide(req, mode)
 }
 
 func (c *counters) Refund(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	return c.decide(req, limit.Refund)
+	return c.decide(req, algorithm.Refund)
 }
 
-func (c *counters) decide(req limit.Request, mode limit.Mode) (v limit.Verdict, err error) {
-	if err := req.Validate(); err != nil {
+func (c *counters) decide(req limit.Request, mode algorithm.Mode) (v limit.Verdict, err error) {
+	if err := requests.Validate(&req); err != nil {
 		return v, err
 	}
 	if req.Tier != "" {
@@ -80,9 +82,9 @@ func (c *counters) decide(req limit.Request, mode limit.Mode) (v limit.Verdict, 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	state := c.states[req.Key]
-	c.rule.Apply(&limit.Charge{Mode: mode, Cost: req.Units()}, &state, &v, c.now().UnixNano())
+	c.rule.Apply(&algorithm.Charge{Mode: mode, Cost: requests.Units(&req)}, &state, &v, c.now().UnixNano())
 	c.states[req.Key] = state
-	v.Rule, v.Source = c.rule, limit.SourceForwarded
+	v.Rule, v.Source = c.rule.Public(), limit.SourceForwarded
 	if c.amend != nil {
 		c.amend(&v)
 	}

@@ -4,6 +4,7 @@ import (
 	"hash/maphash"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -48,7 +49,7 @@ func (h *homes) learn(req *limit.Request, asked *node, v *limit.Verdict) {
 		h.table.delete(h.hash(req))
 	case v.Owner != 0:
 		h.store(h.hash(req), h.withNumber(v.Owner))
-	case v.Source.ByOwner() && asked.number.Load() != 0: // a node without a number never names an owner
+	case verdicts.ByOwner(v.Source) && asked.number.Load() != 0: // a node without a number never names an owner
 		h.store(h.hash(req), asked)
 	}
 }

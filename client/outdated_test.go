@@ -18,6 +18,7 @@ import (
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -36,7 +37,7 @@ func (n *releasedNode) Check(_ context.Context, m *ringlimitv1.CheckRequest) (*r
 	if n.upgraded.Load() {
 		keytext.FitRequest(&req)
 	}
-	if err := req.Validate(); err != nil {
+	if err := requests.Validate(&req); err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	return nil, status.Error(codes.Internal, "the check would have been counted")

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -17,7 +18,7 @@ import (
 // Like [Client.Refund], it is never retried, and it returns the same errors.
 func (c *Client) RefundCharged(ctx context.Context, req limit.Request, checked limit.Verdict) (limit.Verdict, error) {
 	keytext.FitRequest(&req)
-	charged := checked.Charged()
+	charged := verdicts.Charged(&checked)
 	switch {
 	case req.Peek || len(charged) == 0:
 		return limit.Verdict{Allowed: true}, nil

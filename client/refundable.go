@@ -4,7 +4,9 @@ import (
 	"context"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/refundable"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -16,7 +18,7 @@ func (c *Client) checkRefundable(ctx context.Context, req limit.Request) (limit.
 	}
 	if holdsAll {
 		req.AsRuled = false
-		req.Cost = req.Units()
+		req.Cost = requests.Units(&req)
 	}
 	return req.Holds.Collect(c.Reserve(ctx, req))
 }
@@ -25,11 +27,11 @@ func (c *Client) checkRefundable(ctx context.Context, req limit.Request) (limit.
 // A node can be asked only to hold all limits of a request, so all of them must suit a hold. To learn which rules
 // apply, the client has to peek.
 func (c *Client) holdsRefundable(ctx context.Context, req limit.Request) (bool, error) {
-	if req.Peek || req.Estimate > 0 || req.IsShadow() {
+	if req.Peek || req.Estimate > 0 || requests.IsShadow(&req) {
 		return false, nil
 	}
 	if l := req.Limit; l != nil {
-		spec := limit.Spec{Algorithm: l.EffectiveAlgorithm(), Limit: l.Limit, Window: l.Window, Calendar: l.Calendar, Burst: l.Burst}
+		spec := limit.Spec{Algorithm: requests.EffectiveAlgorithm(l), Limit: l.Limit, Window: l.Window, Calendar: l.Calendar, Burst: l.Burst}
 		return l.Estimate == 0 && refundable.Suits(&spec), nil
 	}
 	req.Peek = true
@@ -42,7 +44,7 @@ func (c *Client) holdsRefundable(ctx context.Context, req limit.Request) (bool, 
 	if limits == nil {
 		limits = []limit.Verdict{v}
 	}
-	needsHold := func(l limit.Verdict) bool { return !l.Rule.Shadow && !l.Rule.Holds() }
+	needsHold := func(l limit.Verdict) bool { return !l.Rule.Shadow && !algorithm.RuleOf(l.Rule).Holds() }
 	return !slices.ContainsFunc(limits, forbidsHold) && slices.ContainsFunc(limits, needsHold), nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -33,7 +34,7 @@ func (c *Client) Usage(ctx context.Context, req limit.Request) (limit.Usage, err
 
 // validateQuery validates a request that may have an account in place of a key.
 func validateQuery(req limit.Request) error {
-	if err := req.ValidateQuery(); err != nil {
+	if err := requests.ValidateQuery(&req); err != nil {
 		return err
 	}
 	req.Key = cmp.Or(req.Key, "-")

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -18,7 +19,7 @@ func (c *counters) Usage(ctx context.Context, req limit.Request) (limit.Usage, e
 	if req.Key == "ownerless" {
 		return limit.Usage{}, front.NewProblem(503, "", "the owner did not answer")
 	}
-	if req.IsForAccount() {
+	if requests.IsForAccount(&req) {
 		req.Key = req.Attributes[limit.AccountAttribute]
 	}
 	req.Peek = true

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -23,7 +24,7 @@ func TestDecideDoesNotAllocate(t *testing.T) {
 	f.publish(t, map[membership.NodeID]Peer{other: peer, third: full})
 	rule := tokens(t, 1e9)
 	for _, id := range []membership.NodeID{self, other, third} {
-		call := owner.Call{Charge: limit.Charge{Counter: f.nameOf(t, id), Rule: rule, Cost: 1}}
+		call := owner.Call{Charge: algorithm.Charge{Counter: f.nameOf(t, id), Rule: rule, Cost: 1}}
 		f.take(t, call.Counter, rule, 1)
 		var v limit.Verdict
 		if n := testing.AllocsPerRun(100, func() { f.Router.Decide(t.Context(), &call, &v) }); n >= 1 {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
@@ -240,7 +241,7 @@ func (r *round) conclude(from, end int) {
 		}
 	}
 	for i := range results {
-		results[i].Taken = !refused && results[i].Verdict.Allowed && calls[i].Mode == limit.Take
+		results[i].Taken = !refused && results[i].Verdict.Allowed && calls[i].Mode == algorithm.Take
 	}
 }
 
@@ -270,6 +271,6 @@ func (r *round) verdict(k int) (*limit.Verdict, error) {
 	default:
 		r.decideTogether(k, k+1)
 	}
-	result.Verdict.Rule = c.Rule
+	result.Verdict.Rule = c.Rule.Public()
 	return &result.Verdict, nil
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -14,9 +15,9 @@ import (
 // BenchmarkDecideHere is what routing adds to a counter that this node owns:
 // table-x compares with the owner's table, given the counter's hash.
 func BenchmarkDecideHere(b *testing.B) {
-	f := newFixture(b, func(c *Config) { c.Now = limit.NewClock().Now })
+	f := newFixture(b, func(c *Config) { c.Now = algorithm.NewClock().Now })
 	f.publish(b, map[membership.NodeID]Peer{other: nil})
-	ch := limit.Charge{Counter: f.nameOf(b, self), Rule: tokens(b, 1e9), Cost: 1}
+	ch := algorithm.Charge{Counter: f.nameOf(b, self), Rule: tokens(b, 1e9), Cost: 1}
 	call := owner.Call{ID: owner.Seed(1).ID(ch.Counter), Charge: ch}
 	call.Partition, _ = f.routes.Load().locate(call.ID.Hi)
 	b.ReportAllocs()
@@ -40,7 +41,7 @@ func BenchmarkDecideHere(b *testing.B) {
 // counter, on all cores. cpu-ns is processor time a check, on whatever core;
 // clock-x compares it with reading the clock, which is part of it.
 func BenchmarkDenyCache(b *testing.B) {
-	clock := limit.NewClock()
+	clock := algorithm.NewClock()
 	f := newFixture(b, func(c *Config) { c.Now = clock.Now })
 	f.publish(b, map[membership.NodeID]Peer{other: peerFunc(func(*owner.Call, int64) (limit.Verdict, error) {
 		return limit.Verdict{RetryAfter: time.Hour}, nil
@@ -49,7 +50,7 @@ func BenchmarkDenyCache(b *testing.B) {
 	b.ReportAllocs()
 	used := processors()
 	b.RunParallel(func(pb *testing.PB) {
-		call := owner.Call{Charge: limit.Charge{Counter: name, Rule: rule, Cost: 1}}
+		call := owner.Call{Charge: algorithm.Charge{Counter: name, Rule: rule, Cost: 1}}
 		var v limit.Verdict
 		for pb.Next() {
 			if err := f.Router.Decide(context.Background(), &call, &v); err != nil || v.Allowed {

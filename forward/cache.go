@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/fallback/countercache"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -23,7 +24,7 @@ const maxDenial = 5 * time.Second
 // until the wait is over nothing remains, nothing is taken, and the verdict's
 // numbers stay true. While a larger cost is refused, tokens come and smaller
 // costs are admitted: what remains, and when all is back, would soon be wrong.
-// An estimate that running requests leave no room for is remembered too, for [limit.InUseFor].
+// An estimate that running requests leave no room for is remembered too, for [algorithm.InUseFor].
 type denyCache struct{ countercache.Cache[denial] }
 
 // denial is an owner's verdict. Its times count from its arrival, so that a
@@ -39,12 +40,12 @@ func newDenyCache(size int) *denyCache { return &denyCache{countercache.New[deni
 // usesDenyCache reports whether a call may be answered by a remembered denial. A peek asks the owner,
 // unless it looks at a block, as every request of a blocked client does.
 func usesDenyCache(c *owner.Call) bool {
-	return c.Mode == limit.Take || c.Mode == limit.Peek && c.Rule.IsBlock()
+	return c.Mode == algorithm.Take || c.Mode == algorithm.Peek && c.Rule.IsBlock()
 }
 
 // find answers a call into v if it is certain to be denied.
 func (d *denyCache) find(now int64, c *owner.Call, v *limit.Verdict) bool {
-	if c.Least() != 1 || c.Hold.Kind == limit.Resumed {
+	if c.Least() != 1 || c.Hold.Kind == algorithm.Resumed {
 		return false
 	}
 	e := d.Get(now, c)
@@ -66,7 +67,7 @@ func (d *denyCache) find(now int64, c *owner.Call, v *limit.Verdict) bool {
 func (d *denyCache) add(sent, received int64, c *owner.Call, v *limit.Verdict) {
 	until := sent + int64(min(v.RetryAfter, maxDenial))
 	if v.Reason == limit.InUse {
-		until = sent + int64(limit.InUseFor)
+		until = sent + int64(algorithm.InUseFor)
 	}
 	if c.Least() != 1 || v.Allowed || v.Reason != limit.NoReason && v.Reason != limit.InUse || until <= received {
 		return

@@ -7,16 +7,17 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/forward/fallback/countercache"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-func denialCall(name string, rule *limit.Rule, cost int64) *owner.Call {
-	return &owner.Call{ID: owner.Seed(1).ID([]byte(name)), Charge: limit.Charge{Counter: []byte(name), Rule: rule, Cost: cost}}
+func denialCall(name string, rule *algorithm.Rule, cost int64) *owner.Call {
+	return &owner.Call{ID: owner.Seed(1).ID([]byte(name)), Charge: algorithm.Charge{Counter: []byte(name), Rule: rule, Cost: cost}}
 }
 
 // drawRule draws a rule of any algorithm, small enough to be exhausted.
-func drawRule(t *rapid.T) *limit.Rule {
+func drawRule(t *rapid.T) *algorithm.Rule {
 	spec := limit.Spec{
 		Algorithm: limit.Algorithm(rapid.IntRange(int(limit.TokenBucket), int(limit.SlidingWindowCounter)).Draw(t, "algorithm")),
 		Limit:     rapid.Int64Range(1, 10).Draw(t, "limit"),
@@ -25,7 +26,7 @@ func drawRule(t *rapid.T) *limit.Rule {
 	if spec.Algorithm == limit.TokenBucket || spec.Algorithm == limit.LeakyBucket {
 		spec.Burst = rapid.Int64Range(0, 10).Draw(t, "burst")
 	}
-	rule, err := limit.NewRule(spec)
+	rule, err := algorithm.NewRule(spec)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +43,7 @@ func TestLawDenyCacheAnswersAsTheOwnerWould(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rule := drawRule(t)
 		cache := newDenyCache(rapid.IntRange(1, 100).Draw(t, "size"))
-		var state limit.State
+		var state algorithm.State
 		var late []func()
 		now := int64(1_700_000_000_000_000_000)
 		pass := func(most time.Duration, what string) { now += rapid.Int64Range(0, int64(most)).Draw(t, what) }
@@ -82,7 +83,7 @@ func TestLawDenyCacheAnswersAsTheOwnerWould(t *testing.T) {
 	})
 }
 
-func checkDenial(t *rapid.T, rule *limit.Rule, state limit.State, now, cost int64, v limit.Verdict) {
+func checkDenial(t *rapid.T, rule *algorithm.Rule, state algorithm.State, now, cost int64, v limit.Verdict) {
 	want := rule.Peek(state, now, cost)
 	if want.Allowed {
 		t.Fatalf("cost %d is refused for another %v; the owner would admit it", cost, v.RetryAfter)
@@ -103,7 +104,7 @@ func TestLawDenyCacheNamesAWaitThatIsEnough(t *testing.T) {
 		const cost = 1
 		call := denialCall("k", rule, cost)
 		now := int64(1_700_000_000_000_000_000)
-		var state limit.State
+		var state algorithm.State
 		var v limit.Verdict
 		for v.Allowed = true; v.Allowed; {
 			state, v = rule.Take(state, now, cost)
@@ -118,7 +119,7 @@ func TestLawDenyCacheNamesAWaitThatIsEnough(t *testing.T) {
 }
 
 // remember is a cache with one denial, sent at 100 and answered at 102.
-func remember(t *testing.T, wait time.Duration) (*denyCache, *limit.Rule) {
+func remember(t *testing.T, wait time.Duration) (*denyCache, *algorithm.Rule) {
 	cache, rule := newDenyCache(64), tokens(t, 10)
 	cache.add(100, 102, denialCall("k", rule, 1), &limit.Verdict{Limit: 10, RetryAfter: wait, ResetAfter: 2 * wait})
 	return cache, rule

@@ -3,6 +3,7 @@ package forward
 import (
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -24,7 +25,7 @@ func (r *Router) hasCarried(now int64) bool { return now < r.carriedUntil.Load()
 
 // deniedByCarried answers a Take into v if a counter from another cluster denies it. Check hasCarried first.
 func (r *Router) deniedByCarried(now int64, c *owner.Call, v *limit.Verdict) bool {
-	if c.Hold.Kind == limit.Resumed {
+	if c.Hold.Kind == algorithm.Resumed {
 		return false
 	}
 	var denial limit.Verdict
@@ -32,7 +33,7 @@ func (r *Router) deniedByCarried(now int64, c *owner.Call, v *limit.Verdict) boo
 		return false
 	}
 	*v = denial
-	v.Source, v.Rule = limit.SourceDenyCache, c.Rule
+	v.Source, v.Rule = limit.SourceDenyCache, c.Rule.Public()
 	return true
 }
 
@@ -52,7 +53,7 @@ func (r *round) denyCarried(k int) bool {
 func (r *round) overruleByCarried(k int) {
 	movedAt := r.router.carriedUntil.Load() - int64(carriedFor)
 	admitted := r.results[k].Err == nil && r.results[k].Verdict.Allowed
-	if r.began <= movedAt && admitted && r.calls[k].Hold.Kind == limit.NoHold {
+	if r.began <= movedAt && admitted && r.calls[k].Hold.Kind == algorithm.NoHold {
 		r.deniedSinceMove(k)
 	}
 }
@@ -60,7 +61,7 @@ func (r *round) overruleByCarried(k int) {
 // deniedSinceMove writes a denial to the call's result if a counter from another cluster denies the call.
 // It skips the calls of a request with several limits, because those are charged or refused together.
 func (r *round) deniedSinceMove(k int) bool {
-	if !r.router.hasCarried(r.now) || r.joined || r.states[k].here || r.calls[k].Mode != limit.Take {
+	if !r.router.hasCarried(r.now) || r.joined || r.states[k].here || r.calls[k].Mode != algorithm.Take {
 		return false
 	}
 	moved := r.calls[k] // it may still have the place that its counter had before the move

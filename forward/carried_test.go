@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -21,7 +22,7 @@ func TestCheckWaitsForTheMove(t *testing.T) {
 			return limit.Verdict{Allowed: true}, nil
 		})})
 		name, rule := f.nameOf(t, other), tokens(t, 10)
-		all := owner.Call{ID: f.cfg.Place.ID(name), Charge: limit.Charge{Counter: name, Rule: rule, Cost: 10}}
+		all := owner.Call{ID: f.cfg.Place.ID(name), Charge: algorithm.Charge{Counter: name, Rule: rule, Cost: 10}}
 		all.Partition, _, _ = f.Locate(name)
 		time.AfterFunc(12*time.Millisecond, func() {
 			if _, err := answer(f.local, &all); err != nil {

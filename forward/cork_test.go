@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -28,7 +29,7 @@ func TestReplicasLeaveWithTheChecksOfTheirRequest(t *testing.T) {
 		f := newFixture(t, func(cfg *Config) {
 			cfg.Cork = &steps
 			cfg.Local = localFunc(func(_, _ int64, call *owner.Call, v *limit.Verdict) error {
-				if call.Mode == limit.Take {
+				if call.Mode == algorithm.Take {
 					steps = append(steps, "charge")
 				}
 				v.Allowed = true
@@ -42,7 +43,7 @@ func TestReplicasLeaveWithTheChecksOfTheirRequest(t *testing.T) {
 		f.publish(t, map[membership.NodeID]Peer{other: peer, third: peer})
 		var calls []owner.Call
 		for _, id := range c.owners {
-			calls = append(calls, owner.Call{Charge: limit.Charge{Counter: f.nameOf(t, id), Rule: tokens(t, 5), Cost: 1}})
+			calls = append(calls, owner.Call{Charge: algorithm.Charge{Counter: f.nameOf(t, id), Rule: tokens(t, 5), Cost: 1}})
 		}
 		err := f.DecideAll(t.Context(), calls, make([]limit.Verdict, len(calls)))
 		f.Close()

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -29,7 +30,7 @@ func TestFallbackAdmitsAShare(t *testing.T) {
 		for range 100 {
 			if v := f.take(t, name, rule, 1); v.Allowed {
 				admitted++
-			} else if v.RetryAfter <= 0 || v.Limit != 25 || v.Rule != rule {
+			} else if v.RetryAfter <= 0 || v.Limit != 25 || algorithm.RuleOf(v.Rule) != rule {
 				t.Fatalf("verdict %+v", v)
 			}
 		}
@@ -45,7 +46,7 @@ func TestFallbackRefusesWhatIsUsedUp(t *testing.T) {
 		f := cutOff(t, nil)
 		rule, name := ruleOf(t, limit.Spec{Algorithm: limit.TokenBucket, Limit: 100, Window: 1000 * time.Hour}), f.nameOf(t, other)
 		partition, _, _ := f.Locate(name)
-		replica := owner.Call{ID: owner.Seed(1).ID(name), Partition: partition, Charge: limit.Charge{Counter: name, Rule: rule, Cost: used}}
+		replica := owner.Call{ID: owner.Seed(1).ID(name), Partition: partition, Charge: algorithm.Charge{Counter: name, Rule: rule, Cost: used}}
 		if _, err := answer(f.local, &replica); err != nil {
 			t.Fatal(err)
 		}
@@ -54,7 +55,7 @@ func TestFallbackRefusesWhatIsUsedUp(t *testing.T) {
 		for range 100 {
 			if v := f.take(t, name, rule, 1); v.Allowed {
 				admitted++
-			} else if v.RetryAfter <= 0 || v.Source != limit.SourceFallback || v.Rule != rule {
+			} else if v.RetryAfter <= 0 || v.Source != limit.SourceFallback || algorithm.RuleOf(v.Rule) != rule {
 				t.Fatalf("verdict %+v", v)
 			}
 		}
@@ -69,10 +70,10 @@ func TestOnFailureAllowAndDeny(t *testing.T) {
 	name := f.nameOf(t, other)
 	allow, deny := withFailure(tokens(t, 2), limit.FailAllow), withFailure(tokens(t, 2), limit.FailDeny)
 	for range 5 {
-		if v := f.take(t, name, allow, 1); v != (limit.Verdict{Allowed: true, Source: limit.SourceFallback, Rule: allow, Limit: 2, Remaining: 2}) {
+		if v := f.take(t, name, allow, 1); v != (limit.Verdict{Allowed: true, Source: limit.SourceFallback, Rule: allow.Public(), Limit: 2, Remaining: 2}) {
 			t.Errorf("allow: %+v", v)
 		}
-		if v := f.take(t, name, deny, 1); v != (limit.Verdict{Reason: limit.Unavailable, Source: limit.SourceFallback, Rule: deny, Limit: 2}) {
+		if v := f.take(t, name, deny, 1); v != (limit.Verdict{Reason: limit.Unavailable, Source: limit.SourceFallback, Rule: deny.Public(), Limit: 2}) {
 			t.Errorf("deny: %+v", v)
 		}
 	}
@@ -178,7 +179,7 @@ func TestFallbackPeekTakesNothing(t *testing.T) {
 	f := cutOff(t, func(c *Config) { c.FallbackCapacity = 4 })
 	rule, name := tokens(t, 4), f.nameOf(t, other)
 	for range 3 {
-		v, err := f.Decide(t.Context(), &limit.Charge{Counter: name, Rule: rule, Cost: 1, Mode: limit.Peek})
+		v, err := f.Decide(t.Context(), &algorithm.Charge{Counter: name, Rule: rule, Cost: 1, Mode: algorithm.Peek})
 		if err != nil || !v.Allowed || v.Remaining != 1 || v.Source != limit.SourceFallback {
 			t.Errorf("peek: %+v, %v", v, err)
 		}

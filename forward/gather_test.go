@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -18,8 +18,8 @@ func TestASlowOwnerDoesNotLengthenOtherHops(t *testing.T) {
 		k.c.fails = func(*owner.Call) error { time.Sleep(9 * time.Millisecond); return nil }
 		rule := tokens(t, 5)
 		k.takeAll(t,
-			limit.Charge{Counter: k.named(t, other, 1), Rule: rule, Cost: 1},
-			limit.Charge{Counter: k.named(t, third, 2), Rule: rule, Cost: 1},
+			algorithm.Charge{Counter: k.named(t, other, 1), Rule: rule, Cost: 1},
+			algorithm.Charge{Counter: k.named(t, third, 2), Rule: rule, Cost: 1},
 		)
 		if want := []time.Duration{time.Millisecond, 9 * time.Millisecond}; !slices.Equal(k.witness.hops, want) {
 			t.Errorf("the hops took %v, want %v", k.witness.hops, want)

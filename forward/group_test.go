@@ -12,6 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
@@ -107,7 +108,7 @@ func (k *trio) named(t testing.TB, id membership.NodeID, n int) []byte {
 	return nil
 }
 
-func (k *trio) takeAll(t testing.TB, charges ...limit.Charge) []limit.Verdict {
+func (k *trio) takeAll(t testing.TB, charges ...algorithm.Charge) []limit.Verdict {
 	t.Helper()
 	v, err := k.decideAll(context.Background(), charges)
 	if err != nil {
@@ -116,7 +117,7 @@ func (k *trio) takeAll(t testing.TB, charges ...limit.Charge) []limit.Verdict {
 	return v
 }
 
-func (k *trio) decideAll(ctx context.Context, charges []limit.Charge) ([]limit.Verdict, error) {
+func (k *trio) decideAll(ctx context.Context, charges []algorithm.Charge) ([]limit.Verdict, error) {
 	calls, verdicts := make([]owner.Call, len(charges)), make([]limit.Verdict, len(charges))
 	for i := range charges {
 		calls[i].Charge = charges[i]
@@ -125,10 +126,10 @@ func (k *trio) decideAll(ctx context.Context, charges []limit.Charge) ([]limit.V
 }
 
 // left is what remains of a counter at its owner.
-func (k *trio) left(t testing.TB, ch limit.Charge) int64 {
+func (k *trio) left(t testing.TB, ch algorithm.Charge) int64 {
 	t.Helper()
 	synctest.Wait() // for refunds
-	ch.Mode = limit.Peek
+	ch.Mode = algorithm.Peek
 	v, err := k.fixture.Decide(context.Background(), &ch)
 	if err != nil || v.Source == limit.SourceFallback {
 		t.Fatalf("to look at a counter: %+v, %v", v, err)
@@ -136,12 +137,12 @@ func (k *trio) left(t testing.TB, ch limit.Charge) int64 {
 	return v.Remaining
 }
 
-func unit(name []byte, r *limit.Rule) limit.Charge {
-	return limit.Charge{Counter: name, Rule: r, Cost: 1}
+func unit(name []byte, r *algorithm.Rule) algorithm.Charge {
+	return algorithm.Charge{Counter: name, Rule: r, Cost: 1}
 }
 
 // hourly is n an hour.
-func hourly(t testing.TB, a limit.Algorithm, n int64) *limit.Rule {
+func hourly(t testing.TB, a limit.Algorithm, n int64) *algorithm.Rule {
 	spec := limit.Spec{Algorithm: a, Limit: n, Window: time.Hour}
 	if a == limit.LeakyBucket {
 		spec.Burst = n - 1
@@ -167,10 +168,10 @@ func TestG47DeniedRequestsChargeNothingAnywhere(t *testing.T) {
 						for i := range 20 {
 							v := k.takeAll(t, five, hundred)
 							synctest.Wait() // for the refund
-							if want := i < 5; v[0].Allowed != want || v[0].Rule != five.Rule {
+							if want := i < 5; v[0].Allowed != want || algorithm.RuleOf(v[0].Rule) != five.Rule {
 								t.Fatalf("%v on %s and %s: request %d: %+v", a, small, large, i+1, v)
 							}
-							if !v[1].Allowed || v[1].Remaining != int64(max(95, 99-i)) || v[1].Rule != hundred.Rule {
+							if !v[1].Allowed || v[1].Remaining != int64(max(95, 99-i)) || algorithm.RuleOf(v[1].Rule) != hundred.Rule {
 								t.Errorf("%v on %s and %s: request %d: the larger limit says %+v", a, small, large, i+1, v[1])
 							}
 						}
@@ -218,11 +219,11 @@ func drawPlan() *rapid.Generator[plan] {
 // moment is what a counter was, once.
 type moment struct {
 	at    int64
-	state limit.State
+	state algorithm.State
 }
 
 // seen says whether a verdict shows a counter as it was in the last second.
-func seen(past []moment, now int64, c *limit.Charge, v *limit.Verdict) bool {
+func seen(past []moment, now int64, c *algorithm.Charge, v *limit.Verdict) bool {
 	for _, m := range past {
 		if now-m.at < int64(maxView) {
 			if then := c.Rule.Peek(copied(m.state), m.at, c.Cost); v.Allowed == then.Allowed && v.Remaining == then.Remaining && v.Reason == then.Reason {
@@ -233,7 +234,7 @@ func seen(past []moment, now int64, c *limit.Charge, v *limit.Verdict) bool {
 	return false
 }
 
-func copied(s limit.State) limit.State {
+func copied(s algorithm.State) algorithm.State {
 	s.Log = slices.Clone(s.Log)
 	return s
 }
@@ -269,16 +270,16 @@ func checkLaw[D any](t *testing.T, draw *rapid.Generator[D], live func(*trio, *t
 
 func (k *trio) follow(t *testing.T, a limit.Algorithm, p plan) (wrong string) {
 	k.b.singly = p.singly
-	var charges []limit.Charge
+	var charges []algorithm.Charge
 	for i, at := range p.owners {
 		rule := hourly(t, a, p.limits[i])
 		rule.Shadow = i == len(p.owners)-1
 		charges = append(charges, unit(k.named(t, at, i), rule))
 	}
-	model, past := make([]limit.State, len(charges)), make([][]moment, len(charges))
+	model, past := make([]algorithm.State, len(charges)), make([][]moment, len(charges))
 	for _, r := range p.requests {
 		time.Sleep(r.pause)
-		var request []limit.Charge
+		var request []algorithm.Charge
 		var wants []limit.Verdict
 		var of []int
 		refused := false
@@ -300,10 +301,10 @@ func (k *trio) follow(t *testing.T, a limit.Algorithm, p plan) (wrong string) {
 			}
 		}
 		for n, v := range k.takeAll(t, request...) {
-			if refused && v.Rule == request[n].Rule && seen(past[of[n]], wall(), &request[n], &v) {
+			if refused && algorithm.RuleOf(v.Rule) == request[n].Rule && seen(past[of[n]], wall(), &request[n], &v) {
 				continue
 			}
-			if v.Allowed != wants[n].Allowed || v.Remaining != wants[n].Remaining || v.Rule != request[n].Rule {
+			if v.Allowed != wants[n].Allowed || v.Remaining != wants[n].Remaining || algorithm.RuleOf(v.Rule) != request[n].Rule {
 				return fmt.Sprintf("refused %v: %+v, want %+v", refused, v, wants[n])
 			}
 		}
@@ -323,7 +324,7 @@ func TestWhoIsAsked(t *testing.T) {
 		k := newTrio(t)
 		defer k.Close()
 		one := hourly(t, limit.FixedWindow, 1)
-		charges := []limit.Charge{
+		charges := []algorithm.Charge{
 			unit(k.named(t, other, 1), hourly(t, limit.FixedWindow, 9)), unit(k.named(t, third, 2), one), unit(k.named(t, other, 3), one),
 		}
 		k.takeAll(t, charges...)
@@ -333,7 +334,7 @@ func TestWhoIsAsked(t *testing.T) {
 		k.takeAll(t, charges...) // denied by both: nothing to give back
 		b, c := k.b.asked.Load(), k.c.asked.Load()
 		v := k.takeAll(t, charges...)
-		if !v[0].Allowed || v[0].Remaining != 8 || v[0].Source != limit.NoSource || v[1].Source != limit.SourceDenyCache || v[1].Rule != one || v[2].Source != limit.SourceDenyCache {
+		if !v[0].Allowed || v[0].Remaining != 8 || v[0].Source != limit.NoSource || v[1].Source != limit.SourceDenyCache || algorithm.RuleOf(v[1].Rule) != one || v[2].Source != limit.SourceDenyCache {
 			t.Errorf("from the deny cache: %+v", v)
 		}
 		if k.b.asked.Load() != b || k.c.asked.Load() != c || b != 4 || c != 2 {
@@ -357,7 +358,7 @@ func TestAllAreAskedBeforeOneIsWaitedFor(t *testing.T) {
 			return nil
 		}
 		k.b.fails, k.c.fails = wait, wait
-		var charges []limit.Charge
+		var charges []algorithm.Charge
 		for i, id := range []membership.NodeID{other, self, third, other} {
 			charges = append(charges, unit(k.named(t, id, i), tokens(t, 9)))
 		}
@@ -372,10 +373,10 @@ func TestRefusedHereAsksNobody(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		k := newTrio(t)
 		defer k.Close()
-		charges := []limit.Charge{unit(k.named(t, other, 1), tokens(t, 9)), unit(k.named(t, self, 2), hourly(t, limit.FixedWindow, 1))}
+		charges := []algorithm.Charge{unit(k.named(t, other, 1), tokens(t, 9)), unit(k.named(t, self, 2), hourly(t, limit.FixedWindow, 1))}
 		k.takeAll(t, charges...)
 		v := k.takeAll(t, charges...)
-		if k.b.asked.Load() != 1 || !v[0].Allowed || v[0].Remaining != 8 || v[0].Source != limit.NoSource || v[1].Allowed || v[1].Source != limit.SourceOwner || v[1].Rule != charges[1].Rule {
+		if k.b.asked.Load() != 1 || !v[0].Allowed || v[0].Remaining != 8 || v[0].Source != limit.NoSource || v[1].Allowed || v[1].Source != limit.SourceOwner || algorithm.RuleOf(v[1].Rule) != charges[1].Rule {
 			t.Errorf("b was asked %d times: %+v", k.b.asked.Load(), v)
 		}
 	})
@@ -388,7 +389,7 @@ func TestShadowRefusesNobody(t *testing.T) {
 		defer k.Close()
 		shadow := hourly(t, limit.FixedWindow, 1)
 		shadow.Shadow = true
-		charges := []limit.Charge{
+		charges := []algorithm.Charge{
 			unit(k.named(t, other, 1), shadow), unit(k.named(t, other, 2), hourly(t, limit.FixedWindow, 3)), unit(k.named(t, third, 3), shadow),
 		}
 		for i := range 4 {
@@ -430,7 +431,7 @@ func TestGroupsAndOnFailure(t *testing.T) {
 			if left, want := k.left(t, held), map[bool]int64{true: 1, false: 2}[c.allowed]; left != want {
 				t.Errorf("%+v: %d left, want %d", c, left, want)
 			}
-			lost.Mode = limit.Peek
+			lost.Mode = algorithm.Peek
 			if v, _ := k.fixture.Decide(context.Background(), &lost); c.onFailure == limit.FailLocal && v.Remaining != map[bool]int64{true: 9, false: 10}[c.allowed] {
 				t.Errorf("%+v: %d left of this node's share", c, v.Remaining)
 			}
@@ -446,7 +447,7 @@ func TestFallbackGivesBack(t *testing.T) {
 		defer k.Close()
 		k.b.fails = func(*owner.Call) error { return ErrUnreachable }
 		k.c.fails = k.b.fails
-		charges := []limit.Charge{unit(k.named(t, other, 1), tokens(t, 30)), unit(k.named(t, third, 2), tokens(t, 3))}
+		charges := []algorithm.Charge{unit(k.named(t, other, 1), tokens(t, 30)), unit(k.named(t, third, 2), tokens(t, 3))}
 		for i := range 5 {
 			v := k.takeAll(t, charges...)
 			if v[0].Remaining != 9 || v[1].Allowed != (i == 0) {
@@ -465,7 +466,7 @@ func TestGroupIsDivided(t *testing.T) {
 		bubble.Test(t, func(t *testing.T) {
 			k := newTrio(t)
 			defer k.Close()
-			charges := []limit.Charge{unit(k.named(t, other, 1), tokens(t, 9)), unit(k.named(t, other, 2), tokens(t, 9))}
+			charges := []algorithm.Charge{unit(k.named(t, other, 1), tokens(t, 9)), unit(k.named(t, other, 2), tokens(t, 9))}
 			k.b.fails = func(c *owner.Call) error {
 				if string(c.Counter) == string(charges[1].Counter) {
 					return err
@@ -494,7 +495,7 @@ func TestGroupOfACallerWhoGoes(t *testing.T) {
 			cancel()
 			return ctx.Err()
 		}
-		charges := []limit.Charge{unit(k.named(t, other, 1), tokens(t, 9)), unit(k.named(t, third, 2), tokens(t, 9))}
+		charges := []algorithm.Charge{unit(k.named(t, other, 1), tokens(t, 9)), unit(k.named(t, third, 2), tokens(t, 9))}
 		if _, err := k.decideAll(ctx, charges); !errors.Is(err, context.Canceled) {
 			t.Errorf("error %v", err)
 		}
@@ -509,17 +510,17 @@ func TestPeekAndRefundOfSeveral(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		k := newTrio(t)
 		defer k.Close()
-		charges := []limit.Charge{unit(k.named(t, other, 1), tokens(t, 9)), unit(k.named(t, self, 2), tokens(t, 9)), unit(k.named(t, other, 3), tokens(t, 9))}
+		charges := []algorithm.Charge{unit(k.named(t, other, 1), tokens(t, 9)), unit(k.named(t, self, 2), tokens(t, 9)), unit(k.named(t, other, 3), tokens(t, 9))}
 		for _, step := range []struct {
-			mode limit.Mode
+			mode algorithm.Mode
 			want int64
-		}{{limit.Peek, 9}, {limit.Take, 8}, {limit.Peek, 8}, {limit.Refund, 9}, {limit.Take, 8}} {
+		}{{algorithm.Peek, 9}, {algorithm.Take, 8}, {algorithm.Peek, 8}, {algorithm.Refund, 9}, {algorithm.Take, 8}} {
 			charges := slices.Clone(charges)
 			for i := range charges {
 				charges[i].Mode = step.mode
 			}
 			for i, v := range k.takeAll(t, charges...) {
-				if !v.Allowed || v.Remaining != step.want || v.Rule != charges[i].Rule {
+				if !v.Allowed || v.Remaining != step.want || algorithm.RuleOf(v.Rule) != charges[i].Rule {
 					t.Errorf("mode %d, counter %d: %+v, want %d left", step.mode, i, v, step.want)
 				}
 			}

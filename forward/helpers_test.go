@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
@@ -38,9 +39,9 @@ func ringOf(t testing.TB, ids ...membership.NodeID) *ring.Ring {
 	return r
 }
 
-func ruleOf(t testing.TB, spec limit.Spec) *limit.Rule {
+func ruleOf(t testing.TB, spec limit.Spec) *algorithm.Rule {
 	t.Helper()
-	r, err := limit.NewRule(spec)
+	r, err := algorithm.NewRule(spec)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,11 +49,11 @@ func ruleOf(t testing.TB, spec limit.Spec) *limit.Rule {
 }
 
 // tokens is a token bucket of n a minute.
-func tokens(t testing.TB, n int64) *limit.Rule {
+func tokens(t testing.TB, n int64) *algorithm.Rule {
 	return ruleOf(t, limit.Spec{Algorithm: limit.TokenBucket, Limit: n, Window: time.Minute})
 }
 
-func withFailure(r *limit.Rule, f limit.OnFailure) *limit.Rule {
+func withFailure(r *algorithm.Rule, f limit.OnFailure) *algorithm.Rule {
 	r.OnFailure = f
 	return r
 }
@@ -177,7 +178,7 @@ func answer(t *owner.Table, c *owner.Call) (v limit.Verdict, err error) {
 }
 
 // Decide is the router's with the charge and the verdict as values.
-func (f *fixture) Decide(ctx context.Context, ch *limit.Charge) (v limit.Verdict, err error) {
+func (f *fixture) Decide(ctx context.Context, ch *algorithm.Charge) (v limit.Verdict, err error) {
 	err = f.Router.Decide(ctx, &owner.Call{Charge: *ch}, &v)
 	return v, err
 }
@@ -206,8 +207,8 @@ func (f backgroundRefunds) Refund(now, chargedAt int64, c *owner.Call, outcome f
 	if counted, _ := outcome(); counted == hold.NoRefund {
 		return
 	}
-	refund := limit.Charge{Counter: slices.Clone(c.Counter), Rule: c.Rule, Cost: c.Cost, Mode: limit.Refund, Age: time.Duration(max(1, now-chargedAt))}
-	refund.Hold = limit.HoldRef{Holder: 1, Serial: f.serial.Add(1), Kind: limit.Exact}
+	refund := algorithm.Charge{Counter: slices.Clone(c.Counter), Rule: c.Rule, Cost: c.Cost, Mode: algorithm.Refund, Age: time.Duration(max(1, now-chargedAt))}
+	refund.Hold = algorithm.HoldRef{Holder: 1, Serial: f.serial.Add(1), Kind: algorithm.Exact}
 	id := c.ID
 	f.refunding.Go(func() {
 		f.DecideEach(context.Background(), []owner.Call{{Charge: refund}}, func(_ int, _ *limit.Verdict, err error) {
@@ -258,9 +259,9 @@ func (f *fixture) nameOf(t testing.TB, id membership.NodeID) []byte {
 	return nil
 }
 
-func (f *fixture) take(t testing.TB, name []byte, rule *limit.Rule, cost int64) limit.Verdict {
+func (f *fixture) take(t testing.TB, name []byte, rule *algorithm.Rule, cost int64) limit.Verdict {
 	t.Helper()
-	v, err := f.Decide(context.Background(), &limit.Charge{Counter: name, Rule: rule, Cost: cost})
+	v, err := f.Decide(context.Background(), &algorithm.Charge{Counter: name, Rule: rule, Cost: cost})
 	if err != nil {
 		t.Fatalf("Decide: %v", err)
 	}

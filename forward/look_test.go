@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/fallback/copies"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
@@ -149,8 +150,8 @@ func TestALookWithoutATallyAllowsNothing(t *testing.T) {
 	})
 }
 
-func unitOf(name []byte, rule *limit.Rule) owner.Call {
-	return owner.Call{Charge: limit.Charge{Counter: name, Rule: rule, Cost: 1}}
+func unitOf(name []byte, rule *algorithm.Rule) owner.Call {
+	return owner.Call{Charge: algorithm.Charge{Counter: name, Rule: rule, Cost: 1}}
 }
 
 // nameWithStandby is a counter with this owner and this standby.

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -100,7 +101,7 @@ func TestWhichCallsOfABatchGetLooks(t *testing.T) {
 		bubble.Test(t, func(t *testing.T) {
 			p := newTap(t, nil)
 			done := p.call(t, "done", other, third, response{after: ms})
-			done.Mode = limit.Peek
+			done.Mode = algorithm.Peek
 			p.decideMany(t.Context(),
 				p.call(t, "x", other, third, c.x),
 				done,

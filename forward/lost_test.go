@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
@@ -38,7 +39,7 @@ type ordealLocal struct {
 }
 
 func (l *ordealLocal) Decide(now int64, c *owner.Call, v *limit.Verdict) (*batch.Inbox, error) {
-	if c.Mode != limit.Take {
+	if c.Mode != algorithm.Take {
 		return nil, l.Table.Decide(now, c, v)
 	}
 	return nil, owner.ErrNotHolder
@@ -52,7 +53,7 @@ func (l *ordealLocal) DecideFrame(now, deadline int64, calls []owner.Call, resul
 }
 
 func (l *ordealLocal) decide(now int64, calls []owner.Call, results []owner.Result) {
-	switch take := calls[0].Mode == limit.Take; {
+	switch take := calls[0].Mode == algorithm.Take; {
 	case take && l.moves():
 		fail(results, owner.ErrNotHolder)
 		return
@@ -117,7 +118,7 @@ func drawOrdeal() *rapid.Generator[ordeal] {
 func (p *groupPeer) suffer(take, refund fate) {
 	var moved atomic.Bool
 	of := func(c *owner.Call) fate {
-		if c.Mode == limit.Refund {
+		if c.Mode == algorithm.Refund {
 			return refund
 		}
 		return take
@@ -152,7 +153,7 @@ func TestOwnersAreLostInTheMiddle(t *testing.T) {
 }
 
 func (k *trio) endure(t *testing.T, a limit.Algorithm, o ordeal) (wrong string) {
-	var charges []limit.Charge
+	var charges []algorithm.Charge
 	for i, at := range o.owners {
 		spec := limit.Spec{Algorithm: a, Limit: o.limits[i], Window: 10_000 * time.Hour}
 		if a == limit.LeakyBucket {
@@ -178,9 +179,9 @@ func (k *trio) endure(t *testing.T, a limit.Algorithm, o ordeal) (wrong string) 
 
 // request makes a request, waits for its refunds, and notes what owners have
 // admitted, and what one may have charged beyond that.
-func (k *trio) request(t *testing.T, r suffered, owners []membership.NodeID, charges []limit.Charge, admitted, doubt []int64) {
+func (k *trio) request(t *testing.T, r suffered, owners []membership.NodeID, charges []algorithm.Charge, admitted, doubt []int64) {
 	var asked []int
-	var request []limit.Charge
+	var request []algorithm.Charge
 	for i, cost := range r.costs {
 		if cost > 0 {
 			c := charges[i]
@@ -220,9 +221,9 @@ func (k *trio) tableOf(id membership.NodeID) counted {
 }
 
 // left is what remains, whoever can be reached.
-func (t counted) left(ch limit.Charge) int64 {
+func (t counted) left(ch algorithm.Charge) int64 {
 	c := owner.Call{Charge: ch}
-	c.Mode, c.ID = limit.Peek, owner.Seed(1).ID(c.Counter)
+	c.Mode, c.ID = algorithm.Peek, owner.Seed(1).ID(c.Counter)
 	c.Partition = int(c.ID.Hi % uint64(params.Partitions))
 	v, err := answer(t.Table, &c)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
@@ -133,10 +134,10 @@ func TestLawDecideEach(t *testing.T) {
 	})
 }
 
-func (w *troupe) perform(rule *limit.Rule, names []int) (wrong string) {
+func (w *troupe) perform(rule *algorithm.Rule, names []int) (wrong string) {
 	calls := make([]owner.Call, len(names))
 	for i, name := range names {
-		calls[i].Charge = limit.Charge{Counter: fmt.Appendf(nil, "counter-%d", name), Rule: rule, Cost: int64(i + 1)}
+		calls[i].Charge = algorithm.Charge{Counter: fmt.Appendf(nil, "counter-%d", name), Rule: rule, Cost: int64(i + 1)}
 	}
 	start, answered := wall(), make([]int, len(names))
 	w.DecideEach(context.Background(), calls, func(i int, v *limit.Verdict, err error) {
@@ -145,7 +146,7 @@ func (w *troupe) perform(rule *limit.Rule, names []int) (wrong string) {
 			wrong = err.Error()
 			return
 		}
-		if v.Rule != rule {
+		if algorithm.RuleOf(v.Rule) != rule {
 			wrong = "another rule"
 		}
 		if why := w.judge(i, v, start); why != "" {
@@ -217,7 +218,7 @@ type eachAnswer struct {
 	after   time.Duration
 }
 
-func (f *fixture) decideEach(ctx context.Context, charges ...limit.Charge) (answers []eachAnswer) {
+func (f *fixture) decideEach(ctx context.Context, charges ...algorithm.Charge) (answers []eachAnswer) {
 	calls, start := make([]owner.Call, len(charges)), time.Now()
 	for i := range charges {
 		calls[i].Charge = charges[i]
@@ -245,12 +246,12 @@ func TestDecideEachAsksEachOwnerOnce(t *testing.T) {
 		k.b.asked.Store(0)
 		k.b.sent.Store(0)
 		peek := denied
-		peek.Mode = limit.Peek
+		peek.Mode = algorithm.Peek
 		b, c, own := unit(k.named(t, other, 2), rule), unit(k.named(t, third, 3), rule), unit(k.named(t, self, 4), rule)
 		var sources []limit.Source
 		for _, a := range k.decideEach(context.Background(), b, c, denied, own, b, c, own, b, peek) {
 			sources = append(sources, a.verdict.Source)
-			if a.verdict.Allowed != (a.index != 7 && a.index != 2 && a.index != 8) || a.verdict.Rule != rule || a.err != nil {
+			if a.verdict.Allowed != (a.index != 7 && a.index != 2 && a.index != 8) || algorithm.RuleOf(a.verdict.Rule) != rule || a.err != nil {
 				t.Errorf("%+v", a)
 			}
 		}
@@ -433,7 +434,7 @@ func TestDecideEachAsksAgainInOneGo(t *testing.T) {
 		k := newTrio(t)
 		k.publish(t, map[membership.NodeID]Peer{other: pupil{k.b, t, bubble.Goroutines()}, third: k.c})
 		const counters = 300
-		rule, calls := tokens(t, 5), make([]limit.Charge, 0, 2*counters)
+		rule, calls := tokens(t, 5), make([]algorithm.Charge, 0, 2*counters)
 		for range 2 {
 			for i := range counters {
 				calls = append(calls, unit(k.named(t, other, i), rule))

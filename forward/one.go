@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -32,7 +33,7 @@ func (r *Router) Decide(ctx context.Context, c *owner.Call, v *limit.Verdict) er
 		if late, err = r.cfg.Local.Decide(now, c, v); late == nil && err == nil {
 			r.outage.answered(now)
 			r.noteOwn(now, c, v)
-			v.Rule = c.Rule
+			v.Rule = c.Rule.Public()
 			return nil
 		}
 	}
@@ -42,7 +43,7 @@ func (r *Router) Decide(ctx context.Context, c *owner.Call, v *limit.Verdict) er
 	if late != nil {
 		q.inbox, err = late, owner.ErrLater
 	}
-	if to >= 0 && to != t.self && c.Mode != limit.Refund && q.waitsForAnswers() {
+	if to >= 0 && to != t.self && c.Mode != algorithm.Refund && q.waitsForAnswers() {
 		if err = q.askOwner(c, to, v); err == nil {
 			return nil
 		}
@@ -69,7 +70,7 @@ func (r *round) askOwner(c *owner.Call, to int, v *limit.Verdict) error {
 	if err != nil {
 		return cmp.Or(r.cancelled(), err)
 	}
-	v.Rule = c.Rule
+	v.Rule = c.Rule.Public()
 	r.router.outage.answered(r.began)
 	r.router.cfg.Observer.Forwarded(time.Duration(r.now - r.began))
 	r.router.note(r.began, c, v, r.routes.ring.Nodes()[to], false)
@@ -99,7 +100,7 @@ func (r *round) goOn(c *owner.Call, to int, v *limit.Verdict, err error) error {
 		r.decidedHere(0, 1)
 	}
 	r.run()
-	refund := c.Mode == limit.Refund
+	refund := c.Mode == algorithm.Refund
 	if refund {
 		r.router.forget(c.ID) // after an error too: it may have been given back
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -91,7 +92,7 @@ func TestRecallUsesOldDenialsOnlyIfAsked(t *testing.T) {
 		f, counter, _ := failingOwner(t)
 		rule := tokens(t, 1)
 		expect := func(when string, fresh, stale bool) {
-			c := &owner.Call{Charge: limit.Charge{Counter: counter, Rule: rule, Cost: 1}}
+			c := &owner.Call{Charge: algorithm.Charge{Counter: counter, Rule: rule, Cost: 1}}
 			var v limit.Verdict
 			if f.Recall(c, false, &v) != fresh || f.Recall(c, true, &v) != stale {
 				t.Errorf("%s: want fresh %v and stale %v", when, fresh, stale)

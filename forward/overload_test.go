@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/fallback"
 	"github.com/ringlimit/ringlimit/forward/fallback/copies"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
@@ -95,7 +96,7 @@ func TestOnlyAnOverloadStopsTallies(t *testing.T) {
 			if test.overloaded {
 				f.overload()
 			}
-			charge := limit.Charge{Counter: f.nameWithStandby(t, other, third), Rule: daily(t, test.limit), Cost: 1}
+			charge := algorithm.Charge{Counter: f.nameWithStandby(t, other, third), Rule: daily(t, test.limit), Cost: 1}
 			for range checks {
 				if _, err := f.Decide(test.ctx, &charge); err != nil {
 					t.Fatal(err)
@@ -171,7 +172,7 @@ func TestANodeWithoutPeersSeesNoOverload(t *testing.T) {
 			cfg.Now = func() int64 { return now }
 			cfg.Local = localFunc(func(int64, int64, *owner.Call, *limit.Verdict) error { return ErrTimeout })
 		})
-		charge := limit.Charge{Counter: []byte("alice"), Rule: daily(t, 1000), Cost: 1}
+		charge := algorithm.Charge{Counter: []byte("alice"), Rule: daily(t, 1000), Cost: 1}
 		for _, state := range []string{"without a ring", "alone in its ring"} {
 			for range 2 * mostLateCallsWhenBusy {
 				ctx, cancel := context.WithTimeout(admission.OnBusyNode(t.Context()), lookAgain+time.Millisecond)
@@ -278,7 +279,7 @@ func TestAQueuedCheckWaitsForABusyOwner(t *testing.T) {
 			f := newFixture(t, nil)
 			defer f.Close()
 			f.publish(t, map[membership.NodeID]Peer{other: readAfter(test.owner)})
-			charge := limit.Charge{Counter: f.nameOf(t, other), Rule: withFailure(daily(t, 10), limit.FailDeny), Cost: 1}
+			charge := algorithm.Charge{Counter: f.nameOf(t, other), Rule: withFailure(daily(t, 10), limit.FailDeny), Cost: 1}
 			began := time.Now()
 			ctx := admission.Extend(t.Context(), began.Add(-test.queued), began)
 			var awaited atomic.Int64 // by a node that begins to leave meanwhile
@@ -315,7 +316,7 @@ func TestAQueuedCheckWaitsOnlyForItsAnswer(t *testing.T) {
 			f := newFixture(t, func(cfg *Config) { cfg.Deadline = test.deadline })
 			defer f.Close()
 			f.publish(t, map[membership.NodeID]Peer{other: readAfter(ownerTakes)})
-			charge := limit.Charge{Counter: f.nameOf(t, other), Rule: daily(t, 10), Cost: 1}
+			charge := algorithm.Charge{Counter: f.nameOf(t, other), Rule: daily(t, 10), Cost: 1}
 			caller := &watchedContext{Context: t.Context()}
 			now := time.Now()
 			v, err := f.Decide(admission.Extend(caller, now.Add(-test.queued), now), &charge)

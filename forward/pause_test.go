@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -17,7 +18,7 @@ import (
 const catchUpTime = 3 * time.Second
 
 // justResumed returns the router of a node whose pause has just ended, and a charge that the peer owns.
-func justResumed(t *testing.T, peer Peer) (*fixture, *limit.Charge) {
+func justResumed(t *testing.T, peer Peer) (*fixture, *algorithm.Charge) {
 	t.Helper()
 	caughtUp := wall() + int64(catchUpTime)
 	f := newFixture(t, func(cfg *Config) {
@@ -26,7 +27,7 @@ func justResumed(t *testing.T, peer Peer) (*fixture, *limit.Charge) {
 	t.Cleanup(f.Close)
 	f.publish(t, map[membership.NodeID]Peer{"owner": peer})
 	rule := withFailure(daily(t, 10), limit.FailDeny)
-	return f, &limit.Charge{Counter: f.nameOf(t, "owner"), Rule: rule, Cost: 1}
+	return f, &algorithm.Charge{Counter: f.nameOf(t, "owner"), Rule: rule, Cost: 1}
 }
 
 // readAfter is an owner that counts a call at once, and whose answer the asking node reads only after a delay.

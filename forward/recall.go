@@ -28,6 +28,6 @@ func (r *Router) Recall(c *owner.Call, stale bool, v *limit.Verdict) bool {
 	default:
 		return false
 	}
-	v.Rule = c.Rule
+	v.Rule = c.Rule.Public()
 	return true
 }

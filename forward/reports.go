@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
@@ -36,7 +37,7 @@ type refundOnce struct{ router *Router }
 
 func (o refundOnce) Refund(now, chargedAt int64, c *owner.Call, outcome func() (hold.RefundKind, bool)) {
 	if counted, _ := outcome(); counted != hold.NoRefund {
-		refund := limit.Charge{Counter: slices.Clone(c.Counter), Rule: c.Rule, Cost: c.Cost, Mode: limit.Refund, Age: time.Duration(now - chargedAt)}
+		refund := algorithm.Charge{Counter: slices.Clone(c.Counter), Rule: c.Rule, Cost: c.Cost, Mode: algorithm.Refund, Age: time.Duration(now - chargedAt)}
 		o.router.Settle(owner.Call{Charge: refund}, false, batch.NewInbox())
 		o.router.Refunded(c.ID)
 	}
@@ -53,12 +54,12 @@ func (r *Router) answerRefund(now int64, c *owner.Call, v *limit.Verdict) bool {
 		return false
 	}
 	take := *c
-	take.Mode = limit.Take
+	take.Mode = algorithm.Take
 	began := now - int64(c.Age)
 	if r.leases == nil || !r.leases.Return(began, &take) { // the owner may not know yet what the lease has allowed
 		r.decider.Refund(now, began, &take)
 	}
-	*v = limit.Verdict{Allowed: true, Source: limit.SourceForwarded, Rule: c.Rule, Limit: c.Rule.Capacity()}
+	*v = limit.Verdict{Allowed: true, Source: limit.SourceForwarded, Rule: c.Rule.Public(), Limit: c.Rule.Capacity()}
 	return true
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -142,7 +143,7 @@ type refundLog []string
 
 func (l *refundLog) Refund(now, chargedAt int64, c *owner.Call, outcome func() (hold.RefundKind, bool)) {
 	counted, _ := outcome()
-	*l = append(*l, fmt.Sprintf("take=%v cost=%d age=%v confirmed=%v", c.Mode == limit.Take, c.Cost, time.Duration(now-chargedAt), counted == hold.Confirmed))
+	*l = append(*l, fmt.Sprintf("take=%v cost=%d age=%v confirmed=%v", c.Mode == algorithm.Take, c.Cost, time.Duration(now-chargedAt), counted == hold.Confirmed))
 }
 
 func TestTheRefundOfADeniedRequestDoesNotWaitForTheOwner(t *testing.T) {
@@ -158,8 +159,8 @@ func TestTheRefundOfADeniedRequestDoesNotWaitForTheOwner(t *testing.T) {
 			})
 			defer p.Close()
 			call := p.call(t, "x", other, third, timesOut)
-			call.Mode, call.Cost, call.Age = limit.Refund, 3, time.Second
-			want := limit.Verdict{Allowed: true, Source: limit.SourceForwarded, Rule: call.Rule, Limit: 9}
+			call.Mode, call.Cost, call.Age = algorithm.Refund, 3, time.Second
+			want := limit.Verdict{Allowed: true, Source: limit.SourceForwarded, Rule: call.Rule.Public(), Limit: 9}
 			if v := p.decideOne(t.Context(), call); v != want || len(p.received()) > 0 {
 				t.Errorf("got %+v after %d calls", v, len(p.received()))
 			}
@@ -182,7 +183,7 @@ func TestARouterWithoutRefundsSendsEachRefundOnce(t *testing.T) {
 		p.DecideAll(t.Context(), calls, make([]limit.Verdict, 2))
 
 		sent := p.received()
-		if refund := sent[len(sent)-1]; len(sent) != 4 || refund.Mode != limit.Refund || refund.Cost != 2 || refund.Age != 4*ms {
+		if refund := sent[len(sent)-1]; len(sent) != 4 || refund.Mode != algorithm.Refund || refund.Cost != 2 || refund.Age != 4*ms {
 			t.Errorf("the last of %d calls is %+v", len(sent), refund)
 		}
 		counted.Cost = 9

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -48,7 +49,7 @@ func (r *Router) decideAll(ctx context.Context, calls []owner.Call, verdicts []l
 	defer q.release()
 	q.begin(ctx, r, r.cfg.Now(), r.routes.Load(), calls[0].LocalOnly)
 	q.joined = true
-	take := calls[0].Mode == limit.Take
+	take := calls[0].Mode == algorithm.Take
 	refused = q.locate() || refused
 	q.plan(calls, take)
 	if q.refused = refused || take && q.refusedHere(); q.refused {
@@ -97,18 +98,18 @@ func (q *request) refusedHere() bool {
 		return false
 	}
 	calls, results := q.calls[own:], q.results[own:]
-	setMode(calls, limit.Peek)
+	setMode(calls, algorithm.Peek)
 	q.router.cfg.Local.DecideFrame(q.began, q.began, calls, results, owner.Inbox{Inbox: q.inbox}, 0)
 	if results[0].Err == nil && owner.Refused(calls, results) {
 		q.due = q.due[:own]
 		q.finish(own, end)
 		return true
 	}
-	setMode(calls, limit.Take)
+	setMode(calls, algorithm.Take)
 	return false
 }
 
-func setMode(calls []owner.Call, m limit.Mode) {
+func setMode(calls []owner.Call, m algorithm.Mode) {
 	for i := range calls {
 		calls[i].Mode = m
 	}
@@ -122,7 +123,7 @@ func (q *request) show() {
 	}
 	q.due = slices.DeleteFunc(q.due, func(k int) bool {
 		c, s := &q.calls[k], &q.states[k]
-		s.shown = !s.here && c.Mode == limit.Take && q.router.views.find(q.began, c, &q.verdicts[s.index])
+		s.shown = !s.here && c.Mode == algorithm.Take && q.router.views.find(q.began, c, &q.verdicts[s.index])
 		if s.shown {
 			q.open--
 		}
@@ -134,7 +135,7 @@ func (q *request) show() {
 // back if the request is refused. Its error is that of a caller who has gone; what
 // was taken for him is given back as well. Lost refunds are an error.
 func (q *request) settle() error {
-	if len(q.calls) > 0 && q.calls[0].Mode == limit.Refund {
+	if len(q.calls) > 0 && q.calls[0].Mode == algorithm.Refund {
 		return q.settleRefunds()
 	}
 	failed := false
@@ -197,8 +198,8 @@ func (q *request) report() {
 		}
 		v, c := &q.verdicts[s.index], &q.all[s.index]
 		*v = result.Verdict
-		v.Rule = c.Rule
-		if c.Mode == limit.Refund || result.Err != nil || v.Source == limit.SourceOwner {
+		v.Rule = c.Rule.Public()
+		if c.Mode == algorithm.Refund || result.Err != nil || v.Source == limit.SourceOwner {
 			continue
 		}
 		if v.Allowed && mayBlock {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -181,8 +182,8 @@ func (r *round) prepare(k int) {
 		c.Partition, to = s.routes.locate(c.ID.Hi)
 		s.leadTo(to)
 	}
-	if r.refused && c.Mode != limit.Peek {
-		c.Mode, c.Joined = limit.Peek, false
+	if r.refused && c.Mode != algorithm.Peek {
+		c.Mode, c.Joined = algorithm.Peek, false
 	}
 }
 

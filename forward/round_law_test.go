@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
@@ -124,9 +125,9 @@ func (n simulated) decide(calls []owner.Call, hint membership.NodeID) []owner.Re
 	for i := range calls {
 		name, step := string(calls[i].Counter), 0
 		switch {
-		case calls[i].Mode == limit.Refund:
+		case calls[i].Mode == algorithm.Refund:
 			results[i].Verdict.Allowed, step = true, -1
-		case calls[i].Mode == limit.Take && !refused && results[i].Verdict.Allowed:
+		case calls[i].Mode == algorithm.Take && !refused && results[i].Verdict.Allowed:
 			results[i].Taken, step = true, 1
 		}
 		if n.charged[name] += step; n.charged[name] < 0 || n.charged[name] > 1 {
@@ -142,10 +143,10 @@ func (k *cluster) note(calls []owner.Call, results []owner.Result, heard bool) {
 	defer k.mu.Unlock()
 	for i := range calls {
 		name := string(calls[i].Counter)
-		if calls[i].Mode != limit.Refund && results[i].Err == nil && heard {
+		if calls[i].Mode != algorithm.Refund && results[i].Err == nil && heard {
 			k.decided[name] = true
 		}
-		k.doubt[name] = k.doubt[name] || !heard && (results[i].Taken || calls[i].Mode == limit.Refund)
+		k.doubt[name] = k.doubt[name] || !heard && (results[i].Taken || calls[i].Mode == algorithm.Refund)
 	}
 }
 
@@ -218,7 +219,7 @@ func (n simulated) DecideFrame(_, deadline int64, calls []owner.Call, results []
 					late.Answer(frame, i, r[0])
 				}
 			})
-		case r.Err == nil && group[0].Mode == limit.Take && j.there > 0:
+		case r.Err == nil && group[0].Mode == algorithm.Take && j.there > 0:
 			for k := i; k < end; k++ {
 				n.note(calls[k:k+1], results[k:k+1], inTime || !results[k].Taken)
 				if r := results[k]; r.Taken {

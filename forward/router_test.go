@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
@@ -43,7 +44,7 @@ func TestOwnCounterIsDecidedHere(t *testing.T) {
 	f.publish(t, map[membership.NodeID]Peer{other: failing(ErrTimeout, &asked)})
 	rule := tokens(t, 10)
 	v := f.take(t, f.nameOf(t, self), rule, 3)
-	if !v.Allowed || v.Remaining != 7 || v.Source != limit.SourceOwner || v.Rule != rule || asked.Load() != 0 {
+	if !v.Allowed || v.Remaining != 7 || v.Source != limit.SourceOwner || algorithm.RuleOf(v.Rule) != rule || asked.Load() != 0 {
 		t.Errorf("verdict %+v, %d asked", v, asked.Load())
 	}
 }
@@ -66,11 +67,11 @@ func TestH63SameNumbersElsewhere(t *testing.T) {
 		for i, source := range []limit.Source{limit.SourceForwarded, limit.SourceDenyCache, limit.SourceDenyCache} {
 			time.Sleep(time.Second)
 			want, err := answer(remote, &owner.Call{ID: id, Partition: int(id.Hi % 64),
-				Charge: limit.Charge{Counter: name, Rule: rule, Cost: 1}})
+				Charge: algorithm.Charge{Counter: name, Rule: rule, Cost: 1}})
 			if err != nil || want.Allowed {
 				t.Fatalf("at the owner: %+v, %v", want, err)
 			}
-			want.Rule, want.Source = rule, source
+			want.Rule, want.Source = rule.Public(), source
 			if v := f.take(t, name, rule, 1); v != want {
 				t.Errorf("ask %d: %+v, the owner said %+v", i, v, want)
 			}
@@ -106,7 +107,7 @@ func TestRefundReachesOwnerAndClearsDenyCache(t *testing.T) {
 	rule, name := tokens(t, 1), f.nameOf(t, other)
 	f.take(t, name, rule, 1)
 	f.take(t, name, rule, 1) // denied, and remembered
-	v, err := f.Decide(context.Background(), &limit.Charge{Counter: name, Rule: rule, Cost: 1, Mode: limit.Refund})
+	v, err := f.Decide(context.Background(), &algorithm.Charge{Counter: name, Rule: rule, Cost: 1, Mode: algorithm.Refund})
 	if err != nil || !v.Allowed || v.Remaining != 1 {
 		t.Fatalf("refund: %+v, %v", v, err)
 	}
@@ -122,7 +123,7 @@ func TestPeekDoesNotUseDenyCache(t *testing.T) {
 	rule, name := tokens(t, 1), f.nameOf(t, other)
 	f.take(t, name, rule, 1)
 	f.take(t, name, rule, 1)
-	v, err := f.Decide(context.Background(), &limit.Charge{Counter: name, Rule: rule, Cost: 1, Mode: limit.Peek})
+	v, err := f.Decide(context.Background(), &algorithm.Charge{Counter: name, Rule: rule, Cost: 1, Mode: algorithm.Peek})
 	if err != nil || v.Allowed || v.Source != limit.SourceForwarded {
 		t.Errorf("peek: %+v, %v", v, err)
 	}
@@ -135,7 +136,7 @@ func TestRefundIsSentOnceAndNeverMinted(t *testing.T) {
 		var asked atomic.Int32
 		f.publish(t, map[membership.NodeID]Peer{other: failing(cause, &asked)})
 		name := f.nameOf(t, other)
-		v, err := f.Decide(context.Background(), &limit.Charge{Counter: name, Rule: tokens(t, 10), Cost: 1, Mode: limit.Refund})
+		v, err := f.Decide(context.Background(), &algorithm.Charge{Counter: name, Rule: tokens(t, 10), Cost: 1, Mode: algorithm.Refund})
 		if !errors.Is(err, cause) || v.Allowed || asked.Load() != 1 {
 			t.Errorf("%v: verdict %+v, error %v, asked %d times", cause, v, err, asked.Load())
 		}
@@ -170,7 +171,7 @@ func TestCancelledContextIsTheOnlyError(t *testing.T) {
 		ctx, cancel := context.WithCancel(context.Background())
 		time.AfterFunc(7*time.Millisecond, cancel)
 		start := time.Now()
-		if _, err := f.Decide(ctx, &limit.Charge{Counter: name, Rule: tokens(t, 1), Cost: 1}); !errors.Is(err, context.Canceled) {
+		if _, err := f.Decide(ctx, &algorithm.Charge{Counter: name, Rule: tokens(t, 1), Cost: 1}); !errors.Is(err, context.Canceled) {
 			t.Errorf("error %v", err)
 		}
 		if took := time.Since(start); took != 7*time.Millisecond {
@@ -197,7 +198,7 @@ func TestShorterDeadlineIsTheCallers(t *testing.T) {
 		f.publish(t, map[membership.NodeID]Peer{other: hangs})
 		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Millisecond)
 		defer cancel()
-		v, err := f.Decide(ctx, &limit.Charge{Counter: f.nameOf(t, other), Rule: tokens(t, 10), Cost: 1})
+		v, err := f.Decide(ctx, &algorithm.Charge{Counter: f.nameOf(t, other), Rule: tokens(t, 10), Cost: 1})
 		if err != nil || v.Source != limit.SourceFallback || !v.Allowed {
 			t.Errorf("verdict %+v, %v", v, err)
 		}
@@ -214,7 +215,7 @@ func TestOwnerIsNamedOfWhatItAdmits(t *testing.T) {
 	})})
 	rule := tokens(t, 10)
 	ask := func(of membership.NodeID) limit.Verdict {
-		charge := limit.Charge{Counter: f.nameOf(t, of), Rule: rule, Cost: 1}
+		charge := algorithm.Charge{Counter: f.nameOf(t, of), Rule: rule, Cost: 1}
 		one, err := f.Decide(context.Background(), &charge)
 		if err != nil {
 			t.Fatal(err)
@@ -260,7 +261,7 @@ func TestGivingUpOnASilentOwner(t *testing.T) {
 			ctx, cancel := context.WithCancel(context.Background())
 			time.AfterFunc(3*time.Millisecond, cancel)
 			began := time.Now()
-			_, err := f.Decide(ctx, &limit.Charge{Counter: f.nameOf(t, other), Rule: tokens(t, 10), Cost: 1})
+			_, err := f.Decide(ctx, &algorithm.Charge{Counter: f.nameOf(t, other), Rule: tokens(t, 10), Cost: 1})
 			if took := time.Since(began); err != context.Canceled || took != until {
 				t.Errorf("deadline %v: %v after %v", deadline, err, took)
 			}
@@ -277,7 +278,7 @@ func TestDeadlinePassedIsNotSent(t *testing.T) {
 	f.publish(t, map[membership.NodeID]Peer{other: failing(ErrTimeout, &asked)})
 	ctx, cancel := context.WithDeadline(context.Background(), time.Now().Add(-time.Second))
 	defer cancel()
-	v, err := f.Decide(ctx, &limit.Charge{Counter: f.nameOf(t, other), Rule: tokens(t, 10), Cost: 1})
+	v, err := f.Decide(ctx, &algorithm.Charge{Counter: f.nameOf(t, other), Rule: tokens(t, 10), Cost: 1})
 	if err != nil || v.Source != limit.SourceFallback || asked.Load() != 0 {
 		t.Errorf("verdict %+v, %v, asked %d", v, err, asked.Load())
 	}
@@ -393,7 +394,7 @@ func TestDenialOvertakenByARefund(t *testing.T) {
 		name := f.nameOf(t, other)
 		f.take(t, name, rule, 1)
 		time.AfterFunc(5*time.Millisecond, func() {
-			if _, err := f.Decide(context.Background(), &limit.Charge{Counter: name, Rule: rule, Cost: 1, Mode: limit.Refund}); err != nil {
+			if _, err := f.Decide(context.Background(), &algorithm.Charge{Counter: name, Rule: rule, Cost: 1, Mode: algorithm.Refund}); err != nil {
 				t.Error(err)
 			}
 		})
@@ -445,8 +446,8 @@ func TestFullTableIsAskedOnce(t *testing.T) {
 	if !v.Allowed || v.Source != limit.SourceFallback || local.asked != 1 {
 		t.Errorf("verdict %+v, asked %d times", v, local.asked)
 	}
-	if _, err := f.Decide(context.Background(), &limit.Charge{
-		Counter: f.nameOf(t, self), Rule: tokens(t, 10), Cost: 1, Mode: limit.Refund,
+	if _, err := f.Decide(context.Background(), &algorithm.Charge{
+		Counter: f.nameOf(t, self), Rule: tokens(t, 10), Cost: 1, Mode: algorithm.Refund,
 	}); !errors.Is(err, owner.ErrFull) || local.asked != 2 {
 		t.Errorf("a refund: %v, asked %d times", err, local.asked)
 	}
@@ -504,7 +505,7 @@ func TestLocalMayWaitUntilTheDeadline(t *testing.T) {
 				if after > DefaultDeadline {
 					want, took = limit.SourceFallback, DefaultDeadline
 				}
-				v, err := f.Decide(context.Background(), &limit.Charge{Counter: f.nameOf(t, self), Rule: tokens(t, 10), Cost: 1})
+				v, err := f.Decide(context.Background(), &algorithm.Charge{Counter: f.nameOf(t, self), Rule: tokens(t, 10), Cost: 1})
 				if err != nil || !v.Allowed || v.Source != want || time.Since(start) != took {
 					t.Errorf("charged %v: %+v, %v after %v", charges, v, err, time.Since(start))
 				}
@@ -535,7 +536,7 @@ func TestTheRestOfTheTimeIsForTheNext(t *testing.T) {
 			})})
 			ctx, cancel := context.WithTimeout(context.Background(), tt.timeout)
 			defer cancel()
-			if v, err := f.Decide(ctx, &limit.Charge{Counter: f.nameOf(t, self), Rule: tokens(t, 10), Cost: 1}); err != nil || v.Source != limit.SourceForwarded {
+			if v, err := f.Decide(ctx, &algorithm.Charge{Counter: f.nameOf(t, self), Rule: tokens(t, 10), Cost: 1}); err != nil || v.Source != limit.SourceForwarded {
 				t.Errorf("verdict %+v, %v", v, err)
 			}
 		})
@@ -553,11 +554,11 @@ func TestLocalTimeoutIsAskedOnce(t *testing.T) {
 		})
 	})
 	f.publish(t, nil)
-	charge := limit.Charge{Counter: f.nameOf(t, self), Rule: withFailure(tokens(t, 10), limit.FailDeny), Cost: 1}
+	charge := algorithm.Charge{Counter: f.nameOf(t, self), Rule: withFailure(tokens(t, 10), limit.FailDeny), Cost: 1}
 	if v, err := f.Decide(context.Background(), &charge); err != nil || v.Allowed || v.Source != limit.SourceFallback || asked.Load() != 1 {
 		t.Errorf("verdict %+v, %v, asked %d times", v, err, asked.Load())
 	}
-	charge.Mode = limit.Refund
+	charge.Mode = algorithm.Refund
 	if _, err := f.Decide(context.Background(), &charge); !errors.Is(err, context.DeadlineExceeded) || asked.Load() != 2 {
 		t.Errorf("a refund: %v, asked %d times", err, asked.Load())
 	}
@@ -582,7 +583,7 @@ func TestLocalCancelled(t *testing.T) {
 		ctx, cancel := context.WithCancel(context.Background())
 		start := time.Now()
 		time.AfterFunc(time.Millisecond, cancel)
-		if _, err := f.Decide(ctx, &limit.Charge{Counter: f.nameOf(t, self), Rule: tokens(t, 1), Cost: 1}); !errors.Is(err, context.Canceled) {
+		if _, err := f.Decide(ctx, &algorithm.Charge{Counter: f.nameOf(t, self), Rule: tokens(t, 1), Cost: 1}); !errors.Is(err, context.Canceled) {
 			t.Errorf("error %v", err)
 		}
 		if got := f.witness.told(); got != "map[] []" || local.cancelled != 1 || time.Since(start) != time.Millisecond {

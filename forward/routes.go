@@ -2,6 +2,7 @@ package forward
 
 import (
 	"github.com/ringlimit/ringlimit/forward/fallback/copies"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -74,7 +75,7 @@ func (r *Router) locate(now int64, t *routes, c *owner.Call, v *limit.Verdict) (
 	to = r.ownerOf(t, c)
 	c.FailsClosed = c.Rule.OnFailure == limit.FailDeny && !c.Rule.Shadow
 	c.Check = 0 // the caller may have used the call before
-	if c.Mode == limit.Refund && r.answerRefund(now, c, v) {
+	if c.Mode == algorithm.Refund && r.answerRefund(now, c, v) {
 		return answered
 	}
 	if to == none || to == t.self || !usesDenyCache(c) {
@@ -86,8 +87,8 @@ func (r *Router) locate(now int64, t *routes, c *owner.Call, v *limit.Verdict) (
 	if r.hasCarried(now) && r.deniedByCarried(now, c, v) {
 		return answered
 	}
-	if r.leases != nil && c.Hold.Kind == limit.NoHold && r.leases.Take(now, c, v) || r.denied.find(now, c, v) {
-		v.Rule = c.Rule
+	if r.leases != nil && c.Hold.Kind == algorithm.NoHold && r.leases.Take(now, c, v) || r.denied.find(now, c, v) {
+		v.Rule = c.Rule.Public()
 		return answered
 	}
 	return to

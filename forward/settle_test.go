@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
@@ -57,7 +58,7 @@ func TestLateChargesAreGivenBack(t *testing.T) {
 			}
 			defer cancel()
 			rule := withFailure(tokens(t, 9), c.onFailure)
-			charges := []limit.Charge{unit(k.named(t, other, 0), tokens(t, 9))}
+			charges := []algorithm.Charge{unit(k.named(t, other, 0), tokens(t, 9))}
 			for i := range c.here {
 				charges = append(charges, unit(k.named(t, self, i+1), rule))
 			}
@@ -88,7 +89,7 @@ func TestRefundsThatAreLost(t *testing.T) {
 		bubble.Test(t, func(t *testing.T) {
 			k := newTrio(t)
 			defer k.Close()
-			var charges []limit.Charge
+			var charges []algorithm.Charge
 			for i, id := range []membership.NodeID{self, other, third} {
 				charges = append(charges, unit(k.named(t, id, i), tokens(t, 9)))
 			}
@@ -108,7 +109,7 @@ func TestRefundsThatAreLost(t *testing.T) {
 				}
 			}
 			for i := range charges {
-				charges[i].Mode = limit.Refund
+				charges[i].Mode = algorithm.Refund
 			}
 			_, err := k.decideAll(context.Background(), charges)
 			lost, ok := errors.AsType[*limit.RefundError](err)
@@ -134,7 +135,7 @@ func TestNothingIsTakenAfterADenial(t *testing.T) {
 			return &transfer.NotMine{Hint: third, Ring: k.routes.Load().ring.Fingerprint()}
 		}
 		k.c.fails = func(c *owner.Call) error {
-			if string(c.Counter) == string(moved.Counter) && c.Mode != limit.Peek {
+			if string(c.Counter) == string(moved.Counter) && c.Mode != algorithm.Peek {
 				t.Error("taken from, and given back to, what is only to be shown")
 			}
 			return nil
@@ -155,7 +156,7 @@ func TestNobodyIsAskedTooLate(t *testing.T) {
 		defer cancel()
 		time.Sleep(time.Millisecond)
 		deny := withFailure(hourly(t, limit.FixedWindow, 9), limit.FailDeny)
-		charges := []limit.Charge{unit(k.named(t, other, 1), deny), unit(k.named(t, other, 2), deny), unit(k.named(t, third, 3), deny)}
+		charges := []algorithm.Charge{unit(k.named(t, other, 1), deny), unit(k.named(t, other, 2), deny), unit(k.named(t, third, 3), deny)}
 		v, err := k.decideAll(ctx, charges)
 		if err != nil || v[0].Reason != limit.Unavailable || k.b.asked.Load() != 0 || k.c.asked.Load() != 0 || k.witness.counts()["timeout"] != 3 {
 			t.Errorf("b was asked %d times, c %d: %+v, %v, %v", k.b.asked.Load(), k.c.asked.Load(), v[0], err, k.witness.counts())

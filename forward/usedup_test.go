@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -28,7 +29,7 @@ func withFlakyOwner(t testing.TB) (*fixture, *flakyOwner) {
 	return f, o
 }
 
-func daily(t testing.TB, n int64) *limit.Rule {
+func daily(t testing.TB, n int64) *algorithm.Rule {
 	return ruleOf(t, limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: n, Window: 24 * time.Hour})
 }
 
@@ -82,7 +83,7 @@ func TestDenialSurvivesALostRefundAndALoweredLimit(t *testing.T) {
 		f.take(t, name, daily(t, 10), 1) // denied
 		time.Sleep(time.Minute)
 		o.down = true
-		if _, err := f.Decide(t.Context(), &limit.Charge{Counter: name, Rule: daily(t, 10), Cost: 1, Mode: limit.Refund}); err == nil {
+		if _, err := f.Decide(t.Context(), &algorithm.Charge{Counter: name, Rule: daily(t, 10), Cost: 1, Mode: algorithm.Refund}); err == nil {
 			t.Fatal("the refund was not lost")
 		}
 		for _, n := range []int64{10, 8} {
@@ -101,7 +102,7 @@ func TestRefundDropsTheDenial(t *testing.T) {
 		name := f.nameOf(t, other)
 		f.take(t, name, rule, 60)
 		f.take(t, name, rule, 20) // denied for 20 s
-		f.Decide(t.Context(), &limit.Charge{Counter: name, Rule: rule, Cost: 15, Mode: limit.Refund})
+		f.Decide(t.Context(), &algorithm.Charge{Counter: name, Rule: rule, Cost: 15, Mode: algorithm.Refund})
 		o.down = true
 		time.Sleep(5 * time.Second)
 		if v := f.take(t, name, rule, 20); !v.Allowed {
@@ -117,7 +118,7 @@ func TestRememberedDenialYieldsToTheOwner(t *testing.T) {
 	} {
 		bubble.Test(t, func(t *testing.T) {
 			f, o := withFlakyOwner(t)
-			c := owner.Call{Charge: limit.Charge{Counter: f.nameOf(t, other), Rule: daily(t, 10), Cost: 5, Mode: limit.Refund}}
+			c := owner.Call{Charge: algorithm.Charge{Counter: f.nameOf(t, other), Rule: daily(t, 10), Cost: 5, Mode: algorithm.Refund}}
 			c.ID = f.cfg.Place.ID(c.Counter)
 			c.Partition, _, _ = f.Locate(c.Counter)
 			f.take(t, c.Counter, c.Rule, 10)
@@ -139,7 +140,7 @@ func TestRememberedDenialYieldsToTheOwner(t *testing.T) {
 func TestOvertakenAdmissionKeepsAnOwnDenial(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		f := newFixture(t, nil)
-		c := &owner.Call{Charge: limit.Charge{Rule: daily(t, 5), Cost: 1}}
+		c := &owner.Call{Charge: algorithm.Charge{Rule: daily(t, 5), Cost: 1}}
 		waitingSince := f.cfg.Now()
 		time.Sleep(time.Millisecond)
 		admittedAt := f.cfg.Now()

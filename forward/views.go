@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/fallback/countercache"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -36,7 +38,7 @@ func (w *views) find(now int64, c *owner.Call, v *limit.Verdict) bool {
 		return false
 	}
 	*v = limit.Verdict{
-		Allowed: e.allowed, Reason: e.reason, Source: e.source, Rule: c.Rule, Limit: e.limit, Remaining: e.remaining,
+		Allowed: e.allowed, Reason: e.reason, Source: e.source, Rule: c.Rule.Public(), Limit: e.limit, Remaining: e.remaining,
 		RetryAfter: countercache.Left(e.retryAt, now), ResetAfter: countercache.Left(e.resetAt, now),
 	}
 	return true
@@ -53,8 +55,8 @@ func (w *views) add(sent, now int64, c *owner.Call, v *limit.Verdict, taken bool
 	}
 	e := view{cost: c.Cost, limit: v.Limit, remaining: v.Remaining, allowed: v.Allowed, reason: v.Reason, source: source(v)}
 	until := sent + int64(maxView)
-	if v.Reason.WaitsForHolds() {
-		until = sent + int64(limit.InUseFor)
+	if verdicts.WaitsForHolds(v.Reason) {
+		until = sent + int64(algorithm.InUseFor)
 	}
 	if v.RetryAfter > 0 {
 		e.retryAt = now + int64(v.RetryAfter)

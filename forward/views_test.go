@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -17,7 +18,7 @@ func TestDenialShowsAllUsedUpLimits(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		k := newTrio(t)
 		defer k.Close()
-		charges := []limit.Charge{
+		charges := []algorithm.Charge{
 			unit(k.named(t, self, 1), hourly(t, limit.FixedWindow, 2)),
 			unit(k.named(t, third, 2), hourly(t, limit.FixedWindow, 2)),
 		}
@@ -39,7 +40,7 @@ func TestFloodOfRefusals(t *testing.T) {
 		bubble.Test(t, func(t *testing.T) {
 			k := newTrio(t)
 			defer k.Close()
-			charges := []limit.Charge{
+			charges := []algorithm.Charge{
 				unit(k.named(t, refuses, 1), hourly(t, limit.FixedWindow, 1)),
 				unit(k.named(t, third, 2), hourly(t, limit.FixedWindow, 100)),
 				unit(k.named(t, third, 3), hourly(t, limit.FixedWindow, 100)),
@@ -50,7 +51,7 @@ func TestFloodOfRefusals(t *testing.T) {
 			asked, last := k.c.asked.Load(), time.Duration(0)
 			for i := range 300 {
 				v := k.takeAll(t, charges...)
-				if v[0].Allowed || !v[1].Allowed || v[1].Remaining != 99 || v[2].Remaining != 99 || v[2].Rule != charges[2].Rule {
+				if v[0].Allowed || !v[1].Allowed || v[1].Remaining != 99 || v[2].Remaining != 99 || algorithm.RuleOf(v[2].Rule) != charges[2].Rule {
 					t.Fatalf("request %d: %+v", i, v)
 				}
 				if i > 0 && v[1].ResetAfter != last-10*time.Millisecond {
@@ -76,7 +77,7 @@ func TestViewOfARefusal(t *testing.T) {
 		k := newTrio(t)
 		defer k.Close()
 		short := ruleOf(t, limit.Spec{Algorithm: limit.TokenBucket, Limit: 5, Window: time.Second, Burst: 3})
-		charges := []limit.Charge{unit(k.named(t, self, 1), hourly(t, limit.FixedWindow, 1)), unit(k.named(t, other, 2), short)}
+		charges := []algorithm.Charge{unit(k.named(t, self, 1), hourly(t, limit.FixedWindow, 1)), unit(k.named(t, other, 2), short)}
 		charges[1].Cost = 2
 		k.takeAll(t, charges...)
 		v := k.takeAll(t, charges...) // asks
@@ -103,23 +104,23 @@ func TestWhatDropsAView(t *testing.T) {
 		defer k.Close()
 		full, wide := unit(k.named(t, self, 1), hourly(t, limit.FixedWindow, 1)), unit(k.named(t, other, 2), hourly(t, limit.FixedWindow, 100))
 		k.takeAll(t, full, wide)
-		step := func(what string, asks int64, remaining int64, charges ...limit.Charge) {
+		step := func(what string, asks int64, remaining int64, charges ...algorithm.Charge) {
 			t.Helper()
 			before := k.b.asked.Load()
-			if v := k.takeAll(t, charges...); v[1].Remaining != remaining || v[1].Rule != charges[1].Rule || k.b.asked.Load()-before != asks {
+			if v := k.takeAll(t, charges...); v[1].Remaining != remaining || algorithm.RuleOf(v[1].Rule) != charges[1].Rule || k.b.asked.Load()-before != asks {
 				t.Errorf("%s: asked %d times: %+v", what, k.b.asked.Load()-before, v[1])
 			}
 		}
-		with := func(c limit.Charge, change func(*limit.Charge)) limit.Charge {
+		with := func(c algorithm.Charge, change func(*algorithm.Charge)) algorithm.Charge {
 			change(&c)
 			return c
 		}
 		step("a view", 0, 99, full, wide)
-		step("another cost", 1, 99, full, with(wide, func(c *limit.Charge) { c.Cost = 2 }))
-		step("another rule", 1, 89, full, with(wide, func(c *limit.Charge) { c.Rule = hourly(t, limit.FixedWindow, 90) }))
-		step("a peek", 1, 99, with(full, func(c *limit.Charge) { c.Mode = limit.Peek }), with(wide, func(c *limit.Charge) { c.Mode = limit.Peek }))
+		step("another cost", 1, 99, full, with(wide, func(c *algorithm.Charge) { c.Cost = 2 }))
+		step("another rule", 1, 89, full, with(wide, func(c *algorithm.Charge) { c.Rule = hourly(t, limit.FixedWindow, 90) }))
+		step("a peek", 1, 99, with(full, func(c *algorithm.Charge) { c.Mode = algorithm.Peek }), with(wide, func(c *algorithm.Charge) { c.Mode = algorithm.Peek }))
 		step("a view of that", 0, 99, full, wide)
-		if _, err := k.fixture.Decide(context.Background(), &limit.Charge{Counter: wide.Counter, Rule: wide.Rule, Cost: 1, Mode: limit.Refund}); err != nil {
+		if _, err := k.fixture.Decide(context.Background(), &algorithm.Charge{Counter: wide.Counter, Rule: wide.Rule, Cost: 1, Mode: algorithm.Refund}); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Nanosecond)
@@ -138,7 +139,7 @@ func TestViewOfALostOwner(t *testing.T) {
 			if c.Look {
 				return ErrTimeout
 			}
-			if asked++; c.Mode != limit.Peek {
+			if asked++; c.Mode != algorithm.Peek {
 				t.Errorf("asked for %+v", c)
 			}
 			time.Sleep(10 * time.Millisecond)
@@ -149,7 +150,7 @@ func TestViewOfALostOwner(t *testing.T) {
 		lost := unit(k.named(t, other, 2), withFailure(hourly(t, limit.FixedWindow, 90), limit.FailLocal))
 		for range 50 {
 			v := k.takeAll(t, full, lost)
-			if v[0].Allowed || !v[1].Allowed || v[1].Source != limit.SourceFallback || v[1].Remaining != 90 || v[1].Rule != lost.Rule {
+			if v[0].Allowed || !v[1].Allowed || v[1].Source != limit.SourceFallback || v[1].Remaining != 90 || algorithm.RuleOf(v[1].Rule) != lost.Rule {
 				t.Fatalf("%+v", v)
 			}
 			time.Sleep(10 * time.Millisecond)
@@ -165,7 +166,7 @@ func TestViewAll(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		k := newTrio(t)
 		defer k.Close()
-		for _, mode := range []limit.Mode{limit.Take, limit.Peek, limit.Refund} {
+		for _, mode := range []algorithm.Mode{algorithm.Take, algorithm.Peek, algorithm.Refund} {
 			for n := range 4 {
 				var calls []owner.Call
 				for i, id := range []membership.NodeID{other, self, third}[:n] {
@@ -177,7 +178,7 @@ func TestViewAll(t *testing.T) {
 					t.Error(err)
 				}
 				for i, v := range verdicts {
-					if !v.Allowed || v.Remaining != 9 || v.Rule != calls[i].Rule {
+					if !v.Allowed || v.Remaining != 9 || algorithm.RuleOf(v.Rule) != calls[i].Rule {
 						t.Errorf("mode %d of %d: %+v", mode, n, v)
 					}
 				}

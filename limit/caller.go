@@ -14,7 +14,7 @@ import "time"
 // has no effect until then. Such a Window may differ in each request, like the time until midnight.
 type CallerLimit struct {
 	Name       string    // required; printable ASCII
-	Algorithm  Algorithm // see EffectiveAlgorithm for the default
+	Algorithm  Algorithm // the default is SlidingWindow, or FixedWindow with Calendar or StartsFirstRequest
 	Limit      int64     // 0 denies every request
 	Window     time.Duration
 	Calendar   Calendar // an alternative to Window
@@ -24,8 +24,8 @@ type CallerLimit struct {
 	Estimate   int64
 	OnFailure  OnFailure
 	Durability Durability
-	// Exact turns a SlidingWindowCounter into a [SlidingWindow]. Unlike that algorithm's name, it is accepted by nodes of
-	// earlier versions. Exact has no effect on other algorithms.
+	// Exact turns a SlidingWindowCounter into a [SlidingWindow]. Clients of 0.8.0 name that algorithm in this way.
+	// Exact has no effect on other algorithms.
 	Exact bool
 	// Shadow makes the limit count and report requests without denying or delaying any (a dry run). It does not affect
 	// which counter is used, so the usage stays when the limit is enforced later.
@@ -39,34 +39,5 @@ type CallerLimit struct {
 	Label string
 }
 
-// EffectiveAlgorithm returns the algorithm by which l counts. The default is [SlidingWindow], or [FixedWindow] if l has
-// a Calendar or begins with the first request.
-func (l *CallerLimit) EffectiveAlgorithm() Algorithm {
-	switch {
-	case l.Algorithm == SlidingWindowCounter && l.Exact:
-		return SlidingWindow
-	case l.Algorithm != 0:
-		return l.Algorithm
-	case l.Calendar != 0 || l.Starts == StartsFirstRequest:
-		return FixedWindow
-	}
-	return SlidingWindow
-}
-
 // CallerTier is the Tier of a [Rule] that was made from a [CallerLimit].
 const CallerTier = "(caller)"
-
-// AnyTier is the Tier of a [Rule] of which only the name is known. In a verdict that is passed to
-// RefundCharged, such a Rule stands for the rules of all tiers that have its name.
-const AnyTier = "(any)"
-
-var anyCallerLimit = &Rule{Tier: CallerTier, Name: "*"}
-
-// ForMetrics returns the rule whose name metrics use for r. That is r itself, unless a caller has named
-// it. All limits of callers share one name, so that callers cannot add series.
-func (r *Rule) ForMetrics() *Rule {
-	if r.Tier == CallerTier {
-		return anyCallerLimit
-	}
-	return r
-}

@@ -1,16 +1,9 @@
-// Package limit defines ringlimit's core types and implements the rate limiting algorithms.
+// Package limit defines the types that all of ringlimit's Go packages share.
 //
 //	Request  the input of a check: the client's key, the route and the cost
-//	Rule     an algorithm and its parameters, validated and compiled
-//	Charge   the work that a counter's owner does: apply one rule to one counter
-//	State    the stored state of a counter
 //	Verdict  the result of a check
+//	Rule     the limit that has decided
+//	Hold     the quota that a running request has reserved
 //
-// The algorithms are pure functions of a rule, a state, a time and a cost. They read no clock, take no
-// lock and do no I/O. The package imports only the standard library, so every other package can use
-// its types.
-//
-// Times are Unix nanoseconds on the deciding node's [Clock], and durations are nanoseconds. The
-// algorithms use integers and rationals, so their results are exact for every rule that [NewRule]
-// accepts.
+// It also has the values that options and rules take, such as the constants of [Algorithm] and [OnFailure].
 package limit

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/netip"
 	"time"
-	"unicode/utf8"
 )
 
 // Limits on the size of a request. A longer key is hashed, and any other larger value is rejected. Nothing is
@@ -28,7 +27,7 @@ const MaxLimits = 192
 // httpfront.Identity.Network.
 type Request struct {
 	// Key identifies the client. It must not be empty. A key that is longer than [MaxKeyBytes] or is not UTF-8
-	// stands for "sha256:" and its SHA-256 hash in lowercase hex. Nodes and clients replace it before they call Validate.
+	// stands for "sha256:" and its SHA-256 hash in lowercase hex.
 	Key string
 	// Client is the client's own key or IP address, if Key is made from it, as "rl:frank" is from "frank". It is as
 	// secret as Key. The lists blocked and exempt apply to both. With a Limit, operators see and find the counter
@@ -101,14 +100,6 @@ type Request struct {
 	Resume bool
 }
 
-// MaskIP replaces IP with its prefix, and keeps the whole address in FullIP if the two differ.
-func (r *Request) MaskIP(prefix netip.Addr) {
-	if prefix != r.IP {
-		r.FullIP = r.IP
-		r.IP = prefix
-	}
-}
-
 // InputError means that a request is invalid.
 type InputError struct {
 	Field   string // the field's name in the API, such as "key" or "cost"
@@ -152,56 +143,4 @@ func (e *DeniedError) Error() string {
 		return fmt.Sprintf("%s denies the request, and waiting does not help: %v", by, e.Verdict.Reason)
 	}
 	return fmt.Sprintf("%s allows the request in %v, which is after the deadline", by, e.Verdict.RetryAfter)
-}
-
-// IsShadow reports whether the request brings along a limit that is a dry run; see [CallerLimit].Shadow.
-func (r *Request) IsShadow() bool { return r.Limit != nil && r.Limit.Shadow }
-
-// Units returns the cost, or 1 if Cost is zero.
-func (r *Request) Units() int64 {
-	if r.Cost == 0 {
-		return 1
-	}
-	return r.Cost
-}
-
-// Validate returns an *[InputError] if the request is invalid.
-func (r *Request) Validate() error {
-	switch {
-	case r.Key == "":
-		return &InputError{"key", "is empty; it must name who is limited"}
-	case len(r.Key) > MaxKeyBytes:
-		return &InputError{"key", fmt.Sprintf("is %d bytes long; at most %d are allowed", len(r.Key), MaxKeyBytes)}
-	case !utf8.ValidString(r.Key):
-		return &InputError{"key", "is not valid UTF-8"}
-	case r.Cost < 0 || r.Cost > MaxCost:
-		return &InputError{"cost", fmt.Sprintf("is %d; it must be an integer from 1 to %d", r.Cost, int64(MaxCost))}
-	case r.Estimate < 0 || r.Estimate > MaxCost:
-		return &InputError{"estimate", fmt.Sprintf("is %d; it must be an integer from 1 to %d", r.Estimate, int64(MaxCost))}
-	case r.Estimate > 0 && r.Cost > 0:
-		return &InputError{"estimate", "cannot be combined with cost; send either the maximum cost or an estimate"}
-	}
-	return r.validateDimensions()
-}
-
-func (r *Request) validateDimensions() error {
-	switch {
-	case r.Client != "" && (len(r.Client) > MaxKeyBytes || !utf8.ValidString(r.Client)):
-		return &InputError{"client", fmt.Sprintf("must be valid UTF-8 of at most %d bytes", MaxKeyBytes)}
-	case len(r.Route) > MaxRouteBytes:
-		return &InputError{"route", fmt.Sprintf("is %d bytes long; at most %d are allowed", len(r.Route), MaxRouteBytes)}
-	case r.Route != "" && !utf8.ValidString(r.Route):
-		return &InputError{"route", "is not valid UTF-8"}
-	case len(r.Attributes) > MaxAttributes:
-		return &InputError{"attributes", fmt.Sprintf("has %d entries; at most %d are allowed", len(r.Attributes), MaxAttributes)}
-	}
-	if len(r.Attributes) == 0 {
-		return nil // faster than ranging over an empty map
-	}
-	for name, value := range r.Attributes {
-		if len(value) > MaxKeyBytes || !utf8.ValidString(value) {
-			return &InputError{"attributes." + name, fmt.Sprintf("must be valid UTF-8 of at most %d bytes", MaxKeyBytes)}
-		}
-	}
-	return nil
 }

@@ -11,7 +11,7 @@ type ResetResult struct {
 	// the client has used there may still count. Repeat the reset, or send it to those regions.
 	UnreachedRegions []string
 	// Cleared lists the limits that had usage or a block. If it is empty, the reset changed nothing in this
-	// region. Nodes of version 0.3.0 do not report it.
+	// region.
 	Cleared []ClearedLimit
 	// Global reports whether the reset included a limit that is divided among regions.
 	Global bool

@@ -16,7 +16,7 @@ type Verdict struct {
 	// Reason tells why the request was denied. It is NoReason if the request was allowed, or simply
 	// exceeded its quota.
 	Reason Reason
-	// Source tells which node decided. See also [Verdict.Charged].
+	// Source tells which node decided.
 	Source Source
 	// Owner is the number of the node that allowed the request, if that was another node. A client can
 	// send its next check directly to that node.
@@ -79,15 +79,6 @@ func (r Reason) String() string {
 	return ""
 }
 
-// WaitsForHolds reports whether the denial lasts until running requests end, so that the wait is unknown.
-func (r Reason) WaitsForHolds() bool { return r == InUse || r == TooManyHolds }
-
-// HasWait reports whether RetryAfter tells when to try again. It is false for a denial that lasts until
-// something else changes, such as a block without an end.
-func (v *Verdict) HasWait() bool {
-	return v.Reason == NoReason || v.Reason == TurnTooLate || v.Reason == Blocked && v.RetryAfter > 0
-}
-
 // Source identifies which node decided a check.
 type Source uint8
 
@@ -116,19 +107,6 @@ func (s Source) String() string {
 	}
 	return ""
 }
-
-// Decider returns the source as clients see it in responses. A request that was forwarded, or allowed
-// from a lease, is shown as decided by the owner.
-func (s Source) Decider() string {
-	if s.ByOwner() {
-		s = SourceOwner
-	}
-	return s.String()
-}
-
-// ByOwner reports whether the counter's owner decided the request or leased out the units for it. If
-// so, an allowed request has been charged.
-func (s Source) ByOwner() bool { return s == SourceOwner || s == SourceForwarded || s == SourceLease }
 
 // Combine returns the verdict for a request that must pass all the given limits. The result is the
 // verdict of the most restrictive limit, and its Limits method returns all of them. Each verdict must
@@ -170,13 +148,6 @@ func combine(limits []Verdict) Verdict {
 	return v
 }
 
-// Near reports whether an owner allowed the request and less than a fifth of the limit remains. It is
-// false for a limit of 1, where it would always be true, and for a global limit, whose remaining quota
-// a single region does not know.
-func (v *Verdict) Near() bool {
-	return v.Remaining*5 < v.Limit && v.Limit > 1 && v.wasCharged() && v.Source.ByOwner() && v.Rule.Scope != ScopeGlobal
-}
-
 // Limits returns the verdict of each limit, most specific first, including shadow limits. It returns
 // nil if the request has a single limit, which v describes completely.
 //
@@ -203,7 +174,7 @@ func (v *Verdict) bindsBefore(w *Verdict) bool {
 // waitTime returns how long a refused client has to wait. It is 0 if no node could decide, so
 // that any known wait is longer.
 func (v *Verdict) waitTime() time.Duration {
-	if v.Reason == CostExceedsLimit || v.Reason == MissingDimension || v.Reason == Blocked && !v.HasWait() {
+	if v.Reason == CostExceedsLimit || v.Reason == MissingDimension || v.Reason == Blocked && v.RetryAfter <= 0 {
 		return math.MaxInt64
 	}
 	return v.RetryAfter
@@ -221,37 +192,4 @@ func (v *Verdict) leavesLess(w *Verdict) bool {
 		return vlo < wlo
 	}
 	return v.ResetAfter > w.ResetAfter
-}
-
-// Charged returns the rules whose counters the check charged, which are the rules that a refund may go
-// to. It returns none if the request was denied, or if no rule limits it. A request that on_failure
-// allowed counts as charged, because its node reports it to the owner. If there are several limits, it omits shadow
-// limits that denied the request and limits that only hold quota. A verdict does not record whether
-// the request was a peek.
-func (v *Verdict) Charged() []*Rule {
-	if !v.Allowed {
-		return nil
-	}
-	if v.limits == nil {
-		if v.refundable() {
-			return []*Rule{v.Rule}
-		}
-		return nil
-	}
-	var charged []*Rule
-	for i := range *v.limits {
-		if l := &(*v.limits)[i]; l.refundable() {
-			charged = append(charged, l.Rule)
-		}
-	}
-	return charged
-}
-
-// wasCharged reports whether this one limit was charged by a request that was admitted.
-func (v *Verdict) wasCharged() bool {
-	return v.Allowed && v.Rule != nil && (v.Source.ByOwner() || v.Source == SourceFallback)
-}
-
-func (v *Verdict) refundable() bool {
-	return v.wasCharged() && v.Held == 0 && v.Rule.Algorithm != Concurrency
 }

@@ -2,39 +2,14 @@ package limit
 
 import (
 	"math/big"
-	"slices"
 	"testing"
 	"time"
 
 	"pgregory.net/rapid"
 )
 
-func TestCharged(t *testing.T) {
-	enforced, other, shadow := &Rule{Name: "enforced"}, &Rule{Name: "other"}, &Rule{Name: "shadow", Shadow: true}
-	admitted := func(r *Rule, s Source) Verdict { return Verdict{Allowed: true, Rule: r, Source: s} }
-	for name, test := range map[string]struct {
-		v    Verdict
-		want []*Rule
-	}{
-		"the owner":              {admitted(enforced, SourceOwner), []*Rule{enforced}},
-		"the owner, a hop away":  {admitted(enforced, SourceForwarded), []*Rule{enforced}},
-		"a fallback":             {admitted(enforced, SourceFallback), []*Rule{enforced}},
-		"a refusal":              {Verdict{Rule: enforced, Source: SourceOwner}, nil},
-		"no limit":               {Verdict{Allowed: true}, nil},
-		"several":                {Combine([]Verdict{admitted(enforced, SourceOwner), admitted(other, SourceForwarded)}), []*Rule{enforced, other}},
-		"one of them a fallback": {Combine([]Verdict{admitted(enforced, SourceFallback), admitted(other, SourceForwarded)}), []*Rule{enforced, other}},
-		"one refuses":            {Combine([]Verdict{admitted(enforced, SourceOwner), {Rule: other, Source: SourceOwner}}), nil},
-		"shadow refuses":         {Combine([]Verdict{admitted(enforced, SourceOwner), {Rule: shadow, Source: SourceOwner}}), []*Rule{enforced}},
-		"shadow alone":           {Combine([]Verdict{admitted(shadow, SourceOwner)}), []*Rule{shadow}},
-	} {
-		if got := test.v.Charged(); !slices.Equal(got, test.want) {
-			t.Errorf("%s: %v, want %v", name, got, test.want)
-		}
-	}
-}
-
 func TestCombine(t *testing.T) {
-	rule, trial := mustRule(t, Spec{Algorithm: FixedWindow, Limit: 5, Window: time.Hour}), mustRule(t, Spec{Algorithm: FixedWindow, Limit: 5, Window: time.Hour})
+	rule, trial := new(Rule), new(Rule)
 	trial.Shadow = true
 	yes := func(left, of int64) Verdict { return Verdict{Allowed: true, Rule: rule, Limit: of, Remaining: left} }
 	no := func(wait time.Duration) Verdict { return Verdict{Rule: rule, Limit: 5, RetryAfter: wait} }
@@ -82,7 +57,7 @@ func TestCombine(t *testing.T) {
 // No limit refuses for longer, or has a smaller share left, than the one that binds, for any
 // figures.
 func TestCombineBinds(t *testing.T) {
-	plain, trial := mustRule(t, Spec{Algorithm: FixedWindow, Limit: 5, Window: time.Hour}), mustRule(t, Spec{Algorithm: FixedWindow, Limit: 5, Window: time.Hour})
+	plain, trial := new(Rule), new(Rule)
 	trial.Shadow = true
 	one := rapid.Custom(func(t *rapid.T) Verdict {
 		v := Verdict{
@@ -121,7 +96,7 @@ func TestCombineBinds(t *testing.T) {
 
 // Verdicts mention a quiet limit only if it refuses.
 func TestCombineQuiet(t *testing.T) {
-	plain, quiet := mustRule(t, Spec{Algorithm: FixedWindow, Limit: 5, Window: time.Hour}), mustRule(t, Spec{Algorithm: FixedWindow, Limit: 50, Window: time.Hour})
+	plain, quiet := new(Rule), new(Rule)
 	quiet.Quiet = true
 	yes := Verdict{Allowed: true, Rule: plain, Limit: 5, Remaining: 4}
 	no := Verdict{Rule: plain, Limit: 5, RetryAfter: time.Second}

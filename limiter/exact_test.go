@@ -6,13 +6,14 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 )
 
 func TestLawASmallDefaultLimitIsAnExactLog(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		n := rapid.Int64Range(1, limit.MaxExact).Draw(rt, "limit")
+		n := rapid.Int64Range(1, algorithm.MaxExact).Draw(rt, "limit")
 		window := rapid.SampledFrom([]time.Duration{time.Second, time.Hour, 24 * time.Hour}).Draw(rt, "window")
 		clock := ringlimittest.New(nil)
 		sms := New(clock).Policy("sms", n, window)

@@ -10,6 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/limit"
@@ -21,10 +22,10 @@ type Limiter struct {
 	defaults options
 	declared declaredLimits
 	warnings warner
-	waiting  wait.Lines   // for a checker that has no Wait method
-	pauses   wait.Pauses  // see Policy.Transport
-	clock    *limit.Clock // of the pauses
-	wasReady atomic.Bool  // see Readiness
+	waiting  wait.Lines       // for a checker that has no Wait method
+	pauses   wait.Pauses      // see Policy.Transport
+	clock    *algorithm.Clock // of the pauses
+	wasReady atomic.Bool      // see Readiness
 
 	buildRulesMiddleware sync.Once
 	rulesMiddleware      func(next http.Handler) http.Handler
@@ -46,7 +47,7 @@ func New(checker front.Checker, defaults ...Option) *Limiter {
 	if o.has("Setting") {
 		o.log().Warn("limiter.Setting has no effect in New, which starts nothing; use Open")
 	}
-	return &Limiter{checker: backend.Probe(checker), defaults: o, clock: limit.NewClock()}
+	return &Limiter{checker: backend.Probe(checker), defaults: o, clock: algorithm.NewClock()}
 }
 
 // Limit is the short form of a [Policy] that is used only as a middleware. It panics if the limit is invalid.

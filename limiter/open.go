@@ -16,13 +16,13 @@ import (
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/files/watch"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -95,13 +95,13 @@ func open(ctx context.Context, environ []string, defaults []Option) (*Limiter, e
 			return nil, s.NameGiven(err)
 		}
 		o.noteSharedLimits()
-		return &Limiter{checker: backend.Probe(servers.checker), defaults: o, clock: limit.NewClock(), servers: servers}, nil
+		return &Limiter{checker: backend.Probe(servers.checker), defaults: o, clock: algorithm.NewClock(), servers: servers}, nil
 	}
 	embedded, err := startInstance(ctx, s, o.logger)
 	if err != nil {
 		return nil, s.NameGiven(err)
 	}
-	return &Limiter{checker: backend.Probe(embedded.node), defaults: o, clock: limit.NewClock(), embedded: embedded}, nil
+	return &Limiter{checker: backend.Probe(embedded.node), defaults: o, clock: algorithm.NewClock(), embedded: embedded}, nil
 }
 
 // An embeddedNode is a node together with the files that its settings name.

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -112,7 +112,7 @@ func isTemporary(err error) bool {
 		error
 		Refused()
 	}](err)
-	if isRefused || errors.Is(err, forward.ErrLeft) {
+	if isRefused || errors.Is(err, node.ErrLeft) {
 		return false
 	}
 	failure, ok := errors.AsType[interface {

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/client"
-	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -171,7 +171,7 @@ func (refusedToken) Unwrap() error { return client.ErrUnavailable }
 func (refusedToken) Refused()      {}
 
 func TestWaitingCallersGiveUpAfterALastingFailure(t *testing.T) {
-	for _, err := range []error{client.ErrClosed, forward.ErrLeft, refusedToken{}} {
+	for _, err := range []error{client.ErrClosed, node.ErrLeft, refusedToken{}} {
 		bubble.Test(t, func(t *testing.T) {
 			checker := &failingChecker{Checker: newBubbleChecker(), err: err}
 			p := New(checker).Policy("api", 1, time.Second)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -23,7 +24,7 @@ func BenchmarkGCMillion(b *testing.B)         { benchmarkGC(b, fill(b, 1_000_000
 // baseline is what a table cannot beat by much: a locked map of pointers to states.
 type baseline struct {
 	mu sync.Mutex
-	at map[string]*limit.State
+	at map[string]*algorithm.State
 }
 
 func (f *baseline) take(now int64, c *Call) limit.Verdict {
@@ -31,7 +32,7 @@ func (f *baseline) take(now int64, c *Call) limit.Verdict {
 	defer f.mu.Unlock()
 	s, ok := f.at[string(c.Counter)]
 	if !ok {
-		s = new(limit.State)
+		s = new(algorithm.State)
 		f.at[string(c.Counter)] = s
 	}
 	var v limit.Verdict
@@ -41,7 +42,7 @@ func (f *baseline) take(now int64, c *Call) limit.Verdict {
 
 const benchPartitions = 1024
 
-func benchRule(b *testing.B) *limit.Rule {
+func benchRule(b *testing.B) *algorithm.Rule {
 	return mustRule(b, limit.Spec{Algorithm: limit.TokenBucket, Limit: 1_000_000, Window: time.Hour})
 }
 
@@ -53,7 +54,7 @@ func fill(b *testing.B, n int) *Table {
 }
 
 // create makes the counters from the first to before the last.
-func create(b *testing.B, tab *Table, first, last int, rule *limit.Rule) {
+func create(b *testing.B, tab *Table, first, last int, rule *algorithm.Rule) {
 	var v limit.Verdict
 	var name []byte
 	for i := first; i < last; i++ {
@@ -71,13 +72,13 @@ func benchName(to []byte, i int) []byte {
 	return strconv.AppendInt(to, int64(10_000_000+i), 10)
 }
 
-func callOf(tab *Table, name []byte, rule *limit.Rule) Call {
+func callOf(tab *Table, name []byte, rule *algorithm.Rule) Call {
 	id := Seed(7).ID(name)
-	return Call{ID: id, Partition: int(id.Hi % uint64(len(tab.partitions))), Charge: limit.Charge{Counter: name, Rule: rule, Cost: 1}}
+	return Call{ID: id, Partition: int(id.Hi % uint64(len(tab.partitions))), Charge: algorithm.Charge{Counter: name, Rule: rule, Cost: 1}}
 }
 
 // randomCalls are more than a cache can hold, to some of n counters.
-func randomCalls(tab *Table, n int, rule *limit.Rule, seed uint64) []Call {
+func randomCalls(tab *Table, n int, rule *algorithm.Rule, seed uint64) []Call {
 	rng := rand.New(rand.NewPCG(1, seed))
 	calls := make([]Call, 1<<18)
 	for i := range calls {
@@ -87,9 +88,9 @@ func randomCalls(tab *Table, n int, rule *limit.Rule, seed uint64) []Call {
 }
 
 func fillBaseline(n int) *baseline {
-	f := &baseline{at: map[string]*limit.State{}}
+	f := &baseline{at: map[string]*algorithm.State{}}
 	for i := range n {
-		f.at[string(benchName(nil, i))] = &limit.State{A: start}
+		f.at[string(benchName(nil, i))] = &algorithm.State{A: start}
 	}
 	return f
 }

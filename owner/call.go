@@ -5,6 +5,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/callkind"
@@ -14,7 +15,7 @@ import (
 type Call struct {
 	ID        ID
 	Partition int
-	limit.Charge
+	algorithm.Charge
 	// Joined says, in a frame, that the call is decided together with the one
 	// before it: see DecideFrame.
 	Joined bool
@@ -50,23 +51,23 @@ func (c *Call) Kind() callkind.Kind {
 		return callkind.Look
 	}
 	switch c.Mode {
-	case limit.Take:
+	case algorithm.Take:
 		switch c.Hold.Kind {
-		case limit.NoHold:
+		case algorithm.NoHold:
 			return callkind.Check
-		case limit.Resumed:
+		case algorithm.Resumed:
 			return callkind.Resume
 		}
 		return callkind.Reserve
-	case limit.Refund:
-		if c.Hold.Kind != limit.NoHold {
+	case algorithm.Refund:
+		if c.Hold.Kind != algorithm.NoHold {
 			return callkind.RefundReport
 		}
 		if c.Cost == limit.MaxCost {
 			return callkind.Reset
 		}
 		return callkind.Refund
-	case limit.Settle:
+	case algorithm.Settle:
 		if c.Age > 0 {
 			return callkind.ChargeReport
 		}

@@ -1,6 +1,6 @@
 package owner
 
-import "github.com/ringlimit/ringlimit/limit"
+import "github.com/ringlimit/ringlimit/internal/algorithm"
 
 // A label holds the registry's number for a slot's rule, and some flags. A decision writes to the slot
 // anyway, so recording a change here costs nothing.
@@ -27,7 +27,7 @@ type Changes struct {
 	Unchanged bool
 	// Rule says whether those under a rule are copied; nil means all. It is called under the
 	// partition's lock, and must be quick.
-	Rule func(*limit.Rule) bool
+	Rule func(*algorithm.Rule) bool
 }
 
 const (

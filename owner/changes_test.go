@@ -5,8 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/limit"
 	"pgregory.net/rapid"
+
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 // copies is what somebody has who is given all changes: each counter as it was last.
@@ -29,13 +31,13 @@ func TestChangesAreComplete(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		tab := holding(Config{Partitions: 2})
 		tab.layout.large = 8
-		var rules []*limit.Rule
+		var rules []*algorithm.Rule
 		for i, a := range algorithms {
 			s := per(20+int64(i), time.Hour, a)
 			if a == limit.LeakyBucket {
 				s.Burst = 20
 			}
-			r, err := limit.NewRule(s)
+			r, err := algorithm.NewRule(s)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -102,9 +104,9 @@ func TestChangesByRule(t *testing.T) {
 	tab := holding(Config{Partitions: 1})
 	long, brief := mustRule(t, per(10, time.Hour, limit.FixedWindow)), mustRule(t, per(10, time.Minute, limit.FixedWindow))
 	for i := range 1000 {
-		answer(tab, start, on(tab, key(i), []*limit.Rule{long, brief}[i%2]))
+		answer(tab, start, on(tab, key(i), []*algorithm.Rule{long, brief}[i%2]))
 	}
-	only := func(r *limit.Rule) bool { return r.ID() == long.ID() }
+	only := func(r *algorithm.Rule) bool { return r.ID() == long.ID() }
 	for _, want := range []struct {
 		which Changes
 		n     int

@@ -4,14 +4,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // reportOf returns a fallback report for the counter of c.
 func reportOf(c *Call, serial uint64, cost int64) *Call {
 	report := *c
-	report.Mode, report.Cost, report.Age = limit.Settle, cost, 1
-	report.Hold = limit.HoldRef{Holder: 9, Serial: serial, Kind: limit.Exact}
+	report.Mode, report.Cost, report.Age = algorithm.Settle, cost, 1
+	report.Hold = algorithm.HoldRef{Holder: 9, Serial: serial, Kind: algorithm.Exact}
 	return &report
 }
 
@@ -43,7 +44,7 @@ func TestTheNextOwnerCountsEachReportOnce(t *testing.T) {
 	for serial := uint64(replicated + 1 - MaxUnconfirmedReports); serial <= replicated; serial++ {
 		answer(next, start, reportOf(c, serial, 1))
 	}
-	c.Mode = limit.Peek
+	c.Mode = algorithm.Peek
 	if v, _ := answer(next, start, c); v.Remaining != 100-replicated-1 {
 		t.Errorf("%d of 100 remain after %d reports", v.Remaining, replicated+1)
 	}

@@ -4,7 +4,7 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner/borrow"
 )
 
@@ -17,7 +17,7 @@ type Debts struct {
 	// Share returns the region's current share of a counter's rule, or nil if the rule is not global. counted is
 	// a rule that the counter was used with. grace is how far the region may exceed its share without a debt,
 	// because the other regions still leave it the share of an earlier list. Share is called under a partition's lock.
-	Share func(now int64, counter []byte, counted *limit.Rule) (share *limit.Rule, grace int64)
+	Share func(now int64, counter []byte, counted *algorithm.Rule) (share *algorithm.Rule, grace int64)
 	// Replicate, if not nil, is called with each charge of a receipt. No lock is held.
 	Replicate func(*Call)
 }
@@ -42,7 +42,7 @@ func (b balance) need() int64 { return max(0, b.overdrawn()-b.covered) }
 func (b balance) debt() int64 { return max(0, b.excess-b.covered) }
 
 // ownBalance returns a counter's balance, without what other regions cover.
-func (t *Table) ownBalance(p *partition, now int64, id ID, share *limit.Rule) balance {
+func (t *Table) ownBalance(p *partition, now int64, id ID, share *algorithm.Rule) balance {
 	at, found := p.find(id)
 	if !found {
 		return balance{excess: -share.Capacity()}
@@ -52,7 +52,7 @@ func (t *Table) ownBalance(p *partition, now int64, id ID, share *limit.Rule) ba
 }
 
 // balance returns the balance of an account's counter.
-func (t *Table) balance(p *partition, now int64, a *account, share *limit.Rule) balance {
+func (t *Table) balance(p *partition, now int64, a *account, share *algorithm.Rule) balance {
 	b := t.ownBalance(p, now, a.id, share)
 	if b.overdrawn() > 0 {
 		b.covered = min(max(0, b.excess), a.grace) + t.paid(p, now, a, share)
@@ -60,7 +60,7 @@ func (t *Table) balance(p *partition, now int64, a *account, share *limit.Rule) 
 	return b
 }
 
-func (t *Table) used(p *partition, s *slot, now int64, share *limit.Rule) int64 {
+func (t *Table) used(p *partition, s *slot, now int64, share *algorithm.Rule) int64 {
 	rule := t.rules.at(s.rule.number())
 	return share.Used(rule, p.state(s, rule), now)
 }
@@ -77,7 +77,7 @@ func (t *Table) allowOverdraft(p *partition, s *slot, now, units int64) {
 	}
 	wider := rule.WithOverdraft()
 	t.carry(p, s, now, wider)
-	t.spend(p, s, now, limit.Held{}, used-t.used(p, s, now, wider)) // a carried bucket is at most empty
+	t.spend(p, s, now, algorithm.Held{}, used-t.used(p, s, now, wider)) // a carried bucket is at most empty
 }
 
 // watchDebt has the counter's account look at its balance at once if borrowed units do not cover it.
@@ -201,7 +201,7 @@ func (t *Table) audit(p *partition, now int64, s *slot, counter []byte) {
 	if p.accounts[s.id] == nil && t.ownBalance(p, now, s.id, share).overdrawn() <= 0 {
 		return
 	}
-	if a := t.open(p, now, &Call{ID: s.id, Charge: limit.Charge{Counter: counter, Rule: share}}); a != nil {
+	if a := t.open(p, now, &Call{ID: s.id, Charge: algorithm.Charge{Counter: counter, Rule: share}}); a != nil {
 		a.SetRule(now, share)
 		t.wake(p, a, now)
 	}
@@ -220,7 +220,7 @@ func (ls loans) claimed(now int64) (units int64) {
 }
 
 // setClaim records what the borrower still lacks after the reply to r.
-func (l *loan) setClaim(now int64, rule *limit.Rule, r *borrow.Request) {
+func (l *loan) setClaim(now int64, rule *algorithm.Rule, r *borrow.Request) {
 	l.claim = 0
 	if l.region {
 		l.claim = max(0, r.Owed-(l.right-r.Right))

@@ -3,6 +3,7 @@ package owner
 import (
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -33,7 +34,7 @@ func (t *Table) demote(p *partition) {
 
 // asInherited returns the loans as a replica has them: their units stay held, but no borrower can renew them.
 // It reuses ls.
-func (ls loans) asInherited(rule *limit.Rule) loans {
+func (ls loans) asInherited(rule *algorithm.Rule) loans {
 	for i, l := range ls {
 		ls[i] = loan{lease: inherited, right: l.right - l.spent, until: l.until, region: rule.Scope == limit.ScopeGlobal}
 	}

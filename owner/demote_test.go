@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/borrow"
 )
@@ -34,12 +35,12 @@ func TestAnOldHolderKeepsLoansAndHoldsAsAReplicaDoes(t *testing.T) {
 	eachAlgorithm(t, func(t *testing.T, a limit.Algorithm) {
 		now, rule := minuteStart, perMinute(t, a, 10_000)
 		old := newSingle(t, rule, Holding).do(now, 500)
-		lent, err := old.Lend(now, old.call(limit.Take, 1), &borrow.Request{Lease: 7, Number: 1, Want: 100})
+		lent, err := old.Lend(now, old.call(algorithm.Take, 1), &borrow.Request{Lease: 7, Number: 1, Want: 100})
 		if err != nil || lent.Right == 0 {
 			t.Fatalf("%+v, %v; want a loan", lent, err)
 		}
-		hold := old.call(limit.Take, 30)
-		hold.Hold = limit.HoldRef{Kind: limit.Guess, Holder: 1, Serial: 1}
+		hold := old.call(algorithm.Take, 30)
+		hold.Hold = algorithm.HoldRef{Kind: algorithm.Guess, Holder: 1, Serial: 1}
 		decide(t, old.Table, now, hold)
 		replica := newSingle(t, rule, Replica).merge(now, Streamed, old.copy(now))
 
@@ -47,7 +48,7 @@ func TestAnOldHolderKeepsLoansAndHoldsAsAReplicaDoes(t *testing.T) {
 		if holds := old.ExportHolds(0, now); len(holds) > 0 {
 			t.Errorf("it still has the holds %+v", holds)
 		}
-		reply, err := old.Lend(now, old.call(limit.Take, 1), &borrow.Request{Lease: 7, Number: 2, Right: lent.Right})
+		reply, err := old.Lend(now, old.call(algorithm.Take, 1), &borrow.Request{Lease: 7, Number: 2, Right: lent.Right})
 		if err != nil || !reply.Unknown {
 			t.Errorf("%+v, %v; want the lease to be unknown", reply, err)
 		}

@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -21,7 +22,7 @@ func TestLawAMoveDoesNotReopenAWindow(t *testing.T) {
 		return rapid.Int64Range(-most, most).Draw(t, label) * int64(time.Millisecond)
 	}
 	rapid.Check(t, func(t *rapid.T) {
-		rule, err := limit.NewRule(rapid.SampledFrom(specs).Draw(t, "rule"))
+		rule, err := algorithm.NewRule(rapid.SampledFrom(specs).Draw(t, "rule"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -32,7 +33,7 @@ func TestLawAMoveDoesNotReopenAWindow(t *testing.T) {
 		}
 		takeAll := func(table *Table, now int64) bool {
 			name := []byte("alice")
-			call := Call{ID: Seed(1).ID(name), Charge: limit.Charge{Counter: name, Rule: rule, Cost: rule.Limit}}
+			call := Call{ID: Seed(1).ID(name), Charge: algorithm.Charge{Counter: name, Rule: rule, Cost: rule.Limit}}
 			var v limit.Verdict
 			if err := table.Decide(now, &call, &v); err != nil {
 				t.Fatal(err)

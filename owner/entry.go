@@ -4,19 +4,19 @@ import (
 	"encoding/binary"
 	"errors"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 )
 
 // Entry is a counter on its way to another node, or to a disk.
 type Entry struct {
-	ID    ID          // follows from the name; it does not travel
-	Name  []byte      // read-only: an exported name shares its memory with other names
-	Rule  *limit.Rule // that it was counted under
-	State limit.Shipped
+	ID    ID              // follows from the name; it does not travel
+	Name  []byte          // read-only: an exported name shares its memory with other names
+	Rule  *algorithm.Rule // that it was counted under
+	State algorithm.Shipped
 	// Held is how much of what State has as used is lent, and may be spent later. AppendEntry leaves it out.
 	Held int64
 	// Mark records the counter's refunds. Its times are relative. AppendEntry leaves it and Origin out.
-	Mark   limit.Mark
+	Mark   algorithm.Mark
 	Origin Origin
 	// Reports lists the recent fallback reports that State contains. Tallied is how many units on_failure has
 	// allowed from the sender's copy that State does not contain. AppendEntry leaves both out.
@@ -45,12 +45,12 @@ const ruleIDBytes = 8
 //
 //	uvarint  the length of its name, and the name
 //	8 bytes  the id of the rule that it was counted under, little-endian
-//	         its state; see limit.AppendShipped
+//	         its state; see algorithm.AppendShipped
 func AppendEntry(b []byte, e *Entry) []byte {
 	b = binary.AppendUvarint(b, uint64(len(e.Name)))
 	b = append(b, e.Name...)
 	b = binary.LittleEndian.AppendUint64(b, uint64(e.Rule.WithoutNominal().ID()))
-	return limit.AppendShipped(b, &e.State)
+	return algorithm.AppendShipped(b, &e.State)
 }
 
 var errBadEntry = errors.New("is truncated, too long or malformed")
@@ -58,7 +58,7 @@ var errBadEntry = errors.New("is truncated, too long or malformed")
 // CutEntry decodes the name and the state of the counter at the beginning of b, and returns
 // the id of its rule and what follows. The name stays in b. The state is as it came, and the
 // rule's Receive makes the best of it.
-func CutEntry(b []byte, e *Entry) (rule limit.RuleID, rest []byte, err error) {
+func CutEntry(b []byte, e *Entry) (rule algorithm.RuleID, rest []byte, err error) {
 	n, used := binary.Uvarint(b)
 	if used <= 0 || n == 0 || n > MaxName || n > uint64(len(b)-used) {
 		return 0, nil, errBadEntry
@@ -67,6 +67,6 @@ func CutEntry(b []byte, e *Entry) (rule limit.RuleID, rest []byte, err error) {
 	if len(b) < ruleIDBytes {
 		return 0, nil, errBadEntry
 	}
-	rest, err = limit.CutShipped(b[ruleIDBytes:], &e.State)
-	return limit.RuleID(binary.LittleEndian.Uint64(b)), rest, err
+	rest, err = algorithm.CutShipped(b[ruleIDBytes:], &e.State)
+	return algorithm.RuleID(binary.LittleEndian.Uint64(b)), rest, err
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -24,11 +25,11 @@ func TestLawCopiesOfFirstRequestWindows(t *testing.T) {
 }
 
 func TestReportsOpenAndKeepWindowsOfTheirOwnLength(t *testing.T) {
-	rule := func(window time.Duration) *limit.Rule {
+	rule := func(window time.Duration) *algorithm.Rule {
 		return mustRule(t, limit.Spec{Algorithm: limit.FixedWindow, Limit: 10, Window: window, Starts: limit.StartsFirstRequest})
 	}
 	table, now := newSingle(t, rule(time.Minute), Holding), minuteStart
-	decide := func(c limit.Charge) (v limit.Verdict) {
+	decide := func(c algorithm.Charge) (v limit.Verdict) {
 		t.Helper()
 		c.Counter, c.Cost = []byte("k"), 1
 		if err := table.Decide(now, &Call{ID: Seed(0).ID(c.Counter), Charge: c}, &v); err != nil {
@@ -38,13 +39,13 @@ func TestReportsOpenAndKeepWindowsOfTheirOwnLength(t *testing.T) {
 	}
 	report := func(serial uint64, rounded, exact time.Duration) {
 		t.Helper()
-		hold := limit.HoldRef{Holder: 1, Serial: serial, Kind: limit.Exact}
-		decide(limit.Charge{Mode: limit.Settle, Rule: rule(rounded), Window: exact, Age: 10 * time.Second, Hold: hold})
+		hold := algorithm.HoldRef{Holder: 1, Serial: serial, Kind: algorithm.Exact}
+		decide(algorithm.Charge{Mode: algorithm.Settle, Rule: rule(rounded), Window: exact, Age: 10 * time.Second, Hold: hold})
 	}
 	report(1, 11*time.Second, 9*time.Second) // its window is over
 	report(2, time.Minute, 50*time.Second)
 	report(3, time.Hour, 55*time.Minute)
-	v := decide(limit.Charge{Mode: limit.Peek, Rule: rule(time.Second), Window: time.Second})
+	v := decide(algorithm.Charge{Mode: algorithm.Peek, Rule: rule(time.Second), Window: time.Second})
 	if v.Remaining != 8 || v.ResetAfter != 40*time.Second {
 		t.Errorf("got %+v, want 8 for 40s", v)
 	}

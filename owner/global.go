@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/borrow"
 	"github.com/ringlimit/ringlimit/owner/callkind"
@@ -54,8 +55,8 @@ func (t *Table) Accounts() int { return int(t.borrowing.accounts.Load()) }
 // decidePart answers a call by the region's part and by what it has borrowed.
 func (t *Table) decidePart(p *partition, now int64, c *Call, v *limit.Verdict) error {
 	own := *c
-	if c.Mode != limit.Refund {
-		own.Mode = limit.Peek
+	if c.Mode != algorithm.Refund {
+		own.Mode = algorithm.Peek
 	} else if a := p.accounts[c.ID]; a != nil && c.Kind() == callkind.Reset {
 		a.ForgetDemand()
 		t.schedule(p, a, now)
@@ -63,23 +64,23 @@ func (t *Table) decidePart(p *partition, now int64, c *Call, v *limit.Verdict) e
 		own.Cost -= a.Return(now-int64(c.Age), c.Cost)
 	}
 	_ = t.decideOwn(p, now, &own, v) // only a Take can fail
-	if c.Mode != limit.Refund {
+	if c.Mode != algorithm.Refund {
 		c.Rule.BesideLent(v, now, c.Cost, p.loans[c.ID].claimed(now))
 	}
 	free, borrowed := v.Remaining, t.spare(p, now, c)
 	v.Remaining += borrowed
 	switch {
-	case c.Mode == limit.Refund || c.Cost < 1 || c.Cost > c.Rule.LargestCost():
+	case c.Mode == algorithm.Refund || c.Cost < 1 || c.Cost > c.Rule.LargestCost():
 		return nil
 	case c.Cost > v.Remaining:
 		t.refusePart(p, now, c, c.Cost, v)
 		return nil
 	}
 	v.Allowed, v.Reason, v.RetryAfter = true, limit.NoReason, 0
-	if c.Mode == limit.Peek {
+	if c.Mode == algorithm.Peek {
 		return nil
 	}
-	own.Mode = limit.Take
+	own.Mode = algorithm.Take
 	if own.Cost -= t.spendBorrowed(p, now, c, c.Cost, free-c.Cost); own.Cost > 0 {
 		if err := t.decideOwn(p, now, &own, v); err != nil {
 			return err

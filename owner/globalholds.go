@@ -1,6 +1,7 @@
 package owner
 
 import (
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/borrow"
 )
@@ -17,7 +18,7 @@ func (t *Table) reservePart(p *partition, now int64, c *Call, v *limit.Verdict) 
 	units := min(c.Cost, c.Rule.LargestCost())
 	switch {
 	case v.Reason == limit.TooManyHolds: // no loan would help
-	case v.Allowed && c.Mode == limit.Take:
+	case v.Allowed && c.Mode == algorithm.Take:
 		free := -t.ownBalance(p, now, c.ID, c.Rule).overdrawn()
 		short := borrow.Short(c.Rule, free)
 		if a := t.note(p, now, c, v.Held, short); a != nil && short {

@@ -1,6 +1,6 @@
 package owner
 
-import "github.com/ringlimit/ringlimit/limit"
+import "github.com/ringlimit/ringlimit/internal/algorithm"
 
 // GroupEnd is the end of the group that begins with the call at i: where the next
 // one begins.
@@ -30,7 +30,7 @@ func Refused(calls []Call, results []Result) bool {
 // but one that has just been made can be dropped without a trace. A charge of an
 // old one could not be given back, for it may bring the counter under another rule.
 func (t *Table) decideGroup(now int64, calls []Call, results []Result) {
-	if !t.peekGroup(now, calls, results) || calls[0].Mode != limit.Take || Refused(calls, results) {
+	if !t.peekGroup(now, calls, results) || calls[0].Mode != algorithm.Take || Refused(calls, results) {
 		return
 	}
 	if err := t.takeNew(now, calls, results); err != nil {
@@ -49,10 +49,10 @@ func (t *Table) decideGroup(now int64, calls []Call, results []Result) {
 // must not deny its second estimate, which then holds what is left.
 func (t *Table) takeRest(now int64, calls []Call, results []Result, i int) {
 	c, looked := &calls[i], &results[i].Verdict
-	if c.Hold.Kind == limit.Guess && looked.Allowed {
+	if c.Hold.Kind == algorithm.Guess && looked.Allowed {
 		if before := takenBefore(calls, results, i); before > 0 {
 			second := *c
-			second.Hold.Kind = limit.Resumed
+			second.Hold.Kind = algorithm.Resumed
 			second.Cost = max(1, min(c.Cost, looked.Remaining-before))
 			c = &second
 		}
@@ -69,7 +69,7 @@ func (t *Table) peekGroup(now int64, calls []Call, results []Result) bool {
 			return false
 		}
 		look := calls[i]
-		look.Mode = limit.Peek
+		look.Mode = algorithm.Peek
 		look.Cost += takenBefore(calls, results, i)
 		if t.decideOne(now, &look, &results[i]); results[i].Err != nil {
 			failGroup(results, results[i].Err)
@@ -132,7 +132,7 @@ func (t *Table) dropNew(now int64, calls []Call, results []Result) {
 			continue
 		}
 		p := &t.partitions[calls[i].Partition]
-		if calls[i].Hold.Kind != limit.NoHold {
+		if calls[i].Hold.Kind != algorithm.NoHold {
 			t.undoHold(p, now, &calls[i])
 		}
 		if at, found := p.find(calls[i].ID); found && !p.isHeld(calls[i].ID) {

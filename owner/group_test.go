@@ -11,8 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/limit"
 	"pgregory.net/rapid"
+
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 // groups draws a frame of groups. No group names a counter twice.
@@ -26,7 +28,7 @@ func (m *model) groups(t *rapid.T, call func() *Call) (calls []Call) {
 				continue
 			}
 			named[string(c.Counter)] = true
-			c.Mode, c.Joined = limit.Take, len(calls) > first
+			c.Mode, c.Joined = algorithm.Take, len(calls) > first
 			c.Shadow = rapid.IntRange(0, 5).Draw(t, "shadow") == 0
 			calls = append(calls, c)
 		}
@@ -67,7 +69,7 @@ func (m *model) compareGroup(t *rapid.T, now int64, calls []Call, results []Resu
 func (m *model) look(now int64, calls []Call) (looks []limit.Verdict, refused, lost, news bool) {
 	for _, c := range calls {
 		s, ok := m.state[string(c.Counter)]
-		c.Mode = limit.Peek
+		c.Mode = algorithm.Peek
 		v, err := m.decide(now, &c)
 		looks = append(looks, v)
 		refused = refused || !v.Allowed && !c.Shadow
@@ -183,7 +185,7 @@ func stressGroups(t *testing.T, a limit.Algorithm) {
 	full := 0
 	for k := range counters {
 		c := on(tab, key(k), rule)
-		c.Mode = limit.Peek
+		c.Mode = algorithm.Peek
 		v, _ := answer(tab, start, c)
 		if n := admitted[k].Load(); n > most || v.Remaining != most-n {
 			t.Errorf("counter %d: %d admitted of %d, %d left", k, n, most, v.Remaining)
@@ -305,7 +307,7 @@ func TestGroupDropsItsOwnForRoom(t *testing.T) {
 // listed is what the counters of partition 0 come to.
 func listed(tab *Table) map[string]string {
 	all := map[string]string{}
-	each(tab, 0, func(name []byte, r *limit.Rule, s limit.State) bool {
+	each(tab, 0, func(name []byte, r *algorithm.Rule, s algorithm.State) bool {
 		all[string(name)] = fmt.Sprint(r.ID(), s.A, stamps(s))
 		return true
 	})

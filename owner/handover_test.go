@@ -11,8 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/limit"
 	"pgregory.net/rapid"
+
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 // exported is the whole partition, in chunks of so many counters.
@@ -38,12 +40,12 @@ func imported(t fataler, tab *Table, p int, now int64, entries []Entry) {
 
 // use makes random calls on a table, some under another rule than before, and
 // returns the time after them.
-func use(t *rapid.T, tab *Table, now int64, rules [][]*limit.Rule, keys int) int64 {
+func use(t *rapid.T, tab *Table, now int64, rules [][]*algorithm.Rule, keys int) int64 {
 	for range rapid.IntRange(0, 60).Draw(t, "calls") {
 		now += rapid.Int64Range(0, int64(50*time.Millisecond)).Draw(t, "ns")
 		i := rapid.IntRange(0, keys-1).Draw(t, "key")
 		c := on(tab, key(i), rapid.SampledFrom(rules[i%len(rules)]).Draw(t, "rule"))
-		c.Mode = rapid.SampledFrom([]limit.Mode{limit.Take, limit.Take, limit.Take, limit.Refund}).Draw(t, "mode")
+		c.Mode = rapid.SampledFrom([]algorithm.Mode{algorithm.Take, algorithm.Take, algorithm.Take, algorithm.Refund}).Draw(t, "mode")
 		if _, err := answer(tab, now, with(c, c.Mode, rapid.Int64Range(1, 5).Draw(t, "cost"))); err != nil {
 			t.Fatalf("%v", err)
 		}
@@ -101,8 +103,8 @@ func TestMovedPartitionIsNoLaxer(t *testing.T) {
 			now += rapid.Int64Range(0, int64(400*time.Millisecond)).Draw(t, "ns")
 			for i := range keys {
 				rule := rapid.SampledFrom(rules[i%len(rules)]).Draw(t, "rule")
-				ours, _ := answer(here, now, with(on(here, key(i), rule), limit.Peek, 1))
-				theirs, _ := answer(there, now+ahead, with(on(there, key(i), rule), limit.Peek, 1))
+				ours, _ := answer(here, now, with(on(here, key(i), rule), algorithm.Peek, 1))
+				theirs, _ := answer(there, now+ahead, with(on(there, key(i), rule), algorithm.Peek, 1))
 				if theirs.Remaining > ours.Remaining || theirs.Allowed && !ours.Allowed {
 					t.Fatalf("%q: %+v here, %+v there", key(i), ours, theirs)
 				}
@@ -147,7 +149,7 @@ func TestImportIsOrderFree(t *testing.T) {
 		one.SetPhase(0, Holding)
 		for _, e := range all {
 			alone := e.Rule.Peek(e.Rule.Receive(e.State, now), now, 1)
-			if v, _ := answer(one, now, with(on(one, string(e.Name), e.Rule), limit.Peek, 1)); v.Remaining > alone.Remaining && want[string(e.Name)].Rule.ID() == e.Rule.ID() {
+			if v, _ := answer(one, now, with(on(one, string(e.Name), e.Rule), algorithm.Peek, 1)); v.Remaining > alone.Remaining && want[string(e.Name)].Rule.ID() == e.Rule.ID() {
 				t.Fatalf("%q: merged %+v, alone %+v", e.Name, v, alone)
 			}
 		}
@@ -164,7 +166,7 @@ func TestReleasedDecidesNothing(t *testing.T) {
 	c := on(tab, "a", rule)
 	decide(t, tab, start, c)
 	tab.SetPhase(c.Partition, Released)
-	for _, mode := range []limit.Mode{limit.Take, limit.Peek, limit.Refund} {
+	for _, mode := range []algorithm.Mode{algorithm.Take, algorithm.Peek, algorithm.Refund} {
 		results := make([]Result, 1)
 		tab.DecideFrame(start, []Call{*with(c, mode, 1)}, results)
 		if _, err := answer(tab, start, c); err != ErrNotHolder || results[0].Err != ErrNotHolder {
@@ -178,7 +180,7 @@ func TestReleasedDecidesNothing(t *testing.T) {
 		t.Errorf("a frozen partition received: %v", err)
 	}
 	tab.SetPhase(c.Partition, Holding)
-	if v := decide(t, tab, start, with(c, limit.Take, 1)); v.Remaining != 3 {
+	if v := decide(t, tab, start, with(c, algorithm.Take, 1)); v.Remaining != 3 {
 		t.Errorf("held again: %+v", v)
 	}
 }
@@ -219,7 +221,7 @@ func TestFreezeIsExact(t *testing.T) {
 		callers.Wait()
 		there.SetPhase(0, Holding)
 		for i := range keys {
-			v := decide(t, there, clock.Load(), with(on(there, key(i), rule), limit.Peek, 1))
+			v := decide(t, there, clock.Load(), with(on(there, key(i), rule), algorithm.Peek, 1))
 			if used := rule.Capacity() - v.Remaining; used != admitted[i].Load() || used == 0 {
 				t.Errorf("%v: %d admitted, %d arrived", a, admitted[i].Load(), used)
 			}
@@ -263,7 +265,7 @@ func TestImportWhileHolding(t *testing.T) {
 		}
 		wg.Wait()
 		for i := range keys {
-			v := decide(t, tab, start, with(on(tab, key(i), rule), limit.Peek, 1))
+			v := decide(t, tab, start, with(on(tab, key(i), rule), algorithm.Peek, 1))
 			used, ours := rule.Capacity()-v.Remaining, admitted[i].Load()
 			if ours != callers*asks/keys || used != ours && used != ours+1 { // one more if theirs came first
 				t.Errorf("%v: %d used, %d admitted", a, used, ours)
@@ -329,12 +331,12 @@ func TestExportOfLongLogs(t *testing.T) {
 	const stamps = exportStamps / 4
 	tab := holding(Config{Partitions: 1})
 	rule := mustRule(t, per(stamps, time.Hour, limit.SlidingWindowLog))
-	var log limit.Shipped
+	var log algorithm.Shipped
 	for age := range int64(stamps) {
-		log.Log = append(log.Log, limit.Stamp{At: stamps - age, Cost: 1})
+		log.Log = append(log.Log, algorithm.Stamp{At: stamps - age, Cost: 1})
 	}
 	for i := range 10 {
-		imported(t, tab, 0, start, []Entry{{on(tab, key(i), rule).ID, []byte(key(i)), rule, log, 0, limit.Mark{}, Copied, nil, 0}})
+		imported(t, tab, 0, start, []Entry{{on(tab, key(i), rule).ID, []byte(key(i)), rule, log, 0, algorithm.Mark{}, Copied, nil, 0}})
 	}
 	var sizes []int
 	for from, done := Cursor(0), false; !done; {
@@ -359,7 +361,7 @@ func TestEntriesAreCopies(t *testing.T) {
 	imported(t, there, 0, start, entries)
 	for i := range 10 {
 		decide(t, here, start, on(here, key(i), rule))
-		decide(t, there, start, with(on(there, key(i), rule), limit.Take, 3))
+		decide(t, there, start, with(on(there, key(i), rule), algorithm.Take, 3))
 	}
 	here.Sweep(start+int64(2*time.Hour), 1) // drops all
 	for i := range 1000 {                   // where they were
@@ -481,7 +483,7 @@ func TestImportRefusesEntries(t *testing.T) {
 	tab := holding(Config{Partitions: 1})
 	tab.layout.maxText = 40
 	rule := mustRule(t, per(5, time.Hour, limit.FixedWindow))
-	used := limit.Shipped{A: 1, B: int64(time.Hour), C: 2}
+	used := algorithm.Shipped{A: 1, B: int64(time.Hour), C: 2}
 	entry := func(name string) Entry {
 		return Entry{ID: on(tab, name, rule).ID, Name: []byte(name), Rule: rule, State: used}
 	}
@@ -494,7 +496,7 @@ func TestImportRefusesEntries(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 	for _, name := range []string{"a", "c"} {
-		if v := decide(t, tab, start, with(on(tab, name, rule), limit.Peek, 1)); v.Remaining != 3 {
+		if v := decide(t, tab, start, with(on(tab, name, rule), algorithm.Peek, 1)); v.Remaining != 3 {
 			t.Errorf("%q beside them: %+v", name, v)
 		}
 	}
@@ -512,8 +514,8 @@ func TestImportRefusesEntries(t *testing.T) {
 func TestImportUnderAnotherRule(t *testing.T) {
 	long, short := mustRule(t, per(100, time.Hour, limit.FixedWindow)), mustRule(t, per(10, time.Minute, limit.FixedWindow))
 	bucket := mustRule(t, per(10, time.Second, limit.TokenBucket))
-	used := func(r *limit.Rule, n int64) Entry {
-		s, _ := r.Take(limit.State{}, start, n)
+	used := func(r *algorithm.Rule, n int64) Entry {
+		s, _ := r.Take(algorithm.State{}, start, n)
 		e := Entry{Name: []byte("a"), Rule: r, State: r.Ship(s, start)}
 		e.ID = Seed(7).ID(e.Name)
 		return e
@@ -524,14 +526,14 @@ func TestImportUnderAnotherRule(t *testing.T) {
 	} {
 		tab := holding(Config{Partitions: 1})
 		imported(t, tab, 0, start, entries)
-		if v := decide(t, tab, start, with(on(tab, "a", long), limit.Peek, 1)); v.Remaining != 91 {
+		if v := decide(t, tab, start, with(on(tab, "a", long), algorithm.Peek, 1)); v.Remaining != 91 {
 			t.Errorf("%+v; want 91 left", v)
 		}
 		check(t, tab)
 	}
 	// Under both it is remembered until the same moment: all nodes choose alike.
 	wide := mustRule(t, per(200, time.Hour, limit.FixedWindow))
-	var kept []limit.RuleID
+	var kept []algorithm.RuleID
 	for _, entries := range [][]Entry{{used(long, 5), used(wide, 7)}, {used(wide, 7), used(long, 5)}} {
 		tab := holding(Config{Partitions: 1})
 		imported(t, tab, 0, start, entries)
@@ -557,8 +559,8 @@ func TestImportAtTheEdges(t *testing.T) {
 	if tab.Sweep(now, 1) != 1 {
 		t.Fatal("nothing was dropped")
 	}
-	imported(t, tab, 0, start, []Entry{{id, []byte("a"), rule, limit.Shipped{A: int64(5 * time.Second)}, 0, limit.Mark{}, Copied, nil, 0}})
-	if v := decide(t, tab, now, with(on(tab, "a", rule), limit.Peek, 1)); v.Remaining != 5 {
+	imported(t, tab, 0, start, []Entry{{id, []byte("a"), rule, algorithm.Shipped{A: int64(5 * time.Second)}, 0, algorithm.Mark{}, Copied, nil, 0}})
+	if v := decide(t, tab, now, with(on(tab, "a", rule), algorithm.Peek, 1)); v.Remaining != 5 {
 		t.Errorf("%+v; want 5 left, as sent", v)
 	}
 }
@@ -567,11 +569,11 @@ func TestImportAtTheEdges(t *testing.T) {
 // they come in, none of what was used is forgotten.
 func TestImportOfTwoRulesForgetsNothing(t *testing.T) {
 	small, large := mustRule(t, per(40, 5*time.Second, limit.TokenBucket)), mustRule(t, per(60, 5*time.Second, limit.TokenBucket))
-	for _, order := range [][]*limit.Rule{{small, large}, {large, small}} {
+	for _, order := range [][]*algorithm.Rule{{small, large}, {large, small}} {
 		tab := NewTable(Config{Partitions: 1})
 		tab.SetPhase(0, Acquiring)
 		for _, rule := range order {
-			used, _ := rule.Take(limit.State{}, start, min(50, rule.Capacity()))
+			used, _ := rule.Take(algorithm.State{}, start, min(50, rule.Capacity()))
 			e := Entry{ID: Seed(7).ID([]byte("k")), Name: []byte("k"), Rule: rule, State: rule.Ship(used, start)}
 			if err := tab.Import(0, start, []Entry{e}); err != nil {
 				t.Fatal(err)
@@ -579,7 +581,7 @@ func TestImportOfTwoRulesForgetsNothing(t *testing.T) {
 		}
 		tab.SetPhase(0, Holding)
 		c := on(tab, "k", large)
-		c.Mode = limit.Peek
+		c.Mode = algorithm.Peek
 		if v, err := answer(tab, start, c); err != nil || v.Remaining != 10 {
 			t.Errorf("50 of 60 are used, %d remain, %v", v.Remaining, err)
 		}

@@ -5,15 +5,16 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // start is when tests begin: away from the boundary of any usual window.
 const start = int64(1_700_000_007_000_000_000)
 
-func mustRule(t fataler, s limit.Spec) *limit.Rule {
+func mustRule(t fataler, s limit.Spec) *algorithm.Rule {
 	t.Helper()
-	r, err := limit.NewRule(s)
+	r, err := algorithm.NewRule(s)
 	if err != nil {
 		t.Fatalf("%v", err)
 	}
@@ -34,8 +35,8 @@ func holding(cfg Config) *Table {
 }
 
 // on is a charge of one unit to the counter with that name.
-func on(t *Table, name string, r *limit.Rule) *Call {
-	c := &Call{Charge: limit.Charge{Counter: []byte(name), Rule: r, Cost: 1}}
+func on(t *Table, name string, r *algorithm.Rule) *Call {
+	c := &Call{Charge: algorithm.Charge{Counter: []byte(name), Rule: r, Cost: 1}}
 	c.ID = Seed(7).ID(c.Counter)
 	c.Partition = int(c.ID.Hi % uint64(len(t.partitions)))
 	return c
@@ -57,7 +58,7 @@ const eachSlots = 512
 
 // each calls fn with every counter of a partition until it returns false. Like an
 // export it walks in chunks, and lets the lock go between them.
-func each(t *Table, p int, fn func(name []byte, rule *limit.Rule, s limit.State) bool) {
+func each(t *Table, p int, fn func(name []byte, rule *algorithm.Rule, s algorithm.State) bool) {
 	pt := &t.partitions[p]
 	goOn := true
 	for from, done := uint64(0), false; goOn && !done; {

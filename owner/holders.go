@@ -4,6 +4,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -17,7 +18,7 @@ type Hold struct {
 	// The rest is empty for one that is Settled.
 	ID    ID     // follows from the name; it does not travel
 	Name  []byte // read-only
-	Rule  *limit.Rule
+	Rule  *algorithm.Rule
 	Units int64
 	Age   time.Duration
 }
@@ -82,7 +83,7 @@ func (t *Table) importHold(p *partition, now int64, h *Hold) {
 		by.noteSettled(h.Serial)
 		return
 	}
-	if s, err := t.slotFor(p, now, &Call{ID: h.ID, Charge: limit.Charge{Counter: h.Name, Rule: h.Rule}}, beyondBound); err == nil {
+	if s, err := t.slotFor(p, now, &Call{ID: h.ID, Charge: algorithm.Charge{Counter: h.Name, Rule: h.Rule}}, beyondBound); err == nil {
 		t.allowOverdraft(p, s, now, h.Units)
 		p.audited = p.audited && h.Rule.Scope != limit.ScopeGlobal
 		rule := t.rules.at(s.rule.number())

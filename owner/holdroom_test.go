@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -14,16 +15,16 @@ import (
 type crowd struct{ *desk }
 
 func newCrowd(memory int64) crowd {
-	rule, _ := limit.NewRule(limit.Spec{Algorithm: limit.Concurrency, Limit: 100_000})
+	rule, _ := algorithm.NewRule(limit.Spec{Algorithm: limit.Concurrency, Limit: 100_000})
 	d := newDesk(rule)
 	d.memory.max = memory
 	return crowd{d}
 }
 
-func (c crowd) call(counter string, kind limit.HoldKind) *Call {
+func (c crowd) call(counter string, kind algorithm.HoldKind) *Call {
 	c.serial++
-	charge := limit.Charge{Counter: []byte(counter), Rule: c.rule, Cost: 1, Mode: limit.Take}
-	charge.Hold = limit.HoldRef{Holder: 7, Serial: c.serial, Kind: kind}
+	charge := algorithm.Charge{Counter: []byte(counter), Rule: c.rule, Cost: 1, Mode: algorithm.Take}
+	charge.Hold = algorithm.HoldRef{Holder: 7, Serial: c.serial, Kind: kind}
 	return &Call{ID: Seed(1).ID(charge.Counter), Charge: charge}
 }
 
@@ -39,7 +40,7 @@ func (c crowd) decide(t *testing.T, call *Call) (v limit.Verdict) {
 func (c crowd) fill(t *testing.T, counter string) (holds int) {
 	t.Helper()
 	for ; ; holds++ {
-		if v := c.decide(t, c.call(counter, limit.Exact)); !v.Allowed {
+		if v := c.decide(t, c.call(counter, algorithm.Exact)); !v.Allowed {
 			if v.Reason != limit.TooManyHolds {
 				t.Fatalf("%+v after %d holds", v, holds)
 			}
@@ -65,12 +66,12 @@ func TestHoldsLeaveMemoryForOtherHoldsAndForCounters(t *testing.T) {
 		t.Errorf("all holds take %d bytes", held)
 	}
 
-	another := c.call("first", limit.Exact)
+	another := c.call("first", algorithm.Exact)
 	if v := c.decide(t, another); v.Allowed || v.Reason != limit.TooManyHolds {
 		t.Errorf("another hold gets %+v", v)
 	}
 	before := c.Stats().Holds
-	c.decide(t, c.call("first", limit.Resumed))
+	c.decide(t, c.call("first", algorithm.Resumed))
 	c.ImportHolds(0, c.now, []Hold{{Holder: 8, Serial: 1, State: Running, ID: another.ID, Name: another.Counter, Rule: c.rule, Units: 1}})
 	if got := c.Stats().Holds - before; got != 2 {
 		t.Errorf("%d of 2 running requests were entered", got)
@@ -84,7 +85,7 @@ func TestHoldsLeaveMemoryForOtherHoldsAndForCounters(t *testing.T) {
 func TestALargeConcurrencyLimitFitsTheDefaultMemory(t *testing.T) {
 	c := newCrowd(DefaultMemory)
 	for i := range c.rule.Limit {
-		if v := c.decide(t, c.call("everyone", limit.Exact)); !v.Allowed {
+		if v := c.decide(t, c.call("everyone", algorithm.Exact)); !v.Allowed {
 			t.Fatalf("%+v after %d holds", v, i)
 		}
 	}
@@ -92,7 +93,7 @@ func TestALargeConcurrencyLimitFitsTheDefaultMemory(t *testing.T) {
 
 func TestCountersThatFillTheMemoryLeaveRoomForHolds(t *testing.T) {
 	c := newCrowd(1 << 20)
-	c.decide(t, c.call("known", limit.Exact))
+	c.decide(t, c.call("known", algorithm.Exact))
 	c.memory.add(2 << 20)
 	if holds := c.fill(t, "known"); holds < 50 {
 		t.Errorf("only %d holds fit", holds)
@@ -119,7 +120,7 @@ func TestHoldsAreCountedAtTheirRealSize(t *testing.T) {
 			}
 		}
 		for i := range 30_000 {
-			c.decide(t, c.call(fmt.Sprint(i%counters), limit.Exact))
+			c.decide(t, c.call(fmt.Sprint(i%counters), algorithm.Exact))
 		}
 		compare("30,000 running")
 		for i := range 27_000 {

@@ -4,7 +4,7 @@ import (
 	"math"
 	"math/bits"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 )
 
 // holds are the holds of a partition's counters. Each of these counters has a slot, which stays while it has any.
@@ -32,7 +32,7 @@ type holder struct {
 }
 
 type hold struct {
-	limit.Held
+	algorithm.Held
 	id    ID
 	state HoldState
 }
@@ -55,7 +55,7 @@ type heldSum struct {
 
 // carried returns h as it counts after the last change of its counter's window. Holds are adjusted when they
 // fade or end, because finding the holds of one counter takes a scan of the whole partition.
-func (sum heldSum) carried(rule *limit.Rule, h limit.Held) limit.Held {
+func (sum heldSum) carried(rule *algorithm.Rule, h algorithm.Held) algorithm.Held {
 	if sum.moved == 0 {
 		return h
 	}

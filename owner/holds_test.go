@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -17,13 +18,13 @@ const (
 	heldWindow = 10 * time.Second
 )
 
-func reservable() (all []*limit.Rule) {
+func reservable() (all []*algorithm.Rule) {
 	for _, spec := range []limit.Spec{
 		{Algorithm: limit.TokenBucket}, {Algorithm: limit.LeakyBucket, Burst: heldLimit - 1, Police: true},
 		{Algorithm: limit.FixedWindow}, {Algorithm: limit.SlidingWindowLog}, {Algorithm: limit.SlidingWindowCounter},
 	} {
 		spec.Limit, spec.Window = heldLimit, heldWindow
-		r, _ := limit.NewRule(spec)
+		r, _ := algorithm.NewRule(spec)
 		all = append(all, r)
 	}
 	return all
@@ -32,21 +33,21 @@ func reservable() (all []*limit.Rule) {
 // desk is one counter of a table, and one holder.
 type desk struct {
 	*Table
-	rule   *limit.Rule
+	rule   *algorithm.Rule
 	now    int64
 	serial uint64
 }
 
-func newDesk(rule *limit.Rule) *desk {
+func newDesk(rule *algorithm.Rule) *desk {
 	d := &desk{Table: NewTable(Config{Partitions: 1}), rule: rule, now: 1000 * int64(heldWindow)}
 	d.SetPhase(0, Holding)
 	return d
 }
 
-func (d *desk) ask(mode limit.Mode, cost int64, kind limit.HoldKind, serial uint64) (v limit.Verdict) {
-	c := Call{ID: Seed(1).ID([]byte("c")), Charge: limit.Charge{Counter: []byte("c"), Rule: d.rule, Cost: cost, Mode: mode}}
-	if kind != limit.NoHold {
-		c.Hold = limit.HoldRef{Holder: 7, Serial: serial, Kind: kind}
+func (d *desk) ask(mode algorithm.Mode, cost int64, kind algorithm.HoldKind, serial uint64) (v limit.Verdict) {
+	c := Call{ID: Seed(1).ID([]byte("c")), Charge: algorithm.Charge{Counter: []byte("c"), Rule: d.rule, Cost: cost, Mode: mode}}
+	if kind != algorithm.NoHold {
+		c.Hold = algorithm.HoldRef{Holder: 7, Serial: serial, Kind: kind}
 	}
 	if err := d.Decide(d.now, &c, &v); err != nil {
 		panic(err)
@@ -54,13 +55,15 @@ func (d *desk) ask(mode limit.Mode, cost int64, kind limit.HoldKind, serial uint
 	return v
 }
 
-func (d *desk) reserve(cost int64, kind limit.HoldKind) (limit.Verdict, uint64) {
+func (d *desk) reserve(cost int64, kind algorithm.HoldKind) (limit.Verdict, uint64) {
 	d.serial++
-	return d.ask(limit.Take, cost, kind, d.serial), d.serial
+	return d.ask(algorithm.Take, cost, kind, d.serial), d.serial
 }
 
-func (d *desk) settle(serial uint64, cost int64) { d.ask(limit.Settle, cost, limit.Exact, serial) }
-func (d *desk) look() limit.Verdict              { return d.ask(limit.Peek, 1, limit.NoHold, 0) }
+func (d *desk) settle(serial uint64, cost int64) {
+	d.ask(algorithm.Settle, cost, algorithm.Exact, serial)
+}
+func (d *desk) look() limit.Verdict { return d.ask(algorithm.Peek, 1, algorithm.NoHold, 0) }
 
 func (d *desk) pass(t time.Duration, tend bool) {
 	if d.now += int64(t); tend {
@@ -94,19 +97,19 @@ func (d *desk) play(t *rapid.T, over bool) (calls []call) {
 			d.pass(time.Duration(rapid.Int64Range(0, 12_000).Draw(t, "ms"))*time.Millisecond, rapid.Bool().Draw(t, "tend"))
 		},
 		"check": func(t *rapid.T) {
-			if cost := rapid.Int64Range(1, 40).Draw(t, "cost"); d.ask(limit.Take, cost, limit.NoHold, 0).Allowed {
+			if cost := rapid.Int64Range(1, 40).Draw(t, "cost"); d.ask(algorithm.Take, cost, algorithm.NoHold, 0).Allowed {
 				calls = append(calls, call{at: d.now, cost: cost})
 			}
 		},
 		"reserve": func(t *rapid.T) {
 			before := d.look()
-			left, kind, cost := before.Remaining, rapid.SampledFrom([]limit.HoldKind{limit.Exact, limit.Guess}).Draw(t, "kind"), rapid.Int64Range(1, 120).Draw(t, "cost")
+			left, kind, cost := before.Remaining, rapid.SampledFrom([]algorithm.HoldKind{algorithm.Exact, algorithm.Guess}).Draw(t, "kind"), rapid.Int64Range(1, 120).Draw(t, "cost")
 			v, serial := d.reserve(cost, kind)
-			takesTheRest := kind == limit.Guess && before.InUse == 0 && left > 0
+			takesTheRest := kind == algorithm.Guess && before.InUse == 0 && left > 0
 			if v.Allowed != (cost <= left || takesTheRest) || v.Allowed && v.Held != min(cost, left) {
 				t.Fatalf("law 4: %+v for %d, with %d left", v, cost, left)
 			}
-			if kind == limit.Guess && !v.Allowed && left > 0 && (v.Reason != limit.InUse || v.RetryAfter != 0) {
+			if kind == algorithm.Guess && !v.Allowed && left > 0 && (v.Reason != limit.InUse || v.RetryAfter != 0) {
 				t.Fatalf("%+v, although the end of the running requests would admit it", v)
 			}
 			if most := v.Held; v.Allowed {
@@ -136,7 +139,7 @@ func everyReservable(t *testing.T, law func(*rapid.T, *desk)) {
 
 func TestLawThePlainRuleAdmitsAllTrueCosts(t *testing.T) {
 	everyReservable(t, func(t *rapid.T, d *desk) {
-		var s limit.State
+		var s algorithm.State
 		for _, c := range d.play(t, false) {
 			var v limit.Verdict
 			if s, v = d.rule.Take(s, c.at, c.cost); !v.Allowed && c.cost > 0 {
@@ -165,7 +168,7 @@ func TestLawWhenAllIsSettledNothingStays(t *testing.T) {
 func TestACostBeyondTheHoldIsChargedBeyondTheLimit(t *testing.T) {
 	for _, rule := range reservable() {
 		d := newDesk(rule)
-		_, serial := d.reserve(10, limit.Guess)
+		_, serial := d.reserve(10, algorithm.Guess)
 		d.settle(serial, limit.MaxCost)
 		if v := d.look(); v.Allowed || v.Reason != limit.NoReason || v.RetryAfter < heldWindow || v.RetryAfter > 2*heldWindow {
 			t.Errorf("%v: %+v", rule.Algorithm, v)
@@ -177,7 +180,7 @@ func TestACostBeyondTheHoldIsChargedBeyondTheLimit(t *testing.T) {
 func TestALongCallLapses(t *testing.T) {
 	for _, rule := range reservable() {
 		d := newDesk(rule)
-		_, serial := d.reserve(heldLimit, limit.Exact)
+		_, serial := d.reserve(heldLimit, algorithm.Exact)
 		if v := d.look(); v.Reason != limit.InUse || v.RetryAfter != 0 || v.InUse != heldLimit {
 			t.Errorf("%v: %+v", rule.Algorithm, v)
 		}
@@ -191,8 +194,8 @@ func TestALongCallLapses(t *testing.T) {
 	}
 }
 
-func slots3() *limit.Rule {
-	r, _ := limit.NewRule(limit.Spec{Algorithm: limit.Concurrency, Limit: 3})
+func slots3() *algorithm.Rule {
+	r, _ := algorithm.NewRule(limit.Spec{Algorithm: limit.Concurrency, Limit: 3})
 	return r
 }
 
@@ -230,19 +233,19 @@ func TestLawMergingHoldsIsAUnion(t *testing.T) {
 func TestAnAskThatComesTwiceTakesOneSlot(t *testing.T) {
 	d := newDesk(slots3())
 	for range 2 {
-		if v := d.ask(limit.Take, 1, limit.Exact, 1); !v.Allowed || v.Held != 1 || v.InUse != 1 || v.Remaining != 2 {
+		if v := d.ask(algorithm.Take, 1, algorithm.Exact, 1); !v.Allowed || v.Held != 1 || v.InUse != 1 || v.Remaining != 2 {
 			t.Errorf("%+v", v)
 		}
 	}
 	d.settle(1, 0)
-	if v := d.ask(limit.Take, 1, limit.Exact, 1); v.Allowed {
+	if v := d.ask(algorithm.Take, 1, algorithm.Exact, 1); v.Allowed {
 		t.Errorf("after its end: %+v", v)
 	}
 	for range 2 {
 		d.pass(time.Second, true)
 		d.CompareHolds(d.now, 7, nil)
 	}
-	d.ask(limit.Take, 1, limit.Exact, 1) // it comes when its end is forgotten
+	d.ask(algorithm.Take, 1, algorithm.Exact, 1) // it comes when its end is forgotten
 	if differing := d.CompareHolds(d.now, 7, nil); len(differing) != 1 {
 		t.Errorf("the owner has a slot that its holder has not, and %v differ", differing)
 	}
@@ -259,39 +262,39 @@ func TestWhatWasBeingAskedForIsJudgedWhenItComes(t *testing.T) {
 	}
 	holds[3].State = Doubtful
 	d.ImportHolds(0, d.now, holds)
-	if v := d.ask(limit.Take, 1, limit.Exact, 4); v.Allowed || v.Reason != limit.InUse {
+	if v := d.ask(algorithm.Take, 1, algorithm.Exact, 4); v.Allowed || v.Reason != limit.InUse {
 		t.Errorf("three others run: %+v", v)
 	}
-	if d.settle(1, 0); !d.ask(limit.Take, 1, limit.Exact, 4).Allowed || d.look().InUse != 3 {
+	if d.settle(1, 0); !d.ask(algorithm.Take, 1, algorithm.Exact, 4).Allowed || d.look().InUse != 3 {
 		t.Errorf("two others run: %+v", d.look())
 	}
 }
 
 func TestAPlainCheckTakesNoSlot(t *testing.T) {
 	d := newDesk(slots3())
-	if v := d.ask(limit.Take, 1, limit.NoHold, 0); !v.Allowed || d.Stats().Counters != 0 {
+	if v := d.ask(algorithm.Take, 1, algorithm.NoHold, 0); !v.Allowed || d.Stats().Counters != 0 {
 		t.Errorf("%+v, %+v", v, d.Stats())
 	}
 	for range 3 {
-		d.reserve(1, limit.Exact)
+		d.reserve(1, algorithm.Exact)
 	}
-	if v := d.ask(limit.Take, 1, limit.NoHold, 0); v.Allowed || v.Reason != limit.InUse || v.InUse != 3 {
+	if v := d.ask(algorithm.Take, 1, algorithm.NoHold, 0); v.Allowed || v.Reason != limit.InUse || v.InUse != 3 {
 		t.Errorf("%+v", v)
 	}
-	if v, _ := d.reserve(1, limit.Resumed); !v.Allowed || v.InUse != 4 {
+	if v, _ := d.reserve(1, algorithm.Resumed); !v.Allowed || v.InUse != 4 {
 		t.Errorf("a request that runs already: %+v", v)
 	}
 }
 
 func TestHoldsTakeTheirTurnsInAQueue(t *testing.T) {
-	rule, _ := limit.NewRule(limit.Spec{Algorithm: limit.LeakyBucket, Limit: 1, Window: time.Second, Burst: 5})
+	rule, _ := algorithm.NewRule(limit.Spec{Algorithm: limit.LeakyBucket, Limit: 1, Window: time.Second, Burst: 5})
 	d := newDesk(rule)
 	for turn := range time.Duration(3) {
-		if v, _ := d.reserve(1, limit.Exact); v.Delay != turn*time.Second {
+		if v, _ := d.reserve(1, algorithm.Exact); v.Delay != turn*time.Second {
 			t.Errorf("%d: %+v", turn, v)
 		}
 	}
-	if v := d.ask(limit.Take, 1, limit.NoHold, 0); v.Delay != 3*time.Second {
+	if v := d.ask(algorithm.Take, 1, algorithm.NoHold, 0); v.Delay != 3*time.Second {
 		t.Errorf("a plain check: %+v", v)
 	}
 }
@@ -309,9 +312,9 @@ func TestAGroupThatNamesACounterTwiceHoldsBothEstimates(t *testing.T) {
 	d := newDesk(reservable()[0])
 	calls, results := make([]Call, 2), make([]Result, 2)
 	for i := range calls {
-		ref := limit.HoldRef{Holder: 7, Serial: uint64(i + 1), Kind: limit.Guess}
+		ref := algorithm.HoldRef{Holder: 7, Serial: uint64(i + 1), Kind: algorithm.Guess}
 		calls[i] = Call{ID: Seed(1).ID([]byte("c")), Joined: i > 0}
-		calls[i].Charge = limit.Charge{Counter: []byte("c"), Rule: d.rule, Cost: 60, Hold: ref, Mode: limit.Take}
+		calls[i].Charge = algorithm.Charge{Counter: []byte("c"), Rule: d.rule, Cost: 60, Hold: ref, Mode: algorithm.Take}
 	}
 	d.DecideFrame(d.now, calls, results)
 	if results[0].Verdict.Held != 60 || results[1].Verdict.Held != 40 {

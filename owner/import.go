@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -153,11 +154,11 @@ func (t *Table) receive(p *partition, now int64, e *Entry) error {
 // mergeState merges a state into the counter's own. If they were counted under
 // different rules, the merged one is counted under the rule that can express more: a
 // bucket cannot be more than empty, so that a charge could be lost under the other.
-func (t *Table) mergeState(p *partition, now int64, s *slot, theirs *limit.Rule, state limit.State) {
+func (t *Table) mergeState(p *partition, now int64, s *slot, theirs *algorithm.Rule, state algorithm.State) {
 	ours := t.rules.at(s.rule.number())
 	own, log, rule := p.state(s, ours), logOf(s, ours), ours
-	if limit.BothStartAtFirstRequest(ours, theirs) && ours.Window != theirs.Window {
-		merged, underTheirs := limit.MergeWindows(ours, own, theirs, state, now)
+	if algorithm.BothStartAtFirstRequest(ours, theirs) && ours.Window != theirs.Window {
+		merged, underTheirs := algorithm.MergeWindows(ours, own, theirs, state, now)
 		if underTheirs {
 			rule = theirs
 			t.relabel(p, s, now, rule)
@@ -178,7 +179,7 @@ func (t *Table) mergeState(p *partition, now int64, s *slot, theirs *limit.Rule,
 
 // outlasts says whether a, counted under ra, rather than b is to keep its rule. It says
 // the same of the two on every node, whichever came first.
-func outlasts(ra *limit.Rule, a limit.State, rb *limit.Rule, b limit.State, now int64) bool {
+func outlasts(ra *algorithm.Rule, a algorithm.State, rb *algorithm.Rule, b algorithm.State, now int64) bool {
 	if ra.ID() == rb.ID() {
 		return false
 	}

@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -15,7 +16,7 @@ import (
 func TestImportOfMany(t *testing.T) {
 	longtest.Skip(t)
 	rapid.Check(t, func(t *rapid.T) {
-		rule, err := limit.NewRule(per(1000, time.Hour, limit.FixedWindow))
+		rule, err := algorithm.NewRule(per(1000, time.Hour, limit.FixedWindow))
 		if err != nil {
 			t.Fatal(err)
 		}

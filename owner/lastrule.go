@@ -3,7 +3,7 @@ package owner
 import (
 	"slices"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 )
 
 // A denial changes nothing, so a counter keeps the rule of its latest charge. After a customer has moved to a lower
@@ -16,14 +16,14 @@ const maxOtherDenials = 8
 // An otherDenial is a denial under another rule than the counter's.
 type otherDenial struct {
 	id      ID
-	rule    *limit.Rule
+	rule    *algorithm.Rule
 	at      int64
 	counter counterSummary // at the time of the denial
 }
 
 // A counterSummary changes whenever its counter is charged or refunded.
 type counterSummary struct {
-	rule    limit.RuleID
+	rule    algorithm.RuleID
 	freshAt int64
 	used    int64
 }
@@ -36,7 +36,7 @@ func (t *Table) summaryOf(p *partition, s *slot, at int64) counterSummary {
 
 // noteDenyingRule remembers the rule of a call that was denied, if the counter has another rule.
 func (t *Table) noteDenyingRule(p *partition, now int64, c *Call) {
-	if c.Mode != limit.Take {
+	if c.Mode != algorithm.Take {
 		return
 	}
 	at, found := p.find(c.ID)
@@ -54,7 +54,7 @@ func (t *Table) noteDenyingRule(p *partition, now int64, c *Call) {
 }
 
 // lastRule returns the rule of a counter's latest charge, or of a later denial.
-func (t *Table) lastRule(p *partition, s *slot) *limit.Rule {
+func (t *Table) lastRule(p *partition, s *slot) *algorithm.Rule {
 	for _, d := range p.otherDenials {
 		if d.id == s.id && d.counter == t.summaryOf(p, s, d.at) {
 			return d.rule

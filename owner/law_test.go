@@ -9,9 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"pgregory.net/rapid"
+
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
-	"pgregory.net/rapid"
 )
 
 // model is the obvious table: nothing is ever dropped, packed or bounded.
@@ -22,8 +24,8 @@ type model struct {
 
 type modelled struct {
 	partition int
-	rule      *limit.Rule
-	limit.State
+	rule      *algorithm.Rule
+	algorithm.State
 }
 
 func (m *model) decide(now int64, c *Call) (limit.Verdict, error) {
@@ -32,7 +34,7 @@ func (m *model) decide(now int64, c *Call) (limit.Verdict, error) {
 	}
 	s, ok := m.state[string(c.Counter)]
 	if !ok {
-		s = modelled{c.Partition, c.Rule, limit.State{}}
+		s = modelled{c.Partition, c.Rule, algorithm.State{}}
 	}
 	state := s.State
 	state.Log = slices.Clone(state.Log)
@@ -43,7 +45,7 @@ func (m *model) decide(now int64, c *Call) (limit.Verdict, error) {
 	case c.Rule.ApplyCarried(s.rule, &c.Charge, &state, &v, now):
 		s.rule = c.Rule
 	}
-	if ok || v.Allowed && c.Mode == limit.Take {
+	if ok || v.Allowed && c.Mode == algorithm.Take {
 		m.state[string(c.Counter)] = modelled{c.Partition, s.rule, state}
 	}
 	return v, nil
@@ -55,7 +57,7 @@ func (m *model) leave(p int) {
 }
 
 // rulesFor lists, for each algorithm, rules that one counter may be under in turn.
-func rulesFor(t testing.TB) [][]*limit.Rule {
+func rulesFor(t testing.TB) [][]*algorithm.Rule {
 	specs := [][]limit.Spec{
 		{{Algorithm: limit.TokenBucket, Limit: 10, Window: time.Second, Burst: 3}, {Algorithm: limit.TokenBucket, Limit: 7, Window: time.Second}},
 		{{Algorithm: limit.LeakyBucket, Limit: 5, Window: time.Second, Burst: 4}, {Algorithm: limit.LeakyBucket, Limit: 5, Window: time.Second, Burst: 9}},
@@ -63,7 +65,7 @@ func rulesFor(t testing.TB) [][]*limit.Rule {
 		{per(5, time.Second, limit.SlidingWindowLog), per(7, time.Second, limit.SlidingWindowLog), per(40, 2*time.Second, limit.SlidingWindowLog), per(3, time.Second, limit.SlidingWindowLog)},
 		{per(6, time.Second, limit.SlidingWindowCounter), per(20, 2*time.Second, limit.SlidingWindowCounter)},
 	}
-	rules := make([][]*limit.Rule, len(specs))
+	rules := make([][]*algorithm.Rule, len(specs))
 	for i := range specs {
 		for _, s := range specs[i] {
 			rules[i] = append(rules[i], mustRule(t, s))
@@ -80,7 +82,7 @@ func (m *model) compare(t *rapid.T, now int64, c *Call, got limit.Verdict, err e
 	fresh := !existed || before.rule.FreshAt(before.State) <= now
 	before.Log = slices.Clone(before.Log)
 	want, wantErr := m.decide(now, c)
-	if err == ErrFull && fresh && c.Mode == limit.Take && want.Allowed {
+	if err == ErrFull && fresh && c.Mode == algorithm.Take && want.Allowed {
 		m.state[string(c.Counter)] = before
 		if !existed {
 			delete(m.state, string(c.Counter))
@@ -96,7 +98,7 @@ func (m *model) compare(t *rapid.T, now int64, c *Call, got limit.Verdict, err e
 func (m *model) list(t *rapid.T, tab *Table, now int64) {
 	listed := map[string]bool{}
 	for p := range tab.partitions {
-		each(tab, p, func(name []byte, r *limit.Rule, s limit.State) bool {
+		each(tab, p, func(name []byte, r *algorithm.Rule, s algorithm.State) bool {
 			want, ok := m.state[string(name)]
 			if !ok || listed[string(name)] {
 				t.Fatalf("%q is listed, but is not there or was listed before", name)
@@ -116,14 +118,14 @@ func (m *model) list(t *rapid.T, tab *Table, now int64) {
 }
 
 // equal compares what states say, not where in its ring a log begins.
-func equal(a, b limit.State, r *limit.Rule) bool {
+func equal(a, b algorithm.State, r *algorithm.Rule) bool {
 	if !keepsLog(r) {
 		return a.A == b.A && a.B == b.B && a.C == b.C
 	}
 	return a.A == b.A && slices.Equal(stamps(a), stamps(b))
 }
 
-func stamps(s limit.State) (list []limit.Stamp) {
+func stamps(s algorithm.State) (list []algorithm.Stamp) {
 	for i := range s.C {
 		list = append(list, s.Log[(s.B+i)%int64(len(s.Log))])
 	}
@@ -221,7 +223,7 @@ func (m *model) copy(t *rapid.T, tab *Table, now int64, c *copying) *copying {
 // verdicts are those of a map that drops nothing.
 func TestTableEqualsMap(t *testing.T) {
 	longtest.Checks(t, 20)
-	allRules := append(rulesFor(t), []*limit.Rule{
+	allRules := append(rulesFor(t), []*algorithm.Rule{
 		mustRule(t, per(100, time.Second, limit.SlidingWindow)),
 		mustRule(t, per(30, 2*time.Second, limit.SlidingWindow)),
 		mustRule(t, per(100, time.Second, limit.SlidingWindowCounter)),
@@ -230,7 +232,7 @@ func TestTableEqualsMap(t *testing.T) {
 	shortLogs := slices.Clone(allRules)
 	for i, rules := range shortLogs {
 		if a := rules[0].Algorithm; keepsLog(rules[0]) {
-			shortLogs[i] = []*limit.Rule{mustRule(t, per(minStamps, time.Second, a)), mustRule(t, per(3, 2*time.Second, a))}
+			shortLogs[i] = []*algorithm.Rule{mustRule(t, per(minStamps, time.Second, a)), mustRule(t, per(3, 2*time.Second, a))}
 		}
 	}
 	forever := mustRule(t, per(5, 10_000*time.Hour, limit.FixedWindow))
@@ -250,7 +252,7 @@ func TestTableEqualsMap(t *testing.T) {
 			i := rapid.IntRange(0, keys-1).Draw(t, "key")
 			c := on(tab, key(i), rapid.SampledFrom(rules[i%len(rules)]).Draw(t, "rule"))
 			c.Cost = rapid.SampledFrom([]int64{1, 1, 1, 1, 1, 2, 4, 9}).Draw(t, "cost")
-			c.Mode = rapid.SampledFrom([]limit.Mode{limit.Take, limit.Take, limit.Take, limit.Peek, limit.Refund}).Draw(t, "mode")
+			c.Mode = rapid.SampledFrom([]algorithm.Mode{algorithm.Take, algorithm.Take, algorithm.Take, algorithm.Peek, algorithm.Refund}).Draw(t, "mode")
 			return c
 		}
 		t.Repeat(map[string]func(*rapid.T){

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/borrow"
 )
@@ -88,7 +89,7 @@ func (t *Table) renew(p *partition, s *slot, now int64, c *Call, r *borrow.Reque
 	if r.Owed == 0 { // a region that owes units is served first
 		c.Rule.BesideLent(&v, now, 1, ls.claimed(now))
 	}
-	l.until = now + limit.LeaseTicks*int64(tick)
+	l.until = now + algorithm.LeaseTicks*int64(tick)
 	if old := t.rules.at(s.rule.number()); l.region && old.Algorithm == c.Rule.Algorithm && old.Window == c.Rule.Window && v.Remaining > ls.held() {
 		t.carry(p, s, now, c.Rule) // no check of this region may come to do it
 	}
@@ -107,14 +108,14 @@ func (t *Table) renew(p *partition, s *slot, now int64, c *Call, r *borrow.Reque
 }
 
 // look returns the verdict of a Peek of one unit, beside what requests hold, and whatever is lent.
-func (t *Table) look(p *partition, s *slot, now int64, rule *limit.Rule) (v limit.Verdict) {
-	t.decideSlot(p, now, s, &Call{Charge: limit.Charge{Rule: rule, Cost: 1, Mode: limit.Peek}}, &v)
+func (t *Table) look(p *partition, s *slot, now int64, rule *algorithm.Rule) (v limit.Verdict) {
+	t.decideSlot(p, now, s, &Call{Charge: algorithm.Charge{Rule: rule, Cost: 1, Mode: algorithm.Peek}}, &v)
 	rule.BesideHeld(&v, 1, p.inUse(s.id))
 	return v
 }
 
 // carry brings a counter under a rule that would admit something of it.
-func (t *Table) carry(p *partition, s *slot, now int64, to *limit.Rule) {
+func (t *Table) carry(p *partition, s *slot, now int64, to *algorithm.Rule) {
 	if old := t.rules.at(s.rule.number()); old.ID() != to.ID() {
 		state, log := to.Carry(old, p.state(s, old), now), logOf(s, old)
 		t.relabel(p, s, now, to)
@@ -130,7 +131,7 @@ func (l *loan) precedes(r *borrow.Request) bool {
 // more returns how much l gets on top of what it has left, of a counter that the algorithm leaves so much
 // room. A region may have half of what is free, on top of what its requests hold. No node gets over twice an equal
 // part of what is lendable to nodes, so that each has some.
-func (ls loans) more(l *loan, rule *limit.Rule, r *borrow.Request, room int64) int64 {
+func (ls loans) more(l *loan, rule *algorithm.Rule, r *borrow.Request, room int64) int64 {
 	has, want := l.right-l.spent, r.Want
 	if l.region {
 		spare := max(0, has-r.Held)
@@ -146,7 +147,7 @@ func (ls loans) more(l *loan, rule *limit.Rule, r *borrow.Request, room int64) i
 	}
 	lendable := rule.Lendable(room)
 	more := min(want-has, 2*lendable/nodes-has, lendable-theirs)
-	if has+more < limit.MinLease {
+	if has+more < algorithm.MinLease {
 		return 0
 	}
 	return max(0, more)
@@ -210,7 +211,7 @@ func (t *Table) settle(p *partition, s *slot, now, units int64) {
 // overdrawn it meanwhile, so that they become a debt.
 func (t *Table) chargeLent(p *partition, s *slot, now, units int64) {
 	if t.rules.at(s.rule.number()).IsPart() {
-		t.spend(p, s, now, limit.Held{}, units)
+		t.spend(p, s, now, algorithm.Held{}, units)
 	} else {
 		t.settle(p, s, now, units)
 	}
@@ -221,10 +222,10 @@ func (t *Table) chargeLent(p *partition, s *slot, now, units int64) {
 // too early ends too early. So the receiver takes the units out again, and holds them for as long as a lease can last.
 
 // withHeld returns a copy of a state in which so many units more are charged.
-func withHeld(rule *limit.Rule, state limit.State, now, held int64) limit.State {
+func withHeld(rule *algorithm.Rule, state algorithm.State, now, held int64) algorithm.State {
 	state.Log = slices.Clone(state.Log)
 	if rule.IsPart() { // as in chargeLent
-		return rule.Spend(state, now, limit.Held{}, held)
+		return rule.Spend(state, now, algorithm.Held{}, held)
 	}
 	rule.Settle(&state, now, held)
 	return state
@@ -266,7 +267,7 @@ func (t *Table) trimInherited(p *partition, s *slot, now, added int64) {
 // trimCopy keeps a merge from counting this node's loans twice. A copy from a disk records lent units as ordinary
 // charges. If the copy's usage plus the current loans exceeds the region's share, trimCopy removes the excess from
 // the copy. A copy that exceeds the share on its own shows a real debt, and is returned unchanged.
-func (t *Table) trimCopy(p *partition, s *slot, now int64, rule *limit.Rule, state limit.State) limit.State {
+func (t *Table) trimCopy(p *partition, s *slot, now int64, rule *algorithm.Rule, state algorithm.State) algorithm.State {
 	share := t.rules.at(s.rule.number())
 	if !share.IsPart() || share.Used(rule, state, now) > share.Capacity() {
 		return state
@@ -281,9 +282,9 @@ func (t *Table) trimCopy(p *partition, s *slot, now int64, rule *limit.Rule, sta
 		return state
 	}
 	// The loans may be in the previous window, where a unit weighs less than 1. Find the least refund that is enough.
-	refundPrevious := func(units int) limit.State {
+	refundPrevious := func(units int) algorithm.State {
 		trimmed := state
-		rule.Apply(&limit.Charge{Mode: limit.Refund, Cost: int64(units), Age: rule.Window}, &trimmed, new(limit.Verdict), now)
+		rule.Apply(&algorithm.Charge{Mode: algorithm.Refund, Cost: int64(units), Age: rule.Window}, &trimmed, new(limit.Verdict), now)
 		return trimmed
 	}
 	enough := func(units int) bool { return share.Used(rule, refundPrevious(units), now) <= fits }

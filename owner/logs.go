@@ -4,7 +4,7 @@ import (
 	"math/bits"
 	"unsafe"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 )
 
 // logs holds the logs of a partition's counters, each in a block. The blocks of a class have the same size, and stand
@@ -14,7 +14,7 @@ import (
 // A block is either packed (see packedlog.go), or is a ring buffer that the algorithm changes in place.
 type logs struct {
 	classes  []class
-	unpacked []limit.Stamp // the buffer for the packed log that was read last
+	unpacked []algorithm.Stamp // the buffer for the packed log that was read last
 }
 
 // class keeps its blocks in chunks, because one large array would have to be
@@ -25,7 +25,7 @@ type class struct {
 }
 
 type chunk struct {
-	stamps []limit.Stamp
+	stamps []algorithm.Stamp
 	owners []ID // the counter of each block
 }
 
@@ -40,11 +40,11 @@ const (
 	firstRing   = firstPacked + maxPacked/minStamps
 
 	minStamps = 4 // no log is shortened further, so that its error stays within half of its usage
-	maxPacked = limit.MaxExact
+	maxPacked = algorithm.MaxExact
 )
 
 const (
-	stampSize = int64(unsafe.Sizeof(limit.Stamp{}))
+	stampSize = int64(unsafe.Sizeof(algorithm.Stamp{}))
 	ownerSize = int64(unsafe.Sizeof(ID{}))
 	chunkSize = int64(unsafe.Sizeof(chunk{}))
 )
@@ -109,7 +109,7 @@ func (l *logs) place(b block) (*chunk, int) {
 }
 
 // at returns the memory of a block. An append to it cannot reach the next block.
-func (l *logs) at(b block) []limit.Stamp {
+func (l *logs) at(b block) []algorithm.Stamp {
 	if b == 0 {
 		return nil
 	}
@@ -164,7 +164,7 @@ func (l *logs) allocate(id ID, shape block) block {
 	c := &l.classes[shape.class()]
 	if l.need(shape) > 0 {
 		blocks := 1 << shape.shared()
-		c.chunks = append(c.chunks, chunk{make([]limit.Stamp, blocks*shape.size()), make([]ID, blocks)})
+		c.chunks = append(c.chunks, chunk{make([]algorithm.Stamp, blocks*shape.size()), make([]ID, blocks)})
 	}
 	b := newBlock(shape.class(), c.blocks)
 	c.blocks++

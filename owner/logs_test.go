@@ -5,8 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/limit"
 	"pgregory.net/rapid"
+
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 // Law: logs give back what was put, whichever blocks are freed and moved, and
@@ -14,7 +16,7 @@ import (
 func TestLogsEqualMap(t *testing.T) {
 	type held struct {
 		b   block
-		log []limit.Stamp
+		log []algorithm.Stamp
 	}
 	shapes := []block{packedShape(1), packedShape(5), packedShape(maxPacked), ringShape(4), ringShape(5), ringShape(64), ringShape(300)}
 	rapid.Check(t, func(t *rapid.T) {
@@ -33,7 +35,7 @@ func TestLogsEqualMap(t *testing.T) {
 						t.Fatalf("allocate took %d bytes; need says %d", got, need)
 					}
 					for i := range l.at(b) {
-						l.at(b)[i] = limit.Stamp{At: int64(next), Cost: int64(i)}
+						l.at(b)[i] = algorithm.Stamp{At: int64(next), Cost: int64(i)}
 					}
 					m[id] = &held{b, slices.Clone(l.at(b))}
 				}
@@ -86,14 +88,14 @@ func TestLawALogIsStoredWithoutLoss(t *testing.T) {
 		at, _ := p.find(c.ID)
 		for range 5 {
 			stamps := rapid.IntRange(1, 40).Draw(t, "stamps")
-			ring := make([]limit.Stamp, stamps+rapid.IntRange(0, 3).Draw(t, "spare"))
-			state := limit.State{B: int64(rapid.IntRange(0, len(ring)-1).Draw(t, "oldest")), C: int64(stamps), Log: ring}
+			ring := make([]algorithm.Stamp, stamps+rapid.IntRange(0, 3).Draw(t, "spare"))
+			state := algorithm.State{B: int64(rapid.IntRange(0, len(ring)-1).Draw(t, "oldest")), C: int64(stamps), Log: ring}
 			timeBits, costBits := rapid.IntRange(0, 55).Draw(t, "time bits"), rapid.IntRange(0, 47).Draw(t, "cost bits")
-			var want []limit.Stamp
+			var want []algorithm.Stamp
 			now := start
 			for i := range stamps {
 				now += rapid.Int64Range(1, 1<<timeBits).Draw(t, "pause")
-				want = append(want, limit.Stamp{At: now, Cost: rapid.Int64Range(1, 1<<costBits).Draw(t, "cost")})
+				want = append(want, algorithm.Stamp{At: now, Cost: rapid.Int64Range(1, 1<<costBits).Draw(t, "cost")})
 				ring[(int(state.B)+i)%len(ring)] = want[i]
 				state.A += want[i].Cost
 			}

@@ -1,6 +1,7 @@
 package owner
 
 import (
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/callkind"
 )
@@ -76,7 +77,7 @@ func (ts Tallies) look(p *partition, now int64, c *Call, v *limit.Verdict) error
 	*v = ts.peek(p, now, c, usage)
 	if v.Allowed && c.Step == TallyTake {
 		// A holder learns of a hold from the hold's node, and would count it twice.
-		isHoldAtHolder := p.phase == Holding && c.Hold.Kind != limit.NoHold
+		isHoldAtHolder := p.phase == Holding && c.Hold.Kind != algorithm.NoHold
 		if isHoldAtHolder || !found && !ts.hasRoom() || !ts.ensureCounter(p, now, c) {
 			return ErrNotHolder
 		}
@@ -84,7 +85,7 @@ func (ts Tallies) look(p *partition, now int64, c *Call, v *limit.Verdict) error
 		v.ResetAfter = c.Rule.Peek(after, now, 1).ResetAfter
 		v.Remaining = max(0, v.Remaining-c.Cost)
 		y.charge(now, c)
-		if c.Hold.Kind != limit.NoHold {
+		if c.Hold.Kind != algorithm.NoHold {
 			y.running++
 		}
 		y.expiresAt = now + p.tallyLifetime()
@@ -106,7 +107,7 @@ func (ts Tallies) showCounted(p *partition, now int64, c *Call, v *limit.Verdict
 }
 
 // usage updates a tally, and returns the state that its counter would have with the tallied requests.
-func (ts Tallies) usage(p *partition, now int64, id ID, y *tally) limit.State {
+func (ts Tallies) usage(p *partition, now int64, id ID, y *tally) algorithm.State {
 	copied := ts.copied(p, now, id, y.rule)
 	if p.phase == Holding {
 		y.missing = y.reserved(now)
@@ -117,7 +118,7 @@ func (ts Tallies) usage(p *partition, now int64, id ID, y *tally) limit.State {
 }
 
 // peek decides a look by the given usage, and by what is lent or held.
-func (ts Tallies) peek(p *partition, now int64, c *Call, usage limit.State) limit.Verdict {
+func (ts Tallies) peek(p *partition, now int64, c *Call, usage algorithm.State) limit.Verdict {
 	v := c.Rule.Peek(usage, now, c.Least())
 	if p.phase == Holding || p.phase == Released { // a new owner's holds may be in the tally too
 		c.Rule.BesideHeld(&v, c.Least(), p.inUseByOthers(c))
@@ -138,7 +139,7 @@ func (ts Tallies) correct(p *partition, now int64, c *Call) {
 	if !found {
 		return
 	}
-	isHold := c.Hold.Kind != limit.NoHold
+	isHold := c.Hold.Kind != algorithm.NoHold
 	if isHold {
 		y.running = max(0, y.running-1)
 	}

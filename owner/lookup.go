@@ -1,9 +1,9 @@
 package owner
 
-import "github.com/ringlimit/ringlimit/limit"
+import "github.com/ringlimit/ringlimit/internal/algorithm"
 
 // RuleOf returns the rule that a counter was last used with, or nil if the table does not have the counter.
-func (t *Table) RuleOf(partition int, id ID) *limit.Rule {
+func (t *Table) RuleOf(partition int, id ID) *algorithm.Rule {
 	if !t.has(partition) {
 		return nil
 	}

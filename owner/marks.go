@@ -3,11 +3,12 @@ package owner
 import (
 	"sync/atomic"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
-// A counter that has had a refund carries a limit.Mark, so that earlier copies do not undo the refund. Marks lie
+// A counter that has had a refund carries a algorithm.Mark, so that earlier copies do not undo the refund. Marks lie
 // in a map beside the counters, and a check never looks at them. DESIGN.md has the reasons.
 
 const (
@@ -25,16 +26,16 @@ type marking struct {
 }
 
 // mark returns the mark of a counter, or the zero Mark.
-func (p *partition) mark(id ID, now int64) limit.Mark {
+func (p *partition) mark(id ID, now int64) algorithm.Mark {
 	if m := p.marks[id]; !m.Gone(now) {
 		return m
 	}
-	return limit.Mark{}
+	return algorithm.Mark{}
 }
 
-func (t *Table) setMark(p *partition, id ID, m limit.Mark) {
+func (t *Table) setMark(p *partition, id ID, m algorithm.Mark) {
 	if p.marks == nil {
-		p.marks = map[ID]limit.Mark{}
+		p.marks = map[ID]algorithm.Mark{}
 	}
 	before := len(p.marks)
 	p.marks[id] = m
@@ -86,7 +87,7 @@ func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v 
 	used := rule.Counted(state, now)
 	excess, freshAt := p.highestCopy(s.id, rule, state, now, lent)
 	if c.Kind() == callkind.Reset {
-		p.keep(s, logOf(s, rule), rule, &limit.State{})
+		p.keep(s, logOf(s, rule), rule, &algorithm.State{})
 	}
 	t.decideSlot(p, now, s, c, v)
 	returned := used - rule.Counted(p.state(s, rule), now)
@@ -109,7 +110,7 @@ func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v 
 // highestCopy returns how many more units an earlier copy can count than the counter does, and the latest time
 // at which such a copy expires.
 // A copy counts lent units as used, even if they have since been returned.
-func (p *partition) highestCopy(id ID, rule *limit.Rule, state limit.State, now, lent int64) (excess, freshAt int64) {
+func (p *partition) highestCopy(id ID, rule *algorithm.Rule, state algorithm.State, now, lent int64) (excess, freshAt int64) {
 	excess = max(lent, min(p.pastLoans[id].most(now), rule.Capacity()))
 	switch {
 	case excess == 0:
@@ -138,7 +139,7 @@ func (t *Table) refundFirst(p *partition, now int64, c *Call, v *limit.Verdict) 
 			return
 		}
 	}
-	c.Rule.Apply(&c.Charge, &limit.State{}, v, now)
+	c.Rule.Apply(&c.Charge, &algorithm.State{}, v, now)
 }
 
 // HasMarks reports whether any counter of the partition has a mark.

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/borrow"
@@ -17,16 +18,16 @@ const minuteStart = int64(1_700_000_041 * time.Second)
 type single struct {
 	*Table
 	t    *testing.T
-	rule *limit.Rule
+	rule *algorithm.Rule
 }
 
-func newSingle(t *testing.T, rule *limit.Rule, ph Phase) single {
+func newSingle(t *testing.T, rule *algorithm.Rule, ph Phase) single {
 	tab := NewTable(Config{Partitions: 1})
 	tab.SetPhase(0, ph)
 	return single{tab, t, rule}
 }
 
-func perMinute(t *testing.T, a limit.Algorithm, n int64) *limit.Rule {
+func perMinute(t *testing.T, a limit.Algorithm, n int64) *algorithm.Rule {
 	spec := per(n, time.Minute, a)
 	if a == limit.LeakyBucket {
 		spec.Burst, spec.Police = n-1, true
@@ -40,7 +41,7 @@ func eachAlgorithm(t *testing.T, test func(*testing.T, limit.Algorithm)) {
 	}
 }
 
-func (s single) call(mode limit.Mode, cost int64) *Call {
+func (s single) call(mode algorithm.Mode, cost int64) *Call {
 	return with(on(s.Table, "k", s.rule), mode, cost)
 }
 
@@ -50,9 +51,9 @@ const reset = -limit.MaxCost
 func (s single) do(now int64, costs ...int64) single {
 	for _, cost := range costs {
 		if cost > 0 {
-			decide(s.t, s.Table, now, s.call(limit.Take, cost))
+			decide(s.t, s.Table, now, s.call(algorithm.Take, cost))
 		} else {
-			decide(s.t, s.Table, now, s.call(limit.Refund, -cost))
+			decide(s.t, s.Table, now, s.call(algorithm.Refund, -cost))
 		}
 	}
 	return s
@@ -85,7 +86,7 @@ func (s single) merge(now int64, from Origin, copies ...dated) single {
 func (s single) left(now int64) (left [4]int64) {
 	for i := range left {
 		v := limit.Verdict{Remaining: s.rule.Capacity()}
-		s.Refuses(now+int64(i)*int64(17*time.Second), s.call(limit.Peek, 1), &v)
+		s.Refuses(now+int64(i)*int64(17*time.Second), s.call(algorithm.Peek, 1), &v)
 		left[i] = v.Remaining
 	}
 	return left
@@ -108,7 +109,7 @@ func (s single) live(r *rand.Rand, now int64, steps int) (copies []dated, end in
 		case k < 12:
 			s.do(now, 1+r.Int64N(400))
 		case k < 19:
-			c := s.call(limit.Refund, 1+r.Int64N(400))
+			c := s.call(algorithm.Refund, 1+r.Int64N(400))
 			c.Age = time.Duration(r.Int64N(2) * r.Int64N(int64(time.Minute)))
 			decide(s.t, s.Table, now, c)
 		default:
@@ -134,7 +135,7 @@ const histories = 1000
 
 // Law: copies of one history, in any order and some twice, merge to the latest of them.
 func TestLawCopiesMergeToTheLatest(t *testing.T) {
-	law := func(t *testing.T, rule *limit.Rule) {
+	law := func(t *testing.T, rule *algorithm.Rule) {
 		for seed := range uint64(longtest.Size(histories/10, histories)) {
 			r := rand.New(rand.NewPCG(seed, 1))
 			holder := newSingle(t, rule, Holding)
@@ -180,7 +181,7 @@ func TestLawReturnedLeasesUndoNoRefund(t *testing.T) {
 }
 
 // regionShare returns one region's half of a global limit of 20,000 per minute.
-func regionShare(t *testing.T, a limit.Algorithm) *limit.Rule {
+func regionShare(t *testing.T, a limit.Algorithm) *algorithm.Rule {
 	spec := perMinute(t, a, 20_000).Spec
 	spec.Scope = limit.ScopeGlobal
 	whole := mustRule(t, spec)
@@ -239,7 +240,7 @@ func TestPastLoansStayWithinTheMemory(t *testing.T) {
 func (s single) copyDuringLease(now, units int64) dated {
 	s.t.Helper()
 	region := s.rule.IsPart()
-	_, err := s.Lend(now, s.call(limit.Take, 1), &borrow.Request{Lease: 7, Number: 1, Want: units, Region: region})
+	_, err := s.Lend(now, s.call(algorithm.Take, 1), &borrow.Request{Lease: 7, Number: 1, Want: units, Region: region})
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -247,14 +248,14 @@ func (s single) copyDuringLease(now, units int64) dated {
 	for i := range saved.entries {
 		saved.entries[i].Held = 0
 	}
-	_, err = s.Lend(now, s.call(limit.Take, 1), &borrow.Request{Lease: 7, Number: 2, Region: region})
+	_, err = s.Lend(now, s.call(algorithm.Take, 1), &borrow.Request{Lease: 7, Number: 2, Region: region})
 	if err != nil {
 		s.t.Fatal(err)
 	}
 	return saved
 }
 
-func fromFirstRequest(t *testing.T) *limit.Rule {
+func fromFirstRequest(t *testing.T) *algorithm.Rule {
 	spec := per(1000, time.Minute, limit.FixedWindow)
 	spec.Starts = limit.StartsFirstRequest
 	return mustRule(t, spec)
@@ -358,7 +359,7 @@ func TestResetReachesACopyAsUnitsExpire(t *testing.T) {
 
 // The standby drops its mark a little later than the holder, and must not take new charges for refunded.
 func TestMarksEndAtDifferentTimes(t *testing.T) {
-	for _, rule := range []*limit.Rule{perMinute(t, limit.FixedWindow, 1000), fromFirstRequest(t)} {
+	for _, rule := range []*algorithm.Rule{perMinute(t, limit.FixedWindow, 1000), fromFirstRequest(t)} {
 		now := minuteStart
 		holder := newSingle(t, rule, Holding).do(now, 1000, -1000)
 		marked := holder.copy(now).entries
@@ -403,7 +404,7 @@ func TestStandbyAllowsAfterARefund(t *testing.T) {
 		rule, now := perMinute(t, a, 10), minuteStart
 		holder := newSingle(t, rule, Holding).do(now, 10)
 		standby := newSingle(t, rule, Replica).merge(now, Firsthand, holder.copy(now))
-		if !standby.Refuses(now, standby.call(limit.Take, 1), new(limit.Verdict)) {
+		if !standby.Refuses(now, standby.call(algorithm.Take, 1), new(limit.Verdict)) {
 			t.Error("the standby allows a counter that is used up")
 		}
 		standby.merge(now, Streamed, holder.do(now, -4).copy(now)).wantLeft(now, 4, "after a refund")
@@ -417,8 +418,8 @@ func TestResetEmptiesTheCounter(t *testing.T) {
 		rule, now := perMinute(t, a, 100), minuteStart
 		holder := newSingle(t, rule, Holding).do(now, 100)
 		now += int64(59*time.Second + 500*time.Millisecond)
-		overdraft := holder.call(limit.Settle, 190)
-		overdraft.Hold = limit.HoldRef{Kind: limit.Guess, Holder: 1, Serial: 1}
+		overdraft := holder.call(algorithm.Settle, 190)
+		overdraft.Hold = algorithm.HoldRef{Kind: algorithm.Guess, Holder: 1, Serial: 1}
 		decide(t, holder.Table, now, overdraft)
 		holder.wantLeft(now, 0, "before")
 		before := holder.copy(now)
@@ -436,15 +437,15 @@ func TestResetKeepsWhatIsLentOrHeld(t *testing.T) {
 	eachAlgorithm(t, func(t *testing.T, a limit.Algorithm) {
 		rule, now := perMinute(t, a, 10_000), minuteStart
 		holder := newSingle(t, rule, Holding).do(now, 5000)
-		lent, err := holder.Lend(now, holder.call(limit.Take, 1), &borrow.Request{Lease: 7, Number: 1, Want: 100})
+		lent, err := holder.Lend(now, holder.call(algorithm.Take, 1), &borrow.Request{Lease: 7, Number: 1, Want: 100})
 		if err != nil || lent.Right == 0 {
 			t.Fatalf("%+v, %v; want a loan", lent, err)
 		}
-		hold := holder.call(limit.Take, 30)
-		hold.Hold = limit.HoldRef{Kind: limit.Guess, Holder: 1, Serial: 1}
+		hold := holder.call(algorithm.Take, 30)
+		hold.Hold = algorithm.HoldRef{Kind: algorithm.Guess, Holder: 1, Serial: 1}
 		decide(t, holder.Table, now, hold)
 		before := holder.copy(now)
-		if v := decide(t, holder.Table, now, holder.call(limit.Refund, limit.MaxCost)); v.Remaining != 10_000-lent.Right-30 {
+		if v := decide(t, holder.Table, now, holder.call(algorithm.Refund, limit.MaxCost)); v.Remaining != 10_000-lent.Right-30 {
 			t.Errorf("%d are lent and 30 held, but %d are left", lent.Right, v.Remaining)
 		}
 		next := newSingle(t, rule, Acquiring).merge(now, Streamed, before).merge(now, Firsthand, holder.copy(now))
@@ -460,7 +461,7 @@ func TestMarksAreBounded(t *testing.T) {
 		for i := range room {
 			c := on(holder.Table, key(from+i), rule)
 			decide(t, holder.Table, now, c)
-			c.Mode, c.Age = limit.Refund, age
+			c.Mode, c.Age = algorithm.Refund, age
 			decide(t, holder.Table, now, c)
 		}
 		return holder.Stats().Marks
@@ -473,7 +474,7 @@ func TestMarksAreBounded(t *testing.T) {
 	}
 
 	// A reset still gets a mark, which outweighs a copy from before a refund that got none.
-	copyOf := func() dated { return dated{now, holder.ExportThese(0, now, []ID{holder.call(limit.Peek, 1).ID})} }
+	copyOf := func() dated { return dated{now, holder.ExportThese(0, now, []ID{holder.call(algorithm.Peek, 1).ID})} }
 	holder.do(now, 1000)
 	before := copyOf()
 	holder.do(now, -1000).Sweep(now, 1)

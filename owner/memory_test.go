@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -34,12 +35,12 @@ func TestFullRefusesOnlyNewCounters(t *testing.T) {
 		t.Errorf("the victim: %+v", v)
 	}
 	// To look at, or to give back to, a counter that is not there needs no memory.
-	for _, mode := range []limit.Mode{limit.Peek, limit.Refund} {
+	for _, mode := range []algorithm.Mode{algorithm.Peek, algorithm.Refund} {
 		if v := decide(t, tab, start, with(on(tab, "another", rule), mode, 1)); v.Remaining != 3 {
 			t.Errorf("mode %d: %+v", mode, v)
 		}
 	}
-	if v := decide(t, tab, start, with(on(tab, "another", rule), limit.Take, 4)); v.Allowed {
+	if v := decide(t, tab, start, with(on(tab, "another", rule), algorithm.Take, 4)); v.Allowed {
 		t.Errorf("a denied take: %+v", v)
 	}
 	check(t, tab)
@@ -139,7 +140,7 @@ func TestImportedLogsAreNotCoarsened(t *testing.T) {
 }
 
 // fillUp creates counters until the table refuses a hundred in a row.
-func fillUp(t *testing.T, tab *Table, name string, rule *limit.Rule) {
+func fillUp(t *testing.T, tab *Table, name string, rule *algorithm.Rule) {
 	t.Helper()
 	for i, refused := 0, 0; refused < 100; i++ {
 		_, err := answer(tab, start, on(tab, key(i)+name, rule))
@@ -204,7 +205,7 @@ func TestFullTableDropsLateCostsButNoReset(t *testing.T) {
 	fillUp(t, tab, "", rule)
 	before := tab.Stats()
 	for i := range 2000 {
-		c := with(on(tab, "late"+key(i), rule), limit.Settle, 1)
+		c := with(on(tab, "late"+key(i), rule), algorithm.Settle, 1)
 		c.Hold.Holder, c.Hold.Serial = 1, uint64(i+1)
 		decide(t, tab, start, c)
 	}
@@ -214,7 +215,7 @@ func TestFullTableDropsLateCostsButNoReset(t *testing.T) {
 	}
 	const resets = 200
 	for i := range resets {
-		decide(t, tab, start, with(on(tab, key(i), rule), limit.Refund, limit.MaxCost))
+		decide(t, tab, start, with(on(tab, key(i), rule), algorithm.Refund, limit.MaxCost))
 	}
 	if marks := tab.Stats().Marks; marks != resets {
 		t.Errorf("%d of %d resets are recorded", marks, resets)
@@ -225,7 +226,7 @@ func TestFullTableDropsLateCostsButNoReset(t *testing.T) {
 // is compacted, blocks come back.
 func TestChurnIsBounded(t *testing.T) {
 	tab := holding(Config{Partitions: 2})
-	rules := make([]*limit.Rule, len(algorithms))
+	rules := make([]*algorithm.Rule, len(algorithms))
 	for i, a := range algorithms {
 		rules[i] = mustRule(t, per(20, time.Second, a))
 	}

@@ -3,6 +3,7 @@ package owner
 import (
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -51,9 +52,9 @@ func (p *partition) clearFlags(flags label) {
 
 // version is one of two copies of a counter that are merged.
 type version struct {
-	rule      *limit.Rule
-	state     limit.State
-	mark      limit.Mark
+	rule      *algorithm.Rule
+	state     algorithm.State
+	mark      algorithm.Mark
 	firsthand bool
 }
 
@@ -73,7 +74,7 @@ func (v *version) catchUp(other *version, now, lag int64) {
 }
 
 // standbyLag returns how far a replica may lag behind the holder's counter without missing a refund.
-func standbyLag(rule *limit.Rule) int64 { return int64(min(rule.Cycle()/100, time.Second)) }
+func standbyLag(rule *algorithm.Rule) int64 { return int64(min(rule.Cycle()/100, time.Second)) }
 
 // mergeCopy merges the copy that came in e into the counter in s. Each of the two first catches up with the refunds
 // of the other.
@@ -111,7 +112,7 @@ func (t *Table) mergeCopy(p *partition, now int64, s *slot, theirs *version, e *
 // mustFollow reports whether a replica has to change to its holder's rule before a merge, which keeps the larger rule.
 // Under another algorithm, the replica would count each later copy in addition to its usage so far. Under a larger
 // limit, its bucket would refill too fast.
-func (t *Table) mustFollow(p *partition, now int64, s *slot, holders *limit.Rule) bool {
+func (t *Table) mustFollow(p *partition, now int64, s *slot, holders *algorithm.Rule) bool {
 	ours := t.rules.at(s.rule.number())
 	if ours.Algorithm != holders.Algorithm {
 		return true
@@ -123,7 +124,7 @@ func (t *Table) mustFollow(p *partition, now int64, s *slot, holders *limit.Rule
 // insertCopy adds a counter for which there is room.
 func (t *Table) insertCopy(p *partition, now int64, e *Entry, theirs *version) {
 	t.insert(p, e.ID, e.Name, e.Rule, &theirs.state)
-	if theirs.mark != (limit.Mark{}) {
+	if theirs.mark != (algorithm.Mark{}) {
 		t.setMark(p, e.ID, theirs.mark)
 	}
 	if theirs.firsthand {

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/callkind"
 )
@@ -27,18 +28,18 @@ const (
 
 // An otherWindow is what a counter has counted for the calls with one window.
 type otherWindow struct {
-	rule  *limit.Rule
-	state limit.State
+	rule  *algorithm.Rule
+	state algorithm.State
 }
 
 func (w *otherWindow) bytes() int64 {
 	return otherWindowBytes + otherWindowStampBytes*int64(cap(w.state.Log))
 }
 
-func sameWindow(a, b *limit.Rule) bool { return a.Window == b.Window && a.Calendar == b.Calendar }
+func sameWindow(a, b *algorithm.Rule) bool { return a.Window == b.Window && a.Calendar == b.Calendar }
 
 // otherWindow returns the kept state that a call with the rule must pass, or nil.
-func (p *partition) otherWindow(id ID, rule *limit.Rule) *otherWindow {
+func (p *partition) otherWindow(id ID, rule *algorithm.Rule) *otherWindow {
 	for _, w := range p.otherWindows[id] {
 		if sameWindow(w.rule, rule) {
 			return w
@@ -55,7 +56,7 @@ func (c *Call) hasCallersWindow() bool {
 // keepWindowBefore keeps the state of a counter that the call may bring under another window.
 func (t *Table) keepWindowBefore(p *partition, now int64, s *slot, c *Call) {
 	old := t.rules.at(s.rule.number())
-	if c.Mode != limit.Take || sameWindow(old, c.Rule) || !c.hasCallersWindow() || p.otherWindow(s.id, old) != nil {
+	if c.Mode != algorithm.Take || sameWindow(old, c.Rule) || !c.hasCallersWindow() || p.otherWindow(s.id, old) != nil {
 		return
 	}
 	if t.memory.committed() > t.memory.max/2 { // a release changes all counters, and must leave room for new ones
@@ -80,9 +81,9 @@ func (t *Table) decideBesideOtherWindows(p *partition, now int64, kind callkind.
 	if w == nil || c.Window != 0 {
 		return t.decideByKind(p, now, kind, c, v)
 	}
-	asksForQuota := kind.NeedsQuota() || kind == callkind.Peek && c.Hold.Kind != limit.Resumed
+	asksForQuota := kind.NeedsQuota() || kind == callkind.Peek && c.Hold.Kind != algorithm.Resumed
 	if asksForQuota {
-		if own := w.apply(c.Rule, &limit.Charge{Mode: limit.Peek, Cost: c.Least()}, now); !own.Allowed {
+		if own := w.apply(c.Rule, &algorithm.Charge{Mode: algorithm.Peek, Cost: c.Least()}, now); !own.Allowed {
 			*v = own
 			return nil
 		}
@@ -98,17 +99,17 @@ func (t *Table) decideBesideOtherWindows(p *partition, now int64, kind callkind.
 
 // follow applies a call that the counter has allowed, and makes v the stricter of the two verdicts.
 func (w *otherWindow) follow(kind callkind.Kind, c *Call, v *limit.Verdict, now int64) {
-	charge := limit.Charge{Mode: c.Mode, Cost: c.Least(), Age: c.Age}
+	charge := algorithm.Charge{Mode: c.Mode, Cost: c.Least(), Age: c.Age}
 	switch {
 	case kind.IsReport(): // it may be a repetition; see followReport
 		return
 	case kind == callkind.Settle:
 		if c.Cost > 0 {
-			w.state = w.rule.Spend(w.state, now, limit.Held{}, c.Cost)
+			w.state = w.rule.Spend(w.state, now, algorithm.Held{}, c.Cost)
 		}
 		return
-	case c.Hold.Kind != limit.NoHold: // its Settle charges it
-		charge.Mode = limit.Peek
+	case c.Hold.Kind != algorithm.NoHold: // its Settle charges it
+		charge.Mode = algorithm.Peek
 	}
 	own := w.apply(c.Rule, &charge, now)
 	v.Remaining = min(v.Remaining, own.Remaining)
@@ -121,14 +122,14 @@ func (p *partition) followReport(now int64, c *Call) {
 	w := p.otherWindow(c.ID, c.Rule)
 	switch {
 	case w == nil || c.Window != 0:
-	case c.Mode == limit.Refund:
-		w.apply(c.Rule, &limit.Charge{Mode: limit.Refund, Cost: c.Cost, Age: c.Age}, now)
+	case c.Mode == algorithm.Refund:
+		w.apply(c.Rule, &algorithm.Charge{Mode: algorithm.Refund, Cost: c.Cost, Age: c.Age}, now)
 	default:
 		w.state = w.rule.SpendAt(w.state, now, now-int64(min(c.Age, 2*limit.MaxWindow)), c.Cost)
 	}
 }
 
-func (w *otherWindow) apply(rule *limit.Rule, c *limit.Charge, now int64) (v limit.Verdict) {
+func (w *otherWindow) apply(rule *algorithm.Rule, c *algorithm.Charge, now int64) (v limit.Verdict) {
 	if rule.ApplyCarried(w.rule, c, &w.state, &v, now) {
 		w.rule = rule
 	}

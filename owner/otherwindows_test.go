@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -11,7 +12,7 @@ func TestAKeptWindowOutlivesItsCounterAndThenExpires(t *testing.T) {
 	tab := holding(Config{Partitions: 1})
 	hourly := mustRule(t, per(1, time.Hour, limit.SlidingWindowLog))
 	perSecond := mustRule(t, per(9, time.Second, limit.SlidingWindowLog))
-	allows := func(after time.Duration, rule *limit.Rule) bool {
+	allows := func(after time.Duration, rule *algorithm.Rule) bool {
 		tab.Sweep(start+int64(after), 1)
 		v, err := answer(tab, start+int64(after), on(tab, callerPrefix+"api", rule))
 		return err == nil && v.Allowed

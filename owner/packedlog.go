@@ -4,7 +4,7 @@ import (
 	"math/bits"
 	"unsafe"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 )
 
 // A short log is packed into 8 bytes for each stamp, without any loss. The low bits of a word have the cost, and the others
@@ -19,20 +19,20 @@ type packing struct {
 }
 
 // stampsOf returns the stamps in a state's ring buffer. The second part is empty, unless they wrap around its end.
-func stampsOf(s *limit.State) (older, newer []limit.Stamp) {
+func stampsOf(s *algorithm.State) (older, newer []algorithm.Stamp) {
 	length := int64(len(s.Log))
 	end := s.B + s.C
 	return s.Log[s.B:min(end, length)], s.Log[:max(0, end-length)]
 }
 
 // packingOf returns how a log is packed, or false if it cannot be.
-func packingOf(s *limit.State) (packing, bool) {
+func packingOf(s *algorithm.State) (packing, bool) {
 	if s.C == 0 || s.C > maxPacked {
 		return packing{}, s.C == 0
 	}
 	older, newer := stampsOf(s)
 	var costs, newest int64
-	for _, part := range [...][]limit.Stamp{older, newer} {
+	for _, part := range [...][]algorithm.Stamp{older, newer} {
 		for _, stamp := range part {
 			costs |= stamp.Cost
 			newest = stamp.At
@@ -43,7 +43,7 @@ func packingOf(s *limit.State) (packing, bool) {
 }
 
 // shapeOf returns the smallest shape for the log of a state, or zero if the state has no log.
-func shapeOf(s *limit.State) block {
+func shapeOf(s *algorithm.State) block {
 	if len(s.Log) == 0 {
 		return 0
 	}
@@ -59,10 +59,10 @@ func (l *logs) words(b block) []uint64 {
 }
 
 // pack writes a log into a packed block.
-func (l *logs) pack(b block, how packing, s *limit.State) {
+func (l *logs) pack(b block, how packing, s *algorithm.State) {
 	words := l.words(b)[:0]
 	older, newer := stampsOf(s)
-	for _, part := range [...][]limit.Stamp{older, newer} {
+	for _, part := range [...][]algorithm.Stamp{older, newer} {
 		for _, stamp := range part {
 			words = append(words, uint64(stamp.At-how.oldest)<<(how.costBits&63)|uint64(stamp.Cost))
 		}
@@ -70,16 +70,16 @@ func (l *logs) pack(b block, how packing, s *limit.State) {
 }
 
 // unpack reads a packed block into a State, with room for one more stamp. All logs of a partition share one buffer for that.
-func (l *logs) unpack(b block, how packing, to *limit.State) {
+func (l *logs) unpack(b block, how packing, to *algorithm.State) {
 	if l.unpacked == nil {
-		l.unpacked = make([]limit.Stamp, maxPacked+1)
+		l.unpacked = make([]algorithm.Stamp, maxPacked+1)
 	}
 	shift := how.costBits & 63
 	log := l.unpacked[:how.stamps]
 	var used int64
 	for i, word := range l.words(b)[:len(log)] {
 		cost := int64(word & (1<<shift - 1))
-		log[i] = limit.Stamp{At: how.oldest + int64(word>>shift), Cost: cost}
+		log[i] = algorithm.Stamp{At: how.oldest + int64(word>>shift), Cost: cost}
 		used += cost
 	}
 	to.A, to.B, to.C = used, 0, int64(how.stamps)

@@ -1,6 +1,9 @@
 package owner
 
-import "github.com/ringlimit/ringlimit/limit"
+import (
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/limit"
+)
 
 // A copy of a counter counts lent units as used, so the copy stays higher than the counter after a loan is returned.
 // A mark has to allow for that difference. Otherwise it would mistake the copy for a separate history, and would not
@@ -38,7 +41,7 @@ func (l pastLoans) add(now int64, lent lentAmount) pastLoans {
 }
 
 // noteLoans records how many units of a counter are lent now. If memory is full, it only updates existing entries.
-func (t *Table) noteLoans(p *partition, id ID, rule *limit.Rule, now, lent int64) {
+func (t *Table) noteLoans(p *partition, id ID, rule *algorithm.Rule, now, lent int64) {
 	if lent == 0 || t.marking.off {
 		return
 	}

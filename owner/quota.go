@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/callkind"
 )
@@ -27,7 +28,7 @@ const (
 // A QuotaEvent says that a counter has passed [Config].QuotaShare of its quota, or has used the quota up.
 type QuotaEvent struct {
 	Counter []byte
-	Rule    *limit.Rule
+	Rule    *algorithm.Rule
 	Used    int64
 	UsedUp  bool
 }
@@ -58,7 +59,7 @@ type quotaNotes struct {
 }
 
 // watches reports whether the counters of a rule have quota events. A region sees only its share of a global limit.
-func (t *Table) watches(rule *limit.Rule) bool {
+func (t *Table) watches(rule *algorithm.Rule) bool {
 	if t.quotaShare == 0 {
 		return false
 	}
@@ -67,7 +68,7 @@ func (t *Table) watches(rule *limit.Rule) bool {
 }
 
 // reached returns the thresholds that so many used units reach.
-func (t *Table) reached(rule *limit.Rule, used int64) (all thresholds) {
+func (t *Table) reached(rule *algorithm.Rule, used int64) (all thresholds) {
 	used = min(used, rule.Capacity())
 	if t.quotaShare < 100 && used*100 >= rule.Capacity()*t.quotaShare {
 		all |= pastShare
@@ -79,7 +80,7 @@ func (t *Table) reached(rule *limit.Rule, used int64) (all thresholds) {
 }
 
 // noteDecision follows a call that was applied to a counter, whose rule was old until then.
-func (t *Table) noteDecision(p *partition, now int64, old *limit.Rule, c *Call, v *limit.Verdict) {
+func (t *Table) noteDecision(p *partition, now int64, old *algorithm.Rule, c *Call, v *limit.Verdict) {
 	if !v.Allowed || !t.watches(c.Rule) {
 		return
 	}
@@ -136,8 +137,8 @@ func (t *Table) noteDenial(p *partition, now int64, c *Call, v *limit.Verdict) {
 	used := c.Rule.Used(own, p.state(at.slot(), own), now)
 	isOnlyLent := used+c.Least() <= c.Rule.Capacity()
 	wasFilled := used >= c.Rule.Capacity() && own.Capacity() <= c.Rule.Capacity()
-	isEarlyPeek := c.Mode != limit.Take && t.reached(c.Rule, used) == 0
-	mayBeReport := c.Mode != limit.Take && c.Rule.Capacity() < own.Capacity()
+	isEarlyPeek := c.Mode != algorithm.Take && t.reached(c.Rule, used) == 0
+	mayBeReport := c.Mode != algorithm.Take && c.Rule.Capacity() < own.Capacity()
 	if isOnlyLent || wasFilled || isEarlyPeek || mayBeReport {
 		return
 	}
@@ -150,7 +151,7 @@ func (t *Table) noteDenial(p *partition, now int64, c *Call, v *limit.Verdict) {
 func (t *Table) quotaRoom() int { return max(1, maxQuotaNotes/len(t.partitions)) }
 
 // noteCrossing queues an event for each threshold that is new in this window. It returns nil if there is none.
-func (t *Table) noteCrossing(p *partition, now int64, id ID, rule *limit.Rule, used int64, crossed thresholds) *quotaNote {
+func (t *Table) noteCrossing(p *partition, now int64, id ID, rule *algorithm.Rule, used int64, crossed thresholds) *quotaNote {
 	notes := &p.quotas
 	note, known := notes.byID[id]
 	if !known || now >= note.until || note.event.Rule.Capacity() != rule.Capacity() {
@@ -184,7 +185,7 @@ func (t *Table) noteCrossing(p *partition, now int64, id ID, rule *limit.Rule, u
 }
 
 // quotaWindowEnd returns when a counter may have the same event again.
-func (t *Table) quotaWindowEnd(p *partition, s *slot, now int64, rule *limit.Rule) int64 {
+func (t *Table) quotaWindowEnd(p *partition, s *slot, now int64, rule *algorithm.Rule) int64 {
 	if rule.Algorithm != limit.FixedWindow {
 		return now + int64(rule.Window)
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -13,7 +14,7 @@ import (
 type quotaTest struct {
 	*testing.T
 	table *Table
-	rule  *limit.Rule
+	rule  *algorithm.Rule
 	now   int64
 }
 
@@ -22,14 +23,14 @@ func newQuotaTest(t *testing.T, spec limit.Spec) *quotaTest {
 	return &quotaTest{t, holding(Config{Partitions: 2, QuotaShare: 80}), mustRule(t, spec), start}
 }
 
-func (q *quotaTest) call(mode limit.Mode, cost int64) *Call {
+func (q *quotaTest) call(mode algorithm.Mode, cost int64) *Call {
 	c := on(q.table, "alice", q.rule)
 	c.Mode = mode
 	c.Cost = cost
 	return c
 }
 
-func (q *quotaTest) do(mode limit.Mode, costs ...int64) {
+func (q *quotaTest) do(mode algorithm.Mode, costs ...int64) {
 	q.Helper()
 	for _, cost := range costs {
 		if _, err := answer(q.table, q.now, q.call(mode, cost)); err != nil {
@@ -57,15 +58,15 @@ func TestQuotaEventsComeOncePerWindow(t *testing.T) {
 		t.Run(a.String(), func(t *testing.T) {
 			q := newQuotaTest(t, per(10, 24*time.Hour, a))
 			for range 2 {
-				q.do(limit.Take, 7)
-				q.do(limit.Peek, 1, 9)
+				q.do(algorithm.Take, 7)
+				q.do(algorithm.Peek, 1, 9)
 				q.expect("")
-				q.do(limit.Take, 1, 1)
+				q.do(algorithm.Take, 1, 1)
 				q.expect("alice near at 8")
-				q.do(limit.Take, 1, 1, 1)
+				q.do(algorithm.Take, 1, 1, 1)
 				q.expect("alice out at 10")
-				q.do(limit.Refund, 5)
-				q.do(limit.Take, 5, 2)
+				q.do(algorithm.Refund, 5)
+				q.do(algorithm.Take, 5, 2)
 				q.expect("")
 				q.now += int64(48 * time.Hour)
 			}
@@ -75,48 +76,48 @@ func TestQuotaEventsComeOncePerWindow(t *testing.T) {
 
 func TestShortLimitsHaveNoQuotaEvents(t *testing.T) {
 	q := newQuotaTest(t, per(10, 59*time.Minute, limit.FixedWindow))
-	q.do(limit.Take, 9, 2, 1, 1)
+	q.do(algorithm.Take, 9, 2, 1, 1)
 	q.expect("")
 }
 
 func TestRefundWithdrawsAWaitingQuotaEvent(t *testing.T) {
 	q := newQuotaTest(t, per(10, time.Hour, limit.FixedWindow))
-	q.do(limit.Take, 7)
+	q.do(algorithm.Take, 7)
 	for range 3 {
-		q.do(limit.Take, 3)
+		q.do(algorithm.Take, 3)
 		if events, _ := q.table.QuotaEvents(q.now); len(events) > 0 {
 			t.Errorf("%v did not wait", events)
 		}
-		q.do(limit.Refund, 3)
+		q.do(algorithm.Refund, 3)
 		q.expect("")
 	}
-	q.do(limit.Take, 3)
+	q.do(algorithm.Take, 3)
 	q.expect("alice near at 10, alice out at 10")
 }
 
 func TestDenialUsesUpAQuotaWhoseRestIsTooSmall(t *testing.T) {
 	q := newQuotaTest(t, per(100, time.Hour, limit.FixedWindow))
-	q.do(limit.Take, 30, 30, 30, 101)
+	q.do(algorithm.Take, 30, 30, 30, 101)
 	q.expect("alice near at 90")
 	other := on(q.table, "other", mustRule(t, per(100, time.Second, limit.FixedWindow)))
 	other.Joined = true
-	q.table.DecideFrame(q.now, []Call{*q.call(limit.Take, 30), *other}, make([]Result, 2))
+	q.table.DecideFrame(q.now, []Call{*q.call(algorithm.Take, 30), *other}, make([]Result, 2))
 	q.expect("alice out at 90")
-	q.do(limit.Take, 30, 10, 1)
+	q.do(algorithm.Take, 30, 10, 1)
 	q.expect("")
 }
 
 func TestQuotaEventsAfterAResetOrAnotherLimit(t *testing.T) {
 	q := newQuotaTest(t, per(10, time.Hour, limit.FixedWindow))
-	q.do(limit.Take, 8)
-	q.do(limit.Refund, limit.MaxCost)
-	q.do(limit.Take, 9)
+	q.do(algorithm.Take, 8)
+	q.do(algorithm.Refund, limit.MaxCost)
+	q.do(algorithm.Take, 9)
 	q.expect("alice near at 8, alice near at 9")
 	q.rule = mustRule(t, per(20, time.Hour, limit.FixedWindow))
-	q.do(limit.Take, 1, 6)
+	q.do(algorithm.Take, 1, 6)
 	q.expect("alice near at 16")
 	q.rule = mustRule(t, per(5, time.Hour, limit.FixedWindow))
-	q.do(limit.Take, 1, 1)
+	q.do(algorithm.Take, 1, 1)
 	q.expect("alice out at 16")
 }
 
@@ -126,11 +127,11 @@ func TestHoldCountsTowardsQuotaEventsWhenItIsSettled(t *testing.T) {
 		held, cost int64
 		want       string
 	}{{100, 10, ""}, {5, 75, "alice near at 85"}, {5, 40, "alice out at 125"}} {
-		c := q.call(limit.Take, step.held)
-		c.Hold = limit.HoldRef{Holder: 1, Serial: uint64(i + 1), Kind: limit.Exact}
+		c := q.call(algorithm.Take, step.held)
+		c.Hold = algorithm.HoldRef{Holder: 1, Serial: uint64(i + 1), Kind: algorithm.Exact}
 		_, _ = answer(q.table, q.now, c)
 		q.expect("")
-		c.Mode = limit.Settle
+		c.Mode = algorithm.Settle
 		c.Cost = step.cost
 		_, _ = answer(q.table, q.now, c)
 		q.expect(step.want)
@@ -139,8 +140,8 @@ func TestHoldCountsTowardsQuotaEventsWhenItIsSettled(t *testing.T) {
 
 func TestChargeWithoutAQuotaEventAllocatesNothing(t *testing.T) {
 	q := newQuotaTest(t, per(1000, time.Hour, limit.FixedWindow))
-	q.do(limit.Take, 900)
-	c, v := q.call(limit.Take, 1), new(limit.Verdict)
+	q.do(algorithm.Take, 900)
+	c, v := q.call(algorithm.Take, 1), new(limit.Verdict)
 	if n := testing.AllocsPerRun(50, func() { _ = q.table.Decide(q.now, c, v) }); n > 0 {
 		t.Errorf("%v allocations", n)
 	}

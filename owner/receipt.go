@@ -3,6 +3,7 @@ package owner
 import (
 	"encoding/binary"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -21,7 +22,7 @@ func (t *Table) receiptOf(a *account) *Call {
 	name := binary.BigEndian.AppendUint64([]byte(receiptPrefix), a.id.Hi)
 	name = binary.BigEndian.AppendUint64(name, a.id.Lo)
 	partitions := uint64(len(t.partitions))
-	c := &Call{ID: ID{a.id.Hi, ^a.id.Lo}, Partition: int(a.id.Hi % partitions), Charge: limit.Charge{Counter: name}}
+	c := &Call{ID: ID{a.id.Hi, ^a.id.Lo}, Partition: int(a.id.Hi % partitions), Charge: algorithm.Charge{Counter: name}}
 	for suffix := uint64(0); t.place != nil; suffix++ { // until the name falls into the counter's partition
 		c.Counter = binary.AppendUvarint(c.Counter[:len(name)], suffix)
 		c.ID = t.place.ID(c.Counter)
@@ -34,7 +35,7 @@ func (t *Table) receiptOf(a *account) *Call {
 }
 
 // paid returns how many units of an account's receipt still count.
-func (t *Table) paid(p *partition, now int64, a *account, share *limit.Rule) int64 {
+func (t *Table) paid(p *partition, now int64, a *account, share *algorithm.Rule) int64 {
 	at, found := p.find(t.receiptOf(a).ID)
 	if !found {
 		return 0
@@ -57,7 +58,7 @@ func (t *Table) chargeReceipt(p *partition, now int64, a *account, units int64) 
 		return nil
 	}
 	t.carry(p, s, now, c.Rule)
-	t.spend(p, s, now, limit.Held{}, units)
+	t.spend(p, s, now, algorithm.Held{}, units)
 	return &c
 }
 

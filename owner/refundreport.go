@@ -4,6 +4,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -18,13 +19,13 @@ const (
 // applyRefundReport gives back what was charged at the given time, for requests that were then denied.
 func (t *Table) applyRefundReport(p *partition, now, chargedAt int64, c *Call) {
 	// If the previous owner failed before it replicated the charge, the refund would return other requests' usage.
-	mayLackCharge := c.Hold.Kind == limit.Guess && chargedAt < p.intactSince
+	mayLackCharge := c.Hold.Kind == algorithm.Guess && chargedAt < p.intactSince
 	_, found := p.find(c.ID)
 	if mayLackCharge || !found && !c.Rule.IsPart() {
 		return
 	}
 	refund := *c
-	refund.Hold = limit.HoldRef{}
+	refund.Hold = algorithm.HoldRef{}
 	refund.Cost = min(c.Cost, limit.MaxCost-1) - refilledSince(c.Rule, c.Age-promptRefund) // MaxCost would be a reset
 	if refund.Cost <= 0 {
 		return
@@ -65,7 +66,7 @@ func (t *Table) rememberRefund(p *partition, now int64, c *Call) bool {
 
 // refilledSince returns how many whole units a bucket refills in the given time. A bucket has no history, so those
 // units of a charge may be back already. The result is 0 for other algorithms, which know when a charge expires.
-func refilledSince(rule *limit.Rule, elapsed time.Duration) int64 {
+func refilledSince(rule *algorithm.Rule, elapsed time.Duration) int64 {
 	isBucket := rule.Algorithm == limit.TokenBucket || rule.Algorithm == limit.LeakyBucket
 	if !isBucket || elapsed <= 0 {
 		return 0

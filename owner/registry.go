@@ -5,8 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 // registry numbers the rules, so that a slot names its rule in four bytes that
@@ -29,12 +29,12 @@ type registry struct {
 // out: later rulesets share the slice, and fill those. Number 0 is no rule.
 type ruleset struct {
 	entries []*entry // nil where a rule was forgotten
-	numbers cowmap.Map[limit.RuleID, uint32]
+	numbers cowmap.Map[algorithm.RuleID, uint32]
 	full    int // none of entries[1 : 1+full] is nil
 }
 
 type entry struct {
-	rule *limit.Rule
+	rule *algorithm.Rule
 	refs atomic.Int64 // slots that bear the number
 }
 
@@ -50,7 +50,7 @@ const (
 )
 
 // bytesOfRule includes the forms of the rule that are compiled for older nodes.
-func bytesOfRule(r *limit.Rule) int64 {
+func bytesOfRule(r *algorithm.Rule) int64 {
 	if plain := r.WithoutNominal(); plain != r {
 		return ruleBytes + bytesOfRule(plain)
 	}
@@ -72,10 +72,10 @@ func (g *registry) init(m *memory) {
 
 // at is the rule of a slot. The caller holds the slot's partition, and must have
 // done so since before it read the number.
-func (g *registry) at(number uint32) *limit.Rule { return g.current.Load().entries[number].rule }
+func (g *registry) at(number uint32) *algorithm.Rule { return g.current.Load().entries[number].rule }
 
 // find returns the rule with that content, or nil.
-func (g *registry) find(id limit.RuleID) *limit.Rule {
+func (g *registry) find(id algorithm.RuleID) *algorithm.Rule {
 	set := g.current.Load()
 	n := set.numbers.Get(id)
 	if n != 0 {
@@ -85,8 +85,8 @@ func (g *registry) find(id limit.RuleID) *limit.Rule {
 }
 
 // learn makes the rules known.
-func (g *registry) learn(rules ...*limit.Rule) {
-	var unknown []*limit.Rule
+func (g *registry) learn(rules ...*algorithm.Rule) {
+	var unknown []*algorithm.Rule
 	for _, r := range rules {
 		if g.find(r.ID()) == nil {
 			unknown = append(unknown, r)
@@ -100,7 +100,7 @@ func (g *registry) learn(rules ...*limit.Rule) {
 }
 
 // acquire returns the rule's number and counts a reference to it.
-func (g *registry) acquire(r *limit.Rule) uint32 {
+func (g *registry) acquire(r *algorithm.Rule) uint32 {
 	set := g.current.Load()
 	n := set.numbers.Get(r.ID())
 	if n != 0 && set.entries[n].retain() {
@@ -123,7 +123,7 @@ func (g *registry) release(number uint32) {
 }
 
 // count records that a rule has got its first reference (sign is 1) or has lost its last reference (sign is -1).
-func (g *registry) count(r *limit.Rule, sign int64) {
+func (g *registry) count(r *algorithm.Rule, sign int64) {
 	g.inUse.Add(sign)
 	change := sign * bytesOfRule(r)
 	after := g.bytes.Add(change)
@@ -134,7 +134,7 @@ func (g *registry) count(r *limit.Rule, sign int64) {
 }
 
 // isFree reports whether a counter can use the rule without asking for memory.
-func (g *registry) isFree(r *limit.Rule) bool {
+func (g *registry) isFree(r *algorithm.Rule) bool {
 	return g.bytes.Load() < uncountedRuleBytes || g.find(r.ID()) != nil
 }
 
@@ -170,7 +170,7 @@ func (e *entry) retain() bool {
 }
 
 // number finds the rule's number or gives it one. The caller holds mu.
-func (g *registry) number(r *limit.Rule) uint32 {
+func (g *registry) number(r *algorithm.Rule) uint32 {
 	n := g.current.Load().numbers.Get(r.ID())
 	if n != 0 {
 		return n
@@ -180,7 +180,7 @@ func (g *registry) number(r *limit.Rule) uint32 {
 
 // add gives numbers to those rules that have none, and publishes the ruleset. The
 // caller holds mu.
-func (g *registry) add(rules ...*limit.Rule) *ruleset {
+func (g *registry) add(rules ...*algorithm.Rule) *ruleset {
 	next, edit := *g.current.Load(), new(cowmap.Edit)
 	for _, r := range rules {
 		if next.numbers.Get(r.ID()) != 0 {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -15,7 +16,7 @@ func newRegistry(bound int) *registry {
 	return g
 }
 
-func numbered(t testing.TB, n int64) *limit.Rule {
+func numbered(t testing.TB, n int64) *algorithm.Rule {
 	return mustRule(t, per(n, time.Second, limit.FixedWindow))
 }
 
@@ -76,7 +77,7 @@ func TestRegistryForgottenIsNotRevived(t *testing.T) {
 // A rule is forgotten only if no goroutine has just taken a reference.
 func TestRegistryAcquireWhileForgetting(t *testing.T) {
 	g := newRegistry(3)
-	rules := make([]*limit.Rule, 8)
+	rules := make([]*algorithm.Rule, 8)
 	for i := range rules {
 		rules[i] = numbered(t, int64(i+1))
 	}
@@ -105,7 +106,7 @@ func TestRegistryAcquireWhileForgetting(t *testing.T) {
 // Many rules are learnt for the cost of one, also into the room of forgotten ones.
 func TestRegistryLearnsManyAtOnce(t *testing.T) {
 	g := newRegistry(unusedRules)
-	many := func(from int64) (rules []*limit.Rule) {
+	many := func(from int64) (rules []*algorithm.Rule) {
 		for i := range int64(100) {
 			rules = append(rules, numbered(t, from+i))
 		}
@@ -147,7 +148,7 @@ func TestRegistryLearnsManyAtOnce(t *testing.T) {
 // BenchmarkLearn is 10,000 rules that come together; ratio is what one of them costs
 // against one that comes alone into a list of as many.
 func BenchmarkLearn(b *testing.B) {
-	rules := make([]*limit.Rule, 10_001)
+	rules := make([]*algorithm.Rule, 10_001)
 	for i := range rules {
 		rules[i] = numbered(b, int64(i+1))
 	}

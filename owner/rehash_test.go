@@ -6,20 +6,21 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // A table that keeps changing its seed answers like a table that never does.
 func TestRehashChangesNoVerdict(t *testing.T) {
-	for _, algorithm := range []limit.Algorithm{
+	for _, alg := range []limit.Algorithm{
 		limit.TokenBucket, limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter, limit.Concurrency,
 	} {
-		t.Run(algorithm.String(), func(t *testing.T) {
-			spec := limit.Spec{Algorithm: algorithm, Limit: 5, Window: time.Minute}
-			if algorithm == limit.Concurrency {
-				spec = limit.Spec{Algorithm: algorithm, Limit: 1}
+		t.Run(alg.String(), func(t *testing.T) {
+			spec := limit.Spec{Algorithm: alg, Limit: 5, Window: time.Minute}
+			if alg == limit.Concurrency {
+				spec = limit.Spec{Algorithm: alg, Limit: 1}
 			}
-			rule, err := limit.NewRule(spec)
+			rule, err := algorithm.NewRule(spec)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -31,7 +32,7 @@ func TestRehashChangesNoVerdict(t *testing.T) {
 			}
 			seeds := [2]Seed{1, 1}
 			random := rand.New(rand.NewPCG(1, 2))
-			var open []limit.Charge
+			var open []algorithm.Charge
 			denials := 0
 			for step := range 10_000 {
 				now += int64(10 * time.Millisecond)
@@ -40,13 +41,13 @@ func TestRehashChangesNoVerdict(t *testing.T) {
 					tables[1].Rehash(0, seeds[1], func(ID) bool { return false })
 				}
 				name := fmt.Appendf(nil, "key-%d", random.IntN(2*rehashSlots))
-				charge := limit.Charge{Counter: name, Rule: rule, Cost: 2}
+				charge := algorithm.Charge{Counter: name, Rule: rule, Cost: 2}
 				switch {
 				case len(open) > 100:
 					charge, open = open[0], open[1:]
-					charge.Mode = limit.Settle
-				case algorithm == limit.Concurrency || step%2 == 0:
-					charge.Hold = limit.HoldRef{Holder: 1, Serial: uint64(step + 1), Kind: limit.Exact}
+					charge.Mode = algorithm.Settle
+				case alg == limit.Concurrency || step%2 == 0:
+					charge.Hold = algorithm.HoldRef{Holder: 1, Serial: uint64(step + 1), Kind: algorithm.Exact}
 				}
 				var verdicts [2]limit.Verdict
 				for i, table := range tables {
@@ -61,7 +62,7 @@ func TestRehashChangesNoVerdict(t *testing.T) {
 				}
 				if !want.Allowed {
 					denials++
-				} else if charge.Mode == limit.Take && charge.Hold.Kind != limit.NoHold {
+				} else if charge.Mode == algorithm.Take && charge.Hold.Kind != algorithm.NoHold {
 					open = append(open, charge)
 				}
 			}
@@ -78,16 +79,16 @@ func TestRehashDoesNotUndoAReset(t *testing.T) {
 		oldSeed, newSeed Seed = 1, 2
 		now                   = int64(1000 * time.Hour)
 	)
-	hold := limit.HoldRef{Holder: 1, Serial: 1, Kind: limit.Exact}
-	for _, algorithm := range []limit.Algorithm{limit.TokenBucket, limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter} {
-		rule, err := limit.NewRule(limit.Spec{Algorithm: algorithm, Limit: 10, Window: time.Hour})
+	hold := algorithm.HoldRef{Holder: 1, Serial: 1, Kind: algorithm.Exact}
+	for _, alg := range []limit.Algorithm{limit.TokenBucket, limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter} {
+		rule, err := algorithm.NewRule(limit.Spec{Algorithm: alg, Limit: 10, Window: time.Hour})
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, resetFirst := range []bool{false, true} {
 			table := NewTable(Config{Partitions: 1, Now: func() int64 { return now }, NoCopies: true})
 			table.SetPhase(0, Holding)
-			decide := func(seed Seed, name string, charge limit.Charge) (v limit.Verdict) {
+			decide := func(seed Seed, name string, charge algorithm.Charge) (v limit.Verdict) {
 				charge.Counter = []byte(name)
 				charge.Rule = rule
 				if err := table.Decide(now, &Call{ID: seed.ID(charge.Counter), Charge: charge}, &v); err != nil {
@@ -98,14 +99,14 @@ func TestRehashDoesNotUndoAReset(t *testing.T) {
 			reset := func() {
 				for _, name := range []string{"reset", "held"} {
 					table.NoteReset(now, newSeed.ID([]byte(name)))
-					decide(newSeed, name, limit.Charge{Mode: limit.Refund, Cost: limit.MaxCost})
+					decide(newSeed, name, algorithm.Charge{Mode: algorithm.Refund, Cost: limit.MaxCost})
 				}
 			}
 			remaining := map[string]int64{"untouched": 5, "reset": 9, "held": 7} // after one more check
 			for name := range remaining {
-				decide(oldSeed, name, limit.Charge{Cost: 4})
+				decide(oldSeed, name, algorithm.Charge{Cost: 4})
 			}
-			decide(oldSeed, "held", limit.Charge{Cost: 2, Hold: hold})
+			decide(oldSeed, "held", algorithm.Charge{Cost: 2, Hold: hold})
 
 			if resetFirst {
 				reset()
@@ -115,8 +116,8 @@ func TestRehashDoesNotUndoAReset(t *testing.T) {
 				reset()
 			}
 			for name, want := range remaining {
-				if got := decide(newSeed, name, limit.Charge{Cost: 1}).Remaining; got != want {
-					t.Errorf("%v, reset first: %t: %q has %d left, want %d", algorithm, resetFirst, name, got, want)
+				if got := decide(newSeed, name, algorithm.Charge{Cost: 1}).Remaining; got != want {
+					t.Errorf("%v, reset first: %t: %q has %d left, want %d", alg, resetFirst, name, got, want)
 				}
 			}
 		}

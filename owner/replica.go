@@ -1,6 +1,9 @@
 package owner
 
-import "github.com/ringlimit/ringlimit/limit"
+import (
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/limit"
+)
 
 // Refuses answers a Take or a Peek into v if the counter, as this table has it, does not allow
 // it. The table need not hold the partition: what it has may be a replica, or counters that it
@@ -27,7 +30,7 @@ func copyRefuses(t *Table, p *partition, now int64, c *Call, v *limit.Verdict) b
 	now = max(now, p.floor)
 	held := t.lent(p, s, now)
 	rule, look := t.rules.at(s.rule.number()), c.Charge
-	look.Mode, look.Cost = limit.Peek, c.Least()
+	look.Mode, look.Cost = algorithm.Peek, c.Least()
 	state := p.state(s, rule)
 	if rule != c.Rule && rule.ID() != c.Rule.ID() {
 		c.Rule.ApplyCarried(rule, &look, &state, v, now)

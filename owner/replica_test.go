@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -15,9 +16,9 @@ func TestRefusesWhatAPeekRefuses(t *testing.T) {
 		now := int64(1)
 		table := NewTable(Config{Partitions: 1, Now: func() int64 { return now }})
 		table.SetPhase(0, Holding)
-		rules := make([]*limit.Rule, 2)
+		rules := make([]*algorithm.Rule, 2)
 		for i := range rules {
-			rule, err := limit.NewRule(limit.Spec{Algorithm: limit.Algorithm(rapid.IntRange(1, 5).Draw(t, "algorithm")), Limit: rapid.Int64Range(1, 5).Draw(t, "limit"), Window: time.Second})
+			rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.Algorithm(rapid.IntRange(1, 5).Draw(t, "algorithm")), Limit: rapid.Int64Range(1, 5).Draw(t, "limit"), Window: time.Second})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -25,18 +26,18 @@ func TestRefusesWhatAPeekRefuses(t *testing.T) {
 		}
 		for range rapid.IntRange(0, 20).Draw(t, "calls") {
 			now += rapid.Int64Range(0, int64(300*time.Millisecond)).Draw(t, "passes")
-			c := Call{ID: ID{1, 1}, Charge: limit.Charge{Counter: []byte("c"), Rule: rules[0], Cost: rapid.Int64Range(1, 3).Draw(t, "cost")}}
+			c := Call{ID: ID{1, 1}, Charge: algorithm.Charge{Counter: []byte("c"), Rule: rules[0], Cost: rapid.Int64Range(1, 3).Draw(t, "cost")}}
 			var v limit.Verdict
 			if err := table.Decide(now, &c, &v); err != nil {
 				t.Fatal(err)
 			}
-			ask := Call{ID: c.ID, Charge: limit.Charge{Counter: c.Counter, Rule: rapid.SampledFrom(rules).Draw(t, "rule"), Cost: rapid.Int64Range(1, 6).Draw(t, "asked"), Mode: limit.Peek}}
+			ask := Call{ID: c.ID, Charge: algorithm.Charge{Counter: c.Counter, Rule: rapid.SampledFrom(rules).Draw(t, "rule"), Cost: rapid.Int64Range(1, 6).Draw(t, "asked"), Mode: algorithm.Peek}}
 			var peeked, refused limit.Verdict
 			if err := table.Decide(now, &ask, &peeked); err != nil {
 				t.Fatal(err)
 			}
 			exists := table.Stats().Counters > 0
-			ask.Mode = limit.Take
+			ask.Mode = algorithm.Take
 			table.SetPhase(0, Released)
 			got := table.Refuses(now, &ask, &refused)
 			if got != (exists && !peeked.Allowed) || got && refused != peeked {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/callkind"
 )
@@ -88,7 +89,7 @@ func (t *Table) spendAt(p *partition, s *slot, now, at int64, c *Call) {
 // losesLess reports whether a counter that has used so much under its own rule should move to the rule of a report.
 // The table cannot tell which of the two rules is current, so it takes the rule under which less usage is forgotten.
 // The next allowed check brings the counter under the current rule.
-func losesLess(report *Call, own *limit.Rule, used int64) bool {
+func losesLess(report *Call, own *algorithm.Rule, used int64) bool {
 	longer := cmp.Compare(report.Rule.Cycle(), own.Cycle())
 	larger := cmp.Compare(report.Rule.Capacity(), own.Capacity())
 	isBucket := own.Algorithm == limit.TokenBucket || own.Algorithm == limit.LeakyBucket

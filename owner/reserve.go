@@ -1,17 +1,20 @@
 package owner
 
-import "github.com/ringlimit/ringlimit/limit"
+import (
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/limit"
+)
 
 // reserve answers a Take that holds its cost, or the Peek before it. To ask twice takes once.
 func (t *Table) reserve(p *partition, now int64, c *Call, v *limit.Verdict) error {
 	by := t.holder(p, now, c.Hold.Holder)
 	had, known := by.running[c.Hold.Serial]
-	look := Call{ID: c.ID, Charge: limit.Charge{Rule: c.Rule, Cost: c.Least(), Mode: limit.Peek, Window: c.Window}}
+	look := Call{ID: c.ID, Charge: algorithm.Charge{Rule: c.Rule, Cost: c.Least(), Mode: algorithm.Peek, Window: c.Window}}
 	at, found := p.find(c.ID)
 	if found {
 		t.decideHeld(p, now, at.slot(), p.inUse(c.ID)-had.counts(), &look, v) // as if this one were not there
 	} else {
-		*v = c.Rule.Peek(limit.State{}, now, look.Cost)
+		*v = c.Rule.Peek(algorithm.State{}, now, look.Cost)
 	}
 	units, fits := c.Cost, v.Allowed
 	if c.Rule.IsPart() {
@@ -22,23 +25,23 @@ func (t *Table) reserve(p *partition, now int64, c *Call, v *limit.Verdict) erro
 		v.Allowed, v.Reason, v.RetryAfter = false, limit.InUse, 0 // nobody waits for this answer
 	case known && had.state != Doubtful:
 		v.Allowed, v.Reason, v.RetryAfter, units = true, limit.NoReason, 0, had.Units
-	case c.Hold.Kind == limit.Resumed:
+	case c.Hold.Kind == algorithm.Resumed:
 		v.Allowed, v.Reason, v.RetryAfter = true, limit.NoReason, 0
-	case c.Hold.Kind == limit.Guess:
+	case c.Hold.Kind == algorithm.Guess:
 		units = fitEstimate(units, v)
 		if c.Rule.IsPart() {
 			units = max(units, t.wholeEstimate(p, now, c))
 		}
 	}
-	if v.Allowed && !known && c.Hold.Kind != limit.Resumed && !t.admitsHold(p, c.ID) {
+	if v.Allowed && !known && c.Hold.Kind != algorithm.Resumed && !t.admitsHold(p, c.ID) {
 		denyHold(v)
 	}
-	if !v.Allowed || c.Mode == limit.Peek {
+	if !v.Allowed || c.Mode == algorithm.Peek {
 		return nil
 	}
 	if !known || had.state == Doubtful {
 		may := withinBound
-		if c.Hold.Kind == limit.Resumed {
+		if c.Hold.Kind == algorithm.Resumed {
 			may = beyondBound
 		}
 		s, err := t.slotFor(p, now, c, may)
@@ -79,7 +82,7 @@ func (t *Table) keepsWindow(p *partition, s *slot, now int64, c *Call) bool {
 	return c.Window > 0 && rule.IsOpen(p.state(s, rule), now)
 }
 
-func (t *Table) reserved(p *partition, s *slot, at, units int64) limit.Held {
+func (t *Table) reserved(p *partition, s *slot, at, units int64) algorithm.Held {
 	rule := t.rules.at(s.rule.number())
 	return rule.Reserved(p.state(s, rule), at, units)
 }
@@ -89,7 +92,7 @@ func (t *Table) slotFor(p *partition, now int64, c *Call, may admission) (*slot,
 	if at, found := p.find(c.ID); found {
 		return at.slot(), nil
 	}
-	var fresh limit.State
+	var fresh algorithm.State
 	switch {
 	case !t.Places(c.ID, c.Counter):
 		return nil, ErrNotHolder

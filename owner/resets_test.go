@@ -5,14 +5,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // report sends a fallback report for requests that were allowed at the given time.
 func (s single) report(now, allowedAt, cost int64) single {
-	c := s.call(limit.Settle, cost)
+	c := s.call(algorithm.Settle, cost)
 	c.Age = time.Duration(now - allowedAt)
-	c.Hold = limit.HoldRef{Holder: 1, Serial: uint64(allowedAt), Kind: limit.Exact}
+	c.Hold = algorithm.HoldRef{Holder: 1, Serial: uint64(allowedAt), Kind: algorithm.Exact}
 	decide(s.t, s.Table, now, c)
 	return s
 }
@@ -43,7 +44,7 @@ func TestOtherClientsResetsCancelNoReport(t *testing.T) {
 // Law: whatever charges and refunds the successor of a frozen holder has missed, its reset clears the earlier usage
 // and none of the later usage.
 func TestLawAResetOutlivesAFrozenHolder(t *testing.T) {
-	law := func(t *testing.T, rule *limit.Rule) {
+	law := func(t *testing.T, rule *algorithm.Rule) {
 		for seed := range uint64(300) {
 			r := rand.New(rand.NewPCG(seed, 5))
 			frozen := newSingle(t, rule, Holding)

@@ -1,6 +1,6 @@
 package owner
 
-import "github.com/ringlimit/ringlimit/limit"
+import "github.com/ringlimit/ringlimit/internal/algorithm"
 
 const (
 	// reclaimSlots bounds how many counters a call looks at to make room for its own.
@@ -11,7 +11,7 @@ const (
 )
 
 // create makes a counter. It reports false when the memory is used up.
-func (t *Table) create(p *partition, now int64, c *Call, state *limit.State) bool {
+func (t *Table) create(p *partition, now int64, c *Call, state *algorithm.State) bool {
 	if !t.roomNow(p, now, c, state) {
 		return false
 	}
@@ -27,7 +27,7 @@ func (t *Table) noteRefusal() {
 }
 
 // roomNow is makeRoom. If need be, it first drops counters that equal fresh ones, and then shortens logs.
-func (t *Table) roomNow(p *partition, now int64, c *Call, state *limit.State) bool {
+func (t *Table) roomNow(p *partition, now int64, c *Call, state *algorithm.State) bool {
 	if now < p.fullUntil && !p.fits(c.ID, maxStoredSize(c.Counter)) {
 		return false
 	}
@@ -45,7 +45,7 @@ func (t *Table) roomNow(p *partition, now int64, c *Call, state *limit.State) bo
 }
 
 // makeRoom reports whether a new counter and its rule fit.
-func (t *Table) makeRoom(p *partition, c *Call, state *limit.State) bool {
+func (t *Table) makeRoom(p *partition, c *Call, state *algorithm.State) bool {
 	ruleFits := t.rules.isFree(c.Rule) || p.memory.fits(bytesOfRule(c.Rule), withinBound)
 	return ruleFits && t.layout.makeRoom(p, c.ID, c.Counter, shapeOf(state), withinBound)
 }
@@ -68,7 +68,7 @@ func (t *Table) refusesRule(now int64, c *Call) bool {
 }
 
 // insert adds a counter for which there is room.
-func (t *Table) insert(p *partition, id ID, name []byte, rule *limit.Rule, state *limit.State) {
+func (t *Table) insert(p *partition, id ID, name []byte, rule *algorithm.Rule, state *algorithm.State) {
 	s := p.segment(id.Lo)
 	c := slot{id: id, rule: changedLabel(t.rules.acquire(rule)), name: t.prefixes.store(&s.names, name)}
 	p.write(&c, rule, state, p.logs.allocate(id, shapeOf(state)))

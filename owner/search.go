@@ -4,14 +4,14 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 )
 
 // A Found is a counter that a search has found.
 type Found struct {
 	Name []byte // read-only
 	// Rule is the rule of the counter's latest charge, or of a later denial. Only its Spec is reliable.
-	Rule *limit.Rule
+	Rule *algorithm.Rule
 	// Used reports whether the counter has charges or holds. Otherwise it only remembers a refund or a reset.
 	Used bool
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -44,7 +45,7 @@ func TestExportFromSegmentToSegment(t *testing.T) {
 		}
 	}
 	visited := 0
-	each(tab, 0, func([]byte, *limit.Rule, limit.State) bool { visited++; return visited < 100 })
+	each(tab, 0, func([]byte, *algorithm.Rule, algorithm.State) bool { visited++; return visited < 100 })
 	if visited != 100 {
 		t.Errorf("each went on to %d counters after the hundredth", visited)
 	}

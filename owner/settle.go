@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -46,7 +47,7 @@ func (t *Table) chargeHold(p *partition, s *slot, now int64, c *Call, h *hold, k
 	}
 	held, cost := h.Held, c.Cost
 	if h.state == Lapsed {
-		held, cost = limit.Held{}, max(0, cost-h.Units)
+		held, cost = algorithm.Held{}, max(0, cost-h.Units)
 	}
 	if c.Rule.IsPart() {
 		cost -= t.settleBorrowed(p, s, now, c, h, cost)
@@ -55,7 +56,7 @@ func (t *Table) chargeHold(p *partition, s *slot, now int64, c *Call, h *hold, k
 }
 
 // spend charges the cost of a hold, under the counter's own rule.
-func (t *Table) spend(p *partition, s *slot, now int64, h limit.Held, cost int64) {
+func (t *Table) spend(p *partition, s *slot, now int64, h algorithm.Held, cost int64) {
 	rule := t.rules.at(s.rule.number())
 	before := t.quotaUsed(p, s, now)
 	state := rule.Spend(p.state(s, rule), now, h, cost)
@@ -102,7 +103,7 @@ func (t *Table) fadeHolds(p *partition, now int64) {
 
 	// The holds of a bucket share its overflow. The oldest is paid off first.
 	slices.SortFunc(shared, sharedHold.compare)
-	states := map[ID]limit.State{}
+	states := map[ID]algorithm.State{}
 	for _, next := range shared {
 		by := p.holds.holders[next.holder]
 		h := by.running[next.serial]
@@ -123,15 +124,15 @@ func restAfterFading(holds int64) time.Duration {
 }
 
 // counterOf returns the rule and the state of a hold's counter.
-func (t *Table) counterOf(p *partition, h *hold) (*limit.Rule, limit.State) {
+func (t *Table) counterOf(p *partition, h *hold) (*algorithm.Rule, algorithm.State) {
 	at, _ := p.find(h.id)
 	rule := t.rules.at(at.slot().rule.number())
 	return rule, p.state(at.slot(), rule)
 }
 
-// fade updates one hold and its counter's sum, and returns the state from [limit.Rule.Fade]. A hold that no longer
+// fade updates one hold and its counter's sum, and returns the state from [algorithm.Rule.Fade]. A hold that no longer
 // counts becomes Lapsed.
-func (hs *holds) fade(now int64, rule *limit.Rule, state limit.State, h *hold) limit.State {
+func (hs *holds) fade(now int64, rule *algorithm.Rule, state algorithm.State, h *hold) algorithm.State {
 	sum := hs.sums[h.id]
 	counted := h.counts()
 	state, h.Held = rule.Fade(state, now, sum.carried(rule, h.Held))

@@ -7,12 +7,13 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // stored returns the state of the desk's counter, as it would go to a replica or to disk.
-func (d *desk) stored() (w limit.Shipped) {
-	each(d.Table, 0, func(_ []byte, rule *limit.Rule, s limit.State) bool {
+func (d *desk) stored() (w algorithm.Shipped) {
+	each(d.Table, 0, func(_ []byte, rule *algorithm.Rule, s algorithm.State) bool {
 		w = rule.Ship(s, d.now)
 		return true
 	})
@@ -38,9 +39,9 @@ func (d *desk) move(crash bool) {
 // remainingAfter is the model: what a counter without holds has left after these calls.
 func (d *desk) remainingAfter(calls []call) int64 {
 	slices.SortStableFunc(calls, func(a, b call) int { return int(a.at - b.at) })
-	var s limit.State
+	var s algorithm.State
 	for _, c := range calls {
-		s = d.rule.Spend(s, c.at, limit.Held{}, c.cost)
+		s = d.rule.Spend(s, c.at, algorithm.Held{}, c.cost)
 	}
 	return d.rule.Peek(s, d.now, 1).Remaining
 }
@@ -62,12 +63,12 @@ func TestLawOnlyTrueCostsAreCharged(t *testing.T) {
 			},
 			"move": func(t *rapid.T) { d.move(rapid.Bool().Draw(t, "crash")) },
 			"check": func(t *rapid.T) {
-				if c := (call{at: d.now, cost: rapid.Int64Range(1, 40).Draw(t, "cost")}); d.ask(limit.Take, c.cost, limit.NoHold, 0).Allowed {
+				if c := (call{at: d.now, cost: rapid.Int64Range(1, 40).Draw(t, "cost")}); d.ask(algorithm.Take, c.cost, algorithm.NoHold, 0).Allowed {
 					atStart, atEnd = append(atStart, c), append(atEnd, c)
 				}
 			},
 			"reserve": func(t *rapid.T) {
-				if v, serial := d.reserve(rapid.Int64Range(1, heldLimit).Draw(t, "held"), limit.Exact); v.Allowed {
+				if v, serial := d.reserve(rapid.Int64Range(1, heldLimit).Draw(t, "held"), algorithm.Exact); v.Allowed {
 					c := call{serial, d.now, v.Held, rapid.Int64Range(0, v.Held).Draw(t, "cost")}
 					running, atStart = append(running, c), append(atStart, c)
 				}
@@ -100,7 +101,7 @@ func TestLawOnlyTrueCostsAreCharged(t *testing.T) {
 func TestAnEstimateIsNeverStored(t *testing.T) {
 	for _, rule := range reservable() {
 		d := newDesk(rule)
-		d.reserve(90, limit.Exact)
+		d.reserve(90, algorithm.Exact)
 		for range 12 {
 			d.pass(heldWindow/4, true)
 			if w := d.stored(); w.A != 0 || w.C != 0 || w.Log != nil {
@@ -113,8 +114,8 @@ func TestAnEstimateIsNeverStored(t *testing.T) {
 func TestLongHoldsFade(t *testing.T) {
 	for _, rule := range reservable() {
 		d := newDesk(rule)
-		d.reserve(60, limit.Exact)
-		d.reserve(40, limit.Exact)
+		d.reserve(60, algorithm.Exact)
+		d.reserve(40, algorithm.Exact)
 		d.pass(heldWindow, true)
 		for quarter := int64(1); quarter <= 4; quarter++ {
 			d.pass(heldWindow/4, true)
@@ -144,17 +145,17 @@ func TestUnitsThatAnOlderNodeChargedAreNotChargedAgain(t *testing.T) {
 }
 
 func TestLengtheningAWindowKeepsItsHolds(t *testing.T) {
-	for _, algorithm := range []limit.Algorithm{limit.FixedWindow, limit.SlidingWindowCounter, limit.SlidingWindowLog} {
+	for _, alg := range []limit.Algorithm{limit.FixedWindow, limit.SlidingWindowCounter, limit.SlidingWindowLog} {
 		for _, tend := range []bool{false, true} {
-			d := newDesk(mustRule(t, per(heldLimit, heldWindow, algorithm)))
-			_, serial := d.reserve(50, limit.Exact)
-			d.rule = mustRule(t, per(heldLimit, 10*heldWindow, algorithm))
-			d.ask(limit.Take, 1, limit.NoHold, 0)
+			d := newDesk(mustRule(t, per(heldLimit, heldWindow, alg)))
+			_, serial := d.reserve(50, algorithm.Exact)
+			d.rule = mustRule(t, per(heldLimit, 10*heldWindow, alg))
+			d.ask(algorithm.Take, 1, algorithm.NoHold, 0)
 			d.pass(3*heldWindow, tend)
 			before := d.look().Remaining
 			d.settle(serial, 20)
 			if after := d.look().Remaining; before != 49 || after != 79 {
-				t.Errorf("%v: %d remain, and then %d", algorithm, before, after)
+				t.Errorf("%v: %d remain, and then %d", alg, before, after)
 			}
 		}
 	}
@@ -162,19 +163,19 @@ func TestLengtheningAWindowKeepsItsHolds(t *testing.T) {
 
 // The old window is from second 10 to 20, and the new one from 16 to 32. The hold begins in second 11.
 func TestAHoldMovesIntoANewWindowThatBeginsAfterIt(t *testing.T) {
-	for _, algorithm := range []limit.Algorithm{limit.FixedWindow, limit.SlidingWindowCounter} {
+	for _, alg := range []limit.Algorithm{limit.FixedWindow, limit.SlidingWindowCounter} {
 		for _, tend := range []bool{false, true} {
-			d := newDesk(mustRule(t, per(heldLimit, heldWindow, algorithm)))
+			d := newDesk(mustRule(t, per(heldLimit, heldWindow, alg)))
 			d.pass(11*time.Second, tend)
-			_, serial := d.reserve(50, limit.Exact)
+			_, serial := d.reserve(50, algorithm.Exact)
 			d.pass(7*time.Second, tend)
-			d.rule = mustRule(t, per(heldLimit, 16*time.Second, algorithm))
-			d.ask(limit.Take, 1, limit.NoHold, 0)
+			d.rule = mustRule(t, per(heldLimit, 16*time.Second, alg))
+			d.ask(algorithm.Take, 1, algorithm.NoHold, 0)
 			d.pass(12*time.Second, tend)
 			before := d.look().Remaining
 			d.settle(serial, 20)
 			if after := d.look().Remaining; before != 49 || after != 79 {
-				t.Errorf("%v: %d remain, and then %d", algorithm, before, after)
+				t.Errorf("%v: %d remain, and then %d", alg, before, after)
 			}
 		}
 	}
@@ -182,10 +183,10 @@ func TestAHoldMovesIntoANewWindowThatBeginsAfterIt(t *testing.T) {
 
 func TestAnotherLimitDoesNotProlongAHold(t *testing.T) {
 	d := newDesk(mustRule(t, per(heldLimit, heldWindow, limit.SlidingWindowCounter)))
-	d.reserve(50, limit.Exact)
+	d.reserve(50, algorithm.Exact)
 	d.pass(heldWindow+time.Second, true)
 	d.rule = mustRule(t, per(2*heldLimit, heldWindow, limit.SlidingWindowCounter))
-	d.ask(limit.Take, 1, limit.NoHold, 0)
+	d.ask(algorithm.Take, 1, algorithm.NoHold, 0)
 	d.pass(4*time.Second, true)
 	if got := d.look().InUse; got != 25 {
 		t.Errorf("%d units count in the middle of the next window, want 25", got)
@@ -196,7 +197,7 @@ func TestManyHoldsFadeLessOften(t *testing.T) {
 	const holds, units = 10_000, 100
 	d := newDesk(mustRule(t, per(holds*units, heldWindow, limit.SlidingWindowCounter)))
 	for range holds {
-		d.reserve(units, limit.Exact)
+		d.reserve(units, algorithm.Exact)
 	}
 	d.pass(heldWindow, true)
 	for i, faded := range []int64{0, 2, 2, 4} {
@@ -210,11 +211,11 @@ func TestManyHoldsFadeLessOften(t *testing.T) {
 // BenchmarkFadeHolds measures how long a partition is locked while 100,000 holds of one counter fade.
 func BenchmarkFadeHolds(b *testing.B) {
 	const holds, units = 100_000, 1000
-	for _, algorithm := range []limit.Algorithm{limit.SlidingWindowCounter, limit.TokenBucket} {
-		b.Run(algorithm.String(), func(b *testing.B) {
-			d := newDesk(mustRule(b, per(holds*units, time.Hour, algorithm)))
+	for _, alg := range []limit.Algorithm{limit.SlidingWindowCounter, limit.TokenBucket} {
+		b.Run(alg.String(), func(b *testing.B) {
+			d := newDesk(mustRule(b, per(holds*units, time.Hour, alg)))
 			for range holds {
-				d.reserve(units, limit.Exact)
+				d.reserve(units, algorithm.Exact)
 			}
 			d.now += int64(time.Hour)
 			for b.Loop() {

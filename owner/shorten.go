@@ -3,7 +3,7 @@ package owner
 import (
 	"runtime"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 )
 
 // A table that is short of memory shortens its logs before it refuses a new counter. A shortened log keeps its whole count,
@@ -16,7 +16,7 @@ const (
 )
 
 // limitLog shortens a log that has outgrown a block of the given shape, unless there is room for a larger block.
-func (p *partition) limitLog(rule *limit.Rule, state *limit.State, shape block) {
+func (p *partition) limitLog(rule *algorithm.Rule, state *algorithm.State, shape block) {
 	needed := shapeOf(state)
 	if needed.size() <= shape.size() || state.C <= minStamps || p.memory.fits(p.logs.need(needed), belowBound) {
 		return
@@ -30,7 +30,7 @@ func (p *partition) limitLog(rule *limit.Rule, state *limit.State, shape block) 
 
 // shortenLog shortens a log to so many stamps. If its block would be larger than size, because its costs have become too
 // large to be packed, the log is shortened further.
-func shortenLog(rule *limit.Rule, state *limit.State, stamps, size int) {
+func shortenLog(rule *algorithm.Rule, state *algorithm.State, stamps, size int) {
 	for {
 		*state = rule.Coarsen(*state, max(stamps, minStamps))
 		if stamps <= minStamps || shapeOf(state).size() <= size {

@@ -8,11 +8,12 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // exactLog is the model of a sliding window. It has every allowed request that was not refunded.
-type exactLog []limit.Stamp
+type exactLog []algorithm.Stamp
 
 func (l exactLog) since(from int64) (used int64, requests int) {
 	for _, request := range l {
@@ -31,21 +32,21 @@ func TestLawASlidingWindowKeepsBothPromises(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		window := rapid.SampledFrom([]time.Duration{time.Second, time.Minute, 30 * 24 * time.Hour}).Draw(t, "window")
 		unit := rapid.SampledFrom([]int64{1, 1, 50, 1 << 40}).Draw(t, "unit") // large costs cannot be packed
-		drawRule := func() *limit.Rule {
+		drawRule := func() *algorithm.Rule {
 			return mustRule(t, per(unit*rapid.Int64Range(10, 120).Draw(t, "limit"), window, limit.SlidingWindow))
 		}
 		rule := drawRule()
 		holder, replica := holding(Config{Partitions: 1}), NewTable(Config{Partitions: 1})
 		replica.SetPhase(0, Replica)
 		var allowed exactLog
-		var limits []limit.Stamp // each earlier limit, and when it ended
+		var limits []algorithm.Stamp // each earlier limit, and when it ended
 		var transit int64
 		mostRequests := 0
 		now := start
 
 		send := func() {
 			cost := rapid.Int64Range(1, 2*unit).Draw(t, "cost")
-			v := decide(t, holder, now, with(on(holder, "client", rule), limit.Take, cost))
+			v := decide(t, holder, now, with(on(holder, "client", rule), algorithm.Take, cost))
 			used, _ := allowed.since(now - int64(window))
 			usedWithLate, requests := allowed.since(now - int64(window) - transit)
 			tolerance := rule.Limit / 10
@@ -54,7 +55,7 @@ func TestLawASlidingWindowKeepsBothPromises(t *testing.T) {
 					tolerance = max(tolerance, earlier.Cost/10)
 				}
 			}
-			if mostRequests <= limit.MaxExact {
+			if mostRequests <= algorithm.MaxExact {
 				tolerance = 0
 			}
 			switch {
@@ -63,7 +64,7 @@ func TestLawASlidingWindowKeepsBothPromises(t *testing.T) {
 			case !v.Allowed && usedWithLate+cost <= rule.Limit-tolerance:
 				t.Fatalf("%d were denied after %d of %d", cost, usedWithLate, rule.Limit)
 			case v.Allowed:
-				allowed = append(allowed, limit.Stamp{At: now, Cost: cost})
+				allowed = append(allowed, algorithm.Stamp{At: now, Cost: cost})
 				mostRequests = max(mostRequests, requests+1)
 			}
 		}
@@ -82,7 +83,7 @@ func TestLawASlidingWindowKeepsBothPromises(t *testing.T) {
 		for range 60 {
 			switch rapid.IntRange(0, 11).Draw(t, "step") {
 			case 0:
-				limits = append(limits, limit.Stamp{At: now, Cost: rule.Limit})
+				limits = append(limits, algorithm.Stamp{At: now, Cost: rule.Limit})
 				rule = drawRule()
 			case 1:
 				if len(allowed) == 0 {
@@ -90,7 +91,7 @@ func TestLawASlidingWindowKeepsBothPromises(t *testing.T) {
 				}
 				i := len(allowed) - 1 - rapid.IntRange(0, min(30, len(allowed)-1)).Draw(t, "refunded request")
 				now++
-				refund := with(on(holder, "client", rule), limit.Refund, allowed[i].Cost)
+				refund := with(on(holder, "client", rule), algorithm.Refund, allowed[i].Cost)
 				refund.Age = time.Duration(now - allowed[i].At)
 				decide(t, holder, now, refund)
 				if refund.Age < window {
@@ -122,10 +123,10 @@ func TestLawASlidingWindowKeepsBothPromises(t *testing.T) {
 }
 
 // addBusyClients gives new clients a full log each, until one is refused or there are so many.
-func addBusyClients(t *testing.T, tab *Table, rule *limit.Rule, most int) (clients int) {
+func addBusyClients(t *testing.T, tab *Table, rule *algorithm.Rule, most int) (clients int) {
 	t.Helper()
 	for ; clients < most; clients++ {
-		for i := range int64(limit.MaxExact) {
+		for i := range int64(algorithm.MaxExact) {
 			_, err := answer(tab, start+i, on(tab, key(clients), rule))
 			if errors.Is(err, ErrFull) {
 				return clients
@@ -142,26 +143,26 @@ func TestAStampTakesAboutEightBytes(t *testing.T) {
 		addBusyClients(t, tab, mustRule(t, per(100, 24*time.Hour, algorithm)), clients)
 		return tab.Stats().Bytes
 	}
-	perStamp := float64(bytesOf(limit.SlidingWindow)-bytesOf(limit.FixedWindow)) / clients / limit.MaxExact
+	perStamp := float64(bytesOf(limit.SlidingWindow)-bytesOf(limit.FixedWindow)) / clients / algorithm.MaxExact
 	if perStamp > 9.6 { // including the block's header
 		t.Errorf("a stamp takes %.1f bytes", perStamp)
 	}
 }
 
 func TestAFullTableShortensItsLogsBeforeItRefusesAClient(t *testing.T) {
-	for _, algorithm := range []limit.Algorithm{limit.SlidingWindow, limit.SlidingWindowLog} {
-		rule := mustRule(t, per(100, time.Hour, algorithm))
+	for _, alg := range []limit.Algorithm{limit.SlidingWindow, limit.SlidingWindowLog} {
+		rule := mustRule(t, per(100, time.Hour, alg))
 		tab := holding(Config{Partitions: 16, Memory: 256 << 10})
 		clients := addBusyClients(t, tab, rule, 10_000)
 		check(t, tab)
 		for i := range tab.partitions {
 			if class := tab.partitions[i].logs.longestClass(); class != noClass {
-				t.Errorf("%v: client %d was refused while logs had room for %d stamps", algorithm, clients, block(class).capacity())
+				t.Errorf("%v: client %d was refused while logs had room for %d stamps", alg, clients, block(class).capacity())
 			}
 		}
 		for i := range clients {
-			if v := decide(t, tab, start+limit.MaxExact, on(tab, key(i), rule)); v.Remaining != 100-limit.MaxExact-1 {
-				t.Fatalf("%v: client %d has lost its count: %+v", algorithm, i, v)
+			if v := decide(t, tab, start+algorithm.MaxExact, on(tab, key(i), rule)); v.Remaining != 100-algorithm.MaxExact-1 {
+				t.Fatalf("%v: client %d has lost its count: %+v", alg, i, v)
 			}
 		}
 	}
@@ -174,7 +175,7 @@ func TestTheSweepShortensLogsUntilThereIsRoom(t *testing.T) {
 	addBusyClients(t, holder, mustRule(t, per(100, time.Hour, limit.SlidingWindow)), clients)
 	replica := NewTable(Config{Partitions: 1, Memory: holder.Stats().Bytes * 3 / 4})
 	replica.SetPhase(0, Replica)
-	now := start + limit.MaxExact
+	now := start + algorithm.MaxExact
 	imported(t, replica, 0, now, exported(t, holder, 0, now, clients))
 	replica.Sweep(now, 5)
 	check(t, replica)

@@ -1,23 +1,26 @@
 package owner
 
-import "github.com/ringlimit/ringlimit/limit"
+import (
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/limit"
+)
 
 // The three words of a slot are the A, B and C of its state, unless its rule keeps a log. Then the last word is the log's
 // block. Before a ring come A, and B and C in half a word each. Before a packed log comes its packing.
 
-func keepsLog(rule *limit.Rule) bool {
+func keepsLog(rule *algorithm.Rule) bool {
 	return rule.Algorithm == limit.SlidingWindow || rule.Algorithm == limit.SlidingWindowLog
 }
 
 // state unpacks a slot. The state's log belongs to the partition, and is valid until a slot is read or written again.
-func (p *partition) state(s *slot, rule *limit.Rule) (state limit.State) {
+func (p *partition) state(s *slot, rule *algorithm.Rule) (state algorithm.State) {
 	p.read(s, rule, &state)
 	return state
 }
 
 // read unpacks a slot into a State that is zero. It sets word by word, as write does: to
 // copy a State that has just been written takes longer than to decide.
-func (p *partition) read(s *slot, rule *limit.Rule, to *limit.State) {
+func (p *partition) read(s *slot, rule *algorithm.Rule, to *algorithm.State) {
 	if !keepsLog(rule) {
 		to.A, to.B, to.C = s.words[0], s.words[1], s.words[2]
 		return
@@ -33,7 +36,7 @@ func (p *partition) read(s *slot, rule *limit.Rule, to *limit.State) {
 }
 
 // write is the reverse of read. The block b has room for the state's log.
-func (p *partition) write(s *slot, rule *limit.Rule, state *limit.State, b block) {
+func (p *partition) write(s *slot, rule *algorithm.Rule, state *algorithm.State, b block) {
 	switch {
 	case !keepsLog(rule):
 		s.words[0], s.words[1], s.words[2] = state.A, state.B, state.C
@@ -51,18 +54,18 @@ func (p *partition) write(s *slot, rule *limit.Rule, state *limit.State, b block
 	}
 }
 
-func (p *partition) writePacked(s *slot, state *limit.State, b block, how packing) {
+func (p *partition) writePacked(s *slot, state *algorithm.State, b block, how packing) {
 	p.logs.pack(b, how, state)
 	s.words[0], s.words[1], s.words[2] = how.oldest, int64(how.costBits)<<32|int64(how.stamps), int64(b)
 }
 
 // isInRing reports whether b is a ring, and the state's log is that very memory.
-func (p *partition) isInRing(state *limit.State, b block) bool {
+func (p *partition) isInRing(state *algorithm.State, b block) bool {
 	return b.class() >= firstRing && len(state.Log) == b.capacity() && &state.Log[0] == &p.logs.at(b)[0]
 }
 
 // logOf is the slot's block; the zero block under a rule that keeps no log.
-func logOf(s *slot, rule *limit.Rule) block {
+func logOf(s *slot, rule *algorithm.Rule) block {
 	if !keepsLog(rule) {
 		return 0
 	}
@@ -71,7 +74,7 @@ func logOf(s *slot, rule *limit.Rule) block {
 
 // keep writes a state back into a slot whose log is in block b. If the log has outgrown b and memory is short, the log is
 // shortened.
-func (p *partition) keep(s *slot, b block, rule *limit.Rule, state *limit.State) {
+func (p *partition) keep(s *slot, b block, rule *algorithm.Rule, state *algorithm.State) {
 	if b.isPacked() && len(state.Log) > 0 { // the usual check of a log needs no other block
 		if how, ok := packingOf(state); ok && packedShape(how.stamps).class() == b.class() {
 			p.writePacked(s, state, b, how)
@@ -86,7 +89,7 @@ func (p *partition) keep(s *slot, b block, rule *limit.Rule, state *limit.State)
 }
 
 // store is like keep, but gives a log the memory that it needs, whatever the bound is.
-func (p *partition) store(s *slot, b block, rule *limit.Rule, state *limit.State) {
+func (p *partition) store(s *slot, b block, rule *algorithm.Rule, state *algorithm.State) {
 	s.rule |= changed
 	if b == 0 && state.Log == nil || p.isInRing(state, b) {
 		p.write(s, rule, state, b)

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 )
 
 // Config says how large a table is.
@@ -83,7 +83,7 @@ func NewTable(cfg Config) *Table {
 		t.memory.max = DefaultMemory
 	}
 	if t.now == nil {
-		t.now = limit.NewClock().Now
+		t.now = algorithm.NewClock().Now
 	}
 	for i := range t.partitions {
 		t.partitions[i].memory.table = &t.memory
@@ -170,11 +170,11 @@ func (t *Table) forget(gone directory, stamps logs) {
 }
 
 // Rule returns a rule that the table has learned, or nil.
-func (t *Table) Rule(id limit.RuleID) *limit.Rule { return t.rules.find(id) }
+func (t *Table) Rule(id algorithm.RuleID) *algorithm.Rule { return t.rules.find(id) }
 
 // Learn makes rules known, several for the cost of one. A rule that no counter uses
 // may be forgotten when there are very many.
-func (t *Table) Learn(rules ...*limit.Rule) { t.rules.learn(rules...) }
+func (t *Table) Learn(rules ...*algorithm.Rule) { t.rules.learn(rules...) }
 
 // Stats are a table's figures at one moment.
 type Stats struct {

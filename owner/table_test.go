@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -24,7 +25,7 @@ func decide(t fataler, tab *Table, now int64, c *Call) limit.Verdict {
 	return v
 }
 
-func with(c *Call, mode limit.Mode, cost int64) *Call {
+func with(c *Call, mode algorithm.Mode, cost int64) *Call {
 	c.Mode, c.Cost = mode, cost
 	return c
 }
@@ -37,7 +38,7 @@ func TestDecideOnlyWhileHolding(t *testing.T) {
 		if tab.Phase(0) != ph {
 			t.Fatalf("phase is %v; want %v", tab.Phase(0), ph)
 		}
-		for _, mode := range []limit.Mode{limit.Take, limit.Peek, limit.Refund} {
+		for _, mode := range []algorithm.Mode{algorithm.Take, algorithm.Peek, algorithm.Refund} {
 			_, err := answer(tab, start, with(c, mode, 1))
 			results := make([]Result, 1)
 			tab.DecideFrame(start, []Call{*c}, results)
@@ -80,13 +81,13 @@ func TestUnseenCounters(t *testing.T) {
 			tab := holding(Config{Partitions: 4})
 			rule := mustRule(t, per(5, time.Hour, a))
 			most := rule.Capacity()
-			if v := decide(t, tab, start, with(on(tab, "a", rule), limit.Peek, 1)); !v.Allowed || v.Remaining != most {
+			if v := decide(t, tab, start, with(on(tab, "a", rule), algorithm.Peek, 1)); !v.Allowed || v.Remaining != most {
 				t.Errorf("peek: %+v", v)
 			}
-			if v := decide(t, tab, start, with(on(tab, "a", rule), limit.Refund, 1)); v.Remaining != most {
+			if v := decide(t, tab, start, with(on(tab, "a", rule), algorithm.Refund, 1)); v.Remaining != most {
 				t.Errorf("refund: %+v", v)
 			}
-			if v := decide(t, tab, start, with(on(tab, "a", rule), limit.Take, most+1)); v.Allowed || v.Reason != limit.CostExceedsLimit {
+			if v := decide(t, tab, start, with(on(tab, "a", rule), algorithm.Take, most+1)); v.Allowed || v.Reason != limit.CostExceedsLimit {
 				t.Errorf("a cost above the limit: %+v", v)
 			}
 			if v := decide(t, tab, start, on(tab, "a", mustRule(t, per(0, time.Hour, a)))); v.Allowed {
@@ -97,7 +98,7 @@ func TestUnseenCounters(t *testing.T) {
 			}
 			decide(t, tab, start, on(tab, "a", rule))
 			for range 100 {
-				if v := decide(t, tab, start, with(on(tab, "a", rule), limit.Peek, 1)); v.Remaining != most-1 {
+				if v := decide(t, tab, start, with(on(tab, "a", rule), algorithm.Peek, 1)); v.Remaining != most-1 {
 					t.Fatalf("peek after a take: %+v", v)
 				}
 			}
@@ -145,7 +146,7 @@ func TestRuleChanges(t *testing.T) {
 					t.Fatalf("%+v", v)
 				}
 			}
-			if v := decide(t, tab, now, with(on(tab, "a", raised), limit.Peek, 1)); v.Limit != 7 || v.Remaining != 2 {
+			if v := decide(t, tab, now, with(on(tab, "a", raised), algorithm.Peek, 1)); v.Limit != 7 || v.Remaining != 2 {
 				t.Errorf("a peek under the new rule: %+v", v)
 			}
 			if v := decide(t, tab, now, on(tab, "a", old)); v.Allowed || v.Limit != 5 {
@@ -205,7 +206,7 @@ func TestWalkAcrossChunks(t *testing.T) {
 		want = append(want, fmt.Sprint(key(i), start+int64(i)))
 	}
 	var got []string
-	each(tab, 0, func(name []byte, r *limit.Rule, s limit.State) bool {
+	each(tab, 0, func(name []byte, r *algorithm.Rule, s algorithm.State) bool {
 		got = append(got, fmt.Sprint(string(name), s.Log[s.B].At))
 		return r == rule
 	})
@@ -218,7 +219,7 @@ func TestWalkAcrossChunks(t *testing.T) {
 		t.Errorf("%d counters dropped", n)
 	}
 	calls := 0
-	each(tab, 0, func([]byte, *limit.Rule, limit.State) bool { calls++; return calls < 3 })
+	each(tab, 0, func([]byte, *algorithm.Rule, algorithm.State) bool { calls++; return calls < 3 })
 	if calls != 3 {
 		t.Errorf("each went on after false: %d calls", calls)
 	}
@@ -233,7 +234,10 @@ func TestNamesAreExact(t *testing.T) {
 		decide(t, tab, start, on(tab, n, rule))
 	}
 	var got []string
-	each(tab, 0, func(name []byte, _ *limit.Rule, _ limit.State) bool { got = append(got, string(name)); return true })
+	each(tab, 0, func(name []byte, _ *algorithm.Rule, _ algorithm.State) bool {
+		got = append(got, string(name))
+		return true
+	})
 	slices.Sort(got)
 	slices.Sort(names)
 	if !slices.Equal(got, names) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -135,10 +136,10 @@ func (ts Tallies) has(p *partition, now int64, id ID) bool {
 }
 
 // copied returns the table's state of a counter under the given rule. The result shares no memory with the table.
-func (ts Tallies) copied(p *partition, now int64, id ID, rule *limit.Rule) limit.State {
+func (ts Tallies) copied(p *partition, now int64, id ID, rule *algorithm.Rule) algorithm.State {
 	at, found := p.find(id)
 	if !found {
-		return limit.State{}
+		return algorithm.State{}
 	}
 	own := ts.table.rules.at(at.slot().rule.number())
 	return rule.Carry(own, cloneState(p.state(at.slot(), own)), now)
@@ -200,7 +201,7 @@ func (ts Tallies) inherit(p *partition, now int64, e *Entry) {
 	theirs := tally{rule: e.Rule, missing: e.Tallied}
 	theirs.state = theirs.plus(e.Rule.Receive(e.State, now), now, e.Tallied)
 	ahead := theirs.follow(ts.copied(p, now, e.ID, e.Rule), now)
-	if ahead == 0 || !ts.ensureCounter(p, now, &Call{ID: e.ID, Charge: limit.Charge{Counter: e.Name, Rule: e.Rule}}) {
+	if ahead == 0 || !ts.ensureCounter(p, now, &Call{ID: e.ID, Charge: algorithm.Charge{Counter: e.Name, Rule: e.Rule}}) {
 		return
 	}
 	y, _ := ts.find(p, now, e.ID)
@@ -213,7 +214,7 @@ func (ts Tallies) inherit(p *partition, now int64, e *Entry) {
 }
 
 // missedReset reports whether our mark has a reset that theirs lacks. The time of a reset shifts a little in transit.
-func missedReset(ours, theirs limit.Mark) bool {
+func missedReset(ours, theirs algorithm.Mark) bool {
 	if !theirs.HasReset {
 		return ours.HasReset
 	}
@@ -245,7 +246,7 @@ func (ts Tallies) contests(p *partition, now int64, c *Call) bool {
 		return false
 	}
 	peek := *c
-	peek.Mode = limit.Peek
+	peek.Mode = algorithm.Peek
 	var v limit.Verdict
 	err := ts.table.decide(p, now, &peek, &v)
 	return err == nil && v.Allowed && c.Least() > v.Remaining-reserved

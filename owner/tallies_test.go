@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -19,7 +20,7 @@ func completeReplica() *Table {
 // lookAt sends a look for the counter of c, and reports whether a complete copy has allowed it.
 func lookAt(table *Table, now int64, c *Call, step TallyStep, cost int64) bool {
 	look := *c
-	look.Mode, look.Look, look.Step, look.Cost = limit.Peek, true, step, cost
+	look.Mode, look.Look, look.Step, look.Cost = algorithm.Peek, true, step, cost
 	v, err := answer(table, now, &look)
 	return err == nil && CutTallyMark(&v) && v.Allowed
 }
@@ -90,7 +91,7 @@ func TestLawAnOutageChangesNoDecision(t *testing.T) {
 func TestHowATallyEnds(t *testing.T) {
 	c := on(tableIn(None), "alice", mustRule(t, per(10, 1000*time.Hour, limit.FixedWindow)))
 	reset := *c
-	reset.Mode, reset.Cost = limit.Refund, limit.MaxCost
+	reset.Mode, reset.Cost = algorithm.Refund, limit.MaxCost
 	replicated := func(call *Call, at int64) func(*Table) {
 		return func(replica *Table) {
 			holder := tableIn(Holding)
@@ -213,7 +214,7 @@ func TestAGroupCannotTakeTalliedUnits(t *testing.T) {
 func TestATallySaysInUseOnlyWhileAHoldRuns(t *testing.T) {
 	table := completeReplica()
 	c := on(table, "alice", mustRule(t, per(10, time.Hour, limit.FixedWindow)))
-	c.Mode, c.Look, c.Hold.Kind = limit.Peek, true, limit.Exact
+	c.Mode, c.Look, c.Hold.Kind = algorithm.Peek, true, algorithm.Exact
 	lookAt(table, start, c, TallyTake, 10)
 	for _, want := range []limit.Reason{limit.InUse, limit.NoReason} {
 		if v, _ := answer(table, start, c); v.Allowed || v.Reason != want {
@@ -228,7 +229,7 @@ func TestALookIsNotDeniedByItsOwnHold(t *testing.T) {
 	TalliesOf(table).MarkComplete(0)
 	c := on(table, "alice", mustRule(t, per(5, time.Hour, limit.SlidingWindowLog)))
 	c.Cost = 5
-	c.Hold = limit.HoldRef{Kind: limit.Guess, Holder: 1, Serial: 1}
+	c.Hold = algorithm.HoldRef{Kind: algorithm.Guess, Holder: 1, Serial: 1}
 	if v, err := answer(table, start, c); err != nil || !v.Allowed {
 		t.Fatal(v, err)
 	}

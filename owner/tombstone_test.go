@@ -6,13 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // resetAbsent resets 2,000 counters that do not exist.
 func (s single) resetAbsent(now int64, prefix string) {
 	for i := range 2000 {
-		c := with(on(s.Table, prefix+key(i), s.rule), limit.Refund, limit.MaxCost)
+		c := with(on(s.Table, prefix+key(i), s.rule), algorithm.Refund, limit.MaxCost)
 		if v := decide(s.t, s.Table, now, c); !v.Allowed || v.Remaining != s.rule.Capacity() {
 			s.t.Fatalf("a reset returns %+v", v)
 		}
@@ -40,7 +41,7 @@ func TestTombstonesAreBounded(t *testing.T) {
 		// Refunds and resets of used counters still get marks.
 		for name, units := range map[string]int64{"refunded": 1, "reset": limit.MaxCost} {
 			decide(t, holder.Table, now, on(holder.Table, name, rule))
-			decide(t, holder.Table, now, with(on(holder.Table, name, rule), limit.Refund, units))
+			decide(t, holder.Table, now, with(on(holder.Table, name, rule), algorithm.Refund, units))
 		}
 		if marks := holder.Stats().Marks; marks != full.Marks+2 {
 			t.Errorf("%d marks, want %d", marks, full.Marks+2)
@@ -65,7 +66,7 @@ func TestACheckAndAResetAtEveryLoginDoNotFillTheTable(t *testing.T) {
 		now += int64(time.Second)
 		name := fmt.Sprint("user", user)
 		decide(t, table, now, on(table, name, rule))
-		decide(t, table, now, with(on(table, name, rule), limit.Refund, limit.MaxCost))
+		decide(t, table, now, with(on(table, name, rule), algorithm.Refund, limit.MaxCost))
 		if user%100 == 0 {
 			table.Sweep(now, 1)
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 	"unsafe"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -25,20 +26,20 @@ func TestDecideUntilInAnyPhase(t *testing.T) {
 	tab.DecideUntil(start)
 	for _, ph := range []Phase{None, Replica, Acquiring, Released, Holding} {
 		tab.SetPhase(0, ph)
-		for _, mode := range []limit.Mode{limit.Take, limit.Peek, limit.Refund} {
+		for _, mode := range []algorithm.Mode{algorithm.Take, algorithm.Peek, algorithm.Refund} {
 			if one, framed := both(tab, start+1, with(c, mode, 1)); one != ErrNotHolder || framed != ErrNotHolder {
 				t.Errorf("mode %d in phase %v: %v and in a frame %v", mode, ph, one, framed)
 			}
 		}
 	}
-	if v := decide(t, tab, start, with(c, limit.Peek, 1)); v.Remaining != 5 {
+	if v := decide(t, tab, start, with(c, algorithm.Peek, 1)); v.Remaining != 5 {
 		t.Errorf("after calls that were not to be counted: %+v", v)
 	}
 }
 
 func TestDecideUntilIsMoved(t *testing.T) {
 	tab := holding(Config{Partitions: 1})
-	c := with(on(tab, "a", mustRule(t, per(5, time.Minute, limit.FixedWindow))), limit.Peek, 1)
+	c := with(on(tab, "a", mustRule(t, per(5, time.Minute, limit.FixedWindow))), algorithm.Peek, 1)
 	if one, framed := both(tab, math.MaxInt64, c); one != nil || framed != nil {
 		t.Errorf("a new table: %v and in a frame %v", one, framed)
 	}

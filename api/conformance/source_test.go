@@ -18,6 +18,7 @@ import (
 	"github.com/getkin/kin-openapi/routers"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
@@ -29,7 +30,7 @@ import (
 func TestEveryRouteIsDescribed(t *testing.T) {
 	doc := loadDescription(t)
 	packages := map[port][]string{
-		httpPort:  {"front/httpfront"},
+		httpPort:  {"internal/front/httpapi", "internal/front/gate"},
 		adminPort: {"internal/front/adminfront", "internal/admin", "internal/server"},
 	}
 	// The admin handler passes these paths to the HTTP port's handler.
@@ -198,7 +199,7 @@ func jsonFields(structType reflect.Type) []string {
 func TestEverySourceAndReasonIsDescribed(t *testing.T) {
 	doc := loadDescription(t)
 	for name, text := range map[string]func(uint8) string{
-		"Source": func(n uint8) string { return limit.Source(n).Decider() },
+		"Source": func(n uint8) string { return verdicts.Decider(limit.Source(n)) },
 		"Reason": func(n uint8) string { return limit.Reason(n).String() },
 	} {
 		inCode := map[string]bool{}

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -19,8 +20,8 @@ const partitions = 1024
 // Decider decides from memory as an owner does.
 type Decider struct {
 	table *owner.Table
-	rule  *limit.Rule
-	clock *limit.Clock
+	rule  *algorithm.Rule
+	clock *algorithm.Clock
 }
 
 // NewDecider is a decider with a token bucket of so many a second for each name.
@@ -30,11 +31,11 @@ func NewDecider(perSecond int64) (*Decider, error) {
 
 // NewDeciderPer returns a decider that allows each name count checks per window.
 func NewDeciderPer(count int64, window time.Duration) (*Decider, error) {
-	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: count, Window: window})
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: count, Window: window})
 	if err != nil {
 		return nil, err
 	}
-	d := &Decider{rule: rule, clock: limit.NewClock()}
+	d := &Decider{rule: rule, clock: algorithm.NewClock()}
 	d.table = owner.NewTable(owner.Config{Partitions: partitions, Memory: 4 << 30, Now: d.clock.Now})
 	for p := range partitions {
 		d.table.SetPhase(p, owner.Holding)
@@ -48,7 +49,7 @@ func (d *Decider) Now() int64 { return d.clock.Now() }
 // Take takes cost of the name's tokens.
 func (d *Decider) Take(now int64, name []byte, cost int64, v *limit.Verdict) error {
 	id := owner.Seed(1).ID(name)
-	call := owner.Call{ID: id, Partition: int(id.Hi % partitions), Charge: limit.Charge{Counter: name, Rule: d.rule, Cost: cost}}
+	call := owner.Call{ID: id, Partition: int(id.Hi % partitions), Charge: algorithm.Charge{Counter: name, Rule: d.rule, Cost: cost}}
 	return d.table.Decide(now, &call, v)
 }
 
@@ -56,7 +57,7 @@ func (d *Decider) Take(now int64, name []byte, cost int64, v *limit.Verdict) err
 // an answer is the verdict's numbers.
 
 // appendRecord appends a question.
-func appendRecord(b []byte, rule limit.RuleID, name string) []byte {
+func appendRecord(b []byte, rule algorithm.RuleID, name string) []byte {
 	b = binary.LittleEndian.AppendUint64(b, uint64(rule))
 	b = binary.AppendUvarint(b, 1) // the cost
 	b = binary.AppendUvarint(b, uint64(len(name)))

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/bench/cpu"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
@@ -78,7 +79,7 @@ func forwarding(b *testing.B) ask {
 	gateway := start(node.Config{Name: "gateway", Forwarder: true, Join: []string{owner.GossipAddr()}})
 	return func(key string) (bool, error) {
 		v, err := gateway.Check(context.Background(), limit.Request{Key: key, Route: "POST /v1/charges"})
-		if err == nil && v.Source.Decider() != "owner" {
+		if err == nil && verdicts.Decider(v.Source) != "owner" {
 			return false, fmt.Errorf("the verdict is by %q", v.Source)
 		}
 		return v.Allowed, err

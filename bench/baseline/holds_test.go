@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/bench/cpu"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -48,7 +49,7 @@ func holding(n *node.Node) ask {
 	return func(key string) (bool, error) {
 		hold, v, err := n.Reserve(context.Background(), limit.Request{Key: key, Route: "POST /v1/charges", Cost: 100})
 		hold.Settle(40)
-		return v.Allowed && v.Source.ByOwner(), err
+		return v.Allowed && verdicts.ByOwner(v.Source), err
 	}
 }
 
@@ -62,7 +63,7 @@ func BenchmarkAMillionHolds(b *testing.B) {
 	bytesBefore, shareBefore := atRest()
 	measure(b, 64, holds, keys, func(key string) (bool, error) {
 		_, v, err := gateway.Reserve(context.Background(), limit.Request{Key: key})
-		return v.Allowed && v.Source.ByOwner(), err
+		return v.Allowed && verdicts.ByOwner(v.Source), err
 	})
 	bytes, share := atRest()
 	b.ReportMetric((bytes-bytesBefore)/holds, "B/hold")

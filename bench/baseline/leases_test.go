@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -55,7 +56,7 @@ func asking(nodes ...*node.Node) ask {
 	var turn atomic.Uint32
 	return func(key string) (bool, error) {
 		v, err := nodes[int(turn.Add(1))%len(nodes)].Check(context.Background(), limit.Request{Key: key, Route: "POST /v1/charges"})
-		if err == nil && !v.Source.ByOwner() {
+		if err == nil && !verdicts.ByOwner(v.Source) {
 			return false, fmt.Errorf("the verdict is by %q", v.Source)
 		}
 		return v.Allowed, err

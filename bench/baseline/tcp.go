@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"sync"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -83,7 +84,7 @@ func readFrame(in *bufio.Reader, buf []byte) (id uint64, body []byte, err error)
 // safe for concurrent use.
 type Client struct {
 	conn    net.Conn
-	rule    limit.RuleID
+	rule    algorithm.RuleID
 	waiters sync.Pool
 	done    chan struct{} // the reader has ended
 	sending sync.Mutex    // held while a frame is written: frames must not mix

@@ -3,6 +3,7 @@ package counters
 import (
 	"math/bits"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -11,7 +12,7 @@ import (
 // full, without locks, phases, names, growth or expiry. Its rule is the only one.
 type baseline struct {
 	slots []slot
-	rule  *limit.Rule
+	rule  *algorithm.Rule
 }
 
 // slot is as long as one of the table's without its name: an id and a state.
@@ -21,7 +22,7 @@ type slot struct {
 	used  bool
 }
 
-func newBaseline(n int, rule *limit.Rule) *baseline {
+func newBaseline(n int, rule *algorithm.Rule) *baseline {
 	return &baseline{slots: make([]slot, 1<<bits.Len(uint(2*n-1))), rule: rule}
 }
 
@@ -39,7 +40,7 @@ func (f *baseline) find(id owner.ID) *slot {
 func (f *baseline) decide(now int64, c *owner.Call, v *limit.Verdict) {
 	s := f.find(c.ID)
 	s.id, s.used = c.ID, true
-	state := limit.State{A: s.words[0], B: s.words[1], C: s.words[2]}
+	state := algorithm.State{A: s.words[0], B: s.words[1], C: s.words[2]}
 	f.rule.Apply(&c.Charge, &state, v, now)
 	s.words = [3]int64{state.A, state.B, state.C}
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/bench/cpu"
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 )
 
 // GC is what one collection costs in processor time, in seconds.
@@ -15,12 +15,12 @@ type GC struct{ Table, Map float64 }
 const collections = 5
 
 // mapOf is what a simple limiter keeps: its keys, and a state behind each.
-func mapOf(n int) map[string]*limit.State {
-	m := map[string]*limit.State{}
+func mapOf(n int) map[string]*algorithm.State {
+	m := map[string]*algorithm.State{}
 	var buf []byte
 	for i := range n {
 		buf = name(buf, i)
-		m[string(buf)] = &limit.State{A: start}
+		m[string(buf)] = &algorithm.State{A: start}
 	}
 	return m
 }

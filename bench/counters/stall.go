@@ -10,7 +10,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -94,7 +94,7 @@ func (t *table) ask(ctx context.Context, calls []owner.Call, after int64, do fun
 // look makes the calls peeks: what has expired is not to be made anew.
 func look(calls []owner.Call) {
 	for i := range calls {
-		calls[i].Mode = limit.Peek
+		calls[i].Mode = algorithm.Peek
 	}
 }
 

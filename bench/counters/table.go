@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -23,13 +24,13 @@ const clusterPartitions = 1024
 type table struct {
 	*owner.Table
 	partitions int
-	rule       *limit.Rule
+	rule       *algorithm.Rule
 	named      bool // the counters' names are kept, as a node does
 }
 
 func newTable(partitions int, named bool) (*table, error) {
 	// A day, so that none equals a fresh one before it has to.
-	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: 100, Window: 24 * time.Hour})
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: 100, Window: 24 * time.Hour})
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +55,7 @@ func (t *table) call(buf []byte, i int) owner.Call {
 	if !t.named {
 		counter = nil
 	}
-	return owner.Call{ID: id, Partition: int(id.Hi % uint64(t.partitions)), Charge: limit.Charge{Counter: counter, Rule: t.rule, Cost: 1}}
+	return owner.Call{ID: id, Partition: int(id.Hi % uint64(t.partitions)), Charge: algorithm.Charge{Counter: counter, Rule: t.rule, Cost: 1}}
 }
 
 // fill makes the counters from one number to another. It lets others go first as often

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/limiter"
 )
 
@@ -29,7 +30,7 @@ func serveInstance(number int) error {
 	})
 	mux.HandleFunc("GET /connected", func(w http.ResponseWriter, r *http.Request) {
 		v, err := policy.Peek(r.Context(), "probe")
-		if err != nil || !v.Source.ByOwner() {
+		if err != nil || !verdicts.ByOwner(v.Source) {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 	})

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/procfs"
 
 	"github.com/ringlimit/ringlimit/bench/cpu"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/limiter"
 )
 
@@ -78,7 +79,7 @@ func checkNewKeys(ctx context.Context, policy *limiter.Policy, prefix string, n 
 		if err != nil {
 			return err
 		}
-		if !v.Source.ByOwner() {
+		if !verdicts.ByOwner(v.Source) {
 			return fmt.Errorf("a check was decided by %v", v.Source)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/limiter"
 )
@@ -64,7 +65,7 @@ func (t *tally) add(key int, v *limit.Verdict, err error, took time.Duration) {
 	case err != nil:
 		t.failed++
 		t.firstError = cmp.Or(t.firstError, err)
-	case !v.Source.ByOwner():
+	case !verdicts.ByOwner(v.Source):
 		t.byOnFailure++
 	case v.Allowed:
 		t.allowed[key]++
@@ -79,7 +80,7 @@ func (t *tally) compareCounters(ctx context.Context, rl *limiter.Limiter) error 
 		switch used := limitNumber - v.Remaining; {
 		case err != nil:
 			return fmt.Errorf("reading a counter: %w", err)
-		case !v.Source.ByOwner():
+		case !verdicts.ByOwner(v.Source):
 			return fmt.Errorf("reading a counter: the answer is from %v", v.Source)
 		case used < allowed:
 			t.lost++

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
 	"github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -89,7 +90,7 @@ func (s *side) newGoClient() (traffic.Checker, error) {
 			return traffic.FellBack, nil
 		case !v.Allowed:
 			return traffic.Denied, nil
-		case !v.Source.ByOwner():
+		case !verdicts.ByOwner(v.Source):
 			return 0, fmt.Errorf("no rule applies to the key %s", key)
 		}
 		return traffic.Allowed, nil

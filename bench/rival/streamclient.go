@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/load"
 	"github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -26,7 +27,7 @@ func (s *streamClient) Start(ctx context.Context, env *Env) (err error) {
 func (s *streamClient) Caller(int) load.Ask {
 	return one(func(ctx context.Context, key string) (bool, error) {
 		v, err := s.client.Check(ctx, limit.Request{Key: key})
-		if err == nil && v.Source.Decider() != "owner" {
+		if err == nil && verdicts.Decider(v.Source) != "owner" {
 			return false, fmt.Errorf("the verdict is by %q: %+v", v.Source, v)
 		}
 		return v.Allowed, err

@@ -8,6 +8,7 @@ import (
 	pb "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/bench/baseline"
 	"github.com/ringlimit/ringlimit/bench/load"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 	"github.com/ringlimit/ringlimit/limit"
@@ -40,7 +41,7 @@ func (t *nodesInside) Caller(i int) load.Ask {
 	n := t.nodes[i%t.n]
 	return one(func(ctx context.Context, key string) (bool, error) {
 		v, err := n.Check(ctx, limit.Request{Key: key})
-		if err == nil && v.Source.Decider() != "owner" {
+		if err == nil && verdicts.Decider(v.Source) != "owner" {
 			return false, fmt.Errorf("the verdict is by %q: %+v", v.Source, v)
 		}
 		return v.Allowed, err

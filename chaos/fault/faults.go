@@ -60,11 +60,12 @@ var faults = []Fault{
 import (
 	"golang.org/x/sys/unix"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // monotonic is this machine's clock, which no other machine shares.
-func monotonic(rule *limit.Rule) int64 {
+func monotonic(rule *algorithm.Rule) int64 {
 	var t unix.Timespec
 	if rule.Algorithm != limit.TokenBucket || unix.ClockGettime(unix.CLOCK_MONOTONIC, &t) != nil {
 		return 0

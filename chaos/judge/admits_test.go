@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/chaos/scenario"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -54,13 +55,13 @@ func admitsBounds(t *rapid.T, a limit.Algorithm) {
 	if a == limit.TokenBucket || a == limit.LeakyBucket {
 		c.Burst = rapid.Int64Range(0, 20).Draw(t, "burst")
 	}
-	rule, err := limit.NewRule(limit.Spec{Algorithm: a, Limit: c.Limit, Window: c.Window, Burst: c.Burst})
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: a, Limit: c.Limit, Window: c.Window, Burst: c.Burst})
 	if err != nil {
 		t.Fatal(err)
 	}
 	began := time.Unix(1_800_000_000, rapid.Int64Range(0, int64(time.Hour)).Draw(t, "began"))
 	now, admitted := began, int64(0)
-	var state limit.State
+	var state algorithm.State
 	for _, step := range rapid.SliceOfN(rapid.Int64Range(0, int64(c.Window)/4), 1, 100).Draw(t, "steps") {
 		now = now.Add(time.Duration(step))
 		var v limit.Verdict

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/limiter"
 )
 
@@ -41,7 +42,7 @@ func (s service) check(ctx context.Context, c check) (decision, error) {
 		return decision{}, fmt.Errorf("the route %q has no limit", c.Route)
 	}
 	verdict, err := policy.Allow(ctx, c.Key)
-	return decision{verdict.Allowed, verdict.Remaining, verdict.Source.Decider()}, err
+	return decision{verdict.Allowed, verdict.Remaining, verdicts.Decider(verdict.Source)}, err
 }
 
 func (s service) checkAll(ctx context.Context, batch struct{ Checks []check }) (map[string][]decision, error) {

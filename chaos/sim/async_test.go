@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
@@ -28,7 +29,7 @@ func busyAsyncKeys() *world {
 	w.makeKeys()
 	for _, k := range w.keys {
 		k.old = mustRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: 10_000, Window: time.Hour, Durability: limit.DurabilityAsync})
-		k.slack, k.charged = k.old.Slack(), newHistory(k.old)
+		k.slack, k.charged = algorithm.Slack(k.old.Spec), newHistory(k.old)
 	}
 	w.found()
 	w.every(1*ms, w.someone)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/transfer"
@@ -72,7 +73,7 @@ func withLastingCounters(cfg Config) *world {
 	for i, k := range w.keys {
 		durability := []limit.Durability{limit.DurabilitySync, limit.DurabilityAuto}[i%2]
 		k.old = mustRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: 100, Window: time.Hour, Durability: durability})
-		k.slack, k.charged = k.old.Slack(), newHistory(k.old)
+		k.slack, k.charged = algorithm.Slack(k.old.Spec), newHistory(k.old)
 	}
 	w.found()
 	for _, k := range w.keys {

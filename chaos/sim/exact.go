@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -55,7 +56,7 @@ func (o *metering) startUsers() {
 	})
 }
 
-func (w *world) someRule() *limit.Rule {
+func (w *world) someRule() *algorithm.Rule {
 	spec := meterSpec(w.rand.IntN(meterAlgorithms))
 	spec.Limit = []int64{1, 5, 1000}[w.rand.IntN(3)]
 	spec.Durability = limit.DurabilityAuto

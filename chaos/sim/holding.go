@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -76,7 +77,7 @@ func (w *world) startHolds() {
 
 func (o *holding) add(spec limit.Spec) {
 	k := &counter{key: key{name: fmt.Sprintf("h%d", len(o.counters)), old: mustRule(spec)}}
-	k.new, k.slack = k.old, k.old.TightSlack()
+	k.new, k.slack = k.old, algorithm.TightSlack(k.old.Spec)
 	k.id, k.partition = o.w.locate([]byte(k.name))
 	o.counters = append(o.counters, k)
 }

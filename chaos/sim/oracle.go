@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -17,10 +18,10 @@ type key struct {
 	name      string
 	id        owner.ID
 	partition int
-	old, new  *limit.Rule // before and after the rule changes, if it does
-	slack     int64       // how many admissions the standby may lack; negative: all
-	excused   int64       // how many too many the faults excuse
-	promised  int64       // and how many the documentation says at most
+	old, new  *algorithm.Rule // before and after the rule changes, if it does
+	slack     int64           // how many admissions the standby may lack; negative: all
+	excused   int64           // how many too many the faults excuse
+	promised  int64           // and how many the documentation says at most
 
 	admitted []int64 // when admissions were decided that a caller heard of
 	changed  int64   // when the rule changed; 0 when it did not
@@ -44,9 +45,9 @@ type key struct {
 
 // reference is one counter that no fault touches.
 type reference struct {
-	rule  *limit.Rule
-	state limit.State
-	next  limit.State // fixed window: the one after, for admissions just before it
+	rule  *algorithm.Rule
+	state algorithm.State
+	next  algorithm.State // fixed window: the one after, for admissions just before it
 }
 
 // transit bounds what several moves add to the ages of a counter, and the
@@ -94,7 +95,7 @@ func (o *oracle) wrong(format string, args ...any) {
 }
 
 // rule is the rule as the node knows it.
-func (k *key) rule(n *node) *limit.Rule {
+func (k *key) rule(n *node) *algorithm.Rule {
 	if n.w.rules[n] {
 		return k.new
 	}
@@ -103,7 +104,7 @@ func (k *key) rule(n *node) *limit.Rule {
 
 // call is a check of cost 1, by the rule as the node knows it.
 func (k *key) call(n *node) owner.Call {
-	return owner.Call{ID: k.id, Partition: k.partition, Charge: limit.Charge{Counter: []byte(k.name), Rule: k.rule(n), Cost: 1}}
+	return owner.Call{ID: k.id, Partition: k.partition, Charge: algorithm.Charge{Counter: []byte(k.name), Rule: k.rule(n), Cost: 1}}
 }
 
 // decided takes note of a verdict.
@@ -149,7 +150,7 @@ func (k *key) excess(admitted []int64) (n int64) {
 // counter depends on where its windows begin, and that moves by the transit; and
 // what comes just at a boundary is in one window or the other, by whose clock it
 // was.
-func (k *key) judge(r *limit.Rule) *limit.Rule {
+func (k *key) judge(r *algorithm.Rule) *algorithm.Rule {
 	if r.Algorithm != limit.SlidingWindowCounter {
 		return r
 	}
@@ -196,14 +197,14 @@ func (r *reference) takeWindow(now int64) bool {
 }
 
 // window is the window that contains at: state, or next when it is later.
-func (r *reference) window(at int64) limit.State {
+func (r *reference) window(at int64) algorithm.State {
 	if r.next.C > 0 && at >= r.next.A {
 		return r.next
 	}
 	return r.state
 }
 
-func (r *reference) put(s limit.State) {
+func (r *reference) put(s algorithm.State) {
 	switch {
 	case r.state.C == 0 || s.A == r.state.A:
 		r.state = s
@@ -217,13 +218,13 @@ func (r *reference) put(s limit.State) {
 // history is when a counter was charged, and what that makes of a counter that
 // no fault touches.
 type history struct {
-	rule      *limit.Rule
-	limitless *limit.Rule // a bucket has none: it cannot be more than empty
-	state     limit.State
+	rule      *algorithm.Rule
+	limitless *algorithm.Rule // a bucket has none: it cannot be more than empty
+	state     algorithm.State
 	times     []int64
 }
 
-func newHistory(rule *limit.Rule) history {
+func newHistory(rule *algorithm.Rule) history {
 	h := history{rule: rule, limitless: rule}
 	if rule.Algorithm == limit.SlidingWindowCounter {
 		spec := rule.Spec

@@ -3,6 +3,7 @@ package sim
 import (
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -112,7 +113,7 @@ func (n *node) refund(c *check) {
 		return
 	}
 	call := k.call(c.from)
-	call.Mode, call.Cost = limit.Refund, c.back
+	call.Mode, call.Cost = algorithm.Refund, c.back
 	if err := n.table.Decide(n.clock(), &call, &c.verdict); err != nil {
 		w.wrong("%s does not refund %s: %v", n.id, k.name, err)
 	}
@@ -144,11 +145,11 @@ func (r *reference) refund(st *step) {
 	switch {
 	case st.back == 0:
 	case st.back == limit.MaxCost:
-		r.state, r.next = limit.State{}, limit.State{}
+		r.state, r.next = algorithm.State{}, algorithm.State{}
 	case r.next.C > 0 && st.at >= r.next.A:
 		r.next, _ = r.rule.Refund(r.next, st.at, st.back)
 		if r.next.C == 0 {
-			r.state, r.next = limit.State{}, limit.State{}
+			r.state, r.next = algorithm.State{}, algorithm.State{}
 		}
 	default:
 		r.state, _ = r.rule.Refund(r.state, st.at, st.back)
@@ -165,12 +166,12 @@ func (k *key) undone() (most int64) {
 		case st.back == 0:
 			most = max(most, h.sureRoom(st.at, doubtful)-st.room)
 			if st.charged {
-				h.state = h.rule.Spend(h.state, st.at, limit.Held{}, 1)
+				h.state = h.rule.Spend(h.state, st.at, algorithm.Held{}, 1)
 				h.times = append(h.times, st.at)
 			}
 		case !st.heard:
 		case st.back == limit.MaxCost:
-			h.state, h.times = limit.State{}, nil
+			h.state, h.times = algorithm.State{}, nil
 		default:
 			h.state, _ = h.rule.Refund(h.state, st.at, st.back)
 			h.times = h.times[:max(0, int64(len(h.times))-st.back)]
@@ -230,7 +231,7 @@ func (s *store) withMarkFlaws(p int, entries []owner.Entry) []owner.Entry {
 func withoutMarks(entries []owner.Entry) []owner.Entry {
 	entries = slices.Clone(entries)
 	for i := range entries {
-		entries[i].Mark = limit.Mark{}
+		entries[i].Mark = algorithm.Mark{}
 	}
 	return entries
 }

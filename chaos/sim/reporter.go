@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/forward/fallback/reports"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -96,7 +97,7 @@ func (h *holder) sendReport(call owner.Call, first bool) {
 	call.ID, call.Partition = m.id, m.partition
 	e := &errand{call: call, direct: first, reporter: h, sentAt: w.now, answer: func(limit.Verdict) {
 		h.registry.Acknowledge(call.Hold.Serial)
-		if !h.answered[call.Hold.Serial] && call.Mode == limit.Settle {
+		if !h.answered[call.Hold.Serial] && call.Mode == algorithm.Settle {
 			h.answered[call.Hold.Serial] = true
 			h.owed[m] = max(0, h.owed[m]-call.Cost)
 		}

@@ -3,6 +3,7 @@ package sim
 import (
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -53,11 +54,11 @@ func (w *world) someRequest() {
 	if w.now >= lastRequest || !n.running() || n.core.Self().State != membership.Serving {
 		return
 	}
-	r, kind := &request{by: n.holder, counter: k, units: 1}, limit.Exact
+	r, kind := &request{by: n.holder, counter: k, units: 1}, algorithm.Exact
 	if !k.slots() {
-		r.units, kind = w.between(1, mostUnits), []limit.HoldKind{limit.Exact, limit.Guess}[w.rand.IntN(2)]
+		r.units, kind = w.between(1, mostUnits), []algorithm.HoldKind{algorithm.Exact, algorithm.Guess}[w.rand.IntN(2)]
 	}
-	calls := []owner.Call{{Charge: limit.Charge{Counter: []byte(k.name), Rule: k.old, Cost: r.units, Hold: limit.HoldRef{Kind: kind}}}}
+	calls := []owner.Call{{Charge: algorithm.Charge{Counter: []byte(k.name), Rule: k.old, Cost: r.units, Hold: algorithm.HoldRef{Kind: kind}}}}
 	var err error
 	if r.hold, err = n.holder.registry.Begin(calls); err != nil {
 		w.wrong("%s: %v", n.id, err)
@@ -142,7 +143,7 @@ func (h *holder) settle(c owner.Call, first bool) {
 // to a check does.
 func (n *node) serve(c *check) {
 	w, e, call := n.w, c.errand, c.errand.call
-	if call.Mode == limit.Settle {
+	if call.Mode == algorithm.Settle {
 		if e.request.charged != 0 && w.cfg.flaw == noTrace {
 			call.Hold.Serial = w.rand.Uint64() // which the table has never heard of
 		}
@@ -152,12 +153,12 @@ func (n *node) serve(c *check) {
 	if err := n.table.Decide(n.clock(), &call, &v); err != nil {
 		w.wrong("%s does not decide for %s: %v", n.id, c.key.name, err)
 	}
-	v.Rule = call.Rule // as the router does
+	v.Rule = call.Rule.Public() // as the router does
 	if w.trace != nil {
 		w.trace("%d %s: %s %d.%d, mode %d, cost %d: %v, %d in use\n", w.now, n.id, c.key.name, call.Hold.Holder, call.Hold.Serial, call.Mode, call.Cost, v.Allowed, v.InUse)
 	}
 	reply := n.errandReply(c, v)
-	if call.Mode != limit.Settle || call.Cost == 0 || e.request.counter.slots() {
+	if call.Mode != algorithm.Settle || call.Cost == 0 || e.request.counter.slots() {
 		reply()
 		return
 	}

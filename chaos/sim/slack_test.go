@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -25,7 +26,7 @@ func TestACrashLosesAtMostFiveSecondsOfALimit(t *testing.T) {
 		w.makeKeys()
 		for _, k := range w.keys {
 			k.old = mustRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: 120, Window: time.Minute})
-			k.slack, k.charged = k.old.Slack(), newHistory(k.old)
+			k.slack, k.charged = algorithm.Slack(k.old.Spec), newHistory(k.old)
 		}
 		w.found()
 		w.every(15*ms, w.someone)

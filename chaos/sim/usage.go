@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -80,8 +81,8 @@ func meterSpec(algorithm int) limit.Spec {
 	return spec
 }
 
-func (o *metering) addMeter(name string, rule *limit.Rule) *meter {
-	m := &meter{key: key{name: name, old: rule, new: rule, slack: rule.TightSlack()}, resetFor: map[*holder]bool{}}
+func (o *metering) addMeter(name string, rule *algorithm.Rule) *meter {
+	m := &meter{key: key{name: name, old: rule, new: rule, slack: algorithm.TightSlack(rule.Spec)}, resetFor: map[*holder]bool{}}
 	m.meter = m
 	m.charged = newHistory(rule)
 	m.id, m.partition = o.w.locate([]byte(name))
@@ -129,7 +130,7 @@ func (o *metering) reset(m *meter) {
 		return
 	}
 	call := m.call(n)
-	call.Mode, call.Cost = limit.Refund, limit.MaxCost
+	call.Mode, call.Cost = algorithm.Refund, limit.MaxCost
 	if err := n.table.Decide(n.clock(), &call, new(limit.Verdict)); err != nil {
 		w.wrong("%s does not reset %s: %v", n.id, m.name, err)
 	}

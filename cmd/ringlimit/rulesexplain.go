@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
@@ -54,7 +55,7 @@ uses no quota.`,
 				req.Attributes[limit.AccountAttribute] = account
 			}
 			keytext.FitRequest(&req)
-			if err := req.ValidateQuery(); err != nil {
+			if err := requests.ValidateQuery(&req); err != nil {
 				return err
 			}
 			if bits < 1 || bits > 128 {

@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -14,8 +15,8 @@ type capacity struct {
 	sharers func() int
 
 	mu     sync.Mutex
-	bucket *limit.Rule // nil before the first check
-	state  limit.State
+	bucket *algorithm.Rule // nil before the first check
+	state  algorithm.State
 }
 
 // take counts one check. If the capacity is used up, it returns the time until there is room.
@@ -33,7 +34,7 @@ func (c *capacity) take(now int64) (wait time.Duration) {
 
 // resize changes the rate. What was used stays used.
 func (c *capacity) resize(now, perSecond int64) {
-	bucket, err := limit.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: perSecond, Window: time.Second})
+	bucket, err := algorithm.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: perSecond, Window: time.Second})
 	if err != nil {
 		panic("fallback: a share of the capacity is not a valid rule: " + err.Error())
 	}

@@ -1,6 +1,7 @@
 package fallback
 
 import (
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -25,7 +26,7 @@ type failure struct {
 func (d *Decider) decide(now int64, f *failure, denied bool) {
 	c := *f.call
 	if denied {
-		c.Mode = limit.Peek
+		c.Mode = algorithm.Peek
 	}
 	switch c.Rule.OnFailure {
 	case limit.FailDeny:
@@ -46,12 +47,12 @@ func (d *Decider) decide(now int64, f *failure, denied bool) {
 // allow answers for on_failure: allow. It denies a call only if the owner is merely busy, the counter has recently
 // denied a check, and on_failure: local would deny the call too.
 func (d *Decider) allow(now int64, f *failure, c *owner.Call) limit.Verdict {
-	if !f.OwnerIsBusy || c.Hold.Kind == limit.Resumed || !d.overLimit.has(now, c) {
+	if !f.OwnerIsBusy || c.Hold.Kind == algorithm.Resumed || !d.overLimit.has(now, c) {
 		return unlimited(c.Rule)
 	}
 	var v limit.Verdict
 	var denied bool
-	if c.Hold.Kind == limit.NoHold {
+	if c.Hold.Kind == algorithm.NoHold {
 		v = d.local(now, f, c)
 		denied = !v.Allowed && v.Reason != limit.Unavailable
 	} else { // a share cannot count this hold, because it would never be settled there
@@ -77,9 +78,9 @@ func (d *Decider) local(now int64, f *failure, c *owner.Call) (v limit.Verdict) 
 	case deniedHere:
 	default:
 		v = d.shares.decide(now, c)
-		f.inShare = v.Allowed && c.Mode == limit.Take
+		f.inShare = v.Allowed && c.Mode == algorithm.Take
 	}
-	if !v.Allowed || c.Mode != limit.Take {
+	if !v.Allowed || c.Mode != algorithm.Take {
 		return v
 	}
 	wait := d.capacity.take(now)

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -140,20 +141,20 @@ func TestAllowDoesNotFreeAClientThatIsOverItsLimit(t *testing.T) {
 	}
 
 	r := overLimit()
-	for _, kind := range []limit.HoldKind{limit.NoHold, limit.Exact, limit.Resumed} {
+	for _, kind := range []algorithm.HoldKind{algorithm.NoHold, algorithm.Exact, algorithm.Resumed} {
 		c := r.take("alice", rule, 1)
 		c.Hold.Kind = kind
-		expect(t, "allowed before the retry time", busy(r, c).Allowed, kind == limit.Resumed)
+		expect(t, "allowed before the retry time", busy(r, c).Allowed, kind == algorithm.Resumed)
 	}
 	running := r.take("alice", rule, 1)
-	running.Hold.Kind = limit.Resumed
+	running.Hold.Kind = algorithm.Resumed
 	expect(t, "remaining for a running request", busy(r, running).Remaining, 6)
 	expect(t, "allowed if the owner is down", r.fail(r.take("alice", rule, 1)).Allowed, true)
 	expect(t, "another client", busy(r, r.take("bob", rule, 5)).Allowed, true)
 
 	r.pass(2 * time.Second)
 	held := r.take("alice", rule, 2)
-	held.Hold.Kind = limit.Exact
+	held.Hold.Kind = algorithm.Exact
 	expect(t, "a hold after the retry time", busy(r, held).Allowed, true)
 	expect(t, "a cost above the share", busy(r, r.take("alice", rule, 3)).Allowed, true)
 	expect(t, "the share", busy(r, r.take("alice", rule, 2)), limit.Verdict{Allowed: true, Source: limit.SourceFallback, Limit: 6, Remaining: 6})
@@ -176,10 +177,10 @@ func TestARunningRequestIsAllowed(t *testing.T) {
 		r := newRig(t, asGateway)
 		c := r.take("alice", withFailure(daily(t, 3), policy), 1)
 		r.NoteDenied(r.now, r.now, &c, &limit.Verdict{Limit: 3, RetryAfter: time.Hour})
-		c.Hold = limit.HoldRef{Holder: 1, Serial: 1, Kind: limit.Resumed}
+		c.Hold = algorithm.HoldRef{Holder: 1, Serial: 1, Kind: algorithm.Resumed}
 		v := r.fail(c)
 		expect(t, "the verdict", limit.Verdict{Allowed: v.Allowed, Reason: v.Reason, RetryAfter: v.RetryAfter}, limit.Verdict{Allowed: true})
-		c.Mode = limit.Peek
+		c.Mode = algorithm.Peek
 		expect(t, "a peek", r.fail(c).Allowed, false)
 	}
 }
@@ -210,7 +211,7 @@ func TestAPeekDoesNotLowerTheShare(t *testing.T) {
 	r := newRig(t, asGateway)
 	all := r.take("alice", daily(t, 9), 9)
 	r.inquire(&all, Unreachable, r.standby)
-	all.Mode = limit.Peek
+	all.Mode = algorithm.Peek
 	expect(t, "allowed by the tally", r.fail(all, r.standby).Allowed, false)
 	expect(t, "the share", r.allowed("alice", all.Rule), 3)
 }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/fallback/copies"
 	"github.com/ringlimit/ringlimit/forward/fallback/countercache"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -159,11 +160,11 @@ func (d *Decider) CancelUnreported(now int64, refund *owner.Call, v *limit.Verdi
 		*v = d.shares.giveBack(now, refund)
 	}
 	v.Source = limit.SourceFallback
-	v.Rule = refund.Rule
+	v.Rule = refund.Rule.Public()
 	return true
 }
 
 // unlimited returns the verdict of on_failure: allow.
-func unlimited(rule *limit.Rule) limit.Verdict {
+func unlimited(rule *algorithm.Rule) limit.Verdict {
 	return limit.Verdict{Allowed: true, Limit: rule.Capacity(), Remaining: rule.Capacity()}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/fallback/copies"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
@@ -16,21 +17,21 @@ import (
 	"github.com/ringlimit/ringlimit/ring"
 )
 
-func ruleOf(t testing.TB, spec limit.Spec) *limit.Rule {
+func ruleOf(t testing.TB, spec limit.Spec) *algorithm.Rule {
 	t.Helper()
-	r, err := limit.NewRule(spec)
+	r, err := algorithm.NewRule(spec)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return r
 }
 
-func daily(t testing.TB, n int64) *limit.Rule {
+func daily(t testing.TB, n int64) *algorithm.Rule {
 	return ruleOf(t, limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: n, Window: 24 * time.Hour})
 }
 
 // blockOf returns the rule that records the blocks of another rule.
-func blockOf(t testing.TB, r *limit.Rule) *limit.Rule {
+func blockOf(t testing.TB, r *algorithm.Rule) *algorithm.Rule {
 	t.Helper()
 	if err := r.SetBlockFor(time.Hour); err != nil {
 		t.Fatal(err)
@@ -38,7 +39,7 @@ func blockOf(t testing.TB, r *limit.Rule) *limit.Rule {
 	return r.Block()
 }
 
-func withFailure(r *limit.Rule, f limit.OnFailure) *limit.Rule {
+func withFailure(r *algorithm.Rule, f limit.OnFailure) *algorithm.Rule {
 	r.OnFailure = f
 	return r
 }
@@ -176,8 +177,8 @@ func (r *rig) refunded() (cost int64) {
 func (r *rig) pass(d time.Duration) { r.now += int64(d) }
 
 // take returns a call as the router would make it.
-func (r *rig) take(name string, rule *limit.Rule, cost int64) owner.Call {
-	c := owner.Call{ID: owner.Seed(1).ID([]byte(name)), Charge: limit.Charge{Counter: []byte(name), Rule: rule, Cost: cost}}
+func (r *rig) take(name string, rule *algorithm.Rule, cost int64) owner.Call {
+	c := owner.Call{ID: owner.Seed(1).ID([]byte(name)), Charge: algorithm.Charge{Counter: []byte(name), Rule: rule, Cost: cost}}
 	if NeedsCheckID(&c) {
 		r.checks++
 		c.Check = owner.NewCheckID(1 + r.checks)
@@ -276,7 +277,7 @@ func (r *rig) denial() part {
 }
 
 // allowed returns how many of 20 calls are allowed.
-func (r *rig) allowed(name string, rule *limit.Rule, answering ...membership.NodeID) (n int) {
+func (r *rig) allowed(name string, rule *algorithm.Rule, answering ...membership.NodeID) (n int) {
 	for range 20 {
 		if r.fail(r.take(name, rule, 1), answering...).Allowed {
 			n++

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -29,7 +29,7 @@ type talliedHold struct {
 }
 
 // add records which tallies have the estimate of a hold that on_failure has allowed.
-func (t *talliedHolds) add(ref limit.HoldRef, q *Inquiry, inShare bool) {
+func (t *talliedHolds) add(ref algorithm.HoldRef, q *Inquiry, inShare bool) {
 	held := talliedHold{look: q.look, began: q.began, inShare: inShare}
 	for _, p := range q.probes {
 		if p.mayBeTallied() {
@@ -48,7 +48,7 @@ func (t *talliedHolds) add(ref limit.HoldRef, q *Inquiry, inShare bool) {
 	t.count.Store(int64(len(t.byKey)))
 }
 
-func (t *talliedHolds) remove(ref limit.HoldRef) (held talliedHold, found bool) {
+func (t *talliedHolds) remove(ref algorithm.HoldRef) (held talliedHold, found bool) {
 	if t.count.Load() == 0 {
 		return talliedHold{}, false
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -11,13 +12,13 @@ import (
 // hold returns a call that holds 4 of Alice's 30 units.
 func (r *rig) hold(serial uint64) owner.Call {
 	c := r.take("alice", daily(r.t, 30), 4)
-	c.Hold = limit.HoldRef{Holder: 1, Serial: serial, Kind: limit.Exact}
+	c.Hold = algorithm.HoldRef{Holder: 1, Serial: serial, Kind: algorithm.Exact}
 	return c
 }
 
 // release settles a hold at no cost.
 func (r *rig) release(c owner.Call, byFallback bool) {
-	c.Mode, c.Cost = limit.Settle, 0
+	c.Mode, c.Cost = algorithm.Settle, 0
 	r.Settle(r.now, &c, byFallback)
 }
 
@@ -43,7 +44,7 @@ func TestTheShareSettlesOnlyItsOwnHolds(t *testing.T) {
 
 	r = newRig(t, asGateway)
 	r.fail(r.take("alice", c.Rule, 1))
-	c.Mode = limit.Settle
+	c.Mode = algorithm.Settle
 	r.Settle(r.now, &c, false)
 	expect(t, "the share after a hold that the owner had allowed", r.allowed("alice", c.Rule), 9)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/forward/fallback/copies"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -71,18 +72,20 @@ type Delay struct {
 }
 
 // hasCopies reports whether on_failure decides a rule's checks from copies of its counters.
-func hasCopies(rule *limit.Rule) bool { return rule.OnFailure == limit.FailLocal && rule.Slack() >= 0 }
+func hasCopies(rule *algorithm.Rule) bool {
+	return rule.OnFailure == limit.FailLocal && algorithm.Slack(rule.Spec) >= 0
+}
 
 // NeedsCheckID reports whether a copy of the counter could deny a call because of the call's own charge.
 func NeedsCheckID(c *owner.Call) bool {
-	return followsRequest(c) && c.Rule.OnFailure != limit.FailDeny && c.Rule.Slack() >= 0
+	return followsRequest(c) && c.Rule.OnFailure != limit.FailDeny && algorithm.Slack(c.Rule.Spec) >= 0
 }
 
 // Inquire consults this node's copy of a call's counter, and returns the looks to send to other nodes. The Inquiry
 // is nil if no copy could change the answer of on_failure.
 func (d *Decider) Inquire(now int64, c *owner.Call, delay Delay) (q *Inquiry, toSend []*Probe) {
 	kind := c.Kind()
-	asksForQuota := kind.NeedsQuota() || kind == callkind.Peek && c.Hold.Kind != limit.Resumed
+	asksForQuota := kind.NeedsQuota() || kind == callkind.Peek && c.Hold.Kind != algorithm.Resumed
 	if !asksForQuota || !hasCopies(c.Rule) {
 		return nil, nil
 	}
@@ -224,9 +227,9 @@ func (q *Inquiry) verdictFor(c *owner.Call) limit.Verdict {
 	case v.Reason == limit.CostExceedsLimit && c.Least() <= c.Rule.LargestCost():
 		v.Reason = limit.Unavailable // the owner could borrow from other regions
 	case !v.Allowed || q.look.Step != owner.TallyTake:
-	case c.Mode == limit.Peek: // another limit has denied the request since the looks were sent
+	case c.Mode == algorithm.Peek: // another limit has denied the request since the looks were sent
 		v.Remaining = min(v.Limit, v.Remaining+q.look.Cost)
-	case c.Hold.Kind != limit.NoHold:
+	case c.Hold.Kind != algorithm.NoHold:
 		v.Held = q.look.Cost
 		v.InUse += v.Held
 	}

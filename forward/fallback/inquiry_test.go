@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/fallback/copies"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -97,8 +98,8 @@ func (r *rig) replaceOwner() (heir membership.NodeID) {
 func TestWhichCallsHaveNoInquiry(t *testing.T) {
 	r := newRig(t, asGateway)
 	for name, change := range map[string]func(*owner.Call){
-		"a refund":          func(c *owner.Call) { c.Mode = limit.Refund },
-		"a running request": func(c *owner.Call) { c.Hold.Kind = limit.Resumed },
+		"a refund":          func(c *owner.Call) { c.Mode = algorithm.Refund },
+		"a running request": func(c *owner.Call) { c.Hold.Kind = algorithm.Resumed },
 		"on_failure: deny":  func(c *owner.Call) { c.Rule.OnFailure = limit.FailDeny },
 		"no replica": func(c *owner.Call) {
 			c.Rule = ruleOf(t, limit.Spec{Algorithm: limit.FixedWindow, Limit: 9, Window: time.Hour, Durability: limit.DurabilityNone})
@@ -117,7 +118,7 @@ func TestAPeekTakesNothing(t *testing.T) {
 	r.count(c)
 	r.replicate()
 	peek := r.take("alice", c.Rule, 1)
-	peek.Mode = limit.Peek
+	peek.Mode = algorithm.Peek
 	for range 2 {
 		expect(t, "remaining by the copy", r.fail(peek, r.standby).Remaining, 2)
 		expect(t, "remaining by the share", r.fail(peek).Remaining, 3)
@@ -206,12 +207,12 @@ func TestSettlingAHold(t *testing.T) {
 	rule := daily(t, 30)
 	held := func(r *rig) owner.Call {
 		c := r.take("alice", rule, 4)
-		c.Hold = limit.HoldRef{Holder: 1, Serial: 1, Kind: limit.Exact}
+		c.Hold = algorithm.HoldRef{Holder: 1, Serial: 1, Kind: algorithm.Exact}
 		return c
 	}
 	settle := func(r *rig, cost int64) {
 		c := held(r)
-		c.Mode, c.Cost = limit.Settle, cost
+		c.Mode, c.Cost = algorithm.Settle, cost
 		r.Settle(r.now, &c, true)
 	}
 	for cost, want := range map[int64]string{1: "[standby refund 3]", 4: "[standby confirm 4]", 9: "[standby spend 5]"} {
@@ -241,9 +242,9 @@ func TestSettlingAHold(t *testing.T) {
 
 func TestCancelingAnUnreportedCost(t *testing.T) {
 	rule := daily(t, 9)
-	refundOf := func(r *rig, rule *limit.Rule, cost int64) (v limit.Verdict, canceled bool) {
+	refundOf := func(r *rig, rule *algorithm.Rule, cost int64) (v limit.Verdict, canceled bool) {
 		c := r.take("alice", rule, cost)
-		c.Mode, c.Age = limit.Refund, time.Millisecond
+		c.Mode, c.Age = algorithm.Refund, time.Millisecond
 		canceled = r.CancelUnreported(r.now, &c, &v)
 		return v, canceled
 	}
@@ -255,10 +256,10 @@ func TestCancelingAnUnreportedCost(t *testing.T) {
 	_, canceled = refundOf(r, rule, limit.MaxCost)
 	expect(t, "a reset is canceled", canceled, false)
 	v, _ := refundOf(r, rule, 2)
-	expect(t, "the share", v, limit.Verdict{Allowed: true, Source: limit.SourceFallback, Rule: rule, Limit: 3, Remaining: 2, ResetAfter: 24 * time.Hour})
+	expect(t, "the share", v, limit.Verdict{Allowed: true, Source: limit.SourceFallback, Rule: rule.Public(), Limit: 3, Remaining: 2, ResetAfter: 24 * time.Hour})
 	allow := withFailure(daily(t, 9), limit.FailAllow)
 	v, _ = refundOf(r, allow, 2)
-	expect(t, "on_failure: allow", v, limit.Verdict{Allowed: true, Source: limit.SourceFallback, Rule: allow, Limit: 9, Remaining: 9})
+	expect(t, "on_failure: allow", v, limit.Verdict{Allowed: true, Source: limit.SourceFallback, Rule: allow.Public(), Limit: 9, Remaining: 9})
 	expect(t, "the corrections", fmt.Sprint(r.told), "[standby refund 2]")
 	expect(t, "the age", r.toldAge, time.Millisecond)
 

@@ -3,6 +3,7 @@ package fallback
 import (
 	"errors"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -101,7 +102,7 @@ func addBack(v *limit.Verdict, cost int64) {
 
 // concludeDenied undoes everything that was charged for a call. A hold is left to its Settle, which has no cost.
 func (d *Decider) concludeDenied(now int64, r *Request, f *failure) {
-	if f.call.Hold.Kind != limit.NoHold {
+	if f.call.Hold.Kind != algorithm.NoHold {
 		d.keepHold(f)
 		return
 	}
@@ -122,7 +123,7 @@ func (d *Decider) concludeAllowed(now int64, r *Request, f *failure) {
 	if f.Unreported {
 		return
 	}
-	if f.call.Hold.Kind != limit.NoHold {
+	if f.call.Hold.Kind != algorithm.NoHold {
 		d.keepHold(f)
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
@@ -63,7 +64,7 @@ func TestADenialGivesBackWhatOtherLimitsHaveTaken(t *testing.T) {
 		return part{call: r.take(name, rule, 2), result: owner.Result{Verdict: v, Taken: true}}
 	}
 	held, untaken := answered("held", 7), answered("untaken", 7)
-	held.call.Hold.Kind = limit.Exact
+	held.call.Hold.Kind = algorithm.Exact
 	untaken.result.Taken = false
 	results := r.finish(
 		answered("first", 7), answered("later", 3), held, untaken,
@@ -104,8 +105,8 @@ func TestAShadowDeniesOnlyItself(t *testing.T) {
 
 func TestWhatIsNotReported(t *testing.T) {
 	for name, change := range map[string]func(*part){
-		"a peek":                 func(p *part) { p.call.Mode = limit.Peek },
-		"a hold":                 func(p *part) { p.call.Hold.Kind = limit.Exact },
+		"a peek":                 func(p *part) { p.call.Mode = algorithm.Peek },
+		"a hold":                 func(p *part) { p.call.Hold.Kind = algorithm.Exact },
 		"a concurrency limit":    func(p *part) { p.call.Rule = ruleOf(t, limit.Spec{Algorithm: limit.Concurrency, Limit: 9}) },
 		"the start of a block":   func(p *part) { p.call.Rule = blockOf(t, withFailure(p.call.Rule, limit.FailAllow)) },
 		"the owner has no room":  func(p *part) { p.result.Err = owner.ErrFull },
@@ -232,7 +233,7 @@ func TestADenialGivesBackNothingThatWasNotCharged(t *testing.T) {
 	expect(t, "the rest of the share", r.allowed("alice", rule), 2)
 
 	peek := r.take("bob", rule, 1)
-	peek.Mode = limit.Peek
+	peek.Mode = algorithm.Peek
 	r.finish(r.failed(peek, &lateError{fate: batch.Counted}), r.denial())
 	expect(t, "refunded for a peek", r.refunded(), 0)
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/fallback/copies"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -33,7 +34,7 @@ type shares struct {
 
 	mu    sync.Mutex
 	n     int // for how many nodes the rules are made
-	rules map[limit.RuleID]*limit.Rule
+	rules map[algorithm.RuleID]*algorithm.Rule
 }
 
 func newShares(table copies.Table, sharers func() int, denials int) *shares {
@@ -41,7 +42,7 @@ func newShares(table copies.Table, sharers func() int, denials int) *shares {
 }
 
 // rule returns this node's share of a rule.
-func (s *shares) rule(whole *limit.Rule) *limit.Rule {
+func (s *shares) rule(whole *algorithm.Rule) *algorithm.Rule {
 	n := s.sharers()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -51,7 +52,7 @@ func (s *shares) rule(whole *limit.Rule) *limit.Rule {
 	}
 	if s.n != n || len(s.rules) == maxShareRules {
 		s.n = n
-		s.rules = map[limit.RuleID]*limit.Rule{}
+		s.rules = map[algorithm.RuleID]*algorithm.Rule{}
 	}
 	share = copies.Share(whole, n)
 	s.rules[whole.ID()] = share
@@ -93,7 +94,7 @@ type forgetful interface {
 // decideInTable answers a call whose rule is a share. If the table may forget the share, a denial is remembered
 // separately, so that a flood of new keys does not give a used-up client another share.
 func (s *shares) decideInTable(now int64, c *owner.Call, v *limit.Verdict) error {
-	isRunning := c.Hold.Kind == limit.Resumed // the table has to count it in any case
+	isRunning := c.Hold.Kind == algorithm.Resumed // the table has to count it in any case
 	if !isRunning && s.usedUp.denies(now, c, v) {
 		return nil
 	}
@@ -109,7 +110,7 @@ func (s *shares) decideInTable(now int64, c *owner.Call, v *limit.Verdict) error
 // allows reports whether the share has room for a call. It charges nothing.
 func (s *shares) allows(now int64, c *owner.Call) bool {
 	peek := owner.Call{ID: c.ID}
-	peek.Charge = limit.Charge{Counter: c.Counter, Rule: c.Rule, Cost: c.Least(), Mode: limit.Peek, Window: c.Window}
+	peek.Charge = algorithm.Charge{Counter: c.Counter, Rule: c.Rule, Cost: c.Least(), Mode: algorithm.Peek, Window: c.Window}
 	return s.decide(now, &peek).Allowed
 }
 
@@ -129,11 +130,11 @@ func (s *shares) giveBack(now int64, whole *owner.Call) (v limit.Verdict) {
 // undo takes back a Take that decide has allowed at the given time.
 func (s *shares) undo(now, allowedAt int64, take *owner.Call) limit.Verdict {
 	c := *take
-	if c.Hold.Kind == limit.NoHold {
-		c.Mode = limit.Refund
+	if c.Hold.Kind == algorithm.NoHold {
+		c.Mode = algorithm.Refund
 		c.Age = time.Duration(now - allowedAt)
 	} else {
-		c.Mode = limit.Settle
+		c.Mode = algorithm.Settle
 		c.Cost = 0
 	}
 	return s.giveBack(now, &c)
@@ -141,7 +142,7 @@ func (s *shares) undo(now, allowedAt int64, take *owner.Call) limit.Verdict {
 
 // ruleFinder is an optional interface of the table, which *owner.Table implements.
 type ruleFinder interface {
-	RuleOf(partition int, id owner.ID) *limit.Rule
+	RuleOf(partition int, id owner.ID) *algorithm.Rule
 }
 
 // reset empties the share of a counter.
@@ -152,7 +153,7 @@ func (s *shares) reset(now int64, id owner.ID) {
 		return
 	}
 	if rule := table.RuleOf(0, id); rule != nil && rule.Algorithm != limit.Concurrency {
-		c := owner.Call{ID: id, Charge: limit.Charge{Rule: rule, Mode: limit.Refund, Cost: limit.MaxCost}}
+		c := owner.Call{ID: id, Charge: algorithm.Charge{Rule: rule, Mode: algorithm.Refund, Cost: limit.MaxCost}}
 		_ = s.table.Decide(now, &c, new(limit.Verdict)) // a refund needs no room, so there is no error
 	}
 }

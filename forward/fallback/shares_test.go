@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -18,7 +19,7 @@ func TestAShareThatCannotCountACall(t *testing.T) {
 }
 
 // useUpAndForget has a client use up its share, which the table then drops.
-func useUpAndForget(t *testing.T, rule *limit.Rule, leaks bool) *rig {
+func useUpAndForget(t *testing.T, rule *algorithm.Rule, leaks bool) *rig {
 	r := newRig(t, asGateway)
 	r.shareTable.leaks = leaks
 	r.allowed("alice", rule)
@@ -35,7 +36,7 @@ func TestDenialByAForgottenShareHoldsOnlyForThatShare(t *testing.T) {
 	c := r.take("alice", rule, 1)
 	expect(t, "the wait", r.fail(c).RetryAfter, time.Second)
 	expect(t, "the whole limit is used up", r.RemembersDenial(r.now, &c, new(limit.Verdict)), false)
-	c.Hold = limit.HoldRef{Holder: 1, Serial: 1, Kind: limit.Resumed}
+	c.Hold = algorithm.HoldRef{Holder: 1, Serial: 1, Kind: algorithm.Resumed}
 	expect(t, "held by a running request", r.fail(c).Held, 1)
 	r.sharers = 2
 	expect(t, "a larger share, beside the hold", r.allowed("alice", rule), 2)
@@ -46,11 +47,11 @@ func TestARefundOrSettleOrResetEndsTheDenialByAShare(t *testing.T) {
 	for name, giveBack := range map[string]func(*rig, *owner.Call){
 		"refund": func(r *rig, c *owner.Call) {
 			r.canceled = true
-			c.Mode = limit.Refund
+			c.Mode = algorithm.Refund
 			r.CancelUnreported(r.now, c, new(limit.Verdict))
 		},
 		"settle": func(r *rig, c *owner.Call) {
-			c.Mode, c.Cost = limit.Settle, 0
+			c.Mode, c.Cost = algorithm.Settle, 0
 			r.Settle(r.now, c, true)
 		},
 		"reset": func(r *rig, c *owner.Call) { r.Reset(r.now, 0, c.ID) },
@@ -77,7 +78,7 @@ func TestAHoldBeyondTheCapacityLeavesTheShare(t *testing.T) {
 	rule := daily(t, 9)
 	r.fail(r.take("bob", rule, 1))
 	c := r.take("alice", rule, 3)
-	c.Hold = limit.HoldRef{Holder: 1, Serial: 1, Kind: limit.Exact}
+	c.Hold = algorithm.HoldRef{Holder: 1, Serial: 1, Kind: algorithm.Exact}
 	expect(t, "allowed", r.fail(c).Allowed, false)
 	r.pass(time.Second)
 	expect(t, "the whole share", r.fail(r.take("alice", rule, 3)).Allowed, true)
@@ -109,7 +110,7 @@ func TestAShareUndoesACallOnlyInItsOwnWindow(t *testing.T) {
 func TestAResetLeavesRunningRequestsInTheShare(t *testing.T) {
 	r := newRig(t, asGateway)
 	c := r.take("alice", ruleOf(t, limit.Spec{Algorithm: limit.Concurrency, Limit: 3}), 1)
-	c.Hold = limit.HoldRef{Holder: 1, Serial: 1, Kind: limit.Exact}
+	c.Hold = algorithm.HoldRef{Holder: 1, Serial: 1, Kind: algorithm.Exact}
 	expect(t, "the first request", r.fail(c).Allowed, true)
 	r.Reset(r.now, 0, c.ID)
 	c.Hold.Serial++

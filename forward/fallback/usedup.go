@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/forward/fallback/countercache"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -28,14 +29,14 @@ func (u *usedUp) mayHave(id owner.ID) bool {
 // shortage says that a counter denies this cost, and so every larger cost. Its times count from the denial's
 // arrival, so that a client that waits as told has waited long enough.
 type shortage struct {
-	rule                              *limit.Rule
+	rule                              *algorithm.Rule
 	cost, remaining, retryAt, resetAt int64
 	received                          int64 // when the denial arrived
 }
 
 // holdsUnder reports whether the counter also denies the cost under r: it is the same rule, or the
 // limit has been lowered.
-func (s *shortage) holdsUnder(r *limit.Rule) bool {
+func (s *shortage) holdsUnder(r *algorithm.Rule) bool {
 	sameWindow := r.Algorithm == s.rule.Algorithm && r.Window == s.rule.Window && r.Calendar == s.rule.Calendar && r.Timezone == s.rule.Timezone
 	return sameWindow && r.BillingDay == s.rule.BillingDay && r.Starts == s.rule.Starts && r.Limit <= s.rule.Limit && r.Capacity() <= s.rule.Capacity()
 }
@@ -91,7 +92,7 @@ func (u *usedUp) add(sent, received int64, c *owner.Call, v *limit.Verdict) {
 // sent is when the allowed call was sent. A call that was sent before the denial arrived contradicts
 // nothing: its answer may have waited for the standby while the denial overtook it.
 func (u *usedUp) allowed(sent int64, c *owner.Call, v *limit.Verdict) {
-	if c.Hold.Kind == limit.Resumed || c.Mode == limit.Settle {
+	if c.Hold.Kind == algorithm.Resumed || c.Mode == algorithm.Settle {
 		return // these are allowed whatever is left
 	}
 	contradicted := func(s *shortage) bool { return sent > s.received && s.cost <= v.Remaining && s.holdsUnder(c.Rule) }

@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -15,7 +16,7 @@ import (
 // An admission waits for the standby and a denial does not, so the denial of a burst may arrive first.
 func TestOvertakenAdmissionKeepsTheDenial(t *testing.T) {
 	remembered := newUsedUp(1)
-	c := &owner.Call{Charge: limit.Charge{Rule: daily(t, 5), Cost: 1}}
+	c := &owner.Call{Charge: algorithm.Charge{Rule: daily(t, 5), Cost: 1}}
 	remembered.add(10, 20, c, &limit.Verdict{Limit: 5, RetryAfter: time.Hour})
 	remembered.allowed(10, c, &limit.Verdict{Allowed: true, Limit: 5, Remaining: 4})
 	if !remembered.denies(30, c, new(limit.Verdict)) {
@@ -33,13 +34,13 @@ func TestLawUsedUpDeniesOnlyWhatTheOwnerWould(t *testing.T) {
 		spec.Burst = 0
 		lowered := ruleOf(t, spec)
 		remembered := newUsedUp(1)
-		var state limit.State
+		var state algorithm.State
 		now := int64(1_700_000_000 * time.Second)
 		for range 100 {
 			now += rapid.Int64Range(0, int64(10*time.Second)).Draw(rt, "pause")
-			c := owner.Call{Charge: limit.Charge{Rule: rule, Cost: rapid.Int64Range(1, 12).Draw(rt, "cost")}}
+			c := owner.Call{Charge: algorithm.Charge{Rule: rule, Cost: rapid.Int64Range(1, 12).Draw(rt, "cost")}}
 			var known, truth limit.Verdict
-			peek := owner.Call{Charge: limit.Charge{Rule: lowered, Cost: c.Cost, Mode: limit.Peek}}
+			peek := owner.Call{Charge: algorithm.Charge{Rule: lowered, Cost: c.Cost, Mode: algorithm.Peek}}
 			if remembered.denies(now, &peek, &known) {
 				carried := state
 				carried.Log = slices.Clone(state.Log)
@@ -63,7 +64,7 @@ func TestLawUsedUpDeniesOnlyWhatTheOwnerWould(t *testing.T) {
 func TestUsedUpIsBoundedAndKeepsTheLongestDenials(t *testing.T) {
 	remembered := newUsedUp(256)
 	call := func(key string) *owner.Call {
-		return &owner.Call{ID: owner.Seed(1).ID([]byte(key)), Charge: limit.Charge{Rule: daily(t, 1), Cost: 1}}
+		return &owner.Call{ID: owner.Seed(1).ID([]byte(key)), Charge: algorithm.Charge{Rule: daily(t, 1), Cost: 1}}
 	}
 	remembered.add(1, 1, call("quota"), &limit.Verdict{Limit: 1, RetryAfter: time.Hour})
 	for i := range 5000 {
@@ -101,7 +102,7 @@ func TestADenialOutlastsOnlyALoweredLimit(t *testing.T) {
 		"another billing day": {monthly, func(s *limit.Spec) { s.BillingDay = 15 }, false},
 	} {
 		remembered := newUsedUp(1)
-		call := &owner.Call{Charge: limit.Charge{Rule: ruleOf(t, c.spec), Cost: 1}}
+		call := &owner.Call{Charge: algorithm.Charge{Rule: ruleOf(t, c.spec), Cost: 1}}
 		remembered.add(1, 1, call, &limit.Verdict{RetryAfter: time.Minute})
 		c.change(&c.spec)
 		call.Rule = ruleOf(t, c.spec)
@@ -109,8 +110,8 @@ func TestADenialOutlastsOnlyALoweredLimit(t *testing.T) {
 	}
 }
 
-func costing(rule *limit.Rule, cost int64) *owner.Call {
-	return &owner.Call{Charge: limit.Charge{Rule: rule, Cost: cost}}
+func costing(rule *algorithm.Rule, cost int64) *owner.Call {
+	return &owner.Call{Charge: algorithm.Charge{Rule: rule, Cost: cost}}
 }
 
 func TestTheFiguresOfARememberedDenial(t *testing.T) {
@@ -156,15 +157,15 @@ func TestWhichAllowedCallEndsADenial(t *testing.T) {
 	rule := daily(t, 10)
 	for name, c := range map[string]struct {
 		sent, remaining int64
-		charge          limit.Charge
+		charge          algorithm.Charge
 		ends            bool
 	}{
-		"it leaves room for the cost":   {11, 3, limit.Charge{Rule: rule}, true},
-		"it leaves too little":          {11, 2, limit.Charge{Rule: rule}, false},
-		"it was sent before the denial": {10, 3, limit.Charge{Rule: rule}, false},
-		"it has a higher limit":         {11, 3, limit.Charge{Rule: daily(t, 20)}, false},
-		"it settles a hold":             {11, 3, limit.Charge{Rule: rule, Mode: limit.Settle}, false},
-		"it resumes a hold":             {11, 3, limit.Charge{Rule: rule, Hold: limit.HoldRef{Kind: limit.Resumed}}, false},
+		"it leaves room for the cost":   {11, 3, algorithm.Charge{Rule: rule}, true},
+		"it leaves too little":          {11, 2, algorithm.Charge{Rule: rule}, false},
+		"it was sent before the denial": {10, 3, algorithm.Charge{Rule: rule}, false},
+		"it has a higher limit":         {11, 3, algorithm.Charge{Rule: daily(t, 20)}, false},
+		"it settles a hold":             {11, 3, algorithm.Charge{Rule: rule, Mode: algorithm.Settle}, false},
+		"it resumes a hold":             {11, 3, algorithm.Charge{Rule: rule, Hold: algorithm.HoldRef{Kind: algorithm.Resumed}}, false},
 	} {
 		remembered := newUsedUp(1)
 		remembered.add(1, 10, costing(rule, 3), &limit.Verdict{RetryAfter: time.Hour})

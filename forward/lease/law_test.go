@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/internal/testkit/simkit"
 	"github.com/ringlimit/ringlimit/limit"
@@ -29,7 +30,7 @@ var (
 	}
 )
 
-func algorithms() []*limit.Rule { return simkit.Rules(capacity, window, limit.ScopeRegion) }
+func algorithms() []*algorithm.Rule { return simkit.Rules(capacity, window, limit.ScopeRegion) }
 
 // faults says what goes wrong in a run.
 type faults struct {
@@ -48,7 +49,7 @@ type world struct {
 	faults
 	*rand.Rand
 	simkit.Queue
-	rule            *limit.Rule
+	rule            *algorithm.Rule
 	holder, standby *owner.Table
 	gateways        []*gateway
 
@@ -61,7 +62,7 @@ type gateway struct {
 	due, asleep int64
 }
 
-func newWorld(rule *limit.Rule, seed int, f faults) *world {
+func newWorld(rule *algorithm.Rule, seed int, f faults) *world {
 	w := &world{faults: f, Rand: rand.New(rand.NewPCG(uint64(seed), 1)), rule: rule, gateways: make([]*gateway, 4)}
 	w.Now = int64(1000 * window)
 	w.holder, w.standby = newTable(owner.Holding), newTable(owner.Replica)
@@ -85,7 +86,7 @@ func (w *world) start(i int) {
 
 func (w *world) call(cost int64) *owner.Call {
 	name := []byte("counter")
-	return &owner.Call{ID: owner.Seed(1).ID(name), Charge: limit.Charge{Counter: name, Rule: w.rule, Cost: cost}}
+	return &owner.Call{ID: owner.Seed(1).ID(name), Charge: algorithm.Charge{Counter: name, Rule: w.rule, Cost: cost}}
 }
 
 // run lets so much time pass, in which load says how many checks come in each millisecond, on average.
@@ -207,7 +208,7 @@ func (w *world) uneven() func(time.Duration) float64 {
 }
 
 // excess is how many units a run has admitted that one counter would have refused.
-func excess(rule *limit.Rule, seed int, f faults) (units int64, leased int) {
+func excess(rule *algorithm.Rule, seed int, f faults) (units int64, leased int) {
 	w := newWorld(rule, seed, f)
 	w.run(4*window, w.uneven())
 	admitted, all := simkit.Replay(rule, w.uses)
@@ -272,8 +273,8 @@ func TestLeasesRefuseLittle(t *testing.T) {
 // Many short leases, of which little is spent: neither the owner nor its standby is left with what was only lent.
 func TestWhatIsNotSpentComesBack(t *testing.T) {
 	const large = 100_000
-	for _, algorithm := range []limit.Algorithm{limit.FixedWindow, limit.SlidingWindowLog} {
-		rule, _ := limit.NewRule(limit.Spec{Algorithm: algorithm, Limit: large, Window: 1000 * time.Hour})
+	for _, alg := range []limit.Algorithm{limit.FixedWindow, limit.SlidingWindowLog} {
+		rule, _ := algorithm.NewRule(limit.Spec{Algorithm: alg, Limit: large, Window: 1000 * time.Hour})
 		w := newWorld(rule, 1, faults{})
 		for range 20 {
 			w.run(20*time.Millisecond, func(time.Duration) float64 { return 4 })
@@ -287,10 +288,10 @@ func TestWhatIsNotSpentComesBack(t *testing.T) {
 		for table, most := range map[*owner.Table]int64{w.holder: 0, w.standby: 400} {
 			var v limit.Verdict
 			look := w.call(1)
-			look.Mode = limit.Peek
+			look.Mode = algorithm.Peek
 			_ = table.Decide(w.Now, look, &v)
 			if missing := large - used - v.Remaining; missing < 0 || missing > most || w.leased == 0 || w.gateways[0].Len() > 0 {
-				t.Errorf("%v: %d units are missing, want at most %d; %d checks by leases", algorithm, missing, most, w.leased)
+				t.Errorf("%v: %d units are missing, want at most %d; %d checks by leases", alg, missing, most, w.leased)
 			}
 		}
 	}
@@ -300,8 +301,8 @@ func TestWhatIsNotSpentComesBack(t *testing.T) {
 func (w *world) flood(d time.Duration) { w.run(d, func(time.Duration) float64 { return 8 }) }
 
 func TestAnHeirHoldsLeasesOfAnEarlierRule(t *testing.T) {
-	large, _ := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: capacity, Window: time.Hour})
-	small, _ := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 399, Window: time.Hour})
+	large, _ := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: capacity, Window: time.Hour})
+	small, _ := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 399, Window: time.Hour})
 	w := newWorld(large, 1, faults{})
 	w.flood(20 * time.Millisecond)
 	w.rule = small
@@ -315,7 +316,7 @@ func TestAnHeirHoldsLeasesOfAnEarlierRule(t *testing.T) {
 }
 
 func TestAReplicaRefusesWhatTheOwnerWould(t *testing.T) {
-	rule, _ := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: capacity, Window: time.Hour})
+	rule, _ := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: capacity, Window: time.Hour})
 	w := newWorld(rule, 1, faults{})
 	for range 70 {
 		w.flood(10 * time.Millisecond)

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/borrow"
@@ -20,7 +21,7 @@ const (
 type lease struct {
 	id      owner.ID
 	counter []byte
-	rule    *limit.Rule
+	rule    *algorithm.Rule
 
 	mu sync.Mutex
 	borrow.Lease

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -101,7 +102,7 @@ func canDelay(c *owner.Call, r *owner.Result) bool {
 	if r.Err != nil {
 		return r.Taken
 	}
-	slack := c.Rule.Slack()
+	slack := algorithm.Slack(c.Rule.Spec)
 	hasCopies := slack >= 0
 	hasRoom := r.Verdict.Remaining > max(c.Cost, slack)
 	return r.Taken && c.Kind() == callkind.Check && !c.FailsClosed && hasCopies && hasRoom
@@ -159,9 +160,9 @@ type frameDecider struct {
 	receipts *receiptLog
 	calls    []owner.Call // what the Decider is asked
 	results  []owner.Result
-	errs     []error                      // one a record: why it is not among calls; nil: it is the next of them
-	groups   int                          // how many of the records are not joined with the one before
-	brought  map[limit.RuleID]*limit.Rule // those that came with the stream
+	errs     []error                              // one a record: why it is not among calls; nil: it is the next of them
+	groups   int                                  // how many of the records are not joined with the one before
+	brought  map[algorithm.RuleID]*algorithm.Rule // those that came with the stream
 }
 
 // newFrameDecider is called before the caller can send anything on the stream.
@@ -238,7 +239,7 @@ func (d *frameDecider) join(firstErr, firstCall int) {
 func fits(group []owner.Call) bool {
 	last := &group[len(group)-1]
 	for i := range group {
-		if c := &group[i]; c.Mode != limit.Take || c.ID == last.ID && c.Rule.ID() != last.Rule.ID() {
+		if c := &group[i]; c.Mode != algorithm.Take || c.ID == last.ID && c.Rule.ID() != last.Rule.ID() {
 			return false
 		}
 	}
@@ -267,7 +268,7 @@ func (d *frameDecider) add(r *record) error {
 // rule finds the record's rule. One that came along is good for this stream; the table
 // learns it with the first counter that is made under it. So a rule is not learned for a
 // counter that another node holds, nor from a bad frame.
-func (d *frameDecider) rule(r *record) (*limit.Rule, error) {
+func (d *frameDecider) rule(r *record) (*algorithm.Rule, error) {
 	if rule := d.cfg.Decider.Rule(r.rule); rule != nil {
 		return rule, nil
 	}
@@ -282,19 +283,19 @@ func (d *frameDecider) rule(r *record) (*limit.Rule, error) {
 		return nil, err
 	}
 	if d.brought == nil || len(d.brought) == maxBrought {
-		d.brought = map[limit.RuleID]*limit.Rule{}
+		d.brought = map[algorithm.RuleID]*algorithm.Rule{}
 	}
 	d.brought[r.rule] = rule
 	return rule, nil
 }
 
 // ruleOf reads the record's body.
-func ruleOf(r *record) (*limit.Rule, error) {
-	spec, err := limit.ParseSpec(r.body)
+func ruleOf(r *record) (*algorithm.Rule, error) {
+	spec, err := algorithm.ParseSpec(r.body)
 	if err != nil {
 		return nil, forward.ErrRejected
 	}
-	rule, err := limit.NewRule(spec)
+	rule, err := algorithm.NewRule(spec)
 	if err != nil || rule.ID() != r.rule {
 		return nil, forward.ErrRejected // another name for it would count it twice
 	}

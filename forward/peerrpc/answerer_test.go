@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -101,11 +102,11 @@ func TestBadFrameCountsNothing(t *testing.T) {
 
 func TestOwnerLearnsRules(t *testing.T) {
 	table, rule := holding(testPartitions), tokens(t, 5)
-	body := rule.Encode()
+	body := algorithm.EncodeSpec(rule.Spec)
 	for what, c := range map[string]record{
 		"not JSON":        {rule: rule.ID(), body: []byte("{")},
-		"not a rule":      {rule: rule.ID(), body: limit.Spec{}.Encode()},
-		"another rule":    {rule: rule.ID(), body: tokens(t, 6).Encode()},
+		"not a rule":      {rule: rule.ID(), body: algorithm.EncodeSpec(limit.Spec{})},
+		"another rule":    {rule: rule.ID(), body: algorithm.EncodeSpec(tokens(t, 6).Spec)},
 		"another rule id": {rule: rule.ID() + 1, body: body},
 		"an empty body":   {rule: rule.ID(), body: []byte{}},
 	} {
@@ -127,7 +128,7 @@ func TestOwnerLearnsRules(t *testing.T) {
 // counters, nor from a frame that is none.
 func TestOwnerLearnsNoMoreThanItNeeds(t *testing.T) {
 	table, rule := owner.NewTable(owner.Config{Partitions: testPartitions, Now: wall}), tokens(t, 5)
-	r := record{rule: rule.ID(), cost: 1, name: []byte("k"), body: rule.Encode()}
+	r := record{rule: rule.ID(), cost: 1, name: []byte("k"), body: algorithm.EncodeSpec(rule.Spec)}
 	if a := ask(t, serverConfig("owner", table), r)[0]; !errors.Is(a.Err, owner.ErrNotHolder) || table.Rule(rule.ID()) != nil {
 		t.Errorf("another node's counter: %+v, learned %v", a, table.Rule(rule.ID()))
 	}
@@ -145,7 +146,7 @@ func TestStreamBringsManyRules(t *testing.T) {
 	d := newTestDecider(&cfg)
 	for n := range int64(maxBrought + 10) {
 		rule := tokens(t, 1_000+n)
-		frame := appendRecord(nil, &record{rule: rule.ID(), cost: 1, name: []byte("k"), body: rule.Encode()})
+		frame := appendRecord(nil, &record{rule: rule.ID(), cost: 1, name: []byte("k"), body: algorithm.EncodeSpec(rule.Spec)})
 		reply, _, err := d.decide(asking(frame), nil)
 		if err != nil {
 			t.Fatal(err)
@@ -166,7 +167,7 @@ func longestHint(int) (membership.NodeID, uint64) {
 }
 
 // manyRecords is a full frame of checks.
-func manyRecords(rule *limit.Rule) (frame []byte) {
+func manyRecords(rule *algorithm.Rule) (frame []byte) {
 	for range maxRecords {
 		frame = appendRecord(frame, &record{rule: rule.ID(), cost: 1, name: []byte("k")})
 	}
@@ -192,7 +193,7 @@ func TestModes(t *testing.T) {
 	table.Learn(rule)
 	r := record{rule: rule.ID(), cost: 2, name: []byte("k")}
 	peek, refund := r, r
-	peek.mode, refund.mode = limit.Peek, limit.Refund
+	peek.mode, refund.mode = algorithm.Peek, algorithm.Refund
 	got := ask(t, serverConfig("owner", table), r, peek, refund, peek)
 	for i, remaining := range []int64{3, 3, 5, 5} {
 		if a := got[i]; !a.Verdict.Allowed || a.Verdict.Remaining != remaining {

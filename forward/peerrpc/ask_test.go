@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -26,7 +26,7 @@ func TestAsk(t *testing.T) {
 		p := newPair(t, holding(testPartitions))
 		synctest.Wait()
 		five, hundred := tokens(t, 5), tokens(t, 100)
-		take := func(rule *limit.Rule, name string, cost int64, joined bool) owner.Call {
+		take := func(rule *algorithm.Rule, name string, cost int64, joined bool) owner.Call {
 			c := *callOf(rule, name, cost)
 			c.Joined = joined
 			return c
@@ -59,7 +59,7 @@ func TestAskThatIsRefused(t *testing.T) {
 	calls[4].Joined = true                   // with the fourth; together they are too long for a frame
 	calls[3].Counter, calls[4].Counter = make([]byte, batch.MaxBytes/2), make([]byte, batch.MaxBytes/2)
 	calls[5].Counter = make([]byte, maxName+1)
-	calls[6].Mode, calls[6].Age = limit.Refund, time.Second // and there is no stream
+	calls[6].Mode, calls[6].Age = algorithm.Refund, time.Second // and there is no stream
 	c.Ask(calls, false, wall()+int64(time.Hour), to, 3)
 	want := map[int]error{
 		4: forward.ErrRejected, 5: forward.ErrRejected, 6: forward.ErrNoGroup, 7: forward.ErrNoGroup,

@@ -19,6 +19,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -126,14 +127,14 @@ func cpuTime() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-func streamCheck(b *testing.B, rule *limit.Rule) checkFunc {
+func streamCheck(b *testing.B, rule *algorithm.Rule) checkFunc {
 	l := loopback(b)
 	serve(b, serverConfig("owner", holding(testPartitions)), l)
 	return checkBy(newPool(b, nil).peer(membership.Member{ID: "owner", Peer: l.Addr().String()}), rule)
 }
 
 // checkBy asks a peer with memory that is used again, as a forward.Router does.
-func checkBy(peer forward.Peer, rule *limit.Rule) checkFunc {
+func checkBy(peer forward.Peer, rule *algorithm.Rule) checkFunc {
 	type round struct {
 		to      *batch.Inbox
 		calls   []owner.Call
@@ -157,7 +158,7 @@ func checkBy(peer forward.Peer, rule *limit.Rule) checkFunc {
 }
 
 // benchDecide decides like the server.
-func benchDecide(b *testing.B, rule *limit.Rule) func(records []byte) []byte {
+func benchDecide(b *testing.B, rule *algorithm.Rule) func(records []byte) []byte {
 	table := holding(testPartitions)
 	table.Learn(rule)
 	cfg := serverConfig("owner", table)
@@ -173,12 +174,12 @@ func benchDecide(b *testing.B, rule *limit.Rule) func(records []byte) []byte {
 	}
 }
 
-func benchRecord(buf []byte, rule *limit.Rule, name []byte) []byte {
+func benchRecord(buf []byte, rule *algorithm.Rule, name []byte) []byte {
 	return appendRecord(buf, &record{rule: rule.ID(), cost: 1, name: name})
 }
 
 // unaryCheck calls a service of its own: a unary method that takes a frame.
-func unaryCheck(b *testing.B, rule *limit.Rule) checkFunc {
+func unaryCheck(b *testing.B, rule *algorithm.Rule) checkFunc {
 	decide := benchDecide(b, rule)
 	handler := func(_ any, _ context.Context, decode func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
 		var ask peerpb.Frame
@@ -214,7 +215,7 @@ func unaryCheck(b *testing.B, rule *limit.Rule) checkFunc {
 
 // tcpCheck is the floor: the same batcher on a bare connection, frames with a
 // length and an id before them.
-func tcpCheck(b *testing.B, rule *limit.Rule) checkFunc {
+func tcpCheck(b *testing.B, rule *algorithm.Rule) checkFunc {
 	l := loopback(b)
 	b.Cleanup(func() { l.Close() })
 	decide := benchDecide(b, rule)
@@ -237,7 +238,7 @@ func tcpCheck(b *testing.B, rule *limit.Rule) checkFunc {
 	c.calls.Start(out)
 	go eachFrame(dialled, func(f *peerpb.Frame) { out.read(f, c.calls) })
 	return func(name []byte) error {
-		call := owner.Call{Charge: limit.Charge{Rule: rule, Cost: 1, Counter: name}}
+		call := owner.Call{Charge: algorithm.Charge{Rule: rule, Cost: 1, Counter: name}}
 		_, err := check(context.Background(), c, &call, wall()+int64(5*time.Second))
 		return err
 	}
@@ -303,7 +304,7 @@ func BenchmarkLate(b *testing.B) {
 	}
 }
 
-func lateCheck(b *testing.B, rule *limit.Rule) checkFunc {
+func lateCheck(b *testing.B, rule *algorithm.Rule) checkFunc {
 	l := loopback(b)
 	d := &acknowledged{table: holding(testPartitions), frames: make(chan acknowledgement, 8)}
 	serve(b, deferringConfig("owner", d), l)
@@ -366,7 +367,7 @@ func benchGroup(b *testing.B, dial func(context.Context, string) (net.Conn, erro
 		calls, verdicts := make([]owner.Call, len(names)), make([]limit.Verdict, len(names))
 		return func([]byte) error {
 			for i := range names {
-				calls[i].Charge = limit.Charge{Counter: names[i], Rule: rule, Cost: 1}
+				calls[i].Charge = algorithm.Charge{Counter: names[i], Rule: rule, Cost: 1}
 			}
 			return r.DecideAll(context.Background(), calls, verdicts)
 		}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -99,6 +100,6 @@ func (r *record) describe(calls []owner.Call, i int, rules bool) {
 	r.window = c.Window
 	r.async = c.Rule.Durability == limit.DurabilityAsync
 	if rules {
-		r.body = c.Rule.Encode()
+		r.body = algorithm.EncodeSpec(c.Rule.Spec)
 	}
 }

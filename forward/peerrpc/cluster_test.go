@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -57,7 +58,7 @@ func startNodes(t *testing.T, n *network) []*node {
 }
 
 // check decides here or one hop away.
-func (nd *node) check(rule *limit.Rule, name string) (limit.Verdict, error) {
+func (nd *node) check(rule *algorithm.Rule, name string) (limit.Verdict, error) {
 	c := callOf(rule, name, 1)
 	to, _ := ownerOf(c.Partition)
 	if to == nd.id {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
@@ -86,7 +87,7 @@ func TestNotMineArrivesWithItsHint(t *testing.T) {
 }
 
 // newFrozenPair is a connected pair whose owner decides nothing until thaw is closed.
-func newFrozenPair(t *testing.T, rule *limit.Rule) (p *pair, thaw chan struct{}) {
+func newFrozenPair(t *testing.T, rule *algorithm.Rule) (p *pair, thaw chan struct{}) {
 	table := holding(testPartitions)
 	table.Learn(rule)
 	thaw = make(chan struct{})

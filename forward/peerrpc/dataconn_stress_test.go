@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -29,7 +30,7 @@ func TestChecksOverDataConnectionsThatBreak(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		const most, patience = 1500, 50 * time.Millisecond
 		table := holding(testPartitions)
-		rule, err := limit.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: most, Window: 24 * time.Hour}) // nothing comes back meanwhile
+		rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: most, Window: 24 * time.Hour}) // nothing comes back meanwhile
 		if err != nil {
 			t.Fatal(err)
 		}

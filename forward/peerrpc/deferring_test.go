@@ -16,6 +16,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -60,7 +61,7 @@ func (echo) DecideFrame(_ int64, calls []owner.Call, results []owner.Result) {
 	}
 }
 
-func knowing(rule *limit.Rule) echo {
+func knowing(rule *algorithm.Rule) echo {
 	t := holding(testPartitions)
 	t.Learn(rule)
 	return echo{t}
@@ -74,7 +75,7 @@ func deferringConfig(id membership.NodeID, d Decider) ServerConfig {
 
 // askImpatiently has a hundred callers ask time and again, of whom some give up early. The owner has
 // to answer each check with its cost, by which the callers know their answers.
-func (p *pair) askImpatiently(t *testing.T, rule *limit.Rule, times int) {
+func (p *pair) askImpatiently(t *testing.T, rule *algorithm.Rule, times int) {
 	t.Helper()
 	var cost, answers, overdue, cancelled atomic.Int64
 	var wg sync.WaitGroup

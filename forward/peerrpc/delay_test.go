@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -17,7 +18,7 @@ func (delayer) Delay([]byte) bool { return true }
 func (delayer) Flush()            {}
 
 func TestWhichRepliesWaitForTheLateAnswer(t *testing.T) {
-	unreplicated, err := limit.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: 5, Window: time.Hour, Durability: limit.DurabilityNone})
+	unreplicated, err := algorithm.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: 5, Window: time.Hour, Durability: limit.DurabilityNone})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +34,7 @@ func TestWhichRepliesWaitForTheLateAnswer(t *testing.T) {
 		{"the late call fails closed", func(a *answerer) { a.calls[0].FailsClosed = true }, true},
 		{"the other call fails closed", func(a *answerer) { a.calls[1].FailsClosed = true }, false},
 		{"the other call has no copies", func(a *answerer) { a.calls[1].Rule = unreplicated }, false},
-		{"the other call holds units", func(a *answerer) { a.calls[1].Hold.Kind = limit.Resumed }, false},
+		{"the other call holds units", func(a *answerer) { a.calls[1].Hold.Kind = algorithm.Resumed }, false},
 		{"the other call takes the last unit", func(a *answerer) { a.results[1].Verdict.Remaining = 0 }, false},
 		{"the other call is denied", func(a *answerer) { a.results[1] = owner.Result{} }, false},
 	} {

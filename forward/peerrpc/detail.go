@@ -3,7 +3,7 @@ package peerrpc
 import (
 	"time"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/callkind"
 )
@@ -78,4 +78,4 @@ func (r *record) unpackDetail(c *owner.Call) {
 }
 
 // hasAge reports whether the record has an ageDetail.
-func (r *record) hasAge() bool { return r.detail > 0 && r.mode != limit.Take && !r.isForCopy() }
+func (r *record) hasAge() bool { return r.detail > 0 && r.mode != algorithm.Take && !r.isForCopy() }

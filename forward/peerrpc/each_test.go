@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
@@ -19,7 +20,7 @@ import (
 )
 
 // callsOf are checks of different counters, whose costs count up from 1.
-func callsOf(rule *limit.Rule, n int) []owner.Call {
+func callsOf(rule *algorithm.Rule, n int) []owner.Call {
 	calls := make([]owner.Call, n)
 	for i := range calls {
 		calls[i] = *callOf(rule, fmt.Sprint("counter-", i), int64(i+1))
@@ -127,7 +128,7 @@ func TestDecideEachTeachesTheRule(t *testing.T) {
 		rule, name := tokens(t, 20), nameWhere(t, rg, "b", rg, "b")
 		calls := make([]owner.Call, 20)
 		for i := range calls {
-			calls[i].Charge = limit.Charge{Counter: []byte(name), Rule: rule, Cost: 1}
+			calls[i].Charge = algorithm.Charge{Counter: []byte(name), Rule: rule, Cost: 1}
 		}
 		left := int64(20)
 		a.DecideEach(context.Background(), calls, func(i int, v *limit.Verdict, err error) {
@@ -165,7 +166,7 @@ func TestAnswersToManyReachTheirCallers(t *testing.T) {
 					calls := make([]owner.Call, 1+rand.IntN(60))
 					for i := range calls {
 						c := cost.Add(1)
-						calls[i].Charge = limit.Charge{Counter: fmt.Append(nil, c), Rule: rule, Cost: c}
+						calls[i].Charge = algorithm.Charge{Counter: fmt.Append(nil, c), Rule: rule, Cost: c}
 					}
 					answers := make([]int, len(calls))
 					a.DecideEach(ctx, calls, func(i int, v *limit.Verdict, err error) {
@@ -205,7 +206,7 @@ func TestAnswersToManyReachTheirCallers(t *testing.T) {
 // is charged as often as it was asked for.
 func TestManyAndSingleChecksTogether(t *testing.T) {
 	table := holding(testPartitions)
-	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: 1000, Window: 10_000 * time.Hour})
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: 1000, Window: 10_000 * time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -244,7 +245,7 @@ func TestManyAndSingleChecksTogether(t *testing.T) {
 	for i := range 100 {
 		var v limit.Verdict
 		c := callOf(rule, fmt.Sprint("counter-", i), 1)
-		c.Mode = limit.Peek
+		c.Mode = algorithm.Peek
 		if err := table.Decide(wall(), c, &v); err != nil || v.Remaining != 1000-4*(20+5) {
 			t.Errorf("counter %d: %+v, %v", i, v, err)
 		}

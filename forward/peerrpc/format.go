@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -21,7 +22,7 @@ import (
 // attributes, each as long as package limit allows.
 const (
 	maxName    = 32 << 10
-	maxBody    = limit.MaxSpecBytes
+	maxBody    = algorithm.MaxSpecBytes
 	maxRecords = batch.MaxCalls
 	frameBytes = batch.MaxBytes // a frame that has records takes no more beyond this
 	maxFrame   = frameBytes + maxName + maxBody
@@ -47,15 +48,15 @@ var errBadFrame = errors.New("a frame is truncated, too long or malformed")
 
 // record is a call as it travels. Name and body alias the frame that they were read from.
 type record struct {
-	mode limit.Mode
-	rule limit.RuleID
+	mode algorithm.Mode
+	rule algorithm.RuleID
 	cost int64
 	name []byte
 	body []byte
-	hold limit.HoldRef
+	hold algorithm.HoldRef
 
 	detail detail
-	window time.Duration // see limit.Charge
+	window time.Duration // see algorithm.Charge
 
 	joined, shadow, async bool // see owner.Call
 }
@@ -64,23 +65,23 @@ type record struct {
 // that does not is rejected by itself; the frame goes on.
 func (r *record) valid() bool {
 	least := int64(1)
-	switch held := r.hold.Kind != limit.NoHold; {
-	case r.hold.Kind > limit.Resumed, held && r.mode == limit.Refund && r.detail == 0, !held && r.mode == limit.Settle:
+	switch held := r.hold.Kind != algorithm.NoHold; {
+	case r.hold.Kind > algorithm.Resumed, held && r.mode == algorithm.Refund && r.detail == 0, !held && r.mode == algorithm.Settle:
 		return false
-	case r.mode == limit.Settle:
+	case r.mode == algorithm.Settle:
 		least = 0
 	}
-	return r.mode <= limit.Settle && r.cost >= least && r.cost <= limit.MaxCost && len(r.name) > 0
+	return r.mode <= algorithm.Settle && r.cost >= least && r.cost <= limit.MaxCost && len(r.name) > 0
 }
 
 // isForCopy reports whether the record is a Look or a Correction. A Peek is never in a group, so it has no other use
 // for the bit shadow.
-func (r *record) isForCopy() bool { return r.shadow && r.mode == limit.Peek }
+func (r *record) isForCopy() bool { return r.shadow && r.mode == algorithm.Peek }
 
 // maxSize bounds what appendRecord adds, for a frame to have room.
 func (r *record) maxSize() int {
 	size := 2 + 8 + 5*binary.MaxVarintLen64 + len(r.name) + len(r.body)
-	if r.hold.Kind != limit.NoHold {
+	if r.hold.Kind != algorithm.NoHold {
 		size += holdBytes
 	}
 	return size
@@ -106,7 +107,7 @@ func appendRecord(b []byte, r *record) []byte {
 	if r.detail > 0 {
 		head |= withDetail
 	}
-	if r.hold.Kind != limit.NoHold {
+	if r.hold.Kind != algorithm.NoHold {
 		head |= withHold
 	}
 	if r.window > 0 {
@@ -121,7 +122,7 @@ func appendRecord(b []byte, r *record) []byte {
 	if r.window > 0 {
 		b = binary.AppendUvarint(b, uint64(r.window))
 	}
-	if r.hold.Kind != limit.NoHold {
+	if r.hold.Kind != algorithm.NoHold {
 		b = binary.LittleEndian.AppendUint64(append(b, byte(r.hold.Kind)), r.hold.Holder)
 		b = binary.LittleEndian.AppendUint64(b, r.hold.Serial)
 	}
@@ -146,7 +147,7 @@ func cutRecord(b []byte, r *record) (rest []byte, err error) {
 	}
 	head := b[0]
 	*r = record{
-		mode: limit.Mode(head & modeMask), rule: limit.RuleID(binary.LittleEndian.Uint64(b[1:])),
+		mode: algorithm.Mode(head & modeMask), rule: algorithm.RuleID(binary.LittleEndian.Uint64(b[1:])),
 		joined: head&joined != 0, shadow: head&shadow != 0, async: async,
 	}
 	cost, b, err := cutUvarint(b[9:])
@@ -172,7 +173,7 @@ func cutRecord(b []byte, r *record) (rest []byte, err error) {
 		if len(b) < holdBytes || b[0] == 0 {
 			return nil, errBadFrame
 		}
-		r.hold = limit.HoldRef{Kind: limit.HoldKind(b[0]), Holder: binary.LittleEndian.Uint64(b[1:]), Serial: binary.LittleEndian.Uint64(b[9:])}
+		r.hold = algorithm.HoldRef{Kind: algorithm.HoldKind(b[0]), Holder: binary.LittleEndian.Uint64(b[1:]), Serial: binary.LittleEndian.Uint64(b[9:])}
 		b = b[holdBytes:]
 	}
 	if r.name, b, err = cutBytes(b, maxName); err != nil {

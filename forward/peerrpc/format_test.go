@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -22,8 +23,8 @@ import (
 
 func drawRecord(t *rapid.T) record {
 	r := record{
-		mode: limit.Mode(rapid.IntRange(0, 2).Draw(t, "mode")),
-		rule: limit.RuleID(rapid.Uint64().Draw(t, "rule")),
+		mode: algorithm.Mode(rapid.IntRange(0, 2).Draw(t, "mode")),
+		rule: algorithm.RuleID(rapid.Uint64().Draw(t, "rule")),
 		cost: rapid.Int64Range(1, limit.MaxCost).Draw(t, "cost"),
 		name: rapid.SliceOfN(rapid.Byte(), 1, 300).Draw(t, "name"),
 	}
@@ -211,7 +212,7 @@ func (w wary) DecideFrame(now, deadline int64, calls []owner.Call, results []own
 	for i := 0; i < len(calls); {
 		end := owner.GroupEnd(calls, i)
 		for k := i + 1; k < end; k++ {
-			if a, b := &calls[i], &calls[k]; end-i > limit.MaxLimits || a.ID == b.ID && a.Rule.ID() != b.Rule.ID() || b.Mode != limit.Take {
+			if a, b := &calls[i], &calls[k]; end-i > limit.MaxLimits || a.ID == b.ID && a.Rule.ID() != b.Rule.ID() || b.Mode != algorithm.Take {
 				panic(fmt.Sprintf("a group of %d, with %+v and %+v", end-i, a, b))
 			}
 		}
@@ -223,18 +224,18 @@ func (w wary) DecideFrame(now, deadline int64, calls []owner.Call, results []own
 func FuzzDecide(f *testing.F) {
 	f.Add([]byte{})
 	f.Add(appendRecord(nil, &record{rule: 1, cost: 1, name: []byte("k")}))
-	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: 3, Window: time.Minute})
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: 3, Window: time.Minute})
 	if err != nil {
 		f.Fatal(err)
 	}
-	good := appendRecord(nil, &record{rule: rule.ID(), cost: 2, name: []byte("k"), body: rule.Encode()})
+	good := appendRecord(nil, &record{rule: rule.ID(), cost: 2, name: []byte("k"), body: algorithm.EncodeSpec(rule.Spec)})
 	f.Add(append(good, good...))
 	f.Add(appendRecord(nil, &record{mode: 3, rule: 9, cost: 1, name: []byte("k"), body: []byte(`{"limit":1e9}`)}))
-	other, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 5, Window: time.Minute})
+	other, err := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 5, Window: time.Minute})
 	if err != nil {
 		f.Fatal(err)
 	}
-	twice := record{rule: other.ID(), cost: 2, name: []byte("k"), body: other.Encode(), joined: true} // one counter, two rules
+	twice := record{rule: other.ID(), cost: 2, name: []byte("k"), body: algorithm.EncodeSpec(other.Spec), joined: true} // one counter, two rules
 	f.Add(appendRecord(slices.Clone(good), &twice))
 	f.Add(appendRecord(appendRecord(slices.Clone(good), &record{rule: rule.ID(), cost: 2, name: []byte("k"), joined: true}), &twice))
 	twice.body = nil

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -28,14 +29,14 @@ func TestGroupsAreDecidedWhole(t *testing.T) {
 	table.Learn(hundred)
 	elsewhere := owner.Seed(1).ID([]byte("elsewhere"))
 	table.SetPhase(partitionOf(elsewhere.Hi), owner.None)
-	take := func(rule *limit.Rule, name string, cost int64) record {
+	take := func(rule *algorithm.Rule, name string, cost int64) record {
 		return record{rule: rule.ID(), cost: cost, name: []byte(name)}
 	}
 	with := func(r record) record { r.joined = true; return r }
 	unknown := take(five, "k", 1)
 	unknown.rule++
 	peek := take(five, "k", 1)
-	peek.mode = limit.Peek
+	peek.mode = algorithm.Peek
 	shadow := take(five, "full", 6)
 	shadow.shadow = true
 	large := take(hundred, "large", 1)
@@ -77,7 +78,7 @@ func TestGroupsAreDecidedWhole(t *testing.T) {
 			t.Errorf("%s: the record beside it: %+v", what, a)
 		}
 		large := large
-		large.mode = limit.Peek
+		large.mode = algorithm.Peek
 		if a := ask(t, serverConfig("owner", table), large)[0]; a.Verdict.Remaining != c.left {
 			t.Errorf("%s: %d left of the larger limit, want %d", what, a.Verdict.Remaining, c.left)
 		}
@@ -153,26 +154,26 @@ func TestAskAlone(t *testing.T) {
 			return n.dial(ctx, addr)
 		})
 		peer, rule := pool.peer(ownerMember), hourly(t, limit.FixedWindow, 9)
-		send := func(mode limit.Mode, age time.Duration) owner.Result {
+		send := func(mode algorithm.Mode, age time.Duration) owner.Result {
 			c := callOf(rule, "k", 1)
 			c.Mode, c.Age = mode, age
 			calls, results := joinedCalls(c)
 			decide(context.Background(), peer, calls, results, within(time.Second))
 			return results[0]
 		}
-		if r := send(limit.Refund, time.Second); r.Err != forward.ErrAbsent {
+		if r := send(algorithm.Refund, time.Second); r.Err != forward.ErrAbsent {
 			t.Errorf("a refund before there is a stream: %+v", r)
 		}
 		close(there)
 		synctest.Wait()
 		for _, step := range []struct {
-			mode  limit.Mode
+			mode  algorithm.Mode
 			age   time.Duration
 			left  int64
 			taken bool
 		}{
-			{limit.Take, 0, 8, true}, {limit.Peek, 0, 8, false}, {limit.Refund, 2 * time.Hour, 8, false},
-			{limit.Refund, time.Nanosecond, 8, false}, {limit.Refund, 0, 9, false}, {limit.Peek, 0, 9, false},
+			{algorithm.Take, 0, 8, true}, {algorithm.Peek, 0, 8, false}, {algorithm.Refund, 2 * time.Hour, 8, false},
+			{algorithm.Refund, time.Nanosecond, 8, false}, {algorithm.Refund, 0, 9, false}, {algorithm.Peek, 0, 9, false},
 		} {
 			if r := send(step.mode, step.age); r.Err != nil || r.Taken != step.taken || r.Verdict.Remaining != step.left {
 				t.Errorf("%+v: %+v", step, r)
@@ -195,13 +196,13 @@ func gatewaysOf(t *testing.T, ids ...membership.NodeID) (gateways []*gateway) {
 	return gateways
 }
 
-func hourly(t testing.TB, a limit.Algorithm, n int64) *limit.Rule {
+func hourly(t testing.TB, a limit.Algorithm, n int64) *algorithm.Rule {
 	t.Helper()
 	spec := limit.Spec{Algorithm: a, Limit: n, Window: time.Hour}
 	if a == limit.LeakyBucket {
 		spec.Burst = n - 1
 	}
-	r, err := limit.NewRule(spec)
+	r, err := algorithm.NewRule(spec)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -224,8 +225,8 @@ func (g *gateway) nameOn(t *testing.T, id membership.NodeID, n int) []byte {
 	return nil
 }
 
-func (g *gateway) left(rule *limit.Rule, name []byte) int64 {
-	c, v := owner.Call{Charge: limit.Charge{Counter: name, Rule: rule, Cost: 1, Mode: limit.Peek}}, limit.Verdict{}
+func (g *gateway) left(rule *algorithm.Rule, name []byte) int64 {
+	c, v := owner.Call{Charge: algorithm.Charge{Counter: name, Rule: rule, Cost: 1, Mode: algorithm.Peek}}, limit.Verdict{}
 	if g.Decide(context.Background(), &c, &v) != nil || v.Source == limit.SourceFallback {
 		return -1
 	}
@@ -242,7 +243,7 @@ func TestG47InACluster(t *testing.T) {
 			five, hundred := hourly(t, a, 5), hourly(t, a, 100)
 			admitted := 0
 			for i := range 20 {
-				calls := []owner.Call{{Charge: limit.Charge{Counter: small, Rule: five, Cost: 1}}, {Charge: limit.Charge{Counter: large, Rule: hundred, Cost: 1}}}
+				calls := []owner.Call{{Charge: algorithm.Charge{Counter: small, Rule: five, Cost: 1}}, {Charge: algorithm.Charge{Counter: large, Rule: hundred, Cost: 1}}}
 				var v [2]limit.Verdict
 				if err := nodes[i%3].DecideAll(context.Background(), calls, v[:]); err != nil {
 					t.Fatal(err)
@@ -284,7 +285,7 @@ func overlap(t *testing.T, a limit.Algorithm) {
 				at := rng.Perm(counters)[:1+rng.IntN(4)]
 				calls, v := make([]owner.Call, len(at)), make([]limit.Verdict, len(at))
 				for n, i := range at {
-					calls[n].Charge = limit.Charge{Counter: names[i], Rule: rule, Cost: 1}
+					calls[n].Charge = algorithm.Charge{Counter: names[i], Rule: rule, Cost: 1}
 				}
 				if err := nodes[w%3].DecideAll(context.Background(), calls, v); err != nil {
 					t.Error(err)

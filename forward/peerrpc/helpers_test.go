@@ -22,6 +22,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -58,9 +59,9 @@ func (j *journal) logger() *slog.Logger { return slog.New(slog.NewTextHandler(j,
 func wall() int64 { return time.Now().UnixNano() }
 
 // tokens is a token bucket of so many a minute.
-func tokens(t testing.TB, n int64) *limit.Rule {
+func tokens(t testing.TB, n int64) *algorithm.Rule {
 	t.Helper()
-	r, err := limit.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: n, Window: time.Minute})
+	r, err := algorithm.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: n, Window: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,16 +81,16 @@ const testPartitions = 64
 
 func partitionOf(hash uint64) int { return int(hash % testPartitions) }
 
-func callOf(rule *limit.Rule, name string, cost int64) *owner.Call {
+func callOf(rule *algorithm.Rule, name string, cost int64) *owner.Call {
 	id := owner.Seed(1).ID([]byte(name))
 	return &owner.Call{ID: id, Partition: partitionOf(id.Hi),
-		Charge: limit.Charge{Counter: []byte(name), Rule: rule, Cost: cost}}
+		Charge: algorithm.Charge{Counter: []byte(name), Rule: rule, Cost: cost}}
 }
 
 // table is what the tests decide with: an *owner.Table, or something instead.
 type table interface {
 	DecideFrame(now int64, calls []owner.Call, results []owner.Result)
-	Rule(id limit.RuleID) *limit.Rule
+	Rule(id algorithm.RuleID) *algorithm.Rule
 }
 
 // steady is the part of a Decider that a node has which stands still at most
@@ -275,7 +276,7 @@ func newPairWith(t testing.TB, cfg ServerConfig) *pair {
 	return p
 }
 
-func (p *pair) check(rule *limit.Rule, name string, cost int64, d time.Duration) (limit.Verdict, error) {
+func (p *pair) check(rule *algorithm.Rule, name string, cost int64, d time.Duration) (limit.Verdict, error) {
 	return check(context.Background(), p.peer, callOf(rule, name, cost), within(d))
 }
 
@@ -311,7 +312,7 @@ func decide(ctx context.Context, peer forward.Peer, calls []owner.Call, results 
 	}
 	for i := range results {
 		r := &results[i]
-		r.Taken = r.Err == nil && r.Verdict.Allowed && calls[i].Mode == limit.Take && !owner.Refused(calls, results)
+		r.Taken = r.Err == nil && r.Verdict.Allowed && calls[i].Mode == algorithm.Take && !owner.Refused(calls, results)
 	}
 }
 

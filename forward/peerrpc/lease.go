@@ -11,7 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/leaserpc"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/borrow"
@@ -38,7 +38,7 @@ func (s *Server) Lease(ctx context.Context, in *peerpb.LeaseRequests) (*peerpb.L
 // Lend is a leaserpc.Lend for the counters that this node owns. It waits for other nodes and disks for half of the time
 // that ctx has left, so that a slow counter does not cost the others their replies.
 func (s *Server) Lend(ctx context.Context, requests []borrow.Request) []*borrow.Reply {
-	patience := limit.LongestLease
+	patience := algorithm.LongestLease
 	if end, ends := ctx.Deadline(); ends {
 		patience = min(patience, time.Until(end)/2)
 	}
@@ -98,7 +98,7 @@ func closedInTime(ctx context.Context, c <-chan struct{}) bool {
 
 // lend answers a request from this node's table, or names the old holder that has to answer it.
 func (s *Server) lend(r *borrow.Request) (_ *borrow.Reply, replicated <-chan struct{}, holder membership.NodeID) {
-	c := owner.Call{ID: s.cfg.Place.ID(r.Counter), Charge: limit.Charge{Counter: r.Counter}}
+	c := owner.Call{ID: s.cfg.Place.ID(r.Counter), Charge: algorithm.Charge{Counter: r.Counter}}
 	if r.Region {
 		c.Rule = s.cfg.Part(r.Counter, r.Rule)
 	} else if rule := s.cfg.Decider.Rule(r.Rule); rule != nil && rule.LeaseTick() > 0 {

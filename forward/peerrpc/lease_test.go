@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/borrow"
@@ -28,7 +28,7 @@ func TestASlowStandbyCostsOneReply(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		s := &Server{cfg: ServerConfig{
 			Lender: slowLender{}, Place: owner.NewPlace(1), Partition: func(uint64) int { return 0 }, Now: func() int64 { return 0 },
-			Part: func([]byte, limit.RuleID) *limit.Rule { return new(limit.Rule) },
+			Part: func([]byte, algorithm.RuleID) *algorithm.Rule { return new(algorithm.Rule) },
 		}}
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
@@ -53,7 +53,7 @@ func TestOldHoldersLendDuringAJoin(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		s := &Server{cfg: ServerConfig{
 			Lender: joiningLender{}, Place: owner.NewPlace(1), Partition: func(uint64) int { return 0 }, Now: func() int64 { return 0 },
-			Part: func([]byte, limit.RuleID) *limit.Rule { return new(limit.Rule) },
+			Part: func([]byte, algorithm.RuleID) *algorithm.Rule { return new(algorithm.Rule) },
 		}}
 		s.cfg.Borrow = func(ctx context.Context, from membership.NodeID, requests []borrow.Request) (replies []*borrow.Reply, _ error) {
 			if from == "hung" {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
@@ -33,7 +34,7 @@ func (d *funcDecider) DecideFrame(_, _ int64, _ []owner.Call, results []owner.Re
 }
 
 // unansweredCall makes a call that must get no answer.
-func (p *pair) unansweredCall(t *testing.T, rule *limit.Rule) *batch.Unanswered {
+func (p *pair) unansweredCall(t *testing.T, rule *algorithm.Rule) *batch.Unanswered {
 	t.Helper()
 	_, err := p.check(rule, "k", 1, 500*time.Millisecond)
 	unanswered, ok := errors.AsType[*batch.Unanswered](err)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
@@ -98,10 +99,10 @@ func (g *gateway) believe(t *testing.T, ids ...membership.NodeID) *ring.Ring {
 	return rg
 }
 
-func (g *gateway) check(t *testing.T, rule *limit.Rule, name string) limit.Verdict {
+func (g *gateway) check(t *testing.T, rule *algorithm.Rule, name string) limit.Verdict {
 	t.Helper()
 	var v limit.Verdict
-	c := owner.Call{Charge: limit.Charge{Counter: []byte(name), Rule: rule, Cost: 1}}
+	c := owner.Call{Charge: algorithm.Charge{Counter: []byte(name), Rule: rule, Cost: 1}}
 	if err := g.Decide(context.Background(), &c, &v); err != nil {
 		t.Fatal(err)
 	}

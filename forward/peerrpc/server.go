@@ -18,9 +18,9 @@ import (
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/rulesrpc"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/transferrpc"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
 	"github.com/ringlimit/ringlimit/internal/transport/grpcguard"
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 	"github.com/ringlimit/ringlimit/owner"
@@ -35,7 +35,7 @@ type Decider interface {
 	// late.Answer(frame, i, …) follows, unless the deadline passes first. Both
 	// times are in Unix nanoseconds. It does not wait, and does not keep calls.
 	DecideFrame(now, deadline int64, calls []owner.Call, results []owner.Result, late owner.Late, frame uint64)
-	Rule(id limit.RuleID) *limit.Rule
+	Rule(id algorithm.RuleID) *algorithm.Rule
 	// Epoch is raised before this node decides again after it had to stop, because
 	// it stood still or lost the others. What was asked before that is refused.
 	Epoch() uint64
@@ -53,7 +53,7 @@ type ServerConfig struct {
 	// Borrow is [Pool.Borrow]. Nil: requests for a counter that has yet to arrive here get no reply.
 	Borrow func(ctx context.Context, from membership.NodeID, requests []borrow.Request) ([]*borrow.Reply, error)
 	// Part returns this region's part of the global rule that has this counter and this ID, or nil. A Lender needs it.
-	Part func(counter []byte, whole limit.RuleID) *limit.Rule
+	Part func(counter []byte, whole algorithm.RuleID) *algorithm.Rule
 	// Forget drops what this node remembers of counters that were reset.
 	Forget func([]owner.ID)
 	// Flush returns when this node's changed counters are on disk.

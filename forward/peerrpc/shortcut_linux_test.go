@@ -14,6 +14,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -82,7 +83,7 @@ func nextOf[T any](t *testing.T, c <-chan T) T {
 }
 
 // replicasOf returns a message with so many copies of one counter.
-func replicasOf(rule *limit.Rule, number uint64, copies int) *transfer.Replicate {
+func replicasOf(rule *algorithm.Rule, number uint64, copies int) *transfer.Replicate {
 	answer := answersWith(rule, "client").Answers[0]
 	chunk := transfer.Chunk{Entries: slices.Repeat(answer.Chunk.Entries, copies)}
 	return &transfer.Replicate{Batches: []transfer.Batch{{Partition: answer.Partition, Stream: 1, Number: number, Chunk: chunk}}}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
@@ -18,7 +19,7 @@ func TestChecksThatQueuedDuringAPauseAreNotSent(t *testing.T) {
 			s := newTestStream(t)
 			ask := func() *batch.Inbox {
 				to := batch.NewInbox()
-				call := owner.Call{Charge: limit.Charge{Counter: []byte("k"), Rule: s.rule, Cost: 1}}
+				call := owner.Call{Charge: algorithm.Charge{Counter: []byte("k"), Rule: s.rule, Cost: 1}}
 				s.Ask([]owner.Call{call}, false, within(50*time.Millisecond), to, 0)
 				return to
 			}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -38,7 +39,7 @@ type testStream struct {
 	*conn
 	*stream
 	wire *wire
-	rule *limit.Rule
+	rule *algorithm.Rule
 }
 
 func newTestStream(t testing.TB) *testStream {
@@ -52,7 +53,7 @@ func newTestStream(t testing.TB) *testStream {
 func (s *testStream) ask(costs ...int64) *batch.Inbox {
 	to, calls := batch.NewInbox(), make([]owner.Call, len(costs))
 	for i, cost := range costs {
-		calls[i].Charge = limit.Charge{Counter: []byte("k"), Rule: s.rule, Cost: cost}
+		calls[i].Charge = algorithm.Charge{Counter: []byte("k"), Rule: s.rule, Cost: cost}
 	}
 	s.Ask(calls, false, within(time.Hour), to, 0)
 	return to

@@ -20,10 +20,10 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/transferrpc"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
@@ -98,12 +98,12 @@ func counted(from, to int) (all []string) {
 	return all
 }
 
-func answersWith(rule *limit.Rule, names ...string) *transfer.AcquireReply {
+func answersWith(rule *algorithm.Rule, names ...string) *transfer.AcquireReply {
 	m := &transfer.AcquireReply{}
 	for _, name := range names {
 		id := owner.Seed(1).ID([]byte(name))
 		m.Answers = append(m.Answers, transfer.Answer{Partition: partitionOf(id.Hi), Pulled: true, Status: transfer.Held, Chunk: transfer.Chunk{
-			Entries: []owner.Entry{{ID: id, Name: []byte(name), Rule: rule, State: limit.Shipped{A: 1}}},
+			Entries: []owner.Entry{{ID: id, Name: []byte(name), Rule: rule, State: algorithm.Shipped{A: 1}}},
 		}})
 	}
 	return m

@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -50,11 +51,11 @@ func sameFrame(t *testing.T, what string, f *peerpb.Frame, wire []byte) {
 func TestWireFormatOfCalls(t *testing.T) {
 	rule, name := tokens(t, 100), []byte("bob")
 	records := []record{
-		{mode: limit.Take, rule: rule.ID(), cost: 300, name: name, body: rule.Encode()},
-		{mode: limit.Peek, rule: rule.ID(), cost: 1, name: name},
-		{mode: limit.Refund, rule: rule.ID(), cost: 2, name: name, detail: ageDetail(time.Second)},
-		{mode: limit.Take, rule: rule.ID(), cost: 1, name: name},
-		{mode: limit.Take, rule: rule.ID(), cost: 1, name: []byte("eve"), joined: true, shadow: true},
+		{mode: algorithm.Take, rule: rule.ID(), cost: 300, name: name, body: algorithm.EncodeSpec(rule.Spec)},
+		{mode: algorithm.Peek, rule: rule.ID(), cost: 1, name: name},
+		{mode: algorithm.Refund, rule: rule.ID(), cost: 2, name: name, detail: ageDetail(time.Second)},
+		{mode: algorithm.Take, rule: rule.ID(), cost: 1, name: name},
+		{mode: algorithm.Take, rule: rule.ID(), cost: 1, name: []byte("eve"), joined: true, shadow: true},
 	}
 	f := &peerpb.Frame{Id: 300, TimeoutUs: 500_000, Epoch: 2}
 	for i := range records {

@@ -58,7 +58,7 @@ func TestADelayUsesUpNoReadTimeout(t *testing.T) {
 	} {
 		for _, http2 := range []bool{false, true} {
 			bubble.Test(t, func(t *testing.T) {
-				delayed := fronttest.Says{Verdict: limit.Verdict{Allowed: true, Rule: fronttest.PerMinute(t, 3), Delay: 2 * timeout}}
+				delayed := fronttest.Says{Verdict: limit.Verdict{Allowed: true, Rule: fronttest.PerMinute(t, 3).Public(), Delay: 2 * timeout}}
 				slow := Middleware(Config{Checker: delayed})(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 					n, err := io.Copy(io.Discard, r.Body)
 					time.Sleep(5 * timeout)

@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/genproto/googleapis/rpc/status"
 
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/grpcstatus"
 	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
@@ -133,7 +134,7 @@ func (x *Exchange) Err() error { return x.err }
 func (x *Exchange) Holds() bool { return x.admission.Hold != nil }
 
 func (x *Exchange) mayRefund() bool {
-	return x.limiter.refundIf != nil && (x.Holds() || len(x.admission.Verdict.Charged()) > 0)
+	return x.limiter.refundIf != nil && (x.Holds() || len(verdicts.Charged(&x.admission.Verdict)) > 0)
 }
 
 // Deny answers a request that may not continue, as [Middleware] does. w must have the same header map as

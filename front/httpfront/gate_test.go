@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
@@ -120,7 +121,7 @@ func TestDenyStatus(t *testing.T) {
 func TestDenyStatusOfOtherDenials(t *testing.T) {
 	for reason, want := range map[limit.Reason]int{limit.Unavailable: 503, limit.MissingDimension: 429} {
 		cfg := config(fronttest.Limited(t, 3))
-		cfg.Checker = fronttest.Says{Verdict: limit.Verdict{Rule: fronttest.PerMinute(t, 3), Reason: reason}}
+		cfg.Checker = fronttest.Says{Verdict: limit.Verdict{Rule: fronttest.PerMinute(t, 3).Public(), Reason: reason}}
 		for query, want := range map[string]int{"": want, "?deny_status=403": 403} {
 			if w := fronttest.Do(NewAPI(cfg), fronttest.From("192.0.2.1:1", "GET", "/v1/authorize"+query)); w.Code != want {
 				t.Errorf("%v%s: %d %s", reason, query, w.Code, w.Body)
@@ -152,7 +153,7 @@ func TestMissingKey(t *testing.T) {
 }
 
 func TestWithoutRule(t *testing.T) {
-	h := NewAPI(config(fronttest.NewCounters(map[string]*limit.Rule{"default": nil})))
+	h := NewAPI(config(fronttest.NewCounters(map[string]*algorithm.Rule{"default": nil})))
 	if got := golden(fronttest.Do(h, fronttest.From("192.0.2.1:1", "GET", "/v1/authorize"))); got != "200\n" {
 		t.Errorf("%s", got)
 	}
@@ -190,7 +191,7 @@ func TestAuthorizeRoute(t *testing.T) {
 
 func queue(t *testing.T) *fronttest.Counters {
 	rule := fronttest.NewRule(t, "queue", limit.Spec{Algorithm: limit.LeakyBucket, Limit: 1, Window: time.Second, Burst: 2})
-	c := fronttest.NewCounters(map[string]*limit.Rule{"default": rule})
+	c := fronttest.NewCounters(map[string]*algorithm.Rule{"default": rule})
 	c.Now = time.Now
 	return c
 }
@@ -235,7 +236,7 @@ func TestHeadersAfterTheDelay(t *testing.T) {
 func TestDelayOutlastsTheWriteTimeout(t *testing.T) {
 	longtest.Skip(t)
 	const timeout = 500 * time.Millisecond
-	verdict := limit.Verdict{Allowed: true, Rule: fronttest.PerMinute(t, 3), Delay: timeout + timeout/2}
+	verdict := limit.Verdict{Allowed: true, Rule: fronttest.PerMinute(t, 3).Public(), Delay: timeout + timeout/2}
 	cfg := config(fronttest.Limited(t, 3))
 	cfg.Checker = fronttest.Says{Verdict: verdict}
 	next := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "served") })

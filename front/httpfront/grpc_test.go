@@ -28,9 +28,9 @@ func TestRefusedGRPCCall(t *testing.T) {
 		code    codes.Code
 		retry   time.Duration
 	}{
-		"a limit":            {limit.Verdict{Rule: fronttest.PerMinute(t, 3), Limit: 3, RetryAfter: 5500 * time.Millisecond}, nil, codes.ResourceExhausted, 6 * time.Second},
-		"for good":           {limit.Verdict{Rule: fronttest.PerMinute(t, 3), Limit: 3, Reason: limit.CostExceedsLimit}, nil, codes.ResourceExhausted, 0},
-		"nobody to be asked": {limit.Verdict{Rule: fronttest.PerMinute(t, 3), Reason: limit.Unavailable}, nil, codes.Unavailable, time.Second},
+		"a limit":            {limit.Verdict{Rule: fronttest.PerMinute(t, 3).Public(), Limit: 3, RetryAfter: 5500 * time.Millisecond}, nil, codes.ResourceExhausted, 6 * time.Second},
+		"for good":           {limit.Verdict{Rule: fronttest.PerMinute(t, 3).Public(), Limit: 3, Reason: limit.CostExceedsLimit}, nil, codes.ResourceExhausted, 0},
+		"nobody to be asked": {limit.Verdict{Rule: fronttest.PerMinute(t, 3).Public(), Reason: limit.Unavailable}, nil, codes.Unavailable, time.Second},
 		"two keys":           {limit.Verdict{}, []string{"x-api-key", "a", "x-api-key", "b"}, codes.InvalidArgument, 0},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -16,7 +17,7 @@ func (l *Limiter) refundAll(ctx context.Context, a *gate.Admission) {
 // refund refunds the limits that checked lists as charged, even if ctx has ended. complete reports whether a
 // Checker without RefundCharged may refund all limits of the request instead.
 func (l *Limiter) refund(ctx context.Context, a *gate.Admission, checked limit.Verdict, complete bool) {
-	if a.Peek || len(checked.Charged()) == 0 {
+	if a.Peek || len(verdicts.Charged(&checked)) == 0 {
 		return
 	}
 	ctx = context.WithoutCancel(ctx)

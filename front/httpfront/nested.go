@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/applied"
 	"github.com/ringlimit/ringlimit/internal/base/undo"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/nested"
 	"github.com/ringlimit/ringlimit/limit"
@@ -104,5 +105,5 @@ func withoutCharges(v limit.Verdict, omit func(*limit.Verdict) bool) (_ limit.Ve
 		}
 	}
 	v = limit.Combine(limits)
-	return v, len(v.Charged()) == len(limits)
+	return v, len(verdicts.Charged(&v)) == len(limits)
 }

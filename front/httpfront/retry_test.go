@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/limit"
@@ -35,7 +36,7 @@ func TestMaxRetryWait(t *testing.T) {
 			t.Run(name+"/"+kind, func(t *testing.T) {
 				rule := fronttest.PerMinute(t, test.limit)
 				rule.Jitter = true
-				checker := fronttest.NewCounters(map[string]*limit.Rule{"default": rule})
+				checker := fronttest.NewCounters(map[string]*algorithm.Rule{"default": rule})
 				handler := newHandler(Config{Checker: checker, Now: checker.Now, MaxRetryWait: test.maxWait})
 				for range test.limit {
 					expectShouldRetry(t, handler, "")

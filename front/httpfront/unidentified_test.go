@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -179,7 +180,7 @@ func TestTellsOfCrowdedAddress(t *testing.T) {
 			var log bytes.Buffer
 			rule := fronttest.PerMinute(t, 0)
 			rule.Quiet = byAddress
-			cfg := config(fronttest.NewCounters(map[string]*limit.Rule{"default": rule}))
+			cfg := config(fronttest.NewCounters(map[string]*algorithm.Rule{"default": rule}))
 			cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
 			h := NewAPI(cfg)
 			for range 3 {

@@ -17,6 +17,7 @@ import (
 	"testing/iotest"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
@@ -217,7 +218,7 @@ func TestNestedMiddlewaresShowTheStricterLimit(t *testing.T) {
 }
 
 func TestAHandlersOwnDenialKeepsItsHeaders(t *testing.T) {
-	v := limit.Verdict{Rule: fronttest.Limited(t, 7).Tiers["default"], Limit: 7, Reason: limit.InUse} // it has no Reset headers
+	v := limit.Verdict{Rule: fronttest.Limited(t, 7).Tiers["default"].Public(), Limit: 7, Reason: limit.InUse} // it has no Reset headers
 	want := http.Header{}
 	limitheaders.Set(want, &v, fronttest.Noon)
 	denies := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { respond.WriteDenial(w, &v, fronttest.Noon, 0, 0) })
@@ -228,7 +229,7 @@ func TestAHandlersOwnDenialKeepsItsHeaders(t *testing.T) {
 }
 
 func TestWithoutALimitTheHandlersHeadersStay(t *testing.T) {
-	unlimited := Middleware(Config{Checker: fronttest.NewCounters(map[string]*limit.Rule{"default": nil})})
+	unlimited := Middleware(Config{Checker: fronttest.NewCounters(map[string]*algorithm.Rule{"default": nil})})
 	handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("RateLimit", "own") })
 	if got := fetch(t, unlimited(handler), false, nil).Header.Get("RateLimit"); got != "own" {
 		t.Errorf("RateLimit is %q, want the handler's", got)

@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"net/http"
 
-	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
@@ -204,7 +203,7 @@ func (a cluster) Begin(ctx context.Context, by adminfront.Author) (adminfront.Be
 	a.audit.Info("received the command to start serving without the missing nodes", "by", by.String())
 	err = n.Begin(ctx)
 	switch {
-	case errors.Is(err, forward.ErrLeft):
+	case errors.Is(err, node.ErrLeft):
 		return adminfront.Begun{}, front.NewProblem(http.StatusServiceUnavailable, "", "the node has left its cluster; try another node")
 	case err != nil && ctx.Err() != nil:
 		return adminfront.Begun{}, front.NewProblem(http.StatusServiceUnavailable, "", err.Error())

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -17,7 +18,7 @@ import (
 // resetCommands returns the commands that reset the client, if it has a limit of its own. A reset with a route
 // leaves the other routes alone, and also empties counters that the route's clients share. So it comes second.
 func resetCommands(req *limit.Request, found *status.Lookup) []status.Command {
-	isReset := func(l status.ClientLimit) bool { return !l.Shared && l.OfAccount == req.IsForAccount() }
+	isReset := func(l status.ClientLimit) bool { return !l.Shared && l.OfAccount == requests.IsForAccount(req) }
 	if !slices.ContainsFunc(found.Limits, isReset) {
 		return nil
 	}
@@ -32,7 +33,7 @@ func resetCommands(req *limit.Request, found *status.Lookup) []status.Command {
 
 // accountCommands returns the command that resets the account of a key, if that account has a limit.
 func accountCommands(req *limit.Request, found *status.Lookup) []status.Command {
-	if req.IsForAccount() || !slices.ContainsFunc(found.Limits, func(l status.ClientLimit) bool { return l.OfAccount }) {
+	if requests.IsForAccount(req) || !slices.ContainsFunc(found.Limits, func(l status.ClientLimit) bool { return l.OfAccount }) {
 		return nil
 	}
 	return appendCommand(nil, "Give the whole account its quota back", []string{"reset", "--account", found.Account})
@@ -62,7 +63,7 @@ func resetArguments(req *limit.Request) []string {
 	if req.Literal {
 		flags = append(flags, "--literal")
 	}
-	if req.IsForAccount() {
+	if requests.IsForAccount(req) {
 		return append([]string{"reset"}, flags...)
 	}
 	if strings.HasPrefix(req.Key, "-") {

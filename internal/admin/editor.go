@@ -11,7 +11,6 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
-	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/node"
@@ -280,7 +279,7 @@ func (e *Editor) problemOf(n *node.Node, of adminfront.Entity, err error) error 
 		return front.NewProblem(http.StatusRequestTimeout, "", "the change was not made, because the connection was closed")
 	case errors.Is(err, live.ErrNoRules):
 		return front.NewProblem(http.StatusServiceUnavailable, "", "this node has not received the cluster's rules yet; try another node")
-	case errors.Is(err, forward.ErrLeft):
+	case errors.Is(err, node.ErrLeft):
 		return front.NewProblem(http.StatusServiceUnavailable, "", "the node is leaving its cluster; try another node")
 	}
 	e.log.Error("a rule change could not be saved, so it was not applied", "entity", of.ForLog(n.Rules().StoredKey), "error", err)

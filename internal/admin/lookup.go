@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/node"
@@ -41,7 +42,7 @@ func (a cluster) FindCustomer(ctx context.Context, subject status.Subject, req l
 	if err != nil {
 		return status.Lookup{}, err
 	}
-	req.MaskIP(a.identity.Network(req.IP))
+	requests.MaskIP(&req, a.identity.Network(req.IP))
 	found, err := n.FindCustomer(ctx, subject, req)
 	if err != nil {
 		return status.Lookup{}, err
@@ -108,7 +109,7 @@ func (a cluster) nameReader(n *node.Node) clientname.Reader {
 
 // setIP cuts the request's address to its network, as the HTTP server does. The default is the address in the key.
 func (a cluster) setIP(req *limit.Request, reader clientname.Reader) {
-	req.MaskIP(a.identity.Network(req.IP))
+	requests.MaskIP(req, a.identity.Network(req.IP))
 	reader.DefaultIP(req)
 }
 

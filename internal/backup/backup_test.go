@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/limit"
@@ -27,13 +28,13 @@ var (
 
 // usedUp returns counters of a bucket that refills in an hour, and is empty.
 func usedUp(t testing.TB, count int) Block {
-	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: 10, Window: time.Hour})
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: 10, Window: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}
 	b := Block{At: taken}
 	for i := range count {
-		b.Entries = append(b.Entries, owner.Entry{Name: fmt.Appendf(nil, "client-%d", i), Rule: rule, State: limit.Shipped{A: int64(time.Hour)}})
+		b.Entries = append(b.Entries, owner.Entry{Name: fmt.Appendf(nil, "client-%d", i), Rule: rule, State: algorithm.Shipped{A: int64(time.Hour)}})
 	}
 	return b
 }

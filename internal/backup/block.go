@@ -5,7 +5,7 @@ import (
 	"iter"
 	"time"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -57,14 +57,14 @@ func (b *Block) Encode() iter.Seq[[]byte] {
 func encodeBlock(at time.Time, entries []owner.Entry) (encoded []byte, rest []owner.Entry) {
 	encoded = make([]byte, blockHead, blockHead+min(64*len(entries), fullBlock))
 	var specs []byte
-	known := map[limit.RuleID]bool{}
+	known := map[algorithm.RuleID]bool{}
 	for len(entries) > 0 && len(encoded)+len(specs) < fullBlock {
 		e := &entries[0]
 		encoded = owner.AppendEntry(encoded, e)
 		rule := e.Rule.WithoutNominal()
 		if !known[rule.ID()] {
 			known[rule.ID()] = true
-			specs = appendField(specs, rule.Encode())
+			specs = appendField(specs, algorithm.EncodeSpec(rule.Spec))
 		}
 		entries = entries[1:]
 	}
@@ -105,8 +105,8 @@ func DecodeBlock(encoded []byte) (Block, error) {
 	return block, nil
 }
 
-func decodeRules(specs []byte) (map[limit.RuleID]*limit.Rule, error) {
-	known := map[limit.RuleID]*limit.Rule{}
+func decodeRules(specs []byte) (map[algorithm.RuleID]*algorithm.Rule, error) {
+	known := map[algorithm.RuleID]*algorithm.Rule{}
 	for len(specs) > 0 {
 		text, rest, ok := cutField(specs)
 		if !ok {
@@ -122,12 +122,12 @@ func decodeRules(specs []byte) (map[limit.RuleID]*limit.Rule, error) {
 	return known, nil
 }
 
-func parseRule(text []byte) (*limit.Rule, error) {
-	spec, err := limit.ParseSpec(text)
+func parseRule(text []byte) (*algorithm.Rule, error) {
+	spec, err := algorithm.ParseSpec(text)
 	if err != nil {
 		return nil, err
 	}
-	return limit.NewRule(spec)
+	return algorithm.NewRule(spec)
 }
 
 // appendField appends the length of a field as a uvarint, and then the field.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -19,7 +21,7 @@ func HasBlocks(winners []rules.Winner) bool {
 	return false
 }
 
-// Blocker decides a request whose limits have block_for; see [limit.Rule.Block].
+// Blocker decides a request whose limits have block_for; see [algorithm.Rule.Block].
 type Blocker struct {
 	// DecideAll answers calls, like the method of Counters.
 	DecideAll func(calls []owner.Call, verdicts []limit.Verdict) error
@@ -29,12 +31,12 @@ type Blocker struct {
 
 // blocks has the verdict of each rule that has blocked the client. A rule has several counters if the
 // client has several names, and a block under one name applies to all of them.
-type blocks map[*limit.Rule]limit.Verdict
+type blocks map[*algorithm.Rule]limit.Verdict
 
 // Decide writes the verdict of each winner to limits. The mode is Take or Peek. It first looks at the
 // blocks, then asks the limits, and finally starts a block for each denial.
-func (b Blocker) Decide(winners []rules.Winner, mode limit.Mode, limits []limit.Verdict) error {
-	blocked, err := b.askBlocks(winners, limit.Peek)
+func (b Blocker) Decide(winners []rules.Winner, mode algorithm.Mode, limits []limit.Verdict) error {
+	blocked, err := b.askBlocks(winners, algorithm.Peek)
 	if err != nil {
 		return err
 	}
@@ -58,19 +60,19 @@ func (b Blocker) Decide(winners []rules.Winner, mode limit.Mode, limits []limit.
 		limits[i] = blocked.apply(w.Rule, answers[0])
 		answers = answers[1:]
 	}
-	if mode == limit.Take && !refused {
+	if mode == algorithm.Take && !refused {
 		b.start(winners, limits)
 	}
 	return nil
 }
 
-func (b blocks) has(rule *limit.Rule) bool {
+func (b blocks) has(rule *algorithm.Rule) bool {
 	_, found := b[rule]
 	return found
 }
 
 // apply returns the verdict of a rule whose counter has answered with quota.
-func (b blocks) apply(rule *limit.Rule, quota limit.Verdict) limit.Verdict {
+func (b blocks) apply(rule *algorithm.Rule, quota limit.Verdict) limit.Verdict {
 	denial, found := b[rule]
 	if !found {
 		return quota
@@ -94,32 +96,32 @@ func blockedVerdict(denial, quota limit.Verdict) limit.Verdict {
 }
 
 // askBlocks looks at the blocks of the winners, or starts them if the mode is Take.
-func (b Blocker) askBlocks(winners []rules.Winner, mode limit.Mode) (blocks, error) {
+func (b Blocker) askBlocks(winners []rules.Winner, mode algorithm.Mode) (blocks, error) {
 	var calls []owner.Call
-	var ruleOf []*limit.Rule
+	var ruleOf []*algorithm.Rule
 	for i := range winners {
 		if block, ok := winners[i].Block(); ok {
-			calls = append(calls, owner.Call{Charge: limit.Charge{Counter: block.Counter, Rule: block.Rule, Cost: 1, Mode: mode}})
+			calls = append(calls, owner.Call{Charge: algorithm.Charge{Counter: block.Counter, Rule: block.Rule, Cost: 1, Mode: mode}})
 			ruleOf = append(ruleOf, winners[i].Rule)
 		}
 	}
 	if len(calls) == 0 {
 		return nil, nil
 	}
-	verdicts := make([]limit.Verdict, len(calls))
-	if err := b.DecideAll(calls, verdicts); err != nil {
+	decisions := make([]limit.Verdict, len(calls))
+	if err := b.DecideAll(calls, decisions); err != nil {
 		return nil, err
 	}
 	blocked := blocks{}
 	for i, rule := range ruleOf {
-		v := &verdicts[i]
-		denial := limit.Verdict{Rule: rule, Reason: limit.Blocked, Source: v.Source, Limit: rule.Capacity()}
+		v := &decisions[i]
+		denial := limit.Verdict{Rule: rule.Public(), Reason: limit.Blocked, Source: v.Source, Limit: rule.Capacity()}
 		switch {
-		case v.Allowed && mode == limit.Take && v.Source.ByOwner():
+		case v.Allowed && mode == algorithm.Take && verdicts.ByOwner(v.Source):
 			denial.RetryAfter = rule.Block().Window
 		case !v.Allowed && v.Reason == limit.NoReason:
 			denial.RetryAfter = v.RetryAfter
-		case v.Reason == limit.Unavailable && mode == limit.Peek && rule.OnFailure == limit.FailDeny:
+		case v.Reason == limit.Unavailable && mode == algorithm.Peek && rule.OnFailure == limit.FailDeny:
 			denial.Reason = limit.Unavailable
 		default:
 			continue // with on_failure: local, only a block that this node knows of applies
@@ -135,7 +137,7 @@ func (b Blocker) askBlocks(winners []rules.Winner, mode limit.Mode) (blocks, err
 // start blocks the client by each rule that has denied the request, and changes those verdicts to say so.
 // If a block's owner does not answer, the denial stays as it is, and the next denial tries again.
 func (b Blocker) start(winners []rules.Winner, limits []limit.Verdict) {
-	var denying []*limit.Rule
+	var denying []*algorithm.Rule
 	for i := range winners {
 		if w := &winners[i]; w.Rule.Block() != nil && b.isOverLimit(w, &limits[i]) {
 			denying = append(denying, w.Rule)
@@ -145,7 +147,7 @@ func (b Blocker) start(winners []rules.Winner, limits []limit.Verdict) {
 		return
 	}
 	starting := slices.DeleteFunc(slices.Clone(winners), func(w rules.Winner) bool { return !slices.Contains(denying, w.Rule) })
-	blocked, _ := b.askBlocks(starting, limit.Take)
+	blocked, _ := b.askBlocks(starting, algorithm.Take)
 	for i := range winners {
 		limits[i] = blocked.apply(winners[i].Rule, limits[i])
 	}
@@ -161,10 +163,10 @@ func (b Blocker) isOverLimit(w *rules.Winner, v *limit.Verdict) bool {
 		return true
 	}
 	cost := min(v.Remaining+1, w.Rule.Capacity())
-	calls := []owner.Call{{Charge: limit.Charge{Counter: w.Counter, Rule: w.Rule, Cost: cost, Mode: limit.Peek}}}
+	calls := []owner.Call{{Charge: algorithm.Charge{Counter: w.Counter, Rule: w.Rule, Cost: cost, Mode: algorithm.Peek}}}
 	current := make([]limit.Verdict, 1)
 	err := b.DecideAll(calls, current)
-	return err == nil && current[0].Source.ByOwner() && !current[0].Allowed && current[0].Reason == limit.NoReason
+	return err == nil && verdicts.ByOwner(current[0].Source) && !current[0].Allowed && current[0].Reason == limit.NoReason
 }
 
 // askWithBlocks is askCounters for a request whose limits have block_for.
@@ -189,5 +191,5 @@ func (e *Engine) askWithBlocks(ctx context.Context, s *scratch, limits []limit.V
 // obeysBlocks reports whether blocks apply. They do not apply to a refund, or to a request that is running
 // already.
 func (t *Terms) obeysBlocks() bool {
-	return t.Mode != limit.Refund && (t.Reservation == nil || !t.Reservation.Resume)
+	return t.Mode != algorithm.Refund && (t.Reservation == nil || !t.Reservation.Resume)
 }

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/oversize"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
@@ -162,7 +163,7 @@ func (c *callerLimits) any() bool {
 }
 
 // checkRoom returns an error if there is no room for a new limit. The caller holds mu.
-func (c *callerLimits) checkRoom(name string, rule limit.RuleID) error {
+func (c *callerLimits) checkRoom(name string, rule algorithm.RuleID) error {
 	if len(c.inUse) < maxCallerLimits {
 		return nil
 	}

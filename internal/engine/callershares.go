@@ -5,6 +5,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -19,7 +20,7 @@ const (
 type callerShares struct {
 	byName        map[string]int
 	byApplication map[string]int
-	byRule        map[limit.RuleID]*ruleNames
+	byRule        map[algorithm.RuleID]*ruleNames
 }
 
 // ruleNames counts the names that have one rule.
@@ -30,7 +31,7 @@ type ruleNames struct {
 }
 
 func newCallerShares() callerShares {
-	return callerShares{byName: map[string]int{}, byApplication: map[string]int{}, byRule: map[limit.RuleID]*ruleNames{}}
+	return callerShares{byName: map[string]int{}, byApplication: map[string]int{}, byRule: map[algorithm.RuleID]*ruleNames{}}
 }
 
 // applicationOf returns the first word of a limit's name, which stands for the application that sends the limit.
@@ -41,7 +42,7 @@ func applicationOf(name string) string {
 	return name
 }
 
-func (s *callerShares) add(name string, rule limit.RuleID) {
+func (s *callerShares) add(name string, rule algorithm.RuleID) {
 	application := applicationOf(name)
 	s.byName[name]++
 	s.byApplication[application]++
@@ -56,7 +57,7 @@ func (s *callerShares) add(name string, rule limit.RuleID) {
 }
 
 // excess says why a new limit is beyond its application's share, or returns "" if it is not.
-func (s *callerShares) excess(name string, rule limit.RuleID) string {
+func (s *callerShares) excess(name string, rule algorithm.RuleID) string {
 	application := applicationOf(name)
 	switch names := s.byRule[rule]; {
 	case s.byName[name] >= callerShare:

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -11,7 +12,7 @@ import (
 
 // Terms say what a request asks of each of its limits.
 type Terms struct {
-	Mode limit.Mode
+	Mode algorithm.Mode
 	// Refused says that the request is denied whatever its limits say, so that nothing may be charged.
 	Refused bool
 	// LocalOnly keeps the request's calls on this node; see [owner.Call].
@@ -28,13 +29,13 @@ type Terms struct {
 }
 
 // holds reports whether the reservation applies to the rule.
-func (t *Terms) holds(rule *limit.Rule) bool {
+func (t *Terms) holds(rule *algorithm.Rule) bool {
 	return t.Reservation != nil && (!t.Reservation.AsRuled || rule.Holds())
 }
 
 // fill sets the fields of an empty charge. Returning a charge instead would be three times as slow,
 // because the CPU stalls when it copies a value that it has only just stored.
-func (t *Terms) fill(c *limit.Charge, w *rules.Winner) {
+func (t *Terms) fill(c *algorithm.Charge, w *rules.Winner) {
 	c.Counter = w.Counter
 	c.Rule = w.Rule
 	c.Window = w.Rule.Length
@@ -44,8 +45,8 @@ func (t *Terms) fill(c *limit.Charge, w *rules.Winner) {
 	c.Cost = w.Weight.Times(w.Rule.CostOf(t.Cost))
 	if t.holds(w.Rule) {
 		c.Reserve(t.Reservation)
-	} else if t.Refundable && t.Mode == limit.Take && holdsRefundable(w.Rule) {
-		c.Hold.Kind = limit.Exact
+	} else if t.Refundable && t.Mode == algorithm.Take && holdsRefundable(w.Rule) {
+		c.Hold.Kind = algorithm.Exact
 	}
 }
 
@@ -70,7 +71,7 @@ func AppendCalls(calls []owner.Call, winners []rules.Winner, terms *Terms) (_ []
 }
 
 // viewOnly makes a charge of a refused request hold nothing.
-func viewOnly(c *limit.Charge) {
+func viewOnly(c *algorithm.Charge) {
 	c.Cost = c.Least()
-	c.Hold = limit.HoldRef{}
+	c.Hold = algorithm.HoldRef{}
 }

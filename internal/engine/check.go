@@ -5,8 +5,10 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/oversize"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -29,11 +31,11 @@ func (e *Engine) CheckWith(ctx context.Context, set *rules.Set, req *limit.Reque
 	return err
 }
 
-func modeOf(req *limit.Request) limit.Mode {
+func modeOf(req *limit.Request) algorithm.Mode {
 	if req.Peek {
-		return limit.Peek
+		return algorithm.Peek
 	}
-	return limit.Take
+	return algorithm.Take
 }
 
 // CheckExplained is Check and ExplainJSON by the same rules. A request that cannot be explained is
@@ -55,7 +57,7 @@ func (e *Engine) ExplainJSON(req limit.Request) ([]byte, error) {
 
 func (e *Engine) explain(set *rules.Set, req *limit.Request) ([]byte, error) {
 	keytext.FitRequest(req)
-	if err := req.ValidateQuery(); err != nil {
+	if err := requests.ValidateQuery(req); err != nil {
 		return nil, err
 	}
 	explained := *req
@@ -75,10 +77,10 @@ func (e *Engine) explain(set *rules.Set, req *limit.Request) ([]byte, error) {
 // an account without a key.
 func (e *Engine) Inspect(ctx context.Context, req limit.Request) (v limit.Verdict, counter []byte, err error) {
 	keytext.FitRequest(&req)
-	if err := cmp.Or(e.failed(), req.ValidateQuery()); err != nil {
+	if err := cmp.Or(e.failed(), requests.ValidateQuery(&req)); err != nil {
 		return v, nil, err
 	}
-	s := e.begin(&req, limit.Peek)
+	s := e.begin(&req, algorithm.Peek)
 	defer e.release(s)
 	if err := e.rules().Match(&req, &s.matches); err != nil {
 		return v, nil, err
@@ -90,7 +92,7 @@ func (e *Engine) Inspect(ctx context.Context, req limit.Request) (v limit.Verdic
 		return v, nil, err
 	}
 	for _, w := range s.matches.Winners {
-		if w.Rule == s.verdict[0].Rule && w.Missing == "" && !w.Former {
+		if w.Rule == algorithm.RuleOf(s.verdict[0].Rule) && w.Missing == "" && !w.Former {
 			counter = append(counter[:0], w.Counter...)
 		}
 	}
@@ -99,12 +101,12 @@ func (e *Engine) Inspect(ctx context.Context, req limit.Request) (v limit.Verdic
 
 // EachLimits calls each for every request, in order, with the rules that apply to the request, the most
 // specific first. An invalid request has no rules. The slice is valid only during the call.
-func (e *Engine) EachLimits(reqs []limit.Request, each func(limits []*limit.Rule)) {
+func (e *Engine) EachLimits(reqs []limit.Request, each func(limits []*algorithm.Rule)) {
 	s := e.scratch.Get().(*scratch)
 	defer e.release(s)
 	set := e.rules()
 	reqs = withFittingKeys(reqs)
-	var limits []*limit.Rule
+	var limits []*algorithm.Rule
 	for i := range reqs {
 		limits = limits[:0]
 		if e.match(set, &reqs[i], &s.matches) == nil {

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/base/sidebyside"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
@@ -112,12 +114,12 @@ func (b *batch) add(i int) {
 
 // mayHold reports whether a check has to be decided as a reservation. Middleware offers to hold with every check, but
 // most rules hold nothing.
-func mayHold(req *limit.Request, rule *limit.Rule) bool {
+func mayHold(req *limit.Request, rule *algorithm.Rule) bool {
 	return req.Holds != nil && (rule.Holds() || req.Resume)
 }
 
 // mayBeLate reports whether a check has to look at the rule's queue before it takes a turn.
-func mayBeLate(req *limit.Request, rule *limit.Rule) bool {
+func mayBeLate(req *limit.Request, rule *algorithm.Rule) bool {
 	return req.MaxDelay != 0 && delaysRequests(rule)
 }
 
@@ -126,7 +128,7 @@ func (b *batch) addCall(i int, w *rules.Winner) {
 	b.indexes = append(b.indexes, i)
 	b.calls = append(b.calls, owner.Call{})
 	call := &b.calls[len(b.calls)-1]
-	terms := Terms{Mode: modeOf(req), Cost: req.Units()}
+	terms := Terms{Mode: modeOf(req), Cost: requests.Units(req)}
 	terms.fill(&call.Charge, w)
 	b.engine.useRegionShare(call)
 

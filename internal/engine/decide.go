@@ -4,8 +4,10 @@ import (
 	"context"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/refundable"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
@@ -32,10 +34,10 @@ type scratch struct {
 }
 
 // begin returns a scratch for a request. The caller must release it.
-func (e *Engine) begin(req *limit.Request, mode limit.Mode) *scratch {
+func (e *Engine) begin(req *limit.Request, mode algorithm.Mode) *scratch {
 	s := e.scratch.Get().(*scratch)
 	s.terms.Mode = mode
-	s.terms.Cost = req.Units()
+	s.terms.Cost = requests.Units(req)
 	return s
 }
 
@@ -79,7 +81,7 @@ func (e *Engine) decide(ctx context.Context, set *rules.Set, req *limit.Request,
 	s.terms.LocalOnly = e.nameUnknown(req)
 	s.isStore = isFromStore(req)
 	var err error
-	if req.MaxDelay == 0 || req.Resume || s.terms.Mode == limit.Refund {
+	if req.MaxDelay == 0 || req.Resume || s.terms.Mode == algorithm.Refund {
 		err = e.ask(ctx, s)
 	} else {
 		err = e.askInTime(ctx, s, max(req.MaxDelay, 0))
@@ -93,7 +95,7 @@ func (e *Engine) decide(ctx context.Context, set *rules.Set, req *limit.Request,
 		return nil
 	}
 	e.cfg.Metrics.Decided(&s.verdict[0], s.stripe)
-	if !v.Allowed && s.terms.Mode == limit.Take {
+	if !v.Allowed && s.terms.Mode == algorithm.Take {
 		e.noteDenial(req, s.matches.Winners, v)
 	}
 	return nil
@@ -115,11 +117,11 @@ func (e *Engine) match(set *rules.Set, req *limit.Request, m *rules.Matches) err
 
 // validate replaces a key that needs a hash, and validates req. Such a key is invalid, so other requests pay nothing for it.
 func validate(req *limit.Request) error {
-	if req.Validate() == nil {
+	if requests.Validate(req) == nil {
 		return nil
 	}
 	keytext.FitRequest(req)
-	return req.Validate()
+	return requests.Validate(req)
 }
 
 // ask asks the counters of the limits in s.matches, and writes the verdict to s.verdict.
@@ -139,7 +141,7 @@ func (e *Engine) ask(ctx context.Context, s *scratch) error {
 	s.terms.fill(&call.Charge, w)
 	e.useRegionShare(call)
 	var err error
-	if call.Hold.Kind == limit.NoHold {
+	if call.Hold.Kind == algorithm.NoHold {
 		err = e.cfg.Counters.Decide(ctx, call, v)
 	} else {
 		s.hold, err = e.decideAndHold(ctx, s.call[:], s.verdict[:])
@@ -183,7 +185,7 @@ func (e *Engine) askAll(ctx context.Context, s *scratch) error {
 			e.record(w.Counter, s.terms.Mode, tightestName(winners, limits, i))
 		}
 	}
-	if s.terms.Mode == limit.Take && s.hold == nil && !s.terms.Refused && hasSeveralNames(winners) {
+	if s.terms.Mode == algorithm.Take && s.hold == nil && !s.terms.Refused && hasSeveralNames(winners) {
 		e.levelBuckets(ctx, s.terms.LocalOnly, winners, limits)
 	}
 	s.verdict[0] = Combine(limits, winners)
@@ -227,7 +229,7 @@ func (e *Engine) useRegionShare(call *owner.Call) {
 // showWholeLimit undoes useRegionShare in a verdict, so that clients see the rule as it was written.
 func showWholeLimit(v *limit.Verdict) {
 	if v.Rule.Scope == limit.ScopeGlobal {
-		v.Rule = v.Rule.Whole()
-		v.Limit = v.Rule.Capacity()
+		v.Rule = algorithm.RuleOf(v.Rule).Whole().Public()
+		v.Limit = algorithm.RuleOf(v.Rule).Capacity()
 	}
 }

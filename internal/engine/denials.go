@@ -3,6 +3,7 @@ package engine
 import (
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/preflight"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -15,7 +16,7 @@ import (
 // noteDenial remembers which of the winners has denied a request, so that a lookup of its key finds the counter.
 func (e *Engine) noteDenial(req *limit.Request, winners []rules.Winner, v *limit.Verdict) {
 	for i := range winners {
-		if winners[i].Rule == v.Rule {
+		if winners[i].Rule == algorithm.RuleOf(v.Rule) {
 			e.noteDenyingCounter(req, winners[i].Counter, v)
 			return
 		}

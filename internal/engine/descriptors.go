@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -54,7 +55,7 @@ func (e *Engine) CheckDescriptors(ctx context.Context, req *descriptor.Request) 
 	for i := range resp.Statuses {
 		e.observeDescriptor(s, &req.Descriptors[i], &resp.Statuses[i])
 	}
-	s.hop.end(ctx, spanName(limit.Take))
+	s.hop.end(ctx, spanName(algorithm.Take))
 	return resp, nil
 }
 
@@ -99,7 +100,7 @@ type descriptorCounters struct {
 
 func (c *descriptorCounters) Now() int64 { return c.engine.cfg.Now() }
 
-func (c *descriptorCounters) Apply(ctx context.Context, charges []limit.Charge, verdicts []limit.Verdict) error {
+func (c *descriptorCounters) Apply(ctx context.Context, charges []algorithm.Charge, verdicts []limit.Verdict) error {
 	s := c.scratch
 	start := len(s.calls) // the calls of earlier steps stay, so that release clears them
 	for i := range charges {

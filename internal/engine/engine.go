@@ -18,6 +18,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -71,7 +72,7 @@ type Config struct {
 	NamerReady func() bool
 
 	// RegionShare returns this region's share of a global limit. If it is nil, the whole limit applies.
-	RegionShare func(*limit.Rule) *limit.Rule
+	RegionShare func(*algorithm.Rule) *algorithm.Rule
 
 	// Recall answers a call if its counter is known to deny it; see forward.Router. Only Recall and
 	// RecallDescriptors need it.

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -154,12 +155,12 @@ func TestPooledScratchKeepsNoRules(t *testing.T) {
 		if _, err := e.Check(t.Context(), req); err != nil {
 			t.Fatal(err)
 		}
-		kept := []*limit.Rule{s.call[0].Rule, s.verdict[0].Rule}
+		kept := []*algorithm.Rule{s.call[0].Rule, algorithm.RuleOf(s.verdict[0].Rule)}
 		for _, c := range s.calls[:cap(s.calls)] {
 			kept = append(kept, c.Rule)
 		}
 		for _, v := range s.limits[:cap(s.limits)] {
-			kept = append(kept, v.Rule)
+			kept = append(kept, algorithm.RuleOf(v.Rule))
 		}
 		for _, w := range s.matches.Winners[:cap(s.matches.Winners)] {
 			kept = append(kept, w.Rule)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -66,7 +67,7 @@ func (e *Engine) askLists(set *rules.Set, req *limit.Request, terms *Terms, m *r
 		return false
 	}
 	*v = listing.Verdict(now)
-	if !v.Allowed && terms.Mode == limit.Take && e.cfg.Recorder != nil {
+	if !v.Allowed && terms.Mode == algorithm.Take && e.cfg.Recorder != nil {
 		e.recordBlocked(req, &listing.Entry, v)
 	}
 	return true

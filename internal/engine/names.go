@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -23,7 +24,7 @@ func (e *Engine) nameUnknown(req *limit.Request) bool {
 // name from before a rule got its `counter`.
 func (e *Engine) levelBuckets(ctx context.Context, localOnly bool, winners []rules.Winner, limits []limit.Verdict) {
 	for i := range limits {
-		rule := limits[i].Rule
+		rule := algorithm.RuleOf(limits[i].Rule)
 		isBucket := rule.Algorithm == limit.TokenBucket || rule.Algorithm == limit.LeakyBucket
 		if !isBucket || rule.Scope == limit.ScopeGlobal { // a region sees only its share of the bucket
 			continue
@@ -31,12 +32,12 @@ func (e *Engine) levelBuckets(ctx context.Context, localOnly bool, winners []rul
 		switch {
 		case winners[i].Former:
 			for k := range limits {
-				if !winners[k].Former && limits[k].Rule == rule && isEmptiestFormer(winners, limits, i) {
+				if !winners[k].Former && algorithm.RuleOf(limits[k].Rule) == rule && isEmptiestFormer(winners, limits, i) {
 					e.levelBucket(ctx, localOnly, &winners[k], &limits[k], &limits[i])
 				}
 			}
 		case winners[i].Hashed:
-			plain := slices.IndexFunc(limits, func(v limit.Verdict) bool { return v.Rule == rule })
+			plain := slices.IndexFunc(limits, func(v limit.Verdict) bool { return algorithm.RuleOf(v.Rule) == rule })
 			e.levelBucket(ctx, localOnly, &winners[i], &limits[i], &limits[plain])
 		}
 	}
@@ -67,14 +68,14 @@ func (e *Engine) levelBucket(ctx context.Context, localOnly bool, w *rules.Winne
 	}
 	rule := *w.Rule
 	rule.OnFailure = limit.FailDeny // the fallback must not be charged in the owner's place
-	charge := func(mode limit.Mode, cost int64) (v limit.Verdict) {
-		call := owner.Call{Charge: limit.Charge{Counter: w.Counter, Rule: &rule, Cost: cost, Mode: mode}, LocalOnly: localOnly}
+	charge := func(mode algorithm.Mode, cost int64) (v limit.Verdict) {
+		call := owner.Call{Charge: algorithm.Charge{Counter: w.Counter, Rule: &rule, Cost: cost, Mode: mode}, LocalOnly: localOnly}
 		_ = e.cfg.Counters.Decide(ctx, &call, &v)
 		return v
 	}
-	v := charge(limit.Take, excess)
+	v := charge(algorithm.Take, excess)
 	if v.Allowed && uncharged(&v) < uncharged(old) {
-		charge(limit.Refund, min(excess, uncharged(old)-uncharged(&v)))
+		charge(algorithm.Refund, min(excess, uncharged(old)-uncharged(&v)))
 	}
 }
 

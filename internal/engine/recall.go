@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/limit"
@@ -21,7 +22,7 @@ func (e *Engine) Recall(req limit.Request, shed bool) (v limit.Verdict, ok bool)
 		return v, false
 	}
 	set := e.rules()
-	s := e.begin(&req, limit.Take)
+	s := e.begin(&req, algorithm.Take)
 	defer e.release(s)
 	if e.match(set, &req, &s.matches) != nil {
 		return v, false
@@ -44,7 +45,7 @@ func (e *Engine) Recall(req limit.Request, shed bool) (v limit.Verdict, ok bool)
 	}
 	for i := range denying {
 		if !denying[i].Hashed {
-			e.record(denying[i].Counter, limit.Take, &limits[i])
+			e.record(denying[i].Counter, algorithm.Take, &limits[i])
 		}
 	}
 	s.verdict[0] = Combine(limits, denying)
@@ -59,14 +60,14 @@ func (e *Engine) recallDenials(s *scratch, shed bool) (denying []rules.Winner, l
 		if w.Rule.Shadow || w.Missing != "" {
 			continue
 		}
-		var charge limit.Charge
+		var charge algorithm.Charge
 		s.terms.fill(&charge, w)
 		v, denied := e.recallCharge(s, charge, shed)
 		if block, ok := w.Block(); ok {
-			look := limit.Charge{Counter: block.Counter, Rule: block.Rule, Cost: 1, Mode: limit.Peek}
+			look := algorithm.Charge{Counter: block.Counter, Rule: block.Rule, Cost: 1, Mode: algorithm.Peek}
 			b, blocked := e.recallCharge(s, look, shed)
 			if blocked {
-				denial := limit.Verdict{Rule: w.Rule, Reason: limit.Blocked, Source: b.Source, Limit: w.Rule.Capacity(), RetryAfter: b.RetryAfter}
+				denial := limit.Verdict{Rule: w.Rule.Public(), Reason: limit.Blocked, Source: b.Source, Limit: w.Rule.Capacity(), RetryAfter: b.RetryAfter}
 				v = blockedVerdict(denial, v)
 				denied = true
 			} else if denied && !shed {
@@ -82,7 +83,7 @@ func (e *Engine) recallDenials(s *scratch, shed bool) (denying []rules.Winner, l
 }
 
 // recallCharge returns the denial of a charge, if one is known.
-func (e *Engine) recallCharge(s *scratch, charge limit.Charge, stale bool) (_ limit.Verdict, denied bool) {
+func (e *Engine) recallCharge(s *scratch, charge algorithm.Charge, stale bool) (_ limit.Verdict, denied bool) {
 	call, v := &s.call[0], &s.verdict[0]
 	*call = owner.Call{Charge: charge}
 	*v = limit.Verdict{}
@@ -132,13 +133,13 @@ type recalledCounters struct {
 func (c *recalledCounters) Now() int64 { return c.engine.cfg.Now() }
 
 // Apply fails if the owners might charge something, as they do for an overdraft, unless the request is shed.
-func (c *recalledCounters) Apply(_ context.Context, charges []limit.Charge, verdicts []limit.Verdict) error {
+func (c *recalledCounters) Apply(_ context.Context, charges []algorithm.Charge, verdicts []limit.Verdict) error {
 	refused, allDenied := false, true
 	for i, charge := range charges {
 		v, denied := c.engine.recallCharge(c.scratch, charge, c.shed)
 		if !denied {
 			full := charge.Rule.Capacity()
-			v = limit.Verdict{Allowed: true, Rule: charge.Rule, Limit: full, Remaining: full}
+			v = limit.Verdict{Allowed: true, Rule: charge.Rule.Public(), Limit: full, Remaining: full}
 		}
 		verdicts[i] = v
 		refused = refused || denied && !charge.Rule.Shadow

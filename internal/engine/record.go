@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
@@ -10,16 +11,16 @@ import (
 )
 
 // record tells the recorder of a client that one limit has refused, or that is near the limit.
-func (e *Engine) record(counter []byte, mode limit.Mode, v *limit.Verdict) {
-	if mode == limit.Take && watch.Remarkable(v) && e.cfg.Recorder != nil {
+func (e *Engine) record(counter []byte, mode algorithm.Mode, v *limit.Verdict) {
+	if mode == algorithm.Take && watch.Remarkable(v) && e.cfg.Recorder != nil {
 		e.cfg.Recorder.Note(counter, v, func() (string, status.Subject) { return e.cfg.Privacy.ListedAs(counter) })
 	}
 }
 
 // recordMissing records all requests that lack the same value as one client. When a gateway drops a
 // header, every client is refused, and the list should show that cause.
-func (e *Engine) recordMissing(w *rules.Winner, mode limit.Mode, v *limit.Verdict) {
-	if mode == limit.Take && e.cfg.Recorder != nil {
+func (e *Engine) recordMissing(w *rules.Winner, mode algorithm.Mode, v *limit.Verdict) {
+	if mode == algorithm.Take && e.cfg.Recorder != nil {
 		counter := []byte(w.Rule.Tier + "/" + w.Rule.Name + "/" + w.Missing)
 		e.cfg.Recorder.Note(counter, v, func() (string, status.Subject) {
 			return "(requests without " + w.Missing + ")", status.Subject{}

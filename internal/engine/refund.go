@@ -4,15 +4,17 @@ import (
 	"context"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/refundable"
 	"github.com/ringlimit/ringlimit/internal/base/undo"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // beginRefund returns a scratch for a refund. Its cost stays below MaxCost, which an owner takes for a reset.
 func (e *Engine) beginRefund(req *limit.Request) *scratch {
-	s := e.begin(req, limit.Refund)
+	s := e.begin(req, algorithm.Refund)
 	s.terms.Cost = min(s.terms.Cost, limit.MaxCost-1)
 	return s
 }
@@ -27,7 +29,7 @@ func (e *Engine) Refund(ctx context.Context, req limit.Request) (v limit.Verdict
 
 // RefundCharged gives back what a Check of req has charged. checked is the verdict of that Check.
 func (e *Engine) RefundCharged(ctx context.Context, req limit.Request, checked limit.Verdict) (limit.Verdict, error) {
-	charged := checked.Charged()
+	charged := verdicts.Charged(&checked)
 	if req.Peek || len(charged) == 0 {
 		return limit.Verdict{Allowed: true}, nil
 	}
@@ -49,11 +51,11 @@ func (e *Engine) RefundCharged(ctx context.Context, req limit.Request, checked l
 // wasCharged reports whether an allowed check has charged the rule, given the charged rules in its verdict.
 // Rules are compared by name, because a rule may have changed since the check, and because the Go client
 // knows only the names. isHeld says that the check was held as a refundable request.
-func wasCharged(rule *limit.Rule, charged []*limit.Rule, isHeld bool) bool {
+func wasCharged(rule *algorithm.Rule, charged []*algorithm.Rule, isHeld bool) bool {
 	if rule.Quiet && !rule.Holds() { // verdicts leave out quiet limits that allow
 		return !isHeld || !holdsRefundable(rule)
 	}
-	return slices.ContainsFunc(charged, func(r *limit.Rule) bool {
-		return r.Name == rule.Name && (r.Tier == rule.Tier || r.Tier == limit.AnyTier)
+	return slices.ContainsFunc(charged, func(r *algorithm.Rule) bool {
+		return r.Name == rule.Name && (r.Tier == rule.Tier || r.Tier == verdicts.AnyTier)
 	})
 }

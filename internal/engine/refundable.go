@@ -3,9 +3,9 @@ package engine
 import (
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/refundable"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 // mayHoldRefundable reports whether a refundable request with these limits is held instead of charged. It is not if
@@ -18,7 +18,7 @@ func mayHoldRefundable(winners []rules.Winner) bool {
 
 // holdsRefundable reports whether a rule is among those that hold such a request. Verdicts leave out quiet limits, so
 // these follow the others. A refund can then tell from the verdict whether they were charged.
-func holdsRefundable(rule *limit.Rule) bool {
+func holdsRefundable(rule *algorithm.Rule) bool {
 	if rule.Holds() || refundable.IsQueue(&rule.Spec) {
 		return false
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
@@ -45,7 +46,7 @@ func (e *Engine) reserve(ctx context.Context, set *rules.Set, req *limit.Request
 func (s *scratch) dropCharged() {
 	s.matches.Winners = slices.DeleteFunc(s.matches.Winners, func(w rules.Winner) bool {
 		kind, _ := w.Rule.Reservation(&s.reservation)
-		return kind == limit.NoHold || w.Missing != ""
+		return kind == algorithm.NoHold || w.Missing != ""
 	})
 }
 
@@ -93,6 +94,6 @@ func (e *Engine) decideWithoutRoom(ctx context.Context, calls []owner.Call, verd
 		err = e.cfg.Counters.ViewAll(ctx, others, answers)
 	}
 	copy(verdicts[full+1:], answers[full:])
-	verdicts[full] = limit.Verdict{Rule: rule, Reason: limit.TooManyHolds, Source: limit.SourceOwner, Limit: rule.Capacity()}
+	verdicts[full] = limit.Verdict{Rule: rule.Public(), Reason: limit.TooManyHolds, Source: limit.SourceOwner, Limit: rule.Capacity()}
 	return h, err
 }

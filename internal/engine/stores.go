@@ -5,7 +5,10 @@ import (
 	"net/netip"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -24,7 +27,7 @@ func isFromStore(req *limit.Request) bool {
 // A shownVerdict is a store's verdict as operators see it.
 type shownVerdict struct {
 	limit.Verdict
-	rule limit.Rule // what Verdict.Rule points to
+	rule algorithm.Rule // what Verdict.Rule points to
 }
 
 func (s *shownVerdict) set(v *limit.Verdict, sent *limit.CallerLimit) {
@@ -32,18 +35,18 @@ func (s *shownVerdict) set(v *limit.Verdict, sent *limit.CallerLimit) {
 		Allowed: v.Allowed, Reason: v.Reason, Source: v.Source, Limit: v.Limit, Remaining: v.Remaining,
 		RetryAfter: v.RetryAfter, ResetAfter: v.ResetAfter,
 	}
-	s.rule = *v.Rule
+	s.rule = *algorithm.RuleOf(v.Rule)
 	s.rule.Name = cmp.Or(sent.Label, v.Rule.Name)
-	s.Rule = &s.rule
-	if units := search.UnitsPerRequest(sent.Name, v.Rule); units > 1 {
+	s.Rule = s.rule.Public()
+	if units := search.UnitsPerRequest(sent.Name, algorithm.RuleOf(v.Rule)); units > 1 {
 		s.Limit /= units
 		s.Remaining /= units
 	}
-	if !v.Rule.OnlyCounts() {
+	if !algorithm.OnlyCounts(v.Rule.Spec) {
 		return
 	}
 	s.Limit = v.Rule.Nominal.Limit
-	if v.Allowed && v.Source.ByOwner() {
+	if v.Allowed && verdicts.ByOwner(v.Source) {
 		count := v.Limit - v.Remaining
 		s.Allowed = count <= s.Limit
 		s.Remaining = max(0, s.Limit-count)
@@ -52,7 +55,7 @@ func (s *shownVerdict) set(v *limit.Verdict, sent *limit.CallerLimit) {
 
 // observeStore counts and records the verdict of a store's request. The winners have a counter for each of the key's names.
 func (e *Engine) observeStore(req *limit.Request, winners []rules.Winner, v *limit.Verdict, s *scratch) {
-	if limits := v.Limits(); req.IsShadow() && len(limits) > 0 {
+	if limits := v.Limits(); requests.IsShadow(req) && len(limits) > 0 {
 		v = &limits[0]
 	}
 	if v.Rule == nil || v.Rule.Quiet {
@@ -62,11 +65,11 @@ func (e *Engine) observeStore(req *limit.Request, winners []rules.Winner, v *lim
 	mode, shown := s.terms.Mode, &s.shown
 	shown.set(v, req.Limit)
 	// A library also reads and corrects its counts, and keeps blocks. None of that is a request of its client.
-	if mode == limit.Take && search.PartOfStore(req.Limit.Name, req.Limit.EffectiveAlgorithm()) == search.WholeLimit {
+	if mode == algorithm.Take && search.PartOfStore(req.Limit.Name, requests.EffectiveAlgorithm(req.Limit)) == search.WholeLimit {
 		e.cfg.Metrics.Decided(&shown.Verdict, s.stripe)
 		e.recordStore(req, winners[0].Counter, &shown.Verdict)
 	}
-	if mode == limit.Take || mode == limit.Peek && shown.Remaining == 0 { // some libraries only peek at a used-up counter
+	if mode == algorithm.Take || mode == algorithm.Peek && shown.Remaining == 0 { // some libraries only peek at a used-up counter
 		for i := range winners {
 			e.noteAlias(req, winners[i].Counter, &shown.Verdict)
 		}
@@ -77,7 +80,7 @@ func (e *Engine) observeStore(req *limit.Request, winners []rules.Winner, v *lim
 // recordStore is record for a store.
 func (e *Engine) recordStore(req *limit.Request, counter []byte, v *limit.Verdict) {
 	if req.Client == "" {
-		e.record(counter, limit.Take, v)
+		e.record(counter, algorithm.Take, v)
 		return
 	}
 	if watch.Remarkable(v) && e.cfg.Recorder != nil {

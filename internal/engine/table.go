@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/listing"
@@ -64,7 +65,7 @@ func (t *Table) DecideAll(now int64, calls []owner.Call, verdicts []limit.Verdic
 	for i := range calls {
 		c := &calls[i]
 		c.ID, c.Partition = t.Locate(c.Counter)
-		c.Joined = i > 0 && c.Mode == limit.Take
+		c.Joined = i > 0 && c.Mode == algorithm.Take
 		c.Shadow = c.Rule.Shadow
 	}
 	t.results = slices.Grow(t.results[:0], len(calls))[:len(calls)]
@@ -74,7 +75,7 @@ func (t *Table) DecideAll(now int64, calls []owner.Call, verdicts []limit.Verdic
 			return err
 		}
 		verdicts[i] = t.results[i].Verdict
-		verdicts[i].Rule = calls[i].Rule
+		verdicts[i].Rule = calls[i].Rule.Public()
 		verdicts[i].Source = limit.SourceOwner
 	}
 	return nil
@@ -83,7 +84,7 @@ func (t *Table) DecideAll(now int64, calls []owner.Call, verdicts []limit.Verdic
 // ViewAll answers the calls of a request that is already refused. It charges nothing.
 func (t *Table) ViewAll(now int64, calls []owner.Call, verdicts []limit.Verdict) error {
 	for i := range calls {
-		calls[i].Mode = limit.Peek
+		calls[i].Mode = algorithm.Peek
 	}
 	return t.DecideAll(now, calls, verdicts)
 }

@@ -8,6 +8,7 @@ import (
 	"go.opentelemetry.io/otel/codes"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -18,7 +19,7 @@ type hop struct {
 	tracer              trace.Tracer
 	began               time.Time
 	label               func(fullName string) string // names the rule in the span; nil means its full name
-	rule                *limit.Rule                  // the first rule that refused, or else the first rule
+	rule                *algorithm.Rule              // the first rule that refused, or else the first rule
 	denied              bool
 	forwarded, fallback int
 }
@@ -41,7 +42,7 @@ func (h *hop) add(v *limit.Verdict) {
 		h.fallback++
 	}
 	if denied := !v.Allowed && !v.Rule.Shadow; h.rule == nil || denied && !h.denied {
-		h.rule, h.denied = v.Rule, denied
+		h.rule, h.denied = algorithm.RuleOf(v.Rule), denied
 	}
 }
 
@@ -70,8 +71,8 @@ func (h *hop) span(ctx context.Context, name string) {
 }
 
 // spanName returns the name of the span of a single request.
-func spanName(mode limit.Mode) string {
-	if mode == limit.Refund {
+func spanName(mode algorithm.Mode) string {
+	if mode == algorithm.Refund {
 		return "ringlimit.refund"
 	}
 	return "ringlimit.check"

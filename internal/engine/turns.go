@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -20,7 +21,7 @@ type lateTurn struct {
 }
 
 // delaysRequests reports whether a rule can make an allowed request wait.
-func delaysRequests(rule *limit.Rule) bool {
+func delaysRequests(rule *algorithm.Rule) bool {
 	return rule.Algorithm == limit.LeakyBucket && !rule.Police && !rule.Shadow
 }
 
@@ -46,7 +47,7 @@ func (e *Engine) askInTime(ctx context.Context, s *scratch, maxDelay time.Durati
 // peek returns how one limit would decide the request.
 func (e *Engine) peek(ctx context.Context, terms Terms, w *rules.Winner) (v limit.Verdict, err error) {
 	call := owner.Call{LocalOnly: terms.LocalOnly}
-	terms.Mode = limit.Peek
+	terms.Mode = algorithm.Peek
 	terms.fill(&call.Charge, w)
 	err = e.cfg.Counters.Decide(ctx, &call, &v)
 	return v, err

@@ -22,7 +22,7 @@ func FillMissing(limits []limit.Verdict, winners []rules.Winner, answers []limit
 
 // missingVerdict is the verdict of a limit that counts by a value which the request lacks.
 func missingVerdict(w *rules.Winner) limit.Verdict {
-	return limit.Verdict{Rule: w.Rule, Reason: limit.MissingDimension, Limit: w.Rule.Capacity()}
+	return limit.Verdict{Rule: w.Rule.Public(), Reason: limit.MissingDimension, Limit: w.Rule.Capacity()}
 }
 
 // isSimple reports whether a request has one limit, whose verdict is the verdict of the request.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -25,7 +26,7 @@ const (
 
 // Charge enters the cost of requests that were allowed at the given time without being counted. The caller either
 // passes the result to Send, or hands it off. The result is nil if the partition has no room.
-func (r *Registry) Charge(counter []byte, rule *limit.Rule, cost, allowedAt int64) *Hold {
+func (r *Registry) Charge(counter []byte, rule *algorithm.Rule, cost, allowedAt int64) *Hold {
 	return r.enterCharge(&part{counter: counter, rule: rule, cost: cost, began: allowedAt})
 }
 
@@ -39,7 +40,7 @@ const (
 )
 
 // Refund is like Charge, for the cost of requests that were counted at the given time and then denied.
-func (r *Registry) Refund(counter []byte, rule *limit.Rule, cost, chargedAt int64, kind RefundKind) *Hold {
+func (r *Registry) Refund(counter []byte, rule *algorithm.Rule, cost, chargedAt int64, kind RefundKind) *Hold {
 	return r.enterCharge(&part{counter: counter, rule: rule, cost: cost, began: chargedAt, refund: kind})
 }
 

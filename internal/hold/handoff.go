@@ -3,6 +3,7 @@ package hold
 import (
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -26,10 +27,10 @@ type Kept struct {
 type Part struct {
 	Serial  uint64
 	Counter []byte
-	Rule    *limit.Rule
+	Rule    *algorithm.Rule
 	Units   int64
 	Cost    int64 // the settled cost, or else the cost of settling with limit.AsHeld
-	Weight  limit.Weight
+	Weight  algorithm.Weight
 	Age     time.Duration
 	Settled bool // the cost is final, but no owner has acknowledged it yet
 	Charge  bool // the part is a fallback report; see Registry.Charge

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -29,7 +30,7 @@ const (
 func (a answer) allows() bool { return a != refused && a != deniedOnFailure }
 
 func (a answer) verdict(c *owner.Call) limit.Verdict {
-	v := limit.Verdict{Rule: c.Rule, Limit: c.Rule.Capacity(), Allowed: a.allows()}
+	v := limit.Verdict{Rule: c.Rule.Public(), Limit: c.Rule.Capacity(), Allowed: a.allows()}
 	if a == granted || a == grantedOnFailure {
 		v.Held = c.Cost
 		v.InUse = c.Cost
@@ -54,7 +55,7 @@ func newRequest(rng *rand.Rand, name string) *request {
 	req := &request{gaveUp: rng.IntN(10) == 0, cost: 100 + rng.Int64N(100)}
 	req.admitted = !req.gaveUp
 	for i := range 1 + rng.IntN(4) {
-		rule := []*limit.Rule{budget, slots, shadow, shadow}[rng.IntN(4)]
+		rule := []*algorithm.Rule{budget, slots, shadow, shadow}[rng.IntN(4)]
 		a := granted
 		if rng.IntN(2) == 0 {
 			a = answer(rng.IntN(int(answers)))

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -35,7 +36,7 @@ type Config struct {
 
 // End is how the hold of one counter has ended.
 type End struct {
-	Rule       *limit.Rule
+	Rule       *algorithm.Rule
 	Partition  int
 	Held, Cost int64
 	Expired    bool
@@ -103,12 +104,12 @@ type Hold struct {
 type part struct {
 	of       *Hold
 	counter  []byte
-	rule     *limit.Rule
+	rule     *algorithm.Rule
 	id       owner.ID
 	serial   uint64
-	units    int64        // that are asked for, and then held
-	cost     int64        // until it is settled, what it costs if nobody says
-	weight   limit.Weight // multiplies the cost with which it is settled
+	units    int64            // that are asked for, and then held
+	cost     int64            // until it is settled, what it costs if nobody says
+	weight   algorithm.Weight // multiplies the cost with which it is settled
 	began    int64
 	ended    int64 // when it was settled
 	due      int64 // when the Settle is to be sent again
@@ -151,7 +152,7 @@ func (r *Registry) partitionOf(serial uint64) int { return int(serial / block % 
 
 func (r *Registry) shard(serial uint64) *shard { return &r.shards[r.partitionOf(serial)] }
 
-func holds(c *owner.Call) bool { return c.Mode == limit.Take && c.Hold.Kind != limit.NoHold }
+func holds(c *owner.Call) bool { return c.Mode == algorithm.Take && c.Hold.Kind != algorithm.NoHold }
 
 // Begin numbers those of a request's calls that are Takes with a kind of hold. Their verdicts need a call of
 // Conclude. The Hold is nil if there are none. The error is ErrTooMany.
@@ -364,17 +365,17 @@ func (s *shard) startSettling(p *part, now int64) {
 }
 
 func (r *Registry) settleOf(p *part) owner.Call {
-	ref := limit.HoldRef{Holder: r.cfg.Holder, Serial: p.serial, Kind: limit.Exact}
-	c := owner.Call{Charge: limit.Charge{Counter: p.counter, Rule: p.rule, Cost: p.cost, Mode: limit.Settle, Hold: ref}}
+	ref := algorithm.HoldRef{Holder: r.cfg.Holder, Serial: p.serial, Kind: algorithm.Exact}
+	c := owner.Call{Charge: algorithm.Charge{Counter: p.counter, Rule: p.rule, Cost: p.cost, Mode: algorithm.Settle, Hold: ref}}
 	c.Window = p.rule.Length
 	if p.charge {
 		c.Age = time.Duration(max(1, r.cfg.Now()-p.began))
 	}
 	if p.refund != NoRefund {
-		c.Mode = limit.Refund
+		c.Mode = algorithm.Refund
 	}
 	if p.refund == Unconfirmed {
-		c.Hold.Kind = limit.Guess
+		c.Hold.Kind = algorithm.Guess
 	}
 	return c
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -23,8 +24,8 @@ var (
 	slots  = newRule(limit.Spec{Algorithm: limit.Concurrency, Limit: 1000}, false)
 )
 
-func newRule(spec limit.Spec, shadow bool) *limit.Rule {
-	rule, err := limit.NewRule(spec)
+func newRule(spec limit.Spec, shadow bool) *algorithm.Rule {
+	rule, err := algorithm.NewRule(spec)
 	if err != nil {
 		panic(err)
 	}
@@ -38,9 +39,9 @@ func locate(seed owner.Seed, counter []byte) (owner.ID, int) {
 }
 
 // take returns a call that holds its cost.
-func take(counter string, rule *limit.Rule, cost int64) owner.Call {
-	ref := limit.HoldRef{Kind: limit.Exact}
-	return owner.Call{Charge: limit.Charge{Counter: []byte(counter), Rule: rule, Cost: cost, Mode: limit.Take, Hold: ref}}
+func take(counter string, rule *algorithm.Rule, cost int64) owner.Call {
+	ref := algorithm.HoldRef{Kind: algorithm.Exact}
+	return owner.Call{Charge: algorithm.Charge{Counter: []byte(counter), Rule: rule, Cost: cost, Mode: algorithm.Take, Hold: ref}}
 }
 
 func mustBegin(t testing.TB, r *Registry, calls []owner.Call) *Hold {
@@ -104,8 +105,8 @@ func (f *fixture) listed() (all []owner.Hold) {
 func TestBeginNumbersOnlyTakesThatHold(t *testing.T) {
 	f := newFixture()
 	calls := []owner.Call{take("charged", budget, 1), take("peeked", budget, 1), take("held", budget, 1)}
-	calls[0].Hold.Kind = limit.NoHold
-	calls[1].Mode = limit.Peek
+	calls[0].Hold.Kind = algorithm.NoHold
+	calls[1].Mode = algorithm.Peek
 	if h, err := f.Begin(calls[:2]); h != nil || err != nil {
 		t.Errorf("without a call that holds, Begin returned %v, %v", h, err)
 	}
@@ -113,7 +114,7 @@ func TestBeginNumbersOnlyTakesThatHold(t *testing.T) {
 	if calls[0].Hold.Serial != 0 || calls[1].Hold.Serial != 0 || calls[2].Hold.Holder != holderID {
 		t.Errorf("the calls are %+v", calls)
 	}
-	if len(f.sent) != 1 || f.sent[0].Hold != calls[2].Hold || f.sent[0].Mode != limit.Settle {
+	if len(f.sent) != 1 || f.sent[0].Hold != calls[2].Hold || f.sent[0].Mode != algorithm.Settle {
 		t.Errorf("the Settles are %+v", f.sent)
 	}
 }
@@ -156,9 +157,9 @@ func TestARefusedRequestHoldsNothing(t *testing.T) {
 	f := newFixture()
 	calls := []owner.Call{take("a", budget, 3), take("b", budget, 3), take("c", budget, 3)}
 	verdicts := []limit.Verdict{
-		{Rule: budget, Allowed: true, Limit: 10, Remaining: 5, InUse: 4, Held: 3},
-		{Rule: budget, Allowed: true, Limit: 10, Remaining: 7, InUse: 3, Held: 3, Source: limit.SourceFallback},
-		{Rule: budget},
+		{Rule: budget.Public(), Allowed: true, Limit: 10, Remaining: 5, InUse: 4, Held: 3},
+		{Rule: budget.Public(), Allowed: true, Limit: 10, Remaining: 7, InUse: 3, Held: 3, Source: limit.SourceFallback},
+		{Rule: budget.Public()},
 	}
 	if f.Conclude(mustBegin(t, f.Registry, calls), calls, verdicts) {
 		t.Fatal("the request was admitted")
@@ -174,18 +175,18 @@ func TestARefusedRequestHoldsNothing(t *testing.T) {
 func TestWhatAHoldCosts(t *testing.T) {
 	for _, c := range []struct {
 		name          string
-		kind          limit.HoldKind
+		kind          algorithm.HoldKind
 		asked, settle int64
 		verdict       limit.Verdict
 		want          End
 	}{
-		{"its true cost", limit.Exact, 3, 8, limit.Verdict{Held: 3}, End{Held: 3, Cost: 8}},
-		{"nothing", limit.Exact, 3, 0, limit.Verdict{Held: 3}, End{Held: 3}},
-		{"as held", limit.Exact, 3, limit.AsHeld, limit.Verdict{Held: 3}, End{Held: 3, Cost: 3}},
-		{"expired", limit.Exact, 3, Expired, limit.Verdict{Held: 3}, End{Held: 3, Cost: 3, Expired: true}},
-		{"an estimate that did not fit", limit.Guess, 50, limit.AsHeld, limit.Verdict{Held: 20}, End{Held: 20, Cost: 50}},
-		{"an estimate over the limit", limit.Guess, 5000, limit.AsHeld, limit.Verdict{Held: 20}, End{Held: 20, Cost: 1000}},
-		{"on_failure: allow", limit.Exact, 3, 8, limit.Verdict{Limit: 1000, Source: limit.SourceFallback}, End{Held: 3, Cost: 8}},
+		{"its true cost", algorithm.Exact, 3, 8, limit.Verdict{Held: 3}, End{Held: 3, Cost: 8}},
+		{"nothing", algorithm.Exact, 3, 0, limit.Verdict{Held: 3}, End{Held: 3}},
+		{"as held", algorithm.Exact, 3, limit.AsHeld, limit.Verdict{Held: 3}, End{Held: 3, Cost: 3}},
+		{"expired", algorithm.Exact, 3, Expired, limit.Verdict{Held: 3}, End{Held: 3, Cost: 3, Expired: true}},
+		{"an estimate that did not fit", algorithm.Guess, 50, limit.AsHeld, limit.Verdict{Held: 20}, End{Held: 20, Cost: 50}},
+		{"an estimate over the limit", algorithm.Guess, 5000, limit.AsHeld, limit.Verdict{Held: 20}, End{Held: 20, Cost: 1000}},
+		{"on_failure: allow", algorithm.Exact, 3, 8, limit.Verdict{Limit: 1000, Source: limit.SourceFallback}, End{Held: 3, Cost: 8}},
 	} {
 		f := newFixture()
 		calls := []owner.Call{take("a", budget, c.asked)}
@@ -219,7 +220,7 @@ func TestACostOutlastsTheSplitWait(t *testing.T) {
 func TestAnUnansweredSettleIsRepeated(t *testing.T) {
 	for _, c := range []struct {
 		name          string
-		rule          *limit.Rule
+		rule          *algorithm.Rule
 		cost          int64
 		repeats, lost int
 	}{

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/simkit"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -192,7 +193,7 @@ func TestLawReportsRepairWhatTheNetworkLost(t *testing.T) {
 			p.tick()
 		}
 		for name, charged := range p.charged {
-			v := p.decide(owner.Call{Charge: limit.Charge{Counter: []byte(name), Rule: budget, Cost: 1, Mode: limit.Peek}})
+			v := p.decide(owner.Call{Charge: algorithm.Charge{Counter: []byte(name), Rule: budget, Cost: 1, Mode: algorithm.Peek}})
 			if got := v.Limit - v.Remaining - v.InUse; got != charged || v.InUse != p.held[name] {
 				t.Fatalf("seed %d: %s has %d charged and %d held, want %d and %d", seed, name, got, v.InUse, charged, p.held[name])
 			}
@@ -267,7 +268,7 @@ func TestADeniedHoldIsWithdrawnIfAListHadIt(t *testing.T) {
 		if listed {
 			f.List(f.partitionOf(calls[0].Hold.Serial), f.now)
 		}
-		f.Conclude(h, calls, []limit.Verdict{{Rule: slots, Source: limit.SourceOwner, Reason: limit.InUse}})
+		f.Conclude(h, calls, []limit.Verdict{{Rule: slots.Public(), Source: limit.SourceOwner, Reason: limit.InUse}})
 		withdrawn := len(f.sent) == 1 && f.sent[0].Cost == 0 && !f.sent[0].fallback
 		if withdrawn != listed {
 			t.Errorf("listed %t: sent %+v", listed, f.sent)

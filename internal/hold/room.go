@@ -1,7 +1,7 @@
 package hold
 
 import (
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -31,7 +31,7 @@ func bytesOfPart(counter []byte) int64 { return partBytes + keptBytes + int64(le
 // HasRoom reports whether the call may be passed to Begin. It is false only for a new hold: a resumed
 // request is running already. Concurrent requests can exceed the bound by one hold each.
 func (r *Registry) HasRoom(c *owner.Call) bool {
-	if !holds(c) || c.Hold.Kind == limit.Resumed {
+	if !holds(c) || c.Hold.Kind == algorithm.Resumed {
 		return true
 	}
 	id, partition := r.cfg.Locate(c.Counter)

@@ -5,7 +5,7 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -25,7 +25,7 @@ func TestOneCounterHasRoomForAHundredThousandHoldsInTheDefaultMemory(t *testing.
 			t.Errorf("counter %d has no room", i)
 		}
 	}
-	call.Hold.Kind = limit.Resumed
+	call.Hold.Kind = algorithm.Resumed
 	if !f.HasRoom(&call) {
 		t.Error("a running request has no room")
 	}

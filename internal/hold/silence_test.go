@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -14,7 +15,7 @@ import (
 // A holder reports at 0 and never again. Its heartbeats are missing from cut to healed.
 func TestHeartbeatsStandInForReportsForAWhile(t *testing.T) {
 	const began, s = int64(1000 * time.Hour), time.Second
-	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.Concurrency, Limit: 1})
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.Concurrency, Limit: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
@@ -108,7 +109,7 @@ func (s *served) wantFull(d time.Duration) {
 			req := llm(key)
 			req.Peek = true
 			v := check(s.t, s.nodes[0], req)
-			if slots := v.Limits()[0]; slots.Source.ByOwner() && slots.InUse < 4 {
+			if slots := v.Limits()[0]; verdicts.ByOwner(slots.Source) && slots.InUse < 4 {
 				s.t.Fatalf("after %v key %d has %d slots in use", time.Since(began), key, slots.InUse)
 			}
 		}

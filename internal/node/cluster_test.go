@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	answers "github.com/ringlimit/ringlimit/internal/transport/batch"
@@ -77,8 +78,8 @@ func TestSameNumbersAtEveryNode(t *testing.T) {
 		want := check(t, nodes[0], limit.Request{Key: "k"})
 		for _, n := range nodes {
 			got := check(t, n, limit.Request{Key: "k"})
-			if got.Rule.ID() != want.Rule.ID() { // each node has compiled its own
-				t.Errorf("%s judges by rule %+v, %s by %+v", n.Name(), got.Rule, nodes[0].Name(), want.Rule)
+			if algorithm.RuleOf(got.Rule).ID() != algorithm.RuleOf(want.Rule).ID() { // each node has compiled its own
+				t.Errorf("%s judges by rule %+v, %s by %+v", n.Name(), algorithm.RuleOf(got.Rule), nodes[0].Name(), algorithm.RuleOf(want.Rule))
 			}
 			got.Rule, got.Source, want.Source = want.Rule, 0, 0
 			if got != want || got.Allowed {
@@ -256,7 +257,7 @@ func TestStrangersStayOut(t *testing.T) {
 				if name != "another secret" {
 					return
 				}
-				calls, to := []owner.Call{{Charge: limit.Charge{Counter: []byte("c"), Rule: firstRule(ours), Cost: 1}}}, answers.NewInbox()
+				calls, to := []owner.Call{{Charge: algorithm.Charge{Counter: []byte("c"), Rule: firstRule(ours), Cost: 1}}}, answers.NewInbox()
 				stranger.pool.SetMembers([]membership.Member{ours.roster.Original()})
 				stranger.pool.Peer(ours.roster.Original().ID).Ask(calls, true, stranger.clock.Now()+int64(time.Second), to, 0)
 				if <-to.Rung(); to.Take(nil)[0].Err == nil {

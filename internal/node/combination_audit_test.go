@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 )
 
 // audit compares the customer's counters with its ledger when the fleet is quiet. The customer must then be able to
@@ -28,7 +28,7 @@ func (c *customer) audit() {
 func (c *customer) catchUp() {
 	for try := 0; c.pair.leases && !c.pair.has("a lease") && try < 10; try++ {
 		c.rush()
-		time.Sleep(2 * limit.LongestLease)
+		time.Sleep(2 * algorithm.LongestLease)
 	}
 	c.audit()
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -308,7 +310,7 @@ func (c *customer) enterAdmission(e *ledgerEntry, cost int64, holdsCost bool) {
 	if trial, found := e.limits[shadowRule]; found && !trial.Allowed {
 		c.pair.note("a denial by the shadow limit")
 	}
-	if rule := e.limits["first"].Rule; rule != nil && rule.Tier == limit.CallerTier {
+	if rule := algorithm.RuleOf(e.limits["first"].Rule); rule != nil && rule.Tier == limit.CallerTier {
 		c.pair.note("a caller's limit")
 	}
 	if e.from(limit.SourceLease) {
@@ -344,7 +346,7 @@ func (c *customer) end(e *ledgerEntry) {
 	confirmed, err := c.api.settle(m, e.id, e.cost)
 	e.what += fmt.Sprintf("; %s at %v: %v", m.Name(), time.Since(c.fleet.start), err)
 	switch {
-	case !m.answers() || err != nil && !errors.Is(err, limit.ErrNoHold):
+	case !m.answers() || err != nil && !errors.Is(err, requests.ErrNoHold):
 		e.settling = true
 		return
 	case err == nil:
@@ -414,7 +416,7 @@ func (c *customer) settleAgain(e *ledgerEntry) {
 		c.fleet.awaitContact(m, e.holder)
 		_, err := c.api.settle(m, e.id, e.cost)
 		e.what += fmt.Sprintf("; again by %s at %v: %v", m.Name(), time.Since(c.fleet.start), err)
-		if err == nil || errors.Is(err, limit.ErrNoHold) {
+		if err == nil || errors.Is(err, requests.ErrNoHold) {
 			return
 		}
 		c.fleet.sleepBeats(1)

@@ -21,6 +21,7 @@ import (
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 	"github.com/ringlimit/ringlimit/limit"
@@ -129,7 +130,7 @@ func outcomeOf(t *testing.T, v limit.Verdict, err error) outcome {
 	}
 	o := outcome{allowed: v.Allowed, why: v.Reason.String(), delayed: v.Delay > 0}
 	if v.Rule != nil {
-		o.rule, o.source = v.Rule.Name, v.Source.Decider()
+		o.rule, o.source = v.Rule.Name, verdicts.Decider(v.Source)
 		if v.Reason != limit.MissingDimension { // else no counter was met
 			o.limit, o.remaining, o.retry, o.reset = v.Limit, v.Remaining, v.RetryAfter, v.ResetAfter
 		}

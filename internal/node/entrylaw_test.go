@@ -14,6 +14,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/plan"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
@@ -112,7 +114,7 @@ func (g generator) listEntries() []rules.ListEntry {
 
 func (g generator) rules() *internal.Set {
 	defaults, gold := g.validRules("default"), g.validRules("gold")
-	overridden := rules.Client("b", "").WithBillingDay(1 + g.IntN(limit.MaxBillingDay))
+	overridden := rules.Client("b", "").WithBillingDay(1 + g.IntN(algorithm.MaxBillingDay))
 	for _, r := range slices.Concat(defaults, gold) {
 		if !r.Unlimited && (r.By == nil || slices.Contains(r.By, "client")) && g.oneIn(2) {
 			overridden = overridden.WithOverride(r.Name, rules.Override{Limit: 1 + g.Int64N(40)})
@@ -306,7 +308,7 @@ func TestLawPlanAgreesWithANode(t *testing.T) {
 	}
 	forEachSeed(t, planSeeds, func(t *testing.T, g generator) {
 		set := g.rules()
-		estimates := slices.ContainsFunc(slices.Collect(set.Rules()), func(r *limit.Rule) bool { return r.Estimate > 0 })
+		estimates := slices.ContainsFunc(slices.Collect(set.Rules()), func(r *algorithm.Rule) bool { return r.Estimate > 0 })
 		claimed := g.oneIn(3)
 		n := start(t, newMemory().config(t, 0, set))
 		defer stop(t, n)
@@ -327,11 +329,11 @@ func TestLawPlanAgreesWithANode(t *testing.T) {
 				req.Cost = 0
 			}
 			took := oneOf[time.Duration](g, 1, 4, 19) * hold.TendEvery
-			fmt.Fprintf(&log, "%d|%d|%s|%s|%s|%s|%s|%d\n", time.Now().UnixMicro(), took.Microseconds(), req.IP, req.Key, req.Route, req.Tier, req.Attributes["org"], req.Units())
+			fmt.Fprintf(&log, "%d|%d|%s|%s|%s|%s|%s|%d\n", time.Now().UnixMicro(), took.Microseconds(), req.IP, req.Key, req.Route, req.Tier, req.Attributes["org"], requests.Units(&req))
 			v := check(t, n, req)
 			time.AfterFunc(took, func() {
 				lapseHolds(n)
-				req.Holds.Hold().Settle(req.Units())
+				req.Holds.Hold().Settle(requests.Units(&req))
 			})
 
 			got := replayLog(t, log.String(), plan.Question{Rules: set, MadeUpKeys: claimed, Clients: []string{req.Key}})

@@ -23,6 +23,7 @@ import (
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 	"github.com/ringlimit/ringlimit/limit"
@@ -173,7 +174,7 @@ func viaHTTP(t *testing.T, n *Node, batch bool) entryPoint {
 		case what == refundVerb:
 			post("/v1/refund", fields, &r)
 		case what == reserveVerb:
-			fields["ttl_s"] = limit.MaxHoldTTL.Seconds()
+			fields["ttl_s"] = requests.MaxHoldTTL.Seconds()
 			post("/v1/reserve", fields, &r)
 		case batch:
 			var response struct {
@@ -277,7 +278,7 @@ func viaGRPC(t *testing.T, n *Node, conn *grpc.ClientConn, batch bool) entryPoin
 			v, err = holds.Reserve(t.Context(), &ringlimitv1.ReserveRequest{
 				Key: c.Key, Route: c.Route, Cost: c.Cost, Tier: c.Tier, Ip: c.Ip, Attributes: c.Attributes, Claimed: c.Claimed, Secret: c.Secret,
 				Limit: c.Limit,
-				Peek:  c.Peek, Estimate: nilIfZero(req.Estimate), Ttl: durationpb.New(limit.MaxHoldTTL),
+				Peek:  c.Peek, Estimate: nilIfZero(req.Estimate), Ttl: durationpb.New(requests.MaxHoldTTL),
 			})
 		case batch:
 			var response *ringlimitv1.CheckBatchResponse

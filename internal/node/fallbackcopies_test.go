@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -148,7 +149,7 @@ func TestTalliesAndCostsOutlastTheSplitWait(t *testing.T) {
 			}
 			time.Sleep(25 * time.Second)
 			req.Peek = true
-			if v := check(t, nodes[1], req); !v.Source.ByOwner() || v.Remaining != 1 {
+			if v := check(t, nodes[1], req); !verdicts.ByOwner(v.Source) || v.Remaining != 1 {
 				t.Errorf("%s after 11 of 12: %+v", req.Key, v)
 			}
 		})

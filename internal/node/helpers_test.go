@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/testkit/leakcheck"
 	"github.com/ringlimit/ringlimit/limit"
@@ -143,7 +144,7 @@ func alone(tb testing.TB) *Node {
 	return n
 }
 
-func firstRule(n *Node) *limit.Rule {
+func firstRule(n *Node) *algorithm.Rule {
 	for r := range n.cfg.Rules.Rules() {
 		return r
 	}

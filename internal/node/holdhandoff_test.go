@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/node/holds"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -82,7 +83,7 @@ func TestKeptHoldsOutliveARollingRestart(t *testing.T) {
 			if adopted := len(n.holds.Keeper.FindHolds()) - 1; adopted > 0 {
 				t.Errorf("%s still has %d adopted holders", n.Name(), adopted)
 			}
-			if err := n.Settle(t.Context(), ids[0], 500); !errors.Is(err, limit.ErrNoHold) {
+			if err := n.Settle(t.Context(), ids[0], 500); !errors.Is(err, requests.ErrNoHold) {
 				t.Errorf("%s settles a hold that ended long ago: %v", n.Name(), err)
 			}
 		}
@@ -147,7 +148,7 @@ func TestAHoldThatCannotMoveIsChargedWhatItHolds(t *testing.T) {
 		id := nodes[1].Keep(new(limit.NewHold(wrapped{h})), time.Hour)
 		stop(t, nodes[1])
 		wantLeft(t, nodes[0], llmCall(0), "parallel 4+0; tokens 8000+0; calls 99+0; ")
-		if err := nodes[0].Settle(t.Context(), id, 1); !errors.Is(err, limit.ErrNoHold) {
+		if err := nodes[0].Settle(t.Context(), id, 1); !errors.Is(err, requests.ErrNoHold) {
 			t.Error(err)
 		}
 	})

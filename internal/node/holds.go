@@ -56,13 +56,13 @@ func (n *Node) Keep(h *limit.Hold, ttl time.Duration) (id string) { return n.hol
 
 // Settle settles the hold with the given id, on whichever node keeps it. It returns when the cost is
 // stored as durably as the rules require. A second call within 10 seconds does nothing. The error is
-// [limit.ErrNoHold], or reports that a node did not answer. In the second case it is safe to retry.
+// [requests.ErrNoHold], or reports that a node did not answer. In the second case it is safe to retry.
 func (n *Node) Settle(ctx context.Context, id string, cost int64) error {
 	return n.holds.Settle(ctx, id, cost)
 }
 
 // Renew extends the holds with the given ids until ttl from now. The maximum ttl is
-// [limit.MaxHoldTTL]. Renew returns the ids of the holds that have already ended.
+// [requests.MaxHoldTTL]. Renew returns the ids of the holds that have already ended.
 func (n *Node) Renew(ctx context.Context, ids []string, ttl time.Duration) (unknown []string, err error) {
 	return n.holds.Renew(ctx, ids, ttl)
 }

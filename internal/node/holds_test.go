@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
@@ -252,7 +253,7 @@ func TestKeptHolds(t *testing.T) {
 		}
 		time.Sleep(20 * time.Second)
 		wantLeft(t, nodes[1], req, "parallel 3+1; tokens 5900+2000; calls 97+0; ")
-		if err := nodes[1].Settle(ctx, ids[2], 1); !errors.Is(err, limit.ErrNoHold) {
+		if err := nodes[1].Settle(ctx, ids[2], 1); !errors.Is(err, requests.ErrNoHold) {
 			t.Errorf("after its time: %v", err)
 		}
 	})

@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/node/holds"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 // Calls end before, while and after their holder counts as dead. Half of them are Envoy's, which reports each end once.
@@ -66,7 +66,7 @@ func TestTheHoldsOfACrashedHolderHaveEnded(t *testing.T) {
 		m.kill(2)
 		_ = nodes[2].close(t.Context())
 		time.Sleep(5 * time.Second)
-		if err := nodes[0].Settle(t.Context(), ids[0], 500); !errors.Is(err, limit.ErrNoHold) {
+		if err := nodes[0].Settle(t.Context(), ids[0], 500); !errors.Is(err, requests.ErrNoHold) {
 			t.Errorf("got %v", err)
 		}
 	})

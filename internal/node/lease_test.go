@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
@@ -33,7 +34,7 @@ func (c *tally) ask(t *testing.T, nodes []*Node, req limit.Request, times int) {
 	for range times {
 		for _, n := range nodes {
 			v := check(t, n, req)
-			if v.Allowed && v.Source.ByOwner() {
+			if v.Allowed && verdicts.ByOwner(v.Source) {
 				c.admitted++
 			}
 			if v.Source == limit.SourceLease {

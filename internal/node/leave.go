@@ -152,3 +152,6 @@ func (n *Node) releasePartitions() {
 
 // close ends all parts that Start has opened. It hands off nothing, and does not tell the cluster.
 func (n *Node) close(ctx context.Context) error { return n.life.Close(ctx) }
+
+// ErrLeft is the error of a call to a node that has left.
+var ErrLeft error = forward.ErrLeft

@@ -13,6 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward/fallback/shares"
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/logonce"
 	"github.com/ringlimit/ringlimit/internal/base/recovery"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
@@ -32,7 +33,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/status/history"
 	"github.com/ringlimit/ringlimit/internal/usage"
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/disk"
@@ -54,7 +54,7 @@ type Node struct {
 	files   *remember.Files
 	cluster *merging.Cluster
 	roster  *roster.Roster
-	clock   *limit.Clock
+	clock   *algorithm.Clock
 	params  ring.Params
 	nobody  *ring.Ring // of no members
 

@@ -3,8 +3,8 @@ package node
 import (
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 const (
@@ -20,15 +20,15 @@ const (
 // cost does not depend on the number of clients.
 type preparer struct {
 	node      *Node
-	set       *rules.Set    // the rules that were prepared last
-	sample    []*limit.Rule // of set, as the metrics know it
-	forgotten int           // rules, since the metrics last dropped all
+	set       *rules.Set        // the rules that were prepared last
+	sample    []*algorithm.Rule // of set, as the metrics know it
+	forgotten int               // rules, since the metrics last dropped all
 }
 
 // prepare adds new rules to the table, so that other nodes need not send them with a check, and
 // starts their metrics.
 func (p *preparer) prepare(set *rules.Set) {
-	var old, added, addedByClients []*limit.Rule
+	var old, added, addedByClients []*algorithm.Rule
 	for name := range rules.Changed(p.set, set) {
 		old = slices.AppendSeq(old, p.set.RulesOf(name))
 		if name.Kind == rules.ClientEntity {
@@ -47,8 +47,8 @@ func (p *preparer) prepare(set *rules.Set) {
 	p.set = set
 }
 
-func (p *preparer) learn(set *rules.Set, added []*limit.Rule) {
-	var learnt []*limit.Rule
+func (p *preparer) learn(set *rules.Set, added []*algorithm.Rule) {
+	var learnt []*algorithm.Rule
 	for _, rule := range slices.AppendSeq(added, set.AddressLimits()) {
 		learnt = append(learnt, p.node.partOf(rule))
 	}
@@ -60,7 +60,7 @@ func (p *preparer) learn(set *rules.Set, added []*limit.Rule) {
 
 // forget lets the metrics release replaced rules. Domains, regions, overrides and raises derive rules that the
 // Set does not list, so with those the metrics drop all.
-func (p *preparer) forget(old []*limit.Rule) {
+func (p *preparer) forget(old []*algorithm.Rule) {
 	p.forgotten += len(old)
 	if p.forgotten < maxForgotten && !p.set.HasGlobalRules() && !p.set.HasOverrides() && !p.set.HasRaises() && len(p.set.Domains()) == 0 {
 		p.node.metrics.ForgetRules(old)
@@ -80,7 +80,7 @@ func (p *preparer) startMetrics(set *rules.Set) {
 }
 
 // sampleOf returns up to learnAhead rules that stand for all, and those of them with on_missing: deny.
-func sampleOf(set *rules.Set) (sample, denying []*limit.Rule) {
+func sampleOf(set *rules.Set) (sample, denying []*algorithm.Rule) {
 	for rule, denyMissing := range set.SampleRules() {
 		if len(sample) == learnAhead {
 			break

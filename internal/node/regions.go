@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/region"
 	"github.com/ringlimit/ringlimit/internal/transport/listen"
 	"github.com/ringlimit/ringlimit/limit"
@@ -33,7 +34,7 @@ func (n *Node) newRegions() *region.Regions {
 		Naming:       n.naming,
 		Table:        n.table,
 		Lend:         n.lendToRegion,
-		Reset: func(ctx context.Context, from string, counters []limit.Charge) error {
+		Reset: func(ctx context.Context, from string, counters []algorithm.Charge) error {
 			return n.ResetForRegion(ctx, from, counters) // the view is made later
 		},
 		Replicate: func(c *owner.Call) { n.driver.Replicate(c) }, // the driver is made later
@@ -126,7 +127,7 @@ func (n *Node) lendAt(ctx context.Context, id membership.NodeID, requests []borr
 }
 
 // partOf returns this region's share of a global rule, and any other rule unchanged.
-func (n *Node) partOf(rule *limit.Rule) *limit.Rule {
+func (n *Node) partOf(rule *algorithm.Rule) *algorithm.Rule {
 	if rule.Scope != limit.ScopeGlobal {
 		return rule
 	}

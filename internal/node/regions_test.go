@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
@@ -72,7 +73,7 @@ func exhaust(t *testing.T, nodes []*Node, key string) (admitted int) {
 	t.Helper()
 	for i := range 1600 {
 		v := check(t, nodes[i%len(nodes)], limit.Request{Key: key})
-		if v.Limit != globalLimit || v.Rule.IsPart() || v.Source == limit.SourceFallback || v.Reason != limit.NoReason {
+		if v.Limit != globalLimit || algorithm.RuleOf(v.Rule).IsPart() || v.Source == limit.SourceFallback || v.Reason != limit.NoReason {
 			t.Fatalf("%+v does not name the whole limit", v)
 		}
 		if v.Allowed {

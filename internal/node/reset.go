@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -14,7 +14,7 @@ const forgetTime = 300 * time.Millisecond
 
 // forgetEverywhere has all members forget their denials of the counters, also if the caller gives up. It
 // returns the members that did not confirm it.
-func (n *Node) forgetEverywhere(ctx context.Context, counters []limit.Charge) (unreached []string) {
+func (n *Node) forgetEverywhere(ctx context.Context, counters []algorithm.Charge) (unreached []string) {
 	ids := make([]owner.ID, len(counters))
 	for i, c := range counters {
 		ids[i] = n.place.ID(c.Counter)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
@@ -166,7 +167,7 @@ func TestAResetCoversAllRegions(t *testing.T) {
 			if result := mustReset(t, asked, req, ""); result.UnreachedRegions != nil {
 				t.Fatalf("got %+v", result)
 			}
-			time.Sleep(2 * limit.LongestLease)
+			time.Sleep(2 * algorithm.LongestLease)
 		}
 		wantAdmitted(t, b, req.Key, globalLimit)
 

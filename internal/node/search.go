@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/search"
@@ -77,12 +77,12 @@ func encodeAnswer(answer *search.Answer) *peerpb.SearchResponse {
 		out.Partitions = append(out.Partitions, uint32(partition)) //nolint:gosec // a ring has at most 65,536 partitions
 	}
 	for _, c := range answer.Counters {
-		out.Counters = append(out.Counters, &peerpb.FoundCounter{Name: c.Name, Rule: c.Rule.Encode(), Used: c.Used})
+		out.Counters = append(out.Counters, &peerpb.FoundCounter{Name: c.Name, Rule: algorithm.EncodeSpec(c.Rule.Spec), Used: c.Used})
 	}
 	for _, d := range answer.Denials {
 		denial := &peerpb.FoundDenial{Counter: d.Counter, At: d.At, Until: d.Until, Pairs: []byte(d.Descriptor)}
 		if d.Rule != nil {
-			denial.Rule = d.Rule.Encode()
+			denial.Rule = algorithm.EncodeSpec(d.Rule.Spec)
 			denial.RuleTier = []byte(d.Rule.Tier)
 			denial.RuleName = []byte(d.Rule.Name)
 		}
@@ -134,12 +134,12 @@ func decodeAnswer(in *peerpb.SearchResponse, partitions int) (answer search.Answ
 	return answer, nil
 }
 
-func decodeRule(data []byte) (*limit.Rule, error) {
-	spec, err := limit.ParseSpec(data)
+func decodeRule(data []byte) (*algorithm.Rule, error) {
+	spec, err := algorithm.ParseSpec(data)
 	if err != nil {
 		return nil, err
 	}
-	return limit.NewRule(spec)
+	return algorithm.NewRule(spec)
 }
 
 func textsOf(values [][]byte) (texts []string) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -79,7 +80,7 @@ type needs struct {
 	window, rate int64 // a bucket gets rate units back in a window of so many microseconds
 	// counting is a sliding window whose limit is never reached. How that algorithm merges requests does not depend on the
 	// limit, so the highest count is the smallest limit that denies nothing. It may exceed the client's true peak.
-	counting *limit.Rule
+	counting *algorithm.Rule
 
 	burst, sliding distribution
 
@@ -91,11 +92,11 @@ type need struct {
 	burst, sliding int64
 
 	last, level int64 // what its bucket lacks, in units times window
-	counted     limit.State
+	counted     algorithm.State
 }
 
 func newNeeds(window time.Duration, rate int64) (*needs, error) {
-	counting, err := limit.NewRule(limit.Spec{Algorithm: limit.SlidingWindow, Limit: limit.MaxLimit, Window: window})
+	counting, err := algorithm.NewRule(limit.Spec{Algorithm: limit.SlidingWindow, Limit: limit.MaxLimit, Window: window})
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +108,7 @@ func (n *needs) charge(at, cost int64) {
 	cost = min(cost, mostUnits)
 
 	var v limit.Verdict
-	n.counting.Apply(&limit.Charge{Cost: cost}, &c.counted, &v, at)
+	n.counting.Apply(&algorithm.Charge{Cost: cost}, &c.counted, &v, at)
 	c.sliding = max(c.sliding, v.Limit-v.Remaining)
 
 	at /= int64(time.Microsecond)

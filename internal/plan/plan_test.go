@@ -12,6 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
@@ -112,10 +113,10 @@ func TestLawAProposalIsTheSmallestThatSparesTheOthers(t *testing.T) {
 func TestLawAReplayIsWhatTheAlgorithmDoes(t *testing.T) {
 	longtest.Checks(t, 15)
 	rapid.Check(t, func(rt *rapid.T) {
-		algorithm := rapid.SampledFrom([]limit.Algorithm{
+		alg := rapid.SampledFrom([]limit.Algorithm{
 			limit.TokenBucket, limit.LeakyBucket, limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter, limit.SlidingWindow,
 		}).Draw(rt, "algorithm")
-		set := rulestest.MustNew(public.Tier("default", public.Rule{Name: "r", Algorithm: algorithm, Limit: 6, Window: 10 * time.Second}))
+		set := rulestest.MustNew(public.Tier("default", public.Rule{Name: "r", Algorithm: alg, Limit: 6, Window: 10 * time.Second}))
 		var lines []line
 		for _, ms := range rapid.SliceOfNDistinct(rapid.IntRange(0, 40_000), 1, 60, rapid.ID).Draw(rt, "times") {
 			lines = append(lines, line{at: time.Duration(ms) * time.Millisecond, key: fmt.Sprint("c", ms%3), path: "/", cost: 1 + int64(ms%2)})
@@ -123,7 +124,7 @@ func TestLawAReplayIsWhatTheAlgorithmDoes(t *testing.T) {
 		result := must(load(t, lines).Replay(t.Context(), Question{Rules: set, Study: true, Clients: []string{"c1"}}))(rt)
 		slices.SortFunc(lines, func(a, b line) int { return int(a.at - b.at) })
 		for _, trial := range result.Rules[0].Study.Trials {
-			states, refused, all := map[string]limit.State{}, map[string]int64{}, int64(0)
+			states, refused, all := map[string]algorithm.State{}, map[string]int64{}, int64(0)
 			for _, l := range lines {
 				var v limit.Verdict
 				if states[l.key], v = trial.rule.Take(states[l.key], int64(midnight+l.at), l.cost); !v.Allowed {

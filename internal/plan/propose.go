@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
@@ -139,7 +140,7 @@ func (t *Traffic) sortByClient(ctx context.Context, wish Wish, p *proposal, l *l
 	if wish.IgnorePathCase {
 		set = set.IgnoringPathCase()
 	}
-	indexes := map[*limit.Rule]int{}
+	indexes := map[*algorithm.Rule]int{}
 	for rule := range set.Rules() {
 		indexes[rule] = slices.IndexFunc(p.classes, func(c *class) bool { return c.tier == rule.Tier && c.name == rule.Name })
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -76,7 +77,7 @@ type cluster struct {
 // outcome is what became of a request.
 type outcome struct {
 	limits    []limit.Verdict // of the winners; valid until the next request
-	refusedBy *limit.Rule     // nil: it is admitted
+	refusedBy *algorithm.Rule // nil: it is admitted
 	undecided bool            // its path has too many readings, or there is no memory for its counter
 }
 
@@ -110,7 +111,7 @@ func (c *cluster) decide(r *request) outcome {
 	if slices.ContainsFunc(c.limits, func(v limit.Verdict) bool { return !v.Allowed }) {
 		c.answers = append(c.answers[:0], c.limits...) // Combine changes its argument
 		if v := engine.Combine(c.answers, winners); !v.Allowed {
-			o.refusedBy = v.Rule
+			o.refusedBy = algorithm.RuleOf(v.Rule)
 		}
 	}
 	return o
@@ -125,8 +126,8 @@ func (c *cluster) askLists(r *request) (o outcome, listed bool) {
 	}
 	v := listing.Verdict(at)
 	c.limits = append(c.limits[:0], v)
-	c.matches.Winners = append(c.matches.Winners[:0], rules.Winner{Rule: v.Rule})
-	return outcome{limits: c.limits, refusedBy: v.Rule}, true
+	c.matches.Winners = append(c.matches.Winners[:0], rules.Winner{Rule: algorithm.RuleOf(v.Rule)})
+	return outcome{limits: c.limits, refusedBy: algorithm.RuleOf(v.Rule)}, true
 }
 
 // askLimits writes the verdict of each winner to c.limits.
@@ -141,7 +142,7 @@ func (c *cluster) askLimits(r *request, winners []rules.Winner) error {
 		Ask: func(winners []rules.Winner, refused bool, limits []limit.Verdict) error {
 			return c.askUnblocked(r, winners, refused, limits)
 		},
-	}.Decide(winners, limit.Take, c.limits)
+	}.Decide(winners, algorithm.Take, c.limits)
 }
 
 // askUnblocked writes the verdict of each winner to limits, and lets the request run if it holds anything.
@@ -161,7 +162,7 @@ func (c *cluster) askUnblocked(r *request, winners []rules.Winner, refused bool,
 // askCounters asks as the middleware does. Rules with an estimate hold their estimate, because they would
 // learn the cost in the log only when the request ends.
 func (c *cluster) askCounters(r *request, winners []rules.Winner, refused bool) error {
-	terms := engine.Terms{Mode: limit.Take, Refused: refused, Cost: r.check.Cost, Reservation: &limit.Request{AsRuled: true}}
+	terms := engine.Terms{Mode: algorithm.Take, Refused: refused, Cost: r.check.Cost, Reservation: &limit.Request{AsRuled: true}}
 	calls, refused := engine.AppendCalls(c.calls[:0], winners, &terms)
 	c.calls = calls
 	c.answers = slices.Grow(c.answers[:0], len(calls))[:len(calls)]
@@ -169,7 +170,7 @@ func (c *cluster) askCounters(r *request, winners []rules.Winner, refused bool) 
 		return c.table.ViewAll(r.Time, calls, c.answers)
 	}
 	for i := range calls {
-		if calls[i].Hold.Kind != limit.NoHold {
+		if calls[i].Hold.Kind != algorithm.NoHold {
 			c.serial++
 			calls[i].Hold.Serial = c.serial
 		}
@@ -179,7 +180,7 @@ func (c *cluster) askCounters(r *request, winners []rules.Winner, refused bool) 
 
 // run has a hold settled when its request ends.
 func (c *cluster) run(call owner.Call, r *request) {
-	call.Mode, call.Joined, call.Counter = limit.Settle, false, slices.Clone(call.Counter)
+	call.Mode, call.Joined, call.Counter = algorithm.Settle, false, slices.Clone(call.Counter)
 	if call.Cost = call.Presumed(); r.Cost >= 0 {
 		call.Cost = call.Weight.Times(r.Cost)
 	}

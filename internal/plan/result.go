@@ -3,9 +3,9 @@ package plan
 import (
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 // Result is what the rules would have done.
@@ -48,7 +48,7 @@ type Rule struct {
 	Refusals
 	Study *Study `json:"study,omitempty"`
 
-	rule    *limit.Rule
+	rule    *algorithm.Rule
 	refused *distinct
 }
 

@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/bits"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -26,13 +27,13 @@ type Trial struct {
 	Own   bool   `json:"own,omitempty"` // it is the rule's own
 	Refusals
 
-	rule    *limit.Rule
-	state   limit.State
+	rule    *algorithm.Rule
+	state   algorithm.State
 	refused bool
 }
 
 // studied reports whether a rule is one limit, on what is charged.
-func studied(r *limit.Rule) bool {
+func studied(r *algorithm.Rule) bool {
 	return r.Tier != "" && !r.Quiet && r.Limit > 0 && !r.Holds()
 }
 
@@ -50,7 +51,7 @@ func (t *Traffic) study(ctx context.Context, l *ledger, result *Result) error {
 type student struct {
 	*Study
 	result *Result
-	rule   *limit.Rule
+	rule   *algorithm.Rule
 
 	window, inWindow, peak int64 // of the counter at hand
 }
@@ -64,7 +65,7 @@ func newStudent(result *Result, of *Rule) *student {
 		if factor != 1 {
 			spec.Limit, spec.Burst = scaled(r.Limit), scaled(r.Burst)
 		}
-		rule, err := limit.NewRule(spec)
+		rule, err := algorithm.NewRule(spec)
 		trials := of.Study.Trials
 		if err == nil && (factor == 1 || spec.Limit != r.Limit && (len(trials) == 0 || trials[len(trials)-1].Limit != spec.Limit)) {
 			of.Study.Trials = append(trials, &Trial{Limit: spec.Limit, Text: describe(rule), Own: factor == 1, Refusals: Refusals{Series: result.series()}, rule: rule})
@@ -85,7 +86,7 @@ func (s *student) charge(at, cost int64) {
 	s.inWindow = min(s.inWindow+cost, limit.MaxLimit)
 	s.peak, s.Busiest[step] = max(s.peak, s.inWindow), max(s.Busiest[step], s.inWindow)
 	var v limit.Verdict
-	charge := limit.Charge{Cost: cost}
+	charge := algorithm.Charge{Cost: cost}
 	for _, t := range s.Trials {
 		if t.rule.Apply(&charge, &t.state, &v, at); !v.Allowed {
 			t.Refused, t.Series[step], t.refused = t.Refused+1, t.Series[step]+1, true
@@ -101,6 +102,6 @@ func (s *student) end() {
 	s.Counters, s.inWindow, s.peak = s.Counters+1, 0, 0
 	for _, t := range s.Trials {
 		t.RefusedClients += oneIf(t.refused)
-		t.state, t.refused = limit.State{}, false
+		t.state, t.refused = algorithm.State{}, false
 	}
 }

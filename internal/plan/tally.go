@@ -12,6 +12,7 @@ import (
 	"github.com/apache/datasketches-go/hll"
 	"github.com/zeebo/xxh3"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
@@ -30,7 +31,7 @@ type tally struct {
 	clients, refused, refusedBefore *distinct
 
 	named, refusedClients map[string]*Client
-	indexes               map[*limit.Rule]int // in Rules
+	indexes               map[*algorithm.Rule]int // in Rules
 	byName                map[string]int
 }
 
@@ -38,7 +39,7 @@ func newTally(log *accesslog.Summary, q *Question) *tally {
 	t := &tally{
 		Result:  Result{Log: log, Step: stepFor(log.To.Sub(log.From)), Rules: []*Rule{}, Named: []*Client{}},
 		clients: newDistinct(), refused: newDistinct(), refusedBefore: newDistinct(),
-		named: map[string]*Client{}, refusedClients: map[string]*Client{}, indexes: map[*limit.Rule]int{}, byName: map[string]int{},
+		named: map[string]*Client{}, refusedClients: map[string]*Client{}, indexes: map[*algorithm.Rule]int{}, byName: map[string]int{},
 	}
 	t.Start = log.From.Truncate(t.Step)
 	t.Traffic, t.Series = t.series(), t.series()
@@ -77,7 +78,7 @@ func (r *Result) stepOf(at int64) int { return int((at - r.Start.UnixNano()) / i
 
 func (r *Result) series() []int64 { return make([]int64, r.stepOf(r.Log.To.UnixNano())+1) }
 
-func (t *tally) indexOf(rule *limit.Rule) int {
+func (t *tally) indexOf(rule *algorithm.Rule) int {
 	i, known := t.indexes[rule]
 	if known {
 		return i
@@ -99,7 +100,7 @@ func (t *tally) indexOf(rule *limit.Rule) int {
 }
 
 // describe says what a rule admits.
-func describe(r *limit.Rule) string {
+func describe(r *algorithm.Rule) string {
 	if rules.IsBlockedRule(r) {
 		return "always denied"
 	}
@@ -126,7 +127,7 @@ func (t *tally) count(r *request, is, was outcome) {
 	t.Traffic[step]++
 	t.clients.add(client)
 	for i := range is.limits {
-		t.Rules[t.indexOf(is.limits[i].Rule)].count(&is.limits[i], step, client)
+		t.Rules[t.indexOf(algorithm.RuleOf(is.limits[i].Rule))].count(&is.limits[i], step, client)
 	}
 	refused, before := is.refusedBy != nil, was.refusedBy != nil
 	t.Undecided += oneIf(is.undecided)

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/owner/borrow"
 )
@@ -95,7 +96,7 @@ func (c *catalog) addBuckets(reply *peerpb.HelloResponse, theirDigests []byte) {
 // message describes a limit to another region. A cluster that hashes names sends a client's id only if
 // the id is a hash, because any other id may be an API key.
 func (c *catalog) message(l rules.GlobalLimit) *peerpb.GlobalLimit {
-	m := &peerpb.GlobalLimit{Key: l.Key, Digest: l.Digest, Rule: l.Rule.Name, Spec: l.Rule.Encode()}
+	m := &peerpb.GlobalLimit{Key: l.Key, Digest: l.Digest, Rule: l.Rule.Name, Spec: algorithm.EncodeSpec(l.Rule.Spec)}
 	mayBeSecret := c.hashesNames && l.Of.Kind == rules.ClientEntity && !strings.HasPrefix(l.Of.Name, rules.HashedPrefix)
 	if !mayBeSecret {
 		m.Entity = l.Of.String()

@@ -4,12 +4,13 @@ import (
 	"context"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // shareOf implements owner.Debts.Share. It runs under a partition's lock, so it does not renew the parts.
-func (r *Regions) shareOf(now int64, counter []byte, counted *limit.Rule) (share *limit.Rule, grace int64) {
+func (r *Regions) shareOf(now int64, counter []byte, counted *algorithm.Rule) (share *algorithm.Rule, grace int64) {
 	p := r.parts.Load()
 	if p.history == nil {
 		return nil, 0
@@ -41,7 +42,7 @@ func (p *parts) earlierFor(next *rules.Set) []*rules.Set {
 }
 
 // withGrace returns the region's part of a rule, and by how much the region may exceed it without a debt.
-func (p *parts) withGrace(now int64, whole *limit.Rule) (share *limit.Rule, grace int64) {
+func (p *parts) withGrace(now int64, whole *algorithm.Rule) (share *algorithm.Rule, grace int64) {
 	share = p.of(now, whole)
 	return share, max(0, p.history.oldestPart(now, whole).Capacity-share.Capacity())
 }

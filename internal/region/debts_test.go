@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/simkit"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -15,7 +16,7 @@ import (
 const slowWindow = 200 * 24 * time.Hour
 
 // forEachAlgorithm runs a test in a world that forgets no charge, and passes it the world's rule with half the limit.
-func forEachAlgorithm(t *testing.T, f faults, test func(t *testing.T, w *world, lowered *limit.Rule)) {
+func forEachAlgorithm(t *testing.T, f faults, test func(t *testing.T, w *world, lowered *algorithm.Rule)) {
 	for i, rule := range algorithms(slowWindow) {
 		t.Run(rule.Algorithm.String(), func(t *testing.T) {
 			t.Parallel()
@@ -28,7 +29,7 @@ func forEachAlgorithm(t *testing.T, f faults, test func(t *testing.T, w *world, 
 
 func (w *world) idle(d time.Duration) { w.run(d, func(time.Duration, int) float64 { return 0 }) }
 
-func (w *world) setRule(s *site, rule *limit.Rule) {
+func (w *world) setRule(s *site, rule *algorithm.Rule) {
 	s.rule = rule
 	s.table.AuditAgain()
 }
@@ -54,7 +55,7 @@ func (w *world) wantLeft(t *testing.T, when string, want, tolerance int64) {
 	for _, s := range w.regions {
 		var v limit.Verdict
 		look := w.call(s, 1)
-		look.Mode = limit.Refund // unlike a Peek, it is no demand
+		look.Mode = algorithm.Refund // unlike a Peek, it is no demand
 		look.Cost = 0
 		_ = s.table.Decide(w.Now, look, &v)
 		left += v.Remaining
@@ -65,13 +66,13 @@ func (w *world) wantLeft(t *testing.T, when string, want, tolerance int64) {
 }
 
 // reserve asks for a hold until it is admitted, and waits between the attempts as it is told to.
-func (w *world) reserve(t *testing.T, s *site, kind limit.HoldKind, units int64) limit.HoldRef {
+func (w *world) reserve(t *testing.T, s *site, kind algorithm.HoldKind, units int64) algorithm.HoldRef {
 	t.Helper()
 	var v limit.Verdict
 	for range 3 {
 		c := w.call(s, units)
 		w.serial++
-		c.Hold = limit.HoldRef{Holder: 1, Serial: w.serial, Kind: kind}
+		c.Hold = algorithm.HoldRef{Holder: 1, Serial: w.serial, Kind: kind}
 		_ = s.table.Decide(w.Now, c, &v)
 		if v.Allowed && v.Held == min(units, whole) {
 			return c.Hold
@@ -82,7 +83,7 @@ func (w *world) reserve(t *testing.T, s *site, kind limit.HoldKind, units int64)
 		w.idle(v.RetryAfter + step)
 	}
 	t.Fatalf("a hold of %d units: %+v", units, v)
-	return limit.HoldRef{}
+	return algorithm.HoldRef{}
 }
 
 func (w *world) cutOff(s *site, d time.Duration) {
@@ -104,7 +105,7 @@ func (w *world) retire(s *site) {
 func TestLawAnExcessIsCountedOnce(t *testing.T) {
 	for name, f := range map[string]faults{"reliable": {}, "older lenders": {older: true}} {
 		t.Run(name, func(t *testing.T) {
-			forEachAlgorithm(t, f, func(t *testing.T, w *world, lowered *limit.Rule) {
+			forEachAlgorithm(t, f, func(t *testing.T, w *world, lowered *algorithm.Rule) {
 				a := w.regions[0]
 				used := w.take(a, 1500+w.Int64N(500)) + w.take(w.regions[1], w.Int64N(900))
 				replica := w.export(a)
@@ -139,7 +140,7 @@ func TestLawOneCounterAdmitsAllUsesAfterALimitIsLowered(t *testing.T) {
 			w.idle(3 * time.Second)
 			before := len(w.uses)
 			w.run(2*window, func(_ time.Duration, region int) float64 { return []float64{0, 1, 1}[region] })
-			var state limit.State
+			var state algorithm.State
 			for _, u := range w.uses[:before] {
 				state, _ = rule.Take(state, u.At, u.Cost)
 			}
@@ -159,7 +160,7 @@ func TestLawOneCounterAdmitsAllUsesAfterALimitIsLowered(t *testing.T) {
 }
 
 func TestOtherWeightsMakeNoDebt(t *testing.T) {
-	forEachAlgorithm(t, faults{}, func(t *testing.T, w *world, _ *limit.Rule) {
+	forEachAlgorithm(t, faults{}, func(t *testing.T, w *world, _ *algorithm.Rule) {
 		used := w.take(w.regions[0], 900)
 		for _, s := range w.regions {
 			w.list(s, map[string]int64{"a": 1, "b": 10, "c": 10})
@@ -174,12 +175,12 @@ func TestOtherWeightsMakeNoDebt(t *testing.T) {
 func TestASettleAboveTheShareIsPassedOn(t *testing.T) {
 	for _, retired := range []bool{false, true} {
 		t.Run(fmt.Sprint("retired=", retired), func(t *testing.T) {
-			forEachAlgorithm(t, faults{}, func(t *testing.T, w *world, _ *limit.Rule) {
+			forEachAlgorithm(t, faults{}, func(t *testing.T, w *world, _ *algorithm.Rule) {
 				a := w.regions[0]
 				if retired {
 					w.retire(a)
 				}
-				w.settle(a, w.reserve(t, a, limit.Exact, 10), 5000)
+				w.settle(a, w.reserve(t, a, algorithm.Exact, 10), 5000)
 				w.idle(10 * time.Second)
 				if got := w.take(w.regions[1], whole) + w.take(a, whole); got > 1000 || got < 900 {
 					t.Errorf("%d units were admitted, want 1000", got)
@@ -196,10 +197,10 @@ func TestALongHoldKeepsWhatItBorrowed(t *testing.T) {
 		"a move":  func(w *world) { w.move(w.regions[0], nil) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			forEachAlgorithm(t, faults{}, func(t *testing.T, w *world, _ *limit.Rule) {
+			forEachAlgorithm(t, faults{}, func(t *testing.T, w *world, _ *algorithm.Rule) {
 				a, b := w.regions[0], w.regions[1]
-				first := w.reserve(t, a, limit.Exact, 3500) // more than the share
-				second := w.reserve(t, a, limit.Exact, 1000)
+				first := w.reserve(t, a, algorithm.Exact, 3500) // more than the share
+				second := w.reserve(t, a, algorithm.Exact, 1000)
 				got := w.take(a, 10) // the region's reserve is as large as its latest request
 				w.idle(5 * time.Second)
 				event(w)
@@ -219,9 +220,9 @@ func TestALongHoldKeepsWhatItBorrowed(t *testing.T) {
 }
 
 func TestAnEstimateIsCutToTheWholeLimit(t *testing.T) {
-	forEachAlgorithm(t, faults{}, func(t *testing.T, w *world, _ *limit.Rule) {
+	forEachAlgorithm(t, faults{}, func(t *testing.T, w *world, _ *algorithm.Rule) {
 		a, b := w.regions[0], w.regions[1]
-		h := w.reserve(t, a, limit.Guess, 2*whole)
+		h := w.reserve(t, a, algorithm.Guess, 2*whole)
 		w.idle(time.Second)
 		if got := w.take(b, whole); got > 0 {
 			t.Errorf("%d units were admitted beside a hold of the whole limit", got)
@@ -236,10 +237,10 @@ func TestAnEstimateIsCutToTheWholeLimit(t *testing.T) {
 // A refund can give a lender units again, so a debt that nobody can pay must still be claimed. That takes one request
 // to each lender in ten seconds.
 func TestARefundGoesToADebtThatNobodyCouldPay(t *testing.T) {
-	forEachAlgorithm(t, faults{}, func(t *testing.T, w *world, _ *limit.Rule) {
+	forEachAlgorithm(t, faults{}, func(t *testing.T, w *world, _ *algorithm.Rule) {
 		a, b := w.regions[0], w.regions[1]
 		used := w.take(b, 900)
-		w.settle(a, w.reserve(t, a, limit.Exact, 10), whole-used+500)
+		w.settle(a, w.reserve(t, a, algorithm.Exact, 10), whole-used+500)
 		w.idle(30 * time.Second)
 		before := w.requests
 		w.idle(time.Minute)
@@ -247,7 +248,7 @@ func TestARefundGoesToADebtThatNobodyCouldPay(t *testing.T) {
 			t.Errorf("the debt took %d requests in a minute", requests)
 		}
 		refund := w.call(b, 800)
-		refund.Mode = limit.Refund
+		refund.Mode = algorithm.Refund
 		_ = b.table.Decide(w.Now, refund, new(limit.Verdict))
 		if got := w.take(b, whole); got > 300 || got < 200 {
 			t.Errorf("%d units were admitted after the refund, want 300", got)
@@ -286,10 +287,10 @@ func TestCopiesOfALoanMakeNoDebt(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			forEachAlgorithm(t, faults{}, func(t *testing.T, w *world, _ *limit.Rule) {
+			forEachAlgorithm(t, faults{}, func(t *testing.T, w *world, _ *algorithm.Rule) {
 				w.Now -= int64(4 * time.Second) // before a window ends
 				a, b := w.regions[0], w.regions[1]
-				w.reserve(t, a, limit.Exact, 3500)
+				w.reserve(t, a, algorithm.Exact, 3500)
 				w.idle(2 * time.Second)
 				w.take(b, 10)
 				if lent := w.export(b)[0].Held; 2*lent <= whole/3 {
@@ -315,7 +316,7 @@ func TestAnOldReceiptCoversNoLaterRequest(t *testing.T) {
 	for name, estimate := range map[string]int64{"a low estimate": 10, "a true estimate": 2000} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			log := slices.IndexFunc(algorithms(window), func(r *limit.Rule) bool { return r.Algorithm == limit.SlidingWindowLog })
+			log := slices.IndexFunc(algorithms(window), func(r *algorithm.Rule) bool { return r.Algorithm == limit.SlidingWindowLog })
 			w := newWorld(algorithms(window)[log], 1, faults{})
 			a := w.regions[0]
 			w.take(a, 2000)
@@ -324,7 +325,7 @@ func TestAnOldReceiptCoversNoLaterRequest(t *testing.T) {
 				w.setRule(s, simkit.Rules(whole/2, window, limit.ScopeGlobal)[log])
 			}
 			w.idle(window/2 + 5*time.Second) // the charges have ended, but their payment has not
-			w.settle(a, w.reserve(t, a, limit.Guess, estimate), 2000)
+			w.settle(a, w.reserve(t, a, algorithm.Guess, estimate), 2000)
 			w.idle(window * 3 / 4)
 			w.wantLeft(t, "after the payment has ended", whole/2-2000, 3)
 		})
@@ -334,10 +335,10 @@ func TestAnOldReceiptCoversNoLaterRequest(t *testing.T) {
 // A counter travels with its loans charged, and the receiver takes them out again. Both must be the same amount,
 // even if the loans no longer fit into the share.
 func TestAnOverdrawnLenderKeepsItsDebtWhenItMoves(t *testing.T) {
-	forEachAlgorithm(t, faults{}, func(t *testing.T, w *world, _ *limit.Rule) {
+	forEachAlgorithm(t, faults{}, func(t *testing.T, w *world, _ *algorithm.Rule) {
 		a, b := w.regions[0], w.regions[1]
-		overrun := w.reserve(t, b, limit.Exact, 10)
-		w.reserve(t, a, limit.Exact, 3500)
+		overrun := w.reserve(t, b, algorithm.Exact, 10)
+		w.reserve(t, a, algorithm.Exact, 3500)
 		w.idle(2 * time.Second)
 		w.settle(b, overrun, 1500)
 		before := w.export(b)[0]
@@ -357,9 +358,9 @@ func TestAnOverdrawnLenderKeepsItsDebtWhenItMoves(t *testing.T) {
 
 // Whatever a lender takes out of a stored copy, its own charges must last as long as they would have.
 func TestAStoredCopyOfALoanRefundsNothing(t *testing.T) {
-	forEachAlgorithm(t, faults{}, func(t *testing.T, w *world, _ *limit.Rule) {
+	forEachAlgorithm(t, faults{}, func(t *testing.T, w *world, _ *algorithm.Rule) {
 		a, b := w.regions[0], w.regions[1]
-		w.reserve(t, a, limit.Exact, 3500)
+		w.reserve(t, a, algorithm.Exact, 3500)
 		w.idle(2 * time.Second)
 		stored := w.export(b)
 		stored[0].Held = 0
@@ -383,10 +384,10 @@ func TestAStoredCopyOfALoanRefundsNothing(t *testing.T) {
 
 // A lender takes no more out of a stored copy than it must, so its whole share is then used or lent.
 func TestAStoredCopyIsTrimmedNoMoreThanNeeded(t *testing.T) {
-	forEachAlgorithm(t, faults{}, func(t *testing.T, w *world, _ *limit.Rule) {
+	forEachAlgorithm(t, faults{}, func(t *testing.T, w *world, _ *algorithm.Rule) {
 		w.Now -= int64(4 * time.Second) // before a window ends
 		a, b := w.regions[0], w.regions[1]
-		w.reserve(t, a, limit.Exact, 3500)
+		w.reserve(t, a, algorithm.Exact, 3500)
 		w.idle(2 * time.Second)
 		restarted := &site{table: b.newTable()}
 		stored := w.export(b)

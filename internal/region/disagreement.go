@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -99,7 +100,7 @@ func (d difference) describe(region string) status.Disagreement {
 }
 
 func describeEncodedSpec(encoded []byte) string {
-	spec, err := limit.ParseSpec(encoded)
+	spec, err := algorithm.ParseSpec(encoded)
 	if err != nil {
 		return "settings that this version cannot read"
 	}

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -106,7 +107,7 @@ func (h *History) shifted(by int64) *History {
 }
 
 // Part returns what the region has of a global rule now. A fixed window keeps the part with which it began.
-func (h *History) Part(now int64, rule *limit.Rule) limit.Part {
+func (h *History) Part(now int64, rule *algorithm.Rule) limit.Part {
 	part := limit.Part{Limit: rule.Limit, Capacity: rule.Capacity()}
 	for _, e := range h.counting(now, rule) {
 		by := rules.PartOf(rule, h.Region, e.Weights)
@@ -116,7 +117,7 @@ func (h *History) Part(now int64, rule *limit.Rule) limit.Part {
 }
 
 // oldestPart returns the region's part by the oldest list that still counts. The other regions leave it that much.
-func (h *History) oldestPart(now int64, rule *limit.Rule) limit.Part {
+func (h *History) oldestPart(now int64, rule *algorithm.Rule) limit.Part {
 	eras := h.counting(now, rule)
 	if len(eras) == 0 {
 		return h.Part(now, rule)
@@ -125,12 +126,12 @@ func (h *History) oldestPart(now int64, rule *limit.Rule) limit.Part {
 }
 
 // counting returns the lists that bound the region's part of a rule now, the oldest first.
-func (h *History) counting(now int64, rule *limit.Rule) (eras []Era) {
+func (h *History) counting(now int64, rule *algorithm.Rule) (eras []Era) {
 	since := rule.CountsSince(now)
 	if rule.Algorithm == limit.FixedWindow {
 		now = since
 	} else { // what was lent under an earlier list can be spent for as long as a lease lasts
-		since -= limit.LeaseTicks * int64(rule.RegionTick())
+		since -= algorithm.LeaseTicks * int64(rule.RegionTick())
 	}
 	for i, e := range h.Eras {
 		if (e.Since <= now || i == 0) && (e.Until == 0 || e.Until > since) {

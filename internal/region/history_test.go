@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -15,7 +16,7 @@ func TestLawPartsAddUpToTheLimit(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		spec := limit.Spec{Algorithm: limit.TokenBucket, Window: time.Millisecond, Scope: limit.ScopeGlobal}
 		spec.Limit, spec.Burst = rapid.Int64Range(1, limit.MaxLimit).Draw(t, "limit"), rapid.Int64Range(1, 1<<40).Draw(t, "burst")
-		rule, err := limit.NewRule(spec)
+		rule, err := algorithm.NewRule(spec)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -28,9 +29,9 @@ func TestLawPartsAddUpToTheLimit(t *testing.T) {
 			own := begin(name, weights).Part(1, rule)
 			sum = limit.Part{Limit: sum.Limit + own.Limit, Capacity: sum.Capacity + own.Capacity}
 			part := rule.WithPart(own)
-			travelled, err := limit.ParseSpec(part.Encode())
+			travelled, err := algorithm.ParseSpec(algorithm.EncodeSpec(part.Spec))
 			if err != nil || travelled != part.Spec || part.WholeID() != rule.ID() || part.Capacity() != own.Capacity || part.Share(2).Capacity() > own.Capacity {
-				t.Fatalf("%s of %+v: %v", part.Encode(), own, err)
+				t.Fatalf("%s of %+v: %v", algorithm.EncodeSpec(part.Spec), own, err)
 			}
 		}
 		if sum != (limit.Part{Limit: rule.Limit, Capacity: rule.Capacity()}) {

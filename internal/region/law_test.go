@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/lease"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/internal/testkit/simkit"
@@ -35,7 +36,7 @@ var (
 )
 
 // algorithms returns a global rule of each algorithm.
-func algorithms(window time.Duration) []*limit.Rule {
+func algorithms(window time.Duration) []*algorithm.Rule {
 	return simkit.Rules(whole, window, limit.ScopeGlobal)
 }
 
@@ -56,7 +57,7 @@ type world struct {
 	faults
 	*rand.Rand
 	simkit.Queue
-	rule    *limit.Rule
+	rule    *algorithm.Rule
 	regions []*site
 	cut     [3][3]int64 // until when nothing gets from one to the other
 
@@ -68,7 +69,7 @@ type world struct {
 // site is one region.
 type site struct {
 	index   int
-	rule    *limit.Rule // the whole limit, as this region knows it
+	rule    *algorithm.Rule // the whole limit, as this region knows it
 	parts   *parts
 	heard   map[string]*History
 	table   *owner.Table
@@ -80,7 +81,7 @@ type site struct {
 
 func nameOf(i int) string { return string(rune('a' + i)) }
 
-func newWorld(rule *limit.Rule, seed int, f faults) *world {
+func newWorld(rule *algorithm.Rule, seed int, f faults) *world {
 	w := &world{faults: f, Rand: rand.New(rand.NewPCG(uint64(seed), 2)), rule: rule}
 	w.Now = 1000 * int64(rule.Window)
 	for i := range 3 {
@@ -93,7 +94,7 @@ func newWorld(rule *limit.Rule, seed int, f faults) *world {
 
 func (s *site) newTable() *owner.Table {
 	t := owner.NewTable(owner.Config{Partitions: 1})
-	t.SetDebts(owner.Debts{Share: func(now int64, name []byte, _ *limit.Rule) (*limit.Rule, int64) {
+	t.SetDebts(owner.Debts{Share: func(now int64, name []byte, _ *algorithm.Rule) (*algorithm.Rule, int64) {
 		if string(name) != counter {
 			return nil, 0
 		}
@@ -109,7 +110,7 @@ func (s *site) newTable() *owner.Table {
 }
 
 func (w *world) call(s *site, cost int64) *owner.Call {
-	return &owner.Call{ID: owner.Seed(1).ID([]byte(counter)), Charge: limit.Charge{Counter: []byte(counter), Rule: s.parts.of(w.Now, s.rule), Cost: cost}}
+	return &owner.Call{ID: owner.Seed(1).ID([]byte(counter)), Charge: algorithm.Charge{Counter: []byte(counter), Rule: s.parts.of(w.Now, s.rule), Cost: cost}}
 }
 
 // run lets so much time pass. load says how many checks come to a region, in times the limit's rate.
@@ -154,7 +155,7 @@ func (w *world) check(s *site) {
 func (w *world) hold(s *site, c *owner.Call) {
 	c.Cost *= 4
 	w.serial++
-	c.Hold = limit.HoldRef{Holder: 1, Serial: w.serial, Kind: limit.Exact}
+	c.Hold = algorithm.HoldRef{Holder: 1, Serial: w.serial, Kind: algorithm.Exact}
 	var v limit.Verdict
 	_ = s.table.Decide(w.Now, c, &v)
 	if !v.Allowed {
@@ -165,9 +166,9 @@ func (w *world) hold(s *site, c *owner.Call) {
 	w.After(simkit.Pick(w.Rand, step, time.Second, 8*time.Second), func() { w.settle(s, c.Hold, cost) })
 }
 
-func (w *world) settle(s *site, h limit.HoldRef, cost int64) {
+func (w *world) settle(s *site, h algorithm.HoldRef, cost int64) {
 	c := w.call(s, cost)
-	c.Mode, c.Hold = limit.Settle, h
+	c.Mode, c.Hold = algorithm.Settle, h
 	_ = s.table.Decide(w.Now, c, new(limit.Verdict))
 }
 
@@ -268,7 +269,7 @@ func (w *world) list(s *site, weights map[string]int64) {
 }
 
 // excess is how many units a run has admitted that one counter would have refused, and how many in all.
-func excess(rule *limit.Rule, seed int, f faults) (units, all int64) {
+func excess(rule *algorithm.Rule, seed int, f faults) (units, all int64) {
 	w := newWorld(rule, seed, f)
 	var loads [3]float64
 	w.run(6*rule.Window, func(_ time.Duration, region int) float64 {
@@ -375,7 +376,7 @@ func TestWhatIsNotSpentComesBack(t *testing.T) {
 	for _, s := range w.regions {
 		var v limit.Verdict
 		look := w.call(s, 1)
-		look.Mode = limit.Peek
+		look.Mode = algorithm.Peek
 		_ = s.table.Decide(w.Now, look, &v)
 		left, accounts = left+v.Remaining, accounts+s.table.Accounts()
 	}

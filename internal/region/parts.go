@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -23,7 +24,7 @@ type parts struct {
 
 // part is a rule to decide by, until its part is looked at again.
 type part struct {
-	rule  *limit.Rule
+	rule  *algorithm.Rule
 	own   limit.Part
 	until int64
 }
@@ -55,7 +56,7 @@ func (p *parts) gone(region string) bool {
 
 // of returns the region's part of a global rule. A part grows with time, which is noticed within a second, and
 // shrinks with other parts or with the next fixed window.
-func (p *parts) of(now int64, whole *limit.Rule) *limit.Rule {
+func (p *parts) of(now int64, whole *algorithm.Rule) *algorithm.Rule {
 	if p.history == nil {
 		return whole
 	}
@@ -96,11 +97,13 @@ func (r *Regions) renew() *parts {
 }
 
 // Part returns the rule by which this region decides for a global one. Its Whole is that.
-func (r *Regions) Part(whole *limit.Rule) *limit.Rule { return r.current().of(r.cfg.Now(), whole) }
+func (r *Regions) Part(whole *algorithm.Rule) *algorithm.Rule {
+	return r.current().of(r.cfg.Now(), whole)
+}
 
 // PartFor is Part for the global rule in force that has this counter and this ID, or nil. Other regions name
 // rules, and bring none: what they say cannot make this region's part larger, or touch another limit.
-func (r *Regions) PartFor(counter []byte, whole limit.RuleID) *limit.Rule {
+func (r *Regions) PartFor(counter []byte, whole algorithm.RuleID) *algorithm.Rule {
 	p := r.current()
 	rule := p.set.GlobalRuleWithID(counter, whole, *r.idsByHash.Load())
 	if rule == nil || p.history == nil {

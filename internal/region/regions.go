@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/leaserpc"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/borrow"
 )
@@ -46,7 +46,7 @@ type Config struct {
 	// Replicate is owner.Debts.Replicate.
 	Replicate func(*owner.Call)
 	// Reset resets counters of global limits in this cluster, for another region. If it is nil, resets are refused.
-	Reset func(ctx context.Context, from string, counters []limit.Charge) error
+	Reset func(ctx context.Context, from string, counters []algorithm.Charge) error
 }
 
 // Regions is a node's side of the global limits. It is safe for concurrent use.

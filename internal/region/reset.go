@@ -9,7 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 )
 
 // resetsPerCall is how many counters one message resets. It leaves room for the longest names.
@@ -17,7 +17,7 @@ const resetsPerCall = 64
 
 // Reset has the other regions reset counters of global limits, and returns the names of the regions
 // that did not confirm it. A node without links reaches none.
-func (r *Regions) Reset(ctx context.Context, counters []limit.Charge) (unreached []string) {
+func (r *Regions) Reset(ctx context.Context, counters []algorithm.Charge) (unreached []string) {
 	p := r.current()
 	own := r.cfg.Name
 	if p.history != nil {
@@ -45,7 +45,7 @@ func (r *Regions) Reset(ctx context.Context, counters []limit.Charge) (unreached
 }
 
 // reset reports whether the region has reset all the counters.
-func (l *link) reset(ctx context.Context, counters []limit.Charge) bool {
+func (l *link) reset(ctx context.Context, counters []algorithm.Charge) bool {
 	state := l.state.Load()
 	if state.client == nil || state.naming != l.cfg.Naming() { // the client would have other counters there
 		return false
@@ -76,13 +76,13 @@ func (s server) ResetCounters(ctx context.Context, in *peerpb.ResetCountersReque
 	if r.cfg.Reset == nil || !r.linked(p) || !p.lists(from) {
 		return nil, status.Error(codes.FailedPrecondition, "this node does not take resets from the caller's region")
 	}
-	var counters []limit.Charge
+	var counters []algorithm.Charge
 	for _, c := range in.GetCounters() {
-		rule := p.set.GlobalRuleWithID(c.GetName(), limit.RuleID(c.GetRule()), *r.idsByHash.Load())
+		rule := p.set.GlobalRuleWithID(c.GetName(), algorithm.RuleID(c.GetRule()), *r.idsByHash.Load())
 		if rule == nil {
 			return nil, status.Error(codes.FailedPrecondition, "this region does not have the same global rule")
 		}
-		counters = append(counters, limit.Charge{Counter: c.GetName(), Rule: rule})
+		counters = append(counters, algorithm.Charge{Counter: c.GetName(), Rule: rule})
 	}
 	if err := r.cfg.Reset(ctx, from, counters); err != nil {
 		return nil, status.Error(codes.Unavailable, err.Error())

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/fallback/countercache"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -129,7 +131,7 @@ func (d *denials) get(now int64, id owner.ID) *denial {
 
 func (d *denials) put(sent, until int64, keys *denialKeys, id owner.ID, known denial) {
 	call := owner.Call{ID: id}
-	call.Rule = new(limit.Rule) // the id already covers the limit
+	call.Rule = new(algorithm.Rule) // the id already covers the limit
 	d.cache.Put(sent, until, &call, known)
 	if d.generationOf(keys.subject.key).Load() != keys.generation { // checking first would leave a gap for forget
 		d.cache.Drop(id)
@@ -230,8 +232,8 @@ func lifetime(v *limit.Verdict) time.Duration {
 	case v.Source == limit.SourceFallback, v.Reason == limit.TurnTooLate, v.Reason == limit.TooManyHolds:
 		return 0
 	case v.Reason == limit.InUse:
-		return limit.InUseFor
-	case v.HasWait():
+		return algorithm.InUseFor
+	case verdicts.HasWait(v):
 		return min(v.RetryAfter, limit.MaxWindow)
 	}
 	return repeatFor

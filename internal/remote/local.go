@@ -13,6 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward/fallback"
 	"github.com/ringlimit/ringlimit/forward/fallback/copies"
 	"github.com/ringlimit/ringlimit/forward/fallback/shares"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -27,7 +28,7 @@ type local struct {
 	decider *fallback.Decider
 	shares  *shares.Table
 	holds   *hold.Registry
-	clock   *limit.Clock
+	clock   *algorithm.Clock
 }
 
 // lazyLocal starts a local at the first outage, so that a program pays nothing for it until then.
@@ -77,7 +78,7 @@ func (l *lazyLocal) close() {
 const holder = 1
 
 func newLocal(cfg Config) *local {
-	clock := limit.NewClock()
+	clock := algorithm.NewClock()
 	l := &local{clock: clock, shares: shares.NewTable(shares.Config{Memory: cfg.Memory - cfg.Memory/4, OverflowMemory: cfg.Memory / 4, Now: clock.Now})}
 	l.decider = fallback.New(fallback.Config{
 		Cluster:  alone{},
@@ -153,7 +154,7 @@ func (l *local) DecideAll(_ context.Context, calls []owner.Call, verdicts []limi
 		results[i].Err = errNoServer
 	}
 	began := l.clock.Now()
-	if len(calls) > 0 && calls[0].Mode == limit.Refund {
+	if len(calls) > 0 && calls[0].Mode == algorithm.Refund {
 		for i := range calls {
 			l.decider.CancelUnreported(began, &calls[i], &results[i].Verdict)
 		}
@@ -163,7 +164,7 @@ func (l *local) DecideAll(_ context.Context, calls []owner.Call, verdicts []limi
 	}
 	for i := range calls {
 		verdicts[i] = results[i].Verdict
-		verdicts[i].Rule = calls[i].Rule
+		verdicts[i].Rule = calls[i].Rule.Public()
 		verdicts[i].Owner = localOwner
 	}
 	return nil
@@ -172,7 +173,7 @@ func (l *local) DecideAll(_ context.Context, calls []owner.Call, verdicts []limi
 // ViewAll implements engine.Counters.
 func (l *local) ViewAll(ctx context.Context, calls []owner.Call, verdicts []limit.Verdict) error {
 	for i := range calls {
-		calls[i].Mode = limit.Peek
+		calls[i].Mode = algorithm.Peek
 	}
 	return l.DecideAll(ctx, calls, verdicts)
 }

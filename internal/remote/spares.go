@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -21,8 +23,8 @@ type spareCharges struct {
 	count  atomic.Int64 // len(all), which is read without the lock
 
 	mu       sync.Mutex
-	all      map[*limit.Rule]*spare // by the Rule of its verdict, which no other verdict has
-	idle     map[owner.ID][]*spare  // by request; never empty
+	all      map[*algorithm.Rule]*spare // by the Rule of its verdict, which no other verdict has
+	idle     map[owner.ID][]*spare      // by request; never empty
 	isClosed bool
 	timers   sync.WaitGroup
 }
@@ -40,13 +42,13 @@ type spare struct {
 }
 
 func newSpareCharges(refund func(*limit.Request)) *spareCharges {
-	return &spareCharges{refund: refund, all: map[*limit.Rule]*spare{}, idle: map[owner.ID][]*spare{}}
+	return &spareCharges{refund: refund, all: map[*algorithm.Rule]*spare{}, idle: map[owner.ID][]*spare{}}
 }
 
 // shelfLife returns how long after a check its charge may pay for another request, or be refunded. That moves the
 // charge in time, so the shelf life is a small part of the window, and ends well before the charge does.
 func shelfLife(checked *limit.Verdict) time.Duration {
-	isOneCharge := checked.Limits() == nil && len(checked.Charged()) == 1
+	isOneCharge := checked.Limits() == nil && len(verdicts.Charged(checked)) == 1
 	if !isOneCharge || checked.Source != limit.SourceForwarded || checked.Rule.Algorithm == limit.LeakyBucket {
 		return 0
 	}
@@ -61,7 +63,7 @@ func shelfLife(checked *limit.Verdict) time.Duration {
 func (ss *spareCharges) keep(now int64, keys *denialKeys, req *limit.Request, checked *limit.Verdict, age time.Duration) bool {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
-	s := ss.all[checked.Rule]
+	s := ss.all[algorithm.RuleOf(checked.Rule)]
 	if s == nil {
 		life := shelfLife(checked) - age
 		if life <= 0 || len(ss.all) >= mostSpares || ss.isClosed {
@@ -78,8 +80,8 @@ func (ss *spareCharges) keep(now int64, keys *denialKeys, req *limit.Request, ch
 
 // add requires the lock.
 func (ss *spareCharges) add(s *spare, life time.Duration) {
-	rule := *s.verdict.Rule
-	s.verdict.Rule = &rule
+	rule := *algorithm.RuleOf(s.verdict.Rule)
+	s.verdict.Rule = rule.Public()
 	s.verdict.Source = limit.SourceLease // so that it gets no second shelf life
 	ss.all[&rule] = s
 	ss.count.Add(1)

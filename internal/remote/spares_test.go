@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -25,9 +26,9 @@ func TestASpareChargeDoesNotOutlastAFreeze(t *testing.T) {
 				spares := newSpareCharges(func(*limit.Request) { refunds++ })
 				req := limit.Request{Key: "ann"}
 				keys := newDenials().keysOf(&req)
-				rule := &limit.Rule{Name: "outer"}
+				rule := &algorithm.Rule{Name: "outer"}
 				rule.Window = time.Minute
-				checked := limit.Verdict{Allowed: true, Rule: rule, Source: limit.SourceForwarded, ResetAfter: time.Minute}
+				checked := limit.Verdict{Allowed: true, Rule: rule.Public(), Source: limit.SourceForwarded, ResetAfter: time.Minute}
 				if !spares.keep(now()-int64(test.frozenFor), &keys, &req, &checked, time.Millisecond) {
 					t.Fatal("the charge was not kept")
 				}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -15,7 +16,7 @@ import (
 // the limit is generous, and losing its counter does little harm: it is not replicated, and
 // requests pass while its owner cannot be reached.
 type addressLimit struct {
-	rule          limit.Rule
+	rule          algorithm.Rule
 	counterPrefix string            // start of its counters' names, up to the values
 	ruleBy        []schema.Property // of the rule beside it
 	valuesAt      int               // offset of the values in the names of that rule's counters
@@ -74,9 +75,9 @@ func addressLimitOf(d *schema.Rule, of EntityName) *addressLimit {
 		Durability: limit.DurabilityNone,
 	}
 	if d.Spec.Algorithm == limit.Concurrency {
-		spec = limit.Spec{Algorithm: limit.Concurrency, Limit: min(spec.Limit, limit.MaxConcurrency)}
+		spec = limit.Spec{Algorithm: limit.Concurrency, Limit: min(spec.Limit, algorithm.MaxConcurrency)}
 	}
-	rule, err := limit.NewRule(spec)
+	rule, err := algorithm.NewRule(spec)
 	if err != nil {
 		return nil
 	}
@@ -120,8 +121,8 @@ func (l *addressLimit) appendCounter(dst, beside []byte, addr netip.Addr) []byte
 
 // AddressLimits returns the per-IP backstop limits that accompany the rules of tiers, for clients that
 // choose their own key. [Set.Rules] does not return them.
-func (s *Set) AddressLimits() iter.Seq[*limit.Rule] {
-	return func(yield func(*limit.Rule) bool) {
+func (s *Set) AddressLimits() iter.Seq[*algorithm.Rule] {
+	return func(yield func(*algorithm.Rule) bool) {
 		for _, e := range s.entities(TierEntity) {
 			for _, l := range e.byAddress {
 				if l != nil && !yield(&l.rule) {

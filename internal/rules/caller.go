@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -39,7 +41,7 @@ func CompileCallerLimit(l limit.CallerLimit) (*CallerRule, error) {
 
 // fieldsOfCallerLimit returns the limit as a rule file has it, without the fields that have their default.
 func fieldsOfCallerLimit(l *limit.CallerLimit) map[string]any {
-	fields := map[string]any{"name": l.Name, "algorithm": l.EffectiveAlgorithm().String(), "limit": l.Limit}
+	fields := map[string]any{"name": l.Name, "algorithm": requests.EffectiveAlgorithm(l).String(), "limit": l.Limit}
 	var windows []string // with both, the rule is refused
 	if l.Calendar != limit.NoCalendar {
 		windows = append(windows, l.Calendar.String())
@@ -70,7 +72,7 @@ func putUnlessZero[T comparable](fields map[string]any, name string, value T) {
 }
 
 func hasValidNominal(l *limit.CallerLimit) bool {
-	onlyCounts := l.EffectiveAlgorithm() == limit.FixedWindow && l.Limit == limit.MaxLimit
+	onlyCounts := requests.EffectiveAlgorithm(l) == limit.FixedWindow && l.Limit == limit.MaxLimit
 	return onlyCounts && l.NominalLimit > 0 && l.NominalLimit <= limit.MaxLimit
 }
 
@@ -87,7 +89,7 @@ func newCallerRule(tier entity, l *limit.CallerLimit) *CallerRule {
 	return c
 }
 
-func markAsCallers(r *limit.Rule) {
+func markAsCallers(r *algorithm.Rule) {
 	r.Tier = limit.CallerTier
 	if r.Starts == limit.StartsFirstRequest {
 		r.Length = r.Window
@@ -95,7 +97,7 @@ func markAsCallers(r *limit.Rule) {
 }
 
 // Rule returns the limit as verdicts have it.
-func (c *CallerRule) Rule() *limit.Rule { return &c.tier.limits[0] }
+func (c *CallerRule) Rule() *algorithm.Rule { return &c.tier.limits[0] }
 
 // withoutLimit returns the request as the Set of a CallerRule needs it. That Set has only a default tier.
 func withoutLimit(req *limit.Request) limit.Request {

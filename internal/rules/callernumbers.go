@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -14,7 +15,7 @@ func (c *CallerRule) WithNumbers(l limit.CallerLimit) (*CallerRule, error) {
 	d.Spec.Limit = l.Limit
 	d.Spec.Burst = l.Burst
 	d.Spec.Nominal = limit.Nominal{}
-	if like.ProtectsNominal() {
+	if algorithm.ProtectsNominal(like.Spec) {
 		d.Spec.Durability = limit.DurabilityAuto
 	}
 	var err error
@@ -26,7 +27,7 @@ func (c *CallerRule) WithNumbers(l limit.CallerLimit) (*CallerRule, error) {
 
 	name := EntityName{Kind: TierEntity, Name: callerCounters}
 	tier := c.tier
-	tier.limits = []limit.Rule{limitOf(d, name)}
+	tier.limits = []algorithm.Rule{limitOf(d, name)}
 	tier.origin = &origin{counterPrefixes: c.tier.counterPrefixes}
 	if backstop := addressLimitOf(d, name); backstop != nil {
 		backstop.rule.Name += addressSuffix

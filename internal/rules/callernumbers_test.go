@@ -5,13 +5,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 func TestWithNumbersEqualsCompiling(t *testing.T) {
 	type numbers struct{ limit, burst, estimate int64 }
 	all := []numbers{
-		{0, 0, 0}, {0, 3, 0}, {1, 0, 0}, {limit.MaxExact, 0, 0}, {limit.MaxExact + 1, 0, 0}, {100, 100, 0}, {100, 7, 0}, {100, 0, 5},
+		{0, 0, 0}, {0, 3, 0}, {1, 0, 0}, {algorithm.MaxExact, 0, 0}, {algorithm.MaxExact + 1, 0, 0}, {100, 100, 0}, {100, 7, 0}, {100, 0, 5},
 		{200, 0, 5}, {limit.MaxLogLimit + 1, 0, 0}, {limit.MaxLimit, 0, 0}, {limit.MaxLimit + 1, 0, 0}, {-1, 0, 0}, {5, -1, 0}, {5, 0, -1},
 	}
 	for _, l := range []limit.CallerLimit{

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"unique"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 // entity is a compiled tier, client or domain. It is immutable; the zero entity stands for none.
@@ -17,7 +17,7 @@ import (
 // of clients, each further pointer is a cache miss.
 type entity struct {
 	*plan
-	limits  []limit.Rule          // of plan.rules; the zero Rule for an unlimited one
+	limits  []algorithm.Rule      // of plan.rules; the zero Rule for an unlimited one
 	tier    unique.Handle[string] // the tier's own name, or the name of the client's tier, "" for none
 	terms   *terms                // of a client or account; nil if it has none
 	account string                // that a client's key belongs to
@@ -46,7 +46,7 @@ func (e entity) body() []byte { return customer.WithAccount(e.template, e.accoun
 func (e entity) tierName() string { return e.tier.Value() }
 
 // counting yields the rules that count requests, and whether each has on_missing: deny.
-func (e entity) counting(yield func(r *limit.Rule, denyMissing bool) bool) {
+func (e entity) counting(yield func(r *algorithm.Rule, denyMissing bool) bool) {
 	for i, r := range e.rules {
 		if !r.unlimited && !yield(&e.limits[i], r.denyMissing) {
 			return
@@ -180,7 +180,7 @@ func compileEntity(ed *schema.Entity) entity {
 	if ed.Name.Kind == TierEntity {
 		tier = ed.Name.Name
 	}
-	e := entity{plan: compilePlan(ed), limits: make([]limit.Rule, len(ed.Rules)), tier: unique.Make(tier), origin: &origin{template: ed.Template, secret: ed.Secret}}
+	e := entity{plan: compilePlan(ed), limits: make([]algorithm.Rule, len(ed.Rules)), tier: unique.Make(tier), origin: &origin{template: ed.Template, secret: ed.Secret}}
 	e.counterPrefixes, e.byAddress = counterPrefixes(ed.Name, e.rules), addressLimitsOf(ed)
 	e.terms = compileTerms(ed)
 	e.account = ed.Account
@@ -320,8 +320,8 @@ func compileRule(d *schema.Rule) rule {
 	}
 }
 
-// limitOf returns the rule's limit, complete with the fields that limit.NewRule does not set.
-func limitOf(d *schema.Rule, of EntityName) limit.Rule {
+// limitOf returns the rule's limit, complete with the fields that algorithm.NewRule does not set.
+func limitOf(d *schema.Rule, of EntityName) algorithm.Rule {
 	l := *d.Limit
 	l.Name, l.Tier, l.OnFailure, l.Jitter, l.Shadow = d.Name, ruleTier(of), d.OnFailure, d.Jitter, d.Shadow
 	l.PerRequest, l.Estimate = d.PerRequest, d.Estimate

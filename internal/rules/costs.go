@@ -3,16 +3,16 @@ package rules
 import (
 	"fmt"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 // costTable is the compiled form of a rule's costs. It is immutable.
 type costTable struct {
-	paths    route.Tree[limit.Weight]
-	byName   map[string]limit.Weight
-	anyRoute limit.Weight
+	paths    route.Tree[algorithm.Weight]
+	byName   map[string]algorithm.Weight
+	anyRoute algorithm.Weight
 	hasPaths bool     // see selectsPaths
 	key      string   // equal for equal costs
 	patterns []string // as written
@@ -23,8 +23,8 @@ func compileCosts(costs []schema.RouteCost) *costTable {
 	if len(costs) == 0 {
 		return nil
 	}
-	t := &costTable{byName: map[string]limit.Weight{}}
-	weights := make(map[string]limit.Weight, len(costs))
+	t := &costTable{byName: map[string]algorithm.Weight{}}
+	weights := make(map[string]algorithm.Weight, len(costs))
 	for _, c := range costs {
 		weights[c.Text] = c.Weight
 		t.patterns = append(t.patterns, c.Text)
@@ -51,9 +51,9 @@ func (r *rule) costsKey() string {
 }
 
 // weightOf returns the cost of the most specific pattern that matches the route's current reading, or 0.
-func (t *costTable) weightOf(rt *route.Route) (weight limit.Weight) {
+func (t *costTable) weightOf(rt *route.Route) (weight algorithm.Weight) {
 	if rt.HTTP {
-		t.paths.Match(rt, func(weights []limit.Weight) bool {
+		t.paths.Match(rt, func(weights []algorithm.Weight) bool {
 			for _, w := range weights { // several if patterns differ only in case, and case is ignored
 				weight = max(weight, w)
 			}

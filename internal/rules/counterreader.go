@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -17,18 +18,18 @@ import (
 // safe for concurrent use.
 type CounterReader struct {
 	set        *Set
-	keysByHash map[string]string        // of the clients that the rules name
-	sharers    map[string][]*limit.Rule // the tiers' rules with `counter`, by the prefix of their counters
-	contested  map[string]bool          // the prefixes whose rules differ between tiers
+	keysByHash map[string]string            // of the clients that the rules name
+	sharers    map[string][]*algorithm.Rule // the tiers' rules with `counter`, by the prefix of their counters
+	contested  map[string]bool              // the prefixes whose rules differ between tiers
 	matches    Matches
 }
 
 // CounterReader returns a reader for the Set. If names are hashed, it visits every client and every block.
 func (s *Set) CounterReader() *CounterReader {
-	r := &CounterReader{set: s, keysByHash: map[string]string{}, sharers: map[string][]*limit.Rule{}, contested: map[string]bool{}}
+	r := &CounterReader{set: s, keysByHash: map[string]string{}, sharers: map[string][]*algorithm.Rule{}, contested: map[string]bool{}}
 	for _, tier := range s.tierNames {
 		for shared, rule := range s.tiers[tier].sharedRules {
-			differs := func(other *limit.Rule) bool { return other.Tier != rule.Tier && other.ID() != rule.ID() }
+			differs := func(other *algorithm.Rule) bool { return other.Tier != rule.Tier && other.ID() != rule.ID() }
 			r.contested[shared.prefix] = r.contested[shared.prefix] || slices.ContainsFunc(r.sharers[shared.prefix], differs)
 			r.sharers[shared.prefix] = append(r.sharers[shared.prefix], rule)
 		}
@@ -80,7 +81,7 @@ type counterParts struct {
 
 // Read describes a counter that was last charged under the rule stored. It returns false if no rule counts
 // under this name any more, or if the counter is not that of a rule or a caller's limit.
-func (r *CounterReader) Read(name []byte, stored *limit.Rule) (Counted, bool) {
+func (r *CounterReader) Read(name []byte, stored *algorithm.Rule) (Counted, bool) {
 	c, parts, ok := parseCounter(name)
 	if !ok {
 		return Counted{}, false
@@ -142,7 +143,7 @@ func (c *Counted) IsBackstop() bool { return c.Others[addressProperty.Label] != 
 
 // currentRule returns the rule that charges a counter now, with the overrides, the raises and the billing day of its
 // client, or nil.
-func (r *CounterReader) currentRule(counter []byte, parts *counterParts, stored *limit.Rule) *limit.Rule {
+func (r *CounterReader) currentRule(counter []byte, parts *counterParts, stored *algorithm.Rule) *algorithm.Rule {
 	if rule := r.namedRule(counter, parts, stored); rule != nil {
 		return rule
 	}
@@ -157,7 +158,7 @@ func (r *CounterReader) currentRule(counter []byte, parts *counterParts, stored 
 }
 
 // namedRule is currentRule for a counter that is named after an existing rule or `counter`.
-func (r *CounterReader) namedRule(counter []byte, parts *counterParts, stored *limit.Rule) *limit.Rule {
+func (r *CounterReader) namedRule(counter []byte, parts *counterParts, stored *algorithm.Rule) *algorithm.Rule {
 	if parts.of == (EntityName{Kind: TierEntity, Name: sharedTier}) {
 		return r.sharingRule(counter, parts.prefix, stored)
 	}
@@ -183,9 +184,9 @@ func (r *CounterReader) namedRule(counter []byte, parts *counterParts, stored *l
 
 // sharingRule chooses among the rules that share a counter by their field `counter`. The name does not
 // tell which of them applies. Unless the client's entry does, it is the one most like the rule of the last charge.
-func (r *CounterReader) sharingRule(counter, prefix []byte, stored *limit.Rule) *limit.Rule {
+func (r *CounterReader) sharingRule(counter, prefix []byte, stored *algorithm.Rule) *algorithm.Rule {
 	entry := r.set.entryOfCounter(counter, r.keysByHash)
-	var candidates []*limit.Rule
+	var candidates []*algorithm.Rule
 	if entry.exists() {
 		for shared, own := range entry.sharedRules {
 			if bytes.Equal(prefix, []byte(shared.prefix)) {
@@ -204,18 +205,18 @@ func (r *CounterReader) sharingRule(counter, prefix []byte, stored *limit.Rule) 
 	for i, rule := range candidates {
 		candidates[i] = r.set.raisedVersion(counter, rule, r.keysByHash)
 	}
-	distance := func(rule *limit.Rule) int64 { return max(rule.Limit-stored.Limit, stored.Limit-rule.Limit) }
-	return slices.MinFunc(candidates, func(a, b *limit.Rule) int { return cmp.Compare(distance(a), distance(b)) })
+	distance := func(rule *algorithm.Rule) int64 { return max(rule.Limit-stored.Limit, stored.Limit-rule.Limit) }
+	return slices.MinFunc(candidates, func(a, b *algorithm.Rule) int { return cmp.Compare(distance(a), distance(b)) })
 }
 
 // rulesOfEntrysTier returns those of the rules that are in the entry's tier, or else in the default tier. It
 // returns all if there are none, or if the entry has no tier, because requests can then name any tier.
-func rulesOfEntrysTier(all []*limit.Rule, entry entity) []*limit.Rule {
+func rulesOfEntrysTier(all []*algorithm.Rule, entry entity) []*algorithm.Rule {
 	if !entry.exists() || entry.tierName() == "" {
 		return all
 	}
 	for _, tier := range []string{entry.tierName(), DefaultTier} {
-		inTier := slices.DeleteFunc(slices.Clone(all), func(rule *limit.Rule) bool { return rule.Tier != tier })
+		inTier := slices.DeleteFunc(slices.Clone(all), func(rule *algorithm.Rule) bool { return rule.Tier != tier })
 		if len(inTier) > 0 {
 			return inTier
 		}

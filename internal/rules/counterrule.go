@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -12,7 +13,7 @@ import (
 // name, so it does not find a client's own rule if only the address of a request connects the client with its entry.
 // Nor does it find a rule with `counter`, because the name does not tell which of several rules applies.
 // idsByHash is a result of [Set.IDsByHash], which may come from an earlier Set.
-func (s *Set) GlobalRuleOf(counter []byte, idsByHash map[string]string) *limit.Rule {
+func (s *Set) GlobalRuleOf(counter []byte, idsByHash map[string]string) *algorithm.Rule {
 	of, rest, ok := cutEntity(counter)
 	if !ok {
 		return nil
@@ -39,7 +40,7 @@ func (s *Set) GlobalRuleOf(counter []byte, idsByHash map[string]string) *limit.R
 
 // GlobalRuleWithID returns the rule with scope: global that has this ID and may charge this counter, or nil.
 // idsByHash is as for [Set.GlobalRuleOf].
-func (s *Set) GlobalRuleWithID(counter []byte, id limit.RuleID, idsByHash map[string]string) *limit.Rule {
+func (s *Set) GlobalRuleWithID(counter []byte, id algorithm.RuleID, idsByHash map[string]string) *algorithm.Rule {
 	if rule := s.globalRuleNamedIn(counter, id, idsByHash); rule != nil {
 		return rule
 	}
@@ -52,7 +53,7 @@ func (s *Set) GlobalRuleWithID(counter []byte, id limit.RuleID, idsByHash map[st
 }
 
 // globalRuleNamedIn is GlobalRuleWithID for a counter that is named after an existing rule or `counter`.
-func (s *Set) globalRuleNamedIn(counter []byte, id limit.RuleID, idsByHash map[string]string) *limit.Rule {
+func (s *Set) globalRuleNamedIn(counter []byte, id algorithm.RuleID, idsByHash map[string]string) *algorithm.Rule {
 	name, err := DescribeCounter(counter)
 	if err != nil || name.ByAddress {
 		return nil
@@ -82,7 +83,7 @@ func (s *Set) globalRuleNamedIn(counter []byte, id limit.RuleID, idsByHash map[s
 // under the rule with this ID, or nil. earlier has Sets that s has replaced. They tell which of several
 // rules with the same `counter` had the ID. If several rules may have had it, the result is the rule that
 // still has it, or else the highest limit. idsByHash is as for [Set.GlobalRuleOf].
-func (s *Set) GlobalRuleAfter(earlier []*Set, counter []byte, id limit.RuleID, idsByHash map[string]string) *limit.Rule {
+func (s *Set) GlobalRuleAfter(earlier []*Set, counter []byte, id algorithm.RuleID, idsByHash map[string]string) *algorithm.Rule {
 	unchanged := s.GlobalRuleWithID(counter, id, idsByHash)
 	entry := s.entryOfCounter(counter, idsByHash)
 	if unchanged != nil && !entry.exists() {
@@ -93,11 +94,11 @@ func (s *Set) GlobalRuleAfter(earlier []*Set, counter []byte, id limit.RuleID, i
 		return unchanged
 	}
 	all := s.rulesSharing(name, entry)
-	for _, candidates := range [][]*limit.Rule{rulesForEntry(all, entry), all} {
-		if i := slices.IndexFunc(candidates, func(r *limit.Rule) bool { return r.ID() == id }); i >= 0 {
+	for _, candidates := range [][]*algorithm.Rule{rulesForEntry(all, entry), all} {
+		if i := slices.IndexFunc(candidates, func(r *algorithm.Rule) bool { return r.ID() == id }); i >= 0 {
 			return candidates[i]
 		}
-		var changed []*limit.Rule
+		var changed []*algorithm.Rule
 		for _, r := range candidates {
 			hadID := func(old *Set) bool { return old.hasRuleWithID(r, id, old.entryOfCounter(counter, idsByHash)) }
 			if slices.ContainsFunc(earlier, hadID) {
@@ -137,7 +138,7 @@ func (s *Set) entryOfCounter(counter []byte, idsByHash map[string]string) entity
 
 // rulesSharing returns the rules with this `counter` of a client's entry, and the client's versions of such
 // rules of all tiers. The entry need not exist.
-func (s *Set) rulesSharing(name string, entry entity) (sharing []*limit.Rule) {
+func (s *Set) rulesSharing(name string, entry entity) (sharing []*algorithm.Rule) {
 	for _, tier := range s.tierNames {
 		for shared, r := range s.tiers[tier].sharedRules {
 			if shared.name != name {
@@ -162,18 +163,18 @@ func (s *Set) rulesSharing(name string, entry entity) (sharing []*limit.Rule) {
 
 // rulesForEntry returns the rules that can apply to a client whose requests name no tier. It returns
 // nil if the client has no entry with a tier, because its requests can then name any tier.
-func rulesForEntry(all []*limit.Rule, entry entity) []*limit.Rule {
+func rulesForEntry(all []*algorithm.Rule, entry entity) []*algorithm.Rule {
 	if !entry.exists() || entry.tierName() == "" {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(r *limit.Rule) bool {
+	return slices.DeleteFunc(slices.Clone(all), func(r *algorithm.Rule) bool {
 		return r.Tier != "" && r.Tier != entry.tierName() && r.Tier != DefaultTier
 	})
 }
 
 // hasRuleWithID reports whether the rule that has the tier and the name of later has this ID for a client.
 // The client's entry need not exist.
-func (s *Set) hasRuleWithID(later *limit.Rule, id limit.RuleID, entry entity) bool {
+func (s *Set) hasRuleWithID(later *algorithm.Rule, id algorithm.RuleID, entry entity) bool {
 	e := entry
 	if later.Tier != "" {
 		e = s.tiers[later.Tier]
@@ -193,7 +194,7 @@ func (s *Set) hasRuleWithID(later *limit.Rule, id limit.RuleID, entry entity) bo
 
 // highestGlobal returns the rule with the largest capacity. It returns nil unless all rules are global and
 // have the same windows.
-func highestGlobal(candidates []*limit.Rule) (highest *limit.Rule) {
+func highestGlobal(candidates []*algorithm.Rule) (highest *algorithm.Rule) {
 	for _, r := range candidates {
 		if r.Scope != limit.ScopeGlobal || !schema.SameWindows(r, candidates[0]) {
 			return nil
@@ -262,7 +263,7 @@ func (s *Set) IDsByHash() map[string]string {
 	if s.namer == nil {
 		return nil
 	}
-	isGlobal := func(r limit.Rule) bool { return r.Scope == limit.ScopeGlobal }
+	isGlobal := func(r algorithm.Rule) bool { return r.Scope == limit.ScopeGlobal }
 	ids := map[string]string{}
 	for id, e := range s.clients.all {
 		needed := e.hasTerms || s.sharing && e.tierName() != "" || slices.ContainsFunc(e.limits, isGlobal)

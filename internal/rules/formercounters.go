@@ -8,7 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -217,7 +219,7 @@ const spreadTime = time.Minute
 
 // longestLifetime returns how long a charge or a block can affect the verdicts of a rule, including the
 // versions that overrides make of it. It visits every client if any has overrides.
-func (s *Set) longestLifetime(r *limit.Rule) time.Duration {
+func (s *Set) longestLifetime(r *algorithm.Rule) time.Duration {
 	longest := lifetime(r)
 	if block := r.Block(); block != nil {
 		longest = max(longest, block.Window)
@@ -234,11 +236,11 @@ func (s *Set) longestLifetime(r *limit.Rule) time.Duration {
 }
 
 // lifetime returns how long a charge can affect the rule's verdicts.
-func lifetime(r *limit.Rule) time.Duration {
+func lifetime(r *algorithm.Rule) time.Duration {
 	const longestDay = 25 * time.Hour
 	switch {
 	case r.Algorithm == limit.Concurrency:
-		return limit.MaxHoldTTL
+		return requests.MaxHoldTTL
 	case r.Calendar == limit.CalendarDay:
 		return longestDay
 	case r.Calendar == limit.CalendarMonth:

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"iter"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -12,14 +13,14 @@ import (
 // The hashes are the same on all nodes and in all versions.
 type GlobalLimit struct {
 	Of   EntityName // the tier or client that has the rule
-	Rule *limit.Rule
+	Rule *algorithm.Rule
 	// Key is a hash of Of and the rule's name. The keys of tiers are smaller than the keys of clients.
 	Key uint64
 	// Digest is a hash of Of, the rule's name and its Spec.
 	Digest uint64
 }
 
-func newGlobalLimit(of EntityName, rule *limit.Rule) GlobalLimit {
+func newGlobalLimit(of EntityName, rule *algorithm.Rule) GlobalLimit {
 	text := make([]byte, 0, 128)
 	text = appendPart(text, string(of.Kind))
 	text = appendPart(text, of.Name)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -27,7 +28,7 @@ func TestRulesThatHold(t *testing.T) {
 	}
 	for i, w := range m.Winners { // the limits by address hold as their rules do
 		kind, cost := w.Rule.Reservation(&req)
-		if kind != []limit.HoldKind{limit.Exact, limit.Guess, limit.NoHold}[i%3] || cost != []int64{1, 2000, 1}[i%3] {
+		if kind != []algorithm.HoldKind{algorithm.Exact, algorithm.Guess, algorithm.NoHold}[i%3] || cost != []int64{1, 2000, 1}[i%3] {
 			t.Errorf("%s: %v, %d", w.Rule.Name, kind, cost)
 		}
 	}

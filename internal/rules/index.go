@@ -3,6 +3,7 @@ package rules
 import (
 	"iter"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -10,8 +11,8 @@ import (
 // index answers questions about a Set that would otherwise need a visit to every client. It is
 // updated with each entity that is added or removed.
 type index struct {
-	own    cowmap.Map[ruleKind, shared[limit.RuleID, *limit.Rule]]
-	global shared[globalKey, *limit.Rule]
+	own    cowmap.Map[ruleKind, shared[algorithm.RuleID, *algorithm.Rule]]
+	global shared[globalKey, *algorithm.Rule]
 	terms  termIndex
 
 	countingByAccount int // how many tiers and clients have a rule that counts by account
@@ -28,14 +29,14 @@ type ruleKind struct {
 	shadow, perRequest, estimates, leases, denyMissing bool
 }
 
-func kindOf(r *limit.Rule, denyMissing bool) ruleKind {
+func kindOf(r *algorithm.Rule, denyMissing bool) ruleKind {
 	return ruleKind{r.Name, r.Shadow, r.PerRequest, r.Estimate > 0, r.LeaseTick() > 0, denyMissing}
 }
 
 // globalKey is a rule with scope: global, as another region names it.
 type globalKey struct {
 	tier, name string
-	id         limit.RuleID
+	id         algorithm.RuleID
 }
 
 func (x *index) add(edit *cowmap.Edit, name EntityName, e entity) {
@@ -115,7 +116,7 @@ func (s *Set) Clients(tier string) int { return s.clients.table.InTier(tier) }
 func (s *Set) ClientsOf(tier string) iter.Seq[string] { return s.clients.inTier(tier) }
 
 // GlobalRule returns the rule with scope: global that has this Tier, Name and ID, or nil.
-func (s *Set) GlobalRule(tier, name string, id limit.RuleID) *limit.Rule {
+func (s *Set) GlobalRule(tier, name string, id algorithm.RuleID) *algorithm.Rule {
 	return s.index.global.Get(globalKey{tier, name, id}).value
 }
 
@@ -131,13 +132,13 @@ const (
 // SampleRules is like Rules, but yields only a sample of the clients' own rules, so its cost does not
 // depend on the number of clients. The sample includes each rule name, up to 1,000 names. The second
 // value reports whether the rule has on_missing: deny.
-func (s *Set) SampleRules() iter.Seq2[*limit.Rule, bool] {
-	return func(yield func(*limit.Rule, bool) bool) {
+func (s *Set) SampleRules() iter.Seq2[*algorithm.Rule, bool] {
+	return func(yield func(*algorithm.Rule, bool) bool) {
 		_ = s.rulesOfKind(TierEntity, yield) && s.index.sample(yield) && s.rulesOfKind(DomainEntity, yield)
 	}
 }
 
-func (s *Set) rulesOfKind(kind EntityKind, yield func(*limit.Rule, bool) bool) bool {
+func (s *Set) rulesOfKind(kind EntityKind, yield func(*algorithm.Rule, bool) bool) bool {
 	for _, e := range s.entities(kind) {
 		for r, denyMissing := range e.counting {
 			if !yield(r, denyMissing) {
@@ -148,7 +149,7 @@ func (s *Set) rulesOfKind(kind EntityKind, yield func(*limit.Rule, bool) bool) b
 	return true
 }
 
-func (x *index) sample(yield func(*limit.Rule, bool) bool) bool {
+func (x *index) sample(yield func(*algorithm.Rule, bool) bool) bool {
 	kinds := 0
 	for kind, rules := range x.own.All() {
 		taken := 0

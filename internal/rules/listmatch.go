@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -17,21 +18,21 @@ type Listing struct {
 }
 
 // blockedRule is the rule that verdicts, headers and metrics name for a blocked request. It has no counters.
-var blockedRule = func() *limit.Rule {
-	r, _ := limit.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Window: time.Second}) // the Spec is valid
+var blockedRule = func() *algorithm.Rule {
+	r, _ := algorithm.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Window: time.Second}) // the Spec is valid
 	r.Name = string(BlockedEntity)
 	return r
 }()
 
 // IsBlockedRule reports whether r is the rule that the verdict of a blocked request names.
-func IsBlockedRule(r *limit.Rule) bool { return r == blockedRule }
+func IsBlockedRule(r *algorithm.Rule) bool { return r == blockedRule }
 
 // Verdict returns the answer to a request that is blocked or exempt.
 func (l *Listing) Verdict(now time.Time) limit.Verdict {
 	if l.Kind != BlockedEntity {
 		return limit.Verdict{Allowed: true}
 	}
-	v := limit.Verdict{Rule: blockedRule, Reason: limit.Blocked}
+	v := limit.Verdict{Rule: blockedRule.Public(), Reason: limit.Blocked}
 	if !l.Entry.Until.IsZero() {
 		v.RetryAfter = min(l.Entry.Until.Sub(now), limit.MaxWindow)
 		v.ResetAfter = v.RetryAfter

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -58,7 +59,7 @@ func TestExplicitIPv6PrefixIsExact(t *testing.T) {
 		blocked, exempt := parseList(t, BlockedEntity, ListEntry{IP: ip}), parseList(t, ExemptEntity, ListEntry{IP: ip})
 		for addr, want := range map[string]EntityKind{"2001:db8::10": "blocked,exempt", "2001:db8::999": ",", "2001:db8::": "blocked,"} {
 			req := limit.Request{Key: "ip:2001:db8::", IP: netip.MustParseAddr(addr)}
-			req.MaskIP(prefix)
+			requests.MaskIP(&req, prefix)
 			if got := blocked.Listing(&req, listNow).Kind + "," + exempt.Listing(&req, listNow).Kind; got != want {
 				t.Errorf("%s in %s: got %q, want %q", addr, ip, got, want)
 			}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"unique"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -11,7 +12,7 @@ import (
 // Winner is one limit that the request has to pass.
 type Winner struct {
 	// Rule is the limit, with Name, Tier, OnFailure, Jitter and Shadow set.
-	Rule *limit.Rule
+	Rule *algorithm.Rule
 	// Missing, if not empty, names a property that the request lacks. The rule has on_missing: deny,
 	// so the request must be denied.
 	Missing string
@@ -24,7 +25,7 @@ type Winner struct {
 	// rule's `counter` changed; see [Namer.SetFormerKeys] and [FormerCounter].
 	Former bool
 	// Weight is the cost of the request's route under the rule's `costs`.
-	Weight limit.Weight
+	Weight algorithm.Weight
 
 	ofAccount bool
 	byAddress *addressLimit // the address's own limit beside the rule; nil: none

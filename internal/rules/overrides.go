@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // applyOverrideIn returns a copy of a tier's rule with the override's fields. The error is a *[limit.SpecError].
-func applyOverrideIn(o *schema.Override, tier entity, r *rule) (*limit.Rule, error) {
+func applyOverrideIn(o *schema.Override, tier entity, r *rule) (*algorithm.Rule, error) {
 	base := &tier.limits[r.index]
 	changed, err := applyOverride(o, base)
 	if err != nil {
@@ -27,7 +28,7 @@ func applyOverrideIn(o *schema.Override, tier entity, r *rule) (*limit.Rule, err
 }
 
 // applyOverride returns a copy of the rule with the override's fields. The error is a *[limit.SpecError].
-func applyOverride(o *schema.Override, base *limit.Rule) (*limit.Rule, error) {
+func applyOverride(o *schema.Override, base *algorithm.Rule) (*algorithm.Rule, error) {
 	if err := checkOverride(o, base); err != nil {
 		return nil, err
 	}
@@ -60,7 +61,7 @@ func applyOverride(o *schema.Override, base *limit.Rule) (*limit.Rule, error) {
 }
 
 // copyBlockFor gives a client's version of a rule the block_for of the rule.
-func copyBlockFor(version, base *limit.Rule) error {
+func copyBlockFor(version, base *algorithm.Rule) error {
 	if base.Block() == nil {
 		return nil
 	}
@@ -68,7 +69,7 @@ func copyBlockFor(version, base *limit.Rule) error {
 }
 
 // checkOverride refuses the fields that have no meaning for the rule and that a Spec would not notice.
-func checkOverride(o *schema.Override, base *limit.Rule) *limit.SpecError {
+func checkOverride(o *schema.Override, base *algorithm.Rule) *limit.SpecError {
 	switch {
 	case o.Burst != nil && base.Algorithm != limit.TokenBucket && base.Algorithm != limit.LeakyBucket:
 		return &limit.SpecError{Field: "burst", Problem: "applies only to token_bucket and leaky_bucket; remove it"}
@@ -83,7 +84,7 @@ func checkOverride(o *schema.Override, base *limit.Rule) *limit.SpecError {
 }
 
 // onBillingDay returns the rule with months that start on the day. It returns other rules unchanged.
-func onBillingDay(r *limit.Rule, day uint8) *limit.Rule {
+func onBillingDay(r *algorithm.Rule, day uint8) *algorithm.Rule {
 	if day <= 1 || r.Calendar != limit.CalendarMonth {
 		return r
 	}

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -199,7 +200,7 @@ func TestLawARaiseOnlyRaises(t *testing.T) {
 			t.Fatalf("a limit of %d counts by %v", want, raised.Algorithm)
 		}
 		now := raiseEnd.Add(-time.Minute).UnixNano()
-		used, _ := base.Take(limit.State{}, now, base.Capacity())
+		used, _ := base.Take(algorithm.State{}, now, base.Capacity())
 		v := raised.Peek(raised.Carry(base, used, now), now, 1)
 		if v.Allowed != (raisedTo > own.Limit) || v.Remaining != raised.Capacity()-base.Capacity() {
 			t.Fatalf("after %+v became %+v: %+v", base.Spec, raised.Spec, v)
@@ -209,11 +210,11 @@ func TestLawARaiseOnlyRaises(t *testing.T) {
 
 // A customer who stays within the lower limit is never denied, during the raise or after it.
 func TestARaiseOfAnExactLimitDeniesNothingNew(t *testing.T) {
-	own := limit.CallerLimit{Name: "sms", Algorithm: limit.SlidingWindowCounter, Exact: true, Limit: limit.MaxExact, Window: time.Hour}
+	own := limit.CallerLimit{Name: "sms", Algorithm: limit.SlidingWindowCounter, Exact: true, Limit: algorithm.MaxExact, Window: time.Hour}
 	req := limit.Request{Key: "a", Limit: &own}
 	base := winnersOf(t, new(Set), req)[0].Rule
 	raised := winnersOf(t, withRaise(t, new(Set), "client=a&rule=sms", `"limit":21`), req)[0].Rule
-	used, _ := raised.Take(limit.State{}, raiseEnd.Add(-time.Hour).UnixNano(), own.Limit)
+	used, _ := raised.Take(algorithm.State{}, raiseEnd.Add(-time.Hour).UnixNano(), own.Limit)
 	now := raiseEnd.Add(time.Second).UnixNano()
 	if v := raised.Peek(used, now, own.Limit); !v.Allowed {
 		t.Errorf("during the raise: %+v", v)

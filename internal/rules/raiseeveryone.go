@@ -3,6 +3,7 @@ package rules
 import (
 	"fmt"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -22,7 +23,7 @@ func backstopRaise(r Raise) *raise {
 
 // raiseForEveryone returns the rule of a counter with the raise for everyone, if the counter has one that has not ended.
 // apply applies the raise. The Set must have raises.
-func (s *Set) raiseForEveryone(counter []byte, rule *limit.Rule, apply func(*raise, *limit.Rule) *limit.Rule) *limit.Rule {
+func (s *Set) raiseForEveryone(counter []byte, rule *algorithm.Rule, apply func(*raise, *algorithm.Rule) *algorithm.Rule) *algorithm.Rule {
 	tier, rest := nextPart(counter)
 	name, _ := nextPart(rest)
 	r := s.raises.forEveryone[string(name)]

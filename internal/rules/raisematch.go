@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
@@ -116,7 +117,7 @@ func (s *Set) applyRaises(q *search, hashed []byte) {
 }
 
 // raise returns the rule with all raises that apply to the counter and have not ended. apply applies one of them.
-func (s *Set) raise(found *customerRaises, counter []byte, rule *limit.Rule, apply func(*raise, *limit.Rule) *limit.Rule) *limit.Rule {
+func (s *Set) raise(found *customerRaises, counter []byte, rule *algorithm.Rule, apply func(*raise, *algorithm.Rule) *algorithm.Rule) *algorithm.Rule {
 	head := headOf(counter)
 	applyAll := func(list []*raise, subject subjects) {
 		for _, r := range list {
@@ -149,7 +150,7 @@ func (s *Set) raisesOfCounter(counter []byte, keysByHash map[string]string) cust
 
 // RaisedRule returns a rule with the raises that apply to a counter. It returns the rule itself if no
 // raise is higher.
-func (s *Set) RaisedRule(counter []byte, rule *limit.Rule) *limit.Rule {
+func (s *Set) RaisedRule(counter []byte, rule *algorithm.Rule) *algorithm.Rule {
 	if s.raises == nil {
 		return rule
 	}
@@ -160,7 +161,7 @@ func (s *Set) RaisedRule(counter []byte, rule *limit.Rule) *limit.Rule {
 
 // raisedVersion is RaisedRule for a rule of the Set, or a customer's version of one. It returns the same pointer as
 // Match does.
-func (s *Set) raisedVersion(counter []byte, rule *limit.Rule, keysByHash map[string]string) *limit.Rule {
+func (s *Set) raisedVersion(counter []byte, rule *algorithm.Rule, keysByHash map[string]string) *algorithm.Rule {
 	if s.raises == nil {
 		return rule
 	}
@@ -170,7 +171,7 @@ func (s *Set) raisedVersion(counter []byte, rule *limit.Rule, keysByHash map[str
 
 // RaisedDescriptorRule returns the rule of an Envoy descriptor with the raises of one of its values. It returns the
 // rule itself if no raise is higher.
-func (s *Set) RaisedDescriptorRule(rule *limit.Rule, value string) *limit.Rule {
+func (s *Set) RaisedDescriptorRule(rule *algorithm.Rule, value string) *algorithm.Rule {
 	if s.raises == nil {
 		return rule
 	}

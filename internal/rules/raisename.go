@@ -4,6 +4,7 @@ import (
 	"iter"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -29,8 +30,8 @@ func (s *Set) shortRuleName(r Raise) string {
 }
 
 // rulesAround yields the own rules of a raise's customer, and the rules of all tiers and domains.
-func (s *Set) rulesAround(r Raise) iter.Seq[*limit.Rule] {
-	return func(yield func(*limit.Rule) bool) {
+func (s *Set) rulesAround(r Raise) iter.Seq[*algorithm.Rule] {
+	return func(yield func(*algorithm.Rule) bool) {
 		customer, _ := s.planOf(newRaise(r))
 		if customer.exists() {
 			for rule := range customer.counting {

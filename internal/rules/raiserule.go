@@ -5,12 +5,13 @@ import (
 	"math/big"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // versionOf is like compile, but only the first call for a rule allocates.
-func (r *raise) versionOf(base *limit.Rule) *limit.Rule {
+func (r *raise) versionOf(base *algorithm.Rule) *algorithm.Rule {
 	if known := r.find(base); known != nil {
 		return known
 	}
@@ -18,7 +19,7 @@ func (r *raise) versionOf(base *limit.Rule) *limit.Rule {
 }
 
 // compile returns a rule with the raise, or the rule itself if the raise is not higher.
-func (r *raise) compile(base *limit.Rule) *limit.Rule {
+func (r *raise) compile(base *algorithm.Rule) *algorithm.Rule {
 	if base.Scope == limit.ScopeGlobal { // regions lend each other quota only under equal rules, and each has its own raises
 		return base
 	}
@@ -44,12 +45,12 @@ func (r *raise) compile(base *limit.Rule) *limit.Rule {
 }
 
 // highestLimit returns the highest limit that a rule can have.
-func highestLimit(algorithm limit.Algorithm, tier string) int64 {
+func highestLimit(alg limit.Algorithm, tier string) int64 {
 	switch {
-	case algorithm == limit.SlidingWindowLog:
+	case alg == limit.SlidingWindowLog:
 		return limit.MaxLogLimit
-	case algorithm == limit.Concurrency:
-		return limit.MaxConcurrency
+	case alg == limit.Concurrency:
+		return algorithm.MaxConcurrency
 	case strings.HasPrefix(tier, descriptor.TierPrefix): // Envoy's protocol has 32 bits for it
 		return math.MaxUint32
 	}
@@ -58,7 +59,7 @@ func highestLimit(algorithm limit.Algorithm, tier string) int64 {
 
 // raisedBurst returns the Burst of a bucket whose limit is raised to newLimit. Unless the raise has a burst, the
 // bucket grows in proportion. With its old size, an empty bucket would stay empty after the raise.
-func raisedBurst(base *limit.Rule, newLimit, burst int64) int64 {
+func raisedBurst(base *algorithm.Rule, newLimit, burst int64) int64 {
 	size := base.Burst
 	if base.Algorithm == limit.TokenBucket {
 		size = base.Capacity()
@@ -77,8 +78,8 @@ func raisedBurst(base *limit.Rule, newLimit, burst int64) int64 {
 
 // A RaisedLimit is a limit of the rules that a raise applies to.
 type RaisedLimit struct {
-	Base   *limit.Rule // with the customer's overrides
-	Raised *limit.Rule // Base itself if the raise is not higher, or if the rule is global
+	Base   *algorithm.Rule // with the customer's overrides
+	Raised *algorithm.Rule // Base itself if the raise is not higher, or if the rule is global
 }
 
 // LimitsRaisedBy returns the limits of the rules that a raise applies to. If the rules give the customer a tier, only

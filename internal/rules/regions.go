@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -28,7 +29,7 @@ func Weights(regions []Region) map[string]int64 {
 }
 
 // PartOf returns a region's share of a global rule, given the weights of all regions.
-func PartOf(rule *limit.Rule, region string, weights map[string]int64) limit.Part {
+func PartOf(rule *algorithm.Rule, region string, weights map[string]int64) limit.Part {
 	var before, total int64
 	for name, weight := range weights {
 		if total += weight; name < region {

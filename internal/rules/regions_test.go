@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -31,7 +32,7 @@ func TestRegionsInAFile(t *testing.T) {
 	}
 	for rule := range travelled.Rules() {
 		if part := PartOf(rule, "eu", Weights(travelled.Regions())); part != (limit.Part{Limit: 400, Capacity: 400}) || rule.Scope != limit.ScopeGlobal {
-			t.Errorf("%+v of %s", part, rule.Encode())
+			t.Errorf("%+v of %s", part, algorithm.EncodeSpec(rule.Spec))
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
@@ -74,10 +75,10 @@ func checkRendered(t failer, s *Set) {
 	}
 	var a, b strings.Builder
 	for r := range s.Rules() {
-		a.WriteString(r.Tier + "/" + r.Name + " " + string(r.Encode()) + "\n")
+		a.WriteString(r.Tier + "/" + r.Name + " " + string(algorithm.EncodeSpec(r.Spec)) + "\n")
 	}
 	for r := range again.Rules() {
-		b.WriteString(r.Tier + "/" + r.Name + " " + string(r.Encode()) + "\n")
+		b.WriteString(r.Tier + "/" + r.Name + " " + string(algorithm.EncodeSpec(r.Spec)) + "\n")
 	}
 	if sorted(a.String()) != sorted(b.String()) {
 		t.Fatalf("read back the rules are\n%s\nwere\n%s", b.String(), a.String())

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"unique"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
@@ -280,8 +281,8 @@ func (s *Set) Entity(n EntityName) (body []byte, ok bool) {
 
 // Rules yields all rules that count requests, which excludes unlimited rules. They are in the order of
 // Entities, and then in file order.
-func (s *Set) Rules() iter.Seq[*limit.Rule] {
-	return func(yield func(*limit.Rule) bool) {
+func (s *Set) Rules() iter.Seq[*algorithm.Rule] {
+	return func(yield func(*algorithm.Rule) bool) {
 		for _, e := range s.entities(TierEntity, ClientEntity, DomainEntity) {
 			for r := range e.counting {
 				if !yield(r) {
@@ -293,14 +294,14 @@ func (s *Set) Rules() iter.Seq[*limit.Rule] {
 }
 
 // RulesOf is like Rules, but yields only the rules of one entity.
-func (s *Set) RulesOf(name EntityName) iter.Seq[*limit.Rule] {
-	return func(yield func(*limit.Rule) bool) {
+func (s *Set) RulesOf(name EntityName) iter.Seq[*algorithm.Rule] {
+	return func(yield func(*algorithm.Rule) bool) {
 		if name.Kind.IsList() {
 			return
 		}
 		e := s.get(name)
 		if e.exists() {
-			e.counting(func(r *limit.Rule, _ bool) bool { return yield(r) })
+			e.counting(func(r *algorithm.Rule, _ bool) bool { return yield(r) })
 		}
 	}
 }

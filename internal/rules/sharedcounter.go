@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 // A rule with `counter: NAME` has sharedTier in place of its tier or client in the names of its
@@ -83,7 +83,7 @@ func indexOfCounter(winners []Winner, counter []byte) int {
 }
 
 // sharedRules yields the entity's rules that have `counter`.
-func (e entity) sharedRules(yield func(*sharedCounter, *limit.Rule) bool) {
+func (e entity) sharedRules(yield func(*sharedCounter, *algorithm.Rule) bool) {
 	for i, r := range e.rules {
 		if r.shared != nil && !yield(r.shared, &e.limits[i]) {
 			return

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -34,7 +35,7 @@ type versionCache struct {
 }
 
 // ruleVersion is a client's version of a tier's rule. It is the rule itself if the terms do not change it.
-type ruleVersion struct{ base, rule *limit.Rule }
+type ruleVersion struct{ base, rule *algorithm.Rule }
 
 // maxVersions bounds the versions that one client's terms remember.
 const maxVersions = 128
@@ -78,7 +79,7 @@ func (s *Set) applyTerms(t *terms, winners []Winner) {
 }
 
 // versionOf returns a client's version of a tier's rule. Only the first call for a rule allocates.
-func (s *Set) versionOf(t *terms, base *limit.Rule) *limit.Rule {
+func (s *Set) versionOf(t *terms, base *algorithm.Rule) *algorithm.Rule {
 	if known := t.find(base); known != nil {
 		return known
 	}
@@ -91,7 +92,7 @@ func (s *Set) versionOf(t *terms, base *limit.Rule) *limit.Rule {
 }
 
 // compile applies the terms to a tier's rule. It ignores an override that no longer fits the rule.
-func (t *terms) compile(tier entity, r *rule) *limit.Rule {
+func (t *terms) compile(tier entity, r *rule) *algorithm.Rule {
 	base := &tier.limits[r.index]
 	if o := t.overrideOf(r.name); o != nil {
 		changed, _ := applyOverrideIn(o, tier, r)
@@ -100,7 +101,7 @@ func (t *terms) compile(tier entity, r *rule) *limit.Rule {
 	return onBillingDay(base, t.billingDay)
 }
 
-func (c *versionCache) find(base *limit.Rule) *limit.Rule {
+func (c *versionCache) find(base *algorithm.Rule) *algorithm.Rule {
 	versions := c.versions.Load()
 	if versions == nil {
 		return nil
@@ -116,7 +117,7 @@ func (c *versionCache) find(base *limit.Rule) *limit.Rule {
 // remember adds a version unless another goroutine was faster, and returns the version to use. Of the
 // versions for earlier states of the same rule it keeps one, because checks under the previous Set may
 // still be running.
-func (c *versionCache) remember(added ruleVersion) *limit.Rule {
+func (c *versionCache) remember(added ruleVersion) *algorithm.Rule {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if known := c.find(added.base); known != nil {

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -9,7 +10,7 @@ import (
 // the client's version of a tier's global rule.
 
 // versionFor returns the version of a tier's rule for the client whose counter this is.
-func (s *Set) versionFor(counter []byte, base *limit.Rule, idsByHash map[string]string) *limit.Rule {
+func (s *Set) versionFor(counter []byte, base *algorithm.Rule, idsByHash map[string]string) *algorithm.Rule {
 	t := s.termsOfCounter(counter, idsByHash)
 	if t == nil || base.Tier == "" {
 		return base
@@ -19,7 +20,7 @@ func (s *Set) versionFor(counter []byte, base *limit.Rule, idsByHash map[string]
 
 // globalVersionOf returns the version of a global rule that has this ID, for the client whose counter this
 // is, or nil. name is the rule or the `counter` that the counter is named after.
-func (s *Set) globalVersionOf(counter []byte, name string, id limit.RuleID, idsByHash map[string]string) *limit.Rule {
+func (s *Set) globalVersionOf(counter []byte, name string, id algorithm.RuleID, idsByHash map[string]string) *algorithm.Rule {
 	t := s.termsOfCounter(counter, idsByHash)
 	if t == nil {
 		return nil

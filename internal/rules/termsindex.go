@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/rules/timeline"
@@ -141,11 +142,11 @@ func (s *Set) tiersFor(tier string) iter.Seq2[entity, bool] {
 }
 
 // globalTargets maps each kind of terms that changes a global rule to that rule.
-func (s *Set) globalTargets() map[termKind]*limit.Rule {
+func (s *Set) globalTargets() map[termKind]*algorithm.Rule {
 	if !s.HasGlobalRules() {
 		return nil
 	}
-	targets := map[termKind]*limit.Rule{}
+	targets := map[termKind]*algorithm.Rule{}
 	for kind := range s.index.terms.remaining(s.endings.passed) {
 		if target := s.globalTarget(kind); target != nil {
 			targets[kind] = target
@@ -155,7 +156,7 @@ func (s *Set) globalTargets() map[termKind]*limit.Rule {
 }
 
 // globalTarget looks only at the first tier that has a rule for the terms.
-func (s *Set) globalTarget(kind termKind) *limit.Rule {
+func (s *Set) globalTarget(kind termKind) *algorithm.Rule {
 	for e := range s.tiersFor(kind.tier) {
 		found := false
 		for i, r := range e.rules {

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 	"github.com/ringlimit/ringlimit/internal/node"
@@ -196,7 +196,7 @@ func (p *NodeProxy) RefundCharged(ctx context.Context, req limit.Request, checke
 }
 
 // EachLimits implements backend.Node.
-func (p *NodeProxy) EachLimits(reqs []limit.Request, each func(limits []*limit.Rule)) {
+func (p *NodeProxy) EachLimits(reqs []limit.Request, each func(limits []*algorithm.Rule)) {
 	if n := p.current.Load(); n != nil {
 		n.EachLimits(reqs, each)
 	}
@@ -204,7 +204,7 @@ func (p *NodeProxy) EachLimits(reqs []limit.Request, each func(limits []*limit.R
 
 // translateLeft turns ErrLeft into a response that sends the client to another node.
 func translateLeft(err error) error {
-	if errors.Is(err, forward.ErrLeft) {
+	if errors.Is(err, node.ErrLeft) {
 		return front.NewProblem(http.StatusServiceUnavailable, "", "the node has left its cluster; try another node")
 	}
 	return err

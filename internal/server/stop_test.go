@@ -18,7 +18,6 @@ import (
 	"time"
 
 	streams "github.com/ringlimit/ringlimit/client"
-	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
@@ -370,7 +369,7 @@ func TestStopThatMissesItsTime(t *testing.T) {
 	if got := log.String(); !strings.Contains(got, "level=ERROR") || !strings.Contains(got, `error="7 partitions are left"`) || !strings.Contains(got, "msg=left") {
 		t.Errorf("logged\n%s", got)
 	}
-	if _, err := node.Check(t.Context(), limit.Request{Key: "k"}); !errors.Is(err, forward.ErrLeft) {
+	if _, err := node.Check(t.Context(), limit.Request{Key: "k"}); !errors.Is(err, node.ErrLeft) {
 		t.Errorf("the node has not left: a check gives %v", err)
 	}
 	if conn, err := net.Dial("tcp", at); err == nil {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -88,7 +89,7 @@ func (v *View) showAliases(found *status.Lookup, rows []row, f *findings, names 
 
 // withAlias returns a counter's rule with the label and the limit that its store has sent. The owner's limit is more
 // recent, but is lost in a handoff.
-func withAlias(rule *limit.Rule, alias *search.Alias) *limit.Rule {
+func withAlias(rule *algorithm.Rule, alias *search.Alias) *algorithm.Rule {
 	if alias.Counter == nil {
 		return rule
 	}

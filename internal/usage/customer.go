@@ -9,6 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -122,7 +123,7 @@ func (v *View) requestOf(set *rules.Set, subject status.Subject, req limit.Reque
 		req.Key = named.Key
 		req.Secret = named.Secret
 	}
-	return req, req.ValidateQuery()
+	return req, requests.ValidateQuery(&req)
 }
 
 // findCustomer looks up one reading of a name.

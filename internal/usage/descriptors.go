@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/limit"
@@ -43,7 +44,7 @@ func (v *View) InspectDescriptor(ctx context.Context, domain, text string) (leas
 	}
 	least.Allowed = true
 	for _, c := range counters {
-		c.Mode = limit.Peek
+		c.Mode = algorithm.Peek
 		c.Cost = 1
 		var peeked limit.Verdict
 		if err := v.cfg.Counters.Decide(ctx, &owner.Call{Charge: c}, &peeked); err != nil {
@@ -58,7 +59,7 @@ func (v *View) InspectDescriptor(ctx context.Context, domain, text string) (leas
 }
 
 // descriptorCounters returns the counters of descriptors that are written as text.
-func (v *View) descriptorCounters(name string, descriptors []string) ([]limit.Charge, error) {
+func (v *View) descriptorCounters(name string, descriptors []string) ([]algorithm.Charge, error) {
 	if err := v.cfg.Failed(); err != nil {
 		return nil, err
 	}
@@ -70,7 +71,7 @@ func (v *View) descriptorCounters(name string, descriptors []string) ([]limit.Ch
 	if n := len(descriptors); n == 0 || n > limit.MaxLimits {
 		return nil, &limit.InputError{Field: "descriptors", Problem: fmt.Sprintf("has %d entries; it must have 1 to %d", n, limit.MaxLimits)}
 	}
-	var counters []limit.Charge
+	var counters []algorithm.Charge
 	for i, text := range descriptors {
 		d, err := descriptor.Parse(text)
 		if err != nil {

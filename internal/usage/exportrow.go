@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -19,11 +20,11 @@ type rowMaker struct {
 	probes overdraftProbes
 	// envoyRules has the limit of Envoy's counters by the ID of their stored rule. It is nil for an ID that
 	// several descriptors have.
-	envoyRules map[limit.RuleID]*limit.Rule
+	envoyRules map[algorithm.RuleID]*algorithm.Rule
 }
 
 func (v *View) newRowMaker(set *rules.Set) *rowMaker {
-	m := &rowMaker{placer: newPlacer(set), view: v, probes: overdraftProbes{}, envoyRules: map[limit.RuleID]*limit.Rule{}}
+	m := &rowMaker{placer: newPlacer(set), view: v, probes: overdraftProbes{}, envoyRules: map[algorithm.RuleID]*algorithm.Rule{}}
 	for _, name := range set.Domains() {
 		for stored, limiting := range set.Domain(name).StoredRules() {
 			id := stored.ForOlderNodes().ID() // the form in which rules travel
@@ -59,10 +60,10 @@ func (m *rowMaker) identify(entry *owner.Entry, now time.Time) (placement, bool)
 }
 
 // usedUpRule returns a rule for an overdrawn counter of Envoy whose limit is unknown. Its limit is what is used.
-func usedUpRule(entry *owner.Entry, now int64) *limit.Rule {
+func usedUpRule(entry *owner.Entry, now int64) *algorithm.Rule {
 	spec := entry.Rule.Spec
 	spec.Limit = entry.Rule.Used(entry.Rule, entry.Rule.Receive(entry.State, now), now)
-	rule, err := limit.NewRule(spec)
+	rule, err := algorithm.NewRule(spec)
 	if err != nil {
 		return entry.Rule
 	}
@@ -98,7 +99,7 @@ func peekListed(call *owner.Call, page *listing.Page, i int, now int64) *limit.V
 	call.Rule.BesideHeld(v, call.Cost, page.InUse[i])
 	call.Rule.BesideLent(v, now, call.Cost, entry.Held)
 	v.Remaining = max(0, v.Remaining+page.Borrowed[i])
-	v.Rule = call.Rule
+	v.Rule = call.Rule.Public()
 	v.Source = limit.SourceOwner
 	return v
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -169,7 +170,7 @@ func (s *clientState) evidence() evidence {
 
 // matchAllRoutes validates req and finds its limits on all routes.
 func (v *View) matchAllRoutes(set *rules.Set, req *limit.Request) ([]rules.Winner, error) {
-	if err := cmp.Or(v.cfg.Failed(), req.ValidateQuery()); err != nil {
+	if err := cmp.Or(v.cfg.Failed(), requests.ValidateQuery(req)); err != nil {
 		return nil, err
 	}
 	if err := v.checkNamer(req); err != nil {

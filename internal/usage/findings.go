@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/search"
@@ -40,7 +41,7 @@ type findings struct {
 // A foundCounter is a counter that exists. Its Rule is nil.
 type foundCounter struct {
 	rules.Counted
-	last *limit.Rule // the rule that last applied, without any raise; only its Spec is reliable
+	last *algorithm.Rule // the rule that last applied, without any raise; only its Spec is reliable
 	used bool
 
 	shadow bool         // the limit in code with its name was last checked as a dry run
@@ -263,7 +264,7 @@ func codeLimits(set *rules.Set, counters []foundCounter) (limits []rules.Winner)
 		if !c.isInCode() || c.IsBackstop() {
 			continue
 		}
-		rule, err := limit.NewRule(c.last.Spec)
+		rule, err := algorithm.NewRule(c.last.Spec)
 		if err != nil {
 			continue
 		}

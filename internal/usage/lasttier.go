@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -70,7 +71,7 @@ func tierEvidence(counters []foundCounter) []foundCounter {
 // the result has only the tiers with the limit that last applied.
 func (c *foundCounter) fittingTiers(set *rules.Set, req limit.Request, match matchFunc) (fitting []string, isShared bool) {
 	var charging, applied []string
-	var first *limit.Rule
+	var first *algorithm.Rule
 	last := set.RaisedRule(c.Counter, c.last)
 	for _, req.Tier = range allTiers(set) {
 		winners := c.winners(set, req, match)
@@ -110,10 +111,10 @@ func (c *foundCounter) winners(set *rules.Set, req limit.Request, match matchFun
 
 // sameNumbers reports whether two rules limit alike. An owner stores only its region's share of a global rule, and may
 // store another durability.
-func sameNumbers(a, b *limit.Rule) bool {
+func sameNumbers(a, b *algorithm.Rule) bool {
 	return a.Limit == b.Limit && a.Burst == b.Burst && sameWindows(a, b)
 }
 
-func sameWindows(a, b *limit.Rule) bool {
+func sameWindows(a, b *algorithm.Rule) bool {
 	return a.Window == b.Window && a.Calendar == b.Calendar && a.Timezone == b.Timezone && a.Starts == b.Starts
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -94,7 +95,7 @@ func TestTheExportCountsLentAndBorrowedUnits(t *testing.T) {
 	if rows[0].Used != 6 || !rows[0].ResetAt.Equal(w.now.Add(2*time.Hour)) {
 		t.Errorf("with 4 of 6 units lent: %+v", rows[0])
 	}
-	rows, _ = w.listPage(func(page *listing.Page) { page.Entries[0].State = limit.Shipped{} })
+	rows, _ = w.listPage(func(page *listing.Page) { page.Entries[0].State = algorithm.Shipped{} })
 	expect(t, "without usage", describeCounters(rows))
 	for borrowed, want := range map[int64]int64{3: 7, -9: 0} {
 		rows, _ := w.listPage(func(page *listing.Page) { page.Borrowed = map[int]int64{0: borrowed} })

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -101,7 +102,7 @@ func addTerms(found *status.Lookup, p *plan) {
 func (v *View) listedNames(names []limit.Request) []string {
 	var listed []string
 	for _, req := range names {
-		if req.IsForAccount() {
+		if requests.IsForAccount(&req) {
 			account := req.Attributes[limit.AccountAttribute]
 			return appendNew([]string{account}, v.cfg.Privacy.Show(account))
 		}

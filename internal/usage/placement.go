@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -36,7 +37,7 @@ func (p *placer) hasSeveralNames() bool {
 }
 
 // place matches the request that a counter's name describes. The counter was last charged under the rule stored.
-func (p *placer) place(c *rules.Counted, stored *limit.Rule) placement {
+func (p *placer) place(c *rules.Counted, stored *algorithm.Rule) placement {
 	at := placement{Counted: *c, account: c.Account, planUnknown: c.Ambiguous}
 	if c.IsBackstop() || c.Tier == limit.CallerTier {
 		return at
@@ -111,7 +112,7 @@ func (p *placer) namesOfLimit(req limit.Request, c *rules.Counted) (names []rule
 
 // namesInLastTier is namesOfLimit for a customer whose gateway may name any tier. Several tiers may charge a former
 // name, so it chooses the tier whose limit is closest to that of the last charge, and reports whether it had to.
-func (p *placer) namesInLastTier(req limit.Request, c *rules.Counted, stored *limit.Rule) (best []rules.Winner, guessed bool) {
+func (p *placer) namesInLastTier(req limit.Request, c *rules.Counted, stored *algorithm.Rule) (best []rules.Winner, guessed bool) {
 	distance := func(names []rules.Winner) int64 {
 		return max(names[0].Rule.Limit-stored.Limit, stored.Limit-names[0].Rule.Limit)
 	}

@@ -1,6 +1,7 @@
 package usage
 
 import (
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -33,7 +34,7 @@ func (v *View) addRaisesForEveryone(found *status.Lookup) {
 }
 
 // withoutRaise returns a counter's rule as it was before a raise, because the raise may have changed or ended since.
-func withoutRaise(rule *limit.Rule) *limit.Rule {
+func withoutRaise(rule *algorithm.Rule) *algorithm.Rule {
 	if !rule.Nominal.Valid || rule.Limit == limit.MaxLimit { // no raise is that high, so the rule only counts
 		return rule
 	}
@@ -41,10 +42,10 @@ func withoutRaise(rule *limit.Rule) *limit.Rule {
 }
 
 // nominalRule returns a rule that enforces the nominal numbers of the given rule.
-func nominalRule(rule *limit.Rule) *limit.Rule {
+func nominalRule(rule *algorithm.Rule) *algorithm.Rule {
 	spec := rule.Spec
 	spec.Limit = rule.Nominal.Limit
-	if !rule.OnlyCounts() {
+	if !algorithm.OnlyCounts(rule.Spec) {
 		spec.Burst = rule.Nominal.Burst
 	}
 	spec.Nominal = limit.Nominal{}

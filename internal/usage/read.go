@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -74,7 +75,7 @@ func (v *View) readOverdrafts(ctx context.Context, rows []row) error {
 // peekCall returns a call that only looks at the counter. No lease answers a peek, and the deny cache
 // answers only for a block.
 func (v *View) peekCall(w *rules.Winner) owner.Call {
-	call := owner.Call{Charge: limit.Charge{Counter: w.Counter, Rule: w.Rule, Mode: limit.Peek, Cost: unitsPerRequest(w), Window: w.Rule.Length}}
+	call := owner.Call{Charge: algorithm.Charge{Counter: w.Counter, Rule: w.Rule, Mode: algorithm.Peek, Cost: unitsPerRequest(w), Window: w.Rule.Length}}
 	v.useRegionShare(&call)
 	if call.Rule.IsPart() {
 		call.Cost = limit.MaxCost // a denied cost that could fit would make the region borrow
@@ -91,7 +92,7 @@ func (v *View) peekAll(ctx context.Context, calls []owner.Call) (verdicts []limi
 			return
 		}
 		verdicts[i] = *verdict
-		verdicts[i].Rule = calls[i].Rule
+		verdicts[i].Rule = calls[i].Rule.Public()
 	})
 	return verdicts, err
 }
@@ -100,7 +101,7 @@ func (v *View) peekAll(ctx context.Context, calls []owner.Call) (verdicts []limi
 // because usage carries over from one limit to another.
 
 // overdraftProbes has the rules for such peeks, by the IDs of the rules that they stand in for.
-type overdraftProbes map[limit.RuleID]*limit.Rule
+type overdraftProbes map[algorithm.RuleID]*algorithm.Rule
 
 // maxProbes bounds an overdraftProbes, because each customer in a listing may have a rule of its own.
 const maxProbes = 1024
@@ -119,11 +120,11 @@ func (p overdraftProbes) callFor(r *row) (owner.Call, bool) {
 		probe = withLargestLimit(rule)
 		p[rule.ID()] = probe
 	}
-	return owner.Call{Charge: limit.Charge{Counter: r.winner.Counter, Rule: probe, Mode: limit.Peek, Cost: 1, Window: rule.Length}}, probe != nil
+	return owner.Call{Charge: algorithm.Charge{Counter: r.winner.Counter, Rule: probe, Mode: algorithm.Peek, Cost: 1, Window: rule.Length}}, probe != nil
 }
 
 // withLargestLimit returns nil if there is no such rule.
-func withLargestLimit(rule *limit.Rule) *limit.Rule {
+func withLargestLimit(rule *algorithm.Rule) *algorithm.Rule {
 	spec := rule.Spec
 	spec.Limit = limit.MaxLimit - 1
 	spec.Burst = 0
@@ -142,6 +143,6 @@ func withLargestLimit(rule *limit.Rule) *limit.Rule {
 func (r *row) addOverdraft(v *limit.Verdict) {
 	r.overUnknown = !isFromOwner(v)
 	if !r.overUnknown {
-		r.Over = max(0, v.Rule.Capacity()-v.Remaining-r.Limit)
+		r.Over = max(0, algorithm.RuleOf(v.Rule).Capacity()-v.Remaining-r.Limit)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/preflight"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
@@ -16,7 +17,7 @@ import (
 )
 
 // countersOf returns the counters of the rows, those of their CORS preflights, and the blocks of both.
-func countersOf(rows []row) (counters []limit.Charge) {
+func countersOf(rows []row) (counters []algorithm.Charge) {
 	var winners []rules.Winner
 	for _, r := range rows {
 		winners = append(winners, r.winner)
@@ -26,12 +27,12 @@ func countersOf(rows []row) (counters []limit.Charge) {
 		}
 	}
 	for _, w := range winners {
-		counters = append(counters, limit.Charge{Counter: w.Counter, Rule: w.Rule})
+		counters = append(counters, algorithm.Charge{Counter: w.Counter, Rule: w.Rule})
 	}
 	// Blocks come last. A request that found no block and a full counter would start a new block.
 	for _, w := range winners {
 		if block, ok := w.Block(); ok {
-			counters = append(counters, limit.Charge{Counter: block.Counter, Rule: block.Rule})
+			counters = append(counters, algorithm.Charge{Counter: block.Counter, Rule: block.Rule})
 		}
 	}
 	return counters
@@ -131,14 +132,14 @@ func (r *row) needsReset() bool {
 
 // EmptyCounters has the owners empty the counters. It stops at the first failure, unless that counter is for
 // CORS preflights. Such a counter rarely exists and usually has another owner, so it must not keep a quota from being reset.
-func (v *View) EmptyCounters(ctx context.Context, counters []limit.Charge) error {
+func (v *View) EmptyCounters(ctx context.Context, counters []algorithm.Charge) error {
 	skipPreflights := false // after one failure, so that a silent owner delays the reset only once
 	for _, c := range counters {
 		_, isPreflight := preflight.CutCounter(c.Counter)
 		if isPreflight && skipPreflights {
 			continue
 		}
-		call := owner.Call{Charge: limit.Charge{Counter: c.Counter, Rule: c.Rule, Mode: limit.Refund, Cost: limit.MaxCost}}
+		call := owner.Call{Charge: algorithm.Charge{Counter: c.Counter, Rule: c.Rule, Mode: algorithm.Refund, Cost: limit.MaxCost}}
 		v.useRegionShare(&call)
 		if v.cfg.Counters.Decide(ctx, &call, new(limit.Verdict)) == nil {
 			continue

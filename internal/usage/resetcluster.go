@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/status/history"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -14,9 +16,9 @@ type Cluster struct {
 	// ReceiptOf returns the name of the receipt of a global limit's counter.
 	ReceiptOf func(counter []byte) []byte
 	// Forget has all members forget their denials of the counters. It returns the members that did not confirm it.
-	Forget func(context.Context, []limit.Charge) (unreached []string)
+	Forget func(context.Context, []algorithm.Charge) (unreached []string)
 	// ResetRegions resets the counters in the other regions. It returns the regions that did not confirm it.
-	ResetRegions func(context.Context, []limit.Charge) (unreached []string)
+	ResetRegions func(context.Context, []algorithm.Charge) (unreached []string)
 	// NoteReset adds a reset to the history.
 	NoteReset func(history.Item)
 
@@ -28,7 +30,7 @@ type Cluster struct {
 }
 
 // resetEverywhere resets counters in this cluster, and those of global limits also in the other regions.
-func (v *View) resetEverywhere(ctx context.Context, counters, idle []limit.Charge, author string, fields []any) (result limit.ResetResult, err error) {
+func (v *View) resetEverywhere(ctx context.Context, counters, idle []algorithm.Charge, author string, fields []any) (result limit.ResetResult, err error) {
 	if author != "" {
 		fields = append(fields, "by", author)
 	}
@@ -46,14 +48,14 @@ func (v *View) resetEverywhere(ctx context.Context, counters, idle []limit.Charg
 }
 
 // ResetForRegion carries out the reset of another region in this cluster.
-func (v *View) ResetForRegion(ctx context.Context, from string, counters []limit.Charge) error {
+func (v *View) ResetForRegion(ctx context.Context, from string, counters []algorithm.Charge) error {
 	_, err := v.resetInCluster(ctx, counters, nil, []any{"from_region", from})
 	return err
 }
 
 // resetInCluster empties counters at their owners, and returns the members that may still deny them. The idle
 // counters are emptied last, and are not logged.
-func (v *View) resetInCluster(ctx context.Context, counters, idle []limit.Charge, fields []any) (unreached []string, err error) {
+func (v *View) resetInCluster(ctx context.Context, counters, idle []algorithm.Charge, fields []any) (unreached []string, err error) {
 	cluster := v.cfg.Cluster
 	defer func() { cluster.Metrics.Reset(err) }()
 	all := slices.Concat(counters, idle)
@@ -74,13 +76,13 @@ func (v *View) resetInCluster(ctx context.Context, counters, idle []limit.Charge
 	return unreached, nil
 }
 
-func globalCounters(counters []limit.Charge) []limit.Charge {
-	return slices.DeleteFunc(slices.Clone(counters), func(c limit.Charge) bool { return c.Rule.Scope != limit.ScopeGlobal })
+func globalCounters(counters []algorithm.Charge) []algorithm.Charge {
+	return slices.DeleteFunc(slices.Clone(counters), func(c algorithm.Charge) bool { return c.Rule.Scope != limit.ScopeGlobal })
 }
 
 // receiptsOf returns the receipts of the global counters. A receipt that outlived a reset would cover a
 // later excess, which no other region counts.
-func (c *Cluster) receiptsOf(counters []limit.Charge) []limit.Charge {
+func (c *Cluster) receiptsOf(counters []algorithm.Charge) []algorithm.Charge {
 	receipts := globalCounters(counters)
 	for i := range receipts {
 		receipts[i].Counter = c.ReceiptOf(receipts[i].Counter)
@@ -89,7 +91,7 @@ func (c *Cluster) receiptsOf(counters []limit.Charge) []limit.Charge {
 }
 
 // ruleLabels returns the names that the counters' rules have in metrics.
-func (c *Cluster) ruleLabels(counters []limit.Charge) []string {
+func (c *Cluster) ruleLabels(counters []algorithm.Charge) []string {
 	labels := make([]string, len(counters))
 	for i, counter := range counters {
 		labels[i] = c.Metrics.RuleLabel(counter.Rule.FullName())
@@ -100,7 +102,7 @@ func (c *Cluster) ruleLabels(counters []limit.Charge) []string {
 
 // loggedSubject returns the log fields that say whose counters a reset empties.
 func (v *View) loggedSubject(req *limit.Request) []any {
-	if !req.IsForAccount() {
+	if !requests.IsForAccount(req) {
 		return v.loggedClient(req.Key, req.Secret)
 	}
 	account := req.Attributes[limit.AccountAttribute]

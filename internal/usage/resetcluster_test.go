@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/preflight"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -39,7 +40,7 @@ func (*fakeCluster) RuleLabel(fullName string) string { return fullName }
 func (w *world) joinCluster() *fakeCluster {
 	c := &fakeCluster{}
 	w.fail = func(call *owner.Call) error {
-		if call.Mode != limit.Refund {
+		if call.Mode != algorithm.Refund {
 			return nil
 		}
 		step := "empty " + call.Rule.FullName()
@@ -55,11 +56,11 @@ func (w *world) joinCluster() *fakeCluster {
 	w.changeView(func(cfg *usage.Config) {
 		cfg.Cluster = &usage.Cluster{
 			ReceiptOf: func(counter []byte) []byte { return append([]byte("receipt"), counter...) },
-			Forget: func(_ context.Context, counters []limit.Charge) []string {
+			Forget: func(_ context.Context, counters []algorithm.Charge) []string {
 				c.steps = append(c.steps, fmt.Sprint("forget ", len(counters)))
 				return c.silentNodes
 			},
-			ResetRegions: func(_ context.Context, counters []limit.Charge) []string {
+			ResetRegions: func(_ context.Context, counters []algorithm.Charge) []string {
 				c.steps = append(c.steps, fmt.Sprint("tell the regions of ", len(counters)))
 				return c.silentRegions
 			},
@@ -107,7 +108,7 @@ func TestAResetForAnotherRegionStaysInTheCluster(t *testing.T) {
 	cluster := w.joinCluster()
 	var m rules.Matches
 	w.must(w.set.Match(&limit.Request{Key: "alice"}, &m))
-	w.must(w.ResetForRegion(t.Context(), "us", []limit.Charge{{Counter: m.Winners[0].Counter, Rule: m.Winners[0].Rule}}))
+	w.must(w.ResetForRegion(t.Context(), "us", []algorithm.Charge{{Counter: m.Winners[0].Counter, Rule: m.Winners[0].Rule}}))
 	expect(t, "the steps", cluster.steps, "empty default/r of 10", "empty default/r receipt of 10", "forget 1", "count, failed: false")
 	expect(t, "the log", takeLines(&cluster.log), `msg="a client was reset" from_region=us rules=[default/r]`)
 }
@@ -116,7 +117,7 @@ func TestNodesForgetTheirDenialsAfterAFailedReset(t *testing.T) {
 	w := newWorld(t, rules.PlainNames, dailyLimit)
 	cluster := w.joinCluster()
 	w.fail = func(call *owner.Call) error {
-		if call.Mode == limit.Refund {
+		if call.Mode == algorithm.Refund {
 			return errDown
 		}
 		return nil

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/listing"
@@ -93,7 +95,7 @@ func (v *View) checkResettable(req limit.Request, rule string) error {
 	if req.Key == "" && rule != "" {
 		req.Key = absentKey
 	}
-	return cmp.Or(v.cfg.Failed(), req.ValidateQuery())
+	return cmp.Or(v.cfg.Failed(), requests.ValidateQuery(&req))
 }
 
 // findClientCounters is findTargets for a key, or for all rules of an account. The first of the names is the request.
@@ -186,7 +188,7 @@ func (v *View) readResettable(ctx context.Context, set *rules.Set, names []limit
 
 // matchCounters returns the limits of req.Route, or of all routes if it is empty, whose counters can be reset.
 func (v *View) matchCounters(set *rules.Set, req *limit.Request) ([]rules.Winner, error) {
-	if err := req.ValidateQuery(); err != nil {
+	if err := requests.ValidateQuery(req); err != nil {
 		return nil, err
 	}
 	match := set.Match
@@ -202,7 +204,7 @@ func (v *View) matchCounters(set *rules.Set, req *limit.Request) ([]rules.Winner
 
 // resettable reports whether a rule's counters have charges. A concurrency limit has only holds, which
 // a reset leaves alone because their requests are still running.
-func resettable(rule *limit.Rule) bool { return rule.Algorithm != limit.Concurrency }
+func resettable(rule *algorithm.Rule) bool { return rule.Algorithm != limit.Concurrency }
 
 // onlyRule returns the limits of the named rule, or an error if there are none.
 func onlyRule(rows []row, rule string) ([]row, error) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -28,20 +29,20 @@ type row struct {
 }
 
 func newRow(w rules.Winner, v *limit.Verdict, now time.Time) row {
-	capacity := v.Rule.Capacity() // of this region's share, if the limit is global
+	capacity := algorithm.RuleOf(v.Rule).Capacity() // of this region's share, if the limit is global
 	r := row{winner: w, unanswered: !isFromOwner(v), LimitUsage: limit.LimitUsage{
 		Rule:      w.Rule.Name,
 		Limit:     w.Rule.Capacity(),
 		Used:      max(0, capacity-v.Remaining), // with borrowed units, more than the share may remain
 		Remaining: v.Remaining,
-		ResetAt:   reportedTime(time.Unix(0, v.ResetAt(now.UnixNano()))),
+		ResetAt:   reportedTime(time.Unix(0, algorithm.ResetAt(v, now.UnixNano()))),
 		Shared:    w.Sharing() != rules.NotShared,
 	}}
 	r.InUse = min(v.InUse, r.Used)
 	if end, ok := w.Rule.WindowEnd(now); ok && v.ResetAfter == 0 {
 		r.ResetAt = reportedTime(end)
 	}
-	if v.Rule.IsPart() {
+	if algorithm.RuleOf(v.Rule).IsPart() {
 		r.Regional = true
 		r.RegionShare = capacity
 	}
@@ -99,7 +100,7 @@ func (r *row) isOnlyCounted() bool { return r.isInCode() && r.winner.Rule.Limit 
 func (r *row) hasApplicationLimit() bool { return r.isOnlyCounted() && r.winner.Rule.Nominal.Valid }
 
 // shownRule returns the rule that limits the customer.
-func (r *row) shownRule() *limit.Rule {
+func (r *row) shownRule() *algorithm.Rule {
 	if r.hasApplicationLimit() {
 		return nominalRule(r.winner.Rule)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -62,7 +63,7 @@ func TestLawMergeKeepsTheWorseOfTwoNames(t *testing.T) {
 }
 
 func TestWhichVerdictsAreAnswers(t *testing.T) {
-	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 5, Window: time.Hour})
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 5, Window: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +74,7 @@ func TestWhichVerdictsAreAnswers(t *testing.T) {
 		limit.SourceDenyCache: {false, true},
 		limit.SourceFallback:  {false, false},
 	} {
-		v := limit.Verdict{Rule: rule, Source: source}
+		v := limit.Verdict{Rule: rule.Public(), Source: source}
 		r := newRow(rules.Winner{Rule: rule}, &v, now)
 		_, isProbed := overdraftProbes{}.callFor(&r)
 		if r.isUsed() != want.counter || r.denies() != want.counter || isProbed != want.counter {
@@ -95,14 +96,14 @@ func TestChargesThatFillALimitOutweighItsHolds(t *testing.T) {
 }
 
 func TestAnUnansweredRowMayHaveUsageButDeniesNothing(t *testing.T) {
-	backstop := row{winner: rules.Winner{Rule: &limit.Rule{Quiet: true}}, unanswered: true}
+	backstop := row{winner: rules.Winner{Rule: &algorithm.Rule{Quiet: true}}, unanswered: true}
 	if !backstop.needsReset() || len(onePerLimit([]row{backstop})) != 0 {
 		t.Error("an unanswered backstop must be reset, and must not be shown")
 	}
 }
 
 func TestOnlyFullCountersOfOneRegionAreProbed(t *testing.T) {
-	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 5, Window: time.Hour})
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 5, Window: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}

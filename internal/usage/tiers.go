@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -84,7 +85,7 @@ func inFirstTier(req limit.Request, tiers []string) limit.Request {
 
 // dropSuperseded drops the limits of other tiers that only put other numbers on a counter of the customer's own tier.
 func (s *limitSet) dropSuperseded() {
-	own := map[string]*limit.Rule{} // by counter
+	own := map[string]*algorithm.Rule{} // by counter
 	for _, l := range s.limits {
 		if l.tier == "" {
 			own[string(l.Counter)] = l.Rule

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -47,7 +48,7 @@ type Config struct {
 	Failed      func() error // returns the error that all requests get, or nil
 	Namer       *rules.Namer // nil if clients are counted by their keys
 	NamerReady  func() bool
-	RegionShare func(*limit.Rule) *limit.Rule // nil if the whole of a global limit applies
+	RegionShare func(*algorithm.Rule) *algorithm.Rule // nil if the whole of a global limit applies
 	Privacy     Privacy
 
 	// HasCallerLimits reports whether the node knows of any limit in code. It may be nil.

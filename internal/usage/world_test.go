@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -60,7 +61,7 @@ func newWorld(t tester, names rules.Names, file string) *world {
 	holds := hold.NewRegistry(hold.Config{Holder: 1, Partitions: 4, Locate: w.table.Locate, Now: clock, Send: func(owner.Call, bool) {}})
 	w.engine = engine.New(engine.Config{
 		Rules: w, Counters: w, Holds: holds, Now: clock, Namer: w.namer, NamerReady: namerReady, Privacy: privacy, Denials: &w.denials,
-		RegionShare: func(r *limit.Rule) *limit.Rule { return r.WithPart(r.PartOf(0, 1, 2)) }, // one of two regions
+		RegionShare: func(r *algorithm.Rule) *algorithm.Rule { return r.WithPart(r.PartOf(0, 1, 2)) }, // one of two regions
 	})
 	w.cfg = w.engine.ViewConfig()
 	w.changeView(func(cfg *usage.Config) { cfg.Search = w.search })

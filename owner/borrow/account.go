@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -24,7 +25,7 @@ const (
 // Account is what a region has borrowed of one counter, and how much its clients need.
 type Account struct {
 	counter []byte
-	rule    *limit.Rule // the region's part
+	rule    *algorithm.Rule // the region's part
 	tick    int64
 	sources []*source
 	window  int64 // the start of the fixed window in which the units were borrowed
@@ -57,11 +58,11 @@ func NewAccount(counter []byte) *Account { return &Account{counter: slices.Clone
 
 // Short reports whether a region that has so much of its part free should borrow, and spend what it has
 // borrowed first. The other half of its part is for the time until an answer comes.
-func Short(part *limit.Rule, free int64) bool { return free <= 0 || 2*free < part.Capacity() }
+func Short(part *algorithm.Rule, free int64) bool { return free <= 0 || 2*free < part.Capacity() }
 
 // Note counts units that the region's own clients have asked for. What other regions spend is no demand: they
 // would borrow in a circle.
-func (a *Account) Note(now int64, part *limit.Rule, units int64, short bool) {
+func (a *Account) Note(now int64, part *algorithm.Rule, units int64, short bool) {
 	a.SetRule(now, part)
 	a.advance(now)
 	a.demand[0], a.cost = min(a.demand[0]+units, limit.MaxCost), units
@@ -201,7 +202,7 @@ func (a *Account) dueAt(now int64, s *source) int64 {
 	case now < s.until && s.unreported() > 0, spare > 2*want, now < s.unsureUntil:
 		at = s.sent + a.tick
 	case left > 0:
-		at = max(s.sent+a.tick, s.until-limit.LeaseTicks*a.tick/2)
+		at = max(s.sent+a.tick, s.until-algorithm.LeaseTicks*a.tick/2)
 	}
 	if 2*spare < want && a.busy(now) {
 		at = min(at, s.pausedUntil)
@@ -211,7 +212,7 @@ func (a *Account) dueAt(now int64, s *source) int64 {
 
 // Next is when Due is to be called.
 func (a *Account) Next(now int64, lenders []Lender) int64 {
-	next := now + limit.LeaseTicks*a.tick/2
+	next := now + algorithm.LeaseTicks*a.tick/2
 	if a.busy(now) || a.need > 0 {
 		next = now + a.tick // demand and need fade
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/simkit"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -18,8 +19,8 @@ var (
 	eu      = lenders[:1]
 )
 
-func partOf(algorithm limit.Algorithm) *limit.Rule {
-	whole, err := limit.NewRule(limit.Spec{Algorithm: algorithm, Limit: 6000, Window: time.Hour, Scope: limit.ScopeGlobal})
+func partOf(alg limit.Algorithm) *algorithm.Rule {
+	whole, err := algorithm.NewRule(limit.Spec{Algorithm: alg, Limit: 6000, Window: time.Hour, Scope: limit.ScopeGlobal})
 	if err != nil {
 		panic(err)
 	}
@@ -43,7 +44,7 @@ func exchange(a *Account, now int64, from []Lender) (requests []Request) {
 }
 
 // shortAccount returns an account whose region ran short at that time, in a check of one unit.
-func shortAccount(now int64, part *limit.Rule) *Account {
+func shortAccount(now int64, part *algorithm.Rule) *Account {
 	a := NewAccount([]byte("counter"))
 	a.Note(now, part, 1, true)
 	return a
@@ -51,7 +52,7 @@ func shortAccount(now int64, part *limit.Rule) *Account {
 
 // runAccount has an account borrow under changing demand, and then waits until it has had time to give all back.
 // It returns what was spent, and what the lenders have charged.
-func runAccount(t *testing.T, n *network, part *limit.Rule) (spent, charged int64) {
+func runAccount(t *testing.T, n *network, part *algorithm.Rule) (spent, charged int64) {
 	models := map[string]*modelLender{"eu": newModelLender(), "us": newModelLender()}
 	n.Now -= int64(30 * time.Second) // a fixed window ends in the middle of the demand
 	a := shortAccount(n.Now, part)
@@ -97,7 +98,7 @@ func runAccount(t *testing.T, n *network, part *limit.Rule) (spent, charged int6
 func TestLawAnAccountIsCoveredByItsLenders(t *testing.T) {
 	var total int64
 	for seed := range uint64(10) {
-		for _, part := range []*limit.Rule{bucket, fixed} {
+		for _, part := range []*algorithm.Rule{bucket, fixed} {
 			spent, _ := runAccount(t, newNetwork(seed, lossy), part)
 			total += spent
 		}
@@ -109,7 +110,7 @@ func TestLawAnAccountIsCoveredByItsLenders(t *testing.T) {
 
 func TestLawWithoutFaultsLendersChargeExactlyWhatWasSpent(t *testing.T) {
 	for seed := range uint64(10) {
-		for _, part := range []*limit.Rule{bucket, fixed} {
+		for _, part := range []*algorithm.Rule{bucket, fixed} {
 			if spent, charged := runAccount(t, newNetwork(seed, reliable), part); spent == 0 || charged != spent {
 				t.Errorf("seed %d, %v: %d units were spent and %d charged", seed, part.Algorithm, spent, charged)
 			}
@@ -253,7 +254,7 @@ func TestALenderIsAskedAgainAfterALostReply(t *testing.T) {
 }
 
 func TestBorrowedUnitsEndWithTheirFixedWindow(t *testing.T) {
-	for part, want := range map[*limit.Rule]int64{bucket: 60, fixed: 0} {
+	for part, want := range map[*algorithm.Rule]int64{bucket: 60, fixed: 0} {
 		a := shortAccount(after(-tick), part)
 		exchange(a, after(-tick), eu)
 		if before, got := a.Left(start-1), a.Left(start); before != 60 || got != want {
@@ -283,7 +284,7 @@ func TestAnAccountSpendsNothingAfterASleep(t *testing.T) {
 
 // The lenders would otherwise miss the units of the old window for up to half a lease.
 func TestAnIdleAccountIsLookedAtWhenItsFixedWindowEnds(t *testing.T) {
-	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 1000, Window: time.Hour})
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 1000, Window: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}

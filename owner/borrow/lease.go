@@ -5,7 +5,7 @@
 //	Account  the leases that a region has of a global limit, and when it asks for more
 //
 // Nodes borrow from the owner of a counter (package forward/lease), and owners from those of other regions
-// (owner/global.go). owner/lease.go has the lender's side, and limit/lease.go says why it is exact.
+// (owner/global.go). owner/lease.go has the lender's side, and internal/algorithm/lease.go says why it is exact.
 //
 // This package carries no promise of compatibility.
 package borrow
@@ -15,7 +15,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 )
 
 // Never is the time of a request that is not due.
@@ -28,7 +28,7 @@ const MaxRequests = 1024
 // so that one that is lost, doubled or late does no harm. All amounts count from the lease's beginning.
 type Request struct {
 	Counter []byte // its name; read-only
-	Rule    limit.RuleID
+	Rule    algorithm.RuleID
 	Region  bool // the borrower is another region, and Rule is that of the whole limit
 
 	Lease  uint64 // never used for another lease, by any borrower; not 0
@@ -116,7 +116,7 @@ func (l *Lease) Request(now, keep, want int64, tick time.Duration) Request {
 	l.reported, l.reportedAt, l.asking = l.right-l.left, l.spentAt, true
 	l.number++
 	// The lender counts the time from when the request came. Its clock may be faster by a thousandth.
-	lasts := limit.LeaseTicks * int64(tick)
+	lasts := algorithm.LeaseTicks * int64(tick)
 	l.renewal = now + lasts - lasts/1000
 	return Request{Lease: l.id, Number: l.number, Spent: l.reported, Right: l.right, Want: want}
 }

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/simkit"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 const (
@@ -56,7 +56,7 @@ func (m *modelLender) lend(now int64, r Request) *Reply {
 		return &Reply{Unknown: true}
 	}
 	m.charged += r.Spent - l.spent
-	*l = modelLoan{r.Number, r.Spent, max(r.Right, r.Spent+r.Want), now + int64(limit.LeaseTicks*tick)}
+	*l = modelLoan{r.Number, r.Spent, max(r.Right, r.Spent+r.Want), now + int64(algorithm.LeaseTicks*tick)}
 	if l.right == l.spent {
 		delete(m.loans, r.Lease)
 	}
@@ -141,7 +141,7 @@ func leaseOf(units int64) *Lease {
 
 func TestALeaseEndsBeforeAFastLenderEndsIt(t *testing.T) {
 	l := leaseOf(10)
-	end := start + int64(limit.LeaseTicks*tick*999/1000)
+	end := start + int64(algorithm.LeaseTicks*tick*999/1000)
 	if l.Left(end-1) != 10 || l.Over(end-1) || l.Left(end) != 0 || !l.Over(end) {
 		t.Errorf("%d units are left just before the end, and %d at the end", l.Left(end-1), l.Left(end))
 	}

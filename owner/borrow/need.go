@@ -3,18 +3,18 @@ package borrow
 import (
 	"slices"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 )
 
 // Counter returns the name of the account's counter. It is read-only.
 func (a *Account) Counter() []byte { return a.counter }
 
 // Rule returns the region's part, as of the latest call of SetRule or Note.
-func (a *Account) Rule() *limit.Rule { return a.rule }
+func (a *Account) Rule() *algorithm.Rule { return a.rule }
 
 // SetRule sets the region's part. If the limit was lowered, the account gives back its spare units, because their
 // lenders may no longer have them.
-func (a *Account) SetRule(now int64, part *limit.Rule) {
+func (a *Account) SetRule(now int64, part *algorithm.Rule) {
 	if part == a.rule {
 		return
 	}
@@ -58,7 +58,7 @@ func (a *Account) claimDueAt(now int64, s *source) int64 {
 	case owed == 0 && (s.claim == 0 || now >= s.renewal):
 		return Never
 	case owed == s.claim: // until the lender has units, the claim only has to be renewed
-		return max(s.pausedUntil, min(s.freeAt, s.sent+limit.LeaseTicks*a.tick/2))
+		return max(s.pausedUntil, min(s.freeAt, s.sent+algorithm.LeaseTicks*a.tick/2))
 	}
 	return min(s.pausedUntil, s.sent+a.tick)
 }

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -23,7 +24,7 @@ func drawMixedEntries(t *rapid.T) []owner.Entry {
 	}
 	var entries []owner.Entry
 	for i, spec := range rapid.SliceOfN(rapid.SampledFrom(specs), 1, 8).Draw(t, "rules") {
-		rule, err := limit.NewRule(spec)
+		rule, err := algorithm.NewRule(spec)
 		if err != nil {
 			t.Fatal(err)
 		}

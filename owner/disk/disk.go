@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -356,7 +356,7 @@ func (d *Disk) close() {
 }
 
 // worthWriting selects the rules whose counters are written. It returns nil, for all rules, once the node is stopping.
-func (d *Disk) worthWriting() func(*limit.Rule) bool {
+func (d *Disk) worthWriting() func(*algorithm.Rule) bool {
 	if d.isStopping() {
 		return nil
 	}
@@ -366,6 +366,6 @@ func (d *Disk) worthWriting() func(*limit.Rule) bool {
 // lasting says whether counters under the rule are worth a write in each round: one that is as
 // good as new after a minute has hardly anything left when its node is back. Those for which
 // answers wait are, or the file that has them would go.
-func lasting(r *limit.Rule) bool {
+func lasting(r *algorithm.Rule) bool {
 	return waitsForDisk(r) || r.Cycle() > time.Minute
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -25,15 +26,15 @@ func fallbackAt(dir string, elapsed time.Duration) *fallbackFile {
 }
 
 // takeEach makes one request for each of the keys, at a limit of one per hour, and returns how many are allowed.
-func takeEach(t *testing.T, f *fallbackFile, algorithm limit.Algorithm, keys int) (allowed int) {
+func takeEach(t *testing.T, f *fallbackFile, alg limit.Algorithm, keys int) (allowed int) {
 	t.Helper()
-	rule, err := limit.NewRule(limit.Spec{Algorithm: algorithm, Limit: 1, Window: time.Hour})
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: alg, Limit: 1, Window: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i := range keys {
 		name := fmt.Appendf(nil, "key-%d", i)
-		call := owner.Call{ID: seed.ID(name), Charge: limit.Charge{Counter: name, Rule: rule, Cost: 1}}
+		call := owner.Call{ID: seed.ID(name), Charge: algorithm.Charge{Counter: name, Rule: rule, Cost: 1}}
 		var v limit.Verdict
 		if err := f.table.Decide(f.now(), &call, &v); err != nil {
 			t.Fatal(err)
@@ -124,7 +125,7 @@ func TestAReadDoesNotUndoAConcurrentReset(t *testing.T) {
 	var resets sync.WaitGroup
 	after.resetSince = func(id owner.ID, _ int64) bool {
 		resets.Go(func() {
-			refundAll := limit.Charge{Rule: before.table.RuleOf(0, id), Mode: limit.Refund, Cost: limit.MaxCost}
+			refundAll := algorithm.Charge{Rule: before.table.RuleOf(0, id), Mode: algorithm.Refund, Cost: limit.MaxCost}
 			if err := after.table.Decide(after.now(), &owner.Call{ID: id, Charge: refundAll}, new(limit.Verdict)); err != nil {
 				t.Error(err)
 			}

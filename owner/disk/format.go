@@ -11,7 +11,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -114,10 +114,10 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // block collects counters until they are written together. The zero block is empty.
 type block struct {
 	bytes []byte
-	rules []*limit.Rule
-	known map[limit.RuleID]struct{} // of rules
-	last  *limit.Rule               // that was looked up
-	count int                       // of counters
+	rules []*algorithm.Rule
+	known map[algorithm.RuleID]struct{} // of rules
+	last  *algorithm.Rule               // that was looked up
+	count int                           // of counters
 	marks []byte
 }
 
@@ -144,7 +144,7 @@ func (b *block) add(e *owner.Entry) {
 	rule := e.Rule.WithoutNominal()
 	if _, known := b.known[rule.ID()]; !known {
 		if b.known == nil {
-			b.known = map[limit.RuleID]struct{}{}
+			b.known = map[algorithm.RuleID]struct{}{}
 		}
 		b.known[rule.ID()] = struct{}{}
 		b.rules = append(b.rules, rule)
@@ -155,7 +155,7 @@ func (b *block) add(e *owner.Entry) {
 func (b *block) seal(wall int64) []byte {
 	counters := len(b.bytes) - countersAt
 	for _, r := range b.rules {
-		spec := r.Encode()
+		spec := algorithm.EncodeSpec(r.Spec)
 		b.bytes = binary.AppendUvarint(b.bytes, uint64(len(spec)))
 		b.bytes = append(b.bytes, spec...)
 	}

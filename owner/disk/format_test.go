@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -13,7 +13,7 @@ func FuzzParse(f *testing.F) {
 	var b block
 	for _, a := range algorithms {
 		r := rule(f, a, 100, time.Hour)
-		s, _ := r.Take(limit.State{}, start, 10)
+		s, _ := r.Take(algorithm.State{}, start, 10)
 		b.add(&owner.Entry{Name: []byte("name"), Rule: r, State: r.Ship(s, start)})
 		f.Add(b.seal(start)[blockHead:])
 		b.reset()

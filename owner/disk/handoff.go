@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -34,7 +35,7 @@ func (d *Disk) HandedOff(partition int) {
 	d.syncer.signal()
 }
 
-func waitsForDisk(r *limit.Rule) bool { return r.Durability == limit.DurabilityDisk }
+func waitsForDisk(r *algorithm.Rule) bool { return r.Durability == limit.DurabilityDisk }
 
 // export calls f for the selected counters of a partition.
 func (d *Disk) export(partition int, which owner.Changes, f func(*owner.Entry)) {

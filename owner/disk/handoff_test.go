@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -18,7 +19,7 @@ func (n *node) handOff(name string) {
 }
 
 // expectAfterRestart starts another process on the data directory, and looks at what is left of a counter.
-func (n *node) expectAfterRestart(name string, r *limit.Rule, want int64) {
+func (n *node) expectAfterRestart(name string, r *algorithm.Rule, want int64) {
 	n.t.Helper()
 	next := n.restarted(0)
 	defer next.kill()
@@ -59,7 +60,7 @@ func TestStoppingNodeWritesBriefCountersThatWereHandedOff(t *testing.T) {
 
 // The partition leaves between the decision and the write for which the answer waits.
 func TestAnswerWaitsForACounterThatWasHandedOff(t *testing.T) {
-	durable, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 100, Window: 1000 * time.Hour, Durability: limit.DurabilityDisk})
+	durable, err := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 100, Window: 1000 * time.Hour, Durability: limit.DurabilityDisk})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -117,17 +118,19 @@ func (n *node) kill() { n.disk.close() }
 // step is a round.
 func (n *node) step() { n.disk.step(n.t.Context()) }
 
-func (n *node) charge(name string, r *limit.Rule, cost int64) limit.Verdict {
+func (n *node) charge(name string, r *algorithm.Rule, cost int64) limit.Verdict {
 	n.t.Helper()
-	return n.ask(name, r, cost, limit.Take)
+	return n.ask(name, r, cost, algorithm.Take)
 }
 
 // left is what remains of a counter.
-func (n *node) left(name string, r *limit.Rule) int64 { return n.ask(name, r, 1, limit.Peek).Remaining }
+func (n *node) left(name string, r *algorithm.Rule) int64 {
+	return n.ask(name, r, 1, algorithm.Peek).Remaining
+}
 
-func (n *node) ask(name string, r *limit.Rule, cost int64, mode limit.Mode) (v limit.Verdict) {
+func (n *node) ask(name string, r *algorithm.Rule, cost int64, mode algorithm.Mode) (v limit.Verdict) {
 	n.t.Helper()
-	c := owner.Call{Charge: limit.Charge{Counter: []byte(name), Rule: r, Cost: cost, Mode: mode}}
+	c := owner.Call{Charge: algorithm.Charge{Counter: []byte(name), Rule: r, Cost: cost, Mode: mode}}
 	c.ID = n.disk.cfg.Place.ID(c.Counter)
 	c.Partition = partitionOf(c.ID.Hi)
 	if err := n.table.Decide(n.now, &c, &v); err != nil {
@@ -166,13 +169,13 @@ func (l *logs) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func rule(t testing.TB, a limit.Algorithm, n int64, window time.Duration) *limit.Rule {
+func rule(t testing.TB, a limit.Algorithm, n int64, window time.Duration) *algorithm.Rule {
 	t.Helper()
 	spec := limit.Spec{Algorithm: a, Limit: n, Window: window}
 	if a == limit.LeakyBucket {
 		spec.Burst = n
 	}
-	r, err := limit.NewRule(spec)
+	r, err := algorithm.NewRule(spec)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,7 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -176,10 +176,10 @@ func (l *loader) keep(block *parser) {
 // parser reads blocks, one after the other.
 type parser struct {
 	place   *owner.Place
-	specs   map[string]*limit.Rule       // that it has read; nil for a rule that this version cannot read
-	rules   map[limit.RuleID]*limit.Rule // of the block at hand
-	marks   []byte                       // of the block at hand
-	older   bool                         // a version without marks wrote it
+	specs   map[string]*algorithm.Rule           // that it has read; nil for a rule that this version cannot read
+	rules   map[algorithm.RuleID]*algorithm.Rule // of the block at hand
+	marks   []byte                               // of the block at hand
+	older   bool                                 // a version without marks wrote it
 	wall    int64
 	entries []owner.Entry
 }
@@ -204,7 +204,7 @@ func (p *parser) parse(body []byte) error {
 // learn reads the specifications of the block's rules, and finds its marks.
 func (p *parser) learn(specs []byte) error {
 	if p.specs == nil {
-		p.specs, p.rules = map[string]*limit.Rule{}, map[limit.RuleID]*limit.Rule{}
+		p.specs, p.rules = map[string]*algorithm.Rule{}, map[algorithm.RuleID]*algorithm.Rule{}
 	}
 	clear(p.rules)
 	p.marks, p.older = nil, true
@@ -221,8 +221,8 @@ func (p *parser) learn(specs []byte) error {
 		}
 		rule, known := p.specs[string(text)]
 		if !known {
-			if spec, err := limit.ParseSpec(text); err == nil {
-				rule, _ = limit.NewRule(spec)
+			if spec, err := algorithm.ParseSpec(text); err == nil {
+				rule, _ = algorithm.NewRule(spec)
 			}
 			p.specs[string(text)] = rule
 		}
@@ -237,7 +237,7 @@ func (p *parser) learn(specs []byte) error {
 // and the fillers with the rule ID 0 that version 0.5.0 wrote in place of second copies.
 func (p *parser) counters(b []byte) error {
 	p.entries = p.entries[:0]
-	var last *limit.Rule
+	var last *algorithm.Rule
 	seed := p.place.Seed() // one for all, whatever happens meanwhile: see Config.Keep
 	for len(b) > 0 {
 		var e owner.Entry

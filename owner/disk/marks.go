@@ -10,14 +10,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/files/wholefile"
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
 // marksTag begins the marks of a block. They stand among its rules, where version 0.2.0 skips them as a rule
 // that it cannot read. Each record is six varints: the index of its counter in the block, and the first five fields
-// of limit.Mark. A block without the tag was written by a version without marks.
+// of algorithm.Mark. A block without the tag was written by a version without marks.
 //
 // A mark with a reset has an extra record before its own, in which Returned is 0 and Last is the time of the
 // reset.
@@ -25,14 +25,14 @@ const marksTag = "marks:"
 
 var errBadMark = errors.New("a mark is truncated, or belongs to no counter")
 
-func appendMark(b []byte, index int, m limit.Mark) []byte {
+func appendMark(b []byte, index int, m algorithm.Mark) []byte {
 	if m.HasReset {
-		b = appendMarkRecord(b, index, limit.Mark{Last: m.ResetAt})
+		b = appendMarkRecord(b, index, algorithm.Mark{Last: m.ResetAt})
 	}
 	return appendMarkRecord(b, index, m)
 }
 
-func appendMarkRecord(b []byte, index int, m limit.Mark) []byte {
+func appendMarkRecord(b []byte, index int, m algorithm.Mark) []byte {
 	for _, n := range [...]int64{int64(index), m.Life, m.Returned, m.Peak, m.Until, m.Last} {
 		b = binary.AppendVarint(b, n)
 	}
@@ -43,7 +43,7 @@ func appendMarkRecord(b []byte, index int, m limit.Mark) []byte {
 func readMarks(b []byte, entries []owner.Entry) error {
 	for len(b) > 0 {
 		var index int64
-		var m limit.Mark
+		var m algorithm.Mark
 		for _, field := range [...]*int64{&index, &m.Life, &m.Returned, &m.Peak, &m.Until, &m.Last} {
 			n, size := binary.Varint(b)
 			if size <= 0 {

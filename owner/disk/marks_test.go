@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -35,8 +36,8 @@ func TestRefundsOutliveACrash(t *testing.T) {
 			n.charge(name, r, r.Capacity())
 		}
 		n.step()
-		n.ask("refunded", r, 1, limit.Refund)
-		n.ask("reset", r, limit.MaxCost, limit.Refund)
+		n.ask("refunded", r, 1, algorithm.Refund)
+		n.ask("reset", r, limit.MaxCost, algorithm.Refund)
 		n.step()
 		n.kill()
 		n = reread(t, n.dir, start)
@@ -66,11 +67,11 @@ func TestRollbackLosesNoCharge(t *testing.T) {
 	r := rule(t, limit.FixedWindow, 1000, time.Hour)
 	n := started(t, t.TempDir(), start)
 	n.charge("k", r, 1000)
-	n.ask("k", r, 1000, limit.Refund)
+	n.ask("k", r, 1000, algorithm.Refund)
 	n.step()
 	n.kill()
 	rollback := start + int64(time.Second)
-	state, _ := r.Take(limit.State{}, rollback, 900)
+	state, _ := r.Take(algorithm.State{}, rollback, 900)
 	writeAsOlderVersion(t, n.dir, rollback, &owner.Entry{Name: []byte("k"), Rule: r, State: r.Ship(state, rollback)})
 
 	n = reread(t, n.dir, rollback+int64(time.Second))
@@ -109,8 +110,8 @@ func TestVoidMarksAreNotedOnDisk(t *testing.T) {
 }
 
 func TestBadMarksAreRefused(t *testing.T) {
-	good := appendMark(nil, 1, limit.Mark{Returned: 1})
-	for _, b := range [][]byte{good[:len(good)-1], appendMark(nil, 2, limit.Mark{}), appendMark(nil, -1, limit.Mark{})} {
+	good := appendMark(nil, 1, algorithm.Mark{Returned: 1})
+	for _, b := range [][]byte{good[:len(good)-1], appendMark(nil, 2, algorithm.Mark{}), appendMark(nil, -1, algorithm.Mark{})} {
 		if err := readMarks(b, make([]owner.Entry, 2)); err == nil {
 			t.Errorf("%x was accepted", b)
 		}
@@ -118,7 +119,7 @@ func TestBadMarksAreRefused(t *testing.T) {
 }
 
 func TestTheTimeOfAResetIsStored(t *testing.T) {
-	refund := limit.Mark{Life: 7, Returned: 30, Peak: 90, Until: 1e9, Last: -5}
+	refund := algorithm.Mark{Life: 7, Returned: 30, Peak: 90, Until: 1e9, Last: -5}
 	reset := refund
 	reset.ResetAt, reset.HasReset = -8, true
 	stored := appendMark(nil, 0, reset)

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -67,7 +67,7 @@ type written struct {
 
 // write is one round. It goes on with the pass up to that partition. Of all counters it
 // writes those under rules for which may is true; nil means all.
-func (d *Disk) write(ctx context.Context, upTo int, may func(*limit.Rule) bool) error {
+func (d *Disk) write(ctx context.Context, upTo int, may func(*algorithm.Rule) bool) error {
 	began := time.Now()
 	if err := d.persist(ctx, upTo, may); err != nil {
 		return err
@@ -84,7 +84,7 @@ func (d *Disk) write(ctx context.Context, upTo int, may func(*limit.Rule) bool) 
 }
 
 // persist writes and syncs the counters of a round, without advancing the pass.
-func (d *Disk) persist(ctx context.Context, upTo int, may func(*limit.Rule) bool) error {
+func (d *Disk) persist(ctx context.Context, upTo int, may func(*algorithm.Rule) bool) error {
 	r := &d.round
 	r.counters, r.changed, r.total = 0, 0, 0
 	r.busy.Store(true)
@@ -116,7 +116,7 @@ func (d *Disk) writeCopies() error {
 }
 
 // writeAll writes what has changed, and of the partitions up to that one all.
-func (d *Disk) writeAll(ctx context.Context, upTo int, may func(*limit.Rule) bool) error {
+func (d *Disk) writeAll(ctx context.Context, upTo int, may func(*algorithm.Rule) bool) error {
 	r := &d.round
 	defer func() { clear(r.entries[:cap(r.entries)]) }() // the names in them keep segments alive
 	for p := range d.cfg.Partitions {

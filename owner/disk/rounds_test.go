@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -30,7 +31,7 @@ func TestOldFilesGo(t *testing.T) {
 		n.wall += int64(every)
 		n.charge("busy", long, 1)
 		if n.left("busy", long) < 10 {
-			n.ask("busy", long, 90, limit.Refund)
+			n.ask("busy", long, 90, algorithm.Refund)
 		}
 		n.step()
 		var sum int64
@@ -144,20 +145,20 @@ func TestRestartsDoNotPileUpFiles(t *testing.T) {
 
 // Counters of a minute and less are written by an orderly stop only.
 func TestBriefCounters(t *testing.T) {
-	spec := func(s limit.Spec) *limit.Rule {
-		r, err := limit.NewRule(s)
+	spec := func(s limit.Spec) *algorithm.Rule {
+		r, err := algorithm.NewRule(s)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return r
 	}
-	brief := []*limit.Rule{
+	brief := []*algorithm.Rule{
 		rule(t, limit.FixedWindow, 10, time.Minute),
 		rule(t, limit.SlidingWindowLog, 10, time.Minute),
 		spec(limit.Spec{Algorithm: limit.TokenBucket, Limit: 100, Window: time.Hour, Burst: 1}),
 		spec(limit.Spec{Algorithm: limit.LeakyBucket, Limit: 1, Window: time.Second, Burst: 59}),
 	}
-	long := []*limit.Rule{
+	long := []*algorithm.Rule{
 		rule(t, limit.FixedWindow, 10, 61*time.Second),
 		spec(limit.Spec{Algorithm: limit.FixedWindow, Limit: 10, Calendar: limit.CalendarDay}),
 		spec(limit.Spec{Algorithm: limit.TokenBucket, Limit: 10, Window: time.Second, Burst: 601}),
@@ -188,7 +189,7 @@ func TestBriefCounters(t *testing.T) {
 // An answer that has waited for the disk is true for ever, also of a counter that ends soon: the
 // file that has it goes, and rounds write it again.
 func TestBriefCounterThatWasSynced(t *testing.T) {
-	r, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 10, Window: time.Minute, Durability: limit.DurabilityDisk})
+	r, err := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 10, Window: time.Minute, Durability: limit.DurabilityDisk})
 	if err != nil {
 		t.Fatal(err)
 	}

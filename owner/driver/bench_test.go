@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -18,7 +19,7 @@ import (
 // that is a goroutine away: bare is the table alone, none a rule without copies,
 // auto one whose replies do not wait. Their ratios are over bare.
 func BenchmarkDecide(b *testing.B) {
-	clock := limit.NewClock()
+	clock := algorithm.NewClock()
 	d, stop := guarded(b, clock)
 	defer stop()
 	const counters = 10_000
@@ -64,7 +65,7 @@ func BenchmarkDecide(b *testing.B) {
 }
 
 // guarded is a driver whose copies are complete at another.
-func guarded(b *testing.B, clock *limit.Clock) (d *Driver, stop func()) {
+func guarded(b *testing.B, clock *algorithm.Clock) (d *Driver, stop func()) {
 	type message struct {
 		from membership.Member
 		m    transfer.Message

@@ -3,6 +3,7 @@ package driver
 import (
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/callkind"
@@ -22,7 +23,7 @@ func (d *Driver) blocked(now int64, c *owner.Call) bool {
 	if !c.FailsClosed || c.Kind() != callkind.Check || isAsync(c) {
 		return false
 	}
-	slack := c.Rule.Slack()
+	slack := algorithm.Slack(c.Rule.Spec)
 	if slack < 0 || !d.core.Blocked(c.Partition, c.ID, c.Cost, slack) {
 		return false
 	}

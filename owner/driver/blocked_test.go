@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -27,7 +28,7 @@ func TestChecksThatCannotBeConfirmedUseNoQuota(t *testing.T) {
 		usedUp, retrying, withSlack := held[0], held[1], held[2]
 		_, _ = m.take(a, one, usedUp, patience)
 
-		failingClosed := func(r *limit.Rule, counter int) *owner.Call {
+		failingClosed := func(r *algorithm.Rule, counter int) *owner.Call {
 			c := call(r, a.partition, counter)
 			c.FailsClosed = true
 			return c

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"runtime"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -21,7 +22,7 @@ func (d *Driver) DecideFrame(now, deadline int64, calls []owner.Call, results []
 	due, refused := transfer.NotDue, false
 	for i := range calls {
 		switch r := &results[i]; {
-		case (r.Taken || r.Err == nil && calls[i].Mode == limit.Refund) && d.guarded(&calls[i]):
+		case (r.Taken || r.Err == nil && calls[i].Mode == algorithm.Refund) && d.guarded(&calls[i]):
 			waits, when := d.charge(&calls[i], &r.Verdict, slot{late, frame, i})
 			due = max(due, when)
 			if waits {
@@ -125,7 +126,7 @@ func (d *Driver) again(k *parked, r *owner.Result) (due transfer.Due) {
 		}
 		return transfer.NotDue
 	}
-	if k.hasWaited() && k.call.Mode == limit.Take && r.Verdict.Allowed {
+	if k.hasWaited() && k.call.Mode == algorithm.Take && r.Verdict.Allowed {
 		k.announceCharge()
 	}
 	waits, due := d.charge(&k.call, &r.Verdict, k.slot)
@@ -167,7 +168,7 @@ func (d *Driver) notMine(hint membership.NodeID) error {
 }
 
 // Rule returns a rule that this node knows, or nil.
-func (d *Driver) Rule(id limit.RuleID) *limit.Rule { return d.cfg.Table.Rule(id) }
+func (d *Driver) Rule(id algorithm.RuleID) *algorithm.Rule { return d.cfg.Table.Rule(id) }
 
 // Epoch is how often this node has begun to decide again after it had stopped for
 // fear that it was replaced. What waited in a socket meanwhile was asked in an

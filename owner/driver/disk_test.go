@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -13,11 +14,11 @@ import (
 )
 
 // reads has a node read counters from its disk that were used up a minute ago.
-func (m *mesh) reads(n *node, r *limit.Rule, counters int) {
+func (m *mesh) reads(n *node, r *algorithm.Rule, counters int) {
 	at := m.clock.Now() - int64(time.Minute)
 	for i := range counters {
 		c := call(r, n.partition, i)
-		state, _ := r.Take(limit.State{}, at, r.Capacity())
+		state, _ := r.Take(algorithm.State{}, at, r.Capacity())
 		n.Keep(c.Partition, at, []owner.Entry{{ID: c.ID, Name: c.Counter, Rule: r, State: r.Ship(state, at)}})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -22,9 +23,9 @@ func contextWithCancel(t *testing.T) (context.Context, context.CancelFunc) {
 	return context.WithCancel(context.WithoutCancel(t.Context()))
 }
 
-func rule(t testing.TB, d limit.Durability, most int64) *limit.Rule {
+func rule(t testing.TB, d limit.Durability, most int64) *algorithm.Rule {
 	t.Helper()
-	r, err := limit.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: most, Window: 1000 * time.Hour, Durability: d})
+	r, err := algorithm.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: most, Window: 1000 * time.Hour, Durability: d})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,13 +33,13 @@ func rule(t testing.TB, d limit.Durability, most int64) *limit.Rule {
 }
 
 // call charges the i-th counter.
-func call(r *limit.Rule, partition func(uint64) int, i int) *owner.Call {
+func call(r *algorithm.Rule, partition func(uint64) int, i int) *owner.Call {
 	name := fmt.Appendf(nil, "counter %d", i)
 	id := owner.Seed(1).ID(name)
-	return &owner.Call{ID: id, Partition: partition(id.Hi), Charge: limit.Charge{Counter: name, Rule: r, Cost: 1}}
+	return &owner.Call{ID: id, Partition: partition(id.Hi), Charge: algorithm.Charge{Counter: name, Rule: r, Cost: 1}}
 }
 
-func (m *mesh) take(n *node, r *limit.Rule, i int, patience time.Duration) (limit.Verdict, error) {
+func (m *mesh) take(n *node, r *algorithm.Rule, i int, patience time.Duration) (limit.Verdict, error) {
 	var v limit.Verdict
 	err := n.wait(m.t.Context(), m.clock.Now()+int64(patience), call(r, n.partition, i), &v)
 	return v, err
@@ -172,19 +173,19 @@ func TestCallerWhoLeftIsNotCounted(t *testing.T) {
 		b := m.add("b")
 		m.gossip()
 		b.become(membership.Serving)
-		left := map[limit.Mode]int{}
+		left := map[algorithm.Mode]int{}
 		for i := range 2 * counters {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 			c, now, v := call(r, b.partition, i/2), m.clock.Now(), limit.Verdict{}
 			if i%2 == 1 {
-				c.Mode, c.Cost = limit.Refund, 2 // more than the take: the two do not cancel out
+				c.Mode, c.Cost = algorithm.Refund, 2 // more than the take: the two do not cancel out
 			}
 			if err := b.wait(ctx, now+int64(time.Minute), c, &v); errors.Is(err, context.DeadlineExceeded) {
 				left[c.Mode]++
 			}
 			cancel()
 		}
-		if left[limit.Take] == 0 || left[limit.Refund] == 0 {
+		if left[algorithm.Take] == 0 || left[algorithm.Refund] == 0 {
 			t.Fatalf("left: %v", left)
 		}
 		m.mute("a", false)
@@ -193,7 +194,7 @@ func TestCallerWhoLeftIsNotCounted(t *testing.T) {
 		}
 		for i := range counters {
 			c, now, v := call(r, b.partition, i), m.clock.Now(), limit.Verdict{}
-			c.Mode = limit.Peek
+			c.Mode = algorithm.Peek
 			if err := b.wait(t.Context(), now+int64(patience), c, &v); err == nil && v.Remaining != 2 {
 				t.Errorf("counter %d: %d remain, want 2", i, v.Remaining)
 			}

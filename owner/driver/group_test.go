@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -14,7 +15,7 @@ import (
 
 // held is the first n counters that a node holds, and lost the first that it does
 // not.
-func (n *node) held(count int, r *limit.Rule) (held []owner.Call, lost owner.Call) {
+func (n *node) held(count int, r *algorithm.Rule) (held []owner.Call, lost owner.Call) {
 	for i := 0; len(held) < count || lost.Rule == nil; i++ {
 		if c := call(r, n.partition, i); n.table.Phase(c.Partition) == owner.Holding {
 			held = append(held, *c)

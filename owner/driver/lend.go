@@ -3,6 +3,7 @@ package driver
 import (
 	"errors"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/borrow"
@@ -20,7 +21,7 @@ func (d *Driver) Lend(now int64, c *owner.Call, r *borrow.Request) (reply borrow
 		return reply, nil, err
 	}
 	lent, done := *c, make(closer)
-	lent.Mode = limit.Settle // a loan must not get the slack of a check, or the next owner would rarely know of it
+	lent.Mode = algorithm.Settle // a loan must not get the slack of a check, or the next owner would rarely know of it
 	lent.Cost = reply.Right - r.Spent
 	lent.Rule = c.Rule.Stored() // even with durability: async, because a loan is spent long after it is made
 	waits, due := d.charge(&lent, &limit.Verdict{Allowed: true}, slot{to: done})
@@ -50,7 +51,7 @@ func (c closer) Answer(uint64, int, owner.Result) { close(c) }
 func (d *Driver) Replicate(c *owner.Call) {
 	if d.guarded(c) {
 		settled := *c
-		settled.Mode = limit.Settle // it is not a check
+		settled.Mode = algorithm.Settle // it is not a check
 		_, due := d.charge(&settled, &limit.Verdict{Allowed: true}, slot{to: make(closer)})
 		d.replicate(due)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -36,7 +37,7 @@ type mesh struct {
 
 // A laptopClock can jump ahead of the timers, as after a sleep of the machine.
 type laptopClock struct {
-	awake *limit.Clock
+	awake *algorithm.Clock
 	slept atomic.Int64
 }
 
@@ -80,7 +81,7 @@ func (e *events) count(n *int) {
 }
 
 func newMesh(t *testing.T) *mesh {
-	return &mesh{t: t, clock: &laptopClock{awake: limit.NewClock()}, nodes: map[membership.NodeID]*node{}, silent: map[membership.NodeID]bool{}, closed: map[membership.NodeID]bool{}}
+	return &mesh{t: t, clock: &laptopClock{awake: algorithm.NewClock()}, nodes: map[membership.NodeID]*node{}, silent: map[membership.NodeID]bool{}, closed: map[membership.NodeID]bool{}}
 }
 
 // add starts a node that knows nobody yet. A later one has a later boot.

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -18,7 +19,7 @@ func TestParkedRefundsAge(t *testing.T) {
 		m := newMesh(t)
 		defer m.stop()
 		a := m.join("a")
-		r, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 9, Window: 10 * time.Second})
+		r, err := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 9, Window: 10 * time.Second})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -32,7 +33,7 @@ func TestParkedRefundsAge(t *testing.T) {
 			i++
 		}
 		refund := call(r, b.partition, i)
-		refund.Mode, refund.Age = limit.Refund, 2*time.Millisecond
+		refund.Mode, refund.Age = algorithm.Refund, 2*time.Millisecond
 		take := call(r, a.partition, i)
 		take.Cost = 5
 		charge := func() (v limit.Verdict) {
@@ -67,7 +68,7 @@ func TestTheCallerOfAParkedCallHearsOfTheChargeFirst(t *testing.T) {
 		m := newMesh(t)
 		defer m.stop()
 		m.join("a")
-		rule, err := limit.NewRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: 1, Window: time.Hour})
+		rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: 1, Window: time.Hour})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -101,7 +102,7 @@ func TestTheCallerOfAParkedCallHearsOfTheChargeFirst(t *testing.T) {
 
 		// The partition can also arrive just after the table has refused a call. The call is then answered at once.
 		late := listening{answers{make(chan owner.Result, 2)}}
-		unreplicated, err := limit.NewRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: 9, Window: time.Hour, Durability: limit.DurabilityNone})
+		unreplicated, err := algorithm.NewRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: 9, Window: time.Hour, Durability: limit.DurabilityNone})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -47,7 +48,7 @@ func TestRefundsWaitForTheStandby(t *testing.T) {
 					}
 				}
 				calls, results := []owner.Call{*call(r, a.partition, i)}, make([]owner.Result, 1)
-				calls[0].Mode, calls[0].Cost = limit.Refund, tt.cost
+				calls[0].Mode, calls[0].Cost = algorithm.Refund, tt.cost
 				late, now, began := answers{make(chan owner.Result, 1)}, m.clock.Now(), time.Now()
 				a.DecideFrame(now, now+int64(patience), calls, results, late, 0)
 				got := results[0]

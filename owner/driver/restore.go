@@ -3,6 +3,7 @@ package driver
 import (
 	"context"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -45,7 +46,7 @@ func (d *Driver) restorePartition(now int64, p int, entries []owner.Entry, r *re
 	}
 	err := d.cfg.Table.Import(p, now, entries)
 	for i := range entries {
-		if entries[i].Rule.Slack() < 0 { // the rule wants no replica
+		if algorithm.Slack(entries[i].Rule.Spec) < 0 { // the rule wants no replica
 			continue
 		}
 		if waits, _ := d.core.Charge(p, entries[i].ID, 1, 0, r); waits {

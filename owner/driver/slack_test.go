@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -17,7 +18,7 @@ import (
 // its slack is 500 for checks and 60 for everything else. The standby knows that half of the limit is used.
 func perMinute(t *testing.T, m *mesh) (*node, *owner.Call) {
 	t.Helper()
-	r, err := limit.NewRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: 6000, Window: time.Minute})
+	r, err := algorithm.NewRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: 6000, Window: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,7 +26,7 @@ func perMinute(t *testing.T, m *mesh) (*node, *owner.Call) {
 }
 
 // halfUsed is like perMinute, for any rule.
-func halfUsed(t *testing.T, m *mesh, r *limit.Rule) (*node, *owner.Call) {
+func halfUsed(t *testing.T, m *mesh, r *algorithm.Rule) (*node, *owner.Call) {
 	t.Helper()
 	a := m.join("a")
 	m.join("b")
@@ -59,18 +60,18 @@ func waitsForStandby(t *testing.T, n *node, c *owner.Call) bool {
 func TestOnlyChecksGetTheWholeSlack(t *testing.T) {
 	const early, usual = 200 * time.Millisecond, time.Second
 	for name, tt := range map[string]struct {
-		mode   limit.Mode
+		mode   algorithm.Mode
 		cost   int64
 		waits  bool
 		within time.Duration // for the batch, if the answer does not wait
 	}{
-		"check":             {limit.Take, 500, false, usual},
-		"large check":       {limit.Take, 501, true, 0},
-		"refund":            {limit.Refund, 60, false, early},
-		"large refund":      {limit.Refund, 61, true, 0},
-		"reset":             {limit.Refund, limit.MaxCost, true, 0},
-		"settled cost":      {limit.Settle, 60, false, early},
-		"high settled cost": {limit.Settle, 61, true, 0},
+		"check":             {algorithm.Take, 500, false, usual},
+		"large check":       {algorithm.Take, 501, true, 0},
+		"refund":            {algorithm.Refund, 60, false, early},
+		"large refund":      {algorithm.Refund, 61, true, 0},
+		"reset":             {algorithm.Refund, limit.MaxCost, true, 0},
+		"settled cost":      {algorithm.Settle, 60, false, early},
+		"high settled cost": {algorithm.Settle, 61, true, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
@@ -85,8 +86,8 @@ func TestOnlyChecksGetTheWholeSlack(t *testing.T) {
 					send()
 				})
 				c.Mode, c.Cost = tt.mode, tt.cost
-				if tt.mode == limit.Settle {
-					c.Hold = limit.HoldRef{Kind: limit.Exact, Holder: 1, Serial: 1}
+				if tt.mode == algorithm.Settle {
+					c.Hold = algorithm.HoldRef{Kind: algorithm.Exact, Holder: 1, Serial: 1}
 				}
 				if waits := waitsForStandby(t, a, c); waits != tt.waits {
 					t.Errorf("the answer waits: %v, want %v", waits, tt.waits)
@@ -101,7 +102,7 @@ func TestOnlyChecksGetTheWholeSlack(t *testing.T) {
 }
 
 func TestAGlobalCheckWaitsBeyondOnePercentOfTheShare(t *testing.T) {
-	whole, err := limit.NewRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: 12_000, Window: time.Minute, Scope: limit.ScopeGlobal})
+	whole, err := algorithm.NewRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: 12_000, Window: time.Minute, Scope: limit.ScopeGlobal})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -125,7 +126,7 @@ func TestALoanDoesNotGetTheSlackOfACheck(t *testing.T) {
 		defer m.stop()
 		a, c := perMinute(t, m)
 		reply, replicated, err := a.Lend(m.clock.Now(), c, &borrow.Request{Lease: 7, Number: 1, Want: 100})
-		if err != nil || reply.Right <= c.Rule.TightSlack() {
+		if err != nil || reply.Right <= algorithm.TightSlack(c.Rule.Spec) {
 			t.Fatalf("the loan is %+v, %v", reply, err)
 		}
 		if replicated == nil {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -32,8 +33,8 @@ type Denial struct {
 	At, Until int64
 
 	// Only the denials of Envoy have these fields.
-	Rule       *limit.Rule // with its Name and Tier
-	Descriptor string      // as the list of denied clients shows it
+	Rule       *algorithm.Rule // with its Name and Tier
+	Descriptor string          // as the list of denied clients shows it
 }
 
 // Denials remembers a node's latest denials in a fixed amount of memory. It is safe for concurrent use. The zero value

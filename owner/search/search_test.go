@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -55,7 +56,7 @@ func (c *testCluster) charge(t testing.TB, req limit.Request) {
 		t.Fatal(err)
 	}
 	for _, w := range c.matches.Winners {
-		call := owner.Call{Charge: limit.Charge{Counter: w.Counter, Rule: w.Rule, Mode: limit.Take, Cost: 1}}
+		call := owner.Call{Charge: algorithm.Charge{Counter: w.Counter, Rule: w.Rule, Mode: algorithm.Take, Cost: 1}}
 		call.ID = owner.Seed(0).ID(w.Counter)
 		call.Partition = int(call.ID.Hi % uint64(c.partitions))
 		var results [1]owner.Result

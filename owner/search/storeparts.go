@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -44,7 +45,7 @@ const maxUnitsPerRequest = 1_000_000
 // UnitsPerRequest returns what one request costs under a store's limit in code. That is 1, except in the sliding window
 // counter for Python's limits library. To round as that library does, the store counts small parts of a request, and
 // has the library's limit in the name, as in "shop-limits-5-per-60s".
-func UnitsPerRequest(name string, rule *limit.Rule) int64 {
+func UnitsPerRequest(name string, rule *algorithm.Rule) int64 {
 	start := strings.LastIndex(name, "limits-")
 	if rule.Algorithm != limit.SlidingWindowCounter || start < 0 {
 		return 1

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -30,12 +31,12 @@ func (*standbyShell) Do(Action)     {}
 // A shell may keep a message, so each one needs new memory: one allocation for the Replicate, and one for its counters.
 func TestAChargeThatWaitsAllocatesOnlyItsMessage(t *testing.T) {
 	p, mine := settled(t)
-	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 10, Window: time.Hour})
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 10, Window: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}
 	name := []byte("alice")
-	call := owner.Call{ID: owner.Seed(1).ID(name), Partition: mine[0], Charge: limit.Charge{Counter: name, Rule: rule, Cost: 1}}
+	call := owner.Call{ID: owner.Seed(1).ID(name), Partition: mine[0], Charge: algorithm.Charge{Counter: name, Rule: rule, Cost: 1}}
 	if err := p.table.Decide(p.now, &call, new(limit.Verdict)); err != nil {
 		t.Fatal(err)
 	}

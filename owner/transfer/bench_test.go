@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -239,7 +240,7 @@ func BenchmarkChargeParallel(b *testing.B) {
 // copy of the other half: all but the network.
 func BenchmarkJoinMillion(b *testing.B) {
 	const n = 1_000_000
-	r, err := limit.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: 100, Window: time.Hour})
+	r, err := algorithm.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: 100, Window: time.Hour})
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -252,7 +253,7 @@ func BenchmarkJoinMillion(b *testing.B) {
 		for i := range n {
 			name := fmt.Appendf(nil, "client-%07d", i)
 			id := owner.Seed(1).ID(name)
-			call := owner.Call{ID: id, Partition: int(id.Hi % benchPartitions), Charge: limit.Charge{Counter: name, Rule: r, Cost: 1}}
+			call := owner.Call{ID: id, Partition: int(id.Hi % benchPartitions), Charge: algorithm.Charge{Counter: name, Rule: r, Cost: 1}}
 			var v limit.Verdict
 			if err := first.table.Decide(c.now, &call, &v); err != nil {
 				b.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -49,13 +50,13 @@ func newMachine(t *testing.T, pace int64, chunks int) *machine {
 	m := &machine{t: t, now: 1_700_000_000_000 * ms, rings: map[string]*ring.Ring{}}
 	m.join("a")
 	m.pass(1)
-	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: 10, Window: 1000 * time.Hour})
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: 10, Window: 1000 * time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i := range machinePartitions * chunks * machineChunk {
 		name := fmt.Append(nil, i)
-		call := owner.Call{ID: owner.Seed(1).ID(name), Partition: i % machinePartitions, Charge: limit.Charge{Counter: name, Rule: rule, Cost: 1}}
+		call := owner.Call{ID: owner.Seed(1).ID(name), Partition: i % machinePartitions, Charge: algorithm.Charge{Counter: name, Rule: rule, Cost: 1}}
 		if err := m.nodes[0].table.Decide(m.now, &call, new(limit.Verdict)); err != nil {
 			t.Fatal(err)
 		}

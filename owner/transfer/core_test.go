@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -559,7 +560,7 @@ func TestNonsenseDoesNoHarm(t *testing.T) {
 
 func TestUnusableCountersAreComplainedOf(t *testing.T) {
 	p := newPeer(t, record("b", membership.Serving), record("c", membership.Serving))
-	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: 5, Window: time.Hour})
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: 5, Window: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -13,7 +14,7 @@ import (
 // onDisk is a counter with so many charges, as a disk has it: its window of an hour is a
 // second old.
 func onDisk(t testing.TB, name string, charged int64) owner.Entry {
-	state := limit.Shipped{A: 1000 * ms, B: int64(time.Hour) - 1000*ms, C: charged}
+	state := algorithm.Shipped{A: 1000 * ms, B: int64(time.Hour) - 1000*ms, C: charged}
 	return owner.Entry{ID: owner.Seed(1).ID([]byte(name)), Name: []byte(name), Rule: rule(t, 100, limit.DurabilityAuto), State: state}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -15,12 +16,12 @@ const roomySlack = 1 << 40
 
 // count has the table count a check, and enters its charge.
 func (p *peer) count(partition int, counter uint64, check owner.CheckID) Due {
-	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: roomySlack, Window: 1000 * time.Hour})
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: roomySlack, Window: 1000 * time.Hour})
 	if err != nil {
 		p.t.Fatal(err)
 	}
 	call := owner.Call{ID: owner.ID{Lo: counter}, Partition: partition, Check: check}
-	call.Charge = limit.Charge{Counter: []byte("counter"), Rule: rule, Cost: 1}
+	call.Charge = algorithm.Charge{Counter: []byte("counter"), Rule: rule, Cost: 1}
 	p.table.DecideUntil(p.DecideUntil())
 	if err := p.table.Decide(p.now, &call, new(limit.Verdict)); err != nil {
 		p.t.Fatal(err)

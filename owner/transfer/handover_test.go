@@ -6,15 +6,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
 // rule is one an hour, of which so many may be used, with or without copies.
-func rule(t testing.TB, limitOf int64, d limit.Durability) *limit.Rule {
+func rule(t testing.TB, limitOf int64, d limit.Durability) *algorithm.Rule {
 	t.Helper()
-	r, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: limitOf, Window: time.Hour, Durability: d})
+	r, err := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: limitOf, Window: time.Hour, Durability: d})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -22,9 +23,9 @@ func rule(t testing.TB, limitOf int64, d limit.Durability) *limit.Rule {
 }
 
 // use charges a counter once in the table and returns its ID.
-func (p *peer) use(partition int, name string, r *limit.Rule) owner.ID {
+func (p *peer) use(partition int, name string, r *algorithm.Rule) owner.ID {
 	p.t.Helper()
-	call := owner.Call{ID: owner.Seed(1).ID([]byte(name)), Partition: partition, Charge: limit.Charge{Counter: []byte(name), Rule: r, Cost: 1}}
+	call := owner.Call{ID: owner.Seed(1).ID([]byte(name)), Partition: partition, Charge: algorithm.Charge{Counter: []byte(name), Rule: r, Cost: 1}}
 	var v limit.Verdict
 	if err := p.table.Decide(p.now, &call, &v); err != nil || !v.Allowed {
 		p.t.Fatalf("%s: %+v, %v", name, v, err)
@@ -64,7 +65,7 @@ func TestWhatTravels(t *testing.T) {
 	for n, c := range snapshot {
 		entries += len(c.Chunk.Entries)
 		for _, e := range c.Chunk.Entries {
-			if e.Rule.Slack() < 0 {
+			if algorithm.Slack(e.Rule.Spec) < 0 {
 				t.Errorf("%s wants no copy and is copied", e.Name)
 			}
 		}
@@ -142,7 +143,7 @@ func TestWhatIsMergedReachesTheStandby(t *testing.T) {
 	p.hear("b", &Offer{Releases: []Release{{Partition: i, Boot: 1}}}) // b holds it, too
 	attempt := said[*Acquire](p, "b")[0].Asks[0].Attempt
 	r := rule(t, 5, limit.DurabilityAuto)
-	used, _ := r.Take(limit.State{}, p.now, 3)
+	used, _ := r.Take(algorithm.State{}, p.now, 3)
 	entry := owner.Entry{ID: owner.Seed(1).ID([]byte("k")), Name: []byte("k"), Rule: r, State: r.Ship(used, p.now)}
 	p.hear("b", &AcquireReply{Answers: []Answer{{Partition: i, Attempt: attempt, Status: Held}}})
 	p.hear("b", &AcquireReply{Answers: []Answer{{Partition: i, Attempt: attempt, Status: Held, Pulled: true, Release: 7, Chunk: Chunk{Entries: []owner.Entry{entry}}}}})
@@ -217,7 +218,7 @@ func TestARefusalIsToldToAll(t *testing.T) {
 func TestLongLogsAreCut(t *testing.T) {
 	p, mine := settled(t)
 	p.cfg.Chunk = 20
-	r, err := limit.NewRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: 10_000, Window: time.Hour})
+	r, err := algorithm.NewRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: 10_000, Window: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}

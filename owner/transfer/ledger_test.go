@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -271,7 +272,7 @@ func onItsWay(k *ledger, w wait) bool {
 // the table admitted is what it hands over.
 func TestChargeRacesWithTheCore(t *testing.T) {
 	p, i := holder(t)
-	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 1 << 40, Window: 100 * 365 * 24 * time.Hour})
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 1 << 40, Window: 100 * 365 * 24 * time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -281,7 +282,7 @@ func TestChargeRacesWithTheCore(t *testing.T) {
 	admitted, waited := make([]int64, workers), make([]int, workers)
 	for w := range workers {
 		group.Go(func() {
-			call := owner.Call{ID: owner.Seed(1).ID([]byte("k")), Partition: i, Charge: limit.Charge{Counter: []byte("k"), Rule: rule, Cost: 1}}
+			call := owner.Call{ID: owner.Seed(1).ID([]byte("k")), Partition: i, Charge: algorithm.Charge{Counter: []byte("k"), Rule: rule, Cost: 1}}
 			for n := range charges {
 				var v limit.Verdict
 				if p.table.Decide(1, &call, &v) != nil {

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -74,7 +75,7 @@ func TestWhenAReplicaIsSentInFull(t *testing.T) {
 		test.history(p)
 		tallied := onDisk(t, "tallied", 3)
 		look := owner.Call{ID: tallied.ID, Partition: partition, Look: true, Step: owner.TallyTake}
-		look.Charge = limit.Charge{Counter: tallied.Name, Rule: tallied.Rule, Mode: limit.Peek, Cost: 2}
+		look.Charge = algorithm.Charge{Counter: tallied.Name, Rule: tallied.Rule, Mode: algorithm.Peek, Cost: 2}
 		if err := p.table.Decide(p.now, &look, new(limit.Verdict)); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}

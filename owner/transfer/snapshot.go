@@ -3,6 +3,7 @@ package transfer
 import (
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -114,7 +115,7 @@ func (c *Core) sendSnapshot(p int) {
 func (c *Core) exportNext(p int, s *snapshot) Chunk {
 	chunk := c.export(p, s.from)
 	all := len(chunk.Entries)
-	chunk.Entries = slices.DeleteFunc(chunk.Entries, func(e owner.Entry) bool { return e.Rule.Slack() < 0 })
+	chunk.Entries = slices.DeleteFunc(chunk.Entries, func(e owner.Entry) bool { return algorithm.Slack(e.Rule.Spec) < 0 })
 	if kept := len(chunk.Entries); kept < all {
 		chunk.Counters, chunk.Names = chunk.Counters*kept/all, chunk.Names*kept/all // as a guess for the rest
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -13,7 +13,7 @@ import (
 // afterReset is a counter that was reset and then charged once.
 func afterReset(t *testing.T) owner.Entry {
 	e := onDisk(t, "k", 1)
-	e.Mark = limit.Mark{}.AddReset(0, 200, int64(time.Hour))
+	e.Mark = algorithm.Mark{}.AddReset(0, 200, int64(time.Hour))
 	return e
 }
 

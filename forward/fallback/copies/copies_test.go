@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -23,9 +24,9 @@ func ringOf(t *testing.T, ids ...membership.NodeID) *ring.Ring {
 	return r
 }
 
-func hourly(t *testing.T, n int64) *limit.Rule {
+func hourly(t *testing.T, n int64) *algorithm.Rule {
 	t.Helper()
-	r, err := limit.NewRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: n, Window: time.Hour})
+	r, err := algorithm.NewRule(limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: n, Window: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,19 +108,19 @@ func TestAHistoryIsBoundedAndImmutable(t *testing.T) {
 func TestLook(t *testing.T) {
 	rule := hourly(t, 10)
 	for name, c := range map[string]struct {
-		mode       limit.Mode
-		kind       limit.HoldKind
+		mode       algorithm.Mode
+		kind       algorithm.HoldKind
 		cost, want int64
 		step       owner.TallyStep
 	}{
-		"a check":           {limit.Take, limit.NoHold, 11, 11, owner.TallyTake},
-		"a peek":            {limit.Peek, limit.NoHold, 3, 3, owner.TallyPeek},
-		"an estimate":       {limit.Take, limit.Guess, 3, 3, owner.TallyTake},
-		"a larger estimate": {limit.Take, limit.Guess, 11, 10, owner.TallyTake},
+		"a check":           {algorithm.Take, algorithm.NoHold, 11, 11, owner.TallyTake},
+		"a peek":            {algorithm.Peek, algorithm.NoHold, 3, 3, owner.TallyPeek},
+		"an estimate":       {algorithm.Take, algorithm.Guess, 3, 3, owner.TallyTake},
+		"a larger estimate": {algorithm.Take, algorithm.Guess, 11, 10, owner.TallyTake},
 	} {
-		call := owner.Call{Partition: 4, Check: 7, Charge: limit.Charge{Rule: rule, Mode: c.mode, Cost: c.cost, Hold: limit.HoldRef{Serial: 9, Kind: c.kind}}}
+		call := owner.Call{Partition: 4, Check: 7, Charge: algorithm.Charge{Rule: rule, Mode: c.mode, Cost: c.cost, Hold: algorithm.HoldRef{Serial: 9, Kind: c.kind}}}
 		look := Look(&call)
-		asks := look.Look && look.Mode == limit.Peek && look.Partition == 4 && look.Check == 7 && look.Hold == call.Hold
+		asks := look.Look && look.Mode == algorithm.Peek && look.Partition == 4 && look.Check == 7 && look.Hold == call.Hold
 		if !asks || look.Cost != c.want || look.Step != c.step {
 			t.Errorf("%s: %+v", name, look)
 		}
@@ -127,12 +128,12 @@ func TestLook(t *testing.T) {
 }
 
 func TestALookStartsNoBlock(t *testing.T) {
-	if look := Look(&owner.Call{Charge: limit.Charge{Rule: blockRule(t), Cost: 1}}); look.Step != owner.TallyPeek {
+	if look := Look(&owner.Call{Charge: algorithm.Charge{Rule: blockRule(t), Cost: 1}}); look.Step != owner.TallyPeek {
 		t.Errorf("%+v", look)
 	}
 }
 
-func blockRule(t *testing.T) *limit.Rule {
+func blockRule(t *testing.T) *algorithm.Rule {
 	t.Helper()
 	rule := hourly(t, 10)
 	if err := rule.SetBlockFor(time.Hour); err != nil {
@@ -171,7 +172,7 @@ func TestShare(t *testing.T) {
 }
 
 func TestTheSharesOfRegionsAndBlocks(t *testing.T) {
-	global, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 100, Window: time.Hour, Scope: limit.ScopeGlobal})
+	global, err := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 100, Window: time.Hour, Scope: limit.ScopeGlobal})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -204,11 +205,11 @@ func TestLimitShare(t *testing.T) {
 	for _, c := range []struct{ used, remaining, want int64 }{{0, 9, 5}, {0, 5, 5}, {0, 4, 4}, {1, 0, 0}, {1, 2, 2}, {3, 2, 2}, {4, 2, 1}} {
 		table := owner.NewTable(owner.Config{Partitions: 1, Now: func() int64 { return now }})
 		table.SetPhase(0, owner.Holding)
-		call := owner.Call{Charge: limit.Charge{Counter: []byte("alice"), Rule: share, Cost: c.used}}
+		call := owner.Call{Charge: algorithm.Charge{Counter: []byte("alice"), Rule: share, Cost: c.used}}
 		var v limit.Verdict
 		table.Decide(now, &call, &v)
 		LimitShare(strictTable{table, t}, now, &call, share, c.remaining)
-		call.Mode, call.Cost = limit.Peek, 1
+		call.Mode, call.Cost = algorithm.Peek, 1
 		if table.Decide(now, &call, &v); v.Remaining != c.want {
 			t.Errorf("%+v: %d remain", c, v.Remaining)
 		}

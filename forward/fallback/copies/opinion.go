@@ -1,6 +1,7 @@
 package copies
 
 import (
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -8,12 +9,12 @@ import (
 // Look returns the call that asks a copy about a Take or a Peek. The result shares the name of c.
 func Look(c *owner.Call) owner.Call {
 	look := owner.Call{ID: c.ID, Partition: c.Partition, Look: true, Check: c.Check}
-	look.Charge = limit.Charge{Counter: c.Counter, Rule: c.Rule, Cost: c.Cost, Mode: limit.Peek, Window: c.Window}
+	look.Charge = algorithm.Charge{Counter: c.Counter, Rule: c.Rule, Cost: c.Cost, Mode: algorithm.Peek, Window: c.Window}
 	look.Hold = c.Hold
-	if c.Hold.Kind == limit.Guess {
+	if c.Hold.Kind == algorithm.Guess {
 		look.Cost = max(1, min(c.Cost, c.Rule.Capacity()))
 	}
-	if c.Mode == limit.Take && !c.Rule.IsBlock() { // only an owner starts a block
+	if c.Mode == algorithm.Take && !c.Rule.IsBlock() { // only an owner starts a block
 		look.Step = owner.TallyTake
 	}
 	return look

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -41,7 +41,7 @@ type set[Value any] struct {
 
 type entry[Value any] struct {
 	id    owner.ID
-	rule  limit.RuleID
+	rule  algorithm.RuleID
 	until int64
 	value Value
 }
@@ -148,7 +148,7 @@ func (s *set[Value]) drop(id owner.ID) {
 	}
 }
 
-func (s *set[Value]) entry(id owner.ID, rule limit.RuleID) *entry[Value] {
+func (s *set[Value]) entry(id owner.ID, rule algorithm.RuleID) *entry[Value] {
 	for i := range s.tags {
 		if s.tags[i].Load() != id.Hi {
 			continue

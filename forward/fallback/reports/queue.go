@@ -15,6 +15,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -64,7 +65,7 @@ type counterKey struct {
 type counter struct {
 	key     counterKey
 	name    []byte
-	rule    *limit.Rule
+	rule    *algorithm.Rule
 	reports []report
 }
 
@@ -77,7 +78,7 @@ type report struct {
 
 	// rule is that of the first request, if the request fixes the length of its window. Otherwise it is nil, and the
 	// report follows the counter's rule.
-	rule *limit.Rule
+	rule *algorithm.Rule
 }
 
 func newReport(at int64, c *owner.Call, refund hold.RefundKind) report {
@@ -96,7 +97,7 @@ func (r *report) bytes() int {
 }
 
 // oldestRule returns the rule of the counter's oldest report.
-func (k *counter) oldestRule() *limit.Rule { return cmp.Or(k.reports[0].rule, k.rule) }
+func (k *counter) oldestRule() *algorithm.Rule { return cmp.Or(k.reports[0].rule, k.rule) }
 
 // NewQueue returns an empty Queue.
 func NewQueue(cfg Config) *Queue {
@@ -193,8 +194,8 @@ func (q *Queue) newCounter(key counterKey, c *owner.Call) *counter {
 
 // openUntil returns for how long later requests may be merged with a request: for 1% of the rule's window, but
 // not into the next window.
-func openUntil(rule *limit.Rule, at int64) int64 {
-	endOfWindow := rule.Reserved(limit.State{}, at, 1).Until
+func openUntil(rule *algorithm.Rule, at int64) int64 {
+	endOfWindow := rule.Reserved(algorithm.State{}, at, 1).Until
 	return min(endOfWindow, at+int64(rule.Cycle()/100))
 }
 
@@ -275,8 +276,8 @@ func (k *counter) total() (cost int64) {
 
 // Registry delivers charges. *hold.Registry implements it.
 type Registry interface {
-	Charge(counter []byte, rule *limit.Rule, cost, allowedAt int64) *hold.Hold
-	Refund(counter []byte, rule *limit.Rule, cost, chargedAt int64, kind hold.RefundKind) *hold.Hold
+	Charge(counter []byte, rule *algorithm.Rule, cost, allowedAt int64) *hold.Hold
+	Refund(counter []byte, rule *algorithm.Rule, cost, chargedAt int64, kind hold.RefundKind) *hold.Hold
 	Send(charge *hold.Hold)
 	IsOver(charge *hold.Hold) bool
 	Reduce(id owner.ID, partition int, cost int64) bool

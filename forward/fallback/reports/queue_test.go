@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -82,22 +83,22 @@ func (r *rig) run(d time.Duration) {
 	}
 }
 
-func call(rule *limit.Rule, name string, mode limit.Mode, cost int64) *owner.Call {
-	c := &owner.Call{Charge: limit.Charge{Counter: []byte(name), Rule: rule, Mode: mode, Cost: cost}}
+func call(rule *algorithm.Rule, name string, mode algorithm.Mode, cost int64) *owner.Call {
+	c := &owner.Call{Charge: algorithm.Charge{Counter: []byte(name), Rule: rule, Mode: mode, Cost: cost}}
 	c.ID, c.Partition = locate(c.Counter)
 	return c
 }
 
-func (r *rig) allow(rule *limit.Rule, name string) {
-	r.queue.Add(r.now, call(rule, name, limit.Take, 1))
+func (r *rig) allow(rule *algorithm.Rule, name string) {
+	r.queue.Add(r.now, call(rule, name, algorithm.Take, 1))
 }
 
-func (r *rig) used(table *owner.Table, rule *limit.Rule, name string) int64 {
-	v := r.decide(table, call(rule, name, limit.Peek, 1))
+func (r *rig) used(table *owner.Table, rule *algorithm.Rule, name string) int64 {
+	v := r.decide(table, call(rule, name, algorithm.Peek, 1))
 	return v.Limit - v.Remaining
 }
 
-func (r *rig) wantUsed(rule *limit.Rule, name string, want int64) {
+func (r *rig) wantUsed(rule *algorithm.Rule, name string, want int64) {
 	r.t.Helper()
 	if got := r.used(r.table, rule, name); got != want {
 		r.t.Errorf("%s has used %d, want %d", name, got, want)
@@ -111,8 +112,8 @@ func (r *rig) wantEmpty() {
 	}
 }
 
-func newRule(t *testing.T, algorithm limit.Algorithm, n int64, window time.Duration) *limit.Rule {
-	rule, err := limit.NewRule(limit.Spec{Algorithm: algorithm, Limit: n, Window: window})
+func newRule(t *testing.T, alg limit.Algorithm, n int64, window time.Duration) *algorithm.Rule {
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: alg, Limit: n, Window: window})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,7 +133,7 @@ func TestLawReportsCountLikeTimelyChecks(t *testing.T) {
 		for range random.IntN(300) {
 			for range random.IntN(4) {
 				r.allow(rule, "k")
-				r.decide(model, call(rule, "k", limit.Take, 1))
+				r.decide(model, call(rule, "k", algorithm.Take, 1))
 			}
 			r.run(hold.TendEvery)
 		}
@@ -207,11 +208,11 @@ func TestACallInDoubtIsReportedUnlessItWasCounted(t *testing.T) {
 	rule := newRule(t, limit.SlidingWindowLog, 100, time.Hour)
 	r := newRig(t, 0)
 	answered := false
-	r.queue.AddUnlessCounted(r.now, call(rule, "counted", limit.Take, 1), func() (bool, bool) { return answered, answered })
-	r.queue.AddUnlessCounted(r.now, call(rule, "refused", limit.Take, 1), func() (bool, bool) { return false, answered })
-	r.queue.AddUnlessCounted(r.now, call(rule, "silent", limit.Take, 1), func() (bool, bool) { return false, false })
-	r.queue.AddUnlessCounted(r.now, call(rule, "refunded", limit.Take, 3), func() (bool, bool) { return false, answered })
-	refund := call(rule, "refunded", limit.Refund, 2)
+	r.queue.AddUnlessCounted(r.now, call(rule, "counted", algorithm.Take, 1), func() (bool, bool) { return answered, answered })
+	r.queue.AddUnlessCounted(r.now, call(rule, "refused", algorithm.Take, 1), func() (bool, bool) { return false, answered })
+	r.queue.AddUnlessCounted(r.now, call(rule, "silent", algorithm.Take, 1), func() (bool, bool) { return false, false })
+	r.queue.AddUnlessCounted(r.now, call(rule, "refunded", algorithm.Take, 3), func() (bool, bool) { return false, answered })
+	refund := call(rule, "refunded", algorithm.Refund, 2)
 	if !r.queue.Cancel(refund) || r.queue.Cancel(refund) {
 		t.Error("exactly one refund of 2 fits into a cost of 3")
 	}
@@ -231,14 +232,14 @@ func TestAReportDoesNotUndoAReset(t *testing.T) {
 	rule := newRule(t, limit.SlidingWindowLog, 100, time.Minute)
 	id, partition := locate([]byte("k"))
 	for name, reset := range map[string]func(*rig){
-		"the owner made the reset": func(r *rig) { r.decide(r.table, call(rule, "k", limit.Refund, limit.MaxCost)) },
+		"the owner made the reset": func(r *rig) { r.decide(r.table, call(rule, "k", algorithm.Refund, limit.MaxCost)) },
 		"the owner was told":       func(r *rig) { r.table.NoteReset(r.now, id) },
 		"the reporter was told": func(r *rig) {
 			r.queue.Forget(id)
 			r.registry.DropCharges(id, partition)
 		},
 		"the owner has seen many resets since": func(r *rig) {
-			r.decide(r.table, call(rule, "k", limit.Refund, limit.MaxCost))
+			r.decide(r.table, call(rule, "k", algorithm.Refund, limit.MaxCost))
 			for i := range uint64(1 << 17) {
 				r.table.NoteReset(r.now, owner.ID{Lo: i})
 			}
@@ -251,7 +252,7 @@ func TestAReportDoesNotUndoAReset(t *testing.T) {
 				r.allow(rule, "k")
 				r.run(time.Second)
 			}
-			r.queue.AddUnlessCounted(r.now-1, call(rule, "k", limit.Take, 1), func() (bool, bool) { return false, false })
+			r.queue.AddUnlessCounted(r.now-1, call(rule, "k", algorithm.Take, 1), func() (bool, bool) { return false, false })
 			reset(r)
 			r.run(time.Second)
 			r.allow(rule, "k")
@@ -286,7 +287,7 @@ func TestAReportSurvivesAChangeOfItsRule(t *testing.T) {
 	slow := newRule(t, limit.TokenBucket, 10, 2000*time.Hour)
 	short := newRule(t, limit.SlidingWindowLog, 1000, 3*time.Second)
 	long := newRule(t, limit.SlidingWindowLog, 1000, time.Hour)
-	for name, c := range map[string]struct{ counted, reported, current *limit.Rule }{
+	for name, c := range map[string]struct{ counted, reported, current *algorithm.Rule }{
 		"raised before the outage":      {small, large, large},
 		"raised during the outage":      {large, small, large},
 		"raised and made faster before": {slow, large, large},
@@ -295,7 +296,7 @@ func TestAReportSurvivesAChangeOfItsRule(t *testing.T) {
 		"lengthened during the outage":  {long, short, long},
 	} {
 		r := newRig(t, 0)
-		r.decide(r.table, call(c.counted, "k", limit.Take, 1))
+		r.decide(r.table, call(c.counted, "k", algorithm.Take, 1))
 		for range 300 {
 			r.allow(c.reported, "k")
 		}
@@ -329,7 +330,7 @@ func TestAReportUnderAFasterRuleDoesNotRefillTheBucket(t *testing.T) {
 	slow := newRule(t, limit.TokenBucket, 50, time.Hour)
 	r := newRig(t, 0)
 	r.allow(fast, "k")
-	r.decide(r.table, call(slow, "k", limit.Take, 50))
+	r.decide(r.table, call(slow, "k", algorithm.Take, 50))
 	r.run(5 * time.Second)
 	r.wantUsed(slow, "k", 50)
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -16,14 +17,14 @@ func known(kind hold.RefundKind) func() (hold.RefundKind, bool) {
 }
 
 // charge has the owner count a request.
-func (r *rig) charge(rule *limit.Rule, name string, cost int64) *owner.Call {
-	c := call(rule, name, limit.Take, cost)
+func (r *rig) charge(rule *algorithm.Rule, name string, cost int64) *owner.Call {
+	c := call(rule, name, algorithm.Take, cost)
 	r.decide(r.table, c)
 	return c
 }
 
 // deny has the owner count a request that is then denied.
-func (r *rig) deny(rule *limit.Rule, name string, kind hold.RefundKind) {
+func (r *rig) deny(rule *algorithm.Rule, name string, kind hold.RefundKind) {
 	r.queue.Refund(r.now, r.now, r.charge(rule, name, 1), known(kind))
 }
 
@@ -98,7 +99,7 @@ func TestARefundIsSentAtOnceUnlessTheOwnerIsSilent(t *testing.T) {
 		r.deny(rule, "k", hold.Confirmed)
 		r.wantUsed(rule, "k", 0)
 	}
-	r.queue.Refund(r.now, r.now, call(rule, "k", limit.Take, 1), known(hold.NoRefund))
+	r.queue.Refund(r.now, r.now, call(rule, "k", algorithm.Take, 1), known(hold.NoRefund))
 	r.wantEmpty()
 
 	r.down, r.settles = true, 0
@@ -128,13 +129,13 @@ func TestACallInDoubtIsRefundedOnlyIfItWasCounted(t *testing.T) {
 			r := newRig(t, 0)
 			r.charge(rule, "k", 5)
 			answeredAt := r.now + int64(time.Second)
-			r.queue.Refund(r.now, r.now, call(rule, "k", limit.Take, 2), func() (hold.RefundKind, bool) {
+			r.queue.Refund(r.now, r.now, call(rule, "k", algorithm.Take, 2), func() (hold.RefundKind, bool) {
 				if r.now < answeredAt {
 					return hold.NoRefund, false
 				}
 				return c.counted, c.known
 			})
-			if r.queue.Cancel(call(rule, "k", limit.Refund, 1)) {
+			if r.queue.Cancel(call(rule, "k", algorithm.Refund, 1)) {
 				t.Error("a caller's refund was taken out of a denied call")
 			}
 			r.run(MaxDoubt + time.Second)
@@ -149,8 +150,8 @@ func TestACallersRefundOfACallInDoubt(t *testing.T) {
 	for _, counted := range []bool{false, true} {
 		r := newRig(t, 0)
 		answered := false
-		r.queue.AddUnlessCounted(r.now, call(rule, "k", limit.Take, 5), func() (bool, bool) { return answered && counted, answered })
-		if !r.queue.Cancel(call(rule, "k", limit.Refund, 2)) {
+		r.queue.AddUnlessCounted(r.now, call(rule, "k", algorithm.Take, 5), func() (bool, bool) { return answered && counted, answered })
+		if !r.queue.Cancel(call(rule, "k", algorithm.Refund, 2)) {
 			t.Fatal("the refund was not taken")
 		}
 		if counted {
@@ -173,7 +174,7 @@ func TestACallersRefundCancelsNoOtherRefund(t *testing.T) {
 		r.deny(rule, "k", hold.Confirmed)
 	}
 	for i := range 3 {
-		if got := r.queue.Cancel(call(rule, "k", limit.Refund, 1)); got != (i < 2) {
+		if got := r.queue.Cancel(call(rule, "k", algorithm.Refund, 1)); got != (i < 2) {
 			t.Errorf("refund %d of 2 allowed requests: %v", i+1, got)
 		}
 	}
@@ -206,7 +207,7 @@ func TestARefundOfAnUnconfirmedChargeSurvivesAHandoff(t *testing.T) {
 	r := newRig(t, 0)
 	rule := newRule(t, limit.FixedWindow, 10, 24*time.Hour)
 	r.down = true
-	r.queue.Refund(r.now, r.now, call(rule, "k", limit.Take, 2), known(hold.Unconfirmed))
+	r.queue.Refund(r.now, r.now, call(rule, "k", algorithm.Take, 2), known(hold.Unconfirmed))
 	r.run(time.Second)
 	tookOver := r.now
 	r.charge(rule, "k", 3)
@@ -257,11 +258,11 @@ func TestARefundOfAnUnconfirmedChargeEndsWithATakeover(t *testing.T) {
 
 // The charge has expired by the time that its refund arrives, so the refund would give back later requests.
 func TestALateRefundFreesNoOtherRequest(t *testing.T) {
-	for _, algorithm := range []limit.Algorithm{limit.FixedWindow, limit.SlidingWindowLog, limit.TokenBucket} {
+	for _, alg := range []limit.Algorithm{limit.FixedWindow, limit.SlidingWindowLog, limit.TokenBucket} {
 		r := newRig(t, 0)
-		rule := newRule(t, algorithm, 10, time.Second)
-		late := call(rule, "k", limit.Refund, 5)
-		late.Hold, late.Age = limit.HoldRef{Holder: 1, Serial: 1, Kind: limit.Exact}, 1100*time.Millisecond
+		rule := newRule(t, alg, 10, time.Second)
+		late := call(rule, "k", algorithm.Refund, 5)
+		late.Hold, late.Age = algorithm.HoldRef{Holder: 1, Serial: 1, Kind: algorithm.Exact}, 1100*time.Millisecond
 		r.charge(rule, "k", 10)
 		r.decide(r.table, late)
 		r.wantUsed(rule, "k", 10)
@@ -270,7 +271,7 @@ func TestALateRefundFreesNoOtherRequest(t *testing.T) {
 
 func TestTheRequestThatOpenedAWindowIsRefunded(t *testing.T) {
 	r := newRig(t, 0)
-	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 1, Window: time.Hour, Starts: limit.StartsFirstRequest})
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 1, Window: time.Hour, Starts: limit.StartsFirstRequest})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -282,7 +283,7 @@ func TestTheRequestThatOpenedAWindowIsRefunded(t *testing.T) {
 
 func TestARefundDoesNotGoToTheNextWindowOfAFirstRequest(t *testing.T) {
 	r := newRig(t, 0)
-	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 5, Window: time.Hour, Starts: limit.StartsFirstRequest})
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 5, Window: time.Hour, Starts: limit.StartsFirstRequest})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -325,7 +326,7 @@ func TestARefundFromBeforeAResetIsDropped(t *testing.T) {
 	r.down = true
 	r.deny(rule, "k", hold.Confirmed)
 	r.run(time.Second)
-	r.decide(r.table, call(rule, "k", limit.Refund, limit.MaxCost))
+	r.decide(r.table, call(rule, "k", algorithm.Refund, limit.MaxCost))
 	r.charge(rule, "k", 2)
 	r.down = false
 	r.run(time.Second)
@@ -341,7 +342,7 @@ func TestAFloodOfRefundsLeavesRoomForReports(t *testing.T) {
 	r.down = true
 	for i := range 200 {
 		r.deny(rule, fmt.Sprint(i), hold.Confirmed)
-		r.queue.Refund(r.now, r.now, call(rule, "late", limit.Take, 1), func() (hold.RefundKind, bool) { return hold.NoRefund, false })
+		r.queue.Refund(r.now, r.now, call(rule, "late", algorithm.Take, 1), func() (hold.RefundKind, bool) { return hold.NoRefund, false })
 	}
 	r.allow(rule, "k")
 	if lost < 300 || r.queue.Dropped() != 0 || r.queue.Bytes() <= memory/2 {

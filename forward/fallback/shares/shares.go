@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -100,7 +101,7 @@ func (t *Table) emptyOverflow() {
 }
 
 // RuleOf returns the rule that a share was last used with, or nil if there is no such share.
-func (t *Table) RuleOf(partition int, id owner.ID) *limit.Rule {
+func (t *Table) RuleOf(partition int, id owner.ID) *algorithm.Rule {
 	if rule := t.overflow.RuleOf(partition, id); rule != nil {
 		return rule
 	}

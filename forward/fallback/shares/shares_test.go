@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -23,8 +24,8 @@ func smallTable() *Table {
 	return NewTable(Config{Memory: memory, OverflowMemory: memory, Now: func() int64 { return now }})
 }
 
-func perDay(t fataler, algorithm limit.Algorithm, n int64) *limit.Rule {
-	rule, err := limit.NewRule(limit.Spec{Algorithm: algorithm, Limit: n, Window: 24 * time.Hour})
+func perDay(t fataler, alg limit.Algorithm, n int64) *algorithm.Rule {
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: alg, Limit: n, Window: 24 * time.Hour})
 	if err != nil {
 		t.Fatalf("%v", err)
 	}
@@ -33,8 +34,8 @@ func perDay(t fataler, algorithm limit.Algorithm, n int64) *limit.Rule {
 
 func idOf(key string) owner.ID { return owner.Seed(1).ID([]byte(key)) }
 
-func take(t fataler, table *Table, key string, rule *limit.Rule) (allowed bool) {
-	c := owner.Call{ID: idOf(key), Charge: limit.Charge{Counter: []byte(key), Rule: rule, Cost: 1, Mode: limit.Take}}
+func take(t fataler, table *Table, key string, rule *algorithm.Rule) (allowed bool) {
+	c := owner.Call{ID: idOf(key), Charge: algorithm.Charge{Counter: []byte(key), Rule: rule, Cost: 1, Mode: algorithm.Take}}
 	var v limit.Verdict
 	if err := table.Decide(now, &c, &v); err != nil || string(c.Counter) != key {
 		t.Fatalf("%s: the call now names %q, error %v", key, c.Counter, err)
@@ -107,7 +108,7 @@ func TestRefilledSharesMakeRoomBeforeOthersAreForgotten(t *testing.T) {
 	for i := range 25_000 { // as if fallback_capacity had denied them
 		key := fmt.Sprint(i)
 		take(t, table, key, daily)
-		refund := owner.Call{ID: idOf(key), Charge: limit.Charge{Counter: []byte(key), Rule: daily, Cost: 1, Mode: limit.Refund}}
+		refund := owner.Call{ID: idOf(key), Charge: algorithm.Charge{Counter: []byte(key), Rule: daily, Cost: 1, Mode: algorithm.Refund}}
 		table.Decide(now, &refund, new(limit.Verdict))
 	}
 	if take(t, table, "daily", daily) {

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -13,13 +15,13 @@ import (
 // EncodeHandoff returns one message of a hand-off.
 func EncodeHandoff(h *hold.Handoff) *peerpb.HoldHandoff {
 	m := &peerpb.HoldHandoff{Holder: h.Holder, Run: h.Run}
-	indexes := map[*limit.Rule]uint32{}
-	indexOf := func(r *limit.Rule) uint32 {
+	indexes := map[*algorithm.Rule]uint32{}
+	indexOf := func(r *algorithm.Rule) uint32 {
 		index, known := indexes[r]
 		if !known {
 			index = uint32(len(m.Rules))
 			indexes[r] = index
-			m.Rules = append(m.Rules, &peerpb.HoldHandoff_Rule{Spec: r.WithoutNominal().Encode(), Tier: []byte(r.Tier), Name: []byte(r.Name)})
+			m.Rules = append(m.Rules, &peerpb.HoldHandoff_Rule{Spec: algorithm.EncodeSpec(r.WithoutNominal().Spec), Tier: []byte(r.Tier), Name: []byte(r.Name)})
 		}
 		return index
 	}
@@ -57,7 +59,7 @@ func encodePart(p *hold.Part, rule uint32) *peerpb.HoldHandoff_Part {
 type HandoffDecoder struct {
 	Handoff hold.Handoff
 
-	rules map[ruleKey]*limit.Rule // so that all messages share their rules
+	rules map[ruleKey]*algorithm.Rule // so that all messages share their rules
 }
 
 type ruleKey struct{ spec, tier, name string }
@@ -66,7 +68,7 @@ var errBadPart = errors.New("holds: a hold that is handed off has an invalid cou
 
 // Add adds the holds of a message to d.Handoff.
 func (d *HandoffDecoder) Add(m *peerpb.HoldHandoff) error {
-	var rules []*limit.Rule
+	var rules []*algorithm.Rule
 	for _, encoded := range m.GetRules() {
 		rule, err := d.rule(encoded)
 		if err != nil {
@@ -79,7 +81,7 @@ func (d *HandoffDecoder) Add(m *peerpb.HoldHandoff) error {
 	for _, encoded := range m.GetHolds() {
 		kept := hold.Kept{
 			ID:      string(encoded.GetId()),
-			TTL:     min(time.Duration(encoded.GetTtl()), limit.MaxHoldTTL),
+			TTL:     min(time.Duration(encoded.GetTtl()), requests.MaxHoldTTL),
 			Settled: encoded.GetSettled(),
 		}
 		for _, p := range encoded.GetParts() {
@@ -94,29 +96,29 @@ func (d *HandoffDecoder) Add(m *peerpb.HoldHandoff) error {
 	return nil
 }
 
-func (d *HandoffDecoder) rule(m *peerpb.HoldHandoff_Rule) (*limit.Rule, error) {
+func (d *HandoffDecoder) rule(m *peerpb.HoldHandoff_Rule) (*algorithm.Rule, error) {
 	key := ruleKey{string(m.GetSpec()), string(m.GetTier()), string(m.GetName())}
 	if rule := d.rules[key]; rule != nil {
 		return rule, nil
 	}
-	spec, err := limit.ParseSpec(m.GetSpec())
+	spec, err := algorithm.ParseSpec(m.GetSpec())
 	if err != nil {
 		return nil, err
 	}
-	rule, err := limit.NewRule(spec)
+	rule, err := algorithm.NewRule(spec)
 	if err != nil {
 		return nil, err
 	}
 	rule.Tier = key.tier
 	rule.Name = key.name
 	if d.rules == nil {
-		d.rules = map[ruleKey]*limit.Rule{}
+		d.rules = map[ruleKey]*algorithm.Rule{}
 	}
 	d.rules[key] = rule
 	return rule, nil
 }
 
-func decodePart(m *peerpb.HoldHandoff_Part, rules []*limit.Rule) (hold.Part, error) {
+func decodePart(m *peerpb.HoldHandoff_Part, rules []*algorithm.Rule) (hold.Part, error) {
 	switch {
 	case len(m.GetCounter()) == 0 || len(m.GetCounter()) > owner.MaxName,
 		uint64(m.GetRule()) >= uint64(len(rules)),
@@ -133,7 +135,7 @@ func decodePart(m *peerpb.HoldHandoff_Part, rules []*limit.Rule) (hold.Part, err
 		Rule:    rules[m.GetRule()],
 		Units:   m.GetUnits(),
 		Cost:    m.GetCost(),
-		Weight:  limit.Weight(m.GetWeight()),
+		Weight:  algorithm.Weight(m.GetWeight()),
 		Age:     min(time.Duration(m.GetAge()), maxAge),
 		Settled: m.GetSettled(),
 		Charge:  m.GetCharge(),

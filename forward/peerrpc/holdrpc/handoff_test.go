@@ -9,6 +9,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -16,8 +18,8 @@ import (
 
 func someHandoff(t *testing.T) *hold.Handoff {
 	t.Helper()
-	rule := func(name string, spec limit.Spec) *limit.Rule {
-		r, err := limit.NewRule(spec)
+	rule := func(name string, spec limit.Spec) *algorithm.Rule {
+		r, err := algorithm.NewRule(spec)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -92,13 +94,13 @@ func TestABadHandoffIsRefused(t *testing.T) {
 
 func TestTheTimesOfAHandoffAreCapped(t *testing.T) {
 	sent := someHandoff(t)
-	sent.Holds[0].TTL = limit.MaxHoldTTL + 1
+	sent.Holds[0].TTL = requests.MaxHoldTTL + 1
 	sent.Holds[0].Parts[0].Age = maxAge + 1
 	var d HandoffDecoder
 	if err := d.Add(EncodeHandoff(sent)); err != nil {
 		t.Fatal(err)
 	}
-	if got := d.Handoff.Holds[0]; got.TTL != limit.MaxHoldTTL || got.Parts[0].Age != maxAge {
+	if got := d.Handoff.Holds[0]; got.TTL != requests.MaxHoldTTL || got.Parts[0].Age != maxAge {
 		t.Errorf("the ttl is %v, and the age is %v", got.TTL, got.Parts[0].Age)
 	}
 }

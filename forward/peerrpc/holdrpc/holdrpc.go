@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -23,7 +24,7 @@ const (
 // Encode returns as many of the holds as have room, and whether that is all.
 func Encode(holds []owner.Hold) (_ *peerpb.Holds, whole bool) {
 	m, bytes := new(peerpb.Holds), 0
-	counters, rules := map[owner.ID]uint32{}, map[limit.RuleID]uint32{}
+	counters, rules := map[owner.ID]uint32{}, map[algorithm.RuleID]uint32{}
 	for i := range holds {
 		h := &holds[i]
 		if bytes += holdBytes; bytes > MaxBytes || len(rules) == maxRules {
@@ -33,8 +34,8 @@ func Encode(holds []owner.Hold) (_ *peerpb.Holds, whole bool) {
 		if !known && h.State != owner.Settled {
 			rule, known := rules[h.Rule.ID()]
 			if !known {
-				rule, m.Rules = uint32(len(m.Rules)), append(m.Rules, h.Rule.WithoutNominal().Encode())
-				rules[h.Rule.ID()], bytes = rule, bytes+limit.MaxSpecBytes
+				rule, m.Rules = uint32(len(m.Rules)), append(m.Rules, algorithm.EncodeSpec(h.Rule.WithoutNominal().Spec))
+				rules[h.Rule.ID()], bytes = rule, bytes+algorithm.MaxSpecBytes
 			}
 			counter, m.Counters, m.CounterRules = uint32(len(m.Counters)), append(m.Counters, h.Name), append(m.CounterRules, rule)
 			counters[h.ID], bytes = counter, bytes+len(h.Name)+8
@@ -90,11 +91,11 @@ func decodeCounters(m *peerpb.Holds, partition int, locate Locate) ([]owner.Hold
 	if len(m.GetRules()) > maxRules || len(m.GetCounters()) != len(m.GetCounterRules()) {
 		return nil, errBadHolds
 	}
-	rules := make([]*limit.Rule, len(m.GetRules()))
+	rules := make([]*algorithm.Rule, len(m.GetRules()))
 	for i, text := range m.GetRules() {
-		spec, err := limit.ParseSpec(text)
+		spec, err := algorithm.ParseSpec(text)
 		if err == nil {
-			rules[i], err = limit.NewRule(spec)
+			rules[i], err = algorithm.NewRule(spec)
 		}
 		if err != nil {
 			return nil, err

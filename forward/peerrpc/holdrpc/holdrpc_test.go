@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -15,7 +16,7 @@ import (
 func locate(counter []byte) (owner.ID, int) { return owner.Seed(1).ID(counter), len(counter) / 10 }
 
 func some(n int) (holds []owner.Hold) {
-	rule, _ := limit.NewRule(limit.Spec{Algorithm: limit.Concurrency, Limit: 5})
+	rule, _ := algorithm.NewRule(limit.Spec{Algorithm: limit.Concurrency, Limit: 5})
 	for i := range n {
 		h := owner.Hold{Holder: 1 << 63, Serial: uint64(i), State: owner.HoldState(i % 4)}
 		if h.State != owner.Settled {

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/borrow"
@@ -33,7 +34,7 @@ func Serve(ctx context.Context, in *peerpb.LeaseRequests, lend Lend) (*peerpb.Le
 			return nil, status.Errorf(codes.InvalidArgument, "the name of a counter has %d bytes", n)
 		}
 		requests[i] = borrow.Request{
-			Counter: r.GetCounter(), Rule: limit.RuleID(r.GetRule()), Region: r.GetRegion(),
+			Counter: r.GetCounter(), Rule: algorithm.RuleID(r.GetRule()), Region: r.GetRegion(),
 			Lease: r.GetLease(), Number: r.GetNumber(), Spent: r.GetSpent(), Right: r.GetRight(), Want: max(0, r.GetWant()),
 			Owed: min(max(0, r.GetOwed()), limit.MaxLimit), Held: max(0, r.GetHeld()),
 		}

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
@@ -24,7 +24,7 @@ type load struct {
 
 // loads are a part of a hand-over, and what synchronous replication sends.
 func loads(t fataler) []load {
-	rules := []*limit.Rule{bucket(t, 100), bucket(t, 1000)}
+	rules := []*algorithm.Rule{bucket(t, 100), bucket(t, 1000)}
 	some := func(partition, n int) (entries []owner.Entry) {
 		for i := range n {
 			entries = append(entries, counter(partition, fmt.Sprintf("tenant-7/customer-%d", i), rules[i%len(rules)]))
@@ -114,7 +114,7 @@ func simple(m transfer.Message) proto.Message {
 		list.UninterpretedOption = append(list.UninterpretedOption, &descriptorpb.UninterpretedOption{
 			IdentifierValue:  proto.String(string(e.Name)),
 			PositiveIntValue: proto.Uint64(uint64(e.Rule.ID())),
-			StringValue:      limit.AppendShipped(nil, &e.State),
+			StringValue:      algorithm.AppendShipped(nil, &e.State),
 		})
 	}
 	return list

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/holdrpc"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -30,7 +31,7 @@ const maxCounters = 512*(maxName+64) + 65_536*12 + 8*limit.MaxLogLimit
 
 // MaxMessage bounds the bytes of a message on the wire: its counters, and in addition as
 // many items, members and rules as can come with them.
-const MaxMessage = maxCounters + 2*holdrpc.MaxBytes + maxItems*64 + 2*maxMembers*(maxNode+64) + 512*(limit.MaxSpecBytes+16)
+const MaxMessage = maxCounters + 2*holdrpc.MaxBytes + maxItems*64 + 2*maxMembers*(maxNode+64) + 512*(algorithm.MaxSpecBytes+16)
 
 var (
 	errTooLarge     = errors.New("transferrpc: the message is too large")

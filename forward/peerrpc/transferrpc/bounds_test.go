@@ -6,12 +6,14 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
-	"google.golang.org/protobuf/proto"
 )
 
 // spoiler damages a message that would be read otherwise.
@@ -176,12 +178,12 @@ func TestLongestName(t *testing.T) {
 // years; and the longest names.
 func TestLargestChunkFits(t *testing.T) {
 	rule := mustRule(t, limit.Spec{Algorithm: limit.SlidingWindowLog, Limit: limit.MaxLogLimit, Window: limit.MaxWindow})
-	log := func(stamps int) limit.Shipped {
-		w := limit.Shipped{Log: make([]limit.Stamp, 0, stamps)}
+	log := func(stamps int) algorithm.Shipped {
+		w := algorithm.Shipped{Log: make([]algorithm.Stamp, 0, stamps)}
 		// The oldest lie far apart, the rest as far as seven bytes reach.
 		age := int64(limit.MaxWindow)
 		for i := range stamps {
-			w.Log = append(w.Log, limit.Stamp{At: age, Cost: 1})
+			w.Log = append(w.Log, algorithm.Stamp{At: age, Cost: 1})
 			if gap := int64(1) << 42; i < stamps*7/10 && age > gap {
 				age -= gap
 			} else {

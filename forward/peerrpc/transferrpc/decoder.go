@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
@@ -14,19 +14,19 @@ type Counters struct {
 	Partitions int
 	Place      *owner.Place
 	Partition  func(hash uint64) int
-	Rule       func(limit.RuleID) *limit.Rule // nil for a rule that this node lacks
+	Rule       func(algorithm.RuleID) *algorithm.Rule // nil for a rule that this node lacks
 }
 
 // decoder decodes the messages of one stream.
 type decoder struct {
 	known *Counters
-	rules map[limit.RuleID]*limit.Rule // that the stream has carried; nil: this version cannot read it
-	last  *limit.Rule                  // that was looked up
-	err   error                        // found in the message at hand
+	rules map[algorithm.RuleID]*algorithm.Rule // that the stream has carried; nil: this version cannot read it
+	last  *algorithm.Rule                      // that was looked up
+	err   error                                // found in the message at hand
 }
 
 func newDecoder(known *Counters) *decoder {
-	return &decoder{known: known, rules: map[limit.RuleID]*limit.Rule{}}
+	return &decoder{known: known, rules: map[algorithm.RuleID]*algorithm.Rule{}}
 }
 
 // decode returns nil for a kind of message that this version does not know. After an
@@ -99,7 +99,7 @@ func (d *decoder) learn(ids []uint64, specs [][]byte) {
 		return
 	}
 	for i, spec := range specs {
-		id := limit.RuleID(ids[i])
+		id := algorithm.RuleID(ids[i])
 		if _, known := d.rules[id]; known {
 			continue
 		}
@@ -115,15 +115,15 @@ func (d *decoder) learn(ids []uint64, specs [][]byte) {
 
 // read returns nil for a rule that this version cannot read: its counters are of no use
 // here, but the others are.
-func (d *decoder) read(id limit.RuleID, data []byte) *limit.Rule {
+func (d *decoder) read(id algorithm.RuleID, data []byte) *algorithm.Rule {
 	if rule := d.known.Rule(id); rule != nil {
 		return rule
 	}
-	spec, err := limit.ParseSpec(data)
+	spec, err := algorithm.ParseSpec(data)
 	if err != nil {
 		return nil
 	}
-	rule, err := limit.NewRule(spec)
+	rule, err := algorithm.NewRule(spec)
 	if err != nil {
 		return nil
 	}
@@ -134,7 +134,7 @@ func (d *decoder) read(id limit.RuleID, data []byte) *limit.Rule {
 }
 
 // rule finds the rule of a counter among those of the stream and of this node.
-func (d *decoder) rule(id limit.RuleID) (*limit.Rule, error) {
+func (d *decoder) rule(id algorithm.RuleID) (*algorithm.Rule, error) {
 	if d.last != nil && d.last.ID() == id {
 		return d.last, nil
 	}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
@@ -18,9 +18,9 @@ const keptRules = 1 << 13
 
 // encoder encodes the messages of one stream.
 type encoder struct {
-	rules map[limit.RuleID]struct{} // that the stream has carried
-	fresh []*limit.Rule             // of them, those that go with the message at hand
-	last  *limit.Rule               // that was looked up
+	rules map[algorithm.RuleID]struct{} // that the stream has carried
+	fresh []*algorithm.Rule             // of them, those that go with the message at hand
+	last  *algorithm.Rule               // that was looked up
 
 	mustTell bool // the receiver has not been told yet that the earlier rules are forgotten
 	tells    bool // the message at hand tells the receiver
@@ -29,7 +29,7 @@ type encoder struct {
 	err      error  // found in it
 }
 
-func newEncoder() *encoder { return &encoder{rules: map[limit.RuleID]struct{}{}} }
+func newEncoder() *encoder { return &encoder{rules: map[algorithm.RuleID]struct{}{}} }
 
 // encode returns what goes over the stream. It has to be sent before the next message
 // is encoded, which uses its memory again.
@@ -52,7 +52,7 @@ func (e *encoder) encode(m transfer.Message) (*peerpb.TransferMessage, error) {
 	}
 	for _, rule := range e.fresh {
 		out.RuleIds = append(out.RuleIds, uint64(rule.ID()))
-		out.Rules = append(out.Rules, rule.Encode())
+		out.Rules = append(out.Rules, algorithm.EncodeSpec(rule.Spec))
 	}
 	return out, nil
 }
@@ -117,7 +117,7 @@ func (e *encoder) introduce(entries []owner.Entry) {
 }
 
 // hasCarried reports whether an earlier message has introduced the rule.
-func (e *encoder) hasCarried(rule *limit.Rule) bool {
+func (e *encoder) hasCarried(rule *algorithm.Rule) bool {
 	_, known := e.rules[rule.ForOlderNodes().ID()]
 	return known
 }

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
@@ -136,7 +136,7 @@ func TestDecodeAllocatesInProportion(t *testing.T) {
 	}
 }
 
-func replicate0(rule *limit.Rule) *transfer.Replicate {
+func replicate0(rule *algorithm.Rule) *transfer.Replicate {
 	m := replicate(rule)
 	m.Batches[0].Partition = 0
 	return m

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
@@ -24,7 +25,7 @@ func partitionOf(hash uint64) int { return int(hash % partitions) }
 
 // stranger knows no rule but those of its stream.
 func stranger() *Counters {
-	return &Counters{Partitions: partitions, Place: owner.NewPlace(seed), Partition: partitionOf, Rule: func(limit.RuleID) *limit.Rule { return nil }}
+	return &Counters{Partitions: partitions, Place: owner.NewPlace(seed), Partition: partitionOf, Rule: func(algorithm.RuleID) *algorithm.Rule { return nil }}
 }
 
 // fataler is a *testing.T, *testing.B, *testing.F or *rapid.T.
@@ -33,16 +34,16 @@ type fataler interface {
 	Fatalf(format string, args ...any)
 }
 
-func mustRule(t fataler, s limit.Spec) *limit.Rule {
+func mustRule(t fataler, s limit.Spec) *algorithm.Rule {
 	t.Helper()
-	r, err := limit.NewRule(s)
+	r, err := algorithm.NewRule(s)
 	if err != nil {
 		t.Fatalf("%+v: %v", s, err)
 	}
 	return r
 }
 
-func bucket(t fataler, n int64) *limit.Rule {
+func bucket(t fataler, n int64) *algorithm.Rule {
 	t.Helper()
 	return mustRule(t, limit.Spec{Algorithm: limit.TokenBucket, Limit: n, Window: time.Minute})
 }
@@ -58,14 +59,14 @@ func name(partition int, stem string) []byte {
 }
 
 // counter is one that was used up a second ago.
-func counter(partition int, stem string, rule *limit.Rule) owner.Entry {
-	state, _ := rule.Take(limit.State{}, start, rule.Capacity())
+func counter(partition int, stem string, rule *algorithm.Rule) owner.Entry {
+	state, _ := rule.Take(algorithm.State{}, start, rule.Capacity())
 	n := name(partition, stem)
 	return owner.Entry{ID: seed.ID(n), Name: n, Rule: rule, State: rule.Ship(state, start+int64(time.Second))}
 }
 
 // replicate brings one counter to partition 3.
-func replicate(rule *limit.Rule) *transfer.Replicate {
+func replicate(rule *algorithm.Rule) *transfer.Replicate {
 	return &transfer.Replicate{Batches: []transfer.Batch{{
 		Partition: 3, Stream: 2, Number: 5,
 		Chunk: transfer.Chunk{Entries: []owner.Entry{counter(3, "alice", rule)}},
@@ -153,7 +154,7 @@ func same(t fataler, got, want transfer.Message) {
 	}
 }
 
-func testRules(t testing.TB) []*limit.Rule {
+func testRules(t testing.TB) []*algorithm.Rule {
 	t.Helper()
 	specs := []limit.Spec{
 		{Algorithm: limit.TokenBucket, Limit: 100, Window: time.Minute, Burst: 20},
@@ -164,7 +165,7 @@ func testRules(t testing.TB) []*limit.Rule {
 		{Algorithm: limit.SlidingWindowLog, Limit: 50, Window: time.Minute},
 		{Algorithm: limit.SlidingWindowCounter, Limit: 100, Window: time.Minute, Durability: limit.DurabilityNone},
 	}
-	rules := make([]*limit.Rule, len(specs))
+	rules := make([]*algorithm.Rule, len(specs))
 	for i, s := range specs {
 		rules[i] = mustRule(t, s)
 	}

@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
@@ -33,7 +33,7 @@ func TestLawMessagesRoundTrip(t *testing.T) {
 // drawer draws messages. Lists that are empty are nil, as decoded ones are.
 type drawer struct {
 	t     *rapid.T
-	rules []*limit.Rule
+	rules []*algorithm.Rule
 }
 
 func list[T any](d drawer, label string, most int, draw func() T) (items []T) {
@@ -158,7 +158,7 @@ func (d drawer) chunk(partition int) transfer.Chunk {
 // entry is a counter with a history under a rule.
 func (d drawer) entry(partition int) owner.Entry {
 	rule := rapid.SampledFrom(d.rules).Draw(d.t, "rule")
-	var state limit.State
+	var state algorithm.State
 	now := start
 	for range rapid.IntRange(0, 8).Draw(d.t, "history") {
 		state, _ = rule.Take(state, now, rapid.Int64Range(1, rule.Capacity()).Draw(d.t, "cost"))

@@ -2,7 +2,7 @@ package transferrpc
 
 import (
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
@@ -26,7 +26,7 @@ func marksOf(chunks []*transfer.Chunk) *peerpb.Marks {
 	return all
 }
 
-func encodeMark(place uint32, m *limit.Mark) *peerpb.Mark {
+func encodeMark(place uint32, m *algorithm.Mark) *peerpb.Mark {
 	out := &peerpb.Mark{Place: place, Life: m.Life, Returned: m.Returned, Peak: m.Peak, Until: m.Until, Last: m.Last}
 	if m.HasReset {
 		resetAt := m.ResetAt
@@ -35,8 +35,8 @@ func encodeMark(place uint32, m *limit.Mark) *peerpb.Mark {
 	return out
 }
 
-func decodeMark(m *peerpb.Mark) limit.Mark {
-	return limit.Mark{
+func decodeMark(m *peerpb.Mark) algorithm.Mark {
+	return algorithm.Mark{
 		Life: m.GetLife(), Returned: m.GetReturned(), Peak: m.GetPeak(), Until: m.GetUntil(), Last: m.GetLast(),
 		ResetAt: m.GetResetAt(), HasReset: m.ResetAt != nil,
 	}

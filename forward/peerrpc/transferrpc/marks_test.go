@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
@@ -13,8 +13,8 @@ import (
 func markedReply(t *testing.T) *transfer.AcquireReply {
 	rule := bucket(t, 100)
 	marked, firsthand := counter(4, "bob", rule), counter(4, "carol", rule)
-	marked.Mark = limit.Mark{Life: 7, Returned: 30, Peak: 90, Until: 1e9, Last: -5, ResetAt: -8, HasReset: true}
-	firsthand.Mark = limit.Mark{Life: 8, Returned: 1, Until: 1e9, HasReset: true} // reset at this very moment
+	marked.Mark = algorithm.Mark{Life: 7, Returned: 30, Peak: 90, Until: 1e9, Last: -5, ResetAt: -8, HasReset: true}
+	firsthand.Mark = algorithm.Mark{Life: 8, Returned: 1, Until: 1e9, HasReset: true} // reset at this very moment
 	firsthand.Origin = owner.Firsthand
 	return &transfer.AcquireReply{Answers: []transfer.Answer{
 		{Partition: 3, Status: transfer.Copied, Chunk: transfer.Chunk{Entries: []owner.Entry{counter(3, "alice", rule)}}},

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
@@ -24,7 +25,7 @@ func EncodePage(page *owner.Page) (*peerpb.CountersResponse, error) {
 	}
 	for _, rule := range e.fresh {
 		out.RuleIds = append(out.RuleIds, uint64(rule.ID()))
-		out.Rules = append(out.Rules, rule.Encode())
+		out.Rules = append(out.Rules, algorithm.EncodeSpec(rule.Spec))
 	}
 	return out, nil
 }

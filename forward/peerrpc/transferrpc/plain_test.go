@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
@@ -83,7 +83,7 @@ func (d drawer) addExtra(m transfer.Message) {
 	for _, e := range entries(m) {
 		extras = append(extras,
 			func() { e.Held = 1 },
-			func() { e.Mark = limit.Mark{Life: 1, Returned: 1} },
+			func() { e.Mark = algorithm.Mark{Life: 1, Returned: 1} },
 			func() { e.Origin = owner.Firsthand },
 			func() { e.Tallied = 1 },
 			func() { e.Reports = []owner.CountedReport{{Holder: 1, Cost: 1}} },
@@ -144,7 +144,7 @@ func TestPlainMessagesKnowAllFields(t *testing.T) {
 	}
 }
 
-func plainSamples(rule *limit.Rule) []transfer.Message {
+func plainSamples(rule *algorithm.Rule) []transfer.Message {
 	two := replicate(rule)
 	two.At = start
 	two.Batches = append(two.Batches, transfer.Batch{Number: 1, Chunk: transfer.Chunk{Entries: []owner.Entry{counter(0, "bob", rule), counter(0, "eve", rule)}}})

@@ -5,12 +5,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
-func both(rules ...*limit.Rule) *transfer.Replicate {
+func both(rules ...*algorithm.Rule) *transfer.Replicate {
 	m := &transfer.Replicate{}
 	for _, rule := range rules {
 		m.Batches = append(m.Batches, replicate(rule).Batches...)
@@ -25,18 +26,18 @@ func TestRuleTravelsOnce(t *testing.T) {
 	p, u := newEncoder(), newDecoder(stranger())
 	for _, step := range []struct {
 		m    *transfer.Replicate
-		want []*limit.Rule
+		want []*algorithm.Rule
 	}{
-		{both(a, b, a, b), []*limit.Rule{a, b}},
+		{both(a, b, a, b), []*algorithm.Rule{a, b}},
 		{both(b, a), nil},
-		{both(a, c, mustRule(t, a.Spec)), []*limit.Rule{c}},
+		{both(a, c, mustRule(t, a.Spec)), []*algorithm.Rule{c}},
 	} {
 		l := mustEncode(t, p, step.m)
 		if len(l.Rules) != len(step.want) {
 			t.Fatalf("%d rules travel, want %d", len(l.Rules), len(step.want))
 		}
 		for i, rule := range step.want {
-			if string(l.Rules[i]) != string(rule.Encode()) || l.RuleIds[i] != uint64(rule.ID()) {
+			if string(l.Rules[i]) != string(algorithm.EncodeSpec(rule.Spec)) || l.RuleIds[i] != uint64(rule.ID()) {
 				t.Errorf("rule %d is %s", i, l.Rules[i])
 			}
 		}
@@ -73,7 +74,7 @@ func TestRuleOfTheNodeServes(t *testing.T) {
 		t.Errorf("a rule that nobody knows: %v", err)
 	}
 	cfg := stranger()
-	cfg.Rule = func(id limit.RuleID) *limit.Rule {
+	cfg.Rule = func(id algorithm.RuleID) *algorithm.Rule {
 		if id == rule.ID() {
 			return rule
 		}
@@ -97,7 +98,7 @@ func TestUnreadableRuleCostsItsCounters(t *testing.T) {
 	for what, spec := range map[string]string{
 		"a later version's": `{"algorithm":"token_bucket","limit":1,"window":60000000000,"new":1}`,
 		"an unknown zone's": `{"algorithm":"fixed_window","limit":1,"calendar":"day","timezone":"Mars/Base"}`,
-		"a long one":        `{"algorithm":"` + strings.Repeat("x", limit.MaxSpecBytes) + `"}`,
+		"a long one":        `{"algorithm":"` + strings.Repeat("x", algorithm.MaxSpecBytes) + `"}`,
 	} {
 		p, u := newEncoder(), newDecoder(stranger())
 		m := &transfer.Replicate{Batches: []transfer.Batch{{Partition: 3, Chunk: transfer.Chunk{
@@ -122,7 +123,7 @@ func TestUnreadableRuleCostsItsCounters(t *testing.T) {
 func TestStreamNamesSoManyRules(t *testing.T) {
 	last, more := bucket(t, 1), bucket(t, 2)
 	u := newDecoder(stranger())
-	for i := range limit.RuleID(maxRules - 1) {
+	for i := range algorithm.RuleID(maxRules - 1) {
 		u.rules[i] = nil
 	}
 	same(t, mustDecode(t, u, travel(t, mustEncode(t, newEncoder(), replicate(last)))), replicate(last))
@@ -135,13 +136,13 @@ func TestBothEndsForgetTheirRules(t *testing.T) {
 	old, next := bucket(t, 1), bucket(t, 2)
 	p, u := newEncoder(), newDecoder(stranger())
 	mustDecode(t, u, travel(t, mustEncode(t, p, replicate(old))))
-	for i := range limit.RuleID(keptRules - 1) {
+	for i := range algorithm.RuleID(keptRules - 1) {
 		p.rules[i], u.rules[i] = struct{}{}, nil
 	}
 	mustEncode(t, p, replicate(next))
 	p.forget() // the message was not sent, so the next message has to tell the receiver
 
-	for _, rule := range []*limit.Rule{next, old, next} {
+	for _, rule := range []*algorithm.Rule{next, old, next} {
 		same(t, mustDecode(t, u, travel(t, mustEncode(t, p, replicate(rule)))), replicate(rule))
 	}
 	if len(p.rules) != 2 || len(u.rules) != 2 {

@@ -18,8 +18,8 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
@@ -47,7 +47,7 @@ func TestQueue(t *testing.T) {
 	q.allow(maxWaiting)
 	large := counter(3, "k", bucket(t, 3))
 	large.Name = make([]byte, 1<<20)
-	large.State.Log = make([]limit.Stamp, 1<<16)
+	large.State.Log = make([]algorithm.Stamp, 1<<16)
 	chunk := transfer.Chunk{Entries: []owner.Entry{large}}
 	answers := &transfer.AcquireReply{Answers: []transfer.Answer{{Chunk: chunk}}}
 	if n := full(q, answers); n != maxCountersWaiting/(2<<20)-1 {
@@ -62,7 +62,7 @@ func TestQueue(t *testing.T) {
 		t.Errorf("%d messages after one was taken", n)
 	}
 	q.reset(maxWaiting)
-	chunk.Entries[0].State.Log = make([]limit.Stamp, maxCountersWaiting/16)
+	chunk.Entries[0].State.Log = make([]algorithm.Stamp, maxCountersWaiting/16)
 	if n := full(q, answers); n != 1 || q.bytes.Load() == 0 {
 		t.Errorf("%d messages that are each larger than the bound", n)
 	}

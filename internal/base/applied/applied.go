@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"sync"
 
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -57,7 +58,7 @@ func WarnIfCounted(ctx context.Context, req *limit.Request, log *slog.Logger) {
 		return
 	}
 	for r := innermost(ctx); r != nil; r = r.outer {
-		if r.key == req.Key && r.limit.Name == req.Limit.Name && r.limit.EffectiveAlgorithm() == req.Limit.EffectiveAlgorithm() {
+		if r.key == req.Key && r.limit.Name == req.Limit.Name && requests.EffectiveAlgorithm(r.limit) == requests.EffectiveAlgorithm(req.Limit) {
 			r.warnings.countedTwice.Do(func() {
 				log.Warn("a request is counted twice under one name; apply the limit once, or give each limit its own name", "limit", r.limit.Name)
 			})

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -26,7 +27,7 @@ type Reader struct {
 // named 192.0.2.1 could make a program reset that address. Commands and the admin API set req.IP from the key.
 func (r Reader) Read(req limit.Request) []limit.Request {
 	all := []limit.Request{req}
-	if req.IsForAccount() { // an account has only one name
+	if requests.IsForAccount(&req) { // an account has only one name
 		return all
 	}
 	if addr, ok := r.Address(&req); ok && r.confirms(&req, addr) {
@@ -87,7 +88,7 @@ func (r Reader) DefaultIP(req *limit.Request) {
 	}
 	given, _ := address.ParsePrefix(address.CutKeyPrefix(req.Key))
 	req.IP = given.Addr() // a list entry may name this one address
-	req.MaskIP(addr)
+	requests.MaskIP(req, addr)
 }
 
 // confirms reports whether req shows that its key is meant as addr.

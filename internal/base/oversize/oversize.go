@@ -5,6 +5,7 @@ package oversize
 import (
 	"math/bits"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -15,7 +16,7 @@ func Fit(l *limit.CallerLimit) {
 	l.Estimate = min(l.Estimate, limit.MaxCost)
 	l.Burst = min(l.Burst, limit.MaxLimit)
 	if l.Algorithm == limit.Concurrency {
-		l.Limit = min(l.Limit, limit.MaxConcurrency) // a counter has no room for more holds
+		l.Limit = min(l.Limit, algorithm.MaxConcurrency) // a counter has no room for more holds
 	}
 	if l.Algorithm == limit.SlidingWindowLog && l.Limit > limit.MaxLogLimit {
 		// The longest log would deny a customer who is within the number.

@@ -7,11 +7,12 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 func validate(l limit.CallerLimit) error {
-	_, err := limit.NewRule(limit.Spec{Algorithm: l.Algorithm, Limit: l.Limit, Window: l.Window, Burst: l.Burst})
+	_, err := algorithm.NewRule(limit.Spec{Algorithm: l.Algorithm, Limit: l.Limit, Window: l.Window, Burst: l.Burst})
 	return err
 }
 

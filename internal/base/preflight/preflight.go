@@ -5,6 +5,7 @@ package preflight
 import (
 	"bytes"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -25,7 +26,7 @@ func CutCounter(name []byte) (counter []byte, found bool) {
 
 // Rule returns the rule for the preflights of r. Each region counts preflights on its own, because other regions
 // could not find the rule by the counter's name.
-func Rule(r *limit.Rule) *limit.Rule {
+func Rule(r *algorithm.Rule) *algorithm.Rule {
 	if r.Scope != limit.ScopeGlobal {
 		return r
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -65,5 +66,5 @@ func IsHeld(v *limit.Verdict) bool {
 	if limits := v.Limits(); limits != nil {
 		return slices.ContainsFunc(limits, func(l limit.Verdict) bool { return IsHeld(&l) })
 	}
-	return v.Held > 0 && v.Rule != nil && !v.Rule.Holds() && !v.Rule.Shadow
+	return v.Held > 0 && v.Rule != nil && !algorithm.RuleOf(v.Rule).Holds() && !v.Rule.Shadow
 }

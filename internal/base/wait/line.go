@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -110,7 +112,7 @@ func (ls *Lines) join(ctx context.Context, req *limit.Request) *place {
 		ls = new(Lines) // the caller waits alone
 	}
 	// A job with an estimate may turn out to cost next to nothing.
-	p := &place{ctx: ctx, lines: ls, key: lineKeyOf(req), units: expectedUnits(req), demand: demand{1, float64(req.Units())}}
+	p := &place{ctx: ctx, lines: ls, key: lineKeyOf(req), units: expectedUnits(req), demand: demand{1, float64(requests.Units(req))}}
 	ls.mu.Lock()
 	defer ls.mu.Unlock()
 	l := ls.open(p.key)
@@ -133,7 +135,7 @@ func expectedUnits(req *limit.Request) int64 {
 	case req.Limit != nil && req.Limit.Estimate > 0:
 		return req.Limit.Estimate
 	}
-	return req.Units()
+	return requests.Units(req)
 }
 
 // open returns a line, which it creates if necessary. The caller holds mu.
@@ -248,14 +250,14 @@ func (p *place) leave(v *limit.Verdict) {
 	if v.Limit == 0 {
 		left = math.MaxInt64 // no limit applies
 	}
-	l.served += p.costUnder(v.Rule)
+	l.served += p.costUnder(algorithm.RuleOf(v.Rule))
 	if v.Delay == 0 { // with a delay, no quota goes unused, and the turns must stay in order
-		l.releaseWithin(mostReleased, left, v.Rule)
+		l.releaseWithin(mostReleased, left, algorithm.RuleOf(v.Rule))
 	}
 }
 
 // costUnder returns what a rule charges the caller. The rule may be nil.
-func (p *place) costUnder(rule *limit.Rule) int64 {
+func (p *place) costUnder(rule *algorithm.Rule) int64 {
 	if rule == nil {
 		return p.units
 	}
@@ -264,7 +266,7 @@ func (p *place) costUnder(rule *limit.Rule) int64 {
 
 // releaseWithin releases the first callers, as far as quota is left for them. If they checked one after the other, a line
 // would serve only one caller per round trip, however high the limit is.
-func (l *line) releaseWithin(callers int, left int64, rule *limit.Rule) {
+func (l *line) releaseWithin(callers int, left int64, rule *algorithm.Rule) {
 	next := l.places.Front()
 	for i := 0; i < callers && next != nil; i++ {
 		p := next.Value.(*place)

@@ -4,17 +4,18 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 func TestTheExpectedWaitFollowsWhatTheRuleCounts(t *testing.T) {
 	for perRequest, want := range map[bool]time.Duration{false: 1500 * time.Second, true: 1500 * time.Millisecond} {
-		rule := &limit.Rule{Spec: limit.Spec{Algorithm: limit.TokenBucket, Limit: 2, Window: time.Second}, PerRequest: perRequest}
+		rule := &algorithm.Rule{Spec: limit.Spec{Algorithm: limit.TokenBucket, Limit: 2, Window: time.Second}, PerRequest: perRequest}
 		var lines Lines
 		var last *place
 		for range 4 {
 			last = lines.join(t.Context(), &limit.Request{Key: "k", Cost: 1000})
-			last.denied(&limit.Verdict{Rule: rule}, new(retry))
+			last.denied(&limit.Verdict{Rule: rule.Public()}, new(retry))
 		}
 		var expected limit.Verdict
 		last.review(&expected)

@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -74,7 +75,7 @@ func (p *place) review(denial *limit.Verdict) (woken, firstDenial <-chan struct{
 
 // mayNeverFit requires the lock.
 func (p *place) mayNeverFit() bool {
-	rule := p.line.denial.Rule
+	rule := algorithm.RuleOf(p.line.denial.Rule)
 	return !p.hasChecked && rule != nil && rule.CostOf(int64(p.demand.units)) > max(rule.Limit, rule.Burst+1)
 }
 
@@ -116,7 +117,7 @@ func (l *line) dismissLateCallers() {
 // It requires the lock.
 func (p *place) leastWait(waiting demand) time.Duration {
 	untilRetry := max(time.Until(p.line.retryAt), 0)
-	rule := p.line.denial.Rule
+	rule := algorithm.RuleOf(p.line.denial.Rule)
 	if rule == nil || rule.Limit == 0 {
 		return untilRetry
 	}

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -40,10 +42,10 @@ func leastPause(v *limit.Verdict, isWaiting bool) (pause time.Duration, helps bo
 	switch {
 	case v.Reason == limit.TurnTooLate: // the caller has said how long it is willing to wait
 		return 0, false
-	case v.HasWait():
+	case verdicts.HasWait(v):
 		return max(v.RetryAfter, minPause), true
 	}
-	return minPause, v.Reason.WaitsForHolds() || v.Reason == limit.Unavailable && isWaiting
+	return minPause, verdicts.WaitsForHolds(v.Reason) || v.Reason == limit.Unavailable && isWaiting
 }
 
 // pause returns how long to sleep, given the least pause and the time that the caller has.
@@ -59,7 +61,7 @@ func (r retry) pause(v *limit.Verdict, least, timeLeft time.Duration) time.Durat
 
 // bounds returns the range from which to choose the pause.
 func (r retry) bounds(v *limit.Verdict, least time.Duration) (shortest, longest time.Duration) {
-	if !v.HasWait() {
+	if !verdicts.HasWait(v) {
 		poll := r.poll()
 		return poll, poll + poll/2
 	}
@@ -69,7 +71,7 @@ func (r retry) bounds(v *limit.Verdict, least time.Duration) (shortest, longest 
 	if !r.hasFollowers {
 		return least, least + min(least/10, maxLineJitter)
 	}
-	if gathering := gatheringTime(v.Rule); least < gathering/2 {
+	if gathering := gatheringTime(algorithm.RuleOf(v.Rule)); least < gathering/2 {
 		return gathering / 2, gathering
 	}
 	if v.Rule != nil && !v.Rule.Jitter {
@@ -91,7 +93,7 @@ func (r retry) poll() time.Duration {
 
 // gatheringTime returns how long a line can leave a rule's quota unused at little or no loss. A bucket loses nothing
 // until it is full. In a window, each unit returns later by the time that it was unused.
-func gatheringTime(rule *limit.Rule) time.Duration {
+func gatheringTime(rule *algorithm.Rule) time.Duration {
 	if rule == nil || rule.Limit == 0 {
 		return 0
 	}

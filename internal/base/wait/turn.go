@@ -3,6 +3,9 @@ package wait
 import (
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -17,7 +20,7 @@ type Turn struct {
 
 // A price says how much of a queue's time a cost takes.
 type price struct {
-	rule   *limit.Rule
+	rule   *algorithm.Rule
 	cost   int64
 	length time.Duration // of a turn with that cost
 	// exact means that only calls with the same cost may use the turn, because a limit counts requests, or because other
@@ -33,7 +36,7 @@ func TurnOf(req *limit.Request, v *limit.Verdict, sent, answered time.Time) Turn
 	}
 	var queue limit.Verdict
 	for _, l := range limitsOf(v) {
-		if l.Rule == nil || l.Held > 0 || l.Rule.Holds() { // the next request would run without a hold
+		if l.Rule == nil || l.Held > 0 || algorithm.RuleOf(l.Rule).Holds() { // the next request would run without a hold
 			return Turn{}
 		}
 		if l.Delay == v.Delay && !l.Rule.Shadow {
@@ -41,7 +44,7 @@ func TurnOf(req *limit.Request, v *limit.Verdict, sent, answered time.Time) Turn
 		}
 	}
 	length := queue.ResetAfter - queue.Delay
-	if !queue.Source.ByOwner() || length <= 0 {
+	if !verdicts.ByOwner(queue.Source) || length <= 0 {
 		return Turn{}
 	}
 	exact := v.Limits() != nil || queue.Rule.PerRequest
@@ -49,7 +52,7 @@ func TurnOf(req *limit.Request, v *limit.Verdict, sent, answered time.Time) Turn
 		start:  answered.Add(v.Delay),
 		length: length,
 		doubt:  answered.Sub(sent),
-		price:  price{rule: queue.Rule, cost: req.Units(), length: length, exact: exact},
+		price:  price{rule: algorithm.RuleOf(queue.Rule), cost: requests.Units(req), length: length, exact: exact},
 	}
 }
 
@@ -62,7 +65,7 @@ func limitsOf(v *limit.Verdict) []limit.Verdict {
 }
 
 // isSameRule compares rules by value, because the Go client may have several copies of one rule.
-func isSameRule(a, b *limit.Rule) bool {
+func isSameRule(a, b *algorithm.Rule) bool {
 	return a.Name == b.Name && a.Tier == b.Tier && a.Spec == b.Spec
 }
 

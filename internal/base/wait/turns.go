@@ -8,7 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/free"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -99,11 +101,11 @@ func (ts *Turns) take(key turnKey, req *limit.Request, peeked *limit.Verdict, no
 	defer ts.mu.Unlock()
 	limits := limitsOf(peeked)
 	turns := slices.DeleteFunc(ts.spare[key], func(t Turn) bool {
-		queue := slices.IndexFunc(limits, func(l limit.Verdict) bool { return isSameRule(l.Rule, t.price.rule) })
+		queue := slices.IndexFunc(limits, func(l limit.Verdict) bool { return isSameRule(algorithm.RuleOf(l.Rule), t.price.rule) })
 		return queue < 0 || !t.isIn(&limits[queue], now)
 	})
 	if i := firstFit(turns, req, now); i >= 0 {
-		turn, turns[i], ok = turns[i].cut(req.Units(), now)
+		turn, turns[i], ok = turns[i].cut(requests.Units(req), now)
 	}
 	ts.set(key, turns, now)
 	return turn, ok
@@ -112,7 +114,7 @@ func (ts *Turns) take(key turnKey, req *limit.Request, peeked *limit.Verdict, no
 // firstFit returns the index of the first turn that has room for req within its MaxDelay, or -1.
 func firstFit(turns []Turn, req *limit.Request, now time.Time) int {
 	return slices.IndexFunc(turns, func(t Turn) bool {
-		first, _, fits := t.cut(req.Units(), now)
+		first, _, fits := t.cut(requests.Units(req), now)
 		return fits && (req.MaxDelay == 0 || first.start.Sub(now) <= max(req.MaxDelay, 0))
 	})
 }

@@ -8,6 +8,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -15,14 +17,14 @@ const perUnit = time.Second
 
 // A queue is the owner of a leaky bucket, with a clock.
 type queue struct {
-	rule   *limit.Rule
-	state  limit.State
+	rule   *algorithm.Rule
+	state  algorithm.State
 	now    time.Time
 	reason limit.Reason // of a denial of every request
 }
 
 func newQueue() *queue {
-	rule, _ := limit.NewRule(limit.Spec{Algorithm: limit.LeakyBucket, Limit: 1, Window: perUnit, Burst: 20})
+	rule, _ := algorithm.NewRule(limit.Spec{Algorithm: limit.LeakyBucket, Limit: 1, Window: perUnit, Burst: 20})
 	return &queue{rule: rule, now: time.Unix(1e9, 0)}
 }
 
@@ -33,11 +35,11 @@ func (q *queue) check(_ context.Context, req limit.Request) (v limit.Verdict, _ 
 	case q.reason != limit.NoReason:
 		v.Reason = q.reason
 	case req.Peek:
-		v = q.rule.Peek(q.state, q.now.UnixNano(), req.Units())
+		v = q.rule.Peek(q.state, q.now.UnixNano(), requests.Units(&req))
 	default:
-		q.state, v = q.rule.Take(q.state, q.now.UnixNano(), req.Units())
+		q.state, v = q.rule.Take(q.state, q.now.UnixNano(), requests.Units(&req))
 	}
-	v.Rule = q.rule
+	v.Rule = q.rule.Public()
 	v.Source = limit.SourceOwner
 	return v, nil
 }
@@ -148,9 +150,9 @@ func TestTurnsAreNotJoinedIfASlowCheckMayHideATurnBetweenThem(t *testing.T) {
 func TestASpareTurnDoesNotSurviveAChange(t *testing.T) {
 	for name, change := range map[string]func(*queue){
 		"a block": func(q *queue) { q.reason = limit.Blocked },
-		"a reset": func(q *queue) { q.state = limit.State{} },
+		"a reset": func(q *queue) { q.state = algorithm.State{} },
 		"another rate": func(q *queue) {
-			q.rule, _ = limit.NewRule(limit.Spec{Algorithm: limit.LeakyBucket, Limit: 1, Window: 2 * perUnit, Burst: 20})
+			q.rule, _ = algorithm.NewRule(limit.Spec{Algorithm: limit.LeakyBucket, Limit: 1, Window: 2 * perUnit, Burst: 20})
 		},
 	} {
 		q := newQueue()

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -61,7 +62,7 @@ func (c Caller) Wait(ctx context.Context) (limit.Verdict, error) {
 // wouldLoseSlot reports whether any number of callers would be served at once, because none of them takes a slot.
 func wouldLoseSlot(req *limit.Request) bool {
 	isConcurrency := req.Limit != nil && req.Limit.Algorithm == limit.Concurrency
-	return isConcurrency && req.Holds == nil && !req.Peek && !req.IsShadow()
+	return isConcurrency && req.Holds == nil && !req.Peek && !requests.IsShadow(req)
 }
 
 // giveUp leaves what the latest check has taken to other callers.

@@ -16,6 +16,8 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -38,7 +40,7 @@ func (c *cluster) Ring() (Ring, error) { return c.ring, c.err }
 
 func (c *cluster) Locate(_ context.Context, req limit.Request) (Location, error) {
 	c.asked = req
-	if err := req.Validate(); err != nil {
+	if err := requests.Validate(&req); err != nil {
 		return Location{}, err
 	}
 	at := c.at
@@ -111,12 +113,12 @@ func TestMembers(t *testing.T) {
 }
 
 func TestKey(t *testing.T) {
-	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 5, Window: time.Minute})
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 5, Window: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}
 	rule.Name, rule.Tier = "global", "default"
-	c := &cluster{at: Location{Partition: 7, Owner: "n2", Verdict: limit.Verdict{Allowed: true, Rule: rule, Limit: 5, Remaining: 3, Source: limit.SourceForwarded}}}
+	c := &cluster{at: Location{Partition: 7, Owner: "n2", Verdict: limit.Verdict{Allowed: true, Rule: rule.Public(), Limit: 5, Remaining: 3, Source: limit.SourceForwarded}}}
 	got := get200(t, newDoor(c), "/v1/keys/cust_42?route=GET+/x&tier=free&ip=::ffff:192.0.2.1")
 	const start = `{"key":"cust_42","partition":7,"owner":"n2","tier":"default","allowed":true,"limit":5,"remaining":3,"retry_after_ms":0,"reset_at":"`
 	if !strings.HasPrefix(got, start) || !strings.HasSuffix(got, `","rule":"global","source":"owner"}`) {

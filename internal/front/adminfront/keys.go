@@ -10,6 +10,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/front/limitjson"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
@@ -89,7 +90,7 @@ func parseAttributes(pairs []string) (map[string]string, error) {
 
 func appendLocation(b []byte, at *Location, now time.Time) []byte {
 	b, _ = jsontext.AppendQuote(append(b, `{"key":`...), at.Key)
-	if rule := at.Verdict.Rule; rule != nil && rule.Tier == limit.CallerTier && at.Owner == "" { // a lookup has found it
+	if rule := algorithm.RuleOf(at.Verdict.Rule); rule != nil && rule.Tier == limit.CallerTier && at.Owner == "" { // a lookup has found it
 		b, _ = jsontext.AppendQuote(append(b, `,"tier":`...), rule.Tier)
 	} else if rule != nil && (at.Owner != "" || at.Verdict.Reason != limit.Blocked) { // the list blocked has no counters
 		b = strconv.AppendInt(append(b, `,"partition":`...), int64(at.Partition), 10)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -24,14 +25,14 @@ type Node interface {
 	CheckExplained(ctx context.Context, req limit.Request) (v limit.Verdict, explanation []byte, err error)
 	// EachLimits calls each once for every request, in order, with the rules that apply to the
 	// request. The slice is valid only during that call. An invalid request has no rules.
-	EachLimits(reqs []limit.Request, each func(limits []*limit.Rule))
+	EachLimits(reqs []limit.Request, each func(limits []*algorithm.Rule))
 
 	// Reserve is like Check, but also returns a Hold if the request is allowed and holds quota.
 	Reserve(ctx context.Context, req limit.Request) (*limit.Hold, limit.Verdict, error)
 	// Keep returns an id by which a caller in another process refers to h, which may be nil. If the hold is neither
 	// settled nor renewed within ttl, it is settled with limit.AsHeld.
 	Keep(h *limit.Hold, ttl time.Duration) (id string)
-	// Settle settles a hold, and waits until the cost is stored. It returns limit.ErrNoHold for an id that
+	// Settle settles a hold, and waits until the cost is stored. It returns requests.ErrNoHold for an id that
 	// no node knows. After any other error it is safe to retry.
 	Settle(ctx context.Context, id string, cost int64) error
 	// Renew extends holds, and returns the ids that no node knows.

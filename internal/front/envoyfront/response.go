@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 )
 
@@ -73,7 +74,7 @@ func (s *Service) status(d *descriptor.Descriptor, is *descriptor.Status) *rls.R
 	}
 	// Envoy makes Retry-After of it, so for a refusal it is the time until the request would pass.
 	reset := cmp.Or(is.RetryAfter, is.ResetAfter)
-	if is.Reason.WaitsForHolds() { // nobody knows when other requests end
+	if verdicts.WaitsForHolds(is.Reason) { // nobody knows when other requests end
 		reset = time.Second
 	}
 	out.DurationUntilReset = &durationpb.Duration{Seconds: int64((reset + time.Second - 1) / time.Second)}

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/front/envoyfront/stats"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -56,10 +57,10 @@ type lone struct {
 
 func (*lone) Now() int64 { return time.Date(2027, 2, 1, 0, 0, 10, 0, time.UTC).UnixNano() }
 
-func (l *lone) Apply(_ context.Context, charges []limit.Charge, verdicts []limit.Verdict) error {
+func (l *lone) Apply(_ context.Context, charges []algorithm.Charge, verdicts []limit.Verdict) error {
 	calls, results := make([]owner.Call, len(charges)), make([]owner.Result, len(charges))
 	for i, c := range charges {
-		calls[i] = owner.Call{Charge: c, ID: owner.Seed(0).ID(c.Counter), Joined: i > 0 && c.Mode == limit.Take, Shadow: c.Rule.Shadow}
+		calls[i] = owner.Call{Charge: c, ID: owner.Seed(0).ID(c.Counter), Joined: i > 0 && c.Mode == algorithm.Take, Shadow: c.Rule.Shadow}
 	}
 	l.table.DecideFrame(l.Now(), calls, results)
 	for i := range results {

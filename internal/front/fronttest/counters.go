@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -19,25 +21,25 @@ type Counters struct {
 
 	mu     sync.Mutex
 	Now    func() time.Time
-	Tiers  map[string]*limit.Rule // nil: no rule applies
-	states map[string]limit.State
+	Tiers  map[string]*algorithm.Rule // nil: no rule applies
+	states map[string]algorithm.State
 	Asked  []limit.Request
 }
 
-func NewCounters(tiers map[string]*limit.Rule) *Counters {
-	return &Counters{Now: func() time.Time { return Noon }, Tiers: tiers, states: map[string]limit.State{}}
+func NewCounters(tiers map[string]*algorithm.Rule) *Counters {
+	return &Counters{Now: func() time.Time { return Noon }, Tiers: tiers, states: map[string]algorithm.State{}}
 }
 
 func (c *Counters) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	return c.decide(ctx, req, (*limit.Rule).Take)
+	return c.decide(ctx, req, (*algorithm.Rule).Take)
 }
 
 func (c *Counters) Refund(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	return c.decide(ctx, req, (*limit.Rule).Refund)
+	return c.decide(ctx, req, (*algorithm.Rule).Refund)
 }
 
-func (c *Counters) decide(ctx context.Context, req limit.Request, step func(*limit.Rule, limit.State, int64, int64) (limit.State, limit.Verdict)) (limit.Verdict, error) {
-	if err := req.Validate(); err != nil {
+func (c *Counters) decide(ctx context.Context, req limit.Request, step func(*algorithm.Rule, algorithm.State, int64, int64) (algorithm.State, limit.Verdict)) (limit.Verdict, error) {
+	if err := requests.Validate(&req); err != nil {
 		return limit.Verdict{}, err
 	}
 	tier := req.Tier
@@ -57,11 +59,11 @@ func (c *Counters) decide(ctx context.Context, req limit.Request, step func(*lim
 	name, now := tier+"\x00"+req.Key, c.Now().UnixNano()
 	var v limit.Verdict
 	if req.Peek {
-		v = rule.Peek(c.states[name], now, req.Units())
+		v = rule.Peek(c.states[name], now, requests.Units(&req))
 	} else {
-		c.states[name], v = step(rule, c.states[name], now, req.Units())
+		c.states[name], v = step(rule, c.states[name], now, requests.Units(&req))
 	}
-	v.Rule, v.Source = rule, limit.SourceForwarded
+	v.Rule, v.Source = rule.Public(), limit.SourceForwarded
 	return v, ctx.Err()
 }
 
@@ -90,9 +92,9 @@ func (c *Counters) CheckExplained(ctx context.Context, req limit.Request) (limit
 	return v, explanation, err
 }
 
-func NewRule(t testing.TB, name string, spec limit.Spec) *limit.Rule {
+func NewRule(t testing.TB, name string, spec limit.Spec) *algorithm.Rule {
 	t.Helper()
-	r, err := limit.NewRule(spec)
+	r, err := algorithm.NewRule(spec)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,14 +102,14 @@ func NewRule(t testing.TB, name string, spec limit.Spec) *limit.Rule {
 	return r
 }
 
-func PerMinute(t testing.TB, n int64) *limit.Rule {
+func PerMinute(t testing.TB, n int64) *algorithm.Rule {
 	return NewRule(t, "global", limit.Spec{Algorithm: limit.FixedWindow, Limit: n, Window: time.Minute})
 }
 
 // Limited returns a Checker that admits n requests a minute for each key, in the tiers default
 // and free.
 func Limited(t testing.TB, n int64) *Counters {
-	return NewCounters(map[string]*limit.Rule{"default": PerMinute(t, n), "free": PerMinute(t, n)})
+	return NewCounters(map[string]*algorithm.Rule{"default": PerMinute(t, n), "free": PerMinute(t, n)})
 }
 
 type Says struct {

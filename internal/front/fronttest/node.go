@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/sidebyside"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/limit"
@@ -49,9 +50,9 @@ func (n partialNode) CheckAll(ctx context.Context, reqs []limit.Request, answer 
 	})
 }
 
-func (n partialNode) EachLimits(reqs []limit.Request, each func([]*limit.Rule)) {
+func (n partialNode) EachLimits(reqs []limit.Request, each func([]*algorithm.Rule)) {
 	if c, ok := n.Checker.(interface {
-		EachLimits([]limit.Request, func([]*limit.Rule))
+		EachLimits([]limit.Request, func([]*algorithm.Rule))
 	}); ok {
 		c.EachLimits(reqs, each)
 		return

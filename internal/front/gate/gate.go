@@ -10,6 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	queuing "github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/base/free"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
@@ -79,7 +80,7 @@ func (g *Gate) Admit(w http.ResponseWriter, r *http.Request, path string, a *Adm
 	switch {
 	case errors.Is(err, ErrSkip):
 		return nil
-	case isInputError(err) && a.IsShadow():
+	case isInputError(err) && requests.IsShadow(&a.Request):
 		return g.passUncounted(w.Header(), r, path, a, err)
 	case err != nil:
 		a.Key = "" // it may have failed authentication, so outer limits must keep counting it
@@ -92,7 +93,7 @@ func (g *Gate) Admit(w http.ResponseWriter, r *http.Request, path string, a *Adm
 			return nil
 		}
 		return g.Deny(w.Header(), &a.Verdict, g.Now())
-	case g.Identity.allowMissing, a.IsShadow():
+	case g.Identity.allowMissing, requests.IsShadow(&a.Request):
 		return nil
 	}
 	limitheaders.SetShouldRetry(w.Header(), &limit.Verdict{Reason: limit.MissingDimension}, g.MaxRetryWait)
@@ -104,7 +105,7 @@ func (g *Gate) decide(w http.ResponseWriter, r *http.Request, path string, a *Ad
 	req, v := &a.headerRequest, &a.Verdict
 	if g.Identity.attributes != nil {
 		err := g.readAttributes(r, g.via, req)
-		if err != nil && a.IsShadow() {
+		if err != nil && requests.IsShadow(&a.Request) {
 			return g.passUncounted(w.Header(), r, path, a, err)
 		}
 		if err != nil {
@@ -128,7 +129,7 @@ func (g *Gate) decide(w http.ResponseWriter, r *http.Request, path string, a *Ad
 	isFree := free.Prepare(&req.Request)
 	if err = g.takeTurn(ctx, a); err != nil {
 		*v = limit.Verdict{}
-		if a.IsShadow() && r.Context().Err() == nil { // a banned client must not pass by hanging up
+		if requests.IsShadow(&a.Request) && r.Context().Err() == nil { // a banned client must not pass by hanging up
 			return g.passUncounted(w.Header(), r, path, a, err)
 		}
 		return g.withoutVerdict(w.Header(), r, err)

@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -188,7 +189,7 @@ func FuzzIdentity(f *testing.F) {
 			if err != nil || req.Key == "" {
 				continue
 			}
-			if err := req.Validate(); errors.As(err, &input) && input.Field == "key" {
+			if err := requests.Validate(&req.Request); errors.As(err, &input) && input.Field == "key" {
 				t.Fatalf("%q: %v", req.Key, err)
 			}
 			peer, perr := netip.ParseAddrPort(addr)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/refundable"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -25,7 +26,9 @@ func (a *Admission) HoldsCharge() bool {
 }
 
 // IsHeldCharge reports whether one limit holds the request in place of a charge.
-func IsHeldCharge(v *limit.Verdict) bool { return v.Held > 0 && v.Rule != nil && !v.Rule.Holds() }
+func IsHeldCharge(v *limit.Verdict) bool {
+	return v.Held > 0 && v.Rule != nil && !algorithm.RuleOf(v.Rule).Holds()
+}
 
 // resetAsCharged sets the times of the resets as if the request had been charged. The headers would otherwise say that
 // the whole quota is available now.
@@ -34,10 +37,10 @@ func resetAsCharged(v *limit.Verdict, now time.Time) {
 	for i := range limits {
 		resetAsCharged(&limits[i], now)
 	}
-	if !IsHeldCharge(v) || v.Rule.Capacity() == 0 { // the Go client may know only the rule's name
+	if !IsHeldCharge(v) || algorithm.RuleOf(v.Rule).Capacity() == 0 { // the Go client may know only the rule's name
 		return
 	}
-	_, alone := v.Rule.Take(limit.State{}, now.UnixNano(), v.Held)
+	_, alone := algorithm.RuleOf(v.Rule).Take(algorithm.State{}, now.UnixNano(), v.Held)
 	switch v.Rule.Algorithm {
 	case limit.TokenBucket, limit.LeakyBucket:
 		v.ResetAfter += alone.ResetAfter

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -41,7 +42,7 @@ func (r *headerRequest) fullIP() netip.Addr { return cmp.Or(r.FullIP, r.IP) }
 func (id *Identity) readRequest(r *http.Request, via Entrypoint, path string) (headerRequest, error) {
 	client := id.clientAddress(r, via, path)
 	req := client.request()
-	req.MaskIP(id.Network(client.addr))
+	requests.MaskIP(&req.Request, id.Network(client.addr))
 	routeErr := id.readRoute(r, via, &client, path, &req)
 	if err := id.readKey(r.Header, &client, id.keys, &req); err != nil || req.Key == "" {
 		return req, err // without a key, checkLists deals with a bad route
@@ -59,7 +60,7 @@ func (id *Identity) readCompleted(r *http.Request, via Entrypoint, path string, 
 	client := id.clientAddress(r, via, path)
 	addr := id.Network(client.addr)
 	req := client.request()
-	req.MaskIP(addr)
+	requests.MaskIP(&req.Request, addr)
 	req.Claimed = id.addressLimit
 	headerErr := cmp.Or(id.readRoute(r, via, &client, path, &req), id.readTier(r.Header, &client, &req))
 	completeErr := complete(r, &req.Request) // even with invalid headers, which a dry run must not refuse
@@ -69,7 +70,7 @@ func (id *Identity) readCompleted(r *http.Request, via Entrypoint, path string, 
 	}
 	if req.IP != addr { // the program knows better
 		req.IP, req.viaUnknownProxy, req.sharing = address.Normal(req.IP), false, notShared
-		req.MaskIP(id.Network(req.IP))
+		requests.MaskIP(&req.Request, id.Network(req.IP))
 		client.certain, client.viaUnknownProxy = true, false
 	}
 	if isOwnAddressKey(req.Key, req.IP) && id.fallbackKeys[0] == addressKey {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -130,7 +131,7 @@ func TestLongKeyIsHashed(t *testing.T) {
 	}
 	for n, hashed := range map[int]bool{512: false, 513: true} {
 		req, err := id.readRequest(fronttest.From("192.0.2.1:1", "GET", "/x", "Authorization: "+strings.Repeat("k", n)), ViaMiddleware, "/x")
-		if err != nil || strings.HasPrefix(req.Key, "sha256:") != hashed || req.Validate() != nil {
+		if err != nil || strings.HasPrefix(req.Key, "sha256:") != hashed || requests.Validate(&req.Request) != nil {
 			t.Errorf("%d bytes: %q, %v", n, req.Key, err)
 		}
 	}

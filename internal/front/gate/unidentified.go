@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -97,7 +98,7 @@ func dependsOnUsage(v *limit.Verdict) bool {
 	case limit.CostExceedsLimit, limit.MissingDimension, limit.Unavailable, limit.TooManyHolds:
 		return false
 	case limit.Blocked: // by a rule's block_for, or else by the list
-		return v.Rule != nil && v.Rule.Block() != nil
+		return v.Rule != nil && algorithm.RuleOf(v.Rule).Block() != nil
 	default:
 		return true
 	}

@@ -3,6 +3,7 @@ package grpcfront
 import (
 	"context"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/front/checks"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
@@ -109,7 +110,7 @@ func (b *batch) checkResponseSize(ctx context.Context) error {
 	}
 	errors, _ := b.Size() // of invalid checks
 	room := maxResponseBytes - errors - explanations
-	if len(b.Valid)*worstBytes <= room || b.responseSize(nil) <= room || b.responseSize(map[*limit.Rule]bool{}) <= room {
+	if len(b.Valid)*worstBytes <= room || b.responseSize(nil) <= room || b.responseSize(map[*algorithm.Rule]bool{}) <= room {
 		return nil
 	}
 	return &limit.InputError{Field: "checks", Problem: "would produce a response larger than 4 MiB, which clients reject; split the batch"}
@@ -117,8 +118,8 @@ func (b *batch) checkResponseSize(ctx context.Context) error {
 
 // responseSize returns an upper bound for the response. If seen is nil, it counts a rule each
 // time that a check needs it: that is faster, and usually small enough.
-func (b *batch) responseSize(seen map[*limit.Rule]bool) (bytes int) {
-	b.server.cfg.Checker.EachLimits(b.Valid, func(limits []*limit.Rule) {
+func (b *batch) responseSize(seen map[*algorithm.Rule]bool) (bytes int) {
+	b.server.cfg.Checker.EachLimits(b.Valid, func(limits []*algorithm.Rule) {
 		if len(limits) == 0 {
 			bytes += errorBytes
 			return

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
@@ -42,7 +43,7 @@ func (s *Server) complete(c *wire.Check, err error) error {
 func (s *Server) readAddresses(c *wire.Check) (err error) {
 	if c.IP != "" {
 		c.Request.IP, err = respond.ParseIP("ip", c.IP)
-		c.MaskIP(s.cfg.Network(c.Request.IP))
+		requests.MaskIP(&c.Request, s.cfg.Network(c.Request.IP))
 	}
 	if err == nil && c.FullIP != "" {
 		c.Request.FullIP, err = respond.ParseIP("full_ip", c.FullIP)
@@ -101,7 +102,7 @@ func (s *Server) refundRequest(ctx context.Context, c *wire.Check) (v limit.Verd
 func (s *Server) refundPartially(ctx context.Context, c *wire.Check) (limit.Verdict, error) {
 	charged := make([]limit.Verdict, len(c.Only))
 	for i, r := range c.Only {
-		charged[i] = limit.Verdict{Allowed: true, Source: limit.SourceOwner, Rule: r}
+		charged[i] = limit.Verdict{Allowed: true, Source: limit.SourceOwner, Rule: r.Public()}
 	}
 	return s.cfg.Checker.RefundCharged(ctx, c.Request, limit.Combine(charged))
 }
@@ -119,8 +120,8 @@ func (s *Server) failure(err error) *failure {
 		return &failure{Code: codes.Canceled, Message: "the call was cancelled before it was decided"}
 	case errors.Is(err, context.DeadlineExceeded):
 		return &failure{Code: codes.DeadlineExceeded, Message: "the call ended before it was decided"}
-	case errors.Is(err, limit.ErrNoHold):
-		return &failure{Code: codes.NotFound, Message: limit.ErrNoHold.Error()}
+	case errors.Is(err, requests.ErrNoHold):
+		return &failure{Code: codes.NotFound, Message: requests.ErrNoHold.Error()}
 	}
 	p := respond.ProblemOf(err)
 	f := &failure{

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
@@ -26,8 +27,8 @@ type frame struct {
 	shared    bool                                     // other workers decide some of its calls
 	onVerdict func(i int, v *limit.Verdict, err error) // the method handleVerdict, bound once to save allocations
 
-	sorted, kept int                        // of checks, by withdrawHolding
-	onLimits     func(limits []*limit.Rule) // the method handleLimits
+	sorted, kept int                            // of checks, by withdrawHolding
+	onLimits     func(limits []*algorithm.Rule) // the method handleLimits
 }
 
 // framePool reuses the buffers of answered frames.

@@ -14,6 +14,8 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -25,8 +27,8 @@ var noon = time.Date(2025, 2, 1, 12, 0, 0, 0, time.UTC)
 // counters is a Checker with a rule for each tier and a counter for each key.
 type counters struct {
 	mu     sync.Mutex
-	tiers  map[string]*limit.Rule // nil: no rule applies
-	states map[string]limit.State
+	tiers  map[string]*algorithm.Rule // nil: no rule applies
+	states map[string]algorithm.State
 	asked  []limit.Request
 	before func(limit.Request) error // called first, without the lock; may be nil
 }
@@ -35,25 +37,25 @@ type counters struct {
 // and free. The tier open has no rule.
 func limited(t testing.TB, n int64) *counters {
 	return &counters{
-		tiers:  map[string]*limit.Rule{"default": perMinute(t, "global", n), "free": perMinute(t, "free", n), "open": nil},
-		states: map[string]limit.State{},
+		tiers:  map[string]*algorithm.Rule{"default": perMinute(t, "global", n), "free": perMinute(t, "free", n), "open": nil},
+		states: map[string]algorithm.State{},
 	}
 }
 
 func (c *counters) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	mode := limit.Take
+	mode := algorithm.Take
 	if req.Peek {
-		mode = limit.Peek
+		mode = algorithm.Peek
 	}
 	return c.decide(ctx, req, mode)
 }
 
 func (c *counters) Refund(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	return c.decide(ctx, req, limit.Refund)
+	return c.decide(ctx, req, algorithm.Refund)
 }
 
-func (c *counters) decide(ctx context.Context, req limit.Request, mode limit.Mode) (limit.Verdict, error) {
-	if err := req.Validate(); err != nil {
+func (c *counters) decide(ctx context.Context, req limit.Request, mode algorithm.Mode) (limit.Verdict, error) {
+	if err := requests.Validate(&req); err != nil {
 		return limit.Verdict{}, err
 	}
 	if c.before != nil {
@@ -78,9 +80,9 @@ func (c *counters) decide(ctx context.Context, req limit.Request, mode limit.Mod
 	name := tier + "\x00" + req.Key
 	state := c.states[name]
 	var v limit.Verdict
-	rule.Apply(&limit.Charge{Mode: mode, Cost: req.Units()}, &state, &v, noon.UnixNano())
+	rule.Apply(&algorithm.Charge{Mode: mode, Cost: requests.Units(&req)}, &state, &v, noon.UnixNano())
 	c.states[name] = state
-	v.Rule, v.Source = rule, limit.SourceForwarded
+	v.Rule, v.Source = rule.Public(), limit.SourceForwarded
 	return v, ctx.Err()
 }
 
@@ -97,9 +99,9 @@ func (c *counters) CheckExplained(ctx context.Context, req limit.Request) (limit
 	return v, fmt.Appendf(nil, `["%s, %d checks"]`, req.Key, len(c.requests())), err
 }
 
-func perMinute(t testing.TB, name string, n int64) *limit.Rule {
+func perMinute(t testing.TB, name string, n int64) *algorithm.Rule {
 	t.Helper()
-	r, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: n, Window: time.Minute})
+	r, err := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: n, Window: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}

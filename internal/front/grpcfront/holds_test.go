@@ -15,6 +15,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	pb "github.com/ringlimit/ringlimit/api/ringlimit/v1"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -26,7 +28,7 @@ type keeper struct {
 	notes  []string
 }
 
-var slots = &limit.Rule{Name: "parallel", Spec: limit.Spec{Algorithm: limit.Concurrency, Limit: 2}}
+var slots = &algorithm.Rule{Name: "parallel", Spec: limit.Spec{Algorithm: limit.Concurrency, Limit: 2}}
 
 func (k *keeper) note(a ...any) {
 	k.noting.Lock()
@@ -48,8 +50,8 @@ type notedHold struct{ *keeper }
 func (h notedHold) Settle(cost int64) { h.note("settled", cost) }
 
 func (k *keeper) Reserve(_ context.Context, req limit.Request) (*limit.Hold, limit.Verdict, error) {
-	v := limit.Verdict{Rule: slots, Limit: 2, InUse: 2, Source: limit.SourceOwner, Reason: limit.InUse}
-	if err := req.Validate(); err != nil || req.Key == "full" {
+	v := limit.Verdict{Rule: slots.Public(), Limit: 2, InUse: 2, Source: limit.SourceOwner, Reason: limit.InUse}
+	if err := requests.Validate(&req); err != nil || req.Key == "full" {
 		return nil, v, err
 	}
 	k.note("reserve", req.Key, req.Estimate)
@@ -61,7 +63,7 @@ func (k *keeper) Keep(_ *limit.Hold, ttl time.Duration) string { k.note("keep", 
 
 func (k *keeper) Settle(_ context.Context, id string, cost int64) error {
 	if id != "id" {
-		return limit.ErrNoHold
+		return requests.ErrNoHold
 	}
 	k.note("settle", cost)
 	return nil
@@ -73,12 +75,12 @@ func (k *keeper) Renew(_ context.Context, ids []string, ttl time.Duration) ([]st
 }
 
 // EachLimits says that only the key slow has a rule that holds.
-func (k *keeper) EachLimits(reqs []limit.Request, each func([]*limit.Rule)) {
+func (k *keeper) EachLimits(reqs []limit.Request, each func([]*algorithm.Rule)) {
 	for i := range reqs {
 		if reqs[i].Key == "slow" {
-			each([]*limit.Rule{slots})
+			each([]*algorithm.Rule{slots})
 		} else {
-			each([]*limit.Rule{k.tiers["default"]})
+			each([]*algorithm.Rule{k.tiers["default"]})
 		}
 	}
 }
@@ -102,7 +104,7 @@ func TestReserveRenewSettle(t *testing.T) {
 	if v, err := c.Reserve(ctx, &pb.ReserveRequest{Key: "k", Estimate: new(int64(7))}); err != nil || v.Hold != "id" || v.Held != 1 {
 		t.Errorf("%v, %v", v, err)
 	}
-	r, err := c.Renew(ctx, &pb.RenewRequest{Holds: []string{"id", "", "other"}, Ttl: durationpb.New(limit.MaxHoldTTL)})
+	r, err := c.Renew(ctx, &pb.RenewRequest{Holds: []string{"id", "", "other"}, Ttl: durationpb.New(requests.MaxHoldTTL)})
 	if err != nil || !slices.Equal(r.Unknown, []string{"", "other"}) {
 		t.Errorf("%v, %v", r, err)
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -24,8 +25,8 @@ func TestQueuedRepliesMayEachHaveTheirOwnRule(t *testing.T) {
 	f := &frame{calls: make([]wire.Call, calls), unanswered: calls}
 	for i := range calls {
 		n := int64(1 + i)
-		rule := &limit.Rule{Name: "credits", Spec: limit.Spec{Algorithm: limit.FixedWindow, Limit: n, Window: time.Hour}}
-		r.add(f, i, &limit.Verdict{Allowed: true, Limit: n, Rule: rule})
+		rule := &algorithm.Rule{Name: "credits", Spec: limit.Spec{Algorithm: limit.FixedWindow, Limit: n, Window: time.Hour}}
+		r.add(f, i, &limit.Verdict{Allowed: true, Limit: n, Rule: rule.Public()})
 	}
 	r.send()
 

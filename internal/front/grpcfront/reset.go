@@ -6,6 +6,7 @@ import (
 	"google.golang.org/grpc"
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
@@ -34,7 +35,7 @@ func (s *Server) reset(ctx context.Context, ask string) (wire.Final, error) {
 	}
 	if ip.IsValid() {
 		r.Request.IP = ip
-		r.Request.MaskIP(s.cfg.Network(ip))
+		requests.MaskIP(&r.Request, s.cfg.Network(ip))
 	}
 	result, err := backend.Reset(ctx, s.cfg.Checker, &backend.ResetRequest{Client: r.Request, Rule: r.Rule, Domain: r.Domain, Descriptors: r.Descriptors})
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -62,7 +63,7 @@ func (s *session) settle(call *wire.Settle) error {
 	if call.Session != "" && call.Session != s.id {
 		other, ok := s.all.byID.Load(call.Session)
 		if !ok {
-			return limit.ErrNoHold
+			return requests.ErrNoHold
 		}
 		s = other.(*session)
 	}
@@ -71,7 +72,7 @@ func (s *session) settle(call *wire.Settle) error {
 	delete(s.holds, call.Number)
 	s.mu.Unlock()
 	if h == nil {
-		return limit.ErrNoHold
+		return requests.ErrNoHold
 	}
 	h.Settle(call.Cost)
 	return nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -32,8 +33,8 @@ func (f *frame) withdrawHolding() {
 	f.checks, f.indexOf = f.checks[:f.kept], f.indexOf[:f.kept]
 }
 
-func (f *frame) handleLimits(limits []*limit.Rule) {
-	f.sortNext(slices.ContainsFunc(limits, (*limit.Rule).Holds))
+func (f *frame) handleLimits(limits []*algorithm.Rule) {
+	f.sortNext(slices.ContainsFunc(limits, (*algorithm.Rule).Holds))
 }
 
 // sortNext withdraws the next of f.checks, or has it close up to those that are kept.

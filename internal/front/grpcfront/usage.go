@@ -6,6 +6,7 @@ import (
 	"google.golang.org/grpc"
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 )
@@ -24,7 +25,7 @@ func (s *Server) usageService() *grpc.ServiceDesc {
 func (s *Server) usage(ctx context.Context, ask string) (wire.Final, error) {
 	var c wire.Check
 	err := wire.ReadUsageRequest(ask, &c)
-	if err == nil && c.IsForAccount() {
+	if err == nil && requests.IsForAccount(&c.Request) {
 		err = s.readAddresses(&c)
 	} else {
 		err = s.complete(&c, err)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/duration"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
@@ -75,7 +76,7 @@ func (s *server) holdTTL(r *http.Request) (time.Duration, error) {
 		return 0, errDuplicate("hold")
 	}
 	ttl, err := duration.Parse(values[0])
-	if err != nil || ttl < time.Second || ttl > limit.MaxHoldTTL {
+	if err != nil || ttl < time.Second || ttl > requests.MaxHoldTTL {
 		return 0, &limit.InputError{Field: "hold", Problem: fmt.Sprintf("is %.40q; it must be a duration from 1s to 24h, such as 10m", values[0])}
 	}
 	return ttl, nil

@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -90,7 +91,7 @@ func (s *server) readBatch(buf *buffers) error {
 // readBatchItem reads the check in buf.item.
 func (s *server) readBatchItem(buf *buffers) {
 	req, err := buf.item.check("check", checkFields)
-	req.MaskIP(s.gate.Identity.Network(req.IP))
+	requests.MaskIP(&req.Request, s.gate.Identity.Network(req.IP))
 	if err == nil && req.response {
 		c := newMiddlewareCheck(&req)
 		buf.middlewareChecks.add(buf.batch.Len(), c)

@@ -19,7 +19,7 @@ const benchBody = `{"key":"cust_42","route":"POST /v1/charges","cost":1,"tier":"
 // to a similar handler that uses encoding/json and is not strict.
 func BenchmarkCheck(b *testing.B) {
 	rule := fronttest.PerMinute(b, 100)
-	cfg := Config{Checker: fronttest.Node(fronttest.Says{Verdict: limit.Verdict{Allowed: true, Rule: rule, Source: limit.SourceOwner, Limit: 100, Remaining: 99}})}
+	cfg := Config{Checker: fronttest.Node(fronttest.Says{Verdict: limit.Verdict{Allowed: true, Rule: rule.Public(), Source: limit.SourceOwner, Limit: 100, Remaining: 99}})}
 	ask := asker(New(cfg), "/v1/check", benchBody)
 	b.ReportAllocs()
 	for b.Loop() {
@@ -31,7 +31,7 @@ func BenchmarkCheck(b *testing.B) {
 // BenchmarkChecks100 measures a batch, and reports the ratio to as many single checks.
 func BenchmarkChecks100(b *testing.B) {
 	rule := fronttest.PerMinute(b, 100)
-	cfg := Config{Checker: fronttest.Node(fronttest.Says{Verdict: limit.Verdict{Allowed: true, Rule: rule, Source: limit.SourceOwner, Limit: 100, Remaining: 99}})}
+	cfg := Config{Checker: fronttest.Node(fronttest.Says{Verdict: limit.Verdict{Allowed: true, Rule: rule.Public(), Source: limit.SourceOwner, Limit: 100, Remaining: 99}})}
 	ask, single := asker(New(cfg), "/v1/checks", distinct(100)), asker(New(cfg), "/v1/check", benchBody)
 	b.ReportAllocs()
 	for b.Loop() {
@@ -68,7 +68,7 @@ func BenchmarkAuthorize(b *testing.B) {
 
 // allowing returns a server whose Checker admits at once.
 func allowing(tb testing.TB) http.Handler {
-	return New(Config{Checker: fronttest.Node(fronttest.Says{Verdict: limit.Verdict{Allowed: true, Rule: fronttest.PerMinute(tb, 100), Limit: 100, Remaining: 99}})})
+	return New(Config{Checker: fronttest.Node(fronttest.Says{Verdict: limit.Verdict{Allowed: true, Rule: fronttest.PerMinute(tb, 100).Public(), Limit: 100, Remaining: 99}})})
 }
 
 // authorizer returns a function that sends h the request of a proxy. It allocates nothing itself.

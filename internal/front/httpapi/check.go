@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
 	"github.com/ringlimit/ringlimit/internal/front/checks"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
@@ -63,7 +64,7 @@ func (s *server) readCheck(buf *buffers, w http.ResponseWriter, r *http.Request,
 	if err == nil && req.explain {
 		err = s.mayExplain(r)
 	}
-	req.MaskIP(s.gate.Identity.Network(req.IP))
+	requests.MaskIP(&req.Request, s.gate.Identity.Network(req.IP))
 	return req, err
 }
 

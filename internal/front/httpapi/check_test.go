@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -48,7 +49,7 @@ func TestCheck(t *testing.T) {
 }
 
 func TestCheckWithoutRule(t *testing.T) {
-	h := New(config(fronttest.NewCounters(map[string]*limit.Rule{"default": nil})))
+	h := New(config(fronttest.NewCounters(map[string]*algorithm.Rule{"default": nil})))
 	if code, body := fronttest.Answer(fronttest.Post(h, "/v1/check", `{"key":"a"}`)); code != 200 || body != `{"allowed":true}` {
 		t.Errorf("%d %s", code, body)
 	}

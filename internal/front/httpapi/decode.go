@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/limitjson"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/limit"
@@ -176,10 +177,10 @@ func (d *decoder) check(what string, fields fieldSet) (checkRequest, error) {
 	})
 	switch {
 	case err != nil:
-	case fields == usageFields && req.IsForAccount() && (nullKey || seen&fieldKey == 0):
+	case fields == usageFields && requests.IsForAccount(&req.Request) && (nullKey || seen&fieldKey == 0):
 	case nullKey && !req.response:
 		err = &limit.InputError{Field: "key", Problem: "is null; it must be a string"}
-	case fields == usageFields && req.IsForAccount():
+	case fields == usageFields && requests.IsForAccount(&req.Request):
 		err = errEmptyKeyOfAccount()
 	case seen&fieldKey == 0 && !req.response:
 		err = errMissingKey()
@@ -418,7 +419,7 @@ func (d *decoder) integer(name string, least, most int64) (int64, error) {
 }
 
 func (d *decoder) ttl() (time.Duration, error) {
-	seconds, err := d.integer("ttl_s", 1, int64(limit.MaxHoldTTL/time.Second))
+	seconds, err := d.integer("ttl_s", 1, int64(requests.MaxHoldTTL/time.Second))
 	return time.Duration(seconds) * time.Second, err
 }
 

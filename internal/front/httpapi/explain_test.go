@@ -78,8 +78,8 @@ func TestExplainInBatch(t *testing.T) {
 func TestTimePassesForEachLimit(t *testing.T) {
 	rule := fronttest.PerMinute(t, 5)
 	v := limit.Combine([]limit.Verdict{
-		{Allowed: true, Rule: rule, Limit: 5, Remaining: 1, ResetAfter: 9},
-		{Allowed: true, Rule: rule, Limit: 5, Remaining: 2, ResetAfter: 2, Delay: 4},
+		{Allowed: true, Rule: rule.Public(), Limit: 5, Remaining: 1, ResetAfter: 9},
+		{Allowed: true, Rule: rule.Public(), Limit: 5, Remaining: 2, ResetAfter: 2, Delay: 4},
 	})
 	wait.Advance(&v, v.Delay)
 	if l := v.Limits(); v.ResetAfter != 5 || l[0].ResetAfter != 5 || l[1].ResetAfter != 0 {

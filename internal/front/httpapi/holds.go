@@ -12,6 +12,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -63,7 +64,7 @@ func (s *server) reserve(buf *buffers, w http.ResponseWriter, r *http.Request) e
 	}
 	b := appendVerdict(buf.response[:0], &v, explanation, s.gate.Now())
 	if v.Allowed && !req.Peek { // also if nothing is held: the caller settles whatever is admitted, and need not know the rules
-		b = appendHoldID(b, s.keep(r.Context(), hold, cmp.Or(req.ttl, limit.DefaultHoldTTL)))
+		b = appendHoldID(b, s.keep(r.Context(), hold, cmp.Or(req.ttl, requests.DefaultHoldTTL)))
 	}
 	buf.response = b
 	return nil
@@ -108,7 +109,7 @@ func (s *server) settle(buf *buffers, w http.ResponseWriter, r *http.Request) er
 
 func (s *server) renew(buf *buffers, w http.ResponseWriter, r *http.Request) error {
 	var ids []string
-	ttl := limit.DefaultHoldTTL
+	ttl := requests.DefaultHoldTTL
 	seen, err := buf.readFields(w, r, maxRenewBytes, renewFields, func(f fieldSet) (err error) {
 		if f == fieldHolds {
 			ids, err = buf.decoder.strings("holds", maxRenewed)

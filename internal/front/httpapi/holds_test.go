@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -28,7 +29,7 @@ func (k *keeper) note(what ...any) {
 }
 
 func (k *keeper) Reserve(_ context.Context, req limit.Request) (*limit.Hold, limit.Verdict, error) {
-	if err := req.Validate(); err != nil {
+	if err := requests.Validate(&req); err != nil {
 		return nil, limit.Verdict{}, err
 	}
 	k.note("reserve", req.Cost, req.Estimate, req.AsRuled)
@@ -53,7 +54,7 @@ func (k *keeper) Keep(_ *limit.Hold, ttl time.Duration) string {
 
 func (k *keeper) Settle(_ context.Context, id string, cost int64) error {
 	k.note("settle", cost)
-	return map[string]error{"gone": limit.ErrNoHold, "slow": context.DeadlineExceeded}[id]
+	return map[string]error{"gone": requests.ErrNoHold, "slow": context.DeadlineExceeded}[id]
 }
 
 func (k *keeper) Renew(_ context.Context, ids []string, ttl time.Duration) ([]string, error) {

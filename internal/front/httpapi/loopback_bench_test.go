@@ -18,7 +18,7 @@ import (
 // net/http that reads as much and writes a constant response of the same size. floor/ratio
 // compares their times; allocs-beyond/op is what only the server allocates.
 func BenchmarkLoopback(b *testing.B) {
-	h := New(Config{Checker: fronttest.Node(fronttest.Says{Verdict: limit.Verdict{Allowed: true, Rule: fronttest.PerMinute(b, 100), Source: limit.SourceOwner, Limit: 100, Remaining: 99}})})
+	h := New(Config{Checker: fronttest.Node(fronttest.Says{Verdict: limit.Verdict{Allowed: true, Rule: fronttest.PerMinute(b, 100).Public(), Source: limit.SourceOwner, Limit: 100, Remaining: 99}})})
 	for name, ask := range map[string]string{
 		"check":     posting("/v1/check", benchBody),
 		"authorize": "GET /v1/authorize HTTP/1.1\r\nHost: a\r\nX-API-Key: cust_42\r\nX-Forwarded-Method: POST\r\nX-Forwarded-Uri: /v1/charges\r\n\r\n",

@@ -7,6 +7,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -50,8 +52,8 @@ func (s *server) refundOnly(ctx context.Context, req limit.Request, names []stri
 	// The first entry stands for the limits that were not charged. Without it, the Go client would refund all limits.
 	limits := []limit.Verdict{{Rule: &limit.Rule{Shadow: true}}}
 	for _, name := range names {
-		rule := &limit.Rule{Name: name, Tier: limit.AnyTier}
-		limits = append(limits, limit.Verdict{Allowed: true, Source: limit.SourceOwner, Rule: rule})
+		rule := &algorithm.Rule{Name: name, Tier: verdicts.AnyTier}
+		limits = append(limits, limit.Verdict{Allowed: true, Source: limit.SourceOwner, Rule: rule.Public()})
 	}
 	return s.Checker.RefundCharged(ctx, req, limit.Combine(limits))
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -42,7 +43,7 @@ func (s *server) answerReset(w http.ResponseWriter, r *http.Request) ([]byte, er
 	if err != nil {
 		return nil, err
 	}
-	req.Client.MaskIP(s.gate.Identity.Network(req.Client.IP))
+	requests.MaskIP(&req.Client, s.gate.Identity.Network(req.Client.IP))
 	req.Search = asksForSearch(r)
 	result, err := backend.Reset(r.Context(), s.Checker, req)
 	if err != nil {
@@ -85,7 +86,7 @@ func (buf *buffers) readReset(w http.ResponseWriter, r *http.Request) (*backend.
 	if err == nil && check.explain {
 		err = &limit.InputError{Field: "explain", Problem: "is not supported by a reset; leave it out"}
 	}
-	if err == nil && hasKey && req.Rule == "" && check.IsForAccount() {
+	if err == nil && hasKey && req.Rule == "" && requests.IsForAccount(&check.Request) {
 		err = errEmptyKeyOfAccount()
 	}
 	req.Client = check.Request

@@ -15,9 +15,9 @@ func TestUnidentifiedStatus(t *testing.T) {
 	needsKey := config(fronttest.Limited(t, 0))
 	needsKey.Identity = identity(t, gate.IdentityConfig{Key: []string{"header:X-API-Key"}})
 	needsAttribute := config(fronttest.Limited(t, 0))
-	needsAttribute.Checker = fronttest.Node(fronttest.Says{Verdict: limit.Verdict{Rule: fronttest.PerMinute(t, 3), Reason: limit.MissingDimension}})
+	needsAttribute.Checker = fronttest.Node(fronttest.Says{Verdict: limit.Verdict{Rule: fronttest.PerMinute(t, 3).Public(), Reason: limit.MissingDimension}})
 	usedUp := config(fronttest.Limited(t, 0))
-	usedUp.Checker = fronttest.Node(fronttest.Says{Verdict: limit.Verdict{Rule: fronttest.PerMinute(t, 3)}})
+	usedUp.Checker = fronttest.Node(fronttest.Says{Verdict: limit.Verdict{Rule: fronttest.PerMinute(t, 3).Public()}})
 	for _, test := range []struct {
 		cfg    Config
 		lines  []string
@@ -63,12 +63,12 @@ func TestRuleByAddressBehindAnUnknownProxyIsAMistake(t *testing.T) {
 		lines     []string
 		isMistake bool
 	}{
-		"with a key":    {limit.Verdict{Rule: rule}, []string{key, forwarded}, true},
-		"without a key": {limit.Verdict{Rule: rule}, []string{forwarded}, true},
-		"block_for":     {limit.Verdict{Rule: blocking, Reason: limit.Blocked}, []string{key, forwarded}, true},
-		"no proxy":      {limit.Verdict{Rule: rule}, []string{key}, false},
-		"blocked list":  {limit.Verdict{Rule: fronttest.PerMinute(t, 3), Reason: limit.Blocked}, []string{key, forwarded}, false},
-		"cost too high": {limit.Verdict{Rule: rule, Reason: limit.CostExceedsLimit}, []string{key, forwarded}, false},
+		"with a key":    {limit.Verdict{Rule: rule.Public()}, []string{key, forwarded}, true},
+		"without a key": {limit.Verdict{Rule: rule.Public()}, []string{forwarded}, true},
+		"block_for":     {limit.Verdict{Rule: blocking.Public(), Reason: limit.Blocked}, []string{key, forwarded}, true},
+		"no proxy":      {limit.Verdict{Rule: rule.Public()}, []string{key}, false},
+		"blocked list":  {limit.Verdict{Rule: fronttest.PerMinute(t, 3).Public(), Reason: limit.Blocked}, []string{key, forwarded}, false},
+		"cost too high": {limit.Verdict{Rule: rule.Public(), Reason: limit.CostExceedsLimit}, []string{key, forwarded}, false},
 	} {
 		checker := &countsMistakes{Says: fronttest.Says{Verdict: test.denial}}
 		cfg := config(fronttest.Limited(t, 0))

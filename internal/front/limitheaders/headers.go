@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -60,12 +62,12 @@ func counted(v *limit.Verdict) bool {
 // WaitOf returns how long a refused client has to wait, at least a millisecond, and whether waiting
 // helps.
 func WaitOf(v *limit.Verdict) (time.Duration, bool) {
-	return max(v.RetryAfter, time.Millisecond), v.HasWait()
+	return max(v.RetryAfter, time.Millisecond), verdicts.HasWait(v)
 }
 
 // ResetAt returns when the whole budget is available again, to the nearest millisecond.
 func ResetAt(v *limit.Verdict, now time.Time) time.Time {
-	sinceEpoch := time.Duration(v.ResetAt(now.UnixNano()))
+	sinceEpoch := time.Duration(algorithm.ResetAt(v, now.UnixNano()))
 	return time.Unix(0, int64(sinceEpoch.Round(time.Millisecond))) // faster than Time.Round
 }
 
@@ -140,7 +142,7 @@ func formatHeaders(v *limit.Verdict, now time.Time) [len(names)]string {
 func appendPolicies(b []byte, limits []limit.Verdict, names []string, now time.Time) []byte {
 	start := len(b)
 	for i := range limits {
-		rule := limits[i].Rule
+		rule := algorithm.RuleOf(limits[i].Rule)
 		if rule.Shadow {
 			continue
 		}
@@ -182,7 +184,7 @@ func effectiveWindow(l, v *limit.Verdict, now time.Time) (seconds int64, told bo
 		return 0, false
 	}
 	if l.Allowed {
-		return max(1, WholeSeconds(l.EffectiveWindow(now.UnixNano()))), true
+		return max(1, WholeSeconds(algorithm.EffectiveWindow(l, now.UnixNano()))), true
 	}
 	_, some := WaitOf(v)
 	wait, helps := WaitOf(l)
@@ -251,7 +253,7 @@ func PolicyNames(names []string, limits []limit.Verdict) []string {
 	unique := true
 	for i := range limits {
 		name := ""
-		if r := limits[i].Rule; !r.Shadow {
+		if r := algorithm.RuleOf(limits[i].Rule); !r.Shadow {
 			name = r.Name
 			unique = unique && !contains(names, name)
 		}

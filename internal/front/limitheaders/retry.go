@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -16,7 +17,7 @@ const ShouldRetryHeader = "X-Should-Retry"
 // wait is unknown, as for a concurrency limit. A maxWait of zero or less means that there is no
 // maximum, and the result is then always true.
 func ShouldRetry(v *limit.Verdict, maxWait time.Duration) bool {
-	if maxWait <= 0 || v.Allowed || v.Reason.WaitsForHolds() || v.Reason == limit.Unavailable {
+	if maxWait <= 0 || v.Allowed || verdicts.WaitsForHolds(v.Reason) || v.Reason == limit.Unavailable {
 		return true
 	}
 	wait, helps := WaitOf(v)

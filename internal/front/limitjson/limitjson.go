@@ -16,6 +16,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -153,7 +154,7 @@ func setText(l *limit.CallerLimit, field, value string) error {
 	case "algorithm":
 		l.Algorithm, err = limit.ParseAlgorithm(text)
 	case "window":
-		l.Window, l.Calendar, err = limit.ParseWindow(text)
+		l.Window, l.Calendar, err = algorithm.ParseWindow(text)
 	case "starts":
 		l.Starts, err = limit.ParseStarts(text)
 	case "on_failure":

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -51,9 +53,9 @@ func RetryAfter(v *limit.Verdict, random float64) int64 {
 	switch {
 	case v.Allowed:
 		return 0
-	case v.Reason.WaitsForHolds() && jitter:
+	case verdicts.WaitsForHolds(v.Reason) && jitter:
 		return 1 + int64(2*random)
-	case v.Reason.WaitsForHolds(), v.Reason == limit.Unavailable:
+	case verdicts.WaitsForHolds(v.Reason), v.Reason == limit.Unavailable:
 		return 1 // the wait is unknown, so try again soon
 	case !helps:
 		return 0
@@ -95,7 +97,7 @@ func denial(v *limit.Verdict) *front.Problem {
 func describe(p *front.Problem, v *limit.Verdict) {
 	p.Policies = violatedPolicies(v)
 	p.Limit = &v.Rule.Limit
-	p.Window = window(v.Rule)
+	p.Window = window(algorithm.RuleOf(v.Rule))
 	if wait, helps := limitheaders.WaitOf(v); helps {
 		p.RetryAfter = limitheaders.WholeSeconds(wait)
 	}
@@ -120,7 +122,7 @@ func violatedPolicies(v *limit.Verdict) []string {
 }
 
 // window returns the rule's window in the syntax of rule files, in one unit; "" if it has none.
-func window(r *limit.Rule) string {
+func window(r *algorithm.Rule) string {
 	switch {
 	case r.Algorithm == limit.Concurrency:
 		return ""

@@ -29,21 +29,21 @@ func TestDenial(t *testing.T) {
 		retry   string
 		body    string
 	}{
-		"exact": {limit.Verdict{Rule: hundred, RetryAfter: wait}, 0, 0.99, 429, "6",
+		"exact": {limit.Verdict{Rule: hundred.Public(), RetryAfter: wait}, 0, 0.99, 429, "6",
 			`{"type":"https://iana.org/assignments/http-problem-types#quota-exceeded","title":"Too Many Requests","status":429,"violated-policies":["free-client"],"limit":100,"window":"60s","retry_after":6}`},
-		"the header is jittered, the body is not": {limit.Verdict{Rule: jittered, RetryAfter: wait}, 0, 0.5, 429, "8",
+		"the header is jittered, the body is not": {limit.Verdict{Rule: jittered.Public(), RetryAfter: wait}, 0, 0.5, 429, "8",
 			`{"type":"https://iana.org/assignments/http-problem-types#quota-exceeded","title":"Too Many Requests","status":429,"violated-policies":["free-client"],"limit":100,"window":"60s","retry_after":6}`},
-		"a long wait is jittered by 10 s": {limit.Verdict{Rule: jittered, RetryAfter: 1000 * time.Second}, 0, 0.99, 429, "1010",
+		"a long wait is jittered by 10 s": {limit.Verdict{Rule: jittered.Public(), RetryAfter: 1000 * time.Second}, 0, 0.99, 429, "1010",
 			`{"type":"https://iana.org/assignments/http-problem-types#quota-exceeded","title":"Too Many Requests","status":429,"violated-policies":["free-client"],"limit":100,"window":"60s","retry_after":1000}`},
-		"the status that the proxy understands": {limit.Verdict{Rule: odd, RetryAfter: wait}, 403, 0, 403, "6",
+		"the status that the proxy understands": {limit.Verdict{Rule: odd.Public(), RetryAfter: wait}, 403, 0, 403, "6",
 			`{"type":"https://iana.org/assignments/http-problem-types#quota-exceeded","title":"Too Many Requests","status":403,"violated-policies":["odd"],"limit":1,"window":"1500ms","retry_after":6}`},
-		"200 ms": {limit.Verdict{Rule: hundred, RetryAfter: 200 * time.Millisecond}, 0, 0, 429, "1",
+		"200 ms": {limit.Verdict{Rule: hundred.Public(), RetryAfter: 200 * time.Millisecond}, 0, 0, 429, "1",
 			`{"type":"https://iana.org/assignments/http-problem-types#quota-exceeded","title":"Too Many Requests","status":429,"violated-policies":["free-client"],"limit":100,"window":"60s","retry_after":1}`},
-		"A5: a cost that never fits": {limit.Verdict{Rule: day, Reason: limit.CostExceedsLimit, ResetAfter: wait}, 0, 0, 429, "",
+		"A5: a cost that never fits": {limit.Verdict{Rule: day.Public(), Reason: limit.CostExceedsLimit, ResetAfter: wait}, 0, 0, 429, "",
 			`{"type":"https://iana.org/assignments/http-problem-types#quota-exceeded","title":"Too Many Requests","status":429,"violated-policies":["daily"],"limit":0,"window":"day","detail":"the request costs more than this limit can ever allow"}`},
-		"a dimension is missing": {limit.Verdict{Rule: hundred, Reason: limit.MissingDimension}, 0, 0, 429, "",
+		"a dimension is missing": {limit.Verdict{Rule: hundred.Public(), Reason: limit.MissingDimension}, 0, 0, 429, "",
 			`{"type":"about:blank","title":"Too Many Requests","status":429,"violated-policies":["free-client"],"limit":100,"window":"60s","detail":"the request lacks a value that this limit counts by"}`},
-		"nobody could be asked": {limit.Verdict{Rule: jittered, Reason: limit.Unavailable, RetryAfter: time.Hour}, 0, 0.99, 503, "1",
+		"nobody could be asked": {limit.Verdict{Rule: jittered.Public(), Reason: limit.Unavailable, RetryAfter: time.Hour}, 0, 0.99, 503, "1",
 			`{"type":"https://iana.org/assignments/http-problem-types#temporary-reduced-capacity","title":"Service Unavailable","status":503,"violated-policies":["free-client"],"limit":100,"window":"60s","detail":"the node that counts this limit could not be reached, and the rule fails closed"}`},
 	}
 	for name, test := range tests {

@@ -12,6 +12,7 @@ import (
 	"github.com/dunglas/httpsfv"
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/limit"
@@ -19,9 +20,9 @@ import (
 
 var noon = time.Date(2025, 2, 1, 12, 0, 0, 0, time.UTC)
 
-func rule(t testing.TB, name string, spec limit.Spec) *limit.Rule {
+func rule(t testing.TB, name string, spec limit.Spec) *algorithm.Rule {
 	t.Helper()
-	r, err := limit.NewRule(spec)
+	r, err := algorithm.NewRule(spec)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +30,7 @@ func rule(t testing.TB, name string, spec limit.Spec) *limit.Rule {
 	return r
 }
 
-func perMinute(t testing.TB, name string, n int64) *limit.Rule {
+func perMinute(t testing.TB, name string, n int64) *algorithm.Rule {
 	return rule(t, name, limit.Spec{Algorithm: limit.FixedWindow, Limit: n, Window: time.Minute})
 }
 
@@ -46,7 +47,7 @@ func TestHeaders(t *testing.T) {
 		want    map[string]string
 	}{
 		"refused": {
-			limit.Verdict{Rule: hundred, Limit: 100, RetryAfter: 5200 * time.Millisecond, ResetAfter: 40 * time.Second}, noon,
+			limit.Verdict{Rule: hundred.Public(), Limit: 100, RetryAfter: 5200 * time.Millisecond, ResetAfter: 40 * time.Second}, noon,
 			map[string]string{
 				"RateLimit-Limit": "100", "RateLimit-Remaining": "0", "RateLimit-Reset": "6",
 				"X-RateLimit-Limit": "100", "X-RateLimit-Remaining": "0", "X-RateLimit-Reset": "1738411206",
@@ -54,7 +55,7 @@ func TestHeaders(t *testing.T) {
 			},
 		},
 		"admitted": {
-			limit.Verdict{Allowed: true, Rule: hundred, Limit: 100, Remaining: 99, ResetAfter: 40 * time.Second}, noon,
+			limit.Verdict{Allowed: true, Rule: hundred.Public(), Limit: 100, Remaining: 99, ResetAfter: 40 * time.Second}, noon,
 			map[string]string{
 				"RateLimit-Limit": "100", "RateLimit-Remaining": "99", "RateLimit-Reset": "40",
 				"X-RateLimit-Limit": "100", "X-RateLimit-Remaining": "99", "X-RateLimit-Reset": "1738411240",
@@ -62,7 +63,7 @@ func TestHeaders(t *testing.T) {
 			},
 		},
 		"the policy is the rule's limit, the standing that of the burst": {
-			limit.Verdict{Allowed: true, Rule: bucket, Limit: 20, Remaining: 19, ResetAfter: 600 * time.Millisecond}, noon.Add(time.Millisecond),
+			limit.Verdict{Allowed: true, Rule: bucket.Public(), Limit: 20, Remaining: 19, ResetAfter: 600 * time.Millisecond}, noon.Add(time.Millisecond),
 			map[string]string{
 				"RateLimit-Limit": "20", "RateLimit-Remaining": "19", "RateLimit-Reset": "1",
 				"X-RateLimit-Limit": "20", "X-RateLimit-Remaining": "19", "X-RateLimit-Reset": "1738411201",
@@ -70,7 +71,7 @@ func TestHeaders(t *testing.T) {
 			},
 		},
 		"a wait of 200 ms is a second, and a window under a second has no w": {
-			limit.Verdict{Rule: fast, Limit: 5, RetryAfter: 200 * time.Millisecond, ResetAfter: 200 * time.Millisecond}, noon,
+			limit.Verdict{Rule: fast.Public(), Limit: 5, RetryAfter: 200 * time.Millisecond, ResetAfter: 200 * time.Millisecond}, noon,
 			map[string]string{
 				"RateLimit-Limit": "5", "RateLimit-Remaining": "0", "RateLimit-Reset": "1",
 				"X-RateLimit-Limit": "5", "X-RateLimit-Remaining": "0", "X-RateLimit-Reset": "1738411201",
@@ -78,7 +79,7 @@ func TestHeaders(t *testing.T) {
 			},
 		},
 		"10,000 a day: 9 s until all is back, and a day to use it in": {
-			limit.Verdict{Allowed: true, Rule: daily, Limit: 10_000, Remaining: 9999, ResetAfter: 8640 * time.Millisecond}, noon,
+			limit.Verdict{Allowed: true, Rule: daily.Public(), Limit: 10_000, Remaining: 9999, ResetAfter: 8640 * time.Millisecond}, noon,
 			map[string]string{
 				"RateLimit-Limit": "10000", "RateLimit-Remaining": "9999", "RateLimit-Reset": "9",
 				"X-RateLimit-Limit": "10000", "X-RateLimit-Remaining": "9999", "X-RateLimit-Reset": "1738411209",
@@ -86,7 +87,7 @@ func TestHeaders(t *testing.T) {
 			},
 		},
 		"a calendar month has the length of the present one": {
-			limit.Verdict{Allowed: true, Rule: month, Limit: 5, Remaining: 5}, noon,
+			limit.Verdict{Allowed: true, Rule: month.Public(), Limit: 5, Remaining: 5}, noon,
 			map[string]string{
 				"RateLimit-Limit": "5", "RateLimit-Remaining": "5", "RateLimit-Reset": "0",
 				"X-RateLimit-Limit": "5", "X-RateLimit-Remaining": "5", "X-RateLimit-Reset": "1738411200",
@@ -94,7 +95,7 @@ func TestHeaders(t *testing.T) {
 			},
 		},
 		"a cost that never fits: no time to come back at": {
-			limit.Verdict{Rule: quoted, Limit: 3, Remaining: 2, Reason: limit.CostExceedsLimit, ResetAfter: time.Minute}, noon,
+			limit.Verdict{Rule: quoted.Public(), Limit: 3, Remaining: 2, Reason: limit.CostExceedsLimit, ResetAfter: time.Minute}, noon,
 			map[string]string{
 				"RateLimit-Limit": "3", "RateLimit-Remaining": "2",
 				"X-RateLimit-Limit": "3", "X-RateLimit-Remaining": "2",
@@ -102,7 +103,7 @@ func TestHeaders(t *testing.T) {
 			},
 		},
 		"the end of a window, told a few microseconds late": {
-			limit.Verdict{Rule: hundred, Limit: 100, RetryAfter: 40 * time.Second, ResetAfter: 40 * time.Second}, noon.Add(37 * time.Microsecond),
+			limit.Verdict{Rule: hundred.Public(), Limit: 100, RetryAfter: 40 * time.Second, ResetAfter: 40 * time.Second}, noon.Add(37 * time.Microsecond),
 			map[string]string{
 				"RateLimit-Limit": "100", "RateLimit-Remaining": "0", "RateLimit-Reset": "40",
 				"X-RateLimit-Limit": "100", "X-RateLimit-Remaining": "0", "X-RateLimit-Reset": "1738411240",
@@ -110,7 +111,7 @@ func TestHeaders(t *testing.T) {
 			},
 		},
 		"a refused client is never told the present": {
-			limit.Verdict{Rule: hundred, Limit: 100, RetryAfter: 1}, noon,
+			limit.Verdict{Rule: hundred.Public(), Limit: 100, RetryAfter: 1}, noon,
 			map[string]string{
 				"RateLimit-Limit": "100", "RateLimit-Remaining": "0", "RateLimit-Reset": "1",
 				"X-RateLimit-Limit": "100", "X-RateLimit-Remaining": "0", "X-RateLimit-Reset": "1738411201",
@@ -118,11 +119,11 @@ func TestHeaders(t *testing.T) {
 			},
 		},
 		"no counter behind it: nobody could be asked": {
-			limit.Verdict{Rule: hundred, Limit: 100, Reason: limit.Unavailable}, noon,
+			limit.Verdict{Rule: hundred.Public(), Limit: 100, Reason: limit.Unavailable}, noon,
 			map[string]string{"RateLimit-Policy": `"free-client";q=100;w=60`},
 		},
 		"no counter behind it: a dimension is missing": {
-			limit.Verdict{Rule: hundred, Limit: 100, Reason: limit.MissingDimension}, noon,
+			limit.Verdict{Rule: hundred.Public(), Limit: 100, Reason: limit.MissingDimension}, noon,
 			map[string]string{"RateLimit-Policy": `"free-client";q=100;w=60`},
 		},
 		"no rule": {limit.Verdict{Allowed: true}, noon, map[string]string{}},
@@ -147,7 +148,7 @@ func TestHeaders(t *testing.T) {
 func TestStructuredFieldsParse(t *testing.T) {
 	const most = 999_999_999_999_999
 	rapid.Check(t, func(t *rapid.T) {
-		r, err := limit.NewRule(limit.Spec{
+		r, err := algorithm.NewRule(limit.Spec{
 			Algorithm: limit.FixedWindow,
 			Limit:     rapid.Int64Range(0, limit.MaxCost).Draw(t, "limit"),
 			Window:    time.Duration(rapid.Int64Range(1e6, 3e18).Draw(t, "window")),
@@ -157,7 +158,7 @@ func TestStructuredFieldsParse(t *testing.T) {
 		}
 		r.Name, r.Jitter = rapid.String().Draw(t, "name"), rapid.Bool().Draw(t, "jitter")
 		v := limit.Verdict{
-			Allowed: rapid.Bool().Draw(t, "allowed"), Rule: r, Limit: r.Capacity(),
+			Allowed: rapid.Bool().Draw(t, "allowed"), Rule: r.Public(), Limit: r.Capacity(),
 			Remaining:  rapid.Int64Range(0, r.Capacity()).Draw(t, "remaining"),
 			RetryAfter: time.Duration(rapid.Int64Range(0, 3e18).Draw(t, "retry")),
 			ResetAfter: time.Duration(rapid.Int64Range(0, 3e18).Draw(t, "reset")),
@@ -193,7 +194,7 @@ func checkWait(t *rapid.T, h http.Header, v *limit.Verdict, window int64) {
 	unix, _ := strconv.ParseInt(h.Get("X-RateLimit-Reset"), 10, 64)
 	if !v.Allowed && v.RetryAfter == v.ResetAfter {
 		// The header names the end of the window, which ResetAt moves to the nearest window boundary.
-		end := time.Unix(0, v.ResetAt(noon.UnixNano())).Round(time.Millisecond)
+		end := time.Unix(0, algorithm.ResetAt(v, noon.UnixNano())).Round(time.Millisecond)
 		if want := end.Add(time.Second - 1).Unix(); unix != want {
 			t.Errorf("X-RateLimit-Reset is %d, want %d, the end of the window", unix, want)
 		}
@@ -240,7 +241,7 @@ func param(t *rapid.T, item httpsfv.Item, name string) int64 {
 }
 
 func BenchmarkHeaders(b *testing.B) {
-	v := limit.Verdict{Rule: perMinute(b, "free-client", 100), Limit: 100, RetryAfter: 5 * time.Second}
+	v := limit.Verdict{Rule: perMinute(b, "free-client", 100).Public(), Limit: 100, RetryAfter: 5 * time.Second}
 	h := http.Header{}
 	b.ReportAllocs()
 	for b.Loop() {
@@ -274,12 +275,12 @@ func TestOneWindowHasOneReset(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, told := rule(t, name, spec), map[string]int{}
-			var s limit.State
+			var s algorithm.State
 			for i := range 600 {
 				at := noon.Add(time.Duration(i) * 99_990 * time.Microsecond)
 				var v limit.Verdict
 				s, v = r.Take(s, at.UnixNano(), 1)
-				v.Rule = r
+				v.Rule = r.Public()
 				at = at.Add(time.Duration(i%4) * 10 * time.Millisecond) // the time of the hop
 				h := http.Header{}
 				limitheaders.Set(h, &v, at)

@@ -18,7 +18,7 @@ import (
 func refusals(t testing.TB, rules ...[2]string) limit.Verdict {
 	var limits []limit.Verdict
 	for _, r := range rules {
-		v := limit.Verdict{Rule: perMinute(t, r[1], 1), Limit: 1, RetryAfter: 1}
+		v := limit.Verdict{Rule: perMinute(t, r[1], 1).Public(), Limit: 1, RetryAfter: 1}
 		v.Rule.Tier = r[0]
 		limits = append(limits, v)
 	}

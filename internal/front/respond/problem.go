@@ -9,6 +9,7 @@ import (
 	"net/http"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -17,7 +18,7 @@ import (
 //
 //   - a *Problem is returned unchanged
 //   - 400 for a *[limit.InputError]
-//   - 404 for [limit.ErrNoHold]
+//   - 404 for [requests.ErrNoHold]
 //   - 424 for a *[limit.RefundError], because clients do not retry after that status
 //   - 503 with Overloaded set if [IsOverloaded] is true
 //   - 503 if the context ended, or if the error has an Unavailable method that returns true
@@ -31,7 +32,7 @@ func ProblemOf(err error) *front.Problem {
 	switch {
 	case errors.As(err, &input):
 		return front.NewProblem(http.StatusBadRequest, input.Field, input.Error())
-	case errors.Is(err, limit.ErrNoHold):
+	case errors.Is(err, requests.ErrNoHold):
 		return front.NewProblem(http.StatusNotFound, "hold", "hold: is unknown because it has ended or its node has crashed; this call counted nothing")
 	case errors.As(err, &refund):
 		return front.NewProblem(http.StatusFailedDependency, "", fmt.Sprintf(

@@ -23,11 +23,11 @@ func newSeveral(t testing.TB) several {
 	trial := rule(t, "trial", limit.Spec{Algorithm: limit.FixedWindow, Limit: 1, Window: time.Hour})
 	trial.Shadow = true
 	return several{
-		hour:    limit.Verdict{Rule: hour, Limit: 5, RetryAfter: time.Minute, ResetAfter: time.Minute, Source: limit.SourceForwarded},
-		day:     limit.Verdict{Allowed: true, Rule: day, Limit: 100, Remaining: 95, ResetAfter: 7 * time.Hour, Source: limit.SourceOwner},
-		never:   limit.Verdict{Rule: hour, Limit: 5, Remaining: 5, Reason: limit.CostExceedsLimit},
-		unasked: limit.Verdict{Rule: hour, Limit: 5, Reason: limit.Unavailable, Source: limit.SourceFallback},
-		trial:   limit.Verdict{Rule: trial, Limit: 1, RetryAfter: time.Hour, ResetAfter: time.Hour, Source: limit.SourceOwner},
+		hour:    limit.Verdict{Rule: hour.Public(), Limit: 5, RetryAfter: time.Minute, ResetAfter: time.Minute, Source: limit.SourceForwarded},
+		day:     limit.Verdict{Allowed: true, Rule: day.Public(), Limit: 100, Remaining: 95, ResetAfter: 7 * time.Hour, Source: limit.SourceOwner},
+		never:   limit.Verdict{Rule: hour.Public(), Limit: 5, Remaining: 5, Reason: limit.CostExceedsLimit},
+		unasked: limit.Verdict{Rule: hour.Public(), Limit: 5, Reason: limit.Unavailable, Source: limit.SourceFallback},
+		trial:   limit.Verdict{Rule: trial.Public(), Limit: 1, RetryAfter: time.Hour, ResetAfter: time.Hour, Source: limit.SourceOwner},
 	}
 }
 
@@ -101,8 +101,8 @@ func parseLists(t *testing.T, h http.Header) {
 func TestDenialNamesAllThatRefused(t *testing.T) {
 	s := newSeveral(t)
 	third := s.hour
-	third.Rule, third.RetryAfter = perMinute(t, "third", 7), time.Second
-	lost := limit.Verdict{Rule: perMinute(t, "lost", 7), Reason: limit.Unavailable, Limit: 7}
+	third.Rule, third.RetryAfter = perMinute(t, "third", 7).Public(), time.Second
+	lost := limit.Verdict{Rule: perMinute(t, "lost", 7).Public(), Reason: limit.Unavailable, Limit: 7}
 	v := limit.Combine([]limit.Verdict{third, lost, s.hour, s.day, s.trial})
 	w := httptest.NewRecorder()
 	respond.WriteDenial(w, &v, noon, 0, 0)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -80,7 +81,7 @@ func appendTime(b []byte, t time.Time) []byte {
 func appendDecision(b []byte, v *limit.Verdict) []byte {
 	if v.Rule != nil {
 		b = appendText(b, `,"rule":`, v.Rule.Name)
-		b = appendText(b, `,"source":`, v.Source.Decider())
+		b = appendText(b, `,"source":`, verdicts.Decider(v.Source))
 	}
 	b = appendText(b, `,"reason":`, v.Reason.String())
 	if v.Delay > 0 {

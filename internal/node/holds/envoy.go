@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -83,7 +84,7 @@ func (e *Envoy) settleWithRetries(ctx context.Context, s descriptor.Settlement) 
 	began := time.Now()
 	for attempt := 1; ; attempt++ {
 		err := e.relay.settle(ctx, peerrpc.HoldUpdate{IDs: []string{s.ID}, Cost: s.Cost})
-		if err == nil || errors.Is(err, limit.ErrNoHold) {
+		if err == nil || errors.Is(err, requests.ErrNoHold) {
 			return
 		}
 		if time.Since(began) >= retrySettleFor || attempt >= minSettleAttempts && e.isCrowded() {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 )
@@ -38,7 +39,7 @@ func (k *Keeper) Keep(h *limit.Hold, ttl time.Duration) (id string) {
 		return node + nothingHeld
 	}
 	id = newID(node, k.own.kept.run)
-	if !k.own.kept.add(id, &keptHold{hold: h}, min(ttl, limit.MaxHoldTTL)) {
+	if !k.own.kept.add(id, &keptHold{hold: h}, min(ttl, requests.MaxHoldTTL)) {
 		h.Settle(limit.AsHeld)
 	}
 	return id
@@ -54,7 +55,7 @@ func (k *Keeper) UpdateHolds(ctx context.Context, u peerrpc.HoldUpdate) (out pee
 	defer cancel()
 	for _, id := range u.IDs {
 		switch err := k.update(ctx, id, u); {
-		case errors.Is(err, limit.ErrNoHold):
+		case errors.Is(err, requests.ErrNoHold):
 			out.Ended = append(out.Ended, id)
 		case errors.Is(err, errElsewhere):
 			out.Elsewhere = append(out.Elsewhere, id)

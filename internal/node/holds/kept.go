@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -132,7 +133,7 @@ func (k *kept) lock(ctx context.Context) error {
 	return nil
 }
 
-// renew keeps a running hold for ttl from now. The error is limit.ErrNoHold, errElsewhere or the context's.
+// renew keeps a running hold for ttl from now. The error is requests.ErrNoHold, errElsewhere or the context's.
 func (k *kept) renew(ctx context.Context, id string, ttl time.Duration) error {
 	if err := k.lock(ctx); err != nil {
 		return err
@@ -140,9 +141,9 @@ func (k *kept) renew(ctx context.Context, id string, ttl time.Duration) error {
 	defer k.mu.Unlock()
 	h := k.holds[id]
 	if h == nil || h.settled {
-		return limit.ErrNoHold
+		return requests.ErrNoHold
 	}
-	k.keepFor(h, min(ttl, limit.MaxHoldTTL))
+	k.keepFor(h, min(ttl, requests.MaxHoldTTL))
 	return nil
 }
 
@@ -156,7 +157,7 @@ func (k *kept) settle(ctx context.Context, id string, cost int64, confirm bool) 
 	for _, one := range registered(held) {
 		err := one.Confirm(ctx)
 		if errors.Is(err, hold.ErrLost) {
-			return limit.ErrNoHold
+			return requests.ErrNoHold
 		}
 		if err != nil {
 			return err
@@ -174,7 +175,7 @@ func (k *kept) startSettling(ctx context.Context, id string, cost int64, confirm
 	h := k.holds[id]
 	if h == nil {
 		k.mu.Unlock()
-		return nil, limit.ErrNoHold
+		return nil, requests.ErrNoHold
 	}
 	held := h.hold
 	if h.settled {

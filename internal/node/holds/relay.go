@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -66,11 +66,11 @@ type stray struct {
 	err   error // why that node did not update the hold
 }
 
-// settle is update for a single hold. The error is limit.ErrNoHold if no node knows the hold.
+// settle is update for a single hold. The error is requests.ErrNoHold if no node knows the hold.
 func (r *relay) settle(ctx context.Context, u peerrpc.HoldUpdate) error {
 	unknown, err := r.update(ctx, u)
 	if len(unknown) > 0 {
-		return limit.ErrNoHold
+		return requests.ErrNoHold
 	}
 	return err
 }

@@ -12,10 +12,10 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/fallback/reports"
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/leakcheck"
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
@@ -88,7 +88,7 @@ func TestAFloodOfUnknownIDsCostsFewSurveys(t *testing.T) {
 		for i := range 500 {
 			all.Go(func() {
 				time.Sleep(time.Duration(i) * time.Millisecond)
-				if err := s.Settle(t.Context(), newID("nobody", newRunTag()), 1); !errors.Is(err, limit.ErrNoHold) {
+				if err := s.Settle(t.Context(), newID("nobody", newRunTag()), 1); !errors.Is(err, requests.ErrNoHold) {
 					t.Error(err)
 				}
 			})
@@ -116,7 +116,7 @@ func TestOneSurveyFindsAllHoldsOfARun(t *testing.T) {
 	})
 }
 
-// A caller does not retry after limit.ErrNoHold, so that error would lose the cost of a hold that still exists.
+// A caller does not retry after requests.ErrNoHold, so that error would lose the cost of a hold that still exists.
 func TestAHoldIsUnknownOnlyIfNoNodeCanHaveIt(t *testing.T) {
 	silent := errors.New("no answer")
 	for name, test := range map[string]struct {
@@ -136,7 +136,7 @@ func TestAHoldIsUnknownOnlyIfNoNodeCanHaveIt(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
 				err := test.pair.service().Settle(t.Context(), newID("b", newRunTag()), 1)
 				_, retry := errors.AsType[*UnconfirmedError](err)
-				if retry != test.retry || errors.Is(err, limit.ErrNoHold) == test.retry {
+				if retry != test.retry || errors.Is(err, requests.ErrNoHold) == test.retry {
 					t.Errorf("got %v; want a retry: %v", err, test.retry)
 				}
 			})

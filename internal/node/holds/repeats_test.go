@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/recovery"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
@@ -39,7 +40,7 @@ func locate(name []byte) (owner.ID, int) {
 
 func TestRepeatedReportsArrive(t *testing.T) {
 	const reports = 1500 // more in each partition than a starved node starts with
-	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 10, Window: time.Hour})
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 10, Window: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}

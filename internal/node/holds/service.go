@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
@@ -108,8 +109,8 @@ func (s *Service) Settle(ctx context.Context, id string, cost int64) error {
 
 // Renew keeps the holds with these ids for ttl from now, and returns the ids of those that have ended.
 func (s *Service) Renew(ctx context.Context, ids []string, ttl time.Duration) (unknown []string, err error) {
-	if ttl <= 0 || ttl > limit.MaxHoldTTL {
-		return nil, &limit.InputError{Field: "ttl_s", Problem: fmt.Sprintf("is %v; it must be more than 0, and at most %v", ttl, limit.MaxHoldTTL)}
+	if ttl <= 0 || ttl > requests.MaxHoldTTL {
+		return nil, &limit.InputError{Field: "ttl_s", Problem: fmt.Sprintf("is %v; it must be more than 0, and at most %v", ttl, requests.MaxHoldTTL)}
 	}
 	return s.relay.update(ctx, peerrpc.HoldUpdate{IDs: ids, TTL: ttl})
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -180,12 +181,12 @@ func (w *world) seed() uint64 { return uint64(w.cluster.Place().Seed()) }
 
 // addCounter gives the node a counter that expires after the given time.
 func (w *world) addCounter(name string, lasts time.Duration) {
-	rule, err := limit.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: 1, Window: lasts})
+	rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: 1, Window: lasts})
 	if err != nil {
 		w.t.Fatal(err)
 	}
 	now := time.Now().UnixNano()
-	state, _ := rule.Take(limit.State{}, now, 1)
+	state, _ := rule.Take(algorithm.State{}, now, 1)
 	w.counters = append(w.counters, owner.Entry{Name: []byte(name), Rule: rule, State: rule.Ship(state, now)})
 }
 

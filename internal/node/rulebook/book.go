@@ -8,10 +8,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 // Metrics counts changes of the rules.
@@ -26,7 +26,7 @@ type Config struct {
 	Configured *rules.Set // the node's configured rules, before Options were applied to them
 	Options    Options
 	Life       *lifecycle.Lifecycle // the Book refuses changes once the node has stopped
-	Clock      *limit.Clock         // the clock by which list entries expire
+	Clock      *algorithm.Clock     // the clock by which list entries expire
 	Metrics    Metrics
 	Logger     *slog.Logger
 }
@@ -36,7 +36,7 @@ type Book struct {
 	rules   *live.Rules
 	options Options
 	life    *lifecycle.Lifecycle
-	clock   *limit.Clock
+	clock   *algorithm.Clock
 	metrics Metrics
 	logger  *slog.Logger
 

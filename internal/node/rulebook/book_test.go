@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -95,7 +95,7 @@ func withBook(t *testing.T, file string, options Options, test func(*testing.T, 
 			Configured: configured,
 			Options:    options,
 			Life:       lifecycle.New(),
-			Clock:      limit.NewClock(),
+			Clock:      algorithm.NewClock(),
 			Metrics:    &f.counts,
 			Logger:     slog.New(slog.NewTextHandler(&f.log, nil)),
 		})

@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -25,7 +26,7 @@ var callerLimitsDesc = prometheus.NewDesc("ringlimit_caller_limit_checks_total",
 
 // limitCounts counts the checks of one limit by their verdicts.
 type limitCounts struct {
-	by               [verdicts]counter
+	by               [decisions]counter
 	fallback, leased counter
 }
 
@@ -84,7 +85,7 @@ func (c *callerLimits) of(name string) *limitCounts {
 // setTotals gives each name its own entry in totals. The entry of all limits in code keeps only the further names.
 func (c *callerLimits) setTotals(totals map[string]status.Counts) {
 	for name, l := range c.current() {
-		rule := limit.Rule{Tier: limit.CallerTier, Name: name}
+		rule := algorithm.Rule{Tier: limit.CallerTier, Name: name}
 		totals[rule.FullName()] = status.Counts{
 			Allowed: l.by[allowed].sum(), Denied: l.by[denied].sum(), ShadowDenied: l.by[shadowDenied].sum(),
 			Fallback: l.fallback.sum(), Leased: l.leased.sum(),

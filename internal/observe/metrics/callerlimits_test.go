@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -60,9 +61,9 @@ func seriesAboveZero(t *testing.T, c prometheus.Collector) map[string]float64 {
 func TestADryRunInCodeIsCountedApartFromDenials(t *testing.T) {
 	node, remote := newChecks(false), NewRemote()
 	for _, l := range []limit.CallerLimit{{Name: "new", Shadow: true}, {Name: "ip"}, {Name: "new", Shadow: true}, {Name: "new"}} {
-		rule := &limit.Rule{Tier: limit.CallerTier, Name: l.Name}
+		rule := &algorithm.Rule{Tier: limit.CallerTier, Name: l.Name}
 		rule.Shadow = l.Shadow
-		v := limit.Combine([]limit.Verdict{{Rule: rule, Source: limit.SourceFallback}})
+		v := limit.Combine([]limit.Verdict{{Rule: rule.Public(), Source: limit.SourceFallback}})
 		node.Decided(&v, 0)
 		remote.Decided(&limit.Request{Limit: &l}, &v)
 	}

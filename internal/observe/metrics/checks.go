@@ -7,6 +7,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -63,18 +65,18 @@ func (c *checks) Decided(v *limit.Verdict, stripe int) {
 }
 
 func (c *checks) count(v *limit.Verdict, stripe int) {
-	outcome := outcomeOf(v.Rule, v.Allowed)
-	at := &c.rules.Load().of(v.Rule).by[outcome][v.Source]
+	outcome := outcomeOf(algorithm.RuleOf(v.Rule), v.Allowed)
+	at := &c.rules.Load().of(algorithm.RuleOf(v.Rule)).by[outcome][v.Source]
 	series := at.Load()
 	if series == nil {
-		series = c.series.of(c.labelsOf(v.Rule, outcome, v.Source)) // all callers get the same one
+		series = c.series.of(c.labelsOf(algorithm.RuleOf(v.Rule), outcome, v.Source)) // all callers get the same one
 		at.Store(series)
 	}
 	series.inc(stripe)
 	if v.Rule.Tier == limit.CallerTier {
 		c.callers.of(v.Rule.Name).inc(outcome, v.Source, stripe)
 	}
-	if v.Near() {
+	if verdicts.Near(v) {
 		series.by[stripe%stripes].near.Add(1)
 	}
 }
@@ -90,7 +92,7 @@ const maxBegun = 1000
 
 // RulesKnown has the series of these rules begin. Those denying refuse, without asking
 // anybody, a request that lacks what they count by.
-func (c *checks) RulesKnown(rules, denying []*limit.Rule) {
+func (c *checks) RulesKnown(rules, denying []*algorithm.Rule) {
 	begun, settled, names := map[checkLabels]bool{}, map[checkLabels]bool{}, map[string]bool{}
 	for _, r := range rules {
 		if names[r.FullName()] = true; len(names) > maxBegun {
@@ -123,14 +125,14 @@ const (
 	denied = iota
 	allowed
 	shadowDenied // a sum of what was denied must not include it
-	verdicts
+	decisions
 )
 
 // verdictLabels has the label of each outcome.
-var verdictLabels = [verdicts]string{denied: "denied", allowed: "allowed", shadowDenied: "shadow_denied"}
+var verdictLabels = [decisions]string{denied: "denied", allowed: "allowed", shadowDenied: "shadow_denied"}
 
 // outcomeOf returns the outcome under which a verdict of r is counted.
-func outcomeOf(r *limit.Rule, isAllowed bool) int {
+func outcomeOf(r *algorithm.Rule, isAllowed bool) int {
 	switch {
 	case isAllowed:
 		return allowed
@@ -141,7 +143,7 @@ func outcomeOf(r *limit.Rule, isAllowed bool) int {
 }
 
 // labelsOf are those of such verdicts of r.
-func (c *checks) labelsOf(r *limit.Rule, outcome int, source limit.Source) checkLabels {
+func (c *checks) labelsOf(r *algorithm.Rule, outcome int, source limit.Source) checkLabels {
 	name := r.ForMetrics().FullName()
 	return checkLabels{name: name, rule: c.RuleLabel(name), verdict: verdictLabels[outcome], source: source.String()}
 }
@@ -155,7 +157,7 @@ type ruleCounts struct {
 }
 
 // of finds or makes those of a rule.
-func (c *ruleCounts) of(r *limit.Rule) *ruleCount {
+func (c *ruleCounts) of(r *algorithm.Rule) *ruleCount {
 	place := &c.near[uint64(r.ID())%uint64(len(c.near))]
 	near := place.Load()
 	if near != nil && near.rule == r {
@@ -176,8 +178,8 @@ func (c *ruleCounts) of(r *limit.Rule) *ruleCount {
 
 // ruleCount counts one rule's verdicts by outcome and source, and what was settled: nil until there is any.
 type ruleCount struct {
-	rule    *limit.Rule
-	by      [verdicts][limit.SourceLease + 1]atomic.Pointer[counter]
+	rule    *algorithm.Rule
+	by      [decisions][limit.SourceLease + 1]atomic.Pointer[counter]
 	settled [sides]atomic.Pointer[counter]
 }
 

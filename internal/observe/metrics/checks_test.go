@@ -7,13 +7,14 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // named makes a rule of the default tier.
-func named(t testing.TB, name string) *limit.Rule {
+func named(t testing.TB, name string) *algorithm.Rule {
 	t.Helper()
-	r, err := limit.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: 1, Window: time.Second})
+	r, err := algorithm.NewRule(limit.Spec{Algorithm: limit.TokenBucket, Limit: 1, Window: time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,14 +49,14 @@ func TestSeriesOfChecksAreBounded(t *testing.T) {
 	for i := range 3000 {
 		r := named(t, fmt.Sprint("release-", i))
 		c.RulesChanged()
-		c.RulesKnown([]*limit.Rule{steady, r}, nil)
-		c.Decided(&limit.Verdict{Rule: r, Source: limit.SourceOwner}, 0)
-		c.Decided(&limit.Verdict{Rule: steady, Source: limit.SourceOwner}, 0)
+		c.RulesKnown([]*algorithm.Rule{steady, r}, nil)
+		c.Decided(&limit.Verdict{Rule: r.Public(), Source: limit.SourceOwner}, 0)
+		c.Decided(&limit.Verdict{Rule: steady.Public(), Source: limit.SourceOwner}, 0)
 	}
 	if got := countsOf(t, c); len(got) > 2*maxUnexpected || got[steady.FullName()+" denied owner"] != 3000 {
 		t.Errorf("%d series, steady %v", len(got), got[steady.FullName()+" denied owner"])
 	}
-	var own []*limit.Rule
+	var own []*algorithm.Rule
 	for i := range 10_000 {
 		own = append(own, named(t, fmt.Sprint("cust_", i)))
 	}
@@ -69,7 +70,7 @@ func TestSeriesOfChecksAreBounded(t *testing.T) {
 // finding.
 func BenchmarkDecided(b *testing.B) {
 	c := newChecks(false)
-	v := limit.Verdict{Allowed: true, Rule: named(b, "all"), Source: limit.SourceOwner}
+	v := limit.Verdict{Allowed: true, Rule: named(b, "all").Public(), Source: limit.SourceOwner}
 	b.Run("by rule", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {

@@ -3,6 +3,7 @@ package metrics
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -34,7 +35,7 @@ func newSettled() *counterVec {
 		"rule", "than_held")
 }
 
-func (c *checks) settledLabels(r *limit.Rule, side int) checkLabels {
+func (c *checks) settledLabels(r *algorithm.Rule, side int) checkLabels {
 	return checkLabels{rule: c.RuleLabel(r.ForMetrics().FullName()), verdict: [sides]string{less: "less", more: "more"}[side]}
 }
 

@@ -188,8 +188,7 @@ func (m *Metrics) Reset(err error) {
 	m.resets.WithLabelValues(result).Inc()
 }
 
-// Unidentified counts a request whose client an HTTP server could not identify; see
-// backend.Local.
+// Unidentified counts a request whose client an HTTP server could not identify.
 func (m *Metrics) Unidentified(reason string) { m.unidentified.WithLabelValues(reason).Inc() }
 
 // CallerRejected counts a request that a server rejected for its credentials.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -63,9 +64,9 @@ func (m *Remote) Decided(req *limit.Request, v *limit.Verdict) {
 }
 
 func (m *Remote) count(req *limit.Request, v *limit.Verdict) {
-	outcome := outcomeOf(v.Rule, v.Allowed)
+	outcome := outcomeOf(algorithm.RuleOf(v.Rule), v.Allowed)
 	// The series is found by its labels, because each stream of the client has its own copies of the rules.
-	m.checks.series.of(m.checks.labelsOf(v.Rule, outcome, v.Source)).inc(0)
+	m.checks.series.of(m.checks.labelsOf(algorithm.RuleOf(v.Rule), outcome, v.Source)).inc(0)
 	if req.Limit != nil && v.Rule.Tier == limit.CallerTier {
 		m.checks.callers.of(cmp.Or(req.Limit.Label, req.Limit.Name)).inc(outcome, v.Source, 0)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/apache/datasketches-go/hll"
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -81,7 +82,7 @@ func (h *hitters) note(now time.Time, weight int64, counter []byte, v *limit.Ver
 			c.Client, c.Subject = name()
 		}
 		s.add(id, c)
-		s.countDistinct(hash, v.Rule)
+		s.countDistinct(hash, algorithm.RuleOf(v.Rule))
 	}
 	c.Last, c.Limit, c.Remaining, c.Shadow = now, v.Limit, v.Remaining, v.Rule.Shadow
 	c.Reason = v.Reason.String()
@@ -107,7 +108,7 @@ func (s *step) add(id int64, c *status.Client) {
 }
 
 // countDistinct adds the counter with this hash to the clients of a rule.
-func (s *step) countDistinct(hash int64, rule *limit.Rule) {
+func (s *step) countDistinct(hash int64, rule *algorithm.Rule) {
 	name := ruleName{rule.Tier, rule.Name}
 	if s.distinct[name] == nil && len(s.distinct) < mostRules {
 		s.distinct[name] = newDistinct()
@@ -156,7 +157,7 @@ func (h *hitters) report() Hitters {
 		}
 	}
 	for name, all := range byRule {
-		rule := limit.Rule{Tier: name.tier, Name: name.name}
+		rule := algorithm.Rule{Tier: name.tier, Name: name.name}
 		r.Distinct[rule.FullName()], _ = union(all).ToCompactSlice()
 	}
 	return r

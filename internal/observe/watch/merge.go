@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/status/history"
 	"github.com/ringlimit/ringlimit/limit"
@@ -18,12 +19,12 @@ import (
 type Survey struct {
 	Cluster, Node string
 	Time          time.Time
-	Expect        int           // how many nodes should own counters; 0: unknown
-	Rules         []*limit.Rule // in force; the first, if there are very many
-	LimitsInCode  bool          // the program brings its own limits, so it needs no rules
-	Instance      bool          // the node is an instance of a service, and could use a separate cluster instead
-	HasBlocks     bool          // the list blocked has entries
-	Answers       []Answer      // one for each member
+	Expect        int               // how many nodes should own counters; 0: unknown
+	Rules         []*algorithm.Rule // in force; the first, if there are very many
+	LimitsInCode  bool              // the program brings its own limits, so it needs no rules
+	Instance      bool              // the node is an instance of a service, and could use a separate cluster instead
+	HasBlocks     bool              // the list blocked has entries
+	Answers       []Answer          // one for each member
 }
 
 // Answer is a member's report, or why there is none.
@@ -188,7 +189,7 @@ func appendTo(all map[string][][]byte, more map[string][]byte) {
 }
 
 // Describe returns a rule as text, such as "100 per 1m, token_bucket".
-func Describe(r *limit.Rule) string {
+func Describe(r *algorithm.Rule) string {
 	per := "per " + short(r.Window)
 	switch {
 	case r.Algorithm == limit.Concurrency:

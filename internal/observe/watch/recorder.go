@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -53,7 +54,7 @@ type Recorder struct {
 func NewRecorder(cfg Config) *Recorder { return &Recorder{cfg: cfg} }
 
 // Remarkable says whether Note cares for a verdict. For most it does not, and this is all that they cost.
-func Remarkable(v *limit.Verdict) bool { return !v.Allowed || v.Near() }
+func Remarkable(v *limit.Verdict) bool { return !v.Allowed || verdicts.Near(v) }
 
 // Note takes a remarkable verdict of one limit. name is seldom called, and says whose the counter is.
 func (r *Recorder) Note(counter []byte, v *limit.Verdict, name func() (string, status.Subject)) {

@@ -12,6 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -27,7 +28,7 @@ type node struct {
 
 var (
 	began   = time.Unix(1_800_000_000, 0).UTC()
-	theRule = &limit.Rule{Tier: "free", Name: "all", Spec: limit.Spec{Algorithm: limit.TokenBucket, Limit: 100, Window: time.Minute}}
+	theRule = &algorithm.Rule{Tier: "free", Name: "all", Spec: limit.Spec{Algorithm: limit.TokenBucket, Limit: 100, Window: time.Minute}}
 )
 
 func newNode() *node {
@@ -45,7 +46,7 @@ func (n *node) decide(client string, allowed bool) {
 		one = status.Counts{Allowed: 1}
 	}
 	n.totals["free/all"] = sum(n.totals["free/all"], one)
-	n.Note([]byte(client), &limit.Verdict{Allowed: allowed, Rule: theRule, Limit: 100}, func() (string, status.Subject) { return client, status.Subject{} })
+	n.Note([]byte(client), &limit.Verdict{Allowed: allowed, Rule: theRule.Public(), Limit: 100}, func() (string, status.Subject) { return client, status.Subject{} })
 }
 
 func (n *node) step() {
@@ -55,7 +56,7 @@ func (n *node) step() {
 
 // survey has the reports travel as between nodes.
 func survey(t rapid.TB, nodes ...*node) *Survey {
-	s := &Survey{Time: nodes[0].now, Rules: []*limit.Rule{theRule}}
+	s := &Survey{Time: nodes[0].now, Rules: []*algorithm.Rule{theRule}}
 	for i, n := range nodes {
 		a := Answer{Member: member(fmt.Sprint("n", i), 1, membership.Serving), Partitions: 1}
 		data, _ := json.Marshal(n.Report())

@@ -16,6 +16,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"golang.org/x/text/transform"
 
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -220,7 +221,7 @@ func FuzzLine(f *testing.F) {
 		if r.Key == "" && r.Address.IsValid() {
 			check.Key = "an address"
 		}
-		if err := check.Validate(); err != nil || back.String() != r.String() || r.Time <= 0 {
+		if err := requests.Validate(&check); err != nil || back.String() != r.String() || r.Time <= 0 {
 			t.Errorf("%v, and %v: %v", r, back, err)
 		}
 	})

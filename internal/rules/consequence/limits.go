@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -56,7 +57,7 @@ func (p prober) limitsOf(set *rules.Set, who caller) limits {
 // limits has one limit for each name of a rule.
 type limits []rules.Winner
 
-func (l limits) named(name string) *limit.Rule {
+func (l limits) named(name string) *algorithm.Rule {
 	for _, w := range l {
 		if w.Rule.Name == name {
 			return w.Rule
@@ -100,12 +101,12 @@ type quotaChanges struct {
 	added    limits
 }
 
-type replacement struct{ from, to *limit.Rule }
+type replacement struct{ from, to *algorithm.Rule }
 
 func compareQuotas(before, after limits) (c quotaChanges) {
 	gone := before.quotas().without(after.quotas())
 	c.added = after.quotas().without(before.quotas())
-	var unmatched []*limit.Rule
+	var unmatched []*algorithm.Rule
 	for _, w := range gone {
 		same := slices.IndexFunc(c.added, func(added rules.Winner) bool { return added.Rule.Name == w.Rule.Name })
 		if same < 0 {
@@ -125,7 +126,7 @@ func compareQuotas(before, after limits) (c quotaChanges) {
 }
 
 // replace notes that one of the added quotas takes the place of a rule.
-func (c *quotaChanges) replace(rule *limit.Rule, added int) {
+func (c *quotaChanges) replace(rule *algorithm.Rule, added int) {
 	c.replaced = append(c.replaced, replacement{rule, c.added[added].Rule})
 	c.added = slices.Delete(c.added, added, added+1)
 }

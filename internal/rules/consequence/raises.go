@@ -8,6 +8,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/limit"
@@ -114,7 +115,7 @@ func customerOf(r *rules.Raise) string {
 }
 
 // placeOf says where a rule is written, as the start of a sentence.
-func placeOf(rule *limit.Rule) string {
+func placeOf(rule *algorithm.Rule) string {
 	if domain, isDomain := strings.CutPrefix(rule.Tier, descriptor.TierPrefix); isDomain {
 		return fmt.Sprintf("In the domain %q", clip(domain))
 	}
@@ -126,7 +127,7 @@ func placeOf(rule *limit.Rule) string {
 
 func numbersOf(r *rules.Raise) string { return withBurst(r.Limit, r.Burst) }
 
-func describeNumbers(rule *limit.Rule) string { return withBurst(rule.Limit, rule.Burst) }
+func describeNumbers(rule *algorithm.Rule) string { return withBurst(rule.Limit, rule.Burst) }
 
 func withBurst(n, burst int64) string {
 	if burst == 0 {

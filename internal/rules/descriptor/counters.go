@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 )
 
 // Parse reads a descriptor that is written like plan=free,user=ann. A pair that contains a comma
@@ -28,15 +28,15 @@ func Parse(text string) (Descriptor, error) {
 // Counters returns the counters that a descriptor can use, as charges without a mode or cost. There
 // is none if no limit applies. A monthly limit has two, because the server decides whether it follows
 // the calendar; see [Request.CalendarMonth].
-func (d *Domain) Counters(domain string, pairs []Pair) []limit.Charge {
+func (d *Domain) Counters(domain string, pairs []Pair) []algorithm.Charge {
 	var s Status
 	if d.find(&Descriptor{Pairs: pairs}, &s) != nil || !s.Counts() {
 		return nil
 	}
-	var charges []limit.Charge
+	var charges []algorithm.Charge
 	for l := s.Limit; l != nil; l = l.byCalendar {
 		name := nameCounter(domain, pairs, s.Entry, &l.Rule.Spec)
-		charges = append(charges, limit.Charge{Counter: name[:], Rule: l.Rule})
+		charges = append(charges, algorithm.Charge{Counter: name[:], Rule: l.Rule})
 	}
 	return charges
 }

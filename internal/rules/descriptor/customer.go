@@ -1,6 +1,6 @@
 package descriptor
 
-import "github.com/ringlimit/ringlimit/limit"
+import "github.com/ringlimit/ringlimit/internal/algorithm"
 
 // OverrideName is the name of the rule of a limit that a request brings; see [Descriptor].Override.
 const OverrideName = overrideName
@@ -48,7 +48,7 @@ func (s *Status) OwnValues(pairs []Pair) (values []string) {
 }
 
 // RuleLike returns the rule of the entry that charges the same counters as an earlier rule of it, or nil.
-func (e *Entry) RuleLike(earlier *limit.Rule) *limit.Rule {
+func (e *Entry) RuleLike(earlier *algorithm.Rule) *algorithm.Rule {
 	for l := e.Limit; l != nil && !l.Unlimited; l = l.byCalendar {
 		if l.Rule.Algorithm == earlier.Algorithm && l.Rule.Calendar == earlier.Calendar && l.Rule.Window == earlier.Window {
 			return l.Rule

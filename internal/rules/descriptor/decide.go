@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -16,7 +17,7 @@ type Counters interface {
 	// shadow rule denies one of them, none is charged. Charges to the same counter must use the same
 	// rule. For refunds, an error means that some refunds are lost. Takes with a hold kind are held,
 	// and the implementation must end those holds if [Response.Longest] is 0.
-	Apply(ctx context.Context, charges []limit.Charge, verdicts []limit.Verdict) error
+	Apply(ctx context.Context, charges []algorithm.Charge, verdicts []limit.Verdict) error
 	// Now returns the time in Unix nanoseconds.
 	Now() int64
 }
@@ -66,8 +67,8 @@ type decision struct {
 	groups   []quotaGroup
 	err      error // the first; after it nobody is asked
 
-	charges []limit.Charge // of the step that is under way
-	of      []int          // the index of each one's descriptor
+	charges []algorithm.Charge // of the step that is under way
+	of      []int              // the index of each one's descriptor
 }
 
 func (q *decision) prepare() {
@@ -101,7 +102,7 @@ func (q *decision) stopped() bool { return !q.req.Shadow && q.refused() }
 
 // ask sends the charges that choose makes for the descriptors with counters; one without a Rule is none.
 // It returns the verdicts, in the order of q.charges.
-func (q *decision) ask(mode limit.Mode, choose func(*Descriptor, *Status) limit.Charge) []limit.Verdict {
+func (q *decision) ask(mode algorithm.Mode, choose func(*Descriptor, *Status) algorithm.Charge) []limit.Verdict {
 	q.charges, q.of = q.charges[:0], q.of[:0]
 	for i := range q.statuses {
 		if s := &q.statuses[i]; s.Counts() && q.err == nil {
@@ -115,7 +116,7 @@ func (q *decision) ask(mode limit.Mode, choose func(*Descriptor, *Status) limit.
 		return nil
 	}
 	verdicts := make([]limit.Verdict, len(q.charges))
-	if err := q.counters.Apply(q.ctx, q.charges, verdicts); mode != limit.Refund { // a lost refund errs to refusing
+	if err := q.counters.Apply(q.ctx, q.charges, verdicts); mode != algorithm.Refund { // a lost refund errs to refusing
 		q.err = err
 	}
 	return verdicts
@@ -130,12 +131,12 @@ func (q *decision) note(k int, v limit.Verdict) *Status {
 
 // refund gives negative hits back.
 func (q *decision) refund() {
-	for k, v := range q.ask(limit.Refund, func(d *Descriptor, s *Status) (none limit.Charge) {
+	for k, v := range q.ask(algorithm.Refund, func(d *Descriptor, s *Status) (none algorithm.Charge) {
 		if !d.Negative || d.Hits == 0 {
 			return none
 		}
 		cost := min(int64(d.Hits), limit.MaxCost-1) // an owner takes MaxCost for a reset
-		return limit.Charge{Rule: s.Limit.Rule, Cost: cost}
+		return algorithm.Charge{Rule: s.Limit.Rule, Cost: cost}
 	}) {
 		q.note(k, v).Allowed = true
 	}
@@ -144,16 +145,16 @@ func (q *decision) refund() {
 // look answers descriptors without hits. A fixed window refuses them when it is beyond its limit, and
 // other algorithms when they have nothing left.
 func (q *decision) look() {
-	for k, v := range q.ask(limit.Peek, func(d *Descriptor, s *Status) (none limit.Charge) {
+	for k, v := range q.ask(algorithm.Peek, func(d *Descriptor, s *Status) (none algorithm.Charge) {
 		switch l := s.Limit; {
 		case d.Hits > 0:
 			return none
 		case l.unbounded == nil:
-			return limit.Charge{Rule: l.soft, Cost: 1}
+			return algorithm.Charge{Rule: l.soft, Cost: 1}
 		default:
 			// This cost fits unless the counter is beyond its limit. The refusal is then an ordinary
 			// denial, which nodes remember and replicas confirm while the owner does not answer.
-			return limit.Charge{Rule: l.unbounded, Cost: max(1, limit.MaxLimit-l.Rule.Limit)}
+			return algorithm.Charge{Rule: l.unbounded, Cost: max(1, limit.MaxLimit-l.Rule.Limit)}
 		}
 	}) {
 		if s := q.note(k, v); s.Limit.unbounded != nil && v.Limit > 0 {
@@ -181,11 +182,11 @@ func (s *Status) compareWithLimit() {
 // take charges hits, or only tries them if the request is refused already. It reports whether some have
 // to wait for another step, because their counter is in this one under another rule.
 func (q *decision) take() (more bool) {
-	mode := limit.Take
+	mode := algorithm.Take
 	if q.stopped() {
-		mode = limit.Peek
+		mode = algorithm.Peek
 	}
-	verdicts := q.ask(mode, func(d *Descriptor, s *Status) (none limit.Charge) {
+	verdicts := q.ask(mode, func(d *Descriptor, s *Status) (none algorithm.Charge) {
 		switch {
 		case s.asked:
 			return none
@@ -197,7 +198,7 @@ func (q *decision) take() (more bool) {
 		}
 		return chargeOf(d, s.Limit.Rule, mode)
 	})
-	taken := mode == limit.Take
+	taken := mode == algorithm.Take
 	for k := range verdicts {
 		taken = taken && (verdicts[k].Allowed || q.charges[k].Rule.Shadow)
 	}
@@ -211,8 +212,8 @@ func (q *decision) take() (more bool) {
 	return more
 }
 
-func (q *decision) clashes(s *Status, rule *limit.Rule) bool {
-	return slices.ContainsFunc(q.charges, func(c limit.Charge) bool { return c.Rule.ID() != rule.ID() && counterName(c.Counter) == s.counter })
+func (q *decision) clashes(s *Status, rule *algorithm.Rule) bool {
+	return slices.ContainsFunc(q.charges, func(c algorithm.Charge) bool { return c.Rule.ID() != rule.ID() && counterName(c.Counter) == s.counter })
 }
 
 // triedBefore is what earlier descriptors of the step would have taken from the counter of the k-th.
@@ -232,7 +233,7 @@ func (q *decision) giveBack() {
 		return
 	}
 	age := 2 * time.Duration(q.counters.Now()-q.began) // the refund has its way still before it
-	q.ask(limit.Refund, func(d *Descriptor, s *Status) (none limit.Charge) {
+	q.ask(algorithm.Refund, func(d *Descriptor, s *Status) (none algorithm.Charge) {
 		if s.Held > 0 { // nothing was charged
 			s.Charged, s.InUse, s.Held = false, s.InUse-s.Held, 0
 		}
@@ -240,7 +241,7 @@ func (q *decision) giveBack() {
 			return none
 		}
 		s.Charged = false
-		return limit.Charge{Rule: s.Limit.Rule, Cost: int64(d.Hits), Age: age}
+		return algorithm.Charge{Rule: s.Limit.Rule, Cost: int64(d.Hits), Age: age}
 	})
 }
 
@@ -257,12 +258,12 @@ const maxOverdraft = 1 << 33
 // overdraw charges the hits that have to be, though they were refused: those that on_failure has
 // answered, or the others.
 func (q *decision) overdraw(onFailure bool) {
-	q.ask(limit.Take, func(d *Descriptor, s *Status) (none limit.Charge) {
+	q.ask(algorithm.Take, func(d *Descriptor, s *Status) (none algorithm.Charge) {
 		l, hits := s.Limit, int64(d.Hits)
 		due := q.overdraft(s) == OverdraftAlways || q.overdraft(s) == OverdraftAuto && d.OwnHits && !s.Allowed
-		c := limit.Charge{Rule: l.unbounded, Cost: min(hits, maxOverdraft)}
+		c := algorithm.Charge{Rule: l.unbounded, Cost: min(hits, maxOverdraft)}
 		if l.unbounded == nil {
-			c = limit.Charge{Rule: l.soft, Cost: min(hits, s.Remaining)}
+			c = algorithm.Charge{Rule: l.soft, Cost: min(hits, s.Remaining)}
 		}
 		if !due || s.Charged || d.Negative || c.Cost == 0 || onFailure != (s.Source == limit.SourceFallback) || q.clashes(s, c.Rule) {
 			return none
@@ -275,7 +276,7 @@ func (q *decision) overdraw(onFailure bool) {
 
 // failingOpen returns a rule under which an overdraft is reported to an owner that does not answer. With
 // on_failure: deny, the overdraft would be denied like its request, and would count for nothing.
-func failingOpen(rule *limit.Rule) *limit.Rule {
+func failingOpen(rule *algorithm.Rule) *algorithm.Rule {
 	if rule.OnFailure != limit.FailDeny {
 		return rule
 	}
@@ -296,8 +297,8 @@ func (s *Status) isDeniedForNow() bool {
 
 // complete has a status speak of its own limit, by whatever rule the counter was asked.
 func (q *decision) complete(s *Status, d *Domain) {
-	s.Rule, s.Verdict.Limit = s.Limit.Rule, s.Limit.Rule.Capacity()
-	left, fixed := s.Rule.WindowLeft(q.began)
+	s.Rule, s.Verdict.Limit = s.Limit.Rule.Public(), s.Limit.Rule.Capacity()
+	left, fixed := algorithm.RuleOf(s.Rule).WindowLeft(q.began)
 	switch {
 	case s.isDeniedForNow():
 		s.ResetAfter, s.RetryAfter = cmp.Or(s.RetryAfter, retrySoon), 0
@@ -305,6 +306,6 @@ func (q *decision) complete(s *Status, d *Domain) {
 		s.ResetAfter, s.RetryAfter = left, 0
 	}
 	if s.Entry == nil {
-		s.Rule = d.overridden
+		s.Rule = d.overridden.Public()
 	}
 }

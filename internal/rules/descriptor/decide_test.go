@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -33,8 +34,8 @@ func quota(key string, requests int64) *Entry {
 	return e
 }
 
-func mustRule(spec limit.Spec) *limit.Rule {
-	rule, err := limit.NewRule(spec)
+func mustRule(spec limit.Spec) *algorithm.Rule {
+	rule, err := algorithm.NewRule(spec)
 	if err != nil {
 		panic(err)
 	}
@@ -69,13 +70,13 @@ func newService(entries ...*Entry) *service {
 
 func (*service) Now() int64 { return time.Date(2027, 2, 1, 0, 0, 10, 0, time.UTC).UnixNano() }
 
-func (s *service) Apply(_ context.Context, charges []limit.Charge, verdicts []limit.Verdict) error {
+func (s *service) Apply(_ context.Context, charges []algorithm.Charge, verdicts []limit.Verdict) error {
 	s.steps++
 	calls := make([]owner.Call, len(charges))
 	for i, c := range charges {
 		s.serial++
 		c.Hold.Serial = s.serial
-		calls[i] = owner.Call{Charge: c, ID: owner.Seed(0).ID(c.Counter), Joined: i > 0 && c.Mode == limit.Take, Shadow: c.Rule.Shadow}
+		calls[i] = owner.Call{Charge: c, ID: owner.Seed(0).ID(c.Counter), Joined: i > 0 && c.Mode == algorithm.Take, Shadow: c.Rule.Shadow}
 	}
 	results := make([]owner.Result, len(calls))
 	s.table.DecideFrame(s.Now(), calls, results)
@@ -105,7 +106,7 @@ func (s *service) used(t fataler, d Descriptor) int64 {
 		rule = status.Limit.Rule
 	}
 	verdicts := make([]limit.Verdict, 1)
-	err := s.Apply(context.Background(), []limit.Charge{{Counter: status.Counter(), Rule: rule, Cost: 1, Mode: limit.Peek}}, verdicts)
+	err := s.Apply(context.Background(), []algorithm.Charge{{Counter: status.Counter(), Rule: rule, Cost: 1, Mode: algorithm.Peek}}, verdicts)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -266,7 +267,7 @@ func TestCalendarMonths(t *testing.T) {
 		t.Errorf("got %+v; want a new counter that ends with February", resp)
 	}
 	id := resp.Statuses[0].Limit.unbounded.ID()
-	if !slices.ContainsFunc(s.AuxiliaryRules(), func(r *limit.Rule) bool { return r.ID() == id }) {
+	if !slices.ContainsFunc(s.AuxiliaryRules(), func(r *algorithm.Rule) bool { return r.ID() == id }) {
 		t.Error("owners are not told of the rule by which the counter is looked at")
 	}
 }
@@ -274,25 +275,25 @@ func TestCalendarMonths(t *testing.T) {
 // scripted has a function answer in place of the service's table.
 type scripted struct {
 	*service
-	apply func(context.Context, []limit.Charge, []limit.Verdict) error
+	apply func(context.Context, []algorithm.Charge, []limit.Verdict) error
 }
 
-func (s scripted) Apply(ctx context.Context, charges []limit.Charge, verdicts []limit.Verdict) error {
+func (s scripted) Apply(ctx context.Context, charges []algorithm.Charge, verdicts []limit.Verdict) error {
 	return s.apply(ctx, charges, verdicts)
 }
 
 func TestNobodyIsAskedAfterAnErrorUnlessARefundFailed(t *testing.T) {
 	s := newService(fixed("a", 5))
 	broken := errors.New("broken")
-	var modes []limit.Mode
-	counters := scripted{s, func(_ context.Context, charges []limit.Charge, _ []limit.Verdict) error {
+	var modes []algorithm.Mode
+	counters := scripted{s, func(_ context.Context, charges []algorithm.Charge, _ []limit.Verdict) error {
 		modes = append(modes, charges[0].Mode)
 		return broken
 	}}
 	back := hits("a", 1)
 	back.Negative = true
 	_, err := s.Decide(t.Context(), counters, request(back, hits("a", 0), hits("a", 1)))
-	if !errors.Is(err, broken) || !slices.Equal(modes, []limit.Mode{limit.Refund, limit.Peek}) {
+	if !errors.Is(err, broken) || !slices.Equal(modes, []algorithm.Mode{algorithm.Refund, algorithm.Peek}) {
 		t.Errorf("got %v after the steps %v", err, modes)
 	}
 }
@@ -301,7 +302,7 @@ func TestNobodyIsAskedAfterAnErrorUnlessARefundFailed(t *testing.T) {
 func TestAnOverdraftAfterOnFailureDoesNotWait(t *testing.T) {
 	s := newService(fixed("a", 5))
 	var expired []bool
-	counters := scripted{s, func(ctx context.Context, _ []limit.Charge, verdicts []limit.Verdict) error {
+	counters := scripted{s, func(ctx context.Context, _ []algorithm.Charge, verdicts []limit.Verdict) error {
 		expired = append(expired, ctx.Err() != nil)
 		verdicts[0].Source = limit.SourceFallback
 		return nil
@@ -325,7 +326,7 @@ func TestALookThatOnFailureAnswers(t *testing.T) {
 		{"on_failure: deny", limit.Verdict{Limit: limit.MaxLimit, Reason: limit.Unavailable}, true, 0},
 	} {
 		s := newService(fixed("a", 30))
-		counters := scripted{s, func(_ context.Context, _ []limit.Charge, verdicts []limit.Verdict) error {
+		counters := scripted{s, func(_ context.Context, _ []algorithm.Charge, verdicts []limit.Verdict) error {
 			verdicts[0] = c.verdict
 			return nil
 		}}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -65,7 +66,7 @@ func (e *Entry) Path() string {
 // Domain is a tree of entries. It is safe for concurrent use.
 type Domain struct {
 	root       Entry
-	overridden *limit.Rule              // stands for all overrides in metrics
+	overridden *algorithm.Rule          // stands for all overrides in metrics
 	byName     func() map[string]*Entry // indexNames, called once
 }
 
@@ -78,7 +79,7 @@ const overrideName = "override"
 // the same level must have different pairs.
 func NewDomain(name string, entries []*Entry) *Domain {
 	tier := TierPrefix + name
-	d := &Domain{root: Entry{Entries: entries}, overridden: &limit.Rule{Tier: tier, Name: overrideName}}
+	d := &Domain{root: Entry{Entries: entries}, overridden: &algorithm.Rule{Tier: tier, Name: overrideName}}
 	d.byName = sync.OnceValue(d.indexNames)
 	d.root.link(tier)
 	return d
@@ -121,8 +122,8 @@ func (e *Entry) walk(yield func(*Entry) bool) bool {
 
 // AuxiliaryRules returns the additional rules that are used to inspect counters. No counter is ever
 // created under them, so owners must be told about them explicitly.
-func (d *Domain) AuxiliaryRules() []*limit.Rule {
-	all := map[limit.RuleID]*limit.Rule{}
+func (d *Domain) AuxiliaryRules() []*algorithm.Rule {
+	all := map[algorithm.RuleID]*algorithm.Rule{}
 	add := func(l *Limit) {
 		for ; l != nil && l.unbounded != nil; l = l.byCalendar {
 			all[l.unbounded.ID()] = l.unbounded

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -72,8 +73,8 @@ func (s *Status) Units(d *Descriptor) int64 {
 }
 
 // chargeOf is what a descriptor with hits asks of a rule, in a Take or a Peek.
-func chargeOf(d *Descriptor, rule *limit.Rule, mode limit.Mode) limit.Charge {
-	c := limit.Charge{Rule: rule, Cost: int64(d.Hits), Mode: mode}
+func chargeOf(d *Descriptor, rule *algorithm.Rule, mode algorithm.Mode) algorithm.Charge {
+	c := algorithm.Charge{Rule: rule, Cost: int64(d.Hits), Mode: mode}
 	if !rule.Holds() {
 		return c
 	}

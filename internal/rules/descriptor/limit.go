@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -97,13 +98,13 @@ type Limit struct {
 	Longest string        `json:"longest,omitempty"` // as written in the file
 	KeepFor time.Duration `json:"-"`                 // Longest, parsed; 0 if the limit holds nothing
 
-	Rule *limit.Rule `json:"-"` // nil if Unlimited
+	Rule *algorithm.Rule `json:"-"` // nil if Unlimited
 
-	soft *limit.Rule // Rule in shadow: its refusal leaves the other limits of a request charged
+	soft *algorithm.Rule // Rule in shadow: its refusal leaves the other limits of a request charged
 	// unbounded has the fixed window of Rule, and no limit to speak of. By it a counter is charged beyond
 	// its limit, and shows how far it is beyond. Nil for other algorithms, whose counters stop at the limit,
 	// and for limits that hold, which have no overdraft.
-	unbounded *limit.Rule
+	unbounded *algorithm.Rule
 	// byCalendar takes the place of a fixed window of one month if a request has CalendarMonth. Nil for other limits.
 	byCalendar *Limit
 }
@@ -128,7 +129,7 @@ func (l *Limit) derive() {
 	l.soft = &soft
 	if spec := l.Rule.Spec; spec.Algorithm == limit.FixedWindow && !l.Rule.Holds() {
 		spec.Limit = limit.MaxLimit
-		l.unbounded, _ = limit.NewRule(spec) // valid, as Rule is
+		l.unbounded, _ = algorithm.NewRule(spec) // valid, as Rule is
 		l.unbounded.OnFailure, l.unbounded.Shadow = l.Rule.OnFailure, true
 	}
 	if l.Unit == Month && l.Multiplier <= 1 && l.Rule.Algorithm == limit.FixedWindow && l.Rule.Calendar == limit.NoCalendar {
@@ -140,7 +141,7 @@ func (l *Limit) derive() {
 func (l *Limit) calendarMonth() *Limit {
 	spec := l.Rule.Spec
 	spec.Window, spec.Calendar = 0, limit.CalendarMonth
-	rule, _ := limit.NewRule(spec) // valid, as l.Rule is
+	rule, _ := algorithm.NewRule(spec) // valid, as l.Rule is
 	rule.Tier, rule.Name = l.Rule.Tier, l.Rule.Name
 	rule.OnFailure, rule.Shadow, rule.Estimate = l.Rule.OnFailure, l.Rule.Shadow, l.Rule.Estimate
 	monthly := *l
@@ -156,7 +157,7 @@ func newOverride(r Rate) (*Limit, error) {
 		return nil, err
 	}
 	l := &Limit{Rate: r}
-	if l.Rule, err = limit.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: int64(r.Requests), Window: window}); err != nil {
+	if l.Rule, err = algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: int64(r.Requests), Window: window}); err != nil {
 		return nil, err
 	}
 	l.derive()

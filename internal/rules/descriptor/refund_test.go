@@ -4,6 +4,7 @@ import (
 	"context"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -13,9 +14,9 @@ type refundRecorder struct {
 	costs []int64
 }
 
-func (r *refundRecorder) Apply(ctx context.Context, charges []limit.Charge, verdicts []limit.Verdict) error {
+func (r *refundRecorder) Apply(ctx context.Context, charges []algorithm.Charge, verdicts []limit.Verdict) error {
 	for _, c := range charges {
-		if c.Mode == limit.Refund {
+		if c.Mode == algorithm.Refund {
 			r.costs = append(r.costs, c.Cost)
 		}
 	}

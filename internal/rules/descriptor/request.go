@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -24,7 +25,7 @@ type Request struct {
 	QuotaGroups bool
 
 	// Raise, if not nil, returns a rule with the raises of the customer that a descriptor's value names.
-	Raise func(rule *limit.Rule, value string) *limit.Rule
+	Raise func(rule *algorithm.Rule, value string) *algorithm.Rule
 }
 
 // Descriptor names a limit and a counter.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -35,7 +36,7 @@ func (r *Response) Wait() time.Duration {
 // wait returns how long the descriptor must wait for its own limit, or 0 if that is unknown.
 func (s *Status) wait() time.Duration {
 	switch {
-	case !s.Over(), s.Reason.WaitsForHolds(), s.Reason == limit.Unavailable:
+	case !s.Over(), verdicts.WaitsForHolds(s.Reason), s.Reason == limit.Unavailable:
 		return 0
 	case s.Reason == limit.CostExceedsLimit, s.Verdict.Limit == 0:
 		return Forever

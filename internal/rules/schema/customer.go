@@ -3,9 +3,9 @@ package schema
 import (
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 const clientExample = "{tier: free, rules: [" + ruleExample + "]}"
@@ -131,8 +131,8 @@ func (r *reader) readBillingDay(ed *entityDraft, v *document.Value, path string)
 	switch {
 	case !ok:
 		r.report(v.At, path, "is %s; it must be a day of the month in plain digits, like 17", v.Describe())
-	case day < 1 || day > limit.MaxBillingDay:
-		r.report(v.At, path, "is %d; it must be a day of the month, from 1 to %d", day, limit.MaxBillingDay)
+	case day < 1 || day > algorithm.MaxBillingDay:
+		r.report(v.At, path, "is %d; it must be a day of the month, from 1 to %d", day, algorithm.MaxBillingDay)
 	}
 	ed.BillingDay = uint8(day)
 }

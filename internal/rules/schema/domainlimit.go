@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/duration"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
@@ -102,7 +104,7 @@ func (d *rateDraft) setOverdraft(v *document.Value, path string) {
 
 func (d *rateDraft) setLongest(v *document.Value, path string) {
 	longest, err := duration.Parse(v.Text)
-	if err != nil || longest < time.Second || longest > limit.MaxHoldTTL {
+	if err != nil || longest < time.Second || longest > requests.MaxHoldTTL {
 		d.report(v.At, path, "is %s; it must be the longest time that a request can run, from 1s to 24h, like 10m", v.Describe())
 	}
 	d.limit.Longest, d.limit.KeepFor = duration.Standard(v.Text), longest
@@ -115,8 +117,8 @@ func (d *rateDraft) checkConcurrency() {
 			d.refuse(f, "does not apply to concurrency, where requests_per_unit is the number of requests that may run at once; remove it")
 		}
 	}
-	if d.limit.Requests > limit.MaxConcurrency {
-		d.refuse("requests_per_unit", "is %d; concurrency allows at most %d", d.limit.Requests, limit.MaxConcurrency)
+	if d.limit.Requests > algorithm.MaxConcurrency {
+		d.refuse("requests_per_unit", "is %d; concurrency allows at most %d", d.limit.Requests, algorithm.MaxConcurrency)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/limit"
@@ -34,7 +35,7 @@ type Rule struct {
 	// These follow from the fields above.
 	Pattern   route.Pattern // the zero Pattern if the rule has none
 	Dimension Dimension
-	Limit     *limit.Rule // compiled from Spec; nil for an unlimited rule
+	Limit     *algorithm.Rule // compiled from Spec; nil for an unlimited rule
 }
 
 // ruleField describes one field of a rule.

@@ -3,9 +3,9 @@ package schema
 import (
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 // ForeignPattern is a route_pattern in the syntax of another gateway. Older versions accepted such
@@ -83,7 +83,7 @@ const costsExample = `{"POST /v1/export": 10}`
 type RouteCost struct {
 	Text    string // the pattern as written
 	Pattern route.Pattern
-	Weight  limit.Weight
+	Weight  algorithm.Weight
 	at      document.Position
 }
 
@@ -118,13 +118,13 @@ func (r *reader) readCostPattern(m document.Member, path string, others *route.P
 	return p
 }
 
-func (r *reader) readWeight(v *document.Value, path string) limit.Weight {
+func (r *reader) readWeight(v *document.Value, path string) algorithm.Weight {
 	cost, ok := r.integer(v, path)
-	if ok && (cost < 1 || cost > int64(limit.MaxWeight)) {
-		r.report(v.At, path, "is %d; it must be from 1 to %d; for a free route, use exempt or a rule with unlimited: true", cost, limit.MaxWeight)
+	if ok && (cost < 1 || cost > int64(algorithm.MaxWeight)) {
+		r.report(v.At, path, "is %d; it must be from 1 to %d; for a free route, use exempt or a rule with unlimited: true", cost, algorithm.MaxWeight)
 		return 0
 	}
-	return limit.Weight(cost)
+	return algorithm.Weight(cost)
 }
 
 // warnOfHighCosts warns of routes on which the rule denies every request.
@@ -142,7 +142,7 @@ func writeCosts(r *Rule) any {
 	if len(r.Costs) == 0 {
 		return nil
 	}
-	costs := make(map[string]limit.Weight, len(r.Costs))
+	costs := make(map[string]algorithm.Weight, len(r.Costs))
 	for _, c := range r.Costs {
 		costs[c.Text] = c.Weight
 	}

@@ -3,6 +3,7 @@ package schema
 import (
 	"errors"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -119,7 +120,7 @@ func (d *ruleDraft) checkFields() {
 	d.checkCosts()
 	d.checkAlways()
 	if !d.bad {
-		rule, err := limit.NewRule(d.Spec)
+		rule, err := algorithm.NewRule(d.Spec)
 		d.Limit = rule
 		d.refuseSpec(err)
 		d.checkBlockFor()

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -165,7 +166,7 @@ func (d *ruleDraft) sharingProblem(other *ruleDraft) string {
 }
 
 // SameWindows reports whether the windows of two rules have the same length and start in the same way.
-func SameWindows(a, b *limit.Rule) bool {
+func SameWindows(a, b *algorithm.Rule) bool {
 	return a.Window == b.Window && a.Calendar == b.Calendar && a.Timezone == b.Timezone && a.Starts == b.Starts
 }
 

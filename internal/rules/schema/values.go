@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/duration"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
@@ -111,7 +112,7 @@ func (d *ruleDraft) setWindowSeconds(field string, n *document.Value) {
 func (d *ruleDraft) readWindow(field string) {
 	var err error
 	d.Window = normalizeWindow(d.Window)
-	d.Spec.Window, d.Spec.Calendar, err = limit.ParseWindow(d.Window)
+	d.Spec.Window, d.Spec.Calendar, err = algorithm.ParseWindow(d.Window)
 	d.Window = duration.Standard(d.Window)
 	if bad, ok := errors.AsType[*limit.SpecError](err); ok {
 		d.refuse(field, "%s", bad.Problem)

@@ -3,6 +3,7 @@ package simkit
 import (
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -14,8 +15,8 @@ type Use struct{ At, Cost int64 }
 //
 // Replay what a run has admitted to see whether it kept the limit: admitted must equal total. Replay what a run
 // was asked to see how much it could have admitted.
-func Replay(rule *limit.Rule, uses []Use) (admitted, total int64) {
-	var state limit.State
+func Replay(rule *algorithm.Rule, uses []Use) (admitted, total int64) {
+	var state algorithm.State
 	for _, u := range uses {
 		var v limit.Verdict
 		state, v = rule.Take(state, u.At, u.Cost)
@@ -30,8 +31,8 @@ func Replay(rule *limit.Rule, uses []Use) (admitted, total int64) {
 // Rules returns a rule for each algorithm that counts over time: token bucket, leaky bucket, fixed window, sliding
 // window log and sliding window counter, in this order. Each admits capacity units at once, and delays nothing.
 // Rules panics if the arguments are out of range.
-func Rules(capacity int64, window time.Duration, scope limit.Scope) []*limit.Rule {
-	var all []*limit.Rule
+func Rules(capacity int64, window time.Duration, scope limit.Scope) []*algorithm.Rule {
+	var all []*algorithm.Rule
 	for _, spec := range []limit.Spec{
 		{Algorithm: limit.TokenBucket},
 		{Algorithm: limit.LeakyBucket, Burst: capacity - 1, Police: true},
@@ -42,7 +43,7 @@ func Rules(capacity int64, window time.Duration, scope limit.Scope) []*limit.Rul
 		spec.Limit = capacity
 		spec.Window = window
 		spec.Scope = scope
-		rule, err := limit.NewRule(spec)
+		rule, err := algorithm.NewRule(spec)
 		if err != nil {
 			panic(err)
 		}

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -63,12 +64,12 @@ func FuzzReadCheck(f *testing.F) {
 
 // Whatever a client sends on a stream, or a node answers, is read or refused.
 func FuzzReadStream(f *testing.F) {
-	rule := &limit.Rule{Name: "global"}
-	v := limit.Combine([]limit.Verdict{{Rule: rule, RetryAfter: time.Second}, {Rule: rule, Allowed: true}})
+	rule := &algorithm.Rule{Name: "global"}
+	v := limit.Combine([]limit.Verdict{{Rule: rule.Public(), RetryAfter: time.Second}, {Rule: rule.Public(), Allowed: true}})
 	var numbers Numbers
 	f.Add(string(AppendNewRules(AppendTaken(AppendReply(nil, 1, &v, time.Time{}, &numbers), 1), &numbers)))
 	f.Add(string(AppendTimeout(AppendCall(nil, 1, AppendRefundCall(nil, &limit.Request{Key: "k"}, nil)), time.Second)))
-	f.Add(string(AppendCall(nil, 1, AppendRefundCall(nil, &limit.Request{Key: "k"}, []*limit.Rule{rule}))))
+	f.Add(string(AppendCall(nil, 1, AppendRefundCall(nil, &limit.Request{Key: "k"}, []*algorithm.Rule{rule}))))
 	f.Add(string(AppendCall(nil, 1, AppendReserveCall(nil, &limit.Request{Key: "k", Estimate: 5, Resume: true}, 7))))
 	f.Add(string(AppendCall(nil, 1, AppendReserveCall(nil, &limit.Request{Key: "k", AsRuled: true}, 7))))
 	f.Add(string(AppendCall(nil, 1, AppendSettleCall(nil, &Settle{Session: "s", Number: 7}))))

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -18,10 +19,10 @@ import (
 // read.
 
 var (
-	texts    = rapid.String()
-	counts   = rapid.Int64Range(0, limit.MaxCost)
-	times    = rapid.Map(rapid.Int64Range(0, int64(limit.MaxWindow)), func(n int64) time.Duration { return time.Duration(n) })
-	requests = rapid.Custom(func(t *rapid.T) limit.Request {
+	texts      = rapid.String()
+	counts     = rapid.Int64Range(0, limit.MaxCost)
+	times      = rapid.Map(rapid.Int64Range(0, int64(limit.MaxWindow)), func(n int64) time.Duration { return time.Duration(n) })
+	anyRequest = rapid.Custom(func(t *rapid.T) limit.Request {
 		r := limit.Request{
 			Key: texts.Draw(t, "key"), Route: texts.Draw(t, "route"), Tier: texts.Draw(t, "tier"),
 			Cost: counts.Draw(t, "cost"), Peek: rapid.Bool().Draw(t, "peek"),
@@ -46,7 +47,7 @@ func address(r *limit.Request) string {
 
 func TestRequestsAsGenerated(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		req := requests.Draw(t, "request")
+		req := anyRequest.Draw(t, "request")
 		req.FullIP = req.IP
 		req.MaxDelay = time.Duration(rapid.Int64().Draw(t, "max delay"))
 		var got ringlimitv1.CheckRequest
@@ -96,9 +97,9 @@ func sameCheck(t tester, got *Check, want *limit.Request) {
 // A refund for some limits names them, and is one of its own kind on a stream.
 func TestPartialRefundsAsGenerated(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		req := requests.Draw(t, "request")
-		only := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) *limit.Rule {
-			return &limit.Rule{Name: texts.Draw(t, "name"), Tier: texts.Draw(t, "tier")}
+		req := anyRequest.Draw(t, "request")
+		only := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) *algorithm.Rule {
+			return &algorithm.Rule{Name: texts.Draw(t, "name"), Tier: texts.Draw(t, "tier")}
 		}), 1, 5).Draw(t, "only")
 		b := AppendCall(nil, 7, AppendRefundCall(nil, &req, only))
 		if bound := MaxCallSize(&req) + MaxOnlySize(only); len(b) > bound {
@@ -130,7 +131,7 @@ func TestPartialRefundsAsGenerated(t *testing.T) {
 
 func TestCallsAsGenerated(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		reqs := rapid.SliceOfN(requests, 1, 5).Draw(t, "requests")
+		reqs := rapid.SliceOfN(anyRequest, 1, 5).Draw(t, "requests")
 		refunds := rapid.SliceOfN(rapid.Bool(), len(reqs), len(reqs)).Draw(t, "refunds")
 		timeout := times.Draw(t, "timeout")
 		var b []byte
@@ -179,7 +180,7 @@ func TestCallsAsGenerated(t *testing.T) {
 }
 
 // drawRule makes one that could be in a rule file.
-func drawRule(t *rapid.T, name string) *limit.Rule {
+func drawRule(t *rapid.T, name string) *algorithm.Rule {
 	spec := limit.Spec{Algorithm: limit.TokenBucket, Limit: rapid.Int64Range(1, 1e6).Draw(t, "limit"), Window: time.Minute}
 	switch rapid.IntRange(0, 3).Draw(t, "kind") {
 	case 1:
@@ -189,7 +190,7 @@ func drawRule(t *rapid.T, name string) *limit.Rule {
 	case 3:
 		spec = limit.Spec{Algorithm: limit.Concurrency, Limit: min(spec.Limit, 100_000)}
 	}
-	r, err := limit.NewRule(spec)
+	r, err := algorithm.NewRule(spec)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -200,9 +201,9 @@ func drawRule(t *rapid.T, name string) *limit.Rule {
 	return r
 }
 
-func drawVerdict(t *rapid.T, rule *limit.Rule) limit.Verdict {
+func drawVerdict(t *rapid.T, rule *algorithm.Rule) limit.Verdict {
 	v := limit.Verdict{
-		Allowed: rapid.Bool().Draw(t, "allowed"), Rule: rule,
+		Allowed: rapid.Bool().Draw(t, "allowed"), Rule: rule.Public(),
 		Source:     rapid.SampledFrom([]limit.Source{limit.SourceForwarded, limit.SourceDenyCache, limit.SourceFallback}).Draw(t, "source"),
 		Limit:      counts.Draw(t, "limit"),
 		Remaining:  counts.Draw(t, "remaining"),
@@ -269,7 +270,7 @@ func TestVerdictsArrive(t *testing.T) {
 
 func sameVerdict(t tester, got, want *limit.Verdict) {
 	t.Helper()
-	sameRule(t, got.Rule, want.Rule)
+	sameRule(t, algorithm.RuleOf(got.Rule), algorithm.RuleOf(want.Rule))
 	if len(got.Limits()) != len(want.Limits()) {
 		t.Fatalf("%d limits, want %d", len(got.Limits()), len(want.Limits()))
 	}
@@ -291,7 +292,7 @@ func flat(v limit.Verdict) limit.Verdict {
 	}
 }
 
-func sameRule(t tester, got, want *limit.Rule) {
+func sameRule(t tester, got, want *algorithm.Rule) {
 	t.Helper()
 	if (got == nil) != (want == nil) {
 		t.Fatalf("rule %v, want %v", got, want)
@@ -348,13 +349,13 @@ func TestRulesAreNumberedAnew(t *testing.T) {
 	var numbers Numbers
 	var rules Rules
 	for i := range 3*maxRules + 5 {
-		r := &limit.Rule{Name: time.Duration(i).String()}
-		v := limit.Verdict{Rule: r}
+		r := &algorithm.Rule{Name: time.Duration(i).String()}
+		v := limit.Verdict{Rule: r.Public()}
 		b := AppendNewRules(AppendTaken(AppendReply(nil, 0, &v, time.Time{}, &numbers), 0), &numbers)
 		numbers.Renew()
 		var got Response
 		if err := got.Read(string(b), &rules); err != nil || got.Replies[0].Verdict.Rule.Name != r.Name {
-			t.Fatalf("rule %d: %+v, %v", i, got.Replies[0].Verdict.Rule, err)
+			t.Fatalf("rule %d: %+v, %v", i, algorithm.RuleOf(got.Replies[0].Verdict.Rule), err)
 		}
 	}
 	if n := len(rules.known); n > maxRules+1 {

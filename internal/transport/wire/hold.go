@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -41,9 +42,9 @@ func (t *ttlField) read() (time.Duration, error) {
 	case err != nil:
 		return 0, Malformed("ttl")
 	case !t.given:
-		return limit.DefaultHoldTTL, nil
-	case ttl <= 0 || ttl > limit.MaxHoldTTL:
-		return 0, &limit.InputError{Field: "ttl", Problem: fmt.Sprintf("is %v; it must be more than 0, and at most %v", ttl, limit.MaxHoldTTL)}
+		return requests.DefaultHoldTTL, nil
+	case ttl <= 0 || ttl > requests.MaxHoldTTL:
+		return 0, &limit.InputError{Field: "ttl", Problem: fmt.Sprintf("is %v; it must be more than 0, and at most %v", ttl, requests.MaxHoldTTL)}
 	}
 	return ttl, nil
 }

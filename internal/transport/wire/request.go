@@ -5,6 +5,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -13,8 +14,8 @@ type Check struct {
 	limit.Request        // without its IP
 	IP            string // not parsed
 	Explain       bool
-	FullIP        string        // as it was sent, like IP
-	Only          []*limit.Rule // of a refund: those that get it, by Name and Tier; nil: all limits
+	FullIP        string            // as it was sent, like IP
+	Only          []*algorithm.Rule // of a refund: those that get it, by Name and Tier; nil: all limits
 
 	gathered *limitField // only while the request is being read
 }
@@ -55,7 +56,7 @@ func AppendRefund(b []byte, req *limit.Request) []byte {
 }
 
 // appendOnly appends the limits that get a refund.
-func appendOnly(b []byte, only []*limit.Rule) []byte {
+func appendOnly(b []byte, only []*algorithm.Rule) []byte {
 	for _, r := range only {
 		var at int
 		b, at = begin(b, ten)
@@ -112,7 +113,7 @@ func (c *Check) readOnly(s string) error {
 }
 
 // readLimit reads the name and the tier of a Rule.
-func readLimit(s string) (*limit.Rule, error) {
+func readLimit(s string) (*algorithm.Rule, error) {
 	var t told
 	for len(s) > 0 {
 		var f field
@@ -130,7 +131,7 @@ func readLimit(s string) (*limit.Rule, error) {
 			}
 		}
 	}
-	return &limit.Rule{Name: t.name, Tier: t.tier}, nil
+	return &algorithm.Rule{Name: t.name, Tier: t.tier}, nil
 }
 
 // Malformed says that what is in a field, or the request, is no message.

@@ -3,6 +3,7 @@ package wire
 import (
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -33,12 +34,12 @@ const maxRules = 4096
 // Numbers is the rules that one stream or batch has named, and their numbers. It is
 // not safe for concurrent use.
 type Numbers struct {
-	ids   map[*limit.Rule]uint32
+	ids   map[*algorithm.Rule]uint32
 	fresh []byte // their messages, for a client that has not heard of them
 }
 
 // of is the rule's number, and 0 on a nil Numbers.
-func (n *Numbers) of(r *limit.Rule) uint64 {
+func (n *Numbers) of(r *algorithm.Rule) uint64 {
 	if n == nil {
 		return 0
 	}
@@ -46,7 +47,7 @@ func (n *Numbers) of(r *limit.Rule) uint64 {
 	if !ok {
 		id = uint32(len(n.ids) + 1)
 		if n.ids == nil {
-			n.ids = map[*limit.Rule]uint32{}
+			n.ids = map[*algorithm.Rule]uint32{}
 		}
 		n.ids[r] = id
 		n.fresh = appendRule(n.fresh, id, r)
@@ -75,7 +76,7 @@ func (n *Numbers) Renew() {
 }
 
 // appendRule appends a Rule with its length.
-func appendRule(b []byte, id uint32, r *limit.Rule) []byte {
+func appendRule(b []byte, id uint32, r *algorithm.Rule) []byte {
 	at := len(b) + 1
 	b = append(b, 0)
 	b = appendNumber(b, rID, uint64(id))
@@ -102,7 +103,7 @@ func appendRule(b []byte, id uint32, r *limit.Rule) []byte {
 
 // Rules is the rules that a client has heard of on one stream or in one batch. A
 // node may number each anew, so that there are maxRules and those of one message.
-type Rules struct{ known map[uint64]*limit.Rule }
+type Rules struct{ known map[uint64]*algorithm.Rule }
 
 // learn reads a Rule.
 func (k *Rules) learn(s string) error {
@@ -119,7 +120,7 @@ func (k *Rules) learn(s string) error {
 		}
 	}
 	if k.known == nil {
-		k.known = map[uint64]*limit.Rule{}
+		k.known = map[uint64]*algorithm.Rule{}
 	}
 	if len(k.known) >= 2*maxRules { // only for a client that does not keep to the protocol
 		return errMalformed
@@ -130,14 +131,14 @@ func (k *Rules) learn(s string) error {
 
 // find is nil when a verdict names no rule. Of one that was not told only the name is
 // known; its waits are spread, as is the default.
-func (k *Rules) find(id uint64, name string) *limit.Rule {
+func (k *Rules) find(id uint64, name string) *algorithm.Rule {
 	if r := k.known[id]; r != nil {
 		return r
 	}
 	if name == "" {
 		return nil
 	}
-	return &limit.Rule{Name: name, Jitter: true}
+	return &algorithm.Rule{Name: name, Jitter: true}
 }
 
 // told is a rule as a node tells it.
@@ -192,10 +193,10 @@ func (t *told) read(f *field) (err error) {
 // rule compiles what is told, so that it knows how long a month is. What this
 // version cannot compile (an algorithm of a later one, a time zone that this machine
 // lacks) still has its numbers.
-func (t *told) rule() *limit.Rule {
-	r, err := limit.NewRule(t.spec)
+func (t *told) rule() *algorithm.Rule {
+	r, err := algorithm.NewRule(t.spec)
 	if err != nil {
-		r = &limit.Rule{Spec: t.spec}
+		r = &algorithm.Rule{Spec: t.spec}
 	}
 	r.Name, r.Tier, r.Jitter, r.Shadow = t.name, t.tier, t.jitter, t.shadow
 	r.Estimate, r.PerRequest = t.estimate, t.perRequest

@@ -3,6 +3,7 @@ package wire
 import (
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -48,7 +49,7 @@ func AppendCheckCall(b []byte, req *limit.Request) []byte {
 
 // AppendRefundCall writes a refund for AppendCall. With only, it is for some of the limits
 // that req meets.
-func AppendRefundCall(b []byte, req *limit.Request, only []*limit.Rule) []byte {
+func AppendRefundCall(b []byte, req *limit.Request, only []*algorithm.Rule) []byte {
 	if only == nil {
 		b, at := begin(b, three)
 		return end(AppendRefund(b, req), at)
@@ -67,7 +68,7 @@ func MaxCallSize(req *limit.Request) int {
 }
 
 // MaxOnlySize bounds how much is added by only.
-func MaxOnlySize(only []*limit.Rule) (n int) {
+func MaxOnlySize(only []*algorithm.Rule) (n int) {
 	for _, r := range only {
 		n += 20 + len(r.Name) + len(r.Tier)
 	}

@@ -3,6 +3,8 @@ package wire
 import (
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -35,7 +37,7 @@ func AppendVerdict(b []byte, v *limit.Verdict, now time.Time, numbers *Numbers) 
 		b = appendFigures(b, v, now)
 		b = appendString(b, vRule, v.Rule.Name)
 		b = appendNumber(b, vSource, sourceNumber(v.Source))
-		b = appendNumber(b, vRuleID, numbers.of(v.Rule))
+		b = appendNumber(b, vRuleID, numbers.of(algorithm.RuleOf(v.Rule)))
 	}
 	b = appendNumber(b, vReason, uint64(v.Reason))
 	if v.Delay > 0 {
@@ -59,7 +61,7 @@ func appendFigures(b []byte, v *limit.Verdict, now time.Time) []byte {
 	}
 	b = appendPresent(b, vLimit, uint64(v.Limit))
 	b = appendPresent(b, vRemaining, uint64(v.Remaining))
-	if v.Allowed || v.HasWait() {
+	if v.Allowed || verdicts.HasWait(v) {
 		b = appendDuration(b, vRetryAfter, v.RetryAfter)
 	}
 	if v.Held|v.InUse != 0 {
@@ -157,7 +159,7 @@ func readOne(s string, v *limit.Verdict, rules *Rules, limits *[]string) error {
 			return err
 		}
 	}
-	v.Rule = rules.find(id, name)
+	v.Rule = rules.find(id, name).Public()
 	return nil
 }
 

@@ -1,0 +1,46 @@
+// Package requests has what nodes, clients and servers need to know about a [limit.Request], and programs do not.
+package requests
+
+import (
+	"net/netip"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Units returns the cost, or 1 if Cost is zero.
+func Units(r *limit.Request) int64 {
+	if r.Cost == 0 {
+		return 1
+	}
+	return r.Cost
+}
+
+// IsShadow reports whether the request brings along a limit that is a dry run; see [limit.CallerLimit].Shadow.
+func IsShadow(r *limit.Request) bool { return r.Limit != nil && r.Limit.Shadow }
+
+// IsForAccount reports whether the request has an account but no key; see [limit.ForAccount].
+func IsForAccount(r *limit.Request) bool {
+	return r.Key == "" && r.Attributes[limit.AccountAttribute] != ""
+}
+
+// MaskIP replaces IP with its prefix, and keeps the whole address in FullIP if the two differ.
+func MaskIP(r *limit.Request, prefix netip.Addr) {
+	if prefix != r.IP {
+		r.FullIP = r.IP
+		r.IP = prefix
+	}
+}
+
+// EffectiveAlgorithm returns the algorithm by which l counts. The default is [limit.SlidingWindow], or [limit.FixedWindow] if l has
+// a Calendar or begins with the first request.
+func EffectiveAlgorithm(l *limit.CallerLimit) limit.Algorithm {
+	switch {
+	case l.Algorithm == limit.SlidingWindowCounter && l.Exact:
+		return limit.SlidingWindow
+	case l.Algorithm != 0:
+		return l.Algorithm
+	case l.Calendar != 0 || l.Starts == limit.StartsFirstRequest:
+		return limit.FixedWindow
+	}
+	return limit.SlidingWindow
+}
