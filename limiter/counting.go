@@ -95,10 +95,7 @@ func (o *options) setWindow(l *limit.CallerLimit, window time.Duration) {
 	if !o.has("Timezone") {
 		l.Timezone = ""
 	}
-	if l.Algorithm == 0 || l.Algorithm == limit.SlidingWindow {
-		l.Algorithm = limit.SlidingWindowCounter // a server of an earlier version accepts this form too
-		l.Exact = true
-	}
+	l.Algorithm = cmp.Or(l.Algorithm, limit.SlidingWindow)
 }
 
 // withNumber returns l with another number. A leaky bucket's default queue follows the number.
