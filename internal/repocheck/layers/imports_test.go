@@ -53,8 +53,6 @@ func folderOf(imported string) string {
 func checkOwnImport(s source, imported string) string {
 	l := layers[s.folder]
 	switch {
-	case imported == "internal/base/sorting": // it stands in for the standard library
-		return ""
 	case s.folder == imported, s.test && (covers(everyTest, imported) || covers(testImports[s.folder].imports, imported)):
 		return ""
 	case !covers(l.imports, imported):

@@ -67,7 +67,7 @@ func TestOffenders(t *testing.T) {
 		name, file, text string
 		want             string // a part of the only problem; empty: there is none
 	}{
-		{"upwards", "limit/a.go", us + `/rules"`, "rules is no layer below limit: the basic types"},
+		{"upwards", "limit/a.go", us + `/rules"`, "rules is no layer below limit: the types"},
 		{"sideways", "front/httpfront/a.go", us + `/owner"`, "owner is no layer below front/httpfront: the servers"},
 		{"root from below", "forward/a.go", us + `"`, ". is no layer below forward"},
 		{"a test upwards", "ring/a_test.go", us + `/forward"`, "forward is no layer below ring"},
