@@ -61,10 +61,10 @@ func TestStartReturnsAConfigErrorForEachInvalidField(t *testing.T) {
 	}
 }
 
-// A Node would get the methods of its internal parts if it embedded them.
+// A Node would get the fields and methods of any internal part that it embedded.
 func TestNodeShowsNoInternalParts(t *testing.T) {
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[Node]()) {
-		if field.IsExported() || field.Anonymous {
+		if field.IsExported() || field.Anonymous && reflect.PointerTo(field.Type).NumMethod()+field.Type.NumMethod() > 0 {
 			t.Errorf("programs can use Node.%s", field.Name)
 		}
 	}

@@ -2,7 +2,6 @@ package client_test
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"testing"
@@ -10,7 +9,6 @@ import (
 
 	"google.golang.org/grpc/test/bufconn"
 
-	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -95,21 +93,5 @@ func TestAHoldWaitsForTheOnlyNodeToComeBack(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		first.want(t, 0)
 		second.want(t, 812)
-	})
-}
-
-func TestReserveAtANodeWithoutHolds(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		n, counted := newNodes(t), perMinute(t, 10)
-		n.start("a", counted)
-		c, req := n.client("a"), key(0)
-		_, _, err := c.Reserve(t.Context(), req)
-		if _, ok := errors.AsType[*client.NodeError](err); !ok || counted.times(req.Key) != 0 {
-			t.Errorf("%v", err)
-		}
-		req.AsRuled = true
-		if h, v, err := c.Reserve(t.Context(), req); h != nil || err != nil || v.Remaining != 9 {
-			t.Errorf("%v, %+v, %v", h, v, err)
-		}
 	})
 }

@@ -42,7 +42,7 @@ func pacedCalls(rl *Limiter) map[string]func(context.Context) error {
 		"middleware": serve(rl.Limit("incoming", 60, time.Minute, queue)(ok())),
 		"rules":      serve(rl.RulesHandler(ok())),
 	}
-	if c, ok := rl.checker.Checker.(*client.Client); ok {
+	if c, ok := rl.backend.Checker.(*client.Client); ok {
 		calls["Client.Wait"] = func(ctx context.Context) error {
 			_, err := c.Wait(ctx, limit.Request{Key: "mailer"})
 			return err

@@ -55,12 +55,12 @@ func (p *Policy) Reset(ctx context.Context, key string) error {
 	if p.isConcurrency() {
 		return fmt.Errorf("limiter: the limit %q: AtOnce counts only running requests, so there is nothing to reset", p.limit.Name)
 	}
-	if p.limiter.checker.Reset == nil {
-		return fmt.Errorf("limiter: cannot reset the limit %q, because %T has no method Reset", p.limit.Name, p.limiter.checker.Checker)
+	if p.limiter.backend.Reset == nil {
+		return fmt.Errorf("limiter: cannot reset the limit %q, because %T has no method Reset", p.limit.Name, p.limiter.backend.Checker)
 	}
 	req := p.request(key, 0)
 	req.Literal = true // as in a check
-	_, err := p.limiter.checker.Reset(ctx, req, "")
+	_, err := p.limiter.backend.Reset(ctx, req, "")
 	return err
 }
 
@@ -95,7 +95,7 @@ func fitCost(n int64) int64 { return min(n, limit.MaxCost) }
 // check decides a request whose cost may be [Free].
 func (p *Policy) check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
 	isFree := free.Prepare(&req)
-	verdict, err := p.limiter.checker.Check(ctx, req)
+	verdict, err := p.limiter.backend.Checker.Check(ctx, req)
 	if err != nil && p.limit.Shadow && ctx.Err() == nil {
 		p.limiter.warnings.ofFailedShadow(&p.options, p.limit.Name, err)
 		return limit.Verdict{Allowed: true}, nil

@@ -3,7 +3,6 @@ package limiter
 import (
 	"net/http"
 
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -24,7 +23,7 @@ import (
 // Body and answers with status 413.
 func (p *Policy) Handler(next http.Handler) http.Handler {
 	// Some routers call their middlewares again for each request.
-	p.buildMiddleware.Do(func() { p.middleware = httpfront.Middleware(p.config(p.limiter.checker)) })
+	p.buildMiddleware.Do(func() { p.middleware = httpfront.Middleware(p.Config()) })
 	return p.middleware(next)
 }
 
@@ -32,10 +31,8 @@ func (p *Policy) Handler(next http.Handler) http.Handler {
 // frameworks, and for settings that have no [Option].
 //
 //	router.Use(ginlimit.Middleware(api.Config()))
-func (p *Policy) Config() httpfront.Config { return p.config(p.limiter.checker) }
-
-func (p *Policy) config(checker front.Checker) httpfront.Config {
-	cfg := p.limiter.middlewareConfig(checker, &p.options, p.identity)
+func (p *Policy) Config() httpfront.Config {
+	cfg := p.limiter.middlewareConfig(&p.options, p.identity)
 	cfg.Request = p.describeIncoming
 	return cfg
 }

@@ -22,7 +22,7 @@ import (
 // [ReportCost].
 func (p *Policy) Unary(methods ...string) grpc.UnaryServerInterceptor {
 	selected := p.selectMethods(methods)
-	limited, _ := grpclimit.Interceptors(p.config(p.limiter.checker))
+	limited, _ := grpclimit.Interceptors(p.Config())
 	return func(ctx context.Context, request any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 		if !selected.contains(info.FullMethod) {
 			return handler(ctx, request)
@@ -35,7 +35,7 @@ func (p *Policy) Unary(methods ...string) grpc.UnaryServerInterceptor {
 // until it ends. To limit its messages, call [Policy.Allow] or [Policy.Wait] for each message.
 func (p *Policy) Stream(methods ...string) grpc.StreamServerInterceptor {
 	selected := p.selectMethods(methods)
-	_, limited := grpclimit.Interceptors(p.config(p.limiter.checker))
+	_, limited := grpclimit.Interceptors(p.Config())
 	return func(server any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
 		if !selected.contains(info.FullMethod) {
 			return handler(server, stream)

@@ -18,7 +18,7 @@ import (
 
 // A Limiter counts for the limits that a program declares with [Limiter.Policy]. It is safe for concurrent use.
 type Limiter struct {
-	checker  *backend.Checker
+	backend  *backend.Abilities
 	defaults options
 	declared declaredLimits
 	warnings warner
@@ -47,7 +47,7 @@ func New(checker front.Checker, defaults ...Option) *Limiter {
 	if o.has("Setting") {
 		o.log().Warn("limiter.Setting has no effect in New, which starts nothing; use Open")
 	}
-	return &Limiter{checker: backend.Probe(checker), defaults: o, clock: algorithm.NewClock()}
+	return &Limiter{backend: backend.Probe(checker), defaults: o, clock: algorithm.NewClock()}
 }
 
 // Limit is the short form of a [Policy] that is used only as a middleware. It panics if the limit is invalid.
@@ -77,12 +77,12 @@ func (l *Limiter) Rules() httpfront.Config {
 	if err != nil {
 		panic("limiter: " + err.Error())
 	}
-	return l.middlewareConfig(l.checker, &l.defaults, identity)
+	return l.middlewareConfig(&l.defaults, identity)
 }
 
-func (l *Limiter) middlewareConfig(checker front.Checker, o *options, identity *httpfront.Identity) httpfront.Config {
+func (l *Limiter) middlewareConfig(o *options, identity *httpfront.Identity) httpfront.Config {
 	return httpfront.Config{
-		Checker:      checker,
+		Checker:      l.backend.Checker,
 		Identity:     identity,
 		Logger:       o.log(),
 		FailOpen:     o.limit.OnFailure == limit.FailAllow,

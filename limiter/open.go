@@ -95,13 +95,13 @@ func open(ctx context.Context, environ []string, defaults []Option) (*Limiter, e
 			return nil, s.NameGiven(err)
 		}
 		o.noteSharedLimits()
-		return &Limiter{checker: backend.Probe(servers.checker), defaults: o, clock: algorithm.NewClock(), servers: servers}, nil
+		return &Limiter{backend: backend.Probe(servers.checker), defaults: o, clock: algorithm.NewClock(), servers: servers}, nil
 	}
 	embedded, err := startInstance(ctx, s, o.logger)
 	if err != nil {
 		return nil, s.NameGiven(err)
 	}
-	return &Limiter{checker: backend.Probe(embedded.node), defaults: o, clock: algorithm.NewClock(), embedded: embedded}, nil
+	return &Limiter{backend: backend.Probe(embedded.node), defaults: o, clock: algorithm.NewClock(), embedded: embedded}, nil
 }
 
 // An embeddedNode is a node together with the files that its settings name.

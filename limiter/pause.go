@@ -52,8 +52,8 @@ func retryAfter(now time.Time, h http.Header) time.Duration {
 }
 
 func (l *Limiter) now() time.Time {
-	if l.checker.Clock != nil {
-		return l.checker.Clock.Now()
+	if l.backend.Clock != nil {
+		return l.backend.Clock.Now()
 	}
 	return time.Unix(0, l.clock.Now())
 }

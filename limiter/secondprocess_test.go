@@ -35,7 +35,7 @@ func (h *sharedHost) open(t *testing.T, environ ...string) (*Limiter, error) {
 	if h.peer == "" {
 		h.peer, h.gossip = e.node.PeerAddr(), e.node.GossipAddr()
 	}
-	rl := &Limiter{checker: backend.Probe(e.node), defaults: defaultOptions(""), embedded: e}
+	rl := &Limiter{backend: backend.Probe(e.node), defaults: defaultOptions(""), embedded: e}
 	t.Cleanup(func() { mustClose(t, rl) })
 	return rl, nil
 }

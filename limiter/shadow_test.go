@@ -10,42 +10,15 @@ import (
 
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 )
 
-// enforcingNode ignores the field Shadow, as a node of 0.7.0 does.
-type enforcingNode struct{ node *node.Node }
-
-func enforced(req limit.Request) limit.Request {
-	if req.Limit != nil {
-		req.Limit = new(*req.Limit)
-		req.Limit.Shadow = false
-	}
-	return req
-}
-
-func (n enforcingNode) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	return n.node.Check(ctx, enforced(req))
-}
-
-func (n enforcingNode) Reserve(ctx context.Context, req limit.Request) (*limit.Hold, limit.Verdict, error) {
-	return n.node.Reserve(ctx, enforced(req))
-}
-
-func (n enforcingNode) Refund(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	return n.node.Refund(ctx, enforced(req))
-}
-
-// onOldAndNewCheckers is onEachChecker, and also asks a server that knows no dry runs. The client mallory is banned.
-func onOldAndNewCheckers(t *testing.T, test func(*testing.T, *Limiter)) {
+// withMalloryBanned is onEachChecker with rules that ban the client mallory.
+func withMalloryBanned(t *testing.T, test func(*testing.T, *Limiter)) {
 	set := mustParse(t, "tiers: {default: []}\nblocked: [{client: mallory}]")
 	onEachChecker(t, set, func(t *testing.T, rl *Limiter, _ func(time.Duration)) { test(t, rl) })
-	t.Run("old server", func(t *testing.T) {
-		bubble.Test(t, func(t *testing.T) { test(t, New(serversWith(t, enforcingNode{nodeWith(t, set)}), quiet())) })
-	})
 }
 
 // expectUnhindered uses a policy in each way, and settles its holds only at the end.
@@ -92,7 +65,7 @@ func (answeringTransport) RoundTrip(*http.Request) (*http.Response, error) {
 }
 
 func TestShadowNeitherDeniesNorDelays(t *testing.T) {
-	onOldAndNewCheckers(t, func(t *testing.T, rl *Limiter) {
+	withMalloryBanned(t, func(t *testing.T, rl *Limiter) {
 		for _, p := range []*Policy{
 			rl.Policy("window", 1, time.Hour, Shadow(), By(userOf)),
 			rl.Policy("closed", 0, time.Hour, Shadow(), By(userOf)),
@@ -108,7 +81,7 @@ func TestShadowNeitherDeniesNorDelays(t *testing.T) {
 }
 
 func TestShadowSharesItsUsageWithTheEnforcedLimit(t *testing.T) {
-	onOldAndNewCheckers(t, func(t *testing.T, rl *Limiter) {
+	withMalloryBanned(t, func(t *testing.T, rl *Limiter) {
 		trial := rl.Policy("api", 3, time.Hour, Shadow(), By(userOf))
 		real := rl.Policy("api", 3, time.Hour, By(userOf))
 		mustAllow(t, trial, "ann", 2)

@@ -98,8 +98,8 @@ func (p *Policy) await(ctx context.Context, req limit.Request) error {
 		return caller.Admitted(ctx)
 	}
 	ctx = wait.WithPause(ctx, p.pauseOf(req.Key).left)
-	if p.limiter.checker.Wait != nil {
-		return p.limiter.checker.Wait(ctx, req)
+	if p.limiter.backend.Wait != nil {
+		return p.limiter.backend.Wait(ctx, req)
 	}
 	caller.Lines = &p.limiter.waiting
 	caller.SitsOut = isTemporary

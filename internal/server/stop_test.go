@@ -334,13 +334,13 @@ func TestStopThatMissesItsTime(t *testing.T) {
 	for _, s := range r.services {
 		go s.serve()
 	}
-	node, err := node.Start(t.Context(), r.config())
+	running, err := node.Start(t.Context(), r.config())
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.node.current.Store(node)
+	r.node.current.Store(running)
 	draining, giveUp, ended := make(chan struct{}), make(chan struct{}), make(chan error)
-	go func() { ended <- r.shutDown(context.Background(), stuck{node, draining, giveUp}, 0) }()
+	go func() { ended <- r.shutDown(context.Background(), stuck{running, draining, giveUp}, 0) }()
 	<-draining
 	at := r.listeners.HTTP.Addr().String()
 	if got := servertest.Page(t, at+"/readyz", ""); !strings.HasPrefix(got, "503") {
@@ -369,7 +369,7 @@ func TestStopThatMissesItsTime(t *testing.T) {
 	if got := log.String(); !strings.Contains(got, "level=ERROR") || !strings.Contains(got, `error="7 partitions are left"`) || !strings.Contains(got, "msg=left") {
 		t.Errorf("logged\n%s", got)
 	}
-	if _, err := node.Check(t.Context(), limit.Request{Key: "k"}); !errors.Is(err, node.ErrLeft) {
+	if _, err := running.Check(t.Context(), limit.Request{Key: "k"}); !errors.Is(err, node.ErrLeft) {
 		t.Errorf("the node has not left: a check gives %v", err)
 	}
 	if conn, err := net.Dial("tcp", at); err == nil {

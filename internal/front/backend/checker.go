@@ -1,5 +1,5 @@
 // Package backend says what the servers, the middleware and package limiter ask of whatever decides their requests.
-// The servers require a [Node]. The others take any [front.Checker], which [Probe] completes.
+// The servers require a [Node]. The others take any [front.Checker], and [Probe] finds out what else it can do.
 package backend
 
 import (
@@ -38,9 +38,10 @@ type Clock interface {
 	Sleep(ctx context.Context, d time.Duration) error // returns the error of ctx if ctx ends
 }
 
-// A Checker is a [front.Checker] with everything else that it can do.
-type Checker struct {
-	front.Checker
+// Abilities has everything that a [front.Checker] can do. It is no front.Checker itself, because a second [Probe] would
+// not find its fields.
+type Abilities struct {
+	Checker front.Checker
 	Local
 
 	// These are nil if the checker lacks the methods.
@@ -50,9 +51,9 @@ type Checker struct {
 	Clock         Clock
 }
 
-// Probe finds out what c can do. No other code looks for the methods of a checker at run time.
-func Probe(c front.Checker) *Checker {
-	probed := &Checker{Checker: c, Local: localOf(c)}
+// Probe returns the abilities of c. No other code looks for the methods of a checker at run time.
+func Probe(c front.Checker) *Abilities {
+	probed := &Abilities{Checker: c, Local: localOf(c)}
 	if c, ok := c.(ChargeRefunder); ok {
 		probed.RefundCharged = c.RefundCharged
 	}

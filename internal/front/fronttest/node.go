@@ -57,15 +57,21 @@ func (n partialNode) EachLimits(reqs []limit.Request, each func([]*algorithm.Rul
 		c.EachLimits(reqs, each)
 		return
 	}
+	var limits []*algorithm.Rule
+	if _, holds := n.Checker.(reserver); holds {
+		limits = []*algorithm.Rule{{Estimate: 1}} // so that the server calls Reserve
+	}
 	for range reqs {
-		each(nil)
+		each(limits)
 	}
 }
 
+type reserver interface {
+	Reserve(context.Context, limit.Request) (*limit.Hold, limit.Verdict, error)
+}
+
 func (n partialNode) Reserve(ctx context.Context, req limit.Request) (*limit.Hold, limit.Verdict, error) {
-	if c, ok := n.Checker.(interface {
-		Reserve(context.Context, limit.Request) (*limit.Hold, limit.Verdict, error)
-	}); ok {
+	if c, ok := n.Checker.(reserver); ok {
 		return c.Reserve(ctx, req)
 	}
 	v, err := n.Check(ctx, req)

@@ -24,7 +24,7 @@ var ErrSkip = errors.New("the request is not limited")
 // A Gate limits requests. It is safe for concurrent use.
 type Gate struct {
 	Config
-	Backend *backend.Checker
+	Backend *backend.Abilities
 	via     Entrypoint
 	clock   backend.Clock
 
