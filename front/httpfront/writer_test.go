@@ -221,7 +221,7 @@ func TestAHandlersOwnDenialKeepsItsHeaders(t *testing.T) {
 	v := limit.Verdict{Rule: fronttest.Limited(t, 7).Tiers["default"].Public(), Limit: 7, Reason: limit.InUse} // it has no Reset headers
 	want := http.Header{}
 	limitheaders.Set(want, &v, fronttest.Noon)
-	denies := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { respond.WriteDenial(w, &v, fronttest.Noon, 0, 0) })
+	denies := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { respond.Deny(w.Header(), &v, fronttest.Noon, 0).Write(w) })
 	got := limitHeaders(fetch(t, limitTo(t, 5)(denies), false, nil).Header)
 	if !maps.EqualFunc(got, want, slices.Equal) {
 		t.Errorf("got %v, want %v", got, want)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -34,7 +35,7 @@ func (a envoyAPI) reset(m *fleetMember) (limit.ResetResult, error) {
 	for _, r := range a.pair.rules(fullQuota) {
 		descriptors = append(descriptors, r.name+"="+a.key)
 	}
-	return m.ResetDescriptors(a.ctx, a.pair.tier, descriptors...)
+	return m.ResetWith(a.ctx, backend.ResetRequest{Domain: a.pair.tier, Descriptors: descriptors})
 }
 
 // reset resets the customer before the event, which must not bring the earlier charges back.

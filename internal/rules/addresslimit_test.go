@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -111,10 +112,10 @@ func TestLimitsByAddressAreBounded(t *testing.T) {
 	attributes := map[string]string{}
 	full := func(of, first string) string { // as many rules as one tier or client may have
 		var list []string
-		for i := range MaxEntityLimits {
+		for i := range schema.MaxEntityLimits {
 			by := first
-			if i >= MaxTies {
-				by = fmt.Sprintf("attribute %s%d", of, i/MaxTies)
+			if i >= schema.MaxTies {
+				by = fmt.Sprintf("attribute %s%d", of, i/schema.MaxTies)
 				attributes[by[len("attribute "):]] = ""
 			}
 			list = append(list, fmt.Sprintf("{name: r%d, by: [%s], algorithm: token_bucket, limit: 3, window: 60s}", i, by))
@@ -123,7 +124,7 @@ func TestLimitsByAddressAreBounded(t *testing.T) {
 	}
 	file := "tiers: {free: " + full("tier", "client") + ", default: " + full("default", "ip") + "}"
 	for file, want := range map[string]int{
-		file: MaxTies,
+		file: schema.MaxTies,
 		file + "\nclients: {k: {rules: " + full("client", "route") + "}}": 0,
 	} {
 		if names, _ := beside(t, file, limit.Request{Key: "k", Tier: "free", Route: "r", Attributes: attributes}); len(names) != want {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -34,9 +35,9 @@ func tierBody(rules string) map[EntityName][]byte {
 // All dimensions up to the most that are allowed are charged. One more is refused.
 func TestManyDimensions(t *testing.T) {
 	const byAttribute = `{"name":"r%[1]d","by":["attribute a%[1]d"],` + countTen + `}`
-	s := changed(t, new(Set), tierBody(numbered(MaxEntityDimensions, byAttribute)))
+	s := changed(t, new(Set), tierBody(numbered(schema.MaxEntityDimensions, byAttribute)))
 	attributes := map[string]string{}
-	for i := range MaxEntityDimensions {
+	for i := range schema.MaxEntityDimensions {
 		attributes[fmt.Sprintf("a%d", i)] = "x"
 	}
 	found := matchAll(t, s, limit.Request{Tier: "free", Attributes: attributes})
@@ -45,12 +46,12 @@ func TestManyDimensions(t *testing.T) {
 			t.Errorf("limit %d is %s, want %s", i, w.Rule.Name, want)
 		}
 	}
-	if len(found) != MaxEntityDimensions {
+	if len(found) != schema.MaxEntityDimensions {
 		t.Errorf("%d limits", len(found))
 	}
-	_, err := s.With(tierBody(numbered(MaxEntityDimensions+1, byAttribute)))
+	_, err := s.With(tierBody(numbered(schema.MaxEntityDimensions+1, byAttribute)))
 	checkRefused(t, err, "rules[32].by: is one dimension too many; the rules of a tier or client can use at most 32 different dimensions")
-	_, err = s.With(map[EntityName][]byte{clientName("c"): []byte(`{"rules":[` + numbered(MaxEntityDimensions+1, byAttribute) + `]}`)})
+	_, err = s.With(map[EntityName][]byte{clientName("c"): []byte(`{"rules":[` + numbered(schema.MaxEntityDimensions+1, byAttribute) + `]}`)})
 	checkRefused(t, err, "client/c:1:")
 }
 
@@ -60,15 +61,15 @@ func TestManyTogether(t *testing.T) {
 	body := func(of, n int, more string) []byte {
 		var b strings.Builder
 		for i := range n {
-			fmt.Fprintf(&b, `,{"name":"r%d","shadow":%v,"by":["attribute a%d_%d"],`+countTen+`}`, i, i%MaxTies >= MaxTies/2, of, i/MaxTies)
+			fmt.Fprintf(&b, `,{"name":"r%d","shadow":%v,"by":["attribute a%d_%d"],`+countTen+`}`, i, i%schema.MaxTies >= schema.MaxTies/2, of, i/schema.MaxTies)
 		}
 		return []byte(`{"rules":[` + b.String()[1:] + more + `]}`)
 	}
 	names := []EntityName{clientName("c"), tierName("free"), tierName(DefaultTier)}
 	all, attributes := map[EntityName][]byte{}, map[string]string{}
 	for of, name := range names {
-		all[name] = body(of, MaxEntityLimits, "")
-		for i := range MaxEntityLimits / MaxTies {
+		all[name] = body(of, schema.MaxEntityLimits, "")
+		for i := range schema.MaxEntityLimits / schema.MaxTies {
 			attributes[fmt.Sprintf("a%d_%d", of, i)] = "x"
 		}
 	}
@@ -77,11 +78,11 @@ func TestManyTogether(t *testing.T) {
 		t.Errorf("%d limits", len(found))
 	}
 	for of, name := range names {
-		_, err := s.With(map[EntityName][]byte{name: body(of, MaxEntityLimits+1, "")})
+		_, err := s.With(map[EntityName][]byte{name: body(of, schema.MaxEntityLimits+1, "")})
 		checkRefused(t, err, "rules[64]: is one rule too many; at most 64 rules of a tier or client can apply to one request")
 		checkRefused(t, err, name.String())
 		other := fmt.Sprintf(`,{"name":"other","by":["attribute a%d_0"],"priority":1,`+countTen+`}`, of)
-		changed(t, s, map[EntityName][]byte{name: body(of, MaxEntityLimits, other)})
+		changed(t, s, map[EntityName][]byte{name: body(of, schema.MaxEntityLimits, other)})
 	}
 }
 
@@ -89,14 +90,14 @@ func TestManyTogether(t *testing.T) {
 // pattern, dimension or priority.
 func TestManyTies(t *testing.T) {
 	const tie = `{"name":"r%d",` + countTen + `}`
-	s := changed(t, new(Set), tierBody(numbered(MaxTies, tie)))
-	if found := matchAll(t, s, limit.Request{Tier: "free"}); len(found) != MaxTies || found[15].Rule.Name != "r15" {
+	s := changed(t, new(Set), tierBody(numbered(schema.MaxTies, tie)))
+	if found := matchAll(t, s, limit.Request{Tier: "free"}); len(found) != schema.MaxTies || found[15].Rule.Name != "r15" {
 		t.Errorf("limits are %s", ruleNames(found))
 	}
-	_, err := s.With(tierBody(numbered(MaxTies+1, tie)))
+	_, err := s.With(tierBody(numbered(schema.MaxTies+1, tie)))
 	checkRefused(t, err, "rules[16]: is one rule too many with the same route_pattern, by and priority; at most 16 can apply together")
 	for _, other := range []string{`"route_pattern":"/"`, `"by":["ip"]`, `"priority":1`} {
-		next := changed(t, s, tierBody(numbered(MaxTies, tie)+`,{"name":"other",`+other+`,`+countTen+`}`))
+		next := changed(t, s, tierBody(numbered(schema.MaxTies, tie)+`,{"name":"other",`+other+`,`+countTen+`}`))
 		if found := matchAll(t, next, limit.Request{Tier: "free", Route: "GET /", IP: netip.MustParseAddr("192.0.2.1")}); found[len(found)-1].Rule.Name != "other" {
 			t.Errorf("%s: limits are %s", other, ruleNames(found))
 		}
@@ -133,7 +134,7 @@ func TestManyClients(t *testing.T) {
 }
 
 func TestManyBytes(t *testing.T) {
-	long := strings.Repeat(" ", MaxBodyBytes)
+	long := strings.Repeat(" ", schema.MaxBodyBytes)
 	_, err := ParseClientBody("c", []byte(`{"rules":[]}`+long))
 	checkRefused(t, err, "client/c:1:1: is 1048588 bytes long; at most 1048576 are allowed")
 	_, err = ParseTierBody("free", []byte(`{"rules":[]}`+long), nil)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -226,7 +227,7 @@ func checkCanonical(t failer, s *Set, n EntityName, body []byte) {
 	if got, ok := changed(t, s, map[EntityName][]byte{n: body}).Entity(n); !ok || string(got) != string(body) {
 		t.Fatalf("%s becomes %s", body, got)
 	}
-	if again, err := ParseEntityName(n.String()); err != nil || again != n {
+	if again, err := schema.ParseEntityName(n.String()); err != nil || again != n {
 		t.Fatalf("%q is read as %v, %v", n, again, err)
 	}
 }

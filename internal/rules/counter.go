@@ -252,7 +252,7 @@ func cutEntity(name []byte) (of EntityName, rest []byte, ok bool) {
 
 // cutLabels parses the labels up to the empty part that ends them.
 func cutLabels(name []byte) (by []schema.Property, rest []byte, ok bool) {
-	for len(by) <= MaxDimensions {
+	for len(by) <= schema.MaxDimensions {
 		label, rest, ok := cutPart(name)
 		if !ok || label == "" {
 			return by, rest, ok && len(by) > 0

@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
@@ -222,16 +221,6 @@ func rulesOfEntrysTier(all []*algorithm.Rule, entry entity) []*algorithm.Rule {
 		}
 	}
 	return all
-}
-
-// Blocked returns the entry of blocked that denies a counter's client, account or address on all routes.
-func (r *CounterReader) Blocked(c *Counted, now time.Time) (ListEntry, bool) {
-	if !r.set.HasLists() {
-		return ListEntry{}, false
-	}
-	req := r.Request(c)
-	listing := r.set.MatchLists(&req, now, &r.matches)
-	return listing.Entry, listing.Kind == BlockedEntity
 }
 
 // Request returns a request with the key, the IP address and the account of a counter. If the counter has the hash of a

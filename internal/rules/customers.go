@@ -67,7 +67,7 @@ func (c *customers) inTier(tier string) iter.Seq[string] {
 
 // compiled returns the entity for a canonical body without compiling it, if a customer has the same profile.
 func (c *customers) compiled(body []byte) (e entity, ok bool) {
-	if len(body) > MaxBodyBytes {
+	if len(body) > schema.MaxBodyBytes {
 		return entity{}, false
 	}
 	template, account, ok := customer.CutAccount(body)

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	stored "github.com/ringlimit/ringlimit/internal/rules/packed"
 )
 
 const oddDomain = `
@@ -126,7 +128,7 @@ func FuzzParseDomains(f *testing.F) {
 			return
 		}
 		for name, body := range set.Entities() {
-			if again, err := ParseDomainBody(name.Name, Unpack(Pack(body))); err != nil || !bytes.Equal(again, body) {
+			if again, err := ParseDomainBody(name.Name, stored.RevealDisk(stored.DisguiseDisk(body))); err != nil || !bytes.Equal(again, body) {
 				t.Fatalf("%s\nis read as\n%s, %v", body, again, err)
 			}
 		}

@@ -312,8 +312,8 @@ func (s *Set) checkListSizes(before *Set) (problems []Problem) {
 			problems = append(problems, Problem{File: string(kind), Line: 1, Column: 1, Field: string(kind), Text: text})
 		}
 		n := s.list(kind).routes
-		if n > max(MaxListRoutes, before.list(kind).routes) {
-			text := fmt.Sprintf("would be in %d entries; at most %d are allowed", n, MaxListRoutes)
+		if n > max(schema.MaxListRoutes, before.list(kind).routes) {
+			text := fmt.Sprintf("would be in %d entries; at most %d are allowed", n, schema.MaxListRoutes)
 			problems = append(problems, Problem{File: string(kind), Line: 1, Column: 1, Field: "route", Text: text})
 		}
 	}

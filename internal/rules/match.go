@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -51,7 +52,7 @@ type Matches struct {
 	route        route.Route // the parsed route, if a rule needed it
 	candidates   []*rule     // the rules that lead, or led, while a level is searched
 	decided      []decision
-	leaders      [tracks][MaxEntityDimensions]leader
+	leaders      [tracks][schema.MaxEntityDimensions]leader
 	sampling     bool // the route is a sample of MatchAll, not the request's own
 }
 

@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	stored "github.com/ringlimit/ringlimit/internal/rules/packed"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
+
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
@@ -42,7 +45,7 @@ func TestLawPackEntity(t *testing.T) {
 		if back := UnpackEntity(name, packed); !bytes.Equal(back, body) {
 			t.Fatalf("%s\ncame back as %s", body, back)
 		}
-		if field := NewField(name, packed); field != "" || !bytes.Equal(PackEntity(name, packed), packed) {
+		if field := stored.NewField(packedName(name), packed); field != "" || !bytes.Equal(PackEntity(name, packed), packed) {
 			t.Fatalf("%q has the field %q, or changes when it is packed again", packed, field)
 		}
 		older := changed(t, base, map[EntityName][]byte{name: packed})
@@ -62,7 +65,7 @@ func TestFieldsOfAClientArePacked(t *testing.T) {
 	name := clientName("alice")
 	body := []byte(`{"tier":"pro","billing_day":17,"rules":[],"overrides":{"monthly":{"limit":9}}}`)
 	packed := PackEntity(name, body)
-	if older := bytes.TrimSpace(packed); string(older) != `{"tier":"pro","rules":[]}` || NewField(name, body) != "billing_day" {
+	if older := bytes.TrimSpace(packed); string(older) != `{"tier":"pro","rules":[]}` || stored.NewField(packedName(name), body) != "billing_day" {
 		t.Errorf("version 0.2.0 reads %s", older)
 	}
 	if back := UnpackEntity(name, packed); !bytes.Equal(back, body) {
@@ -90,8 +93,8 @@ func TestEntityWithoutAnOlderFormIsRefused(t *testing.T) {
 	}
 	name := tierName(DefaultTier)
 	for want, body := range map[string][]byte{
-		"<nil>":                             tierOf(MaxTies, always),
-		"use fewer rules with always: true": tierOf(MaxTies+1, always),
+		"<nil>":                             tierOf(schema.MaxTies, always),
+		"use fewer rules with always: true": tierOf(schema.MaxTies+1, always),
 		"use fewer rules or overrides":      tierOf(MaxRules, long),
 	} {
 		canonical, err := ParseTierBody(name.Name, body, nil)

@@ -7,28 +7,11 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
-// Pack converts a canonical body to the form that nodes send and store. Versions that do not support
-// `durability: disk` read it as sync in that form.
-func Pack(body []byte) []byte { return packed.DisguiseDisk(body) }
-
-// Unpack reverses [Pack].
-func Unpack(body []byte) []byte { return packed.RevealDisk(body) }
-
-// PackEntity is like [Pack], but version 0.2.0 can also read the result if the entity has a [NewField].
-// Versions that do not support `durability: async` read it as auto, and version 0.4.0 ignores a temporary
-// override inside a permanent one.
+// PackEntity converts a canonical body to the form that nodes send and store; see package packed.
 func PackEntity(name EntityName, body []byte) []byte { return packed.Pack(packedName(name), body) }
 
 // UnpackEntity reverses [PackEntity]. It ignores white space that PackEntity did not write.
 func UnpackEntity(name EntityName, body []byte) []byte { return packed.Unpack(packedName(name), body) }
-
-// NewField returns the first field of a canonical body that version 0.2.0 does not support, such as
-// "rules[0].counter", or "".
-func NewField(name EntityName, body []byte) string { return packed.NewField(packedName(name), body) }
-
-// OlderForm returns a tier or client as version 0.2.0 reads it: without the fields that NewField
-// reports. It returns the canonical body itself if that has none.
-func OlderForm(name EntityName, body []byte) []byte { return packed.OlderForm(packedName(name), body) }
 
 func packedName(name EntityName) packed.Entity {
 	return packed.Entity{Kind: string(name.Kind), Name: name.Name}

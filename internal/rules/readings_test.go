@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/internal/rules/route"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -196,10 +197,10 @@ func TestTooManyLimitsOfAllReadings(t *testing.T) {
 	all, attributes := map[EntityName][]byte{}, map[string]string{}
 	for of, name := range []EntityName{clientName("c"), tierName("free"), tierName(DefaultTier)} {
 		var rules []string
-		for i := range 2 * MaxEntityLimits {
+		for i := range 2 * schema.MaxEntityLimits {
 			pattern := []string{"/a", "/a/{$}"}[i%2]
-			rules = append(rules, fmt.Sprintf(`{"name":"r%d","route_pattern":%q,"by":["attribute a%d_%d"],%s}`, i, pattern, of, i/2/MaxTies, countTen))
-			attributes[fmt.Sprintf("a%d_%d", of, i/2/MaxTies)] = "x"
+			rules = append(rules, fmt.Sprintf(`{"name":"r%d","route_pattern":%q,"by":["attribute a%d_%d"],%s}`, i, pattern, of, i/2/schema.MaxTies, countTen))
+			attributes[fmt.Sprintf("a%d_%d", of, i/2/schema.MaxTies)] = "x"
 		}
 		all[name] = []byte(`{"rules":[` + strings.Join(rules, ",") + `]}`)
 	}

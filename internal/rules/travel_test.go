@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	stored "github.com/ringlimit/ringlimit/internal/rules/packed"
+
 	"pgregory.net/rapid"
 )
 
@@ -15,7 +17,7 @@ func TestPackedBodyIsSyncForOlderVersions(t *testing.T) {
 	with := func(durability string) []byte {
 		return fmt.Appendf(nil, `{"rules":[`+rule+`,`+rule+`]}`, "a", durability, "b", "none")
 	}
-	packed := Pack(with("disk"))
+	packed := stored.DisguiseDisk(with("disk"))
 	if bytes.Contains(packed, []byte("disk")) {
 		t.Errorf("an older version would refuse %s", packed)
 	}
@@ -32,8 +34,8 @@ func TestLawPack(t *testing.T) {
 		durability := rapid.SampledFrom([]string{"auto", "sync", "disk", "none"}).Draw(t, "durability")
 		text := fmt.Sprintf("tiers: {free: [{name: %q, algorithm: token_bucket, limit: 5, window: 1h, durability: %s}]}", name, durability)
 		body, _ := parse(t, text).TierJSON("free")
-		packed := Pack(body)
-		if back := Unpack(packed); !bytes.Equal(back, body) {
+		packed := stored.DisguiseDisk(body)
+		if back := stored.RevealDisk(packed); !bytes.Equal(back, body) {
 			t.Fatalf("%s\nbecame %s\nand then %s", body, packed, back)
 		}
 		if same := bytes.Equal(packed, body); same != (durability != "disk") {

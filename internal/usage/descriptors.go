@@ -12,11 +12,6 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// ResetDescriptors empties the counters of Envoy's descriptors, each written like plan=free,user=ann.
-func (v *View) ResetDescriptors(ctx context.Context, domain string, descriptors ...string) (limit.ResetResult, error) {
-	return v.resetDescriptors(ctx, domain, descriptors, "")
-}
-
 func (v *View) resetDescriptors(ctx context.Context, domain string, descriptors []string, author string) (limit.ResetResult, error) {
 	counters, err := v.descriptorCounters(domain, descriptors)
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -49,7 +50,7 @@ func TestInspectAndResetDescriptors(t *testing.T) {
 		expectRemaining("org=acme", 5)
 		expectRemaining("user=ann", 0)
 
-		result, err := w.ResetDescriptors(t.Context(), "web", "org=acme")
+		result, err := w.ResetWith(t.Context(), backend.ResetRequest{Domain: "web", Descriptors: []string{"org=acme"}})
 		if err != nil || len(result.Cleared) != 1 {
 			t.Errorf("the reset returns %+v, %v", result, err)
 		}
@@ -65,13 +66,13 @@ func TestInspectAndResetDescriptors(t *testing.T) {
 func TestInvalidDescriptors(t *testing.T) {
 	w := newWorld(t, rules.PlainNames, envoyRules)
 	most := slices.Repeat([]string{"user=ann"}, limit.MaxLimits)
-	_, err := w.ResetDescriptors(t.Context(), "web", most...)
+	_, err := w.ResetWith(t.Context(), backend.ResetRequest{Domain: "web", Descriptors: most})
 	w.must(err)
 	for _, descriptors := range [][]string{nil, append(most, "user=bob")} {
-		_, err = w.ResetDescriptors(t.Context(), "web", descriptors...)
+		_, err = w.ResetWith(t.Context(), backend.ResetRequest{Domain: "web", Descriptors: descriptors})
 		expectInputError(t, err, "descriptors", "must have 1 to")
 	}
-	_, err = w.ResetDescriptors(t.Context(), "web", "user=ann", "")
+	_, err = w.ResetWith(t.Context(), backend.ResetRequest{Domain: "web", Descriptors: []string{"user=ann", ""}})
 	expectInputError(t, err, "descriptors[1]", "")
 	_, _, err = w.InspectDescriptor(t.Context(), "api", "user=ann")
 	expectInputError(t, err, "domain", `known domains: ["web"]`)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -125,7 +126,7 @@ func TestErrorsReachTheCaller(t *testing.T) {
 		_, errs["Usage"] = w.Usage(t.Context(), limit.Request{Key: "alice"})
 		_, errs["FindCustomer"] = w.FindCustomer(t.Context(), key("alice"), limit.Request{})
 		_, errs["Reset"] = w.Reset(t.Context(), limit.Request{Key: "alice"}, "")
-		_, errs["ResetDescriptors"] = w.ResetDescriptors(t.Context(), "web", "user=ann")
+		_, errs["ResetDescriptors"] = w.ResetWith(t.Context(), backend.ResetRequest{Domain: "web", Descriptors: []string{"user=ann"}})
 		_, _, errs["InspectDescriptor"] = w.InspectDescriptor(t.Context(), "web", "user=ann")
 		for method, err := range errs {
 			if !errors.Is(err, errDown) {

@@ -228,7 +228,6 @@ type Error struct {
 		Field, Detail string
 		Line, Column  int
 	}
-	Clients []string // the clients that prevent the change
 }
 
 // Error leaves out lines and columns, because the user has not seen a body that a command made. For a body

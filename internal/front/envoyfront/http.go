@@ -69,11 +69,8 @@ func readJSON(w http.ResponseWriter, r *http.Request) (*rls.RateLimitRequest, er
 	return in, protojson.Unmarshal(body, in)
 }
 
-// ListLimits writes one line for each limit of a domain, in the format of /rlconfig in Envoy's
-// service.
-func ListLimits(w io.Writer, name string, d *descriptor.Domain) { ListHashedLimits(w, name, d, nil) }
-
-// ListHashedLimits is like ListLimits, with hashes in place of the values. A nil Hasher changes nothing.
+// ListHashedLimits writes one line for each limit of a domain, in the format of /rlconfig in Envoy's rate limit
+// service. The Hasher, if not nil, replaces the values.
 func ListHashedLimits(w io.Writer, name string, d *descriptor.Domain, h descriptor.Hasher) {
 	for e := range d.Entries() {
 		if e.Limit == nil {

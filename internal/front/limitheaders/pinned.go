@@ -52,8 +52,8 @@ const (
 // A policyLines is the array behind the slice of RateLimit-Policy. Only its first element is ever sent, and not even
 // that element if the header is omitted. The rest disappears when the header is set or added to.
 //
-// The header map is the only thing that nested limiters are sure to share: a handler calls [WriteDenial] without a
-// request, and other middlewares hide the writer.
+// The header map is the only thing that nested limiters are sure to share: other middlewares hide the
+// writer.
 type policyLines = [3]string // the header's value, the mark, and the remaining quota
 
 // linesOf returns what SetHeaders has left in h, or nil if the headers come from elsewhere, such as a backend.

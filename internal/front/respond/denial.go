@@ -20,16 +20,6 @@ const (
 
 const maxJitter = 10 * time.Second
 
-// WriteDenial writes the response to a denied request, as described for [Deny]. A nonzero status
-// overrides [Status], for proxies that understand only certain codes.
-func WriteDenial(w http.ResponseWriter, v *limit.Verdict, now time.Time, status int, random float64) {
-	p := Deny(w.Header(), v, now, random)
-	if status != 0 {
-		p.Status = status
-	}
-	p.Write(w)
-}
-
 // Deny sets the headers for a denied request, including Retry-After, and returns the response body.
 // The argument random, in [0, 1), adds jitter to the header; see [RetryAfter]. The figures in the body
 // are exact.

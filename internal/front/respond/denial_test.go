@@ -1,6 +1,7 @@
 package respond_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,7 +24,7 @@ func TestDenial(t *testing.T) {
 	wait := 5200 * time.Millisecond
 	tests := map[string]struct {
 		verdict limit.Verdict
-		status  int // the argument of WriteDenial
+		status  int // what a proxy has asked for
 		random  float64
 		want    int
 		retry   string
@@ -49,7 +50,9 @@ func TestDenial(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			w := httptest.NewRecorder()
-			respond.WriteDenial(w, &test.verdict, noon, test.status, test.random)
+			problem := respond.Deny(w.Header(), &test.verdict, noon, test.random)
+			problem.Status = cmp.Or(test.status, problem.Status)
+			problem.Write(w)
 			if w.Code != test.want || w.Header().Get("Retry-After") != test.retry {
 				t.Errorf("%d, Retry-After %q; want %d, %q", w.Code, w.Header().Get("Retry-After"), test.want, test.retry)
 			}

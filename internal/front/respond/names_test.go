@@ -32,7 +32,7 @@ func told(t interface {
 }, v limit.Verdict) (names []string) {
 	t.Helper()
 	w := httptest.NewRecorder()
-	respond.WriteDenial(w, &v, noon, 0, 0)
+	respond.Deny(w.Header(), &v, noon, 0).Write(w)
 	var body struct {
 		Policies []string `json:"violated-policies"`
 	}

@@ -65,7 +65,7 @@ func TestHeadersListAllLimits(t *testing.T) {
 			if test.verdict.Allowed {
 				limitheaders.Set(w.Header(), &test.verdict, noon)
 			} else {
-				respond.WriteDenial(w, &test.verdict, noon, 0, 0)
+				respond.Deny(w.Header(), &test.verdict, noon, 0).Write(w)
 			}
 			for name, want := range map[string]string{
 				"RateLimit-Policy": test.policies, "RateLimit": test.standing,
@@ -105,14 +105,14 @@ func TestDenialNamesAllThatRefused(t *testing.T) {
 	lost := limit.Verdict{Rule: perMinute(t, "lost", 7).Public(), Reason: limit.Unavailable, Limit: 7}
 	v := limit.Combine([]limit.Verdict{third, lost, s.hour, s.day, s.trial})
 	w := httptest.NewRecorder()
-	respond.WriteDenial(w, &v, noon, 0, 0)
+	respond.Deny(w.Header(), &v, noon, 0).Write(w)
 	const want = `{"type":"https://iana.org/assignments/http-problem-types#quota-exceeded","title":"Too Many Requests","status":429,"violated-policies":["third","hourly"],"limit":5,"window":"3600s","retry_after":60}`
 	if got := w.Body.String(); got != want || w.Code != 429 {
 		t.Errorf("%d\n%s, want\n%s", w.Code, got, want)
 	}
 	v = limit.Combine([]limit.Verdict{s.day, lost})
 	w = httptest.NewRecorder()
-	respond.WriteDenial(w, &v, noon, 0, 0)
+	respond.Deny(w.Header(), &v, noon, 0).Write(w)
 	if got := w.Body.String(); w.Code != 503 || !strings.Contains(got, `"violated-policies":["lost"]`) {
 		t.Errorf("nobody could be asked: %d %s", w.Code, got)
 	}

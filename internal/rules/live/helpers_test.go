@@ -9,6 +9,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/replicated"
+	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/internal/status/history"
 )
 
 func tier(name string) rules.EntityName {
@@ -89,4 +91,11 @@ func copyAll(t testing.TB, to, from *Store) {
 	if _, _, err := to.Merge(entries); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// History lists the latest changes of the rules that this node knows of, oldest first.
+func (s *Store) History() []status.Change {
+	changes, _ := history.Show(s.history.log.Items())
+	slices.Reverse(changes)
+	return changes
 }

@@ -39,13 +39,6 @@ func (s *Store) keepHistory(now func() time.Time) {
 	s.history.now = now
 }
 
-// History lists the latest changes of the rules that this node knows of, oldest first.
-func (s *Store) History() []status.Change {
-	changes, _ := history.Show(s.history.log.Items())
-	slices.Reverse(changes)
-	return changes
-}
-
 func (h *historian) note(changed []Entry, from, to *rules.Set) {
 	if h.now == nil {
 		return

@@ -116,14 +116,3 @@ func (b *Inbox) TakeOne(v *limit.Verdict) (ok bool, err error) {
 	b.arrived = b.arrived[:0]
 	return true, err
 }
-
-// Only waits for the only answer that is to come, and writes its verdict to v. Nodes do not call it,
-// but programs can reach it through owner.Inbox.
-func (b *Inbox) Only(v *limit.Verdict) error {
-	for {
-		<-b.bell // it may ring for an earlier caller, before there is an answer
-		if ok, err := b.TakeOne(v); ok {
-			return err
-		}
-	}
-}
