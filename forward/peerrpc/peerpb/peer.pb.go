@@ -2770,7 +2770,7 @@ type Chunks struct {
 	//
 	//	uvarint  the length of the counter's name, and the name
 	//	8 bytes  the id of the rule that it was counted under, little-endian
-	//	         its state; see limit.AppendShipped
+	//	         its state; see algorithm.AppendShipped
 	Counters []byte   `protobuf:"bytes,1,opt,name=counters,proto3" json:"counters,omitempty"`
 	Lengths  []uint32 `protobuf:"varint,2,rep,packed,name=lengths,proto3" json:"lengths,omitempty"` // how many counters each chunk has
 	Nexts    []uint64 `protobuf:"fixed64,3,rep,packed,name=nexts,proto3" json:"nexts,omitempty"`    // where the next chunk begins
@@ -3048,7 +3048,7 @@ func (x *Marks) GetSinceOlder() []int64 {
 	return nil
 }
 
-// Mark records the refunds of one counter; see limit.Mark. Its times are nanoseconds from now.
+// Mark records the refunds of one counter; see algorithm.Mark. Its times are nanoseconds from now.
 type Mark struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Place         uint32                 `protobuf:"varint,1,opt,name=place,proto3" json:"place,omitempty"`
