@@ -28,22 +28,23 @@ const (
 // node is a node as its client has it: a connection and a stream on it, made anew whenever
 // they break.
 type node struct {
-	calls     *batch.Batcher
-	inboxes   sync.Pool // of *batch.Inbox, empty
-	cfg       *Config
-	release   func()                  // the Client's
-	holds     *holds                  // the Client's
-	onBacklog func(*node, int64)      // the Client's watchForFlood
-	session   atomic.Pointer[session] // of the latest stream; nil: there was none
-	address   string
-	number    atomic.Uint32 // the node's, from its last welcome; 0: it has not said
-	keeper    *dataconn.Keeper
-	conn      conn                   // for batches
-	grpcUntil atomic.Int64           // until when gRPC carries all messages, by the client's clock
-	why       atomic.Pointer[string] // the last stream has ended, or could not be had
-	refuses   atomic.Bool            // the latest attempt has failed because of the client's credentials
-	outdated  atomic.Bool            // the latest attempt has failed with errOutdated
-	liveness  liveness
+	calls        *batch.Batcher
+	inboxes      sync.Pool // of *batch.Inbox, empty
+	cfg          *Config
+	release      func()                  // the Client's
+	holds        *holds                  // the Client's
+	onBacklog    func(*node, int64)      // the Client's watchForFlood
+	session      atomic.Pointer[session] // of the latest stream; nil: there was none
+	address      string
+	number       atomic.Uint32 // the node's, from its last welcome; 0: it has not said
+	keeper       *dataconn.Keeper
+	conn         conn                   // for batches
+	grpcUntil    atomic.Int64           // until when gRPC carries all messages, by the client's clock
+	why          atomic.Pointer[string] // the last stream has ended, or could not be had
+	refuses      atomic.Bool            // the latest attempt has failed because of the client's credentials
+	outdated     atomic.Bool            // the latest attempt has failed with errOutdated
+	hasConnected atomic.Bool            // it has accepted a stream at some time
+	liveness     liveness
 
 	stream     atomic.Pointer[dataconn.Stream] // the latest; nil: there was none
 	thawedAt   atomic.Int64                    // the end of the latest freeze, by the client's clock
@@ -159,6 +160,7 @@ func (n *node) attempt(ctx context.Context) (opened bool, err error) {
 	}
 	n.refuses.Store(false)
 	n.outdated.Store(false)
+	n.hasConnected.Store(true)
 	n.stream.Store(l.stream)
 	n.conn.set(l.cc)
 	defer n.conn.leave()

@@ -39,13 +39,17 @@ func (l *link) checkRelease(ctx context.Context) error {
 	return nil
 }
 
-// outdatedError returns the error of a call that no node could take, if a node is too old, and otherwise nil. It is not an
-// outage, so that nobody allows the request instead.
+// outdatedError returns the error of a call that no node could take because the nodes are too old, and otherwise nil. It is
+// not an outage, so that nobody allows the request instead. But if the client has used a newer node, that node's absence is one.
 func (c *Client) outdatedError() error {
+	var err error
 	for _, n := range c.nodes {
-		if n.outdated.Load() {
-			return &NodeError{codes.Unimplemented, n.address + " " + errOutdated.Error()}
+		switch {
+		case n.outdated.Load():
+			err = &NodeError{codes.Unimplemented, n.address + " " + errOutdated.Error()}
+		case n.hasConnected.Load():
+			return nil
 		}
 	}
-	return nil
+	return err
 }

@@ -131,5 +131,11 @@ func TestCallsAvoidAnOutdatedNode(t *testing.T) {
 		if calls := node.calls.Load(); calls != 0 {
 			t.Errorf("the outdated node got %d calls", calls)
 		}
+
+		n.stop("new")
+		time.Sleep(10 * time.Second)
+		if _, err := c.Check(t.Context(), key(0)); !errors.Is(err, client.ErrUnavailable) {
+			t.Errorf("when the newer node is down: got %v, want an outage", err)
+		}
 	})
 }
