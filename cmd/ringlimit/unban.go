@@ -129,6 +129,9 @@ func errNotListed(entry rules.ListEntry) error {
 	if strings.Contains(entry.IP, "/") { // a reset takes no network
 		return errors.New(text)
 	}
+	if strings.Contains(entry.IP, ":") {
+		text += fmt.Sprintf(`; to end a ban of this single address, run "ringlimit unban %s/128"`, entry.IP)
+	}
 	subject := cmp.Or(entry.IP, "KEY")
 	if entry.Account != "" {
 		subject = "--account NAME"
