@@ -23,11 +23,14 @@ func TestBansApplyToRequestsWithoutAKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, cfg := range map[string]httpfront.Config{
-		"the node":  {Checker: node, Identity: identity},
-		"a wrapper": {Checker: struct{ *ringlimit.Node }{node}, Identity: identity},
-	} {
-		handler := httpfront.Middleware(cfg)(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	wrapper := new(struct{ *ringlimit.Node })
+	middlewares := map[string]func(http.Handler) http.Handler{
+		"the node":  httpfront.Middleware(httpfront.Config{Checker: node, Identity: identity}),
+		"a wrapper": httpfront.Middleware(httpfront.Config{Checker: wrapper, Identity: identity}),
+	}
+	wrapper.Node = node // a program may build its routes before it starts the node
+	for name, limited := range middlewares {
+		handler := limited(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 		for address, want := range map[string]int{"192.0.2.1:1": http.StatusTooManyRequests, "192.0.2.2:1": http.StatusOK} {
 			r := httptest.NewRequest(http.MethodGet, "/", nil)
 			r.RemoteAddr = address

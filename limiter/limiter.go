@@ -41,7 +41,8 @@ type Limiter struct {
 // New reads no variables. If the Go client reaches no node, a middleware answers with status 503; see [OnFailure]. For a
 // separate cluster, prefer [Open] with RINGLIMIT_SERVERS, which keeps deciding requests during an outage.
 //
-// A checker that wraps another checker must pass each request on unchanged, and forward RefundCharged too.
+// A checker that wraps another checker must pass each request on unchanged. Let it embed the node or client, so that
+// it keeps their other methods. Otherwise it must forward RefundCharged, and bans apply only to requests with a key.
 func New(checker front.Checker, defaults ...Option) *Limiter {
 	o := defaultOptions("limiter.TrustedProxies").with(defaults)
 	if o.has("Setting") {

@@ -41,7 +41,18 @@ func localOf(c front.Checker) Local {
 	case Local:
 		return c
 	case Hider:
-		return c.hiddenLocal()
+		return viaHider{c}
 	}
 	return NoLocal{}
 }
+
+// viaHider finds the Local anew for each call, because a wrapper may get or replace its node later.
+type viaHider struct{ Hider }
+
+func (v viaHider) CheckLists(req limit.Request) (limit.Verdict, bool) {
+	return v.hiddenLocal().CheckLists(req)
+}
+
+func (v viaHider) CountedAttributes() map[string]string { return v.hiddenLocal().CountedAttributes() }
+
+func (v viaHider) Unidentified(reason string) { v.hiddenLocal().Unidentified(reason) }
