@@ -15,7 +15,7 @@ const DefaultEstimate = 1000
 // concurrent use and may be called on a nil Hold.
 type Hold struct{ holder Holder }
 
-// Holder is the interface that nodes and clients implement to provide a [Hold].
+// Holder is the interface that a checker implements to provide a [Hold]. Programs that only use holds do not need it.
 type Holder interface {
 	Settle(cost int64)
 }
@@ -33,6 +33,7 @@ func (h *Hold) Settle(cost int64) {
 }
 
 // Holders returns the holders that Settle calls. There are several if [Holds] has combined holds.
+// A checker finds its own holder among them.
 func (h *Hold) Holders() []Holder {
 	if h == nil {
 		return nil

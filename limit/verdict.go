@@ -9,7 +9,7 @@ import (
 
 // Verdict is the result of a check. Its times are relative, because the deciding node and the
 // answering node may have different clocks. If several limits apply to a request, the Verdict
-// describes the most restrictive limit; see [Combine] and [Verdict.Limits].
+// describes the most restrictive limit; see [Verdict.Limits].
 type Verdict struct {
 	// Allowed reports whether the request may proceed.
 	Allowed bool

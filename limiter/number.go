@@ -10,7 +10,7 @@ import (
 // returns false, the limit's own number applies. Each client may have a different number, and keeps its usage when the
 // number changes. The number 0 denies the request, and a negative number is an error. No number is too large, so
 // math.MaxInt64 can stand for "unlimited". Above 1,000,000, the default algorithm takes the place of a [limit.SlidingWindowLog].
-// With [AtOnce], a number above [algorithm.MaxConcurrency] counts as that number.
+// With [AtOnce], a number above 100,000 counts as that number.
 //
 //	rl.Limit("api", 100, time.Hour, limiter.By(customerID), limiter.Number(func(r *http.Request) (int64, bool) {
 //		n, ok := allowances[customerID(r)]

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"log/slog"
+	"math"
 	"net/http"
 	"net/netip"
 	"net/url"
@@ -13,7 +14,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/limit"
@@ -194,7 +194,7 @@ func Skip(skip func(r *http.Request) bool) Option {
 
 // Free is what a [Cost] function returns for a request that costs nothing. The request is allowed even if the limit
 // is used up. Unlike a skipped request, it gets the rate limit headers, and the list blocked applies to it.
-const Free = free.Cost
+const Free int64 = math.MinInt64
 
 // Cost makes a request count as the number of units that the function returns. Zero means 1; see [Free].
 // Without an HTTP request, pass the cost to [Policy.AllowN] or [Policy.WaitN].

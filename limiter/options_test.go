@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
@@ -179,3 +180,5 @@ func TestALoginThatAnOuterHandlerRefusesStaysCounted(t *testing.T) {
 		expect(t, "the second login", send(h, "/").Code, http.StatusTooManyRequests)
 	})
 }
+
+func TestFreeIsTheCostThatTheMiddlewareKnows(t *testing.T) { expect(t, "Free", Free, free.Cost) }

@@ -58,7 +58,7 @@ func bytesOfRule(r *algorithm.Rule) int64 {
 	if r.Compatible() != r {
 		bytes *= 2
 	}
-	if r.ForOlderNodes() != r {
+	if r.ForTransfer() != r {
 		bytes *= 2
 	}
 	return bytes

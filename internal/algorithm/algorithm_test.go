@@ -43,15 +43,15 @@ func TestDurabilityIsEncodedUnlessAuto(t *testing.T) {
 }
 
 // Nodes that do not know the durability disk are told sync.
-func TestRuleForOlderNodes(t *testing.T) {
+func TestRuleForTransfer(t *testing.T) {
 	spec := limit.Spec{Algorithm: limit.TokenBucket, Limit: 100, Window: time.Minute, Durability: limit.DurabilitySync}
 	sync := mustRule(t, spec)
 	spec.Durability = limit.DurabilityDisk
 	disk := mustRule(t, spec)
-	if got := disk.ForOlderNodes(); got.ID() != sync.ID() || got.Spec != sync.Spec || got.ID() == disk.ID() {
+	if got := disk.ForTransfer(); got.ID() != sync.ID() || got.Spec != sync.Spec || got.ID() == disk.ID() {
 		t.Errorf("disk is %+v for them", got)
 	}
-	if got := sync.ForOlderNodes(); got != sync {
+	if got := sync.ForTransfer(); got != sync {
 		t.Errorf("sync is %+v for them", got)
 	}
 }

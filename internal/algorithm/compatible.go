@@ -2,7 +2,7 @@ package algorithm
 
 import "github.com/ringlimit/ringlimit/limit"
 
-// compatibleSpec returns the Spec without the fields that version 0.2.0 rejects.
+// compatibleSpec returns the Spec without the fields that the files of version 0.2.0 lack.
 func compatibleSpec(s limit.Spec) limit.Spec {
 	return limit.Spec{
 		Algorithm: s.Algorithm, Limit: s.Limit, Window: s.Window, Calendar: s.Calendar, Timezone: s.Timezone,
@@ -10,7 +10,8 @@ func compatibleSpec(s limit.Spec) limit.Spec {
 	}
 }
 
-// Compatible returns the closest rule that version 0.2.0 can read. That is r itself, unless its windows
+// Compatible returns the closest rule that the files of version 0.2.0 can have, for reading them.
+// That is r itself, unless its windows
 // start at the first request or on a billing day. The result's windows start by the clock.
 func (r *Rule) Compatible() *Rule {
 	if r.compiled().compatible != nil {

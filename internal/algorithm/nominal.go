@@ -21,8 +21,7 @@ func (r *Rule) WithoutNominal() *Rule {
 }
 
 // autoDurabilityMark is the nominal burst of a rule that only counts, and whose [limit.DurabilityAuto] applies to its nominal
-// limit. Such a rule has [limit.DurabilitySync] in its Spec. Nodes of version 0.6.0 ignore the mark and obey that, whereas with
-// DurabilityAuto they could lose 1% of [limit.MaxLimit], which is the whole count.
+// limit. Such a rule has [limit.DurabilitySync] in its Spec. That is the form in which nodes send it.
 const autoDurabilityMark = 1
 
 // OnlyCounts reports whether the caller compares the count with the nominal limit, because Limit is never reached.

@@ -31,7 +31,7 @@ type compiledRule struct {
 	capacity  int64
 	strategy  strategy
 	leaseTick time.Duration
-	older     *Rule // see ForOlderNodes; nil: the rule itself
+	older     *Rule // see ForTransfer; nil: the rule itself
 	whole     *Rule // see Whole; nil: the rule itself
 
 	compatible     *Rule // see Compatible; nil: the rule itself
@@ -88,7 +88,7 @@ func NewRule(spec limit.Spec) (*Rule, error) {
 		spec.Nominal = limit.Nominal{}
 		c.withoutNominal, _ = NewRule(spec) // no error: Nominal is not validated
 		c.compatible = c.withoutNominal.Compatible()
-		c.older = c.withoutNominal.ForOlderNodes()
+		c.older = c.withoutNominal.ForTransfer()
 		return r, nil
 	}
 	if known := compatibleSpec(spec); known != spec {
@@ -110,7 +110,7 @@ func idOf(s limit.Spec) RuleID {
 func (r *Rule) withSpec(spec limit.Spec) *Rule {
 	part, err := r.WithSpec(spec)
 	if err != nil {
-		panic("limit: a part of a valid rule is invalid: " + err.Error())
+		panic("algorithm: a part of a valid rule is invalid: " + err.Error())
 	}
 	return part
 }
@@ -139,9 +139,9 @@ func (r *Rule) shareZone(from *Rule) {
 	r.compiled().withoutNominal.shareZone(from)
 }
 
-// ForOlderNodes returns the rule to send to a node whose version rejects [limit.DurabilityDisk] or [limit.Nominal]. The
-// result uses [limit.DurabilitySync] instead, and has no nominal numbers.
-func (r *Rule) ForOlderNodes() *Rule {
+// ForTransfer returns the rule under which the peer protocol carries a counter of r. It has [limit.DurabilitySync] in
+// place of [limit.DurabilityDisk], and no nominal numbers.
+func (r *Rule) ForTransfer() *Rule {
 	if r.compiled().older != nil {
 		return r.compiled().older
 	}

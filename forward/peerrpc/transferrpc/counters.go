@@ -23,7 +23,7 @@ func (e *encoder) chunks(chunks []*transfer.Chunk) *peerpb.Chunks {
 		}
 		for i := range k.Entries {
 			entry := k.Entries[i]
-			entry.Rule = entry.Rule.ForOlderNodes()
+			entry.Rule = entry.Rule.ForTransfer()
 			b = owner.AppendEntry(b, &entry)
 			if entry.Held > 0 {
 				if held == nil {

@@ -96,11 +96,10 @@ func (e *encoder) content(out *peerpb.TransferMessage, m transfer.Message) {
 }
 
 // introduce adds the rules of the entries to the message, but for those that the stream
-// has carried before. The other node may be of a version that would drop counters under a rule that
-// it does not know; the next check brings each back under its own.
+// has carried before. The next check of a counter brings it back under its own rule.
 func (e *encoder) introduce(entries []owner.Entry) {
 	for i := range entries {
-		rule := entries[i].Rule.ForOlderNodes()
+		rule := entries[i].Rule.ForTransfer()
 		if rule == e.last {
 			continue
 		}
@@ -118,7 +117,7 @@ func (e *encoder) introduce(entries []owner.Entry) {
 
 // hasCarried reports whether an earlier message has introduced the rule.
 func (e *encoder) hasCarried(rule *algorithm.Rule) bool {
-	_, known := e.rules[rule.ForOlderNodes().ID()]
+	_, known := e.rules[rule.ForTransfer().ID()]
 	return known
 }
 

@@ -89,7 +89,7 @@ func appendChunks(b []byte, batches []transfer.Batch) []byte {
 	start := len(b)
 	for i := range batches {
 		for _, entry := range batches[i].Chunk.Entries {
-			entry.Rule = entry.Rule.ForOlderNodes()
+			entry.Rule = entry.Rule.ForTransfer()
 			b = owner.AppendEntry(b, &entry)
 		}
 	}

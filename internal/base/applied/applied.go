@@ -83,6 +83,6 @@ func WarnIfNoEstimate(ctx context.Context, holders int) {
 		return
 	}
 	inner.warnings.noEstimate.Do(func() {
-		inner.warnings.Logger.Warn("Spent has no effect, because no limit of the request has the option Estimate", "limit", inner.limit.Name)
+		inner.warnings.Logger.Warn("the reported cost has no effect, because no limit of the request has the option Estimate", "limit", inner.limit.Name)
 	})
 }

@@ -20,8 +20,7 @@ func Fit(l *limit.CallerLimit) {
 	}
 	if l.Algorithm == limit.SlidingWindowLog && l.Limit > limit.MaxLogLimit {
 		// The longest log would deny a customer who is within the number.
-		l.Algorithm = limit.SlidingWindowCounter
-		l.Exact = true
+		l.Algorithm = limit.SlidingWindow
 	}
 	if l.Algorithm == limit.LeakyBucket && l.Limit == limit.MaxLimit && l.Burst == 0 {
 		l.Burst = limit.MaxLimit // without a queue, even an unlimited bucket would deny requests that arrive together

@@ -37,7 +37,7 @@ func Decider(s limit.Source) string {
 	return s.String()
 }
 
-// AnyTier is the Tier of a [Rule] of which only the name is known. In a verdict that is passed to
+// AnyTier is the Tier of a [limit.Rule] of which only the name is known. In a verdict that is passed to
 // RefundCharged, such a Rule stands for the rules of all tiers that have its name.
 const AnyTier = "(any)"
 

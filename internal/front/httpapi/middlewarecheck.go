@@ -10,7 +10,7 @@ import (
 )
 
 // middlewareCheck is a check that sets "response". It comes from middleware in another process, and gets the
-// same decision as it would from [Middleware].
+// same decision as it would from Go's middleware.
 type middlewareCheck struct {
 	checkRequest
 	hold *limit.Hold // set after the decision, until the hold is given to the node

@@ -40,7 +40,7 @@ func Set(h http.Header, v *limit.Verdict, now time.Time) {
 	SetPinned(h, v, now)
 }
 
-// SetPinned calls [SetHeaders] and then [PinHeaders], but need not read the headers back from h.
+// SetPinned calls [Set] and then [Pin], but need not read the headers back from h.
 func SetPinned(h http.Header, v *limit.Verdict, now time.Time) Pinned {
 	if v.Rule == nil {
 		return Pin(h)

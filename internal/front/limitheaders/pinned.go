@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Includes reports whether name, in any letter case, is one of the headers that [SetHeaders] sets.
+// Includes reports whether name, in any letter case, is one of the headers that [Set] sets.
 func Includes(name string) bool { return fieldOf(name) >= 0 }
 
 // fieldOf returns the index of a header in names, ignoring case, or -1.
@@ -43,7 +43,7 @@ func canonicalFieldOf(name string) int {
 	return -1
 }
 
-// The marks by which SetHeaders records its verdict.
+// The marks by which Set records its verdict.
 const (
 	admittedMark = "ringlimit: admitted"
 	refusedMark  = "ringlimit: refused"
@@ -56,7 +56,7 @@ const (
 // writer.
 type policyLines = [3]string // the header's value, the mark, and the remaining quota
 
-// linesOf returns what SetHeaders has left in h, or nil if the headers come from elsewhere, such as a backend.
+// linesOf returns what Set has left in h, or nil if the headers come from elsewhere, such as a backend.
 func linesOf(h http.Header) *policyLines { return linesIn(h[names[policyField]]) }
 
 func linesIn(policy []string) *policyLines {
@@ -70,7 +70,7 @@ func linesIn(policy []string) *policyLines {
 	return lines
 }
 
-// Pinned saves the headers that [SetHeaders] set while other code has access to the header map,
+// Pinned saves the headers that [Set] set while other code has access to the header map,
 // so that they can be restored before the response is written.
 type Pinned struct {
 	values [len(names)]string // "": the header is absent
@@ -79,7 +79,7 @@ type Pinned struct {
 	policy *policyLines       // what the map had for RateLimit-Policy, to recognize a later verdict
 }
 
-// Pin saves the headers that [SetHeaders] has set in h, if any.
+// Pin saves the headers that [Set] has set in h, if any.
 func Pin(h http.Header) Pinned {
 	lines := linesOf(h)
 	if lines == nil {
@@ -94,7 +94,7 @@ func Pin(h http.Header) Pinned {
 	return p
 }
 
-// Keep removes the headers that [SetHeaders] has set in h, except for the given ones, and pins the result.
+// Keep removes the headers that [Set] has set in h, except for the given ones, and pins the result.
 func Keep(h http.Header, keep []string) Pinned {
 	p := Pin(h)
 	if p.mark == "" {
@@ -139,7 +139,7 @@ func (p *Pinned) setPolicy(h http.Header, lines *policyLines) {
 // Restore replaces all rate limit headers in h with the pinned headers. It does nothing if no headers
 // are pinned.
 //
-// If [SetHeaders] was called on h in the meantime, for example by a second limiter, Restore keeps the
+// If [Set] was called on h in the meantime, for example by a second limiter, Restore keeps the
 // verdict that matters more to the client: a denial, or otherwise the verdict with the least remaining
 // quota.
 func (p *Pinned) Restore(h http.Header) {

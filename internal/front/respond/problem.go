@@ -14,13 +14,13 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// ProblemOf returns the response for an error from a [Checker]:
+// ProblemOf returns the response for an error from a [front.Checker]:
 //
 //   - a *Problem is returned unchanged
 //   - 400 for a *[limit.InputError]
 //   - 404 for [requests.ErrNoHold]
 //   - 424 for a *[limit.RefundError], because clients do not retry after that status
-//   - 503 with Overloaded set if [IsOverloaded] is true
+//   - 503 with Overloaded set if [front.IsOverloaded] is true
 //   - 503 if the context ended, or if the error has an Unavailable method that returns true
 //   - 500 for any other error, without its text, which may contain internal details
 func ProblemOf(err error) *front.Problem {
@@ -66,7 +66,7 @@ func BadRequestIfUnidentified(p *front.Problem, h http.Header) *front.Problem {
 	return front.NewProblem(http.StatusBadRequest, "", p.Unidentified)
 }
 
-// NewOverloadProblem returns a problem with status 503 for which [IsOverloaded] is true.
+// NewOverloadProblem returns a problem with status 503 for which [front.IsOverloaded] is true.
 func NewOverloadProblem(detail string) *front.Problem {
 	p := front.NewProblem(http.StatusServiceUnavailable, "", detail)
 	p.Overloaded = true

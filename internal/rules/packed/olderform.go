@@ -226,14 +226,7 @@ func byOf(rule jsonObject) (by []string) {
 	return by
 }
 
-// OlderForm returns a tier or client as version 0.2.0 reads it: without the fields that NewField
-// reports. It returns the canonical body itself if that has none.
-func OlderForm(name Entity, body []byte) []byte {
-	older, _ := splitOlder(name, body)
-	return older
-}
-
-// MayRewriteRules reports whether the [OlderForm] of a canonical body may have rules with another dimension, pattern
+// MayRewriteRules reports whether the older form of a canonical body may have rules with another dimension, pattern
 // or priority. Otherwise the older form only lacks fields, so it is valid if the body is valid.
 func MayRewriteRules(body []byte) bool {
 	return bytes.Contains(body, []byte(`"always":`)) || bytes.Contains(body, []byte(byEveryoneJSON))

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// A tier or client with a packed field is sent and stored in its [OlderForm], which version 0.2.0 could read,
+// A tier or client with a packed field is sent and stored in its older form, which version 0.2.0 could read,
 // followed by what that form lacks. That remainder is written in white space, which JSON ignores: two bits for
 // each space, tab, carriage return or line feed. Data directories have this form and nodes compare its hashes,
 // so it must never change or be extended.

@@ -165,7 +165,7 @@ func (d *ruleDraft) checkBlockFor() {
 	}
 }
 
-// refuseSpec reports an error of package limit at the field that it names.
+// refuseSpec reports a *limit.SpecError at the field that it names.
 func (d *ruleDraft) refuseSpec(err error) {
 	var spec *limit.SpecError
 	if errors.As(err, &spec) {
