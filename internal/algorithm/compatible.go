@@ -10,8 +10,7 @@ func compatibleSpec(s limit.Spec) limit.Spec {
 	}
 }
 
-// Compatible returns the closest rule that the files of version 0.2.0 can have, for reading them.
-// That is r itself, unless its windows
+// Compatible returns the closest rule that a file of version 0.2.0 can have. That is r itself, unless its windows
 // start at the first request or on a billing day. The result's windows start by the clock.
 func (r *Rule) Compatible() *Rule {
 	if r.compiled().compatible != nil {
