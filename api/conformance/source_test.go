@@ -30,7 +30,7 @@ import (
 func TestEveryRouteIsDescribed(t *testing.T) {
 	doc := loadDescription(t)
 	packages := map[port][]string{
-		httpPort:  {"internal/front/httpapi", "internal/front/gate"},
+		httpPort:  {"internal/front/gate", "internal/front/httpapi"},
 		adminPort: {"internal/front/adminfront", "internal/admin", "internal/server"},
 	}
 	// The admin handler passes these paths to the HTTP port's handler.
@@ -39,8 +39,9 @@ func TestEveryRouteIsDescribed(t *testing.T) {
 	recognized := []string{"/readyz", "/v1/authorize", "/v1/"}
 	for on, dirs := range packages {
 		var paths []string
+		constants := map[string]string{}
 		for _, dir := range dirs {
-			paths = append(paths, pathsIn(t, filepath.Join("../..", dir))...)
+			paths = append(paths, pathsIn(t, filepath.Join("../..", dir), constants)...)
 		}
 		if on == adminPort {
 			paths = slices.DeleteFunc(paths, func(path string) bool { return slices.Contains(recognized, path) })
@@ -74,10 +75,10 @@ func describes(template, path string) bool {
 // pathPattern matches a URL path, with or without the method that a ServeMux allows before it.
 var pathPattern = regexp.MustCompile(`^(?:[A-Z]+ )?(/\S+)$`)
 
-// pathsIn returns the constant strings of a package that look like URL paths.
-func pathsIn(t *testing.T, dir string) []string {
+// pathsIn returns the constant strings of a package that look like URL paths. It adds the package's named strings to
+// constants, for the packages that import it.
+func pathsIn(t *testing.T, dir string, constants map[string]string) []string {
 	files := parsePackage(t, dir)
-	constants := map[string]string{}
 	for _, file := range files {
 		for node := range ast.Preorder(file) {
 			spec, ok := node.(*ast.ValueSpec)
@@ -130,6 +131,8 @@ func evaluate(node ast.Node, constants map[string]string) (string, bool) {
 	case *ast.Ident:
 		value, ok := constants[node.Name]
 		return value, ok
+	case *ast.SelectorExpr:
+		return evaluate(node.Sel, constants)
 	case *ast.BinaryExpr:
 		left, leftOK := evaluate(node.X, constants)
 		right, rightOK := evaluate(node.Y, constants)
