@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -99,17 +98,7 @@ func parseAdminToken(words []string) (access.AdminToken, error) {
 	case utf8.RuneCountInString(token.Name) > maxTokenName || !isPrintable(token.Name):
 		return token, fmt.Errorf("the name of the token must be printable text of at most %d characters", maxTokenName)
 	}
-	return token, nil
-}
-
-// roleInToken matches a role that punctuation sets off from the rest of a word. It leaves out the punctuation of
-// base64, and of tokens with names like read-only-1234.
-var roleInToken = regexp.MustCompile(`(?i)(^|[,;:|="'])(read|support|full)($|[,;:|="'])`)
-
-// seemsToContainRole reports whether a line such as TOKEN,support,ann was meant to give its token a role. Such a line
-// cannot be refused, because earlier releases accept it as one token.
-func seemsToContainRole(token access.AdminToken) bool {
-	return token.Role == access.RoleFull && roleInToken.Match(token.Secret)
+	return token, checkTokenWord(words[0])
 }
 
 func isPrintable(text string) bool {

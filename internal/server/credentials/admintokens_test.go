@@ -2,7 +2,6 @@ package credentials
 
 import (
 	"fmt"
-	"log/slog"
 	"reflect"
 	"strings"
 	"testing"
@@ -73,23 +72,4 @@ func FuzzAdminTokenFile(f *testing.F) {
 			t.Errorf("%q was read as %q, and then as %q, %v", file, tokens, again, err)
 		}
 	})
-}
-
-func TestWarningAboutARoleInsideAToken(t *testing.T) {
-	for word, warns := range map[string]bool{
-		firstToken + ",support,ann": true, firstToken + ":read": true, "Support;" + firstToken: true, `"` + firstToken + `","read"`: true,
-		firstToken: false, "read-only-" + firstToken: false, firstToken + "/read+": false, firstToken + ",ready": false,
-	} {
-		var log strings.Builder
-		store := &Store{log: slog.New(slog.NewTextHandler(&log, nil))}
-		if err := store.useAdminTokens("admin.token", []byte(word+"\n")); err != nil {
-			t.Fatal(err)
-		}
-		if got := store.AdminTokens()[0]; string(got.Secret) != word || got.Role != access.RoleFull {
-			t.Errorf("%s is read as %q", word, got)
-		}
-		if strings.Contains(log.String(), "with spaces") != warns || strings.Contains(log.String(), firstToken) {
-			t.Errorf("%s: the log is %q", word, log.String())
-		}
-	}
 }

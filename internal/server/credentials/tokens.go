@@ -27,6 +27,9 @@ var errSharedToken = errors.New("the same token is in token_file and admin_token
 
 func (c *Store) useTokens(name string, data []byte) error {
 	tokens, err := access.ParseTokens(data)
+	if err == nil {
+		err = checkTokenWords(data)
+	}
 	switch {
 	case err != nil:
 		return fmt.Errorf("%s: %w", name, err)
@@ -45,12 +48,6 @@ func (c *Store) useAdminTokens(name string, data []byte) error {
 		return fmt.Errorf("%s: %w", name, err)
 	case c.tokens != nil && overlap(tokens, c.tokens):
 		return errSharedToken
-	}
-	for i, token := range tokens {
-		if seemsToContainRole(token) {
-			c.log.Warn("an admin token seems to contain a role, but the whole word is read as one token with the role full; "+
-				"separate the token, its role and its name with spaces", "file", name, "token_number", i+1)
-		}
 	}
 	c.adminTokens.Store(&tokens)
 	return nil
