@@ -44,7 +44,7 @@ type Config struct {
 	// Token is a bearer token with the role full. Use a long, random value.
 	//
 	// If Token or Tokens is set, every endpoint requires a token, except /metrics and the dashboard's
-	// static files. Otherwise only callers on this machine are served.
+	// static files. Otherwise only callers on this machine are served, and forwarded requests are refused.
 	Token []byte
 	// Tokens are more bearer tokens, each with a role and a name. A token without a role may do nothing.
 	Tokens []Token

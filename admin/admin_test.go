@@ -49,6 +49,15 @@ func TestWhoIsAnswered(t *testing.T) {
 	metrics := prometheus.NewRegistry()
 	node := start(metrics)
 	defer node.Leave(context.Background())
+	for _, path := range []string{"/", "/v1/limits"} {
+		r, w := httptest.NewRequest("GET", "http://localhost"+path, nil), httptest.NewRecorder()
+		r.RemoteAddr = "127.0.0.1:1"
+		r.Header.Set("X-Forwarded-For", "192.0.2.1")
+		admin.Handler((*ringlimit.Node)(node.Handle()), admin.Config{Gatherer: metrics}).ServeHTTP(w, r)
+		if w.Code != http.StatusForbidden || !strings.Contains(w.Body.String(), "admin.Config.Token") {
+			t.Errorf("%s through a proxy: %d %.200s", path, w.Code, w.Body)
+		}
+	}
 	const token, local, remote = "0123456789abcdef", "127.0.0.1:1", "192.0.2.1:1"
 	for _, test := range []struct {
 		token, shown, from, method, path string

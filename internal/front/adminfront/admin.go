@@ -222,7 +222,8 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set(IPv6PrefixHeader, strconv.Itoa(s.IPv6Prefix))
 	}
 	w.Header().Set("X-Content-Type-Options", "nosniff")
-	if s.Status != nil && dashboard.Has(r.URL.Path) { // the same for everybody, and it has the sign-in
+	// The dashboard is the same for everybody, and it has the sign-in. A visitor who cannot sign in gets the reason instead.
+	if s.Status != nil && dashboard.Has(r.URL.Path) && !s.guard.shutsOut(r) {
 		get(dashboard.Serve)(w, r)
 		return
 	}

@@ -67,7 +67,7 @@ func (g *guard) identify(r *http.Request) caller {
 	c := caller{Author: Author{Address: r.RemoteAddr, Name: g.certifiedName(r)}}
 	// Without tokens, everybody who can connect is trusted. But a browser on this machine can connect on behalf of a
 	// page whose name resolves to this machine (DNS rebinding). The request's Host reveals that.
-	if c.Name != "" || g.open && isFromThisMachine(r) {
+	if c.Name != "" || g.open && isFromThisMachine(r) && !isForwarded(r) {
 		c.role = access.RoleFull
 		c.tokenRole = access.RoleFull
 		return c
@@ -90,7 +90,7 @@ func (g *guard) identify(r *http.Request) caller {
 // authorize returns why the caller must not make a request that needs the permission p, or nil.
 func (g *guard) authorize(r *http.Request, c caller, p permission) error {
 	isLocal := !g.private && isFromThisMachine(r)
-	mayRead := isLocal && (g.open || r.URL.Path == metricsPath || !isForwarded(r) && !isFromBrowser(r))
+	mayRead := isLocal && (r.URL.Path == metricsPath || !isForwarded(r) && (g.open || !isFromBrowser(r)))
 	hasCredentials := c.role != "" && (!c.session || p.dashboard)
 	switch {
 	case g.isCrossSite(r, c, p):
@@ -103,12 +103,19 @@ func (g *guard) authorize(r *http.Request, c caller, p permission) error {
 		return nil
 	case hasCredentials:
 		return forbidden(c, p.role)
+	case g.shutsOut(r) && r.URL.Path != metricsPath:
+		return refuseForwarded()
 	case isLocal, g.private, !g.open && hasToken(r):
 		return unauthorized(r)
 	case localhost.FromSidecar(r):
 		return front.NewProblem(http.StatusForbidden, "", localhost.SidecarAdvice)
 	}
 	return front.NewProblem(http.StatusForbidden, "Host", "Host: must be localhost or this server's address, as in http://127.0.0.1:7704, unless the request has a token; to use another host name, start the node with --admin-token-file and send Authorization: Bearer TOKEN")
+}
+
+// shutsOut reports whether a request is forwarded to a server that has no token for its sender to sign in with.
+func (g *guard) shutsOut(r *http.Request) bool {
+	return g.open && isForwarded(r)
 }
 
 // isFromThisMachine reports whether a request to a loopback port comes from a local program, rather than from a web

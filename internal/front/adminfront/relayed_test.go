@@ -2,6 +2,7 @@ package adminfront
 
 import (
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
@@ -32,8 +33,50 @@ func TestProxiesAndBrowsersNeedAToken(t *testing.T) {
 		if got := call(h, "GET", "/metrics", "", header).Code; got != http.StatusOK {
 			t.Errorf("%s for the metrics: status %d", header, got)
 		}
-		if got := call(rulesDoor(&store{}), "GET", "/v1/members", "", header).Code; got != http.StatusOK {
-			t.Errorf("%s on a server without tokens: status %d", header, got)
+	}
+}
+
+func TestAServerWithoutTokensRefusesForwardedRequests(t *testing.T) {
+	for _, header := range []string{
+		basicAuth, "X-Forwarded-For: 127.0.0.1", "X-Forwarded-Proto: https", "Forwarded: for=192.0.2.1", "X-Real-IP: 192.0.2.1",
+		"Via: 1.1 Caddy", "X-Envoy-Internal: true",
+	} {
+		s := &store{}
+		h := rulesDoor(s)
+		for _, request := range []string{"GET /v1/limits", "GET /debug/pprof/", "PUT /v1/limits/a", "PUT /v1/blocked/client=a", "POST /v1/reset"} {
+			method, path, _ := strings.Cut(request, " ")
+			w := call(h, method, path, "{}", header)
+			if w.Code != http.StatusForbidden || !strings.Contains(w.Body.String(), "set admin_token_file") || len(s.done) > 0 {
+				t.Errorf("%s with %s: %d %s", request, header, w.Code, w.Body)
+			}
+		}
+		if got := call(h, "GET", "/metrics", "", header).Code; got != http.StatusOK {
+			t.Errorf("%s for the metrics: status %d", header, got)
+		}
+	}
+	if got := call(rulesDoor(&store{}), "GET", "/v1/members", "", firefox).Code; got != http.StatusOK {
+		t.Errorf("a local browser: status %d", got)
+	}
+}
+
+// With only a proxy_pass line, nginx adds no header and replaces the Host, but it sends HTTP/1.0.
+func TestNginxWithoutHeadersIsNotLocal(t *testing.T) {
+	withTokens, withoutTokens := New(withRoles(&store{})), rulesDoor(&store{})
+	for _, test := range []struct {
+		server http.Handler
+		token  string
+		status int
+	}{{withoutTokens, "", 403}, {withTokens, "", 401}, {withTokens, readToken, 200}} {
+		r := httptest.NewRequest("GET", "http://127.0.0.1:7704/v1/limits", nil)
+		r.RemoteAddr = "127.0.0.1:5555"
+		r.ProtoMinor = 0
+		if test.token != "" {
+			r.Header.Set(tokenHeader, test.token)
+		}
+		w := httptest.NewRecorder()
+		test.server.ServeHTTP(w, r)
+		if w.Code != test.status {
+			t.Errorf("got %d %s, want %d", w.Code, w.Body, test.status)
 		}
 	}
 }
