@@ -460,7 +460,8 @@ paths:
       tags: [Rules]
       summary: Get all rules
       description: |
-        On the HTTP port, the token needs the `read` permission. Only the admin port sends an `ETag` and supports
+        On the HTTP port, the token needs the `read` permission. If that port requires neither a token nor a client
+        certificate, the response has only `tiers` and `regions`. Only the admin port sends an `ETag` and supports
         conditional and range requests.
       servers:
         - {url: 'http://127.0.0.1:7700', description: The HTTP port}

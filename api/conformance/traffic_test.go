@@ -222,7 +222,8 @@ func (c *checker) ruleChanges(n *node) {
 	c.expect(n, 200, api("POST", "/v1/usage", `{"attributes":{"account":"acme"}}`))
 	c.expectText(n, 200, admin("POST", "/v1/lookup", `{"attributes":{"account":"acme"}}`), `"account_tier":"queue"`)
 	c.conditionalReads(n, "/v1/limits")
-	c.expectText(n, 200, api("GET", "/v1/limits", ""), `"clients"`, `"domains"`, `"regions"`)
+	c.expectText(n, 200, admin("GET", "/v1/limits", ""), `"clients"`, `"domains"`, `"regions"`)
+	c.expectText(n, 200, api("GET", "/v1/limits", ""), `"tiers"`, `"regions"`)
 	c.expect(n, 200, api("GET", "/v1/limits/pro", ""))
 	c.expect(n, 404, api("GET", "/v1/limits/unknown", ""))
 

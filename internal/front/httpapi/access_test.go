@@ -12,6 +12,36 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 )
 
+type fixedRules struct {
+	Limits
+	body string
+}
+
+func (f fixedRules) LimitsJSON() []byte { return []byte(f.body) }
+
+func TestOnlyThePermissionReadListsCustomers(t *testing.T) {
+	const (
+		reading = "0123456789abcdef-reading"
+		public  = `{"tiers":{"free":{}},"regions":{"eu":{}}}`
+		all     = `{"tiers":{"free":{}},"accounts":{"a":{}},"clients":{"b":{}},"domains":{"c":{}},"regions":{"eu":{}},"blocked":[{}],"exempt":[{}]}`
+	)
+	tokens, err := access.ParseTokens([]byte(reading + " read"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for gate, want := range map[*access.Gate]string{
+		nil: public, access.NewGate(access.Ignored, nil): public, access.NewGate(access.Ignored, tokens): all,
+	} {
+		cfg := config(fronttest.Limited(t, 100))
+		cfg.Access, cfg.Limits = gate, fixedRules{body: all}
+		r := httptest.NewRequest(http.MethodGet, "/v1/limits", nil)
+		r.Header.Set(access.TokenHeader, reading)
+		if status, body := fronttest.Answer(fronttest.Do(New(cfg), r)); status != http.StatusOK || body != want {
+			t.Errorf("got %d %s, want %s", status, body, want)
+		}
+	}
+}
+
 // Each path wants its right. At /v1/authorize a bearer token is the client's, not the gateway's.
 func TestAccess(t *testing.T) {
 	const gateway, reading = "0123456789abcdef-gateway", "0123456789abcdef-reading"

@@ -19,7 +19,7 @@ type Limits interface {
 // Config configures [New]. Only Checker is required.
 type Config struct {
 	Checker backend.Node
-	// Limits backs /v1/limits.
+	// Limits backs /v1/limits, which leaves out the entries of customers unless Access authenticates callers.
 	Limits Limits
 	// Access controls who may call the API. If it is nil, everyone may. It does not apply to /livez or /readyz.
 	Access *access.Gate

@@ -13,7 +13,7 @@ import (
 // refuseHost returns the response to a request that may come from a web page, or nil.
 //
 // No page without a token may refund or reset, on whatever address the server listens. The rest guards loopback
-// ports against DNS rebinding. Rules contain the keys of clients, so they are never shown to an unknown Host.
+// ports against DNS rebinding. Rules are never shown to an unknown Host.
 // Checks are refused only if they come from a browser, because programs may call the node by any name. Gateways
 // pass the client's Host and Origin on to /v1/authorize, so those headers prove nothing there.
 func (s *server) refuseHost(r *http.Request, needed access.Right) *front.Problem {

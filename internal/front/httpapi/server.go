@@ -124,22 +124,6 @@ func (e endpoint) allows(method string) bool {
 	return e.methods == nil || slices.Contains(e.methods, method)
 }
 
-const limitsPath = "/v1/limits"
-
-func (s *server) limits(w http.ResponseWriter, _ *http.Request) {
-	s.writeJSON(w, http.StatusOK, s.Limits.LimitsJSON())
-}
-
-func (s *server) tier(w http.ResponseWriter, r *http.Request) {
-	tier := strings.TrimPrefix(r.URL.Path, limitsPath+"/")
-	body, ok := s.Limits.TierJSON(tier)
-	if !ok {
-		front.NewProblem(http.StatusNotFound, "tier", "there is no such tier; "+limitsPath+" lists all tiers").Write(w)
-		return
-	}
-	s.writeJSON(w, http.StatusOK, body)
-}
-
 // livez depends on this process only: restarting it would not repair other nodes.
 func (s *server) livez(w http.ResponseWriter, _ *http.Request) {
 	s.writeJSON(w, http.StatusOK, []byte(`{"status":"ok"}`))
