@@ -141,10 +141,10 @@ descriptors:
 		servertest.Page(t, at.HTTP+"/json", fmt.Sprintf(`{"domain":"web","descriptors":[{"entries":[{"key":%q,"value":"sk_file"}]}]}`, key))
 	}
 	servertest.Page(t, at.HTTP+"/json", `{"domain":"web","descriptors":[{"entries":[{"key":"own","value":"sk_x"}],"limit":{"unit":"DAY"}}]}`)
-	metrics, limits := servertest.Page(t, debug+"/metrics", ""), servertest.Page(t, debug+"/rlconfig", "")
+	metrics, limits := servertest.Page(t, at.Admin+"/metrics", ""), servertest.Page(t, debug+"/rlconfig", "")
 	servertest.WriteFile(t, root+"/config/web.yaml", "{domain: web, descriptors: [{key: exact, value: sk_next, rate_limit: {unit: day}}]}")
-	servertest.AwaitPage(t, debug+"/metrics", "config_load_success 2")
-	metrics += servertest.Page(t, debug+"/metrics", "")
+	servertest.AwaitPage(t, at.Admin+"/metrics", "config_load_success 2")
+	metrics += servertest.Page(t, at.Admin+"/metrics", "")
 	stop()
 	ended()
 

@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
 	"github.com/ringlimit/ringlimit/internal/front/access"
@@ -159,8 +160,9 @@ func (m *mode) httpHandler(service *envoyfront.Service) http.Handler {
 	mux := http.NewServeMux()
 	calls := service.JSON(gate)
 	resets := httpapi.New(httpapi.Config{Checker: m.parts.Node, Access: gate})
-	if gate == nil { // a call can refund, and may have any Content-Type, so even a form could send it
-		calls = localhost.NoWebPages(calls)
+	if gate == nil {
+		calls = localhost.NoWebPages(calls) // a call can refund, and may have any Content-Type, so even a form could send it
+		resets = http.HandlerFunc(refuseReset)
 	}
 	mux.Handle("/json", m.parts.Node.CloseWhenDraining(calls))
 	mux.Handle("/v1/reset", m.parts.Node.CloseWhenDraining(resets))
@@ -179,8 +181,12 @@ func (m *mode) httpHandler(service *envoyfront.Service) http.Handler {
 	return mux
 }
 
+// refuseReset answers on a port without tokens, which offers only what Envoy's service offers.
+func refuseReset(w http.ResponseWriter, _ *http.Request) {
+	front.NewProblem(http.StatusForbidden, "", "this port has no tokens, so it does not reset; use the admin port, as in ringlimit reset --server 127.0.0.1:7704").Write(w)
+}
+
 const debugIndex = `/debug/pprof/: profiles
-/metrics: metrics for Prometheus
 /rlconfig: the active limits
 /stats: the memory of this process
 `
@@ -196,7 +202,6 @@ func (m *mode) debugHandler() http.Handler {
 	text("/{$}", func(w io.Writer) { fmt.Fprint(w, debugIndex) })
 	text("/stats", func(w io.Writer) { expvar.Do(func(v expvar.KeyValue) { fmt.Fprintf(w, "%s: %s\n", v.Key, v.Value) }) })
 	mux.HandleFunc("/rlconfig", m.listLimits)
-	mux.Handle("/metrics", m.metricsHandler())
 	mux.HandleFunc("/debug/pprof/", pprof.Index)
 	mux.HandleFunc("/debug/pprof/profile", pprof.Profile)
 	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
