@@ -44,12 +44,12 @@ func connect(s *settings.Settings, o *options) (*separateCluster, error) {
 		return nil, err
 	}
 	cfg := remote.Config{
-		Client:     clientConfig,
-		Metrics:    metrics.NewRemote(),
-		Log:        o.logger,
-		FailClosed: o.limit.OnFailure == limit.FailDeny,
-		Memory:     outageMemory,
-		Capacity:   s.FallbackCapacity,
+		Client:    clientConfig,
+		Metrics:   metrics.NewRemote(),
+		Log:       o.logger,
+		OnFailure: o.limit.OnFailure,
+		Memory:    outageMemory,
+		Capacity:  s.FallbackCapacity,
 	}
 	if s.IsGiven("memory") {
 		cfg.Memory = int64(s.Memory)

@@ -73,6 +73,7 @@ func TestAnInstanceWithAWrongTokenIsNotReady(t *testing.T) {
 	environ := startServer(t, grpcfront.Config{Access: needingTheSecret(t)})
 	rl := mustOpen(t, append(environ, "RINGLIMIT_SERVERS_TOKEN=an-earlier-token-0123456789")...)
 	expect(t, "allowed", passed(rl.Limit("ip", 3, time.Hour)(ok()), "/"), 3)
+	expect(t, "a request under the rules", send(rl.RulesHandler(ok()), "/").Code, http.StatusServiceUnavailable)
 	w := send(rl.Readiness(), "/readyz")
 	expect(t, "the status", w.Code, http.StatusServiceUnavailable)
 	expect(t, w.Body.String(), strings.Contains(w.Body.String(), "RINGLIMIT_SERVERS_TOKEN"), true)

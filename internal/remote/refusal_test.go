@@ -185,3 +185,36 @@ func TestARealServerAcceptsTheProbeOfEveryKindOfLimit(t *testing.T) {
 		}
 	})
 }
+
+func TestARefusedTokenIsNotAnOutage(t *testing.T) {
+	for _, test := range []struct {
+		servers   []behavior
+		onFailure limit.OnFailure
+		limit     *limit.CallerLimit
+		want      int // of 10 requests
+	}{
+		{servers: []behavior{down, down}, want: 10},
+		{servers: []behavior{rejectsToken}, want: 0},
+		{servers: []behavior{down, rejectsToken}, want: 0},
+		{servers: []behavior{rejectsToken, accepts}, want: 10},
+		{servers: []behavior{rejectsToken}, onFailure: limit.FailAllow, want: 10},
+		{servers: []behavior{rejectsToken}, limit: declaredLimit, want: 5},
+		{servers: []behavior{rejectsToken}, limit: &limit.CallerLimit{Name: "trial", Limit: 5, Window: time.Hour, Shadow: true}, want: 10},
+	} {
+		bubble.Test(t, func(t *testing.T) {
+			_, checker := startProbed(t, test.servers...)
+			checker.cfg.OnFailure = test.onFailure
+			allowed := 0
+			for range 10 {
+				v, err := checker.Check(t.Context(), limit.Request{Key: "ann", Limit: test.limit})
+				if err == nil && v.Allowed {
+					allowed++
+				}
+				time.Sleep(3 * time.Second) // the client reconnects meanwhile
+			}
+			if allowed != test.want {
+				t.Errorf("%+v: %d requests were allowed", test, allowed)
+			}
+		})
+	}
+}

@@ -26,10 +26,10 @@ type Config struct {
 	Metrics *metrics.Remote
 	Log     *slog.Logger
 
-	// Rules returns the rules that apply while no server answers. If it is nil, a request without its own limit is then
-	// allowed, or gets an error if FailClosed is set.
-	Rules      func() *rules.Set
-	FailClosed bool
+	// Rules returns the rules that apply while no server answers. If it is nil, OnFailure says whether a request without
+	// its own limit is then allowed, or gets an error.
+	Rules     func() *rules.Set
+	OnFailure limit.OnFailure
 
 	Memory   int64 // for the counters of on_failure: local
 	Capacity int64 // how many checks per second on_failure: local may allow; 0 selects the default
@@ -140,7 +140,7 @@ func (c *Checker) decideLocally(ctx context.Context, req limit.Request, keys *de
 		return v, nil
 	}
 	if req.Limit == nil && c.cfg.Rules == nil {
-		if c.cfg.FailClosed || front.IsOverloaded(cause) {
+		if !c.allowsUncounted(cause) {
 			return limit.Verdict{}, cause
 		}
 		return limit.Verdict{Allowed: true}, nil
@@ -150,6 +150,17 @@ func (c *Checker) decideLocally(ctx context.Context, req limit.Request, keys *de
 		return limit.Verdict{}, client.ErrClosed
 	}
 	return local.engine.Check(ctx, req)
+}
+
+// allowsUncounted reports whether a request may pass although neither a server nor this process can count it.
+func (c *Checker) allowsUncounted(cause error) bool {
+	switch {
+	case front.IsOverloaded(cause):
+		return false
+	case refusesToken(cause): // unlike an outage, this does not end by itself
+		return c.cfg.OnFailure == limit.FailAllow
+	}
+	return c.cfg.OnFailure != limit.FailDeny
 }
 
 // warnEvery is the shortest time between two warnings about outages.

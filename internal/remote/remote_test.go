@@ -284,7 +284,7 @@ func TestRulesDuringAnOutage(t *testing.T) {
 		set := parse(t, file)
 		withFile := newFixture(t, set, func(c *Config) { c.Rules = func() *rules.Set { return set } })
 		without := newFixture(t, set)
-		closed := newFixture(t, set, func(c *Config) { c.FailClosed = true })
+		closed := newFixture(t, set, func(c *Config) { c.OnFailure = limit.FailDeny })
 		withFile.stop()
 		without.stop()
 		closed.stop()

@@ -16,7 +16,7 @@ func dryRun(onFailure limit.OnFailure) limit.Request {
 
 func TestAnOutageFailsNoDryRun(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		f := newFixture(t, nil, func(cfg *Config) { cfg.FailClosed = true })
+		f := newFixture(t, nil, func(cfg *Config) { cfg.OnFailure = limit.FailDeny })
 		f.stop()
 		c, err := client.New(client.Config{Addresses: f.cfg.Client.Addresses, Dial: f.cfg.Client.Dial})
 		if err != nil {
