@@ -79,18 +79,42 @@ func (m *mistakeTest) connect(t *testing.T, n *loneNode, gateways []instance, li
 	}
 }
 
-// failOpenOrClosed checks that the gateways treat their nodes as gone.
-func (m *mistakeTest) failOpenOrClosed(t *testing.T, gateways []instance, envoyCloses bool) {
+// These return the statuses with which a gateway that fails open may answer after a mistake.
+func likeAnOutage(instance) []int { return []int{200} }
+
+func denied(g instance) []int {
+	switch g.name {
+	case "envoy", "nginx":
+		return []int{503}
+	}
+	return likeAnOutage(g)
+}
+
+func atAdminPort(g instance) []int {
+	switch g.name {
+	case "caddy", "haproxy", "traefik", "envoy":
+		return []int{503, 200} // an outage begins when their health checks fail
+	}
+	if g.port != "" {
+		return likeAnOutage(g)
+	}
+	return denied(g)
+}
+
+// failOpenOrClosed checks how the gateways answer while no node decides their requests.
+func (m *mistakeTest) failOpenOrClosed(t *testing.T, gateways []instance, ifOpen func(instance) []int) {
 	t.Helper()
 	for _, g := range gateways {
+		want := []int{503}
+		if g.whenGone == open {
+			want = ifOpen(g)
+		}
 		m.innocent.get(t, g.url) // may fail on a connection that the switchboard has just closed
 		a := m.innocent.get(t, g.url)
-		switch {
-		case g.whenGone == open && a.status == 200:
+		if !slices.Contains(want, a.status) {
+			t.Errorf("%v: %v, want one of %v", g, a, want)
+		} else if a.status == 200 {
 			forgedIdentity(t, m.innocent, g.running)
-		case a.status == 503 && (g.whenGone == closed || g.name == "envoy" && envoyCloses):
-		default:
-			t.Errorf("%v: %v", g, a)
 		}
 	}
 }
@@ -139,24 +163,24 @@ func TestMistakes(t *testing.T) {
 	}}})
 	nextPort := map[string]string{httpPort: grpcPort, grpcPort: spoePort, spoePort: httpPort}
 	for _, test := range []struct {
-		name        string
-		gateways    []instance
-		target      func(port string) string
-		envoyCloses bool // Envoy takes every 4xx for a denial
-		node        *loneNode
-		shows       string
+		name     string
+		gateways []instance
+		target   func(port string) string
+		ifOpen   func(instance) []int
+		node     *loneNode
+		shows    string
 	}{
-		{"wrong token", gateways, otherToken.at, true, otherToken, "wrong token"},
-		{"token without permission", gateways, readOnly.at, true, readOnly, "wrong token"},
-		{"plain text to TLS", gateways, secure.at, false, secure.loneNode, "plain text to a TLS port"},
-		{"another protocol's port", gateways, func(port string) string { return right.at(nextPort[port]) }, false, right, "wrong port"},
-		{"admin port", gateways, func(string) string { return readOnly.at(adminPort) }, true, readOnly, "wrong port"},
-		{"wrong path", askingByHTTP(gateways), func(string) string { return otherPath }, true, right, "wrong path"},
+		{"wrong token", gateways, otherToken.at, denied, otherToken, "wrong token"},
+		{"token without permission", gateways, readOnly.at, denied, readOnly, "wrong token"},
+		{"plain text to TLS", gateways, secure.at, likeAnOutage, secure.loneNode, "plain text to a TLS port"},
+		{"another protocol's port", gateways, func(port string) string { return right.at(nextPort[port]) }, likeAnOutage, right, "wrong port"},
+		{"admin port", gateways, func(string) string { return readOnly.at(adminPort) }, atAdminPort, readOnly, "wrong port"},
+		{"wrong path", askingByHTTP(gateways), func(string) string { return otherPath }, denied, right, "wrong path"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			m.connect(t, right, test.gateways)
 			m.switchboard.to(test.target)
-			m.failOpenOrClosed(t, test.gateways, test.envoyCloses)
+			m.failOpenOrClosed(t, test.gateways, test.ifOpen)
 			test.node.shows(t, test.shows)
 		})
 	}
@@ -239,7 +263,7 @@ func TestTLS(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			m.connect(t, right.loneNode, gateways)
 			m.switchboard.to(test.node.at)
-			m.failOpenOrClosed(t, gateways, false)
+			m.failOpenOrClosed(t, gateways, likeAnOutage)
 			for _, text := range test.shows {
 				test.node.shows(t, text)
 			}
