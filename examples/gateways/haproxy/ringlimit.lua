@@ -37,18 +37,24 @@ local function question(txn)
   }
 end
 
--- Retries only after a 503 without RateLimit-Policy, which means that the node is joining or
--- has left. After any other error, the request may have been counted.
+-- Retries only if nothing was counted. That is the case after a mistake, or after a 503 without
+-- RateLimit-Policy (the node is joining or has left).
 local function ask(headers)
+  local failure -- nil in an outage
   for _ = 1, 3 do
     local client = core.httpclient() -- for one request
     -- This raises an error if the request is too large to send, and haproxy.cfg then answers 503.
     local answer = client:get{ url = "http://" .. address .. "/v1/authorize?unidentified_status=400", headers = headers }
-    if not answer or not answer.headers then return nil end
-    if answer.status >= 401 and answer.status <= 405 then return nil end -- the token, the port or the path is wrong
-    if answer.status < 500 or answer.headers["ratelimit-policy"] then return answer end
-    if answer.status ~= 503 then return nil end
+    if not answer or not answer.headers then break end
+    if answer.status >= 401 and answer.status <= 405 then -- the token, the port or the path is wrong
+      failure = { status = 503, headers = {} } -- a mistake does not end by itself, so it never fails open
+    elseif answer.status < 500 or answer.headers["ratelimit-policy"] then
+      return answer
+    elseif answer.status ~= 503 then
+      break
+    end
   end
+  return failure
 end
 
 local denial_headers = {
