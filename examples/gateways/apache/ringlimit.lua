@@ -55,8 +55,9 @@ end
 local away, turn = {}, 0 -- when to try each failed node again; the last node used
 
 -- Retries on another node only if nothing was counted. That is the case after a failed
--- connection, or after a 503 without RateLimit-Policy (the node is joining or has left).
+-- connection, a mistake, or a 503 without RateLimit-Policy (the node is joining or has left).
 local function ask(r, headers)
+  local failure -- nil in an outage
   for _ = 1, #nodes do
     turn = turn % #nodes + 1
     if (away[turn] or 0) <= socket.gettime() then
@@ -64,12 +65,17 @@ local function ask(r, headers)
       if problem then r:warn("cannot connect to ringlimit: " .. problem) end
       if problem and out_of_sockets(problem) then return { status = 503, headers = {}, body = "" } end
       local answer = connection and converse(connection, headers)
-      if answer and answer.status >= 401 and answer.status <= 405 then return nil end -- the token, the port or the path is wrong
-      if answer and (answer.status < 500 or answer.headers["ratelimit-policy"]) then return answer end
-      away[turn] = socket.gettime() + 1
-      if connection and not (answer and answer.status == 503) then return nil end
+      if answer and answer.status >= 401 and answer.status <= 405 then -- the token, the port or the path is wrong
+        failure = { status = 503, headers = {}, body = "" } -- a mistake does not end by itself, so it never fails open
+      elseif answer and (answer.status < 500 or answer.headers["ratelimit-policy"]) then
+        return answer
+      else
+        away[turn] = socket.gettime() + 1
+        if connection and not (answer and answer.status == 503) then break end
+      end
     end
   end
+  return failure
 end
 
 local function has_body(r)
