@@ -14,7 +14,7 @@ http:
         # takes 5 seconds to read an answer, `open` lets that request pass. `closed` never does.
         fallback: open # RINGLIMIT: open or closed, when no node answers
         errors:
-          status: ["401-405", "502-504"] # 401-405: the token, the port or the path is wrong
+          status: ["502-504"]
     nodes:
       middlewares: [again]
       loadBalancer:
@@ -96,12 +96,18 @@ http:
           # The client names its own organization unless you set the header here, or in an
           # authentication middleware before `ringlimit`. Replace ORG with the organization.
           # X-Org-Id: ORG # RINGLIMIT: the headers of identity.attributes
-    # Retry only after a failed connection or a 503. After any other error, the request may
-    # have been counted.
+    # The token, the port or the path is wrong. That does not end by itself, so it never fails open.
+    misconfigured:
+      errors:
+        status: ["401-405"]
+        statusRewrites: { "401-405": 503 }
+        service: closed
+    # Retry only after a failed connection, a refused token or a 503. After any other error, the
+    # request may have been counted.
     again:
       retry:
         attempts: 6 # more than the number of nodes, because Traefik may pick a node twice
-        status: ["503"]
+        status: ["401", "403", "503"]
 
   routers:
     app:
@@ -119,7 +125,7 @@ http:
       rule: PathPrefix(`/`)
       priority: 1000000000
       entryPoints: [ringlimit]
-      middlewares: [bounded, token]
+      middlewares: [bounded, token, misconfigured]
       service: ringlimit
     pass:
       rule: PathPrefix(`/`)
