@@ -61,7 +61,7 @@ func TestMessagesAreRefusedBeforeTheyAreDecoded(t *testing.T) {
 		status, body string
 		copies       int // of the frame
 	}{
-		"a wrong token":       {withHeaders("/", "wrong", 300_000, 0), "0", "Unauthorized", 1},
+		"a wrong token":       {withHeaders("/", "wrong", 300_000, 0), "503", "Unauthorized", 1},
 		"the most headers":    {withHeaders("/cheap", token, maxHeaders, 0), "200", "", 2},
 		"one header too many": {withHeaders("/", token, maxHeaders+1, 0), "400", "more than 1024 headers", 2},
 		"a frame of headers":  {withHeaders("/", token, 300_000, 0), "400", "more than 1024 headers", 2},

@@ -193,5 +193,8 @@ func statusOf(p *front.Problem) int {
 	if p.Status == http.StatusBadRequest || p.Status == http.StatusTooManyRequests || p.Policies != nil || p == errNoMemory {
 		return p.Status
 	}
+	if p.Status == http.StatusUnauthorized || p.Status == http.StatusForbidden {
+		return http.StatusServiceUnavailable // a refused token is not an outage, so it must not fail open
+	}
 	return 0
 }

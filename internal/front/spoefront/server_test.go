@@ -246,7 +246,7 @@ func TestWhatIsNotDecidedIsLeftToHAProxy(t *testing.T) {
 	}
 	got := h.ask("192.0.2.1", "/")["status"] + " " + h.ask("192.0.2.1", "/", "ringlimit-token: 0123456789abcdef")["status"] + " " + h.ask("192.0.2.1", "/", "token=0123456789abcdef")["status"]
 	l.Fail(context.DeadlineExceeded)
-	if got += " " + h.ask("192.0.2.1", "/", "token=0123456789abcdef")["status"]; got != "0 0 200 0" {
+	if got += " " + h.ask("192.0.2.1", "/", "token=0123456789abcdef")["status"]; got != "503 503 200 0" {
 		t.Errorf("no token, a client's token, the token, no node: %s", got)
 	}
 }
