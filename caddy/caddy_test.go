@@ -270,6 +270,8 @@ func TestNodesApart(t *testing.T) {
 	}
 	s.mustLoad("", asking("closed", "not-"+token))
 	s.expect(503, "/")
+	s.mustLoad("", asking("open", "not-"+token))
+	s.expect(503, "/")
 	s.mustLoad("", asking("closed", token))
 	s.expect(200, "/", "X-API-Key", "a")
 	s.expect(429, "/", "X-API-Key", "a")

@@ -14,7 +14,6 @@ import (
 	"github.com/caddyserver/caddy/v2"
 
 	"github.com/ringlimit/ringlimit/client"
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
 )
 
@@ -62,7 +61,7 @@ func (c pooledClient) Destruct() error {
 }
 
 // connect returns a client, and a function to call when it is not needed any more.
-func (c *Cluster) connect(log *slog.Logger) (_ front.Checker, release func() error, err error) {
+func (c *Cluster) connect(log *slog.Logger) (_ *client.Client, release func() error, err error) {
 	key, err := c.read()
 	if err != nil {
 		return nil, nil, err

@@ -53,8 +53,8 @@ type Handler struct {
 	ClientIPHeader string   `json:"client_ip_header,omitempty"`
 	ProxyCount     int      `json:"proxy_count,omitempty"`
 	// WhenGone selects what happens to a request if no node answers: "open" (the default) allows it,
-	// and "closed" denies it with status 503. If Caddy or the node is only overloaded, the request is
-	// always denied.
+	// and "closed" denies it with status 503. If Caddy or the node is only overloaded, or if the nodes
+	// refuse the token, the request is always denied.
 	WhenGone string `json:"when_gone,omitempty"`
 	// Refusal selects how a denied request is answered. With "respond" (the default), the handler
 	// writes the response. With "error", it returns an error for the server's error routes to handle.
@@ -116,7 +116,7 @@ func (h *Handler) Provision(ctx caddy.Context) error {
 	if err != nil {
 		return err
 	}
-	checker, err := h.checker(ctx)
+	checker, err := h.checker(ctx, unchecked)
 	if err != nil {
 		return err
 	}
@@ -147,10 +147,11 @@ func (h *Handler) settingNames() map[string]string {
 	return names
 }
 
-func (h *Handler) checker(ctx caddy.Context) (c front.Checker, err error) {
+func (h *Handler) checker(ctx caddy.Context, unchecked *uncheckedCounters) (front.Checker, error) {
 	if len(h.Nodes) > 0 {
-		c, h.release, err = h.connect(h.log)
-		return c, err
+		c, release, err := h.connect(h.log)
+		h.release = release
+		return closedIfRefused{Client: c, refused: unchecked.refused}, err
 	}
 	if h.Timeout != 0 || h.TokenFile != "" || h.TLS != nil {
 		return nil, errors.New("timeout, token_file and tls apply only to remote nodes, and no node addresses are set")

@@ -84,7 +84,7 @@ func likeAnOutage(instance) []int { return []int{200} }
 
 func denied(g instance) []int {
 	switch g.name {
-	case "envoy", "nginx", "haproxy", "apache2", "caddy", "traefik", "haproxy-spoe", "haproxy3-spoe":
+	case "envoy", "nginx", "haproxy", "apache2", "caddy", "traefik", "haproxy-spoe", "haproxy3-spoe", "caddy-module":
 		return []int{503}
 	}
 	return likeAnOutage(g)

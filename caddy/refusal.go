@@ -1,0 +1,36 @@
+package caddylimit
+
+import (
+	"context"
+	"errors"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// closedIfRefused is a client that denies requests while the nodes refuse its token or certificate.
+// Unlike an outage, that does not end by itself, so when_gone does not apply.
+type closedIfRefused struct {
+	*client.Client
+	refused prometheus.Counter
+}
+
+// Check implements front.Checker.
+func (c closedIfRefused) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
+	v, err := c.Client.Check(ctx, req)
+	if !isRefusal(err) {
+		return v, err
+	}
+	c.refused.Inc()
+	return limit.Verdict{Reason: limit.Unavailable}, nil
+}
+
+func isRefusal(err error) bool {
+	_, ok := errors.AsType[interface {
+		error
+		Refused()
+	}](err)
+	return ok
+}
