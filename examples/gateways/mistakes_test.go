@@ -81,14 +81,7 @@ func (m *mistakeTest) connect(t *testing.T, n *loneNode, gateways []instance, li
 
 // These return the statuses with which a gateway that fails open may answer after a mistake.
 func likeAnOutage(instance) []int { return []int{200} }
-
-func denied(g instance) []int {
-	switch g.name {
-	case "envoy", "nginx", "haproxy", "apache2", "caddy", "traefik", "haproxy-spoe", "haproxy3-spoe", "caddy-module":
-		return []int{503}
-	}
-	return likeAnOutage(g)
-}
+func denied(instance) []int       { return []int{503} }
 
 func atAdminPort(g instance) []int {
 	switch g.name {

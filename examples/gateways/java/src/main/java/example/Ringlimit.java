@@ -171,6 +171,9 @@ public final class Ringlimit {
         return Mono.just(verdict);
       }
       markFailed(node, "status " + verdict.status());
+      if (verdict.misconfigured()) { // that does not end by itself, so it never fails open
+        return ask(nodes, headers, wasBusy, Mono.just(Verdict.of(503)));
+      }
       return verdict.status() == 503 ? ask(nodes, headers, wasBusy, ifUndecided) : ifUndecided;
     }).onErrorResume(error -> {
       markFailed(node, error.toString());

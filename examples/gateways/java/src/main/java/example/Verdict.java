@@ -38,6 +38,11 @@ public record Verdict(int status, Map<String, String> headers, byte[] body) {
     return allowed() || status == 400 || status == 429 || status == 431 || headers.containsKey("RateLimit-Policy");
   }
 
+  /** Reports whether the token, the port or the path is wrong. */
+  boolean misconfigured() {
+    return status >= 401 && status <= 405;
+  }
+
   boolean deniesGrpc(String contentType) {
     return status == 429 && contentType != null && contentType.startsWith("application/grpc");
   }
