@@ -22,19 +22,27 @@ func (s *Service) Register(server grpc.ServiceRegistrar) {
 	desc.Methods = []grpc.MethodDesc{{
 		MethodName: generated.MethodName,
 		Handler: func(service any, ctx context.Context, read func(any) error, interceptor grpc.UnaryServerInterceptor) (any, error) {
-			decode := func(in any) error { return s.readCall(ctx, read, in.(*rls.RateLimitRequest)) }
+			if err := s.cfg.Allow(ctx, access.Check); err != nil { // before the message is read
+				return s.refuseCaller(err), nil
+			}
+			decode := func(in any) error { return s.readCall(read, in.(*rls.RateLimitRequest)) }
 			return generated.Handler(service, ctx, decode, interceptor)
 		},
 	}}
 	server.RegisterService(&desc, s)
 }
 
-// readCall authenticates the caller before it reads the message, and checks the message's limits
-// before it decodes it.
-func (s *Service) readCall(ctx context.Context, read func(any) error, in *rls.RateLimitRequest) error {
-	if err := s.cfg.Allow(ctx, access.Check); err != nil {
-		return grpcError(s.failed(err))
+// refuseCaller answers a caller that may not check. After an error, Envoy would fail open for as long as its token is wrong.
+func (s *Service) refuseCaller(err error) *rls.RateLimitResponse {
+	s.failed(err)
+	if s.cfg.Shadow {
+		return &rls.RateLimitResponse{OverallCode: rls.RateLimitResponse_OK}
 	}
+	return &rls.RateLimitResponse{OverallCode: rls.RateLimitResponse_OVER_LIMIT}
+}
+
+// readCall checks the message's limits before it decodes it.
+func (s *Service) readCall(read func(any) error, in *rls.RateLimitRequest) error {
 	message := checkedMessage{request: in}
 	if err := read(&message); err != nil {
 		return err
