@@ -11,7 +11,8 @@ import (
 // with, and with those that come later.
 func TestIgnorePathCase(t *testing.T) {
 	t.Parallel()
-	const file = `tiers: {default: [{name: charges, route_pattern: POST /V1/Charges, algorithm: fixed_window, limit: 1, window: 1h}]}`
+	const file = `tiers: {default: [{name: charges, route_pattern: POST /V1/Charges, algorithm: fixed_window, limit: 1, window: 1h},
+  {name: rest, algorithm: fixed_window, limit: 0, window: 1h}]}`
 	bubble.Test(t, func(t *testing.T) {
 		cfg := newMemory().config(t, 0, parseRules(t, file))
 		cfg.IgnorePathCase = true

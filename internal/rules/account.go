@@ -130,7 +130,7 @@ func (s *Set) searchWithAccount(q *search, client, tier, defaultTier *entity) er
 		problem := fmt.Sprintf("and the account's tier together have %d limits for this request; at most %d are allowed", n, limit.MaxLimits)
 		return &limit.InputError{Field: "key", Problem: "its tier " + problem}
 	}
-	if q.routeParsed && len(q.m.route.OtherPaths) > 0 {
+	if q.routeParsed && q.m.route.HasOtherReadings() {
 		if err := q.addOtherReadings(&all); err != nil {
 			return err
 		}

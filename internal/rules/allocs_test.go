@@ -20,3 +20,13 @@ func TestHashedNamesAllocateNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestCapitalsAllocateNothing(t *testing.T) {
+	s := parse(t, mixedCase)
+	for _, route := range []string{"GET /api/users/Ann", "POST /resetPassword", "POST /LOGIN"} {
+		req, m := limit.Request{Key: "k", Route: route}, new(Matches)
+		if n := testing.AllocsPerRun(100, func() { _ = s.Match(&req, m) }); n > 0 {
+			t.Errorf("%s: %v allocations", route, n)
+		}
+	}
+}

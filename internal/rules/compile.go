@@ -105,7 +105,7 @@ type patterned struct {
 // rule holds what a search needs to choose a rule and to name its counter.
 type rule struct {
 	priority     int32
-	patternID    int32 // equal for equal patterns of the entity
+	patternID    int32 // equal for patterns of the entity that differ at most in letter case
 	index        int32 // index in plan.rules
 	dim          uint8 // index in plan.dims
 	level        uint8 // index in plan.levels
@@ -207,7 +207,7 @@ func compilePlan(ed *schema.Entity) *plan {
 		c := p.newRule()
 		*c = compileRule(d)
 		c.costs = compileCosts(d.Costs)
-		c.index, c.patternID = int32(i), numberOf(texts, d.Pattern.Text)
+		c.index, c.patternID = int32(i), numberOf(texts, d.Pattern.ToLower().Text)
 		c.dim, c.level = p.dimensionIndex(d.Dimension), levelOf(ed.Name, d.RoutePattern)
 		p.levels[c.level].add(c, d.Pattern)
 		p.rules = append(p.rules, c)
@@ -288,8 +288,18 @@ func (l *level) addByPattern(r *rule, p route.Pattern) {
 		if l.paths == nil {
 			l.paths = new(route.Tree[*rule])
 		}
-		l.paths.Insert(p, r)
+		l.paths.Insert(p, r, r.effect())
 	}
+}
+
+func (r *rule) effect() route.Effect {
+	switch {
+	case r.shadow:
+		return route.Observes
+	case r.unlimited:
+		return route.Lifts
+	}
+	return route.Limits
 }
 
 // markTopPriority marks the rules that no later one can beat: patterns are tried from the most

@@ -34,7 +34,7 @@ func compileCosts(costs []schema.RouteCost) *costTable {
 		case route.RouteName:
 			t.byName[c.Text] = c.Weight
 		default:
-			t.paths.Insert(c.Pattern, c.Weight)
+			t.paths.Insert(c.Pattern, c.Weight, route.Limits)
 			t.hasPaths = t.hasPaths || selectsPaths(c.Text)
 		}
 	}
@@ -54,7 +54,7 @@ func (r *rule) costsKey() string {
 func (t *costTable) weightOf(rt *route.Route) (weight algorithm.Weight) {
 	if rt.HTTP {
 		t.paths.Match(rt, func(weights []algorithm.Weight) bool {
-			for _, w := range weights { // several if patterns differ only in case, and case is ignored
+			for _, w := range weights { // several if patterns differ only in case
 				weight = max(weight, w)
 			}
 			return weight > 0

@@ -33,7 +33,7 @@ func TestRouteCosts(t *testing.T) {
 	}{
 		{limit.Request{Key: "k"}, 1},
 		{limit.Request{Key: "k", Route: "GET /v1/export"}, 1},
-		{limit.Request{Key: "k", Route: "POST /V1/Export"}, 1},
+		{limit.Request{Key: "k", Route: "POST /V1/Export"}, 10},
 		{limit.Request{Key: "k", Route: "POST /v1/export?all=1"}, 10},
 		{limit.Request{Key: "k", Route: "POST /v1%2Fexport"}, 10},
 		{limit.Request{Key: "k", Route: "POST /v1/reports/..;/export"}, 10},

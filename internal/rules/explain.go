@@ -54,8 +54,7 @@ func (s *Set) Explain(req *limit.Request) (Explanation, error) {
 	if q.routeParsed && q.m.route.Ambiguous {
 		return Explanation{}, errAmbiguousPath()
 	}
-	for _, path := range q.m.route.OtherPaths {
-		q.m.route.SetPath(path)
+	for range q.m.route.OtherReadings {
 		for i, c := range s.explain(&q, entities).Rules {
 			if c.Applies && !x.Rules[i].Applies || c.Cost > x.Rules[i].Cost {
 				x.Rules[i] = c

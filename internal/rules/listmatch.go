@@ -269,8 +269,9 @@ func (q *listSearch) hashedKey() []byte {
 }
 
 // matchesRoute reports whether the request's route matches a pattern. Servers may read a path in several
-// ways. A request is blocked if any reading matches. It is exempt only if all readings match, and so does the
-// path as it was written: a server that does not resolve dots serves /admin/../healthz below /admin.
+// ways. A request is blocked if any reading matches, in any letter case. It is exempt only if all readings match,
+// and so does the path as it was written: a server that does not resolve dots serves /admin/../healthz
+// below /admin.
 func (q *listSearch) matchesRoute(pattern *level) bool {
 	if pattern.anyRoute != nil {
 		return true
@@ -279,6 +280,7 @@ func (q *listSearch) matchesRoute(pattern *level) bool {
 	if route.Ambiguous {
 		return q.blocked
 	}
+	route.AnyCase = q.blocked
 	matches := q.matchesPath(pattern)
 	if route.Written == "" || matches == q.blocked {
 		return matches

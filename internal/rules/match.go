@@ -184,7 +184,7 @@ func (s *Set) match(req *limit.Request, m *Matches, hashed, name []byte) error {
 			q.searchEntity(tier)
 		}
 		q.searchEntity(defaultTier)
-		if q.routeParsed && len(m.route.OtherPaths) > 0 {
+		if q.routeParsed && m.route.HasOtherReadings() {
 			if err := q.addOtherReadings(&steps{{entity: client}, {entity: tier}, {entity: defaultTier}}); err != nil {
 				return err
 			}

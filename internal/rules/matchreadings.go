@@ -17,8 +17,8 @@ func (q *search) addOtherReadings(entities *steps) error {
 	if m.route.Ambiguous {
 		return errAmbiguousPath()
 	}
-	for _, path := range m.route.OtherPaths {
-		q.addReading(path, entities)
+	for range m.route.OtherReadings {
+		q.addReading(entities)
 	}
 	if n := len(m.Winners); n > limit.MaxLimits {
 		return &limit.InputError{Field: "route", Problem: fmt.Sprintf(`has a path that servers can interpret in several ways, which together match %d limits; at most %d are allowed: write it without \, ;, %%2F, // and dots`, n, limit.MaxLimits)}
@@ -26,10 +26,9 @@ func (q *search) addOtherReadings(entities *steps) error {
 	return nil
 }
 
-// addReading searches the entities for one more reading of the path, and adds its new limits.
-func (q *search) addReading(path string, entities *steps) {
+// addReading searches the entities for the current reading of the path, and adds its new limits.
+func (q *search) addReading(entities *steps) {
 	m, before := q.m, len(q.m.Winners)
-	m.route.SetPath(path)
 	m.candidates, m.decided = m.candidates[:0], m.decided[:0]
 	next := search{req: q.req, name: q.name, account: q.account, routeParsed: true, m: m}
 	next.searchSteps(entities)

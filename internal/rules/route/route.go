@@ -26,6 +26,9 @@ type Route struct {
 	OtherPaths  []string // the paths that other servers may read in place of Path
 	HTTP        bool
 	Ambiguous   bool // the path has too many readings to search them all
+	AnyCase     bool // patterns also match in another letter case
+	caseMatters bool // a Tree has passed over a pattern that would match with AnyCase
+	capitals    bool // folding may change a segment of Path
 	escaped     bool // the path has percent-encodings: only %25 and %2F, see canonicalPath
 }
 
@@ -33,6 +36,7 @@ type Route struct {
 func (rt *Route) Parse(s string, ignoreCase bool) {
 	rt.Method, rt.Path, rt.CounterPath, rt.Written = "", s, s, ""
 	rt.HTTP, rt.Ambiguous, rt.escaped = false, false, false
+	rt.AnyCase, rt.caseMatters, rt.capitals = false, false, false
 	rt.OtherPaths = rt.OtherPaths[:0]
 	method, target := "", s
 	if i := strings.IndexByte(s, ' '); i > 0 && s[0] != '/' {
@@ -48,7 +52,7 @@ func (rt *Route) Parse(s string, ignoreCase bool) {
 		target = target[:i]
 	}
 	rt.HTTP, rt.Method = true, inCapitals(method)
-	if !ignoreCase && isCanonical(target) && target[len(target)-1] != '/' {
+	if !ignoreCase && isCanonical(target, &lowercaseAsIs) && target[len(target)-1] != '/' {
 		rt.Path, rt.CounterPath = target, target
 		return
 	}
@@ -59,7 +63,7 @@ func (rt *Route) Parse(s string, ignoreCase bool) {
 func (rt *Route) parsePath(written string, ignoreCase bool) {
 	path := written
 	rt.Written = written
-	if isCanonical(written) {
+	if isCanonical(written, &asIs) {
 		rt.CounterPath = withoutSlash(written)
 	} else {
 		path = canonicalPath(written)
@@ -81,6 +85,34 @@ func (rt *Route) parsePath(written string, ignoreCase bool) {
 // SetPath sets the path that patterns are compared with.
 func (rt *Route) SetPath(path string) {
 	rt.Path, rt.escaped = path, strings.IndexByte(path, '%') >= 0
+	rt.capitals = rt.escaped || mayHaveCapitals(path)
+}
+
+// HasOtherReadings reports whether [Route.OtherReadings] yields anything. Match the first reading before calling it.
+func (rt *Route) HasOtherReadings() bool { return len(rt.OtherPaths) > 0 || rt.caseMatters }
+
+// OtherReadings sets the Route to each reading but the first, and yields. The readings in any letter case come
+// last, and only if an earlier reading has missed a pattern because of its case.
+func (rt *Route) OtherReadings(yield func() bool) {
+	first := rt.Path
+	if !rt.readOtherPaths(yield) || !rt.caseMatters {
+		return
+	}
+	rt.AnyCase = true
+	rt.SetPath(first)
+	if yield() {
+		rt.readOtherPaths(yield)
+	}
+}
+
+func (rt *Route) readOtherPaths(yield func() bool) bool {
+	for _, path := range rt.OtherPaths {
+		rt.SetPath(path)
+		if !yield() {
+			return false
+		}
+	}
+	return true
 }
 
 // UseWrittenPath has patterns compared with the path as the client wrote it, without decoding.
@@ -89,6 +121,7 @@ func (rt *Route) UseWrittenPath(ignoreCase bool) {
 	if ignoreCase {
 		rt.Path = strings.ToLower(rt.Path)
 	}
+	rt.capitals = mayHaveCapitals(rt.Path)
 }
 
 // Forget drops all references to the request, and keeps the buffer.
@@ -162,13 +195,13 @@ var segmentEscaper = strings.NewReplacer("%", "%25", "/", "%2F")
 
 // isCanonical reports whether the path is in its canonical spelling and all servers read
 // it alike, except for a slash at the end. Nearly all paths are like this and are used
-// without allocation. It may report false for one that is.
-func isCanonical(p string) bool {
+// without allocation. It may report false for one that is, and does if a byte is not in allowed.
+func isCanonical(p string, allowed *[256]bool) bool {
 	for i := 0; i < len(p); i++ {
 		switch c := p[i]; {
 		case c == '/' && i+1 < len(p) && (p[i+1] == '/' || p[i+1] == '.'):
 			return false
-		case !asIs[c]:
+		case !allowed[c]:
 			return false
 		}
 	}
@@ -181,6 +214,13 @@ var asIs = func() (table [256]bool) {
 	for _, c := range []byte("/abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~!$&'()*+,=:@[]") {
 		table[c] = true
 	}
+	return table
+}()
+
+// lowercaseAsIs is asIs without the capitals.
+var lowercaseAsIs = func() [256]bool {
+	table := asIs
+	clear(table['A' : 'Z'+1])
 	return table
 }()
 

@@ -39,7 +39,7 @@ func treeOf(t *testing.T, patterns []string) *Tree[string] {
 		if problem != "" {
 			t.Fatal(problem)
 		}
-		tree.Insert(p, text)
+		tree.Insert(p, text, Limits)
 	}
 	return tree
 }
