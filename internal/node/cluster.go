@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/internal/node/merging"
@@ -57,42 +56,16 @@ type knownMembers struct {
 
 func (m knownMembers) Update(change func(*membership.Member)) error { return m.Gossip().Update(change) }
 
-// clusterRecords implements merging.Records. It does not embed its parts, because every program would then link a
-// wrapper for each of their many methods.
+// clusterRecords implements merging.Records.
 type clusterRecords struct {
-	store *live.Store
-	rules *live.Rules
+	*live.Store
+	*live.Rules
 }
 
-func (r clusterRecords) Birth(seed uint64) (live.Birth, bool) { return r.store.Birth(seed) }
-
-func (r clusterRecords) AdoptedKey(seed uint64) (live.NamingKey, bool) {
-	return r.store.AdoptedKey(seed)
-}
-
-func (r clusterRecords) FormerKeys(current [16]byte, now time.Time) [][16]byte {
-	return r.store.FormerKeys(current, now)
-}
-
-func (r clusterRecords) KeepNames(seed uint64, until time.Time) error {
-	return r.rules.KeepNames(seed, until)
-}
-
-func (r clusterRecords) AdoptNaming(seed uint64, n live.Naming, now time.Time) error {
-	return r.rules.AdoptNaming(seed, n, now)
-}
-
-// clusterHasher implements merging.Hasher. Like clusterRecords, it does not embed its parts.
+// clusterHasher implements merging.Hasher.
 type clusterHasher struct {
-	book  *rulebook.Book
-	namer *rules.Namer
-}
-
-func (h clusterHasher) LearnNames(key live.NamingKey) { h.book.LearnNames(key) }
-func (h clusterHasher) SetFormerKeys(keys [][16]byte) { h.namer.SetFormerKeys(keys) }
-
-func (h clusterHasher) RehashConfigured(key live.NamingKey) ([]rules.Change, error) {
-	return h.book.RehashConfigured(key)
+	*rulebook.Book
+	*rules.Namer
 }
 
 // clusterPool implements merging.Pool.
