@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
@@ -158,9 +157,6 @@ type Config struct {
 	// docs/reference/regions.md. If the rules list regions, every node that owns counters must set Region.
 	Region *Region
 
-	// Registerer is where the node registers its metrics. Leave unregisters them. If it is nil, no
-	// metrics are registered.
-	Registerer prometheus.Registerer
 	// Logger receives the node's logs. If it is nil, nothing is logged, except that warnings about a
 	// missing Secret or about busy default ports go to [slog.Default].
 	//
@@ -275,7 +271,6 @@ func (c *Config) internal() node.Config {
 		Leases:           c.Leases,
 		NoCallerLimits:   c.NoCallerLimits,
 		Region:           (*node.Region)(c.Region),
-		Registerer:       c.Registerer,
 		Logger:           c.Logger,
 		LogRefusals:      c.LogRefusals,
 		LogClients:       c.LogClients,

@@ -5,7 +5,6 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"go.opentelemetry.io/otel/trace/noop"
 )
 
@@ -23,10 +22,8 @@ func someValue(t *testing.T, of reflect.Type) reflect.Value {
 	case reflect.Func:
 		return reflect.MakeFunc(of, nil)
 	case reflect.Interface:
-		for _, value := range []any{prometheus.NewRegistry(), noop.Tracer{}} {
-			if reflect.TypeOf(value).Implements(of) {
-				return reflect.ValueOf(value)
-			}
+		if tracer := reflect.ValueOf(noop.Tracer{}); tracer.Type().Implements(of) {
+			return tracer
 		}
 		t.Fatalf("the test has no value of the type %v", of)
 	}

@@ -22,6 +22,7 @@
 //     identification and denial responses.
 //   - front/grpclimit has gRPC interceptors.
 //   - admin serves the dashboard and the admin API.
+//   - promlimit adds the metrics to a Prometheus registry.
 //   - ringlimittest has a limiter for tests.
 //
 // See docs/reference/go.md for an example of each.

@@ -10,9 +10,6 @@ import (
 	"log/slog"
 	"net/http"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
-
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
@@ -20,6 +17,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 )
 
 // A Token is a bearer token with a role and a name.
@@ -48,9 +46,9 @@ type Config struct {
 	Token []byte
 	// Tokens are more bearer tokens, each with a role and a name. A token without a role may do nothing.
 	Tokens []Token
-	// Gatherer provides the data for /metrics. Set it to the registry that is the node's Registerer.
-	// The default is Prometheus's default gatherer.
-	Gatherer prometheus.Gatherer
+	// Gatherer adds the program's own metrics to the node's at /metrics. An example is prometheus.DefaultGatherer.
+	// If it has the node's metrics too, they appear once, with the labels that it gives them.
+	Gatherer ringlimit.Gatherer
 	// Identity and IgnorePathCase must match the node's settings, so that commands explain rules the
 	// way the node applies them.
 	Identity       *httpfront.Identity
@@ -63,14 +61,15 @@ type Config struct {
 // of its server.
 func Handler(n *ringlimit.Node, cfg Config) http.Handler {
 	running := (*node.Handle)(n).Node()
-	if cfg.Gatherer == nil {
-		cfg.Gatherer = prometheus.DefaultGatherer
+	metrics := meter.Handler(running.Registry())
+	if cfg.Gatherer != nil {
+		metrics = meter.Handler(cfg.Gatherer, running.Registry())
 	}
 	if cfg.Identity == nil {
 		cfg.Identity, _ = httpfront.NewIdentity(httpfront.IdentityConfig{}) // the default is valid
 	}
 	cfg.Logger = logqueue.WrapUnflushed(cfg.Logger)
-	api := adminfront.Config{Metrics: promhttp.HandlerFor(cfg.Gatherer, promhttp.HandlerOpts{}), IgnorePathCase: cfg.IgnorePathCase}
+	api := adminfront.Config{Metrics: metrics, IgnorePathCase: cfg.IgnorePathCase}
 	editor := admin.NewEditor(func() (*node.Node, error) { return running, nil }, cfg.Logger, cfg.Logger)
 	if len(cfg.Token) > 0 {
 		api.Token = cfg.Token

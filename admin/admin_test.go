@@ -9,16 +9,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/admin"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-func start(metrics prometheus.Registerer) *node.Node {
-	node, err := node.Start(context.Background(), node.Config{Name: "gateway-1", Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Registerer: metrics})
+func start() *node.Node {
+	node, err := node.Start(context.Background(), node.Config{Name: "gateway-1", Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0"})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -28,7 +26,7 @@ func start(metrics prometheus.Registerer) *node.Node {
 const oneRule = `{"name":"all","algorithm":"token_bucket","limit":500,"window_s":60}`
 
 func ExampleHandler() {
-	node := start(nil)
+	node := start()
 	defer node.Leave(context.Background())
 	server := httptest.NewServer(admin.Handler((*ringlimit.Node)(node.Handle()), admin.Config{}))
 	defer server.Close()
@@ -46,14 +44,13 @@ func ExampleHandler() {
 }
 
 func TestWhoIsAnswered(t *testing.T) {
-	metrics := prometheus.NewRegistry()
-	node := start(metrics)
+	node := start()
 	defer node.Leave(context.Background())
 	for _, path := range []string{"/", "/v1/limits"} {
 		r, w := httptest.NewRequest("GET", "http://localhost"+path, nil), httptest.NewRecorder()
 		r.RemoteAddr = "127.0.0.1:1"
 		r.Header.Set("X-Forwarded-For", "192.0.2.1")
-		admin.Handler((*ringlimit.Node)(node.Handle()), admin.Config{Gatherer: metrics}).ServeHTTP(w, r)
+		admin.Handler((*ringlimit.Node)(node.Handle()), admin.Config{}).ServeHTTP(w, r)
 		if w.Code != http.StatusForbidden || !strings.Contains(w.Body.String(), "admin.Config.Token") {
 			t.Errorf("%s through a proxy: %d %.200s", path, w.Code, w.Body)
 		}
@@ -84,7 +81,7 @@ func TestWhoIsAnswered(t *testing.T) {
 		if test.shown != "" {
 			r.Header.Set("Authorization", "Bearer "+test.shown)
 		}
-		admin.Handler((*ringlimit.Node)(node.Handle()), admin.Config{Token: []byte(test.token), Gatherer: metrics}).ServeHTTP(w, r)
+		admin.Handler((*ringlimit.Node)(node.Handle()), admin.Config{Token: []byte(test.token)}).ServeHTTP(w, r)
 		if w.Code != test.status || !strings.Contains(w.Body.String(), test.body) {
 			t.Errorf("%+v: %d %.200s", test, w.Code, w.Body)
 		}

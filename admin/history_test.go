@@ -18,7 +18,7 @@ import (
 )
 
 func TestHistoryNamesTheTokenOfEachChange(t *testing.T) {
-	node := start(nil)
+	node := start()
 	defer node.Leave(context.Background())
 	h := admin.Handler((*ringlimit.Node)(node.Handle()), admin.Config{Tokens: []admin.Token{
 		{Secret: []byte("token-of-fay"), Role: admin.RoleFull, Name: "fay"},

@@ -13,7 +13,7 @@ import (
 
 // Each request has the Content-Type of one common client, and [] for an empty map, as PHP writes it.
 func TestOrdinaryVariationsOfJSON(t *testing.T) {
-	node := start(nil)
+	node := start()
 	defer node.Leave(context.Background())
 	const token = "0123456789abcdef"
 	h := admin.Handler((*ringlimit.Node)(node.Handle()), admin.Config{Token: []byte(token)})

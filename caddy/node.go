@@ -12,15 +12,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
-
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/limit"
@@ -36,7 +34,7 @@ type pooledNode struct {
 	started     chan struct{} // closed when the start has ended
 	markStarted func()
 	running     *node.Node // nil if it has failed
-	metrics     *prometheus.Registry
+	metrics     *meter.Registry
 
 	inputs       atomic.Pointer[nodeconfig.Inputs] // from the current configuration
 	stopWatching func()                            // stops watching the credentials in inputs
@@ -47,7 +45,7 @@ type pooledNode struct {
 
 func newNode(s Settings, hasSecret bool) *pooledNode {
 	started := make(chan struct{})
-	return &pooledNode{settings: s, hasSecret: hasSecret, started: started, markStarted: sync.OnceFunc(func() { close(started) }), metrics: prometheus.NewRegistry()}
+	return &pooledNode{settings: s, hasSecret: hasSecret, started: started, markStarted: sync.OnceFunc(func() { close(started) }), metrics: meter.NewRegistry()}
 }
 
 // run starts the node, or gives the running node the rules and credentials of another configuration.
@@ -118,7 +116,7 @@ func (n *pooledNode) config(in *nodeconfig.Inputs) node.Config {
 	cfg := in.Config()
 	cfg.JoinTimeout = joinTimeout
 	cfg.Memory = n.settings.Memory // if it is not set, the default of an embedded node applies, and not the server's
-	cfg.Registerer = n.metrics
+	cfg.Registry = n.metrics
 	if cfg.PeerCertificates != nil {
 		peers := *cfg.PeerCertificates
 		peers.Current = func() (*tls.Certificate, *x509.CertPool) { return n.inputs.Load().Credentials.Peers.Current() }
@@ -137,21 +135,19 @@ func (n *pooledNode) useCredentials(in *nodeconfig.Inputs) {
 	n.inputs.Store(in)
 	n.setAdminAPI(in)
 	metrics := in.Credentials.Metrics()
-	n.metrics.MustRegister(metrics...)
+	n.metrics.Register(metrics...)
 	ctx, cancel := context.WithCancel(context.Background())
 	var watching sync.WaitGroup
 	watching.Go(func() { in.Credentials.Watch(ctx) })
 	n.stopWatching = func() {
 		cancel()
 		watching.Wait()
-		for _, metric := range metrics {
-			n.metrics.Unregister(metric)
-		}
+		n.metrics.Unregister(metrics...)
 	}
 }
 
 func (n *pooledNode) setAdminAPI(in *nodeconfig.Inputs) {
-	cfg := adminfront.Config{Metrics: promhttp.HandlerFor(n.metrics, promhttp.HandlerOpts{}), IgnorePathCase: in.Settings.IgnorePathCase}
+	cfg := adminfront.Config{Metrics: meter.Handler(n.metrics), IgnorePathCase: in.Settings.IgnorePathCase}
 	if in.Settings.AdminTokenFile != "" { // without tokens, validation allows only a loopback address
 		cfg.NamedTokens = in.Credentials.AdminTokens
 		cfg.Private = true

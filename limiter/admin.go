@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 
+	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
@@ -20,13 +21,16 @@ import (
 //
 // Unless RINGLIMIT_ADMIN_TOKEN_FILE is set, the handler answers only callers on this machine.
 // If it is set, every caller needs a token, except for /metrics and the dashboard's static files.
-// /metrics includes the program's own metrics in Prometheus's default registry.
+//
+// To add the program's own metrics to /metrics, pass their registry:
+//
+//	rl.Admin(prometheus.DefaultGatherer)
 //
 // With a separate cluster, the handler serves only /metrics. It answers other requests with status 501 and the
 // address of the servers' dashboard. If the Limiter comes from [New], it answers all requests with status 501.
-func (l *Limiter) Admin() http.Handler {
+func (l *Limiter) Admin(own ...ringlimit.Gatherer) http.Handler {
 	if l.servers != nil {
-		return l.servers.admin()
+		return l.servers.admin(l.metricsHandler(own))
 	}
 	e := l.embedded
 	if e == nil {
@@ -35,8 +39,7 @@ func (l *Limiter) Admin() http.Handler {
 		})
 	}
 	s := e.inputs.Settings
-	metrics := withDefaultRegistry(e.metrics)
-	cfg := adminfront.Config{Metrics: metricsHandler(metrics), IgnorePathCase: s.IgnorePathCase}
+	cfg := adminfront.Config{Metrics: l.metricsHandler(own), IgnorePathCase: s.IgnorePathCase}
 	if s.AdminTokenFile != "" {
 		cfg.NamedTokens = e.inputs.Credentials.AdminTokens
 	}

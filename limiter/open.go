@@ -12,8 +12,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
@@ -21,6 +19,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/files/watch"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/membership"
@@ -110,7 +109,6 @@ type embeddedNode struct {
 	instance node.Instance
 	inputs   *nodeconfig.Inputs
 	identity *httpfront.Identity
-	metrics  *prometheus.Registry
 	editor   *admin.Editor
 
 	stopWatching context.CancelFunc
@@ -133,12 +131,11 @@ func startNode(ctx context.Context, s *settings.Settings, mayUseFreePorts bool, 
 	if err != nil {
 		return nil, err
 	}
-	e := &embeddedNode{inputs: inputs, identity: identity, metrics: prometheus.NewRegistry()}
-	e.metrics.MustRegister(inputs.Metrics()...)
+	e := &embeddedNode{inputs: inputs, identity: identity}
 
 	cfg := inputs.Config()
 	cfg.Identity = identity
-	cfg.Registerer = e.metrics
+	cfg.Registry = meter.NewRegistry(inputs.Metrics()...)
 	cfg.LimitsInCode = true
 	if !s.IsGiven("memory") {
 		cfg.Memory = 0 // the default of an embedded node, and not the server's

@@ -8,9 +8,11 @@ import (
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
+	"github.com/ringlimit/ringlimit/promlimit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 )
 
@@ -64,9 +66,10 @@ func TestOnlyARefusalMakesANewInstanceUnready(t *testing.T) {
 
 func TestMetricsCanBeInTheDefaultRegistryToo(t *testing.T) {
 	rl := mustOpen(t)
-	prometheus.MustRegister(rl.Metrics())
-	defer prometheus.Unregister(rl.Metrics())
-	for name, handler := range map[string]http.Handler{"the service": metricsHandler(prometheus.DefaultGatherer), "Admin": rl.Admin()} {
+	collector := promlimit.Collector(rl.Metrics())
+	prometheus.MustRegister(collector)
+	defer prometheus.Unregister(collector)
+	for name, handler := range map[string]http.Handler{"the service": promhttp.Handler(), "Admin": rl.Admin(prometheus.DefaultGatherer)} {
 		body := getLocally(t, handler, "/metrics").Body.String()
 		expect(t, name, strings.Count(body, "\nringlimit_members 1\n"), 1)
 		expect(t, name, strings.Count(body, "\ngo_goroutines "), 1)

@@ -10,11 +10,10 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/files/watch"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/remote"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -31,7 +30,7 @@ const outageMemory = 16 << 20
 type separateCluster struct {
 	checker  *remote.Checker
 	settings *settings.Settings
-	metrics  *prometheus.Registry
+	metrics  *meter.Registry
 
 	stopWatching context.CancelFunc
 	watching     sync.WaitGroup
@@ -54,8 +53,7 @@ func connect(s *settings.Settings, o *options) (*separateCluster, error) {
 	if s.IsGiven("memory") {
 		cfg.Memory = int64(s.Memory)
 	}
-	c := &separateCluster{settings: s, metrics: prometheus.NewRegistry(), stopWatching: func() {}}
-	c.metrics.MustRegister(cfg.Metrics.Collectors()...)
+	c := &separateCluster{settings: s, metrics: meter.NewRegistry(cfg.Metrics.All()...), stopWatching: func() {}}
 	if s.Rules != "" {
 		cfg.Rules, err = c.watchRules(o.logger)
 		if err != nil {
@@ -143,11 +141,10 @@ func (c *separateCluster) refusal(ctx context.Context, declared *limit.CallerLim
 }
 
 // admin serves the metrics to the same callers as an embedded node does, and says where everything else is.
-func (c *separateCluster) admin() http.Handler {
+func (c *separateCluster) admin(serveMetrics http.Handler) http.Handler {
 	host, _, _ := net.SplitHostPort(c.settings.Servers.Addresses[0])
 	elsewhere := "this instance uses a separate cluster; the dashboard and the admin API are on the admin port of each server, by default http://" +
 		net.JoinHostPort(cmp.Or(host, "localhost"), "7704") + "/"
-	serveMetrics := metricsHandler(withDefaultRegistry(c.metrics))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		caller, _, _ := net.SplitHostPort(r.RemoteAddr)
 		maySeeMetrics := c.settings.AdminTokenFile != "" || caller == "127.0.0.1" || caller == "::1"

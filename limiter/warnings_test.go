@@ -33,13 +33,6 @@ func warnings(t *testing.T, use func(rl *Limiter)) (log string) {
 	return log
 }
 
-func TestWrappingTheDefaultMuxWarns(t *testing.T) {
-	for mux, want := range map[*http.ServeMux]int{http.DefaultServeMux: 1, http.NewServeMux(): 0} {
-		log := warnings(t, func(rl *Limiter) { rl.Limit("ip", 1, time.Hour)(mux) })
-		expect(t, "warnings", strings.Count(log, "/debug/vars"), want)
-	}
-}
-
 func TestCountingARequestTwiceWarnsOnce(t *testing.T) {
 	allow := func(rl *Limiter, name string) http.Handler {
 		p := rl.Policy(name, 50, time.Hour)

@@ -38,10 +38,6 @@ import (
 func Middleware(cfg Config) func(next http.Handler) http.Handler {
 	l := NewLimiter(cfg)
 	return func(next http.Handler) http.Handler {
-		if next == http.Handler(http.DefaultServeMux) {
-			l.gate.Logger.Warn("the middleware wraps http.DefaultServeMux, where imported packages register routes such as " +
-				"/debug/vars, which shows the command line; serve your routes from http.NewServeMux() instead")
-		}
 		return http.HandlerFunc(limitedHandler{l, next}.serve)
 	}
 }

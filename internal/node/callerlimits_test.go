@@ -8,10 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/front/httpapi"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
@@ -19,14 +18,14 @@ import (
 )
 
 // callerCluster starts three nodes whose rules deny everything. The registry has the metrics of the first node.
-func callerCluster(t *testing.T) ([]*Node, *prometheus.Registry) {
-	m, registry := newMemory(), prometheus.NewRegistry()
+func callerCluster(t *testing.T) ([]*Node, *meter.Registry) {
+	m, registry := newMemory(), meter.NewRegistry()
 	set := rulestest.MustNew(rules.Tier("default", rules.PerMinute("none", 0)))
 	var nodes []*Node
 	for i := range 3 {
 		cfg := m.config(t, i, set)
 		if i == 0 {
-			cfg.Registerer = registry
+			cfg.Registry = registry
 		}
 		nodes = append(nodes, start(t, cfg))
 	}

@@ -252,7 +252,7 @@ func TestCheckAllWithASilentOwner(t *testing.T) {
 				t.Errorf("%d was answered after %v", i, r.after)
 			}
 		}
-		if n := valuesOf(t, registryOf(nodes[0]))["ringlimit_forward_errors_total timeout"]; n != 10 {
+		if n := valuesOf(t, nodes[0].Registry())["ringlimit_forward_errors_total timeout"]; n != 10 {
 			t.Errorf("the metric counts %v timeouts, want 10", n)
 		}
 	})

@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	answers "github.com/ringlimit/ringlimit/internal/transport/batch"
@@ -179,7 +179,7 @@ tiers:
 		if admitted["default"] != 6 || admitted["allow"] != 8 || admitted["deny"] != 0 {
 			t.Errorf("admitted %v, want 6 (the limit), 8 and 0", admitted)
 		}
-		if n := valuesOf(t, registryOf(nodes[0]))["ringlimit_forward_errors_total timeout"]; n != 24 {
+		if n := valuesOf(t, nodes[0].Registry())["ringlimit_forward_errors_total timeout"]; n != 24 {
 			t.Errorf("the metric counts %v timeouts, want 24", n)
 		}
 	})
@@ -288,10 +288,10 @@ func samePlaces(t *testing.T, a, b *Node) bool {
 func TestMetricsComeAndGoWithTheNode(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
-		registry := prometheus.NewPedanticRegistry()
+		registry := meter.NewRegistry()
 		for range 2 {
 			cfg := newMemoryWithRing(ring.Defaults()).config(t, 0, parseRules(t, eachAlgorithm))
-			cfg.Registerer = registry
+			cfg.Registry = registry
 			n := start(t, cfg)
 			for range 101 {
 				check(t, n, limit.Request{Key: "k"})

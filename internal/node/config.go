@@ -7,13 +7,13 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/buildinfo"
 	"github.com/ringlimit/ringlimit/internal/node/budget"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/transport/dial"
 	"github.com/ringlimit/ringlimit/internal/transport/joinname"
@@ -57,7 +57,7 @@ type Config struct {
 	Leases           bool
 	NoCallerLimits   bool
 	Region           *Region
-	Registerer       prometheus.Registerer
+	Registry         *meter.Registry // gets the node's metrics while it runs; nil for a new one
 	Logger           *slog.Logger
 	LogRefusals      bool
 	LogClients       bool
@@ -135,6 +135,9 @@ func (c *Config) setLookupDefaults() {
 }
 
 func (c *Config) setDefaults() {
+	if c.Registry == nil {
+		c.Registry = meter.NewRegistry()
+	}
 	c.setLookupDefaults()
 	if c.NoPorts {
 		c.Join, c.Expect, c.Forwarder = nil, 0, false

@@ -6,13 +6,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 )
 
-// After a failed start, a second start needs the same ports and the same registerer. The bubble fails
+// After a failed start, a second start needs the same ports and the same registry. The bubble fails
 // the test if a goroutine remains.
 func TestFailedStartClosesWhatItOpened(t *testing.T) {
 	for field, spoil := range map[string]func(*Config){
@@ -24,7 +23,7 @@ func TestFailedStartClosesWhatItOpened(t *testing.T) {
 		t.Run(field, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
 				cfg := newPlanet(t).config(0, nil)
-				cfg.Registerer = prometheus.NewPedanticRegistry()
+				cfg.Registry = meter.NewRegistry()
 				spoiled := cfg
 				spoil(&spoiled)
 				_, err := launch(t.Context(), spoiled)
@@ -40,7 +39,7 @@ func TestFailedStartClosesWhatItOpened(t *testing.T) {
 func TestCanceledStartClosesWhatItOpened(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		cfg := newPlanet(t).config(0, nil)
-		cfg.Registerer = prometheus.NewPedanticRegistry()
+		cfg.Registry = meter.NewRegistry()
 		waiting := cfg
 		waiting.Expect = 3
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)

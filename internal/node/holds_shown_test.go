@@ -8,8 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
@@ -20,8 +18,7 @@ func holdMetrics(t *testing.T, nodes ...*Node) map[string]float64 {
 	t.Helper()
 	sums := map[string]float64{}
 	for _, n := range nodes {
-		registry := prometheus.NewPedanticRegistry()
-		registry.MustRegister(n.metrics.Collectors()...)
+		registry := n.Registry()
 		families, err := registry.Gather()
 		if err != nil {
 			t.Fatal(err)

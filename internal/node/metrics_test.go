@@ -7,48 +7,33 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/ringlimit/ringlimit/internal/node/budget"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership/gossip"
 )
 
-// scraper is a registerer that is scraped all the time.
-type scraper struct{ *prometheus.Registry }
-
-func (s scraper) Register(c prometheus.Collector) error {
-	values := make(chan prometheus.Metric, 1000)
-	c.Collect(values)
-	return s.Registry.Register(c)
-}
-
-// A scrape while the node starts gets figures.
+// A scrape while the node starts gets figures, and a node that has stopped leaves no metrics behind.
 func TestScrapeDuringStart(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
-		cfg := newMemory().config(t, 0, parseRules(t, eachAlgorithm))
-		cfg.Registerer = scraper{prometheus.NewPedanticRegistry()}
+		m, registry := newMemory(), meter.NewRegistry()
+		cfg := m.config(t, 0, parseRules(t, eachAlgorithm))
+		cfg.Registry = registry
+		tune, scraped := cfg.TuneGossip, false
+		cfg.TuneGossip = func(g *gossip.Config) { // the first step after the metrics are registered
+			_, scraped = valuesOf(t, registry)["ringlimit_members"]
+			tune(g)
+		}
 		stop(t, start(t, cfg))
-	})
-}
-
-// A registerer that another node uses is an error, and nothing stays behind.
-func TestRegistererOfAnother(t *testing.T) {
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		m, registry := newMemory(), prometheus.NewPedanticRegistry()
-		configs := []Config{m.config(t, 0, nil), m.config(t, 1, nil)}
-		for i := range configs {
-			configs[i].Registerer = registry
+		if !scraped {
+			t.Error("there were no metrics during the start")
 		}
-		n := start(t, configs[0])
-		if _, err := launch(t.Context(), configs[1]); err == nil {
-			t.Error("started")
+		if left := valuesOf(t, registry); len(left) > 0 {
+			t.Errorf("after the stop: %v", left)
 		}
-		stop(t, n)
-		stop(t, start(t, configs[1]))
 	})
 }
 
@@ -58,8 +43,8 @@ func TestChecksThatWaitAreTimed(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m, set := newMemory(), parseRules(t, handoverRules)
-		cfg, registry := m.config(t, 0, set), prometheus.NewPedanticRegistry()
-		cfg.Registerer = registry
+		cfg, registry := m.config(t, 0, set), meter.NewRegistry()
+		cfg.Registry = registry
 		a, b := start(t, cfg), start(t, m.config(t, 1, set))
 		settle(t, a, b)
 		time.Sleep(2 * time.Second) // the copies are complete
@@ -97,8 +82,8 @@ func TestChecksAreCountedByRule(t *testing.T) {
 		for i := range 100 {
 			fmt.Fprintf(&text, "  cust_%d: {rules: [{name: own, algorithm: token_bucket, limit: %d, window: 1h}]}\n", i, 10+i)
 		}
-		cfg, registry := newMemory().config(t, 0, parseRules(t, "tiers:\n"+text.String())), prometheus.NewPedanticRegistry()
-		cfg.Registerer = registry
+		cfg, registry := newMemory().config(t, 0, parseRules(t, "tiers:\n"+text.String())), meter.NewRegistry()
+		cfg.Registry = registry
 		n := start(t, cfg)
 		time.Sleep(time.Second)
 		if got := countedOf(t, registry); len(got) != 0 {
@@ -136,8 +121,8 @@ func TestSeriesBeginAtZero(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		set := parseRules(t, "tiers: {default: [{name: all, algorithm: token_bucket, limit: 1, window: 1h}, {name: plan, by: [attribute plan], on_missing: deny, algorithm: token_bucket, limit: 1, window: 1h}, {name: trial, by: [route], shadow: true, algorithm: token_bucket, limit: 1, window: 1h}]}")
-		cfg, registry := newMemory().config(t, 0, set), prometheus.NewPedanticRegistry()
-		cfg.Registerer = registry
+		cfg, registry := newMemory().config(t, 0, set), meter.NewRegistry()
+		cfg.Registry = registry
 		n := start(t, cfg)
 		time.Sleep(time.Second)
 		checks := checksTotal(t, registry)
@@ -171,7 +156,7 @@ func TestSeriesBeginAtZero(t *testing.T) {
 }
 
 // countedOf is checksTotal without the series that are 0.
-func countedOf(t *testing.T, g prometheus.Gatherer) map[string]float64 {
+func countedOf(t *testing.T, g meter.Gatherer) map[string]float64 {
 	t.Helper()
 	all := checksTotal(t, g)
 	maps.DeleteFunc(all, func(_ string, value float64) bool { return value == 0 })
@@ -179,7 +164,7 @@ func countedOf(t *testing.T, g prometheus.Gatherer) map[string]float64 {
 }
 
 // valuesOf is all counters and gauges by "name value-of-the-label".
-func valuesOf(t *testing.T, g prometheus.Gatherer) map[string]float64 {
+func valuesOf(t *testing.T, g meter.Gatherer) map[string]float64 {
 	t.Helper()
 	families, err := g.Gather()
 	if err != nil {
@@ -199,7 +184,7 @@ func valuesOf(t *testing.T, g prometheus.Gatherer) map[string]float64 {
 }
 
 // checksTotal is ringlimit_checks_total by "rule verdict source".
-func checksTotal(t *testing.T, g prometheus.Gatherer) map[string]float64 {
+func checksTotal(t *testing.T, g meter.Gatherer) map[string]float64 {
 	t.Helper()
 	families, err := g.Gather()
 	if err != nil {
@@ -217,21 +202,14 @@ func checksTotal(t *testing.T, g prometheus.Gatherer) map[string]float64 {
 	return all
 }
 
-// registryOf has the metrics of a node that was given no registerer.
-func registryOf(n *Node) *prometheus.Registry {
-	registry := prometheus.NewPedanticRegistry()
-	registry.MustRegister(n.metrics.Collectors()...)
-	return registry
-}
-
 // checksOf is checksTotal of one node.
 func checksOf(t *testing.T, n *Node) map[string]float64 {
 	t.Helper()
-	return checksTotal(t, registryOf(n))
+	return checksTotal(t, n.Registry())
 }
 
 // timings is how many checks there are in the histogram.
-func timings(t *testing.T, g prometheus.Gatherer) uint64 {
+func timings(t *testing.T, g meter.Gatherer) uint64 {
 	t.Helper()
 	families, err := g.Gather()
 	if err != nil {

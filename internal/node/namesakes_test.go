@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -46,7 +46,7 @@ func TestTwoProcessesUnderOneName(t *testing.T) {
 				ask(40, nodes...)
 				cfg := m.config(t, 5, set)
 				cfg.Name, cfg.Boot = earlier.Name(), newBootID()+1
-				cfg.Registerer = prometheus.NewPedanticRegistry()
+				cfg.Registry = meter.NewRegistry()
 				began := time.Now()
 				later := start(t, cfg)
 				all := append(nodes, later)
@@ -70,7 +70,7 @@ func TestTwoProcessesUnderOneName(t *testing.T) {
 # TYPE ringlimit_namesakes gauge
 ringlimit_namesakes{gossip=%q,http="",id=%q,peer=%q} 1
 `, earlier.GossipAddr(), earlier.Name(), earlier.PeerAddr())
-				if err := testutil.GatherAndCompare(cfg.Registerer.(prometheus.Gatherer), strings.NewReader(want), "ringlimit_namesakes"); err != nil {
+				if err := testutil.GatherAndCompare(cfg.Registry, strings.NewReader(want), "ringlimit_namesakes"); err != nil {
 					t.Error(err)
 				}
 				ask(40, all...)

@@ -4,15 +4,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 
 func TestMetricsShowTheProblemsOfTheStatus(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
-		m, registry := newMemory(), prometheus.NewPedanticRegistry()
+		m, registry := newMemory(), meter.NewRegistry()
 		expect := func(name string, want float64) {
 			t.Helper()
 			got, exists := valuesOf(t, registry)[name]
@@ -22,7 +21,7 @@ func TestMetricsShowTheProblemsOfTheStatus(t *testing.T) {
 		}
 
 		cfg := m.config(t, 0, nil)
-		cfg.Registerer = registry
+		cfg.Registry = registry
 		withoutRules := start(t, cfg)
 		expect("ringlimit_limits_configured", 0)
 		expect("ringlimit_waiting", 0)
@@ -30,7 +29,7 @@ func TestMetricsShowTheProblemsOfTheStatus(t *testing.T) {
 		stop(t, withoutRules)
 
 		cfg = m.config(t, 0, parseRules(t, eachAlgorithm))
-		cfg.Registerer, cfg.Expect = registry, 3
+		cfg.Registry, cfg.Expect = registry, 3
 		alone := start(t, cfg)
 		defer stop(t, alone)
 		time.Sleep(time.Minute)

@@ -75,7 +75,7 @@ func TestEveryNodeAllowsAClientAfterAReset(t *testing.T) {
 				}
 			}
 		}
-		if got := valuesOf(t, registryOf(nodes[3]))["ringlimit_resets_total done"]; got != 4 {
+		if got := valuesOf(t, nodes[3].Registry())["ringlimit_resets_total done"]; got != 4 {
 			t.Errorf("the metric counts %v resets, want 4", got)
 		}
 		if log.count("a client was reset") != 4 || log.count("sk-alice") > 0 {

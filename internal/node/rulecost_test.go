@@ -8,8 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -71,13 +70,13 @@ func changeEachKind(t *testing.T, n *Node, round int) {
 // costOfChanges has two of three nodes take changes at the same time, beside checks, scrapes and status.
 func costOfChanges(t *testing.T, clients int) (spent cost) {
 	bubble.Test(t, func(t *testing.T) {
-		m, set, registry := newMemory(), manyClients(t, clients), prometheus.NewRegistry()
+		m, set, registry := newMemory(), manyClients(t, clients), meter.NewRegistry()
 		var nodes []*Node
 		for i := range 3 {
 			cfg := m.config(t, i, set)
 			cfg.Names = rules.HashedNames
 			if i == 0 {
-				cfg.Registerer = registry
+				cfg.Registry = registry
 			}
 			if i < 2 {
 				cfg.DataDir = t.TempDir()

@@ -5,10 +5,9 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 
@@ -16,8 +15,8 @@ import (
 func TestUnidentifiedIsCounted(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
-		cfg, registry := newMemory().config(t, 0, nil), prometheus.NewPedanticRegistry()
-		cfg.Registerer = registry
+		cfg, registry := newMemory().config(t, 0, nil), meter.NewRegistry()
+		cfg.Registry = registry
 		identity, err := httpfront.NewIdentity(httpfront.IdentityConfig{Key: []string{"header:X-API-Key"}})
 		if err != nil {
 			t.Fatal(err)
@@ -38,7 +37,7 @@ func TestUnidentifiedIsCounted(t *testing.T) {
 	})
 }
 
-func unidentified(t *testing.T, g prometheus.Gatherer) map[string]float64 {
+func unidentified(t *testing.T, g meter.Gatherer) map[string]float64 {
 	t.Helper()
 	families, err := g.Gather()
 	if err != nil {

@@ -6,9 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
@@ -17,8 +16,7 @@ import (
 // expectResults compares the series of ringlimit_remote_checks_total.
 func expectResults(t *testing.T, m *metrics.Remote, answered, unanswered, rejected float64) {
 	t.Helper()
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(m.Collectors()...)
+	registry := meter.NewRegistry(m.All()...)
 	families, err := registry.Gather()
 	if err != nil {
 		t.Fatal(err)

@@ -12,24 +12,23 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/httpapi"
-	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 )
 
-// newRegistry returns the metrics registry of one node, because a process may have several nodes.
-func newRegistry(in *nodeconfig.Inputs) *prometheus.Registry {
+// newRegistry returns a registry with the metrics of the process. It is not the default registry, because a process
+// may have several servers.
+func newRegistry() *prometheus.Registry {
 	r := prometheus.NewRegistry()
 	r.MustRegister(
 		collectors.NewBuildInfoCollector(),
 		collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 	)
-	r.MustRegister(in.Metrics()...)
 	return r
 }
 
 func (s *Server) adminHandler() http.Handler {
 	cfg := adminfront.Config{
-		Metrics:        promhttp.HandlerFor(s.registry, promhttp.HandlerOpts{Registry: s.registry}),
+		Metrics:        promhttp.HandlerFor(prometheus.Gatherers{s.registry, s.metrics}, promhttp.HandlerOpts{Registry: s.registry}),
 		Names:          s.settings.AdminNames,
 		Private:        s.settings.AdminRequireToken || !address.Loopback(s.settings.Admin),
 		IgnorePathCase: s.settings.IgnorePathCase,

@@ -5,12 +5,11 @@ import (
 	"errors"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
@@ -99,15 +98,13 @@ func (p *NodeProxy) admitEnvoy(ctx context.Context, descriptors int) (done func(
 // Queued returns how many requests have had to wait for a CPU since the server was created.
 func (s *Server) Queued() uint64 { return s.node.queue.Stats().Queued }
 
-func queueMetrics(q checkQueue) []prometheus.Collector {
-	return []prometheus.Collector{
-		prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name: "ringlimit_overload_queued_total",
-			Help: "Requests that waited in the admission queue because the node's CPUs were busy. A batch counts as one request.",
-		}, func() float64 { return float64(q.Stats().Queued) }),
-		prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name: "ringlimit_overload_rejected_total",
-			Help: "Requests that were shed because the admission queue was full, they waited in it for too long, or their callers gave up.",
-		}, func() float64 { return float64(q.Stats().Rejected) }),
+func queueMetrics(q checkQueue) []*meter.Metric {
+	return []*meter.Metric{
+		meter.CounterFunc("ringlimit_overload_queued_total",
+			"Requests that waited in the admission queue because the node's CPUs were busy. A batch counts as one request.",
+			func() float64 { return float64(q.Stats().Queued) }),
+		meter.CounterFunc("ringlimit_overload_rejected_total",
+			"Requests that were shed because the admission queue was full, they waited in it for too long, or their callers gave up.",
+			func() float64 { return float64(q.Stats().Rejected) }),
 	}
 }

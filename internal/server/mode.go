@@ -15,6 +15,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/front/httpapi"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/transport/listen"
 	"github.com/ringlimit/ringlimit/membership"
@@ -40,7 +41,8 @@ type Parts struct {
 	Listeners *Listeners
 	Node      *NodeProxy
 	Editor    *admin.Editor
-	Registry  *prometheus.Registry
+	Registry  *prometheus.Registry // the metrics of the process, and those that the mode adds
+	Metrics   *meter.Registry      // ringlimit's own metrics
 
 	server *Server
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/files/watch"
 	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/internal/server/tracing"
@@ -67,7 +68,8 @@ type Server struct {
 	log      *slog.Logger
 	node     *NodeProxy
 	editor   *admin.Editor
-	registry *prometheus.Registry
+	registry *prometheus.Registry // the metrics of the process and of Envoy's service
+	metrics  *meter.Registry      // ringlimit's own metrics
 	mistakes *mistakeWatch
 
 	// requestsTimeout is how long a stop waits for open requests.
@@ -110,12 +112,13 @@ func New(s *settings.Settings, opts Options) (*Server, error) {
 		identity:        identity,
 		log:             inputs.Log,
 		node:            &NodeProxy{initial: inputs.Rules.WithoutSecretClients(), queue: admission.New()},
-		registry:        newRegistry(inputs),
+		registry:        newRegistry(),
+		metrics:         meter.NewRegistry(inputs.Metrics()...),
 		requestsTimeout: requestsTimeout,
 		started:         make(chan struct{}),
 	}
 	srv.mistakes = &mistakeWatch{node: srv.node, log: srv.log}
-	srv.registry.MustRegister(queueMetrics(srv.node.queue)...)
+	srv.metrics.Register(queueMetrics(srv.node.queue)...)
 	srv.markStarted = sync.OnceFunc(func() { close(srv.started) })
 	audit := cmp.Or(opts.AuditLog, opts.Log).With("node", inputs.Name)
 	srv.editor = admin.NewEditor(srv.node.get, srv.log, audit)
@@ -159,7 +162,7 @@ func (s *Server) open() (err error) {
 	if s.listeners.SPOE != nil {
 		s.services = append(s.services, s.newSPOE())
 	}
-	err = s.opts.Mode.Setup(&Parts{Inputs: s.inputs, Listeners: s.listeners, Node: s.node, Editor: s.editor, Registry: s.registry, server: s})
+	err = s.opts.Mode.Setup(&Parts{Inputs: s.inputs, Listeners: s.listeners, Node: s.node, Editor: s.editor, Registry: s.registry, Metrics: s.metrics, server: s})
 	if err != nil {
 		s.listeners.close()
 	}
@@ -211,7 +214,7 @@ func (s *Server) config() node.Config {
 	cfg.Lookup = s.opts.Lookup
 	cfg.Probe = s.opts.Probe
 	cfg.Identity = s.identity
-	cfg.Registerer = s.registry
+	cfg.Registry = s.metrics
 	cfg.Tracer = s.Tracer.ForNode()
 	return cfg
 }

@@ -1,8 +1,7 @@
 package metrics
 
 import (
-	"github.com/prometheus/client_golang/prometheus"
-
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -34,23 +33,20 @@ func (c *checks) Totals() map[string]status.Counts {
 }
 
 // nearLimit has a series for each rule that admits.
-type nearLimit struct{ checks *counterVec }
+func (c *checks) nearLimit() *meter.Metric {
+	return meter.Counters("ringlimit_near_limit_total",
+		"Allowed checks that left less than 20% of the limit.",
+		[]string{"rule"}, c.addNearLimit)
+}
 
-var nearLimitDesc = prometheus.NewDesc("ringlimit_near_limit_total",
-	"Allowed checks that left less than 20% of the limit.", []string{"rule"}, nil)
-
-// Describe implements prometheus.Collector.
-func (n nearLimit) Describe(to chan<- *prometheus.Desc) { to <- nearLimitDesc }
-
-// Collect implements prometheus.Collector.
-func (n nearLimit) Collect(to chan<- prometheus.Metric) {
+func (c *checks) addNearLimit(s *meter.Scrape) {
 	byRule := map[string]uint64{}
-	for labels := range *n.checks.expected.Load() {
+	for labels := range *c.series.expected.Load() {
 		if labels.verdict == "allowed" {
 			byRule[labels.rule] = 0
 		}
 	}
-	for key, series := range n.checks.series.Range {
+	for key, series := range c.series.series.Range {
 		if labels := key.(checkLabels); labels.verdict == "allowed" {
 			for i := range stripes {
 				byRule[labels.rule] += series.(*counter).by[i].near.Load()
@@ -58,6 +54,6 @@ func (n nearLimit) Collect(to chan<- prometheus.Metric) {
 		}
 	}
 	for rule, near := range byRule {
-		to <- prometheus.MustNewConstMetric(nearLimitDesc, prometheus.CounterValue, float64(near), rule)
+		s.Add(float64(near), rule)
 	}
 }

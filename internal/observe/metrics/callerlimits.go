@@ -6,9 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -19,10 +18,6 @@ const (
 	// otherLimits is the label of all further limits.
 	otherLimits = "*"
 )
-
-var callerLimitsDesc = prometheus.NewDesc("ringlimit_caller_limit_checks_total",
-	"Number of checks of limits in code, by the limit's name. The verdict label is allowed, denied or shadow_denied (over a limit that is not enforced). The first 100 names that the node sees after its start have series of their own, and all further names share the label *.",
-	[]string{"limit", "verdict"}, nil)
 
 // limitCounts counts the checks of one limit by their verdicts.
 type limitCounts struct {
@@ -93,14 +88,16 @@ func (c *callerLimits) setTotals(totals map[string]status.Counts) {
 	}
 }
 
-// Describe implements prometheus.Collector.
-func (c *callerLimits) Describe(to chan<- *prometheus.Desc) { to <- callerLimitsDesc }
+func (c *callerLimits) metric() *meter.Metric {
+	return meter.Counters("ringlimit_caller_limit_checks_total",
+		"Number of checks of limits in code, by the limit's name. The verdict label is allowed, denied or shadow_denied (over a limit that is not enforced). The first 100 names that the node sees after its start have series of their own, and all further names share the label *.",
+		[]string{"limit", "verdict"}, c.addSeries)
+}
 
-// Collect implements prometheus.Collector.
-func (c *callerLimits) Collect(to chan<- prometheus.Metric) {
+func (c *callerLimits) addSeries(s *meter.Scrape) {
 	for name, counts := range c.current() {
 		for outcome, verdict := range verdictLabels {
-			to <- prometheus.MustNewConstMetric(callerLimitsDesc, prometheus.CounterValue, float64(counts.by[outcome].sum()), name, verdict)
+			s.Add(float64(counts.by[outcome].sum()), name, verdict)
 		}
 	}
 }

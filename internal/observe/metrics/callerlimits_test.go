@@ -6,9 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -23,7 +22,7 @@ func TestLimitsInCodeHaveABoundedNumberOfNames(t *testing.T) {
 	}
 	decide("sms", false)
 
-	got := seriesAboveZero(t, &c.callers)
+	got := seriesAboveZero(t, c.callers.metric())
 	if len(got) != maxLimitNames+2 || got["sms allowed"] != 1 || got["sms denied"] != 1 || got["* allowed"] != 2*maxLimitNames+1 {
 		t.Errorf("got %v", got)
 	}
@@ -37,10 +36,9 @@ func TestLimitsInCodeHaveABoundedNumberOfNames(t *testing.T) {
 }
 
 // seriesAboveZero returns the counts that are above zero, by the values of their labels.
-func seriesAboveZero(t *testing.T, c prometheus.Collector) map[string]float64 {
+func seriesAboveZero(t *testing.T, c *meter.Metric) map[string]float64 {
 	t.Helper()
-	registry := prometheus.NewPedanticRegistry()
-	registry.MustRegister(c)
+	registry := meter.NewRegistry(c)
 	families, err := registry.Gather()
 	if err != nil {
 		t.Fatal(err)
@@ -69,11 +67,11 @@ func TestADryRunInCodeIsCountedApartFromDenials(t *testing.T) {
 	}
 	for name, c := range map[string]*checks{"node": node, "remote": remote.checks} {
 		want := map[string]float64{"new shadow_denied": 2, "new denied": 1, "ip denied": 1}
-		if got := seriesAboveZero(t, &c.callers); !maps.Equal(got, want) {
+		if got := seriesAboveZero(t, c.callers.metric()); !maps.Equal(got, want) {
 			t.Errorf("%s: the series by name are %v, want %v", name, got, want)
 		}
 		want = map[string]float64{"(caller)/* fallback shadow_denied": 2, "(caller)/* fallback denied": 2}
-		if got := seriesAboveZero(t, c.series); !maps.Equal(got, want) {
+		if got := seriesAboveZero(t, c.series.Metric); !maps.Equal(got, want) {
 			t.Errorf("%s: the shared series are %v, want %v", name, got, want)
 		}
 	}

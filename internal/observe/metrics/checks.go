@@ -5,10 +5,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/verdicts"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -183,13 +182,12 @@ type ruleCount struct {
 	settled [sides]atomic.Pointer[counter]
 }
 
-// counterVec is a counter by labels, like prometheus.CounterVec. Every check is counted
-// here, by all cores at once. They would take the one word of a prometheus.Counter from
+// counterVec is a counter by labels. Every check is counted
+// here, by all cores at once. They would take the one word of a meter.Number from
 // each other; a counter of ours has a word for each stripe, and a caller keeps to its own
 // as far as there are enough.
 type counterVec struct {
-	desc   *prometheus.Desc
-	labels int      // how many of checkLabels it has
+	*meter.Metric
 	series sync.Map // of checkLabels to *counter
 	turn   atomic.Uint32
 
@@ -225,7 +223,8 @@ type paddedCount struct {
 }
 
 func newCounterVec(name, help string, labels ...string) *counterVec {
-	v := &counterVec{desc: prometheus.NewDesc(name, help, labels, nil), labels: len(labels)}
+	v := new(counterVec)
+	v.Metric = meter.Counters(name, help, labels, v.addSeries)
 	v.expected.Store(new(map[checkLabels]bool))
 	return v
 }
@@ -281,33 +280,29 @@ func (c *counter) sum() (sum uint64) {
 	return sum
 }
 
-// Describe implements prometheus.Collector.
-func (v *counterVec) Describe(to chan<- *prometheus.Desc) { to <- v.desc }
-
-// Collect implements prometheus.Collector. A stripe only grows, so what is counted
+// addSeries takes no lock. A stripe only grows, so what is counted
 // meanwhile is in this sum or in the next, and no sum is below the one before.
-func (v *counterVec) Collect(to chan<- prometheus.Metric) {
+func (v *counterVec) addSeries(s *meter.Scrape) {
 	expected := *v.expected.Load()
 	for labels := range expected {
 		if series, ok := v.series.Load(labels); ok {
-			to <- v.metric(labels, series.(*counter))
+			v.add(s, labels, series.(*counter))
 		} else {
-			to <- prometheus.MustNewConstMetric(v.desc, prometheus.CounterValue, 0, v.values(labels)...)
+			s.Add(0, v.values(labels)...)
 		}
 	}
 	v.series.Range(func(key, value any) bool {
 		if labels := key.(checkLabels); !expected[labels] {
-			to <- v.metric(labels, value.(*counter))
+			v.add(s, labels, value.(*counter))
 		}
 		return true
 	})
 }
 
-func (v *counterVec) metric(labels checkLabels, series *counter) prometheus.Metric {
-	return prometheus.MustNewConstMetricWithCreatedTimestamp(v.desc, prometheus.CounterValue,
-		float64(series.sum()), series.since, v.values(labels)...)
+func (v *counterVec) add(s *meter.Scrape, labels checkLabels, series *counter) {
+	s.AddSince(series.since, float64(series.sum()), v.values(labels)...)
 }
 
 func (v *counterVec) values(l checkLabels) []string {
-	return []string{l.rule, l.verdict, l.source}[:v.labels]
+	return []string{l.rule, l.verdict, l.source}[:len(v.Labels)]
 }

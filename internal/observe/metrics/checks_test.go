@@ -5,9 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -25,8 +24,7 @@ func named(t testing.TB, name string) *algorithm.Rule {
 // countsOf is the value of each series of checks by "rule verdict source".
 func countsOf(t *testing.T, c *checks) map[string]float64 {
 	t.Helper()
-	registry := prometheus.NewPedanticRegistry()
-	registry.MustRegister(c.series)
+	registry := meter.NewRegistry(c.series.Metric)
 	families, err := registry.Gather()
 	if err != nil {
 		t.Fatal(err)
@@ -78,9 +76,9 @@ func BenchmarkDecided(b *testing.B) {
 		}
 	})
 	b.Run("one counter", func(b *testing.B) {
-		bare := prometheus.NewCounter(prometheus.CounterOpts{Name: "bare"})
+		bare := meter.NewCounter("bare", "")
 		for b.Loop() {
-			bare.Inc()
+			bare.Add(1)
 		}
 	})
 }

@@ -1,10 +1,10 @@
 package metrics
 
 import (
+	"slices"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -43,23 +43,20 @@ type Reports interface {
 	Dropped() int64
 }
 
-func (n *Node) collectors() []prometheus.Collector {
-	gauge := func(name, help string, read func() float64) prometheus.Collector {
-		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, read)
-	}
-	return []prometheus.Collector{
-		newNamesakes(n.Namesakes),
-		newDiscoveryGauge(n.Discovery, "unlisted"),
-		newDiscoveryGauge(n.Discovery, "unreachable"),
-		rulesFile{n.RulesFile},
-		secrets{n.Members},
-		zones{n.Members},
-		region{n.Region},
-		network{n.Network},
-		prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name: "ringlimit_log_dropped_total",
-			Help: "Log lines that the node dropped because the log was too slow or could not be written.",
-		}, func() float64 { return float64(n.LogDropped()) }),
+func (n *Node) metrics() []*meter.Metric {
+	return slices.Concat(n.stateMetrics(), rulesFileMetrics(n.RulesFile), regionMetrics(n.Region), networkMetrics(n.Network))
+}
+
+func (n *Node) stateMetrics() []*meter.Metric {
+	gauge := meter.GaugeFunc
+	return []*meter.Metric{
+		n.namesakes(),
+		n.discovery(),
+		secretMembers(n.Members),
+		zoneMembers(n.Members),
+		meter.CounterFunc("ringlimit_log_dropped_total",
+			"Log lines that the node dropped because the log was too slow or could not be written.",
+			func() float64 { return float64(n.LogDropped()) }),
 		gauge("ringlimit_warnings", "Warnings that ringlimit status shows for this node, for example about a wrong setting or an outdated node.",
 			func() float64 { return float64(len(n.Warnings())) }),
 		gauge("ringlimit_waiting", "1 while this node has started but is not serving yet. To see why, run ringlimit status.",
@@ -88,10 +85,9 @@ func (n *Node) collectors() []prometheus.Collector {
 			func() float64 { return float64(n.Counters().MaxBytes) }),
 		gauge("ringlimit_counter_memory_full", "1 if this node has refused a new counter within about the last minute, because the counter memory was full.",
 			func() float64 { return oneIf(n.Full()) }),
-		prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name: "ringlimit_fallback_forgotten_total",
-			Help: "Shares that on_failure had counted and that were dropped from the overflow table to make room. Each may have given its client one more share.",
-		}, func() float64 { return float64(n.Forgotten()) }),
+		meter.CounterFunc("ringlimit_fallback_forgotten_total",
+			"Shares that on_failure had counted and that were dropped from the overflow table to make room. Each may have given its client one more share.",
+			func() float64 { return float64(n.Forgotten()) }),
 		gauge("ringlimit_partitions_acquiring", "Ring partitions that are assigned to this node but have not been handed off to it yet.",
 			func() float64 { return float64(n.Partitions().Acquiring) }),
 		gauge("ringlimit_partitions_unguarded", "Ring partitions on this node that have no complete replica, or whose replica is in this node's zone although there is another zone.",
@@ -102,19 +98,15 @@ func (n *Node) collectors() []prometheus.Collector {
 			func() float64 { return oneIf(n.Partitions().Fenced) }),
 		gauge("ringlimit_fallback_report_bytes", "Memory used by reports of requests that on_failure allowed, while the reports wait to be sent to their owners, in bytes.",
 			func() float64 { return float64(n.Reports.Bytes()) }),
-		prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name: "ringlimit_fallback_unreported_total",
-			Help: "Total cost of requests that on_failure allowed and that will never be counted, because the memory for reports was full.",
-		}, func() float64 { return float64(n.Reports.Dropped()) }),
-		prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name: "ringlimit_counters_refused_total",
-			Help: "Counters that could not be created because the counter memory was full. Checks on these counters were decided by on_failure.",
-		}, func() float64 { return float64(n.Counters().Refused) }),
-		prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name:        "ringlimit_evictions_total",
-			Help:        "Counters removed from memory because their usage had returned to zero. The label is always reason=fresh.",
-			ConstLabels: prometheus.Labels{"reason": "fresh"},
-		}, func() float64 { return float64(n.Counters().Dropped) }),
+		meter.CounterFunc("ringlimit_fallback_unreported_total",
+			"Total cost of requests that on_failure allowed and that will never be counted, because the memory for reports was full.",
+			func() float64 { return float64(n.Reports.Dropped()) }),
+		meter.CounterFunc("ringlimit_counters_refused_total",
+			"Counters that could not be created because the counter memory was full. Checks on these counters were decided by on_failure.",
+			func() float64 { return float64(n.Counters().Refused) }),
+		meter.Counters("ringlimit_evictions_total",
+			"Counters removed from memory because their usage had returned to zero. The label is always reason=fresh.",
+			[]string{"reason"}, func(s *meter.Scrape) { s.Add(float64(n.Counters().Dropped), "fresh") }),
 	}
 }
 
@@ -134,38 +126,24 @@ func oneIf(b bool) float64 {
 	return 0
 }
 
-// namesakes is a series for each other process under the node's name, and none as a rule.
-type namesakes struct {
-	read func() []membership.Member
-	desc *prometheus.Desc
+func (n *Node) discovery() *meter.Metric {
+	return meter.Gauges("ringlimit_discovery_failing",
+		"1 while a node of an elastic cluster fails to find the other instances: DNS does not list it (unlisted), or lists instances that it cannot reach (unreachable).",
+		[]string{"reason"}, func(s *meter.Scrape) {
+			problem := n.Discovery()
+			for _, reason := range []string{"unlisted", "unreachable"} {
+				s.Add(oneIf(problem == reason), reason)
+			}
+		})
 }
 
-func newDiscoveryGauge(problem func() string, reason string) prometheus.Collector {
-	options := prometheus.GaugeOpts{
-		Name:        "ringlimit_discovery_failing",
-		Help:        "1 while a node of an elastic cluster fails to find the other instances: DNS does not list it (unlisted), or lists instances that it cannot reach (unreachable).",
-		ConstLabels: prometheus.Labels{"reason": reason},
-	}
-	return prometheus.NewGaugeFunc(options, func() float64 {
-		if problem() == reason {
-			return 1
-		}
-		return 0
-	})
-}
-
-func newNamesakes(read func() []membership.Member) namesakes {
-	return namesakes{read, prometheus.NewDesc("ringlimit_namesakes",
+// namesakes has a series for each other process under the node's name, and none as a rule.
+func (n *Node) namesakes() *meter.Metric {
+	return meter.Gauges("ringlimit_namesakes",
 		"1 for each other process that uses this node's name. Give each process its own name.",
-		[]string{"id", "gossip", "peer", "http"}, nil)}
-}
-
-// Describe implements prometheus.Collector.
-func (n namesakes) Describe(to chan<- *prometheus.Desc) { to <- n.desc }
-
-// Collect implements prometheus.Collector.
-func (n namesakes) Collect(to chan<- prometheus.Metric) {
-	for _, m := range n.read() {
-		to <- prometheus.MustNewConstMetric(n.desc, prometheus.GaugeValue, 1, string(m.ID), m.Gossip, m.Peer, m.HTTP)
-	}
+		[]string{"id", "gossip", "peer", "http"}, func(s *meter.Scrape) {
+			for _, m := range n.Namesakes() {
+				s.Add(1, string(m.ID), m.Gossip, m.Peer, m.HTTP)
+			}
+		})
 }

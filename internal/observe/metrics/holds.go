@@ -1,25 +1,21 @@
 package metrics
 
 import (
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/owner"
 )
 
 // holdEnds counts how the holds of this node's requests have ended.
 type holdEnds struct {
 	settled, expired counter
-	lost             prometheus.Counter
+	lost             *meter.Number
 }
 
 func newHoldEnds() *holdEnds {
-	return &holdEnds{lost: prometheus.NewCounter(prometheus.CounterOpts{
-		Name: "ringlimit_settles_lost_total",
-		Help: "Holds whose final cost may not have been counted. This node tried for at least a minute to report the cost, but the counter's owner did not answer.",
-	})}
+	return &holdEnds{lost: meter.NewCounter("ringlimit_settles_lost_total",
+		"Holds whose final cost may not have been counted. This node tried for at least a minute to report the cost, but the counter's owner did not answer.")}
 }
 
 // The sides of what was held on which a cost can be.
@@ -64,40 +60,27 @@ func (m *Metrics) HoldEnded(e hold.End) {
 }
 
 // SettlesLost counts settles that were given up.
-func (m *Metrics) SettlesLost(n int) { m.ends.lost.Add(float64(n)) }
+func (m *Metrics) SettlesLost(n int) { m.ends.lost.Add(int64(n)) }
 
-// holds has the series about holds that are read while somebody scrapes.
-type holds struct {
-	ends  *holdEnds
-	own   func() int
-	table func() owner.Stats
-}
-
-var (
-	holdsDesc = prometheus.NewDesc("ringlimit_holds",
-		"Open holds (quota reservations) for requests that this node received. A request has one hold per limit. Each hold stays open until the counter's owner confirms the request's final cost.", nil, nil)
-	heldDesc = prometheus.NewDesc("ringlimit_held",
-		"Open holds (quota reservations) on the counters that this node owns. Summed over all nodes, this metric roughly equals ringlimit_holds.", nil, nil)
-	holdsEndedDesc = prometheus.NewDesc("ringlimit_holds_ended_total",
-		"Holds that ended, labeled by cause. The node that received the request (the holder) reports two causes: settle (the caller sent the final cost) and ttl (the hold expired). The counter's owner reports two more: holder_gone (the holder stopped responding) and report (the holder said that it no longer has the hold).",
-		[]string{"by"}, nil)
-)
-
-// Describe implements prometheus.Collector.
-func (h holds) Describe(to chan<- *prometheus.Desc) {
-	to <- holdsDesc
-	to <- heldDesc
-	to <- holdsEndedDesc
-}
-
-// Collect implements prometheus.Collector.
-func (h holds) Collect(to chan<- prometheus.Metric) {
-	table := h.table()
-	to <- prometheus.MustNewConstMetric(holdsDesc, prometheus.GaugeValue, float64(h.own()))
-	to <- prometheus.MustNewConstMetric(heldDesc, prometheus.GaugeValue, float64(table.Holds))
-	for by, n := range map[string]uint64{
-		"settle": h.ends.settled.sum(), "ttl": h.ends.expired.sum(), "holder_gone": uint64(table.Abandoned), "report": uint64(table.Struck),
-	} {
-		to <- prometheus.MustNewConstMetric(holdsEndedDesc, prometheus.CounterValue, float64(n), by)
+func (m *Metrics) holdMetrics() []*meter.Metric {
+	return []*meter.Metric{
+		m.ends.lost.Metric,
+		meter.GaugeFunc("ringlimit_holds",
+			"Open holds (quota reservations) for requests that this node received. A request has one hold per limit. Each hold stays open until the counter's owner confirms the request's final cost.",
+			func() float64 { return float64(m.node.Holds()) }),
+		meter.GaugeFunc("ringlimit_held",
+			"Open holds (quota reservations) on the counters that this node owns. Summed over all nodes, this metric roughly equals ringlimit_holds.",
+			func() float64 { return float64(m.node.Counters().Holds) }),
+		meter.Counters("ringlimit_holds_ended_total",
+			"Holds that ended, labeled by cause. The node that received the request (the holder) reports two causes: settle (the caller sent the final cost) and ttl (the hold expired). The counter's owner reports two more: holder_gone (the holder stopped responding) and report (the holder said that it no longer has the hold).",
+			[]string{"by"}, m.addHoldsEnded),
 	}
+}
+
+func (m *Metrics) addHoldsEnded(s *meter.Scrape) {
+	table := m.node.Counters()
+	s.Add(float64(m.ends.settled.sum()), "settle")
+	s.Add(float64(m.ends.expired.sum()), "ttl")
+	s.Add(float64(table.Abandoned), "holder_gone")
+	s.Add(float64(table.Struck), "report")
 }

@@ -7,14 +7,12 @@
 package metrics
 
 import (
-	"errors"
 	"slices"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
@@ -25,57 +23,48 @@ type Metrics struct {
 	*disk
 	node         Node
 	ends         *holdEnds
-	duration     *histogram
-	failures     *prometheus.CounterVec
-	fallback     prometheus.Gauge
-	mismatches   prometheus.Counter
-	changes      *prometheus.CounterVec
-	handoffs     *prometheus.CounterVec
-	handoff      prometheus.Histogram
-	fences       prometheus.Counter
-	unidentified *prometheus.CounterVec
-	unauthorized prometheus.Counter
-	mistakes     *prometheus.CounterVec
-	resets       *prometheus.CounterVec
-
-	registerer prometheus.Registerer
-	registered []prometheus.Collector
+	duration     *meter.Histogram
+	failures     *meter.Vector
+	fallback     *meter.Number
+	mismatches   *meter.Number
+	changes      *meter.Vector
+	handoffs     *meter.Vector
+	handoff      *meter.Histogram
+	fences       *meter.Number
+	unidentified *meter.Vector
+	unauthorized *meter.Number
+	mistakes     *meter.Vector
+	resets       *meter.Vector
 }
 
 // New makes the metrics of a node. They read it once they are registered.
 func New(n Node) *Metrics {
 	return &Metrics{
-		checks:   newChecks(n.Borrows),
-		disk:     newDisk(),
-		node:     n,
-		ends:     newHoldEnds(),
-		duration: newHistogram("ringlimit_check_duration_seconds", "Duration of checks that had to wait, for example for the counter's owner or replica. Other checks take about a microsecond and are not timed."),
+		checks: newChecks(n.Borrows),
+		disk:   newDisk(),
+		node:   n,
+		ends:   newHoldEnds(),
+		duration: meter.NewHistogram("ringlimit_check_duration_seconds",
+			"Duration of checks that had to wait, for example for the counter's owner or replica. Other checks take about a microsecond and are not timed.",
+			25*time.Microsecond, 13),
 		failures: counterBy("reason", forward.Reasons(), "ringlimit_forward_errors_total",
 			"Checks that the counter's owner failed to decide, so that the on_failure setting applied. The reason label is timeout, unreachable, absent (the owner is gone), overloaded, rejected, no_owner, full (no counter memory), not_holder (the counter moved) or other. A separate series, reason=refund, counts refunds that did not reach the owner."),
 		fallback: newFallbackGauge(),
-		mismatches: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "ringlimit_ring_mismatches_total",
-			Help: "Checks forwarded between two nodes that disagreed about which node owns which counters. A few mismatches are normal when nodes join or leave.",
-		}),
+		mismatches: meter.NewCounter("ringlimit_ring_mismatches_total",
+			"Checks forwarded between two nodes that disagreed about which node owns which counters. A few mismatches are normal when nodes join or leave."),
 		changes: counterBy("result", []string{changeMade, changeRefused}, "ringlimit_rule_changes_total",
 			"Rule changes requested on this node. Each change is either applied (result=made) or rejected (result=refused). Loading a rule file that differs from the active rules counts as one change."),
 		resets: counterBy("result", []string{resetDone, resetFailed}, "ringlimit_resets_total",
 			"Reset requests that this node received, from a caller or another region. The result label is done or failed. Invalid requests are not counted."),
 		handoffs: counterBy("direction", []string{handoffIn, handoffOut}, "ringlimit_handoff_partitions_total",
 			"Ring partitions handed off to this node (direction=in) or by this node (direction=out)."),
-		handoff: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name:    "ringlimit_handoff_duration_seconds",
-			Help:    "Duration of a ring partition's handoff to this node. The previous owner keeps deciding checks for most of that time.",
-			Buckets: prometheus.ExponentialBuckets(1e-3, 2, 14),
-		}),
-		fences: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "ringlimit_fences_total",
-			Help: "Times this node stopped deciding checks because it was stalled or cut off from the other nodes for over a second.",
-		}),
-		unauthorized: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "ringlimit_unauthorized_total",
-			Help: "Requests on the HTTP, gRPC and SPOE ports that were rejected for a missing or unknown token, a token that may not check, or a missing client certificate.",
-		}),
+		handoff: meter.NewHistogram("ringlimit_handoff_duration_seconds",
+			"Duration of a ring partition's handoff to this node. The previous owner keeps deciding checks for most of that time.",
+			time.Millisecond, 14),
+		fences: meter.NewCounter("ringlimit_fences_total",
+			"Times this node stopped deciding checks because it was stalled or cut off from the other nodes for over a second."),
+		unauthorized: meter.NewCounter("ringlimit_unauthorized_total",
+			"Requests on the HTTP, gRPC and SPOE ports that were rejected for a missing or unknown token, a token that may not check, or a missing client certificate."),
 		unidentified: newUnidentified(),
 		mistakes: counterBy("mistake", connectionMistakes(), "ringlimit_caller_mistakes_total",
 			"Connections and requests of misconfigured callers. The mistake label is plain_to_tls, tls_to_plain, failed_handshake, unused_tls (the caller hung up after the handshake), wrong_port, wrong_path or missing_route. For advice, run ringlimit status."),
@@ -90,14 +79,12 @@ func connectionMistakes() []string {
 	}
 }
 
-func newFallbackGauge() prometheus.Gauge {
-	return prometheus.NewGauge(prometheus.GaugeOpts{
-		Name: "ringlimit_fallback_active",
-		Help: "1 while a counter's owner is unreachable and the on_failure setting decides checks instead.",
-	})
+func newFallbackGauge() *meter.Number {
+	return meter.NewGauge("ringlimit_fallback_active",
+		"1 while a counter's owner is unreachable and the on_failure setting decides checks instead.")
 }
 
-func newUnidentified() *prometheus.CounterVec {
+func newUnidentified() *meter.Vector {
 	return counterBy("reason", gate.UnidentifiedReasons(), "ringlimit_unidentified_total",
 		"Requests for which /v1/authorize or the Go middleware could not identify the client. With reason=missing (no key) or reason=unusable (a repeated or invalid header), the request was rejected. With reason=shared_address, the request was counted under a proxy's IP address. This happens when the proxy is not in identity.trusted_proxies or does not send the client's address.")
 }
@@ -109,66 +96,50 @@ const (
 )
 
 // counterBy is a counter with one label, whose series for these values begin at 0.
-func counterBy(label string, values []string, name, help string) *prometheus.CounterVec {
-	v := prometheus.NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, []string{label})
+func counterBy(label string, values []string, name, help string) *meter.Vector {
+	v := meter.NewCounterVector(name, help, label)
 	for _, value := range values {
-		v.WithLabelValues(value)
+		v.With(value)
 	}
 	return v
 }
 
-// Collectors lists what a registerer gets.
-func (m *Metrics) Collectors() []prometheus.Collector {
-	return slices.Concat([]prometheus.Collector{
-		m.series, nearLimit{m.series}, &m.callers, m.duration, m.failures, m.fallback, m.mismatches, m.changes, m.handoffs, m.handoff, m.fences, m.unauthorized, m.unidentified, m.mistakes, m.resets,
-		holds{m.ends, m.node.Holds, m.node.Counters}, m.settled, m.ends.lost,
-	}, m.disk.collectors(), m.node.collectors())
+// All returns the metrics for a registry.
+func (m *Metrics) All() []*meter.Metric {
+	own := []*meter.Metric{
+		m.series.Metric, m.nearLimit(), m.callers.metric(), m.duration.Metric, m.failures.Metric, m.fallback.Metric,
+		m.mismatches.Metric, m.changes.Metric, m.handoffs.Metric, m.handoff.Metric, m.fences.Metric, m.unauthorized.Metric,
+		m.unidentified.Metric, m.mistakes.Metric, m.resets.Metric, m.settled.Metric,
+	}
+	return slices.Concat(own, m.holdMetrics(), m.disk.metrics(), m.node.metrics())
 }
 
-// Register hands everything to r, which may be nil. After an error, Unregister takes back
-// what r got.
-func (m *Metrics) Register(r prometheus.Registerer) error {
-	if r == nil {
-		return nil
-	}
-	m.registerer = r
-	for _, c := range m.Collectors() {
-		if err := r.Register(c); err != nil {
-			return errors.Join(errors.New("metrics: another node uses this registerer; wrap it with a label"), err)
-		}
-		m.registered = append(m.registered, c)
-	}
-	return nil
-}
+// Forwarded times a check that another node decided; see forward.Observer.
+func (m *Metrics) Forwarded(took time.Duration) { m.duration.Observe(took) }
 
-// Unregister undoes Register.
-func (m *Metrics) Unregister() {
-	for _, c := range m.registered {
-		m.registerer.Unregister(c)
-	}
-	m.registered = nil
-}
+// Waited times a check of this node that had to wait here; see forward.Observer.
+func (m *Metrics) Waited(took time.Duration) { m.duration.Observe(took) }
 
 // ForwardFailed counts a check without its owner's verdict; see forward.Observer.
-func (m *Metrics) ForwardFailed(reason string) { m.failures.WithLabelValues(reason).Inc() }
+func (m *Metrics) ForwardFailed(reason string) { m.failures.With(reason).Add(1) }
 
 // FallbackActive notes whether on_failure is answering; see forward.Observer.
-func (m *Metrics) FallbackActive(active bool) { m.fallback.Set(oneIf(active)) }
+func (m *Metrics) FallbackActive(active bool) { m.fallback.Store(int64(oneIf(active))) }
 
 // RingMismatch counts an answer by another ring; see forward.Observer.
-func (m *Metrics) RingMismatch() { m.mismatches.Inc() }
+func (m *Metrics) RingMismatch() { m.mismatches.Add(1) }
 
 // Acquired counts a partition that came; see driver.Observer.
 func (m *Metrics) Acquired(took time.Duration) {
-	m.handoffs.WithLabelValues(handoffIn).Inc()
-	m.handoff.Observe(took.Seconds())
+	m.handoffs.With(handoffIn).Add(1)
+	m.handoff.Observe(took)
 }
 
 // GaveAway counts a partition that went; see driver.Observer.
-func (m *Metrics) GaveAway() { m.handoffs.WithLabelValues(handoffOut).Inc() }
+func (m *Metrics) GaveAway() { m.handoffs.With(handoffOut).Add(1) }
 
 // Fenced counts a stop; see driver.Observer.
-func (m *Metrics) Fenced() { m.fences.Inc() }
+func (m *Metrics) Fenced() { m.fences.Add(1) }
 
 // RuleChange counts a change of rules that was asked for.
 func (m *Metrics) RuleChange(err error) {
@@ -176,7 +147,7 @@ func (m *Metrics) RuleChange(err error) {
 	if err != nil {
 		result = changeRefused
 	}
-	m.changes.WithLabelValues(result).Inc()
+	m.changes.With(result).Add(1)
 }
 
 // Reset counts a reset of a client.
@@ -185,18 +156,18 @@ func (m *Metrics) Reset(err error) {
 	if err != nil {
 		result = resetFailed
 	}
-	m.resets.WithLabelValues(result).Inc()
+	m.resets.With(result).Add(1)
 }
 
 // Unidentified counts a request whose client an HTTP server could not identify.
-func (m *Metrics) Unidentified(reason string) { m.unidentified.WithLabelValues(reason).Inc() }
+func (m *Metrics) Unidentified(reason string) { m.unidentified.With(reason).Add(1) }
 
 // CallerRejected counts a request that a server rejected for its credentials.
-func (m *Metrics) CallerRejected() { m.unauthorized.Inc() }
+func (m *Metrics) CallerRejected() { m.unauthorized.Add(1) }
 
 // CallerMistake counts a connection or request of a misconfigured caller. It ignores mistakes that have no series.
 func (m *Metrics) CallerMistake(mistake status.Mistake) {
 	if slices.Contains(connectionMistakes(), string(mistake)) {
-		m.mistakes.WithLabelValues(string(mistake)).Inc()
+		m.mistakes.With(string(mistake)).Add(1)
 	}
 }

@@ -4,15 +4,13 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/prometheus/client_golang/prometheus"
-
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
 func TestRegion(t *testing.T) {
 	var is *status.Region
-	registry := prometheus.NewPedanticRegistry()
-	registry.MustRegister(region{func() *status.Region { return is }})
+	registry := meter.NewRegistry(regionMetrics(func() *status.Region { return is })...)
 	if families, err := registry.Gather(); err != nil || len(families) > 0 {
 		t.Errorf("a cluster that is no region has %v, %v", families, err)
 	}

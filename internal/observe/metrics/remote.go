@@ -2,10 +2,10 @@ package metrics
 
 import (
 	"cmp"
-
-	"github.com/prometheus/client_golang/prometheus"
+	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -14,10 +14,10 @@ import (
 // that the program sends have a metric of their own.
 type Remote struct {
 	checks       *checks
-	fallback     prometheus.Gauge
-	unidentified *prometheus.CounterVec
-	sent         *prometheus.CounterVec
-	byResult     [results]prometheus.Counter // the series of sent
+	fallback     *meter.Number
+	unidentified *meter.Vector
+	sent         *meter.Vector
+	byResult     [results]*atomic.Int64 // the series of sent
 }
 
 // A Result says what became of a check that was meant for the servers.
@@ -37,18 +37,18 @@ func NewRemote() *Remote {
 	m.sent = counterBy("result", nil, "ringlimit_remote_checks_total",
 		"Checks for which this instance needed the servers. The result label is answered, unanswered (no server decided in time) or rejected (the servers do not accept the instance's credentials or limits in code).")
 	for result, label := range [results]string{Answered: "answered", Unanswered: "unanswered", Rejected: "rejected"} {
-		m.byResult[result] = m.sent.WithLabelValues(label)
+		m.byResult[result] = m.sent.With(label)
 	}
 	return m
 }
 
-// Collectors lists what a registerer gets.
-func (m *Remote) Collectors() []prometheus.Collector {
-	return []prometheus.Collector{m.checks.series, &m.checks.callers, m.fallback, m.unidentified, m.sent}
+// All returns the metrics for a registry.
+func (m *Remote) All() []*meter.Metric {
+	return []*meter.Metric{m.checks.series.Metric, m.checks.callers.metric(), m.fallback.Metric, m.unidentified.Metric, m.sent.Metric}
 }
 
 // Asked counts a check that was meant for the servers.
-func (m *Remote) Asked(result Result) { m.byResult[result].Inc() }
+func (m *Remote) Asked(result Result) { m.byResult[result].Add(1) }
 
 // Decided counts the verdict of a request under its most restrictive limit. If the request has only shadow limits, none is
 // the most restrictive, and each is counted.
@@ -75,11 +75,11 @@ func (m *Remote) count(req *limit.Request, v *limit.Verdict) {
 // SetFallback says whether on_failure decides because no server answers.
 func (m *Remote) SetFallback(active bool) {
 	if active {
-		m.fallback.Set(1)
+		m.fallback.Store(1)
 	} else {
-		m.fallback.Set(0)
+		m.fallback.Store(0)
 	}
 }
 
 // Unidentified counts a request whose client is unknown.
-func (m *Remote) Unidentified(reason string) { m.unidentified.WithLabelValues(reason).Inc() }
+func (m *Remote) Unidentified(reason string) { m.unidentified.With(reason).Add(1) }

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/prometheus/client_golang/prometheus"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 )
 
 // A rule file is in one state at most, and its node names each node that it waits for.
@@ -18,8 +18,7 @@ func TestRulesFile(t *testing.T) {
 		{"broken", nil, map[string]float64{"waiting": 0, "applied": 0, "broken": 1}},
 		{"", nil, map[string]float64{"waiting": 0, "applied": 0, "broken": 0}},
 	} {
-		registry := prometheus.NewPedanticRegistry()
-		registry.MustRegister(rulesFile{func() (string, []string) { return c.state, c.waitsFor }})
+		registry := meter.NewRegistry(rulesFileMetrics(func() (string, []string) { return c.state, c.waitsFor })...)
 		families, err := registry.Gather()
 		if err != nil {
 			t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -17,7 +18,7 @@ func TestSecrets(t *testing.T) {
 ringlimit_secret_members{secret="00000007"} 2
 ringlimit_secret_members{secret="9f3a1c20"} 1
 `
-	if err := testutil.CollectAndCompare(secrets{func() []membership.Member { return members }}, strings.NewReader(want)); err != nil {
+	if err := testutil.GatherAndCompare(meter.NewRegistry(secretMembers(func() []membership.Member { return members })), strings.NewReader(want)); err != nil {
 		t.Error(err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -24,7 +25,7 @@ ringlimit_zone_members{member_zone=""} 1
 ringlimit_zone_members{member_zone="a"} 2
 ringlimit_zone_members{member_zone="b?"} 1
 `
-	err := testutil.CollectAndCompare(zones{func() []membership.Member { return members }}, strings.NewReader(want))
+	err := testutil.GatherAndCompare(meter.NewRegistry(zoneMembers(func() []membership.Member { return members })), strings.NewReader(want))
 	if err != nil {
 		t.Error(err)
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Readers copy the examples, and libraries that ringlimit imports put debugging routes on the default mux.
+// Readers copy the examples, and libraries such as Prometheus's client put debugging routes on the default mux.
 func TestNoExampleUsesTheDefaultMux(t *testing.T) {
 	defaultMux := regexp.MustCompile(`http\.DefaultServeMux|http\.Handle(Func)?\(|http\.(ListenAnd)?Serve(TLS)?\(.*, nil\)`)
 	check := func(place, code string) {

@@ -15,7 +15,7 @@ import (
 // packagesForUsers lists the importable packages of the main module that are more than machinery.
 var packagesForUsers = []string{
 	".", "admin", "api/ringlimit/v1", "client", "front", "front/grpclimit", "front/httpfront", "limit", "limiter", "ringlimittest",
-	"rules", "examples/llm/fakemodel",
+	"promlimit", "rules", "examples/llm/fakemodel",
 }
 
 // pkg.go.dev lists every importable package with the first sentence of its comment, and most users need only two.

@@ -5,9 +5,8 @@ import (
 	"crypto/x509"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"time"
-
-	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
@@ -24,7 +23,7 @@ func (c *Store) OpenCertificates(setting string, names tlsfile.Names) (*tlsfile.
 	}
 	c.files[setting] = files.Poll
 	if names.Cert != "" {
-		e := expiry{gauge: c.expiry.WithLabelValues(setting), log: c.log.With("setting", setting)}
+		e := expiry{gauge: c.expiry.With(setting), log: c.log.With("setting", setting)}
 		e.report(files.Expires(), time.Now())
 		c.files[setting] = func() (bool, error) {
 			changed, err := files.Poll()
@@ -76,7 +75,7 @@ func hasName(name string) func(own *tls.Certificate, authorities *x509.CertPool)
 // expiry reports when a certificate expires: always in a metric, and in the log once a day from two weeks
 // before.
 type expiry struct {
-	gauge  prometheus.Gauge
+	gauge  *atomic.Int64
 	log    *slog.Logger
 	logged time.Time // the end of the last day that was reported; days are counted from the expiry
 }
@@ -87,7 +86,7 @@ const (
 )
 
 func (e *expiry) report(end, now time.Time) {
-	e.gauge.Set(float64(end.Unix()))
+	e.gauge.Store(end.Unix())
 	left := end.Sub(now)
 	today := end.Add(-left.Truncate(day))
 	if left < 0 {

@@ -3,10 +3,9 @@ package credentials
 import (
 	"log/slog"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
-
-	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
@@ -15,7 +14,7 @@ import (
 
 func TestExpiryIsLoggedDaily(t *testing.T) {
 	var log strings.Builder
-	e := expiry{gauge: prometheus.NewGauge(prometheus.GaugeOpts{Name: "x"}), log: slog.New(slog.NewTextHandler(&log, nil))}
+	e := expiry{gauge: new(atomic.Int64), log: slog.New(slog.NewTextHandler(&log, nil))}
 	end := time.Unix(2e9, 0)
 	for now := end.Add(-30 * day); now.Before(end.Add(2 * day)); now = now.Add(time.Hour) {
 		e.report(end, now)

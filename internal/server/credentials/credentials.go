@@ -11,12 +11,11 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
 	"github.com/ringlimit/ringlimit/internal/files/watch"
 	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/internal/transport/socket"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile"
@@ -35,8 +34,8 @@ type Store struct {
 	usingTokens  sync.Mutex // held to change either kind of token, because they must not overlap
 
 	files   map[string]pollFunc // by the name of the setting
-	refused *prometheus.CounterVec
-	expiry  *prometheus.GaugeVec
+	refused *meter.Vector
+	expiry  *meter.Vector
 	log     *slog.Logger
 }
 
@@ -88,14 +87,12 @@ func Open(s *settings.Settings, log *slog.Logger) (*Store, error) {
 	c := &Store{
 		log:   log,
 		files: map[string]pollFunc{},
-		refused: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "ringlimit_file_refused_total",
-			Help: "Times a changed certificate, token or secret file was rejected. The previous contents stayed active. The file label is the setting that holds the file's path.",
-		}, []string{"file"}),
-		expiry: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "ringlimit_certificate_expiry_timestamp_seconds",
-			Help: "When the active certificate expires, in Unix time. The file label is the setting that holds the certificate's path, such as tls_cert.",
-		}, []string{"file"}),
+		refused: meter.NewCounterVector("ringlimit_file_refused_total",
+			"Times a changed certificate, token or secret file was rejected. The previous contents stayed active. The file label is the setting that holds the file's path.",
+			"file"),
+		expiry: meter.NewGaugeVector("ringlimit_certificate_expiry_timestamp_seconds",
+			"When the active certificate expires, in Unix time. The file label is the setting that holds the certificate's path, such as tls_cert.",
+			"file"),
 	}
 	if s.TLSCert != "" {
 		files, err := c.OpenCertificates("tls_cert", tlsfile.Names{Cert: s.TLSCert, Key: s.TLSKey, CA: s.ClientCA})
@@ -129,7 +126,7 @@ func Open(s *settings.Settings, log *slog.Logger) (*Store, error) {
 }
 
 // Metrics returns the metrics about refused files and the expiry of certificates.
-func (c *Store) Metrics() []prometheus.Collector { return []prometheus.Collector{c.refused, c.expiry} }
+func (c *Store) Metrics() []*meter.Metric { return []*meter.Metric{c.refused.Metric, c.expiry.Metric} }
 
 // AdminTokens returns the tokens that the admin API currently accepts.
 func (c *Store) AdminTokens() []access.AdminToken { return *c.adminTokens.Load() }
@@ -162,7 +159,7 @@ func (c *Store) Watch(ctx context.Context) { c.watchFiles(ctx, c.files) }
 func (c *Store) watchFiles(ctx context.Context, files map[string]pollFunc) {
 	var watching sync.WaitGroup
 	for setting, poll := range files {
-		c.refused.WithLabelValues(setting)
+		c.refused.With(setting)
 		watching.Go(func() {
 			watch.Run(ctx, c.log.With("setting", setting), func() { c.pollAndLog(setting, poll) })
 		})
@@ -174,7 +171,7 @@ func (c *Store) watchFiles(ctx context.Context, files map[string]pollFunc) {
 func (c *Store) pollAndLog(setting string, poll pollFunc) {
 	switch changed, err := poll(); {
 	case err != nil:
-		c.refused.WithLabelValues(setting).Inc()
+		c.refused.With(setting).Add(1)
 		c.log.Error("a changed file was rejected; the previous contents stay active", "setting", setting, "error", err)
 	case changed:
 		c.log.Info("reloaded a changed file", "setting", setting)

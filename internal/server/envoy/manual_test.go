@@ -62,6 +62,9 @@ func TestManualPage(t *testing.T) {
 	}
 
 	metrics := describedMetrics(t, r.mode.parts.Registry)
+	for _, m := range r.mode.parts.Metrics.Metrics() {
+		metrics[m.Name] = metric{strings.ToLower(m.Type.String()), m.Help, m.Labels}
+	}
 	maps.Copy(metrics, gatheredMetrics(t, r.mode.parts.Registry))
 	for name, help := range envoyHelp {
 		m, ok := metrics[name]

@@ -148,7 +148,7 @@ func (m *mode) mappedMetrics() (prometheus.Collector, error) {
 }
 
 func (m *mode) metricsHandler() http.Handler {
-	return promhttp.HandlerFor(m.parts.Registry, promhttp.HandlerOpts{})
+	return promhttp.HandlerFor(prometheus.Gatherers{m.parts.Registry, m.parts.Metrics}, promhttp.HandlerOpts{})
 }
 
 // httpHandler speaks plain text, as the service does: probes expect that.

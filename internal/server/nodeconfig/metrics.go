@@ -1,13 +1,12 @@
 package nodeconfig
 
 import (
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/ringlimit/ringlimit/internal/base/buildinfo"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 )
 
 // Metrics returns the metrics about the version of the program, and about the files that the node reads.
-func (in *Inputs) Metrics() []prometheus.Collector {
+func (in *Inputs) Metrics() []*meter.Metric {
 	all := append(in.Credentials.Metrics(), buildMetric())
 	if in.RuleFile != nil {
 		all = append(all, in.RuleFile.Metric())
@@ -15,10 +14,8 @@ func (in *Inputs) Metrics() []prometheus.Collector {
 	return all
 }
 
-func buildMetric() prometheus.Collector {
+func buildMetric() *meter.Metric {
 	b := buildinfo.Read()
-	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "ringlimit_build_info", Help: "Always 1. The labels give the version of the program.",
-		ConstLabels: prometheus.Labels{"version": b.Version, "revision": b.Revision, "goversion": b.Go},
-	}, func() float64 { return 1 })
+	return meter.Gauges("ringlimit_build_info", "Always 1. The labels give the version of the program.",
+		[]string{"version", "revision", "goversion"}, func(s *meter.Scrape) { s.Add(1, b.Version, b.Revision, b.Go) })
 }

@@ -10,9 +10,9 @@ import (
 	"sync/atomic"
 
 	"github.com/dustin/go-humanize/english"
-	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/ringlimit/ringlimit/internal/files/watch"
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -155,9 +155,8 @@ func LogWarnings(set *rules.Set, log *slog.Logger) {
 }
 
 // Metric counts the errors about the file that were logged.
-func (f *File) Metric() prometheus.Collector {
-	return prometheus.NewCounterFunc(prometheus.CounterOpts{
-		Name: "ringlimit_rule_file_errors_total",
-		Help: "Times the rule file could not be read or applied. The previous rules stayed active.",
-	}, func() float64 { return float64(f.failures.Load()) })
+func (f *File) Metric() *meter.Metric {
+	return meter.CounterFunc("ringlimit_rule_file_errors_total",
+		"Times the rule file could not be read or applied. The previous rules stayed active.",
+		func() float64 { return float64(f.failures.Load()) })
 }

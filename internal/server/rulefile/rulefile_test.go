@@ -8,8 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/prometheus/client_golang/prometheus"
-
+	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -178,8 +177,7 @@ func TestLostFile(t *testing.T) {
 // The metric counts each refused file once, and also a deleted one.
 func TestRefusedFilesAreCounted(t *testing.T) {
 	f, write, _ := followed(t)
-	registry := prometheus.NewPedanticRegistry()
-	registry.MustRegister(f.Metric())
+	registry := meter.NewRegistry(f.Metric())
 	look := func() float64 {
 		for range 3 {
 			f.Poll(&applied{})

@@ -1,12 +1,16 @@
-package metrics
+package meter
 
 import (
 	"testing"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/testutil"
 	"pgregory.net/rapid"
+)
+
+const (
+	shortest  = 25 * time.Microsecond
+	doublings = 12
 )
 
 // The same times give the same metric as prometheus.Histogram makes of them.
@@ -18,15 +22,17 @@ func TestLawHistogramIsThatOfPrometheus(t *testing.T) {
 		}),
 	)
 	rapid.Check(t, func(t *rapid.T) {
-		ours := newHistogram("d", "h")
+		ours := NewHistogram("d", "h", shortest, doublings+1)
 		theirs := prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name: "d", Help: "h", Buckets: prometheus.ExponentialBuckets(shortest.Seconds(), 2, doublings+1),
 		})
 		for _, took := range rapid.SliceOf(times).Draw(t, "times") {
-			ours.observe(time.Duration(took))
+			ours.Observe(time.Duration(took))
 			theirs.Observe(time.Duration(took).Seconds())
 		}
-		if got, want := bucketsOf(t, ours), bucketsOf(t, theirs); !equalBuckets(got, want) {
+		registry := prometheus.NewPedanticRegistry()
+		registry.MustRegister(theirs)
+		if got, want := bucketsOf(t, NewRegistry(ours.Metric)), bucketsOf(t, registry); !equalBuckets(got, want) {
 			t.Fatalf("got %v, want %v", got, want)
 		}
 	})
@@ -34,10 +40,8 @@ func TestLawHistogramIsThatOfPrometheus(t *testing.T) {
 
 // bucketsOf is the cumulated counts, and at the end how many there are and their sum
 // in microseconds.
-func bucketsOf(t *rapid.T, c prometheus.Collector) (counts []uint64) {
+func bucketsOf(t *rapid.T, r Gatherer) (counts []uint64) {
 	t.Helper()
-	r := prometheus.NewPedanticRegistry()
-	r.MustRegister(c)
 	families, err := r.Gather()
 	if err != nil || len(families) != 1 {
 		t.Fatalf("%v, %v", families, err)
@@ -64,9 +68,9 @@ func equalBuckets(a, b []uint64) bool {
 
 // A clock that runs back is no reason to count less.
 func TestHistogramTakesNoNegativeTimes(t *testing.T) {
-	d := newHistogram("d", "h")
-	d.observe(-time.Hour)
-	if n := testutil.CollectAndCount(d); n != 1 || d.counts[0].Load() != 1 || d.sum.Load() != 0 {
+	d := NewHistogram("d", "h", shortest, doublings+1)
+	d.Observe(-time.Hour)
+	if n := len(d.Series()); n != 1 || d.counts[0].Load() != 1 || d.sum.Load() != 0 {
 		t.Errorf("%d metrics, %d times, sum %d", n, d.counts[0].Load(), d.sum.Load())
 	}
 }
