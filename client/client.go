@@ -222,6 +222,11 @@ func (c *Client) nobody() error {
 	if slices.ContainsFunc(c.nodes, (*node).lacksDescriptors) {
 		return busyError{err}
 	}
+	return c.markIfRefused(err)
+}
+
+// markIfRefused marks the error of a call that found no connection, if a node has refused the client's credentials.
+func (c *Client) markIfRefused(err error) error {
 	if slices.ContainsFunc(c.nodes, func(n *node) bool { return n.refuses.Load() }) {
 		return refusedError{err}
 	}
@@ -242,7 +247,7 @@ func (c *Client) overdueError(n *node) error {
 	if n.is(batch.Up) {
 		return c.because(errOverdue)
 	}
-	return cmp.Or(c.outdatedError(), c.because(errNoConnection))
+	return cmp.Or(c.outdatedError(), c.markIfRefused(c.because(errNoConnection)))
 }
 
 // because wraps err with the nodes that cannot be asked, and why each cannot.

@@ -196,6 +196,8 @@ func TestARefusedTokenIsNotAnOutage(t *testing.T) {
 		{servers: []behavior{down, down}, want: 10},
 		{servers: []behavior{rejectsToken}, want: 0},
 		{servers: []behavior{down, rejectsToken}, want: 0},
+		{servers: []behavior{unreachable, rejectsToken}, want: 0},
+		{servers: []behavior{unreachable, unreachable}, want: 10},
 		{servers: []behavior{rejectsToken, accepts}, want: 10},
 		{servers: []behavior{rejectsToken}, onFailure: limit.FailAllow, want: 10},
 		{servers: []behavior{rejectsToken}, limit: declaredLimit, want: 5},
