@@ -20,6 +20,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/ringlimit/ringlimit/limiter"
 )
 
@@ -51,7 +53,8 @@ func run(args []string, host string, crashAfter time.Duration) error {
 	server := &http.Server{Addr: net.JoinHostPort(host, "7700"), Handler: routes(policies, rl.Readiness())}
 	failed := make(chan error, 2)
 	go func() { failed <- server.ListenAndServe() }()
-	go func() { failed <- http.ListenAndServe(net.JoinHostPort(cmp.Or(host, "127.0.0.1"), "7704"), rl.Admin()) }()
+	admin := rl.Admin(prometheus.DefaultGatherer) // the harness watches the memory, goroutines and files of the process
+	go func() { failed <- http.ListenAndServe(net.JoinHostPort(cmp.Or(host, "127.0.0.1"), "7704"), admin) }()
 	select {
 	case err = <-failed:
 	case <-ctx.Done():
