@@ -2728,7 +2728,15 @@ components:
     Claimed:
       description: >-
         Marks the key as one that the client chose itself and could change. Rules then also limit `ip` across all its
-        keys. A refund needs the same value as its check.
+        keys, unless the key has an entry under `clients`. A refund needs the same value as its check.
+      type: boolean
+      nullable: true
+
+    UnverifiedIP:
+      description: >-
+        Marks `ip` as an address that the client may have chosen, because a proxy that is trusted only by default has
+        forwarded it. Bans and limits apply to the address as usual, but it earns no exemption, and its entry under
+        `clients` lifts no limit. A refund needs the same value as its check.
       type: boolean
       nullable: true
 
@@ -2834,6 +2842,7 @@ components:
         secret: {$ref: '#/components/schemas/Secret'}
         claimed: {$ref: '#/components/schemas/Claimed'}
         preflight: {$ref: '#/components/schemas/Preflight'}
+        unverified_ip: {$ref: '#/components/schemas/UnverifiedIP'}
         limit: {$ref: '#/components/schemas/CallerLimit'}
         client: {$ref: '#/components/schemas/OwnClient'}
         peek: {$ref: '#/components/schemas/Peek'}
@@ -3016,6 +3025,7 @@ components:
         secret: {$ref: '#/components/schemas/Secret'}
         claimed: {$ref: '#/components/schemas/Claimed'}
         preflight: {$ref: '#/components/schemas/Preflight'}
+        unverified_ip: {$ref: '#/components/schemas/UnverifiedIP'}
         limit: {$ref: '#/components/schemas/CallerLimit'}
         client: {$ref: '#/components/schemas/OwnClient'}
         only:
@@ -3117,6 +3127,7 @@ components:
         secret: {$ref: '#/components/schemas/Secret'}
         claimed: {$ref: '#/components/schemas/Claimed'}
         preflight: {$ref: '#/components/schemas/Preflight'}
+        unverified_ip: {$ref: '#/components/schemas/UnverifiedIP'}
         limit: {$ref: '#/components/schemas/CallerLimit'}
         client: {$ref: '#/components/schemas/OwnClient'}
         peek: {$ref: '#/components/schemas/Peek'}

@@ -58,8 +58,13 @@ type Request struct {
 	// Peek asks for the result without charging anything.
 	Peek bool
 
+	// UnverifiedIP means that the client may have chosen IP, because a proxy that is trusted only by default has
+	// forwarded it. Bans and limits apply to the address as usual, but it lifts no limit. It matches no entry of
+	// exempt, and its entry under clients applies in addition to the limits of a client without an entry.
+	UnverifiedIP bool
+
 	// Claimed means that the client chose Key itself and could switch to another key. Rules then also
-	// limit the client's IP address across all its keys.
+	// limit the client's IP address across all its keys, unless Key has an entry under clients.
 	Claimed bool
 
 	// Preflight means that the request is a CORS preflight, which must not use a client's quota. A rule that
@@ -68,8 +73,8 @@ type Request struct {
 	//
 	// A preflight skips the other rules that all clients share. If Key is only its IP address, such as
 	// "ip:192.0.2.1", it also skips the rules that count by client. If it has enforced rules and none limits
-	// its IP address, it counts toward a limit of 100 preflights per second for that address. That limit applies
-	// only if Claimed is set or Key is the address, because IP may otherwise be that of a proxy.
+	// its IP address, it counts toward a limit of 100 preflights per second for that address. If Claimed is
+	// not set, a preflight that a rule counts by its key skips that limit.
 	Preflight bool
 
 	// Secret means that Key is a secret, such as an API key. Nodes that hash names then count the

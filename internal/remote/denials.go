@@ -89,6 +89,7 @@ type circumstance struct {
 	ip, fullIP  netip.Addr
 	attributes  uint64
 	claimed     bool
+	unverified  bool
 }
 
 func (d *denials) keysOf(req *limit.Request) denialKeys {
@@ -99,7 +100,7 @@ func (d *denials) keysOf(req *limit.Request) denialKeys {
 	if req.Limit != nil {
 		c.limit = *req.Limit
 	}
-	other := circumstance{route: req.Route, tier: req.Tier, ip: req.IP, fullIP: req.FullIP, claimed: req.Claimed}
+	other := circumstance{route: req.Route, tier: req.Tier, ip: req.IP, fullIP: req.FullIP, claimed: req.Claimed, unverified: req.UnverifiedIP}
 	for name, value := range req.Attributes {
 		other.attributes += maphash.Comparable(d.seed, [2]string{name, value}) // a sum does not depend on the order
 	}

@@ -151,3 +151,15 @@ func TestCounterOfAnAddressBesideOthers(t *testing.T) {
 		t.Error("the counter is not that of the address and the route")
 	}
 }
+
+func TestAListedKeyHasNoBackstop(t *testing.T) {
+	file := "tiers: {default: [" + hourly("a", 3) + "]}\nclients: {listed: {tier: default}, 192.0.2.0/24: {tier: default}}"
+	inCode := &limit.CallerLimit{Name: "a", Algorithm: limit.TokenBucket, Limit: 3, Window: time.Hour}
+	for key, want := range map[string]int{"listed": 0, "unlisted": 1, "ip:192.0.2.1": 1} {
+		for _, own := range []*limit.CallerLimit{nil, inCode} {
+			if names, _ := beside(t, file, limit.Request{Key: key, Limit: own}); len(names) != want {
+				t.Errorf("%s with the limit %v: got the backstops %q, want %d", key, own, names, want)
+			}
+		}
+	}
+}

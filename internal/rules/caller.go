@@ -120,6 +120,7 @@ func (s *Set) matchCaller(req *limit.Request, m *Matches) error {
 	}
 	only := Set{defaultTier: c.tier, namer: s.namer, raises: s.raises, endings: s.endings}
 	plain := withoutLimit(req)
+	plain.Claimed = req.Claimed && (isAnonymous(req) || ClientEntryOf(s, req) == "") // nobody has made up a listed key
 	if err := only.matchRules(&plain, m); err != nil {
 		return err
 	}

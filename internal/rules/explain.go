@@ -61,6 +61,9 @@ func (s *Set) Explain(req *limit.Request) (Explanation, error) {
 			}
 		}
 	}
+	if hasUnverifiedKey(req) {
+		return s.explainUnverifiedEntry(req, x)
+	}
 	return x, nil
 }
 

@@ -120,16 +120,18 @@ func (s *Set) improveMatch(found listMatch, kind EntityKind, req *limit.Request,
 		now:     now,
 		found:   found,
 	}
-	if l.hosts > 0 || l.byNetwork.table != nil || l.table.rows != nil {
+	usesAddress := q.blocked || !req.UnverifiedIP
+	usesKey := q.blocked || !hasUnverifiedKey(req)
+	if usesAddress && (l.hosts > 0 || l.byNetwork.table != nil || l.table.rows != nil) {
 		q.tryAddresses(l, &s.networks)
 	}
-	if l.byClient.Len() > 0 {
+	if usesKey && l.byClient.Len() > 0 {
 		q.try(l, l.byClient.Get(req.Key))
 		if hashed := q.hashedKey(); hashed != nil {
 			q.try(l, l.byClient.Get(string(hashed)))
 		}
 	}
-	if l.table.rows != nil {
+	if usesKey && l.table.rows != nil {
 		q.tryClientRows(l)
 	}
 	if l.byAccount.Len() > 0 {
@@ -255,6 +257,10 @@ func (q *listSearch) findAccount() string {
 	var hashed []byte
 	if q.req.Secret {
 		hashed = q.hashedKey()
+	}
+	if q.blocked && q.req.UnverifiedIP {
+		verified := asVerified(q.req)
+		return accountOfEntry(q.req, q.set.findClient(&verified, hashed))
 	}
 	return accountOfEntry(q.req, q.set.findClient(q.req, hashed))
 }

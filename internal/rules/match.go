@@ -47,6 +47,7 @@ type Matches struct {
 	raisedKey    []byte      // the hash of another key, by which its raises are found
 	renamed      *Matches    // the same limits under that name, if the client is counted by both; else nil
 	former       *Matches    // room for the same limits under a former name
+	withEntry    *Matches    // room for the limits of an unverified address's entry
 	entities     [2]entity   // copies of the client and the tier
 	accountTier  entity      // a copy of the account's tier
 	route        route.Route // the parsed route, if a rule needed it
@@ -199,8 +200,11 @@ func (s *Set) match(req *limit.Request, m *Matches, hashed, name []byte) error {
 	if s.sharing {
 		s.shareCounters(&q, hashed)
 	}
-	if req.Claimed && req.IP.IsValid() {
+	if req.Claimed && req.IP.IsValid() && (client == nil || isAnonymous(req)) { // nobody has made up a listed key
 		m.addAddressLimits(req.IP)
+	}
+	if req.UnverifiedIP && s.choosesAddressEntry(req) {
+		return s.addUnverifiedEntry(req, m, hashed, name)
 	}
 	return nil
 }
@@ -440,6 +444,9 @@ func (s *Set) lookup(req *limit.Request, hashed []byte, own *[2]entity) (client,
 // findClient returns the entry of the request's client, or nil. hashed is the hash of a secret key, and nil for any
 // other key.
 func (s *Set) findClient(req *limit.Request, hashed []byte) (found *customerEntry) {
+	if s.choosesAddressEntry(req) {
+		return nil
+	}
 	if hashed != nil { // it comes first: the entry is meant for those who say that the key is a secret
 		found = s.clients.table.Find(string(hashed))
 	}
@@ -459,6 +466,9 @@ func (s *Set) findClient(req *limit.Request, hashed []byte) (found *customerEntr
 
 // clientEntry returns the id of the entry that findClient finds, or "".
 func (s *Set) clientEntry(req *limit.Request, hashed []byte) string {
+	if s.choosesAddressEntry(req) {
+		return ""
+	}
 	if hashed != nil && s.clients.has(string(hashed)) {
 		return string(hashed)
 	}
@@ -500,5 +510,8 @@ func (m *Matches) Forget() {
 	}
 	if m.renamed != nil {
 		m.renamed.Forget()
+	}
+	if m.withEntry != nil {
+		m.withEntry.Forget()
 	}
 }

@@ -239,7 +239,7 @@ func (n *networks) find(req *limit.Request) (id string, ok bool) {
 // known one: otherwise a client could choose the rules of any network.
 func (n *networks) keyAddress(req *limit.Request) (netip.Addr, bool) {
 	if req.Preflight && req.Key == address.UnknownKey {
-		return req.IP, req.IP.IsValid() // a client must not escape the rules of its network by posing as a proxy
+		return req.IP, req.IP.IsValid() // the middleware of 0.8.0 sends this key if a client poses as a proxy
 	}
 	text, byDoor := strings.CutPrefix(req.Key, address.KeyPrefix)
 	if !address.IsPossible(text) {

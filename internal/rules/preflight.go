@@ -62,20 +62,19 @@ func isEnforced(w Winner) bool { return !w.Rule.Shadow }
 // limitsAddress reports whether w is an enforced rule by IP address, or a per-IP backstop.
 func limitsAddress(w Winner) bool { return isEnforced(w) && (w.Rule.PerAddress || w.Rule.Quiet) }
 
-// usesAddressLimit reports whether a preflight may count toward the built-in limit of its IP address. Behind an unknown
-// proxy, the middleware clears Claimed and does not use the address as the key, because all browsers there would share that
-// limit. A preflight with such a key skips the limit only if another rule counts it.
+// usesAddressLimit reports whether a preflight may count toward the built-in limit of its IP address. If the backstop is
+// off, a preflight with a key skips that limit, provided that another rule counts it.
 func usesAddressLimit(req *limit.Request, isCounted bool) bool {
-	if !req.IP.IsValid() || req.Key == address.UnknownKey {
-		return false
-	}
-	return req.Claimed || req.Key == "" || isAnonymous(req) || !isCounted
+	return req.IP.IsValid() && (req.Claimed || req.Key == "" || isAnonymous(req) || !isCounted)
 }
 
 // isAnonymous reports whether the request's key only stands for the IP address that the request came from.
 func isAnonymous(req *limit.Request) bool {
 	if rest, found := strings.CutPrefix(req.Key, address.KeyPrefix); found {
 		return !strings.HasPrefix(rest, address.KeyPrefix) // the middleware doubles the prefix in a program's key
+	}
+	if !address.IsPossible(req.Key) {
+		return false // avoids the cost of a parser's error
 	}
 	addr, err := netip.ParseAddr(req.Key) // from a header such as X-Real-IP
 	return err == nil && (addr == req.IP || addr == req.FullIP)

@@ -427,7 +427,7 @@ type CheckRequest struct {
 	// Also return which rules were considered, and why each does or does not apply.
 	Explain bool `protobuf:"varint,8,opt,name=explain,proto3" json:"explain,omitempty"`
 	// The client chose the key itself and could switch to another key. Rules then also limit
-	// the client's IP address across all its keys.
+	// the client's IP address across all its keys, unless the key has an entry under clients.
 	Claimed bool `protobuf:"varint,9,opt,name=claimed,proto3" json:"claimed,omitempty"`
 	// The key is a secret, such as an API key. Nodes that hash names then count the client
 	// under a hash of the key, so the key is not exposed. All checks and refunds of a client
@@ -445,7 +445,11 @@ type CheckRequest struct {
 	// attribute count it separately from other requests, with the same numbers. Rules by IP address,
 	// concurrency limits and, with claimed, the per-IP backstop count it as usual. If the key is only
 	// the IP address, as in "ip:192.0.2.1", it skips the limits by that key.
-	Preflight     bool `protobuf:"varint,20,opt,name=preflight,proto3" json:"preflight,omitempty"`
+	Preflight bool `protobuf:"varint,20,opt,name=preflight,proto3" json:"preflight,omitempty"`
+	// The client may have chosen ip, because a proxy that is trusted only by default has forwarded
+	// it. Bans and limits apply to the address as usual, but it earns no exemption, and its entry
+	// under clients lifts no limit.
+	UnverifiedIp  bool `protobuf:"varint,21,opt,name=unverified_ip,json=unverifiedIp,proto3" json:"unverified_ip,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -581,6 +585,13 @@ func (x *CheckRequest) GetMaxDelayNs() int64 {
 func (x *CheckRequest) GetPreflight() bool {
 	if x != nil {
 		return x.Preflight
+	}
+	return false
+}
+
+func (x *CheckRequest) GetUnverifiedIp() bool {
+	if x != nil {
+		return x.UnverifiedIp
 	}
 	return false
 }
@@ -777,6 +788,7 @@ type RefundRequest struct {
 	Secret        bool         `protobuf:"varint,11,opt,name=secret,proto3" json:"secret,omitempty"`
 	Limit         *CallerLimit `protobuf:"bytes,14,opt,name=limit,proto3" json:"limit,omitempty"`
 	Preflight     bool         `protobuf:"varint,20,opt,name=preflight,proto3" json:"preflight,omitempty"`
+	UnverifiedIp  bool         `protobuf:"varint,21,opt,name=unverified_ip,json=unverifiedIp,proto3" json:"unverified_ip,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -895,6 +907,13 @@ func (x *RefundRequest) GetPreflight() bool {
 	return false
 }
 
+func (x *RefundRequest) GetUnverifiedIp() bool {
+	if x != nil {
+		return x.UnverifiedIp
+	}
+	return false
+}
+
 // ReserveRequest has the fields of a CheckRequest, and specifies how much to hold and for
 // how long.
 type ReserveRequest struct {
@@ -922,6 +941,7 @@ type ReserveRequest struct {
 	Limit         *CallerLimit         `protobuf:"bytes,14,opt,name=limit,proto3" json:"limit,omitempty"`
 	MaxDelayNs    int64                `protobuf:"varint,19,opt,name=max_delay_ns,json=maxDelayNs,proto3" json:"max_delay_ns,omitempty"`
 	Preflight     bool                 `protobuf:"varint,20,opt,name=preflight,proto3" json:"preflight,omitempty"`
+	UnverifiedIp  bool                 `protobuf:"varint,21,opt,name=unverified_ip,json=unverifiedIp,proto3" json:"unverified_ip,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1064,6 +1084,13 @@ func (x *ReserveRequest) GetMaxDelayNs() int64 {
 func (x *ReserveRequest) GetPreflight() bool {
 	if x != nil {
 		return x.Preflight
+	}
+	return false
+}
+
+func (x *ReserveRequest) GetUnverifiedIp() bool {
+	if x != nil {
+		return x.UnverifiedIp
 	}
 	return false
 }
@@ -2744,7 +2771,7 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x04tier\x18\n" +
 	" \x01(\tR\x04tier\x12\x12\n" +
 	"\x04over\x18\v \x01(\x03R\x04overB\x0f\n" +
-	"\r_region_share\"\x8b\x04\n" +
+	"\r_region_share\"\xb0\x04\n" +
 	"\fCheckRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05route\x18\x02 \x01(\tR\x05route\x12\x17\n" +
@@ -2763,7 +2790,8 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\aliteral\x18\x0f \x01(\bR\aliteral\x12 \n" +
 	"\fmax_delay_ns\x18\x13 \x01(\x03R\n" +
 	"maxDelayNs\x12\x1c\n" +
-	"\tpreflight\x18\x14 \x01(\bR\tpreflight\x1a=\n" +
+	"\tpreflight\x18\x14 \x01(\bR\tpreflight\x12#\n" +
+	"\runverified_ip\x18\x15 \x01(\bR\funverifiedIp\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
@@ -2788,7 +2816,7 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x05exact\x18\r \x01(\bR\x05exact\x12#\n" +
 	"\rnominal_limit\x18\x0e \x01(\x03R\fnominalLimit\x12\x16\n" +
 	"\x06shadow\x18\x0f \x01(\bR\x06shadowB\b\n" +
-	"\x06_limit\"\xcb\x03\n" +
+	"\x06_limit\"\xf0\x03\n" +
 	"\rRefundRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05route\x18\x02 \x01(\tR\x05route\x12\x17\n" +
@@ -2804,11 +2832,12 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	" \x03(\v2\x12.ringlimit.v1.RuleR\x04only\x12\x16\n" +
 	"\x06secret\x18\v \x01(\bR\x06secret\x12/\n" +
 	"\x05limit\x18\x0e \x01(\v2\x19.ringlimit.v1.CallerLimitR\x05limit\x12\x1c\n" +
-	"\tpreflight\x18\x14 \x01(\bR\tpreflight\x1a=\n" +
+	"\tpreflight\x18\x14 \x01(\bR\tpreflight\x12#\n" +
+	"\runverified_ip\x18\x15 \x01(\bR\funverifiedIp\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
-	"\x05_cost\"\xd0\x04\n" +
+	"\x05_cost\"\xf5\x04\n" +
 	"\x0eReserveRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05route\x18\x02 \x01(\tR\x05route\x12\x17\n" +
@@ -2828,7 +2857,8 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x05limit\x18\x0e \x01(\v2\x19.ringlimit.v1.CallerLimitR\x05limit\x12 \n" +
 	"\fmax_delay_ns\x18\x13 \x01(\x03R\n" +
 	"maxDelayNs\x12\x1c\n" +
-	"\tpreflight\x18\x14 \x01(\bR\tpreflight\x1a=\n" +
+	"\tpreflight\x18\x14 \x01(\bR\tpreflight\x12#\n" +
+	"\runverified_ip\x18\x15 \x01(\bR\funverifiedIp\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +

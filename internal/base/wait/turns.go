@@ -38,11 +38,11 @@ type Turns struct {
 // turnKey has the fields of a request that select its counters.
 type turnKey struct {
 	lineKey
-	claimed, preflight, secret bool
+	claimed, preflight, secret, unverified bool
 }
 
 func turnKeyOf(req *limit.Request) turnKey {
-	k := turnKey{lineKey: lineKeyOf(req), claimed: req.Claimed, preflight: req.Preflight, secret: req.Secret}
+	k := turnKey{lineKey: lineKeyOf(req), claimed: req.Claimed, preflight: req.Preflight, secret: req.Secret, unverified: req.UnverifiedIP}
 	if req.Limit == nil {
 		return k
 	}

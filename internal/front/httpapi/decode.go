@@ -74,6 +74,7 @@ const (
 	fieldPreflight
 	fieldOnly
 	fieldClient
+	fieldUnverifiedIP
 )
 
 func fieldOf(name []byte) fieldSet {
@@ -102,6 +103,8 @@ func fieldOf(name []byte) fieldSet {
 		return fieldClaimed
 	case "preflight":
 		return fieldPreflight
+	case "unverified_ip":
+		return fieldUnverifiedIP
 	case "limit":
 		return fieldLimit
 	case "estimate":
@@ -144,7 +147,7 @@ func expectedValue(name string) (string, bool) {
 		return ttlSyntax, true
 	case fieldHolds, fieldDescriptors, fieldOnly:
 		return "a list of strings", true
-	case fieldPeek, fieldExplain, fieldSecret, fieldClaimed, fieldResponse, fieldLiteral, fieldPreflight:
+	case fieldPeek, fieldExplain, fieldSecret, fieldClaimed, fieldResponse, fieldLiteral, fieldPreflight, fieldUnverifiedIP:
 		return "true or false", true
 	case fieldAttributes:
 		return "an object of strings", true
@@ -303,6 +306,8 @@ func (d *decoder) value(f fieldSet, req *checkRequest) (err error) {
 		req.Claimed, err = d.bool("claimed")
 	case fieldPreflight:
 		req.Preflight, err = d.bool("preflight")
+	case fieldUnverifiedIP:
+		req.UnverifiedIP, err = d.bool("unverified_ip")
 	case fieldExplain:
 		req.explain, err = d.bool("explain")
 	case fieldResponse:

@@ -41,3 +41,14 @@ func TestClaimedReachesTheChecker(t *testing.T) {
 		}
 	}
 }
+
+func TestUnverifiedIPIsReadInChecksRefundsAndReservations(t *testing.T) {
+	const body = `{"key":"a","ip":"192.0.2.1","unverified_ip":true}`
+	for _, fields := range []fieldSet{checkFields, plainCheckFields, refundFields, reserveFields} {
+		d := newDecoder()
+		d.reset([]byte(body), body)
+		if got, err := d.check("body", fields); err != nil || !got.UnverifiedIP {
+			t.Errorf("fields %b: got %+v, %v", fields, got, err)
+		}
+	}
+}

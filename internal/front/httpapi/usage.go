@@ -9,7 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-const usageFields = plainCheckFields&^fieldPreflight | fieldLiteral
+const usageFields = plainCheckFields&^(fieldPreflight|fieldUnverifiedIP) | fieldLiteral
 
 // usageResponse is the body of the response to POST /v1/usage.
 type usageResponse struct {

@@ -42,6 +42,7 @@ const (
 	n18   = 18 << 3
 	n19   = 19 << 3
 	n20   = 20 << 3
+	n21   = 21 << 3
 )
 
 // field is one field as it came: a number or bytes, as its tag says.

@@ -52,6 +52,7 @@ func AppendRefund(b []byte, req *limit.Request) []byte {
 	}
 	b = appendBool(b, nine, req.Claimed)
 	b = appendBool(b, n20, req.Preflight)
+	b = appendBool(b, n21, req.UnverifiedIP)
 	return appendBool(b, n11, req.Secret)
 }
 
@@ -163,6 +164,8 @@ func (c *Check) field(f *field) (err error) {
 		c.Claimed = f.number != 0
 	case n20 | kindVarint:
 		c.Preflight = f.number != 0
+	case n21 | kindVarint:
+		c.UnverifiedIP = f.number != 0
 	case n11 | kindVarint:
 		c.Secret = f.number != 0
 	case n19 | kindVarint:

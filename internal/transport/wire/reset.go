@@ -47,7 +47,9 @@ func ReadReset(s string) (*Reset, error) {
 	if err != nil {
 		return r, err
 	}
-	r.Preflight = false // a ResetRequest has no such field
+	// A ResetRequest has no such fields.
+	r.Preflight = false
+	r.UnverifiedIP = false
 	return r, r.finishLimit()
 }
 

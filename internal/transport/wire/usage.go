@@ -16,7 +16,9 @@ func ReadUsageRequest(s string, c *Check) error {
 	if err := ReadCheck(s, c); err != nil {
 		return err
 	}
-	c.Preflight = false // usage covers all limits of a client
+	// Usage covers all limits of a client.
+	c.Preflight = false
+	c.UnverifiedIP = false
 	return eachField(s, "request", func(f field) error {
 		if f.tag == n15|kindVarint {
 			c.Literal = f.number != 0

@@ -1,0 +1,93 @@
+package rules
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// A client may have chosen an unverified IP address, so the address must lift no limit. Its entry under clients can be
+// stricter than the default tier in one rule and more generous in another. The request therefore has to pass both the limits
+// that it has without the entry and those that it has with it.
+
+// hasUnverifiedKey reports whether the request's key only stands for an unverified IP address.
+func hasUnverifiedKey(req *limit.Request) bool { return req.UnverifiedIP && isAnonymous(req) }
+
+// asVerified returns the request as it would be if its IP address were verified.
+func asVerified(req *limit.Request) limit.Request {
+	verified := *req
+	verified.UnverifiedIP = false
+	return verified
+}
+
+// choosesAddressEntry reports whether the client may have chosen its key to get the entry of an IP address or network.
+func (s *Set) choosesAddressEntry(req *limit.Request) bool {
+	if len(s.networks.lengths) == 0 {
+		return false
+	}
+	if req.Claimed && req.Secret {
+		_, isNetwork := s.networks.parse(req.Key)
+		return isNetwork
+	}
+	return hasUnverifiedKey(req)
+}
+
+// addUnverifiedEntry adds the limits that the entry of the request's unverified address gives it, if there is such an entry.
+// Its arguments are those of match.
+func (s *Set) addUnverifiedEntry(req *limit.Request, m *Matches, hashed, name []byte) error {
+	verified := asVerified(req)
+	if s.findClient(&verified, hashed) == nil {
+		return nil
+	}
+	if m.withEntry == nil {
+		m.withEntry = new(Matches)
+	}
+	if err := s.match(&verified, m.withEntry, hashed, name); err != nil {
+		return err
+	}
+	for _, w := range m.withEntry.Winners {
+		m.addIfStricter(w)
+	}
+	return nil
+}
+
+// addIfStricter adds a limit. If its counter is already there, the stricter of the two limits stays.
+func (m *Matches) addIfStricter(w Winner) {
+	i := slices.IndexFunc(m.Winners, func(had Winner) bool {
+		return had.Rule == w.Rule || w.Counter != nil && bytes.Equal(had.Counter, w.Counter)
+	})
+	if i < 0 {
+		if len(m.Winners) < limit.MaxLimits {
+			m.Winners = append(m.Winners, w)
+		}
+		return
+	}
+	had := m.Winners[i].Rule
+	if isEnforced(w) && w.Rule.Limit <= had.Limit && w.Rule.Capacity() <= had.Capacity() {
+		m.Winners[i] = w
+	}
+}
+
+// explainUnverifiedEntry adds to x the rules that addUnverifiedEntry adds to a match.
+func (s *Set) explainUnverifiedEntry(req *limit.Request, x Explanation) (Explanation, error) {
+	verified := asVerified(req)
+	withEntry, err := s.Explain(&verified)
+	if err != nil || withEntry.Client == "" {
+		return x, err
+	}
+	var added []Consideration
+	for _, c := range withEntry.Rules {
+		isKnown := slices.ContainsFunc(x.Rules, func(had Consideration) bool { return had.Of == c.Of && had.Name == c.Name })
+		if isKnown {
+			continue
+		}
+		if c.Applies {
+			c.Outcome += "; it replaces no other rule, because the IP address is unverified"
+		}
+		added = append(added, c)
+	}
+	x.Client = withEntry.Client
+	x.Rules = append(added, x.Rules...)
+	return x, nil
+}
