@@ -12,6 +12,9 @@ import (
 // networks. The address of a client is then taken from their X-Forwarded-For header, unless [ClientIPHeader] or
 // [ProxyCount] says otherwise. With [Open], RINGLIMIT_TRUSTED_PROXIES replaces a list that was passed to Open.
 //
+// Without this option, private networks are trusted too, but an address that they forward earns no exemption. Pass
+// "none" if clients connect directly from private addresses, because they could otherwise choose their address.
+//
 // Behind a proxy on a Unix socket, pass "unix". Otherwise its requests have no address, and share one limit.
 func TrustedProxies(proxies ...string) Option {
 	return named("TrustedProxies", func(o *options) {

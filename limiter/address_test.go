@@ -79,7 +79,7 @@ func TestOpenNamesConflictingProxySettings(t *testing.T) {
 	for variable, want := range map[string]string{
 		"RINGLIMIT_PROXY_COUNT=2":        "RINGLIMIT_PROXY_COUNT: cannot be combined with limiter.ClientIPHeader",
 		"RINGLIMIT_CLIENT_IP_HEADER=a b": `RINGLIMIT_CLIENT_IP_HEADER: "a b" is not a valid header name`,
-		"OTHER=1":                        "also set limiter.TrustedProxies or RINGLIMIT_TRUSTED_PROXIES",
+		"RINGLIMIT_TRUSTED_PROXIES=none": "but RINGLIMIT_TRUSTED_PROXIES is none",
 	} {
 		_, err := open(t.Context(), []string{variable}, opts)
 		if !strings.Contains(fmt.Sprint(err), want) {
@@ -97,4 +97,57 @@ func TestAProxyCountOfZeroReplacesTheOption(t *testing.T) {
 	h := rl.Limit("ip", 2, time.Hour)(ok())
 	expect(t, "a visitor", passed(h, "/", "X-Forwarded-For", "198.51.100.1, 198.51.100.7"), 2)
 	expect(t, "the same visitor with another first entry", passed(h, "/", "X-Forwarded-For", "198.51.100.2, 198.51.100.7"), 0)
+}
+
+// behindPrivateProxy makes requests come from a load balancer in a private network.
+func behindPrivateProxy(h http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r.RemoteAddr = "10.0.0.8:4000"
+		h.ServeHTTP(w, r)
+	})
+}
+
+func TestVisitorsBehindAPrivateProxy(t *testing.T) {
+	const rules = `
+blocked: [{ip: 203.0.113.66}]
+exempt: [{ip: 203.0.113.1}]
+tiers: {default: [{name: all, algorithm: sliding_window_log, limit: 3, window: 1h}]}
+clients:
+  203.0.113.2: {rules: [{name: partner, algorithm: sliding_window_log, limit: 8, window: 1h}]}
+  203.0.113.3: {rules: [{name: suspect, algorithm: sliding_window_log, limit: 1, window: 1h}]}`
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		for trusted, want := range map[string][6]int{
+			"":        {3, 3, 3, 3, 1, 0},
+			"private": {3, 3, 10, 8, 1, 0},
+			"none":    {3, 0, 0, 0, 0, 0},
+		} {
+			rl := New(newChecker(mustParse(t, rules)), quiet(), TrustedProxies(strings.Fields(trusted)...))
+			h := behindPrivateProxy(rl.RulesHandler(ok()))
+			var got [6]int
+			for i, ip := range []string{"198.51.100.1", "198.51.100.2", "203.0.113.1", "203.0.113.2", "203.0.113.3", "203.0.113.66"} {
+				got[i] = passed(h, "/", "X-Forwarded-For", "192.0.2.99, "+ip)
+			}
+			expect(t, fmt.Sprintf("trusting %q", trusted), got, want)
+		}
+	})
+}
+
+func TestOnlyAListedKeySkipsTheBackstop(t *testing.T) {
+	const rules = `
+tiers: {default: [{name: all, algorithm: sliding_window_log, limit: 2, window: 1h}]}
+clients: {customer: {tier: default}}`
+	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
+		for name, front := range map[string]func(http.Handler) http.Handler{
+			"directly":               func(h http.Handler) http.Handler { return h },
+			"from a private address": behindPrivateProxy,
+		} {
+			h := front(New(newChecker(mustParse(t, rules)), quiet()).RulesHandler(ok()))
+			allowed := 0
+			for i := range 30 {
+				allowed += passed(h, "/", "X-API-Key", fmt.Sprint("made-up-", i), "Via", "1.1 proxy")
+			}
+			expect(t, name+": made-up keys", allowed, 20)
+			expect(t, name+": a listed key", passed(h, "/", "X-API-Key", "customer"), 2)
+		}
+	})
 }

@@ -1,6 +1,6 @@
 // Package limiter adds rate limits to a Go program:
 //
-//	rl, err := limiter.Open(ctx, limiter.TrustedProxies("private")) // your load balancer
+//	rl, err := limiter.Open(ctx)
 //	if err != nil {
 //		return err
 //	}

@@ -95,8 +95,8 @@ func TestWarningOfAnExemptProxy(t *testing.T) {
 			from, forwardedFor, key, path string
 			warnings                      int
 		}{
-			"an unknown proxy":         {nil, "10.0.0.1:1", "203.0.113.9", "a", "/", 1},
-			"the same without a key":   {nil, "10.0.0.1:1", "203.0.113.9", "", "/", 1},
+			"an unknown proxy":         {[]string{"none"}, "10.0.0.1:1", "203.0.113.9", "a", "/", 1},
+			"the same without a key":   {[]string{"none"}, "10.0.0.1:1", "203.0.113.9", "", "/", 1},
 			"a trusted proxy":          {[]string{"10.0.0.1"}, "10.0.0.1:1", "10.0.0.7", "a", "/", 0},
 			"a client":                 {nil, "10.0.0.7:1", "", "a", "/", 0},
 			"only the route is exempt": {nil, "192.0.2.1:1", "203.0.113.9", "a", "/healthz", 0},

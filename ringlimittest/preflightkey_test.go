@@ -103,8 +103,7 @@ func TestPreflightsAndConcurrencyLimits(t *testing.T) {
 	}
 }
 
-// Any client can make its address look like that of an unknown proxy.
-func TestPreflightsBehindAnUnknownProxy(t *testing.T) {
+func TestPosingAsAProxyLiftsNoLimitOfPreflights(t *testing.T) {
 	const byUser = "{name: login, by: [attribute user], algorithm: fixed_window, limit: 3, window: 1h}"
 	const ownRule = "clients: {192.0.2.0/24: {rules: [{name: own, by: [ip], algorithm: fixed_window, limit: 1, window: 1h}]}}"
 	const withAddressRule = "," + addressRule
@@ -117,7 +116,7 @@ func TestPreflightsBehindAnUnknownProxy(t *testing.T) {
 	}{
 		"an attribute":        {target: "/?user=ann", rules: withAddressRule, want: 3},
 		"only API keys":       {target: "/?user=ann", rules: withAddressRule, keys: onlyAPIKeys, want: 3},
-		"no attribute":        {target: "/", want: 110},
+		"no attribute":        {target: "/", want: 20},
 		"a rule by address":   {target: "/", rules: withAddressRule, want: 5},
 		"a network's rule":    {target: "/", rules: withAddressRule, more: ownRule, want: 1},
 		"a session":           {target: "/", header: "Cookie", want: 2},

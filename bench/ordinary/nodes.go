@@ -21,7 +21,12 @@ func (s *side) startNodes(ctx context.Context, w *workload) error {
 	if err != nil {
 		return err
 	}
-	return s.startCluster(ctx, launch.Serve(s.version.binary, "--rules", rules))
+	// All keys come from one address, so the per-IP backstop would deny most of a gateway's requests.
+	settings, err := s.bed().WriteFile("settings.yaml", `identity: {address_limit: "off"}`)
+	if err != nil {
+		return err
+	}
+	return s.startCluster(ctx, launch.Serve(s.version.binary, "--rules", rules, "--config", settings))
 }
 
 // startRateLimitService starts a cluster of `ringlimit ratelimit` with the workload's limit per minute.

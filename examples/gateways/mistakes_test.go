@@ -122,7 +122,7 @@ func TestMistakes(t *testing.T) {
 	right := m.node(t, m.tokens, trustsHere)
 	otherToken := m.node(t, "token_file: "+tempFile(t, "other-"+token), trustsHere)
 	readOnly := m.node(t, "token_file: "+tempFile(t, token+" read"), trustsHere)
-	untrusting := m.node(t, m.tokens)
+	untrusting := m.node(t, m.tokens, "identity: {trusted_proxies: [none]}")
 	otherKey := m.node(t, m.tokens, `identity: {trusted_proxies: [127.0.0.1], key: ["header:X-Auth-User"]}`)
 	secure := m.tlsNode(t, nodesName)
 	m.switchboard.to(right.at)

@@ -55,7 +55,7 @@ func gateway(limiter front.Checker, identity *httpfront.Identity, backend http.H
 	config := httpfront.Config{
 		Checker:  limiter,
 		Identity: identity,
-		Edge:     true, // anybody but a trusted proxy is a client
+		Edge:     true, // no header sets the route or the tier
 		Denied: func(w http.ResponseWriter, _ *http.Request, v *limit.Verdict) {
 			w.Header().Set("Content-Type", "application/json")
 			fmt.Fprintf(w, `{"error":"slow down","limit":%q}`, v.Rule.Name)
@@ -72,7 +72,7 @@ func gateway(limiter front.Checker, identity *httpfront.Identity, backend http.H
 
 func main() {
 	to := flag.String("backend", "http://127.0.0.1:9000", "where admitted requests go")
-	proxies := flag.String("trusted-proxies", "", "addresses of your load balancers, with commas, or private")
+	proxies := flag.String("trusted-proxies", "", "addresses of your load balancers, with commas, or none (default: private networks)")
 	flag.Parse()
 	isComma := func(r rune) bool { return r == ',' }
 	identity, err := httpfront.NewIdentity(httpfront.IdentityConfig{

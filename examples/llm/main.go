@@ -53,7 +53,7 @@ func gateway(limiter front.Checker, identity *httpfront.Identity, model proxy) h
 	limitAddresses := httpfront.Middleware(httpfront.Config{
 		Checker:  limiter,
 		Identity: identity,
-		Edge:     true,       // anybody but a trusted proxy is a client
+		Edge:     true,       // no header sets the route or the tier
 		Headers:  []string{}, // customers see only their own quotas
 		Request: func(_ *http.Request, q *limit.Request) error {
 			q.Limit = &perAddress // replaces the rules, so that they count a call only once
@@ -83,7 +83,7 @@ func main() {
 	peer := flag.String("peer", "127.0.0.1:0", "where other gateways send their checks")
 	gossip := flag.String("gossip", "127.0.0.1:0", "where other gateways find this one")
 	join := flag.String("join", "", "the gossip addresses of all gateways, with commas")
-	proxies := flag.String("trusted-proxies", "", "addresses of your load balancers, with commas, or private")
+	proxies := flag.String("trusted-proxies", "", "addresses of your load balancers, with commas, or none (default: private networks)")
 	flag.Parse()
 	isComma := func(r rune) bool { return r == ',' }
 	identity, err := httpfront.NewIdentity(httpfront.IdentityConfig{

@@ -33,6 +33,9 @@ type Config struct {
 	// the key is a secret, such as a password. A key that begins with "ip:" gets that prefix a second time,
 	// unless it names the request's own address, so that it cannot use up the quota of another address.
 	//
+	// If Request changes q.IP, the new address counts as verified. If it only confirms the address, it can
+	// clear q.UnverifiedIP.
+	//
 	// If Request sets q.Limit, all requests with neither a key nor an IP address share the key "ip:unknown".
 	//
 	// q.Preflight is set for a CORS preflight, which does not use the client's quota; see
@@ -55,12 +58,8 @@ type Config struct {
 	// Checker's error and whether FailOpen allows the request. Use it to update a metric. It must be safe
 	// for concurrent use.
 	Unchecked func(err error, allowed bool)
-	// Edge declares that clients connect directly to this program. Unless a request comes from a
-	// trusted proxy, its remote address is then always the client's. No header can set its route or
-	// tier, even if Identity names one.
-	//
-	// If Edge is false and there are no trusted proxies, a request with a header such as Via may come
-	// from a proxy, so the per-IP backstop does not apply to it.
+	// Edge declares that this program is the gateway. No header can then set a request's route, tier or
+	// host, even if Identity names one and the request comes from a trusted proxy.
 	Edge bool
 	// MaxRetryWait, if positive, adds the header X-Should-Retry: false to a denial whose wait is longer,
 	// or for which waiting does not help. The OpenAI and Anthropic SDKs then fail at once instead of

@@ -14,10 +14,10 @@ import (
 // /v1/authorize directly.
 //
 // The middleware sees the real request. It takes the route, the tier or the host from a header only if
-// this configuration names that header, and only from TrustedProxies.
+// this configuration names that header, and only from a proxy that TrustedProxies lists.
 //
-// Both take the client's IP address from a header only if the request comes from TrustedProxies. If you
-// identify clients by IP address, also list the proxy that calls /v1/authorize.
+// Both take the client's IP address from a header only if the request comes from a trusted proxy. If you
+// set TrustedProxies, also list the proxy that calls /v1/authorize.
 type IdentityConfig struct {
 	// Key lists where to find the client's key: "header:NAME", or "ip" for the client's IP address.
 	// The first source that is present is used. An empty header counts as absent. The default is
@@ -42,25 +42,27 @@ type IdentityConfig struct {
 	// default) or "allow".
 	Missing string `yaml:"missing"`
 	// TrustedProxies lists the IP addresses and CIDR ranges of your proxies. Use "private" for all
-	// private, loopback and link-local addresses, and "unix" for connections over a Unix socket.
+	// private, loopback and link-local addresses, "unix" for connections over a Unix socket,
+	// and "none" to trust no proxy.
 	// Unless ClientIPHeader or ProxyCount is set, X-Forwarded-For is read from right to left, and the first
-	// address that is not a trusted proxy is the client's. By default no proxy is trusted, so the
-	// client's address is the connection's remote address.
+	// address that is not a trusted proxy is the client's.
+	//
+	// If the list is empty, private addresses are trusted, but only to report the client's address. That address
+	// then earns no exemption; see [limit.Request].UnverifiedIP.
 	TrustedProxies []string `yaml:"trusted_proxies"`
 	// ClientIPHeader names the header in which a CDN or platform sends the client's IP address, such as
-	// CF-Connecting-IP. It counts only in requests from TrustedProxies. If it has several values, the last
+	// CF-Connecting-IP. It counts only in requests from trusted proxies. If it has several values, the last
 	// one counts. If it has no valid address, the request is treated as if ClientIPHeader were not set.
 	ClientIPHeader string `yaml:"client_ip_header"`
 	// ProxyCount is the number of entries that your proxies append to X-Forwarded-For, usually one each. The
-	// client's address is that many entries from the right. It applies only to requests from TrustedProxies,
+	// client's address is that many entries from the right. It applies only to requests from trusted proxies,
 	// and cannot be combined with ClientIPHeader. If that entry is missing or invalid, the request is treated
 	// as if ProxyCount were not set.
 	ProxyCount int `yaml:"proxy_count"`
 	// AddressLimit controls the per-IP backstop, which limits one IP address to ten times the limit of
 	// one client, across all the keys that it sends in headers. With "auto" (the default), the
-	// backstop applies if the address is known to be the client's, because a trusted proxy reported it
-	// or because no proxy forwarded the request. With "off" it never applies; use that if many busy
-	// clients share an address.
+	// backstop applies to all keys without an entry under clients. With "off" it never applies; use that
+	// if many busy clients share an address.
 	AddressLimit string `yaml:"address_limit"`
 	// IPv6Prefix is the length of the IPv6 prefix that counts as one client, from 1 to 128. The
 	// default is 64, the prefix that a single subscriber commonly has.

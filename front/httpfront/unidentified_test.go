@@ -79,11 +79,12 @@ func TestSharedAddress(t *testing.T) {
 		lines   []string
 		told    int
 	}{
-		"a proxy that is not listed":    {nil, []string{"X-Forwarded-For: 203.0.113.9"}, 1},
-		"one that tells nobody's":       {[]string{"10.0.0.1"}, []string{"X-Forwarded-Uri: /x"}, 1},
-		"a proxy that is":               {[]string{"10.0.0.1"}, []string{"X-Forwarded-For: 203.0.113.9"}, 0},
-		"a client":                      {nil, nil, 0},
-		"clients that say who they are": {nil, []string{"X-Forwarded-For: 203.0.113.9", "X-API-Key: a"}, 0},
+		"a proxy that is not listed":     {[]string{"none"}, []string{"X-Forwarded-For: 203.0.113.9"}, 1},
+		"one that is trusted by default": {nil, []string{"X-Forwarded-For: 203.0.113.9"}, 0},
+		"one that tells nobody's":        {[]string{"10.0.0.1"}, []string{"X-Forwarded-Uri: /x"}, 1},
+		"a proxy that is":                {[]string{"10.0.0.1"}, []string{"X-Forwarded-For: 203.0.113.9"}, 0},
+		"a client":                       {nil, nil, 0},
+		"clients that say who they are":  {[]string{"none"}, []string{"X-Forwarded-For: 203.0.113.9", "X-API-Key: a"}, 0},
 	} {
 		c := &observed{Counters: fronttest.Limited(t, 3)}
 		cfg := config(c.Counters)
@@ -94,11 +95,11 @@ func TestSharedAddress(t *testing.T) {
 	}
 }
 
-// exceptSharedPreflights allows anonymous preflights whose own IP address is unknown, as a rule by client does.
-type exceptSharedPreflights struct{ *fronttest.Counters }
+// exceptPreflights allows anonymous preflights, as a rule by client does.
+type exceptPreflights struct{ *fronttest.Counters }
 
-func (c exceptSharedPreflights) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	if req.Preflight && req.Key == gate.UnknownAddressKey && !req.Claimed {
+func (c exceptPreflights) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
+	if req.Preflight && req.Key == "ip:10.0.0.1" {
 		return limit.Verdict{Allowed: true}, nil
 	}
 	return c.Counters.Check(ctx, req)
@@ -122,7 +123,7 @@ func TestPreflight(t *testing.T) {
 	} {
 		c := fronttest.Limited(t, 0)
 		cfg := config(c)
-		cfg.Checker = exceptSharedPreflights{c}
+		cfg.Checker = exceptPreflights{c}
 		cfg.Identity = identity(t, IdentityConfig{Key: []string{"header:X-API-Key"}})
 		if w := fronttest.Do(NewAPI(cfg), fronttest.From("10.0.0.1:1", test.method, test.target, test.lines...)); w.Code != test.status {
 			t.Errorf("%s: %d %s", name, w.Code, w.Body)
@@ -130,29 +131,9 @@ func TestPreflight(t *testing.T) {
 	}
 }
 
-// Behind an unknown proxy, all browsers have one address. Their requests have keys, so only
-// preflights would be refused.
-func TestPreflightOfSharedAddress(t *testing.T) {
-	for name, test := range map[string]struct {
-		lines  []string
-		status int
-	}{
-		"through a proxy": {[]string{"X-Original-Method: OPTIONS", "X-Original-URI: /x"}, 200},
-		"from a client":   {nil, 429},
-	} {
-		lines := append(test.lines, "Origin: https://app.example", "Access-Control-Request-Method: POST")
-		c := fronttest.Limited(t, 0)
-		cfg := config(c)
-		cfg.Checker = exceptSharedPreflights{c}
-		if w := fronttest.Do(NewAPI(cfg), fronttest.From("10.0.0.1:1", "OPTIONS", "/v1/authorize", lines...)); w.Code != test.status {
-			t.Errorf("%s: %d %s", name, w.Code, w.Body)
-		}
-	}
-}
-
-// If a request reveals an unknown proxy, made-up keys are not limited. The log says so once. It
+// Behind a proxy on a Unix socket that is not trusted, made-up keys are not limited. The log says so once. It
 // says nothing if clients connect directly.
-func TestWarnsOfUnknownProxy(t *testing.T) {
+func TestWarnsOfAProxyOnAUnixSocket(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		cfg := config(fronttest.Limited(t, 9))
@@ -163,9 +144,9 @@ func TestWarnsOfUnknownProxy(t *testing.T) {
 			t.Errorf("%s", log.String())
 		}
 		for range 3 {
-			fronttest.Do(h, fronttest.From("10.0.0.1:1", "GET", "/", "X-API-Key: a", "X-Forwarded-For: 192.0.2.1"))
+			fronttest.Do(h, fronttest.From("@", "GET", "/", "X-API-Key: a", "X-Forwarded-For: 192.0.2.1"))
 		}
-		if strings.Count(log.String(), "\n") != 1 || !strings.Contains(log.String(), "to IdentityConfig.TrustedProxies") || !strings.Contains(log.String(), "proxy=10.0.0.1") {
+		if strings.Count(log.String(), "\n") != 1 || !strings.Contains(log.String(), "to IdentityConfig.TrustedProxies") {
 			t.Errorf("%s", log.String())
 		}
 	})

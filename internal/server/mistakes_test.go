@@ -107,7 +107,9 @@ func (m *mistakeTest) unavailable(answer string) {
 
 func TestMistakesOnPlainPorts(t *testing.T) {
 	t.Parallel()
-	m := startMistakeTest(t, alone())
+	f := alone()
+	f.settings.Identity.TrustedProxies = []string{"none"}
+	m := startMistakeTest(t, f)
 	for _, port := range []net.Listener{m.HTTP, m.GRPC, m.SPOE} {
 		m.send(port, nil, "") // a TCP health check is no mistake
 		m.send(port, &tls.Config{ServerName: "a"}, httpOpening)

@@ -127,9 +127,6 @@ type nativeMode struct{}
 func (nativeMode) Setup(p *Parts) error {
 	s := p.server
 	store := p.Inputs.Credentials
-	if advice := (*gate.Identity)(s.identity).Advice(); advice != "" {
-		s.log.Info(advice)
-	}
 	counted := stats.New(stats.DefaultNear)
 	metrics, _ := counted.Collector(stats.DefaultMapping) // the default is valid
 	p.Registry.MustRegister(metrics)

@@ -16,42 +16,56 @@ const forwardedFor = "X-Forwarded-For"
 // clientAddress says which client sent a request, as far as it is known.
 type clientAddress struct {
 	addr     netip.Addr // the client's address; the zero Addr if it is unknown, as for a Unix socket
-	believed bool       // the headers about route and tier are those of a proxy, and count
-	// certain means that addr is certainly the client's: trusted proxies say so, and the client
-	// cannot change it.
-	certain bool
-	// viaUnknownProxy means that an unknown proxy has forwarded the request. Then addr may be one
-	// that all its clients share.
+	proxied  bool       // the request comes from a trusted proxy, or from the caller of /v1/authorize
+	believed bool       // the headers about route, tier and host are those of a proxy, and count
+	// found means that addr stands for the client: a trusted proxy has reported it, or the client has connected
+	// to the middleware directly.
+	found      bool
+	unverified bool // see [limit.Request].UnverifiedIP
+	// viaUnknownProxy means that a proxy has forwarded the request without an address that counts. Then addr
+	// may be one that all its clients share. Like sharing, it has no effect on how the request is counted.
 	viaUnknownProxy bool
 	sharing         sharing
 }
 
 // request returns a request that has only the client's address.
 func (c *clientAddress) request() headerRequest {
-	return headerRequest{Request: limit.Request{IP: c.addr}, viaUnknownProxy: c.viaUnknownProxy, believed: c.believed, sharing: c.sharing}
+	return headerRequest{
+		Request:         limit.Request{IP: c.addr, UnverifiedIP: c.unverified},
+		viaUnknownProxy: c.viaUnknownProxy,
+		believed:        c.believed,
+		sharing:         c.sharing,
+	}
 }
 
 // clientAddress finds the client's address. path is the path of the request itself, still
 // percent-encoded.
 func (id *Identity) clientAddress(r *http.Request, via Entrypoint, path string) clientAddress {
 	peer, _ := address.Parse(r.RemoteAddr)
-	client := clientAddress{addr: peer, believed: via == ViaAuthorize}
-	proxied := id.trusts(peer)
-	if proxied {
-		client.believed = via != ViaEdge
+	replaced := via == ViaMiddleware && len(id.trusted) > 0 && isReplaced(r, peer)
+	trusted := replaced || id.trusts(peer)
+	listed := trusted && !replaced && !id.defaultTrust // the operator has vouched for this proxy
+	client := clientAddress{
+		addr:     peer,
+		proxied:  via == ViaAuthorize || trusted,
+		believed: via == ViaAuthorize || via == ViaMiddleware && listed,
+	}
+	if trusted {
 		if addr, ok := id.source.read(r.Header); ok {
 			client.addr = addr
-			client.certain = true
+			client.found = true
+			client.unverified = !listed
 			return client
 		}
-		client.addr, client.certain = id.fromForwardedFor(peer, r.Header[forwardedFor])
+		lines := r.Header[forwardedFor]
+		client.addr, client.found = FromForwardedFor(peer, lines, id.trusts)
+		client.unverified = replaced || !listed && lines != nil
 	} else {
-		// The middleware faces clients: if the proxies are known, everybody else is a client.
-		client.certain = via == ViaEdge || via == ViaMiddleware && len(id.trusted) > 0
+		client.found = via != ViaAuthorize && peer.IsValid() // the middleware faces clients
 	}
-	client.viaUnknownProxy = !client.certain && (id.hasProxyHeader(r.Header) || via == ViaAuthorize && path != AuthorizePath)
+	client.viaUnknownProxy = !client.found && (id.hasProxyHeader(r.Header) || via == ViaAuthorize && path != AuthorizePath)
 	client.sharing = id.sharingOf(&client, peer, r.Header, via)
-	if proxied && id.source.isSet() && client.sharing == notShared {
+	if trusted && id.source.isSet() && client.sharing == notShared {
 		client.sharing = sourceMissing
 	}
 	return client
@@ -92,18 +106,18 @@ func parseHeaderAddress(header, text string) (netip.Addr, bool) {
 	return address.Parse(text)
 }
 
-// fromForwardedFor reads X-Forwarded-For from the nearest hop on, as long as the addresses
+// FromForwardedFor reads X-Forwarded-For from the nearest hop on, as long as the addresses
 // belong to trusted proxies. The first other address is the client's. What stands before it was
 // written by that client, and proves nothing. If an entry is not an address, the client is
 // unknown, and the result is the proxy that added the entry. If all addresses are trusted, the
 // first of them is the client.
-func (id *Identity) fromForwardedFor(nearest netip.Addr, lines []string) (client netip.Addr, found bool) {
+func FromForwardedFor(nearest netip.Addr, lines []string, trusts func(netip.Addr) bool) (client netip.Addr, found bool) {
 	for entry := range entriesFromRight(lines) {
 		addr, ok := address.Parse(entry)
 		if !ok {
 			return nearest, false
 		}
-		if !id.trusts(addr) {
+		if !trusts(addr) {
 			return addr, true
 		}
 		nearest = addr

@@ -67,7 +67,7 @@ func TestAnAddressFromTheNamedHeaderIsTheClientsOwn(t *testing.T) {
 	id := identity(t, behindHeader("X-Real-IP"))
 	r := fronttest.From("10.0.0.5:1", "GET", "/", "X-Real-IP: 192.168.1.1", "X-API-Key: a")
 	req, err := id.readRequest(r, ViaAuthorize, AuthorizePath)
-	if err != nil || !req.Claimed || !req.hasOwnAddress() || req.sharing != notShared {
+	if err != nil || !req.Claimed || req.viaUnknownProxy || req.sharing != notShared {
 		t.Errorf("got %+v, %v; want a request to which the backstop applies, without a warning", req, err)
 	}
 }
@@ -88,8 +88,9 @@ func TestInvalidProxySettings(t *testing.T) {
 		"identity.proxy_count: is -1":                                        behindProxies(-1),
 		"identity.client_ip_header: X-Forwarded-For is a list":               behindHeader("x-forwarded-for"),
 		`identity.client_ip_header: "a b" is not a valid header name`:        behindHeader("a b"),
-		"identity.client_ip_header: applies only to requests from a trusted": {ClientIPHeader: "X-Real-IP"},
-		"also set identity.trusted_proxies":                                  {ProxyCount: 1},
+		"identity.client_ip_header: applies only to requests from a trusted": {TrustedProxies: []string{"none"}, ClientIPHeader: "X-Real-IP"},
+		"but identity.trusted_proxies is none":                               {TrustedProxies: []string{" None"}, ProxyCount: 1},
+		"identity.trusted_proxies[1]: none cannot be combined":               {TrustedProxies: []string{"private", "none"}},
 	} {
 		if _, err := NewIdentity(config); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
@@ -130,4 +131,40 @@ func FuzzAddressHeader(f *testing.F) {
 			t.Errorf("%q: got %v, want %v", line, got, want)
 		}
 	})
+}
+
+func TestPrivateProxiesAreTrustedByDefaultOnlyWithTheAddress(t *testing.T) {
+	const proxy, visitor = "10.0.0.5", "198.51.100.7"
+	forwarded := []string{"X-Forwarded-For: 203.0.113.9, " + visitor}
+	for name, test := range map[string]struct {
+		config     IdentityConfig
+		peer       string
+		headers    []string
+		want       string
+		unverified bool
+		believed   bool // by the middleware
+	}{
+		"the default":               {peer: proxy, headers: forwarded, want: visitor, unverified: true},
+		"a public peer":             {peer: "192.0.2.1", headers: forwarded, want: "192.0.2.1"},
+		"a private client":          {peer: proxy, want: proxy},
+		"the proxy's own address":   {peer: proxy, headers: []string{"X-Forwarded-For: " + proxy + ", 10.9.9.9"}, want: proxy, unverified: true},
+		"client_ip_header":          {config: IdentityConfig{ClientIPHeader: "X-Real-IP"}, peer: proxy, headers: []string{"X-Real-IP: " + visitor}, want: visitor, unverified: true},
+		"proxy_count":               {config: IdentityConfig{ProxyCount: 2}, peer: proxy, headers: forwarded, want: "203.0.113.9", unverified: true},
+		"a key in an address field": {config: IdentityConfig{Key: []string{"header:X-Real-IP"}}, peer: proxy, headers: []string{"X-Real-IP: " + visitor}, want: visitor, unverified: true},
+		"private, written out":      {config: behindProxies(0), peer: proxy, headers: forwarded, want: visitor, believed: true},
+		"none":                      {config: IdentityConfig{TrustedProxies: []string{"none"}}, peer: proxy, headers: forwarded, want: proxy},
+	} {
+		test.config.Tier = "X-Tier"
+		test.config.Route = defaultRouteHeaders()
+		headers := append([]string{"X-Tier: gold", "X-Forwarded-Method: GET", "X-Forwarded-Uri: /cheap"}, test.headers...)
+		for via, believed := range map[Entrypoint]bool{ViaAuthorize: true, ViaMiddleware: test.believed, ViaEdge: false} {
+			req, err := identity(t, test.config).readRequest(fronttest.From(test.peer+":1", "GET", "/", headers...), via, "/")
+			if err != nil || req.IP.String() != test.want || req.UnverifiedIP != test.unverified {
+				t.Errorf("%s, entry point %d: got %v, unverified %t, %v", name, via, req.IP, req.UnverifiedIP, err)
+			}
+			if req.believed != believed || (req.Tier == "gold") != believed || (req.Route == "GET /cheap") != believed {
+				t.Errorf("%s, entry point %d: got the tier %q and the route %q", name, via, req.Tier, req.Route)
+			}
+		}
+	}
 }

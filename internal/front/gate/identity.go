@@ -33,6 +33,7 @@ type Identity struct {
 	allowMissing bool
 	addressLimit bool
 	trusted      []proxyRange
+	defaultTrust bool // the configuration names no proxies, so trusted has the private networks
 	source       addressSource
 	names        settingNames
 	trustWarning *sync.Once // a pointer, because forMiddleware copies the Identity
@@ -88,16 +89,6 @@ func (id *Identity) Network(addr netip.Addr) netip.Addr {
 // IPv6Prefix returns how many bits of an IPv6 address identify a client.
 func (id *Identity) IPv6Prefix() int { return id.ipv6Bits }
 
-// Advice returns a hint for the operator if the configuration lets clients evade their limits, and ""
-// otherwise. Behind an untrusted proxy, a client can get a fresh quota by changing its key.
-func (id *Identity) Advice() string {
-	if !id.addressLimit || len(id.trusted) > 0 || id.keys[0] == addressKey || isAddressHeader(id.keys[0].header) {
-		return ""
-	}
-	return "behind a proxy, a client can get a fresh quota by changing its " + id.keys[0].header + " header; set " + id.names.of("trusted_proxies") +
-		" to the addresses of your proxies, so that each client IP address is also limited"
-}
-
 // missingSources names for an error what a request without a key lacks.
 func missingSources(sources []keySource) string {
 	var names []string
@@ -120,7 +111,8 @@ type SettingError struct {
 func (e *SettingError) Error() string { return e.Field + ": " + e.Problem }
 
 // WithDefaults returns the configuration with its defaults filled in. It leaves Route as it is, because
-// /v1/authorize and the middleware have different defaults for it.
+// /v1/authorize and the middleware have different defaults for it. It also leaves TrustedProxies, because proxies that
+// the operator has listed are trusted further than the default ones.
 func (c IdentityConfig) WithDefaults() IdentityConfig {
 	if len(c.Key) == 0 {
 		c.Key = []string{"header:X-API-Key", "ip"}

@@ -35,7 +35,7 @@ func TestIdentityErrors(t *testing.T) {
 		{IdentityConfig{TrustedProxies: []string{"10.0.0.1/32", "10.0.0.1"}}, `identity.trusted_proxies[1]: "10.0.0.1" is in the list twice`},
 		{IdentityConfig{TrustedProxies: []string{"10.0.0.1/8"}}, `identity.trusted_proxies[0]: "10.0.0.1/8" has bits set beyond its prefix length; write 10.0.0.0/8 for the network, or 10.0.0.1 for the single address`},
 		{IdentityConfig{TrustedProxies: []string{"::ffff:10.0.0.0/8"}}, `identity.trusted_proxies[0]: "::ffff:10.0.0.0/8" has bits set beyond its prefix length; write ::/8 for the network, or 10.0.0.0 for the single address`},
-		{IdentityConfig{TrustedProxies: []string{"proxy"}}, `identity.trusted_proxies[0]: "proxy" is not a network; write it like 10.0.0.0/8 or 2001:db8::/32, or private for all private networks, or unix for a socket`},
+		{IdentityConfig{TrustedProxies: []string{"proxy"}}, `identity.trusted_proxies[0]: "proxy" is not a network; write it like 10.0.0.0/8 or 2001:db8::/32, or private for all private networks, unix for a socket, or none`},
 		{IdentityConfig{IPv6Prefix: 129}, `identity.ipv6_prefix: is 129; it must be from 1 to 128`},
 		{IdentityConfig{IPv6Prefix: -1}, `identity.ipv6_prefix: is -1; it must be from 1 to 128`},
 		{IdentityConfig{Tier: "X:Tier"}, `identity.tier: "X:Tier" is not a valid header name; use letters, digits and -`},

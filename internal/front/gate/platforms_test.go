@@ -108,7 +108,7 @@ func TestEachPlatformGivesTheVisitorsAddress(t *testing.T) {
 		forged.Header.Set(forwardedFor, strings.TrimSuffix(file.Forged+", "+r.Header.Get(forwardedFor), ", "))
 		for _, r := range []*http.Request{r, forged} {
 			got := id.clientAddress(r, ViaMiddleware, "/")
-			if got.addr.String() != file.Visitor || !got.certain {
+			if got.addr.String() != file.Visitor || !got.found {
 				t.Errorf("%s (%s%s) with %v: got %+v, want %s", c.Row, c.Variant, c.Behind, r.Header, got, file.Visitor)
 			}
 		}

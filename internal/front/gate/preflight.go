@@ -49,9 +49,6 @@ func dropUnannouncedBody(r *http.Request) {
 // hasCredentials reports whether a request has a header that browsers never send in a preflight.
 func hasCredentials(h http.Header) bool { return h["Authorization"] != nil || h["Cookie"] != nil }
 
-// hasOwnAddress reports whether the request's IP address is known, and is not that of an unknown proxy.
-func (r *headerRequest) hasOwnAddress() bool { return r.IP.IsValid() && !r.viaUnknownProxy }
-
 // identifyPreflight adjusts a preflight once its key is known. fromHeader reports whether the key is the value of
 // a header such as X-API-Key. The request is left without a key if nothing should count it.
 func (id *Identity) identifyPreflight(req *headerRequest, fromHeader bool, h http.Header) {
@@ -59,27 +56,17 @@ func (id *Identity) identifyPreflight(req *headerRequest, fromHeader bool, h htt
 	case hasCredentials(h):
 		req.Preflight = false // it is forged
 	case req.Key == "" && id.allowMissing:
-	case req.Key == "" && req.hasOwnAddress():
+	case req.Key == "" && req.IP.IsValid():
 		// Anonymous clients have no quota, so no backstop is derived from it.
 		req.Key = addressKeyOf(req.IP)
 		req.ByAddress = true
-	case req.Key == "", req.ByAddress && req.viaUnknownProxy && req.Limit == nil:
-		req.skipBackstops()
+	case req.Key == "":
+		req.Key = UnknownAddressKey
+		req.ByAddress = true
+		req.sharing = notShared
 	case fromHeader || req.Secret:
 		req.Preflight = false // it is forged
-	case req.ByAddress || req.hasOwnAddress():
-		req.Claimed = id.addressLimit
 	default:
-		req.Claimed = false // all browsers behind a proxy would share the backstop
+		req.Claimed = id.addressLimit && req.IP.IsValid()
 	}
-}
-
-// skipBackstops prepares an anonymous preflight whose own IP address is unknown. All browsers behind a proxy would
-// share the backstops of its address. The preflight keeps that address for the lists and for rules by IP address,
-// because any client can pose as a proxy.
-func (r *headerRequest) skipBackstops() {
-	r.Key = UnknownAddressKey
-	r.ByAddress = true
-	r.Claimed = false
-	r.sharing = notShared
 }

@@ -33,7 +33,8 @@ func (id *Identity) trusts(addr netip.Addr) bool {
 
 // setProxies compiles the settings that say where the client's address is.
 func (id *Identity) setProxies(c *IdentityConfig) (err error) {
-	id.trusted, err = parseList(c.TrustedProxies, "trusted_proxies", parseProxy)
+	id.defaultTrust = len(c.TrustedProxies) == 0
+	id.trusted, err = parseProxies(c.TrustedProxies)
 	if err != nil {
 		return id.names.rename(err, "trusted_proxies")
 	}
@@ -51,7 +52,7 @@ func (id *Identity) setProxies(c *IdentityConfig) (err error) {
 		return nil
 	}
 	if err == nil && len(id.trusted) == 0 {
-		return id.names.errorf(id.source.setting, "applies only to requests from a trusted proxy; also set %s, for example to private",
+		return id.names.errorf(id.source.setting, "applies only to requests from a trusted proxy, but %s is none",
 			id.names.of("trusted_proxies"))
 	}
 	return err
@@ -70,6 +71,17 @@ func (id *Identity) headerSource(name string) (addressSource, error) {
 	return addressSource{setting: setting, header: header, position: 1}, nil
 }
 
+// parseProxies parses the setting trusted_proxies.
+func parseProxies(list []string) ([]proxyRange, error) {
+	switch {
+	case len(list) == 0:
+		return []proxyRange{{private: true}}, nil
+	case len(list) == 1 && normalizeChoice(list[0]) == "none":
+		return nil, nil
+	}
+	return parseList(list, "trusted_proxies", parseProxy)
+}
+
 // parseProxy accepts every spelling of an address or network. It refuses bits beyond the prefix
 // length, because it is not clear whether the address or its network should be trusted.
 func parseProxy(text, field string) (proxyRange, error) {
@@ -78,11 +90,13 @@ func parseProxy(text, field string) (proxyRange, error) {
 		return proxyRange{}, nil
 	case "private":
 		return proxyRange{private: true}, nil
+	case "none":
+		return proxyRange{}, errSetting(field, "none cannot be combined with other entries")
 	}
 	network, ok := address.ParsePrefix(text)
 	if !ok {
 		return proxyRange{}, errSetting(field, "%q is not a network; write it like 10.0.0.0/8 or 2001:db8::/32, "+
-			"or private for all private networks, or unix for a socket", text)
+			"or private for all private networks, unix for a socket, or none", text)
 	}
 	if written, err := netip.ParsePrefix(strings.TrimSpace(text)); err == nil && written != written.Masked() {
 		return proxyRange{}, errSetting(field, "%q has bits set beyond its prefix length; write %s for the network, or %s for the single address",

@@ -71,14 +71,15 @@ func (id *Identity) readCompleted(r *http.Request, via Entrypoint, path string, 
 	if req.IP != addr { // the program knows better
 		req.IP, req.viaUnknownProxy, req.sharing = address.Normal(req.IP), false, notShared
 		requests.MaskIP(&req.Request, id.Network(req.IP))
-		client.certain, client.viaUnknownProxy = true, false
+		req.UnverifiedIP = false
+		client.found = true
 	}
 	if isOwnAddressKey(req.Key, req.IP) && id.fallbackKeys[0] == addressKey {
 		req.Key = "" // the client is anonymous, which matters to outer limits
 	}
 	if req.Key != "" {
 		req.Named = true
-		req.Claimed = req.Claimed && req.hasOwnAddress()
+		req.Claimed = req.Claimed && req.IP.IsValid()
 		if req.Preflight {
 			id.identifyPreflight(&req, false, r.Header)
 		}
@@ -122,14 +123,14 @@ func (id *Identity) readKey(h http.Header, client *clientAddress, sources []keyS
 // useKey gives the request its key, and decides whether the per-IP backstop applies.
 func (id *Identity) useKey(key *key, client *clientAddress, req *headerRequest) {
 	req.Key, req.Secret, req.ByAddress = key.text, key.secret, key.kind == requestAddress
-	if key.kind == headerAddress && client.believed && (!client.certain || key.addr == req.IP) {
-		req.IP, req.viaUnknownProxy, req.sharing = key.addr, false, notShared // the trusted proxy sent only this header with the client's address
-		if !client.certain && key.fullAddr != key.addr {
-			req.FullIP = key.fullAddr
-		}
-	} else if id.addressLimit && !req.ByAddress && req.IP.IsValid() {
-		// If an unknown proxy wrote the address into the header, req.IP may be the proxy's.
-		req.Claimed = client.certain || !client.viaUnknownProxy && key.kind == headerValue
+	if key.kind != headerAddress || !client.proxied || client.found && key.addr != req.IP {
+		req.Claimed = id.addressLimit && !req.ByAddress && req.IP.IsValid()
+		return
+	}
+	req.IP, req.viaUnknownProxy, req.sharing = key.addr, false, notShared // the proxy may have sent only this header
+	req.UnverifiedIP = req.UnverifiedIP || id.defaultTrust
+	if !client.found && key.fullAddr != key.addr {
+		req.FullIP = key.fullAddr
 	}
 }
 

@@ -82,7 +82,7 @@ func TestAddressToldByAProxy(t *testing.T) {
 		"Cloudflare":                 {"CF-Connecting-IP", ViaAuthorize, nil, "X-Forwarded-For: 203.0.113.9", "203.0.113.9", false},
 		"a trusted proxy":            {"X-Envoy-External-Address", ViaMiddleware, []string{"10.0.0.1"}, "", "203.0.113.9", false},
 		"proxies that say otherwise": {"X-Real-IP", ViaAuthorize, []string{"10.0.0.1"}, "X-Forwarded-For: 198.51.100.7", "198.51.100.7", true},
-		"a client":                   {"X-Real-IP", ViaMiddleware, nil, "", "10.0.0.1", false},
+		"a client":                   {"X-Real-IP", ViaMiddleware, []string{"none"}, "", "10.0.0.1", true},
 		"a key that is an address":   {"X-API-Key", ViaAuthorize, nil, "", "10.0.0.1", true},
 		"a name that ends so":        {"X-Relationship", ViaAuthorize, nil, "", "10.0.0.1", true},
 	} {
@@ -152,8 +152,7 @@ func TestTrustedProxiesAsWritten(t *testing.T) {
 	}
 }
 
-// The requests that gateways send by default, without any settings for headers. Each has a
-// header that reveals the gateway, so it is not taken for a client.
+// No header switches off the per-IP backstop, even if it suggests that a proxy has forwarded the request.
 func TestClaimed(t *testing.T) {
 	const client, proxy = "203.0.113.9:4000", "10.0.0.1:4000"
 	key := "X-API-Key: made-up"
@@ -169,22 +168,22 @@ func TestClaimed(t *testing.T) {
 		"a client at the middleware":               {IdentityConfig{}, client, ViaMiddleware, "/x", nil, true},
 		"turned off":                               {IdentityConfig{AddressLimit: "off"}, client, ViaMiddleware, "/x", nil, false},
 		"a Unix socket":                            {IdentityConfig{}, "@", ViaMiddleware, "/x", nil, false},
-		"an unknown proxy":                         {IdentityConfig{}, proxy, ViaAuthorize, AuthorizePath, []string{"X-Forwarded-For: 203.0.113.9"}, false},
-		"nginx, as documented":                     {IdentityConfig{}, proxy, ViaAuthorize, AuthorizePath, []string{"X-Original-Method: GET", "X-Original-URI: /x"}, false},
-		"Envoy: the path behind ours":              {IdentityConfig{}, proxy, ViaAuthorize, "/x", nil, false},
-		"a proxy that only says the scheme":        {IdentityConfig{}, proxy, ViaMiddleware, "/x", []string{"X-Forwarded-Proto: https"}, false},
-		"RFC 7239":                                 {IdentityConfig{}, proxy, ViaMiddleware, "/x", []string{"Forwarded: for=203.0.113.9"}, false},
-		"a company's proxy":                        {IdentityConfig{}, proxy, ViaMiddleware, "/x", []string{"Via: 1.1 squid"}, false},
-		"route headers of its own":                 {IdentityConfig{Route: []string{"X-M X-U"}}, proxy, ViaAuthorize, AuthorizePath, []string{"X-M: GET"}, false},
+		"a private proxy":                          {IdentityConfig{}, proxy, ViaAuthorize, AuthorizePath, []string{"X-Forwarded-For: 203.0.113.9"}, true},
+		"nginx, as documented":                     {IdentityConfig{}, proxy, ViaAuthorize, AuthorizePath, []string{"X-Original-Method: GET", "X-Original-URI: /x"}, true},
+		"Envoy: the path behind ours":              {IdentityConfig{}, proxy, ViaAuthorize, "/x", nil, true},
+		"a proxy that only says the scheme":        {IdentityConfig{}, proxy, ViaMiddleware, "/x", []string{"X-Forwarded-Proto: https"}, true},
+		"RFC 7239":                                 {IdentityConfig{}, proxy, ViaMiddleware, "/x", []string{"Forwarded: for=203.0.113.9"}, true},
+		"a company's proxy":                        {IdentityConfig{}, proxy, ViaMiddleware, "/x", []string{"Via: 1.1 squid"}, true},
+		"route headers of its own":                 {IdentityConfig{Route: []string{"X-M X-U"}}, proxy, ViaAuthorize, AuthorizePath, []string{"X-M: GET"}, true},
 		"found by trusted proxies":                 {proxied, proxy, ViaAuthorize, AuthorizePath, []string{"X-Forwarded-For: 203.0.113.9"}, true},
 		"found, whatever else it says":             {proxied, proxy, ViaMiddleware, "/x", []string{"X-Forwarded-For: 1.1.1.1, 203.0.113.9", "Via: x"}, true},
 		"a client among the proxies":               {proxied, proxy, ViaAuthorize, AuthorizePath, []string{"X-Forwarded-For: 10.9.9.9"}, true},
-		"a proxy that names nobody":                {proxied, proxy, ViaAuthorize, AuthorizePath, []string{"X-Forwarded-For: "}, false},
-		"a proxy that knows nobody":                {proxied, proxy, ViaAuthorize, AuthorizePath, []string{"X-Forwarded-For: unknown"}, false},
-		"a trusted proxy that does not say":        {proxied, proxy, ViaAuthorize, AuthorizePath, []string{"X-Forwarded-Uri: /x", "X-Forwarded-Method: GET"}, false},
+		"a proxy that names nobody":                {proxied, proxy, ViaAuthorize, AuthorizePath, []string{"X-Forwarded-For: "}, true},
+		"a proxy that knows nobody":                {proxied, proxy, ViaAuthorize, AuthorizePath, []string{"X-Forwarded-For: unknown"}, true},
+		"a trusted proxy that does not say":        {proxied, proxy, ViaAuthorize, AuthorizePath, []string{"X-Forwarded-Uri: /x", "X-Forwarded-Method: GET"}, true},
 		"a client that claims to forward":          {proxied, client, ViaMiddleware, "/x", []string{"X-Forwarded-For: 1.1.1.1"}, true},
-		"a gateway that is not listed":             {proxied, client, ViaAuthorize, AuthorizePath, []string{"X-Forwarded-For: 1.1.1.1"}, false},
-		"an address in a header that no one lists": {IdentityConfig{Key: []string{"header:CF-Connecting-IP"}}, proxy, ViaMiddleware, "/x", []string{"CF-Connecting-IP: 203.0.113.9"}, false},
+		"a gateway that is not listed":             {proxied, client, ViaAuthorize, AuthorizePath, []string{"X-Forwarded-For: 1.1.1.1"}, true},
+		"an address in a header that no one lists": {IdentityConfig{Key: []string{"header:CF-Connecting-IP"}}, client, ViaMiddleware, "/x", []string{"CF-Connecting-IP: 203.0.113.9"}, true},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -202,23 +201,5 @@ func TestClaimed(t *testing.T) {
 				t.Errorf("nobody claims to be %s", req.Key)
 			}
 		})
-	}
-}
-
-// At the start, the operator is told if made-up keys are not limited, and what to set.
-func TestAdvice(t *testing.T) {
-	for _, test := range []struct {
-		config IdentityConfig
-		needed bool
-	}{
-		{IdentityConfig{}, true},
-		{IdentityConfig{AddressLimit: "off"}, false},
-		{IdentityConfig{Key: []string{"ip"}}, false},
-		{IdentityConfig{Key: []string{"header:Authorization"}}, true},
-		{proxied, false},
-	} {
-		if got := identity(t, test.config).Advice(); (got != "") != test.needed || test.needed && !strings.Contains(got, "set identity.trusted_proxies") {
-			t.Errorf("%+v: %q", test.config, got)
-		}
 	}
 }

@@ -66,9 +66,10 @@ func (g *Gate) warnOfUnknownProxy(req *headerRequest) {
 	switch {
 	case req.ByAddress:
 		g.reportUnidentified(sharedAddress, "clients share one limit because they are identified by their proxy's IP address: "+g.trustYourProxy(), "proxy", req.fullIP())
-	case req.viaUnknownProxy && g.Identity.addressLimit:
+	case !req.IP.IsValid() && g.Identity.addressLimit:
 		g.adviceLogged.Do(func() {
-			g.Logger.Warn("a client can get a fresh quota by changing its key, because its IP address is unknown: "+g.trustYourProxy(), "proxy", req.fullIP())
+			g.Logger.Warn(`a client can get a fresh quota by changing its key, because its proxy connects through a Unix socket: ` +
+				`add "unix" to ` + g.Identity.names.of("trusted_proxies"))
 		})
 	}
 }
@@ -88,7 +89,7 @@ func isDeniedForItsProxy(req *headerRequest, v *limit.Verdict) bool {
 
 // isDeniedForItsAddress reports whether a denial comes from a counter of the request's IP address.
 func isDeniedForItsAddress(req *headerRequest, v *limit.Verdict) bool {
-	countsAddress := req.ByAddress || v.Rule != nil && v.Rule.PerAddress
+	countsAddress := req.ByAddress || v.Rule != nil && (v.Rule.PerAddress || v.Rule.Quiet)
 	return countsAddress && dependsOnUsage(v)
 }
 
@@ -104,7 +105,7 @@ func dependsOnUsage(v *limit.Verdict) bool {
 	}
 }
 
-// warnOfAddressRule warns if a client has a key, but is denied by a rule that counts the address of an unknown proxy.
+// warnOfAddressRule warns if a client has a key, but is denied by a rule or a backstop that counts the address of a proxy.
 // warnOfUnknownProxy covers the clients without a key.
 func (g *Gate) warnOfAddressRule(req *headerRequest, v *limit.Verdict) {
 	if req.sharing == shared && !req.ByAddress && isDeniedForItsAddress(req, v) {
@@ -154,7 +155,7 @@ func (g *Gate) warnOfExemptProxy(a *Admission) {
 	if a.sharing != shared && a.sharing != viaSidecar || a.Verdict.Rule != nil {
 		return
 	}
-	if v, listed := g.Backend.CheckLists(limit.Request{IP: a.IP, FullIP: a.FullIP, Peek: true}); !listed || !v.Allowed {
+	if v, listed := g.Backend.CheckLists(limit.Request{IP: a.IP, FullIP: a.FullIP, UnverifiedIP: a.UnverifiedIP, Peek: true}); !listed || !v.Allowed {
 		return
 	}
 	if n, due := g.exemptProxy.Count(g.Now()); due {

@@ -57,6 +57,8 @@ func TestRuleByAddressBehindAnUnknownProxyIsAMistake(t *testing.T) {
 	if err := blocking.SetBlockFor(time.Hour); err != nil {
 		t.Fatal(err)
 	}
+	backstop := fronttest.PerMinute(t, 3)
+	backstop.Quiet = true
 	const key, forwarded = "X-API-Key: a", "X-Forwarded-For: 198.51.100.7"
 	for name, test := range map[string]struct {
 		denial    limit.Verdict
@@ -66,6 +68,7 @@ func TestRuleByAddressBehindAnUnknownProxyIsAMistake(t *testing.T) {
 		"with a key":    {limit.Verdict{Rule: rule.Public()}, []string{key, forwarded}, true},
 		"without a key": {limit.Verdict{Rule: rule.Public()}, []string{forwarded}, true},
 		"block_for":     {limit.Verdict{Rule: blocking.Public(), Reason: limit.Blocked}, []string{key, forwarded}, true},
+		"the backstop":  {limit.Verdict{Rule: backstop.Public()}, []string{key, forwarded}, true},
 		"no proxy":      {limit.Verdict{Rule: rule.Public()}, []string{key}, false},
 		"blocked list":  {limit.Verdict{Rule: fronttest.PerMinute(t, 3).Public(), Reason: limit.Blocked}, []string{key, forwarded}, false},
 		"cost too high": {limit.Verdict{Rule: rule.Public(), Reason: limit.CostExceedsLimit}, []string{key, forwarded}, false},

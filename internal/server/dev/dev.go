@@ -56,7 +56,8 @@ func newCluster(o Options, settingsOf func(node int) *settings.Settings, log, au
 	if err != nil {
 		return nil, err
 	}
-	identity, err := httpfront.NewIdentity(httpfront.IdentityConfig{TrustedProxies: o.trustedProxies()})
+	// Only this machine can reach the nodes, so the addresses that it forwards may be exempt.
+	identity, err := httpfront.NewIdentity(httpfront.IdentityConfig{TrustedProxies: []string{"private"}})
 	if err != nil {
 		return nil, err
 	}
@@ -83,16 +84,6 @@ func newCluster(o Options, settingsOf func(node int) *settings.Settings, log, au
 		opts.RuleFile = nil // the first node applies changes for all
 	}
 	return c, nil
-}
-
-// trustedProxies returns the addresses of gateways on this machine. Nobody else can reach the nodes, and without that
-// trust all clients of a gateway would count as one.
-func (o Options) trustedProxies() []string {
-	proxies := []string{"127.0.0.0/8", "::1"}
-	if o.Container {
-		return append(proxies, "private") // the host's address in the container's network
-	}
-	return proxies
 }
 
 // readRules returns the initial rules, and their file if there is one.

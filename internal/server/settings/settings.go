@@ -176,7 +176,7 @@ func (s *Settings) Bind(fs *pflag.FlagSet) {
 	fs.Int64Var(&s.FallbackCapacity, "fallback-capacity", s.FallbackCapacity, "checks per second that the whole cluster may allow under on_failure: local (0 selects the default)")
 	fs.BoolVar(&s.IgnorePathCase, "ignore-path-case", s.IgnorePathCase, "match paths case-insensitively, so that /V1/Charges counts as /v1/charges; must be the same on every node")
 	fs.StringSliceVar(&s.IdentityAttributes, "identity-attributes", s.IdentityAttributes, "where gateway requests have an attribute, such as org=header:X-Org-Id; replaces identity.attributes (repeatable)")
-	fs.StringSliceVar(&s.TrustedProxies, "trusted-proxies", s.TrustedProxies, "IP address or CIDR range of a proxy that may report its client's address, or private for all private networks; replaces identity.trusted_proxies (repeatable)")
+	fs.StringSliceVar(&s.TrustedProxies, "trusted-proxies", s.TrustedProxies, "IP address or CIDR range of a proxy that may report its client's address, private for all private networks, or none; by default, private networks are trusted but earn no exemption; replaces identity.trusted_proxies (repeatable)")
 	fs.StringVar(&s.ClientIPHeader, "client-ip-header", s.ClientIPHeader, "header in which trusted proxies send the client's IP address, such as CF-Connecting-IP; replaces identity.client_ip_header")
 	fs.IntVar(&s.ProxyCount, "proxy-count", s.ProxyCount, "number of entries that your proxies append to X-Forwarded-For; replaces identity.proxy_count")
 	fs.StringVar(&s.Names, "names", s.Names, "how to store secret client keys, such as API keys from headers: plain, hashed, or both (while switching between the two)")
