@@ -184,6 +184,43 @@ func TestWhoIsAsking(t *testing.T) {
 	s.expect(429, "/?user=10", "X-Forwarded-For", "192.0.2.3")
 }
 
+func TestForwardedForIsReadFromTheRight(t *testing.T) {
+	for name, servers := range map[string]string{
+		"by default":           "",
+		"with Caddy's ranges":  "\nservers {\ntrusted_proxies static 127.0.0.1/32 10.0.0.0/8\n}",
+		"with a second header": "\nservers {\ntrusted_proxies static private_ranges\nclient_ip_headers X-Real-IP X-Forwarded-For\n}",
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(t)
+			s.mustLoad(s.embedded(1, "")+servers, "ringlimit")
+			s.expect(200, "/", "X-Forwarded-For", "203.0.113.1, 192.0.2.1")
+			s.expect(429, "/", "X-Forwarded-For", "203.0.113.2, 192.0.2.1")
+			s.expect(429, "/", "X-Forwarded-For", "203.0.113.3, 192.0.2.1, 10.0.0.9")
+			s.expect(200, "/", "X-Forwarded-For", "203.0.113.1, 192.0.2.2, 10.0.0.9")
+		})
+	}
+}
+
+func TestCaddysRangesReplaceTheDefault(t *testing.T) {
+	s := newSite(t)
+	s.mustLoad(s.embedded(1, "")+"\nservers {\ntrusted_proxies static 10.0.0.9/32\n}", "ringlimit")
+	s.expect(200, "/", "X-Forwarded-For", "192.0.2.1")
+	s.expect(429, "/", "X-Forwarded-For", "192.0.2.2")
+}
+
+func TestOnlyAListedProxyForwardsAnExemptAddress(t *testing.T) {
+	for servers, second := range map[string]int{"": 429, "\nservers {\ntrusted_proxies static 127.0.0.1/32\n}": 200} {
+		t.Run(fmt.Sprint(second), func(t *testing.T) {
+			s := newSite(t)
+			global := s.embedded(1, "")
+			s.write("rules.yaml", "exempt: [{ip: 192.0.2.1}]\ntiers: {default: [{name: all, algorithm: sliding_window_log, limit: 1, window: 1h}]}")
+			s.mustLoad(global+servers, "ringlimit")
+			s.expect(200, "/", "X-Forwarded-For", "192.0.2.1")
+			s.expect(second, "/", "X-Forwarded-For", "192.0.2.1")
+		})
+	}
+}
+
 func TestProxySettingsOfTheDirective(t *testing.T) {
 	s := newSite(t)
 	global := s.embedded(1, "") + "\nservers {\ntrusted_proxies static 127.0.0.1/32\ntrusted_proxies_strict\n}"
@@ -197,8 +234,8 @@ func TestProxySettingsOfTheDirective(t *testing.T) {
 	s.expect(200, "/", "X-Forwarded-For", "198.51.100.3, 192.0.2.1")
 	s.expect(429, "/", "X-Forwarded-For", "203.0.113.9, 198.51.100.3, 192.0.2.2")
 
-	const want = "also set trusted_proxies in the ringlimit directive"
-	if err := s.load(global, "ringlimit {\nproxy_count 2\n}"); err == nil || !strings.Contains(err.Error(), want) {
+	const want = "trusted_proxies in the ringlimit directive is none"
+	if err := s.load(global, "ringlimit {\ntrusted_proxies none\nproxy_count 2\n}"); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %s", err, want)
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -20,7 +19,6 @@ import (
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
-	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -48,7 +46,7 @@ type Handler struct {
 	AddressLimit string            `json:"address_limit,omitempty"`
 	IPv6Prefix   int               `json:"ipv6_prefix,omitempty"`
 	// TrustedProxies, ClientIPHeader and ProxyCount mean the same as the identity settings with these names. If they are
-	// not set, the handler uses the client IP address that Caddy's server has determined.
+	// not set, the handler uses the trusted proxies of Caddy's server, or else trusts private networks by default.
 	TrustedProxies []string `json:"trusted_proxies,omitempty"`
 	ClientIPHeader string   `json:"client_ip_header,omitempty"`
 	ProxyCount     int      `json:"proxy_count,omitempty"`
@@ -66,11 +64,10 @@ type Handler struct {
 	// that can never succeed.
 	MaxRetryWait caddy.Duration `json:"max_retry_wait,omitempty"`
 
-	limiter  *httpfront.Limiter
-	log      *slog.Logger
-	release  func() error // gives the client back; nil: there is none
-	warnOnce sync.Once
-	running  atomic.Int64 // requests
+	limiter *httpfront.Limiter
+	log     *slog.Logger
+	release func() error // gives the client back; nil: there is none
+	running atomic.Int64 // requests
 }
 
 var (
@@ -104,6 +101,10 @@ func (h *Handler) Provision(ctx caddy.Context) error {
 	who := httpfront.IdentityConfig{
 		Key: h.Key, Missing: h.Missing, AddressLimit: h.AddressLimit, IPv6Prefix: h.IPv6Prefix, Attributes: h.Attributes,
 		TrustedProxies: h.TrustedProxies, ClientIPHeader: h.ClientIPHeader, ProxyCount: h.ProxyCount, SettingNames: h.settingNames(),
+	}
+	server, _ := ctx.Value(caddyhttp.ServerCtxKey).(*caddyhttp.Server)
+	if !h.hasProxySettings() && server != nil && hasTrustedProxies(server) {
+		who.TrustedProxies = []string{"none"} // complete applies the server's list
 	}
 	if h.User == "" {
 		who = httpfront.IdentityConfig(gate.IdentityConfig(who).WithDefaults())
@@ -211,9 +212,7 @@ func (h *Handler) complete(r *http.Request, q *limit.Request) error {
 		q.Route = original.Method + " " + original.URL.EscapedPath() // rules are for what clients send, not for rewrites
 	}
 	if proxied, _ := caddyhttp.GetVar(ctx, caddyhttp.TrustedProxyVarKey).(bool); proxied && !h.hasProxySettings() {
-		h.warnOfLooseTrust(r)
-		text, _ := caddyhttp.GetVar(ctx, caddyhttp.ClientIPVarKey).(string)
-		if client, err := respond.ParseIP("ip", text); err == nil && client.IsValid() {
+		if client := forwardedClient(r); client.IsValid() {
 			q.IP = client
 		}
 	}
@@ -230,13 +229,4 @@ func originalQuery(r *http.Request) string {
 		return original.URL.RawQuery
 	}
 	return r.URL.RawQuery
-}
-
-// warnOfLooseTrust warns of Caddy's default, which takes the first address of X-Forwarded-For.
-func (h *Handler) warnOfLooseTrust(r *http.Request) {
-	if server, ok := r.Context().Value(caddyhttp.ServerCtxKey).(*caddyhttp.Server); ok && server.TrustedProxiesStrict == 0 {
-		h.warnOnce.Do(func() {
-			h.log.Warn("a client behind a trusted proxy can forge its IP address to get a fresh quota; add trusted_proxies_strict to the servers' options")
-		})
-	}
 }
