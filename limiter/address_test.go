@@ -60,7 +60,7 @@ func TestByIP(t *testing.T) {
 
 func TestWarningsAboutProxiesNameTheOption(t *testing.T) {
 	for want, opts := range map[string][]Option{
-		"add your proxy to limiter.TrustedProxies,":           nil,
+		"until you add it to limiter.TrustedProxies":          nil,
 		"list only your proxies in limiter.TrustedProxies":    {TrustedProxies("0.0.0.0/0")},
 		"has no address where limiter.ClientIPHeader expects": {TrustedProxies(balancer), ClientIPHeader("CF-Connecting-IP")},
 		"has no address where limiter.ProxyCount expects":     {TrustedProxies(balancer), ProxyCount(2)},

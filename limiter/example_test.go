@@ -49,7 +49,7 @@ func ExampleLimiter_Admin() {
 }
 
 func ExampleLimiter_Rules() {
-	rl := limiter.New(ringlimittest.New(nil), limiter.TrustedProxies("private"))
+	rl := limiter.New(ringlimittest.New(nil))
 	handler := routes(rl)
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) {}) // probes stay outside the rules
@@ -59,7 +59,7 @@ func ExampleLimiter_Rules() {
 
 func ExampleByIP() {
 	ctx := context.Background()
-	rl, err := limiter.Open(ctx, limiter.TrustedProxies("private"), limiter.ClientIPHeader("CF-Connecting-IP"))
+	rl, err := limiter.Open(ctx, limiter.ClientIPHeader("CF-Connecting-IP"))
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -46,7 +46,7 @@ func statusFrom(h http.Handler) func(*http.Request) int {
 }
 
 func Example_gin() {
-	rl := limiter.New(ringlimittest.New(nil), limiter.TrustedProxies("private"))
+	rl := limiter.New(ringlimittest.New(nil))
 	auth := func(c *gin.Context) { c.Set("user", c.GetHeader("X-User")) }
 	send := func(c *gin.Context) { c.String(http.StatusOK, "sent") }
 	r := gin.New()

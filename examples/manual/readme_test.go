@@ -26,7 +26,7 @@ func Example_readme() {
 	}
 	mux := http.NewServeMux()
 
-	rl, err := limiter.Open(ctx, limiter.TrustedProxies("private")) // trust your load balancer's X-Forwarded-For
+	rl, err := limiter.Open(ctx)
 	if err != nil {
 		log.Panic(err)
 	}

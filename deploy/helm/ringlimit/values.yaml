@@ -33,7 +33,7 @@ settings:
   memory: 512MiB # change resources with it
   # split_wait: 60s # how long to wait before taking over from two or more silent pods; 0s turns it off
   # identity:
-  #   trusted_proxies: [private] # your gateways; private also covers Istio's sidecar
+  #   trusted_proxies: [10.0.0.0/24] # your gateways; by default private networks, whose forwarded addresses are never exempt
   #   client_ip_header: CF-Connecting-IP # only behind a CDN; docs/reference/identity.md has the settings for each platform
 
 # Lets a pod borrow quota from the owner of a busy counter, and allow requests without a network hop (docs/reference/leases.md).
