@@ -15,6 +15,9 @@ func (v *validation) proxies() {
 		}
 	}
 	maps.Copy(names, v.Identity.SettingNames)
+	if list := v.Identity.TrustedProxies; !v.embedded && list != nil && len(list) == 0 {
+		v.Identity.TrustedProxies = []string{"none"} // the file says [], which is not the default
+	}
 	if len(v.TrustedProxies) > 0 {
 		v.Identity.TrustedProxies = v.TrustedProxies
 		names["trusted_proxies"] = v.originOf("trusted-proxies")

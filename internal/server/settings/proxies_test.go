@@ -28,6 +28,19 @@ func TestTrustedProxies(t *testing.T) {
 	}
 }
 
+func TestNoTrustedProxiesDiffersFromTheDefault(t *testing.T) {
+	for file, want := range map[string]string{
+		"identity: {tier: X-Tier}":          "",
+		"identity: {trusted_proxies: none}": "none",
+		"identity: {trusted_proxies: []}":   "none",
+	} {
+		s, err := loadAll(t, nil, nil, file)
+		if err != nil || strings.Join(s.Identity.TrustedProxies, " ") != want {
+			t.Errorf("%s: got %q, %v; want %q", file, s.Identity.TrustedProxies, err, want)
+		}
+	}
+}
+
 func TestProxySettingsAreNamedWhereTheyWereSet(t *testing.T) {
 	const file = "identity: {trusted_proxies: private, client_ip_header: CF-Connecting-IP}"
 	s, err := loadAll(t, []string{"--client-ip-header", "Fly-Client-IP"}, nil, file)
