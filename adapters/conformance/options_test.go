@@ -48,7 +48,7 @@ func TestEachOptionHasItsEffect(t *testing.T) {
 			if name == "Algorithm" && w.separate {
 				continue // each request would wait 15 minutes of real time; package limiter tests this in virtual time
 			}
-			rl := w.limiter(t, limiter.Algorithm(limit.TokenBucket))
+			rl := w.limiter(t, limiter.Algorithm(limit.TokenBucket), limiter.TrustedProxies("none"))
 			url := f.serve(t, succeed, rl.Policy("calls", 4, time.Hour, test.option).Config())
 			passed := 0
 			for i := range 6 {
