@@ -8,7 +8,6 @@ const client = new Client({ addresses: (process.env.RINGLIMIT_ADDRESSES ?? "127.
 const limit = ringlimit(client, {
   request: (request) => ({ key: authenticate(request) }),
   trustedProxies: ["private"], // only if every request comes through your load balancer
-  lowercasePath: false, // the router of Next.js respects case
 });
 
 // The body may be a stream. The request then keeps its slot until the stream ends.

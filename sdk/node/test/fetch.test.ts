@@ -56,6 +56,21 @@ async function startAnswer(key: string, ttlSeconds?: number) {
   return { request, response, source, hangUp };
 }
 
+test("a limit matches a path in any case, and an exemption only as written", async (t) => {
+  const closed = { name: "closed", route_pattern: "/myPages/", algorithm: "fixed_window", limit: 0, window: "1h" };
+  const own = await TestLimiter.start({ rules: { tiers: { default: [closed] }, exempt: [{ route: "/myPages/open" }] } });
+  t.after(() => own.stop());
+  const handle = ringlimit(own.client(), { keyHeader: "X-API-Key" })(ok);
+  for (const [path, status] of [
+    ["/myPages/open", 200],
+    ["/myPages/OPEN", 429],
+    ["/mypages/open", 429],
+  ] as const) {
+    const response = await handle(new Request(`http://localhost${path}`, { headers: { "X-API-Key": "k" } }));
+    assert.equal(response.status, status, path);
+  }
+});
+
 test("a hold ends with the body, at the cost that the handler has reported meanwhile", async () => {
   const { request, response, source } = await startAnswer("ends");
   const text = response.text();

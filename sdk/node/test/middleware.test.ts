@@ -153,7 +153,12 @@ for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
 
   test(`${name}: lowercasePath can be turned off`, async (t) => {
     const app = await start(t, { lowercasePath: false });
-    assert.equal((await get(app, "/NEVER")).status, 200);
+    assert.equal((await get(app, "/NEVER")).status, 429);
+    for (const lowercasePath of [undefined, false]) {
+      const socket = join(directory, `${name}-${String(lowercasePath)}.sock`);
+      await serve(t, socket, cluster.client(), { lowercasePath }, () => Promise.resolve());
+      assert.equal(await statusOf(socket, "GET /HEALTH", []), lowercasePath === false ? 429 : 200);
+    }
   });
 
   test(`${name}: a request without a key meets the lists, and is otherwise denied`, async (t) => {

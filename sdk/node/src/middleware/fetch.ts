@@ -76,7 +76,8 @@ export function ringlimit<Incoming extends Request = Request, Args extends unkno
   const writeDenial = functionOption("handler", options.handler);
   const peerOf = peerFunctionOf(options);
   const gate = new Gate(client, gateOptionsOf(options));
-  const lowercasePath = booleanOption("lowercasePath", options.lowercasePath) ?? true;
+  // The routers of Next.js and Hono respect case, so /HEALTHZ must not get the exemption of /healthz.
+  const lowercasePath = booleanOption("lowercasePath", options.lowercasePath) ?? false;
   const routing = { lowercasePath, semicolonEndsPath: false };
 
   async function refuse(admission: Admission, { request, args }: Call<Incoming, Args>): Promise<Response> {

@@ -43,8 +43,8 @@ export interface MiddlewareOptions<Request> extends IdentityOptions {
   /** Returns true for a request that passes without a check, such as a health probe. */
   skip?: (request: Request) => boolean | Promise<boolean>;
   /**
-   * Whether to check the path in lowercase, so that `/Login` cannot avoid a rule for `/login`. The default is true,
-   * but in Fastify only if the router's option `caseSensitive` is false.
+   * Whether to check the path in lowercase, for a router that serves `/Login` as `/login`. The default is true in
+   * Express and `ringlimit/http`, false in `ringlimit/fetch`, and follows the router's `caseSensitive` in Fastify.
    */
   lowercasePath?: boolean | string;
   /**
