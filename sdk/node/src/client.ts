@@ -13,6 +13,7 @@ import { Cluster } from "./transport/cluster.js";
 import type { Endpoint } from "./transport/endpoint.js";
 import type { CheckRequest, Decision, ExplainableRequest, Loose, ReserveRequest } from "./types.js";
 import type { AccountRequest, ResetRequest, ResetResult, Usage } from "./types.js";
+import { UnverifiedIpField } from "./unverified-ip.js";
 import { Waiter, type WaitOptions } from "./wait/waiter.js";
 import { throttledWarning } from "./warning.js";
 import { decodeDecision, decodeReset, decodeUsage } from "./wire.js";
@@ -63,6 +64,7 @@ const maxTimeoutMs = 2 ** 31 - 1; // the longest timer
 /** A client for a ringlimit cluster. It batches concurrent checks, so share one client across your program. */
 export class Client {
   readonly #warnOfMissingEstimate = missingEstimateWarning();
+  readonly #unverifiedIp = new UnverifiedIpField();
   readonly #encoder: Encoder;
   readonly #refunds: Refunds;
   readonly #cluster: Cluster;
@@ -86,7 +88,7 @@ export class Client {
     this.#batcher = new Batcher(this.#cluster);
     this.#encoder = new Encoder(namespacePrefix(options.namespace));
     this.#waiter = new Waiter(this.#encoder, this.report);
-    this.#refunds = new Refunds(this.#encoder, this.#timeoutMs);
+    this.#refunds = new Refunds(this.#encoder, this.#unverifiedIp, this.#timeoutMs);
   }
 
   /** How many requests the `failOpen` of the client or a store has allowed without a decision from the cluster. */
@@ -192,8 +194,10 @@ export class Client {
     try {
       const ttlSeconds = ttlSecondsOf(request.ttlSeconds);
       const { estimate, preflight } = request;
-      const json = this.#encoder.encode(request, { response: true, ttl_s: ttlSeconds, estimate, preflight });
-      const wire = await this.#batcher.check(request, json, this.#deadline());
+      const wire = await this.#unverifiedIp.send(request, (unverified_ip) => {
+        const extra = { response: true, ttl_s: ttlSeconds, estimate, preflight, unverified_ip };
+        return this.#batcher.check(request, this.#encoder.encode(request, extra), this.#deadline());
+      });
       const hold = this.#holdOf(request, wire, ttlSeconds);
       const refund = this.#refunds.prepare(request, wire, (body) => this.#postRefund(body, wire.answeredBy));
       const byAddressRule = wire.per_address?.includes(wire.rule ?? "");

@@ -9,6 +9,7 @@ import { type LabeledLimit, type NamedRequest, ownKey } from "./wire.js";
 interface ExtraFields {
   response?: boolean;
   preflight?: boolean;
+  unverified_ip?: boolean;
   peek?: boolean;
   explain?: boolean;
   estimate?: Amount;

@@ -1,6 +1,7 @@
 import type { Encoder } from "./encoder.js";
 import { RinglimitError } from "./errors.js";
 import { performance } from "./real-time.js";
+import type { UnverifiedIpField } from "./unverified-ip.js";
 import type { MiddlewareCheck, WireDecision } from "./wire.js";
 
 // Refunds cannot be batched, so a burst of denials would otherwise open a connection for each refund.
@@ -19,10 +20,12 @@ export class Refunds {
   readonly #queue: (() => void)[] = [];
   readonly #maxQueuedMs: number;
   readonly #encoder: Encoder;
+  readonly #unverifiedIp: UnverifiedIpField;
   #running = 0;
 
-  constructor(encoder: Encoder, timeoutMs: number) {
+  constructor(encoder: Encoder, unverifiedIp: UnverifiedIpField, timeoutMs: number) {
     this.#encoder = encoder;
+    this.#unverifiedIp = unverifiedIp;
     this.#maxQueuedMs = maxQueuedTimeouts * timeoutMs;
   }
 
@@ -54,15 +57,17 @@ export class Refunds {
   }
 
   async #send(request: MiddlewareCheck, only: string[], post: PostRefund): Promise<void> {
-    const extra = { only, preflight: request.preflight };
+    const { preflight } = request;
+    const send = (refund: MiddlewareCheck) =>
+      this.#unverifiedIp.send(refund, (unverified_ip) => post(this.#encoder.encode(refund, { only, preflight, unverified_ip })));
     try {
-      await post(this.#encoder.encode(request, extra));
+      await send(request);
     } catch (error) {
       // The middleware's check has ignored an unknown tier, but a refund is refused for it.
       if (!request.tier || !(error instanceof RinglimitError) || error.field !== "tier") {
         throw error;
       }
-      await post(this.#encoder.encode({ ...request, tier: undefined }, extra));
+      await send({ ...request, tier: undefined });
     }
   }
 

@@ -4,7 +4,11 @@ import type { Endpoint } from "./transport/endpoint.js";
 import type { CheckRequest, Decision, Limit, LimitUsage, Loose, ReserveRequest, ResetResult } from "./types.js";
 import type { RuleExplanation, Usage } from "./types.js";
 
+/** Holds the field `unverified_ip`, which keeps the request's IP address from earning an exemption. */
+export const unverifiedIp: unique symbol = Symbol("unverifiedIp");
+
 export interface MiddlewareCheck extends Partial<Loose<ReserveRequest>> {
+  [unverifiedIp]?: boolean;
   preflight?: boolean;
 }
 

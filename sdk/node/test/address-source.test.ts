@@ -43,7 +43,8 @@ test("the client's address follows the proxy options", (t) => {
 
 test("refuses proxy options that cannot work", () => {
   assert.throws(() => new Identity({ ...cloudflare, proxyCount: 1 }), /proxyCount.*combined with clientIpHeader/);
-  assert.throws(() => new Identity({ clientIpHeader: "X-Real-IP" }), /clientIpHeader.*also set trustedProxies/);
+  assert.throws(() => new Identity({ ...cloudflare, trustedProxies: "none" }), /clientIpHeader.*also set trustedProxies/);
+  assert.throws(() => new Identity({ trustedProxies: "none, private" }), /both none and a proxy/);
   assert.throws(() => new Identity({ trustedProxies, clientIpHeader: "X-Forwarded-For" }), /list of proxies/);
   assert.throws(() => new Identity({ trustedProxies, clientIpHeader: "a b" }), /not a valid header name/);
   assert.throws(() => new Identity({ trustedProxies, proxyCount: -1 }), /proxyCount/);

@@ -56,6 +56,22 @@ async function startAnswer(key: string, ttlSeconds?: number) {
   return { request, response, source, hangUp };
 }
 
+test("without peerAddress, only trustedProxies declares that a proxy exists", async (t) => {
+  t.mock.method(process, "emitWarning", () => undefined);
+  const client = new Client({ addresses: ["127.0.0.1:1"] }); // the request ends before it needs a node
+  t.after(() => client.close());
+  const visit = new Request("http://localhost/", { headers: { "X-Forwarded-For": "198.51.100.7" } });
+  for (const [options, message] of [
+    [{}, "undefined"],
+    [{ trustedProxies: "none" }, "undefined"],
+    [{ trustedProxies: "private" }, "198.51.100.7"],
+    [{ peerAddress: (): string => "10.0.0.1" }, "198.51.100.7"],
+  ] as const) {
+    const limit = ringlimit(client, { ...options, request: (_, { ip }) => Promise.reject(new Error(String(ip))) });
+    await assert.rejects(limit(ok)(visit), { message });
+  }
+});
+
 test("a limit matches a path in any case, and an exemption only as written", async (t) => {
   const closed = { name: "closed", route_pattern: "/myPages/", algorithm: "fixed_window", limit: 0, window: "1h" };
   const own = await TestLimiter.start({ rules: { tiers: { default: [closed] }, exempt: [{ route: "/myPages/open" }] } });

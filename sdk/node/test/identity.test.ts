@@ -1,13 +1,65 @@
 import assert from "node:assert/strict";
 import type { IncomingMessage } from "node:http";
 import { test } from "node:test";
-import { Identity } from "../src/middleware/identity.js";
+import { Identity, type IdentityOptions } from "../src/middleware/identity.js";
 
 const trustedProxies = ["10.0.0.0/8"];
 
 function request(remoteAddress: string, forwardedFor: string): IncomingMessage {
   return { socket: { remoteAddress }, headers: { "x-forwarded-for": forwardedFor } } as unknown as IncomingMessage;
 }
+
+function identify(options: IdentityOptions, remoteAddress: string, headers: Record<string, string>) {
+  return new Identity(options).identify({ socket: { remoteAddress }, headers }, "");
+}
+
+test("private proxies are trusted by default, but their addresses earn no exemption", (t) => {
+  t.mock.method(process, "emitWarning", () => undefined);
+  const forwarded = { "x-forwarded-for": "192.0.2.1, 198.51.100.7" };
+  const cases: [IdentityOptions, string, Record<string, string>, string, boolean][] = [
+    [{}, "10.0.0.1", forwarded, "198.51.100.7", true],
+    [{ trustedProxies: "" }, "10.0.0.1", forwarded, "198.51.100.7", true],
+    [{}, "10.0.0.1", { "x-forwarded-for": "junk, 10.0.0.2" }, "10.0.0.2", true],
+    [{}, "10.0.0.1", {}, "10.0.0.1", false],
+    [{}, "203.0.113.9", forwarded, "203.0.113.9", false],
+    [{ clientIpHeader: "X-Real-IP" }, "10.0.0.1", { "x-real-ip": "198.51.100.7" }, "198.51.100.7", true],
+    [{ keyHeader: "X-Real-IP" }, "10.0.0.1", { "x-real-ip": "198.51.100.7" }, "198.51.100.7", true],
+    [{ trustedProxies: "private" }, "10.0.0.1", forwarded, "198.51.100.7", false],
+    [{ trustedProxies: "none" }, "10.0.0.1", forwarded, "10.0.0.1", false],
+    [{ trustedProxies: [] }, "10.0.0.1", forwarded, "10.0.0.1", false],
+  ];
+  for (const [options, peer, headers, ...want] of cases) {
+    const { ip, unverifiedIp } = identify(options, peer, headers);
+    assert.deepEqual([ip, unverifiedIp], want, JSON.stringify([options, peer, headers]));
+  }
+});
+
+test("no header switches off the backstop", (t) => {
+  t.mock.method(process, "emitWarning", () => undefined);
+  for (const trustedProxies of [undefined, "none", "private"]) {
+    for (const peer of ["10.0.0.1", "203.0.113.9"]) {
+      for (const name of ["via", "forwarded", "x-forwarded-for", "x-real-ip"]) {
+        const { ip, claimed } = identify({ trustedProxies }, peer, { "x-api-key": "k", [name]: "junk" });
+        assert.deepEqual([ip, claimed], [peer, true], `${name} with ${String(trustedProxies)}`);
+      }
+    }
+  }
+});
+
+test("only a credential is sent as a secret", () => {
+  for (const [keyHeader, want] of [
+    ["X-API-Key", true],
+    ["authorization", true],
+    ["Cookie", true],
+    ["X-Auth-TOKEN", true],
+    ["Client-Secret", true],
+    ["X-Auth-User", false],
+    ["X-API-Key:plain", false],
+  ] as const) {
+    const { key, secret } = identify({ keyHeader }, "203.0.113.9", { [keyHeader.replace(":plain", "").toLowerCase()]: "k" });
+    assert.deepEqual([key, secret], ["k", want], keyHeader);
+  }
+});
 
 test("warns once if clients share a proxy's address, although some proxies are trusted", (t) => {
   const { mock } = t.mock.method(process, "emitWarning", () => undefined);

@@ -528,7 +528,7 @@ test("an HTTP/2 request with a body of unknown length is not a preflight", async
   assert.equal(await send("guess"), 429);
 });
 
-test("a preflight behind an unknown proxy keeps its address, and has no backstop", async (t) => {
+test("a preflight behind an unknown proxy keeps its address and its backstop", async (t) => {
   const headers = { origin: "http://example.com", "access-control-request-method": "GET", via: "1.1 proxy" };
   for (const key of [undefined, "proxied"]) {
     const client = cluster.client();
@@ -539,7 +539,7 @@ test("a preflight behind an unknown proxy keeps its address, and has no backstop
     const check = decide.mock.calls[0]?.arguments[0];
     assert.deepEqual(
       [check?.key, check?.ip, check?.preflight, Boolean(check?.claimed)],
-      [key ?? "ip:unknown", "127.0.0.1", true, false],
+      [key ?? "ip:127.0.0.1", "127.0.0.1", true, true],
     );
   }
 });
@@ -552,9 +552,10 @@ test("which limit counts a preflight", async (t) => {
   const cases: [string, Options, (i: number) => Record<string, string>, string | null][] = [
     ["anonymous", {}, direct, "20"],
     ["no backstop", { addressLimit: false }, direct, "100"],
-    ["unknown proxy", {}, unknownProxy, null],
+    ["unknown proxy", {}, unknownProxy, "20"],
     ["unknown proxy and a cookie", {}, () => ({ ...unknownProxy(), cookie: "a=b" }), "2"],
     ["API key", {}, (i) => ({ ...direct(i), "x-api-key": "forger" }), "2"],
+    ["readable key", { keyHeader: "X-User" }, (i) => ({ ...direct(i), "x-user": "plain-forger" }), "2"],
     ["address header", { keyHeader: "X-Real-IP" }, () => ({ "x-real-ip": "203.0.113.99" }), "20"],
     ["own key", { request: () => ({ key: "shop", claimed: false }) }, direct, "2"],
     ["own key with a cookie", { request: () => ({ key: "cookie" }) }, (i) => ({ ...direct(i), cookie: "a=b" }), "2"],

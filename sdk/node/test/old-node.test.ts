@@ -1,4 +1,4 @@
-// Tests what happens if a node is older than 0.8.0.
+// Tests what happens if a node is older than this package.
 import assert from "node:assert/strict";
 import { text } from "node:stream/consumers";
 import { test, type TestContext } from "node:test";
@@ -7,6 +7,7 @@ import { Client, type ClientOptions } from "../src/index.js";
 import { ringlimit } from "../src/middleware/express.js";
 import { RateLimiterRinglimit } from "../src/stores/rate-limiter-flexible.js";
 import { TestLimiter } from "../src/testing.js";
+import { unverifiedIp } from "../src/wire.js";
 import { serve } from "./support/express.js";
 import { startProxy } from "./support/proxy.js";
 
@@ -18,8 +19,10 @@ const proxies = { trustedProxies: "127.0.0.1" };
 async function connect(t: TestContext, field: string, options: Partial<ClientOptions> = {}) {
   const refusal = { status: 400, field, detail: `${field}: unknown field; expected one of: name` };
   const allowed = { allowed: true, rule: "api", response: { headers: {} } };
+  const bodies: string[] = [];
   const { address } = await startProxy(t, "", async (response) => {
     const body = await text(response.req);
+    bodies.push(body);
     const isRefused = body.includes(`"${field.replace("limit.", "")}":`);
     if (response.req.url === "/v1/checks") {
       const { checks } = JSON.parse(body) as { checks: unknown[] };
@@ -30,7 +33,7 @@ async function connect(t: TestContext, field: string, options: Partial<ClientOpt
   });
   const errors: Error[] = [];
   const client = new Client({ addresses: address, timeoutMs: 60_000, onError: (error) => errors.push(error), ...options });
-  return { client, errors };
+  return { client, errors, bodies };
 }
 
 test("every call with a limit in code says to upgrade", async (t) => {
@@ -81,6 +84,24 @@ test("a node that cannot tell which rules to refund gives nothing back", async (
   const { refund } = await client.decideForMiddleware({ key: "ann" });
   assert.ok(refund);
   await assert.rejects(refund(false), upgrade);
+});
+
+const isMarked = (body: string) => body.includes('"unverified_ip":true');
+
+test("a node that refuses unverified_ip gets the check again, and later checks, without the field", async (t) => {
+  const { client, errors, bodies } = await connect(t, "unverified_ip");
+  const app = await serve(t, ringlimit(client));
+  for (let i = 0; i < 2; i++) {
+    assert.equal((await fetch(`http://${app}/`, { headers: { "X-Forwarded-For": "198.51.100.7" } })).status, 200);
+  }
+  assert.deepEqual([bodies.map(isMarked), errors], [[true, false, false], []]);
+});
+
+test("a node that knows unverified_ip gets it with the check and with the refund", async (t) => {
+  const { client, bodies } = await connect(t, "another");
+  const { refund } = await client.decideForMiddleware({ key: "ann", ip: "198.51.100.7", [unverifiedIp]: true });
+  await refund?.(false);
+  assert.deepEqual(bodies.map(isMarked), [true, true]);
 });
 
 test("a misspelled field is invalid, and does not fail open", async (t) => {

@@ -48,7 +48,7 @@ def test_address(
     ("options", "message"),
     [
         (CLOUDFLARE | {"proxy_count": 1}, "proxy_count cannot be combined with client_ip_header"),
-        ({"client_ip_header": "X-Real-IP"}, "client_ip_header .* also set trusted_proxies"),
+        (CLOUDFLARE | {"trusted_proxies": "none"}, "client_ip_header .* also set trusted_proxies"),
         (PRIVATE | {"client_ip_header": "X-Forwarded-For"}, "list of proxies"),
         (PRIVATE | {"client_ip_header": "a b"}, "name of a header"),
         (PRIVATE | {"proxy_count": -1}, "proxy_count is -1"),

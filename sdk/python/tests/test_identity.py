@@ -37,7 +37,9 @@ def request(peer: str, headers: dict[str, str], method: str = "GET") -> HttpRequ
         ({}, "192.0.2.1", {"x-api-key": "k"}, "k", True),
         ({}, "192.0.2.1", {"x-api-key": " "}, "ip:192.0.2.1", False),
         ({}, "192.0.2.1", {"x-api-key": "\xc3\xa0"}, "à", True),
-        ({}, "192.0.2.1", {"x-api-key": "k", "via": "proxy"}, "k", False),
+        ({}, "192.0.2.1", {"x-api-key": "k", "via": "proxy"}, "k", True),
+        ({}, "10.0.0.1", {"x-api-key": "k", "via": "proxy"}, "k", True),
+        ({"trusted_proxies": "none"}, "10.0.0.1", {"x-api-key": "k", XFF: "192.0.2.9"}, "k", True),
         (PROXY, "192.0.2.1", {"x-api-key": "k", "via": "proxy"}, "k", True),
         ({"address_limit": False}, "192.0.2.1", {"x-api-key": "k"}, "k", False),
         ({"key": ["header:Authorization"]}, "192.0.2.1", {"authorization": "bEARER  a"}, "Bearer a", True),
@@ -56,9 +58,45 @@ def test_unusable_key(values: list[str]) -> None:
         Identity().read(HttpRequest("GET", "/", "192.0.2.1", {"x-api-key": values}))
 
 
-@pytest.mark.parametrize(("source", "secret"), [("header:X-Tenant", True), ("header:X-Tenant:plain", False)])
-def test_header_is_secret_unless_plain(source: str, secret: bool) -> None:
-    assert Identity(key=[source]).read(request("192.0.2.1", {"x-tenant": "a"}))[1]["secret"] == secret
+@pytest.mark.parametrize(
+    ("source", "secret"),
+    [
+        ("X-API-Key", True),
+        ("authorization", True),
+        ("Cookie", True),
+        ("X-Auth-TOKEN", True),
+        ("Client-Secret", True),
+        ("X-Auth-User", False),
+        ("X-API-Key:plain", False),
+    ],
+)
+def test_only_a_credential_is_secret(source: str, secret: bool) -> None:
+    headers = {source.removesuffix(":plain").lower(): "a"}
+    key, fields = Identity(key=[f"header:{source}"]).read(request("192.0.2.1", headers))
+    assert (key, fields["secret"]) == ("a", secret)
+
+
+@pytest.mark.parametrize(
+    ("options", "peer", "headers", "ip", "unverified"),
+    [
+        ({}, "10.0.0.1", {XFF: "192.0.2.1, 198.51.100.7"}, "198.51.100.7", True),
+        ({"trusted_proxies": ""}, "10.0.0.1", {XFF: "198.51.100.7"}, "198.51.100.7", True),
+        ({}, "10.0.0.1", {XFF: "junk, 10.0.0.2"}, "10.0.0.2", True),
+        ({}, "10.0.0.1", {}, "10.0.0.1", False),
+        ({}, "203.0.113.9", {XFF: "198.51.100.7"}, "203.0.113.9", False),
+        ({}, "203.0.113.9", {XFF: "203.0.113.9, 198.51.100.7"}, "203.0.113.9", True),
+        ({"client_ip_header": "X-Real-IP"}, "10.0.0.1", {"x-real-ip": "198.51.100.7"}, "198.51.100.7", True),
+        ({"key": "header:X-Real-IP"}, "10.0.0.1", {"x-real-ip": "198.51.100.7"}, "198.51.100.7", True),
+        ({"trusted_proxies": "private"}, "10.0.0.1", {XFF: "198.51.100.7"}, "198.51.100.7", False),
+        ({"trusted_proxies": "none"}, "10.0.0.1", {XFF: "198.51.100.7"}, "10.0.0.1", False),
+        ({"trusted_proxies": []}, "10.0.0.1", {XFF: "198.51.100.7"}, "10.0.0.1", False),
+    ],
+)
+def test_default_trusts_private_proxies_but_earns_no_exemption(
+    options: dict[str, Any], peer: str, headers: dict[str, str], ip: str, unverified: bool
+) -> None:
+    _, fields = Identity(**options).read(request(peer, headers))
+    assert (fields["ip"], fields.get("unverified_ip", False)) == (ip, unverified)
 
 
 def test_anonymous_visitor_cannot_name_a_user() -> None:
@@ -86,7 +124,7 @@ def test_empty_headers_do_not_make_a_preflight() -> None:
 
 def test_preflight_needs_no_key() -> None:
     headers = {"origin": "https://app.test", "access-control-request-method": "GET", "via": "proxy"}
-    preflight = request("192.0.2.1", headers, "OPTIONS")
+    preflight = request("", headers, "OPTIONS")
     assert Identity().read(preflight)[0] == ""
     assert not Identity().needs_key(preflight)
 
@@ -101,6 +139,7 @@ def test_preflight_needs_no_key() -> None:
         {"missing": "x"},
         {"ipv6_prefix": 0},
         {"trusted_proxies": ["10.0.0.1/8"]},
+        {"trusted_proxies": ["none", "private"]},
     ],
 )
 def test_refuses_invalid_options(options: dict[str, Any]) -> None:
@@ -128,7 +167,9 @@ def test_random_headers_never_hide_the_address_that_the_proxy_reported() -> None
 @pytest.mark.parametrize(
     ("options", "peer", "forwarded_for", "proxy"),
     [
-        ({}, "10.0.0.1", "203.0.113.9", "10.0.0.1"),
+        ({}, "10.0.0.1", "203.0.113.9", None),
+        ({}, "10.0.0.1", "junk", "10.0.0.1"),
+        ({"trusted_proxies": "none"}, "10.0.0.1", "203.0.113.9", "10.0.0.1"),
         (PROXY, "127.0.0.6", "203.0.113.9", "127.0.0.6"),
         (PROXY, "::6", "203.0.113.9", "::6"),
         (PROXY, "192.168.0.1", "203.0.113.9", "192.168.0.1"),

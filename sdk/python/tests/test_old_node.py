@@ -1,4 +1,4 @@
-"""What happens if a node is older than 0.8.0."""
+"""What happens if a node is older than this package."""
 
 from collections.abc import Iterator
 from typing import Any
@@ -68,6 +68,23 @@ def test_storage_raises_the_error(old: str, strategy: str) -> None:
     storage = RinglimitStorage(f"ringlimit://{old}", deadline=60)
     with storage.storage, pytest.raises(UnavailableError, match=UPGRADE):
         STRATEGIES[strategy](storage).hit(parse("5/minute"), "ann")
+
+
+def test_check_is_repeated_without_unverified_ip(connect: Connect) -> None:
+    with fake_node(refuse("unverified_ip")) as (address, requests):
+        client = connect([address])
+        for _ in range(2):
+            assert client.check("ann", ip="198.51.100.7", unverified_ip=True).allowed
+    assert ["unverified_ip" in request["checks"][0] for request in requests] == [True, False, False]
+
+
+def test_refund_is_repeated_without_unverified_ip(client: Client, key: str) -> None:
+    app = flask_app(client, key=lambda _: key, fields=lambda _: {"limit": LIMIT | {"limit": 0}})
+    with fake_node(refuse("unverified_ip")) as (address, requests), Client(address, deadline=60) as outer:
+        app.wsgi_app = wsgi.RateLimitMiddleware(app.wsgi_app, outer, key=lambda _: key)
+        assert app.test_client().get("/a", headers={"X-Forwarded-For": "198.51.100.7"}).status_code == 429
+        wait_until(lambda: len(requests) == 4)
+    assert ["unverified_ip" in refund for refund in requests[2:]] == [True, False]
 
 
 def test_misspelled_field_is_invalid_and_does_not_fail_open(connect: Connect, addresses: list[str], key: str) -> None:

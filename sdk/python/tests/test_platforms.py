@@ -61,28 +61,60 @@ def report_ip(request: Any) -> str:
     raise LookupError(request["ringlimit.ip"])
 
 
-@pytest.mark.parametrize(
-    ("flags", "ip"),
-    [
-        ({}, FORGED),
-        ({"proxy_headers": False}, VISITOR),
-        ({"forwarded_allow_ips": []}, VISITOR),  # what Gunicorn's worker passes on for an empty flag
-        ({"forwarded_allow_ips": "10.0.0.0/8"}, VISITOR),
-    ],
-)
-def test_uvicorn_on_heroku(flags: dict[str, Any], ip: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("FORWARDED_ALLOW_IPS", "*")
-    identity = Identity(trusted_proxies=["private"])
+def under_uvicorn(peer: str, identity: Identity, **flags: Any) -> TestClient:
     app = asgi.RateLimitMiddleware(Response("ok"), AsyncClient(UNUSED_NODE), identity=identity, key=report_ip)
     config = Config(app, log_config=None, interface="asgi3", ws="none", **flags)
     config.load()
-    with pytest.raises(LookupError, match=ip):
-        TestClient(config.loaded_app, client=(ROUTER, 1)).get("/", headers={XFF: f"{FORGED}, {VISITOR}"})
+    return TestClient(config.loaded_app, client=(peer, 4711))
 
 
-def test_the_middleware_may_wrap_proxy_fix() -> None:
-    inner = ProxyFix(lambda environ, start_response: [b"ok"], x_for=2)
-    identity = Identity(trusted_proxies=["private"])
-    app = wsgi.RateLimitMiddleware(inner, Client(UNUSED_NODE), identity=identity, key=report_ip)
+@pytest.mark.parametrize("forged", [FORGED, "10.0.0.9", "junk", f"{FORGED}:0"])
+@pytest.mark.parametrize("proxies", [None, "private", "none"])
+def test_uvicorn_on_heroku(proxies: str | None, forged: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("FORWARDED_ALLOW_IPS", "*")
     with pytest.raises(LookupError, match=VISITOR):
-        WsgiClient(app).get("/", headers={XFF: f"{FORGED}, {VISITOR}"}, environ_base={"REMOTE_ADDR": ROUTER})
+        under_uvicorn(ROUTER, Identity(trusted_proxies=proxies)).get("/", headers={XFF: f"{forged}, {VISITOR}"})
+
+
+@pytest.mark.parametrize(
+    "flags",
+    [
+        {"proxy_headers": False},
+        {"forwarded_allow_ips": []},  # what Gunicorn's worker passes on for an empty flag
+        {"forwarded_allow_ips": "10.0.0.0/8"},
+        {"forwarded_allow_ips": "*"},
+    ],
+)
+def test_uvicorn_flags_do_not_change_the_address(flags: dict[str, Any]) -> None:
+    with pytest.raises(LookupError, match=VISITOR):
+        under_uvicorn(ROUTER, Identity(proxy_count=2), **flags).get("/", headers={XFF: f"{FORGED}, {VISITOR}, 192.0.2.1"})
+
+
+def test_direct_client_cannot_pose_as_a_replaced_address() -> None:
+    http = under_uvicorn(VISITOR, Identity())
+    with pytest.raises(LookupError, match=VISITOR):
+        http.get("/", headers={XFF: f"{VISITOR}, {FORGED}"})
+    assert http.get("/", headers={XFF: f"{VISITOR}:4711, {FORGED}"}).status_code == 400
+
+
+@pytest.mark.parametrize("forged", [f"{FORGED}:80", f"[{FORGED}]:+080", f"[{FORGED}:1]:80"])
+def test_forged_entry_with_a_port_is_refused(forged: str) -> None:
+    http = under_uvicorn(ROUTER, Identity(), forwarded_allow_ips="*")
+    assert http.get("/", headers={XFF: f"{forged}, {VISITOR}"}).status_code == 400
+
+
+def wsgi_middleware() -> wsgi.RateLimitMiddleware:
+    return wsgi.RateLimitMiddleware(lambda environ, start_response: [b"ok"], Client(UNUSED_NODE), key=report_ip)
+
+
+@pytest.mark.parametrize(("peer", "last"), [(ROUTER, VISITOR), ("", VISITOR), (VISITOR, FORGED)])
+def test_proxy_fix_does_not_change_the_address(peer: str, last: str) -> None:
+    http = WsgiClient(ProxyFix(wsgi_middleware(), x_for=2))
+    with pytest.raises(LookupError, match=VISITOR):
+        http.get("/", headers={XFF: f"{FORGED}, {last}"}, environ_base={"REMOTE_ADDR": peer})
+
+
+def test_apig_wsgi_behind_a_load_balancer() -> None:
+    environ = {"REMOTE_ADDR": FORGED, "apig_wsgi.full_event": {"requestContext": {"elb": {"targetGroupArn": "a"}}}}
+    with pytest.raises(LookupError, match=VISITOR):
+        WsgiClient(wsgi_middleware()).get("/", headers={XFF: f"{FORGED}, {VISITOR}"}, environ_base=environ)

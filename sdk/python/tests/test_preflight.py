@@ -51,7 +51,7 @@ def test_preflight_counts_toward_the_backstop_only(protocol: str, addresses: lis
     ("options", "headers", "limit"),
     [
         ({}, {}, "30"),
-        ({}, UNKNOWN_PROXY, None),
+        ({}, UNKNOWN_PROXY, "30"),
         ({}, UNKNOWN_PROXY | {"Cookie": "a=b"}, "3"),
         ({}, UNKNOWN_PROXY | {"Authorization": "Basic x"}, "3"),
         ({}, {"X-API-Key": "forger"}, "3"),
@@ -59,7 +59,7 @@ def test_preflight_counts_toward_the_backstop_only(protocol: str, addresses: lis
         ({"key": lambda _: None, "fields": lambda _: {"limit": LIMIT}}, {"Authorization": "Basic x"}, "3"),
         ({"identity": Identity(address_limit=False)}, {}, "100"),
         ({"identity": Identity(key=["header:X-API-Key"])}, {}, "100"),
-        ({"identity": Identity(key=["header:X-API-Key"])}, UNKNOWN_PROXY, None),
+        ({"identity": Identity(key=["header:X-API-Key"])}, UNKNOWN_PROXY, "100"),
         ({"identity": Identity(key=["header:X-API-Key"], missing="allow")}, {}, None),
         ({"identity": Identity(key=["header:X-User:plain"])}, {"X-User": "plain-forger"}, "3"),
         ({"identity": Identity(key=["header:X-Real-IP"], trusted_proxies=["10.0.0.0/8"])}, {"X-Real-IP": "::9"}, "30"),
@@ -87,14 +87,14 @@ def test_preflight_with_credentials_needs_a_key(protocol: str, addresses: list[s
 
 
 @pytest.mark.parametrize("own_key", [None, "ann"])
-def test_preflight_behind_an_unknown_proxy_keeps_its_address(protocol: str, own_key: str | None) -> None:
+def test_preflight_behind_an_unknown_proxy_keeps_its_backstop(protocol: str, own_key: str | None) -> None:
     def answer(_: Request) -> Reply:
         return 200, {"verdicts": [{"allowed": True, "response": {"headers": {}}}]}
 
     with fake_node(answer) as (node, requests), browser(protocol, [node], key=lambda _: own_key) as http:
         http.options("/hello", headers=PREFLIGHT | UNKNOWN_PROXY)
     check = requests[0]["checks"][0]
-    assert (check["key"], check["preflight"], check["claimed"]) == (own_key or "ip:unknown", True, False)
+    assert (check["key"], check["preflight"], check["claimed"]) == (own_key or f"ip:{check['ip']}", True, True)
     assert check["ip"].startswith("10.2.0.")
 
 

@@ -74,7 +74,11 @@ export class TrustedProxies {
   #trustsAll = false;
 
   constructor(given: readonly string[]) {
-    const entries = given.flatMap((entry) => (entry.toLowerCase() === "private" ? privateNetworks : entry));
+    const listed = given.filter((entry) => entry.toLowerCase() !== "none");
+    if (listed.length > 0 && listed.length < given.length) {
+      throw invalid("trustedProxies", "has both none and a proxy; remove one of them");
+    }
+    const entries = listed.flatMap((entry) => (entry.toLowerCase() === "private" ? privateNetworks : entry));
     this.#unix = entries.includes("unix");
     this.#empty = entries.length === 0;
     for (const entry of entries.filter((entry) => entry !== "unix")) {

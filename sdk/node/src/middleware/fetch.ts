@@ -4,7 +4,7 @@ import { invalid, withoutStatus } from "../errors.js";
 import type { Hold } from "../hold.js";
 import { booleanOption, functionOption, listOption } from "../options.js";
 import type { Loose } from "../types.js";
-import { parseAddress } from "./address.js";
+import { parseAddress, TrustedProxies } from "./address.js";
 import { type Denial, denialOf } from "./denial.js";
 import { copyOf, FetchExchange } from "./fetch-exchange.js";
 import { type Admission, Gate, type MiddlewareOptions, type RequestClient, type RequestFields } from "./gate.js";
@@ -135,12 +135,16 @@ function gateOptionsOf<Incoming extends Request, Args extends unknown[]>(
 ): MiddlewareOptions<Call<Incoming, Args>> {
   const fieldsOf = functionOption("request", options.request);
   const skips = functionOption("skip", options.skip);
-  const proxies = listOption("trustedProxies", options.trustedProxies);
-  const trustsUnknownPeer = proxies.length > 0 && !options.peerAddress;
   return {
     ...options,
-    trustedProxies: trustsUnknownPeer ? [...proxies, "unix"] : proxies, // a Unix socket has no address either
+    trustedProxies: options.peerAddress ? options.trustedProxies : proxiesWithoutPeer(options.trustedProxies),
     request: fieldsOf && (({ request, args }, client) => fieldsOf(request, client, ...args)),
     skip: skips && (({ request, args }) => skips(request, ...args)),
   };
+}
+
+/** Without the connection's address, only the application can say that a proxy exists, so the default trusts none. */
+function proxiesWithoutPeer(option: unknown): string[] {
+  const proxies = listOption("trustedProxies", option);
+  return new TrustedProxies(proxies).empty ? [] : [...proxies, "unix"]; // a Unix socket has no address either
 }

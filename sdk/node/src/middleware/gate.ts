@@ -7,7 +7,7 @@ import { functionOption } from "../options.js";
 import { sleep } from "../real-time.js";
 import { isShadow } from "../shadow.js";
 import type { Attributes, Loose, ReserveRequest } from "../types.js";
-import type { MiddlewareCheck, WireResponse } from "../wire.js";
+import { type MiddlewareCheck, unverifiedIp, type WireResponse } from "../wire.js";
 import type { Exchange, RequestHead } from "./exchange.js";
 import { HeaderChoice } from "./header-choice.js";
 import { type ClientFields, Identity, type IdentityOptions, isPreflight } from "./identity.js";
@@ -138,7 +138,8 @@ export class Gate<Request> {
       if (isInvalid(error) && isShadow(fields)) {
         this.#client.report(error);
         const ip = this.#identity.clientIp(exchange.head);
-        return { admission: await this.#admitWithoutKey(exchange.head, { ip, route }, true), subject };
+        const check = { ip, [unverifiedIp]: this.#identity.isUnverified(exchange.head), route };
+        return { admission: await this.#admitWithoutKey(exchange.head, check, true), subject };
       }
       if (isInvalid(error) && !applicationField.test(error.field ?? "")) {
         return { admission: refuse(400, error.message, error.field), subject };
@@ -186,7 +187,7 @@ export class Gate<Request> {
     const { exchange, fields, route } = call;
     const subject = { ...call.subject, key: client.key };
     if (client.key === undefined) {
-      const admission = await this.#admitWithoutKey(exchange.head, { ip: client.ip, route }, isShadow(fields));
+      const admission = await this.#admitWithoutKey(exchange.head, { route }, isShadow(fields));
       return { admission, subject };
     }
     const decision = await this.#client.decideForMiddleware(checkOf(fields, client, route));
@@ -241,6 +242,7 @@ function checkOf(fields: Fields, client: ClientFields, route: string): Middlewar
     ...fields,
     key: client.key,
     ip: client.ip,
+    [unverifiedIp]: client.unverifiedIp,
     route,
     secret: client.secret ?? fields.secret,
     // The application cannot have verified the key of a preflight, which has no credentials.

@@ -4,7 +4,7 @@ import type { Http2ServerRequest } from "node:http2";
 import { isIP } from "node:net";
 import { invalid } from "../errors.js";
 import { escapeKey, fitKey, isAddressKey, maxKeyBytes } from "../key.js";
-import { booleanOption, listOption, numberOption, parseBoolean } from "../options.js";
+import { booleanOption, isUnset, listOption, numberOption, parseBoolean } from "../options.js";
 import {
   type AddressSource,
   addressSourceOf,
@@ -18,9 +18,16 @@ import { isInternal, isSidecar, networkOf, parseAddress, TrustedProxies } from "
 import type { RequestHead } from "./exchange.js";
 
 export interface IdentityOptions extends AddressSourceOptions {
-  /** The header that carries the client's key, or false to use only the IP address. The default is `X-API-Key`. */
+  /**
+   * The header that carries the client's key, or false to use only the IP address. The default is `X-API-Key`. The key is
+   * a secret if the header is `Authorization` or `Cookie`, or has `key`, `token` or `secret` in its name. To keep such a
+   * key readable, append `:plain` to the name.
+   */
   keyHeader?: string | false;
-  /** The IP addresses and CIDR ranges of your proxies. Use `private` for all private networks, `unix` for a socket. */
+  /**
+   * The IP addresses and CIDR ranges of your proxies, `private` for all private networks, `unix` for a socket, or `none`.
+   * The default is `private`, but a forwarded address earns an exemption only if you set this option.
+   */
   trustedProxies?: readonly string[] | string;
   /** Whether the per-IP backstop applies. The default is true. */
   addressLimit?: boolean | string;
@@ -38,8 +45,10 @@ export interface ClientFields {
   claimed?: boolean;
   /** Undefined if the key is the application's. */
   secret?: boolean;
-  /** Whether `ip` is known, and is not the address of an unknown proxy. */
-  hasOwnAddress?: boolean;
+  /** Whether `ip` comes from a proxy that is trusted only by default. */
+  unverifiedIp?: boolean;
+  /** Whether the key comes from a header such as X-API-Key. */
+  hasHeaderKey?: boolean;
   /** Marks a CORS preflight, which does not use the client's quota. */
   preflight?: boolean;
 }
@@ -57,10 +66,10 @@ interface ClientAddress {
   address: string | undefined;
   /** The connection comes from a trusted proxy. */
   proxied: boolean;
-  /** The client cannot have chosen the address. */
-  certain: boolean;
-  /** A proxy did not say who its client is, or is not trusted, so all its clients may have this address. */
-  shared: boolean;
+  /** The address comes from a header, and not from the connection. */
+  forwarded: boolean;
+  /** The trusted proxies have said who their client is. */
+  named: boolean;
   /** The address is from the place that `clientIpHeader` or `proxyCount` names. */
   fromSource?: boolean;
 }
@@ -70,13 +79,18 @@ const proxyHeader = /^(forwarded$|via$|x-real-ip$|x-forwarded-|x-original-|x-env
 // Proxies send their client's address in headers such as X-Real-IP. In other headers, an address may be a name.
 const addressHeader = /(^|-)(ip|ipv6|clientip|realip|remoteip|socketip|addr|remoteaddr|address)$/;
 
+const credentialHeader = /^authorization$|^cookie$|key|token|secret/i;
+const plainSuffix = /:plain$/;
+
 const defaultMaxHeaders = 1000;
 const defaultIpv6Prefix = 64;
 
 /** Identifies the client of a request, by the same rules as the Go middleware. */
 export class Identity {
   readonly #keyHeader: string | false;
+  readonly #keyIsSecret: boolean;
   readonly #proxies: TrustedProxies;
+  readonly #trustsByDefault: boolean;
   readonly #source: AddressSource | undefined;
   readonly #addressLimit: boolean;
   readonly #ipv6Prefix: number;
@@ -88,8 +102,12 @@ export class Identity {
     if (!Number.isInteger(ipv6Prefix) || ipv6Prefix < 1 || ipv6Prefix > 128) {
       throw invalid("ipv6Prefix", `is ${ipv6Prefix}; it must be from 1 to 128`);
     }
-    this.#keyHeader = keyHeaderOption(options.keyHeader ?? "X-Api-Key");
-    this.#proxies = new TrustedProxies(listOption("trustedProxies", options.trustedProxies));
+    const keySource = keyHeaderOption(options.keyHeader ?? "X-Api-Key");
+    this.#keyHeader = keySource && keySource.replace(plainSuffix, "");
+    this.#keyIsSecret = keySource !== false && credentialHeader.test(keySource) && !plainSuffix.test(keySource);
+    this.#trustsByDefault = isUnset(options.trustedProxies);
+    const proxies = this.#trustsByDefault ? ["private"] : listOption("trustedProxies", options.trustedProxies);
+    this.#proxies = new TrustedProxies(proxies);
     this.#addressLimit = booleanOption("addressLimit", options.addressLimit) ?? true;
     this.#ipv6Prefix = ipv6Prefix;
     this.#source = addressSourceOf(options);
@@ -109,6 +127,11 @@ export class Identity {
     return address && this.#networkOf(address);
   }
 
+  /** Reports whether the client's address comes from a proxy that is trusted only by default. */
+  isUnverified(request: RequestHead): boolean {
+    return this.#trustsByDefault && this.#addressOf(request).forwarded;
+  }
+
   /** Says what a request without a key lacks. */
   get sources(): string {
     return this.#keyHeader ? `the header ${this.#keyHeader} or a known client address` : "a known client address";
@@ -124,31 +147,29 @@ export class Identity {
     const client = this.#addressOf(request);
     const network = client.address && this.#networkOf(client.address);
     const ip = client.address && this.#ipOf(client.address);
-    const hasOwnAddress = ip !== undefined && !client.shared;
-    const claimed = this.#addressLimit && hasOwnAddress;
+    const origin = { ip, unverifiedIp: this.#trustsByDefault && client.forwarded };
+    const claimed = this.#addressLimit && ip !== undefined;
     const headerKey = !key && this.#keyHeader && keyInHeader(request, this.#keyHeader);
     const keyAddress = headerKey && this.#addressInKey(headerKey);
     const keyNetwork = keyAddress && this.#networkOf(keyAddress);
-    if (keyAddress && keyNetwork && client.proxied && (!client.certain || keyNetwork === network)) {
-      // The proxy reports the address in this header.
-      return { key: keyNetwork, ip: client.certain ? ip : this.#ipOf(keyAddress), secret: false, hasOwnAddress: true };
+    if (keyAddress && keyNetwork && client.proxied && !client.named) {
+      // The proxy reports the address only in this header.
+      return { key: keyNetwork, ip: this.#ipOf(keyAddress), unverifiedIp: this.#trustsByDefault, secret: false };
     }
-    if (!this.#warned && !client.fromSource && (client.shared || this.#isUntrustedProxy(request, client.address))) {
+    if (!this.#warned && !client.fromSource && this.#isProxyAddress(request, client)) {
       this.#warnOfSharedAddress(client.address);
     }
     if (key) {
-      return { key: escapeKey(key), ip, claimed, hasOwnAddress };
+      return { key: escapeKey(key), ...origin, claimed };
     }
     if (keyNetwork) {
-      return { key: keyNetwork, ip, claimed: claimed && client.certain, secret: false, hasOwnAddress };
+      const isOwnNetwork = client.proxied && keyNetwork === network;
+      return { key: keyNetwork, ...origin, claimed: claimed && !isOwnNetwork, secret: false };
     }
     if (headerKey) {
-      return { key: normalizeKey(headerKey), ip, claimed, secret: true };
+      return { key: normalizeKey(headerKey), ...origin, claimed, secret: this.#keyIsSecret, hasHeaderKey: true };
     }
-    if (network === undefined || (client.shared && isPreflight(request))) {
-      return { key: undefined, ip };
-    }
-    return { key: `ip:${network}`, ip, secret: false };
+    return { key: network && `ip:${network}`, ...origin, secret: false };
   }
 
   /** Adjusts the result of `identify` for a CORS preflight. It returns undefined if that result stays as it is. */
@@ -156,23 +177,14 @@ export class Identity {
     client: ClientFields,
     { secret, hasLimit, perAddress }: PreflightContext,
   ): ClientFields | undefined {
-    const { ip } = client;
-    // Behind an unknown proxy, a preflight has no key. A limit in code then counts it by the proxy's address.
-    const key = client.key ?? (hasLimit && ip !== undefined ? `ip:${this.#networkOf(ip)}` : undefined);
-    if (key === undefined) {
-      // All browsers behind the proxy would share the backstops of its address, so the address is not the key.
-      // The check keeps `ip` for the lists and for rules by IP address, because any client can pose as a proxy.
-      return { key: "ip:unknown", ip, secret: false, preflight: true };
-    }
-    const counted = { key, ip, secret: false };
+    const { key = "ip:unknown", ip, unverifiedIp } = client;
+    const counted = { key, ip, unverifiedIp, secret: false };
+    const preflight = { ...counted, claimed: this.#addressLimit && ip !== undefined, preflight: true };
     if (isAddressKey(key)) {
-      return hasLimit && perAddress ? counted : { ...counted, claimed: this.#addressLimit, preflight: true };
+      return hasLimit && perAddress && ip !== undefined ? counted : preflight;
     }
-    if (client.secret ?? secret) {
-      return undefined; // browsers send no API key in a preflight
-    }
-    const claimed = this.#addressLimit && client.hasOwnAddress === true;
-    return { ...counted, claimed, preflight: true };
+    // Browsers send no API key in a preflight.
+    return client.hasHeaderKey || (client.secret ?? secret) ? undefined : preflight;
   }
 
   /**
@@ -202,9 +214,9 @@ export class Identity {
   }
 
   /** This leads only to a warning. A client must not be able to change how it is counted by posing as a proxy. */
-  #isUntrustedProxy(request: RequestHead, address: string | undefined): boolean {
-    if (address === undefined) {
-      return false;
+  #isProxyAddress(request: RequestHead, { address, proxied, named }: ClientAddress): boolean {
+    if (address === undefined || (proxied && !named)) {
+      return this.#hasProxyHeader(request);
     }
     const { headers } = request;
     const forwards = headers["x-forwarded-for"] ? forwardsOther(request, address) : this.#hasProxyHeader(request);
@@ -239,36 +251,31 @@ export class Identity {
     const proxied = this.#proxies.has(peer);
     const reported = proxied && this.#source && readAddress(this.#source, headerValues(request, this.#source.header));
     if (reported) {
-      return { address: reported, proxied, certain: true, shared: false, fromSource: true };
+      return { address: reported, proxied, forwarded: true, named: true, fromSource: true };
     }
-    // If the proxies are known, everybody else is a client.
-    const { address, certain } = proxied
-      ? this.#forwardedFor(request, peer)
-      : { address: peer, certain: !this.#proxies.empty };
-    return { address, proxied, certain, shared: !certain && this.#hasProxyHeader(request) };
+    return proxied ? this.#forwardedFor(request, peer) : { address: peer, proxied, forwarded: false, named: false };
   }
 
   /** Reads X-Forwarded-For from the right, because only the entries that trusted proxies have added prove anything. */
-  #forwardedFor(request: RequestHead, peer: string | undefined): Pick<ClientAddress, "address" | "certain"> {
-    const hops = entriesOf(headerValues(request, "x-forwarded-for"));
-    let address = peer;
-    for (const text of hops.toReversed()) {
+  #forwardedFor(request: RequestHead, peer: string | undefined): ClientAddress {
+    let client: ClientAddress = { address: peer, proxied: true, forwarded: false, named: false };
+    for (const text of entriesOf(headerValues(request, "x-forwarded-for")).toReversed()) {
       const hop = parseAddress(text);
       if (hop === undefined) {
-        return { address, certain: false };
+        return { ...client, named: false };
       }
-      address = hop;
+      client = { address: hop, proxied: true, forwarded: true, named: true };
       if (!this.#proxies.has(hop)) {
         break;
       }
     }
-    return { address, certain: hops.length > 0 };
+    return client;
   }
 
   #warnOfSharedAddress(proxy = "unix"): void {
     this.#warned = true;
     const header = this.#source?.header ?? "X-Forwarded-For";
-    const advice = `add ${proxy} to trustedProxies, and make the proxy send ${header}`;
+    const advice = `add ${proxy} to trustedProxies if it is not trusted, and make the proxy send ${header}`;
     process.emitWarning(
       `a request came through a proxy, so its client's address is unknown; ${advice}`,
       "RinglimitWarning",
@@ -281,7 +288,7 @@ function keyHeaderOption(value: string | false): string | false {
   if (value === false || enabled === false) {
     return false;
   }
-  if (enabled || !headerName.test(value)) {
+  if (enabled || !headerName.test(String(value).replace(plainSuffix, ""))) {
     throw invalid("keyHeader", `"${value}" is not a valid header name; use letters, digits and -`);
   }
   return value;

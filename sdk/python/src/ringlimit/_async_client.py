@@ -167,9 +167,12 @@ class AsyncClient(BaseClient):
         return decision
 
     async def _check(self, request: Json) -> Decision:
+        request = self._unverified_ip.adapt(request)
         try:
             return await self._batcher().check(prepare(request, self._namespace))
         except Error as error:
+            if self._unverified_ip.note_refusal(request, error):
+                return await self._check(request)
             return self._failed(request, error)
 
     async def _send(self, call: Call[T]) -> T:
@@ -212,17 +215,17 @@ class AsyncClient(BaseClient):
     async def _send_refund(self, refund: Refund) -> None:
         try:
             async with self._batcher().refund_turns:
-                try:
-                    await self._try_refund(refund)
-                except InputError as error:
-                    refund.drop_unknown_tier(error)
-                    await self._try_refund(refund)
+                await self._try_refund(refund)
         except Error as error:
             self._report(error)
 
     async def _try_refund(self, refund: Refund) -> None:
         if call := refund.call(self._nodes.order, self._timeout, self._namespace):
-            await self._send(call)
+            try:
+                await self._send(call)
+            except InputError as error:
+                refund.drop_refused_field(error)
+                await self._try_refund(refund)
 
 
 class AsyncHold(BaseHold):

@@ -27,6 +27,7 @@ from ._shadow import is_shadow
 from ._transport import Transport
 from ._turns import SpareTurns
 from ._types import Decision, Fields, Json, parse_decision
+from ._unverified_ip import UnverifiedIpField
 from ._wait import Lines, Wait, keeps_no_slot
 from ._wait_request import WaitRequest, counter_of
 
@@ -76,6 +77,7 @@ class BaseClient:
         self._next_log_time = -math.inf
         self._unlogged_errors = 0
         self._warned_of_estimate = False
+        self._unverified_ip = UnverifiedIpField()
         self._pid = os.getpid()
         self._fork_locks: dict[int, threading.Lock] = {}
         self._init_connections()

@@ -151,9 +151,12 @@ class Client(BaseClient):
 
     def _check(self, request: Json) -> Decision:
         self._notice_fork()
+        request = self._unverified_ip.adapt(request)
         try:
             return self._batcher.check(prepare(request, self._namespace), self._deadline())
         except Error as error:
+            if self._unverified_ip.note_refusal(request, error):
+                return self._check(request)
             return self._failed(request, error)
 
     def _begin(self, decision: Decision, ttl: int, counter: str | None = None) -> "Hold":
@@ -174,17 +177,17 @@ class Client(BaseClient):
     def _send_refund(self, refund: Refund) -> None:
         try:
             with self._batcher.refund_turns:
-                try:
-                    self._try_refund(refund)
-                except InputError as error:
-                    refund.drop_unknown_tier(error)
-                    self._try_refund(refund)
+                self._try_refund(refund)
         except Error as error:
             self._report(error)
 
     def _try_refund(self, refund: Refund) -> None:
         if call := refund.call(self._nodes.order, self._timeout, self._namespace):
-            self._send_blocking(call)
+            try:
+                self._send_blocking(call)
+            except InputError as error:
+                refund.drop_refused_field(error)
+                self._try_refund(refund)
 
     def _start_threads(self, jobs: list[Callable[[], object]]) -> list[threading.Thread]:
         try:

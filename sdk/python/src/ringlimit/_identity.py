@@ -10,13 +10,14 @@ from ._address_source import parse_header_address, split_entries, to_address_sou
 from ._addresses import SIDECARS, Address, is_internal, parse_address, parse_bare_address, parse_proxies
 from ._errors import InputError
 from ._keys import escape, fit, is_address_key
-from ._options import to_bool, to_int, to_list
+from ._options import is_unset, to_bool, to_int, to_list
 from ._peers import ReplacedPeerWarning, is_unix_peer
 from ._types import Fields, Json
 
 _KEY_SOURCE = re.compile(r"header:([\w!#$%&'*+.^`|~-]+)(:plain)?", re.ASCII)
 _ADDRESS_HEADER = re.compile(r"(.*-)?(ip|ipv6|clientip|realip|remoteip|socketip|addr|remoteaddr|address)")
 _PROXY_HEADER = re.compile(r"forwarded|via|x-real-ip|x-(forwarded|original|envoy)-.*")
+_CREDENTIAL_HEADER = re.compile(r"authorization|cookie|.*(key|token|secret).*")
 _CONNECTION_HEADERS = ("host", "content-length", "transfer-encoding", "trailer")
 
 _DEFAULT_IPV6_PREFIX = 64
@@ -25,8 +26,8 @@ _DEFAULT_IPV6_PREFIX = 64
 _SPACES = " \t\n\v\f\r\x85\xa0\u1680\u2028\u2029\u202f\u205f\u3000" + "".join(map(chr, range(0x2000, 0x200B)))
 
 _SHARED_ADDRESS = (
-    "a request came through a proxy, so its client's address is unknown. Add %s to Identity's trusted_proxies, and "
-    "make the proxy send %s."
+    "a request came through a proxy, so its client's address is unknown. Add %s to Identity's trusted_proxies if it is "
+    "not trusted, and make the proxy send %s."
 )
 _POSSIBLE_PROXY = (
     "denied %s, which sends X-Forwarded-For. If it is your proxy, its clients share one limit until you add it to "
@@ -58,6 +59,8 @@ class HttpRequest(NamedTuple):
     """The values of each header, decoded as Latin-1. The names are in lowercase."""
     has_body: bool = False
     """Whether the server has found a body that the headers may not announce."""
+    peer_is_replaced: bool = False
+    """Whether the server is known to have taken peer from X-Forwarded-For, so that the connection's address is lost."""
 
 
 class _KeySource(NamedTuple):
@@ -68,13 +71,16 @@ class _KeySource(NamedTuple):
 class _Origin(NamedTuple):
     address: Address | None
     via_trusted_proxy: bool
-    certain: bool  # the address is the client's, and the client cannot change it
-    via_unknown_proxy: bool  # all clients may share the address
+    named: bool = False  # a trusted proxy or the application has said who the client is
+    forwarded: bool = False  # the address is from a header
     from_source: bool = False  # the address is from the place that client_ip_header or proxy_count names
 
 
 class Identity:
     """How the middleware identifies clients. Each argument means the same as the node's setting under identity.
+
+    By default, proxies on private networks are trusted, but a forwarded address earns an exemption only if you set
+    trusted_proxies.
 
     Give the nodes the same ipv6_prefix. If it is below 64, the blocked and exempt lists see only the client's network.
     """
@@ -84,14 +90,16 @@ class Identity:
         *,
         key: Sequence[str] | None = None,
         missing: Literal["deny", "allow"] = "deny",
-        trusted_proxies: Sequence[str] = (),
+        trusted_proxies: Sequence[str] | None = None,
         client_ip_header: str | None = None,
         proxy_count: int | str | None = None,
         address_limit: bool | str = True,
         ipv6_prefix: int | str = _DEFAULT_IPV6_PREFIX,
     ) -> None:
         key = to_list("key", key or ())
-        trusted_proxies = to_list("trusted_proxies", trusted_proxies)
+        is_default = is_unset(trusted_proxies)
+        trusted_proxies = ["private"] if is_default else _to_proxies(trusted_proxies)
+        self._has_explicit_trust = bool(trusted_proxies) and not is_default
         if missing not in ("deny", "allow"):
             raise ValueError(f"missing is {missing!r}; it must be deny or allow")
         self._sources = [_parse_source(text) for text in key or ["header:X-API-Key", "ip"]]
@@ -100,6 +108,7 @@ class Identity:
         self._allow_missing = missing == "allow"
         self._trusts_unix = "unix" in trusted_proxies
         self._trusted = [network for text in trusted_proxies if text != "unix" for network in parse_proxies(text)]
+        self._trusts_nearby_proxy = self._trusts_unix or any(is_internal(net.network_address) for net in self._trusted)
         self._source = to_address_source(client_ip_header, proxy_count)
         self._address_header = self._source.header if self._source else "x-forwarded-for"
         if self._source and not trusted_proxies:
@@ -139,16 +148,12 @@ class Identity:
             # Only a key from a header such as X-API-Key sets "secret". Browsers send no such header in a preflight.
             if "secret" in fields or overrides.get("secret"):
                 return None
-            proxy_names_address = not own_key and origin.via_trusted_proxy
-            has_own_address = "ip" in fields and (proxy_names_address or not origin.via_unknown_proxy)
-            return preflight | {"claimed": self._address_limit and has_own_address}
+            return preflight | {"claimed": self._address_limit and "ip" in fields}
         sources = self._sources if own_key is None else self._fallback_sources
         needs_header = all(source.header for source in sources)
         if self._allow_missing and (needs_header or not origin.address):
             return None
-        if not origin.address or (origin.via_unknown_proxy and (needs_header or "limit" not in overrides)):
-            # All browsers behind a proxy would share the backstops of its address, so the address is not the key.
-            # The check keeps "ip" for the lists and for rules by IP address, because any client can pose as a proxy.
+        if not origin.address:
             return preflight | {"key": "ip:unknown", "claimed": False, "secret": False}
         preflight["key"] = f"ip:{self._network(origin.address)}"
         if needs_header:  # anonymous clients have no quota, and so no backstop
@@ -183,14 +188,14 @@ class Identity:
             return
         origin = self._origin(request)
         forwards = "x-forwarded-for" in request.headers
-        proxied = origin.via_trusted_proxy or _is_set_by_server(request, origin)
+        proxied = origin.via_trusted_proxy or _is_set_by_server(origin)
         if self._source and proxied and not origin.from_source:
             self._warned_of_denial = True
             _logger.warning(_MISSING_SOURCE, self._source.option, _canonical(self._source.header))
         elif origin.address in SIDECARS:
             self._warned_of_denial = True
             _logger.warning(_SILENT_SIDECAR, origin.address)
-        elif forwards and not origin.via_trusted_proxy and not _is_set_by_server(request, origin):
+        elif forwards and not origin.via_trusted_proxy and not _is_set_by_server(origin):
             self._warned_of_denial = True
             _logger.warning(_POSSIBLE_PROXY, origin.address)
 
@@ -210,7 +215,7 @@ class Identity:
         elif not self._warned_of_proxy and self._is_proxy(request, origin):
             self._warned_of_proxy = True
             _logger.warning(_SHARED_ADDRESS, origin.address, _canonical(self._address_header))
-        if not own_ip and not origin.via_trusted_proxy:
+        if not own_ip and not origin.via_trusted_proxy and not request.peer_is_replaced:
             self._replaced_peer.check(request.peer, request.headers.get("x-forwarded-for", ()))
         return origin, overrides
 
@@ -219,10 +224,10 @@ class Identity:
         address = origin.address
         if not address or origin.from_source:
             return False
-        if origin.via_unknown_proxy:
-            return not _is_set_by_server(request, origin)
+        if origin.via_trusted_proxy and not origin.named:
+            return self._has_proxy_header(request)
         forwards = address in SIDECARS or (is_internal(address) and self._forwards_other(request, address))
-        return forwards and not self._trusts(address) and not _is_set_by_server(request, origin)
+        return forwards and not self._trusts(address) and not _is_set_by_server(origin)
 
     def _with_own_address(self, origin: _Origin, text: str) -> _Origin:
         address = parse_address(text)
@@ -230,26 +235,30 @@ class Identity:
             raise InputError("ip: is not an IP address", "ip")
         if self._in_network_of(origin, address):
             return origin._replace(address=address)
-        return origin._replace(address=address, certain=True, via_unknown_proxy=False)
+        return origin._replace(address=address, named=True, forwarded=False)
 
     def _route_and_address(self, request: HttpRequest, origin: _Origin) -> Fields:
         fields: Fields = {"route": f"{request.method} {request.path}"}
         if origin.address:
-            fields["ip"] = self._ip_field(origin.address)
+            self._set_address(fields, origin.address, forwarded=origin.forwarded)
         return fields
+
+    def _set_address(self, fields: Fields, address: Address, *, forwarded: bool) -> None:
+        fields["ip"] = self._ip_field(address)
+        if forwarded and not self._has_explicit_trust:
+            fields["unverified_ip"] = True
 
     def _read(self, request: HttpRequest, own_key: str | None, origin: _Origin) -> tuple[str, Fields]:
         fields = self._route_and_address(request, origin)
         if own_key and not self._is_key_of_address(own_key, origin):
-            fields["claimed"] = self._address_limit and bool(origin.address) and not origin.via_unknown_proxy
+            fields["claimed"] = self._address_limit and bool(origin.address)
             return escape(own_key), fields
         for source in self._sources if own_key is None else self._fallback_sources:
             if source.header:
                 if key := _header_key(request, source.header):
                     return self._describe_header_key(key, source.header, source.secret, origin, fields), fields
             elif origin.address:
-                is_shared_preflight = origin.via_unknown_proxy and is_preflight(request)
-                return "" if is_shared_preflight else f"ip:{self._network(origin.address)}", fields
+                return f"ip:{self._network(origin.address)}", fields
         return "", fields
 
     def _is_key_of_address(self, own_key: str, origin: _Origin) -> bool:
@@ -265,26 +274,29 @@ class Identity:
         address = parse_header_address(header, key) if has_addresses else None
         if not address:
             fields["secret"] = secret
-            fields["claimed"] = may_claim and not origin.via_unknown_proxy
+            fields["claimed"] = may_claim
             return _normalize_if_address(key)
-        if origin.via_trusted_proxy and not origin.certain:
-            fields["ip"] = self._ip_field(address)
+        if origin.via_trusted_proxy and not origin.named:
+            self._set_address(fields, address, forwarded=True)
         elif not (origin.via_trusted_proxy and self._in_network_of(origin, address)):
-            fields["claimed"] = may_claim and origin.certain
+            fields["claimed"] = may_claim
         return str(self._network(address))
 
     def _origin(self, request: HttpRequest) -> _Origin:
-        via_trusted_socket = self._trusts_unix and is_unix_peer(request.peer)
-        address = None if via_trusted_socket else parse_address(request.peer)
-        trusted = self._trusts(address) if address else via_trusted_socket
-        if trusted and self._source and (reported := self._source.read(request.headers)):
-            return _Origin(reported, via_trusted_proxy=True, certain=True, via_unknown_proxy=False, from_source=True)
-        if trusted:
-            address, certain = self._follow_forwarded_for(address, request.headers.get("x-forwarded-for", ()))
+        entries = split_entries(request.headers.get("x-forwarded-for", ()))
+        if request.peer_is_replaced and entries:
+            # The server has trusted the connection. Only the last entry is certain to come from that proxy.
+            address = parse_address(entries[-1])
+            trusted = self._trusts_nearby_proxy or (address is not None and self._trusts(address))
         else:
-            certain = self._trusts_unix or bool(self._trusted)  # if the proxies are known, any other peer is a client
-        via_unknown_proxy = not certain and self._has_proxy_header(request)
-        return _Origin(address, trusted, certain, via_unknown_proxy)
+            address = None if self._trusts_unix and is_unix_peer(request.peer) else parse_address(request.peer)
+            trusted = self._trusts(address) if address else self._trusts_unix and is_unix_peer(request.peer)
+        if not trusted:
+            is_listed = address is not None and address in map(parse_address, entries)
+            return _Origin(address, via_trusted_proxy=False, forwarded=is_listed)
+        if self._source and (reported := self._source.read(request.headers)):
+            return _Origin(reported, via_trusted_proxy=True, named=True, forwarded=True, from_source=True)
+        return self._follow_forwarded_for(address, entries)
 
     def _has_proxy_header(self, request: HttpRequest) -> bool:
         return self._address_header in request.headers or any(map(_PROXY_HEADER.fullmatch, request.headers))
@@ -294,18 +306,17 @@ class Identity:
             return parse_address(entries[0]) != address
         return self._has_proxy_header(request)
 
-    def _follow_forwarded_for(self, nearest: Address | None, lines: Sequence[str]) -> tuple[Address | None, bool]:
-        """Return the last address that is not a trusted proxy, and whether a proxy reported it."""
-        reported = False
-        for entry in reversed(split_entries(lines)):
+    def _follow_forwarded_for(self, peer: Address | None, entries: Sequence[str]) -> _Origin:
+        """Find the last address that is not a trusted proxy."""
+        origin = _Origin(peer, via_trusted_proxy=True)
+        for entry in reversed(entries):
             address = parse_address(entry)
             if not address:
-                return nearest, False
-            nearest = address
-            reported = True
+                return origin._replace(named=False)
+            origin = _Origin(address, via_trusted_proxy=True, named=True, forwarded=True)
             if not self._trusts(address):
                 break
-        return nearest, reported
+        return origin
 
     def _trusts(self, address: Address) -> bool:
         return any(address in network for network in self._trusted)
@@ -327,10 +338,17 @@ class Identity:
         return str(self._network(address) if self._ipv6_prefix < _DEFAULT_IPV6_PREFIX else address)
 
 
-def _is_set_by_server(request: HttpRequest, origin: _Origin) -> bool:
-    """Report whether the server has taken the connection's address from X-Forwarded-For, as Uvicorn does."""
-    entries = split_entries(request.headers.get("x-forwarded-for", ()))
-    return not origin.via_trusted_proxy and origin.address in map(parse_address, entries)
+def _is_set_by_server(origin: _Origin) -> bool:
+    """Report whether the server seems to have taken the connection's address from X-Forwarded-For."""
+    return origin.forwarded and not origin.via_trusted_proxy
+
+
+def _to_proxies(option: object) -> list[str]:
+    entries = to_list("trusted_proxies", option)
+    proxies = [entry for entry in entries if entry.lower() != "none"]
+    if proxies and proxies != entries:
+        raise ValueError("trusted_proxies has both none and a proxy; remove one of them")
+    return proxies
 
 
 def _parse_source(text: str) -> _KeySource:
@@ -341,7 +359,8 @@ def _parse_source(text: str) -> _KeySource:
         raise ValueError(f"the key source {text!r} is unknown; it must be header:NAME, header:NAME:plain or ip")
     if match[1].lower() in _CONNECTION_HEADERS:
         raise ValueError(f"{match[1]} is a connection-level header and cannot be a key source")
-    return _KeySource(match[1].lower(), secret=not match[2])
+    header = match[1].lower()
+    return _KeySource(header, secret=bool(_CREDENTIAL_HEADER.fullmatch(header)) and not match[2])
 
 
 def _normalize_if_address(key: str) -> str:

@@ -11,8 +11,8 @@ _UNIX_PEERS = ("", "localhost", "<local>", "0.0.0.0")
 
 _REPLACED_PEER = (
     "the server seems to take the connection's address from X-Forwarded-For, and skipped the later entry %s. Unless "
-    "that is your proxy, clients can choose their own address. Start Uvicorn with --no-proxy-headers or Gunicorn with "
-    "--forwarded-allow-ips='', remove any ProxyFix, and list your proxies in Identity's trusted_proxies."
+    "that is your proxy, clients can choose their own address. Make the server leave the address alone, and list your "
+    "proxies in Identity's trusted_proxies."
 )
 
 _logger = logging.getLogger("ringlimit")
@@ -26,8 +26,31 @@ def is_unix_peer(peer: str) -> bool:
     return peer in _UNIX_PEERS or "," in peer
 
 
+def hides_visitor(host: str, port: int, forwarded_for: Sequence[str]) -> bool:
+    """Report whether the peer and its port are an entry of X-Forwarded-For that a public address follows.
+
+    Either the server has believed a forged entry, or a client that connects directly has listed itself and has forged
+    the later entry. The two requests look the same, so neither address can be believed.
+    """
+    entries = split_entries(forwarded_for)
+    for index, entry in enumerate(entries):
+        entry_host, _, entry_port = entry.rpartition(":")
+        if host in entry_host and _to_port(entry_port) == port:
+            later = map(parse_address, entries[index + 1 :])
+            return any(address and not is_internal(address) for address in later)
+    return False
+
+
+def _to_port(text: str) -> int | None:
+    """Accept every spelling that Uvicorn accepts."""
+    try:
+        return int(text)
+    except ValueError:
+        return None
+
+
 class ReplacedPeerWarning:
-    """Warns once if the server has replaced the connection's address with an entry that a client may have forged.
+    """Warns once if a server that leaves no trace has replaced the connection's address with a doubtful entry.
 
     This leads only to a warning. The real address is lost, and a client that connects directly can send the same
     request by putting its own address in X-Forwarded-For.

@@ -8,6 +8,7 @@ from ._exchange import Call
 from ._nodes import Node
 from ._requests import prepare
 from ._types import Decision, Json, parse_decision
+from ._unverified_ip import UNVERIFIED_IP
 
 # Refunds cannot be batched, so a burst of denials would otherwise open a connection for each refund.
 MAX_REFUNDS_IN_FLIGHT = 8
@@ -54,9 +55,9 @@ class Refund:
         call.preferred = next((node for node in nodes if node.address == self._node_address), None)
         return call
 
-    def drop_unknown_tier(self, error: InputError) -> None:
-        """The middleware's check has ignored an unknown tier, but a refund is refused for it. Raise any other error."""
-        if error.field != "tier" or not self._request.pop("tier", None):
+    def drop_refused_field(self, error: InputError) -> None:
+        """Drop a field that did not stop the check: an unknown tier, or unverified_ip. Raise any other error."""
+        if error.field not in ("tier", UNVERIFIED_IP) or not self._request.pop(error.field, None):
             raise error
 
 

@@ -49,6 +49,8 @@ class Fields(TypedDict, total=False):
     """A fraction is rounded up, and 0 counts as 1."""
     tier: str
     ip: str
+    unverified_ip: bool
+    """The client may have chosen ip, so the address earns no exemption."""
     attributes: Mapping[str, Key]
     secret: bool
     claimed: bool

@@ -16,6 +16,7 @@ from ._identity import HttpRequest, Identity, is_preflight
 from ._keys import Key, to_key
 from ._nesting import MAX_REFUND_WAIT_SECONDS, Layer, take_outer_layers
 from ._options import check_function
+from ._peers import hides_visitor
 from ._types import Decision, Fields, Json
 
 __all__ = ["Denial", "RateLimitMiddleware", "refund_outer_limits"]
@@ -178,7 +179,12 @@ def _http_request(scope: Scope, own_prefix: str) -> HttpRequest:
         headers.setdefault(name.decode("latin-1").lower(), []).append(value.decode("latin-1"))
     # Frameworks route by the decoded path. With raw_path, /a%2Fb would reach the handler of /a/b but avoid its rule.
     path = quote(_routed_path(scope, own_prefix), errors="replace")
-    return HttpRequest(scope.get("method", "GET").upper(), path, _peer(scope), headers)
+    host, port = scope.get("client") or ("", None)
+    if port and hides_visitor(host, port, headers.get("x-forwarded-for", ())):
+        raise problem(HTTPStatus.BAD_REQUEST, {"detail": "X-Forwarded-For contradicts the connection's address"})
+    # No connection has port 0, which Uvicorn and Hypercorn report with a forwarded address. Mangum always reports it.
+    is_replaced = port == 0 and "aws.event" not in scope
+    return HttpRequest(scope.get("method", "GET").upper(), path, _peer(scope), headers, peer_is_replaced=is_replaced)
 
 
 def _routed_path(scope: Scope, own_prefix: str) -> str:

@@ -143,7 +143,16 @@ def _http_request(environ: WSGIEnvironment) -> HttpRequest:
     # SCRIPT_NAME is left out, because some servers take it from a request header.
     path = quote(path_info, encoding="latin-1", errors="replace")
     method = environ["REQUEST_METHOD"].upper()  # Flask and Django accept a method in any case
-    return HttpRequest(method, path, _peer(environ), headers)
+    before_proxy_fix = environ.get("werkzeug.proxy_fix.orig")
+    if before_proxy_fix and parse_address(peer := before_proxy_fix.get("REMOTE_ADDR") or ""):
+        return HttpRequest(method, path, peer, headers)
+    is_replaced = bool(before_proxy_fix) or _is_from_load_balancer(environ)
+    return HttpRequest(method, path, _peer(environ), headers, peer_is_replaced=is_replaced)
+
+
+def _is_from_load_balancer(environ: WSGIEnvironment) -> bool:
+    """On Lambda behind a load balancer, apig-wsgi reports the first entry of X-Forwarded-For."""
+    return "elb" in environ.get("apig_wsgi.full_event", {}).get("requestContext", {})
 
 
 def _peer(environ: WSGIEnvironment) -> str:
