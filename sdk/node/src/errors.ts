@@ -32,10 +32,8 @@ export class RinglimitError extends Error {
   readonly mayHaveCounted: boolean;
   /** Whether the nodes or this process were too busy for the call. Such a call never fails open. */
   readonly overloaded: boolean;
-  /** The HTTP status, if a node returned the error. A store's errors have the status only in `cause`. */
-  readonly status: number | undefined;
-  /** 500 if a node refused the client's credentials. Fastify sends this to the visitor instead of `status`. */
-  declare readonly statusCode?: number;
+  /** The HTTP status, if a node returned the error. Web frameworks would send a property `status` to the visitor. */
+  readonly nodeStatus: number | undefined;
   /** The name of the invalid field. */
   readonly field: string | undefined;
 
@@ -47,11 +45,8 @@ export class RinglimitError extends Error {
     super(message, "cause" in details ? { cause: details.cause } : undefined);
     this.mayHaveCounted = details.mayHaveCounted ?? false;
     this.overloaded = details.overloaded ?? false;
-    this.status = details.status;
+    this.nodeStatus = details.status;
     this.field = details.field;
-    if (details.status === 401 || details.status === 403) {
-      this.statusCode = 500;
-    }
   }
 }
 
@@ -81,16 +76,9 @@ export function errorOfProblem({ status, detail, field, overloaded }: Problem): 
   return new RinglimitError("rejected", message, { status, field, mayHaveCounted: status === 424 || status >= 500 });
 }
 
-/**
- * Prepares an error for a web framework. Frameworks send an error's `status` to the visitor, who would take a node's
- * 401 for a fault in their own credentials. The original error becomes the `cause`.
- */
+/** @deprecated It returns the error unchanged, because a RinglimitError has no status that a framework would send. */
 export function withoutStatus(error: unknown): unknown {
-  if (!(error instanceof RinglimitError) || error.status === undefined) {
-    return error;
-  }
-  const { code, message, mayHaveCounted, overloaded, field } = error;
-  return new RinglimitError(code, message, { mayHaveCounted, overloaded, field, cause: error });
+  return error;
 }
 
 export function isOverload(error: unknown): boolean {

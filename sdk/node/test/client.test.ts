@@ -272,7 +272,7 @@ test("settling an unknown hold is the node's error, not a wrong port", async () 
   const { hold } = await client.reserve({ key: "unknown-hold" });
   assert.ok(hold);
   Object.assign(hold, { id: hold.id.replace(/\..*/, `.${"A".repeat(26)}`) });
-  await assert.rejects(hold.settle(), { code: "rejected", status: 404 });
+  await assert.rejects(hold.settle(), { code: "rejected", nodeStatus: 404 });
 });
 
 test("withHold settles even if the work throws", async () => {

@@ -49,7 +49,7 @@ after(async () => {
 
 test("a token has only its own permissions", async () => {
   assert.equal((await connect().check({ key: "alice" })).allowed, true);
-  await assert.rejects(connect().refund({ key: "alice" }), { code: "rejected", status: 403 });
+  await assert.rejects(connect().refund({ key: "alice" }), { code: "rejected", nodeStatus: 403 });
 });
 
 test("the store for NestJS counts and blocks with a token that may only check", async () => {
@@ -63,7 +63,7 @@ test("the store for NestJS counts and blocks with a token that may only check", 
 
 test("an unknown token fails closed", async () => {
   const { allowed, error } = await connect({ token: "a-token-that-is-unknown" }).check({ key: "alice" });
-  assert.deepEqual([allowed, error?.status], [false, 401]);
+  assert.deepEqual([allowed, error?.nodeStatus], [false, 401]);
 });
 
 test("nothing is sent to a node with an untrusted certificate", async () => {

@@ -1,6 +1,6 @@
 import { inspect } from "node:util";
 import type { Client } from "../client.js";
-import { invalid, withoutStatus } from "../errors.js";
+import { invalid } from "../errors.js";
 import type { Hold } from "../hold.js";
 import { booleanOption, functionOption, listOption } from "../options.js";
 import type { Loose } from "../types.js";
@@ -124,7 +124,7 @@ function peerFunctionOf<Incoming extends Request, Args extends unknown[]>(
     const address = typeof text === "string" ? parseAddress(text) : undefined;
     if (address === undefined && (text || !allowsSocket)) {
       const advice = "return an IP address as a string, or add unix to trustedProxies for a Unix socket";
-      throw withoutStatus(invalid("peerAddress", `returned ${inspect(text)}; ${advice}`));
+      throw invalid("peerAddress", `returned ${inspect(text)}; ${advice}`);
     }
     return address;
   };

@@ -1,6 +1,6 @@
 import { STATUS_CODES } from "node:http";
 import type { Client, MiddlewareDecision } from "../client.js";
-import { overloadRetryMs, RinglimitError, withoutStatus } from "../errors.js";
+import { overloadRetryMs, RinglimitError } from "../errors.js";
 import type { Hold } from "../hold.js";
 import { isAddressKey } from "../key.js";
 import { functionOption } from "../options.js";
@@ -144,7 +144,7 @@ export class Gate<Request> {
       if (isInvalid(error) && !applicationField.test(error.field ?? "")) {
         return { admission: refuse(400, error.message, error.field), subject };
       }
-      throw withoutStatus(error);
+      throw error;
     }
   }
 

@@ -1,5 +1,5 @@
 import { type Client, fromStore } from "../client.js";
-import { invalid, isOverload, overloadRetryMs, RinglimitError, withoutStatus } from "../errors.js";
+import { invalid, isOverload, overloadRetryMs, RinglimitError } from "../errors.js";
 import { booleanOption } from "../options.js";
 import type { Decision } from "../types.js";
 import { type LabeledLimit, type NamedRequest, ownKey } from "../wire.js";
@@ -86,7 +86,7 @@ async function requireDecision(client: Client, call: Promise<Decision>): Promise
     decision = await call;
   } catch (error) {
     client.report(error);
-    throwWithoutStatus(error);
+    throw error;
   }
   if (decision.reason === "unavailable" && !decision.error) {
     client.report(new OwnerFailure());
@@ -97,21 +97,11 @@ async function requireDecision(client: Client, call: Promise<Decision>): Promise
 
 export function throwIfFailed({ error, reason }: Decision): void {
   if (error) {
-    throw withoutStatus(error);
+    throw error;
   }
   if (reason === "unavailable") {
     throw new OwnerFailure();
   }
-}
-
-/** A library passes a store's error on to the web framework, which must not see a node's status. */
-export function throwWithoutStatus(error: unknown): never {
-  throw withoutStatus(error);
-}
-
-/** Returns the status of the node's response that caused a store's error, if there was one. */
-export function statusOf(error: unknown): number | undefined {
-  return error instanceof RinglimitError && error.cause instanceof RinglimitError ? error.cause.status : undefined;
 }
 
 /** Without this check, a leftover Redis client would fail each call, and the library might allow every request. */
@@ -129,5 +119,5 @@ export class OwnerFailure extends RinglimitError {
 
 /** Reports whether a node has answered a check or a refund, but the counter's owner has not. */
 export function isOwnerFailure(error: unknown): boolean {
-  return error instanceof OwnerFailure || statusOf(error) === 424;
+  return error instanceof OwnerFailure || (error instanceof RinglimitError && error.nodeStatus === 424);
 }

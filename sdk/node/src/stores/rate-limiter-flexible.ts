@@ -7,7 +7,7 @@ import { refuseCountdown } from "./countdown.js";
 import { type Count, Counters, maxWindowMs, requireWindow } from "./counters.js";
 import { Denials } from "./denials.js";
 import { type DurabilityOption, durabilityOption } from "./durability.js";
-import { type FailOpenOption, FailurePolicy, isOwnerFailure, requireClient, statusOf } from "./failure.js";
+import { type FailOpenOption, FailurePolicy, isOwnerFailure, requireClient } from "./failure.js";
 import { labelOf } from "./label.js";
 import { RecentCounts } from "./recent.js";
 import { reportDenial } from "./report-denial.js";
@@ -171,7 +171,7 @@ export class RateLimiterRinglimit extends BaseStore {
     const [key] = args.flat(); // old versions of the library pass the call's arguments one by one
     const isDecision = method === "consume" || (method === "get" && this.#failures.failOpen);
     const denial = isDecision && isOwnerFailure(error) && this.#knownDenial(key as string);
-    if (error instanceof RinglimitError && error.code === "invalid" && statusOf(error) === undefined) {
+    if (error instanceof RinglimitError && error.code === "invalid" && error.nodeStatus === undefined) {
       reject(error);
     } else if (denial && method === "get") {
       resolve(denial);

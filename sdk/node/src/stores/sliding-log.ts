@@ -3,7 +3,7 @@ import { afterIo } from "../real-time.js";
 import type { Decision } from "../types.js";
 import type { LabeledLimit } from "../wire.js";
 import type { Durability } from "./durability.js";
-import { check, peek, type StoreRequest, storeRequest, throwWithoutStatus } from "./failure.js";
+import { check, peek, type StoreRequest, storeRequest } from "./failure.js";
 import type { Subject } from "./subject.js";
 
 /** How many requests a key may make in a period. */
@@ -71,14 +71,14 @@ export class SlidingLog {
 
   /** A reset finds the log whatever its rate is. */
   async clear(subject: Subject, rate: Rate = { limit: 1, windowMs: minuteMs }): Promise<void> {
-    await this.#client.reset(this.#request(subject, rate)).catch(throwWithoutStatus);
+    await this.#client.reset(this.#request(subject, rate));
   }
 
   async #refundSoon(subject: Subject, rate: Rate): Promise<void> {
     await new Promise<void>((resolve) => afterIo(resolve));
     const cost = this.#pendingRefunds.get(subject.key)?.cost;
     this.#pendingRefunds.delete(subject.key);
-    await this.#client.refund(this.#request(subject, rate, cost)).catch(throwWithoutStatus);
+    await this.#client.refund(this.#request(subject, rate, cost));
   }
 
   #request(subject: Subject, rate: Rate, cost?: number): StoreRequest {

@@ -3,7 +3,7 @@ import { performance } from "../real-time.js";
 import type { Decision } from "../types.js";
 import type { LabeledLimit } from "../wire.js";
 import { capacity } from "./counters.js";
-import { check, peek, type StoreRequest, storeRequest, throwIfFailed, throwWithoutStatus } from "./failure.js";
+import { check, peek, type StoreRequest, storeRequest, throwIfFailed } from "./failure.js";
 import type { Subject } from "./subject.js";
 
 const tokensPerMs = 6361; // divides the capacity, so that a bucket refills in a whole number of milliseconds
@@ -63,13 +63,13 @@ export class Timers {
   }
 
   async clear(subject: Subject): Promise<void> {
-    await this.#client.reset(this.#request(subject)).catch(throwWithoutStatus);
+    await this.#client.reset(this.#request(subject));
   }
 
   /** Takes away any excess, and returns the time that is then left. */
   async #shorten(subject: Subject, leftMs: number, excessMs: number): Promise<number> {
     if (excessMs > 0) {
-      return leftMsOf(await this.#client.refund(this.#request(subject, excessMs)).catch(throwWithoutStatus));
+      return leftMsOf(await this.#client.refund(this.#request(subject, excessMs)));
     }
     return leftMs;
   }

@@ -87,7 +87,7 @@ export class Cluster {
         body.nodeTime = nodeTimeOf(response.date, Date.now(), performance.now() - startedAt);
         return body;
       } catch (error) {
-        if (error instanceof RinglimitError && error.status === 401) {
+        if (error instanceof RinglimitError && error.nodeStatus === 401) {
           unauthorized = error; // another node may know the token, for example while tokens are rotated
           failures.push(`${endpoint.address}: ${error.message}`);
           continue;
@@ -136,7 +136,7 @@ export class Cluster {
     } else if (timedOut) {
       suspect(endpoint, call);
       call.timedOut = true;
-    } else if (!call.idempotent || error.status !== 503) {
+    } else if (!call.idempotent || error.nodeStatus !== 503) {
       // Every node answers a settle with 503 while the hold's node is silent, so that says nothing about this node.
       endpoint.avoid();
     }
