@@ -12,6 +12,7 @@ from ._async_batcher import AsyncBatcher
 from ._async_transport import AsyncTransport
 from ._base_client import BaseClient
 from ._errors import DeniedError, Error, InputError
+from ._estimate import require_amount
 from ._exchange import OMITTED, Call, Omitted, key_field
 from ._holds import DEFAULT_TTL, WAITING_TTL, BaseHold
 from ._keys import Key
@@ -71,15 +72,15 @@ class AsyncClient(BaseClient):
         self,
         key: Key,
         *,
-        estimate: Number | None = None,
+        estimate: Number | Omitted | None = OMITTED,
         ttl: int | None = None,
         timeout: float | Omitted | None = OMITTED,
         **fields: Unpack[Fields],
     ) -> AsyncIterator["AsyncHold"]:
         """Reserve quota while the block runs, after waiting for any delay. A denial raises DeniedError.
 
-        Pass cost=1 to count one request, or an estimate if the cost is not known yet. Without either, the rule's
-        estimate applies, or else 1,000.
+        Pass cost=1 to count one request, or an estimate if the cost is not known yet. With estimate=None, the rule's
+        estimate applies, or else 1,000. A limit in code needs neither if it is a concurrency limit or has an estimate.
 
         With a timeout, a denied call waits in line for up to that many seconds, as in wait. None sets no bound.
 
@@ -88,14 +89,13 @@ class AsyncClient(BaseClient):
         """
         if ttl is None:
             ttl = DEFAULT_TTL if isinstance(timeout, Omitted) else WAITING_TTL
-        request = {"key": key, "estimate": estimate, "ttl_s": ttl, **fields}
+        request = {"key": key, "estimate": require_amount(estimate, fields), "ttl_s": ttl, **fields}
         if isinstance(timeout, Omitted):
             decision = await self._reserve(request)
         else:
             decision = await self._reserve_in_line(request, timeout)
         if not decision.allowed:
             raise DeniedError(decision) from decision.error
-        self._warn_if_unestimated(decision, estimate, fields)
         hold = await self._begin(decision, ttl, self._counter_of(request))
         try:
             yield hold

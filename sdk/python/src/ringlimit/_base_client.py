@@ -13,20 +13,18 @@ from typing import TypeVar
 from . import _clock
 from ._deadline import Deadline
 from ._errors import OVERLOAD_RETRY_SECONDS, Error, InputError
-from ._estimate import MISSING_ESTIMATE, held_by_default, names_amount
 from ._exchange import Call
 from ._holds import Renewer
 from ._line import Place
 from ._monitor import Monitor
 from ._nodes import Nodes
-from ._numbers import Number
 from ._options import check_function, read_namespace, to_flag, to_list, to_seconds, to_tls, to_token
 from ._requests import prepare
 from ._settle_retries import SettleRetries
 from ._shadow import is_shadow
 from ._transport import Transport
 from ._turns import SpareTurns
-from ._types import Decision, Fields, Json, parse_decision
+from ._types import Decision, Json, parse_decision
 from ._unverified_ip import UnverifiedIpField
 from ._wait import Lines, Wait, keeps_no_slot
 from ._wait_request import WaitRequest, counter_of
@@ -76,7 +74,6 @@ class BaseClient:
         self._on_error = on_error
         self._next_log_time = -math.inf
         self._unlogged_errors = 0
-        self._warned_of_estimate = False
         self._unverified_ip = UnverifiedIpField()
         self._pid = os.getpid()
         self._fork_locks: dict[int, threading.Lock] = {}
@@ -144,13 +141,6 @@ class BaseClient:
     def _counter_of(self, request: Json) -> str | None:
         """Return the name of the line that the request's hold wakes when it is settled."""
         return None if is_shadow(request) else counter_of(prepare(request, self._namespace))
-
-    def _warn_if_unestimated(self, decision: Decision, estimate: Number | None, fields: Fields) -> None:
-        if self._warned_of_estimate or names_amount(estimate, fields):
-            return
-        if held := held_by_default(decision):
-            self._warned_of_estimate = True
-            _logger.warning(MISSING_ESTIMATE, held)
 
     def _failed(self, request: Json, error: Error) -> Decision:
         """Decide a check or a reservation that has failed. No error makes a shadow limit stop a request."""
