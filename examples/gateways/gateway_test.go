@@ -70,7 +70,7 @@ func all() []gateway {
 			adds:    [2]string{"proxy_pass http://app;", "root DIR; if ($uri != /body/) { proxy_pass http://app; }"},
 			edits:   []string{"location / {", "location /denied/ { deny all; try_files /dev/null @limited; } location / { client_max_body_size 4m;"},
 			forbids: []string{"/denied/", "/body/"}, noHints: true, only429: true, noHTTP2Body: true,
-			setsOrg: [2]string{"default $http_x_org_id;", "default HOST;"},
+			setsOrg: [2]string{`$ringlimit_org     { default ""; }`, "$ringlimit_org { default HOST; }"},
 			around: `daemon off; master_process off; pid DIR/pid; error_log DIR/error.log;
 events { worker_connections 8192; }
 http {
@@ -130,11 +130,13 @@ FILE`,
 		{
 			name: "traefik", repeats: true, silent: true, only429: true, command: []string{"traefik", "--configfile=DIR/main.yaml"},
 			file: "traefik/traefik.yaml", beside: "traefik/ringlimit.yaml", listens: `":80"`, at: `"HTTP"`, around: "FILE",
-			setsOrg: [2]string{"# X-Org-Id: ORG", "X-Org-Id: HOST"},
+			setsOrg: [2]string{`X-Org-Id: ""`, "X-Org-Id: HOST"},
 		},
 		{
 			name: "envoy", strict: true, only429: true, command: []string{"envoy", "--use-dynamic-base-id", "-c", "DIR/main.yaml"},
 			file: "envoy/envoy.yaml", listens: "{ address: 0.0.0.0, port_value: 80 }", at: "{ address: HOST, port_value: 8000 }", around: "FILE",
+			setsOrg: [2]string{`x-api_key" }`, `x-api_key" }
+                          - append: { header: { key: x-org-id, value: HOST } }`},
 		},
 	}
 }

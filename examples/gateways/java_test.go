@@ -49,8 +49,8 @@ func TestJavaRefusesBadSettings(t *testing.T) {
 	}
 	for _, test := range []struct{ text, replacement, want string }{
 		{"when-gone:", "# when-gone:", "needs the settings nodes, when-gone and timeout"},
-		{"X-Org-Id", "x-tier", "must not have x-tier"},
-		{"X-API-Key, ", "X-API-Key ", "not a header name"},
+		{"[X-API-Key]", "[X-API-Key, x-tier]", "must not have x-tier"},
+		{"[X-API-Key]", "[X-API-Key X-Other]", "not a header name"},
 		{"TOKEN", `two\nlines`, "Ringlimit-Token"},
 	} {
 		dir := t.TempDir()

@@ -35,7 +35,7 @@ func echo(w http.ResponseWriter, r *http.Request) {
 	}
 	seen := sha256.New()
 	fmt.Fprintln(seen, r.RequestURI, body)
-	for _, name := range []string{"Authorization", "Cookie", "Origin", "Range", "X-API-Key", "X-Org-Id", "X-Other", "Api_key"} {
+	for _, name := range []string{"Authorization", "Cookie", "Origin", "Range", "X-API-Key", "X-Other", "Api_key"} {
 		fmt.Fprintln(seen, r.Header.Values(name))
 	}
 	fmt.Fprintf(w, "%s with %d bytes, hash %.8x", r.Method, len(body), seen.Sum(nil))
@@ -45,7 +45,7 @@ func echo(w http.ResponseWriter, r *http.Request) {
 func forgedIdentity(t *testing.T, c *client, r running) {
 	t.Helper()
 	var lines []string
-	for name := range strings.FieldsSeq(`X-Tier X-Account X-Auth-User X-Forwarded-Host X-Forwarded-Method X-Forwarded-Uri
+	for name := range strings.FieldsSeq(`X-Tier X-Account X-Auth-User X-Org-Id X-Forwarded-Host X-Forwarded-Method X-Forwarded-Uri
 		X-Original-Method X-Original-Uri X_Tier X_Account X_Auth_User X-Auth_User x_auth-user X_Org_Id X-Org_Id X_Org-Id
 		X_API_Key X_API-Key X-API_Key`) {
 		lines = append(lines, name+": forged", name+": forged")

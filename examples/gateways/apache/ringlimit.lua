@@ -90,12 +90,12 @@ local function question(r)
     ["connection"]         = "close",
     ["ringlimit-token"]    = token,
     ["x-api-key"]          = r.headers_in["X-API-Key"], -- RINGLIMIT: the header of identity.key
-    ["x-org-id"]           = r.headers_in["X-Org-Id"], -- RINGLIMIT: the headers of identity.attributes
     -- ["cf-connecting-ip"] = r.headers_in["CF-Connecting-IP"], -- RINGLIMIT: the header of identity.client_ip_header
-    -- ringlimit.conf has removed the client's own copies of these three.
+    -- ringlimit.conf has removed the client's own copies of these four.
     ["x-tier"]             = r.headers_in["X-Tier"],
     ["x-account"]          = r.headers_in["X-Account"],
     ["x-auth-user"]        = r.headers_in["X-Auth-User"],
+    ["x-org-id"]           = r.headers_in["X-Org-Id"], -- RINGLIMIT: the headers of identity.attributes
     ["x-forwarded-host"]   = r.hostname,
     ["x-forwarded-for"]    = (hops and hops .. ", " or "") .. r.useragent_ip,
     ["x-forwarded-method"] = r.method,

@@ -131,7 +131,7 @@ static_resources:
                                 safe_regex: { regex: "x[-_](tier|account|auth[-_]user|forwarded[-_]host|(forwarded|original)[-_](method|uri))" }
                           - remove_on_match: # Envoy limits the size of one expression
                               key_matcher:
-                                safe_regex: { regex: "x_org[-_]id|x-org_id|x_api[-_]key|x-api_key" }
+                                safe_regex: { regex: "x[-_]org[-_]id|x_api[-_]key|x-api_key" }
                   # A request with a body is not a CORS preflight. ringlimit cannot see the body, so it must not get this header.
                   - name: check_preflight
                     typed_config:
@@ -151,7 +151,7 @@ static_resources:
                             local body = request:body()
                             if body and body:length() > 0 then request:headers():remove(name) end
                           end
-                  # Put authentication here, as a filter of its own. It may set those headers, and X-Org-Id.
+                  # Put authentication here, as a filter of its own. It may set those headers.
                   # ringlimit never sees a request that fails authentication, so limit each IP address before it.
                   # A buffer filter belongs here too. After the check, it can stall large uploads.
                   - name: flood_guard
@@ -195,13 +195,13 @@ static_resources:
                       allowed_headers:
                         patterns:
                           - exact: x-api-key # RINGLIMIT: the header of identity.key
-                          - exact: x-org-id # RINGLIMIT: the headers of identity.attributes
                           # - exact: cf-connecting-ip # RINGLIMIT: the header of identity.client_ip_header
                           - exact: x-forwarded-for
-                          # remove_forged_headers has removed the client's own copies of these three.
+                          # remove_forged_headers has removed the client's own copies of these four.
                           - exact: x-tier
                           - exact: x-account
                           - exact: x-auth-user
+                          - exact: x-org-id # RINGLIMIT: the headers of identity.attributes
                           # These headers identify a CORS preflight request, which needs no API key.
                           - exact: origin
                           - exact: access-control-request-method

@@ -21,12 +21,12 @@ local function question(txn)
     ["connection"]         = { "close" }, -- stops HAProxy from resending a check when a reused connection breaks
     ["ringlimit-token"]    = { token },
     ["x-api-key"]          = list(sent["x-api-key"]), -- RINGLIMIT: the header of identity.key
-    ["x-org-id"]           = list(sent["x-org-id"]), -- RINGLIMIT: the headers of identity.attributes
     -- ["cf-connecting-ip"] = list(sent["cf-connecting-ip"]), -- RINGLIMIT: the header of identity.client_ip_header
-    -- haproxy.cfg has removed the client's own copies of these three.
+    -- haproxy.cfg has removed the client's own copies of these four.
     ["x-tier"]             = list(sent["x-tier"]),
     ["x-account"]          = list(sent["x-account"]),
     ["x-auth-user"]        = list(sent["x-auth-user"]),
+    ["x-org-id"]           = list(sent["x-org-id"]), -- RINGLIMIT: the headers of identity.attributes
     ["x-forwarded-host"]   = list(sent["host"]),
     ["x-forwarded-for"]    = { table.concat(hops, ", ") },
     ["x-forwarded-method"] = { txn.sf:method() },

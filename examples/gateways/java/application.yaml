@@ -4,7 +4,7 @@ ringlimit:
   when-gone: open # RINGLIMIT: open or closed, when no node answers
   timeout: 2s # RINGLIMIT: longer than your leaky_bucket rules let a request wait
   token: "TOKEN" # RINGLIMIT: the token, if the nodes have a token_file
-  client-headers: [X-API-Key, X-Org-Id] # RINGLIMIT: the keys and attributes that clients send, never a verified user
+  client-headers: [X-API-Key] # RINGLIMIT: the keys and attributes that clients send, never a verified user
   # TLS: ca: /etc/ringlimit/ringlimit-ca.crt
 
 server:

@@ -49,12 +49,12 @@ http:
         trustForwardHeader: true # the `web` entry point has already checked X-Forwarded-For
         authRequestHeaders: # Traefik adds the X-Forwarded headers
           - X-API-Key # RINGLIMIT: the header of identity.key
-          - X-Org-Id
           # - CF-Connecting-IP # RINGLIMIT: the header of identity.client_ip_header
-          # `clear` has removed the client's own copies of these three.
+          # `clear` has removed the client's own copies of these four.
           - X-Tier
           - X-Account
           - X-Auth-User
+          - X-Org-Id
     # A CORS preflight needs no API key. ringlimit recognizes it by its headers, so this check sends them all.
     # A request with a body is not a preflight, and without Content-Length ringlimit can tell only if it gets the body.
     ringlimit-preflight:
@@ -81,6 +81,8 @@ http:
           X-Tier: "" # RINGLIMIT: the header of identity.tier
           X-Account: ""
           X-Auth-User: ""
+          # To count by organization, set this header in an authentication middleware before `ringlimit`.
+          X-Org-Id: "" # RINGLIMIT: the headers of identity.attributes
           # PHP and WSGI servers may take an underscore for a hyphen.
           X_Tier: ""
           X_Account: ""
@@ -93,9 +95,6 @@ http:
           X_API_Key: ""
           X_API-Key: ""
           X-API_Key: ""
-          # The client names its own organization unless you set the header here, or in an
-          # authentication middleware before `ringlimit`. Replace ORG with the organization.
-          # X-Org-Id: ORG # RINGLIMIT: the headers of identity.attributes
     # The token, the port or the path is wrong. That does not end by itself, so it never fails open.
     misconfigured:
       errors:

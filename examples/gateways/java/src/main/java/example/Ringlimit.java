@@ -58,7 +58,7 @@ public final class Ringlimit {
   private static final int BUSY_CHECKS = 64;
   private static final int MAX_HEADER_BYTES = 60_000;
   private static final long RETRY_NANOS = Duration.ofSeconds(1).toNanos();
-  private static final List<String> RESERVED_HEADERS = List.of("X-Tier", "X-Account", "X-Auth-User",
+  private static final List<String> RESERVED_HEADERS = List.of("X-Tier", "X-Account", "X-Auth-User", "X-Org-Id",
       "X-Forwarded-Host", "X-Forwarded-Method", "X-Forwarded-Uri", "X-Original-Method", "X-Original-Uri");
   private static final Logger LOG = Logger.getLogger(Ringlimit.class.getName());
 
