@@ -334,7 +334,9 @@ paths:
           schema: {type: integer, enum: [400]}
         - name: hold
           in: query
-          description: Takes a hold that expires after this duration, from `1s` to `24h`.
+          description: |
+            Takes a hold that expires after this duration, from `1s` to `24h`. The request is invalid if the client's own
+            URI, in a header such as `X-Forwarded-Uri`, has the same parameter.
           schema: {type: string, example: 10m}
         - $ref: '#/components/parameters/X-API-Key'
         - $ref: '#/components/parameters/X-Forwarded-For'

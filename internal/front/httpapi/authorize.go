@@ -3,6 +3,7 @@ package httpapi
 import (
 	"fmt"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
@@ -74,12 +75,41 @@ func (s *server) holdTTL(r *http.Request) (time.Duration, error) {
 		return 0, nil
 	case len(values) > 1:
 		return 0, errDuplicate("hold")
+	case clientAsksForHold(r.Header, values[0]):
+		return 0, &limit.InputError{Field: "hold", Problem: "is also in the client's query; only the gateway may take a hold"}
 	}
 	ttl, err := duration.Parse(values[0])
 	if err != nil || ttl < time.Second || ttl > requests.MaxHoldTTL {
 		return 0, &limit.InputError{Field: "hold", Problem: fmt.Sprintf("is %.40q; it must be a duration from 1s to 24h, such as 10m", values[0])}
 	}
 	return ttl, nil
+}
+
+// clientAsksForHold reports whether a header such as X-Forwarded-Uri shows this value of hold in the client's own
+// query. The gateway may then have forwarded that query, and would never settle the hold. Ignoring the parameter
+// instead would let a client switch off the holds of a gateway that takes them.
+func clientAsksForHold(h http.Header, ttl string) bool {
+	for name, lines := range h {
+		if name == "Referer" {
+			continue
+		}
+		for _, line := range lines {
+			if uriHasHold(line, ttl) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func uriHasHold(uri, ttl string) bool {
+	_, rawQuery, ok := strings.Cut(uri, "?")
+	if !ok {
+		return false
+	}
+	query, _ := url.ParseQuery(rawQuery) // skips malformed parameters, as URL.Query does
+	value, _, _ := strings.Cut(query.Get("hold"), "#")
+	return value == ttl
 }
 
 // denyStatus returns the status that the proxy wants for refusals, or 0. nginx understands only

@@ -113,6 +113,28 @@ func TestCallsAboutHolds(t *testing.T) {
 	}
 }
 
+func TestAForwardedQueryTakesNoHold(t *testing.T) {
+	const held = "[reserve 0 0 true keep 10m0s]"
+	for _, tt := range []struct {
+		header, uri string
+		status      int
+		calls       string
+	}{
+		{"X-Forwarded-Uri", "/orders?hold=10m", 400, "[]"},
+		{"X-Original-Uri", "/orders?a=%zz&h%6fld=10%6d#top", 400, "[]"},
+		{"X-Forwarded-Uri", "/orders?hold=yes", 200, held},
+		{"Referer", "https://example.com/?hold=10m", 200, held},
+	} {
+		k, h := keeping(t)
+		r := fronttest.From("192.0.2.1:1", "GET", "/v1/authorize?hold=10m")
+		r.Header.Set(tt.header, tt.uri)
+		status := fronttest.Do(h, r).Code
+		if calls := fmt.Sprint(k.calls); status != tt.status || calls != tt.calls {
+			t.Errorf("%s: %s: %d after %s", tt.header, tt.uri, status, calls)
+		}
+	}
+}
+
 func TestACallerThatHasGoneKeepsNothing(t *testing.T) {
 	k, h := keeping(t)
 	ctx, cancel := context.WithCancel(t.Context())
