@@ -9,7 +9,6 @@ import { holdOf, ringlimit } from "ringlimit/fetch";
 const client = new Client({ addresses: (process.env.RINGLIMIT_ADDRESSES ?? "127.0.0.1:7700").split(",") });
 const limit = ringlimit(client, {
   peerAddress: (request, c) => (c.env ? getConnInfo(c).remote.address : "127.0.0.1"), // app.request() has no c.env
-  trustedProxies: ["private"], // your load balancer
 });
 const limitedNext = limit(async (request, c, next) => {
   c.set("ringlimitHold", holdOf(request)); // for handlers that report a cost

@@ -5,7 +5,7 @@ import { Client } from "ringlimit";
 import { ringlimit } from "ringlimit/http";
 
 const client = new Client({ addresses: (process.env.RINGLIMIT_ADDRESSES ?? "127.0.0.1:7700").split(",") });
-const admit = ringlimit(client, { trustedProxies: ["private"] }); // your load balancer
+const admit = ringlimit(client);
 
 const app = new Koa();
 

@@ -17,6 +17,6 @@ const client = new Client({ addresses, token, failOpen: true, onError });
 const app = express();
 // This route comes before the limits, so that Prometheus can scrape it during an outage.
 app.get("/metrics", async (request, response) => response.type(register.contentType).send(await register.metrics()));
-app.use(ringlimit(client, { trustedProxies: ["private"] })); // your load balancer
+app.use(ringlimit(client));
 app.get("/", (request, response) => response.send("Hello\n"));
 app.listen(Number(process.env.PORT ?? 3000), "127.0.0.1", () => console.log("listening"));

@@ -28,7 +28,7 @@ app = FastAPI()
 app.add_middleware(
     RateLimitMiddleware,
     client=client,
-    identity=Identity(key=["ip"], trusted_proxies=["private"]),  # your load balancer
+    identity=Identity(key=["ip"]),
     fields=lambda scope: {"limit": PER_ADDRESS},
     skip=lambda scope: scope["path"] == "/healthz",  # health probes stay outside the limits
 )
