@@ -121,7 +121,11 @@ def test_node_accepts_renewals(connect: Connect, addresses: list[str], key: str)
 
 def test_holds_share_renewals_until_they_are_settled(connect: Connect, keeper: Keeper) -> None:
     client = connect([keeper.address])
-    with client.reserve("slow", ttl=86400, estimate=None), client.reserve("a", estimate=None), client.reserve("b", estimate=None) as hold:
+    with (
+        client.reserve("slow", ttl=86400, estimate=None),
+        client.reserve("a", estimate=None),
+        client.reserve("b", estimate=None) as hold,
+    ):
         wait_until(lambda: ["a", "b"] in keeper.renewals)
         hold.settle()
         keeper.wait_for_renewals(2)

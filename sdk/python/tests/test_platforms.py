@@ -87,7 +87,9 @@ def test_uvicorn_on_heroku(proxies: str | None, forged: str, monkeypatch: pytest
 )
 def test_uvicorn_flags_do_not_change_the_address(flags: dict[str, Any]) -> None:
     with pytest.raises(LookupError, match=VISITOR):
-        under_uvicorn(ROUTER, Identity(proxy_count=2), **flags).get("/", headers={XFF: f"{FORGED}, {VISITOR}, 192.0.2.1"})
+        under_uvicorn(ROUTER, Identity(proxy_count=2), **flags).get(
+            "/", headers={XFF: f"{FORGED}, {VISITOR}, 192.0.2.1"}
+        )
 
 
 def test_direct_client_cannot_pose_as_a_replaced_address() -> None:
