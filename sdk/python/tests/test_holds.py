@@ -80,7 +80,8 @@ def test_settles_the_cost_or_else_the_estimate(connect: Connect, addresses: list
 def test_reserve_needs_an_amount(connect: Connect, addresses: list[str], key: str) -> None:
     client = connect(addresses)
     words = Limit(name="words", algorithm="sliding_window_log", limit=5000, window="1h")
-    for fields in ({}, {"limit": words}):
+    cases: list[dict[str, Any]] = [{}, {"limit": words}]
+    for fields in cases:
         with pytest.raises(InputError, match="estimate: is missing"), client.reserve(key, **fields):
             pytest.fail("the block ran")
     assert client.peek(key, limit=words, cost=5000).allowed
