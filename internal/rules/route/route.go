@@ -52,7 +52,7 @@ func (rt *Route) Parse(s string, ignoreCase bool) {
 		target = target[:i]
 	}
 	rt.HTTP, rt.Method = true, inCapitals(method)
-	if !ignoreCase && isCanonical(target, &lowercaseAsIs) && target[len(target)-1] != '/' {
+	if !ignoreCase && isCanonical(target, lowercaseAsIs) && target[len(target)-1] != '/' {
 		rt.Path, rt.CounterPath = target, target
 		return
 	}
@@ -63,7 +63,7 @@ func (rt *Route) Parse(s string, ignoreCase bool) {
 func (rt *Route) parsePath(written string, ignoreCase bool) {
 	path := written
 	rt.Written = written
-	if isCanonical(written, &asIs) {
+	if isCanonical(written, lowercaseAsIs|capitalAsIs) {
 		rt.CounterPath = withoutSlash(written)
 	} else {
 		path = canonicalPath(written)
@@ -195,32 +195,36 @@ var segmentEscaper = strings.NewReplacer("%", "%25", "/", "%2F")
 
 // isCanonical reports whether the path is in its canonical spelling and all servers read
 // it alike, except for a slash at the end. Nearly all paths are like this and are used
-// without allocation. It may report false for one that is, and does if a byte is not in allowed.
-func isCanonical(p string, allowed *[256]bool) bool {
+// without allocation. It may report false for one that is, and does if a byte's class is not allowed.
+func isCanonical(p string, allowed byteClass) bool {
 	for i := 0; i < len(p); i++ {
 		switch c := p[i]; {
 		case c == '/' && i+1 < len(p) && (p[i+1] == '/' || p[i+1] == '.'):
 			return false
-		case !allowed[c]:
+		case asIs[c]&allowed == 0:
 			return false
 		}
 	}
 	return true
 }
 
-// asIs holds the bytes that every server takes as they are. They also do not make net/url
-// re-encode the path.
-var asIs = func() (table [256]bool) {
-	for _, c := range []byte("/abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~!$&'()*+,=:@[]") {
-		table[c] = true
-	}
-	return table
-}()
+// byteClass is a set of classes of the bytes in asIs.
+type byteClass uint8
 
-// lowercaseAsIs is asIs without the capitals.
-var lowercaseAsIs = func() [256]bool {
-	table := asIs
-	clear(table['A' : 'Z'+1])
+const (
+	lowercaseAsIs byteClass = 1 << iota // also digits and punctuation
+	capitalAsIs
+)
+
+// asIs classifies the bytes that every server takes as they are. They also do not make net/url
+// re-encode the path.
+var asIs = func() (table [256]byteClass) {
+	for _, c := range []byte("/abcdefghijklmnopqrstuvwxyz0123456789-._~!$&'()*+,=:@[]") {
+		table[c] = lowercaseAsIs
+	}
+	for c := 'A'; c <= 'Z'; c++ {
+		table[c] = capitalAsIs
+	}
 	return table
 }()
 
