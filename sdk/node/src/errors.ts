@@ -76,7 +76,7 @@ export function errorOfProblem({ status, detail, field, overloaded }: Problem): 
   return new RinglimitError("rejected", message, { status, field, mayHaveCounted: status === 424 || status >= 500 });
 }
 
-/** @deprecated It returns the error unchanged, because a RinglimitError has no status that a framework would send. */
+/** Returns the error unchanged. You do not need it, because a RinglimitError has no status that a framework would send. */
 export function withoutStatus(error: unknown): unknown {
   return error;
 }

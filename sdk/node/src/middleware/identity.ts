@@ -288,7 +288,7 @@ function keyHeaderOption(value: string | false): string | false {
   if (value === false || enabled === false) {
     return false;
   }
-  if (enabled || !headerName.test(String(value).replace(plainSuffix, ""))) {
+  if (enabled || !headerName.test(value.replace(plainSuffix, ""))) {
     throw invalid("keyHeader", `"${value}" is not a valid header name; use letters, digits and -`);
   }
   return value;
