@@ -565,7 +565,7 @@ var testImports = map[string]layer{
 		"the two packages must have the same default deadline"},
 	"internal/server/credentials": {[]string{"internal/transport/tlsfile/testca"},
 		"its tests need an authority"},
-	"internal/server/envoy": {[]string{"internal/transport/tlsfile/testca"},
+	"internal/server/envoy": {[]string{"internal/testkit/launch", "internal/transport/tlsfile/testca"},
 		"its tests need an authority"},
 	"examples/gateways": {[]string{"chaos/cluster", "chaos/history", "examples/internal/flood", "examples/internal/suite", "internal/testkit/launch"},
 		"its tests run real gateways in front of real nodes"},

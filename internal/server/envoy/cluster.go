@@ -31,29 +31,39 @@ func ifUnset(address, preset string) string {
 }
 
 // configureCluster decides where a replica listens for the others, and how it finds them. If no others are
-// configured, it listens only on loopback.
-func (v *variables) configureCluster(s *settings.Settings, hostname string, environ []string) (*replicas.Finder, error) {
+// configured, or if it has no secret, it listens only on loopback.
+func (v *variables) configureCluster(m *mode, hostname string, environ []string) error {
+	s := m.settings
 	host, port, _ := net.SplitHostPort(s.GRPC)
-	finder := &replicas.Finder{Port: port, TLS: s.TLSCert != ""}
+	m.finder = &replicas.Finder{Port: port, TLS: s.TLSCert != ""}
 	var workload string
 	if len(s.Join) == 0 {
-		workload, finder.Service = v.service(hostname, port, environ)
+		workload, m.finder.Service = v.service(hostname, port, environ)
 	}
 	others := s.Join
-	if finder.Service != "" {
-		others = []string{finder.Service}
-		s.Join = []string{serviceAlias}
+	if m.finder.Service != "" {
+		others = []string{m.finder.Service}
 		if s.Cluster == settings.Default().Cluster { // a pod may get the address that one of another service had
 			s.Cluster = workload
 		}
 	}
 	peer, gossip := anyLocalPort, anyLocalPort
-	if len(s.Join) > 0 || s.HasSecret() || s.Advertise != "" {
+	if len(others) > 0 || s.HasSecret() || s.Advertise != "" {
 		own, err := v.ownHost(s, host, others)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		peer, gossip = net.JoinHostPort(own, "7702"), net.JoinHostPort(own, "7703")
+		switch {
+		case m.finder.Service == "":
+		case canAuthenticate(s):
+			s.Join = []string{serviceAlias}
+		default:
+			m.sole = replicas.NewSole(m.finder, own)
+		}
+		// Without a secret, a replica with others starts on loopback, where its health check can say what it lacks.
+		if canAuthenticate(s) || address.LoopbackHost(own) || len(others) == 0 {
+			peer, gossip = net.JoinHostPort(own, "7702"), net.JoinHostPort(own, "7703")
+		}
 	}
 	s.Peer = ifUnset(s.Peer, peer)
 	s.Gossip = ifUnset(s.Gossip, gossip)
@@ -61,8 +71,11 @@ func (v *variables) configureCluster(s *settings.Settings, hostname string, envi
 	if s.Name == "" && s.DataDir == "" {
 		s.Name = nodeconfig.NameFromHost(hostname, "-"+strings.TrimPrefix(s.GRPC, "0.0.0.0:"))
 	}
-	return finder, nil
+	return nil
 }
+
+// canAuthenticate reports whether a replica has a secret, or a private key that can stand in for it.
+func canAuthenticate(s *settings.Settings) bool { return s.HasSecret() || s.TLSKey != "" }
 
 // service returns a name that all replicas share, and the address of the load balancer for their gRPC ports. Both
 // are empty if there is no such service.
@@ -85,8 +98,10 @@ func (v *variables) service(hostname, port string, environ []string) (workload, 
 // ownHost returns the host at which a replica listens for the others.
 func (v *variables) ownHost(s *settings.Settings, grpcHost string, others []string) (string, error) {
 	switch ip := net.ParseIP(grpcHost); {
-	case s.Advertise != "":
+	case s.Advertise != "" && canAuthenticate(s):
 		return "", nil // everywhere
+	case s.Advertise != "":
+		return s.Advertise, nil
 	case s.Gossip != unset:
 		host, _, err := net.SplitHostPort(s.Gossip)
 		return host, err
@@ -187,11 +202,11 @@ func usesKeyAsSecret(s *settings.Settings) bool {
 func (m *mode) logClusterAdvice(audit *slog.Logger) {
 	s := m.settings
 	switch {
+	case m.sole != nil:
+		m.log.Warn("this instance has no secret, so it is healthy only while no other instance serves; to run several, set RINGLIMIT_SECRET_FILE on all of them")
 	case countsAlone(s):
 		m.log.Warn("this instance is counting alone; if there are other instances, set RINGLIMIT_JOIN or RINGLIMIT_SERVICE on all of them")
 	case usesKeyAsSecret(s):
 		audit.Info("using the key in GRPC_SERVER_TLS_KEY as the cluster secret; if the instances have different keys, set RINGLIMIT_SECRET_FILE on all of them")
-	case !s.HasSecret() && !address.Loopback(s.Gossip):
-		m.log.Warn("the instances have no secret, so anyone who can reach these ports can change counters and limits; set RINGLIMIT_SECRET_FILE on all of them", "peer", s.Peer, "gossip", s.Gossip)
 	}
 }

@@ -2,12 +2,16 @@ package envoy
 
 import (
 	"context"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/server"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 func TestRatelimitAloneWarnsOrKeepsCounters(t *testing.T) {
@@ -47,4 +51,38 @@ func TestRatelimitOverridesWaiting(t *testing.T) {
 	next := replica(t, "RUNTIME_ROOT="+root, "RINGLIMIT_NAME=new", "RINGLIMIT_JOIN="+old.Gossip, "RINGLIMIT_CLUSTER=other",
 		"RINGLIMIT_GOSSIP=127.0.0.1:0", "RINGLIMIT_PEER=127.0.0.1:0", "RINGLIMIT_WAIT_FOR_CLUSTER=false")
 	servertest.AwaitPage(t, next.HTTP+"/healthcheck", "^200")
+}
+
+func TestReplicaThatJoinsWithoutASecretIsUnhealthy(t *testing.T) {
+	t.Parallel()
+	root := t.TempDir()
+	servertest.Mount(t, root, "1")
+	at := replica(t, "RUNTIME_ROOT="+root, "POD_IP=192.0.2.1", "RINGLIMIT_JOIN=192.0.2.2")
+	servertest.AwaitPage(t, at.HTTP+"/healthcheck", "^500.*has no secret")
+	if !address.Loopback(at.Peer) || !address.Loopback(at.Gossip) {
+		t.Errorf("it listens for peers at %s and %s", at.Peer, at.Gossip)
+	}
+}
+
+func TestSecondPodWithoutASecretIsUnhealthy(t *testing.T) {
+	t.Parallel()
+	root := t.TempDir()
+	servertest.Mount(t, root, "1")
+	pod := func(ip, service string) server.Addresses {
+		host, port, _ := net.SplitHostPort(service)
+		return replica(t, "RUNTIME_ROOT="+root, "POD_IP="+ip, "HOSTNAME=ratelimit-7d9c6b5f4d-x2x9b", "KUBERNETES_SERVICE_HOST=unused",
+			"RATELIMIT_SERVICE_HOST="+host, "RATELIMIT_SERVICE_PORT_GRPC="+port)
+	}
+	withoutPods, err := launch.FreeAddresses(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	first := pod("192.0.2.2", withoutPods[0])
+	servertest.AwaitPage(t, first.HTTP+"/healthcheck", "^200")
+	servertest.ExpectCalls(t, first.HTTP, "200", "429")
+	if !address.Loopback(first.Peer) || !address.Loopback(first.Gossip) {
+		t.Errorf("it listens for peers at %s and %s", first.Peer, first.Gossip)
+	}
+	second := pod("192.0.2.1", first.GRPC)
+	servertest.AwaitPage(t, second.HTTP+"/healthcheck", "^500.*has no secret.*192.0.2.2")
 }

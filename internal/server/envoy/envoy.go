@@ -62,7 +62,7 @@ func Configure(env settings.Env, environ []string, logOutput io.Writer) (*Replic
 	if err != nil {
 		return nil, err
 	}
-	m.finder, err = v.configureCluster(m.settings, v.text("HOSTNAME", hostname), environ)
+	err = v.configureCluster(m, v.text("HOSTNAME", hostname), environ)
 	if err != nil {
 		return nil, err
 	}
@@ -127,8 +127,9 @@ type mode struct {
 	debug      string // the address of the debug port
 
 	finder          *replicas.Finder
-	waitsForCluster bool // do not start a new cluster beside one that cannot be joined
-	hasServed       bool // the node has been a serving member
+	sole            *replicas.Sole // nil unless the replica is behind a service and has no secret
+	waitsForCluster bool           // do not start a new cluster beside one that cannot be joined
+	hasServed       bool           // the node has been a serving member
 
 	prometheus               string // the address of the metrics port; empty if there is none
 	metricsPath, mappingFile string
@@ -160,9 +161,14 @@ func (m *mode) Setup(parts *server.Parts) error {
 
 // Run implements server.Mode.
 func (m *mode) Run(ctx context.Context) {
+	var running sync.WaitGroup
 	if m.xds != nil {
-		m.xds.Run(ctx)
+		running.Go(func() { m.xds.Run(ctx) })
 	}
+	if m.sole != nil {
+		running.Go(func() { m.sole.Run(ctx, m.log) })
+	}
+	running.Wait()
 }
 
 // Close implements server.Mode.
@@ -214,6 +220,8 @@ func (m *mode) Ready() error {
 		return errNoLimits
 	case m.needsDomain && m.currentRules().Empty():
 		return errors.New("there is no domain")
+	case m.sole != nil:
+		return m.sole.Ready()
 	}
 	return nil
 }

@@ -121,6 +121,9 @@ func (m *mode) describe() (host string, serves bool, err error) {
 	if n == nil {
 		return "", false, server.ErrJoining
 	}
+	if m.sole != nil { // its gossip is on loopback, which would not tell it from the others
+		return m.sole.Host(), m.sole.Ready() == nil, nil
+	}
 	host, _, err = net.SplitHostPort(n.GossipAddr())
 	return host, n.Serving() == nil, err
 }
