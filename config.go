@@ -90,20 +90,14 @@ type Config struct {
 	// surrounding whitespace are ignored.
 	Zone string
 	// Secret encrypts gossip, protects the peer port, and makes the hash of the counters
-	// unpredictable. It must be the same on every node and at least 16 bytes long. A node without a
-	// secret trusts everyone who can reach its ports, so omit it only on the loopback interface and in
-	// tests.
+	// unpredictable. It must be the same on every node and at least 16 bytes long. Without a secret,
+	// Peer and Gossip must be loopback addresses, and the node never becomes ready if Join leads to
+	// another machine.
 	Secret []byte
 	// Secrets replaces Secret while the cluster rotates its secret. It lists up to 4 secrets, newest
 	// first. The node accepts all of them, and uses the first secret that every live member accepts.
 	// See [Node.UseSecrets].
 	Secrets [][]byte
-	// SecretOptional turns off the warning that other machines can reach a node without a Secret. Set
-	// it only if a firewall protects the node's ports.
-	SecretOptional bool
-	// RequirePeerTLS rejects other nodes that connect without TLS. Nodes
-	// with a Secret use TLS with each other even if it is false.
-	RequirePeerTLS bool
 	// PeerCertificates makes nodes authenticate with certificates from your own CA. The nodes still
 	// need the Secret. If it is nil, nodes authenticate with a key derived from the Secret.
 	PeerCertificates *PeerCertificates
@@ -259,8 +253,6 @@ func (c *Config) internal() node.Config {
 		Zone:             c.Zone,
 		Secret:           c.Secret,
 		Secrets:          c.Secrets,
-		SecretOptional:   c.SecretOptional,
-		RequirePeerTLS:   c.RequirePeerTLS,
 		PeerCertificates: (*trust.Certificates)(c.PeerCertificates),
 		Forwarder:        c.Forwarder,
 		DataDir:          c.DataDir,

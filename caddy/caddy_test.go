@@ -345,7 +345,6 @@ func TestMistakesAreNamed(t *testing.T) {
 		"set a token (admin_token_file)":                    {s.embedded(1, "admin :7704"), "ringlimit"},
 		"region: region and region_ca must be set together": {s.embedded(1, "region eu"), "ringlimit"},
 		"set only one of them":                              {s.embedded(1, "require_peer_tls\npeer_tls auto"), "ringlimit"},
-		"require_peer_tls: needs a secret":                  {s.embedded(1, "require_peer_tls"), "ringlimit"},
 		"drain_timeout: must be positive":                   {s.embedded(1, "drain_timeout -1s"), "ringlimit"},
 		"secret":                                            {s.embedded(1, "secret_file "+s.write("secret", "short")), "ringlimit"},
 	} {

@@ -48,7 +48,7 @@ type Member struct {
 	Seq   uint64 // the announcement's sequence number, which increases with each new state
 	Owner bool   // false if the node only forwards checks and never owns a counter
 	Peer  string // host:port of its node-to-node gRPC server
-	TLS   bool   // whether that server accepts TLS
+	TLS   bool   // whether that server accepts TLS; nodes of 0.8.0 use TLS only if it is set
 	HTTP  string // host:port of its HTTP server; empty if it has none
 	Names uint8  // its rules.Names setting
 	// Gossip is the node's gossip address (host:port). The node does not announce it; it is the

@@ -78,7 +78,7 @@ func TestPortsRefuseOversizedInput(t *testing.T) {
 		{"envoy entries", "serve", "entries.*at most 32768", grpcCall{method: shouldRateLimit}.with(field(2, emptyFields(1, 2_000_000)))},
 		{"envoy 50 at once", "serve", "descriptors.*at most 192", grpcCall{method: shouldRateLimit, times: 50}.with(descriptors)},
 
-		{"peer without secret", "serve", "Unauthenticated", grpcCall{port: "peer", method: reconcile, anonymous: true}.with(descriptors)},
+		{"peer without token", "serve", "Unauthenticated", grpcCall{port: "peer", method: reconcile, anonymous: true}.with(descriptors)},
 		{"peer entries", "serve", "sums.*at most 131072", grpcCall{port: "peer", method: reconcile}.with(descriptors)},
 		{"region requests", "serve", "requests.*at most 1024", grpcCall{port: "region", method: "/ringlimit.peer.v1.Region/Lease"}.with(emptyFields(1, 2_000_000))},
 		{"gossip stream", "serve", "more than 4 MiB", sendGossip(20 * mib)},
@@ -191,7 +191,9 @@ func (c grpcCall) connect(n *cappedNode) (context.Context, *grpc.ClientConn) {
 	switch c.port {
 	case "peer":
 		address = n.Peer
-		md = metadata.Pairs("ringlimit-token", trust.Derive([]byte(testSecret)).Token, "ringlimit-peer-version", "5", "ringlimit-level", "15",
+		secret := trust.Derive([]byte(testSecret))
+		transport = credentials.NewTLS(trust.NewSecrets([]*trust.Secret{secret}).TLS(nil))
+		md = metadata.Pairs("ringlimit-token", secret.Token, "ringlimit-peer-version", "5", "ringlimit-level", "15",
 			"ringlimit-node", strconv.Quote(n.Name), "ringlimit-node-boot", n.boot(), "ringlimit-from", `"other"`, "ringlimit-boot", "1")
 	case "region":
 		address = n.Region

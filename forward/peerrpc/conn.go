@@ -170,7 +170,7 @@ func (c *conn) attempt(ctx context.Context) (stood bool, err error) {
 	d := dialer{dial: c.cfg.dialInTime}
 	var options []grpc.DialOption
 	if c.turn.of.large.Load() {
-		options = dataconn.SlowPingOptions(slowPingTimeout, c.cfg.tlsFor(c.peer))
+		options = dataconn.SlowPingOptions(slowPingTimeout, c.cfg.TLS)
 	}
 	cc, err := c.cfg.client(c.peer, handshakeTimeout, d.connect, options...)
 	if err != nil {
@@ -205,7 +205,7 @@ func (c *conn) open(ctx context.Context, cc *grpc.ClientConn) (*dataconn.Stream,
 	defer c.failChecksIfSlow(ctx)()
 	cfg := dataconn.Config{
 		Method: peerpb.Peer_Checks_FullMethodName, Timeout: connectTimeout, HandshakeTimeout: handshakeTimeout, Bounds: dataBounds(maxReply),
-		TLS: c.cfg.tlsFor(c.peer),
+		TLS: c.cfg.TLS,
 		Dial: func(ctx context.Context, _ grpc.ClientStream) (net.Conn, error) {
 			return c.cfg.dialInTime(ctx, c.peer.Peer)
 		},

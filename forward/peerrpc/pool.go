@@ -3,8 +3,6 @@ package peerrpc
 import (
 	"context"
 	"crypto/tls"
-	"errors"
-	"fmt"
 	"log/slog"
 	"maps"
 	"net"
@@ -24,17 +22,15 @@ import (
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
-// PoolConfig is what a Pool needs. All fields but Dial, Patience, Redials, HasLeft, Exited and those of TLS are required.
+// PoolConfig is what a Pool needs. All fields but Dial, Patience, Redials, HasLeft and Exited are required.
 type PoolConfig struct {
 	Self  membership.NodeID
 	Boot  membership.BootID
 	Token func() string                                            // shown to every peer; from the cluster's secret
 	Now   func() int64                                             // Unix nanoseconds, the clock that deadlines are given in
 	Dial  func(ctx context.Context, addr string) (net.Conn, error) // nil: TCP
-	// TLS is for peers that take it; the others are asked in plain text. Nil: all are.
+	// TLS is for every connection to a peer. Only tests leave it nil.
 	TLS *tls.Config
-	// RequireTLS has peers left alone that do not take it.
-	RequireTLS bool
 	// Patience returns how much longer to wait for a peer because this node is short of CPU.
 	Patience func() time.Duration
 	// Redials limits the attempts to connect to a peer that has not answered the previous attempt.
@@ -73,27 +69,12 @@ type Pool struct {
 	closed   bool
 }
 
-var errNoTLS = errors.New("does not support TLS, which this node requires; upgrade it, or set peer_tls: auto on this node")
-
 // client connects to a peer by dial when it is first used.
 func (c *PoolConfig) client(to membership.Member, timeout time.Duration, dial func(context.Context, string) (net.Conn, error), more ...grpc.DialOption) (*grpc.ClientConn, error) {
-	cfg := c.tlsFor(to)
-	if cfg == nil && c.RequireTLS {
-		return nil, fmt.Errorf("%s %w", to.ID, errNoTLS)
-	}
-	options := append(dataconn.DialOptions(timeout, cfg, grpc.MaxCallRecvMsgSize(maxReply)), grpc.WithContextDialer(dial), grpc.WithReadBufferSize(readBuffer))
+	options := append(dataconn.DialOptions(timeout, c.TLS, grpc.MaxCallRecvMsgSize(maxReply)), grpc.WithContextDialer(dial), grpc.WithReadBufferSize(readBuffer))
 	options = append(options, more...)
 	// passthrough: dial resolves names, each time anew.
 	return grpc.NewClient("passthrough:///"+to.Peer, options...)
-}
-
-// tlsFor is nil if a peer takes only plain text. What it takes is known from the gossip, which nobody
-// can change on the way.
-func (c *PoolConfig) tlsFor(m membership.Member) *tls.Config {
-	if m.TLS {
-		return c.TLS
-	}
-	return nil
 }
 
 // NewPool makes a pool without connections. Close it.

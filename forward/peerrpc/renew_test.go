@@ -80,9 +80,7 @@ func TestConnectionsEnd(t *testing.T) {
 		serve(t, server, n.listen("owner:1"))
 		pool := NewPool(client)
 		defer pool.Close()
-		m := ownerMember
-		m.TLS = true
-		peer := pool.peer(m)
+		peer := pool.peer(ownerMember)
 		time.Sleep(time.Second)
 		stranger.Store(true)
 		if _, err := check(t.Context(), peer, callOf(rule, "k", 1), within(time.Second)); err != nil {

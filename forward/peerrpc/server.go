@@ -43,7 +43,7 @@ type Decider interface {
 	NotMine() error
 }
 
-// ServerConfig is what a Server needs. All fields but Boot, Lender, Borrow, Part, Forget, Flush, Restore, Counters, Holds, Rules, StoreRules, List, Reach, Report, MergeHistory and those of TLS are required.
+// ServerConfig is what a Server needs. All fields but Boot, Lender, Borrow, Part, Forget, Flush, Restore, Counters, Holds, Rules, StoreRules, List, Reach, Report and MergeHistory are required.
 type ServerConfig struct {
 	Self    membership.NodeID
 	Boot    membership.BootID       // 0: calls that are meant for any process with this name are accepted
@@ -86,10 +86,8 @@ type ServerConfig struct {
 	Report func() ([]byte, error)
 	// MergeHistory takes the history that a member sends with [Pool.ExchangeHistory]. Nil: it is ignored.
 	MergeHistory func(history []byte) error
-	// TLS is taken beside plain text. Nil: plain text only.
+	// TLS is required of every caller. Only tests leave it nil.
 	TLS *tls.Config
-	// RequireTLS refuses plain text.
-	RequireTLS bool
 	// Partitions, Place and Partition say where a counter belongs. A peer's word
 	// is not taken for it.
 	Partitions int
@@ -124,7 +122,7 @@ func NewServer(cfg ServerConfig) *Server {
 	}
 	s.stopping, s.stop = context.WithCancel(context.Background())
 	s.data = dataconn.NewAcceptor(dataconn.AcceptorConfig{
-		Bounds: dataBounds(maxFrame + headBytes), TLS: cfg.TLS, Plain: !cfg.RequireTLS, Lifetime: 2 * RenewEvery, Refused: s.refusals.tellOfTLS,
+		Bounds: dataBounds(maxFrame + headBytes), TLS: cfg.TLS, Lifetime: 2 * RenewEvery, Refused: s.refusals.tellOfTLS,
 		HandshakeTimeout: handshakeTimeout, Stopping: s.stopping,
 	})
 	s.grpc = grpc.NewServer(append(serverOptions(), grpc.Creds(s.data))...)

@@ -39,7 +39,7 @@ func newTCPPair(t *testing.T, server ServerConfig) *tcpPair {
 	cfg.TLS = server.TLS
 	p := &tcpPair{pool: NewPool(cfg), member: ownerMember}
 	t.Cleanup(func() { _ = p.pool.Close() })
-	p.member.Peer, p.member.TLS = l.Addr().String(), server.TLS != nil
+	p.member.Peer = l.Addr().String()
 	p.peer = p.pool.peer(p.member)
 	select {
 	case <-p.peer.(*conn).stands:

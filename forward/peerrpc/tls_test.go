@@ -18,30 +18,25 @@ func anybody() *tls.Config {
 	return &tls.Config{Certificates: s.TLS.Certificates, InsecureSkipVerify: true, MinVersion: tls.VersionTLS13}
 }
 
-// Nodes of all versions get on while a cluster is upgraded. Whoever requires TLS refuses the others.
+// Neither end falls back to plain text, whatever the other end announces.
 func TestTLS(t *testing.T) {
 	cfg := anybody()
 	for what, tt := range map[string]struct {
-		caller  *tls.Config // nil: a node of an earlier version
-		owner   *tls.Config // the same
-		require bool        // of both
-		refused bool
+		caller, owner *tls.Config
+		refused       bool
 	}{
-		"both take it":                  {caller: cfg, owner: cfg},
-		"an earlier owner":              {caller: cfg},
-		"an earlier caller":             {owner: cfg},
-		"required":                      {caller: cfg, owner: cfg, require: true},
-		"required of an earlier owner":  {caller: cfg, require: true, refused: true},
-		"required of an earlier caller": {owner: cfg, require: true, refused: true},
+		"both use it":         {caller: cfg, owner: cfg},
+		"an owner without it": {caller: cfg, refused: true},
+		"a caller without it": {owner: cfg, refused: true},
 	} {
 		bubble.Test(t, func(t *testing.T) {
 			rule := tokens(t, 5)
 			server := serverConfig("owner", knowing(rule))
-			server.TLS, server.RequireTLS = tt.owner, tt.require
+			server.TLS = tt.owner
 			n := newNetwork()
 			serve(t, server, n.listen("owner:1"))
 			pc := poolConfig(n.dial)
-			pc.TLS, pc.RequireTLS = tt.caller, tt.require && tt.caller != nil
+			pc.TLS = tt.caller
 			pool := NewPool(pc)
 			defer pool.Close()
 			m := ownerMember

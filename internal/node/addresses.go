@@ -24,27 +24,21 @@ func (c *Config) completeAddresses(ctx context.Context) error {
 	c.setLookupDefaults()
 	lacksListener := c.Peer == "" || c.Gossip == ""
 	lacksAdvertise := c.Advertise == "" && (isWildcard(c.Peer) || isWildcard(c.Gossip))
-	if len(c.Join) == 0 || !lacksListener && !lacksAdvertise {
+	if len(c.Join) == 0 || len(c.Secrets) == 0 || !lacksListener && !lacksAdvertise {
 		return nil
 	}
-	hasSecret := len(c.Secrets) > 0
 	host := c.givenHost()
 	if host == "" {
 		peers := ownaddress.Resolve(ctx, c.Join, c.Lookup)
-		switch {
-		case peers.OnLoopback():
-			host = loopback
-		case !hasSecret && !lacksAdvertise:
-			c.confined = true
-			return nil
-		default:
+		host = loopback
+		if !peers.OnLoopback() {
 			if err := c.chooseAddress(peers); err != nil {
 				return err
 			}
 			host = c.chosen.String()
 		}
 	}
-	if hasSecret && !address.LoopbackHost(host) {
+	if !address.LoopbackHost(host) {
 		listenHost := host
 		if c.Advertise != "" {
 			listenHost = "" // the advertised host may belong to a NAT gateway

@@ -60,8 +60,5 @@ func TestAddressesComeFromTheRouteToThePeers(t *testing.T) {
 		if err != nil || got != test.want {
 			t.Errorf("%s: got %v, %v; want %v", test.name, got, err, test.want)
 		}
-		if want := test.noSecret && test.given.advertise == ""; c.confined != want {
-			t.Errorf("%s: confined is %v, want %v", test.name, c.confined, want)
-		}
 	}
 }

@@ -45,8 +45,6 @@ type Config struct {
 	Zone             string
 	Secret           []byte
 	Secrets          [][]byte
-	SecretOptional   bool
-	RequirePeerTLS   bool
 	PeerCertificates *trust.Certificates
 	Forwarder        bool
 	DataDir          string
@@ -96,8 +94,7 @@ type Config struct {
 	Ring ring.Params
 
 	derivedMemory uint16 // Memory in MiB if it is the default, or else 0
-	// confined says that the node listens only on loopback for lack of a secret, although Join leads elsewhere.
-	confined bool
+	lacksSecret   bool   // see joinNeedsSecret
 
 	firstProcess string // the gossip address of the process that has this node's ports, or ""
 	homePort     uint16 // the port of firstProcess

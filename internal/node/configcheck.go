@@ -55,6 +55,7 @@ func (c Config) valid() (Config, error) {
 		c.validAdvertise(),
 		c.validAddress("peer", c.Peer),
 		c.validAddress("gossip", c.Gossip),
+		c.validExposure(check),
 		wrongIf("join", joinErr),
 		c.validNoPorts(),
 		c.validSecrets(),
@@ -64,9 +65,6 @@ func (c Config) valid() (Config, error) {
 		c.validRegion(check),
 	)
 	c.Secret, c.Secrets = nil, c.secrets()
-	if c.PeerCertificates != nil && c.PeerCertificates.Only {
-		c.RequirePeerTLS = true
-	}
 	return c, err
 }
 
@@ -149,7 +147,7 @@ const minSecret = 16
 
 func (c *Config) validPeerTLS() error {
 	switch own := c.PeerCertificates; {
-	case (c.RequirePeerTLS || own != nil) && len(c.secrets()) == 0:
+	case own != nil && len(c.secrets()) == 0:
 		return wrong("peer-tls", "needs a secret, from which nodes derive the credentials that they present to each other")
 	case own != nil && own.Name == "":
 		return wrong("peer-name", "is missing; without it, any certificate signed by the CA would be accepted")

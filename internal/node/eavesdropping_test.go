@@ -47,17 +47,20 @@ func (t tapped) Write(b []byte) (int, error) {
 	return t.Conn.Write(b)
 }
 
-// Who listens between nodes with a secret learns no client's key, no rule and no token: not from
+// Who listens between nodes learns no client's key, no rule and no token: not from
 // checks, nor from their copies, nor when counters move to another node.
 func TestNobodyListens(t *testing.T) {
 	t.Parallel()
 	const key, rule = "sk_live_key_of_a_client", "rule-of-a-customer"
+	const tlsRecord = "\x17\x03\x03" // begins encrypted data
 	set := parseRules(t, "tiers: {default: [{name: "+rule+", algorithm: fixed_window, limit: 10, window: 24h}]}")
 	for _, secrets := range [][][]byte{nil, {[]byte("a secret of the cluster")}} {
 		bubble.Test(t, func(t *testing.T) {
 			m, by := newMemory(), new(eavesdropper)
 			tap := func(cfg Config) Config {
-				cfg.Secrets = secrets
+				if secrets == nil {
+					removeSecret(&cfg)
+				}
 				dial := cfg.Dial
 				cfg.Dial = func(ctx context.Context, address string) (net.Conn, error) {
 					c, err := dial(ctx, address)
@@ -79,9 +82,12 @@ func TestNobodyListens(t *testing.T) {
 			nodes = append(nodes, start(t, tap(m.config(t, 2, set))))
 			settle(t, nodes...)
 			token := roster.New(roster.Config{Secrets: secrets}).Token()
+			if !by.hears(tlsRecord) {
+				t.Errorf("with the secrets %q: no TLS is heard", secrets)
+			}
 			for _, what := range []string{key, rule, token} {
-				if what != "" && by.hears(what) != (secrets == nil) {
-					t.Errorf("with the secrets %q: %q is heard: %v", secrets, what, secrets != nil)
+				if what != "" && by.hears(what) {
+					t.Errorf("with the secrets %q: %q is heard", secrets, what)
 				}
 			}
 			stop(t, nodes...)

@@ -1,41 +1,35 @@
 package node
 
 import (
-	"fmt"
+	"context"
+	"errors"
 	"log/slog"
-	"net/netip"
-	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/node/validate"
+	"github.com/ringlimit/ringlimit/internal/transport/ownaddress"
 )
 
-// exposureWarning returns a warning if a node has no secret, and other machines either can reach its ports or would
-// have to. Otherwise it returns "".
-func (n *Node) exposureWarning() string {
-	if n.cfg.confined {
-		return "this node has no secret, so it listens only on 127.0.0.1 and cannot share limits with other machines; give all nodes the same secret (RINGLIMIT_SECRET, secret_file or Config.Secret)"
+// A node without a secret trusts whoever reaches its ports, so it has nothing to do with other machines.
+
+// validExposure refuses ports that other machines can reach, if the node has no secret.
+func (c *Config) validExposure(check validate.Checker) error {
+	if c.NoPorts || len(c.secrets()) > 0 {
+		return nil
 	}
-	if n.cfg.NoPorts || n.cfg.SecretOptional || len(n.cfg.Secrets) > 0 {
-		return ""
-	}
-	var exposed []string
-	peer, err := netip.ParseAddrPort(n.roster.ListenAddr().String())
-	if err == nil && !peer.Addr().IsLoopback() {
-		exposed = append(exposed, "peer "+peer.String())
-	}
-	gossip := n.roster.Gossip().ListenAddr()
-	if !gossip.Addr().IsLoopback() {
-		exposed = append(exposed, "gossip "+gossip.String())
-	}
-	if len(exposed) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("this node has no secret, so anyone who can reach its ports (%s) can read client keys and change counters and rules; give all nodes the same secret (Config.Secret)",
-		strings.Join(exposed, ", "))
+	return errors.Join(
+		wrongIf("peer", check.PortWithoutSecret(c.Peer)),
+		wrongIf("gossip", check.PortWithoutSecret(c.Gossip)),
+	)
 }
 
-func (n *Node) logExposure() {
-	if warning := n.exposureWarning(); warning != "" {
-		n.cfg.warnLoudly(warning)
+// joinNeedsSecret reports whether the node has no secret, although Join may lead to other machines. Such a node must not
+// serve, because each machine would allow the whole of every limit.
+func (c *Config) joinNeedsSecret(ctx context.Context) bool {
+	if len(c.Secrets) > 0 || len(c.Join) == 0 {
+		return false
 	}
+	c.setLookupDefaults()
+	return !ownaddress.Resolve(ctx, c.Join, c.Lookup).OnLoopback()
 }
 
 // warnLoudly uses the program's default logger if the node has none, because nothing else would tell the developer.

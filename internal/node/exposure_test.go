@@ -1,46 +1,78 @@
 package node
 
 import (
+	"errors"
 	"log"
 	"log/slog"
 	"os"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 
-const exposedText = "this node has no secret"
-
-func TestExposedNodeWarns(t *testing.T) {
-	t.Parallel()
+func TestPortsBeyondLoopbackNeedASecret(t *testing.T) {
 	for name, tt := range map[string]struct {
-		change func(*Config)
-		ports  string // empty: no warning
+		cfg   Config
+		field string // empty: valid
 	}{
-		"both ports": {func(*Config) {}, "(peer 10.0.0.1:7702, gossip 10.0.0.1:7703)"},
-		"peer":       {func(c *Config) { c.Gossip = "127.0.0.1:7703" }, "(peer 10.0.0.1:7702)"},
-		"gossip":     {func(c *Config) { c.Peer = "[::1]:7702" }, "(gossip 10.0.0.1:7703)"},
-		"loopback":   {func(c *Config) { c.Peer, c.Gossip = "", "" }, ""},
-		"no ports":   {func(c *Config) { c.NoPorts = true }, ""},
-		"on purpose": {func(c *Config) { c.SecretOptional = true }, ""},
-		"secret":     {func(c *Config) { c.Secrets = [][]byte{[]byte("a secret of the cluster")} }, ""},
+		"peer":          {Config{Peer: "10.0.0.1:7702"}, "peer"},
+		"gossip":        {Config{Gossip: "10.0.0.1:7703"}, "gossip"},
+		"every address": {Config{Gossip: ":7703", Advertise: "127.0.0.1"}, "gossip"},
+		"a name":        {Config{Peer: "app-1:7702"}, "peer"},
+		"loopback":      {Config{Peer: "[::1]:7702", Gossip: "localhost:7703"}, ""},
+		"defaults":      {Config{}, ""},
+		"no ports":      {Config{Peer: "10.0.0.1:7702", NoPorts: true}, ""},
+		"secret":        {Config{Peer: "10.0.0.1:7702", Secret: []byte("a secret of the cluster")}, ""},
+	} {
+		tt.cfg.Name = "node"
+		err := tt.cfg.Validate()
+		if tt.field == "" {
+			if err != nil {
+				t.Errorf("%s: %v", name, err)
+			}
+			continue
+		}
+		wrong, ok := errors.AsType[*ConfigError](err)
+		if !ok || wrong.Field != tt.field || !strings.Contains(err.Error(), "needs a secret") {
+			t.Errorf("%s: got %v, want that %s needs a secret", name, err, tt.field)
+		}
+	}
+}
+
+func TestNodeThatJoinsOtherMachinesWithoutASecretIsNeverReady(t *testing.T) {
+	t.Parallel()
+	for name, change := range map[string]func(*Config){
+		"an address":         func(c *Config) { c.Join = []string{"10.0.0.2"} },
+		"a name":             func(c *Config) { c.Join = []string{"peers"} },
+		"a name without IPs": func(c *Config) { c.Join = []string{"absent"} },
+		"partly on loopback": func(c *Config) { c.Join = []string{"127.0.0.2", "10.0.0.2"} },
+		"expect 1":           func(c *Config) { c.Join, c.Expect = []string{"peers"}, 1 },
+		"advertise":          func(c *Config) { c.Join, c.Advertise = []string{"peers"}, "10.0.0.1" },
+		"forwarder":          func(c *Config) { c.Join, c.Forwarder = []string{"peers"}, true },
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
 				var out logged
 				cfg := newMemory().config(t, 0, tiers(t, 10, 20, 30))
-				cfg.Secrets, cfg.SecretOptional, cfg.Logger = nil, false, out.logger()
-				tt.change(&cfg)
+				removeSecret(&cfg)
+				cfg.Lookup, cfg.Logger = lookupPeers, out.logger()
+				change(&cfg)
 				n := start(t, cfg)
 				defer stop(t, n)
-				warnings, problems := n.Warnings(), n.Status(t.Context()).Problems
-				want := min(len(tt.ports), 1)
-				if len(warnings) != want || len(problems) != want || out.count(exposedText) != want {
-					t.Fatalf("want %d warnings; got %q, the problems %+v and the log:\n%s", want, warnings, problems, &out.text)
+				time.Sleep(3 * time.Minute)
+				for _, err := range []error{n.Ready(), n.Serving(), n.Begin(t.Context())} {
+					if !errors.Is(err, ErrKeptOut) || err.Error() != joining.NoSecret {
+						t.Errorf("got %v, want that the secret is missing", err)
+					}
 				}
-				if want > 0 && !strings.Contains(warnings[0], tt.ports) {
-					t.Errorf("%q does not name %s", warnings[0], tt.ports)
+				if tried := n.roster.Search().Errors; len(tried) > 0 {
+					t.Errorf("the node has called %v", tried)
+				}
+				if out.count(joining.NoSecret) != 1 {
+					t.Errorf("the log has:\n%s", &out.text)
 				}
 			})
 		})
@@ -48,7 +80,7 @@ func TestExposedNodeWarns(t *testing.T) {
 }
 
 // This test is not parallel, because it replaces the default logger.
-func TestExposedNodeWarnsWithoutALogger(t *testing.T) {
+func TestMissingSecretIsLoggedWithoutALogger(t *testing.T) {
 	var out logged
 	before, flags := slog.Default(), log.Flags()
 	slog.SetDefault(out.logger())
@@ -59,10 +91,11 @@ func TestExposedNodeWarnsWithoutALogger(t *testing.T) {
 	}()
 	bubble.Test(t, func(t *testing.T) {
 		cfg := newMemory().config(t, 0, nil)
-		cfg.Secrets, cfg.SecretOptional = nil, false
+		removeSecret(&cfg)
+		cfg.Join = []string{"10.0.0.2"}
 		stop(t, start(t, cfg))
 	})
-	if out.count(exposedText) != 1 || out.count("\n") != 1 {
+	if out.count(joining.NoSecret) != 1 || out.count("\n") != 1 {
 		t.Errorf("the default logger got:\n%s", &out.text)
 	}
 }

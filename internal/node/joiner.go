@@ -17,7 +17,10 @@ const pollEvery = 50 * time.Millisecond
 func newJoiner(n *Node) *joining.Joiner {
 	c := &n.cfg
 	return joining.New(joining.Config{
-		Settings:   joining.Settings{NoPorts: c.NoPorts, Elastic: c.elastic(), Listed: c.listedInDNS(), Addresses: c.Join, Expect: c.Expect, SplitWait: c.SplitWait, Probe: c.Probe},
+		Settings: joining.Settings{
+			NoPorts: c.NoPorts, LacksSecret: c.lacksSecret, Elastic: c.elastic(), Listed: c.listedInDNS(),
+			Addresses: c.Join, Expect: c.Expect, SplitWait: c.SplitWait, Probe: c.Probe,
+		},
 		Roster:     n.roster,
 		Pool:       n.pool,
 		Driver:     n.driver,

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -72,11 +73,21 @@ func (m *memory) config(t *testing.T, i int, set *rules.Set) Config {
 			g.Transport = transport
 		},
 	}
-	cfg.SecretOptional = true // for the tests that remove the secret
 	if i > 0 {
 		cfg.Join = []string{host(0) + ":7703"}
 	}
 	return cfg
+}
+
+// removeSecret also moves the node from 10.0.0.x to 127.0.0.x, because a node without a secret must be on loopback.
+func removeSecret(cfg *Config) {
+	toLoopback := strings.NewReplacer("10.0.0.", "127.0.0.").Replace
+	cfg.Secrets = nil
+	cfg.Peer = toLoopback(cfg.Peer)
+	cfg.Gossip = toLoopback(cfg.Gossip)
+	for i, address := range cfg.Join {
+		cfg.Join[i] = toLoopback(address)
+	}
 }
 
 // kill is what others see of a process that ends without a word: its

@@ -34,6 +34,9 @@ func (n *Node) Begin(ctx context.Context) error {
 			return fmt.Errorf("%s %w", m.ID, ErrServing)
 		}
 	}
+	if n.cfg.lacksSecret {
+		return keptOutError(joining.NoSecret)
+	}
 	if n.cfg.Forwarder {
 		return joining.ErrNobodyOwns
 	}
@@ -127,7 +130,8 @@ func (n *Node) shares() bool {
 	return n.joiner.Progress().State == joining.Sharing && !n.life.State().Leaving() && !n.rules.Damaged()
 }
 
-// ErrKeptOut is found in the error of Ready and Serving while a cluster that may be serving refuses the node.
+// ErrKeptOut is found in the error of Ready and Serving while a cluster that may be serving refuses the node, or
+// if the node lacks the secret that it needs to join.
 var ErrKeptOut = errors.New("kept out of the cluster")
 
 // keptOutError is ErrKeptOut with the reason as its text.

@@ -57,7 +57,7 @@ func withEachRecording(t *testing.T, test func(t *testing.T, r recording, cfg Co
 			bubble.Test(t, func(t *testing.T) {
 				time.Sleep(time.Until(r.shortlyAfter))
 				cfg := newMemoryWithRing(ring.Defaults()).config(t, 0, new(rules.Set))
-				cfg.Secrets = nil
+				removeSecret(&cfg)
 				if level.Has(r.level, level.HashedEntries) {
 					cfg.Secrets = [][]byte{[]byte("a secret of the cluster, for the test data")}
 					cfg.Names = rules.HashedNames

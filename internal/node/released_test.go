@@ -35,7 +35,8 @@ func TestDataOfEveryReleaseOpens(t *testing.T) {
 			}
 			var log logged
 			cfg := newMemoryWithRing(ring.Defaults()).config(t, 0, parseRules(t, string(ruleFile)))
-			cfg.Secrets, cfg.DataDir, cfg.Logger = nil, t.TempDir(), log.logger()
+			removeSecret(&cfg)
+			cfg.DataDir, cfg.Logger = t.TempDir(), log.logger()
 			if err := os.CopyFS(cfg.DataDir, os.DirFS(filepath.Join("testdata", "released", release))); err != nil {
 				t.Fatal(err)
 			}

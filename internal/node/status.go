@@ -152,13 +152,10 @@ func (n *Node) CallerMistake(mistake status.Mistake) {
 	n.metrics.CallerRejected()
 }
 
-// Warnings lists what an operator should correct although the node is ready, such as a missing secret,
+// Warnings lists what an operator should correct although the node is ready, such as
 // other processes that run under its name, and that it does not serve yet.
 func (n *Node) Warnings() []string {
 	var warnings []string
-	if warning := n.exposureWarning(); warning != "" {
-		warnings = append(warnings, warning)
-	}
 	for _, m := range n.roster.Namesakes() {
 		warnings = append(warnings, fmt.Sprintf("another process is using the node name %s (member %s: gossip %s, peer %s, http %s); rename one of the two",
 			n.cfg.Name, m.ID, m.Gossip, m.Peer, m.HTTP))

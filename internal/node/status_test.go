@@ -57,10 +57,9 @@ func TestStatusKeepsSecrets(t *testing.T) {
 		change func(*Config)
 		shown  bool
 	}{
-		"plain":          {func(*Config) {}, true},
-		"hashed":         {func(cfg *Config) { cfg.Names = rules.HashedNames }, false},
-		"both":           {func(cfg *Config) { cfg.Names = rules.BothNames }, false},
-		"open peer port": {func(cfg *Config) { cfg.Secrets = nil }, false},
+		"plain":  {func(*Config) {}, true},
+		"hashed": {func(cfg *Config) { cfg.Names = rules.HashedNames }, false},
+		"both":   {func(cfg *Config) { cfg.Names = rules.BothNames }, false},
 	} {
 		bubble.Test(t, func(t *testing.T) {
 			cfg := newMemory().config(t, 0, parseRules(t, handoverRules))

@@ -38,6 +38,8 @@ type Settings struct {
 	Addresses []string      // the join addresses
 	Expect    int           // how many owners a new cluster needs, or 0 if that is not configured
 	SplitWait time.Duration // see [bootstrap.Situation]
+	// LacksSecret says that the join addresses may lead to other machines, and that the node has no secret.
+	LacksSecret bool
 	// Probe asks a host by other means than gossip whether a node serves there. It may be nil.
 	Probe func(ctx context.Context, host string) (serves bool, err error)
 }

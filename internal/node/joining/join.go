@@ -92,6 +92,10 @@ func (j *Joiner) Start(ctx context.Context) {
 	j.cfg.Background.Go(func() {
 		defer close(j.ended)
 		j.cfg.Host.LoadDisk(ctx) // before the others hear that this node waits
+		if j.cfg.LacksSecret {
+			j.stayOut(ctx)
+			return
+		}
 		j.run(ctx)
 	})
 }

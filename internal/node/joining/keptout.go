@@ -18,6 +18,20 @@ const howToOverride = "; this node waits until it can join or those nodes are go
 // howToChangeSecret follows the refusal of a node that has another secret.
 const howToChangeSecret = "; to change the secret, give this node the old secret too, in RINGLIMIT_OLD_SECRET or as a second secret_file"
 
+// NoSecret is the reason of a node with [Settings.LacksSecret].
+const NoSecret = "this node has no secret, so it cannot join other machines and does not become ready; give all nodes the same secret (RINGLIMIT_SECRET, secret_file or Config.Secret)"
+
+// stayOut takes the place of run in a node that lacks a secret. Only a restart can give it one, so it calls nobody, and
+// Await has nothing to wait for.
+func (j *Joiner) stayOut(ctx context.Context) {
+	j.setProgress(Progress{KeptOut, NoSecret, j.Progress().Parts})
+	select {
+	case j.result <- nil:
+	case <-j.detached:
+	case <-ctx.Done():
+	}
+}
+
 // keptOut returns why this node must not begin a cluster: its join addresses lead to a cluster that it
 // cannot join. A second cluster would give out every limit again, and once it was ready, a rollout would
 // stop the nodes that have the counters. The result is empty if nothing keeps the node from beginning.

@@ -52,7 +52,7 @@ func New(cfg Config) *Roster {
 // Identify sets the node's own record.
 func (r *Roster) Identify(self membership.Member) {
 	r.self = self
-	r.self.TLS, r.self.Secrets = r.PeerTLS() != nil, r.secrets.ids()
+	r.self.TLS, r.self.Secrets = true, r.secrets.ids()
 }
 
 // StartGossip opens the gossip port. The Roster uses the parts from now on.

@@ -16,7 +16,7 @@ import (
 )
 
 // secrets are those of the cluster. The gossip, TLS and the token follow one decision: which of them
-// this node uses. Without any, gossip and the peer port are plain text, and hashes are
+// this node uses. Without any, the node listens only on loopback, gossip is plain text, and hashes are
 // predictable.
 type secrets struct {
 	birth      live.Birth     // of a cluster that begins with them
@@ -72,10 +72,10 @@ func derive(secrets [][]byte) (all []*trust.Secret) {
 	return all
 }
 
-// PeerTLS returns the TLS configuration of the peer port, or nil for plain text.
+// PeerTLS returns the TLS configuration of the peer port.
 func (r *Roster) PeerTLS() *tls.Config {
 	if r.secrets.trust == nil {
-		return nil
+		return trust.LoopbackTLS()
 	}
 	return r.secrets.trust.TLS(r.cfg.PeerCertificates)
 }
@@ -191,9 +191,6 @@ func (r *Roster) chooseSecret(members []membership.Member) {
 // renewConnections replaces the connections to other nodes from time to time, and when this node uses
 // another secret, until ctx ends.
 func (r *Roster) renewConnections(ctx context.Context) {
-	if r.secrets.trust == nil {
-		return
-	}
 	jitter := rand.N(peerrpc.RenewEvery / 5) // nodes that started together must not renew together
 	due := time.NewTicker(peerrpc.RenewEvery - jitter)
 	defer due.Stop()

@@ -123,8 +123,6 @@ func (in *Inputs) Config() node.Config {
 		Cluster:          s.Cluster,
 		Zone:             s.Zone,
 		Secrets:          in.Secrets.Current(),
-		SecretOptional:   s.SecretOptional,
-		RequirePeerTLS:   s.PeerTLS == "require",
 		PeerCertificates: in.Credentials.Peers,
 		Rules:            in.Rules,
 		DataDir:          s.DataDir,

@@ -73,7 +73,7 @@ type Settings struct {
 	// Secret and OldSecret come from the environment. They are ignored if there are SecretFiles.
 	Secret, OldSecret string
 	// SecretOptional allows ports that other machines can reach although there is no secret. Envoy mode sets it,
-	// because Envoy's service needs no secret.
+	// because Envoy's service needs no secret. The node itself still refuses such a peer port or gossip port.
 	SecretOptional bool
 
 	// Servers and Namespace are set only by LoadEmbedded.
@@ -147,7 +147,7 @@ func (s *Settings) Bind(fs *pflag.FlagSet) {
 	fs.StringVar(&s.AdminTokenFile, "admin-token-file", s.AdminTokenFile, "file with admin tokens, one per line, each at least 16 characters; a non-loopback --admin needs this flag or --admin-names")
 	fs.BoolVar(&s.AdminRequireToken, "admin-require-token", s.AdminRequireToken, "require an admin token from local callers too, except for /metrics; set this if a proxy on this host forwards requests to --admin")
 	fs.StringSliceVar(&s.AdminNames, "admin-names", s.AdminNames, "DNS name in a client certificate that grants admin access (repeatable)")
-	fs.StringVar(&s.PeerTLS, "peer-tls", s.PeerTLS, "TLS between nodes: auto uses TLS with a secret but also accepts plaintext, require rejects plaintext, and certificates requires a certificate from --peer-ca")
+	fs.StringVar(&s.PeerTLS, "peer-tls", s.PeerTLS, "TLS between nodes: auto and require derive the keys from the secret, and certificates also requires a certificate from --peer-ca")
 	fs.StringVar(&s.PeerCA, "peer-ca", s.PeerCA, "PEM file with the CAs that sign the nodes' certificates")
 	fs.StringVar(&s.PeerName, "peer-name", s.PeerName, "DNS name that every node's certificate must contain")
 	fs.StringVar(&s.PeerCert, "peer-cert", s.PeerCert, "PEM file with the certificate to present to other nodes (default: derived from the secret)")

@@ -31,8 +31,6 @@ func greetingOf(t ticket) []byte { return append([]byte(greeting), t[:]...) }
 type AcceptorConfig struct {
 	Bounds Bounds
 	TLS    *tls.Config // nil: none
-	// Plain takes plain text beside TLS. Without TLS it is always taken.
-	Plain bool
 	// Lifetime is after how long a connection with TLS is closed. 0: never.
 	Lifetime time.Duration
 	// HandshakeTimeout is how long a caller that has begun a TLS handshake may take to finish it, unless
@@ -203,7 +201,7 @@ func (a *Acceptor) begin(tcp net.Conn, first []byte) (net.Conn, credentials.Auth
 	if _, err := io.ReadFull(tcp, first); err != nil {
 		return nil, nil, err
 	}
-	if a.TLS == nil || a.Plain && first[0] != beginsTLS {
+	if a.TLS == nil {
 		return a.TransportCredentials.ServerHandshake(socket.New(tcp))
 	}
 	if first[0] != beginsTLS {

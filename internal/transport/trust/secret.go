@@ -25,7 +25,7 @@ func (id ID) String() string { return fmt.Sprintf("%08x", uint32(id)) }
 type Secret struct {
 	ID     ID
 	Gossip []byte // AES-256 key of the gossip
-	Token  string // what nodes without TLS show each other
+	Token  string // what nodes show each other in each call
 	Seed   uint64 // of the counters' hash, in a cluster that begins with this secret
 
 	NamingKey [16]byte // of the hash of names, in the same

@@ -35,6 +35,10 @@ func (s *Secrets) TLS(certificates *Certificates) *tls.Config {
 	}
 }
 
+// LoopbackTLS is for nodes without a secret, which listen only on loopback. Its key is the same everywhere, so it
+// proves nothing, but such nodes need no protocol of their own.
+func LoopbackTLS() *tls.Config { return NewSecrets([]*Secret{Derive(nil)}).TLS(nil) }
+
 // verify judges what the other end has shown. TLS has made sure that the chain is not empty.
 func (s *Secrets) verify(chain []*x509.Certificate, c *Certificates) error {
 	fromSecret := len(chain[0].Issuer.Names) == 0 // see certify
