@@ -56,7 +56,6 @@ func Comparisons() []Comparison {
 		over("ringlimit-owner", "go-limiter", one, "own counter, one key / go-limiter"),
 		over("ringlimit-owner", "x-time-rate", million, "own counter, a million keys / x/time/rate in a map"),
 		over("ringlimit-all", "ringlimit-each", many, "`CheckAll` of 64 / `Check` of each, side by side"),
-		over("ringlimit-forward-tls", "ringlimit-forward-one", many, "TLS between nodes / plain text"),
 		over("ringlimit-forward-auto", "ringlimit-forward", many, "`durability: auto` / `none`"),
 		over("ringlimit-forward-sync", "ringlimit-forward", many, "`durability: sync` / `none`"),
 		over("ringlimit-forward-two", "ringlimit-forward", many, "two limits / one limit"),

@@ -17,12 +17,10 @@ type Fleet struct {
 	defaults bool // use the default durability and deadline
 
 	limit  Limit
-	secret string // with one they speak TLS to each other
-	spoe   bool   // they are agents for HAProxy, too
+	spoe   bool // they are agents for HAProxy, too
 	nodes  []launch.Node
 	owners int    // how many of the nodes own counters
 	rules  string // their file
-	key    string // the file with their secret; empty: none
 }
 
 // NewFleet is nodes whose counters have this limit.
@@ -33,11 +31,6 @@ func NewFleet(l Limit) *Fleet { return &Fleet{limit: l} }
 func (f *Fleet) Start(ctx context.Context, env *Env, owners, forwarders int) (err error) {
 	if f.rules, err = env.bed().WriteFile("rules.yaml", f.ruleText()); err != nil {
 		return err
-	}
-	if f.secret != "" {
-		if f.key, err = env.bed().WriteFile("secret", f.secret); err != nil {
-			return err
-		}
 	}
 	for i := range owners + forwarders {
 		if err := f.Add(ctx, env, i < owners); err != nil {
@@ -52,9 +45,6 @@ func (f *Fleet) Add(ctx context.Context, env *Env, owns bool) error {
 	command := launch.Serve(env.Ringlimit, "--rules", f.rules, "--deadline", f.deadline().String(), "--memory", strconv.Itoa(room))
 	if f.spoe {
 		command.Args = append(command.Args, "--spoe", launch.AnyPort)
-	}
-	if f.key != "" {
-		command.Args = append(command.Args, "--secret-file", f.key)
 	}
 	if !owns {
 		command.Args = append(command.Args, "--owner=false")

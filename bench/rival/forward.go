@@ -24,7 +24,7 @@ func (f *forward) Start(ctx context.Context, env *Env) (err error) {
 		return err
 	}
 	f.node, err = start(ctx, f.fleet.limit, node.Config{
-		Name: "gateway", Forwarder: true, Join: []string{f.fleet.nodes[0].Gossip}, Secret: []byte(f.fleet.secret),
+		Name: "gateway", Forwarder: true, Join: []string{f.fleet.nodes[0].Gossip},
 		Deadline: f.fleet.deadline(),
 	})
 	if err != nil {

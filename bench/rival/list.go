@@ -56,10 +56,6 @@ func oneServer() []Entry {
 	return []Entry{
 		{Name: "ringlimit-forward-one", Kind: OneServer, What: "ringlimit: Node.Check that another process decides; a gateway, an owner, no copies",
 			make: func(l Limit) Rival { return &forward{fleet: Fleet{limit: l}, owners: 1} }},
-		{Name: "ringlimit-forward-tls", Kind: OneServer, Narrow: true, What: "the same between nodes with a secret, which speak TLS",
-			make: func(l Limit) Rival {
-				return &forward{fleet: Fleet{limit: l, secret: "a secret of the cluster"}, owners: 1}
-			}},
 		{Name: "tcp-one", Kind: OneServer, What: "bare TCP with the same batching, one owner",
 			make: func(Limit) Rival { return &tcp{hop{owners: 1}, nil} }},
 		{Name: "unary-one", Kind: OneServer, What: "plain grpc-go unary calls, one owner",
