@@ -13,7 +13,8 @@ import (
 //	mux.Handle("GET /readyz", rl.Readiness())
 //
 // The handler answers with status 503 while running instances refuse to let this instance join them, for example because
-// it has a new secret. The rollout then stops, instead of replacing the instances that have the counters. With a separate
+// it has a new secret, and if RINGLIMIT_JOIN leads to other machines but there is no secret. The rollout then stops,
+// instead of replacing the instances that have the counters. With a separate
 // cluster, it answers with status 503 if a server has refused this instance's token or its limits, and none accepts them,
 // or if the servers are too old. In every other case it answers with status 200, even if on_failure has to decide.
 // An instance that was ready once stays ready.

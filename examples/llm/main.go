@@ -107,7 +107,8 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	all := strings.Split(*join, ",")
-	node, err := ringlimit.Start(ctx, ringlimit.Config{Name: *listen, Rules: limits, Peer: *peer, Gossip: *gossip, Join: all, Expect: len(all)})
+	secret := []byte(os.Getenv("CLUSTER_SECRET")) // gateways on different machines need one
+	node, err := ringlimit.Start(ctx, ringlimit.Config{Name: *listen, Rules: limits, Peer: *peer, Gossip: *gossip, Join: all, Expect: len(all), Secret: secret})
 	if err != nil {
 		log.Fatal(err)
 	}
