@@ -2,6 +2,7 @@
 package deploy_test
 
 import (
+	"crypto/rand"
 	"errors"
 	"maps"
 	"os"
@@ -18,6 +19,7 @@ import (
 	core "k8s.io/api/core/v1"
 	networking "k8s.io/api/networking/v1"
 	policy "k8s.io/api/policy/v1"
+	rbac "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer"
@@ -53,7 +55,7 @@ func write(t *testing.T, file, text string) {
 // decode refuses unknown and double fields, as the API server does.
 func decode(t *testing.T, manifests string) (all []runtime.Object) {
 	t.Helper()
-	scheme, kinds := runtime.NewScheme(), runtime.NewSchemeBuilder(apps.AddToScheme, batch.AddToScheme, core.AddToScheme, networking.AddToScheme, policy.AddToScheme, monitoring.AddToScheme)
+	scheme, kinds := runtime.NewScheme(), runtime.NewSchemeBuilder(apps.AddToScheme, batch.AddToScheme, core.AddToScheme, networking.AddToScheme, policy.AddToScheme, rbac.AddToScheme, monitoring.AddToScheme)
 	if err := kinds.AddToScheme(scheme); err != nil {
 		t.Fatal(err)
 	}
@@ -101,14 +103,13 @@ func program(t *testing.T) string {
 // returns the program's arguments. ownKeys are those of the Secrets that the chart does not make.
 func asPod(t *testing.T, ownKeys map[string][]byte, helmArgs ...string) []string {
 	var pod core.PodSpec
-	secret, configs := map[string][]byte{}, map[string]map[string]string{}
+	secret := map[string][]byte{"secret": []byte(rand.Text() + rand.Text()), "admin-token": []byte(rand.Text() + rand.Text())} // as the Job makes them
+	configs := map[string]map[string]string{}
 	maps.Copy(secret, ownKeys)
 	for _, object := range decode(t, run(t, "helm", append([]string{"template", chart}, helmArgs...)...)) {
 		switch o := object.(type) {
 		case *apps.StatefulSet:
 			pod = o.Spec.Template.Spec
-		case *core.Secret:
-			maps.Copy(secret, o.Data)
 		case *core.ConfigMap:
 			configs[o.Name] = o.Data
 		}
@@ -156,24 +157,26 @@ func TestDefaultValuesCauseNoWarning(t *testing.T) {
 	}
 }
 
-// A Service that selected the pod of the rule check would send it requests.
-func TestRuleCheckIsBehindNoService(t *testing.T) {
-	var pod labels.Set
+// A Service that selected the pod of a Job would send it requests.
+func TestJobsAreBehindNoService(t *testing.T) {
+	var jobs []*batch.Job
 	var services []*core.Service
-	for _, object := range decode(t, run(t, "helm", "template", chart, "-f", "testdata/everything.yaml")) {
+	for _, object := range decode(t, run(t, "helm", "template", chart, "-f", "testdata/everything.yaml", "--set", "existingSecret=")) {
 		switch o := object.(type) {
 		case *batch.Job:
-			pod = o.Spec.Template.Labels
+			jobs = append(jobs, o)
 		case *core.Service:
 			services = append(services, o)
 		}
 	}
-	if pod == nil {
-		t.Fatal("there is no rule check")
+	if len(jobs) != 2 {
+		t.Fatalf("there are %d Jobs, want one for the rules and one for the Secret", len(jobs))
 	}
-	for _, service := range services {
-		if labels.SelectorFromSet(service.Spec.Selector).Matches(pod) {
-			t.Errorf("%s selects the rule check", service.Name)
+	for _, job := range jobs {
+		for _, service := range services {
+			if labels.SelectorFromSet(service.Spec.Selector).Matches(labels.Set(job.Spec.Template.Labels)) {
+				t.Errorf("%s selects the pod of %s", service.Name, job.Name)
+			}
 		}
 	}
 }

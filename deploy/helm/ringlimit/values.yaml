@@ -51,8 +51,8 @@ region:
     annotations: {}
 
 # The name of a Secret with the keys `secret` and `admin-token`. Add `next-secret` while you rotate the secret.
-# If this is empty, the chart generates a Secret at the first install. Set it if your tool uses `helm template`,
-# as Argo CD does. Otherwise, the tool generates a different secret on every run.
+# If this is empty, a Job creates the Secret at the first install. The Job has its own service account, which may only
+# create Secrets. Set existingSecret if you may not create Roles, or if only another service account can pull the image.
 existingSecret: ""
 # The name of a Secret of type kubernetes.io/tls. If it is set, the HTTP, gRPC and admin ports accept only TLS.
 tlsSecret: ""

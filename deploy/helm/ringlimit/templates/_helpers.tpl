@@ -17,6 +17,14 @@ metadata:
   labels: {{- include "ringlimit.labels" (first .) | nindent 4 }}
 {{- end }}
 
+{{/* Takes the context and the Job's purpose. The Services must not select its pod, and a sidecar would keep it from finishing. */}}
+{{- define "ringlimit.jobPodMetadata" -}}
+{{- $labels := dict "app.kubernetes.io/name" (last .) "app.kubernetes.io/instance" (first .).Release.Name "sidecar.istio.io/inject" "false" -}}
+labels: {{- merge $labels ((first .).Values.podLabels | default dict) | toYaml | nindent 2 }}
+annotations:
+  linkerd.io/inject: disabled
+{{- end }}
+
 {{- define "ringlimit.image" -}}
 {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
 {{- end }}

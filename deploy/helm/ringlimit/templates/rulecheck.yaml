@@ -35,11 +35,7 @@ spec:
   ttlSecondsAfterFinished: 86400
   template:
     metadata:
-      {{- /* The Services must not select this pod, and a sidecar would keep it from finishing. */}}
-      {{- $labels := dict "app.kubernetes.io/name" "ringlimit-rule-check" "app.kubernetes.io/instance" .Release.Name "sidecar.istio.io/inject" "false" }}
-      labels: {{- merge $labels (.Values.podLabels | default dict) | toYaml | nindent 8 }}
-      annotations:
-        linkerd.io/inject: disabled
+      {{- include "ringlimit.jobPodMetadata" (list . "ringlimit-rule-check") | nindent 6 }}
     spec:
       restartPolicy: Never
       automountServiceAccountToken: false
