@@ -66,7 +66,7 @@ func (j *Joiner) situation(search *gossip.Search, others []bootstrap.Node) boots
 	s := bootstrap.Situation{
 		Self:      bootstrap.Node{Member: j.cfg.Roster.Me(), List: *j.cfg.Host.List()},
 		Others:    others,
-		Expect:    j.expectedOwners(search),
+		Expect:    j.expectedOwners(search, others),
 		Tried:     search.Complete && gossipIsCurrent,
 		Waited:    j.arrivals.Waited(time.Now(), others),
 		Begin:     j.forceBegin.Load(),
@@ -79,9 +79,9 @@ func (j *Joiner) situation(search *gossip.Search, others []bootstrap.Node) boots
 }
 
 // expectedOwners returns how many owners a new cluster needs at least. Unless that is configured, a node
-// with join addresses expects one other node, until the addresses have led only to itself and to
-// forwarders for onlySelfTime. A node of an elastic cluster gives up much sooner.
-func (j *Joiner) expectedOwners(search *gossip.Search) int {
+// with join addresses expects the nodes that they list, and at least one other node, until the addresses have led
+// only to itself and to forwarders for onlySelfTime. A node of an elastic cluster gives up much sooner.
+func (j *Joiner) expectedOwners(search *gossip.Search, others []bootstrap.Node) int {
 	if j.cfg.Expect != 0 {
 		return j.cfg.Expect
 	}
@@ -100,9 +100,36 @@ func (j *Joiner) expectedOwners(search *gossip.Search) int {
 		j.onlySelfSince = time.Time{}
 	}
 	if slices.ContainsFunc(j.cfg.Addresses, func(address string) bool { return address != self }) {
-		return 2
+		return max(2, j.listedOwners(search, others))
 	}
 	return 1
+}
+
+// listedOwners counts this node, the owners that it has found, and the entries of a join list that have led to no member.
+// It returns 0 for a single entry, because a DNS name may still list nodes that are gone.
+func (j *Joiner) listedOwners(search *gossip.Search, others []bootstrap.Node) int {
+	if len(j.cfg.Addresses) < 2 {
+		return 0
+	}
+	count := 1
+	for _, other := range others {
+		if other.Owner {
+			count++
+		}
+	}
+	self := j.cfg.Roster.GossipAddr()
+	for address, err := range search.Errors {
+		switch {
+		case address == self || errors.Is(err, gossip.ErrSelf):
+		case slices.Contains(search.Listed, address):
+			if sameFamily(address, self) { // a node may be listed with an address of each family
+				count++
+			}
+		case slices.Contains(j.cfg.Addresses, address): // a name that does not resolve
+			count++
+		}
+	}
+	return count
 }
 
 // othersWereRemoved reports whether DNS has listed only the nodes that are here for onlyPresentTime. A single answer

@@ -82,6 +82,46 @@ func TestWhenANodeBeginsACluster(t *testing.T) {
 	})
 }
 
+func TestJoinListGivesTheExpectedNodes(t *testing.T) {
+	const third, fourth = "10.0.0.4:7703", "10.0.0.5:7703"
+	five := Settings{Addresses: []string{own, first, second, third, fourth}}
+	three := Settings{Addresses: []string{own, first, second}}
+	absent := func(all ...string) change {
+		errs := map[string]error{own: gossip.ErrSelf}
+		for _, address := range all {
+			errs[address] = errNoAnswer
+		}
+		return addresses(errs)
+	}
+	forwarder := waiting("b")
+	forwarder.Owner = false
+	tell(t, map[string]story{
+		"two of five": {
+			settings: five, given: all(members(waiting("a")), absent(second, third, fourth)),
+			states: "0s gathering, 60s sharing", roles: "none",
+		},
+		"two of five names": {
+			settings: Settings{Addresses: []string{"self", "a", "b", "c", "d"}},
+			given: all(members(waiting("a")), func(w *world) {
+				w.search.Errors = map[string]error{"b": errNoAnswer, "c": errNoAnswer, "d": errNoAnswer}
+			}),
+			states: "0s gathering, 60s sharing", roles: "none",
+		},
+		"two of three":      {settings: three, given: all(members(waiting("a")), absent(second)), states: "0s gathering, 10s serving"},
+		"all three":         {settings: three, given: all(members(waiting("a"), waiting("b")), absent()), states: "0s serving"},
+		"one only forwards": {settings: three, given: all(members(waiting("a"), forwarder), absent()), states: "0s serving"},
+		"both families": {
+			settings: Settings{Addresses: []string{"self", "a"}},
+			given:    all(members(waiting("a")), absent("[fd00::1]:7703", "[fd00::2]:7703")),
+			states:   "0s serving",
+		},
+		"expect overrides the list": {
+			settings: Settings{Addresses: five.Addresses, Expect: 2}, given: all(members(waiting("a")), absent(second, third, fourth)),
+			states: "0s serving",
+		},
+	})
+}
+
 // Compose can lower the scale and replace the remaining containers with one command.
 func TestWhenANodeBeginsWithoutRemovedMembers(t *testing.T) {
 	listed := Settings{Addresses: []string{"peers"}, Listed: true}

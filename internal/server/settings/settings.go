@@ -139,7 +139,7 @@ func (s *Settings) Bind(fs *pflag.FlagSet) {
 	fs.StringVar(&s.Admin, "admin", s.Admin, "listen address of the admin API, dashboard and /metrics; a non-loopback address needs --admin-token-file")
 	fs.StringVar(&s.Advertise, "advertise", s.Advertise, "host that other nodes use to reach this node (default: the host in --peer and --gossip)")
 	fs.StringSliceVar(&s.Join, "join", s.Join, "gossip address of a cluster member, as host:port (repeatable), or a DNS name for all members")
-	fs.IntVar(&s.Expect, "expect", s.Expect, "minimum number of counter-owning nodes in a new cluster; until they meet, each node allows only its share of each limit (default: 1 without --join, and in an elastic cluster; otherwise 2)")
+	fs.IntVar(&s.Expect, "expect", s.Expect, "minimum number of counter-owning nodes in a new cluster; until they meet, each node allows only its share of each limit (default: 1 without --join, and in an elastic cluster; otherwise the nodes that --join lists, and at least 2)")
 	fs.StringVar(&s.Cluster, "cluster", s.Cluster, "name of the cluster; nodes with a different cluster name cannot join, even with the same secret")
 	fs.StringVar(&s.Zone, "zone", s.Zone, "availability zone, rack or host of this node; replicas of its counters are kept in other zones (default: a zone of its own)")
 	fs.StringVar(&s.Rules, "rules", s.Rules, "rule file, in ringlimit's or Envoy's format; without rules, every request is allowed")
