@@ -56,7 +56,8 @@ func (s *realServers) variables() []string {
 
 func (s *realServers) start(i int) {
 	command := launch.Serve(s.program).With(fmt.Sprint("RINGLIMIT_NAME=server-", i), "RINGLIMIT_SECRET="+secret, patientDeadline,
-		"RINGLIMIT_GRPC="+s.grpc[i], "RINGLIMIT_GOSSIP="+s.gossip[i], "RINGLIMIT_JOIN="+strings.Join(s.gossip, ","))
+		"RINGLIMIT_GRPC="+s.grpc[i], "RINGLIMIT_GOSSIP="+s.gossip[i], "RINGLIMIT_JOIN="+strings.Join(s.gossip, ","),
+		"RINGLIMIT_EXPECT=2") // the servers start in turn, and the second must not wait for the third
 	node, err := s.group.StartNode(s.t.Context(), command)
 	if err != nil {
 		s.t.Fatal(err)

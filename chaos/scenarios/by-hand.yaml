@@ -13,9 +13,10 @@ counters:
 steps:
   - load: {steady: 400, bursty: 100}
   - start: 0
-  - await: {nodes: 0, in: readyz, text: "sharing: 1/2", within: 15s}
+  - await: {nodes: 0, in: readyz, text: "sharing: 1/3", within: 15s}
   - wait: 15s
   - start: 1
+  - wait: 10s # two of three wait this long for the third
   - settle: 15s
   - wait: 15s
   - start: 2
