@@ -15,7 +15,7 @@ import (
 )
 
 func TestAdvertise(t *testing.T) {
-	n, err := Start(context.Background(), Config{Name: "n", Peer: "0.0.0.0:0", Gossip: "0.0.0.0:0", Advertise: "127.0.0.2"})
+	n, err := Start(context.Background(), Config{Name: "n", Peer: "0.0.0.0:0", Gossip: "0.0.0.0:0", Advertise: "127.0.0.2", Secret: make([]byte, 16)})
 	if err != nil {
 		t.Fatal(err)
 	}

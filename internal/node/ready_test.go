@@ -39,6 +39,7 @@ func startWithBrokenLink(t *testing.T) (nodes []*Node) {
 			Ring:   ring.Params{Partitions: 64, VirtualNodes: 20, Load: 1.25},
 			Peer:   address,
 			Gossip: fmt.Sprintf("10.0.0.%d:7703", i+1),
+			Secret: []byte("a secret of the cluster"),
 			Listen: func(_, _ string) (net.Listener, error) { return ports[address], nil },
 			Dial: func(ctx context.Context, to string) (net.Conn, error) {
 				if i > 0 && to != addresses[0] {
