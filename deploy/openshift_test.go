@@ -10,7 +10,7 @@ func TestOpenShiftAssignsTheIDs(t *testing.T) {
 	const (
 		openShift = "--api-versions security.openshift.io/v1"
 		fixed     = "fsGroup: 65534\nrunAsGroup: 65534\nrunAsUser: 65534\n"
-		pods      = 2 // the StatefulSet's and the rule check's
+		pods      = 3 // those of the StatefulSet and the two Jobs
 	)
 	ids := regexp.MustCompile(`(fsGroup|runAsGroup|runAsUser): .*\n`)
 	for _, test := range []struct{ args, want string }{

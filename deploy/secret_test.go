@@ -74,12 +74,23 @@ func TestExistingSecretNeedsNoJob(t *testing.T) {
 	}
 }
 
+// resources returns the API server's list of the kinds in one group.
+func resources(groupVersion string, kinds ...string) string {
+	var all []string
+	for _, kind := range kinds {
+		all = append(all, fmt.Sprintf(`{"name":"%ss","kind":%q,"namespaced":true}`, strings.ToLower(kind), kind))
+	}
+	return fmt.Sprintf(`{"kind":"APIResourceList","groupVersion":%q,"resources":[%s]}`, groupVersion, strings.Join(all, ","))
+}
+
 // clusterWithSecret imitates an API server that has the chart's Secret, and returns the arguments that make Helm ask it.
 func clusterWithSecret(t *testing.T, annotations string) []string {
 	answers := map[string]string{
 		"/version":      `{"major":"1","minor":"34","gitVersion":"v1.34.0"}`,
-		"/api/v1":       `{"kind":"APIResourceList","groupVersion":"v1","resources":[{"name":"secrets","kind":"Secret","namespaced":true}]}`,
-		"/apis/apps/v1": `{"kind":"APIResourceList","groupVersion":"apps/v1","resources":[{"name":"statefulsets","kind":"StatefulSet","namespaced":true}]}`,
+		"/api":          `{"versions":["v1"]}`,
+		"/apis":         `{"groups":[{"name":"apps","versions":[{"groupVersion":"apps/v1","version":"v1"}]}]}`,
+		"/api/v1":       resources("v1", "Secret", "ConfigMap", "Service"),
+		"/apis/apps/v1": resources("apps/v1", "StatefulSet"),
 		"/api/v1/namespaces/default/secrets/ringlimit": `{"apiVersion":"v1","kind":"Secret","metadata":{"name":"ringlimit","annotations":` + annotations + `},
 			"data":{"secret":"b2xk","admin-token":"dG9rZW4="}}`,
 	}
@@ -100,7 +111,8 @@ func clusterWithSecret(t *testing.T, annotations string) []string {
 	if err := os.Chmod(file, 0o600); err != nil { // Helm warns otherwise
 		t.Fatal(err)
 	}
-	return []string{"--dry-run=server", "--is-upgrade", "--kubeconfig", file, "--namespace", "default"}
+	return []string{"--dry-run=server", "--is-upgrade", "--kubeconfig", file, "--namespace", "default",
+		"--disable-openapi-validation", "--set", "podDisruptionBudget.enabled=false"}
 }
 
 func TestUpgradeKeepsTheSecretOfAnEarlierChart(t *testing.T) {
