@@ -13,10 +13,11 @@ import (
 // createSecret is hidden, because only a Job of the Helm chart runs it.
 func (c *command) createSecret() *cobra.Command {
 	return &cobra.Command{
-		Use:    "create-secret NAME",
-		Short:  "Create the Helm chart's Kubernetes Secret, unless it exists",
-		Hidden: true,
-		Args:   exactArgs(1),
+		Use:     "create-secret NAME",
+		Short:   "Create the Helm chart's Kubernetes Secret, unless it exists",
+		Example: "  ringlimit create-secret ringlimit",
+		Hidden:  true,
+		Args:    exactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			host, _ := c.env("KUBERNETES_SERVICE_HOST")
 			port, _ := c.env("KUBERNETES_SERVICE_PORT")

@@ -80,6 +80,7 @@ func main() {
 	listen := flag.String("listen", "127.0.0.1:8080", "where customers connect")
 	to := flag.String("model", "", "URL of the model server (default: a fake model in this process)")
 	keyFile := flag.String("key-file", os.DevNull, "file with the API key for the model server")
+	secretFile := flag.String("secret-file", os.DevNull, "file with the cluster secret, which gateways on different machines need")
 	peer := flag.String("peer", "127.0.0.1:0", "where other gateways send their checks")
 	gossip := flag.String("gossip", "127.0.0.1:0", "where other gateways find this one")
 	join := flag.String("join", "", "the gossip addresses of all gateways, with commas")
@@ -104,10 +105,13 @@ func main() {
 	if err != nil {
 		log.Fatalf("-key-file: %v", err)
 	}
+	secret, err := os.ReadFile(*secretFile)
+	if err != nil {
+		log.Fatalf("-secret-file: %v", err)
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	all := strings.Split(*join, ",")
-	secret := []byte(os.Getenv("CLUSTER_SECRET")) // gateways on different machines need one
 	node, err := ringlimit.Start(ctx, ringlimit.Config{Name: *listen, Rules: limits, Peer: *peer, Gossip: *gossip, Join: all, Expect: len(all), Secret: secret})
 	if err != nil {
 		log.Fatal(err)
