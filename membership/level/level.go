@@ -37,6 +37,8 @@ const (
 	SlidingWindows = 9 // the algorithm sliding_window in rules
 
 	RaisesForEveryone = 10 // applies a raise of a limit in code to all clients
+
+	HiddenKeys = 11 // counts a key, and applies its entries, under the name that package keyname gives it
 )
 
 // releases has the first release that announces each level.
@@ -51,11 +53,12 @@ var releases = [...]struct {
 	{ExactWindows, "0.6.0"},
 	{SlidingWindows, "0.7.0"},
 	{RaisesForEveryone, "0.8.0"},
+	{HiddenKeys, "0.9.0"},
 }
 
 const (
 	// Current is the level that this version announces.
-	Current = RaisesForEveryone
+	Current = HiddenKeys
 	// Minimum is the lowest level that this version accepts in its cluster: the level of the previous release.
 	Minimum = RaisesForEveryone
 	// Highest is the highest level that fits into the four bits which gossip has for it.

@@ -74,6 +74,8 @@ var layers = map[string]layer{
 		"stores names and end times, without knowing what they match"},
 	"internal/base/refundable": {[]string{"limit", "internal/algorithm"},
 		"nodes, clients and the middleware agree on which limits hold a request that may be refunded"},
+	"internal/base/keyname": {nil,
+		"a key has the same hidden name in counters, rules and logs"},
 	"internal/base/keytext": {[]string{"internal/base/address", "limit"},
 		"a text must select the same counter through every API"},
 	"internal/base/oversize": {[]string{"limit", "internal/algorithm"},
