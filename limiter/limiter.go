@@ -13,6 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -78,7 +79,17 @@ func (l *Limiter) Rules() httpfront.Config {
 	if err != nil {
 		panic("limiter: " + err.Error())
 	}
+	if (*gate.Identity)(identity).HasCredentialKeys() {
+		l.expectCredentials()
+	}
 	return l.middlewareConfig(&l.defaults, identity)
+}
+
+// expectCredentials makes the program's own node hide the keys that operators name, as in a ban.
+func (l *Limiter) expectCredentials() {
+	if l.embedded != nil {
+		l.embedded.node.ExpectCredentials()
+	}
 }
 
 func (l *Limiter) middlewareConfig(o *options, identity *httpfront.Identity) httpfront.Config {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/limit"
@@ -45,13 +46,14 @@ type options struct {
 	namespace string
 	settings  []settings.Given // only for Open
 
-	key         func(*http.Request) string
-	keyWithIP   func(*http.Request, netip.Addr) string // replaces key; only a middleware calls it
-	keyIsSecret bool
-	pathName    string // the parameter that key reads, if it comes from ByPath
-	skip        []func(*http.Request) bool
-	cost        func(*http.Request) int64
-	number      func(*http.Request) (int64, bool)
+	key           func(*http.Request) string
+	keyWithIP     func(*http.Request, netip.Addr) string // replaces key; only a middleware calls it
+	keyIsSecret   bool
+	keyIsReadable bool   // the header's name does not suggest a credential
+	pathName      string // the parameter that key reads, if it comes from ByPath
+	skip          []func(*http.Request) bool
+	cost          func(*http.Request) int64
+	number        func(*http.Request) (int64, bool)
 
 	identity     httpfront.IdentityConfig
 	denied       func(http.ResponseWriter, *http.Request, *limit.Verdict)
@@ -131,6 +133,7 @@ func (o *options) setKey(key func(*http.Request) string) {
 	o.key = key
 	o.keyWithIP = nil
 	o.keyIsSecret = false
+	o.keyIsReadable = false
 	o.pathName = ""
 }
 
@@ -183,6 +186,7 @@ func ByHeader(name string) Option {
 	return named("ByHeader", func(o *options) {
 		o.setKey(func(r *http.Request) string { return r.Header.Get(name) })
 		o.keyIsSecret = true
+		o.keyIsReadable = !keyname.IsCredentialHeader(name)
 	})
 }
 

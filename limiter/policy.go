@@ -79,6 +79,9 @@ func (p *Policy) declare() error {
 	}
 	p.options.watchPath(p.limit.Name)
 	p.limiter.warnings.ofOptions(&p.options, p.limit.Name, "outside Open", "Setting")
+	if p.options.keyIsSecret && !p.options.keyIsReadable {
+		p.limiter.expectCredentials()
+	}
 	p.record()
 	return nil
 }

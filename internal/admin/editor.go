@@ -17,6 +17,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
+	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -138,7 +139,7 @@ func (e *Editor) StoredKey(key string) string {
 	if err != nil {
 		return "(hidden)"
 	}
-	return n.Rules().StoredKey(key)
+	return n.Rules().LoggedKey(key)
 }
 
 // Confirm implements adminfront.Rules.
@@ -282,7 +283,7 @@ func (e *Editor) problemOf(n *node.Node, of adminfront.Entity, err error) error 
 	case errors.Is(err, node.ErrLeft):
 		return front.NewProblem(http.StatusServiceUnavailable, "", "the node is leaving its cluster; try another node")
 	}
-	e.log.Error("a rule change could not be saved, so it was not applied", "entity", of.ForLog(n.Rules().StoredKey), "error", err)
+	e.log.Error("a rule change could not be saved, so it was not applied", "entity", of.ForLog(n.Rules().LoggedKey), "error", err)
 	return front.NewProblem(http.StatusInternalServerError, "", "the change could not be saved to disk, so it was not applied; see the node's log")
 }
 
@@ -337,7 +338,8 @@ func (e *Editor) logWrite(set *rules.Set, w adminfront.Write, written rulebook.W
 	name := rules.EntityName{Kind: rules.EntityKind(w.Entity.Kind), Name: written.Name}
 	changes := changesOf(name, written)
 	if len(changes) == 0 {
-		e.audit.Info("rules written without changes", "by", by, "entity", name.String(), "etag", written.ETag)
+		logged, _ := hiding.Entity(name, nil, set.Hiding().Logged)
+		e.audit.Info("rules written without changes", "by", by, "entity", logged.String(), "etag", written.ETag)
 	}
 	rules.LogChanges(e.audit, by, set.ForLog(changes))
 }

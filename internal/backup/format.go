@@ -45,6 +45,9 @@ type Header struct {
 	// Naming is nil unless the cluster hashes names.
 	Naming *live.Naming `json:"naming,omitempty"`
 
+	// PublicKeys says that the readable keys in the rules are no credentials, because the cluster has hidden the others.
+	PublicKeys bool `json:"public_keys,omitempty"`
+
 	// BanSources is in the header because version 0.4.0 ignores unknown fields, but refuses unknown kinds of rules.
 	BanSources live.BanSources `json:"ban_sources,omitzero"`
 	// Raises is in the header for the same reason. Version 0.5.0 restores such a backup without its raises.

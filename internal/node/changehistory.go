@@ -16,6 +16,7 @@ const maxSentHistory = 1 << 20
 // openHistory makes the history of changes, with the items in the data directory.
 func (n *Node) openHistory() {
 	n.history = history.NewLog(n.cfg.Names == rules.HashedNames)
+	n.history.SetHiding(n.hiding)
 	n.historyKeeper = history.NewKeeper(history.KeeperConfig{
 		Log:      n.history,
 		Dir:      n.cfg.DataDir,

@@ -61,7 +61,6 @@ func (c Config) valid() (Config, error) {
 		c.validSecrets(),
 		c.validPeerTLS(),
 		wrongIf("names", check.Names(c.Names, len(c.secrets()) > 0)),
-		c.validRules(),
 		c.validRegion(check),
 	)
 	c.Secret, c.Secrets = nil, c.secrets()
@@ -155,13 +154,6 @@ func (c *Config) validPeerTLS() error {
 		return wrong("peer-ca", "is missing: PeerCertificates.Current is nil")
 	}
 	return nil
-}
-
-func (c *Config) validRules() error {
-	if c.Rules == nil {
-		return nil
-	}
-	return wrongIf("rules", c.Rules.CheckNames(c.Names))
 }
 
 // validRegion refuses an owner that would take the whole of each global limit, or none of it.

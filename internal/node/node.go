@@ -30,6 +30,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/region"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/status/history"
 	"github.com/ringlimit/ringlimit/internal/usage"
@@ -75,7 +76,8 @@ type Node struct {
 	regionPort net.Listener // nil: other regions connect to other nodes
 	place      *owner.Place // where counters lie
 	rules      *live.Rules
-	namer      *rules.Namer // nil: clients are counted by their keys
+	hiding     *hiding.Policy // of the keys that the rules name
+	namer      *rules.Namer   // nil: clients are counted by their keys
 	metrics    *metrics.Metrics
 	recorder   *watch.Recorder
 	denials    search.Denials

@@ -22,7 +22,8 @@ func (n *Node) nameClients(listed []status.Rule) {
 		}
 		ids, count := set.ClientsWithRule(name, mostNamedClients)
 		for k, id := range ids {
-			if n.cfg.Names != rules.HashedNames && !strings.HasPrefix(id, rules.HashedPrefix) {
+			ids[k] = n.hiding.Logged(id)
+			if n.cfg.Names != rules.HashedNames && !strings.HasPrefix(ids[k], rules.HashedPrefix) {
 				ids[k] = n.showValue(id)
 			}
 		}

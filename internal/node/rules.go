@@ -16,8 +16,8 @@ func (n *Node) RulesSummary() membership.RulesSummary { return n.rules.Summary()
 
 func (n *Node) ruleOptions() rulebook.Options {
 	options := rulebook.Options{
-		Names:          n.cfg.Names,
 		Namer:          n.namer,
+		Hiding:         n.hiding,
 		IgnorePathCase: n.cfg.IgnorePathCase,
 		Region:         n.cfg.Region.Name,
 	}
@@ -42,20 +42,23 @@ func (n *Node) newBook() *rulebook.Book {
 func (n *Node) newRules() *live.Rules {
 	options := n.ruleOptions()
 	return live.New(live.Config{
-		Node:       n.cfg.Name,
-		Initial:    options.Apply(n.cfg.Rules),
-		Empty:      options.Apply(new(rules.Set)),
-		Remembered: n.remembered(),
-		Birth:      n.cluster.Newborn,
-		Peers:      rulePeers{n},
-		Push:       func(ctx context.Context, to membership.Member) error { return n.pool.StoreRules(ctx, to) },
-		Retries:    n.repeatedCalls(),
-		Expect:     n.cfg.Expect,
-		Now:        time.Now,
-		Announce:   n.announceRules,
-		Prepare:    (&preparer{node: n, set: new(rules.Set)}).prepare,
-		History:    n.history,
-		Logger:     n.cfg.Logger,
+		Node:            n.cfg.Name,
+		Initial:         options.Apply(n.cfg.Rules),
+		Empty:           options.Apply(new(rules.Set)),
+		HidesConfigured: n.cfg.hidesConfiguredKeys(),
+		Alone:           len(n.cfg.Join) == 0,
+		Elastic:         n.cfg.elastic(),
+		Remembered:      n.remembered(),
+		Birth:           n.cluster.Newborn,
+		Peers:           rulePeers{n},
+		Push:            func(ctx context.Context, to membership.Member) error { return n.pool.StoreRules(ctx, to) },
+		Retries:         n.repeatedCalls(),
+		Expect:          n.cfg.Expect,
+		Now:             time.Now,
+		Announce:        n.announceRules,
+		Prepare:         (&preparer{node: n, set: new(rules.Set)}).prepare,
+		History:         n.history,
+		Logger:          n.cfg.Logger,
 	})
 }
 

@@ -18,7 +18,7 @@ func (p *plan) countsByAccount() bool {
 // AccountOf returns the request's account: the one in its client's entry, or else the one in its attributes. It
 // returns "" if there is none.
 func (s *Set) AccountOf(req *limit.Request) string {
-	return accountOfEntry(req, s.findClient(req, s.hashed(req)))
+	return accountOfEntry(req, s.findClient(req, s.hashed(req), new(hiddenName)))
 }
 
 // accountOfEntry is like accountOf, for a result of findClient.

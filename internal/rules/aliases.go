@@ -23,6 +23,7 @@ const (
 	BlockedEntity = schema.BlockedEntity
 	ExemptEntity  = schema.ExemptEntity
 	RegionList    = schema.RegionList
+	DigestPrefix  = schema.DigestPrefix
 )
 
 // ParseEntityName parses a name in the form "tier/free".

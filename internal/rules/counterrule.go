@@ -124,7 +124,9 @@ func (s *Set) SharesCounters() bool { return s.index.sharedRules > 0 }
 // AsEarlier returns a partial copy of the Set. Use it only as an earlier Set for [Set.GlobalRuleAfter].
 // The result does not keep the Set's domains, lists, indexes and cached JSON in memory.
 func (s *Set) AsEarlier() *Set {
-	return &Set{tiers: s.tiers, clients: s.clients, accounts: s.accounts, networks: s.networks}
+	earlier := &Set{tiers: s.tiers, clients: s.clients, accounts: s.accounts, networks: s.networks}
+	earlier.index.hiddenClients = s.index.hiddenClients
+	return earlier
 }
 
 // entryOfCounter returns the entry of the client or account that a counter counts, or the zero entity.

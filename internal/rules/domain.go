@@ -27,16 +27,18 @@ func (s *Set) ValueHasher() descriptor.Hasher {
 	return s.namer
 }
 
-// ForLog prepares changes for logging. If the set belongs to a node that hashes names, ForLog removes
-// the details of changes to domains, because they contain descriptor values.
+// ForLog prepares changes for logging. It hides the keys that the node hides. If the node hashes names, ForLog also
+// removes the details of changes to domains, because they contain descriptor values.
 func (s *Set) ForLog(changes []Change) []Change {
-	if s.namer == nil {
+	if s.namer == nil && !s.hiding.Hides() {
 		return changes
 	}
 	logged := slices.Clone(changes)
 	for i, c := range logged {
-		if c.Entity.Kind == DomainEntity {
+		if c.Entity.Kind == DomainEntity && s.namer != nil {
 			logged[i] = Change{Entity: c.Entity, Field: c.Field, From: "(hidden)", To: "(hidden)"}
+		} else {
+			logged[i] = c.withHiddenKey(s.hiding.Logged)
 		}
 	}
 	return logged

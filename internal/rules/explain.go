@@ -44,7 +44,7 @@ func (s *Set) Explain(req *limit.Request) (Explanation, error) {
 		return explainCaller(req)
 	}
 	hashed := s.hashed(req)
-	client, tier, defaultTier, err := s.lookup(req, hashed, new([2]entity))
+	client, tier, defaultTier, err := s.lookup(req, hashed, new(Matches))
 	if err != nil {
 		return Explanation{}, err
 	}

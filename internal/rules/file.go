@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 	"github.com/ringlimit/ringlimit/internal/rules/listtable"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
@@ -12,11 +13,16 @@ type setBuilder struct {
 }
 
 func newSetBuilder() *setBuilder {
-	return &setBuilder{set: new(Set).clone(), listRows: map[EntityKind][]listtable.Row{}}
+	set := new(Set).clone()
+	set.publicKeys = map[string]bool{}
+	return &setBuilder{set: set, listRows: map[EntityKind][]listtable.Row{}}
 }
 
 func (b *setBuilder) Add(ed schema.Entity) (size int, problem string) {
 	name := ed.Name
+	if ed.Public {
+		b.set.publicKeys[hiding.KeyOf(name, ed.Template)] = true
+	}
 	if name.Kind.IsList() && listtable.Accepts(name.Name) && ed.Listed.Reason == "" {
 		row := listtable.Row{Name: name.Name, Until: ed.Listed.Until, Secret: ed.Listed.Secret}
 		b.listRows[name.Kind] = append(b.listRows[name.Kind], row)

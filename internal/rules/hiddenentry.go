@@ -2,6 +2,7 @@ package rules
 
 import (
 	"net/netip"
+	"slices"
 	"strings"
 )
 
@@ -14,11 +15,11 @@ func HiddenEntry(set *Set, id string) (hidden string, same bool) {
 	if network, ok := set.networks.parse(id); ok {
 		return set.networks.around(network)
 	}
-	if set.namer == nil || !strings.HasPrefix(id, HashedPrefix) {
+	if !strings.HasPrefix(id, HashedPrefix) {
 		return "", false
 	}
 	for other := range set.clients.table.Names() {
-		if !strings.HasPrefix(other, HashedPrefix) && set.namer.Hash(other) == id {
+		if !strings.HasPrefix(other, HashedPrefix) && slices.Contains(set.Aliases(other), id) {
 			return other, true
 		}
 	}

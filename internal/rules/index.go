@@ -15,6 +15,7 @@ type index struct {
 	global shared[globalKey, *algorithm.Rule]
 	terms  termIndex
 
+	hiddenClients     int // how many clients have hidden names
 	countingByAccount int // how many tiers and clients have a rule that counts by account
 
 	sharedRules int                                              // how many rules have `counter`
@@ -41,6 +42,9 @@ type globalKey struct {
 
 func (x *index) add(edit *cowmap.Edit, name EntityName, e entity) {
 	x.terms.add(edit, name, e)
+	if name.Kind == ClientEntity {
+		x.hiddenClients += countHidden(name.Name)
+	}
 	if e.countsByAccount() {
 		x.countingByAccount++
 	}
@@ -67,6 +71,9 @@ func (x *index) add(edit *cowmap.Edit, name EntityName, e entity) {
 
 func (x *index) remove(edit *cowmap.Edit, name EntityName, e entity) {
 	x.terms.remove(edit, name, e)
+	if name.Kind == ClientEntity {
+		x.hiddenClients -= countHidden(name.Name)
+	}
 	if e.countsByAccount() {
 		x.countingByAccount--
 	}

@@ -27,6 +27,7 @@ type list struct {
 	entries cowmap.Map[string, *listEntry] // by name
 	ending  cowmap.Map[string, struct{}]   // names of the entries that have an Until
 	routes  int                            // how many entries have a Route
+	hidden  int                            // how many entries have a hidden name as their Client
 	hosts   int                            // how many entries have only an IPv4 address; a search finds them by name
 
 	// Each other entry is in the first of these for which it has a field.
@@ -105,6 +106,7 @@ func (s *Set) putListed(name EntityName, e *listEntry) {
 	if e.route != nil {
 		l.routes++
 	}
+	l.hidden += countHidden(e.Client)
 	if e.isIPv4Host() {
 		l.hosts++
 		return
@@ -126,6 +128,7 @@ func (s *Set) removeListed(name EntityName) {
 	if e.route != nil {
 		l.routes--
 	}
+	l.hidden -= countHidden(e.Client)
 	if e.isIPv4Host() {
 		l.hosts--
 		return

@@ -33,6 +33,16 @@ func (e *listEntry) entity() entity {
 	return entity{plan: new(plan), origin: &origin{template: schema.ListEntryBody(e.ListEntry), listed: e}}
 }
 
+// EndlessBody returns the body that the named entry of blocked or exempt has without an end and a reason. It returns
+// nil if the name is a digest.
+func EndlessBody(name EntityName) []byte {
+	e, err := schema.ReadListRequest(name, []byte("{}"))
+	if err != nil {
+		return nil
+	}
+	return schema.ListEntryBody(e)
+}
+
 // BlockCounts says how many entries a [BlockChange] has affected.
 type BlockCounts struct {
 	Added     int `json:"added"`

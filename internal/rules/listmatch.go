@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -126,7 +127,10 @@ func (s *Set) improveMatch(found listMatch, kind EntityKind, req *limit.Request,
 		q.tryAddresses(l, &s.networks)
 	}
 	if usesKey && l.byClient.Len() > 0 {
-		q.try(l, l.byClient.Get(req.Key))
+		q.try(l, l.byClient.Get(q.ownKey()))
+		if l.hidden > 0 {
+			q.try(l, l.byClient.Get(string(m.hidden.of(req.Key))))
+		}
 		if hashed := q.hashedKey(); hashed != nil {
 			q.try(l, l.byClient.Get(string(hashed)))
 		}
@@ -210,12 +214,18 @@ func (q *listSearch) tryNetworkRows(l *list, addr netip.Addr, longest int) {
 }
 
 func (q *listSearch) tryClientRows(l *list) {
-	byClient := l.table.index().byClient
+	index := l.table.index()
+	byClient := index.byClient
 	if len(byClient) == 0 {
 		return
 	}
-	if row, ok := byClient[q.req.Key]; ok {
+	if row, ok := byClient[q.ownKey()]; ok {
 		q.tryRow(l, row)
+	}
+	if index.hidden > 0 {
+		if row, ok := byClient[string(q.m.hidden.of(q.req.Key))]; ok {
+			q.tryRow(l, row)
+		}
 	}
 	if row, ok := byClient[string(q.hashedKey())]; ok {
 		q.tryRow(l, row)
@@ -245,7 +255,21 @@ func (q *listSearch) isBetter(l *list, e *ListEntry) bool {
 }
 
 func (q *listSearch) matchesClient(client string) bool {
-	return client == "" || client == q.req.Key || client == string(q.hashedKey())
+	if client == "" || client == q.ownKey() {
+		return true
+	}
+	if keyname.IsHidden(client) {
+		return client == string(q.m.hidden.of(q.req.Key))
+	}
+	return client == string(q.hashedKey())
+}
+
+// ownKey is like the function of that name, but lets a ban match any key as it was sent.
+func (q *listSearch) ownKey() string {
+	if q.blocked {
+		return q.req.Key
+	}
+	return ownKey(q.req)
 }
 
 func (q *listSearch) matchesAccount(account string) bool {
@@ -260,9 +284,9 @@ func (q *listSearch) findAccount() string {
 	}
 	if q.blocked && q.req.UnverifiedIP {
 		verified := asVerified(q.req)
-		return accountOfEntry(q.req, q.set.findClient(&verified, hashed))
+		return accountOfEntry(q.req, q.set.findClient(&verified, hashed, &q.m.hidden))
 	}
-	return accountOfEntry(q.req, q.set.findClient(q.req, hashed))
+	return accountOfEntry(q.req, q.set.findClient(q.req, hashed, &q.m.hidden))
 }
 
 // hashedKey returns the hash of the request's key, or nil if names are not hashed.

@@ -25,9 +25,9 @@ func (s *Set) HasSecrets() bool {
 	return len(s.SecretClients()) > 0 || slices.ContainsFunc(listKinds, hasSecret)
 }
 
-// hashedEntry returns the entry as a node that hashes names stores it.
+// hashedEntry returns an entry with secret: true as a node stores it.
 func (s *Set) hashedEntry(e ListEntry) ListEntry {
-	e.Client = s.namer.Hash(e.Client)
+	e.Client = s.secretName(e.Client)
 	e.Secret = false
 	return e
 }
@@ -42,13 +42,15 @@ func (s *Set) hashListedKeys() {
 	})
 }
 
-// storedEntry returns the entry with the hash of its key if the list has such an entry, and otherwise e.
+// storedEntry returns the entry with an alias of its key if the list has such an entry, and otherwise e.
 func (s *Set) storedEntry(kind EntityKind, e ListEntry) ListEntry {
-	if s.namer == nil || e.Client == "" {
-		return e
-	}
-	if hashed := s.hashedEntry(e); s.get(schema.ListEntryName(kind, hashed)).exists() {
-		return hashed
+	for _, alias := range s.Aliases(e.Client) {
+		renamed := e
+		renamed.Client = alias
+		renamed.Secret = false
+		if s.get(schema.ListEntryName(kind, renamed)).exists() {
+			return renamed
+		}
 	}
 	return e
 }
@@ -68,7 +70,8 @@ func (s *Set) FindListEntry(name EntityName) (EntityName, error) {
 }
 
 // PlaceListEntry reads a request to write an entry of blocked or exempt. It returns the entry to store, which
-// has the hash of a secret key. A new entry gets its key from [Set.StoredKey], unless the body has "secret": false.
+// has the hash of a secret key. A new entry hides its key as the node's settings say, unless the body has
+// "secret": false.
 // The error is an *[Error].
 func (s *Set) PlaceListEntry(name EntityName, body []byte) (ListEntry, error) {
 	e, err := schema.ReadListRequest(name, body)
@@ -80,12 +83,13 @@ func (s *Set) PlaceListEntry(name EntityName, body []byte) (ListEntry, error) {
 		if !s.get(schema.ListEntryName(name.Kind, e)).exists() {
 			e.Client = s.keyOfNewEntry(e.Client, body)
 		}
-	case s.namer == nil:
-		return ListEntry{}, errListSecret(name.Kind, "requires nodes that hash names; start them with names: hashed")
-	case s.get(schema.ListEntryName(name.Kind, e)).exists():
+	case s.get(schema.ListEntryName(name.Kind, e)).exists() && s.secretName(e.Client) != e.Client:
 		return ListEntry{}, errListSecret(name.Kind, "cannot be set because the client already has an entry that is not secret; delete that entry first")
 	default:
-		e = s.hashedEntry(e)
+		e = s.storedEntry(name.Kind, e)
+		if e.Secret {
+			e = s.hashedEntry(e)
+		}
 	}
 	return e, nil
 }

@@ -25,6 +25,7 @@ type tableIndex struct {
 	byNetwork prefixLookup      // of several rows for one network, the one that ends last
 	byIPv4    map[[4]byte]int32 // single addresses, which would take several times the memory in byNetwork
 	byClient  map[string]int
+	hidden    int // how many clients are hidden names
 }
 
 func rowOf(e ListEntry) listtable.Row {
@@ -51,6 +52,7 @@ func newTableIndex(kind EntityKind, rows *listtable.Table, n *networks) *tableIn
 		e := entryOfRow(rows.Row(i))
 		if e.Client != "" {
 			index.byClient[e.Client] = i
+			index.hidden += countHidden(e.Client)
 			continue
 		}
 		for _, network := range n.listedNetworks(kind, e.IP) {

@@ -33,7 +33,7 @@ func (s *Set) BlocksOf(req *limit.Request, now time.Time) []ListEntry {
 // blockMatcher returns a function that reports whether an entry matches a request by its Key, on any route. client is
 // the network that a store has named as the request's client, if any.
 func (s *Set) blockMatcher(req *limit.Request, client netip.Prefix) func(ListEntry) bool {
-	q := listSearch{search: search{req: req, m: new(Matches)}, set: s}
+	q := listSearch{search: search{req: req, m: new(Matches)}, set: s, blocked: true}
 	from := s.networks.sourceAddress(req)
 	inKey, hasAddress := s.networks.otherKeyAddress(req)
 	contains := func(network netip.Prefix) bool {

@@ -44,6 +44,7 @@ type Matches struct {
 
 	counterNames []byte      // buffer for the winners' counter names
 	hashed       []byte      // the hashed name of a client whose key is a secret
+	hidden       hiddenName  // by which the client's entries are found
 	raisedKey    []byte      // the hash of another key, by which its raises are found
 	renamed      *Matches    // the same limits under that name, if the client is counted by both; else nil
 	former       *Matches    // room for the same limits under a former name
@@ -163,7 +164,7 @@ func (s *Set) matchHashed(req *limit.Request, m *Matches) error {
 // by the given name; nil: by its key.
 func (s *Set) match(req *limit.Request, m *Matches, hashed, name []byte) error {
 	m.Winners, m.counterNames, m.candidates, m.decided = m.Winners[:0], m.counterNames[:0], m.candidates[:0], m.decided[:0]
-	client, tier, defaultTier, err := s.lookup(req, hashed, &m.entities)
+	client, tier, defaultTier, err := s.lookup(req, hashed, m)
 	if err != nil {
 		return err
 	}
@@ -407,17 +408,18 @@ func (q *search) keepLeaders(start int) []*rule {
 }
 
 // lookup returns the entities whose rules a request is searched in; nil for each that
-// does not exist. It copies the client and the tier to own. The client's entry may have the
+// does not exist. It copies the client and the tier to m. The client's entry may have the
 // hashed name, if there is one.
-func (s *Set) lookup(req *limit.Request, hashed []byte, own *[2]entity) (client, tier, defaultTier *entity, err error) {
+func (s *Set) lookup(req *limit.Request, hashed []byte, m *Matches) (client, tier, defaultTier *entity, err error) {
+	own := &m.entities
 	if s.defaultTier.exists() {
 		defaultTier = &s.defaultTier
 	}
 	var found *customerEntry
-	if s.namer == nil && len(s.networks.lengths) == 0 { // saves a call in most checks
+	if s.namer == nil && len(s.networks.lengths) == 0 && s.index.hiddenClients == 0 { // saves a call in most checks
 		found = s.clients.table.Find(req.Key)
 	} else {
-		found = s.findClient(req, hashed)
+		found = s.findClient(req, hashed, &m.hidden)
 	}
 	if found != nil {
 		client = &own[0]
@@ -443,15 +445,18 @@ func (s *Set) lookup(req *limit.Request, hashed []byte, own *[2]entity) (client,
 
 // findClient returns the entry of the request's client, or nil. hashed is the hash of a secret key, and nil for any
 // other key.
-func (s *Set) findClient(req *limit.Request, hashed []byte) (found *customerEntry) {
+func (s *Set) findClient(req *limit.Request, hashed []byte, hidden *hiddenName) (found *customerEntry) {
 	if s.choosesAddressEntry(req) {
 		return nil
 	}
 	if hashed != nil { // it comes first: the entry is meant for those who say that the key is a secret
 		found = s.clients.table.Find(string(hashed))
 	}
+	if found == nil && s.index.hiddenClients > 0 {
+		found = s.clients.table.Find(string(hidden.of(req.Key)))
+	}
 	if found == nil {
-		found = s.clients.table.Find(req.Key)
+		found = s.clients.table.Find(ownKey(req))
 	}
 	if found == nil && hashed == nil && s.mayHaveHashedEntry(req.Key) {
 		var buffer [hashedNameBytes]byte
@@ -472,7 +477,13 @@ func (s *Set) clientEntry(req *limit.Request, hashed []byte) string {
 	if hashed != nil && s.clients.has(string(hashed)) {
 		return string(hashed)
 	}
-	if s.clients.has(req.Key) {
+	if s.index.hiddenClients > 0 {
+		var hidden hiddenName
+		if id := hidden.of(req.Key); s.clients.has(string(id)) {
+			return string(id)
+		}
+	}
+	if s.clients.has(ownKey(req)) {
 		return req.Key
 	}
 	if hashed == nil && s.mayHaveHashedEntry(req.Key) {

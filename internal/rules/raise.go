@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
@@ -60,6 +61,7 @@ type raiseTable struct {
 	byClient, byAccount, byIP map[string][]*raise
 	forEveryone               map[string]*raise // by the name of the limit in code
 	hasHashes                 bool              // some client is a hashed name
+	hasHidden                 bool              // some client is a hidden name
 	ends                      []time.Time       // sorted
 }
 
@@ -107,6 +109,7 @@ func (t *raiseTable) index(r *raise) {
 	default:
 		add(t.byClient, r.Client)
 		t.hasHashes = t.hasHashes || strings.HasPrefix(r.Client, HashedPrefix)
+		t.hasHidden = t.hasHidden || keyname.IsHidden(r.Client)
 	}
 }
 
@@ -207,15 +210,15 @@ func (s *Set) storedRaise(r Raise) (stored Raise, exists bool) {
 	if has(r) { // it may date from before names were hashed
 		return r, true
 	}
-	r.Client = s.StoredKey(r.Client)
-	if s.namer != nil && r.Client != "" {
-		hashed := r
-		hashed.Client = s.namer.Hash(r.Client)
-		if has(hashed) {
-			return hashed, true
+	for _, alias := range s.Aliases(r.Client) {
+		renamed := r
+		renamed.Client = alias
+		if has(renamed) {
+			return renamed, true
 		}
 	}
-	return r, has(r)
+	r.Client = s.entryKey(r.Client)
+	return r, false
 }
 
 // PlaceRaise reads a request to write a raise, and returns the raise to store. The body has the fields limit and

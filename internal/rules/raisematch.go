@@ -66,10 +66,10 @@ func nextPart(name []byte) (part, rest []byte) {
 }
 
 // customerRaises has the raises of the customers of one request or counter.
-type customerRaises struct{ byKey, byHash, byAccount, byIP []*raise }
+type customerRaises struct{ byKey, byHidden, byHash, byAccount, byIP []*raise }
 
 func (c *customerRaises) isEmpty() bool {
-	return len(c.byKey)+len(c.byHash)+len(c.byAccount)+len(c.byIP) == 0
+	return len(c.byKey)+len(c.byHidden)+len(c.byHash)+len(c.byAccount)+len(c.byIP) == 0
 }
 
 // raisesFor finds the raises of a request's customers. hashed is the hash of the key, or nil if the caller does not
@@ -77,6 +77,9 @@ func (c *customerRaises) isEmpty() bool {
 func (s *Set) raisesFor(key string, hashed []byte, account string, ip netip.Addr, m *Matches) (found customerRaises) {
 	t := s.raises
 	found.byKey = t.byClient[key]
+	if t.hasHidden {
+		found.byHidden = t.byClient[string(m.hidden.of(key))]
+	}
 	if t.hasHashes && s.namer != nil {
 		if hashed == nil { // a hashed raise also applies to requests that do not mark the key as secret
 			m.raisedKey = s.namer.appendHash(m.raisedKey[:0], key)
@@ -104,6 +107,9 @@ func (s *Set) raisesOfAddress(ip netip.Addr) []*raise {
 // applyRaises replaces the rules of the winners with the customers' raised versions. The counters stay.
 func (s *Set) applyRaises(q *search, hashed []byte) {
 	found := s.raisesFor(q.req.Key, hashed, q.account, q.req.IP, q.m)
+	if ownKey(q.req) == "" {
+		found.byKey = nil
+	}
 	if found.isEmpty() {
 		return
 	}
@@ -128,6 +134,7 @@ func (s *Set) raise(found *customerRaises, counter []byte, rule *algorithm.Rule,
 		}
 	}
 	applyAll(found.byKey, ofClient)
+	applyAll(found.byHidden, ofClient)
 	applyAll(found.byHash, ofClient)
 	applyAll(found.byAccount, ofAccount)
 	applyAll(found.byIP, ofIP)
@@ -176,7 +183,7 @@ func (s *Set) RaisedDescriptorRule(rule *algorithm.Rule, value string) *algorith
 		return rule
 	}
 	found := s.raisesFor(value, nil, "", netip.Addr{}, new(Matches))
-	for _, r := range slices.Concat(found.byKey, found.byHash) {
+	for _, r := range slices.Concat(found.byKey, found.byHidden, found.byHash) {
 		if r.Rule == rule.Name && !r.Expired(s.endings.passed) {
 			rule = r.versionOf(rule)
 		}
@@ -190,7 +197,7 @@ func (s *Set) RaisesOf(req *limit.Request) (all []Raise) {
 		return nil
 	}
 	found := s.raisesFor(req.Key, nil, s.AccountOf(req), req.IP, new(Matches))
-	for _, r := range slices.Concat(found.byKey, found.byHash, found.byAccount, found.byIP) {
+	for _, r := range slices.Concat(found.byKey, found.byHidden, found.byHash, found.byAccount, found.byIP) {
 		if !slices.Contains(all, r.Raise) {
 			all = append(all, r.Raise)
 		}

@@ -33,15 +33,6 @@ func (s *Set) HashingNames(namer *Namer) *Set {
 	return next
 }
 
-// CheckNames returns an *[Error] if a client has secret: true although the given Names setting would
-// expose its key.
-func (s *Set) CheckNames(names Names) error {
-	if names == PlainNames && s.HasSecrets() {
-		return errSecret("requires nodes that hash names; start them with names: hashed")
-	}
-	return nil
-}
-
 // Names returns the Names setting with which the Set counts clients.
 func (s *Set) Names() Names {
 	if s.namer == nil {
@@ -86,19 +77,19 @@ func errSecret(text string) error {
 	return schema.NewError([]Problem{{File: "clients", Line: 1, Column: 1, Field: "secret", Text: text}})
 }
 
-// EntryOf returns the name of the entry for the client with this key. It uses the hash of the key, or
-// the key itself if the hash has no entry.
+// EntryOf returns the name of the entry for the client with this key. It uses an alias of the key, or
+// the key itself if no alias has an entry.
 func (s *Set) EntryOf(key string) EntityName {
-	if s.namer != nil {
-		if hashed := s.namer.Hash(key); s.clients.has(hashed) {
-			return EntityName{Kind: ClientEntity, Name: hashed}
+	for _, alias := range s.Aliases(key) {
+		if s.clients.has(alias) {
+			return EntityName{Kind: ClientEntity, Name: alias}
 		}
 	}
 	return EntityName{Kind: ClientEntity, Name: key}
 }
 
 // PlaceClient returns the name under which to store a client's new body, and the body without secret:
-// true. An existing entry keeps its name. A new entry is named by [Set.StoredKey], unless the body has
+// true. An existing entry keeps its name. A new entry hides its key as the node's settings say, unless the body has
 // "secret": false. The error is an *[Error] if the client cannot be stored as the body requests. A body
 // that is not a valid client is returned unchanged.
 func (s *Set) PlaceClient(key string, body []byte) (EntityName, []byte, error) {
@@ -108,14 +99,12 @@ func (s *Set) PlaceClient(key string, body []byte) (EntityName, []byte, error) {
 	}
 	canonical, secret := cutSecret(canonical)
 	switch {
-	case !secret:
+	case !secret, s.EntryOf(key).Name != key:
 		return s.placeOf(key, body), canonical, nil
-	case s.namer == nil:
-		return EntityName{}, nil, errSecret("requires nodes that hash names; start them with names: hashed")
-	case s.EntryOf(key).Name == key && s.clients.has(key):
+	case s.clients.has(key) && s.secretName(key) != key:
 		return EntityName{}, nil, errSecret("cannot be set because the client already has an entry that is not secret; delete that entry first")
 	}
-	return EntityName{Kind: ClientEntity, Name: s.namer.Hash(key)}, canonical, nil
+	return EntityName{Kind: ClientEntity, Name: s.secretName(key)}, canonical, nil
 }
 
 // placeOf returns the name of a client's entry, or the name of a new entry with the given body.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
+	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -38,6 +39,7 @@ type Set struct {
 	ignoreCase    bool                             // see IgnoringPathCase
 	sharing       bool                             // there are rules with `counter`, or former counters
 	namer         *Namer                           // see HashingNames
+	hiding        *hiding.Policy                   // see WithHiding
 	hasLists      bool                             // blocked or exempt has entries
 	usesAccounts  bool                             // there are accounts, or rules that count by account
 	hasOverrides  bool                             // see HasOverrides
@@ -52,7 +54,8 @@ type Set struct {
 
 	blocked, exempt list
 
-	syntaxWarnings []string // about the file that the rules were parsed from
+	syntaxWarnings []string        // about the file that the rules were parsed from
+	publicKeys     map[string]bool // the keys for which that file says secret: false
 
 	later atomic.Pointer[Set] // the latest result of At
 
@@ -78,6 +81,8 @@ func (s *Set) clone() *Set {
 	next.former = s.former
 	next.raises = s.raises
 	next.syntaxWarnings = s.syntaxWarnings
+	next.publicKeys = s.publicKeys
+	next.hiding = s.hiding
 	return next
 }
 
@@ -97,6 +102,8 @@ func (s *Set) IgnoringPathCase() *Set {
 	next := new(Set).clone() // shared entities are compiled for one case only
 	next.ignoreCase, next.namer, next.networks.ipv6Bits = true, s.namer, s.networks.ipv6Bits
 	next.syntaxWarnings = s.syntaxWarnings
+	next.publicKeys = s.publicKeys
+	next.hiding = s.hiding
 	next.raises = s.raises
 	for name, e := range s.WithListTablesOf(new(Set)).entities() {
 		again, _ := compileBody(name, e.body(), true) // no problems: it was compiled before

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
+	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 )
 
 // StoredKey returns the name under which a change through the admin API may store or log a client's key. With
@@ -18,7 +20,32 @@ func (s *Set) StoredKey(key string) string {
 	return s.namer.Hash(key)
 }
 
-// keyOfNewEntry is StoredKey for a new entry with the given body, which may say "secret": false to keep its key
+// entryKey returns the name under which a new entry has a key.
+func (s *Set) entryKey(key string) string { return s.hiding.Stored(s.StoredKey(key)) }
+
+// LoggedKey returns the name that stands for a key in a log, if nothing tells whether the key is a credential.
+func (s *Set) LoggedKey(key string) string { return s.hiding.Logged(s.StoredKey(key)) }
+
+// secretName returns the name of an entry that says secret: true.
+func (s *Set) secretName(key string) string {
+	if s.namer != nil {
+		return s.namer.Hash(key)
+	}
+	return hiding.Key(key)
+}
+
+// Aliases returns the names besides the key itself under which entries may have a key, in their order of precedence.
+func (s *Set) Aliases(key string) []string {
+	switch {
+	case key == "":
+		return nil
+	case s.namer != nil:
+		return []string{s.namer.Hash(key), keyname.Hide(key)}
+	}
+	return []string{keyname.Hide(key)}
+}
+
+// keyOfNewEntry is entryKey for a new entry with the given body, which may say "secret": false to keep its key
 // readable. The name of an account stays readable too: it is no secret, and the caller gets a warning about it.
 func (s *Set) keyOfNewEntry(key string, body []byte) string {
 	var entry struct {
@@ -28,7 +55,7 @@ func (s *Set) keyOfNewEntry(key string, body []byte) string {
 	if isReadable || s.get(EntityName{Kind: AccountEntity, Name: key}).exists() {
 		return key
 	}
-	return s.StoredKey(key)
+	return s.entryKey(key)
 }
 
 // hashedNameBytes is the length of a hashed name.

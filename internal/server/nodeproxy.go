@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -21,7 +22,7 @@ import (
 // NodeProxy represents the node for the services, which start earlier: while the node joins,
 // probes must see that the process is alive, but not ready.
 type NodeProxy struct {
-	initial     *rules.Set // the rules to show until the node has started
+	initial     func() *rules.Set // the rules to show until the node has started
 	queue       checkQueue
 	current     atomic.Pointer[node.Node]
 	draining    atomic.Bool
@@ -230,7 +231,7 @@ func (p *NodeProxy) rules() *rules.Set {
 	if n := p.current.Load(); n != nil {
 		return n.Rules()
 	}
-	return p.initial
+	return p.initial()
 }
 
 // currentRules shows the node's rules, or its initial rules until it has started.
@@ -246,5 +247,14 @@ func (f currentRules) source() httpapi.Limits {
 	if n := f.node.current.Load(); n != nil {
 		return n
 	}
-	return f.node.initial
+	return f.node.initial()
+}
+
+// initialRules returns the rules to show until the node has started.
+func initialRules(configured *rules.Set, identity *gate.Identity) *rules.Set {
+	set := configured.WithoutSecretClients()
+	if identity.HasCredentialKeys() {
+		return set.HidingKeys()
+	}
+	return set
 }

@@ -23,8 +23,10 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/files/watch"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/observe/meter"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/internal/server/tracing"
@@ -111,7 +113,7 @@ func New(s *settings.Settings, opts Options) (*Server, error) {
 		inputs:          inputs,
 		identity:        identity,
 		log:             inputs.Log,
-		node:            &NodeProxy{initial: inputs.Rules.WithoutSecretClients(), queue: admission.New()},
+		node:            &NodeProxy{initial: sync.OnceValue(func() *rules.Set { return initialRules(inputs.Rules, (*gate.Identity)(identity)) }), queue: admission.New()},
 		registry:        newRegistry(),
 		metrics:         meter.NewRegistry(inputs.Metrics()...),
 		requestsTimeout: requestsTimeout,

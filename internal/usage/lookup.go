@@ -109,6 +109,7 @@ func (v *View) listedNames(names []limit.Request) []string {
 		listed = appendNew(listed, req.Key)
 		listed = appendNew(listed, v.cfg.Privacy.Show(req.Key))
 		listed = appendNew(listed, v.cfg.Namer.Name(&req))
+		listed = appendNew(listed, v.cfg.Rules().LoggedKey(req.Key)) // as the history has it
 		if req.IP.IsValid() {
 			listed = appendNew(listed, req.IP.String())
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 )
 
 var listKinds = []rules.EntityKind{rules.BlockedEntity, rules.ExemptEntity}
@@ -131,7 +132,7 @@ func (c *Client) withLists(ctx context.Context, set *rules.Set, key string) (*ru
 		for _, e := range entries {
 			name, body := e.Entity(kind)
 			bodies[name] = body
-			if key != "" && strings.HasPrefix(e.Client, rules.HashedPrefix) {
+			if key != "" && hiding.IsKeyedHash(e.Client) {
 				candidates[rules.ListEntry{IP: e.IP, Client: key, Account: e.Account, Route: e.Route, Secret: true}] = true
 			}
 		}
@@ -147,6 +148,7 @@ func (c *Client) withLists(ctx context.Context, set *rules.Set, key string) (*ru
 
 // UnhashLists is like unhashClients, for the entries of blocked and exempt.
 func (c *Client) UnhashLists(ctx context.Context, set, file *rules.Set) (*rules.Set, error) {
+	set = withKeysOf(file, set)
 	bodies := map[rules.EntityName][]byte{}
 	for _, kind := range listKinds {
 		if !hasHashedKeys(set, kind) {

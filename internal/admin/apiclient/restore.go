@@ -128,8 +128,7 @@ func (c *Client) putAll(ctx context.Context, file *rules.Set, names []rules.Enti
 }
 
 func (c *Client) putEntity(ctx context.Context, file *rules.Set, name rules.EntityName) error {
-	body, _ := file.Entity(name)
-	put := Request{Method: http.MethodPut, Path: EntityPath(name), Body: body}
+	put := Request{Method: http.MethodPut, Path: EntityPath(name), Body: RequestBody(file, name)}
 	if name.Kind == rules.BlockedEntity {
 		entry, _ := file.ListEntry(name)
 		if err := c.protectLongerBlock(ctx, &put, entry); err != nil {

@@ -1,7 +1,6 @@
 package apiclient
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -62,17 +62,17 @@ func (c *Client) RulesForComparison(ctx context.Context, file *rules.Set) (*rule
 	if err != nil {
 		return nil, err
 	}
-	set, err = c.unhashClients(ctx, set, file)
+	set, err = c.unhashClients(ctx, withKeysOf(file, set), file)
 	if err != nil {
 		return nil, err
 	}
 	return c.UnhashLists(ctx, set, file)
 }
 
-// hasHashedKeys reports whether any entry of the kind is stored under the hash of a key.
+// hasHashedKeys reports whether any entry of the kind is stored under a hash that only the nodes can compute.
 func hasHashedKeys(set *rules.Set, kind rules.EntityKind) bool {
-	for name := range set.Entities() {
-		if name.Kind == kind && strings.Contains(name.Name, rules.HashedPrefix) {
+	for name, body := range set.Entities() {
+		if name.Kind == kind && hiding.IsKeyedHash(hiding.KeyOf(name, body)) {
 			return true
 		}
 	}
@@ -107,7 +107,7 @@ func (c *Client) unhashClients(ctx context.Context, set, file *rules.Set) (*rule
 		bodies[rules.EntityName{Kind: rules.ClientEntity, Name: hashed}] = nil
 		bodies[name] = found.Body
 		if isSecret {
-			bodies[name] = append([]byte(`{"secret":true,`), bytes.TrimPrefix(found.Body, []byte("{"))...)
+			bodies[name] = withSecret(found.Body, true)
 		}
 	}
 	set, _ = set.WithLenient(bodies)

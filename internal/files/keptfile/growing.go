@@ -71,14 +71,21 @@ func (g *Growing) Load(parse func(content []byte) error) (warnings []string, err
 }
 
 // Save is like [File.Save], but takes the content from write, so that it never has to be in memory.
-func (g *Growing) Save(write func(io.Writer) error) error {
+func (g *Growing) Save(write func(io.Writer) error) error { return g.save(write, g.file.install) }
+
+// SaveAlone is like [File.SaveAlone], but takes the content from write.
+func (g *Growing) SaveAlone(write func(io.Writer) error) error {
+	return g.save(write, g.file.installAlone)
+}
+
+func (g *Growing) save(write func(io.Writer) error, install func() error) error {
 	g.sum = nil
 	_ = os.Remove(g.file.Path() + spareSuffix) // its room may be needed
 	header, info, err := g.file.writeNew(write)
 	if err != nil {
 		return err
 	}
-	if err := g.file.install(); err != nil {
+	if err := install(); err != nil {
 		return err
 	}
 	if saved, err := os.Open(g.file.Path()); err == nil { // otherwise the next change is saved whole

@@ -58,7 +58,13 @@ func (f File) Path() string { return filepath.Join(f.dir, f.name) }
 
 // Save replaces the content. An error means that a restart finds what was there before, or says
 // that it may not.
-func (f File) Save(content []byte) error {
+func (f File) Save(content []byte) error { return f.save(content, f.install) }
+
+// SaveAlone is like [File.Save], but leaves no earlier version of the file, even after a crash. It is for content that
+// omits something which must not stay on disk. After an error, a restart may find either content.
+func (f File) SaveAlone(content []byte) error { return f.save(content, f.installAlone) }
+
+func (f File) save(content []byte, install func() error) error {
 	_, err := createSynced(f.Path()+newSuffix, func(file *os.File) error {
 		if _, err := file.Write(f.header(content)); err != nil {
 			return err
@@ -69,7 +75,18 @@ func (f File) Save(content []byte) error {
 	if err != nil {
 		return err
 	}
-	return f.install()
+	return install()
+}
+
+// installAlone makes the new file the only one.
+func (f File) installAlone() error {
+	if err := f.removeEarlierVersions(); err != nil {
+		return err
+	}
+	if err := f.disk.rename(f.Path()+newSuffix, f.Path()); err != nil {
+		return err
+	}
+	return f.disk.sync(f.dir)
 }
 
 // install makes the new file the current one, and the current file the one before.
@@ -136,9 +153,9 @@ func (f File) CopyAside() error {
 	return nil
 }
 
-// RemoveEarlierVersions removes the previous version and a damaged version of the file, if there are any.
-func (f File) RemoveEarlierVersions() error {
-	for _, suffix := range []string{beforeSuffix, badSuffix} {
+// removeEarlierVersions removes the previous version and the damaged versions of the file, if there are any.
+func (f File) removeEarlierVersions() error {
+	for _, suffix := range []string{beforeSuffix, badSuffix, beforeSuffix + badSuffix} {
 		if err := os.Remove(f.Path() + suffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}

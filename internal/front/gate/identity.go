@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 )
 
 // IdentityConfig has the fields of the public httpfront.IdentityConfig, which describes them.
@@ -64,6 +66,11 @@ func (id *Identity) forMiddleware() *Identity {
 
 // HasOnlyAddressKeys reports whether the key setting names nothing but the IP address.
 func (id *Identity) HasOnlyAddressKeys() bool { return len(id.keys) == 1 && id.keys[0] == addressKey }
+
+// HasCredentialKeys reports whether the key setting names a header whose value is a credential.
+func (id *Identity) HasCredentialKeys() bool {
+	return slices.ContainsFunc(id.keys, func(s keySource) bool { return !s.plain && keyname.IsCredentialHeader(s.header) })
+}
 
 // keySource is where a key may be.
 type keySource struct {

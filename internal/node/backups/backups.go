@@ -140,6 +140,7 @@ func (b *Backups) backupHeader(key [16]byte) backup.Header {
 		Names:          b.Settings.Names.String(),
 		IgnorePathCase: b.Settings.IgnorePathCase,
 		IPv6Prefix:     b.Settings.IPv6Prefix,
+		PublicKeys:     b.Rules.HidesKeys(),
 		BanSources:     b.Rules.BanSources(),
 	}
 	for _, raise := range b.Rules.RaisesForBackup(time.Now()) {

@@ -37,6 +37,9 @@ func (r *restore) restoreRules(ctx context.Context) error {
 // planRules checks what the restore would do to the rules, and describes that in the result. It reports whether the
 // backup's rules are to be written.
 func (r *restore) planRules(naming merging.NamingChange) (writes bool, err error) {
+	if !r.upload.PublicKeys {
+		r.upload.Rules = r.backups.Rules.WithStoredKeys(r.upload.Rules)
+	}
 	b, saved, now := r.backups, r.upload.Rules, time.Now()
 	r.result.Repeated = b.Rules.WasRestored(r.upload.ID)
 	writes = r.options.ReplaceRules || !r.options.KeepRules && !r.result.Repeated

@@ -1,8 +1,6 @@
 package rulebook
 
 import (
-	"cmp"
-
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
@@ -16,7 +14,7 @@ func (b *Book) RulesFile() (state string, waitsFor []string) { return b.rules.Fi
 // and [Book.ConfirmRules].
 func (b *Book) ApplyRules(set *rules.Set) (made []rules.Change, err error) {
 	_, err = b.CommitRules(nil, func() (err error) {
-		if err := b.checkSet(set); err != nil {
+		if err := b.CheckRegion(set); err != nil {
 			return err
 		}
 		made, err = b.rules.Apply(b.options.Apply(set))
@@ -43,7 +41,7 @@ func (b *Book) configureHere(set *rules.Set) (made []rules.Change, err error) {
 	if set != nil {
 		b.configuring.Lock()
 		defer b.configuring.Unlock()
-		if err := b.checkSet(set); err != nil {
+		if err := b.CheckRegion(set); err != nil {
 			b.rules.Refuse(err)
 			return nil, err
 		}
@@ -55,11 +53,6 @@ func (b *Book) configureHere(set *rules.Set) (made []rules.Change, err error) {
 		b.metrics.RuleChange(err)
 	}
 	return made, err
-}
-
-// checkSet refuses rules that contradict the node's settings.
-func (b *Book) checkSet(set *rules.Set) error {
-	return cmp.Or(set.CheckNames(b.options.Names), b.CheckRegion(set))
 }
 
 // ConfiguredRules returns the configured rules with the node's [Options] applied, so their secret keys are hashed with

@@ -56,17 +56,17 @@ func (b *Book) DeleteClient(id string, p live.Precondition) (Written, error) {
 	return b.write(p, func() (Written, error) { return b.writeClient(id, b.Rules().EntryOf(id), p, b.deleteHere) })
 }
 
-// writeClient changes the entry of the client with this key. A restore or an older node can leave a client with both a
-// hashed and a readable entry. The change then goes to both, because requests that are not secret use the readable one.
+// writeClient changes the entry of the client with this key. A restore or an older node can leave a client with
+// entries under several names. The change then goes to all, because requests that are not secret use the readable one.
 func (b *Book) writeClient(key string, name rules.EntityName, p live.Precondition, change func(rules.EntityName, live.Precondition) (Written, error)) (Written, error) {
-	readable := rules.EntityName{Kind: rules.ClientEntity, Name: key}
-	_, _, hasReadable := b.rules.Entity(readable)
 	written, err := change(name, p)
-	if err != nil || name == readable || !hasReadable {
-		return written, err
+	p.IfMatch, p.IfNoneMatch = "", "" // the caller's condition is about the first entry
+	for _, spelling := range append(b.Rules().Aliases(key), key) {
+		other := rules.EntityName{Kind: rules.ClientEntity, Name: spelling}
+		if _, _, exists := b.rules.Entity(other); exists && other != name && err == nil {
+			_, err = change(other, p)
+		}
 	}
-	p.IfMatch, p.IfNoneMatch = "", "" // the caller's condition is about the hashed entry
-	_, err = change(readable, p)
 	return written, err
 }
 

@@ -39,8 +39,14 @@ func (b *Book) PutListEntry(name rules.EntityName, body []byte, p live.Precondit
 		}
 		return Written{}, err
 	}
-	stored, canonical := entry.Entity(name.Kind)
-	return b.write(p, func() (Written, error) { return b.putHere(stored, canonical, b.ignoringEnded(stored, p)) })
+	return b.write(p, func() (Written, error) {
+		entry, err := b.Rules().PlaceListEntry(name, body) // again, because the cluster may have hidden its keys since
+		if err != nil {
+			return Written{}, err
+		}
+		stored, canonical := entry.Entity(name.Kind)
+		return b.putHere(stored, canonical, b.ignoringEnded(stored, p))
+	})
 }
 
 // ignoringEnded lets If-None-Match: * hold for an entry that has ended but is not deleted yet. Lookups do not show such
@@ -61,11 +67,13 @@ func (b *Book) ignoringEnded(name rules.EntityName, p live.Precondition) live.Pr
 // call then returns [live.ErrNotFound], unless p.IfMatch has the entity tag of the configured entry. The bans of published
 // lists always remain; see [Book.ChangeBlocks].
 func (b *Book) DeleteListEntry(name rules.EntityName, p live.Precondition) (Written, error) {
-	stored, err := b.Rules().FindListEntry(name)
-	if err != nil {
+	if _, err := b.Rules().FindListEntry(name); err != nil {
 		return Written{}, err
 	}
-	return b.write(p, func() (Written, error) { return b.deleteHere(entryToDelete(b.rules.Store(), name, stored, p), p) })
+	return b.write(p, func() (Written, error) {
+		stored, _ := b.Rules().FindListEntry(name) // the name is valid
+		return b.deleteHere(entryToDelete(b.rules.Store(), name, stored, p), p)
+	})
 }
 
 // entryToDelete returns the stored name of a list entry, or its name in plain text.

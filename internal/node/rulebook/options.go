@@ -1,11 +1,14 @@
 package rulebook
 
-import "github.com/ringlimit/ringlimit/internal/rules"
+import (
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/hiding"
+)
 
 // Options are the settings of a node that affect its rules.
 type Options struct {
-	Names          rules.Names
-	Namer          *rules.Namer // nil if Names is PlainNames
+	Namer          *rules.Namer // nil unless the node hashes names
+	Hiding         *hiding.Policy
 	IgnorePathCase bool
 	IPv6Prefix     int    // the length of the IPv6 prefix in clients' keys; 0 leaves a Set's own length
 	Region         string // the node's region; empty if the cluster is not a region
@@ -16,7 +19,7 @@ func (o Options) Apply(set *rules.Set) *rules.Set {
 	if o.IgnorePathCase {
 		set = set.IgnoringPathCase()
 	}
-	set = set.HashingNames(o.Namer)
+	set = set.HashingNames(o.Namer).WithHiding(o.Hiding)
 	if o.IPv6Prefix == 0 {
 		return set
 	}

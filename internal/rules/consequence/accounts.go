@@ -33,7 +33,7 @@ func (c *change) checkListEntry(name rules.EntityName) {
 	if _, existed := c.before.ListEntry(name); existed {
 		return
 	}
-	about := subject{name, entry.Secret}
+	about := c.subjectOf(name, entry.Secret)
 	if entry.Account != "" && !c.hasAccount(entry.Account) && c.hasAccounts() {
 		c.accounts.missing = append(c.accounts.missing, reference{about, entry.Account})
 	}

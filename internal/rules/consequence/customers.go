@@ -43,7 +43,7 @@ func (c *change) describeCustomer(name rules.EntityName) {
 		found = c.compareCustomer(name, was, is)
 		c.compared[key] = found
 	}
-	about := subject{name, was.Secret || is.Secret}
+	about := c.subjectOf(name, was.Secret || is.Secret)
 	c.add(about, found)
 	if was.Name == "" {
 		c.checkNewEntry(about, is)

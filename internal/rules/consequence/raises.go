@@ -51,7 +51,17 @@ func OfRaise(set *rules.Set, was, is *rules.Raise, now time.Time, findUsed func(
 	if was != nil {
 		r.describeReplaced(was, is)
 	}
+	r.hideKey(set, is)
 	return r
+}
+
+// hideKey replaces the key of a raise in the warnings, because those are logged.
+func (r *Report) hideKey(set *rules.Set, raise *rules.Raise) {
+	hidden := *raise
+	hidden.Client = set.Hiding().Logged(raise.Client)
+	for i, warning := range r.Warnings {
+		r.Warnings[i] = strings.ReplaceAll(warning, customerOf(raise), customerOf(&hidden))
+	}
 }
 
 func ofEndedRaise(set *rules.Set, was *rules.Raise) (r Report) {

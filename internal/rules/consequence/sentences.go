@@ -10,6 +10,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 )
 
 const (
@@ -21,6 +22,12 @@ const (
 type subject struct {
 	rules.EntityName
 	secret bool
+}
+
+// subjectOf returns the subject for an entity that may name a key.
+func (c *change) subjectOf(name rules.EntityName, secret bool) subject {
+	name, _ = hiding.Entity(name, nil, c.after.Hiding().Logged)
+	return subject{name, secret}
 }
 
 // String returns a name that is safe to log and to print.

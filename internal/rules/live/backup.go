@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 )
 
 // Backup calls visit with everything that another cluster needs in order to apply the same limits: all entities, and
@@ -197,4 +198,22 @@ func (s *Store) writeRecord(name rules.EntityName, body []byte) error {
 		return nil
 	}
 	return s.write(map[rules.EntityName][]byte{name: body})
+}
+
+// HidesKeys reports whether the cluster stores hidden names, so that the readable keys in its rules are public.
+func (r *Rules) HidesKeys() bool { return r.store.hiding.IsConverted() }
+
+// WithStoredKeys returns the items of a backup from a cluster that did not hide its keys, with the names that new entries
+// get here. If two items get one name, the item that already had that name stays.
+func (r *Rules) WithStoredKeys(saved map[rules.EntityName][]byte) map[rules.EntityName][]byte {
+	renamed := make(map[rules.EntityName][]byte, len(saved))
+	for name, body := range saved {
+		about, _ := entityOf(name)
+		hidden, body := hiding.Entity(about, body, r.store.hiding.Stored)
+		hidden.Kind = name.Kind
+		if _, taken := saved[hidden]; !taken || hidden == name {
+			renamed[hidden] = body
+		}
+	}
+	return renamed
 }

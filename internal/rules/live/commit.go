@@ -116,6 +116,11 @@ func (r *Rules) writeInOrder(abandoned <-chan struct{}, write func() error) (wri
 		return 0, ErrAbandoned
 	default:
 	}
+	r.spelling.Lock()
+	defer r.spelling.Unlock()
+	if r.begun.Load() {
+		r.convertIfDue(time.Now())
+	}
 	before := r.store.writes.Load()
 	err = write()
 	return r.store.writes.Load() - before, err

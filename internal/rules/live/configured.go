@@ -84,6 +84,13 @@ func (s *Store) setOwnFile(set *rules.Set) {
 	s.ownFile = set
 }
 
+// ownRules returns what setOwnFile was given, with the names that the store has for its keys.
+func (s *Store) ownRules() *rules.Set {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.ownFile
+}
+
 // none says whether the node has no rules of its own. That is no wish to have all deleted.
 func (c *configured) none() bool { return c.records == 0 }
 

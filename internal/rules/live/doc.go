@@ -24,6 +24,7 @@
 // and the tombstones of expired entries and of deleted blocks are dropped a week later (forget.go).
 // Those of clients and accounts are dropped once there are many (forgetcustomers.go).
 // Those lists have two sources (listsources.go), and a compact form (listtables.go).
+// Keys that may be credentials are stored under hidden names (hiddenkeys.go), once all members know those (conversion.go).
 //
 // Each node also has configured rules, from a rule file or a program. A cluster without rules
 // begins with them. From then on the store has a record of what they said when they were last

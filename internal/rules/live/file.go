@@ -40,6 +40,9 @@ func (s *Store) keepIn(dir string) (warnings []string, err error) {
 		file.MarkComplete()
 	}
 	s.file = file
+	if err := s.replaceReadableFile(); err != nil {
+		more = append(more, readableFileWarning(err))
+	}
 	return append(warnings, more...), nil
 }
 
@@ -49,6 +52,27 @@ func (s *Store) save(changed []Entry) error {
 		return nil
 	}
 	return s.file.Save(changed)
+}
+
+// replaceReadableFile rewrites the file if it has keys that the store has renamed. s.mu is held.
+func (s *Store) replaceReadableFile() error {
+	if !s.hasReadableFile || s.file == nil {
+		return nil
+	}
+	err := s.file.Replace()
+	s.hasReadableFile = err != nil
+	return err
+}
+
+func readableFileWarning(err error) string {
+	return fmt.Sprintf("the data directory may still have readable keys, because the rules cannot be saved: %v", err)
+}
+
+// retryReplacingFile repeats a replaceReadableFile that has failed, which was reported then.
+func (s *Store) retryReplacingFile() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	_ = s.replaceReadableFile()
 }
 
 // saveAfterHang rewrites the file, if there is one, once a hung disk responds again.

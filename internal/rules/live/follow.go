@@ -170,6 +170,20 @@ func (f *follower) rename(set *rules.Set) {
 	}
 }
 
+// respell gives the configured rules the names of a store that has just been converted, and returns them.
+func (f *follower) respell() *rules.Set {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	set := f.store.ownRules() // the store has renamed them already
+	switch {
+	case f.broken:
+		f.rules = newConfigured(f.store.spelled(f.rules.set))
+	case set != f.rules.set:
+		f.take(newConfigured(set))
+	}
+	return f.rules.set
+}
+
 // configured is the rules that the node was configured with, and that could be read.
 func (f *follower) configured() *rules.Set {
 	f.mu.Lock()
@@ -297,7 +311,8 @@ func (f *follower) applyAgreed(at attempt) []rules.Change {
 		}
 		if f.told != err.Error() {
 			f.told = err.Error()
-			f.log.Error("all nodes have the same configured rules, but they cannot be applied; keeping the active rules", "error", err)
+			f.log.Error("all nodes have the same configured rules, but they cannot be applied; keeping the active rules",
+				"error", f.store.hiding.LoggedText(err.Error()))
 		}
 		return nil
 	}

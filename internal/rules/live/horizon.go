@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -110,6 +111,9 @@ func (hs horizons) hasMissed(h *horizon, v Version) bool {
 // covers reports whether a horizon says that a customer's entry is deleted. If the entry is a tombstone, it is not
 // needed.
 func (hs horizons) covers(e Entry) bool {
+	if keyname.IsHidden(e.Name.Name) { // the survivors have the readable names
+		return false
+	}
 	for _, h := range hs.byNode {
 		if e.Version.Count <= h.Count && hs.isValid(h) && !hs.hasMissed(h, e.Version) && !h.hasSurvivor(e.Name) {
 			return true

@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"fmt"
 
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/level"
@@ -35,6 +37,9 @@ func (s *Store) lowestMember() (lowest membership.Member, found bool) {
 func (s *Store) unsupportedPart(m membership.Member, name rules.EntityName, body []byte) (schema.Need, bool) {
 	if bytes.Equal(body, s.entries.Get(name).Body) {
 		return schema.Need{}, false
+	}
+	if body != nil && !level.Has(m.Level, level.HiddenKeys) && keyname.IsHidden(hiding.KeyOf(name, body)) {
+		return schema.Need{Field: "secret", Capability: level.HiddenKeys}, true
 	}
 	_, missing := schema.Downgrade(name.Kind, body, m.Level)
 	if len(missing) == 0 {

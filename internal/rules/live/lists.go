@@ -31,6 +31,7 @@ func (r *Rules) expire(ctx context.Context) {
 			now := clock.read(time.Now(), time.Since(start))
 			r.mergeOwn(r.store.expired(now))
 			r.deleteEndedOverrides(now)
+			r.store.retryReplacingFile()
 			if err := r.store.forgetTombstones(time.Now()); err != nil {
 				r.cfg.Logger.Warn("cannot save the rules after dropping the records of deleted blocks", "error", err)
 			}

@@ -107,8 +107,13 @@ func (s *Store) isFileBody(name rules.EntityName, body []byte) bool {
 }
 
 // recordOf returns the command record of an entry, or the zero record. s.mu is held.
-func (s *Store) recordOf(name rules.EntityName) (record commandJSON) {
-	if body := s.entries.Get(commandRecord(name)).Body; body != nil {
+func (s *Store) recordOf(name rules.EntityName) commandJSON {
+	return commandOf(s.entries.Get(commandRecord(name)).Body)
+}
+
+// commandOf reads the body of a command record, which may be nil.
+func commandOf(body []byte) (record commandJSON) {
+	if body != nil {
 		_ = json.Unmarshal(body, &record) // a record that cannot be read says nothing
 	}
 	return record

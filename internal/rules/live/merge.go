@@ -39,22 +39,36 @@ func (s *Store) merge(entries []Entry) (changed int, warnings []string, err erro
 		return 0, nil, err
 	}
 	now := time.Now()
-	later, _ = s.applyFingerprints(s.fingerprints, later, now)
-	later = s.applyCustomerFingerprints(later, now)
-	later = s.applyHorizons(later)
+	later = s.withoutForgotten(later, now)
+	if s.hiding.IsConverted() {
+		later = s.hideIncoming(later, now)
+	}
 	if len(later) == 0 {
 		return 0, nil, nil
 	}
 	if !s.fits(later, s.room) {
 		return 0, nil, errTooMuch
 	}
+	if !s.hiding.IsConverted() && slices.ContainsFunc(later, isConversionRecord) {
+		return len(later), s.convert(later, now), nil
+	}
 	set, warnings := s.rulesAfter(later)
+	for i, warning := range warnings {
+		warnings[i] = s.hiding.LoggedText(warning)
+	}
 	warnings = append(warnings, tableWarnings(later)...)
 	if err := s.save(later); err != nil { // the others have it: no reason to be without
 		warnings = append(warnings, fmt.Sprintf("the rules received from other nodes will be lost when this node restarts: %v", err))
 	}
 	s.install(later, set)
 	return len(later), warnings, nil
+}
+
+// withoutForgotten replaces the entries that fingerprints and horizons have deleted with tombstones. s.mu is held.
+func (s *Store) withoutForgotten(later []Entry, now time.Time) []Entry {
+	later, _ = s.applyFingerprints(s.fingerprints, later, now)
+	later = s.applyCustomerFingerprints(later, now)
+	return s.applyHorizons(later)
 }
 
 // rulesAfter returns the rules, without tables, that a result of later leads to. s.mu is held.

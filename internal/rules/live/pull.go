@@ -37,6 +37,7 @@ const (
 // path that is left.
 type puller struct {
 	store   *Store
+	merge   func([]Entry) (changed int, warnings []string, err error) // into the store
 	others  Peers
 	came    func() // called each time that no member has to be asked, if any has given rules
 	log     *slog.Logger
@@ -83,7 +84,7 @@ type pulled struct {
 
 func newPuller(store *Store, others Peers, came func(), log *slog.Logger) *puller {
 	return &puller{
-		store: store, others: others, came: came, log: log,
+		store: store, merge: store.merge, others: others, came: came, log: log,
 		news: make(chan struct{}, 1), results: make(chan pulled), waiting: make(chan chan<- progress),
 		peers: map[membership.NodeID]*source{},
 	}
@@ -204,8 +205,9 @@ func (p *puller) fetch(ctx context.Context, m membership.Member) (digest uint64,
 	entries, digest, err := p.others.Rules(ctx, m, p.store)
 	if err != nil {
 		entries = slices.DeleteFunc(entries, vouchesForOthers)
+		entries = p.store.withoutUndecidedKeys(entries)
 	}
-	merged, warnings, bad := p.store.merge(entries)
+	merged, warnings, bad := p.merge(entries)
 	freeLists(merged)
 	warn(p.log, warnings)
 	if err := cmp.Or(err, bad); err != nil {

@@ -35,7 +35,9 @@ type Peers interface {
 type Config struct {
 	Node    string     // its name
 	Initial *rules.Set // what this node was configured with, and a cluster without rules begins with
-	Empty   *rules.Set // no rules, but the options that all rules here are to have
+	Empty   *rules.Set // no rules, but the options that all rules here are to have, including which keys are hidden
+	// HidesConfigured says that the keys in the configured rules may be credentials.
+	HidesConfigured bool
 	// Remembered are the members that this node knew when it ran last, itself included; none
 	// if it does not know.
 	Remembered []membership.NodeID
@@ -55,6 +57,10 @@ type Config struct {
 	// Prepare is called after other rules have come in force, once at a time and with the
 	// latest ones last.
 	Prepare func(*rules.Set)
+	// Alone says that the node does not look for other nodes.
+	Alone bool
+	// Elastic says that a cluster which this node begins may turn out to be a part of an older cluster.
+	Elastic bool
 	// History gets the changes of the rules. If it is nil, the store keeps a history of its own.
 	History *history.Log
 	Logger  *slog.Logger
@@ -75,12 +81,20 @@ type Rules struct {
 	behind      chan struct{}             // Begin has left provisional rules in force
 	changed     chan struct{}             // other rules are in force, and were not prepared yet
 	damage      atomic.Pointer[damage]    // see Damaged
+
+	// spelling is held while the store is converted to hidden names, and while a write is derived from names. It also
+	// guards the following fields; see convertIfDue.
+	spelling     sync.Mutex
+	upgraded     time.Time // all members have known hidden names since then; zero if they do not
+	needsNoDelay bool
 }
 
 // New makes Rules that have none yet; see Load, Begin and Run.
 func New(cfg Config) *Rules {
 	store := NewStore(cfg.Node)
 	store.peers = cfg.Peers
+	store.hiding = cmp.Or(cfg.Empty.Hiding(), store.hiding)
+	store.hidesFile = cfg.HidesConfigured
 	store.history.log = cmp.Or(cfg.History, store.history.log)
 	store.setRules(cfg.Empty) // what comes later has its options
 	r := &Rules{
@@ -92,6 +106,7 @@ func New(cfg Config) *Rules {
 	r.commits = committer{turn: make(chan struct{}, 1), timedOut: map[membership.NodeID]time.Time{}}
 	r.puller = newPuller(store, cfg.Peers, r.rulesCame, cfg.Logger)
 	r.puller.retries = cfg.Retries
+	r.puller.merge = r.merge
 	r.provisional.Store(cfg.Initial)
 	signal(r.changed)
 	return r
@@ -176,7 +191,7 @@ func (r *Rules) Apply(set *rules.Set) ([]rules.Change, error) {
 	if r.provisional.Load() != nil {
 		return nil, ErrNoRules
 	}
-	return r.follower.apply(set)
+	return r.follower.apply(r.store.spelled(set))
 }
 
 // Configure takes set in the place of Config.Initial, and writes what differs between the two
@@ -186,6 +201,7 @@ func (r *Rules) Configure(set *rules.Set) ([]rules.Change, error) {
 	r.beginning.Lock()
 	defer r.beginning.Unlock()
 	defer signal(r.store.changed) // the others are told which rules this node has now
+	set = r.store.spelled(set)
 	before := r.provisional.Load()
 	if before == nil || set == nil {
 		return r.follower.configure(set)
@@ -200,6 +216,7 @@ func (r *Rules) Configure(set *rules.Set) ([]rules.Change, error) {
 func (r *Rules) Rename(set *rules.Set) {
 	r.beginning.Lock()
 	defer r.beginning.Unlock()
+	set = r.store.spelled(set)
 	r.follower.rename(set)
 	if r.provisional.Load() != nil {
 		r.provisional.Store(set)
@@ -227,6 +244,9 @@ func (r *Rules) Load(dir string) error {
 		return nil
 	}
 	warn(r.cfg.Logger, warnings)
+	r.beginning.Lock()
+	r.respellConfigured()
+	r.beginning.Unlock()
 	if !r.store.Empty() {
 		r.endProvisional()
 	}
@@ -299,6 +319,10 @@ func (r *Rules) beginLate(ctx context.Context) {
 
 // initialize makes the configured rules those of a cluster that has none.
 func (r *Rules) initialize() {
+	r.spelling.Lock()
+	defer r.spelling.Unlock()
+	r.needsNoDelay = r.cfg.Alone && len(r.roster.names()) == 0 || r.store.Empty() && !r.cfg.Elastic
+	r.convertIfDue(time.Now())
 	r.beginning.Lock()
 	defer r.beginning.Unlock()
 	began, err := r.store.Initialize(r.follower.configured(), r.cfg.Birth())
@@ -350,7 +374,7 @@ func (r *Rules) follow(ctx context.Context) {
 			r.follower.hear(time.Now(), append(r.cfg.Peers.Others(), self))
 			if r.begun.Load() {
 				r.repairLists(time.Now())
-				r.follower.look(time.Now(), self)
+				r.applyIfDue(self)
 				if err := r.store.forgetCustomers(time.Now()); err != nil {
 					r.cfg.Logger.Warn("cannot save the rules after dropping the records of deleted clients and accounts", "error", err)
 				}
@@ -359,6 +383,14 @@ func (r *Rules) follow(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// applyIfDue applies the configured rules, and converts the cluster to hidden names, if it is time to.
+func (r *Rules) applyIfDue(self membership.Member) {
+	r.spelling.Lock()
+	defer r.spelling.Unlock()
+	r.follower.look(time.Now(), self)
+	r.convertIfDue(time.Now())
 }
 
 // announce tells the others of changed rules. Nothing else does, so that the latest is

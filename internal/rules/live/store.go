@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 	"github.com/ringlimit/ringlimit/internal/rules/listtable"
 	"github.com/ringlimit/ringlimit/internal/rules/replicated"
 	"github.com/ringlimit/ringlimit/internal/status/history"
@@ -16,6 +17,9 @@ import (
 // Store is one node's copy of the cluster's rules. It is safe for concurrent use.
 type Store struct {
 	peers Peers // that have to read what is written; nil if there is no cluster
+
+	hiding    *hiding.Policy
+	hidesFile bool // the keys in this node's configured rules may be credentials
 
 	node    string
 	rules   atomic.Pointer[rules.Set]
@@ -35,6 +39,8 @@ type Store struct {
 	file    *entryFile // nil if there is no data directory
 	held    int        // tiers and clients among the entries, deleted ones included
 	history historian
+
+	hasReadableFile bool // the file has keys that the store has renamed
 
 	leastCount uint64 // of the next write; see orderByClock
 
@@ -64,6 +70,7 @@ func NewStore(node string) *Store {
 	s := &Store{node: node, changed: make(chan struct{}, 1), room: room{MaxEntries, MaxBytes}, entries: replicated.New(digestPart)}
 	s.clusterIDs, s.included = map[string]bool{}, map[membership.NodeID]memberDigests{}
 	s.history.log = history.NewLog(false)
+	s.hiding = hiding.NewPolicy(false)
 	s.deleted = deletedCustomers{keep: keptTombstones}
 	s.transferTurn = make(chan struct{}, 1)
 	s.counterExpiry = map[rules.EntityName]time.Time{}
@@ -137,6 +144,9 @@ func (s *Store) noteEntry(old, next stored) {
 		s.held++
 	}
 	s.deleted.add(next.Entry)
+	if next.Name.Kind == publicRecord {
+		s.hiding.MarkPublic(next.Name.Name)
+	}
 	if isFileRecord {
 		s.records += digestPart(next.Stamp())
 	}

@@ -206,6 +206,7 @@ func (s *Store) prepareEntries(changes map[rules.EntityName][]byte, set *rules.S
 		}
 		written = append(written, e)
 	}
+	written = s.withPublicRecords(written)
 	if version.Count > maxCount || !s.hasRoomFor(written, now) {
 		return nil, nil, ErrFull
 	}
@@ -234,7 +235,7 @@ func (s *Store) Initialize(set *rules.Set, b Birth) (bool, error) {
 		if _, tracked := s.entries.Find(trackedRecord); !tracked {
 			initial = append(initial, initialEntry(trackedRecord, asJSON(true)))
 		}
-		initial = appendInitial(initial, set)
+		initial = s.withPublicRecords(appendInitial(initial, set))
 	}
 	if len(initial) == 0 {
 		return began, nil

@@ -43,6 +43,7 @@ type Storage interface {
 	Load(parse func(content []byte) error) (warnings []string, err error)
 	Append(more []byte) error
 	Save(write func(io.Writer) error) error
+	SaveAlone(write func(io.Writer) error) error
 }
 
 // File keeps the entries of a map on disk. It appends changes, and rewrites the file when half of it is superseded.
@@ -55,6 +56,7 @@ type File[N comparable, F Format[N]] struct {
 
 	incomplete bool         // the file may lack entries, so the next save has to rewrite it
 	failed     bool         // the last save failed
+	alone      bool         // the next rewrite has to remove the earlier versions of the file
 	timedOut   bool         // a save ran into a hung disk, and SaveAfterHang has to rewrite the file
 	copyAside  func() error // has to succeed before a damaged file is overwritten; nil if there is none
 }
@@ -81,6 +83,14 @@ func (f *File[N, F]) MarkComplete() { f.incomplete = false }
 // If it fails, the next save tries again.
 func (f *File[N, F]) ReplaceDamaged(copyAside func() error) error {
 	f.copyAside = copyAside
+	return f.Save(nil)
+}
+
+// Replace rewrites the file and removes its earlier versions, so that nothing remains of the entries that the map has
+// dropped. If it fails, the next save tries again.
+func (f *File[N, F]) Replace() error {
+	f.incomplete = true
+	f.alone = true
 	return f.Save(nil)
 }
 
@@ -150,7 +160,13 @@ func (f *File[N, F]) rewrite(changed []Entry[N, F], more volume) error {
 		f.written.add(keyLength[N, F](e.Name) + len(e.Body))
 	}
 	write := func(w io.Writer) error { return Encode[N, F](w, unchanged.all, packedEntries(changed)) }
-	return f.disk.Write(f.written.bytes, func() error { return f.storage.Save(write) })
+	save := f.storage.Save
+	if f.alone {
+		save = f.storage.SaveAlone
+	}
+	err := f.disk.Write(f.written.bytes, func() error { return save(write) })
+	f.alone = f.alone && err != nil
+	return err
 }
 
 // worthAppending is false if the file would be twice as large as needed. It is also false for a large

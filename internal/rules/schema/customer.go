@@ -33,6 +33,7 @@ func (r *reader) readClient(ed *entityDraft, v *document.Value) {
 			r.readOverrides(ed, f.Value, path)
 		case "secret":
 			ed.Secret, _ = r.boolean(f.Value, path)
+			ed.Public = !ed.Secret
 			if ed.Secret && isNetwork(ed.Name.Name) {
 				r.report(f.Value.At, path, "is true, but the client is an IP address or network, which cannot be secret; remove it")
 			}

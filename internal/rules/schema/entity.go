@@ -20,6 +20,7 @@ type Entity struct {
 	Tier       string     // that a client or account names
 	Account    string     // that a client names
 	Secret     bool       // the client's key is a secret
+	Public     bool       // a client or list entry says secret: false, which the canonical body leaves out
 	BillingDay uint8      // of a client or account; 0 if it is not set
 	Overrides  []Override // of a client or account, sorted by name
 

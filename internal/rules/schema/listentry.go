@@ -66,11 +66,38 @@ const (
 // ListEntryName returns the name under which the entry is stored. It depends only on what the entry
 // matches, so that writes for different addresses never conflict.
 func ListEntryName(kind EntityKind, e ListEntry) EntityName {
-	name := e.Name()
+	return EntityName{Kind: kind, Name: storedName(e.Name())}
+}
+
+// storedName returns the name of a list entry or a raise, or its digest if it is too long.
+func storedName(name string) string {
 	if len(name) > maxEntityNameBytes {
-		name = fmt.Sprintf("%s%x", DigestPrefix, sha256.Sum256([]byte(name)))
+		return fmt.Sprintf("%s%x", DigestPrefix, sha256.Sum256([]byte(name)))
 	}
-	return EntityName{Kind: kind, Name: name}
+	return name
+}
+
+const clientInName = "client="
+
+// ClientInName returns the key in the name of a list entry or a raise, or "".
+func ClientInName(name string) string {
+	for part := range strings.SplitSeq(name, "&") {
+		if key, found := strings.CutPrefix(part, clientInName); found {
+			return nameUnescaper.Replace(key)
+		}
+	}
+	return ""
+}
+
+// NameWithClient returns the stored name of a list entry or a raise that differs from the named one only in its key.
+func NameWithClient(name, key string) string {
+	parts := strings.Split(name, "&")
+	for i, part := range parts {
+		if strings.HasPrefix(part, clientInName) {
+			parts[i] = clientInName + nameEscaper.Replace(key)
+		}
+	}
+	return storedName(strings.Join(parts, "&"))
 }
 
 // ListEntryBody returns the canonical body of a valid entry.
@@ -140,6 +167,7 @@ func (r *reader) readListField(ed *entityDraft, f document.Member) {
 		ed.Listed.Reason = r.readReason(f.Value, path)
 	default:
 		ed.Listed.Secret, _ = r.boolean(f.Value, path)
+		ed.Public = !ed.Listed.Secret
 	}
 }
 

@@ -1,8 +1,6 @@
 package schema
 
 import (
-	"crypto/sha256"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -53,11 +51,7 @@ func (r Raise) Expired(now time.Time) bool { return !now.Before(r.Until) }
 
 // Entity returns the name under which the raise is stored, and its canonical body.
 func (r Raise) Entity() (EntityName, []byte) {
-	name := r.Name()
-	if len(name) > maxEntityNameBytes {
-		name = fmt.Sprintf("%s%x", DigestPrefix, sha256.Sum256([]byte(name)))
-	}
-	return EntityName{Kind: RaiseEntity, Name: name}, Encode(r)
+	return EntityName{Kind: RaiseEntity, Name: storedName(r.Name())}, Encode(r)
 }
 
 const raiseExample = `{"limit":2000,"until":"2027-01-17T00:00:00Z"}`

@@ -3,7 +3,6 @@ package credentials
 import (
 	"bytes"
 	"context"
-	"crypto/rand"
 	"fmt"
 	"log/slog"
 	"os"
@@ -115,11 +114,6 @@ func SecretsFromKey(file string) (*Secrets, error) {
 	})
 	s.poll = poll
 	return s, err
-}
-
-// RandomSecret returns a new secret, for nodes that all run in this process.
-func RandomSecret() *Secrets {
-	return &Secrets{current: [][]byte{[]byte(rand.Text())}}
 }
 
 // Current returns the secrets, the latest first. It must not be called during [Store.WatchSecrets].

@@ -16,7 +16,6 @@ import (
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server"
-	"github.com/ringlimit/ringlimit/internal/server/credentials"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/server/rulefile"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
@@ -67,15 +66,9 @@ func newCluster(o Options, settingsOf func(node int) *settings.Settings, log, au
 	}
 	opts.Rules = set
 	opts.RuleFile = file
-	names := rules.PlainNames
-	if set.HasSecrets() { // such rules need hashed names, which need a secret
-		names = rules.HashedNames
-		opts.Secrets = credentials.RandomSecret()
-	}
 	c := new(Cluster)
 	for n := range o.Nodes {
 		s := settingsOf(n)
-		s.Names = names.String()
 		srv, err := server.New(s, opts)
 		if err != nil {
 			return nil, err
@@ -96,7 +89,7 @@ func (o Options) readRules(log *slog.Logger) (*rulefile.File, *rules.Set, error)
 	if err != nil {
 		return nil, nil, err
 	}
-	rulefile.LogWarnings(set, log) // first, because each global rule seems to be a mistake without the regions
+	file.LogWarnings(set) // first, because each global rule seems to be a mistake without the regions
 	file.IgnoreRegions = true
 	return file, rulefile.WithoutRegions(set), nil
 }

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server/credentials"
@@ -87,15 +88,14 @@ func (in *Inputs) readRules(folder *rulefile.Folder) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := in.Rules.CheckNames(in.Names()); err != nil {
-		return s.Locate("rules", err)
-	}
-	rulefile.LogWarnings(in.Rules, in.Log)
+	in.RuleFile.LogWarnings(in.Rules)
 	return nil
 }
 
 // OpenRules is like [rulefile.Open], but an error that has no position in the file names the origin of the setting rules.
 func OpenRules(s *settings.Settings, source rulefile.Source, log *slog.Logger) (*rulefile.File, *rules.Set, error) {
+	identity, err := gate.NewIdentity(gate.IdentityConfig(s.Identity))
+	source.HideKeys = err != nil || identity.HasCredentialKeys()
 	file, set, err := rulefile.Open(source, log)
 	if _, inFile := errors.AsType[*rules.Error](err); err != nil && !inFile {
 		return nil, nil, s.Locate("rules", err)

@@ -14,6 +14,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/files/watch"
 	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 )
 
 // File is a rule file that may change while the node runs. It is not safe for concurrent use.
@@ -77,8 +78,8 @@ func (f *File) Reload(to Applier) {
 func (f *File) apply(text *content, to Applier, by string, everything bool) error {
 	set, err := f.parse(text)
 	if err == nil {
-		LogWarnings(set, f.log)
-		err = to.Apply(set, by+" "+f.Name, everything)
+		f.LogWarnings(set)
+		err = f.withoutKeys(to.Apply(set, by+" "+f.Name, everything))
 	} else {
 		markBroken(to)
 	}
@@ -148,9 +149,12 @@ func Problems(err error) (all []string) {
 }
 
 // LogWarnings logs the rules of set that are probably mistakes.
-func LogWarnings(set *rules.Set, log *slog.Logger) {
+func (f *File) LogWarnings(set *rules.Set) {
 	for _, warning := range Warnings(set) {
-		log.Warn("a rule is probably a mistake", "problem", warning)
+		if f.HideKeys {
+			warning = hiding.Text(warning, hiding.Key)
+		}
+		f.log.Warn("a rule is probably a mistake", "problem", warning)
 	}
 }
 

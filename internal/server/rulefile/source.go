@@ -2,6 +2,7 @@ package rulefile
 
 import (
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
 	"github.com/ringlimit/ringlimit/internal/files/watch"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 )
 
 // Source is a rule file, or a folder with files of Envoy's rate limit service.
@@ -19,6 +21,8 @@ type Source struct {
 	Folder *Folder
 	// IgnoreRegions drops the list of regions, so that this cluster has the whole of each limit.
 	IgnoreRegions bool
+	// HideKeys leaves the clients' keys out of errors and warnings, because they may be credentials.
+	HideKeys bool
 }
 
 // Folder says how to read a folder of rule files.
@@ -156,7 +160,15 @@ func (s Source) parse(text *content) (*rules.Set, error) {
 	if err == nil && s.IgnoreRegions {
 		set = WithoutRegions(set)
 	}
-	return set, err
+	return set, s.withoutKeys(err)
+}
+
+// withoutKeys applies HideKeys to an error.
+func (s Source) withoutKeys(err error) error {
+	if bad, ok := errors.AsType[*rules.Error](err); ok && s.HideKeys {
+		return hiding.Problems(bad)
+	}
+	return err
 }
 
 // WithoutRegions returns the set without its list of regions.

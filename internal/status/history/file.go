@@ -47,8 +47,9 @@ func (f *file) load() ([]Item, error) {
 }
 
 // save replaces the file. With hashed names, it leaves out the items that may contain a plain key: those from before
-// the names were hashed, and those that version 0.5.0 has described. It also removes earlier versions of the file.
-func (f *file) save(items []Item) error {
+// the names were hashed, and those that version 0.5.0 has described. It also removes earlier versions of the file,
+// as it does if they had readable keys.
+func (f *file) save(items []Item, hadKeys bool) error {
 	if f.hashed {
 		items = slices.DeleteFunc(slices.Clone(items), func(item Item) bool { return !item.Hashed })
 	}
@@ -57,9 +58,9 @@ func (f *file) save(items []Item) error {
 		return err
 	}
 	return f.guard.Write(len(data), func() error {
-		if err := f.kept.Save(data); err != nil || !f.hashed {
-			return err
+		if f.hashed || hadKeys {
+			return f.kept.SaveAlone(data)
 		}
-		return f.kept.RemoveEarlierVersions()
+		return f.kept.Save(data)
 	})
 }

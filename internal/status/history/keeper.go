@@ -69,7 +69,8 @@ func (k *Keeper) Load() {
 	if err != nil {
 		k.cfg.Logger.Warn("cannot read the latest history of changes; the other nodes will supply what they have", "error", err)
 	}
-	k.cfg.Log.Merge(items)
+	k.cfg.Log.take(items)
+	k.cfg.Log.HideKeys()
 }
 
 // MembersChanged tells the Keeper to look for new members. It never blocks.
@@ -126,7 +127,7 @@ func (k *Keeper) save() {
 	if k.file == nil || log.revision == k.saved {
 		return
 	}
-	err := k.file.save(log.items)
+	err := k.file.save(log.items, log.hadKeys > k.saved)
 	if err != nil && !k.saveFailed {
 		k.cfg.Logger.Warn("cannot write the history of changes; retrying", "error", err)
 	}

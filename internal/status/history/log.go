@@ -8,12 +8,14 @@ import (
 // Log is one node's copy of the history. It is safe for concurrent use.
 type Log struct {
 	hashed  bool
+	hiding  Hiding        // may be nil
 	changed chan struct{} // wakes the Keeper
 
 	mu    sync.Mutex
 	items []Item // merged; the slice is replaced, and never changed
 	added []Item // not merged yet, so that a write of the rules does not pay for a merge
 
+	hadKeys  uint64 // the revision that has last hidden the keys of items which may be in the file
 	revision uint64 // counts all changes
 	news     uint64 // counts the changes that the other members learn only from this node
 }
@@ -23,9 +25,28 @@ func NewLog(hashed bool) *Log {
 	return &Log{hashed: hashed, changed: make(chan struct{}, 1)}
 }
 
+// SetHiding makes the log hide keys in all items that it gets. Call it before any other method.
+func (l *Log) SetHiding(h Hiding) { l.hiding = h }
+
+// HideKeys hides the keys in the items that the log has, after its [Hiding] has begun to hide them.
+func (l *Log) HideKeys() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.merge(nil)
+	if items, changed := withHiddenKeys(l.items, l.hiding); changed {
+		l.items = Merge(items)
+		l.revision++
+		l.hadKeys = l.revision
+		signal(l.changed)
+	}
+}
+
 // Add adds an item that this node has described.
 func (l *Log) Add(item Item) {
 	item.Hashed = l.hashed
+	if l.hiding != nil {
+		item, _ = item.withHiddenKeys(l.hiding)
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.added = append(l.added, item)
@@ -41,6 +62,12 @@ func (l *Log) Add(item Item) {
 
 // Merge adds the items of another log.
 func (l *Log) Merge(items []Item) {
+	items, _ = withHiddenKeys(items, l.hiding)
+	l.take(items)
+}
+
+// take adds items as they are.
+func (l *Log) take(items []Item) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	before := l.items
@@ -68,15 +95,15 @@ func (l *Log) Items() []Item { return l.snapshot().items }
 
 // A snapshot is the state of a Log at one time.
 type snapshot struct {
-	items          []Item
-	revision, news uint64
+	items                   []Item
+	revision, news, hadKeys uint64
 }
 
 func (l *Log) snapshot() snapshot {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.merge(nil)
-	return snapshot{l.items, l.revision, l.news}
+	return snapshot{l.items, l.revision, l.news, l.hadKeys}
 }
 
 // signal wakes the reader of c, unless it is to wake up anyway.

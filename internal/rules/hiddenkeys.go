@@ -1,0 +1,115 @@
+package rules
+
+import (
+	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
+	"github.com/ringlimit/ringlimit/internal/rules/hiding"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// An entry may have the hidden name of a key in the place of the key; see package hiding. Every Set applies such an
+// entry to the requests with that key.
+
+// WithHiding returns a copy of the Set that names the keys of new entries, and the keys in messages, as the policy
+// says. Sets derived from the result behave the same way. Entries that still have secret: true get hidden names, so
+// call [Set.HashingNames] first.
+func (s *Set) WithHiding(policy *hiding.Policy) *Set {
+	next := s.withHiddenKeys(func(_ string, secret bool) bool { return secret })
+	if next == s {
+		next = s.clone()
+		next.link()
+	}
+	next.hiding = policy
+	return next
+}
+
+// Hiding returns the policy of [Set.WithHiding], or nil.
+func (s *Set) Hiding() *hiding.Policy { return s.hiding }
+
+// HidingKeys returns the Set of a rule file with hidden names in the place of all keys that are not public.
+func (s *Set) HidingKeys() *Set {
+	return s.withHiddenKeys(func(key string, secret bool) bool { return secret || !s.IsPublic(key) })
+}
+
+// IsPublic reports whether a key of a rule file is no credential, because an entry says secret: false, or because it is
+// the name of an account.
+func (s *Set) IsPublic(key string) bool { return s.publicKeys[key] || s.accounts.has(key) }
+
+// withHiddenKeys gives the chosen entries hidden names. It returns s if that changes nothing.
+func (s *Set) withHiddenKeys(isChosen func(key string, secret bool) bool) *Set {
+	next := s.clone()
+	changed := false
+	for id, e := range s.clients.all {
+		if !isChosen(id, e.secret) || !e.secret && !hiding.IsReadable(id) {
+			continue
+		}
+		hidden := EntityName{Kind: ClientEntity, Name: hiding.Key(id)}
+		if e.secret || len(e.warnings) > 0 { // warnings name their client
+			body, _ := cutSecret(e.body())
+			e, _ = next.compile(hidden, body) // no problems: it was compiled before
+		}
+		next.remove(EntityName{Kind: ClientEntity, Name: id})
+		next.put(hidden, e)
+		changed = true
+	}
+	changedLists := next.rewriteLists(func(e ListEntry) ListEntry {
+		if e.Client != "" && isChosen(e.Client, e.Secret) {
+			e.Client = hiding.Key(e.Client)
+			e.Secret = false
+		}
+		return e
+	})
+	if !changed && !changedLists {
+		return s
+	}
+	next.link()
+	return next
+}
+
+// hiddenName remembers the hidden name of the latest key, because one check may need it several times.
+type hiddenName struct {
+	key             [64]byte // the name of a longer key is not remembered
+	name            [24]byte
+	keyLen, nameLen int
+}
+
+// of returns the hidden name of a key. The result is valid until the next call.
+func (h *hiddenName) of(key string) []byte {
+	if h.nameLen == 0 || h.keyLen > len(h.key) || string(h.key[:h.keyLen]) != key {
+		copy(h.key[:], key)
+		h.keyLen = len(key)
+		h.nameLen = len(keyname.Append(h.name[:0], key))
+	}
+	return h.name[:h.nameLen]
+}
+
+// ownKey returns the name under which a request finds readable entries. Hidden names are no secret, so a visitor who
+// sends one as a key must not get the entries of its customer. The result is then "".
+func ownKey(req *limit.Request) string {
+	if strings.HasPrefix(req.Key, HashedPrefix) && (req.Secret || req.Claimed) && keyname.IsHidden(req.Key) {
+		return ""
+	}
+	return req.Key
+}
+
+// countHidden returns 1 for a hidden name, and otherwise 0.
+func countHidden(name string) int {
+	if keyname.IsHidden(name) {
+		return 1
+	}
+	return 0
+}
+
+// withHiddenKey replaces the key of a change's entity, if it has one.
+func (c Change) withHiddenKey(hide hiding.Func) Change {
+	name := c.Entity
+	for _, value := range []*string{&c.From, &c.To} {
+		if *value != "" {
+			hidden, body := hiding.Entity(name, []byte(*value), hide)
+			c.Entity = hidden
+			*value = string(body)
+		}
+	}
+	return c
+}
