@@ -76,7 +76,7 @@ descriptors, because only the limits in their domain apply to those requests.`,
 	settings.AcceptSpellings(cmd.Flags())
 	end.bind(cmd, "ban")
 	cmd.Flags().String("account", "", "ban all keys of this account")
-	cmd.Flags().BoolVar(&secret, "secret", false, "fail unless the node stores only the hash of the key; with names: hashed, --secret=false keeps the key readable")
+	cmd.Flags().BoolVar(&secret, "secret", false, "store only a hash of the key, whatever the node's settings; --secret=false keeps the key readable")
 	cmd.Flags().BoolVar(&literal, "literal", false, literalBlockUsage)
 	cmd.Flags().StringVar(&reason, "reason", "", "a note for operators, which the client never sees")
 	cmd.Flags().StringVar(&from, "from", "", "ban the addresses and networks in this `file`; - is stdin")

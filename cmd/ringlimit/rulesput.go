@@ -144,11 +144,10 @@ func (c *command) readBody(file string, n rules.EntityName) (name string, body [
 	if n.Kind.IsList() {
 		n, _ = set.FindListEntry(n) // target.take has checked the name
 	}
-	body, ok := set.Entity(n)
-	if !ok {
+	if _, ok := set.Entity(n); !ok {
 		return file, nil, fmt.Errorf("%s: has no %s %q", file, n.Kind, n.Name)
 	}
-	return file, body, nil
+	return file, apiclient.RequestBody(set, n), nil
 }
 
 // lacksTiers reports whether an error of rules.Parse says that the file has no tiers.

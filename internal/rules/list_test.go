@@ -200,9 +200,6 @@ func TestBadListEntries(t *testing.T) {
 
 func TestSecretListEntries(t *testing.T) {
 	file := parseList(t, BlockedEntity, ListEntry{Client: "sk_1", Secret: true}, ListEntry{Client: "plain"})
-	if file.CheckNames(PlainNames) == nil {
-		t.Error("a secret key is accepted with plain names")
-	}
 	set := file.HashingNames(NewNamer(HashedNames, [16]byte{1}))
 	if shown := string(set.LimitsJSON()) + string(file.WithoutSecretClients().LimitsJSON()); strings.Contains(shown, "sk_1") {
 		t.Errorf("the key is shown: %s", shown)

@@ -35,9 +35,6 @@ func TestSecretClients(t *testing.T) {
 	if all := string(s.LimitsJSON()); strings.Contains(all, "sk_live") || strings.Contains(all, "secret") || !strings.Contains(all, "cust_42") {
 		t.Errorf("who reads the rules sees %s", all)
 	}
-	if file.CheckNames(PlainNames) == nil || errors.Join(file.CheckNames(BothNames), s.CheckNames(PlainNames)) != nil {
-		t.Error("secret: true is for nodes that hash names")
-	}
 }
 
 // What is wrong with the entry of such a client is told without its key, since it may be logged.

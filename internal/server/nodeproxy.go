@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -250,11 +251,14 @@ func (f currentRules) source() httpapi.Limits {
 	return f.node.initial()
 }
 
-// initialRules returns the rules to show until the node has started.
-func initialRules(configured *rules.Set, identity *gate.Identity) *rules.Set {
-	set := configured.WithoutSecretClients()
-	if identity.HasCredentialKeys() {
-		return set.HidingKeys()
-	}
-	return set
+// initialRules returns a function that returns the rules to show until the node has started. Few callers ask so early,
+// so the rules are made on first use.
+func initialRules(configured *rules.Set, identity *gate.Identity) func() *rules.Set {
+	return sync.OnceValue(func() *rules.Set {
+		set := configured.WithoutSecretClients()
+		if identity.HasCredentialKeys() {
+			return set.HidingKeys()
+		}
+		return set
+	})
 }

@@ -113,7 +113,7 @@ func New(s *settings.Settings, opts Options) (*Server, error) {
 		inputs:          inputs,
 		identity:        identity,
 		log:             inputs.Log,
-		node:            &NodeProxy{initial: sync.OnceValue(func() *rules.Set { return initialRules(inputs.Rules, (*gate.Identity)(identity)) }), queue: admission.New()},
+		node:            &NodeProxy{initial: initialRules(inputs.Rules, (*gate.Identity)(identity)), queue: admission.New()},
 		registry:        newRegistry(),
 		metrics:         meter.NewRegistry(inputs.Metrics()...),
 		requestsTimeout: requestsTimeout,

@@ -28,6 +28,8 @@ func (s *memoryStorage) Append(more []byte) error {
 	return s.err
 }
 
+func (s *memoryStorage) SaveAlone(write func(io.Writer) error) error { return s.Save(write) }
+
 func (s *memoryStorage) Save(write func(io.Writer) error) error {
 	if s.err != nil {
 		return s.err
