@@ -107,7 +107,7 @@ func (e *Editor) Change(c adminfront.Change) (adminfront.Outcome, error) {
 	}
 	outcome := outcomeOf(n, c, written)
 	if !c.DryRun {
-		consequence.LogWarnings(e.log, c.Author.String(), outcome.Warnings)
+		consequence.LogWarnings(e.log, c.Author.String(), n.Rules().Hiding().LoggedTexts(outcome.Warnings))
 	}
 	return outcome, nil
 }

@@ -33,7 +33,7 @@ func outcomeOf(n *node.Node, c adminfront.Change, written rulebook.Written) admi
 	}
 	switch {
 	case name.Kind == rules.RaiseEntity:
-		o.Effects, o.Warnings = consequencesOfRaise(n, written)
+		o.Effects, o.Warnings = consequencesOfRaise(n, c.Entity.Name, written)
 	case concernsCustomers(name, written):
 		o.Effects, o.Warnings = consequencesOf(n.Rules(), name, written)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
+	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -36,10 +37,14 @@ func raiseDocument(n *node.Node, name string) (adminfront.Document, bool) {
 	return adminfront.Document{Body: body, ETag: r.ETag, Name: r.Entry}, exists
 }
 
-// consequencesOfRaise describes a write of a raise.
-func consequencesOfRaise(n *node.Node, written rulebook.Written) (effects, warnings []string) {
+// consequencesOfRaise describes a write of a raise. name is the raise's name in the request.
+func consequencesOfRaise(n *node.Node, name string, written rulebook.Written) (effects, warnings []string) {
 	is := raiseIn(written.Is)
-	findUsed := func() consequence.UsedLimits { return usedLimits(n, is) }
+	findUsed := func() consequence.UsedLimits {
+		typed := *is // a lookup finds more by the key than by its hash
+		typed.Client = hiding.KeyOf(rules.EntityName{Kind: rules.RaiseEntity, Name: name}, nil)
+		return usedLimits(n, &typed)
+	}
 	report := consequence.OfRaise(n.Rules(), raiseIn(written.Was), is, time.Now(), findUsed)
 	return report.Effects, report.Warnings
 }

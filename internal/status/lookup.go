@@ -4,12 +4,14 @@ import "time"
 
 // Lookup is what an operator can see of one client.
 type Lookup struct {
-	Time   time.Time `json:"time"`
-	Key    string    `json:"key"`              // the key that is counted
-	Hash   string    `json:"hash,omitempty"`   // the name under which it is counted, if the key is a secret
-	Tier   string    `json:"tier"`             // the client's tier
-	Entry  string    `json:"entry,omitempty"`  // the name of its entry under clients, if it has one
-	Exempt bool      `json:"exempt,omitempty"` // on all routes; it then has no Limits
+	Time time.Time `json:"time"`
+	Key  string    `json:"key"`            // the key that is counted
+	Hash string    `json:"hash,omitempty"` // the name under which it is counted, if the key is a secret
+	// HiddenName stands for the key in the rules and in the history, if the node hides it.
+	HiddenName string `json:"hidden_name,omitempty"`
+	Tier       string `json:"tier"`             // the client's tier
+	Entry      string `json:"entry,omitempty"`  // the name of its entry under clients, if it has one
+	Exempt     bool   `json:"exempt,omitempty"` // on all routes; it then has no Limits
 
 	// Account is the client's account, if it has one. Key is empty in a lookup of the account as a whole.
 	Account     string `json:"account,omitempty"`

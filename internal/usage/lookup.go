@@ -49,6 +49,9 @@ func (v *View) lookUp(ctx context.Context, set *rules.Set, req limit.Request, f 
 	if req.Secret && v.cfg.Namer != nil {
 		found.Hash = v.cfg.Namer.Name(&req)
 	}
+	if hidden := set.Hiding().Logged(req.Key); hidden != req.Key {
+		found.HiddenName = hidden
+	}
 	v.addBans(&found, set, names)
 	v.addRaises(&found, set, names)
 	if len(found.Raises) > 0 && len(client.lastTiers) > 1 { // a raise gives the smaller tiers the same limit
@@ -109,7 +112,6 @@ func (v *View) listedNames(names []limit.Request) []string {
 		listed = appendNew(listed, req.Key)
 		listed = appendNew(listed, v.cfg.Privacy.Show(req.Key))
 		listed = appendNew(listed, v.cfg.Namer.Name(&req))
-		listed = appendNew(listed, v.cfg.Rules().LoggedKey(req.Key)) // as the history has it
 		if req.IP.IsValid() {
 			listed = appendNew(listed, req.IP.String())
 		}

@@ -93,6 +93,14 @@ func (p *Policy) LoggedText(text string) string {
 	return Text(text, p.Logged)
 }
 
+// LoggedTexts returns the [Policy.LoggedText] of each text.
+func (p *Policy) LoggedTexts(texts []string) (logged []string) {
+	for _, text := range texts {
+		logged = append(logged, p.LoggedText(text))
+	}
+	return logged
+}
+
 // Stored returns the name under which a new entry has a key. That is the key itself until the cluster is converted,
 // because a member of version 0.8.0 would not apply the entry.
 func (p *Policy) Stored(key string) string {

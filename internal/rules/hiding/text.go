@@ -74,8 +74,8 @@ var (
 	// unknownField matches the last part of a path, and fieldName what could be a misspelled field.
 	unknownField = regexp.MustCompile(`(?:^|\.)(` + quoted + `|[^.]+)$`)
 	fieldName    = regexp.MustCompile(`^[A-Za-z_]{1,16}$`)
-	// bareValue matches a problem that quotes a value in the place of an entry, as in blocked: [KEY].
-	bareValue = regexp.MustCompile(`^is (` + quoted + `|[^;]*\d[^;]*)…?; it must be a (?:mapping|list)`)
+	// bareValue matches a problem that quotes a value in the place of an entry or an address, as in blocked: [KEY].
+	bareValue = regexp.MustCompile(`^(?:is )?(` + quoted + `|[^;]*\d[^;]*)(?:; it must be a (?:mapping|list)| ` + regexp.QuoteMeta(schema.NotANetwork) + `)`)
 )
 
 // Problems returns the error of a rule file without keys. The problems keep their positions, but lose their source

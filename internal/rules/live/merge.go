@@ -53,10 +53,7 @@ func (s *Store) merge(entries []Entry) (changed int, warnings []string, err erro
 		return len(later), s.convert(later, now), nil
 	}
 	set, warnings := s.rulesAfter(later)
-	for i, warning := range warnings {
-		warnings[i] = s.hiding.LoggedText(warning)
-	}
-	warnings = append(warnings, tableWarnings(later)...)
+	warnings = append(s.hiding.LoggedTexts(warnings), tableWarnings(later)...)
 	if err := s.save(later); err != nil { // the others have it: no reason to be without
 		warnings = append(warnings, fmt.Sprintf("the rules received from other nodes will be lost when this node restarts: %v", err))
 	}

@@ -172,7 +172,7 @@ const denials = c => section("denials", ["Recent denials ", html("small", "last 
  */
 function changes(c, history) {
   /** @param {Subject} s */
-  const isCustomer = s => s.kind === "account" ? s.name === c.account : c.subject.kind !== "account" && [c.subject.name, c.hash].includes(s.name);
+  const isCustomer = s => s.kind === "account" ? s.name === c.account : c.subject.kind !== "account" && [c.subject.name, c.hash, c.hidden_name].includes(s.name);
   const own = history.filter(change => change.subjects?.some(isCustomer));
   if (own.length === 0) return undefined;
   const element = section("changes", "Recent changes", table(own, change => change.time, [["Change", "text", changeText], ["When", "number", change => when(change.time)]]));

@@ -1,0 +1,203 @@
+package node
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership/level"
+)
+
+const rulesWithKeys = `
+tiers:
+  default: [{name: monthly, algorithm: fixed_window, limit: 3, window: month}]
+  paid: [{name: monthly, algorithm: fixed_window, limit: 6, window: month}]
+clients:
+  sk_in_file: {tier: paid}
+  sk_edited: {tier: paid}
+  alice: {tier: paid, secret: false}
+blocked: [{client: sk_banned_in_file}]
+`
+
+// nameKeys makes a change of each kind that names a key.
+func (s *site) nameKeys() {
+	s.t.Helper()
+	n, none := s.nodes[0], live.Precondition{}
+	until := time.Now().Add(24 * time.Hour).UTC().Format(time.RFC3339)
+	_, upgradeErr := n.PutClient("sk_upgraded", []byte(`{"tier":"paid"}`), none)
+	_, editErr := n.DeleteClient("sk_edited", none)
+	_, raiseErr := n.PutRaise("client=sk_raised&rule=monthly", []byte(`{"limit":5,"until":"`+until+`"}`), none)
+	if upgradeErr != nil || editErr != nil || raiseErr != nil {
+		s.t.Fatal(upgradeErr, editErr, raiseErr)
+	}
+	s.ban("sk_banned", "{}")
+}
+
+// wantEntriesApply checks the limits that the keys of rulesWithKeys and nameKeys get. A limit of 0 stands for a ban.
+func (s *site) wantEntriesApply() {
+	s.t.Helper()
+	want := map[string]int64{"sk_in_file": 6, "sk_edited": 3, "alice": 6, "sk_upgraded": 6, "sk_raised": 5, "sk_banned": 0, "sk_banned_in_file": 0}
+	for _, n := range s.nodes {
+		for key, units := range want {
+			for _, req := range []limit.Request{{Key: key}, secretKey(key)} {
+				if v := check(s.t, n, req); v.Limit != units {
+					s.t.Fatalf("at %s, %+v gets %+v, want a limit of %d", n.Name(), req, v, units)
+				}
+			}
+		}
+	}
+}
+
+// storedRules returns all that the nodes show and store of the rules and their history.
+func (s *site) storedRules() string {
+	var all []byte
+	for _, n := range s.nodes {
+		shown, _ := json.Marshal([]any{json.RawMessage(n.LimitsJSON()), n.Raises(), n.history.Items()})
+		all = append(all, shown...)
+		for _, pattern := range []string{"replicated-rules*", "history*"} {
+			files, _ := filepath.Glob(filepath.Join(n.cfg.DataDir, pattern))
+			for _, name := range files {
+				content, _ := os.ReadFile(name)
+				all = append(all, content...)
+			}
+		}
+	}
+	return string(all)
+}
+
+func (s *site) wantNoKeys() {
+	s.t.Helper()
+	time.Sleep(5 * time.Second) // the history is saved in rounds
+	all := s.storedRules()
+	if at := strings.Index(all, "sk_"); at >= 0 {
+		s.t.Errorf("a key is readable in %.300s", all[max(0, at-100):])
+	}
+	if !strings.Contains(all, `"alice"`) {
+		s.t.Error("the key with secret: false is not readable")
+	}
+}
+
+// inDirectories gives each node a data directory that lasts over restarts.
+func inDirectories(t *testing.T) func(int, *Config) {
+	dirs := []string{t.TempDir(), t.TempDir(), t.TempDir()}
+	return func(i int, cfg *Config) { cfg.DataDir = dirs[i] }
+}
+
+func asPreviousRelease(_ int, cfg *Config) { cfg.Level = level.Minimum }
+
+func TestNewClusterStoresNoKeys(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		s := newSite(t, "a", 3, rules.PlainNames, rulesWithKeys, inDirectories(t))
+		defer s.stop()
+		s.nameKeys()
+		s.wantEntriesApply()
+		s.wantNoKeys()
+	})
+}
+
+func TestUpgradeHidesTheKeysOfEntries(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		s := newSite(t, "a", 3, rules.PlainNames, rulesWithKeys, inDirectories(t), asPreviousRelease)
+		defer s.stop()
+		s.nameKeys()
+		old := s.backup()
+		for i := range s.nodes {
+			time.Sleep(time.Minute)
+			if !strings.Contains(string(s.nodes[0].LimitsJSON()), "sk_banned") {
+				t.Fatal("the keys are hidden from a node that cannot apply hidden names")
+			}
+			stop(t, s.nodes[i])
+			cfg := s.config(i)
+			cfg.Level = level.Current
+			cfg.Join = []string{s.config((i + 1) % 3).Gossip}
+			s.nodes[i] = start(t, cfg)
+			settle(t, s.nodes...)
+			s.wantEntriesApply()
+		}
+		for range 100 { // until long after the conversion, which must not apply the rule file again
+			time.Sleep(time.Second)
+			s.wantEntriesApply()
+		}
+		s.wantNoKeys()
+		for _, n := range s.nodes {
+			if state, _ := n.RulesFile(); state != live.FileApplied || n.RulesSummary() != s.nodes[0].RulesSummary() {
+				t.Errorf("%s has %v, and its rule file is %s", n.Name(), n.RulesSummary(), state)
+			}
+		}
+		if restored := s.restore(old); len(restored.Changes) > 0 {
+			t.Errorf("the backup from before the upgrade changes %v", restored.Changes)
+		}
+
+		fresh := newSite(t, "b", 1, rules.PlainNames, rulesWithKeys, inDirectories(t))
+		defer fresh.stop()
+		fresh.restore(old)
+		if _, err := fresh.nodes[0].DeleteClient("sk_edited", live.Precondition{}); err != nil { // a restore deletes nothing
+			t.Fatal(err)
+		}
+		fresh.wantEntriesApply()
+		fresh.wantNoKeys()
+	})
+}
+
+func TestHiddenEntriesSurviveTheWayToHashedNames(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		s := newSite(t, "a", 1, rules.PlainNames, rulesWithKeys, inDirectories(t))
+		defer s.stop()
+		s.nameKeys()
+		for _, names := range []rules.Names{rules.BothNames, rules.HashedNames} {
+			s.stop()
+			cfg := s.config(0)
+			cfg.Names = names
+			s.nodes[0] = start(t, cfg)
+			time.Sleep(2 * time.Minute)
+			s.wantEntriesApply()
+			s.wantNoKeys()
+		}
+	})
+}
+
+func TestOlderNodeThatJoinsLateGetsNoEntryThatItWouldIgnore(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		s := newSite(t, "a", 1, rules.PlainNames, rulesWithKeys)
+		defer s.stop()
+		cfg := s.config(1)
+		asPreviousRelease(1, &cfg)
+		s.nodes = append(s.nodes, start(t, cfg))
+		settle(t, s.nodes...)
+		_, err := s.nodes[0].PutClient("sk_upgraded", []byte(`{"tier":"paid"}`), live.Precondition{})
+		if err == nil || !strings.Contains(err.Error(), "upgrade that node first") {
+			t.Errorf("the error is %v", err)
+		}
+	})
+}
+
+func TestUserNamesStayReadable(t *testing.T) {
+	t.Parallel()
+	for _, key := range []string{"header:X-Auth-User", "header:X-API-Key:plain"} {
+		bubble.Test(t, func(t *testing.T) {
+			identity, _ := httpfront.NewIdentity(httpfront.IdentityConfig{Key: []string{key}})
+			s := newSite(t, "a", 1, rules.PlainNames, rulesWithKeys, func(_ int, cfg *Config) { cfg.Identity = identity })
+			defer s.stop()
+			s.ban("mallory", "{}")
+			s.ban("sk_marked", `{"secret":true}`)
+			time.Sleep(time.Minute)
+			all := s.storedRules()
+			if !strings.Contains(all, "sk_in_file") || !strings.Contains(all, "banned the key mallory") || strings.Contains(all, "sk_marked") {
+				t.Errorf("with %s, the node has %s", key, all)
+			}
+			s.wantLeft(0, secretKey("mallory"), secretKey("sk_marked"))
+		})
+	}
+}
