@@ -4308,6 +4308,9 @@ components:
         hash:
           description: The name under which a secret key is counted.
           type: string
+        hidden_name:
+          description: The name that stands for the key in the rules and in the history, if the node hides the key.
+          type: string
         tier:
           description: The client's tier.
           type: string

@@ -58,7 +58,7 @@ func TestLawSingleRuleAsSearched(t *testing.T) {
 			if !reflect.DeepEqual(got.Winners, want.Winners) {
 				t.Fatalf("%+v in\n%s\nhas the limits %+v, searched for %+v", req, s.LimitsJSON(), got.Winners, want.Winners)
 			}
-			client, tier, standard, _ := s.lookup(&req, nil, new([2]entity))
+			client, tier, standard, _ := s.lookup(&req, nil, new(Matches))
 			n := 0
 			for _, e := range []*entity{client, tier, standard} {
 				if e != nil && e.single {

@@ -201,6 +201,7 @@ export interface Customer {
   subject: Required<Subject>;
   also?: Subject[];
   hash?: string;
+  hidden_name?: string;
   tier: string;
   plan_unknown?: boolean;
   billing_day?: number;
