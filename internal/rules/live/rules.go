@@ -321,7 +321,9 @@ func (r *Rules) beginLate(ctx context.Context) {
 func (r *Rules) initialize() {
 	r.spelling.Lock()
 	defer r.spelling.Unlock()
-	r.needsNoDelay = r.cfg.Alone && len(r.roster.names()) == 0 || r.store.Empty() && !r.cfg.Elastic
+	isAlone := r.cfg.Alone && len(r.roster.names()) == 0
+	isNewCluster := r.store.Empty() && len(r.store.Clusters()) == 0
+	r.needsNoDelay = isAlone || isNewCluster && !r.cfg.Elastic
 	r.convertIfDue(time.Now())
 	r.beginning.Lock()
 	defer r.beginning.Unlock()
