@@ -202,3 +202,10 @@ func refuseLimit(format string, args ...any) error {
 func (e *Engine) newMatches() rules.Matches {
 	return rules.Matches{CompileLimit: e.callers.compile}
 }
+
+// newCheckMatches is like newMatches, for requests whose keys visitors may choose.
+func (e *Engine) newCheckMatches() rules.Matches {
+	m := e.newMatches()
+	m.DistrustKeys()
+	return m
+}

@@ -112,8 +112,8 @@ func New(cfg Config) *Engine {
 	}
 	e := &Engine{cfg: cfg}
 	e.callers = newCallerLimits(&e.cfg)
-	e.scratch.New = func() any { return &scratch{matches: e.newMatches(), stripe: cfg.Metrics.Stripe()} }
-	e.batches.New = func() any { return &batch{engine: e, matches: e.newMatches(), stripe: cfg.Metrics.Stripe()} }
+	e.scratch.New = func() any { return &scratch{matches: e.newCheckMatches(), stripe: cfg.Metrics.Stripe()} }
+	e.batches.New = func() any { return &batch{engine: e, matches: e.newCheckMatches(), stripe: cfg.Metrics.Stripe()} }
 	return e
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -101,6 +102,7 @@ func TestNewClusterStoresNoKeys(t *testing.T) {
 		s.nameKeys()
 		s.wantEntriesApply()
 		s.wantNoKeys()
+		s.wantLeft(3, limit.Request{Key: keyname.Hide("sk_in_file")}, secretKey(keyname.Hide("sk_raised"))) // a name is no key
 	})
 }
 

@@ -72,6 +72,7 @@ type hiddenName struct {
 	key             [64]byte // the name of a longer key is not remembered
 	name            [24]byte
 	keyLen, nameLen int
+	distrustsKeys   bool // see [Matches.DistrustKeys]
 }
 
 // of returns the hidden name of a key. The result is valid until the next call.
@@ -84,10 +85,14 @@ func (h *hiddenName) of(key string) []byte {
 	return h.name[:h.nameLen]
 }
 
+// DistrustKeys says that m is for checks, whose keys visitors may choose. Without it, a request that is neither secret
+// nor claimed may have a hidden name in the place of its key, as the lookups of operators do.
+func (m *Matches) DistrustKeys() { m.hidden.distrustsKeys = true }
+
 // ownKey returns the name under which a request finds readable entries. Hidden names are no secret, so a visitor who
 // sends one as a key must not get the entries of its customer. The result is then "".
-func ownKey(req *limit.Request) string {
-	if strings.HasPrefix(req.Key, HashedPrefix) && (req.Secret || req.Claimed) && keyname.IsHidden(req.Key) {
+func (h *hiddenName) ownKey(req *limit.Request) string {
+	if strings.HasPrefix(req.Key, HashedPrefix) && (h.distrustsKeys || req.Secret || req.Claimed) && keyname.IsHidden(req.Key) {
 		return ""
 	}
 	return req.Key

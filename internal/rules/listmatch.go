@@ -264,12 +264,12 @@ func (q *listSearch) matchesClient(client string) bool {
 	return client == string(q.hashedKey())
 }
 
-// ownKey is like the function of that name, but lets a ban match any key as it was sent.
+// ownKey is like [hiddenName.ownKey], but lets a ban match any key as it was sent.
 func (q *listSearch) ownKey() string {
 	if q.blocked {
 		return q.req.Key
 	}
-	return ownKey(q.req)
+	return q.m.hidden.ownKey(q.req)
 }
 
 func (q *listSearch) matchesAccount(account string) bool {

@@ -456,7 +456,7 @@ func (s *Set) findClient(req *limit.Request, hashed []byte, hidden *hiddenName) 
 		found = s.clients.table.Find(string(hidden.of(req.Key)))
 	}
 	if found == nil {
-		found = s.clients.table.Find(ownKey(req))
+		found = s.clients.table.Find(hidden.ownKey(req))
 	}
 	if found == nil && hashed == nil && s.mayHaveHashedEntry(req.Key) {
 		var buffer [hashedNameBytes]byte
@@ -477,13 +477,13 @@ func (s *Set) clientEntry(req *limit.Request, hashed []byte) string {
 	if hashed != nil && s.clients.has(string(hashed)) {
 		return string(hashed)
 	}
+	var hidden hiddenName
 	if s.index.hiddenClients > 0 {
-		var hidden hiddenName
 		if id := hidden.of(req.Key); s.clients.has(string(id)) {
 			return string(id)
 		}
 	}
-	if s.clients.has(ownKey(req)) {
+	if s.clients.has(hidden.ownKey(req)) {
 		return req.Key
 	}
 	if hashed == nil && s.mayHaveHashedEntry(req.Key) {

@@ -107,7 +107,7 @@ func (s *Set) raisesOfAddress(ip netip.Addr) []*raise {
 // applyRaises replaces the rules of the winners with the customers' raised versions. The counters stay.
 func (s *Set) applyRaises(q *search, hashed []byte) {
 	found := s.raisesFor(q.req.Key, hashed, q.account, q.req.IP, q.m)
-	if ownKey(q.req) == "" {
+	if q.m.hidden.ownKey(q.req) == "" {
 		found.byKey = nil
 	}
 	if found.isEmpty() {
