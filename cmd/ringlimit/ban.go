@@ -114,6 +114,7 @@ func blockName(e rules.ListEntry) rules.EntityName {
 }
 
 func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rules.ListEntry) error {
+	c.answerAsTyped(blockName(entry))
 	_, body := entry.Entity(rules.BlockedEntity)
 	if cmd.Flags().Changed("secret") && !entry.Secret { // the entry's own JSON leaves out false
 		body = append([]byte(`{"secret":false,`), body[1:]...)

@@ -119,6 +119,7 @@ func (c *command) sendRaise(cmd *cobra.Command, f *raiseFlags, raise rules.Raise
 		return err
 	}
 	name := rules.EntityName{Kind: rules.RaiseEntity, Name: raise.Name()}
+	c.answerAsTyped(name)
 	ask := apiclient.Request{Method: http.MethodDelete, Path: apiclient.EntityPath(name), DryRun: f.dryRun}
 	if !f.end {
 		ask.Method = http.MethodPut

@@ -57,6 +57,7 @@ deleted item from the rule file, or the next SIGHUP will restore the item.`,
 				return err
 			}
 			name := of.name()
+			c.answerAsTyped(name)
 			a, err := node.Send(cmd.Context(), ask)
 			c.warnUnlessStored(node.Confirmation())
 			if err != nil {

@@ -90,6 +90,7 @@ writes one item at a time, so if the node refuses an item, the other changes rem
 }
 
 func (c *command) put(cmd *cobra.Command, node *apiclient.Client, n rules.EntityName, file string, ask apiclient.Request) error {
+	c.answerAsTyped(n)
 	a, err := node.Send(cmd.Context(), ask)
 	if refused, ok := errors.AsType[*apiclient.Error](err); ok && len(refused.Errors) > 0 {
 		return errors.New(strings.Join(refused.Lines(file+":"), "\n"))

@@ -54,6 +54,7 @@ entry, and applies again afterwards.`,
 			if err != nil {
 				return err
 			}
+			c.answerAsTyped(of.name())
 			a, err := node.Send(cmd.Context(), ask)
 			if err != nil {
 				return err

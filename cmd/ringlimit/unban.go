@@ -57,6 +57,7 @@ block that a rule's block_for has started, use "ringlimit reset".`,
 			if err != nil {
 				return err
 			}
+			c.answerAsTyped(blockName(entry))
 			return c.deleteBlock(cmd, node, entry, liftFile)
 		},
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -25,7 +26,10 @@ func helpCustomers(t *testing.T, n *Node) []string {
 	if _, err := n.ResetWith(t.Context(), backend.ResetRequest{Client: alice, Author: ann}); err != nil {
 		t.Fatal(err)
 	}
-	return []string{"ann added an entry for the key bob: tier default", "ann reset the limit daily of the key alice"}
+	return []string{
+		"ann added an entry for the key " + keyname.Hide("bob") + ": tier default",
+		"ann reset the limit daily of the key " + keyname.Hide("alice"),
+	}
 }
 
 func wantHistory(t *testing.T, n *Node, want []string) {

@@ -64,9 +64,6 @@ func TestStartSaysWhatIsWrong(t *testing.T) {
 		{"a secret and several", func(c *Config) { c.Secret, c.Secrets = make([]byte, 16), [][]byte{make([]byte, 16)} }, "secret: is set twice"},
 		{"hashed names without a secret", func(c *Config) { c.Names = rules.HashedNames }, "names: hashed needs a secret"},
 		{"names of no kind", func(c *Config) { c.Names = 7 }, "names: is 7"},
-		{"a secret key and plain names", func(c *Config) {
-			c.Rules, _ = rules.Parse("r", []byte("tiers: {free: []}\nclients: {k: {secret: true, tier: free}}"))
-		}, "rules: clients:1:1: secret: requires nodes that hash names"},
 		{"long name", func(c *Config) { c.Name = strings.Repeat("n", 65) }, "name: must be 1 to 64 bytes long, but is 65; choose"},
 		{"name with an umlaut", func(c *Config) { c.Name = "gäte way" }, `name: "gäte way" contains 'ä'; use printable ASCII without spaces or slashes, such as "g-te-way"`},
 		{"negative memory", func(c *Config) { c.Memory = -1 }, "memory: is -1; must be at least 1"},

@@ -91,6 +91,9 @@ func (r recording) copyDataTo(t *testing.T, dir string) {
 func (r recording) expectEverything(t *testing.T, n *Node) {
 	t.Helper()
 	recordedRules := parseRules(t, string(r.read(t, ".json")))
+	if n.rules.HidesKeys() {
+		recordedRules = recordedRules.HidingKeys()
+	}
 	if changes := rules.Diff(recordedRules, n.Rules()); len(changes) > 0 {
 		t.Errorf("the rules differ: %v", changes)
 	}
@@ -213,12 +216,25 @@ func TestRecordedDataOpensWhole(t *testing.T) {
 		if level.Has(r.level, level.Raises) {
 			r.expectHistory(t, n)
 		}
-		// The ETag has the digest, by which members of different versions tell that they have the same rules.
-		if got := n.RulesETag(); got != r.rulesETag {
-			t.Errorf("the ETag of the rules is %s, want %s", got, r.rulesETag)
+		if !level.Has(r.level, level.HashedEntries) && bytes.Contains(n.LimitsJSON(), []byte("mallory")) {
+			t.Error("the keys in the rules are still readable")
 		}
 		if log.count("level=WARN")+log.count("level=ERROR") > 0 {
 			t.Errorf("the log has:\n%s", &log.text)
+		}
+	})
+}
+
+// The ETag has the digest, by which members of different versions tell that they have the same rules.
+func TestRecordedRulesKeepTheirDigest(t *testing.T) {
+	t.Parallel()
+	withEachRecording(t, func(t *testing.T, r recording, cfg Config) {
+		r.copyDataTo(t, cfg.DataDir)
+		cfg.Level = level.Minimum // so that it does not hide the keys, which it would not beside an older member either
+		n := start(t, cfg)
+		defer stop(t, n)
+		if got := n.RulesETag(); got != r.rulesETag {
+			t.Errorf("the ETag of the rules is %s, want %s", got, r.rulesETag)
 		}
 	})
 }

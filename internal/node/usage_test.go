@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -125,14 +126,15 @@ func TestLookupShowsBlocksAndOwnRules(t *testing.T) {
 		n := cluster(t, newMemory(), 1, parseRules(t, usageRules))[0]
 		defer stop(t, n)
 		found, err := n.Lookup(t.Context(), limit.Request{Key: "alice"})
-		if err != nil || len(found.Blocks) != 1 || found.Blocks[0] != (status.Block{Client: "alice", Route: "POST /a", Entry: "client=alice&route=POST /a", Source: "rule_file", ETag: found.Blocks[0].ETag}) {
+		alice, acme := keyname.Hide("alice"), keyname.Hide("acme")
+		if err != nil || found.HiddenName != alice || len(found.Blocks) != 1 || found.Blocks[0] != (status.Block{Client: alice, Route: "POST /a", Entry: "client=" + alice + "&route=POST /a", Source: "rule_file", ETag: found.Blocks[0].ETag}) {
 			t.Errorf("a block on one route: %+v, %v", found, err)
 		}
 		found, err = n.Lookup(t.Context(), limit.Request{Key: "acme"})
-		if err != nil || found.Entry != "acme" || len(found.Limits) != 1 || !found.Limits[0].Own {
+		if err != nil || found.Entry != acme || len(found.Limits) != 1 || !found.Limits[0].Own {
 			t.Errorf("a client's own rule: %+v, %v", found, err)
 		}
-		want := map[string]string{"/contract": n.showValue("acme")}
+		want := map[string]string{"/contract": acme}
 		for _, r := range n.Status(t.Context()).Rules {
 			if r.Clients != want[r.Rule] {
 				t.Errorf("the status has the clients %q for %s", r.Clients, r.Rule)

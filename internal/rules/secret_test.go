@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 )
 
 const secretClients = `
@@ -93,7 +94,12 @@ func TestPlaceClient(t *testing.T) {
 			t.Errorf("%s of %s is kept as %s of %s, %v; want it under %s", tt.body, tt.key, body, name, err, tt.name)
 		}
 	}
-	for key, s := range map[string]*Set{"cust_42": hashing, "sk_live_3": parse(t, secretClients)} {
+	plain := parse(t, secretClients)
+	if name, _, err := plain.PlaceClient("sk_live_3", []byte(secret)); err != nil || name.Name != keyname.Hide("sk_live_3") {
+		t.Errorf("without a naming key, the entry is kept as %s, %v", name, err)
+	}
+	for _, s := range []*Set{hashing, plain} {
+		const key = "cust_42"
 		_, _, err := s.PlaceClient(key, []byte(secret))
 		if bad, refused := errors.AsType[*Error](err); !refused || bad.Problems[0].Field != "secret" {
 			t.Errorf("%s is taken for a secret: %v", key, err)

@@ -7,6 +7,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules/hiding"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // StoredKey returns the name under which a change through the admin API may store or log a client's key. With
@@ -52,7 +53,8 @@ func (s *Set) keyOfNewEntry(key string, body []byte) string {
 		Secret *bool `json:"secret"`
 	}
 	isReadable := json.Unmarshal(body, &entry) == nil && entry.Secret != nil && !*entry.Secret
-	if isReadable || s.get(EntityName{Kind: AccountEntity, Name: key}).exists() {
+	isInvalid := schema.NameProblem(EntityName{Kind: ClientEntity, Name: key}) != "" // the write has to refuse it
+	if isReadable || isInvalid || s.get(EntityName{Kind: AccountEntity, Name: key}).exists() {
 		return key
 	}
 	return s.entryKey(key)
