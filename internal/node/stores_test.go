@@ -91,7 +91,9 @@ func expectLockedOut(t *testing.T, n *Node, client string) {
 	if _, err := n.ResetCustomer(t.Context(), *login.Reset, "ann"); err != nil {
 		t.Fatal(err)
 	}
-	isOwnReset := func(c status.Change) bool { return slices.Contains(c.Subjects, found.Denials[0].Subject) }
+	subject := found.Denials[0].Subject
+	subject.Name = n.hiding.Logged(subject.Name)
+	isOwnReset := func(c status.Change) bool { return slices.Contains(c.Subjects, subject) }
 	if changes := n.Status(t.Context()).Resets; !slices.ContainsFunc(changes, isOwnReset) {
 		t.Errorf("the history has %+v", changes)
 	}
