@@ -72,7 +72,8 @@ func TestHistoryNamesTheTokenOfEachChange(t *testing.T) {
 		name, _, _ := strings.Cut(change.By, " at ")
 		got = append(got, fmt.Sprint(name, change.Subjects))
 	}
-	want := []string{"fay[{key bob}]", "sam[{key ann}]", "ops[]", "[]", "fay[]", "sam[{address 192.0.2.1}]", "sam[{key ann}]", "fay[]"}
+	const bob, ann = "[{key ~uaokZFob2hl3TphB}]", "[{key ~zG8RQID6B-G_iDpX}]"
+	want := []string{"fay" + bob, "sam" + ann, "ops[]", "[]", "fay[]", "sam[{address 192.0.2.1}]", "sam" + ann, "fay[]"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
