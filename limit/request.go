@@ -77,10 +77,12 @@ type Request struct {
 	// not set, a preflight that a rule counts by its key skips that limit.
 	Preflight bool
 
-	// Secret means that Key is a secret, such as an API key. Nodes that hash names then count the
-	// client under a hash of Key. Only that hash is sent to other nodes, written to disk or shown in
-	// lists.
+	// Secret means that Key is a secret, such as an API key. Nodes then send, store and show only a hash of
+	// Key. A key has the same counters with and without Secret, except on nodes with names: hashed.
 	Secret bool
+	// Readable restricts Secret to nodes with names: hashed. The middleware sets both for a key from a header
+	// whose name does not suggest a credential, such as X-Auth-User. Package client does not send it.
+	Readable bool
 
 	// Literal stops a reset, a usage report or a lookup from reading Key as an IP address. Otherwise, if Key
 	// starts with "ip:" or is the address in IP, they cover all keys that servers make of that address. A check

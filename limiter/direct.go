@@ -74,6 +74,7 @@ func (p *Policy) request(key string, cost int64) limit.Request {
 // setKey makes req select the counter that a handler has for the same key.
 func (p *Policy) setKey(req *limit.Request, key string) {
 	req.Secret = p.options.keyIsSecret
+	req.Readable = p.options.keyIsReadable
 	if p.options.hasKey() {
 		req.Key = keytext.Escape(key)
 	} else {

@@ -109,6 +109,7 @@ func (o *options) describe(r *http.Request, q *limit.Request) {
 	if o.key != nil {
 		q.Key = o.key(r)
 		q.Secret = o.keyIsSecret && q.Key != ""
+		q.Readable = q.Secret && o.keyIsReadable
 	}
 	if o.cost != nil {
 		q.Cost = fitCost(o.cost(r))
@@ -179,9 +180,10 @@ func decodedPathValue(r *http.Request, name string) string {
 	return decoded
 }
 
-// ByHeader counts requests by a header, such as X-API-Key. The value is treated as a secret, so it is
-// hashed if RINGLIMIT_NAMES says so. A client gets a fresh quota for each value that it sends, so
-// authenticate the request first. For a header with the client's IP address, use [ClientIPHeader] instead.
+// ByHeader counts requests by a header, such as X-API-Key. If the header is Authorization or Cookie, or its name
+// contains "key", "token" or "secret", only a hash of the value is stored and shown. A client gets a fresh quota
+// for each value that it sends, so authenticate the request first. For a header with the client's IP address, use
+// [ClientIPHeader] instead.
 func ByHeader(name string) Option {
 	return named("ByHeader", func(o *options) {
 		o.setKey(func(r *http.Request) string { return r.Header.Get(name) })

@@ -6,6 +6,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/callkind"
@@ -141,8 +142,9 @@ type ID struct{ Hi, Lo uint64 }
 // all fall on one node: the hash itself is public.
 type Seed uint64
 
-// ID names the counter.
+// ID names the counter. All spellings of a name have the same ID; see package countername.
 func (s Seed) ID(counter []byte) ID {
-	h := xxh3.Hash128Seed(counter, uint64(s))
+	var room [192]byte
+	h := xxh3.Hash128Seed(countername.Identity(room[:0], counter), uint64(s))
 	return ID{h.Hi, h.Lo}
 }

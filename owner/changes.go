@@ -1,6 +1,9 @@
 package owner
 
-import "github.com/ringlimit/ringlimit/internal/algorithm"
+import (
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
+)
 
 // A label holds the registry's number for a slot's rule, and some flags. A decision writes to the slot
 // anyway, so recording a change here costs nothing.
@@ -12,8 +15,15 @@ const (
 	handedOff label = 1 << 29 // see HandedOff
 	tombstone label = 1 << 28 // see tombstone.go
 
-	allFlags = changed | firsthand | handedOff | tombstone
+	spellingShift       = 26
+	spellingFlags label = 3 << spellingShift // see spelling.go
+
+	allFlags = changed | firsthand | handedOff | tombstone | spellingFlags
 )
+
+func (l label) spelling() countername.Spelling {
+	return countername.Spelling(l & spellingFlags >> spellingShift)
+}
 
 // number is the registry's number of the rule; 0 is no rule.
 func (l label) number() uint32 { return uint32(l &^ allFlags) }

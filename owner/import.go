@@ -129,6 +129,7 @@ func (t *Table) receive(p *partition, now int64, e *Entry) error {
 	if at, found := p.find(e.ID); found {
 		held, until = t.chargeInherited(p, at.slot(), now)
 		t.mergeCopy(p, now, at.slot(), &theirs, e)
+		t.respell(p, at.slot().rule, e.ID, e.Name)
 	} else if t.layout.makeRoom(p, e.ID, e.Name, shapeOf(&state), beyondBound) {
 		t.insertCopy(p, now, e, &theirs)
 	} else {

@@ -98,7 +98,7 @@ func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v 
 		units := max(1, used+excess, 2*rule.Capacity(), 2*c.Rule.Capacity())
 		until := max(now, freshAt)
 		fullUntil := c.Rule.ExpiresAt(now)
-		if fullUntil > until && t.keepAsTombstone(p, s, c.Counter) {
+		if fullUntil > until && t.keepAsTombstone(p, s) {
 			until = fullUntil
 		}
 		t.setMark(p, s.id, p.marks[s.id].AddReset(now, units, until))

@@ -70,7 +70,10 @@ func (t *Table) refusesRule(now int64, c *Call) bool {
 // insert adds a counter for which there is room.
 func (t *Table) insert(p *partition, id ID, name []byte, rule *algorithm.Rule, state *algorithm.State) {
 	s := p.segment(id.Lo)
-	c := slot{id: id, rule: changedLabel(t.rules.acquire(rule)), name: t.prefixes.store(&s.names, name)}
+	c := slot{id: id, rule: changedLabel(t.rules.acquire(rule)) | spellingLabel(name), name: t.prefixes.store(&s.names, name)}
+	if c.rule&spellingFlags == 0 {
+		t.noteOutdated(name, rule)
+	}
 	p.write(&c, rule, state, p.logs.allocate(id, shapeOf(state)))
 	s.slots.insert(c)
 	p.used++

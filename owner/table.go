@@ -61,6 +61,7 @@ type Table struct {
 	lostQuotaEvents   atomic.Int64
 	withHolds         atomic.Int64 // partitions that TendHolds has to visit
 	reportsExpectedAt atomic.Int64 // see Tallies.ExpectReports
+	outdated          atomic.Bool  // see HasOutdated
 
 	borrowing borrowing
 	marking   marking

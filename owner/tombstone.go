@@ -26,7 +26,8 @@ func (t *Table) createTombstone(p *partition, now int64, c *Call) *slot {
 }
 
 // keepAsTombstone makes an existing counter a tombstone, and reports false if there is no room.
-func (t *Table) keepAsTombstone(p *partition, s *slot, name []byte) bool {
+func (t *Table) keepAsTombstone(p *partition, s *slot) bool {
+	name := t.prefixes.nameOf(p.segment(s.id.Lo), s)
 	if s.rule&tombstone == 0 && t.hasRoomForTombstone(name) {
 		t.addTombstone(p, s, name)
 	}

@@ -17,17 +17,18 @@ import (
 // scratch is the memory that one request needs while it is decided. Anything that is passed to an
 // interface has to be on the heap, so it is pooled here, and a local check allocates nothing.
 type scratch struct {
-	terms   Terms
-	matches rules.Matches
-	call    [1]owner.Call    // for a request with one limit
-	calls   []owner.Call     // for a request with several limits
-	limits  []limit.Verdict  // spare capacity for the verdicts of several limits
-	verdict [1]limit.Verdict // the result
-	late    []lateTurn       // see askInTime
-	hop     hop
-	shown   shownVerdict // see observeStore
-	isStore bool         // observeStore records the verdict
-	stripe  int          // for Metrics.Decided; a pool tends to keep a value on one CPU
+	terms    Terms
+	matches  rules.Matches
+	call     [1]owner.Call    // for a request with one limit
+	calls    []owner.Call     // for a request with several limits
+	limits   []limit.Verdict  // spare capacity for the verdicts of several limits
+	verdict  [1]limit.Verdict // the result
+	late     []lateTurn       // see askInTime
+	hop      hop
+	shown    shownVerdict // see observeStore
+	isStore  bool         // observeStore records the verdict
+	isSecret bool         // the key is a credential
+	stripe   int          // for Metrics.Decided; a pool tends to keep a value on one CPU
 
 	reservation limit.Request // what terms.Reservation points to
 	hold        *hold.Hold    // what the request holds, once it is decided
@@ -38,6 +39,7 @@ func (e *Engine) begin(req *limit.Request, mode algorithm.Mode) *scratch {
 	s := e.scratch.Get().(*scratch)
 	s.terms.Mode = mode
 	s.terms.Cost = requests.Units(req)
+	s.isSecret = isCredential(req)
 	return s
 }
 
@@ -112,7 +114,11 @@ func (e *Engine) match(set *rules.Set, req *limit.Request, m *rules.Matches) err
 	if err := e.cfg.Namer.Check(req); err != nil {
 		return err
 	}
-	return set.Match(req, m)
+	if err := set.Match(req, m); err != nil {
+		return err
+	}
+	e.spell(req, m)
+	return nil
 }
 
 // validate replaces a key that needs a hash, and validates req. Such a key is invalid, so other requests pay nothing for it.
@@ -152,7 +158,7 @@ func (e *Engine) ask(ctx context.Context, s *scratch) error {
 	showWholeLimit(v)
 	s.hop.add(v)
 	if !s.isStore {
-		e.record(w.Counter, s.terms.Mode, v)
+		e.record(w.Counter, s.isSecret, s.terms.Mode, v)
 	}
 	s.hop.end(ctx, spanName(s.terms.Mode))
 	return nil
@@ -182,7 +188,7 @@ func (e *Engine) askAll(ctx context.Context, s *scratch) error {
 		if w.Missing != "" {
 			e.recordMissing(w, s.terms.Mode, v)
 		} else if !w.Hashed && (!s.isStore || w.Rule.Quiet) {
-			e.record(w.Counter, s.terms.Mode, tightestName(winners, limits, i))
+			e.record(w.Counter, s.isSecret, s.terms.Mode, tightestName(winners, limits, i))
 		}
 	}
 	if s.terms.Mode == algorithm.Take && s.hold == nil && !s.terms.Refused && hasSeveralNames(winners) {

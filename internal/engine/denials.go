@@ -36,21 +36,23 @@ func (e *Engine) noteDenyingCounter(req *limit.Request, counter []byte, v *limit
 		if c, _ := rules.ParseCounter(counter); c.Account != "" && c.Account != req.Attributes[limit.AccountAttribute] {
 			return search.Denial{}
 		}
-		return search.Denial{Clients: []string{strings.Clone(e.cfg.Namer.Name(req))}}
+		return search.Denial{Clients: []string{strings.Clone(e.shownName(req))}}
 	})
 }
 
 // noteDeniedDescriptor is noteDenial for a descriptor of Envoy. A lookup finds it by its text, or by one of its values.
 func (e *Engine) noteDeniedDescriptor(d *descriptor.Descriptor, s *descriptor.Status) {
 	e.cfg.Denials.Note(e.cfg.Now(), "", s.Counter(), s.ResetAfter, func() search.Denial {
-		text := strings.Clone(usage.Clip(s.Client(d.Pairs, e.cfg.Privacy.Show)))
+		text := strings.Clone(usage.Clip(s.Client(d.Pairs, e.cfg.Privacy.ShowDescriptor)))
 		rule := *s.Limit.Rule
 		rule.Tier = s.Rule.Tier // the rule of an override has no names
 		rule.Name = s.Rule.Name
 		denial := search.Denial{Clients: []string{text}, Rule: &rule, Descriptor: text}
 		for _, value := range s.OwnValues(d.Pairs) {
-			if shown := e.cfg.Privacy.Show(value); strings.Contains(text, shown) { // the text may be clipped
-				denial.Clients = append(denial.Clients, strings.Clone(shown))
+			for _, shown := range e.cfg.Privacy.NamesOfValue(value) {
+				if strings.Contains(text, shown) { // the text may be clipped
+					denial.Clients = append(denial.Clients, strings.Clone(shown))
+				}
 			}
 		}
 		return denial

@@ -19,6 +19,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -71,6 +72,11 @@ type Config struct {
 	Namer      *rules.Namer
 	NamerReady func() bool
 
+	// Phase returns under which names the cluster counts. If it is nil, counters have their legacy names.
+	Phase func() countername.Phase
+	// HidesKey reports whether the counter is known to have a hidden key. It may be nil.
+	HidesKey func(counter []byte) bool
+
 	// RegionShare returns this region's share of a global limit. If it is nil, the whole limit applies.
 	RegionShare func(*algorithm.Rule) *algorithm.Rule
 
@@ -100,6 +106,8 @@ type Engine struct {
 	failure atomic.Pointer[error] // see Fail
 	scratch sync.Pool             // of *scratch
 	batches sync.Pool             // of *batch
+
+	sawCredential atomic.Bool
 }
 
 // New returns an Engine.
@@ -109,6 +117,12 @@ func New(cfg Config) *Engine {
 	}
 	if cfg.Now == nil {
 		cfg.Now = func() int64 { return time.Now().UnixNano() }
+	}
+	if cfg.Phase == nil {
+		cfg.Phase = func() countername.Phase { return countername.LegacyOnly }
+	}
+	if cfg.HidesKey == nil {
+		cfg.HidesKey = func([]byte) bool { return false }
 	}
 	e := &Engine{cfg: cfg}
 	e.callers = newCallerLimits(&e.cfg)

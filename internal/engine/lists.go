@@ -76,7 +76,7 @@ func (e *Engine) askLists(set *rules.Set, req *limit.Request, terms *Terms, m *r
 // recordBlocked lists a blocked request under its address if the entry has one, because the client can change
 // its key. Otherwise it uses the blocked account, or the key.
 func (e *Engine) recordBlocked(req *limit.Request, entry *rules.ListEntry, v *limit.Verdict) {
-	client := status.Subject{Kind: status.KeySubject, Name: cmp.Or(e.clientName(req), e.cfg.Namer.Name(req))}
+	client := status.Subject{Kind: status.KeySubject, Name: cmp.Or(e.clientName(req), e.shownName(req))}
 	if req.IP.IsValid() && (entry.IP != "" || req.Key == "") {
 		client = status.Subject{Kind: status.AddressSubject, Name: req.IP.String()}
 	} else if entry.Account != "" && entry.Client == "" {

@@ -45,7 +45,7 @@ func (e *Engine) Recall(req limit.Request, shed bool) (v limit.Verdict, ok bool)
 	}
 	for i := range denying {
 		if !denying[i].Hashed {
-			e.record(denying[i].Counter, algorithm.Take, &limits[i])
+			e.record(denying[i].Counter, s.isSecret, algorithm.Take, &limits[i])
 		}
 	}
 	s.verdict[0] = Combine(limits, denying)

@@ -11,9 +11,11 @@ import (
 )
 
 // record tells the recorder of a client that one limit has refused, or that is near the limit.
-func (e *Engine) record(counter []byte, mode algorithm.Mode, v *limit.Verdict) {
+func (e *Engine) record(counter []byte, isSecret bool, mode algorithm.Mode, v *limit.Verdict) {
 	if mode == algorithm.Take && watch.Remarkable(v) && e.cfg.Recorder != nil {
-		e.cfg.Recorder.Note(counter, v, func() (string, status.Subject) { return e.cfg.Privacy.ListedAs(counter) })
+		e.cfg.Recorder.Note(counter, v, func() (string, status.Subject) {
+			return e.cfg.Privacy.ListedAs(e.shownCounter(counter, isSecret))
+		})
 	}
 }
 
@@ -32,7 +34,7 @@ func (e *Engine) recordMissing(w *rules.Winner, mode algorithm.Mode, v *limit.Ve
 func (e *Engine) recordDescriptor(d *descriptor.Descriptor, s *descriptor.Status, v *limit.Verdict) {
 	if watch.Remarkable(v) && e.cfg.Recorder != nil {
 		e.cfg.Recorder.Note(s.Counter(), v, func() (string, status.Subject) {
-			text := usage.Clip(s.Client(d.Pairs, e.cfg.Privacy.Show))
+			text := usage.Clip(s.Client(d.Pairs, e.cfg.Privacy.ShowDescriptor))
 			return text, status.Subject{Kind: status.DescriptorSubject, Name: text}
 		})
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
@@ -80,7 +81,7 @@ func (e *Engine) observeStore(req *limit.Request, winners []rules.Winner, v *lim
 // recordStore is record for a store.
 func (e *Engine) recordStore(req *limit.Request, counter []byte, v *limit.Verdict) {
 	if req.Client == "" {
-		e.record(counter, algorithm.Take, v)
+		e.record(counter, isCredential(req), algorithm.Take, v)
 		return
 	}
 	if watch.Remarkable(v) && e.cfg.Recorder != nil {
@@ -98,7 +99,7 @@ func (e *Engine) noteAlias(req *limit.Request, counter []byte, v *limit.Verdict)
 		UsedUp: v.Remaining == 0, ResetAfter: v.ResetAfter,
 	}
 	e.cfg.Aliases.Note(e.cfg.Now(), &use, func() search.Alias {
-		counted, _ := rules.ParseCounter(counter)
+		counted, _ := rules.ParseCounter(countername.Unmarked(counter))
 		return search.Alias{Key: counted.Client, Client: e.clientName(req), Label: strings.Clone(req.Limit.Label)}
 	})
 }
@@ -109,11 +110,11 @@ func (e *Engine) clientName(req *limit.Request) string {
 	if req.Client == "" {
 		return ""
 	}
-	own := limit.Request{Key: strings.Clone(req.Client), Secret: req.Secret}
+	own := limit.Request{Key: strings.Clone(req.Client), Secret: req.Secret, Readable: req.Readable}
 	if addr, err := netip.ParseAddr(own.Key); err == nil {
 		own.Key = address.Normal(addr).String()
 	} else if network, err := netip.ParsePrefix(own.Key); err == nil && network.Addr().Is6() {
 		own.Key = network.Masked().String()
 	}
-	return e.cfg.Namer.Name(&own)
+	return e.shownName(&own)
 }

@@ -12,9 +12,11 @@ func (e *Engine) ViewConfig() usage.Config {
 		Failed:      e.failed,
 		Namer:       e.cfg.Namer,
 		NamerReady:  e.cfg.NamerReady,
+		Phase:       e.cfg.Phase,
 		RegionShare: e.cfg.RegionShare,
 		Privacy:     e.cfg.Privacy,
 
-		HasCallerLimits: e.callers.any,
+		KeysAreCredentials: e.SawCredential,
+		HasCallerLimits:    e.callers.any,
 	}
 }

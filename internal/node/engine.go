@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/hold"
@@ -25,6 +26,8 @@ func (n *Node) newEngine(cluster *merging.Cluster) *engine.Engine {
 		Keeper:      n.holds.Envoy,
 		Namer:       n.namer,
 		NamerReady:  cluster.HasNamingKey,
+		Phase:       n.counterPhase,
+		HidesKey:    n.hidesKey,
 		RegionShare: n.regions.Part,
 		Metrics:     n.metrics,
 		Tracer:      n.cfg.Tracer,
@@ -48,6 +51,7 @@ func newView(n *Node) *usage.View {
 		return searches.Run(ctx, newListedCluster(n), q)
 	}
 	cfg.Notes = func(ctx context.Context) search.Notes { return search.AllNotes(ctx, newListedCluster(n)) }
+	cfg.KeysAreCredentials = n.countsCredentials
 	cfg.Bans = n.Bans
 	cfg.ListEntry = n.ListEntry
 	cfg.Raise = n.Raise
@@ -79,7 +83,11 @@ func (n *Node) Locate(ctx context.Context, req limit.Request) (Location, error) 
 	if err != nil {
 		return Location{}, err
 	}
-	return n.locationOf(ctx, n.namer.Name(&req), counter, v), nil
+	name := n.namer.Name(&req)
+	if n.namer == nil && (req.Secret || countername.IsSpelled(counter) && n.hidesKey(counter)) {
+		name = countername.HideKey(name)
+	}
+	return n.locationOf(ctx, name, counter, v), nil
 }
 
 // LocateDescriptor is Locate for one of Envoy's descriptors.

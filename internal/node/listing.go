@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/transferrpc"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/membership"
@@ -55,6 +56,11 @@ func (n *Node) ownPage(seed owner.Seed, partition int, from owner.Cursor) (owner
 	page, err := n.driver.List(partition, from)
 	if before != seed || n.place.Seed() != seed {
 		return owner.Page{}, n.driver.NotMine()
+	}
+	if n.hasOlderMember.Load() { // that member may be the one who asks
+		for i := range page.Entries {
+			page.Entries[i].Name = countername.Identity(nil, page.Entries[i].Name)
+		}
 	}
 	return page, err
 }

@@ -6,6 +6,7 @@ package node
 import (
 	"net"
 	"net/http"
+	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/fallback/reports"
@@ -88,6 +89,9 @@ type Node struct {
 
 	history       *history.Log
 	historyKeeper *history.Keeper
+
+	hasOlderMember  atomic.Bool  // see noteLevels
+	olderMemberSeen atomic.Int64 // when that was last true, by clock
 
 	namesWarning logonce.Condition
 	fleetAdvice  logonce.Once

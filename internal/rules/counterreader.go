@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -23,7 +25,7 @@ type CounterReader struct {
 	matches    Matches
 }
 
-// CounterReader returns a reader for the Set. If names are hashed, it visits every client and every block.
+// CounterReader returns a reader for the Set. It visits every client and every block.
 func (s *Set) CounterReader() *CounterReader {
 	r := &CounterReader{set: s, keysByHash: map[string]string{}, sharers: map[string][]*algorithm.Rule{}, contested: map[string]bool{}}
 	for _, tier := range s.tierNames {
@@ -32,9 +34,6 @@ func (s *Set) CounterReader() *CounterReader {
 			r.contested[shared.prefix] = r.contested[shared.prefix] || slices.ContainsFunc(r.sharers[shared.prefix], differs)
 			r.sharers[shared.prefix] = append(r.sharers[shared.prefix], rule)
 		}
-	}
-	if s.namer == nil {
-		return r
 	}
 	for id := range s.clients.table.Names() {
 		r.learnKey(id)
@@ -49,7 +48,13 @@ func (s *Set) CounterReader() *CounterReader {
 }
 
 func (r *CounterReader) learnKey(key string) {
-	if key != "" && !strings.HasPrefix(key, HashedPrefix) {
+	if key == "" || strings.HasPrefix(key, HashedPrefix) {
+		return
+	}
+	if hidden := countername.HideKey(key); hidden != key {
+		r.keysByHash[hidden] = key
+	}
+	if r.set.namer != nil {
 		r.keysByHash[r.set.namer.Hash(key)] = key
 	}
 }
@@ -228,7 +233,7 @@ func rulesOfEntrysTier(all []*algorithm.Rule, entry entity) []*algorithm.Rule {
 func (r *CounterReader) Request(c *Counted) limit.Request {
 	req := limit.Request{Key: c.Client}
 	if key, known := r.keysByHash[c.Client]; known {
-		req.Key, req.Secret = key, true
+		req.Key, req.Secret = key, r.set.Names() != HashedNames || !keyname.IsHidden(c.Client)
 	}
 	if text := cmp.Or(c.Others["ip"], c.Others[addressProperty.Label]); text != "" {
 		req.IP, _ = netip.ParseAddr(text) // readValues has formatted it

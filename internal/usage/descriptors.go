@@ -27,7 +27,7 @@ func (v *View) resetDescriptors(ctx context.Context, domain string, descriptors 
 	if err != nil {
 		return limit.ResetResult{}, err
 	}
-	return v.reset(ctx, resetTargets{active: rows}, author, v.loggedClient(strings.Join(descriptors, " "), false))
+	return v.reset(ctx, resetTargets{active: rows}, author, v.loggedDescriptors(descriptors))
 }
 
 // InspectDescriptor peeks at the counter of one of Envoy's descriptors, and also returns its name. Of the two counters of a monthly limit,

@@ -29,10 +29,13 @@ func (v *View) applyRaises(set *rules.Set, l *tierLimit, name string) {
 // ownValues returns the values of a descriptor that its domain does not spell out. A value is a hash if the descriptor's
 // text hides it, and name does not reveal it.
 func (v *View) ownValues(set *rules.Set, l *tierLimit, name string) []string {
-	plain := map[string]string{v.cfg.Privacy.Show(name): name}
+	plain := map[string]string{}
+	for _, shown := range v.cfg.Privacy.NamesOfValue(name) {
+		plain[shown] = name
+	}
 	named, _ := descriptor.Parse(name) // a text that cannot be parsed has no pairs
 	for _, p := range named.Pairs {
-		plain[v.cfg.Privacy.Show(p.Value)] = p.Value
+		plain[v.cfg.Privacy.ShowDescriptor(p)] = p.Value
 	}
 	d, _ := descriptor.Parse(l.envoy.text)
 	for i, p := range d.Pairs {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -76,7 +77,7 @@ func (v *View) descriptorRows(ctx context.Context, set *rules.Set, name string, 
 // hasHashes reports whether a descriptor comes from a list that hides its values.
 func (v *View) hasHashes(pairs []descriptor.Pair) bool {
 	return slices.ContainsFunc(pairs, func(p descriptor.Pair) bool {
-		return strings.HasPrefix(p.Value, rules.HashedPrefix) && v.cfg.Privacy.Show(p.Value) != p.Value
+		return keyname.IsHidden(p.Value) || strings.HasPrefix(p.Value, rules.HashedPrefix) && v.cfg.Privacy.Show(p.Value) != p.Value
 	})
 }
 
@@ -90,7 +91,7 @@ func (v *View) descriptorLimits(set *rules.Set, name string, pairs []descriptor.
 	s := &statuses[0]
 	for i, c := range domain.Counters(name, pairs) {
 		envoy := &envoyLimit{
-			domain: name, text: Clip(s.Client(pairs, v.cfg.Privacy.Show)),
+			domain: name, text: Clip(s.Client(pairs, v.cfg.Privacy.ShowDescriptor)),
 			isQuota: s.Entry.QuotaMode, isCertain: isCertain && i == 0,
 		}
 		limits = append(limits, tierLimit{Winner: rules.Winner{Counter: c.Counter, Rule: c.Rule}, envoy: envoy})

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -35,12 +36,13 @@ func (v *View) ListUsage(ctx context.Context, list Lister, filter status.Counter
 		passes = passes[1:]
 	}
 	if v.cfg.Notes != nil {
-		x.notes = sync.OnceValue(func() search.Notes { return v.cfg.Notes(ctx) })
+		x.notes = sync.OnceValue(func() search.Notes { return withHiddenCounters(v.cfg.Notes(ctx)) })
 	}
 	for i, add := range passes {
 		err := list(ctx, func(page *listing.Page) error {
 			x.counters = x.counters[:0]
-			if err := add(ctx, page); err != nil {
+			x.credentials = map[string]bool{}
+			if err := add(ctx, v.listedPage(page, x.credentials)); err != nil {
 				return err
 			}
 			return visit(x.counters, (float64(i)+page.Done)/float64(len(passes)))
@@ -78,6 +80,8 @@ type export struct {
 	*rowMaker
 	filter   status.CounterFilter
 	counters []status.Counter // of the current page
+
+	credentials map[string]bool // the readable keys of the current page that must not be shown
 
 	notes func() search.Notes // it may be nil
 
@@ -160,7 +164,7 @@ func (x *export) applyNotes(at *placement) {
 // applyAlias gives a store's counter its client, its label and its library's limit. It keeps the counted name of the
 // limit if the filter asks for that.
 func (x *export) applyAlias(at *placement) {
-	alias, ok := x.notes().Aliases[string(at.Counter)]
+	alias, ok := x.notes().Aliases[string(countername.Spell(at.Counter, countername.Hidden))]
 	if !ok {
 		return
 	}
@@ -175,10 +179,18 @@ func (x *export) applyAlias(at *placement) {
 	}
 }
 
-func (x *export) markListed(counter []byte) { x.listed[maphash.Bytes(x.seed, counter)] = struct{}{} }
+func (x *export) markListed(counter []byte) { x.listed[x.hashOf(counter)] = struct{}{} }
+
+// hashOf returns the same for a key's counter and for that of its hidden name.
+func (x *export) hashOf(counter []byte) uint64 {
+	return maphash.Bytes(x.seed, countername.Spell(counter, countername.Hidden))
+}
 
 func (x *export) isListed(counter []byte) bool {
-	_, listed := x.listed[maphash.Bytes(x.seed, counter)]
+	if len(x.listed) == 0 {
+		return false
+	}
+	_, listed := x.listed[x.hashOf(counter)]
 	return listed
 }
 
@@ -207,7 +219,11 @@ func (x *export) add(at *placement, r *row, now time.Time) {
 	if r.storePart() == search.SecondCount {
 		return
 	}
-	if c := x.counter(at, r, now); x.filter.Matches(&c) {
+	c := x.counter(at, r, now)
+	if x.credentials[c.Client] {
+		c.Client = countername.HideKey(c.Client)
+	}
+	if x.filter.Matches(&c) {
 		x.counters = append(x.counters, c)
 	}
 }

@@ -36,6 +36,8 @@ type findings struct {
 	aliases  search.AliasesByCounter
 	uses     search.LatestUses
 	missed   error // why counters may be missing
+
+	hidden, readable []string // keys, by how the found counters have them
 }
 
 // A foundCounter is a counter that exists. Its Rule is nil.
@@ -62,7 +64,7 @@ func (v *View) searchOnce(ctx context.Context, f *findings, q *search.Query) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, f.patience)
 	defer cancel()
-	result, err := v.cfg.Search(ctx, &f.asked)
+	result, err := v.searchStored(ctx, f)
 	f.missed = err
 	f.aliases.Add(result.Aliases)
 	f.uses.Add(result.Uses...)

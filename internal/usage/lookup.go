@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
@@ -63,6 +65,7 @@ func (v *View) lookUp(ctx context.Context, set *rules.Set, req limit.Request, f 
 	}
 	found.Limits = v.clientLimits(set, req, client.rows)
 	v.showAliases(&found, client.rows, f, names)
+	v.showHidden(&found, client.rows, f)
 	v.addDecision(&found, set, client)
 	v.addActions(&found, set, client.rows)
 	v.addRaisesForEveryone(&found)
@@ -112,6 +115,7 @@ func (v *View) listedNames(names []limit.Request) []string {
 		listed = appendNew(listed, req.Key)
 		listed = appendNew(listed, v.cfg.Privacy.Show(req.Key))
 		listed = appendNew(listed, v.cfg.Namer.Name(&req))
+		listed = appendNew(listed, countername.HideKey(req.Key))
 		if req.IP.IsValid() {
 			listed = appendNew(listed, req.IP.String())
 		}
@@ -121,7 +125,7 @@ func (v *View) listedNames(names []limit.Request) []string {
 
 // isHash reports whether a key is the hashed name of a client.
 func (v *View) isHash(key string) bool {
-	return v.cfg.Namer != nil && strings.HasPrefix(key, rules.HashedPrefix)
+	return keyname.IsHidden(key) || v.cfg.Namer != nil && strings.HasPrefix(key, rules.HashedPrefix)
 }
 
 // clientLimits returns the rows of the client that req describes, as an operator sees them.

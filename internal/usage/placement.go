@@ -1,11 +1,11 @@
 package usage
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -173,7 +173,7 @@ func (p *placer) firstInPlan(req limit.Request, counters []rules.Winner, others 
 
 // sameLimit returns copies of the winners that have the same rule as the winner with the given counter.
 func sameLimit(winners []rules.Winner, counter []byte) (names []rules.Winner) {
-	i := slices.IndexFunc(winners, func(w rules.Winner) bool { return bytes.Equal(w.Counter, counter) })
+	i := slices.IndexFunc(winners, func(w rules.Winner) bool { return countername.Same(w.Counter, counter) })
 	if i < 0 {
 		return nil
 	}

@@ -5,8 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/base/preflight"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -23,10 +26,23 @@ type Privacy struct {
 
 // Show returns the text that stands for a value of a request, such as its key.
 func (p *Privacy) Show(value string) string {
-	if p.Hide == nil {
+	if p.Hide == nil || keyname.IsHidden(value) {
 		return value
 	}
 	return p.Hide(value)
+}
+
+// ShowDescriptor is Show for a value in a descriptor of Envoy.
+func (p *Privacy) ShowDescriptor(pair descriptor.Pair) string {
+	if pair.IsCredential() && p.Names == rules.PlainNames {
+		return countername.HideKey(pair.Value)
+	}
+	return p.Show(pair.Value)
+}
+
+// NamesOfValue returns the results that ShowDescriptor may have for a value.
+func (p *Privacy) NamesOfValue(value string) []string {
+	return appendNew([]string{p.Show(value)}, countername.HideKey(value))
 }
 
 // showCounted is Show for a value in the name of a counter, where a secret key may already be hashed.

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -73,12 +75,18 @@ func (l *quotaLog) write(now time.Time) {
 // fields returns the log fields that say whose quota an event is about. It returns false for a counter that is not the
 // quota of a rule, such as a block, a per-IP backstop or one of Envoy's.
 func (l *quotaLog) fields(e *owner.QuotaEvent) (fields []any, ok bool) {
+	mustHide := l.view.mayBeCredential(e.Counter)
+	e.Counter, ok = l.view.listedName(e.Counter, e.Rule)
+	if mustHide {
+		e.Counter = countername.Spell(e.Counter, countername.Hidden)
+	}
 	name, err := rules.DescribeCounter(e.Counter)
-	if err != nil || name.ByAddress {
+	if !ok || err != nil || name.ByAddress {
 		return nil, false
 	}
 	privacy := &l.view.cfg.Privacy
-	if privacy.Names == rules.BothNames && strings.HasPrefix(valuesOf(e.Counter).key, rules.HashedPrefix) {
+	key := valuesOf(e.Counter).key
+	if privacy.Names == rules.BothNames && strings.HasPrefix(key, rules.HashedPrefix) && !keyname.IsHidden(key) {
 		return nil, false // the counter under the plain key has the same events
 	}
 	at := l.place(e)

@@ -75,7 +75,7 @@ func (v *View) ResetWith(ctx context.Context, asked backend.ResetRequest) (limit
 	if err != nil {
 		return limit.ResetResult{}, err
 	}
-	result, err := v.reset(ctx, targets, asked.Author, v.loggedSubject(&req))
+	result, err := v.reset(ctx, targets, asked.Author, v.loggedSubject(&req, &targets))
 	if err != nil {
 		return limit.ResetResult{}, err
 	}

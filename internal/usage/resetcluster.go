@@ -4,9 +4,13 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
+	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/status/history"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -63,7 +67,7 @@ func (v *View) resetInCluster(ctx context.Context, counters, idle []algorithm.Ch
 		return nil, nil
 	}
 	err = v.EmptyCounters(ctx, slices.Concat(counters, cluster.receiptsOf(counters), idle))
-	unreached = cluster.Forget(ctx, all) // after an error too: some counters may be empty
+	unreached = cluster.Forget(ctx, storedCharges(v.cfg.Phase(), all...)) // after an error too: some counters may be empty
 	fields = append(fields, "rules", cluster.ruleLabels(counters))
 	if err != nil {
 		cluster.Logger.Warn("a reset failed", append(fields, "error", err)...)
@@ -101,7 +105,10 @@ func (c *Cluster) ruleLabels(counters []algorithm.Charge) []string {
 }
 
 // loggedSubject returns the log fields that say whose counters a reset empties.
-func (v *View) loggedSubject(req *limit.Request) []any {
+func (v *View) loggedSubject(req *limit.Request, targets *resetTargets) []any {
+	if targets.hidesKey && v.cfg.Namer == nil && v.cfg.Privacy.LogClients {
+		return []any{"client", countername.HideKey(req.Key)}
+	}
 	if !requests.IsForAccount(req) {
 		return v.loggedClient(req.Key, req.Secret)
 	}
@@ -109,11 +116,40 @@ func (v *View) loggedSubject(req *limit.Request) []any {
 	return append(v.loggedClient(account, false), "account", account)
 }
 
+// loggedValue is loggedSubject for an attribute or a descriptor, whose limits are in rows.
+func (v *View) loggedValue(subject status.Subject, rows []row) []any {
+	switch {
+	case subject.Kind != status.DescriptorSubject || v.cfg.Namer != nil:
+		return v.loggedClient(subject.Name, false)
+	case len(rows) == 0: // nothing tells whether the value is a credential
+		return nil
+	}
+	return v.loggedClient(rows[0].envoy.text, false)
+}
+
+// loggedDescriptors is loggedSubject for descriptors like plan=free,user=ann.
+func (v *View) loggedDescriptors(descriptors []string) []any {
+	shown := slices.Clone(descriptors)
+	for i, text := range descriptors {
+		d, _ := descriptor.Parse(text) // the caller has parsed it
+		if !slices.ContainsFunc(d.Pairs, descriptor.Pair.IsCredential) || v.cfg.Namer != nil {
+			continue
+		}
+		pairs := make([]string, len(d.Pairs))
+		for k, p := range d.Pairs {
+			p.Value = v.cfg.Privacy.ShowDescriptor(p)
+			pairs[k] = p.String()
+		}
+		shown[i] = strings.Join(pairs, ",")
+	}
+	return v.loggedClient(strings.Join(shown, " "), false)
+}
+
 // loggedClient returns the log field that names a client. Any key may be an API key, so it is logged as it is only if
 // the node logs the names of denied clients too, and never if it is marked secret.
 func (v *View) loggedClient(name string, secret bool) []any {
 	switch {
-	case v.isHash(name) && !secret:
+	case v.isHash(name) && v.cfg.Namer != nil && !secret:
 		return []any{"client", name}
 	case v.cfg.Privacy.LogClients && !secret:
 		return []any{"client", v.cfg.Privacy.Show(name)}

@@ -26,7 +26,7 @@ func (v *View) ResetCustomer(ctx context.Context, asked status.ResetRequest, aut
 	if err != nil {
 		return status.ResetReport{}, err
 	}
-	result, err := v.resetOrPreview(ctx, targets, asked.DryRun, author, v.loggedSubject(&req))
+	result, err := v.resetOrPreview(ctx, targets, asked.DryRun, author, v.loggedSubject(&req, &targets))
 	if err != nil {
 		return status.ResetReport{}, err
 	}
@@ -45,7 +45,7 @@ func (v *View) resetValue(ctx context.Context, set *rules.Set, asked *status.Res
 	if err != nil {
 		return status.ResetReport{}, err
 	}
-	result, err := v.resetOrPreview(ctx, targets, asked.DryRun, author, v.loggedClient(asked.Subject.Name, false))
+	result, err := v.resetOrPreview(ctx, targets, asked.DryRun, author, v.loggedValue(asked.Subject, targets.active))
 	if err != nil {
 		return status.ResetReport{}, err
 	}

@@ -21,6 +21,8 @@ type resetTargets struct {
 	// missed is the error to return after the reset, if the search for counters was cut short.
 	missed error
 	banned bool // the list blocked denies the client, even after the reset
+
+	hidesKey bool // the client's key may be a credential
 }
 
 // splitIdle divides the selected rows into the active rows and at most maxIdleResets idle rows. It drops an

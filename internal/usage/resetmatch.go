@@ -53,6 +53,7 @@ func (v *View) findTargets(ctx context.Context, set *rules.Set, req limit.Reques
 		err = f.resetError()
 	}
 	targets.missed = f.resetError()
+	targets.hidesKey = v.hidesKey(&req, f)
 	targets.banned = v.isBanned(set, v.withStoreKeys(set, names, f))
 	return targets.withoutPlainKey(set, req.Key), err
 }

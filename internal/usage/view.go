@@ -22,6 +22,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -48,8 +49,12 @@ type Config struct {
 	Failed      func() error // returns the error that all requests get, or nil
 	Namer       *rules.Namer // nil if clients are counted by their keys
 	NamerReady  func() bool
+	Phase       func() countername.Phase
 	RegionShare func(*algorithm.Rule) *algorithm.Rule // nil if the whole of a global limit applies
 	Privacy     Privacy
+
+	// KeysAreCredentials reports whether to hide a key of which nothing says whether it is a credential.
+	KeysAreCredentials func() bool
 
 	// HasCallerLimits reports whether the node knows of any limit in code. It may be nil.
 	HasCallerLimits func() bool
@@ -74,7 +79,10 @@ type Config struct {
 type View struct{ cfg Config }
 
 // New returns a View.
-func New(cfg Config) *View { return &View{cfg: cfg} }
+func New(cfg Config) *View {
+	cfg.Counters = storedCounters{cfg.Counters, cfg.Phase}
+	return &View{cfg: cfg}
+}
 
 // checkNamer returns an error if the client is counted under a hash that cannot be computed yet.
 func (v *View) checkNamer(req *limit.Request) error {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -61,7 +63,7 @@ func QueryFor(c *rules.Counted) (q Query) {
 
 // Selects reports whether the counter with this name belongs to a customer of the query.
 func (q *Query) Selects(name []byte) bool {
-	c, ok := rules.ParseCounter(name)
+	c, ok := rules.ParseCounter(countername.Unmarked(name))
 	if !ok {
 		return false
 	}
@@ -84,7 +86,14 @@ func (q *Query) texts() (texts [][]byte) {
 	}
 	slices.Sort(values)
 	for _, value := range slices.Compact(values) {
+		if keyname.IsHidden(value) {
+			texts = append(texts, []byte(value)) // with or without a mark
+			continue
+		}
 		texts = append(texts, rules.CounterPart(value))
+		if slices.Contains(q.Clients, value) && countername.HasSpellings(value) {
+			texts = append(texts, countername.ReadablePart(value))
+		}
 	}
 	return texts
 }

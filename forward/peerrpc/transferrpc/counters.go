@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/holdrpc"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
@@ -24,6 +25,9 @@ func (e *encoder) chunks(chunks []*transfer.Chunk) *peerpb.Chunks {
 		for i := range k.Entries {
 			entry := k.Entries[i]
 			entry.Rule = entry.Rule.ForTransfer()
+			if e.withoutMarks {
+				entry.Name = countername.Identity(nil, entry.Name)
+			}
 			b = owner.AppendEntry(b, &entry)
 			if entry.Held > 0 {
 				if held == nil {
@@ -172,6 +176,10 @@ func (d *decoder) counter(b []byte, partition int, e *owner.Entry) (rest []byte,
 		return nil, err
 	}
 	if e.ID = d.known.Place.ID(e.Name); d.known.Partition(e.ID.Hi) != partition {
+		if countername.SpellingOf(e.Name) != countername.Hidden { // version 0.8.0 has misplaced it, so it is of no use
+			e.Rule = nil
+			return rest, nil
+		}
 		return nil, errors.New("belongs to another partition")
 	}
 	e.Rule, err = d.rule(rule)

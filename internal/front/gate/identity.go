@@ -76,6 +76,8 @@ func (id *Identity) HasCredentialKeys() bool {
 type keySource struct {
 	header string // canonical name; empty: the key is the client's address
 	plain  bool   // the header's value is no secret
+
+	readable bool // the header's name does not suggest a credential
 }
 
 var addressKey = keySource{}
@@ -221,7 +223,7 @@ func parseKey(text, field string) (keySource, error) {
 		return addressKey, errSetting(field, "%q is unknown; it must be header:NAME or header:NAME:plain", text)
 	}
 	name, err := headerName(strings.TrimSpace(name), field)
-	return keySource{name, marked}, err
+	return keySource{header: name, plain: marked, readable: !keyname.IsCredentialHeader(name)}, err
 }
 
 func parseRoute(text, field string) (routeSource, error) {

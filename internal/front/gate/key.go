@@ -12,10 +12,11 @@ import (
 
 // key is the key of a request, and where it comes from.
 type key struct {
-	text   string // empty: the request has no key
-	kind   keyKind
-	secret bool       // others must not see it
-	addr   netip.Addr // if kind is headerAddress
+	text     string // empty: the request has no key
+	kind     keyKind
+	secret   bool       // others must not see it
+	readable bool       // see limit.Request
+	addr     netip.Addr // if kind is headerAddress
 
 	fullAddr netip.Addr // the address before masking
 }
@@ -38,6 +39,7 @@ func (id *Identity) key(h http.Header, sources []keySource, addr netip.Addr) (ke
 		}
 		if k, err := id.headerKey(h, source.header); k.text != "" || err != nil {
 			k.secret = k.kind == headerValue && !source.plain
+			k.readable = k.secret && source.readable
 			return k, err
 		}
 	}

@@ -123,6 +123,7 @@ func (id *Identity) readKey(h http.Header, client *clientAddress, sources []keyS
 // useKey gives the request its key, and decides whether the per-IP backstop applies.
 func (id *Identity) useKey(key *key, client *clientAddress, req *headerRequest) {
 	req.Key, req.Secret, req.ByAddress = key.text, key.secret, key.kind == requestAddress
+	req.Readable = key.readable
 	if key.kind != headerAddress || !client.proxied || client.found && key.addr != req.IP {
 		req.Claimed = id.addressLimit && !req.ByAddress && req.IP.IsValid()
 		return

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/backup"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/node/rulebook"
@@ -41,6 +42,8 @@ type Settings struct {
 	Names          rules.Names
 	IgnorePathCase bool
 	IPv6Prefix     int
+	// LegacySpelling is the spelling that a counter with a legacy name gets.
+	LegacySpelling countername.Spelling
 }
 
 // Roster knows the members. The methods are documented in package roster.
@@ -82,19 +85,21 @@ type Host interface {
 	Patience() time.Duration
 	// CountRuleChange counts a change of the rules, or its failure, in the metrics.
 	CountRuleChange(error)
+	// CounterPhase returns under which names the node counts.
+	CounterPhase() countername.Phase
 }
 
 // Take writes the cluster's rules and counters. If counters may be missing, the error is a *status.IncompleteError.
 // After an error, what was written cannot be restored.
 func (b *Backups) Take(ctx context.Context, to io.Writer) error {
-	return b.write(to, func(w *backup.Writer) error { return b.Counters.List(ctx, pageWriter(w)) })
+	return b.write(to, func(w *backup.Writer) error { return b.Counters.List(ctx, b.pageWriter(w)) })
 }
 
 // TakePartial is like Take, but if counters may be missing, it marks the backup as partial and returns the reason.
 func (b *Backups) TakePartial(ctx context.Context, to io.Writer) (reason string, err error) {
 	err = b.write(to, func(w *backup.Writer) error {
 		partial := b.Counters.ListPartial()
-		if err := partial.List(ctx, pageWriter(w)); err != nil {
+		if err := partial.List(ctx, b.pageWriter(w)); err != nil {
 			return err
 		}
 		incomplete, isPartial := errors.AsType[*status.IncompleteError](partial.Missing())
@@ -153,8 +158,9 @@ func (b *Backups) backupHeader(key [16]byte) backup.Header {
 }
 
 // pageWriter returns a function that writes the pages of a listing to a backup.
-func pageWriter(w *backup.Writer) func(*listing.Page) error {
+func (b *Backups) pageWriter(w *backup.Writer) func(*listing.Page) error {
 	return func(page *listing.Page) error {
+		b.convertNames(page.Entries, countername.Hidden) // the counter with the new name has the right spelling
 		return w.Counters(backup.Block{At: time.Now(), Entries: slices.DeleteFunc(page.Entries, isUnused)})
 	}
 }

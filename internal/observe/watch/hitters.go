@@ -13,6 +13,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -63,7 +64,8 @@ func (h *hitters) draw() int64 {
 }
 
 func (h *hitters) note(now time.Time, weight int64, counter []byte, v *limit.Verdict, name func() (string, status.Subject)) {
-	hash := int64(xxhash.Sum64(counter))
+	var room [192]byte
+	hash := int64(xxhash.Sum64(countername.Identity(room[:0], counter)))
 	id := hash
 	if v.Rule.Shadow {
 		id = ^hash // a dry run shares its counter with the enforced limit, but its denials are not real

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -96,14 +97,14 @@ func (s *Status) Over() bool { return s.asked && !s.Allowed && !s.Limit.Rule.Sha
 func (s *Status) Counter() []byte { return s.counter[:] }
 
 // Client returns a readable name for the counter of the descriptor with these pairs, such as
-// "plan=free,user=alice". Values that do not appear in the domain are passed through show.
-func (s *Status) Client(pairs []Pair, show func(value string) string) string {
+// "plan=free,user=alice". Values that do not appear in the domain are replaced by the result of show.
+func (s *Status) Client(pairs []Pair, show func(Pair) string) string {
 	levels := make([]string, len(pairs))
 	for i, p := range pairs {
 		if e := s.Entry; e != nil && (e.trail[i].ShareThreshold || e.trail[i].Pair == p) {
 			p = e.trail[i].Pair
 		} else {
-			p.Value = show(p.Value)
+			p.Value = show(p)
 		}
 		levels[i] = p.String()
 	}
@@ -161,3 +162,6 @@ func (d *Domain) find(of *Descriptor, s *Status) (err error) {
 	}
 	return nil
 }
+
+// IsCredential reports whether the pair's key, such as api_key, suggests that its value is a credential.
+func (p Pair) IsCredential() bool { return keyname.IsCredentialHeader(p.Key) }

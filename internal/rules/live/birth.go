@@ -24,14 +24,15 @@ type birthJSON struct {
 	ID        string `json:"id,omitempty"`
 	Seed      string `json:"seed,omitempty"`
 	NamingKey string `json:"naming_key,omitempty"`
+	Converted bool   `json:"converted,omitempty"` // see counterNamesRecord
 }
 
-func (b Birth) json(id string) []byte {
+func (b Birth) json(id string, converted bool) []byte {
 	if b == (Birth{}) {
-		return asJSON(birthJSON{ID: id})
+		return asJSON(birthJSON{ID: id, Converted: converted})
 	}
 	seed := hex.EncodeToString(binary.BigEndian.AppendUint64(nil, b.Seed))
-	return asJSON(birthJSON{id, seed, hex.EncodeToString(b.NamingKey[:])})
+	return asJSON(birthJSON{id, seed, hex.EncodeToString(b.NamingKey[:]), converted})
 }
 
 func parseBirth(text []byte) (b Birth, err error) {
@@ -68,7 +69,7 @@ func LoadBirth(dir string) (b Birth, err error) {
 }
 
 // Save writes it into a data directory.
-func (b Birth) Save(dir string) error { return birthIn(dir).Save(append(b.json(""), '\n')) }
+func (b Birth) Save(dir string) error { return birthIn(dir).Save(append(b.json("", false), '\n')) }
 
 // Birth returns that of the cluster with this seed, if its record has come.
 func (s *Store) Birth(seed uint64) (Birth, bool) {

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 	"github.com/ringlimit/ringlimit/internal/rules/listtable"
@@ -33,6 +34,8 @@ type Store struct {
 	transferTurn chan struct{} // holds a value during a large transfer; see Collect
 
 	regionHistory atomic.Pointer[[]byte] // the body of regionRecord; checks read it, and must not wait for mu
+
+	counterPhase atomic.Pointer[countername.Phase] // see CounterPhase
 
 	mu      sync.Mutex
 	entries *entryMap
@@ -120,6 +123,7 @@ func (s *Store) Get(name rules.EntityName) (Entry, bool) {
 // s.mu is held.
 func (s *Store) install(changed []Entry, set *rules.Set) {
 	s.entries.Put(changed, s.noteEntry)
+	s.noteCounterPhase(changed)
 	s.noteTombstones(changed)
 	s.noteCustomerFingerprints(changed)
 	s.noteHorizons(changed)

@@ -222,7 +222,7 @@ func (s *Store) Initialize(set *rules.Set, b Birth) (bool, error) {
 	defer s.mu.Unlock()
 	var initial []Entry
 	if s.unborn(b) {
-		initial = append(initial, newCluster(b))
+		initial = append(initial, newCluster(b, s.beginsConverted()))
 	}
 	began, inForce := s.held == 0, s.Rules()
 	if began {

@@ -1,0 +1,46 @@
+package engine
+
+import (
+	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// isCredential reports whether the request's key must not be stored or shown.
+func isCredential(req *limit.Request) bool { return req.Secret && !req.Readable }
+
+// spell gives the counters of a request the names that the cluster stores.
+func (e *Engine) spell(req *limit.Request, m *rules.Matches) {
+	spelling := countername.Readable
+	if isCredential(req) {
+		spelling = countername.Secret
+		if !e.sawCredential.Load() { // a store would take the cache line from the other CPUs
+			e.sawCredential.Store(true)
+		}
+	}
+	m.Spell(e.cfg.Phase(), req.Key, spelling)
+}
+
+// SawCredential reports whether any request has had a credential as its key.
+func (e *Engine) SawCredential() bool { return e.sawCredential.Load() }
+
+// shownName returns the name under which lists show a request's client.
+func (e *Engine) shownName(req *limit.Request) string {
+	if e.cfg.Namer == nil && isCredential(req) && !countername.IsAddress(req.Key) {
+		return keyname.Hide(req.Key)
+	}
+	return e.cfg.Namer.Name(req)
+}
+
+// shownCounter returns the name of a counter without marks, and without its key if that is or may be a credential.
+// A node that hashes names shows every key as a hash, so it gets legacy names as they are.
+func (e *Engine) shownCounter(counter []byte, isSecret bool) []byte {
+	switch {
+	case countername.SpellingOf(counter) == countername.Readable && e.cfg.HidesKey(counter):
+		return countername.Identity(nil, counter)
+	case isSecret && e.cfg.Namer == nil:
+		counter = countername.Spell(counter, countername.Hidden)
+	}
+	return countername.Unmarked(counter)
+}

@@ -1,0 +1,72 @@
+package backups
+
+import (
+	"context"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/backup"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/membership/level"
+	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/listing"
+)
+
+// A conversion of the counters' names is a backup of the outdated counters and its restore, without the file.
+
+// CopyOutdated merges every counter of the cluster that has an outdated name into the counter with its new name. When it
+// returns, the copies are replicated.
+func (b *Backups) CopyOutdated(ctx context.Context) error {
+	return b.Counters.ListHeld(ctx, func(page *listing.Page) error {
+		return b.CopyToNewNames(ctx, page.Entries, b.Settings.LegacySpelling)
+	})
+}
+
+// CopyToNewNames is CopyOutdated for the given counters, which were exported just now. It never lowers a counter.
+func (b *Backups) CopyToNewNames(ctx context.Context, entries []owner.Entry, spelling countername.Spelling) error {
+	block := backup.Block{At: time.Now()}
+	now := b.Host.Now()
+	for _, e := range entries {
+		if isUnused(e) || !countername.IsOutdated(e.Name, e.Rule.Public()) {
+			continue
+		}
+		if e.Held > 0 { // the new counter has lent units of its own
+			state, _ := e.Rule.Refund(e.Rule.Receive(e.State, now), now, e.Held)
+			e.State = e.Rule.Ship(state, now)
+		}
+		e.Name = countername.Spell(e.Name, spelling)
+		block.Entries = append(block.Entries, e)
+	}
+	// As with a repeated restore, a copy must not undo a later reset.
+	return counterSender{backups: b, repeated: true}.deliverBatch(ctx, block)
+}
+
+// convertNames gives the outdated counters their new names, once the cluster has been converted.
+func (b *Backups) convertNames(entries []owner.Entry, spelling countername.Spelling) {
+	if b.Host.CounterPhase() != countername.Converted {
+		return
+	}
+	for i := range entries {
+		if e := &entries[i]; countername.IsOutdated(e.Name, e.Rule.Public()) {
+			e.Name = countername.Spell(e.Name, spelling)
+		}
+	}
+}
+
+// checkCounterNames refuses a backup with hidden names while a member does not count under them.
+func (b *Backups) checkCounterNames(upload *backup.Upload) error {
+	for _, m := range b.Roster.Others() {
+		if level.Has(m.Level, level.HiddenKeys) {
+			continue
+		}
+		return upload.ReadCounters(func(block backup.Block) error {
+			for i := range block.Entries {
+				if countername.IsSpelled(block.Entries[i].Name) {
+					return conflict("the backup has counters that node %s cannot use, because it runs a version before %s; upgrade that node first",
+						m.Name(), level.Release(level.HiddenKeys))
+				}
+			}
+			return nil
+		})
+	}
+	return nil
+}

@@ -1,0 +1,241 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/membership/level"
+	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/listing"
+)
+
+// This file converts a cluster's counters from their legacy names. docs/internals/keys.md describes the steps.
+
+const (
+	// conversionDelay is how long all members must have been upgraded before their counters are converted.
+	conversionDelay = 30 * time.Second
+	// conversionPause lies between two attempts at a step.
+	conversionPause = 10 * time.Second
+	// checksEndTime is how long the checks may take that a member had begun before it learned of the conversion.
+	checksEndTime = time.Second
+	// The second copy repairs the counters that were charged while the first copy was on its way.
+	conversionCopies = 2
+)
+
+var errOlderMember = errors.New("a node of an earlier version has joined")
+
+// counterPhase returns under which names this node counts.
+func (n *Node) counterPhase() countername.Phase {
+	phase, known := n.rules.Store().CounterPhase()
+	hasOlder := n.hasOlderMember.Load()
+	switch {
+	case !known && !hasOlder:
+		return countername.Converted
+	case hasOlder && phase != countername.LegacyOnly:
+		return countername.Mixed
+	}
+	return phase
+}
+
+// noteLevels records whether a member knows only legacy names.
+func (n *Node) noteLevels(members []membership.Member) {
+	hasOlder := slices.ContainsFunc(members, func(m membership.Member) bool { return !level.Has(m.Level, level.HiddenKeys) })
+	if n.hasOlderMember.Swap(hasOlder) || hasOlder {
+		n.olderMemberSeen.Store(n.clock.Now())
+	}
+}
+
+// countsCredentials reports whether a key with a legacy name may be a credential.
+func (n *Node) countsCredentials() bool { return n.cfg.KeysAreCredentials() || n.SawCredential() }
+
+// legacySpelling returns the spelling for a legacy name, which does not say whether its key is a credential.
+func (n *Node) legacySpelling() countername.Spelling {
+	if n.countsCredentials() && n.cfg.Names != rules.HashedNames {
+		return countername.Hidden
+	}
+	return countername.Readable
+}
+
+// hidesKey reports whether this node has a counter, or its replica, under a name that does not show the key.
+func (n *Node) hidesKey(counter []byte) bool {
+	id, partition := n.cluster.Locate(counter)
+	return n.table.HidesKey(partition, id)
+}
+
+// converter takes this node's part in the conversion.
+type converter struct {
+	node    *Node
+	serving int64     // since when the node serves, by its clock; 0 if it does not yet
+	next    time.Time // no step is taken before then
+	problem string    // the latest that was logged
+
+	mustRewrite bool // the files have counters that the table has dropped
+}
+
+// runConverter converts the counters whenever they have legacy names, until ctx ends.
+func (n *Node) runConverter(ctx context.Context) {
+	c := &converter{node: n}
+	for {
+		select {
+		case <-wait.NextMultiple(time.Second):
+		case <-ctx.Done():
+			return
+		}
+		if n.whyNotServing() != nil || time.Now().Before(c.next) {
+			continue
+		}
+		if c.serving == 0 {
+			c.serving = n.clock.Now()
+		}
+		if err := c.step(ctx); err != nil && ctx.Err() == nil {
+			c.fail(err)
+		}
+	}
+}
+
+func (c *converter) fail(err error) {
+	c.next = time.Now().Add(conversionPause)
+	if err.Error() != c.problem {
+		c.problem = err.Error()
+		c.node.cfg.Logger.Warn("cannot hide the keys in the stored counters yet; retrying", "error", err)
+	}
+}
+
+// step does what is due.
+func (c *converter) step(ctx context.Context) error {
+	n := c.node
+	recorded, known := n.rules.Store().CounterPhase()
+	switch {
+	case !known:
+		return nil
+	case recorded == countername.Converted && n.hasOlderMember.Load(): // that member adds usage under legacy names
+		_, err := c.record(n.rules.Clusters(), countername.Converting)
+		return err
+	case recorded == countername.Converted:
+		return c.removeOutdated(ctx)
+	case c.isMyTurn():
+		return c.convert(ctx, recorded)
+	}
+	return nil
+}
+
+// isMyTurn reports whether the cluster is ready for the conversion, and this node is the one to lead it.
+func (c *converter) isMyTurn() bool {
+	n := c.node
+	members := n.faults.WithUnseen(n.Members())
+	if n.hasOlderMember.Load() || len(members) < n.cfg.Expect || !n.me().Owns() {
+		return false
+	}
+	if slices.ContainsFunc(members, func(m membership.Member) bool { return m.Owns() && m.ID < n.id() }) {
+		return false
+	}
+	olderSeen := n.olderMemberSeen.Load()
+	isAlone := len(members) == 1 && len(n.cfg.Join) == 0 && len(n.remembered()) <= 1 && olderSeen == 0
+	return isAlone || time.Duration(n.clock.Now()-max(c.serving, olderSeen)) >= conversionDelay
+}
+
+// convert has all members count under both names, copies the counters, and has the members drop the legacy names.
+func (c *converter) convert(ctx context.Context, recorded countername.Phase) error {
+	n := c.node
+	clusters, olderSeen := n.rules.Clusters(), n.olderMemberSeen.Load()
+	if recorded == countername.LegacyOnly {
+		if err := c.checkRoom(ctx); err != nil {
+			return err
+		}
+	}
+	unreached, err := c.record(clusters, countername.Converting)
+	if err != nil {
+		return err
+	}
+	if len(unreached) > 0 {
+		return fmt.Errorf("these nodes do not answer: %v", unreached)
+	}
+	if err := wait.Sleep(ctx, checksEndTime+n.cfg.Deadline); err != nil {
+		return err
+	}
+	for range conversionCopies {
+		if err := n.Backups().CopyOutdated(ctx); err != nil {
+			return err
+		}
+	}
+	if err := (backupCounters{n}).Flush(ctx); err != nil {
+		return err
+	}
+	if n.olderMemberSeen.Load() != olderSeen {
+		return errOlderMember
+	}
+	if _, err := c.record(clusters, countername.Converted); err != nil {
+		return err
+	}
+	n.cfg.Logger.Info("the counters have been converted to hide API keys; a rollback to an earlier version would lose their usage")
+	return nil
+}
+
+// record writes the phase, and returns the members that have not confirmed it.
+func (c *converter) record(clusters []string, phase countername.Phase) (unreached []string, err error) {
+	confirmation, err := c.node.rules.Commit(nil, func() error { return c.node.rules.SetCounterPhase(clusters, phase) })
+	return confirmation.UnreachedNodes, err
+}
+
+// checkRoom returns an error if the outdated counters would not fit into memory twice. Counters are spread evenly, so
+// this node stands for all.
+func (c *converter) checkRoom(ctx context.Context) error {
+	stats := c.node.table.Stats()
+	if 2*stats.Bytes <= stats.MaxBytes {
+		return nil
+	}
+	var all, outdated float64
+	err := c.node.listHeldCounters(ctx, func(page *listing.Page) error {
+		for i := range page.Entries {
+			all++
+			if countername.IsOutdated(page.Entries[i].Name, page.Entries[i].Rule.Public()) {
+				outdated++
+			}
+		}
+		return nil
+	})
+	if err == nil && float64(stats.Bytes)*(all+outdated) > float64(stats.MaxBytes)*all {
+		return errors.New("the conversion needs room for a copy of each counter; raise the setting memory")
+	}
+	return err
+}
+
+// removeOutdated drops this node's counters with legacy names, and deletes the files that have them. It copies them
+// once more, because they may have been charged late, or have come from the disk of a node that was away.
+func (c *converter) removeOutdated(ctx context.Context) error {
+	n := c.node
+	if n.table.HasOutdated() {
+		c.next = time.Now().Add(conversionPause)
+		backups := n.Backups()
+		spelling := countername.Hidden // this node must not reveal a key that the leader has hidden
+		dropped, err := n.table.DropOutdated(func(entries []owner.Entry) error {
+			if err := backups.CopyToNewNames(ctx, entries, spelling); !errors.Is(err, owner.ErrFull) {
+				return err
+			}
+			return nil // only dropping them makes room
+		})
+		c.mustRewrite = c.mustRewrite || dropped > 0 || !n.table.HasOutdated()
+		if err != nil {
+			return err
+		}
+	}
+	if kept := n.fallback.Kept(); kept.HasOutdated() {
+		_, _ = kept.DropOutdated(func([]owner.Entry) error { return nil }) // the function does not fail
+	}
+	if !c.mustRewrite || n.disk == nil {
+		return nil
+	}
+	if err := (backupCounters{n}).Flush(ctx); err != nil { // the old files may have the only other copy
+		return err
+	}
+	err := n.disk.Rewrite(ctx)
+	c.mustRewrite = err != nil
+	return err
+}

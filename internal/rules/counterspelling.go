@@ -1,0 +1,35 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Spell gives the winners of a request with this key the names that a cluster in the given phase stores; see package
+// countername. Until the cluster has converted its counters, it adds each legacy name as a former name.
+func (m *Matches) Spell(phase countername.Phase, key string, spelling countername.Spelling) {
+	if phase == countername.Mixed {
+		spelling = countername.Hidden
+	}
+	for i := range len(m.Winners) {
+		w := &m.Winners[i]
+		if !phase.Spells(w.Rule.Public()) || phase.CountsLegacy() && len(m.Winners) >= limit.MaxLimits {
+			continue
+		}
+		start := len(m.counterNames)
+		names, ok := countername.AppendForKey(m.counterNames, w.Counter, key, spelling)
+		if !ok {
+			continue
+		}
+		m.counterNames = names
+		legacy := w.Counter
+		w.Counter = slices.Clip(names[start:])
+		if phase.CountsLegacy() {
+			former := *w
+			former.Counter, former.Hashed, former.Former = legacy, true, true
+			m.Winners = append(m.Winners, former)
+		}
+	}
+}

@@ -1,0 +1,197 @@
+package usage
+
+import (
+	"context"
+	"slices"
+
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/listing"
+	"github.com/ringlimit/ringlimit/owner/search"
+)
+
+// A View works with the names of counters as package rules makes them, for a key or for its hidden name. This file
+// translates between those and the names that the cluster stores; see package countername. It asks only in the spelling
+// Hidden, so a View never changes whether a key is readable.
+
+// storedCharges returns the counters under each name that checks count under. The legacy name comes last.
+func storedCharges(phase countername.Phase, counters ...algorithm.Charge) (stored []algorithm.Charge) {
+	for _, c := range counters {
+		if phase.Spells(c.Rule.Public()) && countername.IsLegacy(c.Counter) {
+			hidden := c
+			hidden.Counter = countername.Spell(c.Counter, countername.Hidden)
+			stored = append(stored, hidden)
+			if !phase.CountsLegacy() {
+				continue
+			}
+		}
+		stored = append(stored, c)
+	}
+	return stored
+}
+
+// storedCounters implements Counters with the names that the cluster stores.
+type storedCounters struct {
+	owners Counters
+	phase  func() countername.Phase
+}
+
+// Decide makes the call for each stored name.
+func (s storedCounters) Decide(ctx context.Context, call *owner.Call, v *limit.Verdict) error {
+	for _, c := range storedCharges(s.phase(), call.Charge) {
+		stored := *call
+		stored.Charge = c
+		if err := s.owners.Decide(ctx, &stored, v); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// DecideEach answers each peek by the stored name that has the least left.
+func (s storedCounters) DecideEach(ctx context.Context, calls []owner.Call, answer func(int, *limit.Verdict, error)) {
+	phase := s.phase()
+	var stored []owner.Call
+	var callOf []int
+	for i, call := range calls {
+		for _, call.Charge = range storedCharges(phase, call.Charge) {
+			stored = append(stored, call)
+			callOf = append(callOf, i)
+		}
+	}
+	verdicts, errs := make([]limit.Verdict, len(stored)), make([]error, len(stored))
+	s.owners.DecideEach(ctx, stored, func(k int, v *limit.Verdict, err error) {
+		if errs[k] = err; err == nil {
+			verdicts[k] = *v
+		}
+	})
+	for k := 0; k < len(stored); k++ {
+		shown := k
+		if k+1 < len(stored) && callOf[k+1] == callOf[k] {
+			k++
+			if errs[shown] != nil || !isFromOwner(&verdicts[shown]) || verdicts[k].Remaining <= verdicts[shown].Remaining || !isFromOwner(&verdicts[k]) {
+				shown = k
+			}
+		}
+		answer(callOf[k], &verdicts[shown], errs[shown])
+	}
+}
+
+// searchStored searches under the query's keys and their hidden names, and returns the results under the keys. It adds
+// the keys that the cluster stores hidden, and those that it stores readable, to f.
+func (v *View) searchStored(ctx context.Context, f *findings) (search.Result, error) {
+	q := f.asked
+	q.Clients = slices.Clone(q.Clients)
+	keys := map[string]string{} // by hidden name
+	for _, key := range f.asked.Clients {
+		if hidden := countername.HideKey(key); !slices.Contains(q.Clients, hidden) {
+			q.Clients = append(q.Clients, hidden)
+			keys[hidden] = key
+		}
+	}
+	underKey := func(name []byte) []byte {
+		name = countername.Unmarked(name)
+		if key, known := keys[countername.Key(name)]; known {
+			f.hidden = appendNew(f.hidden, key)
+			return countername.WithKey(name, key)
+		}
+		return name
+	}
+	result, err := v.cfg.Search(ctx, &q)
+	for i, found := range result.Counters {
+		if countername.SpellingOf(found.Name) == countername.Readable {
+			f.readable = appendNew(f.readable, countername.Key(found.Name))
+		}
+		result.Counters[i].Name = underKey(found.Name)
+	}
+	for i, alias := range result.Aliases {
+		result.Aliases[i].Counter = underKey(alias.Counter)
+		if key, known := keys[alias.Client]; known {
+			f.hidden = appendNew(f.hidden, key)
+			result.Aliases[i].Client = key
+		}
+	}
+	return result, err
+}
+
+// hidesKey reports whether a log must not show the key of an operator's request. The findings may be nil.
+func (v *View) hidesKey(req *limit.Request, f *findings) bool {
+	switch {
+	case !countername.HasSpellings(req.Key):
+		return false
+	case req.Secret && !req.Readable || f != nil && slices.Contains(f.hidden, req.Key):
+		return true
+	}
+	return v.cfg.KeysAreCredentials() && (f == nil || !slices.Contains(f.readable, req.Key))
+}
+
+// showHidden gives a lookup the names under which lists show the keys that the cluster stores hidden. The rows are
+// those of the lookup's limits.
+func (v *View) showHidden(found *status.Lookup, rows []row, f *findings) {
+	if v.cfg.Namer == nil && slices.Contains(f.hidden, found.Key) {
+		found.Hash = countername.HideKey(found.Key)
+	}
+	for i := range rows {
+		counter := rows[i].winner.Counter
+		client := f.clientOf(counter)
+		switch {
+		case slices.Contains(f.hidden, client):
+			found.Limits[i].ListedAs, _ = v.cfg.Privacy.ListedClient(countername.HideKey(client))
+		case client == "" && slices.Contains(f.hidden, countername.Key(counter)):
+			found.Limits[i].ListedAs, _ = v.cfg.Privacy.ListedAs(countername.Spell(counter, countername.Hidden))
+		}
+	}
+}
+
+// listedName returns the name of a stored counter as exports and quota events describe it. It returns false for a
+// counter whose usage another counter has too.
+func (v *View) listedName(name []byte, rule *algorithm.Rule) ([]byte, bool) {
+	if v.cfg.Phase().CountsLegacy() {
+		return name, !countername.IsSpelled(name)
+	}
+	return countername.Unmarked(name), !countername.IsOutdated(name, rule.Public())
+}
+
+// mayBeCredential reports whether a stored counter has a readable key of which nobody has said that it may be shown.
+func (v *View) mayBeCredential(name []byte) bool {
+	return v.cfg.KeysAreCredentials() && v.cfg.Namer == nil && countername.IsLegacy(name)
+}
+
+// listedPage returns a page of stored counters with the results of listedName. It adds the keys that must not be shown
+// to credentials.
+func (v *View) listedPage(stored *listing.Page, credentials map[string]bool) *listing.Page {
+	page := *stored
+	page.Entries, page.InUse, page.Borrowed = nil, map[int]int64{}, map[int]int64{}
+	for i, e := range stored.Entries {
+		name, ok := v.listedName(e.Name, e.Rule)
+		if !ok {
+			continue
+		}
+		if v.mayBeCredential(e.Name) {
+			credentials[countername.Key(name)] = true
+		}
+		if n := stored.InUse[i]; n != 0 {
+			page.InUse[len(page.Entries)] = n
+		}
+		if n := stored.Borrowed[i]; n != 0 {
+			page.Borrowed[len(page.Entries)] = n
+		}
+		e.Name = name
+		page.Entries = append(page.Entries, e)
+	}
+	return &page
+}
+
+// withHiddenCounters returns the notes with each alias under the spelling Hidden of its counter.
+func withHiddenCounters(notes search.Notes) search.Notes {
+	stored := notes.Aliases
+	notes.Aliases = nil
+	for _, alias := range stored {
+		alias.Counter = countername.Spell(countername.Unmarked(alias.Counter), countername.Hidden)
+		notes.Aliases.Add([]search.Alias{alias})
+	}
+	return notes
+}
