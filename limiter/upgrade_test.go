@@ -157,6 +157,17 @@ func TestServiceOfThePreviousReleaseIsReplaced(t *testing.T) {
 			}
 			d.awaitReady()
 			d.visit(deployUsers/2, serviceLimits["/large"])
+
+			// Until the last replica is upgraded, the previous release reads what this version has handed off and written.
+			for _, program := range []string{current, released} {
+				for replica := range size - 1 {
+					d.stop(replica)
+					d.start(replica, program)
+					d.awaitReady()
+					d.visit(deployUsers, 1)
+				}
+			}
+
 			for replica := range size {
 				d.stop(replica)
 				d.visit(deployUsers, 1)
@@ -174,14 +185,6 @@ func TestServiceOfThePreviousReleaseIsReplaced(t *testing.T) {
 			}
 			d.awaitReady()
 			d.visit(deployUsers, serviceLimits["/large"]+1)
-
-			// After a rollback, the previous release reads what this version has handed off and written.
-			for replica := range size {
-				d.stop(replica)
-				d.start(replica, released)
-				d.awaitReady()
-				d.visit(deployUsers, 1)
-			}
 
 			expect(t, "counters", len(d.allowed), deployUsers*len(serviceLimits))
 			for v, allowed := range d.allowed {

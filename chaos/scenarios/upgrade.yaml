@@ -1,6 +1,7 @@
 about: >-
-  Nodes of version 0.8.0 are replaced by this version, one after the other, under load, and back.
+  Two of three nodes of version 0.8.0 are replaced by this version, one after the other, under load, and back.
   Then all are stopped, and each version starts from the counters that the other has written.
+  At last all nodes are upgraded, and convert their counters under load.
 from: d9c3094b
 serve: [--deadline=500ms]
 nodes: 3
@@ -21,22 +22,27 @@ steps:
   - limit: {node: 0, counter: log, to: 90} # each version accepts the other's rule changes
   - limit: {node: 1, counter: log, to: 100}
   - wait: 2s
-  - restart: {nodes: all, settle: 20s}
+  - restart: {nodes: 0 1, settle: 20s}
   - wait: 2s
   - restart: {nodes: all, settle: 20s, back: true}
   - wait: 2s
   - load: {}
   - fill: 60s
   - terminate: {nodes: all, wait: 30s}
-  - setup: {nodes: down, back: false}
+  - setup: {nodes: 0 1, back: false}
   - start: down
   - settle: 20s
   - fill: 60s
-  - fresh_keys: true # only this version has written their counters
+  - fresh_keys: true # this version writes most of their counters
   - fill: 60s
   - terminate: {nodes: all, wait: 30s}
   - setup: {nodes: down, back: true}
   - start: down
   - settle: 20s
+  - fill: 60s
+  - load: {steady: 300, bursty: 100}
+  - restart: {nodes: all, settle: 20s, back: false}
+  - wait: 45s
+  - load: {}
   - fill: 60s
 bounds: {extra: 0, unanswered: 0, exit: 30s, ready: 15s}

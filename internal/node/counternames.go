@@ -226,9 +226,7 @@ func (c *converter) removeOutdated(ctx context.Context) error {
 			return err
 		}
 	}
-	if kept := n.fallback.Kept(); kept.HasOutdated() {
-		_, _ = kept.DropOutdated(func([]owner.Entry) error { return nil }) // the function does not fail
-	}
+	n.convertFallback()
 	if !c.mustRewrite || n.disk == nil {
 		return nil
 	}
@@ -238,4 +236,20 @@ func (c *converter) removeOutdated(ctx context.Context) error {
 	err := n.disk.Rewrite(ctx)
 	c.mustRewrite = err != nil
 	return err
+}
+
+// convertFallback gives the counters of on_failure: local their new names, unless the node counts under legacy names.
+func (n *Node) convertFallback() {
+	kept := n.fallback.Kept()
+	if n.counterPhase().CountsLegacy() || !kept.HasOutdated() {
+		return
+	}
+	_, _ = kept.DropOutdated(func(entries []owner.Entry) error { // the entries are valid, and the table always receives
+		for i := range entries {
+			e := &entries[i]
+			e.Name = countername.Spell(e.Name, countername.Hidden)
+			e.ID = n.place.ID(e.Name)
+		}
+		return kept.Import(0, n.clock.Now(), entries)
+	})
 }

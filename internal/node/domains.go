@@ -8,11 +8,12 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 )
 
-// hashRuleLabels keeps the values in the domains of set out of metrics, traces and the log, if the node
-// hashes names. The name of a domain's rule contains these values, and any of them may be an API key.
+// hashRuleLabels keeps the values in the domains of set out of metrics, traces and the log: the credentials, or
+// all values if the node hashes names. The name of a domain's rule contains these values.
 func (n *Node) hashRuleLabels(set *rules.Set) {
-	if n.namer == nil {
-		return
+	var hasher descriptor.Hasher
+	if n.namer != nil {
+		hasher = n.namer
 	}
 	n.metrics.SetRuleLabel(func(fullName string) string {
 		escapedTier, name, _ := strings.Cut(fullName, "/")
@@ -21,6 +22,6 @@ func (n *Node) hashRuleLabels(set *rules.Set) {
 		if !ok {
 			return fullName
 		}
-		return escapedTier + "/" + set.Domain(domain).HashedRuleName(name, n.namer)
+		return escapedTier + "/" + set.Domain(domain).HashedRuleName(name, hasher)
 	})
 }

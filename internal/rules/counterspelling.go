@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -26,7 +27,7 @@ func (m *Matches) Spell(phase countername.Phase, key string, spelling counternam
 		m.counterNames = names
 		legacy := w.Counter
 		w.Counter = slices.Clip(names[start:])
-		if phase.CountsLegacy() {
+		if phase.CountsLegacy() && !keyname.IsHidden(key) { // that legacy name is the hidden name of another client
 			former := *w
 			former.Counter, former.Hashed, former.Former = legacy, true, true
 			m.Winners = append(m.Winners, former)

@@ -106,7 +106,7 @@ func (v *View) reset(ctx context.Context, targets resetTargets, author string, f
 	if err := cmp.Or(err, targets.missed); err != nil {
 		return limit.ResetResult{}, err
 	}
-	v.noteReset(author, targets.active)
+	v.noteReset(author, &targets)
 	describeReset(&result, targets.active)
 	return result, nil
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/status/history"
@@ -14,16 +15,20 @@ const maxResetLines = 20
 
 // noteReset puts a reset into the history, if it came through the admin API. Programs may reset a client after each
 // login, and would push the operators' resets out.
-func (v *View) noteReset(author string, rows []row) {
+func (v *View) noteReset(author string, targets *resetTargets) {
 	reset := history.Item{Change: status.Change{By: author}, Kind: history.Reset}
 	if reset.By == "" || v.cfg.Cluster == nil {
 		return
 	}
 	var limits, customers []string
-	for _, r := range clearedRows(rows) {
+	for _, r := range clearedRows(targets.active) {
 		if len(reset.Lines) == maxResetLines {
 			reset.Lines = append(reset.Lines, "… and more")
 			break
+		}
+		if targets.hidesKey && v.cfg.Namer == nil {
+			r.winner.Counter = countername.Spell(r.winner.Counter, countername.Hidden)
+			r.client = countername.HideKey(r.client)
 		}
 		client, subject := v.cfg.Privacy.inHistory(&r)
 		name := r.winner.WrittenName()

@@ -16,7 +16,7 @@ var errPlainCounterUnanswered = front.NewProblem(http.StatusServiceUnavailable, 
 // The owner of a counter stores each reset under the counter's name, so resetting an unused counter would write an
 // API key to disk that the nodes otherwise know only by its hash.
 func (t resetTargets) withoutPlainKey(set *rules.Set, key string) resetTargets {
-	if set.StoredKey(key) == key {
+	if set.Names() != rules.HashedNames || set.StoredKey(key) == key {
 		return t
 	}
 	isPlain := func(r row) bool { return valuesOf(r.winner.Counter).key == key }

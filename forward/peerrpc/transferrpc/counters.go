@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/holdrpc"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
@@ -176,11 +177,10 @@ func (d *decoder) counter(b []byte, partition int, e *owner.Entry) (rest []byte,
 		return nil, err
 	}
 	if e.ID = d.known.Place.ID(e.Name); d.known.Partition(e.ID.Hi) != partition {
-		if countername.SpellingOf(e.Name) != countername.Hidden { // version 0.8.0 has misplaced it, so it is of no use
-			e.Rule = nil
-			return rest, nil
+		if countername.SpellingOf(e.Name) == countername.Hidden {
+			return nil, errors.New("belongs to another partition")
 		}
-		return nil, errors.New("belongs to another partition")
+		e.State = algorithm.Shipped{} // version 0.8.0 has read the name from disk and misplaced it, so it counts as unused
 	}
 	e.Rule, err = d.rule(rule)
 	return rest, err

@@ -70,7 +70,7 @@ func readJSON(w http.ResponseWriter, r *http.Request) (*rls.RateLimitRequest, er
 }
 
 // ListHashedLimits writes one line for each limit of a domain, in the format of /rlconfig in Envoy's rate limit
-// service. The Hasher, if not nil, replaces the values.
+// service. The Hasher replaces the values. If it is nil, only credentials are hidden.
 func ListHashedLimits(w io.Writer, name string, d *descriptor.Domain, h descriptor.Hasher) {
 	for e := range d.Entries() {
 		if e.Limit == nil {

@@ -3,20 +3,26 @@ package descriptor
 import (
 	"slices"
 	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 )
 
 // A Hasher replaces a value, which may be an API key, with a hash.
 type Hasher interface{ Hash(value string) string }
 
-// Hashed returns the pair with a hash in place of its value. A nil Hasher changes nothing.
+// Hashed returns the pair with a hash in place of its value. A nil Hasher hides only a credential.
 func (p Pair) Hashed(h Hasher) Pair {
-	if h != nil && p.Value != "" {
+	switch {
+	case p.Value == "":
+	case h != nil:
 		p.Value = h.Hash(p.Value)
+	case p.IsCredential():
+		p.Value = keyname.Hide(p.Value)
 	}
 	return p
 }
 
-// HashedName is like Name, with hashes in place of the values. A nil Hasher changes nothing.
+// HashedName is like Name, with hashes in place of the values. A nil Hasher hides only credentials.
 func (e *Entry) HashedName(h Hasher) string {
 	levels := make([]string, len(e.trail))
 	for i, above := range e.trail {
@@ -27,14 +33,15 @@ func (e *Entry) HashedName(h Hasher) string {
 
 // HashedRuleName returns the name of one of the domain's rules with hashes in place of the values. A name that
 // the domain does not have, such as that of a limit that was just removed, is hashed as a whole. d may be nil.
+// A nil Hasher hides only credentials.
 func (d *Domain) HashedRuleName(name string, h Hasher) string {
 	if name == overrideName {
 		return name
 	}
-	if d == nil || d.byName()[name] == nil {
-		return h.Hash(name)
+	if d != nil && d.byName()[name] != nil {
+		return d.byName()[name].HashedName(h)
 	}
-	return d.byName()[name].HashedName(h)
+	return Pair{Key: name, Value: name}.Hashed(h).Value
 }
 
 // indexNames returns the entries that have a limit, by name.

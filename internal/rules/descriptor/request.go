@@ -164,4 +164,5 @@ func (d *Domain) find(of *Descriptor, s *Status) (err error) {
 }
 
 // IsCredential reports whether the pair's key, such as api_key, suggests that its value is a credential.
-func (p Pair) IsCredential() bool { return keyname.IsCredentialHeader(p.Key) }
+// Envoy's generic_key has only values from its configuration.
+func (p Pair) IsCredential() bool { return p.Key != "generic_key" && keyname.IsCredentialHeader(p.Key) }

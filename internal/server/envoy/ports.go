@@ -211,7 +211,7 @@ func (m *mode) debugHandler() http.Handler {
 	return mux
 }
 
-// listLimits serves /rlconfig. The debug port asks for no token, so the values are hashed if names are.
+// listLimits serves /rlconfig. The debug port asks for no token, so credentials are hidden, and all values if names are hashed.
 func (m *mode) listLimits(w http.ResponseWriter, _ *http.Request) {
 	set := m.currentRules()
 	hasher := set.ValueHasher()
