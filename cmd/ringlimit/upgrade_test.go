@@ -47,7 +47,7 @@ func newUpgradedCluster(t *testing.T) *upgradedCluster {
 		"secret":     "the-secret-of-the-upgraded-cluster",
 		"token":      "the-token-of-the-admin",
 		"rules.yaml": fmt.Sprintf("tiers: {default: [{name: quota, algorithm: sliding_window_log, limit: %d, window: 24h}]}", upgradedQuota),
-		"node.yaml":  "identity: {key: ['header:X-API-Key'], address_limit: false}",
+		"node.yaml":  "identity: {key: ['header:X-API-Key'], address_limit: 'off'}",
 	} {
 		if err := os.WriteFile(filepath.Join(c.dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
@@ -59,7 +59,7 @@ func newUpgradedCluster(t *testing.T) *upgradedCluster {
 
 func (c *upgradedCluster) start(i int, program string) {
 	c.t.Helper()
-	process, err := c.group.Launch(launch.Command{Dir: c.dir, Env: []string{"PATH=" + os.Getenv("PATH")}, Args: []string{
+	process, err := c.group.Launch(launch.Command{Dir: c.dir, Args: []string{
 		program, "serve", "--config", "node.yaml", "--rules", "rules.yaml", "--secret-file", "secret", "--admin-token-file", "token",
 		"--name", fmt.Sprint("node-", i), "--data-dir", fmt.Sprint("data/", i), "--expect", fmt.Sprint(upgradedNodes),
 		"--http", c.http[i], "--admin", c.admin[i], "--peer", c.peer[i], "--gossip", c.gossip[i], "--grpc", "127.0.0.1:0",

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/level"
 )
 
@@ -68,7 +69,8 @@ func (s *Store) counterPhaseOf(id string) countername.Phase {
 
 // beginsConverted reports whether a new id of the cluster has no counters with legacy names. s.mu is held.
 func (s *Store) beginsConverted() bool {
-	if lowest, found := s.lowestMember(); found && !level.Has(lowest.Level, level.HiddenKeys) {
+	isOlder := func(m membership.Member) bool { return !level.Has(m.Level, level.HiddenKeys) }
+	if s.peers != nil && (isOlder(s.peers.Self()) || slices.ContainsFunc(s.peers.Others(), isOlder)) {
 		return false
 	}
 	if phase, known := s.CounterPhase(); known {
