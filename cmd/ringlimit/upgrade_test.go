@@ -2,11 +2,9 @@ package main
 
 import (
 	"bytes"
-	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"net/http"
 	"os"
@@ -147,15 +145,7 @@ func (c *upgradedCluster) backup() []byte {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	r, err := gzip.NewReader(bytes.NewReader(file))
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	content, err := io.ReadAll(r)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	return content
+	return file
 }
 
 func TestUpgradeHidesAPIKeys(t *testing.T) {

@@ -130,10 +130,10 @@ func (c *converter) step(ctx context.Context) error {
 func (c *converter) isMyTurn() bool {
 	n := c.node
 	members := n.faults.WithUnseen(n.Members())
-	if n.hasOlderMember.Load() || len(members) < n.cfg.Expect || !n.me().Owns() {
+	if n.hasOlderMember.Load() || len(members) < n.cfg.Expect {
 		return false
 	}
-	if slices.ContainsFunc(members, func(m membership.Member) bool { return m.Owns() && m.ID < n.id() }) {
+	if first := slices.IndexFunc(members, membership.Member.Owns); first < 0 || members[first].ID != n.id() {
 		return false
 	}
 	olderSeen := n.olderMemberSeen.Load()

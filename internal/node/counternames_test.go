@@ -2,9 +2,7 @@ package node
 
 import (
 	"bytes"
-	"compress/gzip"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -98,22 +96,9 @@ func (s *keySite) wantNoKeyStored() {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	if bytes.Contains(unzipped(s.t, s.backup()), []byte(apiKeyPrefix)) {
+	if bytes.Contains(s.backup(), []byte(apiKeyPrefix)) {
 		s.t.Error("the backup has a key")
 	}
-}
-
-func unzipped(t *testing.T, file []byte) []byte {
-	t.Helper()
-	r, err := gzip.NewReader(bytes.NewReader(file))
-	if err != nil {
-		t.Fatal(err)
-	}
-	content, err := io.ReadAll(r)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return content
 }
 
 func TestNewClusterNeverStoresOrShowsACredential(t *testing.T) {
@@ -176,13 +161,14 @@ func TestUpgradeConvertsTheCounters(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		s := newKeySite(t, 3, level.Minimum)
 		defer s.stop()
-		usedUp, idle, ann := apiKeys("busy"), apiKeys("idle"), limit.Request{Key: "ann"}
+		usedUp, ann := apiKeys("busy"), limit.Request{Key: "ann"}
+		idle := slices.DeleteFunc(apiKeys("idle"), func(req limit.Request) bool { return req.Tier == "login" }) // its window is short
 		s.wantLeft(3, usedUp...)
-		for _, req := range append(apiKeys("idle"), ann) {
+		for _, req := range append(idle, ann) {
 			check(t, s.nodes[0], req)
 		}
 		oldBackup := s.backup()
-		if !bytes.Contains(unzipped(t, oldBackup), []byte(apiKeyPrefix)) {
+		if !bytes.Contains(oldBackup, []byte(apiKeyPrefix)) {
 			t.Fatal("the cluster does not count under legacy names")
 		}
 
@@ -225,8 +211,10 @@ func TestConversionOutlastsItsLeader(t *testing.T) {
 		for i := range s.nodes {
 			s.upgrade(i)
 		}
-		for s.nodes[1].counterPhase() == countername.LegacyOnly {
-			time.Sleep(100 * time.Millisecond)
+		for end := time.Now().Add(2 * conversionDelay); s.nodes[1].counterPhase() == countername.LegacyOnly; time.Sleep(100 * time.Millisecond) {
+			if time.Now().After(end) {
+				t.Fatalf("the conversion does not begin:\n%s", &s.log.text)
+			}
 		}
 		leader := s.nodes[0]
 		s.nodes = s.nodes[1:]
@@ -253,6 +241,7 @@ func TestOlderNodeJoinsAConvertedCluster(t *testing.T) {
 		settle(t, s.nodes...)
 		s.wantLeft(0, before...)
 		s.wantLeft(3, during...)
+		time.Sleep(5 * time.Second)
 
 		s.upgrade(2)
 		time.Sleep(2 * conversionDelay)
