@@ -22,12 +22,20 @@ func (t *Table) noteOutdated(name []byte, rule *algorithm.Rule) {
 func (t *Table) HasOutdated() bool { return t.outdated.Load() }
 
 // DropOutdated removes the counters with outdated names from all partitions, and returns how many they were. It passes
-// each partition's counters to save first, and stops if that fails. A counter stays while units of it are held or lent.
-func (t *Table) DropOutdated(save func([]Entry) error) (dropped int, err error) {
+// each partition's counters to save first, and stops if that fails. A counter stays while units of it are held or lent,
+// and if stays returns true for it. stays may be nil.
+func (t *Table) DropOutdated(stays func(*Entry) bool, save func([]Entry) error) (dropped int, err error) {
 	t.outdated.Store(false)
 	for i := range t.partitions {
 		p := &t.partitions[i]
-		entries, ids := t.exportOutdated(p)
+		var entries []Entry
+		var ids []ID
+		for _, e := range t.exportOutdated(p) {
+			if stays == nil || !stays(&e) {
+				entries = append(entries, e)
+				ids = append(ids, e.ID)
+			}
+		}
 		if err := save(entries); err != nil {
 			t.outdated.Store(true)
 			return dropped, err
@@ -41,25 +49,27 @@ func (t *Table) DropOutdated(save func([]Entry) error) (dropped int, err error) 
 	return dropped, nil
 }
 
-// exportOutdated returns the IDs of a partition's counters with outdated names, and copies of those that are in use.
-func (t *Table) exportOutdated(p *partition) (entries []Entry, ids []ID) {
+// exportOutdated copies a partition's counters with outdated names, including those that equal fresh ones.
+func (t *Table) exportOutdated(p *partition) (entries []Entry) {
 	for from, done := uint64(0), false; !done; {
 		runtime.Gosched() // checks that wait for the lock go first
 		p.mu.Lock()
 		now, looked := max(t.now(), p.floor), 0
 		from, done = p.walk(from, func(seg *segment, s *slot) bool {
 			looked++
-			if s.rule&spellingFlags == 0 && countername.IsOutdated(t.prefixes.nameOf(seg, s), t.rules.at(s.rule.number()).Public()) {
-				ids = append(ids, s.id)
-				if e, used := t.export(p, now, seg, s); used {
-					entries = append(entries, e)
+			name, rule := t.prefixes.nameOf(seg, s), t.rules.at(s.rule.number())
+			if countername.IsOutdated(name, rule.Public()) {
+				e, used := t.export(p, now, seg, s)
+				if !used {
+					e = Entry{ID: s.id, Name: name, Rule: rule, State: rule.Ship(p.state(s, rule), now)}
 				}
+				entries = append(entries, e)
 			}
 			return looked < outdatedSlots
 		})
 		p.mu.Unlock()
 	}
-	return entries, ids
+	return entries
 }
 
 func (t *Table) dropUnlessBusy(p *partition, ids []ID) (dropped int) {

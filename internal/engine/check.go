@@ -7,7 +7,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/countername"
-	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/oversize"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
@@ -87,7 +86,7 @@ func (e *Engine) Inspect(ctx context.Context, req limit.Request) (v limit.Verdic
 	if err := e.rules().Match(&req, &s.matches); err != nil {
 		return v, nil, err
 	}
-	if !keyname.IsHidden(req.Key) {
+	if countername.HasSpellings(req.Key) {
 		s.matches.Spell(e.cfg.Phase(), req.Key, countername.Hidden)
 	}
 	if e.askLists(e.rules(), &req, &s.terms, &s.matches, &s.verdict[0]) {

@@ -5,11 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/level"
 	"github.com/ringlimit/ringlimit/owner"
@@ -34,7 +37,7 @@ var errOlderMember = errors.New("a node of an earlier version has joined")
 // counterPhase returns under which names this node counts.
 func (n *Node) counterPhase() countername.Phase {
 	phase, known := n.rules.Store().CounterPhase()
-	hasOlder := n.hasOlderMember.Load()
+	hasOlder := n.older.present.Load()
 	switch {
 	case !known && !hasOlder:
 		return countername.Converted
@@ -44,11 +47,16 @@ func (n *Node) counterPhase() countername.Phase {
 	return phase
 }
 
-// noteLevels records whether a member knows only legacy names.
-func (n *Node) noteLevels(members []membership.Member) {
+// olderMembers tracks the members that know only legacy names.
+type olderMembers struct {
+	present  atomic.Bool
+	lastSeen atomic.Int64 // by the node's clock; 0 if there has never been one
+}
+
+func (o *olderMembers) note(members []membership.Member, now int64) {
 	hasOlder := slices.ContainsFunc(members, func(m membership.Member) bool { return !level.Has(m.Level, level.HiddenKeys) })
-	if n.hasOlderMember.Swap(hasOlder) || hasOlder {
-		n.olderMemberSeen.Store(n.clock.Now())
+	if o.present.Swap(hasOlder) || hasOlder {
+		o.lastSeen.Store(now)
 	}
 }
 
@@ -115,7 +123,7 @@ func (c *converter) step(ctx context.Context) error {
 	switch {
 	case !known:
 		return nil
-	case recorded == countername.Converted && n.hasOlderMember.Load(): // that member adds usage under legacy names
+	case recorded == countername.Converted && n.older.present.Load(): // that member adds usage under legacy names
 		_, err := c.record(n.rules.Clusters(), countername.Converting)
 		return err
 	case recorded == countername.Converted:
@@ -130,13 +138,13 @@ func (c *converter) step(ctx context.Context) error {
 func (c *converter) isMyTurn() bool {
 	n := c.node
 	members := n.faults.WithUnseen(n.Members())
-	if n.hasOlderMember.Load() || len(members) < n.cfg.Expect {
+	if n.older.present.Load() || len(members) < n.cfg.Expect {
 		return false
 	}
 	if first := slices.IndexFunc(members, membership.Member.Owns); first < 0 || members[first].ID != n.id() {
 		return false
 	}
-	olderSeen := n.olderMemberSeen.Load()
+	olderSeen := n.older.lastSeen.Load()
 	isAlone := len(members) == 1 && len(n.cfg.Join) == 0 && len(n.remembered()) <= 1 && olderSeen == 0
 	return isAlone || time.Duration(n.clock.Now()-max(c.serving, olderSeen)) >= conversionDelay
 }
@@ -144,7 +152,7 @@ func (c *converter) isMyTurn() bool {
 // convert has all members count under both names, copies the counters, and has the members drop the legacy names.
 func (c *converter) convert(ctx context.Context, recorded countername.Phase) error {
 	n := c.node
-	clusters, olderSeen := n.rules.Clusters(), n.olderMemberSeen.Load()
+	clusters, olderSeen := n.rules.Clusters(), n.older.lastSeen.Load()
 	if recorded == countername.LegacyOnly {
 		if err := c.checkRoom(ctx); err != nil {
 			return err
@@ -168,7 +176,7 @@ func (c *converter) convert(ctx context.Context, recorded countername.Phase) err
 	if err := (backupCounters{n}).Flush(ctx); err != nil {
 		return err
 	}
-	if n.olderMemberSeen.Load() != olderSeen {
+	if n.older.lastSeen.Load() != olderSeen {
 		return errOlderMember
 	}
 	if _, err := c.record(clusters, countername.Converted); err != nil {
@@ -215,7 +223,7 @@ func (c *converter) removeOutdated(ctx context.Context) error {
 		c.next = time.Now().Add(conversionPause)
 		backups := n.Backups()
 		spelling := countername.Hidden // this node must not reveal a key that the leader has hidden
-		dropped, err := n.table.DropOutdated(func(entries []owner.Entry) error {
+		dropped, err := n.table.DropOutdated(nil, func(entries []owner.Entry) error {
 			if err := backups.CopyToNewNames(ctx, entries, spelling); !errors.Is(err, owner.ErrFull) {
 				return err
 			}
@@ -244,7 +252,12 @@ func (n *Node) convertFallback() {
 	if n.counterPhase().CountsLegacy() || !kept.HasOutdated() {
 		return
 	}
-	_, _ = kept.DropOutdated(func(entries []owner.Entry) error { // the entries are valid, and the table always receives
+	reader := sync.OnceValue(n.Rules().CounterReader)
+	isGlobal := func(e *owner.Entry) bool { // the rule of a node's share does not tell
+		c, ok := reader().Read(e.Name, e.Rule)
+		return ok && c.Rule.Scope == limit.ScopeGlobal
+	}
+	_, _ = kept.DropOutdated(isGlobal, func(entries []owner.Entry) error { // the entries are valid, and the table always receives
 		for i := range entries {
 			e := &entries[i]
 			e.Name = countername.Spell(e.Name, countername.Hidden)

@@ -57,7 +57,7 @@ func TestARestartGivesNoSecondShare(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				wantKey := test.names != rules.HashedNames
+				wantKey := test.global && test.names != rules.HashedNames
 				if hasKey := bytes.Contains(saved, []byte("alice")); hasKey != wantKey {
 					t.Errorf("the file has the key: %t, want %t", hasKey, wantKey)
 				}

@@ -57,7 +57,7 @@ func (n *Node) ownPage(seed owner.Seed, partition int, from owner.Cursor) (owner
 	if before != seed || n.place.Seed() != seed {
 		return owner.Page{}, n.driver.NotMine()
 	}
-	if n.hasOlderMember.Load() { // that member may be the one who asks
+	if n.older.present.Load() { // that member may be the one who asks
 		for i := range page.Entries {
 			page.Entries[i].Name = countername.Identity(nil, page.Entries[i].Name)
 		}

@@ -8,7 +8,7 @@ import (
 // membersChanged tells all parts who is in the cluster. Connections are closed last, when the router
 // does not use them any more.
 func (n *Node) membersChanged(v membership.View) {
-	n.noteLevels(v.Members)
+	n.older.note(v.Members, n.clock.Now())
 	n.sharers.Update()
 	n.losses.SawMembers(v.Members)
 	n.recorder.Members(n.id(), v) // while the driver still knows whether a missing member was draining

@@ -6,7 +6,6 @@ package node
 import (
 	"net"
 	"net/http"
-	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/fallback/reports"
@@ -90,8 +89,7 @@ type Node struct {
 	history       *history.Log
 	historyKeeper *history.Keeper
 
-	hasOlderMember  atomic.Bool  // see noteLevels
-	olderMemberSeen atomic.Int64 // when that was last true, by clock
+	older olderMembers
 
 	namesWarning logonce.Condition
 	fleetAdvice  logonce.Once

@@ -82,7 +82,7 @@ func TestQuotaEventsKeepSecrets(t *testing.T) {
 		keys, hashes int
 	}{
 		{rules.PlainNames, false, 0, 0},
-		{rules.PlainNames, true, 1, 0},
+		{rules.PlainNames, true, 0, 1},
 		{rules.BothNames, true, 0, 1},
 		{rules.HashedNames, false, 0, 1},
 	} {

@@ -55,7 +55,7 @@ func TestStatusOfAnIncident(t *testing.T) {
 func TestStatusKeepsSecrets(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*Config)
-		shown  bool
+		shown  bool // a value that is not named like a credential
 	}{
 		"plain":  {func(*Config) {}, true},
 		"hashed": {func(cfg *Config) { cfg.Names = rules.HashedNames }, false},
@@ -78,7 +78,7 @@ func TestStatusKeepsSecrets(t *testing.T) {
 			top := n.Status(t.Context()).Top
 			all, _ := json.Marshal(top)
 			has := func(text string) bool { return strings.Contains(string(all), text) }
-			if len(top.Refused) != 1 || !has("plan=free,user=") || !has(`"remaining":1,`) || has("sk_key") != c.shown || has("sk_value") != c.shown {
+			if len(top.Refused) != 1 || !has("plan=free,user=") || !has(`"remaining":1,`) || has("sk_key") || has("sk_value") != c.shown {
 				t.Errorf("%s: %s", name, all)
 			}
 		})

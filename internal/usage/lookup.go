@@ -115,7 +115,9 @@ func (v *View) listedNames(names []limit.Request) []string {
 		listed = appendNew(listed, req.Key)
 		listed = appendNew(listed, v.cfg.Privacy.Show(req.Key))
 		listed = appendNew(listed, v.cfg.Namer.Name(&req))
-		listed = appendNew(listed, countername.HideKey(req.Key))
+		if v.cfg.Privacy.Names != rules.HashedNames {
+			listed = appendNew(listed, countername.HideKey(req.Key))
+		}
 		if req.IP.IsValid() {
 			listed = appendNew(listed, req.IP.String())
 		}

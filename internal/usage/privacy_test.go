@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage"
@@ -77,7 +78,7 @@ func TestHowAResetNamesItsClientInTheLog(t *testing.T) {
 	}{
 		{rules.PlainNames, false, limit.Request{Key: "alice"}, ""},
 		{rules.PlainNames, true, limit.Request{Key: "alice"}, "client=alice "},
-		{rules.PlainNames, true, limit.Request{Key: "alice", Secret: true}, ""},
+		{rules.PlainNames, true, limit.Request{Key: "alice", Secret: true}, "client=" + keyname.Hide("alice") + " "},
 		{rules.PlainNames, false, limit.Request{Key: hash}, ""}, // nothing is hashed, so this is a key
 		{rules.PlainNames, false, limit.ForAccount("acme"), "account=acme "},
 		{rules.HashedNames, false, limit.Request{Key: "alice"}, "client=" + hash + " "},

@@ -26,7 +26,7 @@ func TestNamesOfAnEntry(t *testing.T) {
 		{d.HashedRuleName("override", brackets{}), "override"},
 		{d.HashedRuleName("plan_gold.user", brackets{}), "<plan_gold.user>"},
 		{removed.HashedRuleName(user.Name(), brackets{}), "<plan_free.user>"},
-		{match(t, d, ann)[0].Client(ann, brackets{}.Hash), "plan=free,user=<ann>"},
+		{match(t, d, ann)[0].Client(ann, func(p Pair) string { return brackets{}.Hash(p.Value) }), "plan=free,user=<ann>"},
 	} {
 		if c.got != c.want {
 			t.Errorf("got %q, want %q", c.got, c.want)
