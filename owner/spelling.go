@@ -16,7 +16,11 @@ func spellingLabel(name []byte) label { return label(countername.SpellingOf(name
 // readable, so that a look at a hidden counter or a refund does not reveal its key.
 func (t *Table) respellFor(p *partition, has label, c *Call, v *limit.Verdict) {
 	switch has.spelling() {
+	case countername.Linked:
 	case countername.Secret:
+		if countername.MayBeLinked(c.Counter) {
+			t.respell(p, has, c.ID, c.Counter)
+		}
 	case countername.Readable:
 		if countername.MayBeSecret(c.Counter) {
 			t.respell(p, has, c.ID, c.Counter)
@@ -31,9 +35,6 @@ func (t *Table) respellFor(p *partition, has label, c *Call, v *limit.Verdict) {
 // respell replaces the name of a counter that has the given label, if the new spelling is greater. It may move the
 // counter's slot.
 func (t *Table) respell(p *partition, has label, id ID, name []byte) {
-	if has.spelling() == countername.Secret {
-		return
-	}
 	next := spellingLabel(name)
 	if next <= has&spellingFlags || !t.layout.roomInSegment(p, id, name, beyondBound) {
 		return

@@ -61,7 +61,7 @@ func (c *upgradedCluster) start(i int, program string) {
 		program, "serve", "--config", "node.yaml", "--rules", "rules.yaml", "--secret-file", "secret", "--admin-token-file", "token",
 		"--name", fmt.Sprint("node-", i), "--data-dir", fmt.Sprint("data/", i), "--expect", fmt.Sprint(upgradedNodes),
 		"--http", c.http[i], "--admin", c.admin[i], "--peer", c.peer[i], "--gossip", c.gossip[i], "--grpc", "127.0.0.1:0",
-		"--join", strings.Join(c.gossip, ","), "--deadline", "10s", "--shutdown-delay", "0s",
+		"--join", strings.Join(c.gossip, ","), "--deadline", "10s", "--shutdown-delay", "0s", "--log-refusals", "clients",
 	}})
 	if err != nil {
 		c.t.Fatal(err)

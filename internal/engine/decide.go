@@ -117,7 +117,7 @@ func (e *Engine) match(set *rules.Set, req *limit.Request, m *rules.Matches) err
 	if err := set.Match(req, m); err != nil {
 		return err
 	}
-	e.spell(req, m)
+	e.spell(set, req, m)
 	return nil
 }
 

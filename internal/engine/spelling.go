@@ -11,10 +11,13 @@ import (
 func isCredential(req *limit.Request) bool { return req.Secret && !req.Readable }
 
 // spell gives the counters of a request the names that the cluster stores.
-func (e *Engine) spell(req *limit.Request, m *rules.Matches) {
+func (e *Engine) spell(set *rules.Set, req *limit.Request, m *rules.Matches) {
 	spelling := countername.Readable
 	if isCredential(req) {
 		spelling = countername.Secret
+		if set.Names() == rules.BothNames {
+			spelling = countername.Linked
+		}
 		if !e.sawCredential.Load() { // a store would take the cache line from the other CPUs
 			e.sawCredential.Store(true)
 		}

@@ -20,7 +20,7 @@ func (m *Matches) Spell(phase countername.Phase, key string, spelling counternam
 			continue
 		}
 		start := len(m.counterNames)
-		names, ok := countername.AppendForKey(m.counterNames, w.Counter, key, spelling)
+		names, ok := countername.AppendForKey(m.counterNames, w.Counter, key, spelling, m.hashed)
 		if !ok {
 			continue
 		}

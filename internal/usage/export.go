@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -41,8 +42,7 @@ func (v *View) ListUsage(ctx context.Context, list Lister, filter status.Counter
 	for i, add := range passes {
 		err := list(ctx, func(page *listing.Page) error {
 			x.counters = x.counters[:0]
-			x.credentials = map[string]bool{}
-			if err := add(ctx, v.listedPage(page, x.credentials)); err != nil {
+			if err := add(ctx, x.listedPage(page)); err != nil {
 				return err
 			}
 			return visit(x.counters, (float64(i)+page.Done)/float64(len(passes)))
@@ -81,7 +81,8 @@ type export struct {
 	filter   status.CounterFilter
 	counters []status.Counter // of the current page
 
-	credentials map[string]bool // the readable keys of the current page that must not be shown
+	credentials map[string]bool   // the readable keys of the current page that must not be shown
+	keyedHashes map[string]string // of the current page, by hidden name; see [countername.Linked]
 
 	notes func() search.Notes // it may be nil
 
@@ -136,10 +137,12 @@ func (x *export) scattered(entry *owner.Entry) (placement, bool) {
 		return placement{}, false
 	}
 	at := x.place(&c, entry.Rule)
-	// A hash does not lead to its key, so with names: both, a limit is listed where its plain key is found.
-	isOnlyHash := x.set.Names() == rules.BothNames && strings.HasPrefix(at.Client, rules.HashedPrefix)
-	if isOnlyHash {
+	// A keyed hash does not lead to its key, so with names: both, a limit is listed where its key or hidden name is found.
+	if x.set.Names() == rules.BothNames && strings.HasPrefix(at.Client, rules.HashedPrefix) && !keyname.IsHidden(at.Client) {
 		return placement{}, false
+	}
+	if hash, isLinked := x.keyedHashes[at.Client]; isLinked {
+		at.addKeyedHash(hash)
 	}
 	if len(at.names) == 0 && c.IsBlock {
 		at.names = []rules.Winner{at.Winner}

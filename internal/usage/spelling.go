@@ -1,11 +1,13 @@
 package usage
 
 import (
+	"bytes"
 	"context"
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -152,7 +154,8 @@ func (v *View) listedName(name []byte, rule *algorithm.Rule) ([]byte, bool) {
 	if v.cfg.Phase().CountsLegacy() {
 		return name, !countername.IsSpelled(name)
 	}
-	return countername.Unmarked(name), !countername.IsOutdated(name, rule.Public())
+	isReplaced := v.cfg.Privacy.Names == rules.HashedNames && countername.SpellingOf(name) == countername.Linked
+	return countername.Unmarked(name), !isReplaced && !countername.IsOutdated(name, rule.Public())
 }
 
 // mayBeCredential reports whether a stored counter has a readable key of which nobody has said that it may be shown.
@@ -160,9 +163,11 @@ func (v *View) mayBeCredential(name []byte) bool {
 	return v.cfg.KeysAreCredentials() && v.cfg.Namer == nil && countername.IsLegacy(name)
 }
 
-// listedPage returns a page of stored counters with the results of listedName. It adds the keys that must not be shown
-// to credentials.
-func (v *View) listedPage(stored *listing.Page, credentials map[string]bool) *listing.Page {
+// listedPage returns a page of stored counters with the results of listedName. It notes what only the stored names
+// tell about the page's clients.
+func (x *export) listedPage(stored *listing.Page) *listing.Page {
+	v := x.view
+	x.credentials, x.keyedHashes = map[string]bool{}, map[string]string{}
 	page := *stored
 	page.Entries, page.InUse, page.Borrowed = nil, map[int]int64{}, map[int]int64{}
 	for i, e := range stored.Entries {
@@ -171,7 +176,10 @@ func (v *View) listedPage(stored *listing.Page, credentials map[string]bool) *li
 			continue
 		}
 		if v.mayBeCredential(e.Name) {
-			credentials[countername.Key(name)] = true
+			x.credentials[countername.Key(name)] = true
+		}
+		if hash := countername.LinkedHash(e.Name); hash != "" && x.set.Names() == rules.BothNames {
+			x.keyedHashes[countername.Key(name)] = hash
 		}
 		if n := stored.InUse[i]; n != 0 {
 			page.InUse[len(page.Entries)] = n
@@ -183,6 +191,20 @@ func (v *View) listedPage(stored *listing.Page, credentials map[string]bool) *li
 		page.Entries = append(page.Entries, e)
 	}
 	return &page
+}
+
+// addKeyedHash gives a placement the counters under its client's keyed hash, and shows the client by that hash.
+func (at *placement) addKeyedHash(hash string) {
+	if len(at.names) == 0 {
+		at.names = []rules.Winner{at.Winner}
+	}
+	for _, w := range at.names {
+		w.Counter = countername.WithKey(w.Counter, hash)
+		if !slices.ContainsFunc(at.names, func(has rules.Winner) bool { return bytes.Equal(has.Counter, w.Counter) }) {
+			at.names = append(at.names, w)
+		}
+	}
+	at.Client = hash
 }
 
 // withHiddenCounters returns the notes with each alias under the spelling Hidden of its counter.

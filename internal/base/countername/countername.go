@@ -1,11 +1,12 @@
 // Package countername spells the key in the name of a counter, so that no credential is stored.
 //
 // Package rules makes names that have the client's key as it is. Releases up to 0.8.0 have stored those, so they are
-// called legacy names. A cluster stores a name in one of three spellings, which all stand for the same counter:
+// called legacy names. A cluster stores a name in one of four spellings, which all stand for the same counter:
 //
 //	Hidden    the key's hidden name, from package keyname
 //	Readable  a mark and the key
 //	Secret    another mark and the key's hidden name
+//	Linked    the spelling Secret, followed by the key's keyed hash
 //
 // IP addresses, and the keyed hashes of `names: hashed`, have only their legacy spelling.
 package countername
@@ -32,6 +33,8 @@ const (
 	Readable
 	// Secret is for a key that a request has marked as a credential.
 	Secret
+	// Linked is Secret on a node with names: both. It lets an export find the counter under the key's keyed hash.
+	Linked
 )
 
 // No key begins with one of these bytes, because keys are UTF-8.
@@ -108,6 +111,8 @@ func (p *parsed) spelling() Spelling {
 	case p.key == nil:
 	case p.key[0] == readableMark:
 		return Readable
+	case p.key[0] == secretMark && len(p.key) > 1+keyedHashBytes: // a hidden name is shorter than a keyed hash
+		return Linked
 	case p.key[0] == secretMark:
 		return Secret
 	}
@@ -116,13 +121,17 @@ func (p *parsed) spelling() Spelling {
 
 // bareKey returns the key or its hidden name, without a mark.
 func (p *parsed) bareKey() []byte {
-	if p.spelling() == Hidden {
+	switch p.spelling() {
+	case Hidden:
 		return p.key
+	case Linked:
+		return p.key[1 : len(p.key)-keyedHashBytes]
+	case Readable, Secret:
 	}
 	return p.key[1:]
 }
 
-// appendWith appends the name with another key, in the given spelling. For Hidden and Secret, the key is a hidden name.
+// appendWith appends the name with another key, in the given spelling. The key is all that follows the mark.
 func (p *parsed) appendWith(dst, key []byte, s Spelling) []byte {
 	done := 0
 	for _, place := range p.places[:p.count] {
@@ -132,7 +141,7 @@ func (p *parsed) appendWith(dst, key []byte, s Spelling) []byte {
 			dst = binary.AppendUvarint(dst, uint64(len(key)))
 		case Readable:
 			dst = append(binary.AppendUvarint(dst, uint64(len(key)+1)), readableMark)
-		case Secret:
+		case Secret, Linked:
 			dst = append(binary.AppendUvarint(dst, uint64(len(key)+1)), secretMark)
 		}
 		dst = append(dst, key...)
@@ -171,8 +180,22 @@ func SpellingOf(name []byte) Spelling {
 	return p.spelling()
 }
 
-// MayBeSecret is a quick test that is true for every name in the spelling Secret, and for few others.
+// MayBeSecret is a quick test that is true for every name in the spellings Secret and Linked, and for few others.
 func MayBeSecret(name []byte) bool { return bytes.IndexByte(name, secretMark) >= 0 }
+
+// MayBeLinked is a quick test that is true for every name in the spelling Linked, and for few others.
+func MayBeLinked(name []byte) bool {
+	return bytes.IndexByte(name, '~') != bytes.LastIndexByte(name, '~')
+}
+
+// LinkedHash returns the keyed hash in a name with the spelling Linked, or "".
+func LinkedHash(name []byte) string {
+	p := parse(name)
+	if p.spelling() != Linked {
+		return ""
+	}
+	return string(p.key[len(p.key)-keyedHashBytes:])
+}
 
 // IsLegacy reports whether a name has its key as package rules has put it there, although the key has other spellings.
 func IsLegacy(name []byte) bool {
@@ -180,7 +203,7 @@ func IsLegacy(name []byte) bool {
 	return p.isLegacy()
 }
 
-// IsSpelled reports whether a name has its key in one of the three spellings.
+// IsSpelled reports whether a name has its key in one of the spellings.
 func IsSpelled(name []byte) bool {
 	p := parse(name)
 	return p.spelling() != Hidden || keyname.IsHidden(view(p.key))
@@ -196,16 +219,20 @@ func Spell(name []byte, s Spelling) []byte {
 }
 
 // AppendForKey appends the spelling of a name that package rules has made for a request with this key. It returns
-// false if the name does not have the key, or if the key is an IP address.
+// false if the name does not have the key, or if the key is an IP address. Only the spelling Linked needs keyedHash.
 //
 // A key that looks like a hidden name is hidden again, so that nobody can use up the quota of that name's client.
-func AppendForKey(dst, name []byte, key string, s Spelling) (_ []byte, ok bool) {
+func AppendForKey(dst, name []byte, key string, s Spelling, keyedHash []byte) (_ []byte, ok bool) {
 	p := parse(name)
 	if p.key == nil || string(p.key) != key || IsAddress(key) {
 		return dst, false
 	}
 	if s == Readable && keyname.IsHidden(key) {
 		s = Secret
+	}
+	if s == Linked {
+		var room [64]byte
+		return p.appendWith(dst, append(keyname.Append(room[:0], key), keyedHash...), s), true
 	}
 	return p.appendSpelled(dst, s), true
 }
@@ -220,7 +247,7 @@ func Identity(room, name []byte) []byte {
 	switch p.spelling() {
 	case Readable:
 		return p.appendSpelled(room, Hidden)
-	case Secret:
+	case Secret, Linked:
 		return p.appendWith(room, p.bareKey(), Hidden)
 	case Hidden:
 	}

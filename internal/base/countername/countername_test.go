@@ -85,9 +85,24 @@ func TestNamesWithoutAKeyToHideStay(t *testing.T) {
 func TestAHiddenNameIsNoKey(t *testing.T) {
 	victim := legacyNames(keyname.Hide("alice"))[0]
 	for _, s := range []Spelling{Hidden, Readable, Secret} {
-		name, ok := AppendForKey(nil, victim, keyname.Hide("alice"), s)
+		name, ok := AppendForKey(nil, victim, keyname.Hide("alice"), s, nil)
 		if !ok || bytes.Equal(Identity(nil, name), victim) {
 			t.Errorf("the spelling %d leads to the counter %q", s, name)
+		}
+	}
+}
+
+func TestALinkedNameLeadsToTheKeyedHash(t *testing.T) {
+	const keyedHash = "~0123456789abcdefghijkl"
+	for _, key := range []string{"alice", "a_key_that_is_long_enough_for_a_hint"} {
+		for _, legacy := range legacyNames(key) {
+			name, _ := AppendForKey(nil, legacy, key, Linked, []byte(keyedHash))
+			if SpellingOf(name) != Linked || LinkedHash(name) != keyedHash || !MayBeLinked(name) {
+				t.Errorf("%q is not linked to %s", name, keyedHash)
+			}
+			if !bytes.Equal(Identity(nil, name), Spell(legacy, Hidden)) || Key(name) != keyname.Hide(key) {
+				t.Errorf("%q is not the counter %q", name, legacy)
+			}
 		}
 	}
 }

@@ -70,7 +70,7 @@ func (s *Store) counterPhaseOf(id string) countername.Phase {
 // beginsConverted reports whether a new id of the cluster has no counters with legacy names. s.mu is held.
 func (s *Store) beginsConverted() bool {
 	isOlder := func(m membership.Member) bool { return !level.Has(m.Level, level.HiddenKeys) }
-	if s.peers != nil && (isOlder(s.peers.Self()) || slices.ContainsFunc(s.peers.Others(), isOlder)) {
+	if s.peers != nil && (slices.ContainsFunc(s.peers.Others(), isOlder) || isOlder(s.peers.Self())) {
 		return false
 	}
 	if phase, known := s.CounterPhase(); known {

@@ -17,6 +17,8 @@ type leveledPeers struct {
 	level uint8
 }
 
+func (leveledPeers) Self() membership.Member { return membership.Member{ID: "a", Level: level.Current} }
+
 func (p leveledPeers) Others() []membership.Member {
 	return []membership.Member{{ID: "b", Level: p.level}}
 }
