@@ -37,7 +37,7 @@ func (s *Set) choosesAddressEntry(req *limit.Request) bool {
 // Its arguments are those of match.
 func (s *Set) addUnverifiedEntry(req *limit.Request, m *Matches, hashed, name []byte) error {
 	verified := asVerified(req)
-	if s.findClient(&verified, hashed) == nil {
+	if s.findClient(&verified, hashed, &m.hidden) == nil {
 		return nil
 	}
 	if m.withEntry == nil {
