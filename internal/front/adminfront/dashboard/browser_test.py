@@ -42,8 +42,8 @@ tiers:
 accounts:
   globex: {tier: team}
 clients:
-  member: {account: globex}
-  acme: {tier: pro, rules: [{name: contract, algorithm: sliding_window_log, limit: 1000, window: 24h}]}
+  member: {account: globex, secret: false}
+  acme: {tier: pro, secret: false, rules: [{name: contract, algorithm: sliding_window_log, limit: 1000, window: 24h}]}
 """
 
 
