@@ -185,6 +185,19 @@ func TestOlderNodeThatJoinsLateGetsNoEntryThatItWouldIgnore(t *testing.T) {
 	})
 }
 
+func TestHidingDoesNotLetMistakesPass(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		s := newSite(t, "a", 1, rules.PlainNames, rulesWithKeys)
+		defer s.stop()
+		for _, id := range []string{`"sk_quoted"`, "ip:192.0.2.300", "caf\xe9"} {
+			if written, err := s.nodes[0].PutClient(id, []byte(`{"tier":"paid"}`), live.Precondition{}); err == nil {
+				t.Errorf("%q is stored as %s", id, written.Name)
+			}
+		}
+	})
+}
+
 func TestUserNamesStayReadable(t *testing.T) {
 	t.Parallel()
 	for _, key := range []string{"header:X-Auth-User", "header:X-API-Key:plain"} {

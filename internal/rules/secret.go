@@ -110,7 +110,8 @@ func (s *Set) PlaceClient(key string, body []byte) (EntityName, []byte, error) {
 // placeOf returns the name of a client's entry, or the name of a new entry with the given body.
 func (s *Set) placeOf(key string, body []byte) EntityName {
 	name := s.EntryOf(key)
-	if !s.clients.has(name.Name) {
+	_, isMistake := s.networks.unused(key) // the write refuses it, but would not refuse its hash
+	if !s.clients.has(name.Name) && !isMistake {
 		name.Name = s.keyOfNewEntry(key, body)
 	}
 	return name

@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 )
@@ -15,10 +16,16 @@ func TestStatusShowsARefusedRuleFile(t *testing.T) {
 	f := alone()
 	f.settings.Rules = filepath.Join(t.TempDir(), "rules.yaml")
 	servertest.WriteFile(t, f.settings.Rules, valid)
-	admin := up(t, f).Admin.Addr().String()
+	server := up(t, f)
+	admin := server.Admin.Addr().String()
 
-	servertest.WriteFile(t, f.settings.Rules, valid+"clients: {key: {secret: true, tier: default}}")
-	servertest.AwaitPage(t, admin+"/v1/status", "The rule file was refused on .* requires nodes that hash names")
+	// The file is valid, but the cluster already has an entry for this network.
+	running := server.node.current.Load()
+	if _, err := running.PutClient("2001:db8::1/64", []byte(`{"tier":"default"}`), live.Precondition{}); err != nil {
+		t.Fatal(err)
+	}
+	servertest.WriteFile(t, f.settings.Rules, valid+"clients: {'2001:db8::2': {tier: default}}")
+	servertest.AwaitPage(t, admin+"/v1/status", "The rule file was refused on .* remove one of them")
 	servertest.AwaitPage(t, admin+"/metrics", `ringlimit_rules_file\{state="broken"\} 1`)
 
 	servertest.WriteFile(t, f.settings.Rules, valid)

@@ -18,20 +18,19 @@ const (
 
 // Each pattern has the key as its first group. A text may have been cut off in the middle of a key.
 var (
-	inLabel = regexp.MustCompile(`(?m)(?:^|: )client/(.+?)(?:` + afterLabel + `)`)
-	inName  = regexp.MustCompile(`(?m)[/&"]client=([^&\n]+?)(?:&|` + afterLabel + `)`)
-	inBody  = regexp.MustCompile(`"client":(` + quoted + `|".*$)`)
-	inPath  = regexp.MustCompile(`(?:^|\s)clients\.(` + quoted + `|[^.\s]*[^.\s:])`)
+	inLabel  = regexp.MustCompile(`(?m)(?:^|: )client/(.+?)(?:` + afterLabel + `)`)
+	inName   = regexp.MustCompile(`(?m)[/&"]client=([^&\n]+?)(?:&|` + afterLabel + `)`)
+	inBody   = regexp.MustCompile(`"client":(` + quoted + `|".*$)`)
+	inQuotes = regexp.MustCompile(`(` + quoted + `) contains literal quotes`)
+	inPath   = regexp.MustCompile(`(?:^|\s)clients\.(` + quoted + `|[^.\s]*[^.\s:])`)
 )
 
 // Text replaces the keys in a message about the rules, such as a warning or the description of a change. It finds them
 // in the names of entities, in the paths of fields, and in JSON bodies. It does not find them in free text.
 func Text(text string, hide Func) string {
-	if !strings.Contains(text, "client") {
-		return text
-	}
 	hideLiteral := func(key string) string { return hideQuoted(key, hide) }
 	text = replaceGroup(inLabel, text, hideLiteral)
+	text = replaceGroup(inQuotes, text, hideLiteral)
 	text = replaceGroup(inPath, text, hideLiteral)
 	text = replaceGroup(inName, text, func(escaped string) string {
 		key := schema.ClientInName("client=" + escaped)

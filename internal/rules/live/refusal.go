@@ -52,4 +52,6 @@ func (r *refusals) reason() string {
 func (r *Rules) Refuse(err error) { r.follower.refusals.setDropped(err) }
 
 // FileError says why the configured rules were refused. It returns "" if they were not, or if they could not be read.
-func (r *Rules) FileError() string { return r.follower.refusals.reason() }
+func (r *Rules) FileError() string {
+	return r.store.hiding.LoggedText(r.follower.refusals.reason())
+}

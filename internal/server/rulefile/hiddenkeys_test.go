@@ -18,6 +18,7 @@ func TestMessagesHaveNoKeys(t *testing.T) {
 		"clients:\n  sk_live_1: {tier: pro",
 		"clients:\n  sk_live_1:\n    tier: pro\n    sk_live_2: {tier: pro}",
 		"clients:\nsk_live_1: {tier: pro}",
+		"clients:\n  '\"sk_live_1\"': {tier: pro}",
 		"clients: [sk_live_1]",
 		"clients: sk_live_1",
 		"clients:\n  sk_live_1: {tier: pro}", // a warning: nothing limits the client
