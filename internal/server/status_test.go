@@ -1,10 +1,11 @@
 package server
 
 import (
+	"net/http"
 	"path/filepath"
+	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 )
@@ -16,14 +17,18 @@ func TestStatusShowsARefusedRuleFile(t *testing.T) {
 	f := alone()
 	f.settings.Rules = filepath.Join(t.TempDir(), "rules.yaml")
 	servertest.WriteFile(t, f.settings.Rules, valid)
-	server := up(t, f)
-	admin := server.Admin.Addr().String()
+	admin := up(t, f).Admin.Addr().String()
 
 	// The file is valid, but the cluster already has an entry for this network.
-	running := server.node.current.Load()
-	if _, err := running.PutClient("2001:db8::1/64", []byte(`{"tier":"default"}`), live.Precondition{}); err != nil {
-		t.Fatal(err)
+	servertest.AwaitPage(t, admin+"/v1/status", `"rules_file":"applied"`)
+	put, _ := http.NewRequest(http.MethodPut, "http://"+admin+"/v1/clients/2001:db8::1", strings.NewReader(`{"tier":"default"}`))
+	put.Header.Set("Content-Type", "application/json")
+	put.Close = true
+	answer, err := http.DefaultClient.Do(put)
+	if err != nil || answer.StatusCode != http.StatusCreated {
+		t.Fatal(answer, err)
 	}
+	answer.Body.Close()
 	servertest.WriteFile(t, f.settings.Rules, valid+"clients: {'2001:db8::2': {tier: default}}")
 	servertest.AwaitPage(t, admin+"/v1/status", "The rule file was refused on .* remove one of them")
 	servertest.AwaitPage(t, admin+"/metrics", `ringlimit_rules_file\{state="broken"\} 1`)
