@@ -27,7 +27,7 @@ func TestAClusterKeepsItsID(t *testing.T) {
 		t.Fatalf("ids %q", first)
 	}
 	e, _ := a.Get(rules.EntityName{Kind: clusterRecord, Name: first[0]})
-	if record := map[string]string{}; json.Unmarshal(e.Body, &record) != nil || record["id"] != first[0] {
+	if record := map[string]any{}; json.Unmarshal(e.Body, &record) != nil || record["id"] != first[0] {
 		t.Errorf("the record is %s", e.Body)
 	}
 	if again, _ := keptIn(t, dir); !slices.Equal(again.Clusters(), first) {
