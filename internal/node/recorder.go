@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
-	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/membership"
 )
@@ -35,21 +34,13 @@ func (n *Node) runRecorder(ctx context.Context) {
 	}
 }
 
-// showValue hashes a value that may be an API key if this node hashes names, or if anyone on the network
-// could ask it for a report. Envoy does not say which values are secrets.
+// showValue hashes a value that may be an API key if this node hashes names. Envoy does not say which values are secrets.
 func (n *Node) showValue(value string) string {
 	if _, err := netip.ParseAddr(value); err == nil {
 		return value
 	}
 	if n.namer != nil {
 		return n.namer.Hash(value)
-	}
-	if n.cfg.NoPorts {
-		return value
-	}
-	peer, _ := netip.ParseAddrPort(n.roster.ListenAddr().String())
-	if len(n.cfg.Secrets) == 0 && !peer.Addr().IsLoopback() {
-		return rules.NewNamer(rules.HashedNames, [16]byte{}).Hash(value)
 	}
 	return value
 }

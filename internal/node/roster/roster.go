@@ -99,9 +99,6 @@ func (r *Roster) NextView() *membership.View { return r.poolView.Load() }
 // Discovery returns what the node has observed of DNS.
 func (r *Roster) Discovery() *discovery.Watch { return &r.discovery }
 
-// ListenAddr returns the address of the first peer port. The node must have ports.
-func (r *Roster) ListenAddr() net.Addr { return r.peer.Addr() }
-
 // Ignored tells the Roster that the other members remember a later process with this node's name.
 func (r *Roster) Ignored() { signal(r.ignored) }
 

@@ -104,7 +104,7 @@ func withBook(t *testing.T, file string, options Options, test func(*testing.T, 
 }
 
 func hashing() Options {
-	return Options{Names: rules.HashedNames, Namer: rules.NewNamer(rules.HashedNames, [16]byte{1})}
+	return Options{Namer: rules.NewNamer(rules.HashedNames, [16]byte{1})}
 }
 
 // entity has the three methods of a Book for one kind of entity, and a valid body.
