@@ -88,6 +88,7 @@ func TestLawConversionChangesOnlyNames(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		plain, converted, away := NewStore("a"), NewStore("a"), NewStore("b")
 		for _, s := range []*Store{plain, converted} {
+			s.hidesFile = true
 			s.Initialize(file(t, map[string]int{"free": 1, "pro": 2}), Birth{})
 		}
 		changes := rapid.SliceOfN(rapid.Custom(drawKeyChange), 1, 12)
