@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
-	"github.com/ringlimit/ringlimit/internal/base/keyname"
 )
 
 // reportedAfter is how long regions take at most to report a disagreement.

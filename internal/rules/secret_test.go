@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/internal/base/keyname"
 )
 
 const secretClients = `

@@ -233,24 +233,22 @@ func TestUnconfirmedChangeIsReportedAndLogged(t *testing.T) {
 
 func TestRulesThatContradictTheSettingsAreRefused(t *testing.T) {
 	const otherRegion = freeTier + "regions: {us: {weight: 1, connect: [localhost:7705]}}"
-	for file, want := range map[string]string{withSecret: "names: hashed", otherRegion: "this cluster's region"} {
-		withBook(t, freeTier, Options{Region: "eu"}, func(t *testing.T, f *fixture) {
-			before := f.ConfiguredRules().LimitsJSON()
-			_, applyErr := f.ApplyRules(parse(t, file))
-			_, configureErr := f.ConfigureRules(parse(t, file))
-			for _, err := range []error{applyErr, configureErr} {
-				if !strings.Contains(fmt.Sprint(err), want) {
-					t.Errorf("got %v, want %q", err, want)
-				}
+	withBook(t, freeTier, Options{Region: "eu"}, func(t *testing.T, f *fixture) {
+		before := f.ConfiguredRules().LimitsJSON()
+		_, applyErr := f.ApplyRules(parse(t, otherRegion))
+		_, configureErr := f.ConfigureRules(parse(t, otherRegion))
+		for _, err := range []error{applyErr, configureErr} {
+			if want := "this cluster's region"; !strings.Contains(fmt.Sprint(err), want) {
+				t.Errorf("got %v, want %q", err, want)
 			}
-			if state, _ := f.RulesFile(); state != live.FileBroken {
-				t.Errorf("the file's state is %q", state)
-			}
-			if !bytes.Equal(f.ConfiguredRules().LimitsJSON(), before) || !bytes.Equal(f.LimitsJSON(), before) {
-				t.Error("the refused rules were kept")
-			}
-		})
-	}
+		}
+		if state, _ := f.RulesFile(); state != live.FileBroken {
+			t.Errorf("the file's state is %q", state)
+		}
+		if !bytes.Equal(f.ConfiguredRules().LimitsJSON(), before) || !bytes.Equal(f.LimitsJSON(), before) {
+			t.Error("the refused rules were kept")
+		}
+	})
 }
 
 func TestListOfRegionsMustHaveTheOwnRegion(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
 	"sync/atomic"
 
 	"github.com/dustin/go-humanize/english"
@@ -152,6 +153,7 @@ func Problems(err error) (all []string) {
 func (f *File) LogWarnings(set *rules.Set) {
 	for _, warning := range Warnings(set) {
 		if f.HideKeys {
+			warning, _, _ = strings.Cut(warning, "\n") // further lines quote the file
 			warning = hiding.Text(warning, hiding.Key)
 		}
 		f.log.Warn("a rule is probably a mistake", "problem", warning)
