@@ -2722,8 +2722,8 @@ components:
 
     Secret:
       description: >-
-        Marks the key as a secret, such as an API key. Nodes with `names: hashed` count the client under a hash of the
-        key. Use the same value in all requests for a client.
+        Marks the key as a secret, such as an API key. Nodes then store and show only a hash of the key. With
+        `names: hashed`, use the same value in all requests for a client.
       type: boolean
       nullable: true
 

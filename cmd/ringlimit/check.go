@@ -95,7 +95,7 @@ Exits with 0 if the request is allowed, 1 if it is denied, and 2 on an error.`,
 	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the client's assigned tier, or else the tier "default")`)
 	f.Int64Var(&cost, "cost", 1, "number of units that the request consumes")
 	f.StringVar(&req.IP, "ip", "", "IP address of the client")
-	f.BoolVar(&req.Secret, "secret", false, "mark KEY as confidential, so that the node hashes it if key hashing is on")
+	f.BoolVar(&req.Secret, "secret", false, "mark KEY as confidential, so that nodes store and show only its hash")
 	f.BoolVar(&req.Peek, "peek", false, "show the result without counting the request")
 	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
 	bindAccount(f, "account of the client")

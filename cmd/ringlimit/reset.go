@@ -109,7 +109,7 @@ with 2, unless you add --literal.`,
 	f.StringVar(&req.IP, "ip", "", "IP address of the client")
 	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
 	bindAccount(f, wholeAccountUsage)
-	f.BoolVar(&req.Secret, "secret", false, "mark KEY as confidential, so that the node hashes it if key hashing is on")
+	f.BoolVar(&req.Secret, "secret", false, "mark KEY as confidential, so that nodes store and show only its hash")
 	bindLiteralKey(f, &req.Literal)
 	bindLimit(f, &req.Limit)
 	envoy.bindInPlaceOf(cmd, "rule", "limit", "route", "tier", "ip", "attribute", "account", "secret", "literal")

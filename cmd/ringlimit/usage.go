@@ -82,7 +82,7 @@ With --admin or --admin-token-file, the command asks the admin port instead of t
 	f.StringVar(&req.IP, "ip", "", "IP address of the client")
 	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
 	bindAccount(f, wholeAccountUsage)
-	f.BoolVar(&req.Secret, "secret", false, "mark KEY as confidential, so that the node hashes it if key hashing is on")
+	f.BoolVar(&req.Secret, "secret", false, "mark KEY as confidential, so that nodes store and show only its hash")
 	bindLiteralKey(f, &req.Literal)
 	bindLimit(f, &req.Limit)
 	server.bind(f)

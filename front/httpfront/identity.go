@@ -23,8 +23,8 @@ type IdentityConfig struct {
 	// The first source that is present is used. An empty header counts as absent. The default is
 	// header:X-API-Key, then ip.
 	//
-	// A header's value is treated as a secret, which nodes that hash names never reveal. Use
-	// "header:NAME:plain" to keep the value readable, for headers such as X-Tenant. An IP address in
+	// Nodes store and show only a hash of a value from a credential's header, such as X-API-Key. Use
+	// "header:NAME:plain" to keep the value readable, for headers such as X-Tenant-Key. An IP address in
 	// an address header, such as X-Real-IP, also stays readable.
 	//
 	// The header's value becomes the key. Only values with several spellings are normalized. An IP
