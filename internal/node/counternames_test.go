@@ -249,3 +249,47 @@ func TestOlderNodeJoinsAConvertedCluster(t *testing.T) {
 		s.wantNoKeyStored()
 	})
 }
+
+func TestRecordedDataIsConvertedWhole(t *testing.T) {
+	t.Parallel()
+	withEachRecording(t, func(t *testing.T, r recording, cfg Config) {
+		r.copyDataTo(t, cfg.DataDir)
+		n := start(t, cfg)
+		defer stop(t, n)
+		time.Sleep(2 * conversionDelay)
+		if n.counterPhase() != countername.Converted || n.table.HasOutdated() {
+			t.Fatalf("the phase is %d, and outdated counters remain: %t", n.counterPhase(), n.table.HasOutdated())
+		}
+		r.expectEverything(t, n)
+	})
+}
+
+// A new instance has begun a cluster of its own, and then finds the instances of the previous release.
+func TestConvertedClusterMeetsAnOlderCluster(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		started := 0
+		s := twoClusters(t, parseRules(t, hashedRules), 1, func(cfg *Config) {
+			if started++; started > 1 {
+				cfg.Level = level.Minimum
+			}
+		})
+		phases := []countername.Phase{s.smaller[0].counterPhase(), s.larger[0].counterPhase()}
+		if !slices.Equal(phases, []countername.Phase{countername.Converted, countername.LegacyOnly}) {
+			t.Fatalf("the phases are %v", phases)
+		}
+		requests := []limit.Request{{Key: "sk_new", Secret: true}, {Key: "ann"}, {Key: "sk_old", Secret: true}}
+		for i, n := range []*Node{s.smaller[0], s.smaller[0], s.larger[0]} {
+			check(t, n, requests[i])
+		}
+		nodes := s.meet(t)
+		defer stop(t, nodes...)
+		for _, req := range requests {
+			for i, n := range nodes {
+				if v := check(t, n, req); v.Remaining != v.Limit-2-int64(i) || v.Source == limit.SourceFallback {
+					t.Errorf("%s gets %+v at %s", req.Key, v, n.Name())
+				}
+			}
+		}
+	})
+}
