@@ -133,9 +133,6 @@ func (v *View) hidesKey(req *limit.Request, f *findings) bool {
 // showHidden gives a lookup the names under which lists show the keys that the cluster stores hidden. The rows are
 // those of the lookup's limits.
 func (v *View) showHidden(found *status.Lookup, rows []row, f *findings) {
-	if v.cfg.Namer == nil && slices.Contains(f.hidden, found.Key) {
-		found.Hash = countername.HideKey(found.Key)
-	}
 	for i := range rows {
 		counter := rows[i].winner.Counter
 		client := f.clientOf(counter)
