@@ -21,6 +21,8 @@ func (e *Engine) spell(set *rules.Set, req *limit.Request, m *rules.Matches) {
 		if !e.sawCredential.Load() { // a store would take the cache line from the other CPUs
 			e.sawCredential.Store(true)
 		}
+	} else if m.HasHiddenEntry() && !req.Readable { // the counters must not reveal what the rules hide
+		spelling = countername.Secret
 	}
 	m.Spell(e.cfg.Phase(), req.Key, spelling)
 }

@@ -22,7 +22,7 @@ func (n *Node) Backups() *backups.Backups {
 	return &backups.Backups{
 		Settings: backups.Settings{
 			DataDir: n.cfg.DataDir, Names: n.cfg.Names, IgnorePathCase: n.cfg.IgnorePathCase, IPv6Prefix: n.ipv6Prefix(),
-			LegacySpelling: n.legacySpelling(),
+			LegacySpelling: n.legacySpelling(), IsPublic: n.hiding.IsPublic,
 		},
 		Rules:    n.rules,
 		Book:     n.Book,

@@ -22,12 +22,12 @@ import (
 // This file converts a cluster's counters from their legacy names. docs/internals/keys.md describes the steps.
 
 const (
-	// conversionDelay is how long all members must have been upgraded before their counters are converted.
-	conversionDelay = 30 * time.Second
 	// conversionPause lies between two attempts at a step.
 	conversionPause = 10 * time.Second
 	// checksEndTime is how long the checks may take that a member had begun before it learned of the conversion.
 	checksEndTime = time.Second
+	// holdsEndTime is how long the conversion waits for the members' holds.
+	holdsEndTime = 10 * time.Minute
 	// The second copy repairs the counters that were charged while the first copy was on its way.
 	conversionCopies = 2
 )
@@ -82,7 +82,6 @@ type converter struct {
 	node    *Node
 	serving int64     // since when the node serves, by its clock; 0 if it does not yet
 	next    time.Time // no step is taken before then
-	problem string    // the latest that was logged
 
 	mustRewrite bool // the files have counters that the table has dropped
 }
@@ -102,7 +101,10 @@ func (n *Node) runConverter(ctx context.Context) {
 		if c.serving == 0 {
 			c.serving = n.clock.Now()
 		}
-		if err := c.step(ctx); err != nil && ctx.Err() == nil {
+		err := c.step(ctx)
+		if err == nil {
+			n.conversionProblem.Store(nil)
+		} else if ctx.Err() == nil {
 			c.fail(err)
 		}
 	}
@@ -110,8 +112,8 @@ func (n *Node) runConverter(ctx context.Context) {
 
 func (c *converter) fail(err error) {
 	c.next = time.Now().Add(conversionPause)
-	if err.Error() != c.problem {
-		c.problem = err.Error()
+	problem := err.Error()
+	if previous := c.node.conversionProblem.Swap(&problem); previous == nil || *previous != problem {
 		c.node.cfg.Logger.Warn("cannot hide the keys in the stored counters yet; retrying", "error", err)
 	}
 }
@@ -138,7 +140,7 @@ func (c *converter) step(ctx context.Context) error {
 func (c *converter) isMyTurn() bool {
 	n := c.node
 	members := n.faults.WithUnseen(n.Members())
-	if n.older.present.Load() || len(members) < n.cfg.Expect {
+	if n.older.present.Load() {
 		return false
 	}
 	if first := slices.IndexFunc(members, membership.Member.Owns); first < 0 || members[first].ID != n.id() {
@@ -146,7 +148,7 @@ func (c *converter) isMyTurn() bool {
 	}
 	olderSeen := n.older.lastSeen.Load()
 	isAlone := len(members) == 1 && len(n.cfg.Join) == 0 && len(n.remembered()) <= 1 && olderSeen == 0
-	return isAlone || time.Duration(n.clock.Now()-max(c.serving, olderSeen)) >= conversionDelay
+	return isAlone || time.Duration(n.clock.Now()-max(c.serving, olderSeen)) >= n.rules.ConversionDelay()
 }
 
 // convert has all members count under both names, copies the counters, and has the members drop the legacy names.
@@ -168,6 +170,9 @@ func (c *converter) convert(ctx context.Context, recorded countername.Phase) err
 	if err := wait.Sleep(ctx, checksEndTime+n.cfg.Deadline); err != nil {
 		return err
 	}
+	if err := c.waitForHolds(ctx); err != nil {
+		return err
+	}
 	for range conversionCopies {
 		if err := n.Backups().CopyOutdated(ctx); err != nil {
 			return err
@@ -184,6 +189,37 @@ func (c *converter) convert(ctx context.Context, recorded countername.Phase) err
 	}
 	n.cfg.Logger.Info("the counters have been converted to hide API keys; a rollback to an earlier version would lose their usage")
 	return nil
+}
+
+// waitForHolds waits until each member has been without holds once, or for holdsEndTime. A hold from before the
+// conversion charges its cost only under the legacy name, so it should end before the counters are copied.
+func (c *converter) waitForHolds(ctx context.Context) error {
+	end := time.Now().Add(holdsEndTime)
+	for _, m := range c.node.Members() {
+		for time.Now().Before(end) {
+			hasHolds, err := c.hasHolds(ctx, m)
+			if err != nil {
+				return err
+			}
+			if !hasHolds {
+				break
+			}
+			if err := wait.Sleep(ctx, conversionPause); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (c *converter) hasHolds(ctx context.Context, m membership.Member) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, reportTime)
+	defer cancel()
+	report, err := c.node.reportOf(ctx, m)
+	if err != nil {
+		return false, fmt.Errorf("node %s: %w", m.Name(), err)
+	}
+	return report.Health.Holds > 0 || report.Health.Held > 0, nil
 }
 
 // record writes the phase, and returns the members that have not confirmed it.

@@ -20,7 +20,10 @@ import (
 	"github.com/ringlimit/ringlimit/membership/level"
 )
 
-const apiKeyPrefix = "sk_live_"
+const (
+	apiKeyPrefix    = "sk_live_"
+	conversionDelay = 30 * time.Second
+)
 
 // keySite is a site with data directories and one log.
 type keySite struct {
@@ -31,7 +34,7 @@ type keySite struct {
 }
 
 // newKeySite starts a cluster. If the level is level.Minimum, it counts as version 0.8.0 does.
-func newKeySite(t *testing.T, size int, announced uint8) *keySite {
+func newKeySite(t *testing.T, size int, announced uint8, changes ...func(i int, cfg *Config)) *keySite {
 	s := &keySite{dir: t.TempDir(), level: announced}
 	s.site = newSite(t, "keys", size, rules.PlainNames, backupRules, func(i int, cfg *Config) {
 		cfg.DataDir = filepath.Join(s.dir, fmt.Sprint(i))
@@ -41,6 +44,9 @@ func newKeySite(t *testing.T, size int, announced uint8) *keySite {
 		cfg.Level = s.level
 		cfg.Logger, cfg.LogRefusals, cfg.LogClients, cfg.LogQuotas = s.log.logger(), true, true, 80
 		cfg.Join = []string{host(0) + ":7703", host(1) + ":7703"}[:min(size, 2)]
+		for _, change := range changes {
+			change(i, cfg)
+		}
 	})
 	return s
 }

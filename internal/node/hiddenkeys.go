@@ -27,3 +27,20 @@ func (n *Node) ExpectCredentials() {
 		n.history.HideKeys()
 	}
 }
+
+// fullSize returns how many members the settings lead one to expect.
+func (c *Config) fullSize() int {
+	if c.Expect != 0 || c.elastic() {
+		return c.Expect
+	}
+	return len(c.Join)
+}
+
+// mayBePart reports whether a cluster that the node begins may be joined by the nodes of an older cluster. That happens
+// to an elastic cluster, and to a node that the others join, and that forgets them when it restarts.
+func (c *Config) mayBePart() bool {
+	if len(c.Join) > 0 {
+		return c.elastic()
+	}
+	return c.DataDir == "" && len(c.Secrets) > 0 && !c.NoPorts
+}

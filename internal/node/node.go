@@ -6,6 +6,7 @@ package node
 import (
 	"net"
 	"net/http"
+	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/fallback/reports"
@@ -90,6 +91,8 @@ type Node struct {
 	historyKeeper *history.Keeper
 
 	older olderMembers
+
+	conversionProblem atomic.Pointer[string] // why the counters cannot be converted
 
 	namesWarning logonce.Condition
 	fleetAdvice  logonce.Once

@@ -169,6 +169,9 @@ func (n *Node) Warnings() []string {
 	if problem := n.roster.Discovery().Problem(); problem.Text != "" {
 		warnings = append(warnings, watch.DiscoveryWarning+problem.Text)
 	}
+	if problem := n.conversionProblem.Load(); problem != nil {
+		warnings = append(warnings, "the stored counters still have readable keys: "+*problem)
+	}
 	if n.shares() {
 		warnings = append(warnings, n.whyNotServing().Error())
 	}

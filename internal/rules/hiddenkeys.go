@@ -73,6 +73,7 @@ type hiddenName struct {
 	name            [24]byte
 	keyLen, nameLen int
 	distrustsKeys   bool // see [Matches.DistrustKeys]
+	hasEntry        bool // see [Matches.HasHiddenEntry]
 }
 
 // of returns the hidden name of a key. The result is valid until the next call.
@@ -88,6 +89,9 @@ func (h *hiddenName) of(key string) []byte {
 // DistrustKeys says that m is for checks, whose keys visitors may choose. Without it, a request that is neither secret
 // nor claimed may have a hidden name in the place of its key, as the lookups of operators do.
 func (m *Matches) DistrustKeys() { m.hidden.distrustsKeys = true }
+
+// HasHiddenEntry reports whether the client of the latest match has its entry under its hidden name.
+func (m *Matches) HasHiddenEntry() bool { return m.hidden.hasEntry }
 
 // ownKey returns the name under which a request finds readable entries. Hidden names are no secret, so a visitor who
 // sends one as a key must not get the entries of its customer. The result is then "".

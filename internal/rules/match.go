@@ -416,6 +416,7 @@ func (s *Set) lookup(req *limit.Request, hashed []byte, m *Matches) (client, tie
 		defaultTier = &s.defaultTier
 	}
 	var found *customerEntry
+	m.hidden.hasEntry = false
 	if s.namer == nil && len(s.networks.lengths) == 0 && s.index.hiddenClients == 0 { // saves a call in most checks
 		found = s.clients.table.Find(req.Key)
 	} else {
@@ -454,6 +455,7 @@ func (s *Set) findClient(req *limit.Request, hashed []byte, hidden *hiddenName) 
 	}
 	if found == nil && s.index.hiddenClients > 0 {
 		found = s.clients.table.Find(string(hidden.of(req.Key)))
+		hidden.hasEntry = found != nil
 	}
 	if found == nil {
 		found = s.clients.table.Find(hidden.ownKey(req))

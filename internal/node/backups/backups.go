@@ -44,6 +44,8 @@ type Settings struct {
 	IPv6Prefix     int
 	// LegacySpelling is the spelling that a counter with a legacy name gets.
 	LegacySpelling countername.Spelling
+	// IsPublic reports whether an operator has marked a key with secret: false.
+	IsPublic func(key string) bool
 }
 
 // Roster knows the members. The methods are documented in package roster.

@@ -33,11 +33,19 @@ func (b *Backups) CopyToNewNames(ctx context.Context, entries []owner.Entry, spe
 			state, _ := e.Rule.Refund(e.Rule.Receive(e.State, now), now, e.Held)
 			e.State = e.Rule.Ship(state, now)
 		}
-		e.Name = countername.Spell(e.Name, spelling)
+		e.Name = b.spell(e.Name, spelling)
 		block.Entries = append(block.Entries, e)
 	}
 	// As with a repeated restore, a copy must not undo a later reset.
 	return counterSender{backups: b, repeated: true}.deliverBatch(ctx, block)
+}
+
+// spell returns a legacy name in the given spelling, unless the rules say that its key is no credential.
+func (b *Backups) spell(name []byte, spelling countername.Spelling) []byte {
+	if b.Settings.IsPublic(countername.Key(name)) {
+		spelling = countername.Readable
+	}
+	return countername.Spell(name, spelling)
 }
 
 // convertNames gives the outdated counters their new names, once the cluster has been converted.
@@ -47,7 +55,7 @@ func (b *Backups) convertNames(entries []owner.Entry, spelling countername.Spell
 	}
 	for i := range entries {
 		if e := &entries[i]; countername.IsOutdated(e.Name, e.Rule.Public()) {
-			e.Name = countername.Spell(e.Name, spelling)
+			e.Name = b.spell(e.Name, spelling)
 		}
 	}
 }

@@ -9,9 +9,20 @@ import (
 
 // This file decides when a cluster begins to store hidden names. hiddenkeys.go converts the entries.
 
-// conversionDelay is how long all members must have known hidden names before the cluster is converted. It leaves
-// time to notice older nodes that are restarting, or that have a cluster of their own.
-const conversionDelay = 30 * time.Second
+const (
+	// conversionDelay leaves time to notice older nodes that are restarting, or that have a cluster of their own.
+	conversionDelay = 30 * time.Second
+	// missingNodeDelay leaves time to start the previous release on a node whose upgrade has failed.
+	missingNodeDelay = time.Hour
+)
+
+// ConversionDelay returns how long all members must have known hidden names before the cluster is converted.
+func (r *Rules) ConversionDelay() time.Duration {
+	if len(r.cfg.Peers.Others())+1 < r.cfg.Size {
+		return missingNodeDelay
+	}
+	return conversionDelay
+}
 
 // allKnowHiddenKeys reports whether every member applies entries under hidden names.
 func (r *Rules) allKnowHiddenKeys() bool {
@@ -32,7 +43,7 @@ func (r *Rules) convertIfDue(now time.Time) {
 	if r.upgraded.IsZero() {
 		r.upgraded = now
 	}
-	if !r.store.hiding.Hides() || !r.needsNoDelay && now.Sub(r.upgraded) < conversionDelay {
+	if !r.store.hiding.Hides() || !r.needsNoDelay && now.Sub(r.upgraded) < r.ConversionDelay() {
 		return
 	}
 	hadRules := !r.store.Empty()

@@ -57,10 +57,12 @@ type Config struct {
 	// Prepare is called after other rules have come in force, once at a time and with the
 	// latest ones last.
 	Prepare func(*rules.Set)
+	// Size is how many members the cluster has while none is missing, or 0 if that is unknown.
+	Size int
 	// Alone says that the node does not look for other nodes.
 	Alone bool
-	// Elastic says that a cluster which this node begins may turn out to be a part of an older cluster.
-	Elastic bool
+	// MayBePart says that a cluster which this node begins may turn out to be a part of an older cluster.
+	MayBePart bool
 	// History gets the changes of the rules. If it is nil, the store keeps a history of its own.
 	History *history.Log
 	Logger  *slog.Logger
@@ -323,7 +325,7 @@ func (r *Rules) initialize() {
 	defer r.spelling.Unlock()
 	isAlone := r.cfg.Alone && len(r.roster.names()) == 0
 	isNewCluster := r.store.Empty() && len(r.store.Clusters()) == 0
-	r.needsNoDelay = isAlone || isNewCluster && !r.cfg.Elastic
+	r.needsNoDelay = isAlone && !isNewCluster || isNewCluster && !r.cfg.MayBePart
 	r.convertIfDue(time.Now())
 	r.beginning.Lock()
 	defer r.beginning.Unlock()
