@@ -2727,6 +2727,13 @@ components:
       type: boolean
       nullable: true
 
+    Readable:
+      description: >-
+        Restricts `secret` to nodes with `names: hashed`. Other nodes store and show the key as it is. Set both fields
+        for a key that is not a credential, such as a user name. Without `secret`, it has no effect.
+      type: boolean
+      nullable: true
+
     Claimed:
       description: >-
         Marks the key as one that the client chose itself and could change. Rules then also limit `ip` across all its
@@ -2842,6 +2849,7 @@ components:
         ip: {$ref: '#/components/schemas/IP'}
         attributes: {$ref: '#/components/schemas/Attributes'}
         secret: {$ref: '#/components/schemas/Secret'}
+        readable: {$ref: '#/components/schemas/Readable'}
         claimed: {$ref: '#/components/schemas/Claimed'}
         preflight: {$ref: '#/components/schemas/Preflight'}
         unverified_ip: {$ref: '#/components/schemas/UnverifiedIP'}
@@ -2891,6 +2899,7 @@ components:
         ip: {$ref: '#/components/schemas/IP'}
         attributes: {$ref: '#/components/schemas/Attributes'}
         secret: {$ref: '#/components/schemas/Secret'}
+        readable: {$ref: '#/components/schemas/Readable'}
         claimed: {$ref: '#/components/schemas/Claimed'}
         limit: {$ref: '#/components/schemas/CallerLimit'}
         client: {$ref: '#/components/schemas/OwnClient'}
@@ -3025,6 +3034,7 @@ components:
         ip: {$ref: '#/components/schemas/IP'}
         attributes: {$ref: '#/components/schemas/Attributes'}
         secret: {$ref: '#/components/schemas/Secret'}
+        readable: {$ref: '#/components/schemas/Readable'}
         claimed: {$ref: '#/components/schemas/Claimed'}
         preflight: {$ref: '#/components/schemas/Preflight'}
         unverified_ip: {$ref: '#/components/schemas/UnverifiedIP'}
@@ -3053,6 +3063,7 @@ components:
         ip: {$ref: '#/components/schemas/IP'}
         attributes: {$ref: '#/components/schemas/Attributes'}
         secret: {$ref: '#/components/schemas/Secret'}
+        readable: {$ref: '#/components/schemas/Readable'}
         claimed: {$ref: '#/components/schemas/Claimed'}
         limit: {$ref: '#/components/schemas/CallerLimit'}
         client: {$ref: '#/components/schemas/OwnClient'}
@@ -3127,6 +3138,7 @@ components:
         ip: {$ref: '#/components/schemas/IP'}
         attributes: {$ref: '#/components/schemas/Attributes'}
         secret: {$ref: '#/components/schemas/Secret'}
+        readable: {$ref: '#/components/schemas/Readable'}
         claimed: {$ref: '#/components/schemas/Claimed'}
         preflight: {$ref: '#/components/schemas/Preflight'}
         unverified_ip: {$ref: '#/components/schemas/UnverifiedIP'}

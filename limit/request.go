@@ -81,7 +81,7 @@ type Request struct {
 	// Key. A key has the same counters with and without Secret, except on nodes with names: hashed.
 	Secret bool
 	// Readable restricts Secret to nodes with names: hashed. The middleware sets both for a key from a header
-	// whose name does not suggest a credential, such as X-Auth-User. Package client does not send it.
+	// whose name does not suggest a credential, such as X-Auth-User.
 	Readable bool
 
 	// Literal stops a reset, a usage report or a lookup from reading Key as an IP address. Otherwise, if Key

@@ -80,7 +80,7 @@ type charge struct {
 	limit                      limit.CallerLimit
 	cost, estimate             int64
 	preflight, secret, literal bool
-	holds                      bool
+	readable, holds            bool
 }
 
 // A circumstance has the other fields of a request on which its verdict may depend.
@@ -95,7 +95,7 @@ type circumstance struct {
 func (d *denials) keysOf(req *limit.Request) denialKeys {
 	c := charge{
 		key: req.Key, cost: req.Cost, estimate: req.Estimate,
-		preflight: req.Preflight, secret: req.Secret, literal: req.Literal, holds: req.Holds != nil,
+		preflight: req.Preflight, secret: req.Secret, readable: req.Readable, literal: req.Literal, holds: req.Holds != nil,
 	}
 	if req.Limit != nil {
 		c.limit = *req.Limit

@@ -449,7 +449,10 @@ type CheckRequest struct {
 	// The client may have chosen ip, because a proxy that is trusted only by default has forwarded
 	// it. Bans and limits apply to the address as usual, but it earns no exemption, and its entry
 	// under clients lifts no limit.
-	UnverifiedIp  bool `protobuf:"varint,21,opt,name=unverified_ip,json=unverifiedIp,proto3" json:"unverified_ip,omitempty"`
+	UnverifiedIp bool `protobuf:"varint,21,opt,name=unverified_ip,json=unverifiedIp,proto3" json:"unverified_ip,omitempty"`
+	// Restricts secret to nodes with names: hashed. Other nodes store and show the key as it is.
+	// Set both fields for a key that is not a credential, such as a user name.
+	Readable      bool `protobuf:"varint,22,opt,name=readable,proto3" json:"readable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -592,6 +595,13 @@ func (x *CheckRequest) GetPreflight() bool {
 func (x *CheckRequest) GetUnverifiedIp() bool {
 	if x != nil {
 		return x.UnverifiedIp
+	}
+	return false
+}
+
+func (x *CheckRequest) GetReadable() bool {
+	if x != nil {
+		return x.Readable
 	}
 	return false
 }
@@ -789,6 +799,7 @@ type RefundRequest struct {
 	Limit         *CallerLimit `protobuf:"bytes,14,opt,name=limit,proto3" json:"limit,omitempty"`
 	Preflight     bool         `protobuf:"varint,20,opt,name=preflight,proto3" json:"preflight,omitempty"`
 	UnverifiedIp  bool         `protobuf:"varint,21,opt,name=unverified_ip,json=unverifiedIp,proto3" json:"unverified_ip,omitempty"`
+	Readable      bool         `protobuf:"varint,22,opt,name=readable,proto3" json:"readable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -914,6 +925,13 @@ func (x *RefundRequest) GetUnverifiedIp() bool {
 	return false
 }
 
+func (x *RefundRequest) GetReadable() bool {
+	if x != nil {
+		return x.Readable
+	}
+	return false
+}
+
 // ReserveRequest has the fields of a CheckRequest, and specifies how much to hold and for
 // how long.
 type ReserveRequest struct {
@@ -942,6 +960,7 @@ type ReserveRequest struct {
 	MaxDelayNs    int64                `protobuf:"varint,19,opt,name=max_delay_ns,json=maxDelayNs,proto3" json:"max_delay_ns,omitempty"`
 	Preflight     bool                 `protobuf:"varint,20,opt,name=preflight,proto3" json:"preflight,omitempty"`
 	UnverifiedIp  bool                 `protobuf:"varint,21,opt,name=unverified_ip,json=unverifiedIp,proto3" json:"unverified_ip,omitempty"`
+	Readable      bool                 `protobuf:"varint,22,opt,name=readable,proto3" json:"readable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1091,6 +1110,13 @@ func (x *ReserveRequest) GetPreflight() bool {
 func (x *ReserveRequest) GetUnverifiedIp() bool {
 	if x != nil {
 		return x.UnverifiedIp
+	}
+	return false
+}
+
+func (x *ReserveRequest) GetReadable() bool {
+	if x != nil {
+		return x.Readable
 	}
 	return false
 }
@@ -2478,6 +2504,7 @@ type ResetRequest struct {
 	// Do not read the key as an IP address. Otherwise, if the key starts with "ip:" or is the
 	// address in ip, the reset covers all keys that servers make of that address.
 	Literal       bool `protobuf:"varint,15,opt,name=literal,proto3" json:"literal,omitempty"`
+	Readable      bool `protobuf:"varint,22,opt,name=readable,proto3" json:"readable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2592,6 +2619,13 @@ func (x *ResetRequest) GetLimit() *CallerLimit {
 func (x *ResetRequest) GetLiteral() bool {
 	if x != nil {
 		return x.Literal
+	}
+	return false
+}
+
+func (x *ResetRequest) GetReadable() bool {
+	if x != nil {
+		return x.Readable
 	}
 	return false
 }
@@ -2771,7 +2805,7 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x04tier\x18\n" +
 	" \x01(\tR\x04tier\x12\x12\n" +
 	"\x04over\x18\v \x01(\x03R\x04overB\x0f\n" +
-	"\r_region_share\"\xb0\x04\n" +
+	"\r_region_share\"\xcc\x04\n" +
 	"\fCheckRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05route\x18\x02 \x01(\tR\x05route\x12\x17\n" +
@@ -2791,7 +2825,8 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\fmax_delay_ns\x18\x13 \x01(\x03R\n" +
 	"maxDelayNs\x12\x1c\n" +
 	"\tpreflight\x18\x14 \x01(\bR\tpreflight\x12#\n" +
-	"\runverified_ip\x18\x15 \x01(\bR\funverifiedIp\x1a=\n" +
+	"\runverified_ip\x18\x15 \x01(\bR\funverifiedIp\x12\x1a\n" +
+	"\breadable\x18\x16 \x01(\bR\breadable\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
@@ -2816,7 +2851,7 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x05exact\x18\r \x01(\bR\x05exact\x12#\n" +
 	"\rnominal_limit\x18\x0e \x01(\x03R\fnominalLimit\x12\x16\n" +
 	"\x06shadow\x18\x0f \x01(\bR\x06shadowB\b\n" +
-	"\x06_limit\"\xf0\x03\n" +
+	"\x06_limit\"\x8c\x04\n" +
 	"\rRefundRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05route\x18\x02 \x01(\tR\x05route\x12\x17\n" +
@@ -2833,11 +2868,12 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x06secret\x18\v \x01(\bR\x06secret\x12/\n" +
 	"\x05limit\x18\x0e \x01(\v2\x19.ringlimit.v1.CallerLimitR\x05limit\x12\x1c\n" +
 	"\tpreflight\x18\x14 \x01(\bR\tpreflight\x12#\n" +
-	"\runverified_ip\x18\x15 \x01(\bR\funverifiedIp\x1a=\n" +
+	"\runverified_ip\x18\x15 \x01(\bR\funverifiedIp\x12\x1a\n" +
+	"\breadable\x18\x16 \x01(\bR\breadable\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
-	"\x05_cost\"\xf5\x04\n" +
+	"\x05_cost\"\x91\x05\n" +
 	"\x0eReserveRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05route\x18\x02 \x01(\tR\x05route\x12\x17\n" +
@@ -2858,7 +2894,8 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\fmax_delay_ns\x18\x13 \x01(\x03R\n" +
 	"maxDelayNs\x12\x1c\n" +
 	"\tpreflight\x18\x14 \x01(\bR\tpreflight\x12#\n" +
-	"\runverified_ip\x18\x15 \x01(\bR\funverifiedIp\x1a=\n" +
+	"\runverified_ip\x18\x15 \x01(\bR\funverifiedIp\x12\x1a\n" +
+	"\breadable\x18\x16 \x01(\bR\breadable\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
@@ -2965,7 +3002,7 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x05owner\x18\x04 \x01(\rR\x05owner\x12\x12\n" +
 	"\x04hold\x18\x05 \x01(\x04R\x04hold\x12\x19\n" +
 	"\bat_owner\x18\x06 \x01(\bR\aatOwnerB\a\n" +
-	"\x05reply\"\xb0\x03\n" +
+	"\x05reply\"\xcc\x03\n" +
 	"\fResetRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05route\x18\x02 \x01(\tR\x05route\x12\x12\n" +
@@ -2981,7 +3018,8 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x06domain\x18\f \x01(\tR\x06domain\x12 \n" +
 	"\vdescriptors\x18\r \x03(\tR\vdescriptors\x12/\n" +
 	"\x05limit\x18\x0e \x01(\v2\x19.ringlimit.v1.CallerLimitR\x05limit\x12\x18\n" +
-	"\aliteral\x18\x0f \x01(\bR\aliteral\x1a=\n" +
+	"\aliteral\x18\x0f \x01(\bR\aliteral\x12\x1a\n" +
+	"\breadable\x18\x16 \x01(\bR\breadable\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xe3\x01\n" +

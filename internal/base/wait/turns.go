@@ -38,11 +38,14 @@ type Turns struct {
 // turnKey has the fields of a request that select its counters.
 type turnKey struct {
 	lineKey
-	claimed, preflight, secret, unverified bool
+	claimed, preflight, secret, readable, unverified bool
 }
 
 func turnKeyOf(req *limit.Request) turnKey {
-	k := turnKey{lineKey: lineKeyOf(req), claimed: req.Claimed, preflight: req.Preflight, secret: req.Secret, unverified: req.UnverifiedIP}
+	k := turnKey{
+		lineKey: lineKeyOf(req), claimed: req.Claimed, preflight: req.Preflight,
+		secret: req.Secret, readable: req.Readable, unverified: req.UnverifiedIP,
+	}
 	if req.Limit == nil {
 		return k
 	}

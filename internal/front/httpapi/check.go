@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	requestFields    = fieldKey | fieldClient | fieldSecret | fieldClaimed | fieldRoute | fieldCost | fieldTier | fieldIP | fieldAttributes | fieldLimit | fieldPreflight | fieldUnverifiedIP
+	requestFields    = fieldKey | fieldClient | fieldSecret | fieldReadable | fieldClaimed | fieldRoute | fieldCost | fieldTier | fieldIP | fieldAttributes | fieldLimit | fieldPreflight | fieldUnverifiedIP
 	refundFields     = requestFields | fieldOnly
 	plainCheckFields = requestFields | fieldPeek | fieldExplain
 	checkFields      = plainCheckFields | fieldResponse | fieldEstimate | fieldTTL

@@ -75,6 +75,7 @@ const (
 	fieldOnly
 	fieldClient
 	fieldUnverifiedIP
+	fieldReadable
 )
 
 func fieldOf(name []byte) fieldSet {
@@ -99,6 +100,8 @@ func fieldOf(name []byte) fieldSet {
 		return fieldExplain
 	case "secret":
 		return fieldSecret
+	case "readable":
+		return fieldReadable
 	case "claimed":
 		return fieldClaimed
 	case "preflight":
@@ -147,7 +150,7 @@ func expectedValue(name string) (string, bool) {
 		return ttlSyntax, true
 	case fieldHolds, fieldDescriptors, fieldOnly:
 		return "a list of strings", true
-	case fieldPeek, fieldExplain, fieldSecret, fieldClaimed, fieldResponse, fieldLiteral, fieldPreflight, fieldUnverifiedIP:
+	case fieldPeek, fieldExplain, fieldSecret, fieldReadable, fieldClaimed, fieldResponse, fieldLiteral, fieldPreflight, fieldUnverifiedIP:
 		return "true or false", true
 	case fieldAttributes:
 		return "an object of strings", true
@@ -302,6 +305,8 @@ func (d *decoder) value(f fieldSet, req *checkRequest) (err error) {
 		req.Peek, err = d.bool("peek")
 	case fieldSecret:
 		req.Secret, err = d.bool("secret")
+	case fieldReadable:
+		req.Readable, err = d.bool("readable")
 	case fieldClaimed:
 		req.Claimed, err = d.bool("claimed")
 	case fieldPreflight:

@@ -52,3 +52,14 @@ func TestUnverifiedIPIsReadInChecksRefundsAndReservations(t *testing.T) {
 		}
 	}
 }
+
+func TestReadableIsReadWhereverSecretIs(t *testing.T) {
+	const body = `{"key":"a","secret":true,"readable":true}`
+	for _, fields := range []fieldSet{checkFields, plainCheckFields, refundFields, reserveFields, usageFields, resetFields} {
+		d := newDecoder()
+		d.reset([]byte(body), body)
+		if got, err := d.check("body", fields); err != nil || !got.Secret || !got.Readable {
+			t.Errorf("fields %b: got %+v, %v", fields, got, err)
+		}
+	}
+}

@@ -43,6 +43,7 @@ const (
 	n19   = 19 << 3
 	n20   = 20 << 3
 	n21   = 21 << 3
+	n22   = 22 << 3
 )
 
 // field is one field as it came: a number or bytes, as its tag says.

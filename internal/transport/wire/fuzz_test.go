@@ -55,7 +55,7 @@ func FuzzReadCheck(f *testing.F) {
 			t.Fatalf("read the address %q, want %q", got.IP, want.Ip)
 		}
 		got.IP = ""
-		sameCheck(t, &got, &limit.Request{Key: keyOf(&want), Route: want.Route, Cost: want.GetCost(), Tier: want.Tier, Peek: want.Peek, Claimed: want.Claimed, Preflight: want.Preflight, UnverifiedIP: want.UnverifiedIp, Secret: want.Secret, Attributes: want.Attributes, MaxDelay: time.Duration(want.MaxDelayNs)})
+		sameCheck(t, &got, &limit.Request{Key: keyOf(&want), Route: want.Route, Cost: want.GetCost(), Tier: want.Tier, Peek: want.Peek, Claimed: want.Claimed, Preflight: want.Preflight, UnverifiedIP: want.UnverifiedIp, Secret: want.Secret, Readable: want.Readable, Attributes: want.Attributes, MaxDelay: time.Duration(want.MaxDelayNs)})
 		if got.Explain != want.Explain || !utf8.ValidString(got.Key) {
 			t.Fatalf("read %+v", got)
 		}

@@ -27,7 +27,7 @@ var (
 			Key: texts.Draw(t, "key"), Route: texts.Draw(t, "route"), Tier: texts.Draw(t, "tier"),
 			Cost: counts.Draw(t, "cost"), Peek: rapid.Bool().Draw(t, "peek"),
 			Claimed: rapid.Bool().Draw(t, "claimed"), Secret: rapid.Bool().Draw(t, "secret"), Preflight: rapid.Bool().Draw(t, "preflight"),
-			UnverifiedIP: rapid.Bool().Draw(t, "unverified"),
+			UnverifiedIP: rapid.Bool().Draw(t, "unverified"), Readable: rapid.Bool().Draw(t, "readable"),
 		}
 		if rapid.Bool().Draw(t, "has ip") {
 			r.IP = netip.AddrFrom16([16]byte(rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(t, "ip"))).Unmap()
@@ -57,7 +57,7 @@ func TestRequestsAsGenerated(t *testing.T) {
 		}
 		want := &ringlimitv1.CheckRequest{
 			Key: req.Key, Route: req.Route, Tier: req.Tier, Ip: address(&req), Attributes: req.Attributes, Peek: req.Peek,
-			Claimed: req.Claimed, Preflight: req.Preflight, UnverifiedIp: req.UnverifiedIP, Secret: req.Secret, FullIp: address(&req), MaxDelayNs: int64(req.MaxDelay),
+			Claimed: req.Claimed, Preflight: req.Preflight, UnverifiedIp: req.UnverifiedIP, Secret: req.Secret, Readable: req.Readable, FullIp: address(&req), MaxDelayNs: int64(req.MaxDelay),
 		}
 		if req.Cost != 0 {
 			want.Cost = proto.Int64(req.Cost)
@@ -90,7 +90,7 @@ type tester interface {
 func sameCheck(t tester, got *Check, want *limit.Request) {
 	t.Helper()
 	if got.Key != want.Key || got.Route != want.Route || got.Tier != want.Tier || got.Cost != want.Cost || got.MaxDelay != want.MaxDelay ||
-		got.Peek != want.Peek || got.Claimed != want.Claimed || got.Preflight != want.Preflight || got.UnverifiedIP != want.UnverifiedIP || got.Secret != want.Secret || got.IP != address(want) || !maps.Equal(got.Attributes, want.Attributes) {
+		got.Peek != want.Peek || got.Claimed != want.Claimed || got.Preflight != want.Preflight || got.UnverifiedIP != want.UnverifiedIP || got.Secret != want.Secret || got.Readable != want.Readable || got.IP != address(want) || !maps.Equal(got.Attributes, want.Attributes) {
 		t.Fatalf("read %+v, want %+v", got, want)
 	}
 }
@@ -111,7 +111,7 @@ func TestPartialRefundsAsGenerated(t *testing.T) {
 			t.Fatal(err)
 		}
 		refund := got.Calls[0].GetPartialRefund()
-		if got.Calls[0].Id != 7 || refund.GetKey() != req.Key || refund.GetClaimed() != req.Claimed || refund.GetPreflight() != req.Preflight || refund.GetUnverifiedIp() != req.UnverifiedIP || refund.GetSecret() != req.Secret || len(refund.GetOnly()) != len(only) {
+		if got.Calls[0].Id != 7 || refund.GetKey() != req.Key || refund.GetClaimed() != req.Claimed || refund.GetPreflight() != req.Preflight || refund.GetUnverifiedIp() != req.UnverifiedIP || refund.GetSecret() != req.Secret || refund.GetReadable() != req.Readable || len(refund.GetOnly()) != len(only) {
 			t.Fatalf("wrote %v", &got)
 		}
 		calls, _, err := ReadCalls(string(b), nil)

@@ -53,6 +53,7 @@ func AppendRefund(b []byte, req *limit.Request) []byte {
 	b = appendBool(b, nine, req.Claimed)
 	b = appendBool(b, n20, req.Preflight)
 	b = appendBool(b, n21, req.UnverifiedIP)
+	b = appendBool(b, n22, req.Readable)
 	return appendBool(b, n11, req.Secret)
 }
 
@@ -168,6 +169,8 @@ func (c *Check) field(f *field) (err error) {
 		c.UnverifiedIP = f.number != 0
 	case n11 | kindVarint:
 		c.Secret = f.number != 0
+	case n22 | kindVarint:
+		c.Readable = f.number != 0
 	case n19 | kindVarint:
 		c.MaxDelay = time.Duration(f.number)
 	case n14 | kindBytes:
