@@ -5,6 +5,7 @@ import { asError, invalid, overloadRetryMs, RinglimitError } from "./errors.js";
 import { missingEstimateWarning } from "./estimate.js";
 import { DeniedError, Hold, type Post, type Reservation, ttlSecondsOf, waitingTtlSeconds } from "./hold.js";
 import { namespacePrefix } from "./namespace.js";
+import { OptionalFields } from "./optional-fields.js";
 import { booleanOption, functionOption, isUnset, listOption, numberOption, parseBoolean } from "./options.js";
 import { sleep } from "./real-time.js";
 import { type Refund, Refunds } from "./refunds.js";
@@ -13,7 +14,6 @@ import { Cluster } from "./transport/cluster.js";
 import type { Endpoint } from "./transport/endpoint.js";
 import type { CheckRequest, Decision, ExplainableRequest, Loose, ReserveRequest } from "./types.js";
 import type { AccountRequest, ResetRequest, ResetResult, Usage } from "./types.js";
-import { UnverifiedIpField } from "./unverified-ip.js";
 import { Waiter, type WaitOptions } from "./wait/waiter.js";
 import { throttledWarning } from "./warning.js";
 import { decodeDecision, decodeReset, decodeUsage } from "./wire.js";
@@ -64,7 +64,7 @@ const maxTimeoutMs = 2 ** 31 - 1; // the longest timer
 /** A client for a ringlimit cluster. It batches concurrent checks, so share one client across your program. */
 export class Client {
   readonly #warnOfMissingEstimate = missingEstimateWarning();
-  readonly #unverifiedIp = new UnverifiedIpField();
+  readonly #optionalFields = new OptionalFields();
   readonly #encoder: Encoder;
   readonly #refunds: Refunds;
   readonly #cluster: Cluster;
@@ -88,7 +88,7 @@ export class Client {
     this.#batcher = new Batcher(this.#cluster);
     this.#encoder = new Encoder(namespacePrefix(options.namespace));
     this.#waiter = new Waiter(this.#encoder, this.report);
-    this.#refunds = new Refunds(this.#encoder, this.#unverifiedIp, this.#timeoutMs);
+    this.#refunds = new Refunds(this.#encoder, this.#optionalFields, this.#timeoutMs);
   }
 
   /** How many requests the `failOpen` of the client or a store has allowed without a decision from the cluster. */
@@ -194,8 +194,8 @@ export class Client {
     try {
       const ttlSeconds = ttlSecondsOf(request.ttlSeconds);
       const { estimate, preflight } = request;
-      const wire = await this.#unverifiedIp.send(request, (unverified_ip) => {
-        const extra = { response: true, ttl_s: ttlSeconds, estimate, preflight, unverified_ip };
+      const wire = await this.#optionalFields.send(request, (optional) => {
+        const extra = { response: true, ttl_s: ttlSeconds, estimate, preflight, ...optional };
         return this.#batcher.check(request, this.#encoder.encode(request, extra), this.#deadline());
       });
       const hold = this.#holdOf(request, wire, ttlSeconds);

@@ -10,6 +10,7 @@ interface ExtraFields {
   response?: boolean;
   preflight?: boolean;
   unverified_ip?: boolean;
+  readable?: boolean;
   peek?: boolean;
   explain?: boolean;
   estimate?: Amount;

@@ -1,7 +1,7 @@
 import type { Encoder } from "./encoder.js";
 import { RinglimitError } from "./errors.js";
+import type { OptionalFields } from "./optional-fields.js";
 import { performance } from "./real-time.js";
-import type { UnverifiedIpField } from "./unverified-ip.js";
 import type { MiddlewareCheck, WireDecision } from "./wire.js";
 
 // Refunds cannot be batched, so a burst of denials would otherwise open a connection for each refund.
@@ -20,12 +20,12 @@ export class Refunds {
   readonly #queue: (() => void)[] = [];
   readonly #maxQueuedMs: number;
   readonly #encoder: Encoder;
-  readonly #unverifiedIp: UnverifiedIpField;
+  readonly #optionalFields: OptionalFields;
   #running = 0;
 
-  constructor(encoder: Encoder, unverifiedIp: UnverifiedIpField, timeoutMs: number) {
+  constructor(encoder: Encoder, optionalFields: OptionalFields, timeoutMs: number) {
     this.#encoder = encoder;
-    this.#unverifiedIp = unverifiedIp;
+    this.#optionalFields = optionalFields;
     this.#maxQueuedMs = maxQueuedTimeouts * timeoutMs;
   }
 
@@ -59,7 +59,7 @@ export class Refunds {
   async #send(request: MiddlewareCheck, only: string[], post: PostRefund): Promise<void> {
     const { preflight } = request;
     const send = (refund: MiddlewareCheck) =>
-      this.#unverifiedIp.send(refund, (unverified_ip) => post(this.#encoder.encode(refund, { only, preflight, unverified_ip })));
+      this.#optionalFields.send(refund, (optional) => post(this.#encoder.encode(refund, { only, preflight, ...optional })));
     try {
       await send(request);
     } catch (error) {

@@ -7,8 +7,12 @@ import type { RuleExplanation, Usage } from "./types.js";
 /** Holds the field `unverified_ip`, which keeps the request's IP address from earning an exemption. */
 export const unverifiedIp: unique symbol = Symbol("unverifiedIp");
 
+/** Holds the field `readable`, which restricts `secret` to nodes with `names: hashed`. */
+export const readable: unique symbol = Symbol("readable");
+
 export interface MiddlewareCheck extends Partial<Loose<ReserveRequest>> {
   [unverifiedIp]?: boolean;
+  [readable]?: boolean;
   preflight?: boolean;
 }
 

@@ -46,18 +46,20 @@ test("no header switches off the backstop", (t) => {
   }
 });
 
-test("only a credential is sent as a secret", () => {
-  for (const [keyHeader, want] of [
-    ["X-API-Key", true],
-    ["authorization", true],
-    ["Cookie", true],
-    ["X-Auth-TOKEN", true],
-    ["Client-Secret", true],
-    ["X-Auth-User", false],
-    ["X-API-Key:plain", false],
+test("a header's key is a secret, and is readable unless it is a credential", () => {
+  for (const [keyHeader, ...want] of [
+    ["X-API-Key", true, false],
+    ["authorization", true, false],
+    ["Cookie", true, false],
+    ["X-Auth-TOKEN", true, false],
+    ["Client-Secret", true, false],
+    ["X-Auth-User", true, true],
+    ["X-Auth-User:plain", false, false],
+    ["X-API-Key:plain", false, false],
   ] as const) {
-    const { key, secret } = identify({ keyHeader }, "203.0.113.9", { [keyHeader.replace(":plain", "").toLowerCase()]: "k" });
-    assert.deepEqual([key, secret], ["k", want], keyHeader);
+    const headers = { [keyHeader.replace(":plain", "").toLowerCase()]: "k" };
+    const { key, secret, readable } = identify({ keyHeader }, "203.0.113.9", headers);
+    assert.deepEqual([key, secret, readable], ["k", ...want], keyHeader);
   }
 });
 

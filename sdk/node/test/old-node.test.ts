@@ -7,7 +7,7 @@ import { Client, type ClientOptions } from "../src/index.js";
 import { ringlimit } from "../src/middleware/express.js";
 import { RateLimiterRinglimit } from "../src/stores/rate-limiter-flexible.js";
 import { TestLimiter } from "../src/testing.js";
-import { unverifiedIp } from "../src/wire.js";
+import { readable, unverifiedIp } from "../src/wire.js";
 import { serve } from "./support/express.js";
 import { startProxy } from "./support/proxy.js";
 
@@ -15,15 +15,16 @@ const upgrade = /upgrade the servers to 0\.8\.0 or later/;
 const limit = { name: "api", limit: 2, window: "1h" };
 const proxies = { trustedProxies: "127.0.0.1" };
 
-/** Returns a client whose node refuses the field as unknown, and allows every request without the field. */
-async function connect(t: TestContext, field: string, options: Partial<ClientOptions> = {}) {
-  const refusal = { status: 400, field, detail: `${field}: unknown field; expected one of: name` };
+/** Returns a client whose node refuses the fields as unknown, and allows every request without them. */
+async function connect(t: TestContext, unknown: string | string[], options: Partial<ClientOptions> = {}) {
   const allowed = { allowed: true, rule: "api", response: { headers: {} } };
   const bodies: string[] = [];
   const { address } = await startProxy(t, "", async (response) => {
     const body = await text(response.req);
     bodies.push(body);
-    const isRefused = body.includes(`"${field.replace("limit.", "")}":`);
+    const field = [unknown].flat().find((name) => body.includes(`"${name.replace("limit.", "")}":`));
+    const isRefused = field !== undefined;
+    const refusal = { status: 400, field, detail: `${String(field)}: unknown field; expected one of: name` };
     if (response.req.url === "/v1/checks") {
       const { checks } = JSON.parse(body) as { checks: unknown[] };
       response.end(JSON.stringify({ verdicts: checks.map(() => (isRefused ? { error: refusal } : allowed)) }));
@@ -102,6 +103,38 @@ test("a node that knows unverified_ip gets it with the check and with the refund
   const { refund } = await client.decideForMiddleware({ key: "ann", ip: "198.51.100.7", [unverifiedIp]: true });
   await refund?.(false);
   assert.deepEqual(bodies.map(isMarked), [true, true]);
+});
+
+const marksOf = (body: string) => ["secret", "readable", "unverified_ip"].filter((name) => body.includes(`"${name}":true`)).join(" ");
+
+for (const [unknown, want] of [
+  [[], ["secret readable unverified_ip", "secret readable unverified_ip"]],
+  [["readable"], ["secret readable unverified_ip", "secret unverified_ip", "secret unverified_ip"]],
+  [["readable", "unverified_ip"], ["secret readable unverified_ip", "secret unverified_ip", "secret", "secret"]],
+] as const) {
+  test(`a user name stays a secret for a node that refuses [${unknown.join(", ")}]`, async (t) => {
+    const { client, errors, bodies } = await connect(t, [...unknown]);
+    const app = await serve(t, ringlimit(client, { keyHeader: "X-Auth-User" }));
+    const headers = { "X-Auth-User": "ann", "X-Forwarded-For": "198.51.100.7" };
+    for (let i = 0; i < 2; i++) {
+      assert.equal((await fetch(`http://${app}/`, { headers })).status, 200);
+    }
+    assert.deepEqual([bodies.map(marksOf), errors], [want, []]);
+  });
+}
+
+test("a refund has readable unless the node refuses it", async (t) => {
+  for (const [unknown, want] of [
+    ["another", "secret readable"],
+    ["readable", "secret"],
+  ] as const) {
+    const { client, bodies } = await connect(t, unknown);
+    const { refund } = await client.decideForMiddleware({ key: "ann", secret: true, [readable]: true });
+    assert.ok(refund);
+    bodies.length = 0;
+    await refund(false);
+    assert.deepEqual(bodies.map(marksOf), [want]);
+  }
 });
 
 test("a misspelled field is invalid, and does not fail open", async (t) => {

@@ -7,7 +7,7 @@ import { functionOption } from "../options.js";
 import { sleep } from "../real-time.js";
 import { isShadow } from "../shadow.js";
 import type { Attributes, Loose, ReserveRequest } from "../types.js";
-import { type MiddlewareCheck, unverifiedIp, type WireResponse } from "../wire.js";
+import { type MiddlewareCheck, readable, unverifiedIp, type WireResponse } from "../wire.js";
 import type { Exchange, RequestHead } from "./exchange.js";
 import { HeaderChoice } from "./header-choice.js";
 import { type ClientFields, Identity, type IdentityOptions, isPreflight } from "./identity.js";
@@ -245,6 +245,7 @@ function checkOf(fields: Fields, client: ClientFields, route: string): Middlewar
     [unverifiedIp]: client.unverifiedIp,
     route,
     secret: client.secret ?? fields.secret,
+    [readable]: client.readable,
     // The application cannot have verified the key of a preflight, which has no credentials.
     claimed: client.claimed && (client.preflight === true || fields.claimed !== false),
     preflight: client.preflight,

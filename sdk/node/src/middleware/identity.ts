@@ -20,8 +20,8 @@ import type { RequestHead } from "./exchange.js";
 export interface IdentityOptions extends AddressSourceOptions {
   /**
    * The header that carries the client's key, or false to use only the IP address. The default is `X-API-Key`. The key is
-   * a secret if the header is `Authorization` or `Cookie`, or has `key`, `token` or `secret` in its name. To keep such a
-   * key readable, append `:plain` to the name.
+   * hidden if the header is `Authorization` or `Cookie`, or has `key`, `token` or `secret` in its name. Nodes with
+   * `names: hashed` hash the key from any header. To keep a key readable on all nodes, append `:plain` to the name.
    */
   keyHeader?: string | false;
   /**
@@ -45,6 +45,8 @@ export interface ClientFields {
   claimed?: boolean;
   /** Undefined if the key is the application's. */
   secret?: boolean;
+  /** Restricts `secret` to nodes with `names: hashed`, because the key's header has no credential. */
+  readable?: boolean;
   /** Whether `ip` comes from a proxy that is trusted only by default. */
   unverifiedIp?: boolean;
   /** Whether the key comes from a header such as X-API-Key. */
@@ -89,6 +91,7 @@ const defaultIpv6Prefix = 64;
 export class Identity {
   readonly #keyHeader: string | false;
   readonly #keyIsSecret: boolean;
+  readonly #keyIsReadable: boolean;
   readonly #proxies: TrustedProxies;
   readonly #trustsByDefault: boolean;
   readonly #source: AddressSource | undefined;
@@ -104,7 +107,8 @@ export class Identity {
     }
     const keySource = keyHeaderOption(options.keyHeader ?? "X-Api-Key");
     this.#keyHeader = keySource && keySource.replace(plainSuffix, "");
-    this.#keyIsSecret = keySource !== false && credentialHeader.test(keySource) && !plainSuffix.test(keySource);
+    this.#keyIsSecret = keySource !== false && !plainSuffix.test(keySource);
+    this.#keyIsReadable = this.#keyIsSecret && !credentialHeader.test(String(keySource));
     this.#trustsByDefault = isUnset(options.trustedProxies);
     const proxies = this.#trustsByDefault ? ["private"] : listOption("trustedProxies", options.trustedProxies);
     this.#proxies = new TrustedProxies(proxies);
@@ -167,7 +171,8 @@ export class Identity {
       return { key: keyNetwork, ...origin, claimed: claimed && !isOwnNetwork, secret: false };
     }
     if (headerKey) {
-      return { key: normalizeKey(headerKey), ...origin, claimed, secret: this.#keyIsSecret, hasHeaderKey: true };
+      const marks = { secret: this.#keyIsSecret, readable: this.#keyIsReadable };
+      return { key: normalizeKey(headerKey), ...origin, claimed, ...marks, hasHeaderKey: true };
     }
     return { key: network && `ip:${network}`, ...origin, secret: false };
   }
