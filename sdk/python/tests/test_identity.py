@@ -59,21 +59,28 @@ def test_unusable_key(values: list[str]) -> None:
 
 
 @pytest.mark.parametrize(
-    ("source", "secret"),
+    ("source", "secret", "readable"),
     [
-        ("X-API-Key", True),
-        ("authorization", True),
-        ("Cookie", True),
-        ("X-Auth-TOKEN", True),
-        ("Client-Secret", True),
-        ("X-Auth-User", False),
-        ("X-API-Key:plain", False),
+        ("X-API-Key", True, None),
+        ("authorization", True, None),
+        ("Cookie", True, None),
+        ("X-Auth-TOKEN", True, None),
+        ("Client-Secret", True, None),
+        ("X-Auth-User", True, True),
+        ("X-Auth-User:plain", False, None),
+        ("X-API-Key:plain", False, None),
     ],
 )
-def test_only_a_credential_is_secret(source: str, secret: bool) -> None:
+def test_marks_of_a_header_key(source: str, secret: bool, readable: bool | None) -> None:
     headers = {source.removesuffix(":plain").lower(): "a"}
     key, fields = Identity(key=[f"header:{source}"]).read(request("192.0.2.1", headers))
-    assert (key, fields["secret"]) == ("a", secret)
+    assert (key, fields["secret"], fields.get("readable")) == ("a", secret, readable)
+
+
+def test_key_that_the_application_marks_as_secret_is_not_readable() -> None:
+    identity = Identity(key=["header:X-Session"])
+    _, fields = identity.read(request("192.0.2.1", {"x-session": "a"}), own_fields={"secret": True})
+    assert (fields["secret"], fields.get("readable")) == (True, None)
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,7 @@ from typing import Any
 
 import httpx
 import pytest
-from apps import ASGI_APPS, WSGI_APPS
+from apps import ASGI_APPS, WSGI_APPS, flask_app
 from cluster import free_address, run_cluster, wait_until
 from django.core.asgi import get_asgi_application
 from django.test import override_settings
@@ -19,7 +19,7 @@ from fastapi import FastAPI, Response, WebSocket
 from flask import Flask
 from starlette.testclient import TestClient, WebSocketDenialResponse
 
-from ringlimit import AsyncClient, Client, Identity, asgi, wsgi
+from ringlimit import AsyncClient, Client, Identity, Limit, asgi, wsgi
 
 _peers = (f"10.0.{number // 256}.{number % 256}" for number in itertools.count(1))
 
@@ -109,6 +109,18 @@ def test_invalid_key_gets_the_response_of_a_node(framework: str, addresses: list
     ours = Site(framework, addresses).get(key="ip:192.0.2.1")
     theirs = node.get("/v1/authorize/hello", headers={"X-API-Key": "ip:192.0.2.1"})
     assert without_times(ours) == without_times(theirs)
+
+
+def test_user_name_counts_under_its_keyed_hash(tmp_path: Path) -> None:
+    (tmp_path / "secret").write_text("0123456789abcdef" * 2)
+    (tmp_path / "config.yaml").write_text("names: hashed")
+    flags = [f"--config={tmp_path}/config.yaml", f"--secret-file={tmp_path}/secret"]
+    limit: Limit = {"name": "api", "limit": 1, "window": "48h", "starts": "first_request"}
+    with run_cluster(tmp_path, size=1, flags=flags) as [node], Client(node.address, deadline=60) as client:
+        assert client.check("ann", secret=True, limit=limit).allowed
+        identity = Identity(key=["header:X-Auth-User"])
+        app = flask_app(client, identity=identity, fields=lambda _: {"limit": limit})
+        assert app.test_client().get("/a", headers={"X-Auth-User": "ann"}).status_code == 429
 
 
 def test_missing_key_gets_the_response_of_a_node(tmp_path: Path) -> None:

@@ -1,19 +1,20 @@
 """What happens if a node is older than this package."""
 
-from collections.abc import Iterator
+import json
+from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
 from apps import flask_app
 from blocking import Connect
 from cluster import wait_until
-from fake_node import fake_node, refuse
+from fake_node import Reply, Request, fake_node, refuse
 from limits import parse
 from limits.strategies import STRATEGIES
 from test_middleware import Site
 from test_preflight import PREFLIGHT
 
-from ringlimit import Client, Error, InputError, Limit, UnavailableError, wsgi
+from ringlimit import Client, Error, Identity, InputError, Limit, UnavailableError, wsgi
 from ringlimit.limits import RinglimitStorage
 
 UPGRADE = "upgrade the servers to 0.8.0 or later"
@@ -85,6 +86,43 @@ def test_refund_is_repeated_without_unverified_ip(client: Client, key: str) -> N
         assert app.test_client().get("/a", headers={"X-Forwarded-For": "198.51.100.7"}).status_code == 429
         wait_until(lambda: len(requests) == 4)
     assert ["unverified_ip" in refund for refund in requests[2:]] == [True, False]
+
+
+def refuse_all(fields: list[str]) -> Callable[[Request], Reply]:
+    def answer(request: Request) -> Reply:
+        unknown = next((field for field in fields if f'"{field}":' in json.dumps(request)), "another")
+        return refuse(unknown)(request)
+
+    return answer
+
+
+def marks_of(request: Request) -> str:
+    return " ".join(name for name in ("secret", "readable", "unverified_ip") if request.get(name))
+
+
+@pytest.mark.parametrize(
+    ("unknown", "retries", "accepted"),
+    [
+        ([], 0, "secret readable unverified_ip"),
+        (["readable"], 1, "secret unverified_ip"),
+        (["readable", "unverified_ip"], 2, "secret"),
+    ],
+)
+def test_user_name_stays_a_secret(connect: Connect, unknown: list[str], retries: int, accepted: str) -> None:
+    with fake_node(refuse_all(unknown)) as (address, requests):
+        client = connect([address])
+        for _ in range(2):
+            assert client.check("ann", ip="198.51.100.7", unverified_ip=True, secret=True, readable=True).allowed
+    assert [marks_of(request["checks"][0]) for request in requests[retries:]] == [accepted, accepted]
+
+
+def test_refund_is_repeated_without_readable(client: Client, key: str) -> None:
+    app = flask_app(client, key=lambda _: key, fields=lambda _: {"limit": LIMIT | {"limit": 0}})
+    with fake_node(refuse("readable")) as (address, requests), Client(address, deadline=60) as outer:
+        app.wsgi_app = wsgi.RateLimitMiddleware(app.wsgi_app, outer, identity=Identity(key=["header:X-Auth-User"]))
+        assert app.test_client().get("/a", headers={"X-Auth-User": key}).status_code == 429
+        wait_until(lambda: len(requests) == 4)
+    assert [marks_of(refund) for refund in requests[2:]] == ["secret readable", "secret"]
 
 
 def test_misspelled_field_is_invalid_and_does_not_fail_open(connect: Connect, addresses: list[str], key: str) -> None:

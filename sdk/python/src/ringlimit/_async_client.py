@@ -167,11 +167,11 @@ class AsyncClient(BaseClient):
         return decision
 
     async def _check(self, request: Json) -> Decision:
-        request = self._unverified_ip.adapt(request)
+        request = self._optional_fields.adapt(request)
         try:
             return await self._batcher().check(prepare(request, self._namespace))
         except Error as error:
-            if self._unverified_ip.note_refusal(request, error):
+            if self._optional_fields.note_refusal(request, error):
                 return await self._check(request)
             return self._failed(request, error)
 

@@ -18,6 +18,7 @@ from ._holds import Renewer
 from ._line import Place
 from ._monitor import Monitor
 from ._nodes import Nodes
+from ._optional_fields import OptionalFields
 from ._options import check_function, read_namespace, to_flag, to_list, to_seconds, to_tls, to_token
 from ._requests import prepare
 from ._settle_retries import SettleRetries
@@ -25,7 +26,6 @@ from ._shadow import is_shadow
 from ._transport import Transport
 from ._turns import SpareTurns
 from ._types import Decision, Json, parse_decision
-from ._unverified_ip import UnverifiedIpField
 from ._wait import Lines, Wait, keeps_no_slot
 from ._wait_request import WaitRequest, counter_of
 
@@ -74,7 +74,7 @@ class BaseClient:
         self._on_error = on_error
         self._next_log_time = -math.inf
         self._unlogged_errors = 0
-        self._unverified_ip = UnverifiedIpField()
+        self._optional_fields = OptionalFields()
         self._pid = os.getpid()
         self._fork_locks: dict[int, threading.Lock] = {}
         self._init_connections()

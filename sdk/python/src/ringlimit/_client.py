@@ -151,11 +151,11 @@ class Client(BaseClient):
 
     def _check(self, request: Json) -> Decision:
         self._notice_fork()
-        request = self._unverified_ip.adapt(request)
+        request = self._optional_fields.adapt(request)
         try:
             return self._batcher.check(prepare(request, self._namespace), self._deadline())
         except Error as error:
-            if self._unverified_ip.note_refusal(request, error):
+            if self._optional_fields.note_refusal(request, error):
                 return self._check(request)
             return self._failed(request, error)
 

@@ -66,6 +66,7 @@ class HttpRequest(NamedTuple):
 class _KeySource(NamedTuple):
     header: str | None  # None stands for the client's address
     secret: bool
+    readable: bool = False
 
 
 class _Origin(NamedTuple):
@@ -131,6 +132,8 @@ class Identity:
         """
         origin, overrides = self._locate(request, own_fields)
         key, fields = self._read(request, own_key, origin)
+        if "secret" in overrides:  # the application knows more about the key than the header's name tells
+            fields.pop("readable", None)
         return key, fields | overrides
 
     def read_without_key(self, request: HttpRequest) -> Fields:
@@ -202,9 +205,8 @@ class Identity:
     def describe_sources(self, has_own_keys: bool) -> str:
         """Name what a request without a key lacks."""
         sources = self._fallback_sources if has_own_keys else self._sources
-        return " or ".join(
-            f"the header {_canonical(header)}" if header else "a known client address" for header, _ in sources
-        )
+        headers = [source.header for source in sources]
+        return " or ".join(f"the header {_canonical(name)}" if name else "a known client address" for name in headers)
 
     def _locate(self, request: HttpRequest, own_fields: Fields | None) -> tuple[_Origin, Fields]:
         """Return where the request comes from, and the application's fields other than ip."""
@@ -256,7 +258,7 @@ class Identity:
         for source in self._sources if own_key is None else self._fallback_sources:
             if source.header:
                 if key := _header_key(request, source.header):
-                    return self._describe_header_key(key, source.header, source.secret, origin, fields), fields
+                    return self._describe_header_key(key, source.header, source, origin, fields), fields
             elif origin.address:
                 return f"ip:{self._network(origin.address)}", fields
         return "", fields
@@ -267,13 +269,15 @@ class Identity:
             return False
         return own_key == f"ip:{self._network(origin.address)}"
 
-    def _describe_header_key(self, key: str, header: str, secret: bool, origin: _Origin, fields: Fields) -> str:
+    def _describe_header_key(self, key: str, header: str, source: _KeySource, origin: _Origin, fields: Fields) -> str:
         """Set the fields that depend on a key from a header, and return the key in its usual spelling."""
         may_claim = self._address_limit and bool(origin.address)
         has_addresses = _ADDRESS_HEADER.fullmatch(header) or (self._source and header == self._source.header)
         address = parse_header_address(header, key) if has_addresses else None
         if not address:
-            fields["secret"] = secret
+            fields["secret"] = source.secret
+            if source.readable:
+                fields["readable"] = True
             fields["claimed"] = may_claim
             return _normalize_if_address(key)
         if origin.via_trusted_proxy and not origin.named:
@@ -360,7 +364,9 @@ def _parse_source(text: str) -> _KeySource:
     if match[1].lower() in _CONNECTION_HEADERS:
         raise ValueError(f"{match[1]} is a connection-level header and cannot be a key source")
     header = match[1].lower()
-    return _KeySource(header, secret=bool(_CREDENTIAL_HEADER.fullmatch(header)) and not match[2])
+    if match[2]:
+        return _KeySource(header, secret=False)
+    return _KeySource(header, secret=True, readable=not _CREDENTIAL_HEADER.fullmatch(header))
 
 
 def _normalize_if_address(key: str) -> str:

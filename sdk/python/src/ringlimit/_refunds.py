@@ -6,9 +6,9 @@ from . import _clock
 from ._errors import InputError, UnavailableError
 from ._exchange import Call
 from ._nodes import Node
+from ._optional_fields import OPTIONAL_FIELDS
 from ._requests import prepare
 from ._types import Decision, Json, parse_decision
-from ._unverified_ip import UNVERIFIED_IP
 
 # Refunds cannot be batched, so a burst of denials would otherwise open a connection for each refund.
 MAX_REFUNDS_IN_FLIGHT = 8
@@ -56,8 +56,8 @@ class Refund:
         return call
 
     def drop_refused_field(self, error: InputError) -> None:
-        """Drop a field that did not stop the check: an unknown tier, or unverified_ip. Raise any other error."""
-        if error.field not in ("tier", UNVERIFIED_IP) or not self._request.pop(error.field, None):
+        """Drop a field that did not stop the check: an unknown tier, or an optional field. Raise any other error."""
+        if error.field not in ("tier", *OPTIONAL_FIELDS) or not self._request.pop(error.field, None):
             raise error
 
 

@@ -53,6 +53,8 @@ class Fields(TypedDict, total=False):
     """The client may have chosen ip, so the address earns no exemption."""
     attributes: Mapping[str, Key]
     secret: bool
+    readable: bool
+    """Restricts secret to nodes with names: hashed. It is for a key that is not a credential."""
     claimed: bool
     limit: Limit
 
