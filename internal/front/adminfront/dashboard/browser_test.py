@@ -355,6 +355,15 @@ def test_a_read_token_changes_nothing(page: Page, node: Node) -> None:
     assert not node.allows("member")
 
 
+def test_a_customers_url_has_no_api_key(page: Page, node: Node) -> None:
+    key = "sk_live_0123456789abcdef"
+    assert node.allows(key, secret=True, cost=4)
+    expect(find(page, key).locator(".badge")).to_have_text("Denied")
+    expect(page).to_have_url(re.compile(r"#key/~[\w-]{16}\.cdef$"))
+    page.reload()
+    expect(row(page, "#usage", "daily")).to_contain_text("4 of 4")
+
+
 def test_a_hashed_key_stays_hidden(page: Page, node: Node) -> None:
     key = "sk_live_1234"
     assert node.allows(key, secret=True, cost=4)
@@ -429,7 +438,7 @@ def run_tests(browser: Browser, with_tokens: Node, without_tokens: Node) -> None
             ],
         ),
         (with_tokens, FULL, [test_an_operator_raises_a_limit_in_code_for_everyone]),
-        (with_tokens, READ, [test_a_read_token_changes_nothing]),
+        (with_tokens, READ, [test_a_read_token_changes_nothing, test_a_customers_url_has_no_api_key]),
         (without_tokens, "", [test_a_hashed_key_stays_hidden, test_another_site_cannot_write]),
     ]:
         with dashboard(browser, node, token) as page:

@@ -45,7 +45,7 @@ export class CustomerPage {
     const lookup = ++this.#lookups;
     const found = await lookUp({search: text});
     if (lookup !== this.#lookups) return;
-    const fragment = fragmentOf({kind: found.subject.kind, name: found.hash ?? found.subject.name});
+    const fragment = fragmentOf({kind: found.subject.kind, name: found.hash ?? found.hidden_name ?? found.subject.name});
     this.#searched.set(fragment, found.subject);
     if (fragment !== location.hash) history.pushState(null, "", fragment);
     this.#customer = found;
