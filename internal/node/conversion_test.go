@@ -1,7 +1,9 @@
 package node
 
 import (
+	"fmt"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -41,6 +43,49 @@ func TestAHoldFromBeforeTheConversionIsCharged(t *testing.T) {
 		if v := check(t, s.nodes[0], costing(1)); v.Remaining != 3499 {
 			t.Errorf("%d units are left, want 3499", v.Remaining)
 		}
+	})
+}
+
+// If a denied request took a unit under the new name and gave it back, that could undo a part of the copy.
+func TestUsedUpKeysStayDeniedUnderLoadDuringTheConversion(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		s := newKeySite(t, 3, level.Minimum, func(_ int, cfg *Config) { cfg.Deadline = time.Second })
+		defer s.stop()
+		var keys []limit.Request
+		for i := range 6 {
+			keys = append(keys, apiKeys(fmt.Sprint(i))...)
+		}
+		s.wantLeft(3, keys...)
+		s.latency = 20 * time.Millisecond
+		for i := range s.nodes {
+			s.upgrade(i)
+		}
+		for s.nodes[0].counterPhase() == countername.LegacyOnly {
+			time.Sleep(10 * time.Millisecond)
+		}
+
+		var clients sync.WaitGroup
+		for i, req := range keys {
+			clients.Go(func() {
+				time.Sleep(time.Duration(i) * 13 * time.Millisecond)
+				for k := 0; s.nodes[0].counterPhase() != countername.Converted; k++ {
+					if v, _ := s.nodes[(i+k)%3].Check(t.Context(), req); v.Allowed {
+						t.Errorf("%s is allowed during the conversion: %+v", req.Key, v)
+					}
+					time.Sleep(time.Duration(1+i%7) * 50 * time.Millisecond)
+				}
+			})
+		}
+		clients.Wait()
+		for _, req := range keys {
+			clients.Go(func() {
+				if v, _ := s.nodes[0].Check(t.Context(), req); v.Allowed {
+					t.Errorf("%s is allowed after the conversion", req.Key)
+				}
+			})
+		}
+		clients.Wait()
 	})
 }
 

@@ -28,8 +28,6 @@ const (
 	checksEndTime = time.Second
 	// holdsEndTime is how long the conversion waits for the members' holds.
 	holdsEndTime = 10 * time.Minute
-	// The second copy repairs the counters that were charged while the first copy was on its way.
-	conversionCopies = 2
 )
 
 var errOlderMember = errors.New("a node of an earlier version has joined")
@@ -83,12 +81,15 @@ type converter struct {
 	serving int64     // since when the node serves, by its clock; 0 if it does not yet
 	next    time.Time // no step is taken before then
 
+	problem atomic.Pointer[string] // why the latest step has failed; the status reads it
+
 	mustRewrite bool // the files have counters that the table has dropped
 }
 
 // runConverter converts the counters whenever they have legacy names, until ctx ends.
 func (n *Node) runConverter(ctx context.Context) {
-	c := &converter{node: n}
+	c := &n.converter
+	c.node = n
 	for {
 		select {
 		case <-wait.NextMultiple(time.Second):
@@ -103,7 +104,7 @@ func (n *Node) runConverter(ctx context.Context) {
 		}
 		err := c.step(ctx)
 		if err == nil {
-			n.conversionProblem.Store(nil)
+			c.problem.Store(nil)
 		} else if ctx.Err() == nil {
 			c.fail(err)
 		}
@@ -113,7 +114,7 @@ func (n *Node) runConverter(ctx context.Context) {
 func (c *converter) fail(err error) {
 	c.next = time.Now().Add(conversionPause)
 	problem := err.Error()
-	if previous := c.node.conversionProblem.Swap(&problem); previous == nil || *previous != problem {
+	if previous := c.problem.Swap(&problem); previous == nil || *previous != problem {
 		c.node.cfg.Logger.Warn("cannot hide the keys in the stored counters yet; retrying", "error", err)
 	}
 }
@@ -173,10 +174,8 @@ func (c *converter) convert(ctx context.Context, recorded countername.Phase) err
 	if err := c.waitForHolds(ctx); err != nil {
 		return err
 	}
-	for range conversionCopies {
-		if err := n.Backups().CopyOutdated(ctx); err != nil {
-			return err
-		}
+	if err := c.copyTwice(ctx); err != nil {
+		return err
 	}
 	if err := (backupCounters{n}).Flush(ctx); err != nil {
 		return err
@@ -189,6 +188,19 @@ func (c *converter) convert(ctx context.Context, recorded countername.Phase) err
 	}
 	n.cfg.Logger.Info("the counters have been converted to hide API keys; a rollback to an earlier version would lose their usage")
 	return nil
+}
+
+// copyTwice copies the counters to their new names. The second copy repairs those that were charged or refunded while
+// the first copy was on its way.
+func (c *converter) copyTwice(ctx context.Context) error {
+	n := c.node
+	if err := n.Backups().CopyOutdated(ctx); err != nil {
+		return err
+	}
+	if err := wait.Sleep(ctx, checksEndTime+n.cfg.Deadline); err != nil {
+		return err
+	}
+	return n.Backups().CopyOutdated(ctx)
 }
 
 // waitForHolds waits until each member has been without holds once, or for holdsEndTime. A hold from before the

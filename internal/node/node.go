@@ -6,7 +6,6 @@ package node
 import (
 	"net"
 	"net/http"
-	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/fallback/reports"
@@ -90,10 +89,8 @@ type Node struct {
 	history       *history.Log
 	historyKeeper *history.Keeper
 
-	older olderMembers
-
-	conversionProblem atomic.Pointer[string] // why the counters cannot be converted
-
+	older        olderMembers
+	converter    converter
 	namesWarning logonce.Condition
 	fleetAdvice  logonce.Once
 

@@ -169,7 +169,7 @@ func (n *Node) Warnings() []string {
 	if problem := n.roster.Discovery().Problem(); problem.Text != "" {
 		warnings = append(warnings, watch.DiscoveryWarning+problem.Text)
 	}
-	if problem := n.conversionProblem.Load(); problem != nil {
+	if problem := n.converter.problem.Load(); problem != nil {
 		warnings = append(warnings, "the stored counters still have readable keys: "+*problem)
 	}
 	if n.shares() {

@@ -18,7 +18,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/wait"
@@ -75,12 +74,12 @@ func List(ctx context.Context, cluster Cluster, visit func(*Page) error) error {
 // that need only the counters by which the cluster decides now. It reads several partitions at a time, so the cluster
 // must be safe for concurrent use. It calls visit with one page at a time, in no fixed order and from several goroutines.
 func ListHeld(ctx context.Context, cluster Cluster, partitions []int, visit func(*Page) error) error {
-	var mu sync.Mutex
+	turn := make(chan struct{}, 1) // visit may call other nodes, and virtual time stands still while a mutex is awaited
 	var complete int
 	var visitErr error
 	visitInTurn := func(page owner.Page) error {
-		mu.Lock()
-		defer mu.Unlock()
+		turn <- struct{}{}
+		defer func() { <-turn }()
 		if !page.More {
 			complete++
 		}

@@ -14,15 +14,22 @@ import (
 // A conversion of the counters' names is a backup of the outdated counters and its restore, without the file.
 
 // CopyOutdated merges every counter of the cluster that has an outdated name into the counter with its new name. When it
-// returns, the copies are replicated.
+// returns, the copies are replicated. All members must count under both names. The outdated counter has then had every
+// refund that the new one has had, so none is taken out of the copy.
 func (b *Backups) CopyOutdated(ctx context.Context) error {
 	return b.Counters.ListHeld(ctx, func(page *listing.Page) error {
-		return b.CopyToNewNames(ctx, page.Entries, b.Settings.LegacySpelling)
+		return counterSender{backups: b}.deliverBatch(ctx, b.renamed(page.Entries, b.Settings.LegacySpelling))
 	})
 }
 
-// CopyToNewNames is CopyOutdated for the given counters, which were exported just now. It never lowers a counter.
+// CopyToNewNames is like CopyOutdated for the given counters, which nobody counts under any more. As with a repeated
+// restore, the copies undo no later reset.
 func (b *Backups) CopyToNewNames(ctx context.Context, entries []owner.Entry, spelling countername.Spelling) error {
+	return counterSender{backups: b, repeated: true}.deliverBatch(ctx, b.renamed(entries, spelling))
+}
+
+// renamed returns the outdated counters under their new names. The entries were exported just now.
+func (b *Backups) renamed(entries []owner.Entry, spelling countername.Spelling) backup.Block {
 	block := backup.Block{At: time.Now()}
 	now := b.Host.Now()
 	for _, e := range entries {
@@ -36,8 +43,7 @@ func (b *Backups) CopyToNewNames(ctx context.Context, entries []owner.Entry, spe
 		e.Name = b.spell(e.Name, spelling)
 		block.Entries = append(block.Entries, e)
 	}
-	// As with a repeated restore, a copy must not undo a later reset.
-	return counterSender{backups: b, repeated: true}.deliverBatch(ctx, block)
+	return block
 }
 
 // spell returns a legacy name in the given spelling, unless the rules say that its key is no credential.
