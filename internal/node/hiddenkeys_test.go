@@ -174,6 +174,7 @@ func TestOlderNodeThatJoinsLateGetsNoEntryThatItWouldIgnore(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		s := newSite(t, "a", 1, rules.PlainNames, rulesWithKeys)
 		defer s.stop()
+		time.Sleep(2 * conversionDelay)
 		cfg := s.config(1)
 		asPreviousRelease(1, &cfg)
 		s.nodes = append(s.nodes, start(t, cfg))
