@@ -45,7 +45,8 @@ export class CustomerPage {
     const lookup = ++this.#lookups;
     const found = await lookUp({search: text});
     if (lookup !== this.#lookups) return;
-    const fragment = fragmentOf({kind: found.subject.kind, name: found.hash ?? found.hidden_name ?? found.subject.name});
+    const hiddenKey = found.subject.kind === "key" ? found.hidden_name : undefined;
+    const fragment = fragmentOf({kind: found.subject.kind, name: found.hash ?? hiddenKey ?? found.subject.name});
     this.#searched.set(fragment, found.subject);
     if (fragment !== location.hash) history.pushState(null, "", fragment);
     this.#customer = found;
