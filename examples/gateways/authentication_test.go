@@ -25,7 +25,7 @@ func (g *gateway) login(t *testing.T) [2]string {
 	before := func(text, added string) [2]string { return [2]string{text, added + "\n" + text} }
 	switch g.name {
 	case "nginx":
-		return before("set $when_gone", "satisfy any; deny all; auth_basic api; auth_basic_user_file "+tempFile(t, user)+";")
+		return before("set $when_gone open", "satisfy any; deny all; auth_basic api; auth_basic_user_file "+tempFile(t, user)+";")
 	case "caddy":
 		return before("# Put authentication", "basicauth {\nann "+bcryptOfSecret+"\n}")
 	case "caddy-module":

@@ -163,12 +163,13 @@ func TestMistakes(t *testing.T) {
 		node     *loneNode
 		shows    string
 	}{
-		{"wrong token", gateways, otherToken.at, denied, otherToken, "wrong token"},
-		{"token without permission", gateways, readOnly.at, denied, readOnly, "wrong token"},
 		{"plain text to TLS", gateways, secure.at, likeAnOutage, secure.loneNode, "plain text to a TLS port"},
 		{"another protocol's port", gateways, func(port string) string { return right.at(nextPort[port]) }, likeAnOutage, right, "wrong port"},
 		{"admin port", gateways, func(string) string { return readOnly.at(adminPort) }, atAdminPort, readOnly, "wrong port"},
 		{"wrong path", askingByHTTP(gateways), func(string) string { return otherPath }, denied, right, "wrong path"},
+		// These come last, because the Caddy module remembers a node's refusal until it has tried that node again.
+		{"wrong token", gateways, otherToken.at, denied, otherToken, "wrong token"},
+		{"token without permission", gateways, readOnly.at, denied, readOnly, "wrong token"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			m.connect(t, right, test.gateways)

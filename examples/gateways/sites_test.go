@@ -48,7 +48,7 @@ func (g *gateway) site(t *testing.T) site {
 
 // The application serves the page for 502, so that request passes through the limited location again.
 func nginxSite() site {
-	return site{edits: []string{"set $when_gone", `
+	return site{edits: []string{"set $when_gone open", `
 		add_header Strict-Transport-Security ` + hsts + ` always;
 		proxy_hide_header X-Powered-By;
 		proxy_set_header X-Real-IP ` + realIP + `;
@@ -61,7 +61,7 @@ func nginxSite() site {
 		location /healthz { proxy_pass http://127.0.0.1:8080; }
 		location /echo/upload { client_max_body_size 200000; set $ringlimit_next @upload; try_files /dev/null @limited; }
 		location @upload { client_max_body_size 200000; proxy_pass http://127.0.0.1:8080; }
-		set $when_gone`,
+		set $when_gone open`,
 	}}
 }
 
