@@ -26,6 +26,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
+	"github.com/ringlimit/ringlimit/internal/transport/socket"
 	"github.com/ringlimit/ringlimit/internal/transport/trust"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 )
@@ -192,7 +193,7 @@ func (c grpcCall) connect(n *cappedNode) (context.Context, *grpc.ClientConn) {
 	case "peer":
 		address = n.Peer
 		secret := trust.Derive([]byte(testSecret))
-		transport = credentials.NewTLS(trust.NewSecrets([]*trust.Secret{secret}).TLS(nil))
+		transport = socket.Credentials(trust.NewSecrets([]*trust.Secret{secret}).TLS(nil))
 		md = metadata.Pairs("ringlimit-token", secret.Token, "ringlimit-peer-version", "5", "ringlimit-level", "15",
 			"ringlimit-node", strconv.Quote(n.Name), "ringlimit-node-boot", n.boot(), "ringlimit-from", `"other"`, "ringlimit-boot", "1")
 	case "region":

@@ -22,7 +22,6 @@ type CounterReader struct {
 	keysByHash map[string]string            // of the clients that the rules name
 	sharers    map[string][]*algorithm.Rule // the tiers' rules with `counter`, by the prefix of their counters
 	contested  map[string]bool              // the prefixes whose rules differ between tiers
-	matches    Matches
 }
 
 // CounterReader returns a reader for the Set. It visits every client and every block.

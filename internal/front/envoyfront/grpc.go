@@ -34,7 +34,7 @@ func (s *Service) Register(server grpc.ServiceRegistrar) {
 
 // refuseCaller answers a caller that may not check. After an error, Envoy would fail open for as long as its token is wrong.
 func (s *Service) refuseCaller(err error) *rls.RateLimitResponse {
-	s.failed(err)
+	_ = s.failed(err) // only counted and logged
 	if s.cfg.Shadow {
 		return &rls.RateLimitResponse{OverallCode: rls.RateLimitResponse_OK}
 	}

@@ -26,13 +26,13 @@ func Handler(sources ...Gatherer) http.Handler {
 			http.Error(w, "cannot gather the metrics: "+err.Error(), http.StatusInternalServerError)
 			return
 		}
-		format := expfmt.Negotiate(r.Header)
+		format := expfmt.NegotiateAccept(r.Header, expfmt.NewFormat(expfmt.TypeProtoDelim), expfmt.NewFormat(expfmt.TypeTextPlain))
 		w.Header().Set("Content-Type", string(format))
 		var body io.Writer = w
 		if acceptsGzip(r) {
 			w.Header().Set("Content-Encoding", "gzip")
 			compressor := gzip.NewWriter(w)
-			defer compressor.Close()
+			defer func() { _ = compressor.Close() }() // an error means that the scraper has gone
 			body = compressor
 		}
 		encoder := expfmt.NewEncoder(body, format)

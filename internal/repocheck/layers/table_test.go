@@ -564,7 +564,7 @@ var testImports = map[string]layer{
 		"its simulation has nodes that borrow from owners that borrow"},
 	"forward/peerrpc": {[]string{"ring", "internal/rules"},
 		"its tests put a router on real streams, which needs a ring, and have nodes with rules"},
-	"cmd/ringlimit": {[]string{"internal/testkit/launch", "internal/transport/tlsfile/testca", "internal/transport/trust", "internal/transport/wire", "internal/front/httpapi"},
+	"cmd/ringlimit": {[]string{"internal/transport/socket", "internal/testkit/launch", "internal/transport/tlsfile/testca", "internal/transport/trust", "internal/transport/wire", "internal/front/httpapi"},
 		"its tests start real nodes, call the gRPC and peer ports like other programs, and probe the real health routes"},
 	"internal/server": {[]string{"client", "internal/transport/tlsfile/testca", "internal/front/limitheaders", "internal/rules/live"},
 		"its tests call the gRPC port like a program"},

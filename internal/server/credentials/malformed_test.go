@@ -23,7 +23,7 @@ func TestAMalformedLineIsNeverAToken(t *testing.T) {
 		"TOKEN,support,ann", "TOKEN,check", "TOKEN,check,refund", "TOKEN;read", "TOKEN:read", "TOKEN|read", "TOKEN=read",
 		"TOKEN(read)", "TOKEN[check]", "TOKEN#support", `TOKEN\tsupport`, "TOKEN=read-only", "TOKEN, read", "TOKEN,check read",
 		"Support;TOKEN", "ann,support,TOKEN", "check=TOKEN", `"TOKEN","read"`, `{"token":"TOKEN","role":"read"}`,
-		"TOKEN,suport,ann", "TOKEN:viewer", "TOKEN,ann@example.com", "TOKEN,TOKEN",
+		"TOKEN,helper,ann", "TOKEN:viewer", "TOKEN,ann@example.com", "TOKEN,TOKEN",
 		"--------------------", "${HELP_DESK_TOKEN}", "{{.Values.token}}",
 	} {
 		text := secondToken + "\n" + strings.ReplaceAll(line, "TOKEN", firstToken) + "\n"
