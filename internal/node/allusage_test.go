@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
@@ -60,7 +61,8 @@ func expectAgreement(t *testing.T, n *Node, req limit.Request) {
 	}
 	account := n.Rules().AccountOf(&req)
 	for _, c := range allUsage(t, n, status.CounterFilter{}) {
-		if c.Client == n.namer.Name(&req) || account != "" && c.Account == account {
+		isClient := c.Client == n.namer.Name(&req) || n.namer == nil && c.Client == keyname.Hide(req.Key)
+		if isClient || account != "" && c.Account == account {
 			used := min(c.Used, c.Limit) // a usage report stops at the limit
 			got = append(got, fmt.Sprintf(form, c.Rule, used, c.Limit, c.Remaining, c.InUse, c.ResetAt, c.BlockedUntil))
 		}
@@ -140,12 +142,16 @@ func TestAllUsageAgreesWithUsage(t *testing.T) {
 			time.Sleep(61 * time.Second) // the counter of login expires, and its block remains
 			requests = slices.DeleteFunc(requests, func(req limit.Request) bool { return req.Key == "plain" })
 			expectAll()
+			shown := keyname.Hide
+			if names == rules.HashedNames {
+				shown = nodes[0].namer.Hash
+			}
 			expectRows(t, nodes[1], status.CounterFilter{Tier: "pro"},
-				"pro/monthly "+nodes[0].namer.Name(&limit.Request{Key: "plain", Secret: true})+" 4/1000 open",
-				"pro/monthly "+nodes[0].namer.Name(&limit.Request{Key: "paying", Secret: true})+" 4/1000 open")
+				"pro/monthly "+shown("plain")+" 4/1000 open",
+				"pro/monthly "+shown("paying")+" 4/1000 open")
 			expectRows(t, nodes[1], status.CounterFilter{Rule: "team"}, "default/team acme 4/700 open")
 			expectRows(t, nodes[1], status.CounterFilter{Rule: "log", Above: 1},
-				"default/log "+nodes[0].namer.Name(&limit.Request{Key: "special", Secret: true})+" 4/2 used_up")
+				"default/log "+shown("special")+" 4/2 used_up")
 
 			if _, err := nodes[0].PutClient("heavy", []byte(`{"account":"acme","rules":[{"name":"free","unlimited":true}]}`), live.Precondition{}); err != nil {
 				t.Fatal(err)

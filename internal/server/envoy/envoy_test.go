@@ -195,7 +195,10 @@ func callWith(t *testing.T, address string, ca *testca.Authority, name string) e
 		return err
 	}
 	defer conn.Close()
-	_, err = rls.NewRateLimitServiceClient(conn).ShouldRateLimit(t.Context(), &rls.RateLimitRequest{Domain: "web", Descriptors: []*common.RateLimitDescriptor{{}}})
+	answer, err := rls.NewRateLimitServiceClient(conn).ShouldRateLimit(t.Context(), &rls.RateLimitRequest{Domain: "web", Descriptors: []*common.RateLimitDescriptor{{}}})
+	if err == nil && answer.GetOverallCode() != rls.RateLimitResponse_OK { // no limit applies, so the caller was refused
+		return fmt.Errorf("the answer is %v", answer.GetOverallCode())
+	}
 	return err
 }
 
