@@ -126,8 +126,13 @@ for (const [name, status, body] of [
   test(`checks fail over from a node that declines ${name}`, async (t) => {
     const { address, posts } = await proxy(t, (response) => void response.writeHead(status).end(body));
     const failing = cluster.client({ addresses: [address, cluster.addresses[0] ?? ""] });
-    assert.equal((await failing.check({ key: name })).remaining, 99);
-    assert.equal((await failing.check({ key: name })).remaining, 98);
+    // A key's second check would go straight to its owner, and so might pass the proxy by.
+    const keys = [`${name} 1`, `${name} 2`];
+    for (const remaining of [99, 98]) {
+      for (const key of keys) {
+        assert.equal((await failing.check({ key })).remaining, remaining);
+      }
+    }
     assert.ok(posts.length > 0);
   });
 }
