@@ -144,9 +144,9 @@ clients: {customer: {tier: default}}`
 			h := front(New(newChecker(mustParse(t, rules)), quiet()).RulesHandler(ok()))
 			allowed := 0
 			for i := range 30 {
-				allowed += passed(h, "/", "X-API-Key", fmt.Sprint("made-up-", i), "Via", "1.1 proxy")
+				allowed += passed(h, "/", "X-API-Key", fmt.Sprint("fake-", i), "Via", "1.1 proxy")
 			}
-			expect(t, name+": made-up keys", allowed, 20)
+			expect(t, name+": fake keys", allowed, 20)
 			expect(t, name+": a listed key", passed(h, "/", "X-API-Key", "customer"), 2)
 		}
 	})

@@ -131,7 +131,7 @@ func TestPreflight(t *testing.T) {
 	}
 }
 
-// Behind a proxy on a Unix socket that is not trusted, made-up keys are not limited. The log says so once. It
+// Behind an untrusted proxy on a Unix socket, fake keys are not limited. The log says so once. It
 // says nothing if clients connect directly.
 func TestWarnsOfAProxyOnAUnixSocket(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/transport/ownaddress"
 )
 
-// A node without a secret trusts whoever reaches its ports, so it has nothing to do with other machines.
+// A node without a secret trusts any peer that can connect, so it must not talk to other hosts.
 
 // validExposure refuses ports that other machines can reach, if the node has no secret.
 func (c *Config) validExposure(check validate.Checker) error {

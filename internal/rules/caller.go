@@ -120,7 +120,7 @@ func (s *Set) matchCaller(req *limit.Request, m *Matches) error {
 	}
 	only := Set{defaultTier: c.tier, namer: s.namer, raises: s.raises, endings: s.endings}
 	plain := withoutLimit(req)
-	plain.Claimed = req.Claimed && (isAnonymous(req) || ClientEntryOf(s, req) == "") // nobody has made up a listed key
+	plain.Claimed = req.Claimed && (isAnonymous(req) || ClientEntryOf(s, req) == "") // a listed key is not fake
 	if err := only.matchRules(&plain, m); err != nil {
 		return err
 	}

@@ -201,7 +201,7 @@ func (s *Set) match(req *limit.Request, m *Matches, hashed, name []byte) error {
 	if s.sharing {
 		s.shareCounters(&q, hashed)
 	}
-	if req.Claimed && req.IP.IsValid() && (client == nil || isAnonymous(req)) { // nobody has made up a listed key
+	if req.Claimed && req.IP.IsValid() && (client == nil || isAnonymous(req)) { // a listed key is not fake
 		m.addAddressLimits(req.IP)
 	}
 	if req.UnverifiedIP && s.choosesAddressEntry(req) {

@@ -85,7 +85,8 @@ func TestLimitsMatchInAnyCase(t *testing.T) {
 		"GET /API/free":            "rest api",
 	} {
 		got := ruleNames(matchAll(t, s, limit.Request{Route: route}))
-		if got = strings.ReplaceAll(got, "default/", ""); got != want {
+		got = strings.ReplaceAll(got, "default/", "")
+		if got != want {
 			t.Errorf("%s has the limits %q, want %q", route, got, want)
 		}
 	}

@@ -66,7 +66,8 @@ func (s storedCounters) DecideEach(ctx context.Context, calls []owner.Call, answ
 	}
 	verdicts, errs := make([]limit.Verdict, len(stored)), make([]error, len(stored))
 	s.owners.DecideEach(ctx, stored, func(k int, v *limit.Verdict, err error) {
-		if errs[k] = err; err == nil {
+		errs[k] = err
+		if err == nil {
 			verdicts[k] = *v
 		}
 	})

@@ -74,7 +74,7 @@ func List(ctx context.Context, cluster Cluster, visit func(*Page) error) error {
 // that need only the counters by which the cluster decides now. It reads several partitions at a time, so the cluster
 // must be safe for concurrent use. It calls visit with one page at a time, in no fixed order and from several goroutines.
 func ListHeld(ctx context.Context, cluster Cluster, partitions []int, visit func(*Page) error) error {
-	turn := make(chan struct{}, 1) // visit may call other nodes, and virtual time stands still while a mutex is awaited
+	turn := make(chan struct{}, 1) // not a mutex: visit may call other nodes, and waiting for a mutex blocks virtual time
 	var complete int
 	var visitErr error
 	visitInTurn := func(page owner.Page) error {

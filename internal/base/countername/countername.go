@@ -60,7 +60,8 @@ func parse(name []byte) (p parsed) {
 	rest, _ := preflight.CutCounter(name)
 	tier, rest := cutPart(rest)
 	if len(tier) == 0 {
-		if rest = p.cutKey(rest); len(p.key) == 0 {
+		rest = p.cutKey(rest)
+		if len(p.key) == 0 {
 			return parsed{name: name}
 		}
 	}
@@ -69,7 +70,8 @@ func parse(name []byte) (p parsed) {
 	before := -1            // how many values precede the key
 	for i := 0; ; i++ {
 		var label []byte
-		if label, rest = cutPart(rest); len(label) == 0 {
+		label, rest = cutPart(rest)
+		if len(label) == 0 {
 			break
 		}
 		if string(label) == "client" {

@@ -262,7 +262,7 @@ func (r *renaming) renameListed(e Entry, about rules.EntityName, prefix string) 
 	default:
 		i := slices.IndexFunc(known, func(body []byte) bool { return bytes.Equal(textSum(body), e.Body) })
 		if twin := r.store.entries.Get(e.Name); i < 0 && twin.Version == e.Version {
-			return twin.Entry, true // whoever renamed it knew the file's entry
+			return twin.Entry, true // the node that renamed it had the file's entry
 		}
 		if i >= 0 {
 			e.Body = textSum(hideBody(known[i]))
