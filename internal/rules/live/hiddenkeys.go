@@ -19,6 +19,11 @@ var conversionRecord = rules.EntityName{Kind: "hiddenkeys", Name: "entries"}
 // readable key. These records have no count, and are never deleted.
 const publicRecord rules.EntityKind = "publickey"
 
+// staleHashAuthor is the Node in the version of a renamed file record whose hash is still that of the readable entry,
+// because this node does not know the entry. It sorts before the names of nodes, so that the record loses against that of
+// a node which has the rule file.
+const staleHashAuthor = "(renamed)"
+
 func isConversionRecord(e Entry) bool { return e.Name == conversionRecord }
 
 // entityOf returns the entity that an entry is, or that it is a record of, and what the record's kind begins with.
@@ -261,12 +266,11 @@ func (r *renaming) renameListed(e Entry, about rules.EntityName, prefix string) 
 		e.Body = asJSON(record)
 	default:
 		i := slices.IndexFunc(known, func(body []byte) bool { return bytes.Equal(textSum(body), e.Body) })
-		if twin := r.store.entries.Get(e.Name); i < 0 && twin.Version == e.Version {
-			return twin.Entry, true // the node that renamed it had the file's entry
+		if i < 0 {
+			e.Version.Node = staleHashAuthor
+			break
 		}
-		if i >= 0 {
-			e.Body = textSum(hideBody(known[i]))
-		}
+		e.Body = textSum(hideBody(known[i]))
 	}
 	return e, true
 }

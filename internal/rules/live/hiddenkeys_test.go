@@ -24,7 +24,12 @@ func convertStore(t testing.TB, s *Store) {
 }
 
 // keyChange is a command or a rule file that names keys. spell gives the names that the store has for them.
-type keyChange func(s *Store, spell hiding.Func)
+type keyChange struct {
+	text  string
+	apply func(s *Store, spell hiding.Func)
+}
+
+func (c keyChange) GoString() string { return c.text }
 
 func asWritten(key string) string { return key }
 
@@ -36,7 +41,7 @@ func drawKeyChange(t *rapid.T) keyChange {
 	until := rapid.SampledFrom([]time.Time{{}, inHours(1), inHours(2)}).Draw(t, "until")
 	tierName := rapid.SampledFrom([]string{"free", "pro"}).Draw(t, "tier")
 	inFile := rapid.SliceOfDistinct(keys, rapid.ID).Draw(t, "in the file")
-	changes := []keyChange{
+	changes := []func(s *Store, spell hiding.Func){
 		func(s *Store, spell hiding.Func) {
 			s.Put(client(spell(key)), fmt.Appendf(nil, `{"tier":%q}`, tierName), Precondition{})
 		},
@@ -64,7 +69,16 @@ func drawKeyChange(t *rapid.T) keyChange {
 			s.applyConfigured(newConfigured(set), nil)
 		},
 	}
-	return changes[rapid.IntRange(0, len(changes)-1).Draw(t, "change")]
+	i := rapid.IntRange(0, len(changes)-1).Draw(t, "change")
+	texts := []string{
+		fmt.Sprintf("put client %.7s in %s", key, tierName),
+		fmt.Sprintf("delete client %.7s", key),
+		fmt.Sprintf("put %s %.7s until %d", kind, key, until.Hour()),
+		fmt.Sprintf("delete %s %.7s", kind, key),
+		fmt.Sprintf("raise %.7s", key),
+		fmt.Sprintf("file with %s %.7s until %d in %s", kind, inFile, until.Hour(), tierName),
+	}
+	return keyChange{texts[i], changes[i]}
 }
 
 // withRaisesShown is like shown, but includes the raises.
@@ -95,16 +109,20 @@ func TestLawConversionChangesOnlyNames(t *testing.T) {
 		before := changes.Draw(rt, "before")
 		leaves := rapid.IntRange(0, len(before)-1).Draw(rt, "leaves")
 		for i, change := range before {
-			change(plain, asWritten)
-			change(converted, asWritten)
+			change.apply(plain, asWritten)
+			change.apply(converted, asWritten)
 			if i == leaves {
 				copyAll(t, away, converted)
 			}
 		}
+		if rapid.Bool().Draw(rt, "is back in time") { // each member converts its own store
+			copyAll(t, away, converted)
+			convertStore(t, away)
+		}
 		convertStore(t, converted)
 		for _, change := range changes.Draw(rt, "after") {
-			change(plain, asWritten)
-			change(converted, hiding.Key)
+			change.apply(plain, asWritten)
+			change.apply(converted, hiding.Key)
 		}
 		pair := []*Store{converted, away}
 		first := rapid.IntRange(0, 1).Draw(rt, "first to ask")
@@ -127,6 +145,34 @@ func TestLawConversionChangesOnlyNames(t *testing.T) {
 			rt.Errorf("the stores differ:\n%s\n%s", encode(allEntries(converted)), encode(allEntries(away)))
 		}
 	})
+}
+
+// While a command's ban hides the rule file's, a node without that file knows only a hash of the file's ban.
+func TestConversionKeepsTheFilesBanBehindACommands(t *testing.T) {
+	for i := range 16 { // equal versions are ordered by a hash
+		key := fmt.Sprint("sk_", i)
+		withFile, without := NewStore("a"), NewStore("b")
+		withFile.hidesFile = true
+		withFile.Initialize(file(t, map[string]int{"free": 1}), Birth{})
+		name, body := rules.ListEntry{Client: key}.Entity(rules.BlockedEntity)
+		put(t, withFile, name, body)
+		set := parsed(t, "blocked: [{client: "+key+", reason: fraud}]")
+		withFile.setOwnFile(set)
+		if _, err := withFile.applyConfigured(newConfigured(set), nil); err != nil {
+			t.Fatal(err)
+		}
+		copyAll(t, without, withFile)
+
+		convertStore(t, withFile)
+		convertStore(t, without)
+		converge(t, withFile, without)
+		hidden, _ := rules.ListEntry{Client: hiding.Key(key)}.Entity(rules.BlockedEntity)
+		remove(t, withFile, hidden)
+		converge(t, withFile, without)
+		if got := shown(without.Rules()); !strings.Contains(got, "fraud") {
+			t.Errorf("after the command's ban of %s is deleted, the rules are %q; want the file's ban", key, got)
+		}
+	}
 }
 
 func TestConversionLeavesNoKeyInTheDirectory(t *testing.T) {
