@@ -184,6 +184,7 @@ func flatten(d *descriptor.Domain) decodedBody {
 	s := decodedBody{at: map[string]int{}}
 	for e := range d.Entries() {
 		alone := *e
+		alone.Pair = e.Stored()
 		alone.Entries = nil
 		s.at[e.Path()], s.names, s.Rules = len(s.names), append(s.names, e.Path()), append(s.Rules, schema.Encode(alone))
 	}

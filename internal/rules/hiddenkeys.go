@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"bytes"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/keyname"
@@ -30,6 +31,22 @@ func (s *Set) Hiding() *hiding.Policy { return s.hiding }
 // HidingKeys returns the Set of a rule file with hidden names in the place of all keys that are not public.
 func (s *Set) HidingKeys() *Set {
 	return s.withHiddenKeys(func(key string, secret bool) bool { return secret || !s.IsPublic(key) })
+}
+
+// HidingDomainValues returns the Set with hidden names in the place of the credentials in its Envoy domains.
+func (s *Set) HidingDomainValues() *Set {
+	bodies := map[EntityName][]byte{}
+	for domain, e := range s.domains {
+		name := EntityName{Kind: DomainEntity, Name: domain}
+		if hidden := hiding.Domain(name, e.body()); !bytes.Equal(hidden, e.body()) {
+			bodies[name] = hidden
+		}
+	}
+	if len(bodies) == 0 {
+		return s
+	}
+	next, _ := s.WithLenient(bodies) // no problems: they were compiled before
+	return next
 }
 
 // IsPublic reports whether a key of a rule file is no credential, because an entry says secret: false, or because it is
@@ -115,7 +132,7 @@ func (c Change) withHiddenKey(hide hiding.Func) Change {
 	name := c.Entity
 	for _, value := range []*string{&c.From, &c.To} {
 		if *value != "" {
-			hidden, body := hiding.Entity(name, []byte(*value), hide)
+			hidden, body := hiding.Entity(name, hiding.Domain(name, []byte(*value)), hide)
 			c.Entity = hidden
 			*value = string(body)
 		}

@@ -255,7 +255,7 @@ func (f currentRules) source() httpapi.Limits {
 // so the rules are made on first use.
 func initialRules(configured *rules.Set, identity *gate.Identity) func() *rules.Set {
 	return sync.OnceValue(func() *rules.Set {
-		set := configured.WithoutSecretClients()
+		set := configured.WithoutSecretClients().HidingDomainValues()
 		if identity.HasCredentialKeys() {
 			return set.HidingKeys()
 		}

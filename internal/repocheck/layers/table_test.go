@@ -56,7 +56,7 @@ var layers = map[string]layer{
 		"turns YAML and JSON into trees of values, whatever the values mean"},
 	"internal/rules/customer": {[]string{"internal/base/cowmap"},
 		"stores clients and accounts, whatever their compiled rules are"},
-	"internal/rules/hiding": {[]string{"internal/base/address", "internal/base/keyname", "internal/rules/listtable", "internal/rules/schema"},
+	"internal/rules/hiding": {[]string{"internal/base/address", "internal/base/keyname", "internal/rules/descriptor", "internal/rules/listtable", "internal/rules/schema"},
 		"replaces keys in entities and messages, whatever the rules mean"},
 	"internal/rules/packed": {nil,
 		"its bytes are frozen, so they must not follow changes to the rule language"},

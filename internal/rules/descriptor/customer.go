@@ -10,6 +10,10 @@ func (e *Entry) isOpen() bool {
 	return !e.ShareThreshold && (e.Value == "" || e.IsPattern())
 }
 
+func (e *Entry) isHiddenNameOf(value string) bool {
+	return e.isHidden() && e.Pair == Pair{Key: e.Key, Value: value}.Hashed(nil)
+}
+
 // DescriptorsWith returns the descriptors with a limit that a customer's value completes: those in which the domain
 // spells out all other values. It leaves out descriptors that need further values from a request.
 func (d *Domain) DescriptorsWith(value string) (all [][]Pair) {
@@ -21,7 +25,7 @@ func (d *Domain) DescriptorsWith(value string) (all [][]Pair) {
 		open := 0
 		for i, level := range e.trail {
 			pairs[i] = level.Pair
-			if level.isOpen() {
+			if level.isOpen() || level.isHiddenNameOf(value) {
 				pairs[i].Value = value
 				open++
 			}

@@ -49,16 +49,18 @@ type Entry struct {
 	name     string          // see Name
 	byPair   map[Pair]*Entry // Entries
 	patterns []*Entry        // those of them that are patterns
+
+	hasHidden bool // one of them has a hidden name as its value
 }
 
 // Name returns the entry's name in metrics: the key_value of each level, joined by dots.
 func (e *Entry) Name() string { return e.name }
 
-// Path returns the pairs that lead to the entry in readable form, such as "plan=free,user".
+// Path returns the pairs that lead to the entry in readable form, such as "plan=free,user". It hides credentials.
 func (e *Entry) Path() string {
 	pairs := make([]string, len(e.trail))
 	for i, above := range e.trail {
-		pairs[i] = above.Pair.String()
+		pairs[i] = above.Stored().String()
 	}
 	return strings.Join(pairs, ",")
 }
@@ -91,6 +93,7 @@ func (e *Entry) link(tier string) {
 	}
 	for _, below := range e.Entries {
 		e.byPair[below.Pair] = below
+		e.hasHidden = e.hasHidden || below.isHidden()
 		if below.IsPattern() {
 			e.patterns = append(e.patterns, below)
 		}
@@ -155,7 +158,7 @@ func (d *Domain) Follow(pairs []Pair) []*Entry {
 
 // below chooses the entry with the very value, else the first pattern that matches, else the key alone.
 func (e *Entry) below(p Pair) *Entry {
-	if exact := e.byPair[p]; exact != nil && p.Value != "" {
+	if exact := e.spelledOut(p); exact != nil {
 		return exact
 	}
 	for _, pattern := range e.patterns {
@@ -164,6 +167,18 @@ func (e *Entry) below(p Pair) *Entry {
 		}
 	}
 	return e.byPair[Pair{Key: p.Key}]
+}
+
+// spelledOut returns the entry that has the pair's value or its hidden name, or nil. Hidden names are no secret, so a
+// visitor who sends one must not get the entry of its customer.
+func (e *Entry) spelledOut(p Pair) *Entry {
+	if p.Value == "" || p.isHidden() {
+		return nil
+	}
+	if exact := e.byPair[p]; exact != nil || !e.hasHidden {
+		return exact
+	}
+	return e.byPair[p.Hashed(nil)]
 }
 
 // matches reports whether the text is the pattern with any text in the place of each *.

@@ -16,10 +16,18 @@ func (p Pair) Hashed(h Hasher) Pair {
 	case p.Value == "":
 	case h != nil:
 		p.Value = h.Hash(p.Value)
-	case p.IsCredential():
+	case p.IsCredential() && !keyname.IsHidden(p.Value):
 		p.Value = keyname.Hide(p.Value)
 	}
 	return p
+}
+
+// Stored returns an entry's pair as a cluster stores it: with a hidden name if it spells out a credential.
+func (p Pair) Stored() Pair {
+	if p.IsPattern() {
+		return p
+	}
+	return p.Hashed(nil)
 }
 
 // HashedName is like Name, with hashes in place of the values. A nil Hasher hides only credentials.

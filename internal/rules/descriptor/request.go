@@ -102,7 +102,7 @@ func (s *Status) Client(pairs []Pair, show func(Pair) string) string {
 	levels := make([]string, len(pairs))
 	for i, p := range pairs {
 		if e := s.Entry; e != nil && (e.trail[i].ShareThreshold || e.trail[i].Pair == p) {
-			p = e.trail[i].Pair
+			p = e.trail[i].Stored()
 		} else {
 			p.Value = show(p)
 		}
@@ -166,3 +166,6 @@ func (d *Domain) find(of *Descriptor, s *Status) (err error) {
 // IsCredential reports whether the pair's key, such as api_key, suggests that its value is a credential.
 // Envoy's generic_key has only values from its configuration.
 func (p Pair) IsCredential() bool { return p.Key != "generic_key" && keyname.IsCredentialHeader(p.Key) }
+
+// isHidden reports whether the pair has the hidden name of a credential.
+func (p Pair) isHidden() bool { return keyname.IsHidden(p.Value) && p.IsCredential() }

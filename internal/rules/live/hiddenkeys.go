@@ -97,10 +97,23 @@ func (s *Store) conversionRecords() []Entry {
 
 // spelled returns configured rules with the names that the store has for their keys.
 func (s *Store) spelled(set *rules.Set) *rules.Set {
-	if set == nil || !s.hidesFile || !s.hiding.IsConverted() {
+	if set == nil || !s.hiding.IsConverted() {
 		return set
 	}
-	return set.HidingKeys()
+	if s.hidesFile {
+		set = set.HidingKeys()
+	}
+	return set.HidingDomainValues()
+}
+
+// hideDomainValues hides the credentials in the Envoy domains of a write. s.mu is held.
+func (s *Store) hideDomainValues(changes map[rules.EntityName][]byte) {
+	if !s.hiding.IsConverted() {
+		return
+	}
+	for name, body := range changes {
+		changes[name] = hiding.Domain(name, body)
+	}
 }
 
 // withoutUndecidedKeys removes those entries of a transfer that broke off whose public records may be missing.
@@ -130,12 +143,12 @@ func (s *Store) convert(later []Entry, now time.Time) (warnings []string) {
 	r := s.newRenaming(later)
 	s.hasReadableFile = r.renameAll(later) || s.file != nil
 	var readable []rules.EntityName
-	var removals, tables []Entry
+	var removals, inPlace []Entry
 	for name, own := range s.entries.All {
 		switch hidden, changed := r.rename(own.Entry); {
 		case !changed:
 		case hidden.Name == name:
-			tables = append(tables, hidden)
+			inPlace = append(inPlace, hidden)
 		default:
 			later = append(later, hidden)
 			readable = append(readable, name)
@@ -145,9 +158,9 @@ func (s *Store) convert(later []Entry, now time.Time) (warnings []string) {
 	if s.hasReadableFile || len(readable) > 0 {
 		later = r.stillLater(later, now)
 	}
-	for _, table := range tables { // it keeps its name and its version, so it need not be later
-		if !slices.ContainsFunc(later, func(e Entry) bool { return e.Name == table.Name }) {
-			later = append(later, table)
+	for _, hidden := range inPlace { // a table or a domain keeps its name and its version, so it need not be later
+		if !slices.ContainsFunc(later, func(e Entry) bool { return e.Name == hidden.Name }) {
+			later = append(later, hidden)
 		}
 	}
 	s.hiding.MarkConverted()
@@ -174,7 +187,7 @@ func (s *Store) convert(later []Entry, now time.Time) (warnings []string) {
 type renaming struct {
 	store  *Store
 	public map[string]bool             // the keys of the merge's public records
-	bodies map[rules.EntityName][]byte // of the merge's entries of blocked and exempt that name keys, and their records
+	bodies map[rules.EntityName][]byte // of the merge's entries of blocked and exempt that name keys, their records, and domains
 }
 
 // newRenaming prepares the renaming of a merge. s.mu is held for as long as the result is used.
@@ -185,7 +198,7 @@ func (s *Store) newRenaming(later []Entry) *renaming {
 			r.public[e.Name.Name] = true
 		}
 		_, isListed := listedName(e.Name)
-		if isListed && (hiding.IsReadable(keyOf(e)) || hasLongName(e.Name)) {
+		if isListed && (hiding.IsReadable(keyOf(e)) || hasLongName(e.Name)) || e.Name.Kind == rules.DomainEntity {
 			r.bodies[e.Name] = e.Body
 		}
 	}
@@ -231,6 +244,11 @@ func (r *renaming) rename(e Entry) (Entry, bool) {
 		return hidden, !bytes.Equal(hidden.Body, e.Body)
 	case about.Kind.IsList():
 		return r.renameListed(e, about, prefix)
+	case about.Kind == rules.DomainEntity && prefix == filePrefix:
+		return r.renameDomainRecord(e, about)
+	case about.Kind == rules.DomainEntity:
+		hidden.Body = hiding.Domain(e.Name, e.Body)
+		return hidden, !bytes.Equal(hidden.Body, e.Body)
 	case prefix == "":
 		hidden.Name, hidden.Body = hiding.Entity(about, e.Body, r.hide)
 	default:
@@ -238,6 +256,20 @@ func (r *renaming) rename(e Entry) (Entry, bool) {
 		hidden.Name.Name = renamed.Name
 	}
 	return hidden, hidden.Name != e.Name
+}
+
+// renameDomainRecord is rename for the file record of a domain, which is a hash of its body. The record keeps its name,
+// so it gets the next version, and wins against the record of a node that does not know the body.
+func (r *renaming) renameDomainRecord(e Entry, domain rules.EntityName) (Entry, bool) {
+	for _, body := range r.knownBodies(domain) {
+		if !bytes.Equal(textSum(body), e.Body) {
+			continue
+		}
+		if hidden := hiding.Domain(domain, body); !bytes.Equal(hidden, body) {
+			return successor(e, textSum(hidden), time.Time{}), true
+		}
+	}
+	return e, false
 }
 
 // renameListed is rename for an entry of blocked or exempt, and for its records, whose bodies depend on the key.
@@ -275,8 +307,8 @@ func (r *renaming) renameListed(e Entry, about rules.EntityName, prefix string) 
 	return e, true
 }
 
-// knownBodies returns the bodies that the rule file or a command may have given a list entry. The last one has no end
-// and no reason, and is nil if the name does not tell what the entry matches.
+// knownBodies returns the bodies that the rule file or a command may have given a domain or a list entry. The last one
+// has no end and no reason, and is nil if the name does not tell what an entry matches.
 func (r *renaming) knownBodies(name rules.EntityName) (known [][]byte) {
 	s := r.store
 	known = append(known, r.bodies[name], s.entries.Get(name).Body)

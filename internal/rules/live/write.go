@@ -170,6 +170,7 @@ func (s *Store) commitWrite(written []Entry, set *rules.Set) error {
 
 // prepareWrite checks changes, and returns their entries and the rules that they lead to. s.mu is held.
 func (s *Store) prepareWrite(changes map[rules.EntityName][]byte) ([]Entry, *rules.Set, error) {
+	s.hideDomainValues(changes)
 	set, err := withoutTables(s.Rules()).With(onlyRules(changes))
 	if err != nil {
 		return nil, nil, err

@@ -152,14 +152,14 @@ func (r *reader) readEntries(entries []*descriptor.Entry, v *document.Value, pat
 	items, _ := r.items(v, path, "["+entryExample+"]")
 	seen := map[descriptor.Pair]bool{}
 	for _, e := range entries {
-		seen[e.Pair] = true
+		seen[e.Stored()] = true
 	}
 	for i, item := range items {
 		e := r.readEntry(item, indexed(path)(i))
-		if seen[e.Pair] && e.Key != "" {
-			r.report(item.At, indexed(path)(i), "%.64q appears twice at this level of the domain; remove one of them", e.Pair)
+		if seen[e.Stored()] && e.Key != "" {
+			r.report(item.At, indexed(path)(i), "%.64q appears twice at this level of the domain; remove one of them", e.Stored())
 		}
-		seen[e.Pair], entries = true, append(entries, e)
+		seen[e.Stored()], entries = true, append(entries, e)
 	}
 	return entries
 }

@@ -68,7 +68,7 @@ type accountJSON struct {
 func (ed *entityDraft) render() []byte {
 	switch ed.Name.Kind {
 	case DomainEntity:
-		return Encode(map[string]any{"descriptors": append([]*descriptor.Entry{}, ed.Entries...)})
+		return DomainBody(ed.Entries)
 	case RegionsEntity:
 		byName := map[string]Region{}
 		for _, region := range ed.Regions {
@@ -88,6 +88,11 @@ func (ed *entityDraft) render() []byte {
 		body.Rules = append(body.Rules, d.render())
 	}
 	return Encode(body)
+}
+
+// DomainBody returns the canonical body of a domain with these entries.
+func DomainBody(entries []*descriptor.Entry) []byte {
+	return Encode(map[string]any{"descriptors": append([]*descriptor.Entry{}, entries...)})
 }
 
 // render returns the rule as GET /v1/limits shows it.
