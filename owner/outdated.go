@@ -3,7 +3,6 @@ package owner
 import (
 	"runtime"
 
-	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/countername"
 )
 
@@ -11,30 +10,26 @@ import (
 const outdatedSlots = 256
 
 // noteOutdated records that the table has a counter with this name.
-func (t *Table) noteOutdated(name []byte, rule *algorithm.Rule) {
-	if !t.outdated.Load() && countername.IsOutdated(name, rule.Public()) {
+func (t *Table) noteOutdated(name []byte) {
+	if !t.outdated.Load() && countername.IsLegacy(name) {
 		t.outdated.Store(true)
 	}
 }
 
 // HasOutdated reports whether the table has had a counter with an outdated name since DropOutdated last removed all
-// of them; see [countername.IsOutdated].
+// of them; see [countername.IsLegacy].
 func (t *Table) HasOutdated() bool { return t.outdated.Load() }
 
 // DropOutdated removes the counters with outdated names from all partitions, and returns how many they were. It passes
-// each partition's counters to save first, and stops if that fails. A counter stays while units of it are held or lent,
-// and if stays returns true for it. stays may be nil.
-func (t *Table) DropOutdated(stays func(*Entry) bool, save func([]Entry) error) (dropped int, err error) {
+// each partition's counters to save first, and stops if that fails. A counter stays while units of it are held or lent.
+func (t *Table) DropOutdated(save func([]Entry) error) (dropped int, err error) {
 	t.outdated.Store(false)
 	for i := range t.partitions {
 		p := &t.partitions[i]
-		var entries []Entry
+		entries := t.exportOutdated(p)
 		var ids []ID
-		for _, e := range t.exportOutdated(p) {
-			if stays == nil || !stays(&e) {
-				entries = append(entries, e)
-				ids = append(ids, e.ID)
-			}
+		for i := range entries {
+			ids = append(ids, entries[i].ID)
 		}
 		if err := save(entries); err != nil {
 			t.outdated.Store(true)
@@ -58,7 +53,7 @@ func (t *Table) exportOutdated(p *partition) (entries []Entry) {
 		from, done = p.walk(from, func(seg *segment, s *slot) bool {
 			looked++
 			name, rule := t.prefixes.nameOf(seg, s), t.rules.at(s.rule.number())
-			if countername.IsOutdated(name, rule.Public()) {
+			if countername.IsLegacy(name) {
 				e, used := t.export(p, now, seg, s)
 				if !used {
 					e = Entry{ID: s.id, Name: name, Rule: rule, State: rule.Ship(p.state(s, rule), now)}
@@ -77,6 +72,10 @@ func (t *Table) dropUnlessBusy(p *partition, ids []ID) (dropped int) {
 	defer p.mu.Unlock()
 	now := max(t.now(), p.floor)
 	for _, id := range ids {
+		if a := p.accounts[id]; a != nil { // the lender keeps its counter until the loan is back
+			a.GiveUpReserve(now)
+			t.schedule(p, a, now)
+		}
 		at, found := p.find(id)
 		switch {
 		case !found:

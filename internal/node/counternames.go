@@ -5,14 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/region"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/level"
 	"github.com/ringlimit/ringlimit/owner"
@@ -26,6 +25,8 @@ const (
 	conversionPause = 10 * time.Second
 	// checksEndTime is how long the checks may take that a member had begun before it learned of the conversion.
 	checksEndTime = time.Second
+	// regionsTime is how long the conversion waits for other regions before it reports them.
+	regionsTime = time.Minute
 	// holdsEndTime is how long the conversion waits for the members' holds.
 	holdsEndTime = 10 * time.Minute
 )
@@ -43,6 +44,17 @@ func (n *Node) counterPhase() countername.Phase {
 		return countername.Mixed
 	}
 	return phase
+}
+
+// conversionForRegions tells other regions how far the conversion is.
+func (n *Node) conversionForRegions() region.Conversion {
+	switch {
+	case n.older.present.Load() || !level.Has(n.cfg.Level, level.HiddenKeys):
+		return region.NotUpgraded
+	case n.counterPhase() == countername.LegacyOnly:
+		return region.Upgraded
+	}
+	return region.Begun
 }
 
 // olderMembers tracks the members that know only legacy names.
@@ -157,6 +169,9 @@ func (c *converter) convert(ctx context.Context, recorded countername.Phase) err
 	n := c.node
 	clusters, olderSeen := n.rules.Clusters(), n.older.lastSeen.Load()
 	if recorded == countername.LegacyOnly {
+		if err := n.regions.CheckConversion(region.Upgraded); err != nil {
+			return err
+		}
 		if err := c.checkRoom(ctx); err != nil {
 			return err
 		}
@@ -167,6 +182,9 @@ func (c *converter) convert(ctx context.Context, recorded countername.Phase) err
 	}
 	if len(unreached) > 0 {
 		return fmt.Errorf("these nodes do not answer: %v", unreached)
+	}
+	if err := c.waitForRegions(ctx); err != nil {
+		return err
 	}
 	if err := wait.Sleep(ctx, checksEndTime+n.cfg.Deadline); err != nil {
 		return err
@@ -201,6 +219,21 @@ func (c *converter) copyTwice(ctx context.Context) error {
 		return err
 	}
 	return n.Backups().CopyOutdated(ctx)
+}
+
+// waitForRegions waits until all regions count under both names. A loan to any other region is charged only under the
+// legacy name. The wait also makes the regions end their conversions together, so that their loans pause only briefly.
+func (c *converter) waitForRegions(ctx context.Context) error {
+	end := time.Now().Add(regionsTime)
+	for {
+		err := c.node.regions.CheckConversion(region.Begun)
+		if err == nil || time.Now().After(end) {
+			return err
+		}
+		if err := wait.Sleep(ctx, time.Second); err != nil {
+			return err
+		}
+	}
 }
 
 // waitForHolds waits until each member has been without holds once, or for holdsEndTime. A hold from before the
@@ -251,7 +284,7 @@ func (c *converter) checkRoom(ctx context.Context) error {
 	err := c.node.listHeldCounters(ctx, func(page *listing.Page) error {
 		for i := range page.Entries {
 			all++
-			if countername.IsOutdated(page.Entries[i].Name, page.Entries[i].Rule.Public()) {
+			if countername.IsLegacy(page.Entries[i].Name) {
 				outdated++
 			}
 		}
@@ -271,7 +304,7 @@ func (c *converter) removeOutdated(ctx context.Context) error {
 		c.next = time.Now().Add(conversionPause)
 		backups := n.Backups()
 		spelling := countername.Hidden // this node must not reveal a key that the leader has hidden
-		dropped, err := n.table.DropOutdated(nil, func(entries []owner.Entry) error {
+		dropped, err := n.table.DropOutdated(func(entries []owner.Entry) error {
 			if err := backups.CopyToNewNames(ctx, entries, spelling); !errors.Is(err, owner.ErrFull) {
 				return err
 			}
@@ -300,12 +333,7 @@ func (n *Node) convertFallback() {
 	if n.counterPhase().CountsLegacy() || !kept.HasOutdated() {
 		return
 	}
-	reader := sync.OnceValue(n.Rules().CounterReader)
-	isGlobal := func(e *owner.Entry) bool { // the rule of a node's share does not tell
-		c, ok := reader().Read(e.Name, e.Rule)
-		return ok && c.Rule.Scope == limit.ScopeGlobal
-	}
-	_, _ = kept.DropOutdated(isGlobal, func(entries []owner.Entry) error { // the entries are valid, and the table always receives
+	_, _ = kept.DropOutdated(func(entries []owner.Entry) error { // the entries are valid, and the table always receives
 		for i := range entries {
 			e := &entries[i]
 			e.Name = countername.Spell(e.Name, countername.Hidden)

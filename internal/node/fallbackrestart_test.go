@@ -57,9 +57,8 @@ func TestARestartGivesNoSecondShare(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				wantKey := test.global && test.names != rules.HashedNames
-				if hasKey := bytes.Contains(saved, []byte("alice")); hasKey != wantKey {
-					t.Errorf("the file has the key: %t, want %t", hasKey, wantKey)
+				if bytes.Contains(saved, []byte("alice")) {
+					t.Error("the file has the key")
 				}
 			})
 		})

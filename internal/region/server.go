@@ -106,6 +106,7 @@ func (s server) Hello(ctx context.Context, in *peerpb.HelloRequest) (*peerpb.Hel
 		return nil, status.Errorf(codes.FailedPrecondition, "this node is configured for the region %s, but its cluster is in the region %s", r.cfg.Name, p.kept.Region)
 	}
 	reply := &peerpb.HelloResponse{History: p.kept.encode(), Now: r.cfg.Now(), Naming: r.cfg.Naming()}
+	reply.Conversion = uint32(r.cfg.Conversion())
 	r.addLimits(reply, in, from)
 	return reply, nil
 }

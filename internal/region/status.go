@@ -28,7 +28,7 @@ func (r *Regions) Status() *status.Region {
 		case is.err != nil:
 			link.Problem = is.err.Error()
 		case is.naming != r.cfg.Naming():
-			link.Problem = "it names its counters differently: names, ignore_path_case and identity.ipv6_prefix must be the same in all regions, and so must the first secret if names are hashed"
+			link.Problem = namingProblem(r.cfg.Naming(), is.naming)
 		default:
 			link.Up, link.RoundTripMS = true, is.roundTrip.Seconds()*1000
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -14,6 +15,7 @@ import (
 // Nor does it find a rule with `counter`, because the name does not tell which of several rules applies.
 // idsByHash is a result of [Set.IDsByHash], which may come from an earlier Set.
 func (s *Set) GlobalRuleOf(counter []byte, idsByHash map[string]string) *algorithm.Rule {
+	counter = countername.Unmarked(counter)
 	of, rest, ok := cutEntity(counter)
 	if !ok {
 		return nil
@@ -41,6 +43,7 @@ func (s *Set) GlobalRuleOf(counter []byte, idsByHash map[string]string) *algorit
 // GlobalRuleWithID returns the rule with scope: global that has this ID and may charge this counter, or nil.
 // idsByHash is as for [Set.GlobalRuleOf].
 func (s *Set) GlobalRuleWithID(counter []byte, id algorithm.RuleID, idsByHash map[string]string) *algorithm.Rule {
+	counter = countername.Unmarked(counter)
 	if rule := s.globalRuleNamedIn(counter, id, idsByHash); rule != nil {
 		return rule
 	}
@@ -84,6 +87,7 @@ func (s *Set) globalRuleNamedIn(counter []byte, id algorithm.RuleID, idsByHash m
 // rules with the same `counter` had the ID. If several rules may have had it, the result is the rule that
 // still has it, or else the highest limit. idsByHash is as for [Set.GlobalRuleOf].
 func (s *Set) GlobalRuleAfter(earlier []*Set, counter []byte, id algorithm.RuleID, idsByHash map[string]string) *algorithm.Rule {
+	counter = countername.Unmarked(counter)
 	unchanged := s.GlobalRuleWithID(counter, id, idsByHash)
 	entry := s.entryOfCounter(counter, idsByHash)
 	if unchanged != nil && !entry.exists() {
@@ -259,18 +263,18 @@ func (e entity) sharesCounter(counter []byte) bool {
 	})
 }
 
-// IDsByHash maps hashed names to the plain ids of the clients that have global rules of their own, overrides or
-// a billing day, or a tier if rules share counters. If names are hashed, it visits every client.
+// IDsByHash maps hidden and hashed names to the plain ids of the clients that have global rules of their own, overrides
+// or a billing day, or a tier if rules share counters. It visits every client.
 func (s *Set) IDsByHash() map[string]string {
-	if s.namer == nil {
-		return nil
-	}
 	isGlobal := func(r algorithm.Rule) bool { return r.Scope == limit.ScopeGlobal }
 	ids := map[string]string{}
 	for id, e := range s.clients.all {
 		needed := e.hasTerms || s.sharing && e.tierName() != "" || slices.ContainsFunc(e.limits, isGlobal)
-		if needed && !strings.HasPrefix(id, HashedPrefix) {
-			ids[s.namer.Hash(id)] = id
+		if !needed || strings.HasPrefix(id, HashedPrefix) {
+			continue
+		}
+		for _, alias := range s.Aliases(id) {
+			ids[alias] = id
 		}
 	}
 	return ids

@@ -11,12 +11,15 @@ import (
 // Spell gives the winners of a request with this key the names that a cluster in the given phase stores; see package
 // countername. Until the cluster has converted its counters, it adds each legacy name as a former name.
 func (m *Matches) Spell(phase countername.Phase, key string, spelling countername.Spelling) {
+	if phase == countername.LegacyOnly {
+		return
+	}
 	if phase == countername.Mixed {
 		spelling = countername.Hidden
 	}
 	for i := range len(m.Winners) {
 		w := &m.Winners[i]
-		if !phase.Spells(w.Rule.Public()) || phase.CountsLegacy() && len(m.Winners) >= limit.MaxLimits {
+		if phase.CountsLegacy() && len(m.Winners) >= limit.MaxLimits {
 			continue
 		}
 		start := len(m.counterNames)

@@ -42,7 +42,7 @@ func (v *View) resetEverywhere(ctx context.Context, counters, idle []algorithm.C
 	if err != nil {
 		return result, err
 	}
-	if global := globalCounters(counters); len(global) > 0 {
+	if global := v.globalCounters(counters); len(global) > 0 {
 		result.UnreachedRegions = v.cfg.Cluster.ResetRegions(ctx, global)
 	}
 	if len(result.UnreachedRegions) > 0 {
@@ -66,7 +66,7 @@ func (v *View) resetInCluster(ctx context.Context, counters, idle []algorithm.Ch
 	if len(all) == 0 {
 		return nil, nil
 	}
-	err = v.EmptyCounters(ctx, slices.Concat(counters, cluster.receiptsOf(counters), idle))
+	err = v.EmptyCounters(ctx, slices.Concat(counters, v.receiptsOf(counters), idle))
 	unreached = cluster.Forget(ctx, storedCharges(v.cfg.Phase(), all...)) // after an error too: some counters may be empty
 	fields = append(fields, "rules", cluster.ruleLabels(counters))
 	if err != nil {
@@ -80,16 +80,18 @@ func (v *View) resetInCluster(ctx context.Context, counters, idle []algorithm.Ch
 	return unreached, nil
 }
 
-func globalCounters(counters []algorithm.Charge) []algorithm.Charge {
-	return slices.DeleteFunc(slices.Clone(counters), func(c algorithm.Charge) bool { return c.Rule.Scope != limit.ScopeGlobal })
+// globalCounters returns the counters of global limits under their stored names.
+func (v *View) globalCounters(counters []algorithm.Charge) []algorithm.Charge {
+	stored := storedCharges(v.cfg.Phase(), counters...)
+	return slices.DeleteFunc(stored, func(c algorithm.Charge) bool { return c.Rule.Scope != limit.ScopeGlobal })
 }
 
 // receiptsOf returns the receipts of the global counters. A receipt that outlived a reset would cover a
 // later excess, which no other region counts.
-func (c *Cluster) receiptsOf(counters []algorithm.Charge) []algorithm.Charge {
-	receipts := globalCounters(counters)
+func (v *View) receiptsOf(counters []algorithm.Charge) []algorithm.Charge {
+	receipts := v.globalCounters(counters)
 	for i := range receipts {
-		receipts[i].Counter = c.ReceiptOf(receipts[i].Counter)
+		receipts[i].Counter = v.cfg.Cluster.ReceiptOf(receipts[i].Counter)
 	}
 	return receipts
 }

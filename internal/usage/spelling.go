@@ -22,7 +22,7 @@ import (
 // storedCharges returns the counters under each name that checks count under. The legacy name comes last.
 func storedCharges(phase countername.Phase, counters ...algorithm.Charge) (stored []algorithm.Charge) {
 	for _, c := range counters {
-		if phase.Spells(c.Rule.Public()) && countername.IsLegacy(c.Counter) {
+		if phase != countername.LegacyOnly && countername.IsLegacy(c.Counter) {
 			hidden := c
 			hidden.Counter = countername.Spell(c.Counter, countername.Hidden)
 			stored = append(stored, hidden)
@@ -148,12 +148,12 @@ func (v *View) showHidden(found *status.Lookup, rows []row, f *findings) {
 
 // listedName returns the name of a stored counter as exports and quota events describe it. It returns false for a
 // counter whose usage another counter has too.
-func (v *View) listedName(name []byte, rule *algorithm.Rule) ([]byte, bool) {
+func (v *View) listedName(name []byte) ([]byte, bool) {
 	if v.cfg.Phase().CountsLegacy() {
 		return name, !countername.IsSpelled(name)
 	}
 	isReplaced := v.cfg.Privacy.Names == rules.HashedNames && countername.SpellingOf(name) == countername.Linked
-	return countername.Unmarked(name), !isReplaced && !countername.IsOutdated(name, rule.Public())
+	return countername.Unmarked(name), !isReplaced && !countername.IsLegacy(name)
 }
 
 // mayBeCredential reports whether a stored counter has a readable key of which nobody has said that it may be shown.
@@ -169,7 +169,7 @@ func (x *export) listedPage(stored *listing.Page) *listing.Page {
 	page := *stored
 	page.Entries, page.InUse, page.Borrowed = nil, map[int]int64{}, map[int]int64{}
 	for i, e := range stored.Entries {
-		name, ok := v.listedName(e.Name, e.Rule)
+		name, ok := v.listedName(e.Name)
 		if !ok {
 			continue
 		}

@@ -1795,6 +1795,7 @@ type HelloResponse struct {
 	LimitsDigest  *uint64        `protobuf:"fixed64,4,opt,name=limits_digest,json=limitsDigest,proto3,oneof" json:"limits_digest,omitempty"`
 	Buckets       []uint32       `protobuf:"varint,5,rep,packed,name=buckets,proto3" json:"buckets,omitempty"` // up to 16 of the buckets whose digests differ from the request's
 	Limits        []*GlobalLimit `protobuf:"bytes,6,rep,name=limits,proto3" json:"limits,omitempty"`           // all global limits in those buckets; up to 1,024
+	Conversion    uint32         `protobuf:"varint,7,opt,name=conversion,proto3" json:"conversion,omitempty"`  // a region.Conversion
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1869,6 +1870,13 @@ func (x *HelloResponse) GetLimits() []*GlobalLimit {
 		return x.Limits
 	}
 	return nil
+}
+
+func (x *HelloResponse) GetConversion() uint32 {
+	if x != nil {
+		return x.Conversion
+	}
+	return 0
 }
 
 // GlobalLimit is a rule with scope: global; see rules.GlobalLimit.
@@ -5448,14 +5456,17 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\x04rule\x18\x02 \x01(\x06R\x04rule\"\x17\n" +
 	"\x15ResetCountersResponse\"5\n" +
 	"\fHelloRequest\x12%\n" +
-	"\x0ebucket_digests\x18\x01 \x01(\fR\rbucketDigests\"\xe1\x01\n" +
+	"\x0ebucket_digests\x18\x01 \x01(\fR\rbucketDigests\"\x81\x02\n" +
 	"\rHelloResponse\x12\x18\n" +
 	"\ahistory\x18\x01 \x01(\fR\ahistory\x12\x10\n" +
 	"\x03now\x18\x02 \x01(\x03R\x03now\x12\x16\n" +
 	"\x06naming\x18\x03 \x01(\tR\x06naming\x12(\n" +
 	"\rlimits_digest\x18\x04 \x01(\x06H\x00R\flimitsDigest\x88\x01\x01\x12\x18\n" +
 	"\abuckets\x18\x05 \x03(\rR\abuckets\x126\n" +
-	"\x06limits\x18\x06 \x03(\v2\x1e.ringlimit.peer.v1.GlobalLimitR\x06limitsB\x10\n" +
+	"\x06limits\x18\x06 \x03(\v2\x1e.ringlimit.peer.v1.GlobalLimitR\x06limits\x12\x1e\n" +
+	"\n" +
+	"conversion\x18\a \x01(\rR\n" +
+	"conversionB\x10\n" +
 	"\x0e_limits_digest\"w\n" +
 	"\vGlobalLimit\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x06R\x03key\x12\x16\n" +

@@ -33,7 +33,7 @@ func (b *Backups) renamed(entries []owner.Entry, spelling countername.Spelling) 
 	block := backup.Block{At: time.Now()}
 	now := b.Host.Now()
 	for _, e := range entries {
-		if isUnused(e) || !countername.IsOutdated(e.Name, e.Rule.Public()) {
+		if isUnused(e) || !countername.IsLegacy(e.Name) {
 			continue
 		}
 		if e.Held > 0 { // the new counter has lent units of its own
@@ -60,7 +60,7 @@ func (b *Backups) convertNames(entries []owner.Entry, spelling countername.Spell
 		return
 	}
 	for i := range entries {
-		if e := &entries[i]; countername.IsOutdated(e.Name, e.Rule.Public()) {
+		if e := &entries[i]; countername.IsLegacy(e.Name) {
 			e.Name = b.spell(e.Name, spelling)
 		}
 	}
