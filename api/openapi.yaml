@@ -2694,11 +2694,12 @@ components:
     Cost:
       description: >-
         A number of units, written as a plain integer (not `1.0` or `1e2`). A check or refund without a cost uses 1.
-        For a hold, this is the most that the request can cost.
+        For a hold, this is the most that the request can cost. A request that costs 0 is free: it counts nothing, and
+        is allowed even if its limits are used up. A hold still needs its concurrency slots.
       type: integer
       nullable: true
       format: int64
-      minimum: 1
+      minimum: 0
       maximum: 9007199254740991
 
     TierName:
@@ -2789,7 +2790,7 @@ components:
         window_s: {description: The window in seconds., type: integer, format: int64, minimum: 1, nullable: true}
         timezone: {description: The IANA time zone of a day or month., type: string, nullable: true}
         starts: {description: When a fixed window begins., type: string, enum: [clock, first_request, null], nullable: true}
-        burst: {description: The size of a bucket., type: integer, format: int64, minimum: 0, nullable: true}
+        burst: {description: "The size of a token bucket, or the length of a leaky bucket's queue. The default is `limit`.", type: integer, format: int64, minimum: 0, nullable: true}
         estimate: {description: What a reservation without an amount holds., type: integer, format: int64, minimum: 1, nullable: true}
         on_failure: {description: What happens if the owner does not answer., type: string, enum: [local, allow, deny, null], nullable: true}
         durability: {description: How many charges a failure may lose., type: string, enum: [auto, async, sync, disk, none, null], nullable: true}
@@ -3150,7 +3151,7 @@ components:
           description: >-
             A guess at the cost, to send instead of `cost`. Each limit holds this amount. If less remains, the request
             is allowed only if no other request holds that limit, and then holds the rest.
-            The default is the rule's `estimate`, or 1,000.
+            The default is the rule's `estimate`, or 1.
           type: integer
           nullable: true
           format: int64

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/oversize"
 	"github.com/ringlimit/ringlimit/internal/base/refundable"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/limit"
@@ -31,7 +32,9 @@ func (c *Client) holdsRefundable(ctx context.Context, req limit.Request) (bool, 
 		return false, nil
 	}
 	if l := req.Limit; l != nil {
-		spec := limit.Spec{Algorithm: requests.EffectiveAlgorithm(l), Limit: l.Limit, Window: l.Window, Calendar: l.Calendar, Burst: l.Burst}
+		fitted := *l
+		oversize.Fit(&fitted)
+		spec := limit.Spec{Algorithm: requests.EffectiveAlgorithm(l), Limit: l.Limit, Window: l.Window, Calendar: l.Calendar, Burst: fitted.Burst}
 		return l.Estimate == 0 && refundable.Suits(&spec), nil
 	}
 	req.Peek = true

@@ -20,7 +20,7 @@ type CallerLimit struct {
 	Calendar   Calendar // an alternative to Window
 	Timezone   string
 	Starts     Starts
-	Burst      int64
+	Burst      int64 // the default is Limit, also for the queue of a LeakyBucket; see [NoQueue]
 	Estimate   int64
 	OnFailure  OnFailure
 	Durability Durability
@@ -38,6 +38,9 @@ type CallerLimit struct {
 	// not send it.
 	Label string
 }
+
+// NoQueue is the Burst of a [CallerLimit] whose LeakyBucket denies a request instead of delaying it.
+const NoQueue = -1
 
 // CallerTier is the Tier of a [Rule] that was made from a [CallerLimit].
 const CallerTier = "(caller)"

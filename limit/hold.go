@@ -8,7 +8,7 @@ import "sync"
 const AsHeld = -1
 
 // DefaultEstimate is the amount that a rule holds if neither the rule nor the request specifies one.
-const DefaultEstimate = 1000
+const DefaultEstimate = 1
 
 // Hold is the quota that a running request has reserved from one or more limits: a slot of a
 // concurrency limit, or units for a cost that is known only afterwards. Its methods are safe for

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/base/sidebyside"
@@ -105,6 +106,8 @@ func (b *batch) add(i int) {
 	case len(winners) == 0:
 		b.verdict = Combine(nil, nil)
 		b.reply(i, &b.verdict, nil)
+	case req.Cost == free.Cost:
+		b.separate = append(b.separate, i)
 	case needsOneCall(winners) && !mayHold(req, winners[0].Rule) && !mayBeLate(req, winners[0].Rule) && !b.engine.nameUnknown(req):
 		b.addCall(i, &winners[0])
 	default:

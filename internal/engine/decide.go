@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/refundable"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
@@ -74,6 +75,7 @@ func (e *Engine) decide(ctx context.Context, set *rules.Set, req *limit.Request,
 	if set.HasLists() && e.decideListed(set, req, s, v) {
 		return nil
 	}
+	isPeekOfFree := req.Cost == free.Cost && s.chargeNothing()
 	if s.terms.Reservation != nil && req.Resume {
 		s.dropCharged()
 	}
@@ -91,6 +93,9 @@ func (e *Engine) decide(ctx context.Context, set *rules.Set, req *limit.Request,
 	if err != nil {
 		return err
 	}
+	if isPeekOfFree {
+		free.Allow(&s.verdict[0])
+	}
 	*v = s.verdict[0]
 	if s.isStore {
 		e.observeStore(req, s.matches.Winners, &s.verdict[0], s)
@@ -101,6 +106,19 @@ func (e *Engine) decide(ctx context.Context, set *rules.Set, req *limit.Request,
 		e.noteDenial(req, s.matches.Winners, v)
 	}
 	return nil
+}
+
+// chargeNothing changes the terms for a request that costs 0, and reports whether it is now only a peek. A free
+// reservation still needs its concurrency slots.
+func (s *scratch) chargeNothing() (isPeek bool) {
+	isSlots := func(w rules.Winner) bool { return w.Rule.Algorithm == limit.Concurrency }
+	if s.terms.Reservation != nil && slices.ContainsFunc(s.matches.Winners, isSlots) {
+		s.matches.Winners = slices.DeleteFunc(s.matches.Winners, func(w rules.Winner) bool { return !isSlots(w) })
+		return false
+	}
+	s.terms.Mode = algorithm.Peek
+	s.terms.Reservation = nil
+	return true
 }
 
 // match validates req and finds its limits. It replaces a key that needs a hash.

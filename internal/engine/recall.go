@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/limit"
@@ -18,7 +19,7 @@ import (
 // If shed is set, the request would otherwise be refused for overload. Older knowledge is then good
 // enough for a denial, and a request that has only shadow limits is allowed.
 func (e *Engine) Recall(req limit.Request, shed bool) (v limit.Verdict, ok bool) {
-	if req.Peek || req.Resume || e.nameUnknown(&req) {
+	if req.Peek || req.Resume || req.Cost == free.Cost || e.nameUnknown(&req) {
 		return v, false
 	}
 	set := e.rules()

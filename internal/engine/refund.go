@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/internal/base/refundable"
 	"github.com/ringlimit/ringlimit/internal/base/undo"
 	"github.com/ringlimit/ringlimit/internal/base/verdicts"
@@ -30,7 +31,7 @@ func (e *Engine) Refund(ctx context.Context, req limit.Request) (v limit.Verdict
 // RefundCharged gives back what a Check of req has charged. checked is the verdict of that Check.
 func (e *Engine) RefundCharged(ctx context.Context, req limit.Request, checked limit.Verdict) (limit.Verdict, error) {
 	charged := verdicts.Charged(&checked)
-	if req.Peek || len(charged) == 0 {
+	if req.Peek || req.Cost == free.Cost || len(charged) == 0 {
 		return limit.Verdict{Allowed: true}, nil
 	}
 	s := e.beginRefund(&req)

@@ -410,7 +410,8 @@ type CheckRequest struct {
 	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	// The route that the client calls: "METHOD /path", or any string. At most 8 KiB.
 	Route string `protobuf:"bytes,2,opt,name=route,proto3" json:"route,omitempty"`
-	// The number of units that the request uses, from 1 to 2^53-1. The default is 1.
+	// The number of units that the request uses, from 0 to 2^53-1. The default is 1. A request that
+	// costs 0 is free: it counts nothing, and is allowed even if its limits are used up.
 	Cost *int64 `protobuf:"varint,3,opt,name=cost,proto3,oneof" json:"cost,omitempty"`
 	// The client's tier. If empty, the tier that the rules assign to the key applies, or
 	// otherwise "default".
@@ -624,9 +625,11 @@ type CallerLimit struct {
 	Timezone string `protobuf:"bytes,6,opt,name=timezone,proto3" json:"timezone,omitempty"`
 	// "clock" (the default) or "first_request". With "first_request", the request that opens a
 	// window fixes its end, and window may differ in each request.
-	Starts   string `protobuf:"bytes,7,opt,name=starts,proto3" json:"starts,omitempty"`
-	Burst    int64  `protobuf:"varint,8,opt,name=burst,proto3" json:"burst,omitempty"`
-	Estimate int64  `protobuf:"varint,9,opt,name=estimate,proto3" json:"estimate,omitempty"`
+	Starts string `protobuf:"bytes,7,opt,name=starts,proto3" json:"starts,omitempty"`
+	// The size of a token bucket, or the length of a leaky bucket's queue. The default is limit. With -1,
+	// a leaky bucket has no queue.
+	Burst    int64 `protobuf:"varint,8,opt,name=burst,proto3" json:"burst,omitempty"`
+	Estimate int64 `protobuf:"varint,9,opt,name=estimate,proto3" json:"estimate,omitempty"`
 	// "local" (the default), "allow" or "deny".
 	OnFailure string `protobuf:"bytes,10,opt,name=on_failure,json=onFailure,proto3" json:"on_failure,omitempty"`
 	// "auto" (the default), "async", "sync", "disk" or "none".

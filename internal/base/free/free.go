@@ -1,5 +1,5 @@
 // Package free handles requests that cost nothing. A limit.Request cannot express that cost, because zero means 1.
-// Such a request is sent as a peek, so that its verdict still tells how much quota remains.
+// Such a request is decided as a peek, so that its verdict still tells how much quota remains.
 package free
 
 import (
@@ -10,6 +10,14 @@ import (
 
 // Cost stands for a cost of zero.
 const Cost int64 = math.MinInt64
+
+// Encode returns the Cost of a limit.Request for a number of units that a caller has stated.
+func Encode(units int64) int64 {
+	if units == 0 {
+		return Cost
+	}
+	return units
+}
 
 // Prepare turns req into a peek if it is free, and reports whether it is.
 func Prepare(req *limit.Request) bool {

@@ -9,7 +9,8 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Fit changes l to the closest limit that is not too large. Any other mistake in l remains.
+// Fit changes l to the closest limit that is not too large, and gives a leaky bucket the Burst that a rule would have
+// for its queue. Any other mistake in l remains.
 func Fit(l *limit.CallerLimit) {
 	l.Limit = min(l.Limit, limit.MaxLimit)
 	l.NominalLimit = min(l.NominalLimit, limit.MaxLimit)
@@ -22,13 +23,24 @@ func Fit(l *limit.CallerLimit) {
 		// The longest log would deny a customer who is within the number.
 		l.Algorithm = limit.SlidingWindow
 	}
-	if l.Algorithm == limit.LeakyBucket && l.Limit == limit.MaxLimit && l.Burst == 0 {
-		l.Burst = limit.MaxLimit // without a queue, even an unlimited bucket would deny requests that arrive together
+	if l.Algorithm == limit.LeakyBucket {
+		l.Burst = queueOf(l)
 	}
 	hasDefaultBurst := l.Algorithm == limit.TokenBucket && l.Burst == l.Limit
-	if l.Burst > 1 && !hasDefaultBurst && l.Limit > 0 && l.Window >= limit.MinWindow && l.Window <= limit.MaxWindow {
+	if l.Burst > 0 && !hasDefaultBurst && l.Limit > 0 && l.Window >= limit.MinWindow && l.Window <= limit.MaxWindow {
 		l.Burst = min(l.Burst, largestBurst(l))
 	}
+}
+
+// queueOf returns the length of a leaky bucket's queue.
+func queueOf(l *limit.CallerLimit) int64 {
+	switch {
+	case l.Burst == limit.NoQueue && l.Limit < limit.MaxLimit: // an unlimited bucket must not deny requests that arrive together
+		return 0
+	case l.Burst == limit.NoQueue, l.Burst == 0:
+		return max(l.Limit, 0)
+	}
+	return l.Burst
 }
 
 // largestBurst returns the largest valid burst with which a bucket refills within limit.MaxWindow.

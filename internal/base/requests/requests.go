@@ -4,12 +4,13 @@ package requests
 import (
 	"net/netip"
 
+	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Units returns the cost, or 1 if Cost is zero.
+// Units returns the cost, or 1 if Cost is zero. A free request peeks at 1 unit.
 func Units(r *limit.Request) int64 {
-	if r.Cost == 0 {
+	if r.Cost == 0 || r.Cost == free.Cost {
 		return 1
 	}
 	return r.Cost

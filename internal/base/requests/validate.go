@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -16,11 +17,11 @@ func Validate(r *limit.Request) error {
 		return &limit.InputError{Field: "key", Problem: fmt.Sprintf("is %d bytes long; at most %d are allowed", len(r.Key), limit.MaxKeyBytes)}
 	case !utf8.ValidString(r.Key):
 		return &limit.InputError{Field: "key", Problem: "is not valid UTF-8"}
-	case r.Cost < 0 || r.Cost > limit.MaxCost:
-		return &limit.InputError{Field: "cost", Problem: fmt.Sprintf("is %d; it must be an integer from 1 to %d", r.Cost, int64(limit.MaxCost))}
+	case r.Cost < 0 && r.Cost != free.Cost || r.Cost > limit.MaxCost:
+		return &limit.InputError{Field: "cost", Problem: fmt.Sprintf("is %d; it must be an integer from 0 to %d", r.Cost, int64(limit.MaxCost))}
 	case r.Estimate < 0 || r.Estimate > limit.MaxCost:
 		return &limit.InputError{Field: "estimate", Problem: fmt.Sprintf("is %d; it must be an integer from 1 to %d", r.Estimate, int64(limit.MaxCost))}
-	case r.Estimate > 0 && r.Cost > 0:
+	case r.Estimate > 0 && r.Cost != 0:
 		return &limit.InputError{Field: "estimate", Problem: "cannot be combined with cost; send either the maximum cost or an estimate"}
 	}
 	return validateDimensions(r)

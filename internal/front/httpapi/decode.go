@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/limitjson"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
@@ -287,7 +288,8 @@ func (d *decoder) value(f fieldSet, req *checkRequest) (err error) {
 	case fieldTier:
 		req.Tier, err = d.string("tier")
 	case fieldCost:
-		req.Cost, err = d.integer("cost", 1, limit.MaxCost)
+		req.Cost, err = d.integer("cost", 0, limit.MaxCost)
+		req.Cost = free.Encode(req.Cost)
 	case fieldEstimate:
 		req.Estimate, err = d.integer("estimate", 1, limit.MaxCost)
 	case fieldTTL:

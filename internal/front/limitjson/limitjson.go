@@ -165,7 +165,7 @@ func setText(l *limit.CallerLimit, field, value string) error {
 	return err
 }
 
-// checkGiven refuses what a CallerLimit cannot express, because it has a zero for each field that is left out.
+// checkGiven handles what the fields of a CallerLimit do not show, because it has a zero for each field that is left out.
 func (p *parser) checkGiven(l *limit.CallerLimit) error {
 	for _, field := range []string{"name", "limit"} {
 		if !p.has(field) {
@@ -181,6 +181,8 @@ func (p *parser) checkGiven(l *limit.CallerLimit) error {
 		return refuse("window_s", "does not apply to concurrency; remove it")
 	case p.has("burst") && l.Burst == 0 && l.Algorithm == limit.TokenBucket && l.Limit != 0:
 		return refuse("burst", "is 0, so the bucket could hold nothing; remove it to make the burst equal to the limit")
+	case p.has("burst") && l.Burst == 0 && l.Algorithm == limit.LeakyBucket:
+		l.Burst = limit.NoQueue
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -34,7 +35,7 @@ func AppendRefund(b []byte, req *limit.Request) []byte {
 	b = appendLimit(b, req.Limit)
 	b = appendString(b, two, req.Route)
 	if req.Cost != 0 {
-		b = appendPresent(b, three, uint64(req.Cost))
+		b = appendPresent(b, three, uint64(max(req.Cost, 0))) // it is negative for a free request
 	}
 	b = appendString(b, four, req.Tier)
 	if req.IP.IsValid() {
@@ -148,7 +149,8 @@ func (c *Check) field(f *field) (err error) {
 	case two | kindBytes:
 		c.Route, err = text("route", f.bytes)
 	case three | kindVarint:
-		c.Cost, err = amount("cost", int64(f.number), 1)
+		c.Cost, err = amount("cost", int64(f.number), 0)
+		c.Cost = free.Encode(c.Cost)
 	case four | kindBytes:
 		c.Tier, err = text("tier", f.bytes)
 	case five | kindBytes:
