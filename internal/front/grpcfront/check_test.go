@@ -108,7 +108,7 @@ func TestBadInput(t *testing.T) {
 		field, right string
 	}{
 		"no key":           {&ringlimitv1.CheckRequest{}, "key", "must name who is limited"},
-		"A2: cost 0":       {&ringlimitv1.CheckRequest{Key: "a", Cost: proto.Int64(0)}, "cost", "an integer from 1 to 9007199254740991"},
+		"cost -1":          {&ringlimitv1.CheckRequest{Key: "a", Cost: proto.Int64(-1)}, "cost", "an integer from 0 to 9007199254740991"},
 		"A2: cost -1":      {&ringlimitv1.CheckRequest{Key: "a", Cost: proto.Int64(-1)}, "cost", "an integer from 1"},
 		"a large cost":     {&ringlimitv1.CheckRequest{Key: "a", Cost: proto.Int64(limit.MaxCost + 1)}, "cost", "an integer from 1"},
 		"no address":       {&ringlimitv1.CheckRequest{Key: "a", Ip: "x"}, "ip", "192.0.2.1"},

@@ -117,7 +117,7 @@ func TestStream(t *testing.T) {
 	s.ask(1, "a", "b", "a")
 	s.send(&ringlimitv1.CheckStreamRequest{Calls: []*ringlimitv1.Call{
 		{Id: 4, Call: &ringlimitv1.Call_Check{Check: &ringlimitv1.CheckRequest{Key: "c", Tier: "open"}}},
-		{Id: 5, Call: &ringlimitv1.Call_Check{Check: &ringlimitv1.CheckRequest{Key: "d", Cost: proto.Int64(0)}}},
+		{Id: 5, Call: &ringlimitv1.Call_Check{Check: &ringlimitv1.CheckRequest{Key: "d", Cost: proto.Int64(-1)}}},
 		{Id: 6, Call: &ringlimitv1.Call_Check{Check: &ringlimitv1.CheckRequest{Key: "d", Explain: true}}},
 		{Id: 7},
 	}})

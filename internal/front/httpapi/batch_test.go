@@ -92,7 +92,7 @@ func TestChecksOfOneKeyWaitForEachOther(t *testing.T) {
 func TestWrongChecksAmongRightOnes(t *testing.T) {
 	c := fronttest.Limited(t, 5)
 	code, body := fronttest.Answer(fronttest.Post(New(config(c)), "/v1/checks",
-		`{"checks":[{"key":"a"},{"key":""},{"key":"a","cost":0},{"kee":"a"},{"key":"a","key":"b"},7,{"key":"a","tier":"gold"},{"key":"a"}]}`))
+		`{"checks":[{"key":"a"},{"key":""},{"key":"a","cost":-1},{"kee":"a"},{"key":"a","key":"b"},7,{"key":"a","tier":"gold"},{"key":"a"}]}`))
 	a := readAnswers(t, body)
 	if code != 200 || len(a.Verdicts) != 8 {
 		t.Fatalf("%d %s", code, body)

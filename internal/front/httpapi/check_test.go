@@ -79,7 +79,7 @@ func TestCheckFields(t *testing.T) {
 // badChecks lists invalid checks: the body, the field that the problem names, and a word that
 // says what would be right.
 var badChecks = map[string]struct{ body, field, right string }{
-	"A2: cost 0":          {`{"key":"a","cost":0}`, "cost", "is 0; it must be a plain integer from 1 to 9007199254740991"},
+	"cost -1":             {`{"key":"a","cost":-1}`, "cost", "is -1; it must be a plain integer from 0 to 9007199254740991"},
 	"A2: cost -1":         {`{"key":"a","cost":-1}`, "cost", "is -1; it must be a plain integer"},
 	"A2: cost NaN":        {`{"key":"a","cost":NaN}`, "cost", "it must be a plain integer"},
 	"A2: cost Infinity":   {`{"key":"a","cost":Infinity}`, "cost", "it must be a plain integer"},

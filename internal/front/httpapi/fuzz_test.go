@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -48,7 +49,7 @@ func FuzzCheck(f *testing.F) {
 func sameAsLibrary(t *testing.T, body []byte, got checkRequest) {
 	var want struct {
 		Key, Route, Tier, IP string
-		Cost                 int64
+		Cost                 *int64
 		Attributes           any
 		Peek, Explain        bool
 		Response             bool
@@ -58,7 +59,11 @@ func sameAsLibrary(t *testing.T, body []byte, got checkRequest) {
 	if err := json.Unmarshal(body, &want); err != nil {
 		t.Fatalf("%q: %v", body, err)
 	}
-	if got.Key != want.Key || got.Route != want.Route || got.Tier != want.Tier || got.Cost != want.Cost || got.Peek != want.Peek || got.explain != want.Explain {
+	var wantCost int64
+	if want.Cost != nil {
+		wantCost = free.Encode(*want.Cost)
+	}
+	if got.Key != want.Key || got.Route != want.Route || got.Tier != want.Tier || got.Cost != wantCost || got.Peek != want.Peek || got.explain != want.Explain {
 		t.Fatalf("%q: %+v, want %+v", body, got, want)
 	}
 	if got.response != want.Response || got.Estimate != want.Estimate || got.ttl != time.Duration(want.TTL)*time.Second {

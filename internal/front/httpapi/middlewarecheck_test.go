@@ -143,7 +143,7 @@ func TestAMixedBatch(t *testing.T) {
 	_, body := fronttest.Answer(fronttest.Post(New(config(fronttest.Limited(t, 10))), "/v1/checks", `{"checks":[
 		{"key":"a","cost":1},
 		{"key":"b","cost":2,"response":true,"tier":"gold"},
-		{"key":"c","cost":0,"response":true},
+		{"key":"c","cost":-1,"response":true},
 		{"key":"d","cost":4,"tier":"gold"},
 		{"key":"e","cost":5,"response":true},
 		{"key":"b","cost":6,"response":true,"tier":"silver"},

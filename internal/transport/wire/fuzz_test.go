@@ -11,6 +11,7 @@ import (
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -55,7 +56,11 @@ func FuzzReadCheck(f *testing.F) {
 			t.Fatalf("read the address %q, want %q", got.IP, want.Ip)
 		}
 		got.IP = ""
-		sameCheck(t, &got, &limit.Request{Key: keyOf(&want), Route: want.Route, Cost: want.GetCost(), Tier: want.Tier, Peek: want.Peek, Claimed: want.Claimed, Preflight: want.Preflight, UnverifiedIP: want.UnverifiedIp, Secret: want.Secret, Readable: want.Readable, Attributes: want.Attributes, MaxDelay: time.Duration(want.MaxDelayNs)})
+		cost := want.GetCost()
+		if want.Cost != nil {
+			cost = free.Encode(cost)
+		}
+		sameCheck(t, &got, &limit.Request{Key: keyOf(&want), Route: want.Route, Cost: cost, Tier: want.Tier, Peek: want.Peek, Claimed: want.Claimed, Preflight: want.Preflight, UnverifiedIP: want.UnverifiedIp, Secret: want.Secret, Readable: want.Readable, Attributes: want.Attributes, MaxDelay: time.Duration(want.MaxDelayNs)})
 		if got.Explain != want.Explain || !utf8.ValidString(got.Key) {
 			t.Fatalf("read %+v", got)
 		}
