@@ -53,7 +53,7 @@ type Entry struct {
 	hasHidden bool // one of them has a hidden name as its value
 }
 
-// Name returns the entry's name in metrics: the key_value of each level, joined by dots.
+// Name returns the entry's name in metrics: the key_value of each level, joined by dots. It hides credentials.
 func (e *Entry) Name() string { return e.name }
 
 // Path returns the pairs that lead to the entry in readable form, such as "plan=free,user". It hides credentials.
@@ -97,7 +97,7 @@ func (e *Entry) link(tier string) {
 		if below.IsPattern() {
 			e.patterns = append(e.patterns, below)
 		}
-		below.trail, below.name = append(slices.Clip(e.trail), below), below.joined("_")
+		below.trail, below.name = append(slices.Clip(e.trail), below), below.Stored().joined("_")
 		if e.name != "" {
 			below.name = e.name + "." + below.name
 		}

@@ -1,6 +1,10 @@
 package hiding
 
 import (
+	"regexp"
+	"slices"
+	"strings"
+
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
@@ -27,4 +31,23 @@ func hideValues(entries []*descriptor.Entry) (changed bool) {
 		e.Pair = stored
 	}
 	return changed
+}
+
+// Each pattern has a descriptor's key and its value as its two groups.
+var pairPatterns = []*regexp.Regexp{
+	regexp.MustCompile(`([\w.-]+)=([^,"]+?)(?:[,"]|: | of the domain|$)`),
+	regexp.MustCompile(`"key":"([^"]+)","value":"([^"]+)`),
+}
+
+// hideDescriptorValues hides the credentials in what version 0.8.0 has written about the change of a domain.
+func hideDescriptorValues(text string) string {
+	for _, pattern := range pairPatterns {
+		for _, at := range slices.Backward(pattern.FindAllStringSubmatchIndex(text, -1)) {
+			pair := descriptor.Pair{Key: text[at[2]:at[3]], Value: text[at[4]:at[5]]}
+			if !strings.HasPrefix(pair.Value, "~") { // a hidden name may be followed by a field
+				text = text[:at[4]] + pair.Stored().Value + text[at[5]:]
+			}
+		}
+	}
+	return text
 }

@@ -29,6 +29,9 @@ var (
 // in the names of entities, in the paths of fields, and in JSON bodies. It does not find them in free text.
 func Text(text string, hide Func) string {
 	hideLiteral := func(key string) string { return hideQuoted(key, hide) }
+	if strings.Contains(text, string(schema.DomainEntity)) {
+		text = hideDescriptorValues(text)
+	}
 	text = replaceGroup(inLabel, text, hideLiteral)
 	text = replaceGroup(inQuotes, text, hideLiteral)
 	text = replaceGroup(inPath, text, hideLiteral)

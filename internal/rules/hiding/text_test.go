@@ -56,3 +56,18 @@ func TestTextThatWasCutOff(t *testing.T) {
 		}
 	}
 }
+
+func TestTextAboutADomain(t *testing.T) {
+	const key = "sk_live.0123456789"
+	for _, text := range []string{
+		`domain/edge: plan=free,api_key=KEY: removed: {"key":"api_key","value":"KEY","rate_limit":{}}`,
+		`domain/edge: added: {"descriptors":[{"key":"plan","value":"free"},{"key":"Authorization","value":"KEY"}]}`,
+		`deleted the rule "api_key=KEY,path=/a b" of the domain edge`,
+		`added the rule api_key=KEY of the domain edge`,
+	} {
+		got, want := Text(strings.ReplaceAll(text, "KEY", key), Key), strings.ReplaceAll(text, "KEY", Key(key))
+		if got != want || Text(got, Key) != got {
+			t.Errorf("got %s\nwant %s", got, want)
+		}
+	}
+}

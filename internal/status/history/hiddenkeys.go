@@ -43,7 +43,8 @@ func withHiddenKeys(items []Item, h Hiding) (hidden []Item, changed bool) {
 func (it *Item) withHiddenKeys(h Hiding) (hidden Item, changed bool) {
 	isReadable := func(s status.Subject) bool { return s.Kind == status.KeySubject && h.Logged(s.Name) != s.Name }
 	isUndescribed := it.Action == "" // it dates from version 0.5.0, and has no subjects
-	if !isUndescribed && !slices.ContainsFunc(it.Subjects, isReadable) {
+	isOfDomain := strings.Contains(it.Action, "the domain ")
+	if !isUndescribed && !isOfDomain && !slices.ContainsFunc(it.Subjects, isReadable) {
 		return *it, false
 	}
 	hidden = *it
@@ -55,6 +56,9 @@ func (it *Item) withHiddenKeys(h Hiding) (hidden Item, changed bool) {
 			hidden.Action = whole.ReplaceAllString(hidden.Action, Customer(hidden.Subjects[i])+"${1}")
 		}
 	}
+	if isOfDomain {
+		hidden.Action = h.LoggedText(hidden.Action)
+	}
 	hidden.Lines = slices.Clone(it.Lines)
 	for i, line := range it.Lines {
 		if it.IsReset() {
@@ -63,7 +67,7 @@ func (it *Item) withHiddenKeys(h Hiding) (hidden Item, changed bool) {
 			hidden.Lines[i] = h.LoggedText(line)
 		}
 	}
-	return hidden, !isUndescribed || !slices.Equal(hidden.Lines, it.Lines)
+	return hidden, slices.ContainsFunc(it.Subjects, isReadable) || hidden.Action != it.Action || !slices.Equal(hidden.Lines, it.Lines)
 }
 
 // hiddenResetLine hides the values that are keys, or all values if the item does not say which those are.

@@ -23,6 +23,7 @@ func TestStoredKeysAreHidden(t *testing.T) {
 		{Change: status.Change{Version: 1, Lines: []string{"client/sk_1: removed"}}}, // as version 0.5.0 has it
 		{Change: status.Change{By: "ann", Lines: []string{`reset daily of "sk_2"`}}},
 		{Change: status.Change{Version: 2, Lines: []string{"blocked/client=sk_3 a"}, Subjects: key("sk_3 a")}, Action: `banned the key "sk_3 a": spam`},
+		{Change: status.Change{Version: 3, Lines: []string{"domain/edge: api_key=sk_5"}}, Action: "deleted the rule api_key=sk_5 of the domain edge"},
 		{Change: status.Change{By: "bob", Lines: []string{`reset daily of "sk_4, /a"`}, Subjects: key("sk_4")}, Action: "reset the limit daily of the key sk_4"},
 	}
 	dir := t.TempDir()
