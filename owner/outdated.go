@@ -26,6 +26,7 @@ func (t *Table) DropOutdated(save func([]Entry) error) (dropped int, err error) 
 	t.outdated.Store(false)
 	for i := range t.partitions {
 		p := &t.partitions[i]
+		t.returnOutdatedLoans(p)
 		entries := t.exportOutdated(p)
 		var ids []ID
 		for i := range entries {
@@ -42,6 +43,19 @@ func (t *Table) DropOutdated(save func([]Entry) error) (dropped int, err error) 
 		}
 	}
 	return dropped, nil
+}
+
+// returnOutdatedLoans gives back what the partition has borrowed under outdated names, because the other region keeps its
+// counter for as long as any of it is lent.
+func (t *Table) returnOutdatedLoans(p *partition) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, a := range p.accounts {
+		if countername.IsLegacy(a.Counter()) {
+			a.ForgetDemand()
+			t.schedule(p, a, t.now())
+		}
+	}
 }
 
 // exportOutdated copies a partition's counters with outdated names, including those that equal fresh ones.
@@ -72,10 +86,6 @@ func (t *Table) dropUnlessBusy(p *partition, ids []ID) (dropped int) {
 	defer p.mu.Unlock()
 	now := max(t.now(), p.floor)
 	for _, id := range ids {
-		if a := p.accounts[id]; a != nil { // the lender keeps its counter until the loan is back
-			a.GiveUpReserve(now)
-			t.schedule(p, a, now)
-		}
 		at, found := p.find(id)
 		switch {
 		case !found:

@@ -98,6 +98,9 @@ func TestRegionsConvertTogether(t *testing.T) {
 		a = p.startRegion(0, dirs[0], level.Current)
 		time.Sleep(4 * conversionDelay)
 		namesRegion := func(warning string) bool { return strings.Contains(warning, "the region r1 is not upgraded") }
+		if a.rules.HidesKeys() {
+			t.Error("beside an older region, the rules are converted, so a rollback would lose their entries")
+		}
 		if a.counterPhase() != countername.LegacyOnly || !slices.ContainsFunc(a.Warnings(), namesRegion) {
 			t.Fatalf("beside an older region, the phase is %d, and the warnings are %q", a.counterPhase(), a.Warnings())
 		}
@@ -112,12 +115,18 @@ func TestRegionsConvertTogether(t *testing.T) {
 		during := 0
 		for range 60 {
 			during += takeSlowly(t, b, "sk_live_during", 1)
+			if a.counterPhase() != countername.Converted { // it is still borrowing when the conversion ends
+				takeSlowly(t, a, "sk_live_busy", 1)
+			}
 			if atA, atB := takeSlowly(t, a, "sk_live_used_up", 5), takeSlowly(t, b, "sk_live_between", 5); atA+atB > 0 {
 				t.Errorf("in the phases %d and %d, used-up customers get %d and %d requests", a.counterPhase(), b.counterPhase(), atA, atB)
 			}
 		}
 		time.Sleep(conversionDelay)
 		wantNoKeyInBackups(t, a, b)
+		if a.table.HasOutdated() || b.table.HasOutdated() {
+			t.Error("a region keeps a counter under its old name")
+		}
 		if a.counterPhase() != countername.Converted || b.counterPhase() != countername.Converted {
 			t.Fatalf("the phases are %d and %d", a.counterPhase(), b.counterPhase())
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/node/rulebook"
+	"github.com/ringlimit/ringlimit/internal/region"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/membership"
@@ -46,6 +47,7 @@ func (n *Node) newRules() *live.Rules {
 		Initial:         options.Apply(n.cfg.Rules),
 		Empty:           options.Apply(new(rules.Set)),
 		HidesConfigured: n.cfg.hidesConfiguredKeys(),
+		RegionsUpgraded: func() bool { return n.regions.CheckConversion(region.Upgraded) == nil },
 		Alone:           len(n.cfg.Join) == 0,
 		Size:            n.cfg.fullSize(),
 		MayBePart:       n.cfg.mayBePart(),

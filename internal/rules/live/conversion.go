@@ -30,12 +30,18 @@ func (r *Rules) allKnowHiddenKeys() bool {
 	return level.Has(r.cfg.Peers.Self().Level, level.HiddenKeys) && (!found || level.Has(lowest.Level, level.HiddenKeys))
 }
 
+// waitsForRegions reports whether another region is not upgraded yet. The counters then stay as they are, so the rules
+// must allow a rollback too.
+func (r *Rules) waitsForRegions() bool {
+	return r.cfg.RegionsUpgraded != nil && !r.store.Empty() && !r.cfg.RegionsUpgraded()
+}
+
 // convertIfDue converts the cluster once no older node can be expected. r.spelling is held.
 func (r *Rules) convertIfDue(now time.Time) {
 	if r.store.hiding.IsConverted() {
 		return
 	}
-	if !r.allKnowHiddenKeys() {
+	if !r.allKnowHiddenKeys() || r.waitsForRegions() {
 		r.upgraded = time.Time{}
 		r.needsNoDelay = false
 		return

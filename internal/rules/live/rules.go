@@ -57,6 +57,8 @@ type Config struct {
 	// Prepare is called after other rules have come in force, once at a time and with the
 	// latest ones last.
 	Prepare func(*rules.Set)
+	// RegionsUpgraded reports whether no other region has a node of 0.8.0. It may be nil.
+	RegionsUpgraded func() bool
 	// Size is how many members the cluster has while none is missing, or 0 if that is unknown.
 	Size int
 	// Alone says that the node does not look for other nodes.
