@@ -2763,8 +2763,8 @@ components:
     CallerLimit:
       description: >-
         A limit that applies in place of the rules. Its fields mean the same as those of a rule, and it needs `window`
-        or `window_s` unless the algorithm is `concurrency`. Requests share a counter if they have the same key, `name`
-        and `algorithm`. The numbers may differ for each key, but a node accepts only 1,024 combinations of the other
+        or `window_s` unless the algorithm is `concurrency`. Requests share a counter if they have the same key, `name`,
+        `algorithm` and window. The numbers may differ for each key, but a node accepts only 1,024 combinations of the other
         fields at a time. With `starts: first_request`, the request that opens a window fixes its end, and the window
         may differ in each request.
       type: object
@@ -2804,7 +2804,7 @@ components:
           minimum: 1
           maximum: 9007199254740991
           nullable: true
-        shadow: {description: 'Makes the limit a dry run, which counts requests but never denies or delays them. It does not select the counter.', type: boolean, nullable: true}
+        shadow: {description: 'Makes the limit a dry run, which counts requests but never denies or delays them. It has counters of its own.', type: boolean, nullable: true}
         label: {description: The name that people see in place of `name`. It does not select the counter., type: string, maxLength: 256, nullable: true}
 
     OwnClient:

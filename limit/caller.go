@@ -5,8 +5,8 @@ import "time"
 // CallerLimit is a limit that a request brings along, and that applies in place of the rules; see
 // [Request].Limit. Its fields mean the same as those of a rule, and their zero values select the defaults.
 //
-// Requests share a counter if they have the same key, Name and Algorithm. SlidingWindow and SlidingWindowCounter
-// count as one algorithm for that purpose. The other fields may change
+// Requests share a counter if they have the same key, Name, Algorithm, Window, Calendar, Starts and Shadow. SlidingWindow
+// and SlidingWindowCounter count as one algorithm for that purpose. The other fields may change
 // without resetting the counter. The numbers may differ for each client. A node accepts only a limited
 // number of combinations of the other fields, so anything else that varies by client belongs in the key.
 //
@@ -27,8 +27,8 @@ type CallerLimit struct {
 	// Exact turns a SlidingWindowCounter into a [SlidingWindow]. Clients of 0.8.0 name that algorithm in this way.
 	// Exact has no effect on other algorithms.
 	Exact bool
-	// Shadow makes the limit count and report requests without denying or delaying any (a dry run). It does not affect
-	// which counter is used, so the usage stays when the limit is enforced later.
+	// Shadow makes the limit count and report requests without denying or delaying any (a dry run). It has counters of
+	// its own, so enforcement starts at zero.
 	Shadow bool
 	// NominalLimit is for a caller that only counts here, with a FixedWindow whose Limit is [MaxLimit], and compares the
 	// count with its own limit. It is that limit, which lookups then show. A request beyond it counts as denied in lists

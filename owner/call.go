@@ -37,6 +37,8 @@ type Call struct {
 	LocalOnly bool
 	// keepsCopies says that a Refund leaves no mark, and so lowers no other copy of the counter.
 	keepsCopies bool
+	// precedesTake says that this Peek is the first step of a Take.
+	precedesTake bool
 	// Check identifies a forwarded Take. A Look has the id of the Take that it asks about.
 	Check CheckID
 }
@@ -75,6 +77,17 @@ func (c *Call) Kind() callkind.Kind {
 		return callkind.Settle
 	}
 	return callkind.Peek
+}
+
+// wantsQuota reports whether the call is a Take or its first step.
+func (c *Call) wantsQuota() bool { return c.Mode == algorithm.Take || c.precedesTake }
+
+// asPeek returns a Peek that is the first step of the call.
+func (c *Call) asPeek() Call {
+	peek := *c
+	peek.precedesTake = c.wantsQuota()
+	peek.Mode = algorithm.Peek
+	return peek
 }
 
 // IsReport says whether the call is a fallback report, which its node repeats until an owner answers. A Settle with

@@ -29,7 +29,6 @@ func (t *Table) demote(p *partition) {
 		p.setLoans(id, ls.asInherited(t.rules.at(at.slot().rule.number())))
 	}
 	t.dropAllPastLoans(p)
-	p.dropAllOtherWindows()
 }
 
 // asInherited returns the loans as a replica has them: their units stay held, but no borrower can renew them.

@@ -23,7 +23,6 @@ func (t *Table) Detach() *Former {
 		to.marks, from.marks = from.marks, nil
 		to.tombstoneBytes, from.tombstoneBytes = from.tombstoneBytes, 0
 		t.dropAllPastLoans(from)
-		from.dropAllOtherWindows()
 		t.dropHolds(from)
 		from.reports.clear(&from.memory)
 		to.dir.Store(from.dir.Load())

@@ -56,7 +56,7 @@ func (t *Table) Accounts() int { return int(t.borrowing.accounts.Load()) }
 func (t *Table) decidePart(p *partition, now int64, c *Call, v *limit.Verdict) error {
 	own := *c
 	if c.Mode != algorithm.Refund {
-		own.Mode = algorithm.Peek
+		own = c.asPeek()
 	} else if a := p.accounts[c.ID]; a != nil && c.Kind() == callkind.Reset {
 		a.ForgetDemand()
 		t.schedule(p, a, now)

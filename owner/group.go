@@ -68,8 +68,7 @@ func (t *Table) peekGroup(now int64, calls []Call, results []Result) bool {
 			failGroup(results, ErrFull)
 			return false
 		}
-		look := calls[i]
-		look.Mode = algorithm.Peek
+		look := calls[i].asPeek()
 		look.Cost += takenBefore(calls, results, i)
 		if t.decideOne(now, &look, &results[i]); results[i].Err != nil {
 			failGroup(results, results[i].Err)

@@ -69,7 +69,8 @@ func (m *model) compareGroup(t *rapid.T, now int64, calls []Call, results []Resu
 func (m *model) look(now int64, calls []Call) (looks []limit.Verdict, refused, lost, news bool) {
 	for _, c := range calls {
 		s, ok := m.state[string(c.Counter)]
-		c.Mode = algorithm.Peek
+		c = c.asPeek()
+		c.precedesTake = c.precedesTake && !lost // the table stops at a lost partition
 		v, err := m.decide(now, &c)
 		looks = append(looks, v)
 		refused = refused || !v.Allowed && !c.Shadow

@@ -38,6 +38,10 @@ func (m *model) decide(now int64, c *Call) (limit.Verdict, error) {
 	}
 	state := s.State
 	state.Log = slices.Clone(state.Log)
+	if c.wantsQuota() && c.Rule.ForgetsSooner(s.rule) {
+		state = c.Rule.Carry(s.rule, state, now)
+		s.rule = c.Rule
+	}
 	var v limit.Verdict
 	switch {
 	case s.rule.ID() == c.Rule.ID():

@@ -11,13 +11,13 @@ const outdatedSlots = 256
 
 // noteOutdated records that the table has a counter with this name.
 func (t *Table) noteOutdated(name []byte) {
-	if !t.outdated.Load() && countername.IsLegacy(name) {
+	if !t.outdated.Load() && countername.IsOutdated(name) {
 		t.outdated.Store(true)
 	}
 }
 
 // HasOutdated reports whether the table has had a counter with an outdated name since DropOutdated last removed all
-// of them; see [countername.IsLegacy].
+// of them; see [countername.IsOutdated].
 func (t *Table) HasOutdated() bool { return t.outdated.Load() }
 
 // DropOutdated removes the counters with outdated names from all partitions, and returns how many they were. It passes
@@ -51,7 +51,7 @@ func (t *Table) returnOutdatedLoans(p *partition) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, a := range p.accounts {
-		if countername.IsLegacy(a.Counter()) {
+		if countername.IsOutdated(a.Counter()) {
 			a.ForgetDemand()
 			t.schedule(p, a, t.now())
 		}
@@ -67,7 +67,7 @@ func (t *Table) exportOutdated(p *partition) (entries []Entry) {
 		from, done = p.walk(from, func(seg *segment, s *slot) bool {
 			looked++
 			name, rule := t.prefixes.nameOf(seg, s), t.rules.at(s.rule.number())
-			if countername.IsLegacy(name) {
+			if countername.IsOutdated(name) {
 				e, used := t.export(p, now, seg, s)
 				if !used {
 					e = Entry{ID: s.id, Name: name, Rule: rule, State: rule.Ship(p.state(s, rule), now)}

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"sync"
+
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 )
 
 const (
@@ -18,7 +20,8 @@ const (
 )
 
 // prefixes stores the common beginnings of a table's counter names once. A prefix reaches to the name's first
-// zero byte, which package rules puts after the tier, the rule, the algorithm and the labels.
+// zero byte, which package rules puts after the tier, the rule, the algorithm and the labels. The zero that begins the
+// tier of a limit in code does not count.
 //
 // The stored form of a name is the number of its prefix as a uvarint, followed by the rest of the name. Number 0
 // means that the whole name follows. The zero value is ready to use. Its lock is taken last.
@@ -37,11 +40,15 @@ type prefix struct {
 
 // prefixLength returns the length of a name's prefix, or 0 if it has none that could be shared.
 func prefixLength(name []byte) int {
-	length := bytes.IndexByte(name[:min(len(name), maxPrefix)], 0) + 1
-	if length < minPrefix {
+	start := 0
+	if len(name) > len(countername.CallerTier) && string(name[1:][:len(countername.CallerTier)]) == countername.CallerTier {
+		start = len(countername.CallerTier)
+	}
+	zero := bytes.IndexByte(name[start:min(len(name), maxPrefix)], 0)
+	if zero < 0 || start+zero+1 < minPrefix {
 		return 0
 	}
-	return length
+	return start + zero + 1
 }
 
 // maxStoredSize returns how many bytes of a segment a name takes if its prefix is not shared.

@@ -34,7 +34,6 @@ func (t *Table) applyRefundReport(p *partition, now, chargedAt int64, c *Call) {
 	// Without its id, the next owner could apply the refund again. The refund must then not lower the replica.
 	refund.keepsCopies = !found || !t.rememberRefund(p, now, c)
 	_ = t.decideCounter(p, now, &refund, new(limit.Verdict)) // only a Take can fail
-	p.followReport(now, &refund)
 }
 
 // SetIntactSince tells the table that a partition's counters contain every charge that any node has counted since the

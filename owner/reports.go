@@ -51,7 +51,6 @@ func (t *Table) chargeReport(p *partition, now, allowedAt int64, c *Call) error 
 		return err
 	}
 	t.spendAt(p, s, now, allowedAt, c)
-	p.followReport(now, c)
 	p.reports.add(&p.memory, now, c.ID, CountedReport{Holder: c.Hold.Holder, Serial: c.Hold.Serial, Cost: c.Cost})
 	return nil
 }

@@ -10,6 +10,7 @@ func (t *Table) reserve(p *partition, now int64, c *Call, v *limit.Verdict) erro
 	by := t.holder(p, now, c.Hold.Holder)
 	had, known := by.running[c.Hold.Serial]
 	look := Call{ID: c.ID, Charge: algorithm.Charge{Rule: c.Rule, Cost: c.Least(), Mode: algorithm.Peek, Window: c.Window}}
+	look.precedesTake = c.wantsQuota()
 	at, found := p.find(c.ID)
 	if found {
 		t.decideHeld(p, now, at.slot(), p.inUse(c.ID)-had.counts(), &look, v) // as if this one were not there
@@ -50,7 +51,6 @@ func (t *Table) reserve(p *partition, now int64, c *Call, v *limit.Verdict) erro
 			return err
 		}
 		if fits && !t.keepsWindow(p, s, now, c) {
-			t.keepWindowBefore(p, now, s, c)
 			t.carry(p, s, now, c.Rule)
 		}
 		t.allowOverdraft(p, s, now, units)

@@ -147,7 +147,6 @@ func (t *Table) SetPhase(p int, ph Phase) {
 	if ph == None {
 		t.dropMarks(pt)
 		t.dropAllPastLoans(pt)
-		pt.dropAllOtherWindows()
 		pt.reports.clear(&pt.memory)
 		gone, stamps = pt.clear()
 		pt.memory.bytes = 0 // forget gives them back

@@ -53,10 +53,7 @@ func (c counters) DecideEach(ctx context.Context, calls []owner.Call, answer fun
 // search implements usage.Config.Search.
 func (c counters) search(ctx context.Context, q *search.Query) (search.Result, error) {
 	l := c.limiter
-	uses := l.engine.LimitUses()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	result, err := l.table.Search(ctx, l.now.UnixNano(), q)
-	result.Uses = uses
-	return result, err
+	return l.table.Search(ctx, l.now.UnixNano(), q)
 }

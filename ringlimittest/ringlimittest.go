@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
@@ -65,7 +66,13 @@ func New(set *rules.Set) *Limiter {
 	l := &Limiter{now: time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC), settled: make(chan struct{})}
 	l.table = engine.NewTable(owner.Config{Partitions: 1, Now: func() int64 { return l.now.UnixNano() }})
 	l.holds = l.newRegistry()
-	l.engine = engine.New(engine.Config{Rules: fixedRules{set}, Counters: counters{l}, Holds: l.holds, Now: func() int64 { return l.Now().UnixNano() }})
+	l.engine = engine.New(engine.Config{
+		Rules:    fixedRules{set},
+		Counters: counters{l},
+		Holds:    l.holds,
+		Now:      func() int64 { return l.Now().UnixNano() },
+		Phase:    func() countername.Phase { return countername.Converted },
+	})
 	view := l.engine.ViewConfig()
 	view.Search = counters{l}.search
 	l.view = usage.New(view)

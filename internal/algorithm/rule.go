@@ -313,6 +313,7 @@ func (r *Rule) Carry(from *Rule, s State, now int64) State {
 // under a larger rule. If denials also converted s, the larger rule would forget charges, and nodes
 // that briefly have different versions of a rule would allow unlimited requests. Until the conversion,
 // the counter continues under from, and RetryAfter is computed accordingly. A peek never changes s.
+// For the exception, see [Rule.ForgetsSooner].
 func (r *Rule) ApplyCarried(from *Rule, c *Charge, s *State, v *limit.Verdict, now int64) (carried bool) {
 	if c.Window > 0 && BothStartAtFirstRequest(r, from) {
 		return r.applyKeepingEnd(from, c, s, v, now)
@@ -326,19 +327,28 @@ func (r *Rule) ApplyCarried(from *Rule, c *Charge, s *State, v *limit.Verdict, n
 	next := r.Carry(from, *s, now)
 	r.Apply(c, &next, v, now)
 	if v.RetryAfter > 0 {
+		reset := r.waitUnder(from, *s, now, r.compiled().capacity, v.ResetAfter)
 		v.RetryAfter = r.waitUnder(from, *s, now, c.Cost, v.RetryAfter)
-		if r.Algorithm == limit.FixedWindow { // its whole quota returns at once
-			v.ResetAfter = v.RetryAfter
-		}
-		if r.Algorithm != from.Algorithm {
-			v.ResetAfter = max(v.ResetAfter, v.RetryAfter)
-		}
+		v.ResetAfter = max(reset, v.RetryAfter)
 	}
 	if c.Mode != Take || !v.Allowed {
 		return false
 	}
 	*s = next
 	return true
+}
+
+// ForgetsSooner reports whether r continues the usage of from, and forgets it sooner. The caller then has to Carry the
+// state at the first request, even if r denies that request. The client would otherwise wait as long as under from.
+//
+// A smaller bucket with the same window does not count. Two releases may use both sizes side by side, and each denial by
+// the smaller bucket would refill the larger one.
+func (r *Rule) ForgetsSooner(from *Rule) bool {
+	if !r.sharesUsageWith(from) || r.Cycle() >= from.Cycle() {
+		return false
+	}
+	_, isBucket := r.compiled().strategy.(*bucket)
+	return !isBucket || r.Window < from.Window || r.Capacity() >= from.Capacity()
 }
 
 // waitUnder returns how long a request that r refuses has to wait while s stays a state of

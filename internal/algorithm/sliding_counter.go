@@ -164,5 +164,8 @@ func (k *slidingCounter) carry(from strategy, s State, now int64) State {
 	if used == 0 {
 		return State{}
 	}
+	if k.window < old.window && !k.global { // an excess would keep the next window closed too
+		used = min(used, k.limit)
+	}
 	return State{A: now - now%k.window, C: used}
 }

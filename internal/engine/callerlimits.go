@@ -2,8 +2,6 @@ package engine
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -13,7 +11,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/oversize"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/owner/search"
 )
 
 const (
@@ -141,18 +138,6 @@ func (e *Engine) RefusedLimit() error {
 		return nil
 	}
 	return c.refusal
-}
-
-// LimitUses returns the latest use of each limit that callers have named at this node.
-func (e *Engine) LimitUses() []search.LimitUse {
-	c := e.callers
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	var latest search.LatestUses
-	for l, known := range c.inUse {
-		latest.Add(search.LimitUse{Name: l.Name, Shadow: l.Shadow, At: known.used.Load()})
-	}
-	return slices.Collect(maps.Values(latest))
 }
 
 // any reports whether a caller has named a limit.

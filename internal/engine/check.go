@@ -86,9 +86,11 @@ func (e *Engine) Inspect(ctx context.Context, req limit.Request) (v limit.Verdic
 	if err := e.rules().Match(&req, &s.matches); err != nil {
 		return v, nil, err
 	}
-	if countername.HasSpellings(req.Key) {
-		s.matches.Spell(e.cfg.Phase(), req.Key, countername.Hidden)
+	readableKey := req.Key
+	if !countername.HasSpellings(req.Key) { // a hidden name is in the counters' names already
+		readableKey = ""
 	}
+	s.matches.Spell(e.cfg.Phase(), readableKey, countername.Hidden)
 	if e.askLists(e.rules(), &req, &s.terms, &s.matches, &s.verdict[0]) {
 		return s.verdict[0], nil, nil
 	}

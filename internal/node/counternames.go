@@ -284,7 +284,7 @@ func (c *converter) checkRoom(ctx context.Context) error {
 	err := c.node.listHeldCounters(ctx, func(page *listing.Page) error {
 		for i := range page.Entries {
 			all++
-			if countername.IsLegacy(page.Entries[i].Name) {
+			if countername.IsOutdated(page.Entries[i].Name) {
 				outdated++
 			}
 		}
@@ -336,7 +336,7 @@ func (n *Node) convertFallback() {
 	_, _ = kept.DropOutdated(func(entries []owner.Entry) error { // the entries are valid, and the table always receives
 		for i := range entries {
 			e := &entries[i]
-			e.Name = countername.Spell(e.Name, countername.Hidden)
+			e.Name = countername.Spell(countername.WithPeriod(e.Name, &e.Rule.Spec), countername.Hidden)
 			e.ID = n.place.ID(e.Name)
 		}
 		return kept.Import(0, n.clock.Now(), entries)

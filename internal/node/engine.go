@@ -50,7 +50,7 @@ func newView(n *Node) *usage.View {
 	cfg.Search = func(ctx context.Context, q *search.Query) (search.Result, error) {
 		return searches.Run(ctx, newListedCluster(n), q)
 	}
-	cfg.Notes = func(ctx context.Context) search.Notes { return search.AllNotes(ctx, newListedCluster(n)) }
+	cfg.Aliases = func(ctx context.Context) search.AliasesByCounter { return search.AllAliases(ctx, newListedCluster(n)) }
 	cfg.KeysAreCredentials = n.countsCredentials
 	cfg.Bans = n.Bans
 	cfg.ListEntry = n.ListEntry

@@ -21,7 +21,6 @@ func (n *Node) searchOwn(ctx context.Context, seed owner.Seed, q *search.Query) 
 	}
 	answer.Denials = n.denials.Of(n.clock.Now(), q)
 	answer.Aliases = n.aliases.Of(n.clock.Now(), q)
-	answer.Uses = n.LimitUses()
 	return answer
 }
 
@@ -91,9 +90,6 @@ func encodeAnswer(answer *search.Answer) *peerpb.SearchResponse {
 	for _, a := range answer.Aliases {
 		out.Aliases = append(out.Aliases, &peerpb.FoundAlias{Counter: a.Counter, Client: []byte(a.Client), Label: []byte(a.Label), Limit: a.Limit, At: a.At})
 	}
-	for _, use := range answer.Uses {
-		out.Uses = append(out.Uses, &peerpb.LimitUse{Name: use.Name, Shadow: use.Shadow, At: use.At})
-	}
 	return out
 }
 
@@ -127,9 +123,6 @@ func decodeAnswer(in *peerpb.SearchResponse, partitions int) (answer search.Answ
 	for _, a := range in.GetAliases() {
 		alias := search.Alias{Counter: a.GetCounter(), Client: string(a.GetClient()), Label: string(a.GetLabel()), Limit: a.GetLimit(), At: a.GetAt()}
 		answer.Aliases = append(answer.Aliases, alias)
-	}
-	for _, use := range in.GetUses() {
-		answer.Uses = append(answer.Uses, search.LimitUse{Name: use.GetName(), Shadow: use.GetShadow(), At: use.GetAt()})
 	}
 	return answer, nil
 }

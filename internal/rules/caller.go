@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
@@ -15,8 +16,7 @@ import (
 // CallerEntity is the Kind in the [CounterName] of a limit that a caller has named. No Set has such an entity.
 const CallerEntity EntityKind = "caller"
 
-// callerCounters takes the place of the tier in the names of such counters. No tier can have this name.
-const callerCounters = "\x00caller"
+const callerCounters = countername.CallerTier
 
 // CallerRule is a compiled [limit.CallerLimit]. It is immutable.
 type CallerRule struct {

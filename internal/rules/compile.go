@@ -205,7 +205,7 @@ func compilePlan(ed *schema.Entity) *plan {
 	texts := map[string]int32{}
 	for i, d := range ed.Rules {
 		c := p.newRule()
-		*c = compileRule(d)
+		*c = compileRule(d, ed.Name)
 		c.costs = compileCosts(d.Costs)
 		c.index, c.patternID = int32(i), numberOf(texts, d.Pattern.ToLower().Text)
 		c.dim, c.level = p.dimensionIndex(d.Dimension), levelOf(ed.Name, d.RoutePattern)
@@ -319,12 +319,12 @@ func (p *plan) markTopPriority() {
 }
 
 // compileRule returns the rule without its place in the plan.
-func compileRule(d *schema.Rule) rule {
+func compileRule(d *schema.Rule, of EntityName) rule {
 	return rule{
 		name: d.Name, pattern: d.RoutePattern, by: d.By, priority: d.Priority,
 		shadow: d.Shadow, denyMissing: d.DenyMissing, unlimited: d.Unlimited, always: d.Always,
 		onlyByClient: len(d.By) == 1 && d.By[0].Kind == schema.ByClient,
-		nameParts:    string(appendNameParts(nil, d.Name, d.Spec.Algorithm, d.By)),
+		nameParts:    string(appendNameParts(nil, d.Name, d.Spec.Algorithm, nameSuffix(of, &d.Spec, d.Shadow), d.By)),
 		shared:       sharedCounterOf(d),
 		ofAccount:    schema.IsAccountRule(d.By),
 	}

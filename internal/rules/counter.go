@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/netip"
 
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
@@ -20,20 +21,31 @@ import (
 // instead of lengths, (a, b_c) and (a_b, c) would share a counter.
 //
 // Limit, window and burst are not in the name, so a rule keeps its counters when they
-// change. An addressLimit's counters have the label "address", which no rule can have.
+// change. The algorithm has a suffix for a dry run, and for the period of a limit in code. An addressLimit's counters have the label "address", which no rule can have.
 
 // appendNameParts appends the parts from the rule's name to the end of the labels. Tiers and
 // clients with equal rules share them.
-func appendNameParts(dst []byte, rule string, algorithm limit.Algorithm, by []schema.Property) []byte {
+func appendNameParts(dst []byte, rule string, algorithm limit.Algorithm, suffix string, by []schema.Property) []byte {
 	if algorithm == limit.SlidingWindow { // so that a limit keeps its usage when it changes between the two
 		algorithm = limit.SlidingWindowCounter
 	}
 	dst = appendPart(dst, rule)
-	dst = appendPart(dst, algorithm.String())
+	dst = appendPart(dst, algorithm.String()+suffix)
 	for _, d := range by {
 		dst = appendPart(dst, d.Label)
 	}
 	return appendPart(dst, "")
+}
+
+// nameSuffix returns what follows the algorithm in the names of a rule's counters.
+func nameSuffix(of EntityName, spec *limit.Spec, isDryRun bool) (suffix string) {
+	if of.Kind == TierEntity && of.Name == callerCounters {
+		suffix = countername.Period(spec)
+	}
+	if isDryRun {
+		suffix += countername.DryRun
+	}
+	return suffix
 }
 
 func appendPart[T string | []byte](dst []byte, part T) []byte {
@@ -206,6 +218,7 @@ func DescribeCounter(name []byte) (CounterName, error) {
 	c, rest, ok1 := cutEntity(name)
 	rule, rest, ok2 := cutPart(rest)
 	algorithm, rest, ok3 := cutPart(rest)
+	algorithm, _ = countername.CutSuffix(algorithm)
 	if _, unknown := limit.ParseAlgorithm(algorithm); !ok1 || !ok2 || !ok3 || unknown != nil {
 		return CounterName{}, errCounterName
 	}

@@ -182,7 +182,7 @@ tiers:
 }
 
 func TestDescribeRefuses(t *testing.T) {
-	good := appendNameParts(appendPart([]byte(nil), "t"), "r", limit.TokenBucket, []schema.Property{{Kind: schema.ByIP, Label: "ip"}})
+	good := appendNameParts(appendPart([]byte(nil), "t"), "r", limit.TokenBucket, "", []schema.Property{{Kind: schema.ByIP, Label: "ip"}})
 	good = appendPart(good, "\xc0\x00\x02\x01")
 	if _, err := DescribeCounter(good); err != nil {
 		t.Fatal(err)

@@ -91,6 +91,11 @@ func (r *CounterReader) Read(name []byte, stored *algorithm.Rule) (Counted, bool
 	}
 	if parts.of.Kind == CallerEntity {
 		c.Rule = r.set.RaisedRule(c.Counter, stored)
+		if countername.IsDryRun(name) { // a stored rule does not tell
+			dryRun := *c.Rule
+			dryRun.Shadow = true
+			c.Rule = &dryRun
+		}
 		return c, !c.IsBlock
 	}
 	c.Rule = r.currentRule(c.Counter, &parts, stored)

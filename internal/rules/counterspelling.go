@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/base/countername"
@@ -11,29 +12,46 @@ import (
 // Spell gives the winners of a request with this key the names that a cluster in the given phase stores; see package
 // countername. Until the cluster has converted its counters, it adds each legacy name as a former name.
 func (m *Matches) Spell(phase countername.Phase, key string, spelling countername.Spelling) {
-	if phase == countername.LegacyOnly {
-		return
-	}
 	if phase == countername.Mixed {
 		spelling = countername.Hidden
 	}
 	for i := range len(m.Winners) {
 		w := &m.Winners[i]
-		if phase.CountsLegacy() && len(m.Winners) >= limit.MaxLimits {
+		if phase == countername.Converted {
+			w.Counter = m.spelled(w.Counter, key, spelling)
 			continue
 		}
-		start := len(m.counterNames)
-		names, ok := countername.AppendForKey(m.counterNames, w.Counter, key, spelling, m.hashed)
-		if !ok {
+		legacy := m.withoutPeriod(w.Counter)
+		if phase == countername.LegacyOnly || len(m.Winners) >= limit.MaxLimits {
+			w.Counter = legacy
 			continue
 		}
-		m.counterNames = names
-		legacy := w.Counter
-		w.Counter = slices.Clip(names[start:])
-		if phase.CountsLegacy() && !keyname.IsHidden(key) { // that legacy name is the hidden name of another client
+		w.Counter = m.spelled(w.Counter, key, spelling)
+		if !bytes.Equal(w.Counter, legacy) && !keyname.IsHidden(key) { // that legacy name is the hidden name of another client
 			former := *w
 			former.Counter, former.Hashed, former.Former = legacy, true, true
 			m.Winners = append(m.Winners, former)
 		}
 	}
+}
+
+// spelled returns a counter's name with the request's key in the given spelling.
+func (m *Matches) spelled(counter []byte, key string, spelling countername.Spelling) []byte {
+	start := len(m.counterNames)
+	names, hasKey := countername.AppendForKey(m.counterNames, counter, key, spelling, m.hashed)
+	if !hasKey {
+		return counter
+	}
+	m.counterNames = names
+	return slices.Clip(names[start:])
+}
+
+func (m *Matches) withoutPeriod(counter []byte) []byte {
+	start := len(m.counterNames)
+	names, hadPeriod := countername.AppendWithoutPeriod(m.counterNames, counter)
+	if !hadPeriod {
+		return counter
+	}
+	m.counterNames = names
+	return slices.Clip(names[start:])
 }

@@ -274,9 +274,6 @@ func (q *search) addFormer(n int, list []FormerCounter) {
 	m := q.m
 	for i := range list {
 		for k := 0; k < n && len(m.Winners) < limit.MaxLimits; k++ {
-			if m.Winners[k].Rule.Shadow { // its former counter may be a real quota that other rules share
-				continue
-			}
 			start := len(m.counterNames)
 			m.counterNames = q.appendFormerPrefix(m.counterNames, list[i].To)
 			values, found := bytes.CutPrefix(m.Winners[k].Counter, m.counterNames[start:])

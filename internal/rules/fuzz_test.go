@@ -115,8 +115,8 @@ func FuzzMatch(f *testing.F) {
 
 // FuzzDescribeCounter checks that only names that Match can write are accepted, byte for byte.
 func FuzzDescribeCounter(f *testing.F) {
-	f.Add(appendPart(appendNameParts(appendPart([]byte(nil), "free"), "charges", limit.TokenBucket, []schema.Property{{Kind: schema.ByClient, Label: "client"}}), "cust_42"))
-	f.Add(appendPart(appendNameParts(appendPart([]byte(nil), "free"), "x", limit.FixedWindow, []schema.Property{{Kind: schema.ByIP, Label: "ip"}}), "\xc0\x00\x02\x01"))
+	f.Add(appendPart(appendNameParts(appendPart([]byte(nil), "free"), "charges", limit.TokenBucket, "", []schema.Property{{Kind: schema.ByClient, Label: "client"}}), "cust_42"))
+	f.Add(appendPart(appendNameParts(appendPart([]byte(nil), "free"), "x", limit.FixedWindow, "", []schema.Property{{Kind: schema.ByIP, Label: "ip"}}), "\xc0\x00\x02\x01"))
 	f.Add([]byte{0xff, 0xff, 0xff, 0xff, 0x0f})
 	f.Fuzz(func(t *testing.T, name []byte) {
 		if _, err := DescribeCounter(name); err != nil {

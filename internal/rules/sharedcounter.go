@@ -23,7 +23,7 @@ func sharedCounterOf(d *schema.Rule) *sharedCounter {
 	if d.Counter == "" {
 		return nil
 	}
-	prefix := appendNameParts(appendPart(nil, sharedTier), d.Counter, d.Spec.Algorithm, d.By)
+	prefix := appendNameParts(appendPart(nil, sharedTier), d.Counter, d.Spec.Algorithm, "", d.By)
 	return &sharedCounter{name: d.Counter, prefix: string(prefix)}
 }
 

@@ -24,7 +24,7 @@ func (f *findings) aliasedKeys() *search.Query {
 
 func (f *findings) applyAliases() {
 	for i := range f.counters {
-		f.counters[i].alias = f.aliases[string(f.counters[i].Counter)]
+		f.counters[i].alias = f.aliases.Of(f.counters[i].Counter)
 	}
 }
 
@@ -33,7 +33,7 @@ func (f *findings) clientOf(counter []byte) string {
 	if f == nil {
 		return ""
 	}
-	return f.aliases[string(counter)].Client
+	return f.aliases.Of(counter).Client
 }
 
 // isOf reports whether the counter belongs to the client that is counted under these names.

@@ -36,8 +36,8 @@ func (v *View) ListUsage(ctx context.Context, list Lister, filter status.Counter
 	if !hasBlockFor(set) && !x.hasSeveralNames() {
 		passes = passes[1:]
 	}
-	if v.cfg.Notes != nil {
-		x.notes = sync.OnceValue(func() search.Notes { return withHiddenCounters(v.cfg.Notes(ctx)) })
+	if v.cfg.Aliases != nil {
+		x.aliases = sync.OnceValue(func() search.AliasesByCounter { return withHiddenCounters(v.cfg.Aliases(ctx)) })
 	}
 	for i, add := range passes {
 		err := list(ctx, func(page *listing.Page) error {
@@ -84,7 +84,7 @@ type export struct {
 	credentials map[string]bool   // the readable keys of the current page that must not be shown
 	keyedHashes map[string]string // of the current page, by hidden name; see [countername.Linked]
 
-	notes func() search.Notes // it may be nil
+	aliases func() search.AliasesByCounter // it may be nil
 
 	seed   maphash.Seed
 	listed map[uint64]struct{} // hashes of the counters that the first pass has covered
@@ -147,28 +147,18 @@ func (x *export) scattered(entry *owner.Entry) (placement, bool) {
 	if len(at.names) == 0 && c.IsBlock {
 		at.names = []rules.Winner{at.Winner}
 	}
-	x.applyNotes(&at)
+	x.applyAlias(&at)
 	return at, len(at.names) > 0 && x.filter.MatchesRule(at.Tier, at.Name)
-}
-
-// applyNotes completes a limit in code with what its counter does not tell.
-func (x *export) applyNotes(at *placement) {
-	if at.Tier != limit.CallerTier || x.notes == nil {
-		return
-	}
-	if x.notes().Uses.IsShadow(at.Name) {
-		shadow := *at.Rule
-		shadow.Shadow = true
-		at.Rule = &shadow
-	}
-	x.applyAlias(at)
 }
 
 // applyAlias gives a store's counter its client, its label and its library's limit. It keeps the counted name of the
 // limit if the filter asks for that.
 func (x *export) applyAlias(at *placement) {
-	alias, ok := x.notes().Aliases[string(countername.Spell(at.Counter, countername.Hidden))]
-	if !ok {
+	if at.Tier != limit.CallerTier || x.aliases == nil {
+		return
+	}
+	alias := x.aliases().Of(countername.Spell(at.Counter, countername.Hidden))
+	if alias.Counter == nil {
 		return
 	}
 	at.Client = cmp.Or(alias.Client, at.Client)
@@ -206,7 +196,7 @@ func (x *export) addRest(_ context.Context, page *listing.Page) error {
 	now := x.view.cfg.Now()
 	for i := range page.Entries {
 		at, ok := x.identify(&page.Entries[i], now)
-		x.applyNotes(&at)
+		x.applyAlias(&at)
 		if ok && !x.isListed(page.Entries[i].Name) && !x.anyListed(at.names) && x.filter.MatchesRule(at.Tier, at.Name) {
 			r := x.rowOf(&at, page, i, now)
 			x.add(&at, &r, now)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/search"
@@ -34,7 +35,6 @@ type findings struct {
 	counters []foundCounter  // sorted by name
 	denials  []search.Denial // the latest comes first
 	aliases  search.AliasesByCounter
-	uses     search.LatestUses
 	missed   error // why counters may be missing
 
 	hidden, readable []string // keys, by how the found counters have them
@@ -46,8 +46,7 @@ type foundCounter struct {
 	last *algorithm.Rule // the rule that last applied, without any raise; only its Spec is reliable
 	used bool
 
-	shadow bool         // the limit in code with its name was last checked as a dry run
-	alias  search.Alias // zero unless the counter is a store's
+	alias search.Alias // zero unless the counter is a store's
 }
 
 // search adds the results of a query to f, unless f has them already or a search has failed. The results include
@@ -67,10 +66,9 @@ func (v *View) searchOnce(ctx context.Context, f *findings, q *search.Query) {
 	result, err := v.searchStored(ctx, f)
 	f.missed = err
 	f.aliases.Add(result.Aliases)
-	f.uses.Add(result.Uses...)
 	for _, found := range result.Counters {
 		if c, ok := rules.ParseCounter(found.Name); ok {
-			f.counters = append(f.counters, foundCounter{Counted: c, last: withoutRaise(found.Rule), used: found.Used, shadow: f.uses.IsShadow(c.Name)})
+			f.counters = append(f.counters, foundCounter{Counted: c, last: withoutRaise(found.Rule), used: found.Used})
 		}
 	}
 	slices.SortStableFunc(f.counters, func(a, b foundCounter) int {
@@ -272,7 +270,7 @@ func codeLimits(set *rules.Set, counters []foundCounter) (limits []rules.Winner)
 		}
 		rule.Tier = limit.CallerTier
 		rule.Name = c.Name
-		rule.Shadow = c.shadow
+		rule.Shadow = countername.IsDryRun(c.Counter)
 		rule = set.RaisedRule(c.Counter, rule)
 		limits = append(limits, rules.Winner{Rule: withAlias(rule, &c.alias), Counter: c.Counter})
 	}

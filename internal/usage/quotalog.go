@@ -76,7 +76,7 @@ func (l *quotaLog) write(now time.Time) {
 // quota of a rule, such as a block, a per-IP backstop or one of Envoy's.
 func (l *quotaLog) fields(e *owner.QuotaEvent) (fields []any, ok bool) {
 	mustHide := l.view.mayBeCredential(e.Counter)
-	e.Counter, ok = l.view.listedName(e.Counter)
+	e.Counter, ok = l.view.listedName(e.Counter, e.Rule)
 	if mustHide {
 		e.Counter = countername.Spell(e.Counter, countername.Hidden)
 	}

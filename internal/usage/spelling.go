@@ -22,15 +22,17 @@ import (
 // storedCharges returns the counters under each name that checks count under. The legacy name comes last.
 func storedCharges(phase countername.Phase, counters ...algorithm.Charge) (stored []algorithm.Charge) {
 	for _, c := range counters {
-		if phase != countername.LegacyOnly && countername.IsLegacy(c.Counter) {
-			hidden := c
-			hidden.Counter = countername.Spell(c.Counter, countername.Hidden)
-			stored = append(stored, hidden)
-			if !phase.CountsLegacy() {
-				continue
-			}
+		converted, legacy := c, c
+		converted.Counter = countername.Spell(c.Counter, countername.Hidden)
+		legacy.Counter = countername.WithoutPeriod(c.Counter)
+		switch {
+		case phase == countername.Converted:
+			stored = append(stored, converted)
+		case phase == countername.LegacyOnly || bytes.Equal(converted.Counter, legacy.Counter):
+			stored = append(stored, legacy)
+		default:
+			stored = append(stored, converted, legacy)
 		}
-		stored = append(stored, c)
 	}
 	return stored
 }
@@ -108,7 +110,7 @@ func (v *View) searchStored(ctx context.Context, f *findings) (search.Result, er
 		if countername.SpellingOf(found.Name) == countername.Readable {
 			f.readable = appendNew(f.readable, countername.Key(found.Name))
 		}
-		result.Counters[i].Name = underKey(found.Name)
+		result.Counters[i].Name = underKey(countername.WithPeriod(found.Name, &found.Rule.Spec))
 	}
 	for i, alias := range result.Aliases {
 		result.Aliases[i].Counter = underKey(alias.Counter)
@@ -148,12 +150,12 @@ func (v *View) showHidden(found *status.Lookup, rows []row, f *findings) {
 
 // listedName returns the name of a stored counter as exports and quota events describe it. It returns false for a
 // counter whose usage another counter has too.
-func (v *View) listedName(name []byte) ([]byte, bool) {
+func (v *View) listedName(name []byte, rule *algorithm.Rule) ([]byte, bool) {
 	if v.cfg.Phase().CountsLegacy() {
-		return name, !countername.IsSpelled(name)
+		return countername.WithPeriod(name, &rule.Spec), !countername.IsConverted(name)
 	}
 	isReplaced := v.cfg.Privacy.Names == rules.HashedNames && countername.SpellingOf(name) == countername.Linked
-	return countername.Unmarked(name), !isReplaced && !countername.IsLegacy(name)
+	return countername.Unmarked(name), !isReplaced && !countername.IsOutdated(name)
 }
 
 // mayBeCredential reports whether a stored counter has a readable key of which nobody has said that it may be shown.
@@ -169,7 +171,7 @@ func (x *export) listedPage(stored *listing.Page) *listing.Page {
 	page := *stored
 	page.Entries, page.InUse, page.Borrowed = nil, map[int]int64{}, map[int]int64{}
 	for i, e := range stored.Entries {
-		name, ok := v.listedName(e.Name)
+		name, ok := v.listedName(e.Name, e.Rule)
 		if !ok {
 			continue
 		}
@@ -205,13 +207,11 @@ func (at *placement) addKeyedHash(hash string) {
 	at.Client = hash
 }
 
-// withHiddenCounters returns the notes with each alias under the spelling Hidden of its counter.
-func withHiddenCounters(notes search.Notes) search.Notes {
-	stored := notes.Aliases
-	notes.Aliases = nil
+// withHiddenCounters returns each alias under the spelling Hidden of its counter.
+func withHiddenCounters(stored search.AliasesByCounter) (aliases search.AliasesByCounter) {
 	for _, alias := range stored {
 		alias.Counter = countername.Spell(countername.Unmarked(alias.Counter), countername.Hidden)
-		notes.Aliases.Add([]search.Alias{alias})
+		aliases.Add([]search.Alias{alias})
 	}
-	return notes
+	return aliases
 }

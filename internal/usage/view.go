@@ -61,8 +61,8 @@ type Config struct {
 
 	// Search finds the counters of a customer. After an error, its result has the counters that it did find.
 	Search func(context.Context, *search.Query) (search.Result, error)
-	// Notes returns what the nodes remember about the counters of limits in code. It may be nil.
-	Notes func(context.Context) search.Notes
+	// Aliases returns what the nodes remember about the counters of stores. It may be nil.
+	Aliases func(context.Context) search.AliasesByCounter
 	// Cluster is nil if one table has all counters.
 	Cluster *Cluster
 	// Bans returns the bans behind an entry of the list blocked. It may be nil.

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/cespare/xxhash/v2"
+
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 )
 
 const (
@@ -163,23 +165,24 @@ func (m *AliasesByCounter) Add(aliases []Alias) {
 		if *m == nil {
 			*m = AliasesByCounter{}
 		}
-		if known, ok := (*m)[string(a.Counter)]; !ok || a.At > known.At {
-			(*m)[string(a.Counter)] = a
+		name := string(countername.WithoutPeriod(a.Counter))
+		known, ok := (*m)[name]
+		if !ok || a.At > known.At {
+			(*m)[name] = a
 		}
 	}
 }
 
-// Notes are what nodes remember about the counters of limits in code, beyond what the counters themselves tell.
-type Notes struct {
-	Aliases AliasesByCounter
-	Uses    LatestUses
+// Of returns the alias of a counter, or the zero Alias. It ignores the period, which a legacy name lacks, and which stores
+// have in the names of their limits anyway.
+func (m AliasesByCounter) Of(counter []byte) Alias {
+	return m[string(countername.WithoutPeriod(counter))]
 }
 
-// AllNotes returns the notes of all members that answer.
-func AllNotes(ctx context.Context, cluster Cluster) (all Notes) {
+// AllAliases returns the aliases of all members that answer.
+func AllAliases(ctx context.Context, cluster Cluster) (all AliasesByCounter) {
 	for _, answer := range askMembers(ctx, cluster, &Query{AllAliases: true}) {
-		all.Aliases.Add(answer.Aliases)
-		all.Uses.Add(answer.Uses...)
+		all.Add(answer.Aliases)
 	}
 	return all
 }

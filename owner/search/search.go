@@ -42,7 +42,6 @@ type Result struct {
 	Counters []owner.Found
 	Denials  []Denial
 	Aliases  []Alias
-	Uses     []LimitUse // of all limits in code, whatever the query
 	// Truncated reports that further counters were left out.
 	Truncated bool
 
@@ -105,7 +104,6 @@ func Run(ctx context.Context, cluster Cluster, q *Query) (Result, error) {
 		}
 		result.Denials = append(result.Denials, answer.Denials...)
 		result.Aliases = append(result.Aliases, answer.Aliases...)
-		result.Uses = append(result.Uses, answer.Uses...)
 		result.Truncated = result.Truncated || answer.Truncated
 		for _, partition := range answer.Partitions {
 			scanned[partition] = true

@@ -608,7 +608,7 @@ func (x *CheckRequest) GetReadable() bool {
 }
 
 // CallerLimit is a limit that a request brings along. Its fields mean the same as those of
-// a rule. Requests share a counter if they have the same key, name and algorithm. The numbers
+// a rule. Requests share a counter if they have the same key, name, algorithm and period. The numbers
 // may differ for each key, but a node accepts only 1,024 combinations of the other fields at a time.
 type CallerLimit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -641,8 +641,8 @@ type CallerLimit struct {
 	// For a caller that only counts, with a fixed_window whose limit is 9007199254740991: the limit
 	// that the caller compares the count with. Lookups show it. It never affects a decision.
 	NominalLimit int64 `protobuf:"varint,14,opt,name=nominal_limit,json=nominalLimit,proto3" json:"nominal_limit,omitempty"`
-	// Makes the limit a dry run, which counts requests but never denies or delays them. The counter
-	// stays the same.
+	// Makes the limit a dry run, which counts requests but never denies or delays them. It has
+	// counters of its own.
 	Shadow        bool `protobuf:"varint,15,opt,name=shadow,proto3" json:"shadow,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -665,7 +665,6 @@ type SearchResponse struct {
 	Truncated     bool                   `protobuf:"varint,3,opt,name=truncated,proto3" json:"truncated,omitempty"` // further counters were left out
 	Denials       []*FoundDenial         `protobuf:"bytes,4,rep,name=denials,proto3" json:"denials,omitempty"`
 	Aliases       []*FoundAlias          `protobuf:"bytes,5,rep,name=aliases,proto3" json:"aliases,omitempty"`
-	Uses          []*LimitUse            `protobuf:"bytes,6,rep,name=uses,proto3" json:"uses,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -735,74 +734,6 @@ func (x *SearchResponse) GetAliases() []*FoundAlias {
 	return nil
 }
 
-func (x *SearchResponse) GetUses() []*LimitUse {
-	if x != nil {
-		return x.Uses
-	}
-	return nil
-}
-
-// LimitUse is a search.LimitUse.
-type LimitUse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Shadow        bool                   `protobuf:"varint,2,opt,name=shadow,proto3" json:"shadow,omitempty"`
-	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // Unix nanoseconds
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *LimitUse) Reset() {
-	*x = LimitUse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[12]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *LimitUse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*LimitUse) ProtoMessage() {}
-
-func (x *LimitUse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[12]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use LimitUse.ProtoReflect.Descriptor instead.
-func (*LimitUse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{12}
-}
-
-func (x *LimitUse) GetName() string {
-	if x != nil {
-		return x.Name
-	}
-	return ""
-}
-
-func (x *LimitUse) GetShadow() bool {
-	if x != nil {
-		return x.Shadow
-	}
-	return false
-}
-
-func (x *LimitUse) GetAt() int64 {
-	if x != nil {
-		return x.At
-	}
-	return 0
-}
-
 // FoundAlias is a search.Alias.
 type FoundAlias struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -817,7 +748,7 @@ type FoundAlias struct {
 
 func (x *FoundAlias) Reset() {
 	*x = FoundAlias{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -829,7 +760,7 @@ func (x *FoundAlias) String() string {
 func (*FoundAlias) ProtoMessage() {}
 
 func (x *FoundAlias) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -842,7 +773,7 @@ func (x *FoundAlias) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundAlias.ProtoReflect.Descriptor instead.
 func (*FoundAlias) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{13}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *FoundAlias) GetCounter() []byte {
@@ -892,7 +823,7 @@ type FoundCounter struct {
 
 func (x *FoundCounter) Reset() {
 	*x = FoundCounter{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -904,7 +835,7 @@ func (x *FoundCounter) String() string {
 func (*FoundCounter) ProtoMessage() {}
 
 func (x *FoundCounter) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -917,7 +848,7 @@ func (x *FoundCounter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundCounter.ProtoReflect.Descriptor instead.
 func (*FoundCounter) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{14}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *FoundCounter) GetName() []byte {
@@ -958,7 +889,7 @@ type FoundDenial struct {
 
 func (x *FoundDenial) Reset() {
 	*x = FoundDenial{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -970,7 +901,7 @@ func (x *FoundDenial) String() string {
 func (*FoundDenial) ProtoMessage() {}
 
 func (x *FoundDenial) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -983,7 +914,7 @@ func (x *FoundDenial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundDenial.ProtoReflect.Descriptor instead.
 func (*FoundDenial) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{15}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *FoundDenial) GetCounter() []byte {
@@ -1054,7 +985,7 @@ type Holds struct {
 
 func (x *Holds) Reset() {
 	*x = Holds{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1066,7 +997,7 @@ func (x *Holds) String() string {
 func (*Holds) ProtoMessage() {}
 
 func (x *Holds) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1079,7 +1010,7 @@ func (x *Holds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Holds.ProtoReflect.Descriptor instead.
 func (*Holds) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{16}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Holds) GetRules() [][]byte {
@@ -1157,7 +1088,7 @@ type HoldReport struct {
 
 func (x *HoldReport) Reset() {
 	*x = HoldReport{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1169,7 +1100,7 @@ func (x *HoldReport) String() string {
 func (*HoldReport) ProtoMessage() {}
 
 func (x *HoldReport) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1182,7 +1113,7 @@ func (x *HoldReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldReport.ProtoReflect.Descriptor instead.
 func (*HoldReport) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{17}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *HoldReport) GetHolder() uint64 {
@@ -1215,7 +1146,7 @@ type HoldDifferences struct {
 
 func (x *HoldDifferences) Reset() {
 	*x = HoldDifferences{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1227,7 +1158,7 @@ func (x *HoldDifferences) String() string {
 func (*HoldDifferences) ProtoMessage() {}
 
 func (x *HoldDifferences) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1240,7 +1171,7 @@ func (x *HoldDifferences) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldDifferences.ProtoReflect.Descriptor instead.
 func (*HoldDifferences) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{18}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *HoldDifferences) GetPartitions() []uint32 {
@@ -1263,7 +1194,7 @@ type UpdateHoldsRequest struct {
 
 func (x *UpdateHoldsRequest) Reset() {
 	*x = UpdateHoldsRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[19]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1275,7 +1206,7 @@ func (x *UpdateHoldsRequest) String() string {
 func (*UpdateHoldsRequest) ProtoMessage() {}
 
 func (x *UpdateHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[19]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1288,7 +1219,7 @@ func (x *UpdateHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateHoldsRequest.ProtoReflect.Descriptor instead.
 func (*UpdateHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{19}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *UpdateHoldsRequest) GetIds() []string {
@@ -1330,7 +1261,7 @@ type UpdateHoldsResponse struct {
 
 func (x *UpdateHoldsResponse) Reset() {
 	*x = UpdateHoldsResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[20]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1342,7 +1273,7 @@ func (x *UpdateHoldsResponse) String() string {
 func (*UpdateHoldsResponse) ProtoMessage() {}
 
 func (x *UpdateHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[20]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1355,7 +1286,7 @@ func (x *UpdateHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateHoldsResponse.ProtoReflect.Descriptor instead.
 func (*UpdateHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{20}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *UpdateHoldsResponse) GetEnded() []string {
@@ -1392,7 +1323,7 @@ type HoldHandoff struct {
 
 func (x *HoldHandoff) Reset() {
 	*x = HoldHandoff{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[21]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1404,7 +1335,7 @@ func (x *HoldHandoff) String() string {
 func (*HoldHandoff) ProtoMessage() {}
 
 func (x *HoldHandoff) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[21]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1417,7 +1348,7 @@ func (x *HoldHandoff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff.ProtoReflect.Descriptor instead.
 func (*HoldHandoff) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{21}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *HoldHandoff) GetHolder() uint64 {
@@ -1457,7 +1388,7 @@ type AdoptHoldsResponse struct {
 
 func (x *AdoptHoldsResponse) Reset() {
 	*x = AdoptHoldsResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[22]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1469,7 +1400,7 @@ func (x *AdoptHoldsResponse) String() string {
 func (*AdoptHoldsResponse) ProtoMessage() {}
 
 func (x *AdoptHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[22]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1482,7 +1413,7 @@ func (x *AdoptHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptHoldsResponse.ProtoReflect.Descriptor instead.
 func (*AdoptHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{22}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *AdoptHoldsResponse) GetAdopted() bool {
@@ -1500,7 +1431,7 @@ type FindHoldsRequest struct {
 
 func (x *FindHoldsRequest) Reset() {
 	*x = FindHoldsRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[23]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1512,7 +1443,7 @@ func (x *FindHoldsRequest) String() string {
 func (*FindHoldsRequest) ProtoMessage() {}
 
 func (x *FindHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[23]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1525,7 +1456,7 @@ func (x *FindHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindHoldsRequest.ProtoReflect.Descriptor instead.
 func (*FindHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{23}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{22}
 }
 
 type FindHoldsResponse struct {
@@ -1537,7 +1468,7 @@ type FindHoldsResponse struct {
 
 func (x *FindHoldsResponse) Reset() {
 	*x = FindHoldsResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[24]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1549,7 +1480,7 @@ func (x *FindHoldsResponse) String() string {
 func (*FindHoldsResponse) ProtoMessage() {}
 
 func (x *FindHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[24]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1562,7 +1493,7 @@ func (x *FindHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindHoldsResponse.ProtoReflect.Descriptor instead.
 func (*FindHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{24}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *FindHoldsResponse) GetRuns() []*FindHoldsResponse_Run {
@@ -1581,7 +1512,7 @@ type HoldersRequest struct {
 
 func (x *HoldersRequest) Reset() {
 	*x = HoldersRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[25]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1593,7 +1524,7 @@ func (x *HoldersRequest) String() string {
 func (*HoldersRequest) ProtoMessage() {}
 
 func (x *HoldersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[25]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1606,7 +1537,7 @@ func (x *HoldersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldersRequest.ProtoReflect.Descriptor instead.
 func (*HoldersRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{25}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *HoldersRequest) GetCounter() []byte {
@@ -1625,7 +1556,7 @@ type HoldersResponse struct {
 
 func (x *HoldersResponse) Reset() {
 	*x = HoldersResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[26]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1637,7 +1568,7 @@ func (x *HoldersResponse) String() string {
 func (*HoldersResponse) ProtoMessage() {}
 
 func (x *HoldersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[26]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1650,7 +1581,7 @@ func (x *HoldersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldersResponse.ProtoReflect.Descriptor instead.
 func (*HoldersResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{26}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *HoldersResponse) GetHolders() []*HoldersResponse_Holder {
@@ -1669,7 +1600,7 @@ type ResetCountersRequest struct {
 
 func (x *ResetCountersRequest) Reset() {
 	*x = ResetCountersRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[27]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1681,7 +1612,7 @@ func (x *ResetCountersRequest) String() string {
 func (*ResetCountersRequest) ProtoMessage() {}
 
 func (x *ResetCountersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[27]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1694,7 +1625,7 @@ func (x *ResetCountersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetCountersRequest.ProtoReflect.Descriptor instead.
 func (*ResetCountersRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{27}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ResetCountersRequest) GetCounters() []*ResetCountersRequest_Counter {
@@ -1712,7 +1643,7 @@ type ResetCountersResponse struct {
 
 func (x *ResetCountersResponse) Reset() {
 	*x = ResetCountersResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[28]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1724,7 +1655,7 @@ func (x *ResetCountersResponse) String() string {
 func (*ResetCountersResponse) ProtoMessage() {}
 
 func (x *ResetCountersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[28]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1737,7 +1668,7 @@ func (x *ResetCountersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetCountersResponse.ProtoReflect.Descriptor instead.
 func (*ResetCountersResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{28}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{27}
 }
 
 type HelloRequest struct {
@@ -1751,7 +1682,7 @@ type HelloRequest struct {
 
 func (x *HelloRequest) Reset() {
 	*x = HelloRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[29]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1763,7 +1694,7 @@ func (x *HelloRequest) String() string {
 func (*HelloRequest) ProtoMessage() {}
 
 func (x *HelloRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[29]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1776,7 +1707,7 @@ func (x *HelloRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HelloRequest.ProtoReflect.Descriptor instead.
 func (*HelloRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{29}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *HelloRequest) GetBucketDigests() []byte {
@@ -1802,7 +1733,7 @@ type HelloResponse struct {
 
 func (x *HelloResponse) Reset() {
 	*x = HelloResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[30]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1814,7 +1745,7 @@ func (x *HelloResponse) String() string {
 func (*HelloResponse) ProtoMessage() {}
 
 func (x *HelloResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[30]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1827,7 +1758,7 @@ func (x *HelloResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HelloResponse.ProtoReflect.Descriptor instead.
 func (*HelloResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{30}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *HelloResponse) GetHistory() []byte {
@@ -1893,7 +1824,7 @@ type GlobalLimit struct {
 
 func (x *GlobalLimit) Reset() {
 	*x = GlobalLimit{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[31]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1905,7 +1836,7 @@ func (x *GlobalLimit) String() string {
 func (*GlobalLimit) ProtoMessage() {}
 
 func (x *GlobalLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[31]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1918,7 +1849,7 @@ func (x *GlobalLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GlobalLimit.ProtoReflect.Descriptor instead.
 func (*GlobalLimit) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{31}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *GlobalLimit) GetKey() uint64 {
@@ -1966,7 +1897,7 @@ type LeaseRequests struct {
 
 func (x *LeaseRequests) Reset() {
 	*x = LeaseRequests{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[32]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1978,7 +1909,7 @@ func (x *LeaseRequests) String() string {
 func (*LeaseRequests) ProtoMessage() {}
 
 func (x *LeaseRequests) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[32]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1991,7 +1922,7 @@ func (x *LeaseRequests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRequests.ProtoReflect.Descriptor instead.
 func (*LeaseRequests) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{32}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *LeaseRequests) GetRequests() []*LeaseRequests_Request {
@@ -2011,7 +1942,7 @@ type LeaseReplies struct {
 
 func (x *LeaseReplies) Reset() {
 	*x = LeaseReplies{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[33]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2023,7 +1954,7 @@ func (x *LeaseReplies) String() string {
 func (*LeaseReplies) ProtoMessage() {}
 
 func (x *LeaseReplies) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[33]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2036,7 +1967,7 @@ func (x *LeaseReplies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseReplies.ProtoReflect.Descriptor instead.
 func (*LeaseReplies) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{33}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *LeaseReplies) GetReplies() []*LeaseReplies_Reply {
@@ -2136,7 +2067,7 @@ type Frame struct {
 
 func (x *Frame) Reset() {
 	*x = Frame{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[34]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2148,7 +2079,7 @@ func (x *Frame) String() string {
 func (*Frame) ProtoMessage() {}
 
 func (x *Frame) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[34]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2161,7 +2092,7 @@ func (x *Frame) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frame.ProtoReflect.Descriptor instead.
 func (*Frame) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{34}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Frame) GetId() uint64 {
@@ -2201,7 +2132,7 @@ type Goaway struct {
 
 func (x *Goaway) Reset() {
 	*x = Goaway{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[35]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2213,7 +2144,7 @@ func (x *Goaway) String() string {
 func (*Goaway) ProtoMessage() {}
 
 func (x *Goaway) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[35]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2226,7 +2157,7 @@ func (x *Goaway) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Goaway.ProtoReflect.Descriptor instead.
 func (*Goaway) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{35}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{34}
 }
 
 // TransferMessage is one message of package owner/transfer. What a node makes of each of them, in
@@ -2273,7 +2204,7 @@ type TransferMessage struct {
 
 func (x *TransferMessage) Reset() {
 	*x = TransferMessage{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[36]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2285,7 +2216,7 @@ func (x *TransferMessage) String() string {
 func (*TransferMessage) ProtoMessage() {}
 
 func (x *TransferMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[36]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2298,7 +2229,7 @@ func (x *TransferMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferMessage.ProtoReflect.Descriptor instead.
 func (*TransferMessage) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{36}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *TransferMessage) GetMessage() isTransferMessage_Message {
@@ -2580,7 +2511,7 @@ type Records struct {
 
 func (x *Records) Reset() {
 	*x = Records{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[37]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2592,7 +2523,7 @@ func (x *Records) String() string {
 func (*Records) ProtoMessage() {}
 
 func (x *Records) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[37]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2605,7 +2536,7 @@ func (x *Records) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Records.ProtoReflect.Descriptor instead.
 func (*Records) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{37}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Records) GetNodes() [][]byte {
@@ -2694,7 +2625,7 @@ type Links struct {
 
 func (x *Links) Reset() {
 	*x = Links{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[38]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2706,7 +2637,7 @@ func (x *Links) String() string {
 func (*Links) ProtoMessage() {}
 
 func (x *Links) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[38]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2719,7 +2650,7 @@ func (x *Links) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Links.ProtoReflect.Descriptor instead.
 func (*Links) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{38}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Links) GetNames() [][]byte {
@@ -2803,7 +2734,7 @@ type Chunks struct {
 
 func (x *Chunks) Reset() {
 	*x = Chunks{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[39]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2815,7 +2746,7 @@ func (x *Chunks) String() string {
 func (*Chunks) ProtoMessage() {}
 
 func (x *Chunks) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[39]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2828,7 +2759,7 @@ func (x *Chunks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Chunks.ProtoReflect.Descriptor instead.
 func (*Chunks) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{39}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Chunks) GetCounters() []byte {
@@ -2930,7 +2861,7 @@ type Fallbacks struct {
 
 func (x *Fallbacks) Reset() {
 	*x = Fallbacks{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[40]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2942,7 +2873,7 @@ func (x *Fallbacks) String() string {
 func (*Fallbacks) ProtoMessage() {}
 
 func (x *Fallbacks) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[40]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2955,7 +2886,7 @@ func (x *Fallbacks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fallbacks.ProtoReflect.Descriptor instead.
 func (*Fallbacks) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{40}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Fallbacks) GetPlace() uint32 {
@@ -3007,7 +2938,7 @@ type Marks struct {
 
 func (x *Marks) Reset() {
 	*x = Marks{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[41]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3019,7 +2950,7 @@ func (x *Marks) String() string {
 func (*Marks) ProtoMessage() {}
 
 func (x *Marks) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[41]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3032,7 +2963,7 @@ func (x *Marks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marks.ProtoReflect.Descriptor instead.
 func (*Marks) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{41}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Marks) GetMarks() []*Mark {
@@ -3072,7 +3003,7 @@ type Mark struct {
 
 func (x *Mark) Reset() {
 	*x = Mark{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[42]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3084,7 +3015,7 @@ func (x *Mark) String() string {
 func (*Mark) ProtoMessage() {}
 
 func (x *Mark) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[42]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3097,7 +3028,7 @@ func (x *Mark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mark.ProtoReflect.Descriptor instead.
 func (*Mark) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{42}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Mark) GetPlace() uint32 {
@@ -3165,7 +3096,7 @@ type Members struct {
 
 func (x *Members) Reset() {
 	*x = Members{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[43]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3177,7 +3108,7 @@ func (x *Members) String() string {
 func (*Members) ProtoMessage() {}
 
 func (x *Members) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[43]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3190,7 +3121,7 @@ func (x *Members) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Members.ProtoReflect.Descriptor instead.
 func (*Members) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{43}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Members) GetRecords() *Records {
@@ -3234,7 +3165,7 @@ type Acquire struct {
 
 func (x *Acquire) Reset() {
 	*x = Acquire{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[44]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3246,7 +3177,7 @@ func (x *Acquire) String() string {
 func (*Acquire) ProtoMessage() {}
 
 func (x *Acquire) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[44]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3259,7 +3190,7 @@ func (x *Acquire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquire.ProtoReflect.Descriptor instead.
 func (*Acquire) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{44}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Acquire) GetRecords() *Records {
@@ -3352,7 +3283,7 @@ type AcquireReply struct {
 
 func (x *AcquireReply) Reset() {
 	*x = AcquireReply{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[45]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3364,7 +3295,7 @@ func (x *AcquireReply) String() string {
 func (*AcquireReply) ProtoMessage() {}
 
 func (x *AcquireReply) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[45]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3377,7 +3308,7 @@ func (x *AcquireReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcquireReply.ProtoReflect.Descriptor instead.
 func (*AcquireReply) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{45}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *AcquireReply) GetRecords() *Records {
@@ -3485,7 +3416,7 @@ type Releases struct {
 
 func (x *Releases) Reset() {
 	*x = Releases{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[46]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3497,7 +3428,7 @@ func (x *Releases) String() string {
 func (*Releases) ProtoMessage() {}
 
 func (x *Releases) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[46]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3510,7 +3441,7 @@ func (x *Releases) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Releases.ProtoReflect.Descriptor instead.
 func (*Releases) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{46}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Releases) GetPartitions() []uint32 {
@@ -3555,7 +3486,7 @@ type Offer struct {
 
 func (x *Offer) Reset() {
 	*x = Offer{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[47]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3567,7 +3498,7 @@ func (x *Offer) String() string {
 func (*Offer) ProtoMessage() {}
 
 func (x *Offer) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[47]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3580,7 +3511,7 @@ func (x *Offer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Offer.ProtoReflect.Descriptor instead.
 func (*Offer) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{47}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Offer) GetRecords() *Records {
@@ -3643,7 +3574,7 @@ type Replicate struct {
 
 func (x *Replicate) Reset() {
 	*x = Replicate{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[48]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3655,7 +3586,7 @@ func (x *Replicate) String() string {
 func (*Replicate) ProtoMessage() {}
 
 func (x *Replicate) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[48]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3668,7 +3599,7 @@ func (x *Replicate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicate.ProtoReflect.Descriptor instead.
 func (*Replicate) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{48}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Replicate) GetPartitions() []uint32 {
@@ -3727,7 +3658,7 @@ type ReplicateReply struct {
 
 func (x *ReplicateReply) Reset() {
 	*x = ReplicateReply{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[49]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3739,7 +3670,7 @@ func (x *ReplicateReply) String() string {
 func (*ReplicateReply) ProtoMessage() {}
 
 func (x *ReplicateReply) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[49]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3752,7 +3683,7 @@ func (x *ReplicateReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicateReply.ProtoReflect.Descriptor instead.
 func (*ReplicateReply) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{49}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ReplicateReply) GetPartitions() []uint32 {
@@ -3797,7 +3728,7 @@ type Drop struct {
 
 func (x *Drop) Reset() {
 	*x = Drop{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[50]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3809,7 +3740,7 @@ func (x *Drop) String() string {
 func (*Drop) ProtoMessage() {}
 
 func (x *Drop) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[50]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3822,7 +3753,7 @@ func (x *Drop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drop.ProtoReflect.Descriptor instead.
 func (*Drop) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{50}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Drop) GetPartitions() []uint32 {
@@ -3855,7 +3786,7 @@ type Heartbeat struct {
 
 func (x *Heartbeat) Reset() {
 	*x = Heartbeat{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[51]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3867,7 +3798,7 @@ func (x *Heartbeat) String() string {
 func (*Heartbeat) ProtoMessage() {}
 
 func (x *Heartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[51]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3880,7 +3811,7 @@ func (x *Heartbeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
 func (*Heartbeat) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{51}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Heartbeat) GetAt() int64 {
@@ -3916,7 +3847,7 @@ type HeartbeatReply struct {
 
 func (x *HeartbeatReply) Reset() {
 	*x = HeartbeatReply{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[52]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3928,7 +3859,7 @@ func (x *HeartbeatReply) String() string {
 func (*HeartbeatReply) ProtoMessage() {}
 
 func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[52]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3941,7 +3872,7 @@ func (x *HeartbeatReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatReply.ProtoReflect.Descriptor instead.
 func (*HeartbeatReply) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{52}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *HeartbeatReply) GetAt() int64 {
@@ -3977,7 +3908,7 @@ type RulesRequest struct {
 
 func (x *RulesRequest) Reset() {
 	*x = RulesRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[53]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3989,7 +3920,7 @@ func (x *RulesRequest) String() string {
 func (*RulesRequest) ProtoMessage() {}
 
 func (x *RulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[53]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4002,7 +3933,7 @@ func (x *RulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesRequest.ProtoReflect.Descriptor instead.
 func (*RulesRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{53}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RulesRequest) GetDigest() uint64 {
@@ -4062,7 +3993,7 @@ type RulesResponse struct {
 
 func (x *RulesResponse) Reset() {
 	*x = RulesResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[54]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4074,7 +4005,7 @@ func (x *RulesResponse) String() string {
 func (*RulesResponse) ProtoMessage() {}
 
 func (x *RulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[54]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4087,7 +4018,7 @@ func (x *RulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesResponse.ProtoReflect.Descriptor instead.
 func (*RulesResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{54}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RulesResponse) GetUnknown() bool {
@@ -4125,7 +4056,7 @@ type RulesEntry struct {
 
 func (x *RulesEntry) Reset() {
 	*x = RulesEntry{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[55]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4137,7 +4068,7 @@ func (x *RulesEntry) String() string {
 func (*RulesEntry) ProtoMessage() {}
 
 func (x *RulesEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[55]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4150,7 +4081,7 @@ func (x *RulesEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RulesEntry.ProtoReflect.Descriptor instead.
 func (*RulesEntry) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{55}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RulesEntry) GetKind() []byte {
@@ -4196,7 +4127,7 @@ type StoreRulesRequest struct {
 
 func (x *StoreRulesRequest) Reset() {
 	*x = StoreRulesRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[56]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4208,7 +4139,7 @@ func (x *StoreRulesRequest) String() string {
 func (*StoreRulesRequest) ProtoMessage() {}
 
 func (x *StoreRulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[56]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4221,7 +4152,7 @@ func (x *StoreRulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreRulesRequest.ProtoReflect.Descriptor instead.
 func (*StoreRulesRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{56}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{55}
 }
 
 type StoreRulesResponse struct {
@@ -4232,7 +4163,7 @@ type StoreRulesResponse struct {
 
 func (x *StoreRulesResponse) Reset() {
 	*x = StoreRulesResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[57]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4244,7 +4175,7 @@ func (x *StoreRulesResponse) String() string {
 func (*StoreRulesResponse) ProtoMessage() {}
 
 func (x *StoreRulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[57]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4257,7 +4188,7 @@ func (x *StoreRulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreRulesResponse.ProtoReflect.Descriptor instead.
 func (*StoreRulesResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{57}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{56}
 }
 
 // ListRequest asks for a list.
@@ -4269,7 +4200,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[58]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4281,7 +4212,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[58]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4294,7 +4225,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{58}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{57}
 }
 
 // ListResponse is the members that owned counters when the node last knew. It is empty when it
@@ -4310,7 +4241,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[59]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4322,7 +4253,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[59]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4335,7 +4266,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{59}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ListResponse) GetCount() uint64 {
@@ -4368,7 +4299,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[60]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4380,7 +4311,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[60]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4393,7 +4324,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{60}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{59}
 }
 
 // ReachResponse says what came of it.
@@ -4406,7 +4337,7 @@ type ReachResponse struct {
 
 func (x *ReachResponse) Reset() {
 	*x = ReachResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[61]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4418,7 +4349,7 @@ func (x *ReachResponse) String() string {
 func (*ReachResponse) ProtoMessage() {}
 
 func (x *ReachResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[61]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4431,7 +4362,7 @@ func (x *ReachResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachResponse.ProtoReflect.Descriptor instead.
 func (*ReachResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{61}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ReachResponse) GetError() string {
@@ -4452,7 +4383,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[62]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4464,7 +4395,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[62]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4477,7 +4408,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{62}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ReportRequest) GetHistory() []byte {
@@ -4497,7 +4428,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[63]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4509,7 +4440,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[63]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4522,7 +4453,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{63}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ReportResponse) GetJson() []byte {
@@ -4544,7 +4475,7 @@ type HoldReport_Sum struct {
 
 func (x *HoldReport_Sum) Reset() {
 	*x = HoldReport_Sum{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[66]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4556,7 +4487,7 @@ func (x *HoldReport_Sum) String() string {
 func (*HoldReport_Sum) ProtoMessage() {}
 
 func (x *HoldReport_Sum) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[66]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4569,7 +4500,7 @@ func (x *HoldReport_Sum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldReport_Sum.ProtoReflect.Descriptor instead.
 func (*HoldReport_Sum) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{17, 0}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{16, 0}
 }
 
 func (x *HoldReport_Sum) GetPartition() uint32 {
@@ -4611,7 +4542,7 @@ type HoldReport_List struct {
 
 func (x *HoldReport_List) Reset() {
 	*x = HoldReport_List{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[67]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4623,7 +4554,7 @@ func (x *HoldReport_List) String() string {
 func (*HoldReport_List) ProtoMessage() {}
 
 func (x *HoldReport_List) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[67]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4636,7 +4567,7 @@ func (x *HoldReport_List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldReport_List.ProtoReflect.Descriptor instead.
 func (*HoldReport_List) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{17, 1}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{16, 1}
 }
 
 func (x *HoldReport_List) GetPartition() uint32 {
@@ -4671,7 +4602,7 @@ type HoldHandoff_Rule struct {
 
 func (x *HoldHandoff_Rule) Reset() {
 	*x = HoldHandoff_Rule{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[68]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4683,7 +4614,7 @@ func (x *HoldHandoff_Rule) String() string {
 func (*HoldHandoff_Rule) ProtoMessage() {}
 
 func (x *HoldHandoff_Rule) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[68]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4696,7 +4627,7 @@ func (x *HoldHandoff_Rule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff_Rule.ProtoReflect.Descriptor instead.
 func (*HoldHandoff_Rule) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{21, 0}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{20, 0}
 }
 
 func (x *HoldHandoff_Rule) GetSpec() []byte {
@@ -4740,7 +4671,7 @@ type HoldHandoff_Part struct {
 
 func (x *HoldHandoff_Part) Reset() {
 	*x = HoldHandoff_Part{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[69]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4752,7 +4683,7 @@ func (x *HoldHandoff_Part) String() string {
 func (*HoldHandoff_Part) ProtoMessage() {}
 
 func (x *HoldHandoff_Part) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[69]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4765,7 +4696,7 @@ func (x *HoldHandoff_Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff_Part.ProtoReflect.Descriptor instead.
 func (*HoldHandoff_Part) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{21, 1}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{20, 1}
 }
 
 func (x *HoldHandoff_Part) GetSerial() uint64 {
@@ -4857,7 +4788,7 @@ type HoldHandoff_Hold struct {
 
 func (x *HoldHandoff_Hold) Reset() {
 	*x = HoldHandoff_Hold{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[70]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4869,7 +4800,7 @@ func (x *HoldHandoff_Hold) String() string {
 func (*HoldHandoff_Hold) ProtoMessage() {}
 
 func (x *HoldHandoff_Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[70]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4882,7 +4813,7 @@ func (x *HoldHandoff_Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldHandoff_Hold.ProtoReflect.Descriptor instead.
 func (*HoldHandoff_Hold) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{21, 2}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{20, 2}
 }
 
 func (x *HoldHandoff_Hold) GetId() []byte {
@@ -4923,7 +4854,7 @@ type FindHoldsResponse_Run struct {
 
 func (x *FindHoldsResponse_Run) Reset() {
 	*x = FindHoldsResponse_Run{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[71]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4935,7 +4866,7 @@ func (x *FindHoldsResponse_Run) String() string {
 func (*FindHoldsResponse_Run) ProtoMessage() {}
 
 func (x *FindHoldsResponse_Run) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[71]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4948,7 +4879,7 @@ func (x *FindHoldsResponse_Run) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindHoldsResponse_Run.ProtoReflect.Descriptor instead.
 func (*FindHoldsResponse_Run) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{24, 0}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{23, 0}
 }
 
 func (x *FindHoldsResponse_Run) GetTag() string {
@@ -4977,7 +4908,7 @@ type HoldersResponse_Holder struct {
 
 func (x *HoldersResponse_Holder) Reset() {
 	*x = HoldersResponse_Holder{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[72]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4989,7 +4920,7 @@ func (x *HoldersResponse_Holder) String() string {
 func (*HoldersResponse_Holder) ProtoMessage() {}
 
 func (x *HoldersResponse_Holder) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[72]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5002,7 +4933,7 @@ func (x *HoldersResponse_Holder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldersResponse_Holder.ProtoReflect.Descriptor instead.
 func (*HoldersResponse_Holder) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{26, 0}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{25, 0}
 }
 
 func (x *HoldersResponse_Holder) GetNode() []byte {
@@ -5043,7 +4974,7 @@ type ResetCountersRequest_Counter struct {
 
 func (x *ResetCountersRequest_Counter) Reset() {
 	*x = ResetCountersRequest_Counter{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[73]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5055,7 +4986,7 @@ func (x *ResetCountersRequest_Counter) String() string {
 func (*ResetCountersRequest_Counter) ProtoMessage() {}
 
 func (x *ResetCountersRequest_Counter) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[73]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5068,7 +4999,7 @@ func (x *ResetCountersRequest_Counter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetCountersRequest_Counter.ProtoReflect.Descriptor instead.
 func (*ResetCountersRequest_Counter) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{27, 0}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{26, 0}
 }
 
 func (x *ResetCountersRequest_Counter) GetName() []byte {
@@ -5103,7 +5034,7 @@ type LeaseRequests_Request struct {
 
 func (x *LeaseRequests_Request) Reset() {
 	*x = LeaseRequests_Request{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[74]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5115,7 +5046,7 @@ func (x *LeaseRequests_Request) String() string {
 func (*LeaseRequests_Request) ProtoMessage() {}
 
 func (x *LeaseRequests_Request) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[74]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5128,7 +5059,7 @@ func (x *LeaseRequests_Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRequests_Request.ProtoReflect.Descriptor instead.
 func (*LeaseRequests_Request) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{32, 0}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{31, 0}
 }
 
 func (x *LeaseRequests_Request) GetCounter() []byte {
@@ -5215,7 +5146,7 @@ type LeaseReplies_Reply struct {
 
 func (x *LeaseReplies_Reply) Reset() {
 	*x = LeaseReplies_Reply{}
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[75]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5227,7 +5158,7 @@ func (x *LeaseReplies_Reply) String() string {
 func (*LeaseReplies_Reply) ProtoMessage() {}
 
 func (x *LeaseReplies_Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[75]
+	mi := &file_ringlimit_peer_v1_peer_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5240,7 +5171,7 @@ func (x *LeaseReplies_Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseReplies_Reply.ProtoReflect.Descriptor instead.
 func (*LeaseReplies_Reply) Descriptor() ([]byte, []int) {
-	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{33, 0}
+	return file_ringlimit_peer_v1_peer_proto_rawDescGZIP(), []int{32, 0}
 }
 
 func (x *LeaseReplies_Reply) GetDecided() bool {
@@ -5335,7 +5266,7 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"attributes\x12\x1f\n" +
 	"\vall_aliases\x18\x06 \x01(\bR\n" +
 	"allAliases\x12\x1a\n" +
-	"\bnetworks\x18\a \x03(\fR\bnetworks\"\xaf\x02\n" +
+	"\bnetworks\x18\a \x03(\fR\bnetworks\"\x84\x02\n" +
 	"\x0eSearchResponse\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\rR\n" +
@@ -5343,12 +5274,7 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\bcounters\x18\x02 \x03(\v2\x1f.ringlimit.peer.v1.FoundCounterR\bcounters\x12\x1c\n" +
 	"\ttruncated\x18\x03 \x01(\bR\ttruncated\x128\n" +
 	"\adenials\x18\x04 \x03(\v2\x1e.ringlimit.peer.v1.FoundDenialR\adenials\x127\n" +
-	"\aaliases\x18\x05 \x03(\v2\x1d.ringlimit.peer.v1.FoundAliasR\aaliases\x12/\n" +
-	"\x04uses\x18\x06 \x03(\v2\x1b.ringlimit.peer.v1.LimitUseR\x04uses\"F\n" +
-	"\bLimitUse\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
-	"\x06shadow\x18\x02 \x01(\bR\x06shadow\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at\"z\n" +
+	"\aaliases\x18\x05 \x03(\v2\x1d.ringlimit.peer.v1.FoundAliasR\aaliasesJ\x04\b\x06\x10\a\"z\n" +
 	"\n" +
 	"FoundAlias\x12\x18\n" +
 	"\acounter\x18\x01 \x01(\fR\acounter\x12\x16\n" +
@@ -5737,7 +5663,7 @@ func file_ringlimit_peer_v1_peer_proto_rawDescGZIP() []byte {
 	return file_ringlimit_peer_v1_peer_proto_rawDescData
 }
 
-var file_ringlimit_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 78)
+var file_ringlimit_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 77)
 var file_ringlimit_peer_v1_peer_proto_goTypes = []any{
 	(*ForgetRequest)(nil),                // 0: ringlimit.peer.v1.ForgetRequest
 	(*ForgetResponse)(nil),               // 1: ringlimit.peer.v1.ForgetResponse
@@ -5751,169 +5677,167 @@ var file_ringlimit_peer_v1_peer_proto_goTypes = []any{
 	(*CountersResponse)(nil),             // 9: ringlimit.peer.v1.CountersResponse
 	(*SearchRequest)(nil),                // 10: ringlimit.peer.v1.SearchRequest
 	(*SearchResponse)(nil),               // 11: ringlimit.peer.v1.SearchResponse
-	(*LimitUse)(nil),                     // 12: ringlimit.peer.v1.LimitUse
-	(*FoundAlias)(nil),                   // 13: ringlimit.peer.v1.FoundAlias
-	(*FoundCounter)(nil),                 // 14: ringlimit.peer.v1.FoundCounter
-	(*FoundDenial)(nil),                  // 15: ringlimit.peer.v1.FoundDenial
-	(*Holds)(nil),                        // 16: ringlimit.peer.v1.Holds
-	(*HoldReport)(nil),                   // 17: ringlimit.peer.v1.HoldReport
-	(*HoldDifferences)(nil),              // 18: ringlimit.peer.v1.HoldDifferences
-	(*UpdateHoldsRequest)(nil),           // 19: ringlimit.peer.v1.UpdateHoldsRequest
-	(*UpdateHoldsResponse)(nil),          // 20: ringlimit.peer.v1.UpdateHoldsResponse
-	(*HoldHandoff)(nil),                  // 21: ringlimit.peer.v1.HoldHandoff
-	(*AdoptHoldsResponse)(nil),           // 22: ringlimit.peer.v1.AdoptHoldsResponse
-	(*FindHoldsRequest)(nil),             // 23: ringlimit.peer.v1.FindHoldsRequest
-	(*FindHoldsResponse)(nil),            // 24: ringlimit.peer.v1.FindHoldsResponse
-	(*HoldersRequest)(nil),               // 25: ringlimit.peer.v1.HoldersRequest
-	(*HoldersResponse)(nil),              // 26: ringlimit.peer.v1.HoldersResponse
-	(*ResetCountersRequest)(nil),         // 27: ringlimit.peer.v1.ResetCountersRequest
-	(*ResetCountersResponse)(nil),        // 28: ringlimit.peer.v1.ResetCountersResponse
-	(*HelloRequest)(nil),                 // 29: ringlimit.peer.v1.HelloRequest
-	(*HelloResponse)(nil),                // 30: ringlimit.peer.v1.HelloResponse
-	(*GlobalLimit)(nil),                  // 31: ringlimit.peer.v1.GlobalLimit
-	(*LeaseRequests)(nil),                // 32: ringlimit.peer.v1.LeaseRequests
-	(*LeaseReplies)(nil),                 // 33: ringlimit.peer.v1.LeaseReplies
-	(*Frame)(nil),                        // 34: ringlimit.peer.v1.Frame
-	(*Goaway)(nil),                       // 35: ringlimit.peer.v1.Goaway
-	(*TransferMessage)(nil),              // 36: ringlimit.peer.v1.TransferMessage
-	(*Records)(nil),                      // 37: ringlimit.peer.v1.Records
-	(*Links)(nil),                        // 38: ringlimit.peer.v1.Links
-	(*Chunks)(nil),                       // 39: ringlimit.peer.v1.Chunks
-	(*Fallbacks)(nil),                    // 40: ringlimit.peer.v1.Fallbacks
-	(*Marks)(nil),                        // 41: ringlimit.peer.v1.Marks
-	(*Mark)(nil),                         // 42: ringlimit.peer.v1.Mark
-	(*Members)(nil),                      // 43: ringlimit.peer.v1.Members
-	(*Acquire)(nil),                      // 44: ringlimit.peer.v1.Acquire
-	(*AcquireReply)(nil),                 // 45: ringlimit.peer.v1.AcquireReply
-	(*Releases)(nil),                     // 46: ringlimit.peer.v1.Releases
-	(*Offer)(nil),                        // 47: ringlimit.peer.v1.Offer
-	(*Replicate)(nil),                    // 48: ringlimit.peer.v1.Replicate
-	(*ReplicateReply)(nil),               // 49: ringlimit.peer.v1.ReplicateReply
-	(*Drop)(nil),                         // 50: ringlimit.peer.v1.Drop
-	(*Heartbeat)(nil),                    // 51: ringlimit.peer.v1.Heartbeat
-	(*HeartbeatReply)(nil),               // 52: ringlimit.peer.v1.HeartbeatReply
-	(*RulesRequest)(nil),                 // 53: ringlimit.peer.v1.RulesRequest
-	(*RulesResponse)(nil),                // 54: ringlimit.peer.v1.RulesResponse
-	(*RulesEntry)(nil),                   // 55: ringlimit.peer.v1.RulesEntry
-	(*StoreRulesRequest)(nil),            // 56: ringlimit.peer.v1.StoreRulesRequest
-	(*StoreRulesResponse)(nil),           // 57: ringlimit.peer.v1.StoreRulesResponse
-	(*ListRequest)(nil),                  // 58: ringlimit.peer.v1.ListRequest
-	(*ListResponse)(nil),                 // 59: ringlimit.peer.v1.ListResponse
-	(*ReachRequest)(nil),                 // 60: ringlimit.peer.v1.ReachRequest
-	(*ReachResponse)(nil),                // 61: ringlimit.peer.v1.ReachResponse
-	(*ReportRequest)(nil),                // 62: ringlimit.peer.v1.ReportRequest
-	(*ReportResponse)(nil),               // 63: ringlimit.peer.v1.ReportResponse
-	nil,                                  // 64: ringlimit.peer.v1.CountersResponse.InUseEntry
-	nil,                                  // 65: ringlimit.peer.v1.CountersResponse.BorrowedEntry
-	(*HoldReport_Sum)(nil),               // 66: ringlimit.peer.v1.HoldReport.Sum
-	(*HoldReport_List)(nil),              // 67: ringlimit.peer.v1.HoldReport.List
-	(*HoldHandoff_Rule)(nil),             // 68: ringlimit.peer.v1.HoldHandoff.Rule
-	(*HoldHandoff_Part)(nil),             // 69: ringlimit.peer.v1.HoldHandoff.Part
-	(*HoldHandoff_Hold)(nil),             // 70: ringlimit.peer.v1.HoldHandoff.Hold
-	(*FindHoldsResponse_Run)(nil),        // 71: ringlimit.peer.v1.FindHoldsResponse.Run
-	(*HoldersResponse_Holder)(nil),       // 72: ringlimit.peer.v1.HoldersResponse.Holder
-	(*ResetCountersRequest_Counter)(nil), // 73: ringlimit.peer.v1.ResetCountersRequest.Counter
-	(*LeaseRequests_Request)(nil),        // 74: ringlimit.peer.v1.LeaseRequests.Request
-	(*LeaseReplies_Reply)(nil),           // 75: ringlimit.peer.v1.LeaseReplies.Reply
-	nil,                                  // 76: ringlimit.peer.v1.Chunks.HeldEntry
-	nil,                                  // 77: ringlimit.peer.v1.Chunks.HoldsEntry
+	(*FoundAlias)(nil),                   // 12: ringlimit.peer.v1.FoundAlias
+	(*FoundCounter)(nil),                 // 13: ringlimit.peer.v1.FoundCounter
+	(*FoundDenial)(nil),                  // 14: ringlimit.peer.v1.FoundDenial
+	(*Holds)(nil),                        // 15: ringlimit.peer.v1.Holds
+	(*HoldReport)(nil),                   // 16: ringlimit.peer.v1.HoldReport
+	(*HoldDifferences)(nil),              // 17: ringlimit.peer.v1.HoldDifferences
+	(*UpdateHoldsRequest)(nil),           // 18: ringlimit.peer.v1.UpdateHoldsRequest
+	(*UpdateHoldsResponse)(nil),          // 19: ringlimit.peer.v1.UpdateHoldsResponse
+	(*HoldHandoff)(nil),                  // 20: ringlimit.peer.v1.HoldHandoff
+	(*AdoptHoldsResponse)(nil),           // 21: ringlimit.peer.v1.AdoptHoldsResponse
+	(*FindHoldsRequest)(nil),             // 22: ringlimit.peer.v1.FindHoldsRequest
+	(*FindHoldsResponse)(nil),            // 23: ringlimit.peer.v1.FindHoldsResponse
+	(*HoldersRequest)(nil),               // 24: ringlimit.peer.v1.HoldersRequest
+	(*HoldersResponse)(nil),              // 25: ringlimit.peer.v1.HoldersResponse
+	(*ResetCountersRequest)(nil),         // 26: ringlimit.peer.v1.ResetCountersRequest
+	(*ResetCountersResponse)(nil),        // 27: ringlimit.peer.v1.ResetCountersResponse
+	(*HelloRequest)(nil),                 // 28: ringlimit.peer.v1.HelloRequest
+	(*HelloResponse)(nil),                // 29: ringlimit.peer.v1.HelloResponse
+	(*GlobalLimit)(nil),                  // 30: ringlimit.peer.v1.GlobalLimit
+	(*LeaseRequests)(nil),                // 31: ringlimit.peer.v1.LeaseRequests
+	(*LeaseReplies)(nil),                 // 32: ringlimit.peer.v1.LeaseReplies
+	(*Frame)(nil),                        // 33: ringlimit.peer.v1.Frame
+	(*Goaway)(nil),                       // 34: ringlimit.peer.v1.Goaway
+	(*TransferMessage)(nil),              // 35: ringlimit.peer.v1.TransferMessage
+	(*Records)(nil),                      // 36: ringlimit.peer.v1.Records
+	(*Links)(nil),                        // 37: ringlimit.peer.v1.Links
+	(*Chunks)(nil),                       // 38: ringlimit.peer.v1.Chunks
+	(*Fallbacks)(nil),                    // 39: ringlimit.peer.v1.Fallbacks
+	(*Marks)(nil),                        // 40: ringlimit.peer.v1.Marks
+	(*Mark)(nil),                         // 41: ringlimit.peer.v1.Mark
+	(*Members)(nil),                      // 42: ringlimit.peer.v1.Members
+	(*Acquire)(nil),                      // 43: ringlimit.peer.v1.Acquire
+	(*AcquireReply)(nil),                 // 44: ringlimit.peer.v1.AcquireReply
+	(*Releases)(nil),                     // 45: ringlimit.peer.v1.Releases
+	(*Offer)(nil),                        // 46: ringlimit.peer.v1.Offer
+	(*Replicate)(nil),                    // 47: ringlimit.peer.v1.Replicate
+	(*ReplicateReply)(nil),               // 48: ringlimit.peer.v1.ReplicateReply
+	(*Drop)(nil),                         // 49: ringlimit.peer.v1.Drop
+	(*Heartbeat)(nil),                    // 50: ringlimit.peer.v1.Heartbeat
+	(*HeartbeatReply)(nil),               // 51: ringlimit.peer.v1.HeartbeatReply
+	(*RulesRequest)(nil),                 // 52: ringlimit.peer.v1.RulesRequest
+	(*RulesResponse)(nil),                // 53: ringlimit.peer.v1.RulesResponse
+	(*RulesEntry)(nil),                   // 54: ringlimit.peer.v1.RulesEntry
+	(*StoreRulesRequest)(nil),            // 55: ringlimit.peer.v1.StoreRulesRequest
+	(*StoreRulesResponse)(nil),           // 56: ringlimit.peer.v1.StoreRulesResponse
+	(*ListRequest)(nil),                  // 57: ringlimit.peer.v1.ListRequest
+	(*ListResponse)(nil),                 // 58: ringlimit.peer.v1.ListResponse
+	(*ReachRequest)(nil),                 // 59: ringlimit.peer.v1.ReachRequest
+	(*ReachResponse)(nil),                // 60: ringlimit.peer.v1.ReachResponse
+	(*ReportRequest)(nil),                // 61: ringlimit.peer.v1.ReportRequest
+	(*ReportResponse)(nil),               // 62: ringlimit.peer.v1.ReportResponse
+	nil,                                  // 63: ringlimit.peer.v1.CountersResponse.InUseEntry
+	nil,                                  // 64: ringlimit.peer.v1.CountersResponse.BorrowedEntry
+	(*HoldReport_Sum)(nil),               // 65: ringlimit.peer.v1.HoldReport.Sum
+	(*HoldReport_List)(nil),              // 66: ringlimit.peer.v1.HoldReport.List
+	(*HoldHandoff_Rule)(nil),             // 67: ringlimit.peer.v1.HoldHandoff.Rule
+	(*HoldHandoff_Part)(nil),             // 68: ringlimit.peer.v1.HoldHandoff.Part
+	(*HoldHandoff_Hold)(nil),             // 69: ringlimit.peer.v1.HoldHandoff.Hold
+	(*FindHoldsResponse_Run)(nil),        // 70: ringlimit.peer.v1.FindHoldsResponse.Run
+	(*HoldersResponse_Holder)(nil),       // 71: ringlimit.peer.v1.HoldersResponse.Holder
+	(*ResetCountersRequest_Counter)(nil), // 72: ringlimit.peer.v1.ResetCountersRequest.Counter
+	(*LeaseRequests_Request)(nil),        // 73: ringlimit.peer.v1.LeaseRequests.Request
+	(*LeaseReplies_Reply)(nil),           // 74: ringlimit.peer.v1.LeaseReplies.Reply
+	nil,                                  // 75: ringlimit.peer.v1.Chunks.HeldEntry
+	nil,                                  // 76: ringlimit.peer.v1.Chunks.HoldsEntry
 }
 var file_ringlimit_peer_v1_peer_proto_depIdxs = []int32{
-	39, // 0: ringlimit.peer.v1.CountersResponse.page:type_name -> ringlimit.peer.v1.Chunks
-	64, // 1: ringlimit.peer.v1.CountersResponse.in_use:type_name -> ringlimit.peer.v1.CountersResponse.InUseEntry
-	65, // 2: ringlimit.peer.v1.CountersResponse.borrowed:type_name -> ringlimit.peer.v1.CountersResponse.BorrowedEntry
-	14, // 3: ringlimit.peer.v1.SearchResponse.counters:type_name -> ringlimit.peer.v1.FoundCounter
-	15, // 4: ringlimit.peer.v1.SearchResponse.denials:type_name -> ringlimit.peer.v1.FoundDenial
-	13, // 5: ringlimit.peer.v1.SearchResponse.aliases:type_name -> ringlimit.peer.v1.FoundAlias
-	12, // 6: ringlimit.peer.v1.SearchResponse.uses:type_name -> ringlimit.peer.v1.LimitUse
-	66, // 7: ringlimit.peer.v1.HoldReport.sums:type_name -> ringlimit.peer.v1.HoldReport.Sum
-	67, // 8: ringlimit.peer.v1.HoldReport.lists:type_name -> ringlimit.peer.v1.HoldReport.List
-	68, // 9: ringlimit.peer.v1.HoldHandoff.rules:type_name -> ringlimit.peer.v1.HoldHandoff.Rule
-	70, // 10: ringlimit.peer.v1.HoldHandoff.holds:type_name -> ringlimit.peer.v1.HoldHandoff.Hold
-	71, // 11: ringlimit.peer.v1.FindHoldsResponse.runs:type_name -> ringlimit.peer.v1.FindHoldsResponse.Run
-	72, // 12: ringlimit.peer.v1.HoldersResponse.holders:type_name -> ringlimit.peer.v1.HoldersResponse.Holder
-	73, // 13: ringlimit.peer.v1.ResetCountersRequest.counters:type_name -> ringlimit.peer.v1.ResetCountersRequest.Counter
-	31, // 14: ringlimit.peer.v1.HelloResponse.limits:type_name -> ringlimit.peer.v1.GlobalLimit
-	74, // 15: ringlimit.peer.v1.LeaseRequests.requests:type_name -> ringlimit.peer.v1.LeaseRequests.Request
-	75, // 16: ringlimit.peer.v1.LeaseReplies.replies:type_name -> ringlimit.peer.v1.LeaseReplies.Reply
-	43, // 17: ringlimit.peer.v1.TransferMessage.members:type_name -> ringlimit.peer.v1.Members
-	44, // 18: ringlimit.peer.v1.TransferMessage.acquire:type_name -> ringlimit.peer.v1.Acquire
-	45, // 19: ringlimit.peer.v1.TransferMessage.acquire_reply:type_name -> ringlimit.peer.v1.AcquireReply
-	46, // 20: ringlimit.peer.v1.TransferMessage.ack:type_name -> ringlimit.peer.v1.Releases
-	46, // 21: ringlimit.peer.v1.TransferMessage.nack:type_name -> ringlimit.peer.v1.Releases
-	47, // 22: ringlimit.peer.v1.TransferMessage.offer:type_name -> ringlimit.peer.v1.Offer
-	48, // 23: ringlimit.peer.v1.TransferMessage.replicate:type_name -> ringlimit.peer.v1.Replicate
-	49, // 24: ringlimit.peer.v1.TransferMessage.replicate_reply:type_name -> ringlimit.peer.v1.ReplicateReply
-	50, // 25: ringlimit.peer.v1.TransferMessage.drop:type_name -> ringlimit.peer.v1.Drop
-	51, // 26: ringlimit.peer.v1.TransferMessage.heartbeat:type_name -> ringlimit.peer.v1.Heartbeat
-	52, // 27: ringlimit.peer.v1.TransferMessage.heartbeat_reply:type_name -> ringlimit.peer.v1.HeartbeatReply
-	38, // 28: ringlimit.peer.v1.TransferMessage.links:type_name -> ringlimit.peer.v1.Links
-	76, // 29: ringlimit.peer.v1.Chunks.held:type_name -> ringlimit.peer.v1.Chunks.HeldEntry
-	77, // 30: ringlimit.peer.v1.Chunks.holds:type_name -> ringlimit.peer.v1.Chunks.HoldsEntry
-	41, // 31: ringlimit.peer.v1.Chunks.marks:type_name -> ringlimit.peer.v1.Marks
-	40, // 32: ringlimit.peer.v1.Chunks.fallbacks:type_name -> ringlimit.peer.v1.Fallbacks
-	42, // 33: ringlimit.peer.v1.Marks.marks:type_name -> ringlimit.peer.v1.Mark
-	37, // 34: ringlimit.peer.v1.Members.records:type_name -> ringlimit.peer.v1.Records
-	37, // 35: ringlimit.peer.v1.Acquire.records:type_name -> ringlimit.peer.v1.Records
-	37, // 36: ringlimit.peer.v1.AcquireReply.records:type_name -> ringlimit.peer.v1.Records
-	39, // 37: ringlimit.peer.v1.AcquireReply.chunks:type_name -> ringlimit.peer.v1.Chunks
-	37, // 38: ringlimit.peer.v1.Offer.records:type_name -> ringlimit.peer.v1.Records
-	46, // 39: ringlimit.peer.v1.Offer.releases:type_name -> ringlimit.peer.v1.Releases
-	39, // 40: ringlimit.peer.v1.Replicate.chunks:type_name -> ringlimit.peer.v1.Chunks
-	37, // 41: ringlimit.peer.v1.HeartbeatReply.records:type_name -> ringlimit.peer.v1.Records
-	55, // 42: ringlimit.peer.v1.RulesResponse.entries:type_name -> ringlimit.peer.v1.RulesEntry
-	16, // 43: ringlimit.peer.v1.HoldReport.List.holds:type_name -> ringlimit.peer.v1.Holds
-	69, // 44: ringlimit.peer.v1.HoldHandoff.Hold.parts:type_name -> ringlimit.peer.v1.HoldHandoff.Part
-	16, // 45: ringlimit.peer.v1.Chunks.HoldsEntry.value:type_name -> ringlimit.peer.v1.Holds
-	34, // 46: ringlimit.peer.v1.Peer.Checks:input_type -> ringlimit.peer.v1.Frame
-	36, // 47: ringlimit.peer.v1.Peer.Transfer:input_type -> ringlimit.peer.v1.TransferMessage
-	53, // 48: ringlimit.peer.v1.Peer.Rules:input_type -> ringlimit.peer.v1.RulesRequest
-	56, // 49: ringlimit.peer.v1.Peer.StoreRules:input_type -> ringlimit.peer.v1.StoreRulesRequest
-	58, // 50: ringlimit.peer.v1.Peer.List:input_type -> ringlimit.peer.v1.ListRequest
-	60, // 51: ringlimit.peer.v1.Peer.Reach:input_type -> ringlimit.peer.v1.ReachRequest
-	62, // 52: ringlimit.peer.v1.Peer.Report:input_type -> ringlimit.peer.v1.ReportRequest
-	32, // 53: ringlimit.peer.v1.Peer.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
-	17, // 54: ringlimit.peer.v1.Peer.Reconcile:input_type -> ringlimit.peer.v1.HoldReport
-	19, // 55: ringlimit.peer.v1.Peer.UpdateHolds:input_type -> ringlimit.peer.v1.UpdateHoldsRequest
-	21, // 56: ringlimit.peer.v1.Peer.AdoptHolds:input_type -> ringlimit.peer.v1.HoldHandoff
-	23, // 57: ringlimit.peer.v1.Peer.FindHolds:input_type -> ringlimit.peer.v1.FindHoldsRequest
-	25, // 58: ringlimit.peer.v1.Peer.Holders:input_type -> ringlimit.peer.v1.HoldersRequest
-	0,  // 59: ringlimit.peer.v1.Peer.Forget:input_type -> ringlimit.peer.v1.ForgetRequest
-	2,  // 60: ringlimit.peer.v1.Peer.Flush:input_type -> ringlimit.peer.v1.FlushRequest
-	4,  // 61: ringlimit.peer.v1.Peer.Receipts:input_type -> ringlimit.peer.v1.ReceiptsRequest
-	6,  // 62: ringlimit.peer.v1.Peer.Restore:input_type -> ringlimit.peer.v1.RestoreRequest
-	8,  // 63: ringlimit.peer.v1.Peer.Counters:input_type -> ringlimit.peer.v1.CountersRequest
-	10, // 64: ringlimit.peer.v1.Peer.Search:input_type -> ringlimit.peer.v1.SearchRequest
-	29, // 65: ringlimit.peer.v1.Region.Hello:input_type -> ringlimit.peer.v1.HelloRequest
-	32, // 66: ringlimit.peer.v1.Region.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
-	27, // 67: ringlimit.peer.v1.Region.ResetCounters:input_type -> ringlimit.peer.v1.ResetCountersRequest
-	34, // 68: ringlimit.peer.v1.Peer.Checks:output_type -> ringlimit.peer.v1.Frame
-	35, // 69: ringlimit.peer.v1.Peer.Transfer:output_type -> ringlimit.peer.v1.Goaway
-	54, // 70: ringlimit.peer.v1.Peer.Rules:output_type -> ringlimit.peer.v1.RulesResponse
-	57, // 71: ringlimit.peer.v1.Peer.StoreRules:output_type -> ringlimit.peer.v1.StoreRulesResponse
-	59, // 72: ringlimit.peer.v1.Peer.List:output_type -> ringlimit.peer.v1.ListResponse
-	61, // 73: ringlimit.peer.v1.Peer.Reach:output_type -> ringlimit.peer.v1.ReachResponse
-	63, // 74: ringlimit.peer.v1.Peer.Report:output_type -> ringlimit.peer.v1.ReportResponse
-	33, // 75: ringlimit.peer.v1.Peer.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
-	18, // 76: ringlimit.peer.v1.Peer.Reconcile:output_type -> ringlimit.peer.v1.HoldDifferences
-	20, // 77: ringlimit.peer.v1.Peer.UpdateHolds:output_type -> ringlimit.peer.v1.UpdateHoldsResponse
-	22, // 78: ringlimit.peer.v1.Peer.AdoptHolds:output_type -> ringlimit.peer.v1.AdoptHoldsResponse
-	24, // 79: ringlimit.peer.v1.Peer.FindHolds:output_type -> ringlimit.peer.v1.FindHoldsResponse
-	26, // 80: ringlimit.peer.v1.Peer.Holders:output_type -> ringlimit.peer.v1.HoldersResponse
-	1,  // 81: ringlimit.peer.v1.Peer.Forget:output_type -> ringlimit.peer.v1.ForgetResponse
-	3,  // 82: ringlimit.peer.v1.Peer.Flush:output_type -> ringlimit.peer.v1.FlushResponse
-	5,  // 83: ringlimit.peer.v1.Peer.Receipts:output_type -> ringlimit.peer.v1.ReceiptsResponse
-	7,  // 84: ringlimit.peer.v1.Peer.Restore:output_type -> ringlimit.peer.v1.RestoreResponse
-	9,  // 85: ringlimit.peer.v1.Peer.Counters:output_type -> ringlimit.peer.v1.CountersResponse
-	11, // 86: ringlimit.peer.v1.Peer.Search:output_type -> ringlimit.peer.v1.SearchResponse
-	30, // 87: ringlimit.peer.v1.Region.Hello:output_type -> ringlimit.peer.v1.HelloResponse
-	33, // 88: ringlimit.peer.v1.Region.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
-	28, // 89: ringlimit.peer.v1.Region.ResetCounters:output_type -> ringlimit.peer.v1.ResetCountersResponse
-	68, // [68:90] is the sub-list for method output_type
-	46, // [46:68] is the sub-list for method input_type
-	46, // [46:46] is the sub-list for extension type_name
-	46, // [46:46] is the sub-list for extension extendee
-	0,  // [0:46] is the sub-list for field type_name
+	38, // 0: ringlimit.peer.v1.CountersResponse.page:type_name -> ringlimit.peer.v1.Chunks
+	63, // 1: ringlimit.peer.v1.CountersResponse.in_use:type_name -> ringlimit.peer.v1.CountersResponse.InUseEntry
+	64, // 2: ringlimit.peer.v1.CountersResponse.borrowed:type_name -> ringlimit.peer.v1.CountersResponse.BorrowedEntry
+	13, // 3: ringlimit.peer.v1.SearchResponse.counters:type_name -> ringlimit.peer.v1.FoundCounter
+	14, // 4: ringlimit.peer.v1.SearchResponse.denials:type_name -> ringlimit.peer.v1.FoundDenial
+	12, // 5: ringlimit.peer.v1.SearchResponse.aliases:type_name -> ringlimit.peer.v1.FoundAlias
+	65, // 6: ringlimit.peer.v1.HoldReport.sums:type_name -> ringlimit.peer.v1.HoldReport.Sum
+	66, // 7: ringlimit.peer.v1.HoldReport.lists:type_name -> ringlimit.peer.v1.HoldReport.List
+	67, // 8: ringlimit.peer.v1.HoldHandoff.rules:type_name -> ringlimit.peer.v1.HoldHandoff.Rule
+	69, // 9: ringlimit.peer.v1.HoldHandoff.holds:type_name -> ringlimit.peer.v1.HoldHandoff.Hold
+	70, // 10: ringlimit.peer.v1.FindHoldsResponse.runs:type_name -> ringlimit.peer.v1.FindHoldsResponse.Run
+	71, // 11: ringlimit.peer.v1.HoldersResponse.holders:type_name -> ringlimit.peer.v1.HoldersResponse.Holder
+	72, // 12: ringlimit.peer.v1.ResetCountersRequest.counters:type_name -> ringlimit.peer.v1.ResetCountersRequest.Counter
+	30, // 13: ringlimit.peer.v1.HelloResponse.limits:type_name -> ringlimit.peer.v1.GlobalLimit
+	73, // 14: ringlimit.peer.v1.LeaseRequests.requests:type_name -> ringlimit.peer.v1.LeaseRequests.Request
+	74, // 15: ringlimit.peer.v1.LeaseReplies.replies:type_name -> ringlimit.peer.v1.LeaseReplies.Reply
+	42, // 16: ringlimit.peer.v1.TransferMessage.members:type_name -> ringlimit.peer.v1.Members
+	43, // 17: ringlimit.peer.v1.TransferMessage.acquire:type_name -> ringlimit.peer.v1.Acquire
+	44, // 18: ringlimit.peer.v1.TransferMessage.acquire_reply:type_name -> ringlimit.peer.v1.AcquireReply
+	45, // 19: ringlimit.peer.v1.TransferMessage.ack:type_name -> ringlimit.peer.v1.Releases
+	45, // 20: ringlimit.peer.v1.TransferMessage.nack:type_name -> ringlimit.peer.v1.Releases
+	46, // 21: ringlimit.peer.v1.TransferMessage.offer:type_name -> ringlimit.peer.v1.Offer
+	47, // 22: ringlimit.peer.v1.TransferMessage.replicate:type_name -> ringlimit.peer.v1.Replicate
+	48, // 23: ringlimit.peer.v1.TransferMessage.replicate_reply:type_name -> ringlimit.peer.v1.ReplicateReply
+	49, // 24: ringlimit.peer.v1.TransferMessage.drop:type_name -> ringlimit.peer.v1.Drop
+	50, // 25: ringlimit.peer.v1.TransferMessage.heartbeat:type_name -> ringlimit.peer.v1.Heartbeat
+	51, // 26: ringlimit.peer.v1.TransferMessage.heartbeat_reply:type_name -> ringlimit.peer.v1.HeartbeatReply
+	37, // 27: ringlimit.peer.v1.TransferMessage.links:type_name -> ringlimit.peer.v1.Links
+	75, // 28: ringlimit.peer.v1.Chunks.held:type_name -> ringlimit.peer.v1.Chunks.HeldEntry
+	76, // 29: ringlimit.peer.v1.Chunks.holds:type_name -> ringlimit.peer.v1.Chunks.HoldsEntry
+	40, // 30: ringlimit.peer.v1.Chunks.marks:type_name -> ringlimit.peer.v1.Marks
+	39, // 31: ringlimit.peer.v1.Chunks.fallbacks:type_name -> ringlimit.peer.v1.Fallbacks
+	41, // 32: ringlimit.peer.v1.Marks.marks:type_name -> ringlimit.peer.v1.Mark
+	36, // 33: ringlimit.peer.v1.Members.records:type_name -> ringlimit.peer.v1.Records
+	36, // 34: ringlimit.peer.v1.Acquire.records:type_name -> ringlimit.peer.v1.Records
+	36, // 35: ringlimit.peer.v1.AcquireReply.records:type_name -> ringlimit.peer.v1.Records
+	38, // 36: ringlimit.peer.v1.AcquireReply.chunks:type_name -> ringlimit.peer.v1.Chunks
+	36, // 37: ringlimit.peer.v1.Offer.records:type_name -> ringlimit.peer.v1.Records
+	45, // 38: ringlimit.peer.v1.Offer.releases:type_name -> ringlimit.peer.v1.Releases
+	38, // 39: ringlimit.peer.v1.Replicate.chunks:type_name -> ringlimit.peer.v1.Chunks
+	36, // 40: ringlimit.peer.v1.HeartbeatReply.records:type_name -> ringlimit.peer.v1.Records
+	54, // 41: ringlimit.peer.v1.RulesResponse.entries:type_name -> ringlimit.peer.v1.RulesEntry
+	15, // 42: ringlimit.peer.v1.HoldReport.List.holds:type_name -> ringlimit.peer.v1.Holds
+	68, // 43: ringlimit.peer.v1.HoldHandoff.Hold.parts:type_name -> ringlimit.peer.v1.HoldHandoff.Part
+	15, // 44: ringlimit.peer.v1.Chunks.HoldsEntry.value:type_name -> ringlimit.peer.v1.Holds
+	33, // 45: ringlimit.peer.v1.Peer.Checks:input_type -> ringlimit.peer.v1.Frame
+	35, // 46: ringlimit.peer.v1.Peer.Transfer:input_type -> ringlimit.peer.v1.TransferMessage
+	52, // 47: ringlimit.peer.v1.Peer.Rules:input_type -> ringlimit.peer.v1.RulesRequest
+	55, // 48: ringlimit.peer.v1.Peer.StoreRules:input_type -> ringlimit.peer.v1.StoreRulesRequest
+	57, // 49: ringlimit.peer.v1.Peer.List:input_type -> ringlimit.peer.v1.ListRequest
+	59, // 50: ringlimit.peer.v1.Peer.Reach:input_type -> ringlimit.peer.v1.ReachRequest
+	61, // 51: ringlimit.peer.v1.Peer.Report:input_type -> ringlimit.peer.v1.ReportRequest
+	31, // 52: ringlimit.peer.v1.Peer.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
+	16, // 53: ringlimit.peer.v1.Peer.Reconcile:input_type -> ringlimit.peer.v1.HoldReport
+	18, // 54: ringlimit.peer.v1.Peer.UpdateHolds:input_type -> ringlimit.peer.v1.UpdateHoldsRequest
+	20, // 55: ringlimit.peer.v1.Peer.AdoptHolds:input_type -> ringlimit.peer.v1.HoldHandoff
+	22, // 56: ringlimit.peer.v1.Peer.FindHolds:input_type -> ringlimit.peer.v1.FindHoldsRequest
+	24, // 57: ringlimit.peer.v1.Peer.Holders:input_type -> ringlimit.peer.v1.HoldersRequest
+	0,  // 58: ringlimit.peer.v1.Peer.Forget:input_type -> ringlimit.peer.v1.ForgetRequest
+	2,  // 59: ringlimit.peer.v1.Peer.Flush:input_type -> ringlimit.peer.v1.FlushRequest
+	4,  // 60: ringlimit.peer.v1.Peer.Receipts:input_type -> ringlimit.peer.v1.ReceiptsRequest
+	6,  // 61: ringlimit.peer.v1.Peer.Restore:input_type -> ringlimit.peer.v1.RestoreRequest
+	8,  // 62: ringlimit.peer.v1.Peer.Counters:input_type -> ringlimit.peer.v1.CountersRequest
+	10, // 63: ringlimit.peer.v1.Peer.Search:input_type -> ringlimit.peer.v1.SearchRequest
+	28, // 64: ringlimit.peer.v1.Region.Hello:input_type -> ringlimit.peer.v1.HelloRequest
+	31, // 65: ringlimit.peer.v1.Region.Lease:input_type -> ringlimit.peer.v1.LeaseRequests
+	26, // 66: ringlimit.peer.v1.Region.ResetCounters:input_type -> ringlimit.peer.v1.ResetCountersRequest
+	33, // 67: ringlimit.peer.v1.Peer.Checks:output_type -> ringlimit.peer.v1.Frame
+	34, // 68: ringlimit.peer.v1.Peer.Transfer:output_type -> ringlimit.peer.v1.Goaway
+	53, // 69: ringlimit.peer.v1.Peer.Rules:output_type -> ringlimit.peer.v1.RulesResponse
+	56, // 70: ringlimit.peer.v1.Peer.StoreRules:output_type -> ringlimit.peer.v1.StoreRulesResponse
+	58, // 71: ringlimit.peer.v1.Peer.List:output_type -> ringlimit.peer.v1.ListResponse
+	60, // 72: ringlimit.peer.v1.Peer.Reach:output_type -> ringlimit.peer.v1.ReachResponse
+	62, // 73: ringlimit.peer.v1.Peer.Report:output_type -> ringlimit.peer.v1.ReportResponse
+	32, // 74: ringlimit.peer.v1.Peer.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
+	17, // 75: ringlimit.peer.v1.Peer.Reconcile:output_type -> ringlimit.peer.v1.HoldDifferences
+	19, // 76: ringlimit.peer.v1.Peer.UpdateHolds:output_type -> ringlimit.peer.v1.UpdateHoldsResponse
+	21, // 77: ringlimit.peer.v1.Peer.AdoptHolds:output_type -> ringlimit.peer.v1.AdoptHoldsResponse
+	23, // 78: ringlimit.peer.v1.Peer.FindHolds:output_type -> ringlimit.peer.v1.FindHoldsResponse
+	25, // 79: ringlimit.peer.v1.Peer.Holders:output_type -> ringlimit.peer.v1.HoldersResponse
+	1,  // 80: ringlimit.peer.v1.Peer.Forget:output_type -> ringlimit.peer.v1.ForgetResponse
+	3,  // 81: ringlimit.peer.v1.Peer.Flush:output_type -> ringlimit.peer.v1.FlushResponse
+	5,  // 82: ringlimit.peer.v1.Peer.Receipts:output_type -> ringlimit.peer.v1.ReceiptsResponse
+	7,  // 83: ringlimit.peer.v1.Peer.Restore:output_type -> ringlimit.peer.v1.RestoreResponse
+	9,  // 84: ringlimit.peer.v1.Peer.Counters:output_type -> ringlimit.peer.v1.CountersResponse
+	11, // 85: ringlimit.peer.v1.Peer.Search:output_type -> ringlimit.peer.v1.SearchResponse
+	29, // 86: ringlimit.peer.v1.Region.Hello:output_type -> ringlimit.peer.v1.HelloResponse
+	32, // 87: ringlimit.peer.v1.Region.Lease:output_type -> ringlimit.peer.v1.LeaseReplies
+	27, // 88: ringlimit.peer.v1.Region.ResetCounters:output_type -> ringlimit.peer.v1.ResetCountersResponse
+	67, // [67:89] is the sub-list for method output_type
+	45, // [45:67] is the sub-list for method input_type
+	45, // [45:45] is the sub-list for extension type_name
+	45, // [45:45] is the sub-list for extension extendee
+	0,  // [0:45] is the sub-list for field type_name
 }
 
 func init() { file_ringlimit_peer_v1_peer_proto_init() }
@@ -5921,8 +5845,8 @@ func file_ringlimit_peer_v1_peer_proto_init() {
 	if File_ringlimit_peer_v1_peer_proto != nil {
 		return
 	}
-	file_ringlimit_peer_v1_peer_proto_msgTypes[30].OneofWrappers = []any{}
-	file_ringlimit_peer_v1_peer_proto_msgTypes[36].OneofWrappers = []any{
+	file_ringlimit_peer_v1_peer_proto_msgTypes[29].OneofWrappers = []any{}
+	file_ringlimit_peer_v1_peer_proto_msgTypes[35].OneofWrappers = []any{
 		(*TransferMessage_Members)(nil),
 		(*TransferMessage_Acquire)(nil),
 		(*TransferMessage_AcquireReply)(nil),
@@ -5938,14 +5862,14 @@ func file_ringlimit_peer_v1_peer_proto_init() {
 		(*TransferMessage_ProbeReply)(nil),
 		(*TransferMessage_Links)(nil),
 	}
-	file_ringlimit_peer_v1_peer_proto_msgTypes[42].OneofWrappers = []any{}
+	file_ringlimit_peer_v1_peer_proto_msgTypes[41].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringlimit_peer_v1_peer_proto_rawDesc), len(file_ringlimit_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   78,
+			NumMessages:   77,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

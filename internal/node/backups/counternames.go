@@ -33,21 +33,23 @@ func (b *Backups) renamed(entries []owner.Entry, spelling countername.Spelling) 
 	block := backup.Block{At: time.Now()}
 	now := b.Host.Now()
 	for _, e := range entries {
-		if isUnused(e) || !countername.IsLegacy(e.Name) {
+		if isUnused(e) || !countername.IsOutdated(e.Name) {
 			continue
 		}
 		if e.Held > 0 { // the new counter has lent units of its own
 			state, _ := e.Rule.Refund(e.Rule.Receive(e.State, now), now, e.Held)
 			e.State = e.Rule.Ship(state, now)
 		}
-		e.Name = b.spell(e.Name, spelling)
+		e.Name = b.newName(&e, spelling)
 		block.Entries = append(block.Entries, e)
 	}
 	return block
 }
 
-// spell returns a legacy name in the given spelling, unless the rules say that its key is no credential.
-func (b *Backups) spell(name []byte, spelling countername.Spelling) []byte {
+// newName returns the name of an outdated counter with its period. The key gets the given spelling, unless the rules say
+// that it is no credential.
+func (b *Backups) newName(e *owner.Entry, spelling countername.Spelling) []byte {
+	name := countername.WithPeriod(e.Name, &e.Rule.Spec)
 	if b.Settings.IsPublic(countername.Key(name)) {
 		spelling = countername.Readable
 	}
@@ -60,13 +62,13 @@ func (b *Backups) convertNames(entries []owner.Entry, spelling countername.Spell
 		return
 	}
 	for i := range entries {
-		if e := &entries[i]; countername.IsLegacy(e.Name) {
-			e.Name = b.spell(e.Name, spelling)
+		if e := &entries[i]; countername.IsOutdated(e.Name) {
+			e.Name = b.newName(e, spelling)
 		}
 	}
 }
 
-// checkCounterNames refuses a backup with hidden names while a member does not count under them.
+// checkCounterNames refuses a backup with converted names while a member does not count under them.
 func (b *Backups) checkCounterNames(upload *backup.Upload) error {
 	for _, m := range b.Roster.Others() {
 		if level.Has(m.Level, level.HiddenKeys) {
@@ -74,7 +76,7 @@ func (b *Backups) checkCounterNames(upload *backup.Upload) error {
 		}
 		return upload.ReadCounters(func(block backup.Block) error {
 			for i := range block.Entries {
-				if countername.IsSpelled(block.Entries[i].Name) {
+				if countername.IsConverted(block.Entries[i].Name) {
 					return conflict("the backup has counters that node %s cannot use, because it runs a version before %s; upgrade that node first",
 						m.Name(), level.Release(level.HiddenKeys))
 				}

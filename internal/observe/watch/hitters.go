@@ -68,7 +68,7 @@ func (h *hitters) note(now time.Time, weight int64, counter []byte, v *limit.Ver
 	hash := int64(xxhash.Sum64(countername.Identity(room[:0], counter)))
 	id := hash
 	if v.Rule.Shadow {
-		id = ^hash // a dry run shares its counter with the enforced limit, but its denials are not real
+		id = ^hash // Envoy's dry run shares its counter with the enforced limit, but its denials are not real
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()

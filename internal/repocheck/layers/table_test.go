@@ -286,7 +286,7 @@ var layers = map[string]layer{
 		"handoffs, reports, connections and rules share one budget for their repeats"},
 	"internal/base/wait": {[]string{"internal/duration/suspend", "internal/base/free", "limit", "internal/algorithm", "internal/base/requests", "internal/base/verdicts"},
 		"nodes and clients wait alike"},
-	"ringlimittest": {[]string{"owner/search", "internal/usage", "front/httpfront", "internal/hold", "internal/engine", "internal/base/wait", "limit", "owner", "internal/rules", "internal/front/backend", "rules"},
+	"ringlimittest": {[]string{"owner/search", "internal/usage", "front/httpfront", "internal/hold", "internal/engine", "internal/base/wait", "limit", "owner", "internal/rules", "internal/front/backend", "rules", "internal/base/countername"},
 		"the real rules and counters, without what needs a network or a clock"},
 	"internal/admin": {[]string{"internal/usage", "internal/rules/entrypatch", "internal/rules/consequence", "internal/backup", "internal/base/address", "internal/base/clientname", "front", "internal/front/adminfront", "front/httpfront", "limit", "membership", "internal/rules", "internal/status", "internal/base/requests", "internal/front/backend", "internal/front/gate", "internal/front/httpapi", "internal/node", "internal/node/backups", "internal/node/rulebook", "internal/rules/live", "internal/rules/hiding"},
 		"the command and programs that embed a node have one admin API"},

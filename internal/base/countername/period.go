@@ -1,0 +1,110 @@
+package countername
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+
+	"github.com/ringlimit/ringlimit/internal/base/preflight"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// The algorithm in the name of a limit in code is followed by the limit's period, so that two limits with one name count
+// apart. A legacy name lacks the period.
+
+// CallerTier takes the place of the tier in the names of limits in code. No tier can have this name.
+const CallerTier = "\x00caller"
+
+// DryRun ends the algorithm in the name of a dry run's counter. Such a counter has no legacy name without its period.
+const DryRun = suffixMark + "dry_run"
+
+const suffixMark = "@"
+
+// Period returns what follows the algorithm in the name of a limit in code.
+func Period(spec *limit.Spec) string {
+	switch {
+	case spec.Algorithm == limit.Concurrency:
+		return ""
+	case spec.Calendar != limit.NoCalendar:
+		return suffixMark + spec.Calendar.String()
+	case spec.Starts == limit.StartsFirstRequest: // each request may name another length
+		return suffixMark + spec.Starts.String()
+	}
+	return suffixMark + spec.Window.String()
+}
+
+// CutSuffix splits the algorithm in a name from its period and [DryRun].
+func CutSuffix[T string | []byte](part T) (algorithm, suffix T) {
+	for i := range len(part) {
+		if part[i] == suffixMark[0] {
+			return part[:i], part[i:]
+		}
+	}
+	return part, part[len(part):]
+}
+
+// IsDryRun reports whether a name is that of a dry run of a limit in code.
+func IsDryRun(name []byte) bool {
+	_, part, _ := cutCallersAlgorithm(name)
+	return bytes.HasSuffix(part, []byte(DryRun))
+}
+
+// cutCallersAlgorithm splits the name of a limit in code around its algorithm. The part is nil for any other name.
+func cutCallersAlgorithm(name []byte) (before, part, after []byte) {
+	rest, _ := preflight.CutCounter(name)
+	tier, rest := cutPart(rest)
+	if string(tier) != CallerTier {
+		return nil, nil, nil
+	}
+	_, rest = cutPart(rest) // the limit's name
+	part, after = cutPart(rest)
+	return name[:len(name)-len(rest)], part, after
+}
+
+func lacksPeriod(name []byte) bool {
+	_, part, _ := cutCallersAlgorithm(name)
+	algorithm, suffix := CutSuffix(part)
+	return len(algorithm) > 0 && len(suffix) == 0 && string(algorithm) != limit.Concurrency.String()
+}
+
+// WithPeriod adds the period of a counter's rule to a name that lacks it. It returns any other name as it is.
+func WithPeriod(name []byte, spec *limit.Spec) []byte {
+	if !lacksPeriod(name) {
+		return name
+	}
+	before, algorithm, after := cutCallersAlgorithm(name)
+	return appendParts(nil, before, slices.Concat(algorithm, []byte(Period(spec))), after)
+}
+
+// WithoutPeriod reverses [WithPeriod].
+func WithoutPeriod(name []byte) []byte {
+	legacy, hadPeriod := AppendWithoutPeriod(nil, name)
+	if !hadPeriod {
+		return name
+	}
+	return legacy
+}
+
+// AppendWithoutPeriod appends the result of [WithoutPeriod], unless that is the name itself.
+func AppendWithoutPeriod(dst, name []byte) (_ []byte, hadPeriod bool) {
+	before, part, after := cutCallersAlgorithm(name)
+	algorithm, suffix := CutSuffix(part)
+	if len(suffix) == 0 || bytes.HasSuffix(suffix, []byte(DryRun)) {
+		return dst, false
+	}
+	return appendParts(dst, before, algorithm, after), true
+}
+
+func appendParts(dst, before, part, after []byte) []byte {
+	dst = append(dst, before...)
+	dst = binary.AppendUvarint(dst, uint64(len(part)))
+	dst = append(dst, part...)
+	return append(dst, after...)
+}
+
+// IsOutdated reports whether a converted cluster counts under another name, because this name has a readable key
+// without a mark, or lacks its period.
+func IsOutdated(name []byte) bool { return lacksPeriod(name) || IsLegacy(name) }
+
+// IsConverted reports whether only a cluster that has begun the conversion counts under this name.
+func IsConverted(name []byte) bool { return IsSpelled(name) || len(WithoutPeriod(name)) < len(name) }

@@ -1,0 +1,137 @@
+package node
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership/level"
+)
+
+func applyText(t *testing.T, n *Node, format string, args ...any) {
+	t.Helper()
+	if _, err := n.ApplyRules(parseRules(t, fmt.Sprintf(format, args...))); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestNobodyWaitsLongerThanTheNewRuleAllows(t *testing.T) {
+	t.Parallel()
+	const text = "tiers: {default: [{name: api, algorithm: %s, limit: %d, window: %s}%s]}"
+	const secondRule = ", {name: wide, by: [everyone], algorithm: token_bucket, limit: 100000, window: 1s}"
+	for _, test := range []struct {
+		algorithm   string
+		longestWait time.Duration
+	}{
+		{"sliding_window", 2 * time.Second},
+		{"sliding_window_log", 2 * time.Second},
+		{"sliding_window_counter", 2020 * time.Millisecond},
+		{"fixed_window", 2 * time.Second},
+		{"token_bucket", 20 * time.Millisecond},
+	} {
+		for _, beside := range []string{"", secondRule} {
+			bubble.Test(t, func(t *testing.T) {
+				n := start(t, newMemory().config(t, 0, parseRules(t, fmt.Sprintf(text, test.algorithm, 1000, "30d", beside))))
+				defer stop(t, n)
+				check(t, n, limit.Request{Key: "waits", Cost: 900})
+				check(t, n, limit.Request{Key: "rests", Cost: 900})
+				applyText(t, n, text, test.algorithm, 100, "2s", beside)
+
+				told := check(t, n, limit.Request{Key: "waits"})
+				reset := check(t, n, limit.Request{Key: "rests"}).ResetAfter
+				if told.Allowed || told.RetryAfter > test.longestWait {
+					t.Fatalf("%+v: the first request gets %+v", test, told)
+				}
+				time.Sleep(told.RetryAfter)
+				if v := check(t, n, limit.Request{Key: "waits"}); !v.Allowed {
+					t.Errorf("%+v: after %v, a request gets %+v", test, told.RetryAfter, v)
+				}
+				time.Sleep(reset - told.RetryAfter)
+				if v := check(t, n, limit.Request{Key: "rests", Cost: 100}); !v.Allowed || reset > 4*time.Second {
+					t.Errorf("%+v: after the reset in %v, the whole limit gets %+v", test, reset, v)
+				}
+			})
+		}
+	}
+}
+
+func TestEnforcementOfADryRunStartsAtZero(t *testing.T) {
+	t.Parallel()
+	const text = "tiers: {default: [{name: login, algorithm: sliding_window_log, limit: 3, window: 1h, block_for: 5h, shadow: %t}]}"
+	bubble.Test(t, func(t *testing.T) {
+		s := newSite(t, "a", 2, rules.PlainNames, fmt.Sprintf(text, true))
+		defer s.stop()
+		for range 10 {
+			check(t, s.nodes[0], limit.Request{Key: "ann"})
+		}
+		rows := allUsage(t, s.nodes[1], status.CounterFilter{})
+		if len(rows) != 1 || !rows[0].Shadow || rows[0].State != status.LimitBlocked {
+			t.Errorf("the export of the dry run is %+v", rows)
+		}
+		applyText(t, s.nodes[0], text, false)
+		time.Sleep(time.Second)
+		s.wantLeft(3, limit.Request{Key: "ann"})
+	})
+}
+
+// inCode returns a request for each kind of key and of period. Each has a limit of 3.
+func inCode(name string) (all []limit.Request) {
+	limits := []limit.CallerLimit{
+		{Window: 24 * time.Hour},
+		{Algorithm: limit.TokenBucket, Window: 300 * time.Hour},
+		{Calendar: limit.CalendarMonth},
+		{Starts: limit.StartsFirstRequest, Window: time.Hour},
+	}
+	for i, l := range limits {
+		l.Name, l.Limit = fmt.Sprint(name, i), 3
+		all = append(all, limit.Request{Key: "ann", Limit: &l}, limit.Request{Key: "ip:192.0.2.1", Limit: &l}, limit.Request{Key: apiKeyPrefix + "ann", Secret: true, Limit: &l})
+	}
+	return all
+}
+
+func TestUpgradeKeepsTheUsageOfLimitsInCode(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		s := newKeySite(t, 3, level.Minimum)
+		defer s.stop()
+		usedUp, idle := inCode("busy"), inCode("idle")
+		s.wantLeft(3, usedUp...)
+		for _, req := range idle {
+			check(t, s.nodes[0], req)
+		}
+		oldBackup := s.backup()
+		wantListed := func() {
+			t.Helper()
+			found, err := s.nodes[0].FindCustomer(t.Context(), status.Subject{Kind: status.KeySubject, Name: "ann"}, limit.Request{})
+			used := int64(0)
+			for _, l := range found.Limits {
+				used += l.Used
+			}
+			if exported := s.exportedClients(); err != nil || used != 4*(3+1) || len(exported) != len(usedUp)+len(idle) {
+				t.Fatalf("in phase %d, a lookup finds %d units (%v), and the export has %q", s.nodes[0].counterPhase(), used, err, exported)
+			}
+		}
+
+		for i := range s.nodes {
+			s.upgrade(i)
+			s.wantLeft(0, usedUp...)
+		}
+		for end := time.Now().Add(2 * conversionDelay); time.Now().Before(end); time.Sleep(700 * time.Millisecond) {
+			s.wantLeft(0, usedUp...)
+			wantListed()
+		}
+		s.wantNoKeyStored()
+		s.wantLeft(2, idle...)
+		s.wantLeft(3, limit.Request{Key: "ann", Limit: &limit.CallerLimit{Name: "busy0", Limit: 3, Window: time.Hour}})
+
+		fresh := newKeySite(t, 1, level.Current)
+		defer fresh.stop()
+		fresh.restore(oldBackup)
+		fresh.wantLeft(0, usedUp...)
+		fresh.wantLeft(2, idle...)
+	})
+}
