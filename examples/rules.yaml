@@ -10,8 +10,10 @@
 #   4. the tier's rules without a route_pattern
 #   5. the tier "default"
 # Within a level, the highest priority wins, then the most specific route_pattern. Rules
-# that are still tied all apply. Rules with different `by` lists do not compete, so a
-# request must pass all of them. If no rule matches, the request is allowed.
+# that are still tied all apply. But only a quota (a window of a day or more) replaces a
+# quota, and only a rule with a route replaces a route rule of "default", unless the rule
+# is unlimited or has a higher priority. Rules with different `by` lists do not compete,
+# so a request must pass all of them. If no rule matches, the request is allowed.
 
 tiers:
   # Applies to requests without a tier, and when a request's own tier has no matching rule.

@@ -105,20 +105,8 @@ func withoutAccountRules(tier *entity) step {
 // searchSteps searches the entities of a request.
 func (q *search) searchSteps(all *steps) {
 	for _, s := range all {
-		if s.hidden == 0 {
-			q.searchEntity(s.entity)
-			continue
-		}
-		// The hidden dimensions count as decided, but only while this entity is searched.
-		start := len(q.m.decided)
-		for i, dim := range s.dims {
-			if s.hidden&(1<<i) != 0 {
-				q.m.decided = append(q.m.decided, decision{dim, trackEnforced})
-			}
-		}
-		end := len(q.m.decided)
+		q.hidden = s.hidden
 		q.searchEntity(s.entity)
-		q.m.decided = slices.Delete(q.m.decided, start, end)
 	}
 }
 

@@ -67,7 +67,6 @@ func (e entity) counting(yield func(r *algorithm.Rule, denyMissing bool) bool) {
 // immutable. Entities that differ only in their limits share a plan, so ten thousand
 // clients with a limit each need few plans, which stay in the processor's caches.
 type plan struct {
-	dims   []schema.Dimension
 	levels [2]level // the most specific first
 	inline inlineRule
 	rules  []*rule // in the file's order
@@ -80,19 +79,17 @@ type plan struct {
 	accountDims dimensionMask // of the account rules
 }
 
-// inlineRule holds a plan's first rule and dimension inside the plan. Most clients have only one,
+// inlineRule holds a plan's first rule inside the plan. Most clients have only one,
 // and choosing it then reads one piece of memory instead of several in turn.
 type inlineRule struct {
-	dims  [1]schema.Dimension
 	plain [1]*rule
 	rule  rule
 }
 
 // level holds the rules of one level, by the kind of their pattern.
 type level struct {
-	dims       [tracks]dimensionMask // that enforced rules have, and that any rules have
-	*patterned                       // nil: no rule has a pattern
-	plain      []*rule               // rules without a pattern
+	*patterned         // nil: no rule has a pattern
+	plain      []*rule // rules without a pattern
 }
 
 // patterned holds the rules of a level that have a pattern.
@@ -100,6 +97,9 @@ type patterned struct {
 	paths    *route.Tree[*rule] // nil: no pattern is a path
 	byName   map[string][]*rule // by the name of the route
 	anyRoute []*rule            // the pattern is "*"
+
+	firstPath *rule
+	mixed     bool // not all paths have rules like firstPath, so the most specific one may not decide alone
 }
 
 // rule holds what a search needs to choose a rule and to name its counter.
@@ -107,9 +107,10 @@ type rule struct {
 	priority     int32
 	patternID    int32 // equal for patterns of the entity that differ at most in letter case
 	index        int32 // index in plan.rules
-	dim          uint8 // index in plan.dims
+	dim          uint8 // the number of its dimension among those of the plan
 	level        uint8 // index in plan.levels
-	topPriority  bool  // no rule of its level and dimension has a higher priority
+	quota        bool  // its window is at least quotaWindow
+	guardsRoute  bool  // it is a limit of the default tier for some routes
 	shadow       bool
 	denyMissing  bool // on_missing is deny
 	unlimited    bool
@@ -117,6 +118,7 @@ type rule struct {
 	always       bool
 	ofAccount    bool // see schema.IsAccountRule
 
+	dimension schema.Dimension
 	by        []schema.Property
 	nameParts string // the part of its counter names that appendNameParts makes
 	pattern   string // as written; empty: none
@@ -142,9 +144,13 @@ func (p *plan) key() []byte {
 		key = appendPart(key, r.counterName())
 		key = appendPart(key, r.costsKey())
 		key = binary.AppendVarint(key, int64(r.priority))
-		key = append(key, r.level, flags(r.shadow, r.denyMissing, r.always, r.unlimited))
+		key = append(key, r.level, r.flags())
 	}
 	return key
+}
+
+func (r *rule) flags() byte {
+	return flags(r.shadow, r.denyMissing, r.always, r.unlimited, r.quota, r.guardsRoute)
 }
 
 func flags(list ...bool) (set byte) {
@@ -200,22 +206,22 @@ func compileEntity(ed *schema.Entity) entity {
 // compilePlan compiles everything but the limits.
 func compilePlan(ed *schema.Entity) *plan {
 	p := &plan{client: ed.Name.Kind == ClientEntity, hasTerms: hasTerms(ed), hasAccount: ed.Account != ""}
-	p.dims = p.inline.dims[:0]
 	p.levels[levelOf(ed.Name, "")].plain = p.inline.plain[:0]
 	texts := map[string]int32{}
+	dimensions := map[schema.Dimension]int32{}
 	for i, d := range ed.Rules {
 		c := p.newRule()
 		*c = compileRule(d)
 		c.costs = compileCosts(d.Costs)
 		c.index, c.patternID = int32(i), numberOf(texts, d.Pattern.ToLower().Text)
-		c.dim, c.level = p.dimensionIndex(d.Dimension), levelOf(ed.Name, d.RoutePattern)
-		p.levels[c.level].add(c, d.Pattern)
+		c.dim, c.level = uint8(numberOf(dimensions, d.Dimension)), levelOf(ed.Name, d.RoutePattern)
+		c.guardsRoute = isDefaultTier(ed.Name) && !c.coversAllRoutes() && !c.unlimited
+		p.levels[c.level].addByPattern(c, d.Pattern)
 		p.rules = append(p.rules, c)
 		if c.ofAccount {
 			p.accountDims |= 1 << c.dim
 		}
 	}
-	p.markTopPriority()
 	p.single = len(p.rules) == 1 && p.rules[0].pattern == ""
 	return p
 }
@@ -232,39 +238,25 @@ func (e *entity) levelNames() [2]string {
 	return [2]string{"tier and route", "tier"}
 }
 
+func isDefaultTier(name EntityName) bool {
+	return name == EntityName{Kind: TierEntity, Name: DefaultTier}
+}
+
 func levelOf(name EntityName, pattern string) uint8 {
-	if pattern == "" && name != (EntityName{Kind: TierEntity, Name: DefaultTier}) {
+	if pattern == "" && !isDefaultTier(name) {
 		return 1
 	}
 	return 0
 }
 
-func numberOf(texts map[string]int32, text string) int32 {
-	n, known := texts[text]
+// numberOf numbers the keys in the order in which they first appear.
+func numberOf[K comparable](numbers map[K]int32, key K) int32 {
+	n, known := numbers[key]
 	if !known {
-		n = int32(len(texts))
-		texts[text] = n
+		n = int32(len(numbers))
+		numbers[key] = n
 	}
 	return n
-}
-
-// dimensionIndex returns the index of a dimension in the plan, and adds it if it is new.
-func (p *plan) dimensionIndex(dim schema.Dimension) uint8 {
-	i := slices.Index(p.dims, dim)
-	if i < 0 {
-		i = len(p.dims)
-		p.dims = append(p.dims, dim)
-	}
-	return uint8(i)
-}
-
-func (l *level) add(r *rule, p route.Pattern) {
-	bit := dimensionMask(1) << r.dim
-	l.dims[trackAll] |= bit
-	if !r.shadow {
-		l.dims[trackEnforced] |= bit
-	}
-	l.addByPattern(r, p)
 }
 
 func (l *level) addByPattern(r *rule, p route.Pattern) {
@@ -287,7 +279,9 @@ func (l *level) addByPattern(r *rule, p route.Pattern) {
 	default:
 		if l.paths == nil {
 			l.paths = new(route.Tree[*rule])
+			l.firstPath = r
 		}
+		l.mixed = l.mixed || !r.isLike(l.firstPath)
 		l.paths.Insert(p, r, r.effect())
 	}
 }
@@ -302,22 +296,6 @@ func (r *rule) effect() route.Effect {
 	return route.Limits
 }
 
-// markTopPriority marks the rules that no later one can beat: patterns are tried from the most
-// specific on, and no other rule has a higher priority.
-func (p *plan) markTopPriority() {
-	type contest struct{ level, dim uint8 }
-	top := map[contest]int32{}
-	for _, r := range p.rules {
-		c := contest{r.level, r.dim}
-		if t, known := top[c]; !known || r.priority > t {
-			top[c] = r.priority
-		}
-	}
-	for _, r := range p.rules {
-		r.topPriority = r.priority == top[contest{r.level, r.dim}]
-	}
-}
-
 // compileRule returns the rule without its place in the plan.
 func compileRule(d *schema.Rule) rule {
 	return rule{
@@ -327,6 +305,8 @@ func compileRule(d *schema.Rule) rule {
 		nameParts:    string(appendNameParts(nil, d.Name, d.Spec.Algorithm, d.By)),
 		shared:       sharedCounterOf(d),
 		ofAccount:    schema.IsAccountRule(d.By),
+		dimension:    d.Dimension,
+		quota:        lengthOf(d.Spec) >= quotaWindow,
 	}
 }
 

@@ -18,8 +18,8 @@
 //     smallest network that contains the request's IP address.
 //  3. Search the precedence levels in order: the client's route rules, the client's other
 //     rules, the tier's route rules, the tier's other rules, and the tier "default".
-//  4. In each dimension (`by`), use the first level that has a matching rule. Within that
-//     level the highest priority wins, and then the most specific pattern. Rules that tie
-//     all apply. Shadow rules apply in addition to enforced rules and never replace them.
+//  4. Order the matching rules of each level by priority, and then by the most specific pattern. A rule
+//     replaces the later ones of its dimension (`by`), with the exceptions that [Set.Match] lists. Rules
+//     that tie all apply. Shadow rules apply in addition to enforced rules and never replace them.
 //  5. Derive the counter name of each rule that applies from the rule and the request's values.
 package rules

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
@@ -71,6 +72,8 @@ func (s *Set) Explain(req *limit.Request) (Explanation, error) {
 func (s *Set) explain(q *search, entities *steps) Explanation {
 	x := explainer{q: q, Explanation: Explanation{Tier: DefaultTier, Rules: []Consideration{}}}
 	x.addAccount(s)
+	q.exhaustive = true
+	q.m.candidates = q.m.candidates[:0]
 	for k, e := range entities {
 		switch {
 		case e.entity == nil:
@@ -81,7 +84,7 @@ func (s *Set) explain(q *search, entities *steps) Explanation {
 		case k != accountTierStep && e.tierName() != DefaultTier:
 			x.Tier = e.tierName()
 		}
-		x.hidden = e.hidden
+		q.hidden = e.hidden
 		for i := range e.levels {
 			x.level(e.entity, i)
 		}
@@ -89,16 +92,14 @@ func (s *Set) explain(q *search, entities *steps) Explanation {
 	return x.Explanation
 }
 
-// explainer decides like search, but looks at all rules, and remembers which rule decided
-// each dimension.
+// explainer decides like search, but also looks at the rules that do not apply.
 type explainer struct {
 	Explanation
-	q       *search
-	terms   *terms // of the client; nil if it has none
-	decided [tracks]map[schema.Dimension]winner
+	q      *search
+	levels []string // the name of each candidate's level
 
-	accountTerms *terms        // nil if there are none
-	hidden       dimensionMask // of the current step
+	terms        *terms // of the client; nil if it has none
+	accountTerms *terms // nil if there are none
 }
 
 func (x *explainer) addAccount(s *Set) {
@@ -113,23 +114,31 @@ func (x *explainer) addAccount(s *Set) {
 	x.accountTerms = s.accounts.termsOf(x.Account)
 }
 
-func (x *explainer) isHidden(r *rule) bool { return x.hidden&(1<<r.dim) != 0 }
-
-// winner is the rule that decided a dimension, and its level.
-type winner struct {
-	by    *rule
-	level string
-}
-
 func (x *explainer) level(e *entity, i int) {
-	rank := x.ranks(&e.levels[i])
-	leaders := x.leaders(e, rank, i)
+	m := x.q.m
+	start := len(m.candidates)
+	x.q.addMatching(&e.levels[i])
+	matching := slices.Clone(m.candidates[start:])
+	m.candidates = m.candidates[:start]
+	x.q.addCandidates(&e.levels[i])
+	for range m.candidates[start:] {
+		x.levels = append(x.levels, e.levelNames()[i])
+	}
 	for _, r := range e.rules {
-		if int(r.level) != i || x.isHidden(r) && !r.ofAccount {
+		if int(r.level) != i || x.q.hides(r) && !r.ofAccount {
 			continue
 		}
 		c := x.consideration(e, r)
-		c.Applies, c.Outcome = x.outcome(e, r, rank, leaders[r.track()][r.dim])
+		switch {
+		case x.q.hides(r):
+			c.Outcome = "skipped: the account's limits come from the tier " + x.AccountTier
+		case !slices.Contains(matching, r):
+			c.Outcome = "the route does not match"
+		case x.q.skips(r):
+			c.Outcome = "skipped: the request has no " + x.q.firstMissing(r)
+		default:
+			c.Applies, c.Outcome = x.outcome(r, start)
+		}
 		t := x.terms
 		if r.ofAccount {
 			t = x.accountTerms
@@ -143,83 +152,50 @@ func (x *explainer) level(e *entity, i int) {
 		}
 		x.Rules = append(x.Rules, c)
 	}
-	for track := range leaders {
-		for dim, leader := range leaders[track] {
-			x.decide(track, e.dims[dim], winner{leader, e.levelNames()[i]})
-		}
-	}
 }
 
-// ranks numbers the level's rules whose pattern matches, from 0, the most specific.
-func (x *explainer) ranks(l *level) map[*rule]int {
-	var visited []*rule
-	x.q.trace = &visited
-	x.q.tryLevel(l)
-	rank := make(map[*rule]int, len(visited))
-	for i, r := range visited {
-		rank[r] = i
-	}
-	return rank
-}
-
-// leaders returns a winner for each dimension that is not decided yet; others may be equal
-// to it.
-func (x *explainer) leaders(e *entity, rank map[*rule]int, level int) (leaders [tracks]map[uint8]*rule) {
-	for track := range leaders {
-		leaders[track] = map[uint8]*rule{}
-		for _, r := range e.rules {
-			at, matches := rank[r]
-			if int(r.level) != level || x.isHidden(r) || !matches || r.track() > track || !r.denyMissing && x.q.firstMissing(r) != "" {
-				continue
-			}
-			if _, decided := x.decided[track][e.dims[r.dim]]; decided {
-				continue
-			}
-			best := leaders[track][r.dim]
-			if best == nil || r.priority > best.priority || r.priority == best.priority && at < rank[best] {
-				leaders[track][r.dim] = r
-			}
-		}
-	}
-	return leaders
-}
-
-func (x *explainer) decide(track int, dim schema.Dimension, v winner) {
-	if x.decided[track] == nil {
-		x.decided[track] = map[schema.Dimension]winner{}
-	}
-	x.decided[track][dim] = v
-}
-
-// outcome says whether the rule applies, and why. leader won the rule's dimension at this
-// level, if no earlier level had decided it.
-func (x *explainer) outcome(e *entity, r *rule, rank map[*rule]int, leader *rule) (applies bool, why string) {
-	_, matches := rank[r]
-	missing := x.q.firstMissing(r)
-	before, decided := x.decided[r.track()][e.dims[r.dim]]
+// outcome says whether a candidate applies, and why. Its level begins at the index start of the candidates.
+func (x *explainer) outcome(r *rule, start int) (applies bool, why string) {
+	m := x.q.m
+	preceding := m.preceding(start, start+slices.Index(m.candidates[start:], r))
+	i := replacerOf(r, preceding)
 	switch {
-	case x.isHidden(r):
-		return false, "skipped: the account's limits come from the tier " + x.AccountTier
-	case !matches:
-		return false, "the route does not match"
-	case missing != "" && !r.denyMissing:
-		return false, fmt.Sprintf("skipped: the request has no %s", missing)
-	case decided:
-		return false, fmt.Sprintf("the precedence level %q already decided this dimension, with %s", before.level, quoteName(before.by))
-	case leader.priority != r.priority:
-		return false, quoteName(leader) + " has a higher priority"
-	case leader.patternID != r.patternID:
-		return false, quoteName(leader) + " has a more specific route_pattern"
-	case missing != "":
-		return true, fmt.Sprintf("applies and denies: the request has no %s", missing)
-	case r.unlimited:
-		return true, "applies: no limit"
-	case r.shadow:
-		return true, "applies in shadow mode: denies nothing"
-	case r.always:
-		return true, "applies in addition to other rules (always: true)"
+	case i < 0:
+		return true, x.effectOf(r) + whySpared(r, preceding)
+	case i < start:
+		return false, fmt.Sprintf("the precedence level %q already decided this dimension, with %s", x.levels[i], quoteName(preceding[i]))
+	case preceding[i].priority != r.priority:
+		return false, quoteName(preceding[i]) + " has a higher priority"
 	}
-	return true, "applies"
+	return false, quoteName(preceding[i]) + " has a more specific route_pattern"
+}
+
+// effectOf says what a rule that applies does to the request.
+func (x *explainer) effectOf(r *rule) string {
+	missing := x.q.firstMissing(r)
+	switch {
+	case missing != "":
+		return "applies and denies: the request has no " + missing
+	case r.unlimited:
+		return "applies: no limit"
+	case r.shadow:
+		return "applies in shadow mode: denies nothing"
+	case r.always:
+		return "applies in addition to other rules (always: true)"
+	}
+	return "applies"
+}
+
+// whySpared says why a rule applies although another one precedes it, as the end of its outcome.
+func whySpared(r *rule, preceding []*rule) string {
+	rival := rivalOf(r, preceding)
+	switch {
+	case rival == nil:
+		return ""
+	case rival.sparesQuota(r):
+		return "; " + quoteName(rival) + " is not a quota, so it does not replace one"
+	}
+	return "; " + quoteName(rival) + " has no route, so it does not replace a route rule of default"
 }
 
 // explain says how the terms change a rule that applies, as the end of its outcome.

@@ -115,7 +115,7 @@ func (s *Set) searchList(kind EntityKind, req *limit.Request, now time.Time, m *
 func (s *Set) improveMatch(found listMatch, kind EntityKind, req *limit.Request, within []listMatch, now time.Time, m *Matches) listMatch {
 	l := s.list(kind)
 	q := listSearch{
-		search:  search{req: req, m: m, ignoreCase: s.ignoreCase, trace: &m.candidates},
+		search:  search{req: req, m: m, ignoreCase: s.ignoreCase},
 		set:     s,
 		blocked: kind == BlockedEntity,
 		now:     now,
@@ -330,7 +330,7 @@ func (q *listSearch) matchesRoute(pattern *level) bool {
 // matchesPath reports whether the current reading of the route matches the pattern.
 func (q *listSearch) matchesPath(pattern *level) bool {
 	q.m.candidates = q.m.candidates[:0]
-	q.tryLevel(pattern)
+	q.addMatching(pattern)
 	return len(q.m.candidates) > 0
 }
 

@@ -1,12 +1,11 @@
 package rules
 
 import (
+	"fmt"
 	"slices"
-	"unique"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
-	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -52,40 +51,21 @@ type Matches struct {
 	entities     [2]entity   // copies of the client and the tier
 	accountTier  entity      // a copy of the account's tier
 	route        route.Route // the parsed route, if a rule needed it
-	candidates   []*rule     // the rules that lead, or led, while a level is searched
-	decided      []decision
-	leaders      [tracks][schema.MaxEntityDimensions]leader
-	sampling     bool // the route is a sample of MatchAll, not the request's own
+	candidates   []*rule     // the rules that could apply, in the order of their precedence
+	chosen       []*rule     // those of one level that do apply
+	sampling     bool        // the route is a sample of MatchAll, not the request's own
 }
 
-// Each dimension is decided on two tracks: among the enforced rules only, and among all
-// rules. A shadow rule applies if it wins among all, beside the enforced winner. So
-// trying a rule in shadow never lifts the limit that it will replace.
-const (
-	trackEnforced = iota
-	trackAll
-	tracks
-)
-
-// dimensionMask is a set of dimensions: bit i stands for plan.dims[i].
+// dimensionMask is a set of dimensions: bit i stands for the rules of a plan whose dim is i.
 type dimensionMask uint32
-
-// decision is a dimension that a level has decided, so that later levels cannot.
-type decision struct {
-	dim   unique.Handle[string]
-	track int // the enforced track decides both tracks; the other one only itself
-}
-
-// leader is what a rule has to beat to lead a dimension. Patterns are tried from the
-// most specific on, so a later one needs a higher priority.
-type leader struct{ priority, pattern int32 }
 
 // Match finds the limits that apply to a request and writes them to m. The request must have passed
 // Validate. Match does not allocate if m was used before and the path is already normalized.
 //
-// In each dimension (the rules' `by`), the most specific precedence level with a matching rule
-// decides. Among that level's matching rules, the highest priority wins, and then the most specific
-// pattern. Rules that tie all apply. A request without winners is not limited.
+// Rules compete in each dimension (their `by`): by precedence level, then by priority, and then by the most
+// specific pattern. A rule replaces those that it precedes, and rules that tie all apply. But only a quota replaces
+// a quota, and only a rule with a route replaces a route rule of the default tier, unless the rule is unlimited or has
+// a higher priority. A request without winners is not limited.
 //
 // The route's path must be percent-encoded, as the client sent it. If servers can interpret the path
 // in several ways, the limits of all interpretations apply, each once. The error is a
@@ -163,7 +143,7 @@ func (s *Set) matchHashed(req *limit.Request, m *Matches) error {
 // match is Match for a client that may also have its entry under a hashed name, and that is counted
 // by the given name; nil: by its key.
 func (s *Set) match(req *limit.Request, m *Matches, hashed, name []byte) error {
-	m.Winners, m.counterNames, m.candidates, m.decided = m.Winners[:0], m.counterNames[:0], m.candidates[:0], m.decided[:0]
+	m.Winners, m.counterNames, m.candidates = m.Winners[:0], m.counterNames[:0], m.candidates[:0]
 	client, tier, defaultTier, err := s.lookup(req, hashed, m)
 	if err != nil {
 		return err
@@ -192,6 +172,9 @@ func (s *Set) match(req *limit.Request, m *Matches, hashed, name []byte) error {
 			}
 		}
 	}
+	if n := len(m.Winners); n > limit.MaxLimits { // see schema.MaxEntityLimits
+		return &limit.InputError{Field: "key", Problem: fmt.Sprintf("has %d limits for this request; at most %d are allowed", n, limit.MaxLimits)}
+	}
 	if client != nil && client.hasTerms {
 		s.applyTerms(client.terms, m.Winners)
 	}
@@ -208,203 +191,6 @@ func (s *Set) match(req *limit.Request, m *Matches, hashed, name []byte) error {
 		return s.addUnverifiedEntry(req, m, hashed, name)
 	}
 	return nil
-}
-
-// search is the state of one Match. The route is kept in Matches, not here: errors about
-// paths keep its text, so escape analysis would move every search to the heap.
-type search struct {
-	req         *limit.Request
-	name        []byte // by which the client is counted; nil: its key
-	account     string // of the request; empty if it has none
-	routeParsed bool   // m.route has been parsed
-	m           *Matches
-
-	ignoreCase bool // compare paths without regard to letter case
-
-	done      [tracks]dimensionMask // decided by an earlier level
-	led       [tracks]dimensionMask // led by a rule of this level
-	contested [tracks]dimensionMask // a later rule of this level may still win
-	trace     *[]*rule              // if not nil, collect the matching rules and choose none (for Explain)
-}
-
-func (q *search) parsedRoute() *route.Route {
-	if !q.routeParsed {
-		q.routeParsed = true
-		q.m.route.Parse(q.req.Route, q.ignoreCase)
-	}
-	return &q.m.route
-}
-
-// searchEntity searches an entity; nil is none.
-func (q *search) searchEntity(e *entity) {
-	switch {
-	case e == nil:
-	case e.single:
-		q.searchSingle(e)
-	default:
-		q.searchLevels(e)
-	}
-}
-
-// searchLevels searches the levels of an entity for dimensions that are not decided yet.
-func (q *search) searchLevels(e *entity) {
-	start := len(q.m.candidates)
-	before := q.decidedFor(e)
-	q.done = before
-	for i := range e.levels {
-		q.searchLevel(&e.levels[i])
-	}
-	for i, dim := range e.dims {
-		bit := dimensionMask(1) << i
-		switch {
-		case (q.done[trackEnforced]&^before[trackEnforced])&bit != 0:
-			q.m.decided = append(q.m.decided, decision{dim, trackEnforced})
-		case (q.done[trackAll]&^before[trackAll])&bit != 0:
-			q.m.decided = append(q.m.decided, decision{dim, trackAll})
-		}
-	}
-	for _, r := range q.m.candidates[start:] {
-		q.addWinner(e, r)
-	}
-}
-
-// searchSingle does what searchLevels does, for an entity with one rule and no pattern.
-// Most clients and many tiers are like this, and looking for levels, patterns and rivals
-// would take longer than the rest of the search.
-func (q *search) searchSingle(e *entity) {
-	r := e.rules[0]
-	for i := range q.m.decided {
-		if d := &q.m.decided[i]; d.dim == e.dims[0] && d.track <= r.track() {
-			return
-		}
-	}
-	if !r.denyMissing && q.firstMissing(r) != "" {
-		return
-	}
-	q.m.decided = append(q.m.decided, decision{e.dims[0], r.track()})
-	q.addWinner(e, r)
-}
-
-// decidedFor returns the decided dimensions as masks of the entity's own dimensions.
-func (q *search) decidedFor(e *entity) (done [tracks]dimensionMask) {
-	for i, dim := range e.dims {
-		for _, d := range q.m.decided {
-			if d.dim != dim {
-				continue
-			}
-			for track := d.track; track < tracks; track++ {
-				done[track] |= 1 << i
-			}
-		}
-	}
-	return done
-}
-
-// searchLevel finds the winners of one level in the dimensions that are still undecided.
-func (q *search) searchLevel(l *level) {
-	q.led = [tracks]dimensionMask{}
-	for track := range q.contested {
-		q.contested[track] = l.dims[track] &^ q.done[track]
-	}
-	if q.settled() {
-		return
-	}
-	start := len(q.m.candidates)
-	q.tryLevel(l)
-	q.m.candidates = q.keepLeaders(start)
-	for track := range q.done {
-		q.done[track] |= q.led[track]
-	}
-}
-
-func (q *search) settled() bool { return q.contested[trackEnforced]|q.contested[trackAll] == 0 }
-
-// tryLevel tries the level's rules, the most specific pattern first, until every dimension is
-// settled. Like the methods that it calls, it reports whether that is so.
-func (q *search) tryLevel(l *level) bool {
-	return l.patterned != nil && (q.tryPatterns(l.patterned) || q.tryRules(l.anyRoute)) || q.tryRules(l.plain)
-}
-
-// tryPatterns tries the rules whose pattern is a path or a route's name.
-func (q *search) tryPatterns(l *patterned) bool {
-	switch {
-	case l.paths == nil && l.byName == nil:
-		return false
-	case !q.parsedRoute().HTTP:
-		return q.tryRules(l.byName[q.m.route.Path])
-	}
-	return l.paths != nil && l.paths.Match(&q.m.route, q.tryRules)
-}
-
-// tryRules considers all rules of one pattern.
-func (q *search) tryRules(rules []*rule) bool {
-	if q.trace != nil {
-		*q.trace = append(*q.trace, rules...)
-		return false
-	}
-	for _, r := range rules {
-		q.consider(r)
-	}
-	return q.settled()
-}
-
-// consider makes the rule lead its dimension if it beats or equals the leader. A rule is
-// skipped if the request lacks what it counts by, unless on_missing is deny.
-func (q *search) consider(r *rule) {
-	track := r.track()
-	if !q.canLead(track, r) || !r.denyMissing && q.firstMissing(r) != "" {
-		return
-	}
-	q.m.candidates = append(q.m.candidates, r)
-	q.setLeader(track, r)
-	if track == trackEnforced && q.canLead(trackAll, r) {
-		q.setLeader(trackAll, r)
-	}
-	if r.topPriority {
-		for ; track < tracks; track++ {
-			q.contested[track] &^= 1 << r.dim
-		}
-	}
-}
-
-func (r *rule) track() int {
-	if r.shadow {
-		return trackAll
-	}
-	return trackEnforced
-}
-
-func (q *search) canLead(track int, r *rule) bool {
-	bit := dimensionMask(1) << r.dim
-	if q.done[track]&bit != 0 {
-		return false
-	}
-	lead := &q.m.leaders[track][r.dim]
-	return q.led[track]&bit == 0 || r.priority > lead.priority || *lead == leader{r.priority, r.patternID}
-}
-
-func (q *search) setLeader(track int, r *rule) {
-	q.led[track] |= 1 << r.dim
-	q.m.leaders[track][r.dim] = leader{r.priority, r.patternID}
-}
-
-// keepLeaders removes the rules that were beaten from those found since start, and sorts
-// the rest as in the file.
-func (q *search) keepLeaders(start int) []*rule {
-	if len(q.m.candidates) <= start+1 {
-		return q.m.candidates
-	}
-	kept := q.m.candidates[:start]
-	for _, r := range q.m.candidates[start:] {
-		if q.m.leaders[r.track()][r.dim] != (leader{r.priority, r.patternID}) {
-			continue
-		}
-		kept = append(kept, r)
-		for i := len(kept) - 1; i > start && kept[i-1].index > r.index; i-- {
-			kept[i-1], kept[i] = kept[i], kept[i-1]
-		}
-	}
-	return kept
 }
 
 // lookup returns the entities whose rules a request is searched in; nil for each that
@@ -505,8 +291,9 @@ func (m *Matches) Forget() {
 		w := &all[i] // field by field: clearing a slice of one costs a call
 		w.Rule, w.Missing, w.Counter, w.byAddress = nil, "", nil, nil
 	}
-	if found := m.candidates[:cap(m.candidates)]; len(found) > 0 { // beaten rules are behind the end
-		clear(found)
+	if cap(m.candidates) > 0 {
+		clear(m.candidates[:cap(m.candidates)])
+		clear(m.chosen[:cap(m.chosen)])
 	}
 	for i := range m.entities {
 		if m.entities[i].exists() {

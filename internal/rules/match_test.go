@@ -298,7 +298,7 @@ tiers:
     - {name: count, by: [ip], algorithm: token_bucket, limit: 10, window: 60s}
 `)
 	w := s.Warnings()
-	if len(w) != 2 || !strings.Contains(w[0], `tiers.default[0]: never applies: "high" has`) || !strings.Contains(w[1], `tiers.default[2]: lifts no limit: "count" has`) {
+	if len(w) != 2 || !strings.Contains(w[0], `tiers.default[0]: never applies: "high" has`) || !strings.Contains(w[1], `tiers.default[2]: does not lift "count", which has`) {
 		t.Errorf("warnings are %q", w)
 	}
 }

@@ -29,7 +29,7 @@ func (q *search) addOtherReadings(entities *steps) error {
 // addReading searches the entities for the current reading of the path, and adds its new limits.
 func (q *search) addReading(entities *steps) {
 	m, before := q.m, len(q.m.Winners)
-	m.candidates, m.decided = m.candidates[:0], m.decided[:0]
+	m.candidates = m.candidates[:0]
 	next := search{req: q.req, name: q.name, account: q.account, routeParsed: true, m: m}
 	next.searchSteps(entities)
 	all := m.Winners[:before]

@@ -71,11 +71,12 @@ func (m *model) parse(t *rapid.T) *Set {
 	return parse(t, string(data))
 }
 
-// winners applies the documented rules one after the other: of all rules that could apply, it
-// takes those of the most specific level, of these the highest priority, and of these the most
-// specific pattern, in each dimension. It chooses the enforced rules as if there were no shadow
-// rules; a shadow rule has to win among all.
-func (m *model) winners(req limit.Request) (names []string) {
+// winners applies the documented rules: of all rules that could apply, it takes those that no other one
+// replaces. It chooses the enforced rules as if there were no shadow rules; a shadow rule has to win among all.
+func (m *model) winners(req limit.Request) []string { return m.winnersIf(req, mayReplace) }
+
+// winnersIf is winners with another answer to whether a rule o replaces a rule r that it precedes.
+func (m *model) winnersIf(req limit.Request, replaces func(o, r modelRule) bool) (names []string) {
 	own := cmp.Or(req.Tier, m.tierOf[req.Key], "default")
 	var can []modelRule
 	for _, list := range [][]modelRule{m.clients[req.Key], m.tiers[own], m.tiers["default"]} {
@@ -92,7 +93,7 @@ func (m *model) winners(req limit.Request) (names []string) {
 		if r.Shadow {
 			rivals = can
 		}
-		if !r.Unlimited && !slices.ContainsFunc(rivals, func(o modelRule) bool { return m.beats(o, r) }) {
+		if !r.Unlimited && !slices.ContainsFunc(rivals, func(o modelRule) bool { return m.precedes(o, r) && replaces(o, r) }) {
 			won = append(won, r)
 		}
 	}
@@ -105,7 +106,19 @@ func (m *model) winners(req limit.Request) (names []string) {
 	return names
 }
 
-func (m *model) beats(o, r modelRule) bool {
+func mayReplace(o, r modelRule) bool {
+	isQuota := func(r modelRule) bool { return r.Window == "24h" }
+	hasRoute := func(r modelRule) bool { return r.Pattern != "" && r.Pattern != "*" }
+	switch {
+	case o.Unlimited || o.Priority > r.Priority:
+		return true
+	case isQuota(r) && !isQuota(o):
+		return false
+	}
+	return r.of != "tier/default" || !hasRoute(r) || hasRoute(o)
+}
+
+func (m *model) precedes(o, r modelRule) bool {
 	if dimOf(o) != dimOf(r) {
 		return false
 	}
@@ -184,6 +197,9 @@ var (
 
 func drawRules(t *rapid.T, of string) []modelRule {
 	by := rapid.SampledFrom([][]string{{"client"}, {"client"}, {"ip"}, {"route"}, {"client", "route"}, {"route", "client"}, {"attribute x"}, {"ip", "attribute x"}})
+	if rapid.Bool().Draw(t, "one dimension") { // so that many rules compete
+		by = rapid.Just([]string{"client"})
+	}
 	list := []modelRule{}
 	for i := range rapid.IntRange(0, 7).Draw(t, "rules of "+of) {
 		r := modelRule{Name: fmt.Sprintf("r%d", i), of: of, order: i, By: by.Draw(t, "by"),
@@ -192,7 +208,7 @@ func drawRules(t *rapid.T, of string) []modelRule {
 		}
 		if r.Unlimited = rapid.IntRange(0, 5).Draw(t, "unlimited") == 0; !r.Unlimited {
 			n := rapid.IntRange(0, 2).Draw(t, "limit")
-			r.Algorithm, r.Limit, r.Window = "token_bucket", &n, "1s"
+			r.Algorithm, r.Limit, r.Window = "token_bucket", &n, rapid.SampledFrom([]string{"1s", "23h", "24h"}).Draw(t, "window")
 			r.Shadow = rapid.IntRange(0, 3).Draw(t, "shadow") == 0
 			r.OnMissing = rapid.SampledFrom([]string{"", "", "deny"}).Draw(t, "missing")
 		}

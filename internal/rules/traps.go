@@ -5,19 +5,13 @@ import (
 	"fmt"
 	"iter"
 	"slices"
-	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
-const (
-	// quotaWindow is the shortest window of a rule that warnings take for a quota. A route rule that
-	// replaces a shorter limit is an ordinary way to give a route its own rate.
-	quotaWindow = 24 * time.Hour
-	// maxClientWarnings bounds the warnings that groupWarnings spells out.
-	maxClientWarnings = 10
-)
+// maxClientWarnings bounds the warnings that groupWarnings spells out.
+const maxClientWarnings = 10
 
 // WarningsAbout returns the [Set.Warnings] about a tier or client that switches off other rules, or that has
 // overrides, counters or bans that do not work as intended. The warnings about a tier include the warnings
@@ -86,7 +80,7 @@ func (s *Set) trapWarnings() (warnings []string) {
 func (s *Set) tierTraps(name EntityName, tier entity) (warnings []string) {
 	for _, owner := range s.withDefault(tier) {
 		for _, quota := range owner.rules {
-			if owner.origin != tier.origin && tier.replacesEverywhere(owner.dims[quota.dim]) {
+			if owner.origin != tier.origin && tier.replacesEverywhere(quota) {
 				continue
 			}
 			if r := tier.routeRuleOutside(owner, quota); r != nil {
@@ -120,7 +114,7 @@ func (s *Set) hiddenRules(client entity) []string {
 	tiers := s.withDefault(s.tiers[client.tierName()])
 	for i, tier := range tiers {
 		for _, hidden := range tier.rules {
-			if i > 0 && tiers[0].replacesEverywhere(tier.dims[hidden.dim]) {
+			if i > 0 && tiers[0].replacesEverywhere(hidden) {
 				continue
 			}
 			if text := client.hides(tier, hidden); text != "" {
@@ -139,7 +133,7 @@ func (e entity) hides(tier entity, hidden *rule) string {
 	}
 	var hider *rule
 	for _, r := range e.rules {
-		if r.shadow || e.dims[r.dim] != tier.dims[hidden.dim] {
+		if !r.replaces(hidden) {
 			continue
 		}
 		sameKind := r.pattern == hidden.pattern && lengthOf(e.limits[r.index].Spec) == lengthOf(tier.limits[hidden.index].Spec)
@@ -154,22 +148,22 @@ func (e entity) hides(tier entity, hidden *rule) string {
 		return fmt.Sprintf("the client's own rules switch off the rule %q of the tier %s; to change a limit of the tier, write overrides: {RULE: {limit: N}} instead, or to add a limit, give the client's rule always: true",
 			hidden.name, tier.tierName())
 	}
-	if r := e.routeRuleOutside(tier, hidden); r != nil && !e.replacesEverywhere(tier.dims[hidden.dim]) {
+	if r := e.routeRuleOutside(tier, hidden); r != nil && !e.replacesEverywhere(hidden) {
 		return outsideQuota(r, tier, hidden)
 	}
 	return ""
 }
 
 // routeRuleOutside returns a rule of the entity that takes its route out of the owner's quota, or nil.
-// That is taken as meant if the route is exempt or blocked, has a quota of its own, or has a rule with a
+// That is taken as meant if the route is exempt or blocked, has a quota at least as long, or has a rule with a
 // higher priority than the quota's.
 func (e entity) routeRuleOutside(owner entity, quota *rule) *rule {
 	window := lengthOf(owner.limits[quota.index].Spec)
-	if quota.always || !quota.coversAllRoutes() || !owner.enforces(quota) || window < quotaWindow {
+	if !quota.quota || quota.always || !quota.coversAllRoutes() || !owner.enforces(quota) {
 		return nil
 	}
 	for _, r := range e.rules {
-		competes := r.pattern != "" && r.pattern != quota.pattern && e.dims[r.dim] == owner.dims[quota.dim]
+		competes := r.pattern != "" && r.pattern != quota.pattern && r.replaces(quota)
 		loses := e.origin == owner.origin && r.level == quota.level && r.priority < quota.priority
 		if !competes || loses || !e.enforces(r) || r.priority > max(0, quota.priority) {
 			continue
@@ -192,11 +186,9 @@ func outsideQuota(r *rule, owner entity, quota *rule) string {
 // enforces reports whether the rule allows some requests and denies others.
 func (e entity) enforces(r *rule) bool { return !r.shadow && e.limits[r.index].Limit > 0 }
 
-func (r *rule) coversAllRoutes() bool { return r.pattern == "" || r.pattern == "*" }
-
-// replacesEverywhere reports whether the entity decides the dimension on all routes.
-func (e entity) replacesEverywhere(dim schema.Dimension) bool {
-	return slices.ContainsFunc(e.rules, func(r *rule) bool { return !r.shadow && r.coversAllRoutes() && e.dims[r.dim] == dim })
+// replacesEverywhere reports whether the entity replaces a rule of a later level on all routes.
+func (e entity) replacesEverywhere(later *rule) bool {
+	return slices.ContainsFunc(e.rules, func(r *rule) bool { return !r.shadow && r.coversAllRoutes() && r.replaces(later) })
 }
 
 // customerWarnings is groupWarnings for all clients and accounts.

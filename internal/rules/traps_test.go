@@ -8,21 +8,24 @@ import (
 
 func TestWarningsOfTraps(t *testing.T) {
 	const quota, route = "algorithm: fixed_window, limit: 1000, window: month", "route_pattern: POST /exports"
+	const exports = "name: exports, " + route + ", algorithm: fixed_window, limit: 2, window: day"
 	definitions := strings.NewReplacer(
 		"MONTHLY", "{name: monthly, "+quota+"}",
 		"ALWAYS", "{name: monthly, always: true, "+quota+"}",
 		"OWN_QUOTA", "{name: monthly-exports, "+route+", "+quota+"}",
 		"BURST", "{name: burst, algorithm: token_bucket, limit: 5, window: 1s}",
 		"FAST", "{name: fast, algorithm: token_bucket, limit: 50, window: 1s}",
-		"EXPORTS", hourly("exports", 2, route),
-		"PREFERRED", hourly("exports", 2, route, "priority: 1"),
-		"SHADOW", hourly("exports", 2, route, "shadow: true"),
-		"BY_ROUTE", hourly("exports", 2, route, "by: [client, route]"))
+		"HOURLY", hourly("exports", 2, route),
+		"EXPORTS", "{"+exports+"}",
+		"PREFERRED", "{"+exports+", priority: 1}",
+		"SHADOW", "{"+exports+", shadow: true}",
+		"BY_ROUTE", "{"+exports+", by: [client, route]}")
 	const outside, hidden = `"exports" takes the route "POST /exports" out of the quota "monthly"`, `switch off the rule "burst"`
 	for name, c := range map[string]struct{ want, tiers, clients string }{
 		"route rule":           {outside, "free: [MONTHLY, EXPORTS]", ""},
 		"in the default tier":  {outside, "default: [MONTHLY, EXPORTS]", ""},
 		"default tier's quota": {outside, "default: [MONTHLY], free: [EXPORTS]", ""},
+		"beside a tier's rate": {outside, "default: [MONTHLY], pro: [BURST, EXPORTS]", ""},
 		"client's route rule":  {outside, "free: [MONTHLY]", "a: {tier: free, rules: [EXPORTS]}"},
 		"client's rule":        {hidden, "free: [MONTHLY, BURST]", "a: {tier: free, rules: [MONTHLY]}"},
 		"client without tier":  {hidden, "default: [MONTHLY, BURST]", "a: {rules: [MONTHLY]}"},
@@ -34,7 +37,9 @@ func TestWarningsOfTraps(t *testing.T) {
 		"another dimension":   {"", "free: [MONTHLY, BY_ROUTE]", ""},
 		"no quota":            {"", "free: [BURST, EXPORTS]", ""},
 		"exempt route":        {"", "free: [MONTHLY, {name: health, route_pattern: /healthz, unlimited: true}]", ""},
-		"tier replaces quota": {"", "default: [MONTHLY], pro: [BURST, EXPORTS]", ""},
+		"tier replaces quota": {"", "default: [MONTHLY], pro: [{name: all, unlimited: true}, EXPORTS]", ""},
+		"rate for a route":    {"", "free: [MONTHLY, HOURLY]", ""},
+		"client's rate":       {"", "free: [MONTHLY]", "a: {tier: free, rules: [FAST]}"},
 		"exempt client":       {"", "free: [MONTHLY, BURST]", "a: {tier: free, rules: [{name: all, unlimited: true}]}"},
 		"all rules replaced":  {"", "free: [MONTHLY, BURST]", "a: {tier: free, rules: [MONTHLY, FAST]}"},
 		"added rule":          {"", "free: [BURST]", "a: {tier: free, rules: [ALWAYS]}"},

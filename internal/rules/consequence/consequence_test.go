@@ -130,7 +130,7 @@ func TestChangesOfAnAccountWithOverrides(t *testing.T) {
 
 func TestARuleThatHidesTheQuotaOfTheDefaultTier(t *testing.T) {
 	const file = "tiers:\n  default: [{name: daily, algorithm: fixed_window, limit: 9, window: day}]\n  a: []\n  b: []\n"
-	after := strings.Replace(file, "b: []", "b: [{name: rate, algorithm: token_bucket, limit: 5, window: 1s}]", 1)
+	after := strings.Replace(file, "b: []", "b: [{name: rate, priority: 1, algorithm: token_bucket, limit: 5, window: 1s}]", 1)
 	if got, want := text(Of(parse(t, file), parse(t, after), now)), `!tier/b: all keys in the tier lose the quota "daily"`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

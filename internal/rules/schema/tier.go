@@ -77,7 +77,8 @@ func (ed *entityDraft) checkTies() {
 // MaxEntityLimits is the maximum number of rules of one tier or client that may apply to one request.
 // A request can match rules in three entities: its client, its tier and the default tier. Each entity
 // gets a third of limit.MaxLimits, because entities are changed independently and any three valid
-// entities must also be valid together.
+// entities must also be valid together. Quotas that apply beside the rules that precede them can exceed
+// an entity's share, so a search still checks the total.
 const MaxEntityLimits = limit.MaxLimits / 3
 
 // checkTogether limits how many rules could apply at once: in each dimension the largest
@@ -195,7 +196,7 @@ func (d *ruleDraft) whyWithoutEffect(other *ruleDraft) string {
 	case other.Priority > d.Priority && (d.Shadow || !other.Shadow):
 		return "never applies: " + strconv.Quote(other.Name) + " has the same route_pattern and by, and a higher priority"
 	case other.Priority == d.Priority && d.Unlimited && !other.Unlimited && !other.Shadow:
-		return "lifts no limit: " + strconv.Quote(other.Name) + " has the same route_pattern, by and priority, and still applies"
+		return "does not lift " + strconv.Quote(other.Name) + ", which has the same route_pattern, by and priority"
 	}
 	return ""
 }
