@@ -72,9 +72,9 @@ func TestNestedLimitsAndPreflightsOnANode(t *testing.T) {
 			rl := New(connect(t, node), Algorithm(limit.SlidingWindowLog))
 			h := rl.RulesHandler(rl.Limit("burst", 2, time.Hour, ByHeader("X-API-Key"))(ok()))
 			expect(t, "served", passed(h, "/", "X-API-Key", "ann"), 2)
-			expect(t, "preflights", preflightsPassed(h, "/"), 20)
+			expect(t, "preflights", preflightsPassed(h, "/"), 50)
 
-			const want = "quota=2 tokens=200 per-ip=60 dry-run=1 "
+			const want = "quota=2 tokens=200 per-ip=10 dry-run=1 "
 			deadline := time.Now().Add(30 * time.Second)
 			for usageOfAnn(t, node) != want && time.Now().Before(deadline) {
 				time.Sleep(time.Millisecond) // holds are settled in the background

@@ -42,8 +42,8 @@ func TestPreflightsAndLimitsInCode(t *testing.T) {
 			requests   int // that pass afterward
 		}{
 			"a limit per address":            {nil, "/", nil, 2, 0},
-			"an anonymous client":            {[]Option{By(userOf)}, "/", nil, 20, 2},
-			"an anonymous client of a proxy": {[]Option{By(userOf)}, "/", via, 20, 2},
+			"an anonymous client":            {[]Option{By(userOf)}, "/", nil, 50, 2},
+			"an anonymous client of a proxy": {[]Option{By(userOf)}, "/", via, 50, 2},
 			"a key in the URL":               {[]Option{By(userOf)}, "/?user=ann", nil, 2, 2},
 			"a key in the URL, and a proxy":  {[]Option{By(userOf)}, "/?user=ann", via, 2, 2},
 			"a forgery with a session":       {[]Option{By(userOf)}, "/?user=ann", []string{"Cookie", "s=1"}, 2, 0},
@@ -60,10 +60,10 @@ func TestPreflightsAndLimitsInCode(t *testing.T) {
 func TestAPreflightDoesNotCostTheEstimate(t *testing.T) {
 	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
 		tokens := New(newChecker(nil)).Limit("tokens", 1000, time.Hour, By(userOf), Estimate(1000))
-		expect(t, "preflights", preflightsPassed(tokens(ok()), "/"), 50)
+		expect(t, "preflights", preflightsPassed(tokens(ok()), "/?user=ann"), 50)
 
 		model := http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { ReportCost(r.Context(), 5000) })
-		expect(t, "forged preflights that do work", preflightsPassed(tokens(model), "/"), 2)
+		expect(t, "forged preflights that do work", preflightsPassed(tokens(model), "/?user=ann"), 1)
 	})
 }
 

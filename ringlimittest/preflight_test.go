@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/front/fronttest"
@@ -55,8 +56,9 @@ func countAllowed(h http.Handler, method, target string) (n int) {
 	return n
 }
 
-func TestAnonymousPreflightsCountOnlyByAddress(t *testing.T) {
-	const ownRule = `{name: preflights, route_pattern: "OPTIONS /", priority: 1, algorithm: token_bucket, limit: 7, window: 1s}`
+func TestAnonymousPreflightsAreLimitedOnlyPerSecond(t *testing.T) {
+	const addressQuota = "{name: monthly, by: [ip], algorithm: fixed_window, limit: 2, window: month}"
+	const routeRule = "{name: orders, route_pattern: /orders, by: [ip], algorithm: fixed_window, limit: 5, window: 15m}"
 	const needsOrg = "{name: org, by: [attribute org], on_missing: deny, algorithm: fixed_window, limit: 1, window: 1h}"
 	for name, test := range map[string]struct {
 		tier, more string
@@ -64,17 +66,18 @@ func TestAnonymousPreflightsCountOnlyByAddress(t *testing.T) {
 		preflights int // that are allowed
 		requests   int // that are allowed afterward
 	}{
-		"a quota":               {tier: anonymousQuota, preflights: 20, requests: 2},
-		"a rule for preflights": {tier: anonymousQuota + "," + ownRule, preflights: 70, requests: 2},
-		"a rule by address":     {tier: anonymousQuota + "," + addressRule, preflights: 5, requests: 0},
-		"a rule for everyone":   {tier: ruleForAll, preflights: 100, requests: 3},
-		"a dry run by address":  {tier: ruleForAll + "," + dryRun, preflights: 100, requests: 3},
-		"a missing attribute":   {tier: needsOrg, preflights: 100, requests: 0},
-		"no anonymous quota":    {tier: "{name: none, algorithm: fixed_window, limit: 0, window: 1h}", preflights: 100, requests: 0},
-		"no limit":              {tier: "{name: all, unlimited: true}", preflights: 110, requests: 110},
-		"a blocked address":     {tier: anonymousQuota, more: "blocked: [{ip: 192.0.2.1}]", preflights: 0, requests: 0},
-		"an exempt address":     {tier: anonymousQuota, more: "exempt: [{ip: 192.0.2.1}]", preflights: 110, requests: 110},
-		"no backstop":           {tier: anonymousQuota, identity: httpfront.IdentityConfig{AddressLimit: "off"}, preflights: 100, requests: 2},
+		"a quota":              {tier: anonymousQuota, preflights: 100, requests: 2},
+		"a quota by address":   {tier: addressQuota, preflights: 100, requests: 2},
+		"a route by address":   {tier: routeRule, preflights: 100, requests: 5},
+		"a rule by address":    {tier: anonymousQuota + "," + addressRule, preflights: 100, requests: 2},
+		"a rule for everyone":  {tier: ruleForAll, preflights: 100, requests: 3},
+		"a dry run by address": {tier: ruleForAll + "," + dryRun, preflights: 100, requests: 3},
+		"a missing attribute":  {tier: needsOrg, preflights: 100, requests: 0},
+		"no anonymous quota":   {tier: "{name: none, algorithm: fixed_window, limit: 0, window: 1h}", preflights: 100, requests: 0},
+		"no limit":             {tier: "{name: all, unlimited: true}", preflights: 110, requests: 110},
+		"a blocked address":    {tier: anonymousQuota, more: "blocked: [{ip: 192.0.2.1}]", preflights: 0, requests: 0},
+		"an exempt address":    {tier: anonymousQuota, more: "exempt: [{ip: 192.0.2.1}]", preflights: 110, requests: 110},
+		"no backstop":          {tier: anonymousQuota, identity: httpfront.IdentityConfig{AddressLimit: "off"}, preflights: 100, requests: 2},
 		"only API keys": {
 			tier: anonymousQuota, identity: httpfront.IdentityConfig{Key: []string{"header:X-API-Key"}}, preflights: 100, requests: 0,
 		},
@@ -100,6 +103,21 @@ func TestAnonymousPreflightsCountOnlyByAddress(t *testing.T) {
 	}
 }
 
+func TestPreflightsNeverLockOutABrowser(t *testing.T) {
+	ip := netip.MustParseAddr("192.0.2.1")
+	for by, key := range map[string]string{"client": "ip:192.0.2.1", "attribute host": "ip:192.0.2.1", "ip": "ann"} {
+		l := limiterWithDefaults(t, "{name: monthly, by: ["+by+"], algorithm: fixed_window, limit: 20, window: month}", "")
+		req := limit.Request{Key: key, IP: ip, Claimed: true, Preflight: true, Attributes: map[string]string{"host": "api.example"}}
+		for i := range 500 {
+			v, err := l.Check(t.Context(), req)
+			if err != nil || !v.Allowed {
+				t.Fatalf("by %s: preflight %d got %+v, %v", by, i, v, err)
+			}
+			l.Advance(10 * time.Millisecond)
+		}
+	}
+}
+
 func TestPreflightInACheck(t *testing.T) {
 	l := limiterWithDefaults(t, anonymousQuota+","+addressRule, "")
 	body := `{"key":"ip:192.0.2.1","ip":"192.0.2.1","preflight":true,"claimed":true,"explain":true}`
@@ -108,7 +126,7 @@ func TestPreflightInACheck(t *testing.T) {
 	w := httptest.NewRecorder()
 	httpapi.New(httpapi.Config{Checker: fronttest.Node(l)}).ServeHTTP(w, r)
 	got := w.Body.String()
-	if !strings.Contains(got, `"rule":"per-ip"`) || strings.Count(got, "skipped: the request is a CORS preflight") != 1 {
+	if !strings.Contains(got, `"rule":"preflight-by-address"`) || strings.Count(got, "skipped: the request is a CORS preflight") != 2 {
 		t.Errorf("the response is %s", got)
 	}
 

@@ -116,9 +116,9 @@ func TestPosingAsAProxyLiftsNoLimitOfPreflights(t *testing.T) {
 	}{
 		"an attribute":        {target: "/?user=ann", rules: withAddressRule, want: 3},
 		"only API keys":       {target: "/?user=ann", rules: withAddressRule, keys: onlyAPIKeys, want: 3},
-		"no attribute":        {target: "/", want: 20},
-		"a rule by address":   {target: "/", rules: withAddressRule, want: 5},
-		"a network's rule":    {target: "/", rules: withAddressRule, more: ownRule, want: 1},
+		"no attribute":        {target: "/", want: 100},
+		"a rule by address":   {target: "/", rules: withAddressRule, want: 100},
+		"a network's rule":    {target: "/", rules: withAddressRule, more: ownRule, want: 100},
 		"a session":           {target: "/", header: "Cookie", want: 2},
 		"a password":          {target: "/", header: "Authorization", want: 2},
 		"a session, no key":   {target: "/", header: "Cookie", keys: onlyAPIKeys, want: 0},
@@ -173,8 +173,8 @@ func TestAnonymousPreflightsSkipARuleByClientAndAttribute(t *testing.T) {
 		t.Fatal(err)
 	}
 	h := httpfront.Middleware(httpfront.Config{Checker: l, Identity: identity})(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-	if n := countAllowed(h, http.MethodOptions, "/"); n != 30 {
-		t.Errorf("allowed %d preflights, want the 30 of the backstop", n)
+	if n := countAllowed(h, http.MethodOptions, "/"); n != 100 {
+		t.Errorf("allowed %d preflights, want the 100 of one second", n)
 	}
 }
 

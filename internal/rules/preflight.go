@@ -14,13 +14,13 @@ import (
 )
 
 // A browser sends a CORS preflight without the client's credentials, and drops the real request if the preflight is
-// denied. If preflights used the anonymous quota, that quota would limit every paying customer too. Anybody
-// can forge a preflight, however, so it still counts toward the limits of its IP address.
+// denied. If the limits of anonymous clients counted preflights, they would limit every paying customer too. Anybody
+// can forge a preflight, however, so each IP address may send only so many per second.
 //
 // A preflight can also have a key, for example an account in its path. Limits per address do not protect that account
 // from a client with many addresses. Such a preflight counts toward a second counter with the rule's numbers.
 
-// preflightBackstop returns the limit for a preflight that has enforced rules, none of which limits its IP address.
+// preflightBackstop returns the limit for a preflight that has enforced rules, none of which counts it by its IP address.
 var preflightBackstop = sync.OnceValue(func() *CallerRule {
 	c, err := CompileCallerLimit(limit.CallerLimit{
 		Name:       "preflight" + addressSuffix,
@@ -48,8 +48,9 @@ func (s *Set) matchPreflight(req *limit.Request, m *Matches) error {
 	if err != nil {
 		return err
 	}
-	needsBackstop := slices.ContainsFunc(m.Winners, isEnforced) && !slices.ContainsFunc(m.Winners, limitsAddress)
+	isLimited := slices.ContainsFunc(m.Winners, isEnforced)
 	m.keepForPreflight(isAnonymous(req))
+	needsBackstop := isLimited && !slices.ContainsFunc(m.Winners, limitsAddress)
 	isCounted := slices.ContainsFunc(m.Winners, isEnforced)
 	if needsBackstop && usesAddressLimit(req, isCounted) && len(m.Winners) < limit.MaxLimits {
 		m.addPreflightBackstop(address.KeyPrefix + req.IP.String())
@@ -89,15 +90,25 @@ const (
 	countedSeparately                   // by a counter that only preflights use
 )
 
+// countingOfSpec is countingOf for a limit that may be a quota. If preflights used up a quota that is not their own
+// key's, browsers would be locked out for a day or more.
+func countingOfSpec(spec limit.Spec, by []schema.Property, ofClient, anonymous bool) preflightCounting {
+	if lengthOf(spec) >= quotaWindow && (anonymous || schema.IsAddressRule(by)) {
+		return notCounted
+	}
+	return countingOf(by, ofClient, spec.Algorithm == limit.Concurrency, anonymous)
+}
+
 // countingOf returns how a rule counts a preflight that has all the properties in by. ofClient reports whether the
 // counter belongs to a client's own rule.
 func countingOf(by []schema.Property, ofClient, concurrency, anonymous bool) preflightCounting {
 	byClient := ofClient || slices.ContainsFunc(by, isClient)
+	byAddress := schema.IsAddressRule(by)
 	switch {
-	case schema.IsAddressRule(by):
+	case anonymous && (byClient || byAddress):
+		return notCounted // these numbers are for anonymous clients, and the browser may be a paying customer's
+	case byAddress:
 		return countedAsUsual
-	case byClient && anonymous:
-		return notCounted // this is the quota of anonymous clients
 	case concurrency:
 		return countedAsUsual // the preflight returns its slot, so it uses up nothing
 	case byClient || slices.ContainsFunc(by, isAccountOrAttribute):
@@ -115,11 +126,11 @@ func (w *Winner) preflightCounting(anonymous bool) preflightCounting {
 	if w.Missing != "" {
 		return notCounted // the real request may have the header that its preflight lacks
 	}
-	if w.Rule.Quiet {
-		return countedAsUsual // a per-IP backstop
+	if w.Rule.Quiet { // a per-IP backstop
+		return countingOfSpec(w.Rule.Spec, []schema.Property{addressProperty}, false, anonymous)
 	}
 	of, by := w.countsBy()
-	counting := countingOf(by, of.Kind == ClientEntity, w.Rule.Algorithm == limit.Concurrency, anonymous)
+	counting := countingOfSpec(w.Rule.Spec, by, of.Kind == ClientEntity, anonymous)
 	if counting == countedSeparately && (w.Hashed || w.Former) {
 		return notCounted // one name is enough to bound preflights
 	}
@@ -158,8 +169,7 @@ func (m *Matches) addPreflightBackstop(addressKey string) {
 func (x *explainer) explainPreflight(c *Consideration, e *entity, r *rule) {
 	counting := notCounted
 	if x.q.firstMissing(r) == "" && !r.unlimited {
-		concurrency := e.limits[r.index].Algorithm == limit.Concurrency
-		counting = countingOf(r.by, e.client && r.shared == nil, concurrency, isAnonymous(x.q.req))
+		counting = countingOfSpec(e.limits[r.index].Spec, r.by, e.client && r.shared == nil, isAnonymous(x.q.req))
 	}
 	counting.explain(c)
 }

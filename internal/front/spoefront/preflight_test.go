@@ -2,7 +2,7 @@ package spoefront
 
 import "testing"
 
-func TestPreflightsCountOnlyTowardTheBackstop(t *testing.T) {
+func TestPreflightsUseNoQuota(t *testing.T) {
 	_, address := serve(t, Config{Checker: oneAnHour()})
 	h := connect(t, address)
 	allowed := 0
@@ -12,8 +12,8 @@ func TestPreflightsCountOnlyTowardTheBackstop(t *testing.T) {
 			allowed++
 		}
 	}
-	if v := h.ask("192.0.2.1", "/"); allowed != 10 || v["status"] != "200" {
-		t.Errorf("allowed %d preflights, want 10; the next request got %v", allowed, v)
+	if v := h.ask("192.0.2.1", "/"); allowed != 12 || v["status"] != "200" {
+		t.Errorf("allowed %d preflights, want 12; the next request got %v", allowed, v)
 	}
 }
 
