@@ -46,7 +46,7 @@ func TestPreflightsWithAKeyHaveTheirOwnCounter(t *testing.T) {
 		"a key":            {"{" + three + "}", "", ann, 3},
 		"an attribute":     {"{by: [attribute user], " + three + "}", "", limit.Request{Attributes: map[string]string{"user": "ann"}}, 3},
 		"an account":       {"{by: [account], " + three + "}", "", limit.Request{Attributes: map[string]string{"account": "acme"}}, 3},
-		"a client's rule":  {anonymousQuota, "clients: {ann: {rules: [{" + three + "}]}}", ann, 3},
+		"a client's rule":  {"{name: low, algorithm: fixed_window, limit: 2, window: 1h}", "clients: {ann: {rules: [{" + three + "}]}}", ann, 3},
 		"a shared counter": {"{counter: c, " + three + "}", "", ann, 3},
 		"a block":          {"{block_for: 2h, " + three + "}", "", ann, 3},
 		"a global rule":    {"{scope: global, " + three + "}", "", ann, 3},
