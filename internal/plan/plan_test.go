@@ -206,6 +206,21 @@ func TestAProposalIsValidNamesNoClientAndKeepsItsWord(t *testing.T) {
 	}
 }
 
+func TestAProposedTierIsNotLimitedByTheRoutesOfTheDefaultTier(t *testing.T) {
+	spec := limit.Spec{Algorithm: limit.TokenBucket, Limit: 1, Window: time.Second}
+	p := proposal{classes: []*class{
+		{tier: rules.DefaultTier, name: "search", pattern: "/search", spec: spec},
+		{tier: "pro", name: "all", spec: spec},
+	}}
+	var text strings.Builder
+	p.write(&text)
+	var m rules.Matches
+	err := parse(t, text.String()).Match(&limit.Request{Key: "a", Tier: "pro", Route: "GET /search"}, &m)
+	if err != nil || len(m.Winners) != 1 || m.Winners[0].Rule.Tier != "pro" {
+		t.Errorf("got %+v, %v from\n%s", m.Winners, err, &text)
+	}
+}
+
 func TestStaticAssetsGetNoRouteRulesByDefault(t *testing.T) {
 	var lines []line
 	for i, path := range append(slices.Repeat([]string{"/app.js", "/img/Logo@2x.PNG", "/static/font"}, 100), "/login") {

@@ -233,6 +233,7 @@ func (p *proposal) fillUnseen() {
 
 // write writes a rule file.
 func (p *proposal) write(b *strings.Builder) {
+	defaultHasRoutes := slices.ContainsFunc(p.classes, func(c *class) bool { return c.tier == rules.DefaultTier && c.pattern != "" })
 	b.WriteString("tiers:\n")
 	for i, c := range p.classes {
 		if i == 0 || c.tier != p.classes[i-1].tier {
@@ -241,6 +242,8 @@ func (p *proposal) write(b *strings.Builder) {
 		fmt.Fprintf(b, "    # %s\n    - {name: %q, ", c.reason, c.name)
 		if c.pattern != "" {
 			fmt.Fprintf(b, "route_pattern: %q, ", c.pattern)
+		} else if c.tier != rules.DefaultTier && defaultHasRoutes {
+			b.WriteString("priority: 1, ") // or the default tier's route rules would limit this tier too
 		}
 		fmt.Fprintf(b, "algorithm: %v, limit: %d, window: %s", c.spec.Algorithm, c.spec.Limit, Shortly(c.spec.Window))
 		if c.spec.Burst > 0 {
