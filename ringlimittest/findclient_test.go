@@ -21,11 +21,11 @@ tiers:
     - {name: quota, algorithm: fixed_window, limit: 2, window: month}
   free:
     - {name: org, by: [attribute org], algorithm: fixed_window, limit: 100, window: month}
-    - {name: quota, algorithm: sliding_window_log, limit: 2, window: 1h, block_for: 2h}
+    - {name: quota, priority: 1, algorithm: sliding_window_log, limit: 2, window: 1h, block_for: 2h}
     - {name: total, by: [everyone], algorithm: fixed_window, limit: 100, window: month}
   pro:
     - {name: org, by: [attribute org], algorithm: fixed_window, limit: 100, window: month}
-    - {name: burst, algorithm: token_bucket, limit: 2, window: 1h}
+    - {name: burst, priority: 1, algorithm: token_bucket, limit: 2, window: 1h}
     - {name: total, by: [everyone], algorithm: fixed_window, limit: 100, window: month}
   closed:
     - {name: none, algorithm: fixed_window, limit: 0, window: 1h}

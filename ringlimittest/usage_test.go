@@ -54,7 +54,7 @@ func TestUsageCoversAllRoutesAndChargesNothing(t *testing.T) {
 	}
 	l.Advance(2 * time.Second)
 	want := []limit.LimitUsage{
-		{Rule: "daily", Limit: 100, Used: 35, Remaining: 65, InUse: 5, ResetAt: start.Add(24 * time.Hour)},
+		{Rule: "daily", Limit: 100, Used: 42, Remaining: 58, InUse: 5, ResetAt: start.Add(24 * time.Hour)},
 		{Rule: "search", Limit: 10, Used: 4, Remaining: 6, ResetAt: start.Add(6 * time.Second)},
 		{Rule: "jobs", Limit: 2, Used: 1, Remaining: 1, InUse: 1, ResetAt: l.Now()},
 	}

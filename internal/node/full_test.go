@@ -58,7 +58,7 @@ func TestFullNodeKeepsServingNewClients(t *testing.T) {
 		tier("log", limit.SlidingWindowLog, limit.FailLocal),
 		tier("allow", limit.FixedWindow, limit.FailAllow),
 		tier("deny", limit.FixedWindow, limit.FailDeny),
-		rules.Tier("slots", rules.AtOnce("r", 6)),
+		rules.Tier("slots", rules.Rule{Name: "r", Algorithm: limit.Concurrency, Limit: 6, Priority: 1}),
 	)
 	for _, size := range longtest.Size([]int{1}, []int{1, 2}) {
 		bubble.Test(t, func(t *testing.T) {

@@ -28,8 +28,8 @@ tiers:
   leaky: [{name: quota, algorithm: leaky_bucket, limit: 3, burst: 2, delay: false, window: 30d}]
   counter: [{name: quota, algorithm: sliding_window_counter, limit: 3, window: 7d}]
   log: [{name: quota, algorithm: sliding_window_log, limit: 3, window: 7d}]
-  login: [{name: quota, algorithm: fixed_window, limit: 3, window: 2m, block_for: 1d}]
-  short: [{name: quota, algorithm: sliding_window_log, limit: 3, window: 10m}]
+  login: [{name: quota, priority: 1, algorithm: fixed_window, limit: 3, window: 2m, block_for: 1d}]
+  short: [{name: quota, priority: 1, algorithm: sliding_window_log, limit: 3, window: 10m}]
   busy: [{name: quota, algorithm: token_bucket, limit: 1000000, window: 30d}]
 `
 

@@ -20,7 +20,7 @@ tiers:
   default:
     - {name: daily, algorithm: sliding_window_log, limit: 3, window: 24h}
 clients:
-  acme: {rules: [{name: contract, algorithm: token_bucket, limit: 9, window: 1h}]}
+  acme: {rules: [{name: contract, priority: 1, algorithm: token_bucket, limit: 9, window: 1h}]}
 `
 
 func expectUsed(t *testing.T, n *Node, req limit.Request, used int64) {

@@ -33,7 +33,7 @@ tiers:
     - {name: logins, route_pattern: POST /login, by: [ip],
        algorithm: sliding_window_log, limit: 1, window: 1h, block_for: 2h}
   free:
-    - {name: hourly, algorithm: sliding_window_log, limit: 1, window: 1h}
+    - {name: hourly, priority: 1, algorithm: sliding_window_log, limit: 1, window: 1h}
   pro:
     - {name: trial, by: [client, route], route_pattern: GET /a,
        algorithm: sliding_window_log, limit: 7, window: 1h, shadow: true}
