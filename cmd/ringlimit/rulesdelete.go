@@ -39,7 +39,7 @@ func (c *command) deleteRules() *cobra.Command {
 		Short: "Delete a tier, client, domain or list entry in the whole cluster",
 		Long: `Delete a tier, a client's entry, an Envoy domain, or an entry in the "blocked" or
 "exempt" list. You cannot delete a tier while clients are assigned to it. Also remove the
-deleted item from the rule file, or the next SIGHUP will restore the item.`,
+deleted item from the rule file, because editing it there restores it.`,
 		Example: `  ringlimit rules delete trial
   ringlimit rules delete --client cust_42
   ringlimit rules delete --exempt 'route=GET /healthz'`,

@@ -39,8 +39,8 @@ balancers can notice that it is not ready. The last node waits only while reques
 A second signal stops the node immediately.
 
 Edits to the rule file apply to the whole cluster immediately. If a node restarts with a
-changed file, the change applies once all nodes have that file. SIGHUP applies the whole
-file again, which overwrites admin API changes to the tiers and clients in the file.
+changed file, the change applies once all nodes have that file. SIGHUP makes the node
+read the file at once. Only what has changed in the file is applied.
 
 Each setting is available as a flag (--data-dir), an environment variable
 (RINGLIMIT_DATA_DIR) and a key in the settings file (data_dir). Flags override environment

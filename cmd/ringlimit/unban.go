@@ -27,8 +27,8 @@ remains.
 
 If both "ringlimit ban" and the rule file have banned the entry, the rule file's ban
 remains, even if you repeat this command. Add --rule-file to lift it too. If only the rule
-file has banned the entry, you do not need that flag. The next SIGHUP restores a lifted
-ban, so also remove it from the file.
+file has banned the entry, you do not need that flag. A lifted ban returns if you edit
+its entry in the file, so also remove it there.
 
 A ban from a published list also remains. To end it until the list is loaded again, name
 the list with --reason.
@@ -63,7 +63,7 @@ block that a rule's block_for has started, use "ringlimit reset".`,
 	}
 	admin.bind(cmd.Flags(), c.env)
 	cmd.Flags().String("account", "", "unban this account")
-	cmd.Flags().BoolVar(&liftFile, "rule-file", false, "also lift the rule file's ban, until the next SIGHUP")
+	cmd.Flags().BoolVar(&liftFile, "rule-file", false, "also lift the rule file's ban")
 	cmd.Flags().BoolVar(&literal, "literal", false, literalBlockUsage)
 	cmd.Flags().StringVar(&from, "from", "", "unban the addresses and networks in this `file`; the rule file's bans remain")
 	cmd.Flags().StringVar(&reason, "reason", "", "the published list whose bans to end; by itself, it unbans all addresses and networks with this reason")

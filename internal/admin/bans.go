@@ -153,7 +153,7 @@ func (p *banPreview) describeUnblock() {
 		p.describeOthers(ended, "This ends %s.")
 	} else {
 		ended, others = p.split(adminfront.RuleFileBan)
-		p.describeOthers(ended, "This lifts %s. The next SIGHUP restores it, unless you remove it from the file.")
+		p.describeOthers(ended, "This lifts %s. Also remove it from the file, or editing it there restores it.")
 	}
 	p.describeOthers(others, "Requests will still be denied by %s.")
 	if len(others) == 0 {

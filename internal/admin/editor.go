@@ -164,9 +164,8 @@ func isListed(n *node.Node, e adminfront.Entity) bool {
 	return exists
 }
 
-// Apply takes set for the rules that the node is configured with; nil: they cannot be read. With
-// everything it also takes back what was changed since by other means.
-func (e *Editor) Apply(set *rules.Set, by string, everything bool) error {
+// Apply takes set for the rules that the node is configured with; nil: they cannot be read.
+func (e *Editor) Apply(set *rules.Set, by string, _ bool) error {
 	n, err := e.get()
 	if err != nil {
 		return err
@@ -174,13 +173,7 @@ func (e *Editor) Apply(set *rules.Set, by string, everything bool) error {
 	e.lock(nil)
 	defer e.unlock()
 	changes, err := n.ConfigureRules(set)
-	var undone []rules.Change
-	if err == nil && everything {
-		undone, err = n.ApplyRules(set)
-		changes = append(changes, undone...)
-	}
 	rules.LogChanges(e.audit, by, n.Rules().ForLog(changes))
-	warnOfUndone(e.log, by, undone)
 	if len(changes) > 0 && n.Rules().Empty() {
 		message := "no rules are left: every request is allowed"
 		if n.Rules().HasBlocks() {

@@ -129,7 +129,7 @@ func TestBlockUnderAChangedDuration(t *testing.T) {
 		req := blockKeys(t, n)[0]
 		time.Sleep(20 * time.Second)
 		for duration, left := range map[string]time.Duration{"1h": 40 * time.Second, "30s": 10 * time.Second} {
-			if _, err := n.ApplyRules(parseRules(t, fmt.Sprintf(blockingTier, duration))); err != nil {
+			if err := putRules(n, parseRules(t, fmt.Sprintf(blockingTier, duration))); err != nil {
 				t.Fatal(err)
 			}
 			if v := check(t, n, req); v.Reason != limit.Blocked || v.RetryAfter.Round(time.Second) != left {

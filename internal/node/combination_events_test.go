@@ -160,7 +160,7 @@ func (f *fleet) changeQuota(quota int64) {
 		if left := time.Until(f.windowEnd); quota < fullQuota && left > 0 && left <= 2*time.Second {
 			f.debtsPaidLate.Store(true)
 		}
-		_, err := f.member(i).ApplyRules(set)
+		err := putRules(f.member(i).Node, set)
 		if err != nil {
 			f.t.Errorf("changing the rules: %v", err)
 		}

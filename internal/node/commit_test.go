@@ -36,7 +36,6 @@ func TestAChangeIsActiveEverywhereWhenItReturns(t *testing.T) {
 		}
 		changes := []func(*Node, int) error{
 			func(n *Node, limit int) error { putConfirmed(t, n, limit, live.Confirmation{}); return nil },
-			func(n *Node, limit int) error { _, err := n.ApplyRules(parseRules(t, file(limit))); return err },
 			func(n *Node, limit int) error { _, err := n.ConfigureRules(parseRules(t, file(limit))); return err },
 		}
 		for i, change := range changes {
@@ -47,8 +46,8 @@ func TestAChangeIsActiveEverywhereWhenItReturns(t *testing.T) {
 				hasLimit(t, n, "default", 10+i)
 			}
 		}
-		if v := nodes[0].RulesSummary().Version; v != 3 {
-			t.Errorf("three changes in a healthy cluster have made version %d", v)
+		if v := nodes[0].RulesSummary().Version; v != 2 {
+			t.Errorf("two changes in a healthy cluster have made version %d", v)
 		}
 	})
 }

@@ -159,10 +159,10 @@ func TestRulesThatChangeOnRunningNodes(t *testing.T) {
 		}
 		hasFile(t, r.nodes[2], live.FileBroken)
 		r.have(map[string]int{"free": 12})
-		if made, err := r.nodes[2].ApplyRules(after); err != nil || len(made) != 1 { // SIGHUP: all of it
+		if made, err := r.nodes[2].ConfigureRules(after); err != nil || len(made) != 0 { // SIGHUP
 			t.Errorf("%v, %v", made, err)
 		}
-		r.have(map[string]int{"free": 11})
+		r.have(map[string]int{"free": 12})
 		stop(t, r.nodes...)
 	})
 }

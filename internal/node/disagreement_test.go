@@ -31,7 +31,7 @@ func (p *planet) applyWith(n *Node, name rules.EntityName, fields string) {
 	p.t.Helper()
 	set, err := p.rules(2).With(map[rules.EntityName][]byte{name: []byte(`{"rules":[{"name":"quota",` + fields + `}]}`)})
 	if err == nil {
-		_, err = n.ApplyRules(set)
+		err = putRules(n, set)
 	}
 	if err != nil {
 		p.t.Fatal(err)

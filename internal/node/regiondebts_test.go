@@ -44,7 +44,7 @@ func TestALoweredGlobalLimitCountsWhatWasUsed(t *testing.T) {
 					}
 				}
 				for _, nodes := range [][]*Node{a, b} {
-					if _, err := nodes[0].ApplyRules(withLimit(globalLimit)); err != nil {
+					if err := putRules(nodes[0], withLimit(globalLimit)); err != nil {
 						t.Fatal(err)
 					}
 					time.Sleep(4 * time.Second)
@@ -90,7 +90,7 @@ func TestALoweredGlobalLimitOfAHashedClient(t *testing.T) {
 			}
 		}
 		for _, n := range []*Node{a[0], b[0]} {
-			if _, err := n.ApplyRules(withLimit(1000)); err != nil {
+			if err := putRules(n, withLimit(1000)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -140,7 +140,7 @@ func TestALoweredGlobalLimitOfASharedCounter(t *testing.T) {
 				}
 				for _, free := range []int{1800, 1000} { // only the second change makes a debt
 					for _, n := range []*Node{a[0], b[0]} {
-						if _, err := n.ApplyRules(withLimit(free)); err != nil {
+						if err := putRules(n, withLimit(free)); err != nil {
 							t.Fatal(err)
 						}
 					}

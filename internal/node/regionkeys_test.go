@@ -155,7 +155,7 @@ func TestChangeOfScopeKeepsUsage(t *testing.T) {
 		n := start(t, newMemory().config(t, 0, parseRules(t, fmt.Sprintf(text, limit.ScopeRegion))))
 		defer stop(t, n)
 		takeSlowly(t, n, "sk_live_any", 2)
-		if _, err := n.ApplyRules(parseRules(t, fmt.Sprintf(text, limit.ScopeGlobal))); err != nil {
+		if err := putRules(n, parseRules(t, fmt.Sprintf(text, limit.ScopeGlobal))); err != nil {
 			t.Fatal(err)
 		}
 		if got := takeSlowly(t, n, "sk_live_any", 3); got != 1 {

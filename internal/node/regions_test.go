@@ -137,7 +137,7 @@ func TestRegionsComeAndGo(t *testing.T) {
 			return set
 		}
 		apply := func(nodes []*Node, set *rules.Set) {
-			if _, err := nodes[0].ApplyRules(short(set)); err != nil {
+			if err := putRules(nodes[0], short(set)); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(5 * time.Second)
@@ -221,7 +221,7 @@ func TestASecondRegionComesToARunningCluster(t *testing.T) {
 		if _, err := a[0].PutRegions([]byte(`{"ro":{"connect":"a:1"}}`), live.Precondition{}); err == nil || !strings.Contains(err.Error(), "r0: is missing") {
 			t.Errorf("a list without the own region: %v", err)
 		}
-		if _, err := a[0].ApplyRules(p.rules(2)); err != nil {
+		if err := putRules(a[0], p.rules(2)); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)

@@ -193,7 +193,7 @@ func TestAResetEmptiesASharedCounter(t *testing.T) {
 		free := limit.Request{Key: "alice", Tier: "free"}
 		pro := limit.Request{Key: "alice", Tier: "pro"}
 		denyEverywhere(t, nodes, free)
-		if _, err := nodes[0].ApplyRules(parseRules(t, tiers("plan"))); err != nil {
+		if err := putRules(nodes[0], parseRules(t, tiers("plan"))); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * time.Second)

@@ -324,9 +324,6 @@ func TestAJoinerMakesNoInitialRulesWhereOthersMayHaveSome(t *testing.T) {
 		if _, err := n.PutLimits("default", window(1), live.Precondition{}); !errors.Is(err, live.ErrNoRules) {
 			t.Errorf("a change: %v", err)
 		}
-		if _, err := n.ApplyRules(parseRules(t, eachAlgorithm)); !errors.Is(err, live.ErrNoRules) {
-			t.Errorf("a changed file: %v", err)
-		}
 		if err := errors.Join(mute.Leave(t.Context()), mute.Close()); err != nil {
 			t.Fatal(err)
 		}
@@ -508,10 +505,6 @@ func TestChangesAreRefusedWithTheirReason(t *testing.T) {
 		hasLimit(t, n, "default", 5)
 		if _, err := n.DeleteClient("c", live.Precondition{}); err != nil {
 			t.Fatal(err)
-		}
-		changes, err := n.ApplyRules(parseRules(t, eachAlgorithm)) // as after a SIGHUP
-		if err != nil || len(changes) == 0 || n.rules.Store().Differs(parseRules(t, eachAlgorithm)) {
-			t.Errorf("%v, %v", changes, err)
 		}
 		stop(t, n)
 		if _, err := n.PutLimits("default", window(6), live.Precondition{}); !errors.Is(err, forward.ErrLeft) {

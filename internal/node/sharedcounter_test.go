@@ -80,7 +80,7 @@ func TestRemovingACounterKeepsUsageFromAnEarlierTier(t *testing.T) {
 				nodes := cluster(t, newMemory(), 2, parseRules(t, file("", "")))
 				defer stop(t, nodes...)
 				apply := func(free, pro string) {
-					if _, err := nodes[0].ApplyRules(parseRules(t, file(free, pro))); err != nil {
+					if err := putRules(nodes[0], parseRules(t, file(free, pro))); err != nil {
 						t.Fatal(err)
 					}
 					time.Sleep(2 * time.Second)

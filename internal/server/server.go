@@ -51,7 +51,7 @@ type Options struct {
 	Probe  func(ctx context.Context, host string) (bool, error)
 	// RulePollInterval is how often the rule file is read. Default: once a second.
 	RulePollInterval time.Duration
-	// Reload makes the server apply the whole rule file each time that it receives a value, such as SIGHUP.
+	// Reload makes the server apply the changes in the rule file each time that it receives a value, such as SIGHUP.
 	Reload <-chan os.Signal
 	// OnUp is called when the node has started. If the node does not serve yet, OnUp is called again when it does.
 	OnUp func(*Server)

@@ -204,7 +204,6 @@ func TestStoppedNodeRefusesChanges(t *testing.T) {
 			_, errs["put "+kind] = e.put([]byte(e.body), live.Precondition{})
 			_, errs["delete "+kind] = e.delete(live.Precondition{})
 		}
-		_, errs["apply"] = f.ApplyRules(parse(t, "tiers: {pro: []}"))
 		_, errs["configure"] = f.ConfigureRules(parse(t, "tiers: {pro: []}"))
 		_, errs["block"] = f.ChangeBlocks("", []byte(`{"add":["192.0.2.1"]}`), nil)
 		for change, err := range errs {
@@ -235,12 +234,9 @@ func TestRulesThatContradictTheSettingsAreRefused(t *testing.T) {
 	const otherRegion = freeTier + "regions: {us: {weight: 1, connect: [localhost:7705]}}"
 	withBook(t, freeTier, Options{Region: "eu"}, func(t *testing.T, f *fixture) {
 		before := f.ConfiguredRules().LimitsJSON()
-		_, applyErr := f.ApplyRules(parse(t, otherRegion))
-		_, configureErr := f.ConfigureRules(parse(t, otherRegion))
-		for _, err := range []error{applyErr, configureErr} {
-			if want := "this cluster's region"; !strings.Contains(fmt.Sprint(err), want) {
-				t.Errorf("got %v, want %q", err, want)
-			}
+		_, err := f.ConfigureRules(parse(t, otherRegion))
+		if want := "this cluster's region"; !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want %q", err, want)
 		}
 		if state, _ := f.RulesFile(); state != live.FileBroken {
 			t.Errorf("the file's state is %q", state)

@@ -9,23 +9,6 @@ import (
 // applied, waiting, broken, or nothing if there are none; and which nodes they wait for.
 func (b *Book) RulesFile() (state string, waitsFor []string) { return b.rules.FileState() }
 
-// ApplyRules atomically writes every tier and client of set that differs from the active rules, and
-// returns the changes. Tiers and clients that are not in set stay unchanged. See also [Book.PutLimits]
-// and [Book.ConfirmRules].
-func (b *Book) ApplyRules(set *rules.Set) (made []rules.Change, err error) {
-	_, err = b.CommitRules(nil, func() (err error) {
-		if err := b.CheckRegion(set); err != nil {
-			return err
-		}
-		made, err = b.rules.Apply(b.options.Apply(set))
-		return err
-	})
-	if err != nil || len(made) > 0 {
-		b.metrics.RuleChange(err)
-	}
-	return made, err
-}
-
 // ConfigureRules takes set in the place of the configured rules, and puts what differs between the two,
 // unless that was applied already. With nil the configured rules cannot be read.
 func (b *Book) ConfigureRules(set *rules.Set) (made []rules.Change, err error) {

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -72,7 +73,10 @@ func (c *canary) do(step string) {
 	case "deploy": // all nodes agree on a rule file
 		_, err = c.cluster.applyConfigured(newConfigured(shorthand(c.t, text)), nil)
 	case "put":
-		_, err = c.cluster.Apply(shorthand(c.t, text), nil)
+		for name, body := range shorthand(c.t, text).Entities() {
+			_, _, putErr := c.cluster.Put(name, body, Precondition{})
+			err = errors.Join(err, putErr)
+		}
 	case "delete":
 		_, _, err = c.cluster.Delete(rules.EntityName{Kind: rules.TierEntity, Name: text}, Precondition{})
 	}

@@ -24,20 +24,11 @@ func (h *historian) authorOf(v Version) string {
 	return h.author
 }
 
-// setReapplying tells the history whether the current write applies all of the configured rules again, as SIGHUP does.
-func (s *Store) setReapplying(reapplying bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.history.reapplying = reapplying
-}
-
 // sourceOf returns what has made a change that has no author, or "" if this node cannot tell.
 func (h *historian) sourceOf(v Version, hasFileRecords bool) string {
 	switch {
 	case v.Node != h.node:
 		return ""
-	case h.reapplying:
-		return "reapplying the rule file"
 	case hasFileRecords:
 		return "the rule file"
 	}

@@ -191,26 +191,6 @@ func (f *follower) configured() *rules.Set {
 	return f.rules.set
 }
 
-// apply puts all of set that differs from what is in force.
-func (f *follower) apply(set *rules.Set) ([]rules.Change, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	defer f.warnOfChangesSince(f.store.Rules())
-	if newConfigured(set).equal(f.rules) {
-		f.done, f.settled = 0, attempt{} // brought anew
-		f.store.setReapplying(true)
-		defer f.store.setReapplying(false)
-		made, err := f.store.Apply(set, f.rules)
-		if f.isWaiting() {
-			f.refusals.setPending(err)
-		} else {
-			f.refusals.setDropped(err)
-		}
-		return made, err
-	}
-	return f.store.Apply(set, nil)
-}
-
 // warnOfChangesSince logs what the author of the configured rules may have overlooked. It ignores long lists, which
 // take seconds to compare.
 func (f *follower) warnOfChangesSince(before *rules.Set) {
@@ -283,7 +263,7 @@ func (f *follower) setApplied() {
 		f.log.Info("the configured rules have been applied")
 	case was != FileApplied && f.store.Differs(f.rules.set):
 		f.log.Info("the active rules differ from the configured rules because they were changed later; keeping the active rules; " +
-			"to undo those changes and apply the rule file again, send this node a SIGHUP or use ringlimit rules put")
+			"to undo those changes and apply the rule file again, use ringlimit rules put --all")
 	}
 }
 
@@ -293,7 +273,7 @@ func (f *follower) tellWaiting(now time.Time, objections string) {
 		return
 	}
 	f.told, f.toldAt = objections, now
-	f.log.Info("the configured rules have changed and will take effect once all nodes have the same rules; to apply the rule file now, send this node a SIGHUP or use ringlimit rules put",
+	f.log.Info("the configured rules have changed and will take effect once all nodes have the same rules; to apply the rule file now, use ringlimit rules put --all",
 		"waiting", objections)
 }
 
@@ -325,8 +305,7 @@ func (f *follower) applyAgreed(at attempt) []rules.Change {
 	if f.store.Differs(f.rules.set) {
 		f.log.Warn("the configured rules differ from the cluster's rules and were not applied: " +
 			"an earlier version started the cluster and did not record which rules were changed later; " +
-			"future changes to the configured rules will take effect; to apply the whole rule file, " +
-			"send this node a SIGHUP or use ringlimit rules put")
+			"future changes to the configured rules will take effect; to apply the whole rule file, use ringlimit rules put --all")
 	}
 	return made
 }

@@ -26,9 +26,7 @@ type historian struct {
 	node string
 	now  func() time.Time // nil: the node still catches up, and what comes is no news
 
-	// These fields describe the write that this node is making.
-	author     string // see [Rules.By]
-	reapplying bool
+	author string // of the write that this node is making; see [Rules.By]
 }
 
 // keepHistory has changes noted from now on.

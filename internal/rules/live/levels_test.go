@@ -29,7 +29,7 @@ func TestNewFieldIsRefusedBesideAnOldNode(t *testing.T) {
 	put(t, store, tier("free"), limits(5))
 	before := store.Summary()
 	_, _, putErr := store.Put(tier("free"), []byte(withCounter), Precondition{})
-	_, applyErr := store.Apply(setWithCounter(t), nil)
+	_, applyErr := store.applyConfigured(newConfigured(setWithCounter(t)), newConfigured(new(rules.Set)))
 	for _, err := range []error{putErr, applyErr} {
 		if err == nil || !strings.Contains(err.Error(), "rules[0].counter: is not supported by node b") {
 			t.Errorf("the error is %v", err)

@@ -58,33 +58,6 @@ func (s *Store) keepOtherRows(changes map[rules.EntityName][]byte, from, to *rul
 	}
 }
 
-// addRestoredLists adds the changes that restore all list entries of c, as SIGHUP does. s.mu is held.
-func (s *Store) addRestoredLists(changes map[rules.EntityName][]byte, c *configured) {
-	for name, said := range c.allSaid {
-		if !name.Kind.IsList() {
-			continue
-		}
-		isApplied := bytes.Equal(s.entries.Get(fileRecord(name)).Body, said)
-		if isApplied && !isTable(name) {
-			src := s.sourcesOf(name)
-			isApplied = src.lifted == 0 && bytes.Equal(src.body(), s.entries.Get(name).Body)
-		}
-		if !isApplied {
-			s.addConfiguredEntry(changes, c, name)
-		}
-	}
-	s.keepOtherRows(changes, new(rules.Set), c.set)
-	for record, e := range s.entries.All {
-		name, isFileRecord := recorded(record)
-		if !isFileRecord || e.Body == nil || c.said(name) != nil {
-			continue
-		}
-		if _, hidesRow := c.set.ListEntry(name); hidesRow {
-			s.addFileEntry(changes, name, nil)
-		}
-	}
-}
-
 // isActive reports whether the active rules have an entity, or the rows of a table, as c has them. s.mu is held.
 func (s *Store) isActive(c *configured, name rules.EntityName) bool {
 	switch {

@@ -99,9 +99,6 @@ func TestLiveBlocksSurviveTheRuleFile(t *testing.T) {
 	if _, err := s.applyConfigured(newConfigured(second), nil); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Apply(second, newConfigured(second)); err != nil { // a SIGHUP
-		t.Fatal(err)
-	}
 	wantBlocks(t, s, `{"client":"both"},{"client":"live"}`)
 }
 

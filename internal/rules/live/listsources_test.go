@@ -97,8 +97,7 @@ func TestLawListSourcesAreIndependent(t *testing.T) {
 				command = 0
 			},
 			"SIGHUP": func(*rapid.T) {
-				must(a.Apply(c.set, c))
-				activeInFile = inFile
+				must(a.applyConfigured(c, c))
 			},
 			"a week passes": func(*rapid.T) {
 				must(nil, a.forgetTombstones(time.Now().Add(longAfter)))
@@ -130,12 +129,11 @@ func TestDeletionLiftsABlockThatOnlyTheFileHas(t *testing.T) {
 		remove(t, s, name)
 		c := listFile(rules.BlockedEntity, map[string]int{"c": 1}, asTable)
 		s.applyConfigured(c, nil)
-		for range 2 {
-			remove(t, s, name)
-			wantBlocks(t, s, `{"client":"other"}`)
-			s.Apply(c.set, c) // SIGHUP
-			mergeAll(t, s, s.repairs(time.Now()))
-		}
+		remove(t, s, name)
+		wantBlocks(t, s, `{"client":"other"}`)
+		s.applyConfigured(c, c) // SIGHUP
+		mergeAll(t, s, s.repairs(time.Now()))
+		wantBlocks(t, s, `{"client":"other"}`)
 	}
 }
 
@@ -206,7 +204,6 @@ func TestStaleFileKeepsNewerRows(t *testing.T) {
 	s.Initialize(with("newer").set, Birth{})
 	edited := with("edited")
 	s.applyConfigured(edited, with("stale"))
-	s.Apply(edited.set, edited)
 	if want := listFile(rules.BlockedEntity, map[string]int{"newer": 1, "edited": 1}, true); shown(s.Rules()) != shown(want.set) {
 		t.Errorf("the rules are\n%s", shown(s.Rules()))
 	}

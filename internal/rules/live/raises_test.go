@@ -74,7 +74,7 @@ func TestRaisesSurviveTheConfiguredRules(t *testing.T) {
 	}
 	_, initErr := s.Initialize(file(t, map[string]int{"default": 5}), Birth{})
 	edited := file(t, map[string]int{"default": 7})
-	_, applyErr := s.Apply(edited, newConfigured(edited))
+	_, applyErr := s.applyConfigured(newConfigured(edited), nil)
 	if err := errors.Join(initErr, applyErr); err != nil || !s.Rules().HasRaises() || s.Differs(edited) {
 		t.Errorf("has raises: %v, differs: %v, error %v", s.Rules().HasRaises(), s.Differs(edited), err)
 	}

@@ -188,14 +188,6 @@ func (r *Rules) Delete(name rules.EntityName, p Precondition) (was, is Entry, er
 	return r.store.Delete(name, p)
 }
 
-// Apply writes each entity of set that differs from what is in force, or returns ErrNoRules.
-func (r *Rules) Apply(set *rules.Set) ([]rules.Change, error) {
-	if r.provisional.Load() != nil {
-		return nil, ErrNoRules
-	}
-	return r.follower.apply(r.store.spelled(set))
-}
-
 // Configure takes set in the place of Config.Initial, and writes what differs between the two
 // and was not applied yet. nil: this node's rules cannot be read, and it leaves it to the others
 // which are to be applied.

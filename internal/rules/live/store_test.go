@@ -252,32 +252,6 @@ func TestInitialRulesAreForStoresThatNeverHeldAnything(t *testing.T) {
 	}
 }
 
-func TestApplyWritesWhatDiffers(t *testing.T) {
-	s := NewStore("a")
-	if _, err := s.Initialize(file(t, map[string]int{"free": 1, "paid": 2, "old": 3}), Birth{}); err != nil {
-		t.Fatal(err)
-	}
-	next := file(t, map[string]int{"free": 1, "paid": 20, "new": 4})
-	if !s.Differs(next) {
-		t.Error("no difference")
-	}
-	changes, err := s.Apply(next, nil)
-	if err != nil || len(changes) == 0 {
-		t.Fatal(changes, err)
-	}
-	if s.Differs(next) {
-		t.Error("a difference after it was applied")
-	}
-	for name, want := range map[string]uint64{"free": 0, "paid": 1, "old": 0, "new": 1} {
-		if e, ok := s.Get(tier(name)); !ok || e.Version.Count != want {
-			t.Errorf("%s: %v, %+v, want count %d", name, ok, e.Version, want)
-		}
-	}
-	if changes, err := s.Apply(next, nil); err != nil || changes != nil || s.Summary().Version != 1 {
-		t.Errorf("again: %v, %v, version %d", changes, err, s.Summary().Version)
-	}
-}
-
 // A rule file replaces what this version could not read, and the changes tell it.
 func TestApplyOntoWhatThisVersionCannotRead(t *testing.T) {
 	s := NewStore("a")
@@ -285,7 +259,7 @@ func TestApplyOntoWhatThisVersionCannotRead(t *testing.T) {
 	if _, _, err := s.Merge([]Entry{newer}); err != nil {
 		t.Fatal(err)
 	}
-	changes, err := s.Apply(file(t, map[string]int{"free": 1, "new": 1}), nil)
+	changes, err := s.applyConfigured(newConfigured(file(t, map[string]int{"free": 1, "new": 1})), newConfigured(new(rules.Set)))
 	if err != nil || len(changes) != 2 || changes[0].From != string(newer.Body) || changes[1].From != "" {
 		t.Errorf("%v, %v", changes, err)
 	}

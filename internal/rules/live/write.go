@@ -105,48 +105,16 @@ func (s *Store) Delete(name rules.EntityName, p Precondition) (was, is Entry, er
 // hasMembers reports whether any client or account is in the tier.
 func hasMembers(set *rules.Set, tier string) bool { return set.Clients(tier)+set.Accounts(tier) > 0 }
 
-// Apply writes each entity of set that differs from the store's, all in one. What
-// set lacks stays. If set is what c has, it counts as applied; c may be nil.
-func (s *Store) Apply(set *rules.Set, c *configured) ([]rules.Change, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	changes := map[rules.EntityName][]byte{}
-	if c == nil {
-		for name, body := range s.differing(set) {
-			s.addPut(changes, name, body)
-		}
-		return s.change(changes)
-	}
-	for name, body := range withoutTables(set).Entities() {
-		if name.Kind.IsList() {
-			continue
-		}
-		if !bytes.Equal(s.entries.Get(fileRecord(name)).Body, c.said(name)) {
-			changes[fileRecord(name)] = c.said(name)
-			changes[name] = body
-		} else if !bytes.Equal(s.entries.Get(name).Body, body) {
-			changes[name] = body
-		}
-	}
-	s.addRestoredLists(changes, c)
-	return s.change(changes)
-}
-
 // Differs says whether set has an entity that is not the store's.
 func (s *Store) Differs(set *rules.Set) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(s.differing(set)) > 0
-}
-
-func (s *Store) differing(set *rules.Set) map[rules.EntityName][]byte {
-	changes := map[rules.EntityName][]byte{}
 	for name, body := range set.Entities() {
-		if string(s.current(name).Body) != string(body) {
-			changes[name] = body
+		if !bytes.Equal(s.current(name).Body, body) {
+			return true
 		}
 	}
-	return changes
+	return false
 }
 
 // write stamps changes as one, all or none; records may be among them. s.mu is held.

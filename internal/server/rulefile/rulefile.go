@@ -62,25 +62,25 @@ func (f *File) Poll(to Applier) {
 		return
 	}
 	const by = "changed file"
-	applied, err := f.watcher.Poll(func(text *content) error { return f.apply(text, to, by, false) })
+	applied, err := f.watcher.Poll(func(text *content) error { return f.apply(text, to, by) })
 	if applied || err != nil {
 		f.report(err, to, by)
 	}
 }
 
-// Reload applies the whole file at once, even if it has not changed: SIGHUP means that the file is complete, and
-// overrides later changes by the API. It logs errors even if they were logged before.
+// Reload applies the changes in the file at once, without waiting for a second poll. It logs errors even if they were
+// logged before.
 func (f *File) Reload(to Applier) {
 	const by = "SIGHUP"
-	err := f.watcher.Reload(func(text *content) error { return f.apply(text, to, by, true) })
+	err := f.watcher.Reload(func(text *content) error { return f.apply(text, to, by) })
 	f.report(err, to, by)
 }
 
-func (f *File) apply(text *content, to Applier, by string, everything bool) error {
+func (f *File) apply(text *content, to Applier, by string) error {
 	set, err := f.parse(text)
 	if err == nil {
 		f.LogWarnings(set)
-		err = f.withoutKeys(to.Apply(set, by+" "+f.Name, everything))
+		err = f.withoutKeys(to.Apply(set, by+" "+f.Name, false))
 	} else {
 		markBroken(to)
 	}

@@ -14,17 +14,16 @@ import (
 
 // applied records the rules that a file puts in force.
 type applied struct {
-	by         []string
-	everything bool // the last time
-	broken     bool // the file is, as far as was told
-	err        error
+	by     []string
+	broken bool // the file is, as far as was told
+	err    error
 }
 
-func (a *applied) Apply(set *rules.Set, by string, everything bool) error {
+func (a *applied) Apply(set *rules.Set, by string, _ bool) error {
 	if a.broken = set == nil; a.broken {
 		return nil
 	}
-	a.by, a.everything = append(a.by, by), everything
+	a.by = append(a.by, by)
 	return a.err
 }
 
@@ -69,7 +68,7 @@ func TestChangedFileIsAppliedOnceItRests(t *testing.T) {
 		{bRule, 1, true}, {bRule, 2, false}, // refused content does not count as applied
 	} {
 		write(step.text)
-		if f.Poll(to); len(to.by) != step.want || to.everything {
+		if f.Poll(to); len(to.by) != step.want {
 			t.Fatalf("after %q: applied %q, want %d", step.text, to.by, step.want)
 		}
 		if to.broken != step.broken {
@@ -110,7 +109,7 @@ func TestSwappedSymlink(t *testing.T) {
 	}
 }
 
-// SIGHUP applies the file at once, even if it has not changed.
+// SIGHUP reads the file at once.
 func TestReload(t *testing.T) {
 	f, write, log := followed(t)
 	to := &applied{}
@@ -119,7 +118,7 @@ func TestReload(t *testing.T) {
 	f.Reload(to)
 	f.Poll(to)
 	f.Poll(to)
-	if len(to.by) != 2 || to.by[1] != "SIGHUP "+f.Name || !to.everything {
+	if len(to.by) != 2 || to.by[1] != "SIGHUP "+f.Name {
 		t.Errorf("applied %q", to.by)
 	}
 	to.err = errors.New("the disk is full")
