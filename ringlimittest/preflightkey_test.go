@@ -46,7 +46,7 @@ func TestPreflightsWithAKeyHaveTheirOwnCounter(t *testing.T) {
 		"a key":            {"{" + three + "}", "", ann, 3},
 		"an attribute":     {"{by: [attribute user], " + three + "}", "", limit.Request{Attributes: map[string]string{"user": "ann"}}, 3},
 		"an account":       {"{by: [account], " + three + "}", "", limit.Request{Attributes: map[string]string{"account": "acme"}}, 3},
-		"a client's rule":  {anonymousQuota, "clients: {ann: {rules: [{" + three + "}]}}", ann, 3},
+		"a client's rule":  {"{name: low, algorithm: fixed_window, limit: 2, window: 1h}", "clients: {ann: {rules: [{" + three + "}]}}", ann, 3},
 		"a shared counter": {"{counter: c, " + three + "}", "", ann, 3},
 		"a block":          {"{block_for: 2h, " + three + "}", "", ann, 3},
 		"a global rule":    {"{scope: global, " + three + "}", "", ann, 3},
@@ -116,9 +116,9 @@ func TestPosingAsAProxyLiftsNoLimitOfPreflights(t *testing.T) {
 	}{
 		"an attribute":        {target: "/?user=ann", rules: withAddressRule, want: 3},
 		"only API keys":       {target: "/?user=ann", rules: withAddressRule, keys: onlyAPIKeys, want: 3},
-		"no attribute":        {target: "/", want: 20},
-		"a rule by address":   {target: "/", rules: withAddressRule, want: 5},
-		"a network's rule":    {target: "/", rules: withAddressRule, more: ownRule, want: 1},
+		"no attribute":        {target: "/", want: 100},
+		"a rule by address":   {target: "/", rules: withAddressRule, want: 100},
+		"a network's rule":    {target: "/", rules: withAddressRule, more: ownRule, want: 100},
 		"a session":           {target: "/", header: "Cookie", want: 2},
 		"a password":          {target: "/", header: "Authorization", want: 2},
 		"a session, no key":   {target: "/", header: "Cookie", keys: onlyAPIKeys, want: 0},
@@ -173,8 +173,8 @@ func TestAnonymousPreflightsSkipARuleByClientAndAttribute(t *testing.T) {
 		t.Fatal(err)
 	}
 	h := httpfront.Middleware(httpfront.Config{Checker: l, Identity: identity})(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-	if n := countAllowed(h, http.MethodOptions, "/"); n != 30 {
-		t.Errorf("allowed %d preflights, want the 30 of the backstop", n)
+	if n := countAllowed(h, http.MethodOptions, "/"); n != 100 {
+		t.Errorf("allowed %d preflights, want the 100 of one second", n)
 	}
 }
 
