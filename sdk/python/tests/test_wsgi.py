@@ -1,15 +1,18 @@
 """An allowed request behaves as it does without the WSGI middleware, even while it holds a limit."""
 
 import io
+import threading
 from collections.abc import Callable, Iterable, Iterator
+from types import SimpleNamespace
 from typing import Any
 from wsgiref.handlers import SimpleHandler
 from wsgiref.types import StartResponse, WSGIApplication, WSGIEnvironment
-from wsgiref.util import setup_testing_defaults
+from wsgiref.util import FileWrapper, setup_testing_defaults
 
 import pytest
+from cluster import wait_until
 
-from ringlimit import Client
+from ringlimit import Client, Hold
 from ringlimit.wsgi import RateLimitMiddleware
 
 Body = Callable[[WSGIEnvironment], Iterable[bytes]]
@@ -69,6 +72,43 @@ def test_file_is_closed(client: Client, key: str) -> None:
 
     serve(RateLimitMiddleware(app, client), key)
     assert file.closed
+
+
+def send_file(client: Client, key: str, file_wrapper: Any) -> Any:
+    """Return the body that a server with this file_wrapper gets for a file that can only be read."""
+
+    def app(environ: WSGIEnvironment, start_response: StartResponse) -> Any:
+        start_response("200 OK", [])
+        return environ["wsgi.file_wrapper"](SimpleNamespace(read=io.BytesIO(b"hello").read))
+
+    environ = request(key, SERVER_SOFTWARE="test") | {"wsgi.file_wrapper": file_wrapper}
+    return RateLimitMiddleware(app, client)(environ, noting_status([]))
+
+
+def test_file_wrapper_may_return_the_file_as_in_uwsgi(client: Client, key: str) -> None:
+    body = send_file(client, key, lambda file: file)
+    assert list(body) == [b"hello"]
+    body.close()
+    assert client.peek(key, route="GET /single")
+
+
+def test_waitress_gets_its_wrapper_and_does_not_wait_for_the_settle(
+    client: Client, key: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    threads: list[threading.Thread] = []
+    settle = Hold.settle
+
+    def note_thread(hold: Hold) -> bool:
+        threads.append(threading.current_thread())
+        return settle(hold)
+
+    monkeypatch.setattr(Hold, "settle", note_thread)
+    file_wrapper = type("Buffer", (FileWrapper,), {"__module__": "waitress.buffers"})
+    body = send_file(client, key, file_wrapper)
+    assert type(body) is file_wrapper
+    body.close()
+    wait_until(lambda: client.peek(key, route="GET /single"))
+    assert threading.current_thread() not in threads
 
 
 def test_generator_runs_to_its_end_behind_a_simple_adapter(client: Client, key: str) -> None:

@@ -193,7 +193,7 @@ class Client(BaseClient):
         try:
             return [self._batcher.start_thread(job) for job in jobs]
         except RuntimeError as error:
-            self._report(UnavailableError(f"cannot give back the quota of a denied request: {error}"))
+            self._report(UnavailableError(f"cannot give back the quota of a request: {error}"))
             return []
 
 
@@ -213,6 +213,9 @@ class Hold(BaseHold):
         """
         call = self._end(cost)
         return self._send(call) if call else False
+
+    def _settle_in_background(self) -> None:
+        self._client._start_threads([self.settle])
 
     def _undo(self, refund: Refund | None) -> list[threading.Thread]:
         """End the hold at no cost, and send the refund. Return the threads that wait for the node."""

@@ -21,6 +21,8 @@ from ._types import Decision, Fields, Json
 
 __all__ = ["Denial", "RateLimitMiddleware"]
 
+_SET_BY_SERVERS = ("SERVER_SOFTWARE", "uwsgi.version", "eventlet.input")
+
 
 class RateLimitMiddleware:
     def __init__(
@@ -127,7 +129,7 @@ def _undo_outer_layers(environ: WSGIEnvironment, denied: Subject) -> None:
 
 def _is_from_server(environ: WSGIEnvironment) -> bool:
     """Servers close each body after they have sent it. Test clients and serverless adapters may not."""
-    return "SERVER_SOFTWARE" in environ or "uwsgi.version" in environ
+    return any(name in environ for name in _SET_BY_SERVERS)
 
 
 def _http_request(environ: WSGIEnvironment) -> HttpRequest:
