@@ -2,6 +2,7 @@
 
 import asyncio
 import itertools
+import re
 import runpy
 import threading
 from collections.abc import Iterator
@@ -18,6 +19,7 @@ from fake_node import UNAVAILABLE, Reply, Request, fake_node
 from starlette.testclient import TestClient
 
 from ringlimit import AsyncClient, Client, Decision, Error, Identity, Limit, _clock, asgi, wsgi
+from ringlimit._nested_headers import combine
 from ringlimit._refunds import Refund
 from ringlimit.testing import LocalNode
 
@@ -154,21 +156,50 @@ def test_denial_releases_the_holds_on_every_key(site: Site, observer: Client, ke
     assert used(observer, key + "-organization", TOKENS) == 30
 
 
-def test_headers_are_those_of_the_denial_or_the_least_quota(site: Site, observer: Client, key: str) -> None:
-    site.build(by_key(key, OUTER), by_key(key, quota("strict", 9)), by_key(key, MIDDLE))
-    allowed = site.get().headers
-    assert (allowed["RateLimit-Remaining"], allowed["RateLimit-Policy"]) == ("8", '"strict";q=9;w=86400')
+def without_windows(header: str) -> str:
+    return re.sub(r";[wt]=\d+", "", header)
 
+
+def test_headers_list_all_limits_and_describe_the_least_quota(site: Site, key: str) -> None:
+    dry_run = quota("trial", 1) | {"shadow": True}
+    site.build(by_key(key, OUTER, cost=40), by_key(key, quota("strict", 9)), by_key(key, dry_run), by_key(key, MIDDLE))
+    headers = site.get().headers
+    assert headers["RateLimit-Policy"] == '"outer";q=100;w=86400, "strict";q=9;w=86400, "middle";q=50;w=86400'
+    assert without_windows(headers["RateLimit"]) == '"outer";a=60;r=60, "strict";a=8;r=8, "middle";a=49;r=49'
+    for prefix in ("RateLimit", "X-RateLimit"):
+        assert (headers[f"{prefix}-Limit"], headers[f"{prefix}-Remaining"]) == ("9", "8")
+
+
+@each_protocol
+@pytest.mark.parametrize("sizes", [(5, 7), (7, 5)])
+def test_headers_list_a_name_once_with_the_least_quota(site: Site, key: str, sizes: tuple[int, int]) -> None:
+    outer, inner = (by_key(f"{key}-{size}", quota("twice", size)) for size in sizes)
+    site.build(outer, by_key(key), inner)
+    headers = site.get().headers
+    assert without_windows(headers["RateLimit-Policy"]) == '"twice";q=5, "daily";q=100'
+    assert without_windows(headers["RateLimit"]) == '"twice";a=4;r=4, "daily";a=99;r=99'
+
+
+def test_headers_keep_odd_names_and_limits_without_a_counter() -> None:
+    odd = r'"a\", \";a=0"'
+    outer = [("RateLimit-Policy", f'{odd};q=5, "slots";q=2;qu="concurrent-requests"')]
+    inner = [("RateLimit-Policy", f"{odd};q=7"), ("RateLimit", f"{odd};a=6"), ("RateLimit-Remaining", "6")]
+    assert combine([outer, []]) == outer
+    assert dict(combine([outer, inner])) == dict(inner) | {"RateLimit-Policy": outer[0][1].replace("q=5", "q=7")}
+
+
+def test_headers_of_a_denial_are_its_own(site: Site, observer: Client, key: str) -> None:
     site.build(by_key(key, OUTER), by_key(key, NEVER))
     denied = site.get().headers
     assert (denied["RateLimit-Limit"], denied.get("RateLimit-Reset")) == ("0", None)
+    assert "outer" not in denied["RateLimit-Policy"]
 
     with fake_node(lambda _: (503, UNAVAILABLE)) as (down, _):
         site.build(by_key(key, OUTER), by_key(key) | {"client": site.connect([down])})
         undecided = site.get()
     assert undecided.status_code == 503
     assert not any("ratelimit" in name for name in undecided.headers)
-    assert used(observer, key, OUTER) == 1
+    assert used(observer, key, OUTER) == 0
 
 
 @each_protocol

@@ -1,11 +1,11 @@
 """What nested middlewares know about each other."""
 
-import math
 from collections.abc import Mapping, MutableMapping
 from typing import Any, Generic, TypeVar
 
 from ._gate import HOLD_KEY, Headers, Subject
 from ._holds import BaseHold
+from ._nested_headers import combine
 from ._refunds import Refund
 from ._shadow import is_shadow
 from ._types import Json
@@ -24,20 +24,21 @@ class Layer(Generic[HoldT]):
     def __init__(self, subject: Subject, check: Json, hold: HoldT, headers: Headers) -> None:
         self.hold = hold
         self.headers = headers
+        self._own_headers = headers
         self._subject = subject
         self._check = check
         self._outer: Layer[HoldT] | None = None
         self._is_open = True
 
     def enter(self, scope: MutableMapping[str, Any]) -> None:
-        """Record the layer in an ASGI scope or WSGI environ. All layers get the headers with the least quota left."""
+        """Record the layer in an ASGI scope or WSGI environ. All layers get the headers of all their limits."""
         self._outer = scope.get(_LAYER_KEY)
         scope[_LAYER_KEY] = self
         layers = _open_layers(scope)
         if len(layers) > 1:
-            strictest = min((layer.headers for layer in layers), key=_remaining)
+            combined = combine([layer._own_headers for layer in reversed(layers)])
             for layer in layers:
-                layer.headers = strictest
+                layer.headers = combined
         holding = [layer for layer in layers if layer.hold.decision.hold_id]
         # A dry run must not take the real cost away from an enforced limit.
         scope[HOLD_KEY] = min(holding, key=lambda layer: is_shadow(layer._check), default=self).hold
@@ -70,8 +71,3 @@ def _open_layers(scope: Mapping[str, Any]) -> list[Layer[Any]]:
             layers.append(layer)
         layer = layer._outer
     return layers
-
-
-def _remaining(headers: Headers) -> tuple[float, bool]:
-    """Headers without a counter come after those with a counter, and no headers come last."""
-    return float(dict(headers).get("RateLimit-Remaining", math.inf)), not headers
