@@ -5,6 +5,7 @@ import math
 import re
 import uuid
 from collections.abc import Iterator
+from decimal import Decimal
 from pathlib import Path
 from typing import Any
 
@@ -14,6 +15,7 @@ from apps import ASGI_APPS, WSGI_APPS, flask_app
 from cluster import free_address, run_cluster, wait_until
 from django.core.asgi import get_asgi_application
 from django.test import override_settings
+from django.utils.functional import SimpleLazyObject
 from fake_node import OVERLOADED, fake_node
 from fastapi import FastAPI, Response, WebSocket
 from flask import Flask
@@ -312,14 +314,42 @@ def test_limits_websocket_handshakes(addresses: list[str], key: str) -> None:
     assert denial.value.status_code == 429
 
 
-def test_key_may_be_a_number_or_a_uuid(framework: str, addresses: list[str], client: Client) -> None:
-    for user in (0, uuid.uuid4().int, uuid.uuid4()):
-        client.reset(str(user))
+class ObjectId:
+    def __str__(self) -> str:
+        return "65a1f0"
+
+
+class Model(ObjectId):
+    pk = 1
+
+
+class AnonymousUser(ObjectId):
+    is_authenticated = False
+
+
+def test_key_may_be_a_number_or_an_id_object(framework: str, addresses: list[str], client: Client) -> None:
+    random_id = uuid.uuid4()
+    numbers = [(0, "0"), (random_id.int, str(random_id.int)), (42.0, "42"), (Decimal("42.0"), "42"), (4.5, "4.5")]
+    objects = [(random_id, str(random_id)), (ObjectId(), "65a1f0"), (SimpleLazyObject(ObjectId), "65a1f0")]
+    for user, text in [*numbers, *objects]:
+        client.reset(text)
         assert Site(framework, addresses, key=lambda _, user=user: user).get().status_code == 200
-        assert client.peek(str(user)).remaining == 2
+        assert client.peek(text).remaining == 2
 
 
-@pytest.mark.parametrize("user", [False, b"alice", object()], ids=["bool", "bytes", "object"])
+NOT_IDS = {
+    "bool": False,
+    "bytes": b"alice",
+    "NaN": math.nan,
+    "object": object(),
+    "dict": {"id": 1},
+    "proxy": SimpleLazyObject(object),
+    "model": Model(),
+    "user": AnonymousUser(),
+}
+
+
+@pytest.mark.parametrize("user", NOT_IDS.values(), ids=NOT_IDS)
 def test_key_of_another_type_is_a_bug(framework: str, user: object) -> None:
     with pytest.raises(TypeError, match="the key function returned"):
         Site(framework, [free_address()], True, key=lambda _: user).get()

@@ -7,13 +7,13 @@ from typing import NamedTuple
 
 from ._errors import OVERLOAD_RETRY_SECONDS, InputError
 from ._identity import HttpRequest, Identity
-from ._keys import Key, id_text, is_address_key
+from ._keys import KEY_TYPES, id_text, is_address_key
 from ._options import to_whole_seconds
 from ._shadow import is_shadow
 from ._types import Decision, Fields, Json
 
 Headers = list[tuple[str, str]]
-OwnKey = Key | None
+OwnKey = object  # no type can require that a class has its own __str__
 
 HOLD_KEY = "ringlimit.hold"
 IP_KEY = "ringlimit.ip"
@@ -160,7 +160,7 @@ class Gate:
 def _key_text(key: object) -> str:
     text = "" if key is None else id_text(key)
     if text is None:
-        raise TypeError(f"the key function returned a {type(key).__name__}; it must return a str, int, UUID or None")
+        raise TypeError(f"the key function returned a {key.__class__.__name__}; it must return None, {KEY_TYPES}")
     return text
 
 

@@ -1,11 +1,15 @@
 """Turns any text or ID into a key that the nodes accept."""
 
 import hashlib
+import math
+from decimal import Decimal
 from uuid import UUID
 
 from ._errors import InputError
 
-Key = str | int | UUID
+Key = str | int | float | Decimal | UUID
+
+KEY_TYPES = "a str, a finite number, or an ID object with its own __str__"
 
 MAX_KEY_BYTES = 512
 
@@ -16,7 +20,24 @@ def id_text(value: object) -> str | None:
         return value
     if isinstance(value, int) and not isinstance(value, bool):
         return str(int(value))
-    return str(value) if isinstance(value, UUID) else None
+    if isinstance(value, float | Decimal):
+        return _number_text(value)
+    return str(value) if _is_id_object(value) else None
+
+
+def _number_text(number: float | Decimal) -> str | None:
+    """A whole number has the same key in any type. NaN is what many failed conversions have in common."""
+    if not math.isfinite(number):
+        return None
+    return str(int(number)) if number == int(number) else str(number)
+
+
+def _is_id_object(value: object) -> bool:
+    if isinstance(value, bool | bytes | bytearray):
+        return False
+    if hasattr(value, "is_authenticated") or hasattr(value, "pk"):
+        return False  # the text of a user or of a Django model is a name for people, such as "AnonymousUser"
+    return value.__class__.__str__ is not object.__str__  # unlike type, __class__ sees through a framework's proxy
 
 
 def to_key(value: object) -> str:
@@ -24,7 +45,7 @@ def to_key(value: object) -> str:
     text = id_text(value)
     if text is None:
         found = "is None" if value is None else f"has the type {type(value).__name__}"
-        raise InputError(f"key: {found}; it must be a str, int or UUID", "key")
+        raise InputError(f"key: {found}; it must be {KEY_TYPES}", "key")
     return fit(text)
 
 

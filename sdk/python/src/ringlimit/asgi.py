@@ -13,7 +13,7 @@ from ._errors import InputError
 from ._gate import IP_KEY, Denial, Gate, Headers, OwnKey, Refusal, Subject, problem
 from ._holds import DEFAULT_TTL
 from ._identity import HttpRequest, Identity, is_preflight
-from ._keys import Key, to_key
+from ._keys import to_key
 from ._nesting import MAX_REFUND_WAIT_SECONDS, Layer, take_outer_layers
 from ._options import check_function
 from ._peers import hides_visitor
@@ -42,7 +42,7 @@ class RateLimitMiddleware:
         client: AsyncClient,
         *,
         identity: Identity | None = None,
-        key: Callable[[Scope], OwnKey | Awaitable[OwnKey]] | None = None,
+        key: Callable[[Scope], OwnKey] | None = None,
         fields: Callable[[Scope], Fields | Awaitable[Fields]] | None = None,
         skip: Callable[[Scope], bool | Awaitable[bool]] | None = None,
         handler: Callable[[Scope, Denial], Application | Awaitable[Application]] | None = None,
@@ -56,8 +56,8 @@ class RateLimitMiddleware:
 
         Args:
             identity: How to identify clients. The default is the X-API-Key header, or else the IP address.
-            key: Returns the request's key. If it returns None, the client's IP address is the key, unless
-                identity has its own key argument.
+            key: Returns the request's key: a str, a number, or an ID object with its own __str__, such as a UUID.
+                If it returns None, the client's IP address is the key, unless identity has its own key argument.
             fields: Returns further fields of the check, such as tier, cost and attributes. An unknown tier is ignored.
             skip: Returns true for a request that passes without a check, such as a health probe.
             handler: Returns the application that answers a denied request, such as the framework's response object.
@@ -129,7 +129,7 @@ class RateLimitMiddleware:
             return self._gate.decide_rejected(request, check, error)
 
 
-async def refund_outer_limits(scope: Scope, key: Key) -> None:
+async def refund_outer_limits(scope: Scope, key: object) -> None:
     """Tell each RateLimitMiddleware around the caller that a limit on this key has denied the request.
 
     All their holds end at no cost, and their limits on the same key are refunded. Failures go to on_error.

@@ -44,8 +44,8 @@ class RateLimitMiddleware:
 
         Args:
             identity: How to identify clients. The default is the X-API-Key header, or else the IP address.
-            key: Returns the request's key. If it returns None, the client's IP address is the key, unless
-                identity has its own key argument.
+            key: Returns the request's key: a str, a number, or an ID object with its own __str__, such as a UUID.
+                If it returns None, the client's IP address is the key, unless identity has its own key argument.
             fields: Returns further fields of the check, such as tier, cost and attributes. An unknown tier is ignored.
             skip: Returns true for a request that passes without a check, such as a health probe.
             handler: Returns the application that answers a denied request, such as the framework's response object.
