@@ -6,9 +6,12 @@ A scenario receives the module, and a user name that no other scenario has.
 import time
 from collections.abc import Callable
 from types import SimpleNamespace
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from django.core.cache import cache, caches
+from django.core.cache.backends.locmem import LocMemCache
+from django.utils.connection import ConnectionProxy
 from django.test import override_settings
 from rest_framework import exceptions, response, test, views
 
@@ -271,6 +274,15 @@ def each_cache_has_its_own_histories(module: Any, user: str) -> object:
     assigned = with_rate(module.UserRateThrottle, "5/hour")
     assigned.cache = caches["other"]
     return [statuses(4, user, throttle) for throttle in (module.UserRateThrottle, other, by_property, assigned)]
+
+
+@scenario
+def cache_is_recognized_however_it_is_reached(module: Any, user: str) -> object:
+    with ThreadPoolExecutor(1) as pool:
+        of_another_thread = pool.submit(lambda: caches["other"]).result()
+    own = [LocMemCache(f"{module.__name__}-{name}", {}) for name in "aab"]
+    chosen = [cache, ConnectionProxy(caches, "other"), of_another_thread, caches["other"], *own]
+    return [statuses(2, user, with_rate(module.UserRateThrottle, "3/hour", cache=each)) for each in chosen]
 
 
 @scenario

@@ -353,3 +353,27 @@ def test_key_prefix_has_its_own_share_of_the_limits() -> None:
         assert blog.hit(YEARLY, "k", cost=5)
         blog.clear(YEARLY, "k")
         assert [blog.hit(YEARLY, "k", cost=5) for _ in range(2)] == [True, False]
+
+
+def test_limiters_with_another_route_rate_strategy_or_prefix_count_apart(uri: str, key: str) -> None:
+    def allowed_requests(storage_uri: str, **storage_options: Any) -> list[int]:
+        limiters: list[tuple[str, str, dict[str, Any]]] = [
+            ("login", "2/year", {}),
+            ("reset", "2/year", {}),
+            ("login", "3/year", {}),
+            ("login", "2 per 2 years", {}),
+            ("login", "2/year", {"strategy": "moving-window"}),
+            ("login", "2/year", {"strategy": "sliding-window-counter"}),
+            ("login", "2/year", {"key_prefix": "admin"}),
+        ]
+        counts = []
+        for route, rate, options in limiters:
+            app = Flask(__name__)
+            limiter = flask_limiter.Limiter(
+                lambda: key, app=app, storage_uri=storage_uri, storage_options=storage_options, **options
+            )
+            app.add_url_rule("/", route, limiter.limit(rate)(lambda: "hello"))
+            counts.append(sum(app.test_client().get("/").status_code == 200 for _ in range(4)))
+        return counts
+
+    assert allowed_requests(uri, **OPTIONS) == allowed_requests("memory://") == [2, 2, 3, 2, 2, 2, 2]

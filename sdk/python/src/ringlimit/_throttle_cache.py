@@ -3,14 +3,11 @@
 import logging
 import time
 from typing import Any
-from urllib.parse import quote
-
-from django.core.cache import DEFAULT_CACHE_ALIAS, caches
-from django.core.cache import cache as default_cache
 
 from ._keys import short_key
 from ._request_log import Names, Rate
 from ._throttle_history import History
+from ._throttle_names import limit_name
 
 CANNOT_CLEAR = "the cluster cannot forget all keys at once; delete each key instead"
 
@@ -112,7 +109,7 @@ class CacheAttribute:
 
     def __init__(self, cache: Any) -> None:
         self._cache = cache
-        self._limit_name = _limit_name(cache)  # each thread has its own cache objects, so look it up in this thread
+        self._limit_name = _limit_name(cache)
 
     @property
     def djangos_cache(self) -> Any:
@@ -141,11 +138,4 @@ def _unwrap(cache: Any) -> Any:
 
 
 def _limit_name(cache: Any) -> str:
-    """Each of Django's caches has its own histories."""
-    if isinstance(cache, ThrottleCache):
-        return cache._limit_name
-    if cache is not default_cache:
-        for alias in caches:
-            if alias != DEFAULT_CACHE_ALIAS and caches[alias] is cache:
-                return f"throttle-{quote(alias)}"
-    return "throttle"
+    return cache._limit_name if isinstance(cache, ThrottleCache) else limit_name(cache)
