@@ -18,9 +18,10 @@ class ModelNode:
         self.peeks = 0
         self._algorithm: str = limit["algorithm"]
         self._window: float = limit.get("window_ms", 0) / 1000
-        self._estimate: int = limit.get("estimate", 1000)
+        self._estimate: int = limit.get("estimate", 1)
         self._interval: float = self._window / limit["limit"]
-        self._capacity: int = limit.get("burst", 0) + 1 if self._algorithm == "leaky_bucket" else limit["limit"]
+        queue: int = limit.get("burst", limit["limit"])
+        self._capacity: int = queue + 1 if self._algorithm == "leaky_bucket" else limit["limit"]
         self._expiries: deque[float] = deque()  # of each unit in a window
         self._full_at = 0.0  # of a bucket
         self._holds: dict[str, int] = {}
@@ -49,6 +50,8 @@ class ModelNode:
 
     def _decide(self, request: Json, now: float, reserves: bool) -> Json:
         cost = request.get("cost", 1)
+        if cost == 0 and self._algorithm != "concurrency":
+            return {"allowed": True}
         if reserves and "cost" not in request:
             cost = min(request.get("estimate", self._estimate), self._capacity)
         if self._algorithm == "concurrency":

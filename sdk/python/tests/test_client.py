@@ -144,7 +144,7 @@ def test_repeats_only_harmless_calls(connect: Connect, addresses: list[str], key
         assert connect([address, *addresses]).usage(key).limits
         with pytest.raises(LostError):
             connect([address, *addresses]).refund(key)
-        with pytest.raises(DeniedError) as denial, connect([address, *addresses]).reserve(key, estimate=None):
+        with pytest.raises(DeniedError) as denial, connect([address, *addresses]).reserve(key):
             pass
         assert isinstance(denial.value.decision.error, LostError)
 

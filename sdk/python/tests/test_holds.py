@@ -77,44 +77,41 @@ def test_settles_the_cost_or_else_the_estimate(connect: Connect, addresses: list
     assert (usage.used, usage.in_use) == (42, 0)
 
 
-def test_reserve_needs_an_amount(connect: Connect, addresses: list[str], key: str) -> None:
+def test_reserve_needs_no_amount(connect: Connect, addresses: list[str], key: str) -> None:
     client = connect(addresses)
     words = Limit(name="words", algorithm="sliding_window_log", limit=5000, window="1h")
-    cases: list[dict[str, Any]] = [{}, {"limit": words}]
-    for fields in cases:
-        with pytest.raises(InputError, match="estimate: is missing"), client.reserve(key, **fields):
-            pytest.fail("the block ran")
-    assert client.peek(key, limit=words, cost=5000).allowed
-    with client.reserve(key, limit=words | {"estimate": 30}) as hold:
-        assert hold.decision.held == 30
+    cases: list[tuple[Any, int]] = [({}, 1), ({"limit": words}, 1), ({"limit": words | {"estimate": 30}}, 30)]
+    for fields, held in cases:
+        with client.reserve(key, **fields) as hold:
+            assert hold.decision.held == held
 
 
 def test_denied_block_does_not_run(connect: Connect, addresses: list[str], key: str) -> None:
     client = connect(addresses)
-    with client.reserve(key, route=SINGLE, estimate=None), pytest.raises(DeniedError, match="in_use"):  # noqa: SIM117
-        with client.reserve(key, route=SINGLE, estimate=None):
+    with client.reserve(key, route=SINGLE), pytest.raises(DeniedError, match="in_use"):  # noqa: SIM117
+        with client.reserve(key, route=SINGLE):
             pytest.fail("the block ran")
 
 
 def test_undecided_block_runs_only_if_failing_open(connect: Connect) -> None:
-    with pytest.raises(DeniedError) as denial, connect([free_address()]).reserve("k", estimate=None):
+    with pytest.raises(DeniedError) as denial, connect([free_address()]).reserve("k"):
         pytest.fail("the block ran")
     assert isinstance(denial.value.__cause__, UnavailableError)
-    with connect([free_address()], fail_open=True).reserve("k", estimate=None) as hold:
+    with connect([free_address()], fail_open=True).reserve("k") as hold:
         assert not hold.settle(1)
 
 
 def test_waits_for_the_delay(connect: Connect, keeper: Keeper) -> None:
     keeper.delay_ms = 100
     start = time.monotonic()
-    with connect([keeper.address]).reserve("k", estimate=None):
+    with connect([keeper.address]).reserve("k"):
         assert time.monotonic() - start >= 0.1
 
 
 def test_node_accepts_renewals(connect: Connect, addresses: list[str], key: str) -> None:
     errors: list[Error] = []
     client = connect(addresses, on_error=errors.append)
-    with client.reserve(key, route=SINGLE, estimate=None) as hold:
+    with client.reserve(key, route=SINGLE) as hold:
         assert hold.decision.hold_id
         client._renewer._renew([hold.decision.hold_id], 60)
     assert not errors
@@ -123,9 +120,9 @@ def test_node_accepts_renewals(connect: Connect, addresses: list[str], key: str)
 def test_holds_share_renewals_until_they_are_settled(connect: Connect, keeper: Keeper) -> None:
     client = connect([keeper.address])
     with (
-        client.reserve("slow", ttl=86400, estimate=None),
-        client.reserve("a", estimate=None),
-        client.reserve("b", estimate=None) as hold,
+        client.reserve("slow", ttl=86400),
+        client.reserve("a"),
+        client.reserve("b") as hold,
     ):
         wait_until(lambda: ["a", "b"] in keeper.renewals)
         hold.settle()
@@ -137,7 +134,7 @@ def test_splits_large_renewals(keeper: Keeper, monkeypatch: pytest.MonkeyPatch) 
     monkeypatch.setattr("ringlimit._holds._MAX_HOLDS_PER_CALL", 2)
     with Client(keeper.address, deadline=60) as client, ExitStack() as holds:
         for key in "abcde":
-            holds.enter_context(client.reserve(key, estimate=None))
+            holds.enter_context(client.reserve(key))
         wait_until(lambda: {key for ids in keeper.renewals[-3:] for key in ids} == set("abcde"))
     assert max(map(len, keeper.renewals)) <= 2
 
@@ -145,7 +142,7 @@ def test_splits_large_renewals(keeper: Keeper, monkeypatch: pytest.MonkeyPatch) 
 def test_thread_ends_without_holds_and_starts_again(connect: Connect, keeper: Keeper) -> None:
     client = connect([keeper.address])
     for _ in range(2):
-        with client.reserve("k", estimate=None):
+        with client.reserve("k"):
             keeper.wait_for_renewals(1)
         wait_until(lambda: not client._renewer._running)
 
@@ -155,7 +152,7 @@ def test_keeps_renewing_after_a_failure(connect: Connect, keeper: Keeper) -> Non
         raise error
 
     keeper.renewal_reply = 503, UNAVAILABLE
-    with connect([keeper.address], on_error=fail).reserve("k", estimate=None):
+    with connect([keeper.address], on_error=fail).reserve("k"):
         keeper.wait_for_renewals(2)
 
 
@@ -163,7 +160,7 @@ def test_reports_a_lost_hold_once(connect: Connect, keeper: Keeper) -> None:
     errors: list[Error] = []
     keeper.renewal_reply = 200, {"unknown": ["k"]}
     client = connect([keeper.address], on_error=errors.append)
-    with client.reserve("k", estimate=None):
+    with client.reserve("k"):
         wait_until(lambda: keeper.renewals and not client._renewer._running)
     assert ["ended before" in str(error) for error in errors] == [True]
 
@@ -174,10 +171,10 @@ def test_child_renews_only_its_own_holds(keeper: Keeper, kind: Any) -> None:
 
     async def reserve(key: str, block: Any) -> None:
         if kind is Client:
-            with client.reserve(key, estimate=None):
+            with client.reserve(key):
                 block()
         else:
-            async with client.reserve(key, estimate=None):
+            async with client.reserve(key):
                 block()  # also shows that a blocked event loop does not stop the renewals
 
     def fork() -> None:
@@ -206,7 +203,7 @@ def test_cancelled_block_settles(keeper: Keeper) -> None:
     async def run() -> None:
         async with AsyncClient(keeper.address, deadline=60) as client:
             with anyio.CancelScope() as scope:  # cancels every await, as in Starlette
-                async with client.reserve("k", estimate=None):
+                async with client.reserve("k"):
                     scope.cancel()
                     await asyncio.Event().wait()
 
@@ -219,7 +216,7 @@ def test_request_that_is_cancelled_during_its_delay_costs_nothing(keeper: Keeper
 
     async def run() -> None:
         async with AsyncClient(keeper.address, deadline=60) as client:
-            waiting = asyncio.create_task(client.reserve("k", estimate=None).__aenter__())
+            waiting = asyncio.create_task(client.reserve("k").__aenter__())
             await asyncio.to_thread(keeper.wait_for_renewals, 1)
             waiting.cancel()
             await asyncio.wait([waiting])
@@ -245,7 +242,7 @@ def test_cancelled_call_releases_its_hold(method: str) -> None:
             release.set()
 
     async def reserve(client: AsyncClient) -> Decision:
-        async with client.reserve("k", estimate=None):
+        async with client.reserve("k"):
             pytest.fail("the block ran")
 
     with fake_node(answer) as (address, requests):

@@ -100,7 +100,7 @@ def test_headers_of_several_limits_match(framework: str, addresses: list[str], n
 def test_concurrency_denial_matches_that_of_a_node(
     framework: str, addresses: list[str], client: Client, node: httpx.Client, key: str
 ) -> None:
-    with client.reserve(key, route="GET /single", estimate=None):
+    with client.reserve(key, route="GET /single"):
         ours = Site(framework, addresses).get("/single", key)
         theirs = node.get("/v1/authorize/single", headers={"X-API-Key": key})
     assert ours.status_code == 429
@@ -273,7 +273,7 @@ def test_leaky_bucket(framework: str, addresses: list[str]) -> None:
 def test_holds_a_concurrency_limit(framework: str, addresses: list[str], client: Client, key: str) -> None:
     site = Site(framework, addresses)
     assert [site.get("/single", key).status_code for _ in range(2)] == [200, 200]
-    with client.reserve(key, route="GET /single", ttl=600, estimate=None):
+    with client.reserve(key, route="GET /single", ttl=600):
         response = site.get("/single", key)
     assert response.status_code == 429
     assert response.headers["Retry-After"] in ("1", "2")  # with jitter

@@ -89,7 +89,7 @@ def test_shed_check_fails_over_but_not_open(
 def test_shed_reservation_does_not_run(connect: Connect) -> None:
     with fake_node(lambda _: (503, OVERLOADED)) as (address, _):
         client = connect([address], fail_open=True)
-        with pytest.raises(DeniedError), client.reserve("k", estimate=None):
+        with pytest.raises(DeniedError), client.reserve("k"):
             pytest.fail("the block ran")
 
 

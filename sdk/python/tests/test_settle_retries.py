@@ -49,7 +49,7 @@ def test_repeats_a_settle_until_it_has_a_final_answer(
     holder.replies = list(replies)
     errors: list[Error] = []
     client = connect([holder.address], on_error=errors.append)
-    with client.reserve("k", estimate=None) as hold:
+    with client.reserve("k") as hold:
         assert not hold.settle(12)
     wait_until(lambda: not client._settle_retries._running)
     assert holder.settlements == [{"hold": "h", "cost": 12}] * len(replies)
@@ -61,7 +61,7 @@ def test_gives_up_in_the_end(connect: Connect, holder: Holder, monkeypatch: pyte
     holder.replies = [PAUSED]
     errors: list[Error] = []
     client = connect([holder.address], on_error=errors.append)
-    with client.reserve("k", estimate=None):
+    with client.reserve("k"):
         pass
     wait_until(lambda: not client._settle_retries._running)
     assert len(holder.settlements) > 1

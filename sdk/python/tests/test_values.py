@@ -111,11 +111,22 @@ def test_costs_are_rounded_up(connect: Connect, addresses: list[str], key: str) 
     assert client.refund(key, limit=HOURLY, cost=1.5).remaining == 86
 
 
-def test_cost_of_zero_counts_as_one(connect: Connect, addresses: list[str], key: str) -> None:
+def test_cost_of_zero_is_free_in_every_call(connect: Connect, addresses: list[str], key: str) -> None:
     client = connect(addresses)
-    assert client.check(key, limit=HOURLY, cost=0).remaining == 99
+    assert client.wait(key, cost=0).remaining == 3
+    assert client.check(key, limit=HOURLY, cost=100)
+    assert client.check(key, limit=HOURLY, cost=0.0)
+    assert client.wait(key, limit=HOURLY, cost=0, timeout=0)
     with client.reserve(key, limit=HOURLY, cost=0) as hold:
-        assert hold.decision.held == 1
+        assert hold.decision.held == 0
+    client.refund(key, limit=HOURLY, cost=0)
+    assert client.usage(key, limit=HOURLY).limits[0].used == 100
+
+
+@pytest.mark.parametrize("framework", ["fastapi", "flask"])
+def test_cost_of_zero_is_free_in_the_middleware(framework: str, addresses: list[str], key: str) -> None:
+    site = Site(framework, addresses, fields=lambda _: {"cost": 0})
+    assert [site.get(key=key).headers["RateLimit-Remaining"] for _ in range(4)] == ["3"] * 4
 
 
 @pytest.mark.parametrize(

@@ -142,6 +142,38 @@ def test_three_processes_share_a_limit_fairly_with_few_requests(
     assert min(calls) >= sum(calls) / 5
 
 
+def test_free_caller_passes_the_line(new_world: NewWorld) -> None:
+    limit = per_second("sliding_window", 1)
+    world = new_world(limit)
+    client = world.connect()
+    served: list[int] = []
+
+    async def call(cost: int) -> None:
+        await world.wait(client, limit=in_code(limit), cost=cost)
+        served.append(cost)
+
+    for number, cost in enumerate([1, 1, 1, 0]):
+        world.add(partial(call, cost), at=number / 10)
+    world.run()
+    assert served == [1, 0, 1, 1]
+
+
+def test_late_turn_in_the_default_queue_is_not_taken(new_world: NewWorld) -> None:
+    limit = {"algorithm": "leaky_bucket", "limit": 2, "window_ms": 2000}
+    world = new_world(limit)
+    served_at: list[float] = []
+
+    async def call(timeout: float | None) -> None:
+        with suppress(DeniedError):
+            await world.wait(world.connect(), limit=in_code(limit), timeout=timeout)
+            served_at.append(world.now)
+
+    for number, timeout in enumerate([None, 0.1, None]):
+        world.add(partial(call, timeout), at=number / 10)
+    world.run()
+    assert served_at == pytest.approx([0, 1], abs=0.01)
+
+
 def test_90_jobs_on_9_slots(new_world: NewWorld) -> None:
     limit = {"algorithm": "concurrency", "limit": 9}
     world = new_world(limit)

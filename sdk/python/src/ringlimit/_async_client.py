@@ -12,7 +12,6 @@ from ._async_batcher import AsyncBatcher
 from ._async_transport import AsyncTransport
 from ._base_client import BaseClient
 from ._errors import DeniedError, Error, InputError
-from ._estimate import require_amount
 from ._exchange import OMITTED, Call, Omitted, key_field
 from ._holds import DEFAULT_TTL, WAITING_TTL, BaseHold
 from ._keys import Key
@@ -72,15 +71,14 @@ class AsyncClient(BaseClient):
         self,
         key: Key,
         *,
-        estimate: Number | Omitted | None = OMITTED,
+        estimate: Number | None = None,
         ttl: int | None = None,
         timeout: float | Omitted | None = OMITTED,
         **fields: Unpack[Fields],
     ) -> AsyncIterator["AsyncHold"]:
         """Reserve quota while the block runs, after waiting for any delay. A denial raises DeniedError.
 
-        Pass cost=1 to count one request, or an estimate if the cost is not known yet. With estimate=None, the rule's
-        estimate applies, or else 1,000. A limit in code needs neither if it is a concurrency limit or has an estimate.
+        Pass the cost, or an estimate if the cost is not known yet. The default is the limit's estimate, or else 1.
 
         With a timeout, a denied call waits in line for up to that many seconds, as in wait. None sets no bound.
 
@@ -89,7 +87,7 @@ class AsyncClient(BaseClient):
         """
         if ttl is None:
             ttl = DEFAULT_TTL if isinstance(timeout, Omitted) else WAITING_TTL
-        request = {"key": key, "estimate": require_amount(estimate, fields), "ttl_s": ttl, **fields}
+        request = {"key": key, "estimate": estimate, "ttl_s": ttl, **fields}
         if isinstance(timeout, Omitted):
             decision = await self._reserve(request)
         else:

@@ -136,6 +136,8 @@ class BaseClient:
         facts = WaitRequest(prepare(request, self._namespace), holds=holds)
         if facts.algorithm == "concurrency" and not holds:
             raise keeps_no_slot(request["limit"].get("name"))
+        if facts.is_free:
+            lines = Lines(SpareTurns())
         return Wait(lines, Place(facts, wake), timeout, _clock.now())
 
     def _counter_of(self, request: Json) -> str | None:

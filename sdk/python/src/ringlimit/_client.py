@@ -13,7 +13,6 @@ from ._alarm import ThreadAlarm
 from ._base_client import BaseClient
 from ._batcher import Batcher
 from ._errors import DeniedError, Error, InputError, UnavailableError
-from ._estimate import require_amount
 from ._exchange import OMITTED, Call, Omitted, key_field
 from ._holds import DEFAULT_TTL, WAITING_TTL, BaseHold
 from ._keys import Key
@@ -71,15 +70,14 @@ class Client(BaseClient):
         self,
         key: Key,
         *,
-        estimate: Number | Omitted | None = OMITTED,
+        estimate: Number | None = None,
         ttl: int | None = None,
         timeout: float | Omitted | None = OMITTED,
         **fields: Unpack[Fields],
     ) -> Iterator["Hold"]:
         """Reserve quota while the block runs, after waiting for any delay. A denial raises DeniedError.
 
-        Pass cost=1 to count one request, or an estimate if the cost is not known yet. With estimate=None, the rule's
-        estimate applies, or else 1,000. A limit in code needs neither if it is a concurrency limit or has an estimate.
+        Pass the cost, or an estimate if the cost is not known yet. The default is the limit's estimate, or else 1.
 
         With a timeout, a denied call waits in line for up to that many seconds, as in wait. None sets no bound.
 
@@ -88,7 +86,7 @@ class Client(BaseClient):
         """
         if ttl is None:
             ttl = DEFAULT_TTL if isinstance(timeout, Omitted) else WAITING_TTL
-        request = {"key": key, "estimate": require_amount(estimate, fields), "ttl_s": ttl, **fields}
+        request = {"key": key, "estimate": estimate, "ttl_s": ttl, **fields}
         decision = self._reserve(request) if isinstance(timeout, Omitted) else self._reserve_in_line(request, timeout)
         if not decision.allowed:
             raise DeniedError(decision) from decision.error

@@ -18,9 +18,9 @@ def prepare(arguments: Mapping[str, Any], namespace: str) -> Json:
     if "key" in request:
         request["key"] = to_key(request["key"])
     if request.get("cost") is not None:
-        request["cost"] = _to_units("cost", request["cost"])
+        request["cost"] = to_cost("cost", request["cost"])
     if request.get("estimate") is not None:
-        request["estimate"] = _to_units("estimate", request["estimate"])
+        request["estimate"] = _to_estimate("estimate", request["estimate"])
     attributes = request.get("attributes")
     if attributes and isinstance(attributes, Mapping):
         request["attributes"] = {name: _attribute(value) for name, value in attributes.items()}
@@ -32,8 +32,8 @@ def prepare(arguments: Mapping[str, Any], namespace: str) -> Json:
     return request
 
 
-def _to_units(field: str, value: object) -> int:
-    """A request and a hold have at least one unit."""
+def _to_estimate(field: str, value: object) -> int:
+    """The real cost is not known yet, so a hold reserves at least one unit."""
     return max(to_cost(field, value), 1)
 
 
@@ -65,7 +65,7 @@ def _fit_numbers(limit: Json) -> None:
     if limit.get("burst") is not None:
         limit["burst"] = to_quota("limit.burst", limit["burst"], MAX_NUMBER - 1)
     if limit.get("estimate") is not None:
-        limit["estimate"] = _to_units("limit.estimate", limit["estimate"])
+        limit["estimate"] = _to_estimate("limit.estimate", limit["estimate"])
     if limit.get("window_s") is not None:
         _fit_window(limit)
 

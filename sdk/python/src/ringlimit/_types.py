@@ -32,6 +32,7 @@ class Limit(TypedDict, total=False):
     """A duration such as "15m", or the calendar's "day" or "month", which begins in timezone."""
     window_s: Number
     burst: Number
+    """The size of a token bucket, or of a leaky bucket's queue. The default is the limit, and 0 means no queue."""
     starts: Literal["clock", "first_request"]
     timezone: str
     estimate: Number
@@ -46,7 +47,7 @@ class Fields(TypedDict, total=False):
 
     route: str
     cost: Number
-    """A fraction is rounded up, and 0 counts as 1."""
+    """A fraction is rounded up. A cost of 0 is free."""
     tier: str
     ip: str
     unverified_ip: bool

@@ -148,6 +148,8 @@ class Wait:
     def _refuse_unkept_slot(self, decision: Decision) -> None:
         if self._request.holds or self._request.algorithm:  # the request itself shows a limit in code
             return
+        if self._request.is_free:  # no limit has counted it, so all of them look like concurrency limits
+            return
         for each in enforced_limits(decision):
             if is_concurrency(each):
                 raise keeps_no_slot(each.rule)

@@ -38,7 +38,10 @@ class WaitRequest:
         self.name = repr([self.counter, cost, request.get("claimed"), request.get("secret")])  # of its turns
         # None for rules. The nodes' default may also be fixed_window, for which a caller waits in the same way.
         self.algorithm: str | None = (limit.get("algorithm") or "sliding_window") if limit else None
-        self.may_delay = not limit or (self.algorithm == "leaky_bucket" and bool(limit.get("burst")))
+        may_need_slot = holds and self.algorithm in (None, "concurrency")
+        self.is_free = cost == 0 and not may_need_slot  # it needs nothing that other callers wait for
+        has_queue = self.algorithm == "leaky_bucket" and limit.get("burst") != 0
+        self.may_delay = cost != 0 and (not limit or has_queue)
         self.rate = _rate_of(self.algorithm, limit)
         self.cost: int = cost or 1  # unlike an estimate, it must fit into the limit
         self.least_units = 1 if holds else self.cost  # a job may turn out to cost next to nothing
