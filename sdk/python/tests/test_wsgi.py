@@ -105,8 +105,8 @@ def test_waitress_gets_its_wrapper_and_does_not_wait_for_the_settle(
     monkeypatch.setattr(Hold, "settle", note_thread)
     file_wrapper = type("Buffer", (FileWrapper,), {"__module__": "waitress.buffers"})
     body = send_file(client, key, file_wrapper)
-    assert type(body) is file_wrapper
     body.close()
+    assert type(body) is file_wrapper
     wait_until(lambda: client.peek(key, route="GET /single"))
     assert threading.current_thread() not in threads
 
