@@ -33,7 +33,8 @@ def combine(layers: Sequence[Headers]) -> Headers:
     The two lists name all limits. The other headers are those of the middleware with the least quota left.
     """
     listings = _listings(layers)
-    combined = dict(min(reversed(layers), key=_remaining))
+    strictest = min(reversed(layers), key=_remaining)
+    combined = dict(strictest)
     combined[_POLICIES] = _join(listing.policy for listing in listings)
     combined[_STANDINGS] = _join(listing.standing for listing in listings)
     return [(name, value) for name, value in combined.items() if value]
