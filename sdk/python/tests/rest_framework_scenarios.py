@@ -5,14 +5,14 @@ A scenario receives the module, and a user name that no other scenario has.
 
 import time
 from collections.abc import Callable
-from types import SimpleNamespace
 from concurrent.futures import ThreadPoolExecutor
+from types import SimpleNamespace
 from typing import Any
 
 from django.core.cache import cache, caches
 from django.core.cache.backends.locmem import LocMemCache
-from django.utils.connection import ConnectionProxy
 from django.test import override_settings
+from django.utils.connection import ConnectionProxy
 from rest_framework import exceptions, response, test, views
 
 Scenario = Callable[[Any, str], object]
