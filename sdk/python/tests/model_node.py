@@ -20,8 +20,9 @@ class ModelNode:
         self._window: float = limit.get("window_ms", 0) / 1000
         self._estimate: int = limit.get("estimate", 1)
         self._interval: float = self._window / limit["limit"]
-        queue: int = limit.get("burst", limit["limit"])
-        self._capacity: int = queue + 1 if self._algorithm == "leaky_bucket" else limit["limit"]
+        rate: int = limit["limit"]
+        queue: int = limit.get("burst", rate)
+        self._capacity: int = queue + 1 if self._algorithm == "leaky_bucket" else rate
         self._expiries: deque[float] = deque()  # of each unit in a window
         self._full_at = 0.0  # of a bucket
         self._holds: dict[str, int] = {}
