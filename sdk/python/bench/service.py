@@ -25,7 +25,10 @@ def create_app(storage_uri: str) -> Flask:
     app = Flask(__name__)
     view = show_order
     if storage_uri:
-        limiter = Limiter(address, app=app, storage_uri=storage_uri, application_limits=["100/minute"])
+        options: dict[str, str | int] = {"namespace": "bench"} if storage_uri.startswith("ringlimit") else {}
+        limiter = Limiter(
+            address, app=app, storage_uri=storage_uri, storage_options=options, application_limits=["100/minute"]
+        )
         view = limiter.limit("60/minute", key_func=user)(view)
     app.add_url_rule("/orders/<order_id>", view_func=view)
     print(os.getpid(), flush=True)  # the benchmark reads the CPU clock of this worker

@@ -41,7 +41,7 @@ def await_start() -> None:
 
 
 async def run_tasks(plan: Plan) -> None:
-    client = AsyncClient(plan["servers"])
+    client = AsyncClient(plan["servers"], namespace="bench")
     limit = limit_of(plan)
 
     async def make_calls() -> None:
@@ -73,7 +73,7 @@ async def run_tasks(plan: Plan) -> None:
 
 
 def run_threads(plan: Plan) -> None:
-    client = Client(plan["servers"])
+    client = Client(plan["servers"], namespace="bench")
     limit = limit_of(plan)
     started = threading.Event()
 

@@ -19,6 +19,7 @@ from ringlimit.wsgi import RateLimitMiddleware
 settings.configure(
     RINGLIMIT={
         "addresses": os.environ["RINGLIMIT_ADDRESSES"],
+        "namespace": "shop",
         "deadline": os.environ.get("RINGLIMIT_TIMEOUT", "1"),
     },
     REST_FRAMEWORK={
@@ -41,7 +42,7 @@ settings.configure(
 PER_ADDRESS = Limit(name="addresses", algorithm="sliding_window", limit=6000, window="1m")
 application = RateLimitMiddleware(
     get_wsgi_application(),
-    Client(settings.RINGLIMIT["addresses"], deadline=float(settings.RINGLIMIT["deadline"])),
+    Client(**settings.RINGLIMIT),
     identity=Identity(key=["ip"], trusted_proxies=["unix"]),
     fields=lambda environ: {"limit": PER_ADDRESS},
     skip=lambda environ: environ.get("PATH_INFO") == "/healthz",  # health probes stay outside the limits

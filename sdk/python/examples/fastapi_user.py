@@ -20,7 +20,8 @@ USERS = {"token-of-alice": "alice", "token-of-bob": "bob"}
 # Valid requests count too, so set this limit above what your busiest address sends.
 PER_ADDRESS = Limit(name="addresses", algorithm="sliding_window", limit=6000, window="1m")
 
-client = AsyncClient(os.environ["RINGLIMIT_ADDRESSES"], deadline=float(os.environ.get("RINGLIMIT_TIMEOUT", "1")))
+deadline = os.environ.get("RINGLIMIT_TIMEOUT", "1")
+client = AsyncClient(os.environ["RINGLIMIT_ADDRESSES"], namespace="shop", deadline=deadline)
 
 app = FastAPI()
 # This limit applies before authentication, so that bad tokens cannot flood it.

@@ -1,4 +1,5 @@
 import asyncio
+import os
 import threading
 import uuid
 from collections.abc import Iterator
@@ -10,6 +11,15 @@ from blocking import Blocking, Connect
 from cluster import run_cluster
 
 from ringlimit import AsyncClient, Client
+
+# Most tests, and the programs that they start, do not depend on the namespace.
+os.environ["RINGLIMIT_NAMESPACE"] = "none"
+
+
+@pytest.fixture
+def namespace_from_code(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Remove the variable, so that the code under test must name its namespace itself."""
+    monkeypatch.delenv("RINGLIMIT_NAMESPACE")
 
 
 @pytest.fixture(scope="session")

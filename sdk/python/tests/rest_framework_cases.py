@@ -1,6 +1,7 @@
 """Run by test_rest_framework.py in its own process, because Django's settings are global."""
 
 import functools
+import os
 import sys
 import time
 import warnings
@@ -164,9 +165,10 @@ def check_usage_from_version_040_counts() -> None:
             assert statuses(6, user, throttle).count(200) == 5
 
 
+@mock.patch.dict(os.environ, RINGLIMIT_NAMESPACE="")
 def check_namespaces_count_apart() -> None:
     throttle = with_rate(UserRateThrottle, "1/h")
-    for namespace in ("shop", "blog", None):
+    for namespace in ("shop", "blog", "none"):
         with override_settings(RINGLIMIT={**settings.RINGLIMIT, "namespace": namespace}):
             assert statuses(2, "nina", throttle) == [200, 429]
 

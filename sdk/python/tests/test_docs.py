@@ -5,6 +5,8 @@ from typing import Any
 import pytest
 from starlette.testclient import TestClient
 
+pytestmark = pytest.mark.usefixtures("namespace_from_code")
+
 PAGE = Path(__file__).parents[3] / "docs/python.md"
 
 

@@ -16,6 +16,8 @@ from starlette.testclient import TestClient
 
 from ringlimit import Limit
 
+pytestmark = pytest.mark.usefixtures("namespace_from_code")
+
 PACKAGE = Path(__file__).parent.parent
 ORIGIN = "https://app.example.com"
 

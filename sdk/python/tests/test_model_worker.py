@@ -15,6 +15,8 @@ import pytest
 
 from ringlimit import Client, Limit
 
+pytestmark = pytest.mark.usefixtures("namespace_from_code")
+
 PACKAGE = Path(__file__).parent.parent
 WORKER = PACKAGE / "examples/model_worker.py"
 

@@ -1,5 +1,11 @@
 """Services that share a cluster."""
 
+import os
+import re
+import subprocess
+import sys
+from functools import partial
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -10,14 +16,17 @@ from limits.errors import ConfigurationError
 from limits.strategies import STRATEGIES
 from test_middleware import Site
 
-from ringlimit import Client, InputError, Limit
-from ringlimit.limits import RinglimitStorage
+from ringlimit import Client, Error, InputError, Limit
+from ringlimit.limits import AsyncRinglimitStorage, RinglimitStorage
+
+pytestmark = pytest.mark.usefixtures("namespace_from_code")
 
 LOGIN = Limit(name="login", limit=10, window="1h")
+ADVICE = 'needs a namespace.*RINGLIMIT_NAMESPACE.*"none"'
 
 
 def test_every_call_uses_the_namespace(connect: Connect, addresses: list[str], key: str) -> None:
-    shop, blog, plain = (connect(addresses, namespace=name) for name in ("shop", "blog", None))
+    shop, blog, plain = (connect(addresses, namespace=name) for name in ("shop", "blog", "none"))
     assert shop.check(key, limit=LOGIN).rule == "shop:login"
     assert shop.wait(key, limit=LOGIN).remaining == 8
     with shop.reserve(key, cost=3, limit=LOGIN):
@@ -32,15 +41,66 @@ def test_every_call_uses_the_namespace(connect: Connect, addresses: list[str], k
     assert LOGIN["name"] == "login"
 
 
-def test_rules_have_no_namespace(client: Client, addresses: list[str], key: str) -> None:
-    with Client(addresses, deadline=60, namespace="shop") as shop:
+@pytest.mark.parametrize("namespace", [None, "", " "])
+def test_limit_in_code_needs_a_namespace(connect: Connect, namespace: str | None) -> None:
+    def reserve(key: str, **fields: Any) -> None:
+        with client.reserve(key, **fields):
+            pytest.fail("the block ran")
+
+    with fake_node(allow_all) as (address, requests):
+        client = connect([address], namespace=namespace, fail_open=True)
+        calls: list[Any] = [client.check, client.peek, client.wait, client.refund, client.reset, client.usage]
+        for call in [*calls, reserve, partial(reserve, timeout=1)]:
+            with pytest.raises(InputError, match=ADVICE):
+                call("frank", limit=LOGIN)
+    assert requests == []
+
+
+def test_dry_run_reports_a_missing_namespace(connect: Connect, addresses: list[str]) -> None:
+    errors: list[Error] = []
+    assert connect(addresses, on_error=errors.append).check("frank", limit=LOGIN | {"shadow": True})
+    assert re.search(ADVICE, str(errors[0]))
+
+
+@pytest.mark.parametrize("framework", ["fastapi", "flask"])
+def test_middleware_without_a_namespace_never_fails_open(
+    framework: str, addresses: list[str], caplog: pytest.LogCaptureFixture
+) -> None:
+    assert Site(framework, addresses, fail_open=True, fields=lambda _: {"limit": LOGIN}).get().status_code == 500
+    assert re.search(ADVICE, caplog.text)
+
+
+@pytest.mark.parametrize("storage", [RinglimitStorage, AsyncRinglimitStorage])
+def test_storage_needs_a_namespace_at_once(storage: Any) -> None:
+    with pytest.raises(ConfigurationError, match=ADVICE):
+        storage("ringlimit://127.0.0.1?fail_open=true&key_prefix=shop")
+
+
+def test_throttles_need_a_namespace_at_import() -> None:
+    def import_throttles(setting: dict[str, str]) -> str:
+        program = f"""
+from django.conf import settings
+settings.configure(RINGLIMIT={setting})
+import ringlimit.rest_framework
+"""
+        environment = os.environ | {"PYTHONPATH": str(Path(__file__).parents[1] / "src")}
+        return subprocess.run([sys.executable, "-c", program], env=environment, capture_output=True, text=True).stderr
+
+    assert re.search(f"ImproperlyConfigured: .*{ADVICE}", import_throttles({"addresses": "127.0.0.1"}))
+    assert import_throttles({"addresses": ""}) == ""
+
+
+def test_rules_have_no_namespace(addresses: list[str], key: str) -> None:
+    with Client(addresses, deadline=60) as client, Client(addresses, deadline=60, namespace="shop") as shop:
         assert [each.check(key).remaining for each in (client, shop)] == [2, 1]
         assert shop.reset(key, rule="hourly").rules == ["hourly"]
         with pytest.raises(InputError, match=r"limit\.name"):
             shop.check(key, limit=LOGIN | {"name": ""})
 
 
-@pytest.mark.parametrize(("variable", "name"), [(" staging\n", "staging:login"), (" ", "shop:login")])
+@pytest.mark.parametrize(
+    ("variable", "name"), [(" staging\n", "staging:login"), (" ", "shop:login"), ("none", "login")]
+)
 def test_variable_replaces_the_argument(
     addresses: list[str], key: str, monkeypatch: pytest.MonkeyPatch, variable: str, name: str
 ) -> None:
@@ -72,7 +132,7 @@ def test_invalid_namespace_names_its_source(name: Any, monkeypatch: pytest.Monke
 @pytest.mark.parametrize("strategy", ["fixed-window", "moving-window", "sliding-window-counter"])
 def test_storages_count_apart(addresses: list[str], key: str, strategy: str) -> None:
     uri = f"ringlimit://{','.join(addresses)}?deadline=60&key_prefix={'p' * 30}&namespace="
-    storages = [RinglimitStorage(uri + name) for name in ("n" * 40, "blog", "")]
+    storages = [RinglimitStorage(uri + name) for name in ("n" * 40, "blog", "none")]
     limiters = [STRATEGIES[strategy](storage) for storage in storages]
     rate = parse("1 per year")
     assert [limiter.hit(rate, key) for limiter in limiters * 2] == [True] * 3 + [False] * 3
@@ -82,7 +142,7 @@ def test_storages_count_apart(addresses: list[str], key: str, strategy: str) -> 
         storage.storage.close()
 
 
-@pytest.mark.parametrize(("namespace", "prefix"), [("shop", "shop:"), ("", "")])
+@pytest.mark.parametrize(("namespace", "prefix"), [("shop", "shop:"), ("none", "")])
 def test_name_and_label_of_a_storage(namespace: str, prefix: str) -> None:
     with fake_node(allow_all) as (address, requests):
         storage = RinglimitStorage(f"ringlimit://{address}", deadline=60, namespace=namespace)

@@ -161,6 +161,7 @@ def nested(client: Client, key: str, outer: Limit, inner: Limit) -> Any:
     return app.test_client()
 
 
+@pytest.mark.usefixtures("namespace_from_code")
 def test_inner_denial_refunds_a_shadow_limit(addresses: list[str], key: str) -> None:
     with Client(addresses, deadline=60, namespace="shop", on_error=fail_test) as client:
         http = nested(client, key, SHADOW, Limit(name="once", limit=1, window="1h"))

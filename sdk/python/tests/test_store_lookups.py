@@ -35,6 +35,7 @@ def test_lookups_agree(store_nodes: tuple[str, str], strategy: str, kind: str) -
 
 
 @pytest.mark.parametrize("strategy", aio.strategies.STRATEGIES)
+@pytest.mark.usefixtures("namespace_from_code")
 def test_lookups_agree_with_prefixes_and_asyncio(
     store_nodes: tuple[str, str], strategy: str, key: str, loop: asyncio.AbstractEventLoop
 ) -> None:

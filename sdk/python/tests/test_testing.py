@@ -10,6 +10,8 @@ from limits.storage import storage_from_string
 import ringlimit.limits
 from ringlimit.testing import LocalNode
 
+pytestmark = pytest.mark.usefixtures("namespace_from_code")
+
 
 def test_rule_file_and_storage(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("RINGLIMIT_TOKEN_FILE", "missing")

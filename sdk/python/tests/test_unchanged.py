@@ -88,7 +88,7 @@ def slots_in_use(client: Client, key: str) -> int:
 
 @pytest.fixture
 def observer(addresses: list[str]) -> Iterator[Client]:
-    with Client(addresses, namespace="unchanged", deadline=60) as client:
+    with Client(addresses, deadline=60) as client:
         yield client
 
 
@@ -164,7 +164,7 @@ def exchange(app: Any, limits: str, addresses: list[str], key: str, kind: str, p
     sent: asyncio.Queue[asgi.Message] = asyncio.Queue()
 
     async def run() -> None:
-        async with AsyncClient(addresses, namespace="unchanged", deadline=60) as client:
+        async with AsyncClient(addresses, deadline=60) as client:
             await limited(app, asgi.RateLimitMiddleware, client, LIMITS[limits])(scope, incoming.get, sent.put)
 
     asyncio.run(run())

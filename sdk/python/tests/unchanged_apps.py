@@ -120,7 +120,7 @@ def limited(app: Any, middleware: Any, client: Any, limits: list[Limit]) -> Any:
 
 
 def variants(apps: dict[str, Any], middleware: Any, client_type: Any) -> dict[tuple[str, str], Any]:
-    client = client_type(os.environ["NODES"], namespace="unchanged", deadline=60)
+    client = client_type(os.environ["NODES"], deadline=60)
     return {
         (framework, name): limited(app, middleware, client, limits)
         for framework, app in apps.items()

@@ -167,7 +167,7 @@ class AsyncClient(BaseClient):
     async def _check(self, request: Json) -> Decision:
         request = self._optional_fields.adapt(request)
         try:
-            return await self._batcher().check(prepare(request, self._namespace))
+            return await self._batcher().check(prepare(request, self._name_prefix))
         except Error as error:
             if self._optional_fields.note_refusal(request, error):
                 return await self._check(request)
@@ -218,7 +218,7 @@ class AsyncClient(BaseClient):
             self._report(error)
 
     async def _try_refund(self, refund: Refund) -> None:
-        if call := refund.call(self._nodes.order, self._timeout, self._namespace):
+        if call := refund.call(self._nodes.order, self._timeout, self._name_prefix):
             try:
                 await self._send(call)
             except InputError as error:

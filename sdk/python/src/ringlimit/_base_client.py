@@ -17,9 +17,10 @@ from ._exchange import Call
 from ._holds import Renewer
 from ._line import Place
 from ._monitor import Monitor
+from ._namespace import read_prefix
 from ._nodes import Nodes
 from ._optional_fields import OptionalFields
-from ._options import check_function, read_namespace, to_flag, to_list, to_seconds, to_tls, to_token
+from ._options import check_function, to_flag, to_list, to_seconds, to_tls, to_token
 from ._requests import prepare
 from ._settle_retries import SettleRetries
 from ._shadow import is_shadow
@@ -55,8 +56,8 @@ class BaseClient:
 
         Args:
             addresses: The HTTP addresses of the nodes, as a list or separated by commas. The default port is 7700.
-            namespace: Keeps this service's limits in code and stores apart from those of other services. It goes before
-                each limit's name, as in "shop:login". The variable RINGLIMIT_NAMESPACE replaces it.
+            namespace: The name of your service, which limits in code and stores need. It goes before each limit's
+                name, as in "shop:login", unless it is "none". The variable RINGLIMIT_NAMESPACE replaces it.
             deadline: The seconds that a call may take, including failover. A slow DNS lookup in Client, or a busy
                 process, can exceed the deadline.
             fail_open: Whether to allow a request if the cluster is down. Overload never fails open.
@@ -66,8 +67,9 @@ class BaseClient:
                 logged.
         """
         check_function("on_error", on_error)
-        self._nodes = Nodes(to_list("addresses", addresses), to_token("token", token), to_tls("tls", tls))
-        self._namespace = read_namespace(namespace)
+        addresses = to_list("addresses", addresses)
+        self._nodes = Nodes(addresses, to_token("token", token), to_tls("tls", tls))
+        self._name_prefix = read_prefix(namespace, addresses)
         self._timeout = to_seconds("deadline", deadline)
         self._fail_open = to_flag("fail_open", fail_open)
         self._failed_open = 0
@@ -111,11 +113,11 @@ class BaseClient:
             self._pid = pid
 
     def _decision_call(self, path: bytes, request: Json) -> Call[Decision]:
-        return Call(path, prepare(request, self._namespace), parse_decision)
+        return Call(path, prepare(request, self._name_prefix), parse_decision)
 
     def _counter_call(self, path: bytes, request: Json, parse: Callable[[Json], T]) -> Call[T]:
         """Return a call that reads or resets counters, which are the same whether or not a limit is enforced."""
-        prepared = prepare(request, self._namespace)
+        prepared = prepare(request, self._name_prefix)
         if is_shadow(prepared):
             prepared["limit"]["shadow"] = False  # a lookup leaves out shadow limits
         return Call(path, prepared, parse, repeatable=True)
@@ -133,7 +135,7 @@ class BaseClient:
         if is_shadow(request):  # nobody else may delay it, and it may be invalid
             place = Place(WaitRequest({"limit": {"shadow": True}}, holds=True), wake)
             return Wait(Lines(SpareTurns()), place, timeout, _clock.now())
-        facts = WaitRequest(prepare(request, self._namespace), holds=holds)
+        facts = WaitRequest(prepare(request, self._name_prefix), holds=holds)
         if facts.algorithm == "concurrency" and not holds:
             raise keeps_no_slot(request["limit"].get("name"))
         if facts.is_free:
@@ -142,7 +144,7 @@ class BaseClient:
 
     def _counter_of(self, request: Json) -> str | None:
         """Return the name of the line that the request's hold wakes when it is settled."""
-        return None if is_shadow(request) else counter_of(prepare(request, self._namespace))
+        return None if is_shadow(request) else counter_of(prepare(request, self._name_prefix))
 
     def _failed(self, request: Json, error: Error) -> Decision:
         """Decide a check or a reservation that has failed. No error makes a shadow limit stop a request."""

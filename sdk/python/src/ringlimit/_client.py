@@ -151,7 +151,7 @@ class Client(BaseClient):
         self._notice_fork()
         request = self._optional_fields.adapt(request)
         try:
-            return self._batcher.check(prepare(request, self._namespace), self._deadline())
+            return self._batcher.check(prepare(request, self._name_prefix), self._deadline())
         except Error as error:
             if self._optional_fields.note_refusal(request, error):
                 return self._check(request)
@@ -180,7 +180,7 @@ class Client(BaseClient):
             self._report(error)
 
     def _try_refund(self, refund: Refund) -> None:
-        if call := refund.call(self._nodes.order, self._timeout, self._namespace):
+        if call := refund.call(self._nodes.order, self._timeout, self._name_prefix):
             try:
                 self._send_blocking(call)
             except InputError as error:

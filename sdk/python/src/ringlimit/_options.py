@@ -4,7 +4,6 @@ Each function takes the option's name for its error. A value that could mean two
 """
 
 import math
-import os
 import re
 import ssl
 from collections.abc import Iterable
@@ -16,9 +15,6 @@ Durability = Literal["sync", "async"]
 
 _TRUE_WORDS = ("true", "yes", "on", "1")
 _FALSE_WORDS = ("false", "no", "off", "0")
-
-_NAMESPACE_VARIABLE = "RINGLIMIT_NAMESPACE"
-_NAMESPACE = re.compile(r"[A-Za-z0-9._-]{1,40}")  # without a colon, so that no two namespaces have a name in common
 
 _DURATION = re.compile(r"([0-9]+\.?[0-9]*|\.[0-9]+) ?(ms|s|m|h|)")
 _UNIT_SECONDS = {"ms": 0.001, "s": 1, "m": 60, "h": 3600, "": 1}
@@ -107,20 +103,6 @@ def to_durability(name: str, value: object) -> Durability | None:
     if value == "async":
         return "async"
     raise ValueError(f"{name} is {value!r}; it must be sync or async")
-
-
-def read_namespace(given: object) -> str:
-    """Return the namespace in the environment, or else the given namespace. The empty string means none."""
-    in_code = _to_namespace("namespace", given)
-    return _to_namespace(_NAMESPACE_VARIABLE, os.environ.get(_NAMESPACE_VARIABLE)) or in_code
-
-
-def _to_namespace(name: str, value: object) -> str:
-    if is_unset(value):
-        return ""
-    if isinstance(value, str) and _NAMESPACE.fullmatch(value.strip()):
-        return value.strip()
-    raise ValueError(f"{name} is {value!r}; it must have at most 40 letters, digits, dots, hyphens and underscores")
 
 
 def check_function(name: str, value: object) -> None:

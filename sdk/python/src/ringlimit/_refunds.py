@@ -40,7 +40,7 @@ class Refund:
         kept = self._kept | {limit.rule for limit in self._limits if not _is_still_charged(limit)}
         return [name for name in self._names if name not in kept]
 
-    def call(self, nodes: Sequence[Node], timeout: float, namespace: str) -> Call[Decision] | None:
+    def call(self, nodes: Sequence[Node], timeout: float, name_prefix: str | None) -> Call[Decision] | None:
         """Return None if all windows have ended while the refund waited for its turn.
 
         Prefer the node that has allowed the request, because no other node can refund it during an outage.
@@ -51,7 +51,7 @@ class Refund:
         self._request["only"] = rules
         if _clock.now() - self._created_at > _MAX_QUEUED_DEADLINES * timeout:
             raise UnavailableError("a refund was dropped because too many refunds are waiting")
-        call = Call(b"/v1/refund", prepare(self._request, namespace), parse_decision)
+        call = Call(b"/v1/refund", prepare(self._request, name_prefix), parse_decision)
         call.preferred = next((node for node in nodes if node.address == self._node_address), None)
         return call
 

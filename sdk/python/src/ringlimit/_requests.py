@@ -5,6 +5,7 @@ from typing import Any
 
 from ._errors import InputError
 from ._keys import fit, id_text, to_key
+from ._namespace import MISSING_NAMESPACE
 from ._numbers import MAX_NUMBER, to_cost, to_number, to_quota
 from ._options import to_flag
 from ._types import Json
@@ -12,7 +13,7 @@ from ._types import Json
 MAX_WINDOW_SECONDS = 36525 * 86400
 
 
-def prepare(arguments: Mapping[str, Any], namespace: str) -> Json:
+def prepare(arguments: Mapping[str, Any], name_prefix: str | None) -> Json:
     """Return a new request, or raise InputError. Mistakes that this function does not know are left to the node."""
     request = dict(arguments)
     if "key" in request:
@@ -26,7 +27,7 @@ def prepare(arguments: Mapping[str, Any], namespace: str) -> Json:
         request["attributes"] = {name: _attribute(value) for name, value in attributes.items()}
     limit = request.get("limit")
     if limit and isinstance(limit, Mapping):
-        request["limit"] = _prepare_limit(limit, namespace)
+        request["limit"] = _prepare_limit(limit, name_prefix)
         if request.get("rule") and request["rule"] == limit.get("name"):
             request["rule"] = request["limit"]["name"]
     return request
@@ -42,13 +43,14 @@ def _attribute(value: object) -> object:
     return value if text is None else fit(text)
 
 
-def _prepare_limit(given: Mapping[str, Any], namespace: str) -> Json:
+def _prepare_limit(given: Mapping[str, Any], name_prefix: str | None) -> Json:
     """A limit always begins with shadow, so that a node older than 0.8.0 refuses it instead of counting differently."""
+    if name_prefix is None:
+        raise InputError(MISSING_NAMESPACE, "limit")
     limit = {"shadow": False, **given}
     limit["shadow"] = _to_shadow(limit["shadow"])
     _fit_numbers(limit)
-    if namespace:
-        _add_namespace(limit, namespace)
+    _add_namespace(limit, name_prefix)
     return limit
 
 
@@ -79,9 +81,9 @@ def _fit_window(limit: Json) -> None:
         limit["window"] = f"{to_cost('limit.window_s', seconds * 1000)}ms"
 
 
-def _add_namespace(limit: Json, namespace: str) -> None:
+def _add_namespace(limit: Json, name_prefix: str) -> None:
     """A store's label is shown in place of the name, so it gets the namespace too. An empty name stays invalid."""
     for field in ("name", "label"):
         text = limit.get(field)
         if text and isinstance(text, str):
-            limit[field] = namespace + ":" + text
+            limit[field] = name_prefix + text

@@ -10,6 +10,7 @@ from urllib.parse import unquote
 from limits.errors import ConfigurationError
 
 from ._base_client import BaseClient
+from ._namespace import MISSING_NAMESPACE
 from ._nodes import Node
 from ._options import Durability, is_unset, to_bool, to_durability, to_flag, to_list, to_seconds
 
@@ -63,6 +64,8 @@ def read_settings(kind: type[ClientT], uri: str, options: dict[str, Any]) -> Set
         wrap_exceptions = to_flag("wrap_exceptions", settings.pop("wrap_exceptions", False))
         durability = to_durability("durability", settings.pop("durability", None))
         client = kind(addresses, **_client_options(settings))
+        if client._name_prefix is None:
+            raise ValueError(MISSING_NAMESPACE)
         return Settings(client, key_prefix, limiter_prefix, wrap_exceptions, durability)
     except (OSError, TypeError, ValueError) as error:
         raise ConfigurationError(f"ringlimit storage: {error}") from error

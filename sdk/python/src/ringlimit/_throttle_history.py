@@ -1,5 +1,6 @@
 """Presents a log in the cluster as the list of times that Django REST framework keeps in the cache."""
 
+from contextlib import suppress
 from functools import cache
 from typing import Any
 
@@ -10,6 +11,7 @@ from rest_framework import exceptions
 
 from ._client import Client
 from ._errors import OVERLOAD_RETRY_SECONDS
+from ._namespace import MISSING_NAMESPACE
 from ._options import to_durability
 from ._request_log import Cluster, Names, Rate, RequestLog
 from ._types import Decision
@@ -85,16 +87,33 @@ def _decided(decision: Decision) -> Decision:
     return decision
 
 
+def check_namespace() -> None:
+    """Raise ImproperlyConfigured if the setting has no namespace."""
+    if not hasattr(settings, "RINGLIMIT"):
+        return
+    with suppress(TypeError, ValueError):  # a build step may import the views without the addresses
+        _read_setting()
+
+
 @cache
 def _cluster() -> Cluster:
     if not hasattr(settings, "RINGLIMIT"):
-        raise ImproperlyConfigured('the throttles need a setting such as RINGLIMIT = {"addresses": "10.0.0.1:7700"}')
+        raise ImproperlyConfigured(
+            'the throttles need a setting such as RINGLIMIT = {"addresses": "10.0.0.1:7700", "namespace": "shop"}'
+        )
     try:
-        options = {**settings.RINGLIMIT}
-        durability = to_durability("durability", options.pop("durability", None))
-        return Cluster(Client(**options), durability)
+        return _read_setting()
     except (TypeError, ValueError) as error:
         raise ImproperlyConfigured(f"the setting RINGLIMIT is invalid: {error}") from error
+
+
+def _read_setting() -> Cluster:
+    options = {**settings.RINGLIMIT}
+    durability = to_durability("durability", options.pop("durability", None))
+    client = Client(**options)
+    if client._name_prefix is None:
+        raise ImproperlyConfigured(f"the setting RINGLIMIT is invalid: {MISSING_NAMESPACE}")
+    return Cluster(client, durability)
 
 
 def _forget_cluster(setting: str, **details: object) -> None:

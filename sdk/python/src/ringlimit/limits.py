@@ -34,7 +34,7 @@ class RinglimitStorage(Storage, MovingWindowSupport, SlidingWindowCounterSupport
     STORAGE_SCHEME = ["ringlimit", "ringlimits"]  # noqa: RUF012 - the base class does not declare a ClassVar
 
     def __init__(self, uri: str, wrap_exceptions: bool | str | None = None, **options: Any) -> None:
-        """The URI lists the nodes, as in ringlimit://a:7700,b:7700. The options include those of Client."""
+        """The URI lists the nodes, as in ringlimit://a:7700,b:7700?namespace=shop. The options include Client's."""
         settings = read_settings(Client, uri, {"wrap_exceptions": wrap_exceptions, **options})
         super().__init__(uri, wrap_exceptions=settings.wrap_exceptions)
         self.storage = settings.client  # the library's storages use this name, and Flask-Limiter's commands read it

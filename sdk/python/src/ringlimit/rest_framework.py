@@ -1,7 +1,7 @@
 """Throttles for Django REST framework. They replace those in rest_framework.throttling, and use the same rates.
 
-The setting RINGLIMIT is a dictionary with the arguments of Client, such as {"addresses": "10.0.0.1:7700"}.
-It may also have "durability", which is "sync" or "async".
+The setting RINGLIMIT is a dictionary with the arguments of Client, such as
+{"addresses": "10.0.0.1:7700", "namespace": "shop"}. It may also have "durability", which is "sync" or "async".
 """
 
 import inspect
@@ -13,13 +13,15 @@ from django.core.exceptions import ImproperlyConfigured
 from rest_framework import throttling
 
 from ._throttle_cache import CacheAttribute, ThrottleCache, wrap
-from ._throttle_history import History, Unavailable
+from ._throttle_history import History, Unavailable, check_namespace
 from ._throttle_subclass import never_counts, problems
 from ._types import Decision
 
 __all__ = ["AnonRateThrottle", "ScopedRateThrottle", "SimpleRateThrottle", "Unavailable", "UserRateThrottle"]
 
 _logger = logging.getLogger("ringlimit")
+
+check_namespace()  # at import, so that manage.py check finds the mistake before a deploy
 
 
 class SimpleRateThrottle(throttling.SimpleRateThrottle):

@@ -10,6 +10,7 @@ from functools import partial
 from pathlib import Path
 from typing import Self
 
+from ._namespace import note_private_node
 from ._node_process import ANY_PORT, NodeProcess
 
 __all__ = ["LocalNode"]
@@ -38,7 +39,7 @@ class LocalNode:
 
     @property
     def address(self) -> str:
-        """The HTTP address, for a Client or an AsyncClient."""
+        """The HTTP address, for a Client or an AsyncClient. In this process, they need no namespace."""
         return self._address
 
     @property
@@ -76,6 +77,7 @@ class LocalNode:
             self.stop()
             raise
         self._address = node.addresses["http"]
+        note_private_node(self._address)
 
 
 def _rule_text(rules: str | os.PathLike[str] | Mapping[str, object]) -> str:

@@ -9,7 +9,8 @@ from flask_limiter.util import get_remote_address
 
 port, node = sys.argv[1:]
 app = Flask(__name__)
-Limiter(get_remote_address, app=app, default_limits=["3 per day"], storage_uri=f"ringlimit://{node}?deadline=30")
+storage_uri = f"ringlimit://{node}?namespace=none&deadline=30"
+Limiter(get_remote_address, app=app, default_limits=["3 per day"], storage_uri=storage_uri)
 
 
 @app.get("/")
