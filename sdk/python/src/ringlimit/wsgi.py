@@ -21,6 +21,8 @@ from ._types import Decision, Fields, Json
 
 __all__ = ["Denial", "RateLimitMiddleware"]
 
+_SET_BY_SERVERS = ("SERVER_SOFTWARE", "uwsgi.version", "eventlet.input")
+
 
 class RateLimitMiddleware:
     def __init__(
@@ -42,8 +44,8 @@ class RateLimitMiddleware:
 
         Args:
             identity: How to identify clients. The default is the X-API-Key header, or else the IP address.
-            key: Returns the request's key. If it returns None, the client's IP address is the key, unless
-                identity has its own key argument.
+            key: Returns the request's key: a str, a number, or an ID object with its own __str__, such as a UUID.
+                If it returns None, the client's IP address is the key, unless identity has its own key argument.
             fields: Returns further fields of the check, such as tier, cost and attributes. An unknown tier is ignored.
             skip: Returns true for a request that passes without a check, such as a health probe.
             handler: Returns the application that answers a denied request, such as the framework's response object.
@@ -127,7 +129,7 @@ def _undo_outer_layers(environ: WSGIEnvironment, denied: Subject) -> None:
 
 def _is_from_server(environ: WSGIEnvironment) -> bool:
     """Servers close each body after they have sent it. Test clients and serverless adapters may not."""
-    return "SERVER_SOFTWARE" in environ or "uwsgi.version" in environ
+    return any(name in environ for name in _SET_BY_SERVERS)
 
 
 def _http_request(environ: WSGIEnvironment) -> HttpRequest:
