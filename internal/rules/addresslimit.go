@@ -85,13 +85,13 @@ func addressLimitOf(d *schema.Rule, of EntityName) *addressLimit {
 	rule.PerRequest, rule.Estimate = d.PerRequest, d.Estimate
 	by := slices.Clone(d.By)
 	by[slices.IndexFunc(by, isClient)] = addressProperty
-	valuesAt := len(appendNameParts(appendPart(nil, of.Name), d.Name, d.Spec.Algorithm, nameSuffix(of, &d.Spec, false), d.By))
+	valuesAt := len(appendNameParts(appendPart(nil, of.Name), d.Name, d.Spec.Algorithm, nameSuffix(of, d, &d.Spec), d.By))
 	if d.Counter != "" {
 		valuesAt = len(sharedCounterOf(d).prefix)
 	}
 	return &addressLimit{
 		rule:          *rule,
-		counterPrefix: string(appendNameParts(appendPart(nil, of.Name), d.Name, spec.Algorithm, nameSuffix(of, &spec, false), by)),
+		counterPrefix: string(appendNameParts(appendPart(nil, of.Name), d.Name, spec.Algorithm, nameSuffix(of, d, &spec), by)),
 		ruleBy:        d.By,
 		valuesAt:      valuesAt,
 	}

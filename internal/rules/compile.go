@@ -302,7 +302,7 @@ func compileRule(d *schema.Rule, of EntityName) rule {
 		name: d.Name, pattern: d.RoutePattern, by: d.By, priority: d.Priority,
 		shadow: d.Shadow, denyMissing: d.DenyMissing, unlimited: d.Unlimited, always: d.Always,
 		onlyByClient: len(d.By) == 1 && d.By[0].Kind == schema.ByClient,
-		nameParts:    string(appendNameParts(nil, d.Name, d.Spec.Algorithm, nameSuffix(of, &d.Spec, d.Shadow), d.By)),
+		nameParts:    string(appendNameParts(nil, d.Name, d.Spec.Algorithm, nameSuffix(of, d, &d.Spec), d.By)),
 		shared:       sharedCounterOf(d),
 		ofAccount:    schema.IsAccountRule(d.By),
 		dimension:    d.Dimension,

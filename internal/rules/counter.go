@@ -37,12 +37,12 @@ func appendNameParts(dst []byte, rule string, algorithm limit.Algorithm, suffix 
 	return appendPart(dst, "")
 }
 
-// nameSuffix returns what follows the algorithm in the names of a rule's counters.
-func nameSuffix(of EntityName, spec *limit.Spec, isDryRun bool) (suffix string) {
+// nameSuffix returns what follows the algorithm in the names of a rule's counters, or of those of its backstop.
+func nameSuffix(of EntityName, d *schema.Rule, spec *limit.Spec) (suffix string) {
 	if of.Kind == TierEntity && of.Name == callerCounters {
-		suffix = countername.Period(spec)
+		suffix = countername.Period(d.Name, spec)
 	}
-	if isDryRun {
+	if d.Shadow {
 		suffix += countername.DryRun
 	}
 	return suffix

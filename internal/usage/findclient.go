@@ -108,7 +108,8 @@ func (v *View) readClient(ctx context.Context, set *rules.Set, req limit.Request
 	state.lastTiers = found.addCounters(set, req, counters, v.matchAllRoutes)
 	state.req = inFirstTier(req, state.lastTiers)
 	found.add(codeLimits(set, counters), "")
-	limits := slices.DeleteFunc(found.limits, func(l tierLimit) bool { return l.Rule.Shadow && !include.shadows })
+	hidesShadows := !include.shadows && req.Limit == nil // a request may name a dry run
+	limits := slices.DeleteFunc(found.limits, func(l tierLimit) bool { return l.Rule.Shadow && hidesShadows })
 	rows, err := v.readLimits(ctx, limits)
 	if err != nil {
 		return nil, err

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"slices"
+	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/preflight"
 	"github.com/ringlimit/ringlimit/limit"
@@ -21,16 +22,25 @@ const DryRun = suffixMark + "dry_run"
 const suffixMark = "@"
 
 // Period returns what follows the algorithm in the name of a limit in code.
-func Period(spec *limit.Spec) string {
+func Period(limitName string, spec *limit.Spec) string {
 	switch {
 	case spec.Algorithm == limit.Concurrency:
 		return ""
+	case spec.Algorithm == limit.SlidingWindowLog && isThrottleHistory(limitName):
+		return suffixMark + "any"
 	case spec.Calendar != limit.NoCalendar:
 		return suffixMark + spec.Calendar.String()
 	case spec.Starts == limit.StartsFirstRequest: // each request may name another length
 		return suffixMark + spec.Starts.String()
 	}
 	return suffixMark + spec.Window.String()
+}
+
+// isThrottleHistory recognizes the limit in which the SDK for Python keeps the histories of Django REST framework. That
+// library has one history for all rates, and deletes it without naming a rate. A namespace may come before the name.
+func isThrottleHistory(limitName string) bool {
+	name := limitName[strings.IndexByte(limitName, ':')+1:]
+	return name == "throttle" || strings.HasPrefix(name, "throttle-")
 }
 
 // CutSuffix splits the algorithm in a name from its period and [DryRun].
@@ -73,7 +83,11 @@ func WithPeriod(name []byte, spec *limit.Spec) []byte {
 		return name
 	}
 	before, algorithm, after := cutCallersAlgorithm(name)
-	return appendParts(nil, before, slices.Concat(algorithm, []byte(Period(spec))), after)
+	rest, _ := preflight.CutCounter(name)
+	_, rest = cutPart(rest) // the tier
+	limitName, _ := cutPart(rest)
+	period := Period(string(limitName), spec)
+	return appendParts(nil, before, slices.Concat(algorithm, []byte(period)), after)
 }
 
 // WithoutPeriod reverses [WithPeriod].

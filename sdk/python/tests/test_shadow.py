@@ -33,18 +33,19 @@ def fail_test(error: Error) -> None:
     raise AssertionError(error)
 
 
-def test_counts_in_the_counter_of_the_enforced_limit(connect: Connect, addresses: list[str], key: str) -> None:
+def test_counts_apart_from_the_enforced_limit(connect: Connect, addresses: list[str], key: str) -> None:
     client = connect(addresses, on_error=fail_test)
     decisions = [client.check(key, limit=SHADOW) for _ in range(3)] + [client.peek(key, limit=SHADOW)]
     assert [(each.allowed, each.rule, each.retry_after) for each in decisions] == [(True, None, None)] * 4
     shown = [(limit.rule, limit.shadow, limit.allowed, limit.remaining) for each in decisions for limit in each.limits]
     assert shown == [("trial", True, True, 1), ("trial", True, True, 0)] + [("trial", True, False, 0)] * 2
-    assert not client.check(key, limit=ENFORCED | {"shadow": False})
+    assert client.check(key, limit=ENFORCED | {"shadow": False}).remaining == 1
 
     assert client.refund(key, limit=SHADOW)
     assert [limit.used for limit in client.usage(key, limit=SHADOW).limits] == [1]
     assert client.reset(key, limit=SHADOW).rules == ["trial"]
-    assert client.peek(key, limit=ENFORCED).remaining == 2
+    assert client.peek(key, limit=SHADOW).limits[0].remaining == 2
+    assert client.peek(key, limit=ENFORCED).remaining == 1
 
 
 @each_strict_limit
@@ -166,7 +167,7 @@ def test_inner_denial_refunds_a_shadow_limit(addresses: list[str], key: str) -> 
     with Client(addresses, deadline=60, namespace="shop", on_error=fail_test) as client:
         http = nested(client, key, SHADOW, Limit(name="once", limit=1, window="1h"))
         assert [http.get("/a").status_code for _ in range(2)] == [200, 429]
-        wait_until(lambda: client.peek(key, limit=ENFORCED).remaining == 1)
+        wait_until(lambda: client.peek(key, limit=SHADOW).limits[0].remaining == 1)
 
 
 def test_real_cost_goes_to_the_enforced_limit(client: Client, key: str) -> None:

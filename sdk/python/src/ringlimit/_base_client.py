@@ -116,11 +116,8 @@ class BaseClient:
         return Call(path, prepare(request, self._name_prefix), parse_decision)
 
     def _counter_call(self, path: bytes, request: Json, parse: Callable[[Json], T]) -> Call[T]:
-        """Return a call that reads or resets counters, which are the same whether or not a limit is enforced."""
-        prepared = prepare(request, self._name_prefix)
-        if is_shadow(prepared):
-            prepared["limit"]["shadow"] = False  # a lookup leaves out shadow limits
-        return Call(path, prepared, parse, repeatable=True)
+        """Return a call that reads or resets counters."""
+        return Call(path, prepare(request, self._name_prefix), parse, repeatable=True)
 
     def _send_blocking(self, call: Call[T]) -> T:
         self._notice_fork()
