@@ -20,3 +20,13 @@ func TestALaterDirectivesDenialIsRefunded(t *testing.T) {
 		s.expect(429, "/", "X-API-Key", refusal)
 	}
 }
+
+func TestTheHeadersListTheLimitsOfAllDirectives(t *testing.T) {
+	s := newSite(t)
+	s.mustLoad(s.embedded(5, ""), "route {\nringlimit\nringlimit {\ntier gold\n}\n}")
+	header := s.post("/", nil, 200, "ok", "5")
+	got := header.Get("RateLimit-Policy")
+	if got != `"all";q=5;w=3600, "gold";q=1000;w=3600` {
+		t.Errorf("RateLimit-Policy is %s", got)
+	}
+}

@@ -229,7 +229,8 @@ func Denied(write func(w http.ResponseWriter, r *http.Request, v *limit.Verdict)
 // RateLimit-Limit, RateLimit-Remaining, RateLimit-Reset, and the last three also with the prefix X-. Without
 // arguments, they have none of these. A denial always has Retry-After. An unknown name makes the policy invalid.
 // If RateLimit-Policy is not sent, the response's header map has that key without values.
-// With nested limits, the option of the most restrictive limit applies.
+// With nested limits, RateLimit and RateLimit-Policy list each limit that has selected them. For the other headers,
+// the option of the most restrictive limit applies.
 func Headers(names ...string) Option {
 	for _, name := range names {
 		if !limitheaders.Includes(name) && !strings.EqualFold(name, "Retry-After") {

@@ -1,7 +1,10 @@
 package conformance
 
 import (
+	"fmt"
 	"net/http"
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -9,6 +12,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/adapters/connectlimit"
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/limiter"
+	"github.com/ringlimit/ringlimit/ringlimittest"
 )
 
 func TestAnInnerDenialCostsNothing(t *testing.T) {
@@ -38,6 +43,27 @@ func TestAnInnerDenialCostsNothing(t *testing.T) {
 				}
 				expectUsage(t, outer, test.want)
 			})
+		}
+	})
+}
+
+func TestNestedLimitsAllAppearInTheHeaders(t *testing.T) {
+	inEachFramework(t, func(t *testing.T, f framework) {
+		for _, n := range [][3]int64{{2, 9, 7}, {9, 2, 7}, {9, 7, 2}} {
+			rl := limiter.New(ringlimittest.New(nil))
+			url := f.serve(t, succeed,
+				rl.Policy("outer", n[0], time.Hour).Config(),
+				rl.Policy("dry", 1, time.Hour, limiter.Shadow()).Config(),
+				rl.Policy("slots", n[1], limiter.AtOnce).Config(),
+				rl.Policy("hidden", 50, time.Hour, limiter.Headers()).Config(),
+				rl.Policy("inner", n[2], time.Minute).Config())
+			header := post(t, url+route).header
+
+			policies := fmt.Sprintf(`"outer";q=%d;w=3600, "slots";q=%d;qu="concurrent-requests", "inner";q=%d;w=60`, n[0], n[1], n[2])
+			expect(t, "RateLimit-Policy", header["Ratelimit-Policy"], []string{policies})
+			remaining := regexp.MustCompile(`"\w+";a=\d+`).FindAllString(strings.Join(header["Ratelimit"], " "), -1)
+			expect(t, "RateLimit", remaining, fmt.Sprintf(`["outer";a=%d "slots";a=%d "inner";a=%d]`, n[0]-1, n[1]-1, n[2]-1))
+			expect(t, "X-RateLimit-Remaining", header["X-Ratelimit-Remaining"], []string{"1"})
 		}
 	})
 }

@@ -13,8 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 )
 
-// limitHeaders collects the headers of all limits of a call, so that the most restrictive limit wins. The
-// outermost interceptor sends them.
+// limitHeaders collects the headers of all limits of a call. The outermost interceptor sends them.
 type limitHeaders struct {
 	http.ResponseWriter // nil: an exchange only sets headers
 	header              http.Header

@@ -13,7 +13,7 @@ import (
 )
 
 // writer is an http.ResponseWriter for a Fiber response. All limits of a request share one writer, because
-// they find the most restrictive limit through its header map.
+// they combine their headers in its header map.
 type writer struct {
 	response    *fasthttp.Response
 	header      http.Header

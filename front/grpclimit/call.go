@@ -22,7 +22,7 @@ type call struct {
 // the rest of the chain, even concurrently.
 type decision struct {
 	call *call
-	// header has the rate limit headers of the most restrictive limit so far, and the record of a denial.
+	// header has the rate limit headers of all limits so far, and the record of a denial.
 	header http.Header
 }
 

@@ -13,7 +13,7 @@
 // clients can still retry it, or if the handler sends the header early with [grpc.SendHeader]. A denied
 // call ends with RESOURCE_EXHAUSTED and a google.rpc.RetryInfo, and gets the headers in its trailer.
 //
-// With chained interceptors, the client gets the headers of the most restrictive limit. If a handler sets
+// The headers of chained interceptors are combined as for nested middlewares. If a handler sets
 // metadata with the same names on its stream, that metadata is dropped. gRPC cannot replace metadata, so
 // values from [grpc.SetHeader] are sent in addition to the interceptor's values.
 //

@@ -61,7 +61,7 @@ type Exchange struct {
 // path is the percent-encoded path by which the framework chooses the handler. Rules are matched against
 // path instead of r.URL.
 //
-// If an earlier Exchange or middleware has set rate limit headers in w, the most restrictive ones remain.
+// If an earlier Exchange or middleware has set rate limit headers in w, they are combined as for nested middlewares.
 func (l *Limiter) Begin(w http.ResponseWriter, r *http.Request, path string) *Exchange {
 	x := &Exchange{limiter: l, checked: r, header: w.Header()}
 	x.admission.Settles = true

@@ -23,8 +23,9 @@ import (
 //
 // The final response has each rate limit header once, even if the handler sets, adds or deletes
 // headers with the same names. A handler that hijacks the connection must write the header map itself,
-// as a reverse proxy does. If middlewares are nested, the client gets the headers of the middleware
-// that denied the request, or otherwise of the one with the least remaining quota.
+// as a reverse proxy does. If middlewares are nested, a denial has the headers of the middleware that
+// denied the request. In any other response, RateLimit and RateLimit-Policy list the limits of all middlewares,
+// the outermost first, and the other headers describe the limit with the least remaining quota.
 //
 // A request holds its concurrency limits, and its limits with an estimate, until the handler returns
 // or panics. Its cost is then the value passed to [Spent]. Without such a value, the cost is the

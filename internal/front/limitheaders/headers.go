@@ -95,6 +95,7 @@ var names = [...]string{
 // Indexes into names.
 const (
 	policyField    = 0
+	standingField  = 1
 	remainingField = 3
 )
 

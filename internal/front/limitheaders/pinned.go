@@ -139,15 +139,15 @@ func (p *Pinned) setPolicy(h http.Header, lines *policyLines) {
 // Restore replaces all rate limit headers in h with the pinned headers. It does nothing if no headers
 // are pinned.
 //
-// If [Set] was called on h in the meantime, for example by a second limiter, Restore keeps the
-// verdict that matters more to the client: a denial, or otherwise the verdict with the least remaining
-// quota.
+// If an inner limiter has called [Set] on h in the meantime, Restore combines the two verdicts. A denial replaces
+// the other verdict. Otherwise RateLimit and RateLimit-Policy list the limits of both, and the remaining headers
+// describe the verdict with the least remaining quota.
 func (p *Pinned) Restore(h http.Header) {
 	if p.mark == "" || p.areIntactIn(h) {
 		return
 	}
-	p.adoptStricter(h)
-	if p.areIntactIn(h) { // as is usual after a stricter inner limit
+	p.includeLater(h)
+	if p.areIntactIn(h) {
 		return
 	}
 	for name := range h {
@@ -194,14 +194,23 @@ func (p *Pinned) areIntactIn(h http.Header) bool {
 	return missing == 0
 }
 
-// adoptStricter pins the headers in h if they belong to a later verdict that is at least as strict.
-func (p *Pinned) adoptStricter(h http.Header) {
-	if lines := linesOf(h); lines == nil || lines == p.policy {
+// includeLater adds the headers in h to the pinned headers, if they belong to a later verdict.
+func (p *Pinned) includeLater(h http.Header) {
+	lines := linesOf(h)
+	if lines == nil || lines == p.policy {
 		return
 	}
+	earlier := *p
 	later := Pin(h)
-	if later.remaining() <= p.remaining() {
+	laterIsStricter := later.remaining() <= earlier.remaining()
+	if laterIsStricter {
 		*p = later
+	}
+	if p.mark == refusedMark {
+		return
+	}
+	for _, field := range [...]int{policyField, standingField} {
+		p.values[field] = joinLists(earlier.values[field], later.values[field], laterIsStricter)
 	}
 }
 
