@@ -6,8 +6,8 @@
 // To use a limit in other places as well, declare a [limiter.Policy], and pass its Config to [Interceptor].
 //
 // A call's route is "POST /package.Service/Method". A stream counts as one call, however many messages it
-// has. A denied call ends with resource_exhausted, a google.rpc.RetryInfo and the rate limit headers, in the
-// Connect, gRPC and gRPC-Web protocols.
+// has. A denied call ends with resource_exhausted, a google.rpc.RetryInfo, grpc-retry-pushback-ms and the rate
+// limit headers, in the Connect, gRPC and gRPC-Web protocols.
 package connectlimit
 
 import (

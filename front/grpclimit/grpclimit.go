@@ -12,6 +12,7 @@
 // are in the trailer instead if the call ends without a message or other header metadata, so that
 // clients can still retry it, or if the handler sends the header early with [grpc.SendHeader]. A denied
 // call ends with RESOURCE_EXHAUSTED and a google.rpc.RetryInfo, and gets the headers in its trailer.
+// There, grpc-retry-pushback-ms tells a client with a retry policy when to retry, or not to retry.
 //
 // The headers of chained interceptors are combined as for nested middlewares. If a handler sets
 // metadata with the same names on its stream, that metadata is dropped. gRPC cannot replace metadata, so

@@ -15,7 +15,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/front/grpcstatus"
 	"github.com/ringlimit/ringlimit/internal/front/spent"
 )
 
@@ -89,12 +88,13 @@ func (a *admission) refuse() error {
 	if a.ctx.Err() != nil { // whatever has answered then
 		return status.FromContextError(a.ctx.Err()).Err()
 	}
-	_ = grpc.SetTrailer(a.ctx, metadataOf(a.header)) // fails only if the call has ended
-	problem, ok := errors.AsType[*front.Problem](a.exchange.Err())
-	if !ok {
-		return a.exchange.Err()
+	err := a.exchange.Err()
+	_, isProblem := errors.AsType[*front.Problem](err)
+	if isProblem {
+		err = status.ErrorProto(a.exchange.DenialStatus())
 	}
-	return status.ErrorProto(grpcstatus.Of(problem, a.header))
+	_ = grpc.SetTrailer(a.ctx, metadataOf(a.header)) // fails only if the call has ended
+	return err
 }
 
 // end settles or refunds a call whose handler has returned err, or has panicked.

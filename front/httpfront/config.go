@@ -63,7 +63,7 @@ type Config struct {
 	Edge bool
 	// MaxRetryWait, if positive, adds the header X-Should-Retry: false to a denial whose wait is longer,
 	// or for which waiting does not help. The OpenAI and Anthropic SDKs then fail at once instead of
-	// sleeping.
+	// sleeping. It is also the longest wait after which a gRPC client is told to retry, by default a minute.
 	MaxRetryWait time.Duration
 	// Headers, if not nil, lists the rate limit headers that Middleware sends, such as X-RateLimit-Remaining.
 	// By default it sends all of them. A denial always has Retry-After.

@@ -143,17 +143,20 @@ func (x *Exchange) Deny(w http.ResponseWriter) {
 	defer x.limiter.recordDenial(x.header, &x.admission)
 	problem := x.limiter.gate.Problem(x.err)
 	if isGRPC(x.checked.Header) {
-		writeGRPC(w, x.checked, problem)
+		x.limiter.writeGRPC(w, x.checked, problem, &x.admission)
 		return
 	}
 	x.limiter.refuse(w, x.checked, problem, &x.admission)
 }
 
-// DenialStatus is an alternative to Deny for RPC frameworks. It returns the denial as a gRPC status.
-// It also releases the holds of an HTTP middleware around the framework, which cannot see the denial.
+// DenialStatus is an alternative to Deny for RPC frameworks. It returns the denial as a gRPC status, and adds
+// grpc-retry-pushback-ms to the response's headers. It also releases the holds of an HTTP middleware around the
+// framework, which cannot see the denial.
 func (x *Exchange) DenialStatus() *status.Status {
 	spent.Waive(x.checked.Context())
-	return grpcstatus.Of(x.limiter.gate.Problem(x.err), x.header)
+	problem := x.limiter.gate.Problem(x.err)
+	x.limiter.setPushback(x.header, x.checked, problem, &x.admission.Verdict)
+	return grpcstatus.Of(problem, x.header)
 }
 
 // RestoreHeaders undoes the handler's changes to the rate limit headers.

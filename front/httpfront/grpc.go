@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/grpcstatus"
 )
 
@@ -28,8 +29,9 @@ func mayBeFailedRPC(response http.Header) bool {
 
 // writeGRPC responds to a gRPC call with p, in headers only. Without a gRPC status, clients
 // would take a 429 for UNAVAILABLE, and many retry that at once.
-func writeGRPC(w http.ResponseWriter, r *http.Request, p *front.Problem) {
+func (l *Limiter) writeGRPC(w http.ResponseWriter, r *http.Request, p *front.Problem, a *gate.Admission) {
 	h := w.Header()
+	l.setPushback(h, r, p, &a.Verdict)
 	st := grpcstatus.Of(p, h)
 	h.Set("Content-Type", r.Header.Get("Content-Type"))
 	h.Set("Cache-Control", "no-store")

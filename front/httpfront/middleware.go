@@ -112,7 +112,7 @@ func (l *Limiter) serve(w http.ResponseWriter, r *http.Request, next http.Handle
 	var refund bool
 	switch err := l.admit(w, r, r.URL.EscapedPath(), a); {
 	case err != nil && isGRPC(r.Header):
-		writeGRPC(w, r, l.gate.Problem(err))
+		l.writeGRPC(w, r, l.gate.Problem(err), a)
 		l.recordDenial(header, a)
 		return nil
 	case err != nil:

@@ -13,8 +13,8 @@ type deadlineHider interface {
 	WithHiddenDeadline() context.Context
 }
 
-// withCallersDeadline returns a context that tells how long the caller will wait.
-func withCallersDeadline(ctx context.Context) context.Context {
+// WithCallersDeadline returns a context that tells how long the caller will wait.
+func WithCallersDeadline(ctx context.Context) context.Context {
 	if hider, ok := ctx.(deadlineHider); ok {
 		return hider.WithHiddenDeadline()
 	}

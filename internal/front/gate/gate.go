@@ -122,7 +122,7 @@ func (g *Gate) decide(w http.ResponseWriter, r *http.Request, path string, a *Ad
 		g.warnOfUnknownProxy(req)
 	}
 	ctx := r.Context()
-	wait.LimitDelay(withCallersDeadline(ctx), &req.Request)
+	wait.LimitDelay(WithCallersDeadline(ctx), &req.Request)
 	if g.via == ViaAuthorize {
 		ctx = queuing.FromGatewayRequest(r)
 	}
