@@ -1,6 +1,7 @@
 package limiter
 
 import (
+	"fmt"
 	"sync"
 	"time"
 
@@ -8,7 +9,9 @@ import (
 )
 
 // mostDeclared bounds the remembered limits, in case a program computes their names.
-const mostDeclared = 1024
+const mostDeclared = 100_000
+
+var errTooManyLimits = fmt.Errorf("a Limiter has at most %d limits with different names; put what varies by client into the key", mostDeclared)
 
 // declaredLimits remembers the limits of a program, to catch two limits that have the same name by mistake.
 type declaredLimits struct {
@@ -42,29 +45,30 @@ func (c counting) period() string {
 }
 
 // add records a limit, and returns how the first limit with its name counts.
-func (d *declaredLimits) add(l *limit.CallerLimit) counting {
+func (d *declaredLimits) add(l *limit.CallerLimit) (counting, error) {
 	name := limitName{name: l.Name, concurrency: l.Algorithm == limit.Concurrency}
 	d.mu.RLock()
 	first, known := d.first[name]
 	d.mu.RUnlock()
 	if known {
-		return first
+		return first, nil
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	first, known = d.first[name]
 	if known {
-		return first
+		return first, nil
+	}
+	if len(d.first) >= mostDeclared {
+		return counting{}, errTooManyLimits
 	}
 	if d.first == nil {
 		d.first = map[limitName]counting{}
 		earliest := *l
 		d.earliest = &earliest
 	}
-	if len(d.first) < mostDeclared {
-		d.first[name] = countingOf(l)
-	}
-	return countingOf(l)
+	d.first[name] = countingOf(l)
+	return countingOf(l), nil
 }
 
 // has reports whether the program has used a limit with this name.
@@ -85,8 +89,11 @@ func (d *declaredLimits) example() *limit.CallerLimit {
 
 // record remembers a valid policy, and warns if another limit has its name but counts differently. That is no error,
 // because a gateway may have reloaded its limits, and two plans may have different periods.
-func (p *Policy) record() {
-	first := p.limiter.declared.add(&p.limit)
+func (p *Policy) record() error {
+	first, err := p.limiter.declared.add(&p.limit)
+	if err != nil {
+		return err
+	}
 	second := countingOf(&p.limit)
 	name := p.limit.Name
 	switch {
@@ -100,4 +107,5 @@ func (p *Policy) record() {
 		p.options.log().Warn("two limits have the same name and different periods, and they share their counters; "+
 			"if both apply to the same client, rename one of them", "limit", name, "first", first.period(), "second", second.period())
 	}
+	return nil
 }

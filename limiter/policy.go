@@ -50,7 +50,8 @@ func (l *Limiter) Policy(name string, n int64, per time.Duration, opts ...Option
 }
 
 // NewPolicy is like [Limiter.Policy], but returns an error if the limit or an option is invalid. A policy needs no
-// cleanup, so a gateway can declare all its policies again whenever its configuration changes.
+// cleanup, so a gateway can declare all its policies again whenever its configuration changes. A Limiter accepts
+// 100,000 different names.
 //
 // If the program has used the name with another period or algorithm, NewPolicy logs a warning.
 func (l *Limiter) NewPolicy(name string, n int64, per time.Duration, opts ...Option) (*Policy, error) {
@@ -77,12 +78,14 @@ func (p *Policy) declare() error {
 	if err := p.validate(); err != nil {
 		return fmt.Errorf("limiter: the limit %q is invalid: %w", p.limit.Name, err)
 	}
+	if err := p.record(); err != nil {
+		return fmt.Errorf("limiter: the limit %q is one too many: %w", p.limit.Name, err)
+	}
 	p.options.watchPath(p.limit.Name)
 	p.limiter.warnings.ofOptions(&p.options, p.limit.Name, "outside Open", "Setting")
 	if p.options.keyIsSecret && !p.options.keyIsReadable {
 		p.limiter.expectCredentials()
 	}
-	p.record()
 	return nil
 }
 

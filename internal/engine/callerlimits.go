@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -9,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/oversize"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
@@ -17,29 +15,23 @@ import (
 )
 
 const (
-	// maxCallerLimits is how many different limits any caller may use at one node. Limits that differ only in their
-	// numbers count as one.
-	maxCallerLimits = 1024
+	// cachedCallerLimits is how many compiled limits a node keeps. Limits that differ only in their numbers count as one.
+	cachedCallerLimits = 4096
+
 	// callerLimitIdle is how long a limit counts as in use after its last request.
 	callerLimitIdle = time.Minute
-	// maxWithShares bounds the limits that are in use. Beyond maxCallerLimits, a node accepts only the limits of
-	// applications that are within their shares.
-	maxWithShares = 4096
-	// refusalShown is how long the node's status reports a limit for which there was no room.
-	refusalShown = 10 * time.Minute
 )
 
-// callerLimits keeps the compiled limits that callers have named, and bounds their number.
+// callerLimits keeps the compiled limits that callers have named. It never refuses a limit for lack of room, because
+// one service's limits would then make the requests of another fail.
 type callerLimits struct {
 	cfg      *Config
 	variants variantCache
 
-	mu        sync.RWMutex
-	inUse     map[limit.CallerLimit]*callerLimit // by slotOf
-	shares    callerShares
-	swept     int64
-	refusal   error // the latest error of checkRoom
-	refusedAt int64
+	mu     sync.RWMutex
+	inUse  map[limit.CallerLimit]*callerLimit // by slotOf
+	byName map[string]int                     // counts inUse
+	swept  int64
 }
 
 type callerLimit struct {
@@ -53,7 +45,7 @@ func newCallerLimits(cfg *Config) *callerLimits {
 		cfg:      cfg,
 		variants: newVariantCache(),
 		inUse:    map[limit.CallerLimit]*callerLimit{},
-		shares:   newCallerShares(),
+		byName:   map[string]int{},
 	}
 }
 
@@ -82,14 +74,10 @@ func (c *callerLimits) compile(l limit.CallerLimit) (*rules.CallerRule, error) {
 	if err != nil {
 		return nil, err
 	}
-	known, err = c.add(now, l, compiled)
-	if err != nil {
-		return nil, err
-	}
-	return c.variants.get(known, &l)
+	return c.variants.get(c.add(now, l, compiled), &l)
 }
 
-// slotOf returns the key under which l counts toward the bounds.
+// slotOf returns the key under which l is kept.
 func slotOf(l limit.CallerLimit) limit.CallerLimit {
 	l.Limit, l.Burst, l.Estimate, l.NominalLimit = 0, 0, 0, 0
 	l.Label = ""
@@ -100,48 +88,36 @@ func slotOf(l limit.CallerLimit) limit.CallerLimit {
 // then carry the exact length. The caller holds mu.
 func (c *callerLimits) needsRounding(l *limit.CallerLimit) bool {
 	isValid := l.Window >= limit.MinWindow && l.Window <= limit.MaxWindow
-	return l.Starts == limit.StartsFirstRequest && isValid && c.shares.byName[l.Name] >= exactWindows
+	return l.Starts == limit.StartsFirstRequest && isValid && c.byName[l.Name] >= exactWindows
 }
 
 func (c *callerLimits) checkAvailable() error {
 	if c.cfg.NoCallerLimits {
-		return refuseLimit("is not accepted, because this node has caller_limits: false; remove it to use the node's rules")
+		return &limit.InputError{Field: "limit", Problem: "is not accepted, because this node has caller_limits: false; remove it to use the node's rules"}
 	}
 	return nil
 }
 
-func (c *callerLimits) add(now int64, l limit.CallerLimit, compiled *rules.CallerRule) (*callerLimit, error) {
+func (c *callerLimits) add(now int64, l limit.CallerLimit, compiled *rules.CallerRule) *callerLimit {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	slot := slotOf(l)
 	if known := c.inUse[slot]; known != nil {
-		return known, nil
+		return known
 	}
 	c.sweep(now)
-	if err := c.checkRoom(l.Name, compiled.Rule().ID()); err != nil {
-		c.refusal, c.refusedAt = err, now
-		return nil, err
-	}
+	c.makeRoom()
 	slot.Name = strings.Clone(l.Name) // it may be part of a large message
 	slot.Timezone = strings.Clone(l.Timezone)
 	added := &callerLimit{compiled: compiled, numbers: numbersOf(&l)}
 	added.used.Store(now)
 	c.inUse[slot] = added
-	c.shares.add(slot.Name, compiled.Rule().ID())
-	return added, nil
+	c.byName[slot.Name]++
+	return added
 }
 
-// RefusedLimit returns the error of the latest caller's limit for which there was no room, or nil if there has been no
-// such limit for some minutes.
-func (e *Engine) RefusedLimit() error {
-	c := e.callers
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	if c.cfg.Now()-c.refusedAt > int64(refusalShown) {
-		return nil
-	}
-	return c.refusal
-}
+// RefusedLimit returns nil, because a node has room for every limit.
+func (*Engine) RefusedLimit() error { return nil }
 
 // LimitUses returns the latest use of each limit that callers have named at this node.
 func (e *Engine) LimitUses() []search.LimitUse {
@@ -162,20 +138,22 @@ func (c *callerLimits) any() bool {
 	return len(c.inUse) > 0
 }
 
-// checkRoom returns an error if there is no room for a new limit. The caller holds mu.
-func (c *callerLimits) checkRoom(name string, rule algorithm.RuleID) error {
-	if len(c.inUse) < maxCallerLimits {
-		return nil
-	}
-	cause := c.shares.excess(name, rule)
-	if cause == "" {
-		if len(c.inUse) < maxWithShares {
-			return nil
+// makeRoom drops a random limit if the cache is full. Its next request compiles it again. The caller holds mu.
+func (c *callerLimits) makeRoom() {
+	for slot := range c.inUse {
+		if len(c.inUse) < cachedCallerLimits {
+			return
 		}
-		cause = "several applications have too many limits; put what varies by client into the key"
+		c.drop(slot)
 	}
-	return refuseLimit("is one too many; this node accepts %d different limits, and frees a limit after a minute without requests; %s",
-		maxCallerLimits, cause)
+}
+
+func (c *callerLimits) drop(slot limit.CallerLimit) {
+	delete(c.inUse, slot)
+	c.byName[slot.Name]--
+	if c.byName[slot.Name] == 0 {
+		delete(c.byName, slot.Name)
+	}
 }
 
 // sweep frees the limits that are no longer used, at most once a second. The caller holds mu.
@@ -184,18 +162,11 @@ func (c *callerLimits) sweep(now int64) {
 		return
 	}
 	c.swept = now
-	c.shares = newCallerShares()
-	for l, known := range c.inUse {
+	for slot, known := range c.inUse {
 		if now-known.used.Load() >= int64(callerLimitIdle) {
-			delete(c.inUse, l)
-			continue
+			c.drop(slot)
 		}
-		c.shares.add(l.Name, known.compiled.Rule().ID())
 	}
-}
-
-func refuseLimit(format string, args ...any) error {
-	return &limit.InputError{Field: "limit", Problem: fmt.Sprintf(format, args...)}
 }
 
 // newMatches returns Matches that accept only the callers' limits that this Engine accepts.

@@ -108,35 +108,33 @@ func TestCallerLimitsCanBeUnavailable(t *testing.T) {
 	expectRefusal(t, err, "limit", words)
 }
 
-func TestCallerLimitsAreBoundedAndFreed(t *testing.T) {
+func TestCompiledLimitsAreBoundedAndFreed(t *testing.T) {
 	clock := now
 	c := newCallerLimits(&Config{Now: func() int64 { return clock }})
-	use := func(n int) error {
-		_, err := c.compile(limit.CallerLimit{Name: "n", Algorithm: limit.FixedWindow, Limit: 5, Window: time.Hour + time.Duration(n)*time.Second})
-		return err
-	}
-	useAll := func(from, to int) {
+	use := func(n int) {
 		t.Helper()
-		for n := from; n < to; n++ {
-			if err := use(n); err != nil {
-				t.Fatalf("limit %d: %v", n, err)
-			}
+		l := limit.CallerLimit{Name: fmt.Sprint("shop-", n), Algorithm: limit.FixedWindow, Limit: 5, Window: time.Hour}
+		compiled, err := c.compile(l)
+		if err != nil || compiled.Rule().Name != l.Name {
+			t.Fatalf("%s is compiled to %+v, %v", l.Name, compiled, err)
 		}
 	}
-	useAll(0, maxCallerLimits)
-	expectRefusal(t, use(maxCallerLimits), "limit", "1024 different limits")
-
-	clock += int64(callerLimitIdle / 2)
-	useAll(0, 1)
-	clock += int64(callerLimitIdle / 2)
-	useAll(maxCallerLimits, 2*maxCallerLimits-1)
-	expectRefusal(t, use(1), "limit", "1024 different limits") // limit 0 is still in use
-
-	clock += int64(callerLimitIdle)
-	useAll(1, 2)
-	if len(c.inUse) != 1 {
-		t.Errorf("%d limits are in use, want 1", len(c.inUse))
+	expectKept := func(want int) {
+		t.Helper()
+		if len(c.inUse) != want || len(c.byName) != want {
+			t.Errorf("%d limits with %d names are kept, want %d", len(c.inUse), len(c.byName), want)
+		}
 	}
+	for n := range cachedCallerLimits + 100 {
+		use(n)
+	}
+	expectKept(cachedCallerLimits)
+
+	clock += int64(callerLimitIdle / 2)
+	use(0)
+	clock += int64(callerLimitIdle / 2)
+	use(-1)
+	expectKept(2)
 }
 
 func TestKnownCallerLimitDoesNotAllocate(t *testing.T) {

@@ -2,7 +2,6 @@ package engine
 
 import (
 	"testing"
-	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -31,32 +30,6 @@ func TestNumbersTakeNoSlots(t *testing.T) {
 	expectRefusal(t, err, "limit.limit", "")
 	if allocations := testing.AllocsPerRun(10, func() { c.compile(credits(7)) }); allocations != 0 {
 		t.Errorf("a cached number takes %v allocations", allocations)
-	}
-}
-
-func TestRefusalIsReportedAndEndsWithinMinutes(t *testing.T) {
-	clock := now
-	e := newEngine()
-	e.cfg.Now = func() int64 { return clock }
-	withWindow := func(n int) error {
-		l := credits(5)
-		l.Window += time.Duration(n) * time.Second
-		_, err := e.callers.compile(l)
-		return err
-	}
-	for round := range 3 { // the counters of earlier rounds have not expired
-		for n := range maxCallerLimits {
-			if err := withWindow(round*maxCallerLimits + n); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if err := e.RefusedLimit(); err != nil {
-			t.Fatalf("before a refusal: %v", err)
-		}
-		expectRefusal(t, withWindow(-1), "limit", "one too many")
-		clock += int64(refusalShown)
-		expectRefusal(t, e.RefusedLimit(), "limit", "shop-credits")
-		clock++
 	}
 }
 
