@@ -29,6 +29,8 @@ const retryPolicy = `{"methodConfig": [{"name": [{}], "retryPolicy": {"maxAttemp
 // A grpcWay serves route behind a limit, and returns the function that stops the server.
 type grpcWay func(net.Listener, httpfront.Config) (stop func())
 
+// grpcWays lacks the Connect interceptor. Connect sends headers before any error in the gRPC protocol, and a client
+// never retries a call that has received headers.
 func grpcWays() map[string]grpcWay {
 	interceptor := func(streaming bool) grpcWay {
 		return func(listener net.Listener, cfg httpfront.Config) func() {
@@ -42,9 +44,6 @@ func grpcWays() map[string]grpcWay {
 		"stream": interceptor(true),
 		"middleware": func(listener net.Listener, cfg httpfront.Config) func() {
 			return serveHTTP2(listener, httpfront.Middleware(cfg)(connect.NewUnaryHandler(route, echoUnary)))
-		},
-		"connect": func(listener net.Listener, cfg httpfront.Config) func() {
-			return serveHTTP2(listener, connect.NewUnaryHandler(route, echoUnary, connect.WithInterceptors(connectlimit.Interceptor(cfg))))
 		},
 	}
 }
