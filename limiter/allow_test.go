@@ -47,6 +47,15 @@ func TestWaitWithACost(t *testing.T) {
 	})
 }
 
+func TestACostFunctionThatReturnsZeroIsFree(t *testing.T) {
+	onEachChecker(t, nil, func(t *testing.T, rl *Limiter, _ func(time.Duration)) {
+		gratis := rl.Limit("api", 2, time.Hour, costOf(0))(ok())
+		expect(t, "free requests", passed(gratis, "/"), 10)
+		expect(t, "other requests", passed(rl.Limit("api", 2, time.Hour)(ok()), "/"), 2)
+		expect(t, "free requests beyond the limit", passed(gratis, "/"), 10)
+	})
+}
+
 func TestAFreeRequestIsAllowedAndNotCounted(t *testing.T) {
 	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
 		clock := newChecker(nil)
@@ -54,7 +63,7 @@ func TestAFreeRequestIsAllowedAndNotCounted(t *testing.T) {
 		rl := New(clock)
 		gratis := rl.Limit("api", 2, time.Hour, costOf(Free), RefundIf(always))(ok())
 		expect(t, "free requests", passed(gratis, "/"), 10)
-		expect(t, "requests with a cost of 0", passed(rl.Limit("api", 2, time.Hour, costOf(0))(ok()), "/"), 2)
+		expect(t, "other requests", passed(rl.Limit("api", 2, time.Hour)(ok()), "/"), 2)
 		expect(t, "free requests at the limit", passed(gratis, "/"), 10)
 		expect(t, "their header", send(gratis, "/").Header().Get("RateLimit-Remaining"), "0")
 

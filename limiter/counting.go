@@ -1,7 +1,6 @@
 package limiter
 
 import (
-	"cmp"
 	"math"
 	"time"
 
@@ -44,8 +43,8 @@ func Algorithm(algorithm limit.Algorithm) Option {
 	return named("Algorithm", func(o *options) { o.limit.Algorithm = algorithm })
 }
 
-// Burst sets the size of a token bucket, or the length of a leaky bucket's queue. The default is the
-// limit's number.
+// Burst sets the size of a token bucket, or the length of a leaky bucket's queue. The default, which 0 also selects,
+// is the limit's number. With [limit.NoQueue], a leaky bucket denies a request instead of delaying it.
 func Burst(n int64) Option {
 	return named("Burst", func(o *options) { o.limit.Burst = n })
 }
@@ -76,14 +75,15 @@ func (o *options) callerLimit(name string, n int64, per time.Duration) limit.Cal
 	default:
 		o.setWindow(&l, per)
 	}
-	return o.withNumber(l, n)
+	l.Limit = n
+	return l
 }
 
 // setCalendar ignores the defaults of the Limiter that a calendar cannot have.
 func (o *options) setCalendar(l *limit.CallerLimit, calendar limit.Calendar) {
 	l.Calendar = calendar
 	if !o.has("Algorithm") {
-		l.Algorithm = limit.FixedWindow
+		l.Algorithm = 0
 	}
 	if !o.has("Burst") {
 		l.Burst = 0
@@ -95,14 +95,4 @@ func (o *options) setWindow(l *limit.CallerLimit, window time.Duration) {
 	if !o.has("Timezone") {
 		l.Timezone = ""
 	}
-	l.Algorithm = cmp.Or(l.Algorithm, limit.SlidingWindow)
-}
-
-// withNumber returns l with another number. A leaky bucket's default queue follows the number.
-func (o *options) withNumber(l limit.CallerLimit, n int64) limit.CallerLimit {
-	l.Limit = n
-	if l.Algorithm == limit.LeakyBucket {
-		l.Burst = cmp.Or(o.limit.Burst, n)
-	}
-	return l
 }

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -34,7 +35,7 @@ type counting struct {
 }
 
 func countingOf(l *limit.CallerLimit) counting {
-	return counting{algorithm: l.Algorithm, window: l.Window, calendar: l.Calendar}
+	return counting{algorithm: requests.EffectiveAlgorithm(l), window: l.Window, calendar: l.Calendar}
 }
 
 func (c counting) period() string {

@@ -82,16 +82,8 @@ func (p *Policy) setKey(req *limit.Request, key string) {
 	}
 }
 
-// requestCost returns the Cost of a request for n units. In a limit.Request, zero would mean 1.
-func requestCost(n int64) int64 {
-	if n == 0 {
-		return Free
-	}
-	return fitCost(n)
-}
-
-// fitCost caps a cost, so that a huge cost leads to a denial instead of an error.
-func fitCost(n int64) int64 { return min(n, limit.MaxCost) }
+// requestCost returns the Cost of a request for n units. It caps n, so that a huge cost leads to a denial instead of an error.
+func requestCost(n int64) int64 { return free.Encode(min(n, limit.MaxCost)) }
 
 // check decides a request whose cost may be [Free].
 func (p *Policy) check(ctx context.Context, req limit.Request) (limit.Verdict, error) {

@@ -31,6 +31,7 @@ func (o *options) setNumber(r *http.Request, q *limit.Request) {
 	if !ok {
 		return
 	}
-	own := o.withNumber(*q.Limit, n)
+	own := *q.Limit
+	own.Limit = n
 	q.Limit = &own
 }

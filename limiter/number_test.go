@@ -62,10 +62,10 @@ func TestEachMethodAppliesNumberOrWarnsOfIt(t *testing.T) {
 
 func TestNumberIsTheDefaultLengthOfAQueue(t *testing.T) {
 	for burst, want := range map[int64]int64{0: 7, 3: 3} {
-		checker := &recordingChecker{Checker: ringlimittest.New(nil)}
-		queue := New(checker).Limit("api", 2, time.Hour, Number(numberInQuery), Algorithm(limit.LeakyBucket), Burst(burst))
-		send(queue(ok()), "/?n=7")
-		expect(t, "the queue's length", checker.asked.Limit.Burst, want)
+		queue := New(ringlimittest.New(nil)).Policy("api", 2, time.Hour, Algorithm(limit.LeakyBucket), Burst(burst))
+		v, err := queue.WithLimit(7).Allow(t.Context(), "ann")
+		expect(t, "the error", err, nil)
+		expect(t, "the queue's length", v.Rule.Burst, want)
 	}
 }
 

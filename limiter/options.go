@@ -112,7 +112,7 @@ func (o *options) describe(r *http.Request, q *limit.Request) {
 		q.Readable = q.Secret && o.keyIsReadable
 	}
 	if o.cost != nil {
-		q.Cost = fitCost(o.cost(r))
+		q.Cost = requestCost(o.cost(r))
 	}
 }
 
@@ -198,11 +198,11 @@ func Skip(skip func(r *http.Request) bool) Option {
 	return named("Skip", func(o *options) { o.skip = append([]func(*http.Request) bool{skip}, o.skip...) })
 }
 
-// Free is what a [Cost] function returns for a request that costs nothing. The request is allowed even if the limit
-// is used up. Unlike a skipped request, it gets the rate limit headers, and the list blocked applies to it.
+// Free means the same as a cost of 0. Such a request is allowed even if the limit is used up.
+// Unlike a skipped request, it gets the rate limit headers, and the list blocked applies to it.
 const Free int64 = math.MinInt64
 
-// Cost makes a request count as the number of units that the function returns. Zero means 1; see [Free].
+// Cost makes a request count as the number of units that the function returns. A cost of 0 is [Free].
 // Without an HTTP request, pass the cost to [Policy.AllowN] or [Policy.WaitN].
 func Cost(cost func(r *http.Request) int64) Option {
 	return named("Cost", func(o *options) { o.cost = cost })

@@ -115,7 +115,9 @@ func (p *Policy) validate() (err error) {
 // A client keeps its usage when its number changes. The number means the same as the result of [Number], which is the
 // way to choose a number in a handler or an interceptor.
 func (p *Policy) WithLimit(n int64) *Policy {
-	return &Policy{declaration: p.declaration, limit: p.options.withNumber(p.limit, n), ownNumber: true}
+	own := &Policy{declaration: p.declaration, limit: p.limit, ownNumber: true}
+	own.limit.Limit = n
+	return own
 }
 
 func (p *Policy) isConcurrency() bool { return p.limit.Algorithm == limit.Concurrency }

@@ -173,7 +173,7 @@ func TestAcquireChargesTheRealCost(t *testing.T) {
 			{"the policy's estimate", estimated, 0, 900, 970},
 			{"the call's estimate", estimated, 400, 600, 970},
 			{"only the call's estimate", plain, 400, 600, 970},
-			{"no estimate", plain, 0, 999, 999},
+			{"no estimate", plain, 0, 999, 970},
 		} {
 			acquire := func() (*limit.Hold, error) { return test.policy.Acquire(t.Context(), test.name) }
 			if test.n != 0 {

@@ -38,7 +38,7 @@ func (p *Policy) WaitN(ctx context.Context, key string, n int64) error {
 }
 
 // Acquire is like [Policy.Wait] for a job that holds something while it runs: a slot of a policy with [AtOnce], or the
-// units of a policy with [Estimate]. Settle the hold when the job ends, with the job's real cost:
+// policy's [Estimate], by default 1 unit. Settle the hold when the job ends, with the job's real cost:
 //
 //	hold, err := tokens.Acquire(ctx, "model")
 //	if err != nil {
@@ -49,15 +49,14 @@ func (p *Policy) WaitN(ctx context.Context, key string, n int64) error {
 //	hold.Settle(answer.Tokens)
 //
 // A slot that this process frees goes to its next caller at once. The hold lasts until it is settled or the process ends,
-// even if ctx ends earlier. With any other policy, Acquire counts one request and returns a nil hold, whose Settle does
-// nothing.
+// even if ctx ends earlier.
 //
 // A caller in another process gets a slot only if the slot stays free for up to 300 ms, so a process with a backlog keeps
 // its slots.
 func (p *Policy) Acquire(ctx context.Context, key string) (*limit.Hold, error) {
 	p.warnOfUnusedCost("AcquireN")
 	p.warnOfUnusedNumber()
-	return p.acquire(ctx, p.request(key, 0))
+	return p.acquire(ctx, p.holdingRequest(key))
 }
 
 // AcquireN is like [Policy.Acquire] for a job that is expected to cost n units. It holds those units in place of the
@@ -67,17 +66,22 @@ func (p *Policy) AcquireN(ctx context.Context, key string, n int64) (*limit.Hold
 		return nil, &limit.InputError{Field: "estimate", Problem: fmt.Sprintf("is %d; it must not be negative", n)}
 	}
 	p.warnOfUnusedNumber()
-	req := p.request(key, 0)
-	if p.isConcurrency() {
-		return p.acquire(ctx, req)
-	}
-	req.Estimate = min(max(n, 1), limit.MaxCost)
-	if p.limit.Estimate == 0 {
-		holding := p.limit
-		holding.Estimate = 1 // only a limit with an estimate holds units
-		req.Limit = &holding
+	req := p.holdingRequest(key)
+	if !p.isConcurrency() {
+		req.Estimate = min(max(n, 1), limit.MaxCost)
 	}
 	return p.acquire(ctx, req)
+}
+
+// holdingRequest returns a request that holds a slot or an estimate.
+func (p *Policy) holdingRequest(key string) limit.Request {
+	req := p.request(key, 0)
+	if p.limit.Estimate == 0 && !p.isConcurrency() {
+		holding := p.limit
+		holding.Estimate = limit.DefaultEstimate // a check holds units only of a limit with an estimate
+		req.Limit = &holding
+	}
+	return req
 }
 
 // acquire waits until req is allowed, and returns what it holds.
