@@ -51,7 +51,7 @@ func TestSharedLimitCases(t *testing.T) {
 	if err := decoder.Decode(&table); err != nil || len(table.Cases) == 0 {
 		t.Fatal(len(table.Cases), err)
 	}
-	onEachChecker(t, nil, func(t *testing.T, rl *Limiter, pass func(time.Duration)) {
+	onNodes(t, nil, func(t *testing.T, rl *Limiter, pass func(time.Duration)) {
 		for _, c := range table.Cases {
 			if c.Limit.Starts == "" { // a policy has no such option
 				c.run(t, rl, pass)
