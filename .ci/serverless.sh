@@ -36,7 +36,7 @@ start_server() {
 
 # start_instance gives each instance a network namespace, in which it listens on port 8080.
 start_instance() {
-  RINGLIMIT_SERVERS=$addresses RINGLIMIT_SERVERS_TOKEN_FILE=token \
+  RINGLIMIT_SERVERS=$addresses RINGLIMIT_NAMESPACE=none RINGLIMIT_SERVERS_TOKEN_FILE=token \
     unshare --net sh -c 'kill -STOP $$; exec ./example' 2>"instance$1.log" &
   instances[$1]=$!
   until grep -q stopped "/proc/$!/status"; do sleep 0.1; done

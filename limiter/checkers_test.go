@@ -41,7 +41,7 @@ func onNodes(t *testing.T, set *rules.Set, test checkerTest) {
 		bubble.Test(t, func(t *testing.T) { test(t, New(nodeWith(t, set), quiet()), pass) })
 	})
 	t.Run("client", func(t *testing.T) {
-		bubble.Test(t, func(t *testing.T) { test(t, New(clientOf(t, nodeWith(t, set)), quiet()), pass) })
+		bubble.Test(t, func(t *testing.T) { test(t, New(clientOf(t, nodeWith(t, set)), quiet(), Namespace("none")), pass) })
 	})
 	t.Run("servers", func(t *testing.T) {
 		bubble.Test(t, func(t *testing.T) { test(t, New(serversWith(t, nodeWith(t, set)), quiet()), pass) })

@@ -39,8 +39,9 @@ type Limiter struct {
 // New returns a Limiter that counts through a node, the Go client, or the limiter of package
 // ringlimittest. The options are the defaults for all its limits.
 //
-// New reads no variables. If the Go client reaches no node, a middleware answers with status 503; see [OnFailure]. For a
-// separate cluster, prefer [Open] with RINGLIMIT_SERVERS, which keeps deciding requests during an outage.
+// New reads no variables. With the Go client, each limit needs a [Namespace]. If the Go client reaches no node, a
+// middleware answers with status 503; see [OnFailure]. For a separate cluster, prefer [Open] with
+// RINGLIMIT_SERVERS, which keeps deciding requests during an outage.
 //
 // A checker that wraps another checker must pass each request on unchanged. Let it embed the node or client, so that
 // it keeps their other methods. Otherwise it must forward RefundCharged, and bans apply only to requests with a key.

@@ -4,14 +4,23 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
 
-const maxNamespaceBytes = 40
+const (
+	maxNamespaceBytes = 40
+
+	// noNamespace is the namespace that adds nothing to the names of limits.
+	noNamespace = "none"
+)
 
 // Namespace keeps a service's limits apart from those of other services that use the same servers. It goes before the
 // name of each limit, so the limit "ip" of the namespace "shop" is called "shop:ip" everywhere. A namespace has at most
 // 40 letters, digits, dots, hyphens and underscores. A change of the namespace resets the usage.
+//
+// With RINGLIMIT_SERVERS or the Go client, a policy without a namespace is invalid. The namespace "none" leaves the names
+// as they are, so it shares each limit with all services that use "none" too.
 //
 // RINGLIMIT_NAMESPACE replaces a namespace that was passed to [Open]. To share one limit with other services, give its
 // policy a namespace of its own.
@@ -37,7 +46,7 @@ func checkNamespace(name string) error {
 
 // fullName returns the name by which the cluster knows a limit. An empty name stays invalid.
 func (o *options) fullName(name string) string {
-	if o.namespace == "" || name == "" {
+	if o.namespace == "" || o.namespace == noNamespace || name == "" {
 		return name
 	}
 	return o.namespace + ":" + name
@@ -54,11 +63,17 @@ func (o *options) applyNamespaceSetting(s *settings.Settings) error {
 	return nil
 }
 
-// noteSharedLimits is for a program that uses a separate cluster. It is no warning, because the program may be the
-// cluster's only user.
-func (o *options) noteSharedLimits() {
-	if o.namespace == "" {
-		o.log().Info("this program has no namespace, so it shares each limit with other services that use the same name on " +
-			"these servers; to keep the limits apart, set " + settings.NamespaceVariable)
+// requireNamespace returns an error if other services could count against a limit with these options by accident.
+func (l *Limiter) requireNamespace(o *options) error {
+	_, isClient := l.backend.Checker.(*client.Client)
+	isShared := isClient || l.servers != nil
+	if !isShared || o.namespace != "" {
+		return nil
 	}
+	setting := "limiter.Namespace"
+	if l.servers != nil { // New reads no variables
+		setting += " or " + settings.NamespaceVariable
+	}
+	return fmt.Errorf("a limit in code needs a namespace, so that other services cannot use it up; set %s to the name of your service, "+
+		"or to %q to keep the counters that it has without one", setting, noNamespace)
 }

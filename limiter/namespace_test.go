@@ -1,10 +1,11 @@
 package limiter
 
 import (
-	"log/slog"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 func TestNamespacesKeepLimitsApart(t *testing.T) {
@@ -32,17 +33,39 @@ func TestOpenReadsTheNamespace(t *testing.T) {
 		{"", Namespace("code"), "code:ip"},
 		{"", Setting("namespace", "file"), "file:ip"},
 		{" staging ", Namespace("code"), "staging:ip"},
-		{"", Namespace(""), "ip"},
+		{"", Namespace("none"), "ip"},
+		{"none", Namespace("code"), "ip"},
 	} {
-		var log strings.Builder
 		environ := []string{noServer(t), "RINGLIMIT_NAMESPACE=" + test.variable}
-		rl, err := open(t.Context(), environ, []Option{test.option, Logger(slog.New(slog.NewTextHandler(&log, nil)))})
+		rl, err := open(t.Context(), environ, []Option{test.option, quiet()})
 		if err != nil {
 			t.Fatal(err)
 		}
 		expect(t, "the name", rl.Policy("ip", 1, time.Hour).limit.Name, test.want)
 		rl.Close()
-		expect(t, "a note about sharing", strings.Contains(log.String(), "RINGLIMIT_NAMESPACE"), test.want == "ip")
+	}
+}
+
+func TestALimitOnSeparateServersNeedsANamespace(t *testing.T) {
+	for advice, rl := range map[string]*Limiter{
+		`set limiter.Namespace or RINGLIMIT_NAMESPACE to the name of your service, or to "none"`: mustOpen(t, noServer(t)),
+		`set limiter.Namespace to the name of your service, or to "none"`:                        New(clientOf(t, nodeWith(t, nil))),
+	} {
+		_, err := rl.NewPolicy("ip", 1, time.Hour, OnFailure(limit.FailAllow))
+		if err == nil || !strings.Contains(err.Error(), advice) {
+			t.Errorf("got %v, want an error with %s", err, advice)
+		}
+		_, err = rl.NewPolicy("ip", 1, time.Hour, Namespace("shared"))
+		expect(t, "a policy with its own namespace", err, nil)
+		rl.RulesHandler(ok()) // it would panic if rules needed a namespace
+	}
+}
+
+func TestAnEmbeddedNodeNeedsNoNamespace(t *testing.T) {
+	for _, variable := range []string{"RINGLIMIT_NAMESPACE=", "RINGLIMIT_NAMESPACE=none"} {
+		v, err := mustOpen(t, variable).Policy("ip", 1, time.Hour).Allow(t.Context(), "ann")
+		expect(t, variable+": the error", err, nil)
+		expect(t, variable+": the name", v.Rule.Name, "ip")
 	}
 }
 

@@ -69,7 +69,7 @@ func TestNestedLimitsAndPreflightsOnANode(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			node := mustOpen(t, "RINGLIMIT_RULES="+file).Node()
-			rl := New(connect(t, node), Algorithm(limit.SlidingWindowLog))
+			rl := New(connect(t, node), Namespace("none"), Algorithm(limit.SlidingWindowLog))
 			h := rl.RulesHandler(rl.Limit("burst", 2, time.Hour, ByHeader("X-API-Key"))(ok()))
 			expect(t, "served", passed(h, "/", "X-API-Key", "ann"), 2)
 			expect(t, "preflights", preflightsPassed(h, "/"), 20)

@@ -41,10 +41,11 @@ import (
 // If another process has the default ports, as in an overlapping restart, the node uses free ports. It only forwards
 // checks until that process stops, and then takes over. Open returns an error if such a node finds no other node.
 //
-// For a larger fleet, or on a serverless platform, one variable makes the program use a separate cluster.
+// For a larger fleet, or on a serverless platform, two others make the program use a separate cluster.
 // Open then starts no node, and does not wait for the network:
 //
 //	RINGLIMIT_SERVERS=ringlimit   # a DNS name, or the addresses of the servers' gRPC ports
+//	RINGLIMIT_NAMESPACE=shop      # the name of your service; see Namespace
 //
 // Open also reads the other RINGLIMIT_ variables of "ringlimit serve", and refuses the same mistakes; see
 // docs/reference/configuration.md.
@@ -93,7 +94,6 @@ func open(ctx context.Context, environ []string, defaults []Option) (*Limiter, e
 		if err != nil {
 			return nil, s.NameGiven(err)
 		}
-		o.noteSharedLimits()
 		return &Limiter{backend: backend.Probe(servers.checker), defaults: o, clock: algorithm.NewClock(), servers: servers}, nil
 	}
 	embedded, err := startInstance(ctx, s, o.logger)

@@ -94,6 +94,9 @@ func (p *Policy) validate() (err error) {
 	if p.options.err != nil {
 		return p.options.err
 	}
+	if err := p.limiter.requireNamespace(&p.options); err != nil {
+		return err
+	}
 	fitted := p.limit
 	oversize.Fit(&fitted) // as each check does
 	if _, err := rules.CompileCallerLimit(fitted); err != nil {

@@ -51,7 +51,7 @@ func startRealServers(t *testing.T) *realServers {
 }
 
 func (s *realServers) variables() []string {
-	return []string{"RINGLIMIT_SERVERS=" + strings.Join(s.grpc, ","), patientDeadline}
+	return []string{"RINGLIMIT_SERVERS=" + strings.Join(s.grpc, ","), "RINGLIMIT_NAMESPACE=workers", patientDeadline}
 }
 
 func (s *realServers) start(i int) {

@@ -34,7 +34,7 @@ func (f *fleet) command(i int) (launch.Command, error) {
 	self, err := os.Executable()
 	command := launch.Command{Args: []string{self, "--instance", fmt.Sprint(i)}}
 	if f.kind == separate {
-		return command.With("RINGLIMIT_SERVERS=" + servers.List()), err
+		return command.With("RINGLIMIT_SERVERS="+servers.List(), "RINGLIMIT_NAMESPACE=none"), err
 	}
 	return command.With(fmt.Sprint("RINGLIMIT_NAME=n", i), "RINGLIMIT_SECRET_FILE="+f.file("secret"),
 		"RINGLIMIT_JOIN="+strings.Join(seeds, ","), "RINGLIMIT_GOSSIP="+gossipAddress(i), "RINGLIMIT_PEER="+launch.AnyPort), err

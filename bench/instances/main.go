@@ -48,6 +48,9 @@ func run(binary string, size int, timeout time.Duration, single bool) error {
 	if err := os.Setenv("RINGLIMIT_SERVERS", servers.List()); err != nil {
 		return err
 	}
+	if err := os.Setenv("RINGLIMIT_NAMESPACE", "none"); err != nil {
+		return err
+	}
 	if err := measureSingle(ctx); err != nil {
 		return err
 	}

@@ -59,7 +59,7 @@ func (w *workspace) nodeJSWorker(ctx context.Context) (launch.Command, error) {
 	}
 	return launch.Command{
 		Args: []string{"node", filepath.Join(built, "bench/worker.js")},
-		Env:  []string{"NODE_PATH=" + filepath.Join(w.checkout, "sdk/node/node_modules")},
+		Env:  []string{"NODE_PATH=" + filepath.Join(w.checkout, "sdk/node/node_modules"), "RINGLIMIT_NAMESPACE=bench"},
 	}, nil
 }
 

@@ -28,7 +28,7 @@ func work(planJSON string) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Hour) // as in the other languages
 	defer cancel()
-	rl, err := limiter.Open(ctx)
+	rl, err := limiter.Open(ctx, limiter.Namespace("bench"))
 	if err != nil {
 		return err
 	}

@@ -60,7 +60,7 @@ func startInstance(ctx context.Context, c *cluster.Cluster, service *cluster.Ser
 	if err != nil {
 		return none, err
 	}
-	program := []string{"env", "RINGLIMIT_SERVERS=" + serversOf(c), service.Binary, "--host", place.API}
+	program := []string{"env", "RINGLIMIT_SERVERS=" + serversOf(c), "RINGLIMIT_NAMESPACE=none", service.Binary, "--host", place.API}
 	command := slices.Concat(view.Through(), program, service.Args)
 	p, err := c.Group.Start(files+".log", command[0], command[1:]...)
 	if err != nil {
