@@ -121,6 +121,9 @@ func TestADeniedConnectCallSaysWhenToRetry(t *testing.T) {
 			calls := limiter.New(ringlimittest.New(nil)).Policy("calls", 1, per, limiter.ByHeader("X-Api-Key"))
 			hold, err := calls.Acquire(t.Context(), "k")
 			expect(t, "Acquire", err, nil)
+			if per != limiter.AtOnce {
+				hold.Settle(limit.AsHeld) // while a hold is open, the wait is unknown
+			}
 			cfg := calls.Config()
 			cfg.Rand = noJitter
 			h := connect.NewUnaryHandler(route, echoUnary, connect.WithInterceptors(connectlimit.Interceptor(cfg)))
