@@ -102,7 +102,7 @@ func nodeWithoutCallerLimits(t *testing.T) *node.Node {
 
 func TestAnInstanceServesWithoutItsServers(t *testing.T) {
 	file := writeFile(t, filepath.Join(t.TempDir(), "rules.yaml"), "tiers: {default: [{name: all, algorithm: sliding_window, limit: 2, window: 1h}]}")
-	rl := mustOpen(t, noServer(t), "RINGLIMIT_NAMESPACE=shop", "RINGLIMIT_RULES="+file)
+	rl := mustOpen(t, noServer(t), "RINGLIMIT_NAMESPACE=none", "RINGLIMIT_RULES="+file)
 	limited := rl.Limit("ip", 3, time.Hour)(ok())
 	for _, want := range []int{http.StatusOK, http.StatusOK, http.StatusOK, http.StatusTooManyRequests} {
 		expect(t, "the status", send(limited, "/").Code, want)
