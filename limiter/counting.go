@@ -28,8 +28,8 @@ func Timezone(name string) Option {
 }
 
 // Shadow makes a limit a dry run. The limit counts requests, and the dashboard, the metrics and "ringlimit top" show whom
-// it would deny. It never denies, delays or fails a request, and sets no headers. Clients keep their usage when you
-// remove the option. A banned client is still denied.
+// it would deny. It never denies, delays or fails a request, and sets no headers. It has its own counters, so clients
+// start at zero when you remove the option. A banned client is still denied.
 //
 // The verdict of a direct call has no numbers of its own. The limit's decision is in [limit.Verdict.Limits].
 func Shadow() Option {

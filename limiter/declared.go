@@ -38,13 +38,6 @@ func countingOf(l *limit.CallerLimit) counting {
 	return counting{algorithm: requests.EffectiveAlgorithm(l), window: l.Window, calendar: l.Calendar}
 }
 
-func (c counting) period() string {
-	if c.calendar != limit.NoCalendar {
-		return c.calendar.String()
-	}
-	return c.window.String()
-}
-
 // add records a limit, and returns how the first limit with its name counts.
 func (d *declaredLimits) add(l *limit.CallerLimit) (counting, error) {
 	name := limitName{name: l.Name, concurrency: l.Algorithm == limit.Concurrency}
@@ -88,25 +81,19 @@ func (d *declaredLimits) example() *limit.CallerLimit {
 	return d.earliest
 }
 
-// record remembers a valid policy, and warns if another limit has its name but counts differently. That is no error,
-// because a gateway may have reloaded its limits, and two plans may have different periods.
+// record remembers a valid policy, and warns if another limit has its name and period but another algorithm. That is no
+// error, because a gateway may have reloaded its limits.
 func (p *Policy) record() error {
 	first, err := p.limiter.declared.add(&p.limit)
 	if err != nil {
 		return err
 	}
 	second := countingOf(&p.limit)
+	hasSamePeriod := first.window == second.window && first.calendar == second.calendar
 	name := p.limit.Name
-	switch {
-	case first == second:
-	case first.algorithm != second.algorithm:
-		if p.limiter.warnings.isNew(warning{limit: name, about: "algorithm"}) {
-			p.options.log().Warn("two limits have the same name and different algorithms, so each allows its whole number; "+
-				"to count them together, use one Policy", "limit", name)
-		}
-	case p.limiter.warnings.isNew(warning{limit: name, about: "period"}):
-		p.options.log().Warn("two limits have the same name and different periods, and they share their counters; "+
-			"if both apply to the same client, rename one of them", "limit", name, "first", first.period(), "second", second.period())
+	if hasSamePeriod && first.algorithm != second.algorithm && p.limiter.warnings.isNew(warning{limit: name, about: "algorithm"}) {
+		p.options.log().Warn("two limits have the same name and different algorithms, so each allows its whole number; "+
+			"to count them together, use one Policy", "limit", name)
 	}
 	return nil
 }

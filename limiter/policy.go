@@ -16,8 +16,8 @@ import (
 // calls, to outgoing requests, or directly. All uses of a policy share one counter for each client, on all instances.
 // A Policy is safe for concurrent use.
 //
-// The counters belong to the policy's name and algorithm. So a client keeps its usage if the program declares the policy
-// again with another number, for example after a deploy or a reload.
+// The counters belong to the policy's name, period and algorithm. So a client keeps its usage if the program declares
+// the policy again with another number, for example after a deploy or a reload.
 type Policy struct {
 	*declaration
 	limit     limit.CallerLimit
@@ -53,7 +53,7 @@ func (l *Limiter) Policy(name string, n int64, per time.Duration, opts ...Option
 // cleanup, so a gateway can declare all its policies again whenever its configuration changes. A Limiter accepts
 // 100,000 different names.
 //
-// If the program has used the name with another period or algorithm, NewPolicy logs a warning.
+// If the program has used the name and the period with another algorithm, NewPolicy logs a warning.
 func (l *Limiter) NewPolicy(name string, n int64, per time.Duration, opts ...Option) (*Policy, error) {
 	p := l.draft(name, n, per, opts)
 	if err := p.declare(); err != nil {

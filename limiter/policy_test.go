@@ -239,9 +239,12 @@ func TestNewPolicyReturnsAnErrorThatNamesTheMistake(t *testing.T) {
 
 func TestSharingANameLogsOneWarning(t *testing.T) {
 	for want, second := range map[string]func(*Limiter){
-		"different periods":    func(rl *Limiter) { rl.Policy("api", 10, time.Minute) },
 		"different algorithms": func(rl *Limiter) { rl.Policy("api", 10, time.Hour, Algorithm(limit.LeakyBucket)) },
-		"":                     func(rl *Limiter) { rl.Policy("api", 20, time.Hour); rl.Policy("api", 3, AtOnce) },
+		"": func(rl *Limiter) {
+			rl.Policy("api", 20, time.Hour)
+			rl.Policy("api", 10, time.Minute)
+			rl.Policy("api", 3, AtOnce)
+		},
 	} {
 		rl, log := logOf()
 		rl.Policy("api", 10, time.Hour)
