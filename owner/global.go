@@ -56,7 +56,7 @@ func (t *Table) Accounts() int { return int(t.borrowing.accounts.Load()) }
 func (t *Table) decidePart(p *partition, now int64, c *Call, v *limit.Verdict) error {
 	own := *c
 	if c.Mode != algorithm.Refund {
-		own.Mode = algorithm.Peek
+		own = c.asPeek()
 	} else if a := p.accounts[c.ID]; a != nil && c.Kind() == callkind.Reset {
 		a.ForgetDemand()
 		t.schedule(p, a, now)
@@ -169,6 +169,7 @@ func (t *Table) open(p *partition, now int64, c *Call) *account {
 	a := &account{Account: borrow.NewAccount(c.Counter), next: borrow.Never, id: c.ID}
 	a.SetRule(now, c.Rule)
 	p.accounts[c.ID] = a
+	t.noteOutdated(c.Counter) // a region without a share has no counter
 	t.borrowing.accounts.Add(1)
 	return a
 }

@@ -11,13 +11,13 @@ const outdatedSlots = 256
 
 // noteOutdated records that the table has a counter with this name.
 func (t *Table) noteOutdated(name []byte) {
-	if !t.outdated.Load() && countername.IsLegacy(name) {
+	if !t.outdated.Load() && countername.IsOutdated(name) {
 		t.outdated.Store(true)
 	}
 }
 
 // HasOutdated reports whether the table has had a counter with an outdated name since DropOutdated last removed all
-// of them; see [countername.IsLegacy].
+// of them; see [countername.IsOutdated].
 func (t *Table) HasOutdated() bool { return t.outdated.Load() }
 
 // DropOutdated removes the counters with outdated names from all partitions, and returns how many they were. It passes
@@ -26,6 +26,7 @@ func (t *Table) DropOutdated(save func([]Entry) error) (dropped int, err error) 
 	t.outdated.Store(false)
 	for i := range t.partitions {
 		p := &t.partitions[i]
+		t.returnOutdatedLoans(p)
 		entries := t.exportOutdated(p)
 		var ids []ID
 		for i := range entries {
@@ -44,6 +45,19 @@ func (t *Table) DropOutdated(save func([]Entry) error) (dropped int, err error) 
 	return dropped, nil
 }
 
+// returnOutdatedLoans gives back what the partition has borrowed under outdated names, because the other region keeps its
+// counter for as long as any of it is lent.
+func (t *Table) returnOutdatedLoans(p *partition) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, a := range p.accounts {
+		if countername.IsOutdated(a.Counter()) {
+			a.ForgetDemand()
+			t.schedule(p, a, t.now())
+		}
+	}
+}
+
 // exportOutdated copies a partition's counters with outdated names, including those that equal fresh ones.
 func (t *Table) exportOutdated(p *partition) (entries []Entry) {
 	for from, done := uint64(0), false; !done; {
@@ -53,7 +67,7 @@ func (t *Table) exportOutdated(p *partition) (entries []Entry) {
 		from, done = p.walk(from, func(seg *segment, s *slot) bool {
 			looked++
 			name, rule := t.prefixes.nameOf(seg, s), t.rules.at(s.rule.number())
-			if countername.IsLegacy(name) {
+			if countername.IsOutdated(name) {
 				e, used := t.export(p, now, seg, s)
 				if !used {
 					e = Entry{ID: s.id, Name: name, Rule: rule, State: rule.Ship(p.state(s, rule), now)}
@@ -72,10 +86,6 @@ func (t *Table) dropUnlessBusy(p *partition, ids []ID) (dropped int) {
 	defer p.mu.Unlock()
 	now := max(t.now(), p.floor)
 	for _, id := range ids {
-		if a := p.accounts[id]; a != nil { // the lender keeps its counter until the loan is back
-			a.GiveUpReserve(now)
-			t.schedule(p, a, now)
-		}
 		at, found := p.find(id)
 		switch {
 		case !found:

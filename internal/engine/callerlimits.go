@@ -1,8 +1,6 @@
 package engine
 
 import (
-	"maps"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -11,7 +9,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/oversize"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/owner/search"
 )
 
 const (
@@ -118,18 +115,6 @@ func (c *callerLimits) add(now int64, l limit.CallerLimit, compiled *rules.Calle
 
 // RefusedLimit returns nil, because a node has room for every limit.
 func (*Engine) RefusedLimit() error { return nil }
-
-// LimitUses returns the latest use of each limit that callers have named at this node.
-func (e *Engine) LimitUses() []search.LimitUse {
-	c := e.callers
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	var latest search.LatestUses
-	for l, known := range c.inUse {
-		latest.Add(search.LimitUse{Name: l.Name, Shadow: l.Shadow, At: known.used.Load()})
-	}
-	return slices.Collect(maps.Values(latest))
-}
 
 // any reports whether a caller has named a limit.
 func (c *callerLimits) any() bool {
