@@ -255,7 +255,7 @@ func ExamplePolicy_WithLimit() {
 	// 498 of 500 left
 }
 
-// The requests of a dry run still count when the limit is enforced.
+// Clients start at zero when the limit is enforced.
 func ExampleShadow() {
 	rl := limiter.New(ringlimittest.New(nil))
 	search := rl.Policy("search", 2, time.Minute, limiter.Shadow())
@@ -264,10 +264,10 @@ func ExampleShadow() {
 
 	search = rl.Policy("search", 2, time.Minute) // in the next release
 	handler = search.Handler(http.HandlerFunc(hello))
-	fmt.Println(statusOf(handler, "/"))
+	fmt.Println(statusOf(handler, "/"), statusOf(handler, "/"), statusOf(handler, "/"))
 	// Output:
 	// 200 200 200
-	// 429
+	// 200 200 429
 }
 
 // The clock starts on January 1 at 00:00 UTC, when the month in Berlin is an hour old.

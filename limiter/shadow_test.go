@@ -80,12 +80,13 @@ func TestShadowNeitherDeniesNorDelays(t *testing.T) {
 	})
 }
 
-func TestShadowSharesItsUsageWithTheEnforcedLimit(t *testing.T) {
+func TestShadowCountsApartFromTheEnforcedLimit(t *testing.T) {
 	withMalloryBanned(t, func(t *testing.T, rl *Limiter) {
 		trial := rl.Policy("api", 3, time.Hour, Shadow(), By(userOf))
 		real := rl.Policy("api", 3, time.Hour, By(userOf))
 		mustAllow(t, trial, "ann", 2)
-		expect(t, "requests after the dry run", passed(real.Handler(ok()), "/?user=ann"), 1)
+		expect(t, "requests after the dry run", passed(real.Handler(ok()), "/?user=ann"), 3)
+		mustAllow(t, trial, "ann", 1) // its last unit
 
 		v, err := trial.Allow(t.Context(), "ann") // the denial of the enforced limit is remembered by now
 		if limits := v.Limits(); err != nil || !v.Allowed || len(limits) != 1 || limits[0].Allowed || !limits[0].Rule.Shadow {
@@ -100,7 +101,9 @@ func TestShadowIsRefundedForAnInnerDenial(t *testing.T) {
 		trial := rl.Policy("outer", 10, time.Hour, Shadow(), By(userOf))
 		inner := rl.Policy("inner", 2, time.Hour, By(userOf))
 		expect(t, "requests", passed(trial.Handler(inner.Handler(ok())), "/?user=ann"), 2)
-		expect(t, "remaining", remainingOf(t, rl.Policy("outer", 10, time.Hour), "ann"), 8)
+		v, err := trial.Peek(t.Context(), "ann")
+		expect(t, "the error", err, nil)
+		expect(t, "remaining", v.Limits()[0].Remaining, 8)
 	})
 }
 

@@ -70,7 +70,7 @@ func TestAReleaseThatShortensTheWindowGetsTheNewLimit(t *testing.T) {
 		clock := newChecker(nil)
 		expect(t, "before", passed(New(clock).Limit("api", 1000, time.Hour)(ok()), "/"), 10)
 		released := New(clock).Limit("api", 15, time.Minute)(ok())
-		expect(t, "with the usage from before", passed(released, "/"), 5)
+		expect(t, "right after the release", passed(released, "/")+passed(released, "/"), 15)
 		for range 3 {
 			clock.Advance(2 * time.Minute)
 			expect(t, "later", passed(released, "/")+passed(released, "/"), 15)
@@ -78,8 +78,8 @@ func TestAReleaseThatShortensTheWindowGetsTheNewLimit(t *testing.T) {
 	})
 }
 
-// During a deploy that changes a window, the owner keeps a state for each window. Both must get the refunds.
-func TestANestedRefundReachesAKeptWindow(t *testing.T) {
+// During a deploy that changes a window, each window has its own counter, and a refund must reach the right one.
+func TestANestedRefundReachesItsOwnWindow(t *testing.T) {
 	node := mustOpen(t).Node()
 	older, newer := New(node), New(node)
 	h := newer.Limit("daily", 8, 48*time.Hour)(newer.Limit("burst", 1, time.Hour)(ok()))
@@ -90,7 +90,7 @@ func TestANestedRefundReachesAKeptWindow(t *testing.T) {
 	defer cancel()
 	err := launch.Await(ctx, func(ctx context.Context) error {
 		v, err := newer.Policy("daily", 8, 48*time.Hour).Peek(ctx, addressKey)
-		if err == nil && v.Remaining < 6 {
+		if err == nil && v.Remaining < 7 {
 			return fmt.Errorf("only %d remain", v.Remaining)
 		}
 		return err
