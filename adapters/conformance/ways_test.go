@@ -53,7 +53,7 @@ func (w way) holding(t *testing.T) front.Checker { return w.checker(t, holdingRu
 func openWithServer(t *testing.T, set *rules.Set, defaults ...limiter.Option) *limiter.Limiter {
 	t.Setenv("RINGLIMIT_SERVERS", startServer(t, set))
 	t.Setenv("RINGLIMIT_NAMESPACE", "none") // so that the headers are the same in both ways
-	t.Setenv("RINGLIMIT_DEADLINE", "30s") // so that on_failure decides nothing on a busy machine
+	t.Setenv("RINGLIMIT_DEADLINE", "30s")   // so that on_failure decides nothing on a busy machine
 	rl, err := limiter.Open(t.Context(), defaults...)
 	if err != nil {
 		t.Fatal(err)
