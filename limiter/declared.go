@@ -1,14 +1,18 @@
 package limiter
 
 import (
+	"fmt"
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // mostDeclared bounds the remembered limits, in case a program computes their names.
-const mostDeclared = 1024
+const mostDeclared = 100_000
+
+var errTooManyLimits = fmt.Errorf("a Limiter has at most %d limits with different names; put what varies by client into the key", mostDeclared)
 
 // declaredLimits remembers the limits of a program, to catch two limits that have the same name by mistake.
 type declaredLimits struct {
@@ -31,40 +35,34 @@ type counting struct {
 }
 
 func countingOf(l *limit.CallerLimit) counting {
-	return counting{algorithm: l.Algorithm, window: l.Window, calendar: l.Calendar}
-}
-
-func (c counting) period() string {
-	if c.calendar != limit.NoCalendar {
-		return c.calendar.String()
-	}
-	return c.window.String()
+	return counting{algorithm: requests.EffectiveAlgorithm(l), window: l.Window, calendar: l.Calendar}
 }
 
 // add records a limit, and returns how the first limit with its name counts.
-func (d *declaredLimits) add(l *limit.CallerLimit) counting {
+func (d *declaredLimits) add(l *limit.CallerLimit) (counting, error) {
 	name := limitName{name: l.Name, concurrency: l.Algorithm == limit.Concurrency}
 	d.mu.RLock()
 	first, known := d.first[name]
 	d.mu.RUnlock()
 	if known {
-		return first
+		return first, nil
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	first, known = d.first[name]
 	if known {
-		return first
+		return first, nil
+	}
+	if len(d.first) >= mostDeclared {
+		return counting{}, errTooManyLimits
 	}
 	if d.first == nil {
 		d.first = map[limitName]counting{}
 		earliest := *l
 		d.earliest = &earliest
 	}
-	if len(d.first) < mostDeclared {
-		d.first[name] = countingOf(l)
-	}
-	return countingOf(l)
+	d.first[name] = countingOf(l)
+	return countingOf(l), nil
 }
 
 // has reports whether the program has used a limit with this name.
@@ -83,21 +81,19 @@ func (d *declaredLimits) example() *limit.CallerLimit {
 	return d.earliest
 }
 
-// record remembers a valid policy, and warns if another limit has its name but counts differently. That is no error,
-// because a gateway may have reloaded its limits, and two plans may have different periods.
-func (p *Policy) record() {
-	first := p.limiter.declared.add(&p.limit)
-	second := countingOf(&p.limit)
-	name := p.limit.Name
-	switch {
-	case first == second:
-	case first.algorithm != second.algorithm:
-		if p.limiter.warnings.isNew(warning{limit: name, about: "algorithm"}) {
-			p.options.log().Warn("two limits have the same name and different algorithms, so each allows its whole number; "+
-				"to count them together, use one Policy", "limit", name)
-		}
-	case p.limiter.warnings.isNew(warning{limit: name, about: "period"}):
-		p.options.log().Warn("two limits have the same name and different periods, and they share their counters; "+
-			"if both apply to the same client, rename one of them", "limit", name, "first", first.period(), "second", second.period())
+// record remembers a valid policy, and warns if another limit has its name and period but another algorithm. That is no
+// error, because a gateway may have reloaded its limits.
+func (p *Policy) record() error {
+	first, err := p.limiter.declared.add(&p.limit)
+	if err != nil {
+		return err
 	}
+	second := countingOf(&p.limit)
+	hasSamePeriod := first.window == second.window && first.calendar == second.calendar
+	name := p.limit.Name
+	if hasSamePeriod && first.algorithm != second.algorithm && p.limiter.warnings.isNew(warning{limit: name, about: "algorithm"}) {
+		p.options.log().Warn("two limits have the same name and different algorithms, so each allows its whole number; "+
+			"to count them together, use one Policy", "limit", name)
+	}
+	return nil
 }

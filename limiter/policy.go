@@ -16,8 +16,8 @@ import (
 // calls, to outgoing requests, or directly. All uses of a policy share one counter for each client, on all instances.
 // A Policy is safe for concurrent use.
 //
-// The counters belong to the policy's name and algorithm. So a client keeps its usage if the program declares the policy
-// again with another number, for example after a deploy or a reload.
+// The counters belong to the policy's name, period and algorithm. So a client keeps its usage if the program declares
+// the policy again with another number, for example after a deploy or a reload.
 type Policy struct {
 	*declaration
 	limit     limit.CallerLimit
@@ -50,9 +50,10 @@ func (l *Limiter) Policy(name string, n int64, per time.Duration, opts ...Option
 }
 
 // NewPolicy is like [Limiter.Policy], but returns an error if the limit or an option is invalid. A policy needs no
-// cleanup, so a gateway can declare all its policies again whenever its configuration changes.
+// cleanup, so a gateway can declare all its policies again whenever its configuration changes. A Limiter accepts
+// 100,000 different names.
 //
-// If the program has used the name with another period or algorithm, NewPolicy logs a warning.
+// If the program has used the name and the period with another algorithm, NewPolicy logs a warning.
 func (l *Limiter) NewPolicy(name string, n int64, per time.Duration, opts ...Option) (*Policy, error) {
 	p := l.draft(name, n, per, opts)
 	if err := p.declare(); err != nil {
@@ -77,12 +78,14 @@ func (p *Policy) declare() error {
 	if err := p.validate(); err != nil {
 		return fmt.Errorf("limiter: the limit %q is invalid: %w", p.limit.Name, err)
 	}
+	if err := p.record(); err != nil {
+		return fmt.Errorf("limiter: the limit %q is one too many: %w", p.limit.Name, err)
+	}
 	p.options.watchPath(p.limit.Name)
 	p.limiter.warnings.ofOptions(&p.options, p.limit.Name, "outside Open", "Setting")
 	if p.options.keyIsSecret && !p.options.keyIsReadable {
 		p.limiter.expectCredentials()
 	}
-	p.record()
 	return nil
 }
 
@@ -90,6 +93,9 @@ func (p *Policy) declare() error {
 func (p *Policy) validate() (err error) {
 	if p.options.err != nil {
 		return p.options.err
+	}
+	if err := p.limiter.requireNamespace(&p.options); err != nil {
+		return err
 	}
 	fitted := p.limit
 	oversize.Fit(&fitted) // as each check does
@@ -112,7 +118,9 @@ func (p *Policy) validate() (err error) {
 // A client keeps its usage when its number changes. The number means the same as the result of [Number], which is the
 // way to choose a number in a handler or an interceptor.
 func (p *Policy) WithLimit(n int64) *Policy {
-	return &Policy{declaration: p.declaration, limit: p.options.withNumber(p.limit, n), ownNumber: true}
+	own := &Policy{declaration: p.declaration, limit: p.limit, ownNumber: true}
+	own.limit.Limit = n
+	return own
 }
 
 func (p *Policy) isConcurrency() bool { return p.limit.Algorithm == limit.Concurrency }

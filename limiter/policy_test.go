@@ -173,7 +173,7 @@ func TestAcquireChargesTheRealCost(t *testing.T) {
 			{"the policy's estimate", estimated, 0, 900, 970},
 			{"the call's estimate", estimated, 400, 600, 970},
 			{"only the call's estimate", plain, 400, 600, 970},
-			{"no estimate", plain, 0, 999, 999},
+			{"no estimate", plain, 0, 999, 970},
 		} {
 			acquire := func() (*limit.Hold, error) { return test.policy.Acquire(t.Context(), test.name) }
 			if test.n != 0 {
@@ -239,9 +239,12 @@ func TestNewPolicyReturnsAnErrorThatNamesTheMistake(t *testing.T) {
 
 func TestSharingANameLogsOneWarning(t *testing.T) {
 	for want, second := range map[string]func(*Limiter){
-		"different periods":    func(rl *Limiter) { rl.Policy("api", 10, time.Minute) },
 		"different algorithms": func(rl *Limiter) { rl.Policy("api", 10, time.Hour, Algorithm(limit.LeakyBucket)) },
-		"":                     func(rl *Limiter) { rl.Policy("api", 20, time.Hour); rl.Policy("api", 3, AtOnce) },
+		"": func(rl *Limiter) {
+			rl.Policy("api", 20, time.Hour)
+			rl.Policy("api", 10, time.Minute)
+			rl.Policy("api", 3, AtOnce)
+		},
 	} {
 		rl, log := logOf()
 		rl.Policy("api", 10, time.Hour)
