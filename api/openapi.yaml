@@ -2764,8 +2764,8 @@ components:
       description: >-
         A limit that applies in place of the rules. Its fields mean the same as those of a rule, and it needs `window`
         or `window_s` unless the algorithm is `concurrency`. Requests share a counter if they have the same key, `name`,
-        `algorithm` and window. The numbers may differ for each key, but a node accepts only 1,024 combinations of the other
-        fields at a time. With `starts: first_request`, the request that opens a window fixes its end, and the window
+        `algorithm` and window. The numbers may differ for each key.
+        With `starts: first_request`, the request that opens a window fixes its end, and the window
         may differ in each request.
       type: object
       nullable: true

@@ -113,9 +113,6 @@ func (c *callerLimits) add(now int64, l limit.CallerLimit, compiled *rules.Calle
 	return added
 }
 
-// RefusedLimit returns nil, because a node has room for every limit.
-func (*Engine) RefusedLimit() error { return nil }
-
 // any reports whether a caller has named a limit.
 func (c *callerLimits) any() bool {
 	c.mu.RLock()

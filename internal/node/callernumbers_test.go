@@ -2,8 +2,6 @@ package node
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -97,27 +95,5 @@ func TestEachCustomerHasItsOwnNumber(t *testing.T) {
 		target.restore(file)
 		chargeCustomers(t, target.nodes[1], customers)
 		expectCustomers(t, "after a restore", target.nodes[0], customers, 2)
-	})
-}
-
-func TestStatusShowsARefusedLimit(t *testing.T) {
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		s := newSite(t, "site", 1, rules.PlainNames, otherRules)
-		defer s.stop()
-		n := s.nodes[0]
-		var err error
-		for i := 0; err == nil && i < 2000; i++ {
-			l := limit.CallerLimit{Name: fmt.Sprint("shop-", i), Algorithm: limit.FixedWindow, Limit: 5, Window: time.Minute}
-			_, err = n.Check(t.Context(), limit.Request{Key: "k", Peek: true, Limit: &l})
-		}
-		problems := n.Status(t.Context()).Problems
-		tells := func(p status.Problem) bool {
-			text := fmt.Sprint(p)
-			return strings.Contains(text, "too many different limits") && strings.Contains(text, `"shop"`)
-		}
-		if err == nil || !slices.ContainsFunc(problems, tells) {
-			t.Errorf("after the error %v, the problems are %+v", err, problems)
-		}
 	})
 }

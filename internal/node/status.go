@@ -71,21 +71,12 @@ func parseReport(data []byte) (*watch.Report, error) {
 	return r, nil
 }
 
-// statusWarnings adds the warnings that only administrators may see. The name of a limit may contain a client's key.
-func (n *Node) statusWarnings() []string {
-	warnings := n.Warnings()
-	if err := n.RefusedLimit(); err != nil {
-		warnings = append(warnings, watch.RefusedLimitWarning+err.Error())
-	}
-	return warnings
-}
-
 // scrapedWarnings returns the warnings for the metrics, which can be scraped before gossip has started.
 func (n *Node) scrapedWarnings() []string {
 	if n.roster.Gossip() == nil {
 		return nil
 	}
-	return n.statusWarnings()
+	return n.Warnings()
 }
 
 func (n *Node) report() *watch.Report {
@@ -96,7 +87,7 @@ func (n *Node) report() *watch.Report {
 	r.Listing = n.losses.report(n)
 	r.Health = status.Health{
 		Started:     time.Unix(0, int64(n.cfg.Boot)),
-		Warnings:    n.statusWarnings(),
+		Warnings:    n.Warnings(),
 		Ring:        fmt.Sprintf("%016x", n.RingFingerprint()),
 		Rules:       fmt.Sprintf("%016x", n.RulesSummary().Digest),
 		Counters:    int64(counters.Counters),

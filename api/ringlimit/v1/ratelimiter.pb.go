@@ -609,7 +609,7 @@ func (x *CheckRequest) GetReadable() bool {
 
 // CallerLimit is a limit that a request brings along. Its fields mean the same as those of
 // a rule. Requests share a counter if they have the same key, name, algorithm and period. The numbers
-// may differ for each key, but a node accepts only 1,024 combinations of the other fields at a time.
+// may differ for each key.
 type CallerLimit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Required. At most 128 characters of printable ASCII.

@@ -185,9 +185,6 @@ func (f *findings) ofRuleFiles() {
 		})
 }
 
-// RefusedLimitWarning begins a node's warning that it had no room for a limit that a caller sent.
-const RefusedLimitWarning = "a check was refused in the last 10 minutes: "
-
 // DiscoveryWarning begins a node's warning that it has failed to find the other instances of its service.
 const DiscoveryWarning = "other instances may each allow the whole limit: "
 
@@ -195,9 +192,6 @@ const DiscoveryWarning = "other instances may each allow the whole limit: "
 func headingOf(warning string) string {
 	if strings.HasPrefix(warning, level.OutdatedWarning) {
 		return "An outdated node was turned away by"
-	}
-	if strings.HasPrefix(warning, RefusedLimitWarning) {
-		return "Callers send too many different limits to"
 	}
 	if strings.HasPrefix(warning, DiscoveryWarning) {
 		return "Limits are not shared with all instances on"

@@ -344,12 +344,11 @@ def test_long_windows_keep_the_names_of_earlier_versions(text: str) -> None:
     assert counter(item.key_for("k"))["name"] == f"limits-{item.get_expiry()}s"
 
 
-def test_key_prefix_has_its_own_share_of_the_limits() -> None:
+def test_many_limit_values_leave_room_for_others() -> None:
     with LocalNode() as node:
         shop = STRATEGIES["moving-window"](storage_from_string(node.storage_uri, key_prefix="shop", **OPTIONS))
         blog = STRATEGIES["moving-window"](storage_from_string(node.storage_uri, key_prefix="blog", **OPTIONS))
-        with pytest.raises(ringlimit.InputError, match="one too many"):
-            all(shop.hit(parse(f"{limit}/year"), "k") for limit in range(10, 1100))
+        assert all(shop.hit(parse(f"{limit}/year"), "k") for limit in range(10, 1100))
         assert blog.hit(YEARLY, "k", cost=5)
         blog.clear(YEARLY, "k")
         assert [blog.hit(YEARLY, "k", cost=5) for _ in range(2)] == [True, False]
