@@ -2530,7 +2530,7 @@ components:
         Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
     ListEntryDeleted:
       description: >-
-        The API's entry is deleted. If there was none, the rule file's entry is lifted until the next SIGHUP.
+        The API's entry is deleted. If there was none, the rule file's entry is lifted until it changes in the file.
         Right after the API's entry was deleted, that takes the ETag in `If-Match`, so a retry gets 404. The status is
         also 404 if only a published list has the entry.
       headers:
@@ -2754,9 +2754,9 @@ components:
       description: >-
         Marks the request as a CORS preflight, which uses no client's quota. Limits by key, account or attribute count
         it separately from other requests, with the same numbers. Rules by IP address, concurrency limits and, with
-        `claimed`, the per-IP backstop count it as usual. If the key is only the IP address, as in `ip:192.0.2.1`, it
-        skips the limits by that key. Do not set this field for a request with a body. A refund needs the same value
-        as its check.
+        `claimed`, the per-IP backstop count it as usual, unless their window is a day or longer. If the key is only the
+        IP address, as in `ip:192.0.2.1`, a limit of 100 per second takes the place of all quotas and of all limits by
+        that key or address. Do not set this field for a request with a body. A refund needs the same value as its check.
       type: boolean
       nullable: true
 

@@ -69,11 +69,12 @@ type Request struct {
 
 	// Preflight means that the request is a CORS preflight, which must not use a client's quota. A rule that
 	// counts by key, account or attribute counts it separately from other requests, with the same numbers. Rules
-	// by IP address, concurrency limits and, if Claimed is set, the per-IP backstops count it as usual.
+	// by IP address, concurrency limits and, if Claimed is set, the per-IP backstops count it as usual,
+	// unless their window is a day or longer.
 	//
 	// A preflight skips the other rules that all clients share. If Key is only its IP address, such as
-	// "ip:192.0.2.1", it also skips the rules that count by client. If it has enforced rules and none limits
-	// its IP address, it counts toward a limit of 100 preflights per second for that address. If Claimed is
+	// "ip:192.0.2.1", it also skips all quotas, and all limits by client or by IP address. If it has enforced rules and none
+	// counts it by its IP address, it counts toward a limit of 100 preflights per second for that address. If Claimed is
 	// not set, a preflight that a rule counts by its key skips that limit.
 	Preflight bool
 

@@ -11,7 +11,7 @@ func TestABrokenRuleFileLeavesTheRulesForAnOutage(t *testing.T) {
 		latest := &latestRules{ignorePathCase: ignorePathCase}
 		latest.use(new(rules.Set))
 		before := latest.set.Load()
-		if err := latest.Apply(nil, "", false); err != nil || latest.set.Load() != before {
+		if err := latest.Apply(nil, ""); err != nil || latest.set.Load() != before {
 			t.Errorf("ignoring the case of paths: %v; the rules were replaced, or Apply returned %v", ignorePathCase, err)
 		}
 	}

@@ -124,8 +124,8 @@ func (o *options) describe(r *http.Request, q *limit.Request) {
 // with neither a key nor an address, such as those from [http.NewRequest] in a test, share the key "ip:unknown".
 //
 // A limit with By, [ByIP], [ByPath] or [ByHeader] counts CORS preflights separately, so they use none of the client's quota.
-// Each key may send as many preflights as requests. For preflights without a key, each IP address may send ten times as
-// many. With [AtOnce], a preflight with a key takes one of that key's slots.
+// Each key may send as many preflights as requests. For preflights without a key, each IP address may send 100 per
+// second. With [AtOnce], a preflight with a key takes one of that key's slots.
 func By(key func(r *http.Request) string) Option {
 	return named("By", func(o *options) { o.setKey(key) })
 }

@@ -104,7 +104,7 @@ type latestRules struct {
 }
 
 // Apply implements [rulefile.Applier]. The previous rules stay while the file is broken.
-func (l *latestRules) Apply(set *rules.Set, _ string, _ bool) error {
+func (l *latestRules) Apply(set *rules.Set, _ string) error {
 	if set != nil {
 		l.use(set)
 	}

@@ -165,7 +165,7 @@ func isListed(n *node.Node, e adminfront.Entity) bool {
 }
 
 // Apply takes set for the rules that the node is configured with; nil: they cannot be read.
-func (e *Editor) Apply(set *rules.Set, by string, _ bool) error {
+func (e *Editor) Apply(set *rules.Set, by string) error {
 	n, err := e.get()
 	if err != nil {
 		return err

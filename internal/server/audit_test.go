@@ -52,7 +52,7 @@ func TestAuditLinesHaveTheOrderOfTheChanges(t *testing.T) {
 				body := oneLimit(2 + w*each + n)
 				if w > 0 {
 					ask127(api, "PUT", "/v1/limits/free", []byte(body))
-				} else if err := r.editor.Apply(parsed(t, `{"tiers":{"free":`+body[len(`{"rules":`):len(body)-1]+`}}`), "SIGHUP", false); err != nil {
+				} else if err := r.editor.Apply(parsed(t, `{"tiers":{"free":`+body[len(`{"rules":`):len(body)-1]+`}}`), "SIGHUP"); err != nil {
 					t.Error(err)
 				}
 			}

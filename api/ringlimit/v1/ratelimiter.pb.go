@@ -445,7 +445,8 @@ type CheckRequest struct {
 	// The request is a CORS preflight, which uses no client's quota. Limits by key, account or
 	// attribute count it separately from other requests, with the same numbers. Rules by IP address,
 	// concurrency limits and, with claimed, the per-IP backstop count it as usual. If the key is only
-	// the IP address, as in "ip:192.0.2.1", it skips the limits by that key.
+	// the IP address, as in "ip:192.0.2.1", a limit of 100 per second takes the place of all quotas
+	// and of all limits by that key or address.
 	Preflight bool `protobuf:"varint,20,opt,name=preflight,proto3" json:"preflight,omitempty"`
 	// The client may have chosen ip, because a proxy that is trusted only by default has forwarded
 	// it. Bans and limits apply to the address as usual, but it earns no exemption, and its entry

@@ -271,9 +271,9 @@ func (m *mode) prepareXDS() error {
 func (m *mode) applyXDS(version string, set *rules.Set, err error) error {
 	by := "xDS version " + version
 	if err == nil {
-		err = m.parts.Editor.Apply(set, by, false)
+		err = m.parts.Editor.Apply(set, by)
 	} else {
-		_ = m.parts.Editor.Apply(nil, by, false) // as with an invalid file, the node reports it and lets the others choose the limits
+		_ = m.parts.Editor.Apply(nil, by) // as with an invalid file, the node reports it and lets the others choose the limits
 	}
 	m.envoy.Stats.Loaded(err)
 	if err == nil {

@@ -50,10 +50,9 @@ func Open(source Source, log *slog.Logger) (*File, *rules.Set, error) {
 	return &File{Source: source, OnLoad: func(error) {}, watcher: watcher, log: log}, set, nil
 }
 
-// Applier applies the rules of a file: only those that have changed in the file, or with everything all of them. A nil
-// set means that the file is broken.
+// Applier applies the rules that have changed in a file. A nil set means that the file is broken.
 type Applier interface {
-	Apply(set *rules.Set, by string, everything bool) error
+	Apply(set *rules.Set, by string) error
 }
 
 // Poll applies the file if it has changed, as [watch.File.Poll] does.
@@ -80,7 +79,7 @@ func (f *File) apply(text *content, to Applier, by string) error {
 	set, err := f.parse(text)
 	if err == nil {
 		f.LogWarnings(set)
-		err = f.withoutKeys(to.Apply(set, by+" "+f.Name, false))
+		err = f.withoutKeys(to.Apply(set, by+" "+f.Name))
 	} else {
 		markBroken(to)
 	}
@@ -108,7 +107,7 @@ func (f *File) report(err error, to Applier, by string) {
 }
 
 func markBroken(to Applier) {
-	_ = to.Apply(nil, "", false) // cannot fail
+	_ = to.Apply(nil, "") // cannot fail
 }
 
 // A large file whose size and time are unchanged is read less often: one poll is skipped for

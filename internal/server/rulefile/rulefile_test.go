@@ -19,7 +19,7 @@ type applied struct {
 	err    error
 }
 
-func (a *applied) Apply(set *rules.Set, by string, _ bool) error {
+func (a *applied) Apply(set *rules.Set, by string) error {
 	if a.broken = set == nil; a.broken {
 		return nil
 	}

@@ -177,14 +177,14 @@ for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
     assert.equal(await statusOf(socket, "GET /unlimited", []), 429);
   });
 
-  test(`${name}: a preflight counts toward the backstop, and not toward the anonymous quota`, async (t) => {
+  test(`${name}: a preflight without a key uses no quota`, async (t) => {
     const app = await start(t, behindProxy);
     const from = `X-Forwarded-For: 203.0.113.${index}`;
     const statuses = [];
     for (let i = 0; i < 21; i++) {
       statuses.push(await statusOf(app, "OPTIONS /log", [...preflight, from]));
     }
-    assert.deepEqual(statuses, [...Array<number>(20).fill(200), 429]);
+    assert.deepEqual(statuses, Array<number>(21).fill(200));
     assert.equal(await statusOf(app, "GET /log", [from]), 200);
   });
 
@@ -199,7 +199,7 @@ for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
   });
 
   test(`${name}: preflights for an attribute are bounded, even behind an unknown proxy`, async (t) => {
-    const request = () => ({ attributes: { org: `preflights-${name}` } });
+    const request = () => ({ key: `member-${name}`, attributes: { org: `preflights-${name}` } });
     const app = await start(t, { trustedProxies: [], request });
     const statuses: number[] = [];
     for (let i = 0; i < 6; i++) {
@@ -548,23 +548,23 @@ test("which limit counts a preflight", async (t) => {
   const limit = { name: "code", algorithm: "sliding_window_log", limit: 2, window: "48h" } as const;
   const direct = (i: number) => ({ "x-forwarded-for": `203.0.113.${100 + i}` });
   const unknownProxy = () => ({ via: "1.1 proxy" });
-  // The limit is 2 for the client, and 20 for the backstop.
+  // The limit is 2 for the client, and 100 for preflights without a key.
   const cases: [string, Options, (i: number) => Record<string, string>, string | null][] = [
-    ["anonymous", {}, direct, "20"],
+    ["anonymous", {}, direct, "100"],
     ["no backstop", { addressLimit: false }, direct, "100"],
-    ["unknown proxy", {}, unknownProxy, "20"],
+    ["unknown proxy", {}, unknownProxy, "100"],
     ["unknown proxy and a cookie", {}, () => ({ ...unknownProxy(), cookie: "a=b" }), "2"],
     ["API key", {}, (i) => ({ ...direct(i), "x-api-key": "forger" }), "2"],
     ["readable key", { keyHeader: "X-User" }, (i) => ({ ...direct(i), "x-user": "plain-forger" }), "2"],
-    ["address header", { keyHeader: "X-Real-IP" }, () => ({ "x-real-ip": "203.0.113.99" }), "20"],
+    ["address header", { keyHeader: "X-Real-IP" }, () => ({ "x-real-ip": "203.0.113.99" }), "100"],
     ["own key", { request: () => ({ key: "shop", claimed: false }) }, direct, "2"],
     ["own key with a cookie", { request: () => ({ key: "cookie" }) }, (i) => ({ ...direct(i), cookie: "a=b" }), "2"],
     ["own secret key", { request: () => ({ key: "secret", secret: true }) }, direct, "2"],
     ["own key behind an unknown proxy", { request: () => ({ key: "hidden" }) }, unknownProxy, "2"],
     ["limit per address", { request: () => ({ limit }) }, direct, "2"],
     ["limit per address behind an unknown proxy", { request: () => ({ limit }) }, unknownProxy, "2"],
-    ["limit per user", { request: () => ({ key: undefined, limit }) }, direct, "20"],
-    ["limit per user behind an unknown proxy", { request: () => ({ key: undefined, limit }) }, unknownProxy, "20"],
+    ["limit per user", { request: () => ({ key: undefined, limit }) }, direct, "100"],
+    ["limit per user behind an unknown proxy", { request: () => ({ key: undefined, limit }) }, unknownProxy, "100"],
     ["anonymous with a password", {}, (i) => ({ ...direct(i), authorization: "Basic x" }), "2"],
   ];
   for (const [i, [what, options, headersOf, expected]] of cases.entries()) {

@@ -39,19 +39,19 @@ def browser(protocol: str, addresses: list[str], **options: Any) -> Iterator[Any
         yield httpx.Client(transport=transport, base_url="http://app.test")
 
 
-def test_preflight_counts_toward_the_backstop_only(protocol: str, addresses: list[str]) -> None:
+def test_preflight_without_a_key_uses_no_quota(protocol: str, addresses: list[str]) -> None:
     with browser(protocol, addresses) as http:
         denials = [http.options("/hello", headers=PREFLIGHT).status_code == 429 for _ in range(31)]
-        assert denials == [False] * 30 + [True]
+        assert denials == [False] * 31
         assert http.get("/hello").headers["RateLimit-Remaining"] == "2"
 
 
-# The limit is 3 for the client, 30 for its backstop, and 100 for preflights that have no backstop.
+# The limit is 3 for the client, and 100 for preflights without a key.
 @pytest.mark.parametrize(
     ("options", "headers", "limit"),
     [
-        ({}, {}, "30"),
-        ({}, UNKNOWN_PROXY, "30"),
+        ({}, {}, "100"),
+        ({}, UNKNOWN_PROXY, "100"),
         ({}, UNKNOWN_PROXY | {"Cookie": "a=b"}, "3"),
         ({}, UNKNOWN_PROXY | {"Authorization": "Basic x"}, "3"),
         ({}, {"X-API-Key": "forger"}, "3"),
@@ -62,15 +62,15 @@ def test_preflight_counts_toward_the_backstop_only(protocol: str, addresses: lis
         ({"identity": Identity(key=["header:X-API-Key"])}, UNKNOWN_PROXY, "100"),
         ({"identity": Identity(key=["header:X-API-Key"], missing="allow")}, {}, None),
         ({"identity": Identity(key=["header:X-User:plain"])}, {"X-User": "plain-forger"}, "3"),
-        ({"identity": Identity(key=["header:X-Real-IP"], trusted_proxies=["10.0.0.0/8"])}, {"X-Real-IP": "::9"}, "30"),
+        ({"identity": Identity(key=["header:X-Real-IP"], trusted_proxies=["10.0.0.0/8"])}, {"X-Real-IP": "::9"}, "100"),
         ({"key": lambda _: "shop", "fields": lambda _: {"claimed": False}}, {}, "3"),
         ({"key": lambda _: "cookie"}, {"Cookie": "a=b"}, "3"),
         ({"key": lambda _: "secret", "fields": lambda _: {"secret": True}}, {}, "3"),
         ({"key": lambda _: "hidden"}, UNKNOWN_PROXY, "3"),
         ({"identity": Identity(key=["ip"]), "fields": lambda _: {"limit": LIMIT}}, {}, "3"),
         ({"identity": Identity(key=["ip"]), "fields": lambda _: {"limit": LIMIT}}, UNKNOWN_PROXY, "3"),
-        ({"key": lambda _: None, "fields": lambda _: {"limit": LIMIT}}, {}, "30"),
-        ({"key": lambda _: None, "fields": lambda _: {"limit": LIMIT}}, UNKNOWN_PROXY, "30"),
+        ({"key": lambda _: None, "fields": lambda _: {"limit": LIMIT}}, {}, "100"),
+        ({"key": lambda _: None, "fields": lambda _: {"limit": LIMIT}}, UNKNOWN_PROXY, "100"),
     ],
 )
 def test_which_limit_counts_a_preflight(
@@ -141,7 +141,7 @@ def test_preflight_respects_a_concurrency_limit(protocol: str, addresses: list[s
 
 @pytest.mark.parametrize(
     ("header", "limit"),
-    [({"Content-Length": "0"}, "30"), ({"Content-Length": "5"}, "3"), ({"Transfer-Encoding": "chunked"}, "3")],
+    [({"Content-Length": "0"}, "100"), ({"Content-Length": "5"}, "3"), ({"Transfer-Encoding": "chunked"}, "3")],
 )
 def test_request_with_a_body_is_not_a_preflight(
     protocol: str, addresses: list[str], header: dict[str, str], limit: str
@@ -150,7 +150,7 @@ def test_request_with_a_body_is_not_a_preflight(
         assert http.options("/hello", headers=PREFLIGHT | header).headers["RateLimit-Limit"] == limit
 
 
-@pytest.mark.parametrize(("chunks", "limit"), [([b""], b"30"), ([b"", b"gue", b"ss"], b"3")])
+@pytest.mark.parametrize(("chunks", "limit"), [([b""], b"100"), ([b"", b"gue", b"ss"], b"3")])
 def test_http2_body_needs_no_header(addresses: list[str], chunks: list[bytes], limit: bytes) -> None:
     unread = list(chunks)
     read: list[bytes] = []
