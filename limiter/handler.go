@@ -45,9 +45,6 @@ func (p *Policy) describeIncoming(r *http.Request, q *limit.Request) error {
 		return httpfront.ErrSkip
 	}
 	q.Claimed = false
-	if !o.hasKey() {
-		q.Preflight = false // a limit per IP address counts preflights
-	}
 	o.describe(r, q)
 	if o.keyWithIP != nil && q.IP.IsValid() {
 		q.Key = o.keyWithIP(r, q.IP)

@@ -41,7 +41,7 @@ func TestPreflightsAndLimitsInCode(t *testing.T) {
 			preflights int // that pass
 			requests   int // that pass afterward
 		}{
-			"a limit per address":            {nil, "/", nil, 2, 0},
+			"a limit per address":            {nil, "/", nil, 50, 2},
 			"an anonymous client":            {[]Option{By(userOf)}, "/", nil, 50, 2},
 			"an anonymous client of a proxy": {[]Option{By(userOf)}, "/", via, 50, 2},
 			"a key in the URL":               {[]Option{By(userOf)}, "/?user=ann", nil, 2, 2},

@@ -161,8 +161,6 @@ class Identity:
         preflight["key"] = f"ip:{self._network(origin.address)}"
         if needs_header:  # anonymous clients have no quota, and so no backstop
             return preflight | {"claimed": False}
-        if "limit" in overrides and own_key is None and self.uses_only_address():
-            return {**fields, **overrides, "key": preflight["key"]}
         return preflight
 
     def client_ip(self, request: HttpRequest) -> str | None:

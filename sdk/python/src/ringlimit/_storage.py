@@ -207,7 +207,7 @@ class Operations:
     def _configured(self, limit: Limit) -> Limit:
         """Apply the storage's options to a limit."""
         limit = limit.copy()
-        if self._application:  # nodes share out their table of limits by the first word of each name
+        if self._application:
             limit["name"] = f"{self._application}-{limit['name']}"
         if self._durability:
             limit["durability"] = self._durability
