@@ -14,7 +14,7 @@ import (
 
 func applyText(t *testing.T, n *Node, format string, args ...any) {
 	t.Helper()
-	if _, err := putRules(n, parseRules(t, fmt.Sprintf(format, args...))); err != nil {
+	if err := putRules(n, parseRules(t, fmt.Sprintf(format, args...))); err != nil {
 		t.Fatal(err)
 	}
 }
