@@ -8,6 +8,7 @@ import { ringlimit as forExpress } from "../src/middleware/express.js";
 import { type FetchOptions, holdOf, ringlimit } from "../src/middleware/fetch.js";
 import { TestLimiter } from "../src/testing.js";
 import { freeAddress } from "./support/cluster.js";
+import { collectGarbage } from "./support/bun.js";
 import { eventually } from "./support/processes.js";
 import { streamingRules, untilSettled, usageOf } from "./support/streaming.js";
 
@@ -120,13 +121,31 @@ test("a body is canceled if nobody reads it for the hold's lifetime, but not if 
   const silent = await startAnswer("silent", 2);
   const text = silent.response.text();
   const unread = await startAnswer("unread", 2);
-  const dropped = await startAnswer("dropped", 2);
-  await dropped.response.body?.getReader().read();
   await untilSettled(client, "unread", 7);
-  await untilSettled(client, "dropped", 7);
   await assert.rejects(unread.response.text(), /nobody read the response for 2 s/);
   silent.source.close();
   assert.equal(await text, "word");
+});
+
+test("a reader that pauses for longer than the hold's lifetime keeps its slot, and gets the whole body", async () => {
+  const slow = await startAnswer("slow", 2);
+  const reader = slow.response.body?.getReader();
+  await reader?.read();
+  await startAnswer("clock", 2);
+  await untilSettled(client, "clock", 7);
+  assert.equal((await usageOf(client, "slow")).slots, 1);
+  slow.source.close();
+  assert.equal((await reader?.read())?.done, true);
+  await untilSettled(client, "slow", 2000);
+});
+
+test("a body that is dropped after a read ends its hold", async () => {
+  await startAnswer("dropped").then(({ response }) => response.body?.getReader().read());
+  await eventually("the slot is free", async () => {
+    collectGarbage();
+    return (await usageOf(client, "dropped")).slots === 0;
+  });
+  await untilSettled(client, "dropped", 7);
 });
 
 test("after its client has left, a handler keeps the hold until it returns", async () => {

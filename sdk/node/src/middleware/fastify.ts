@@ -51,6 +51,11 @@ export function ringlimit(client: Client, options: FastifyOptions = {}): Hook {
           void reply.code(status).send(Buffer.from(body)); // for a string, Fastify would change the Content-Type
           return;
         }
+        if (!reply.raw.headersSent) {
+          for (const [name, value] of Object.entries(headers)) {
+            reply.raw.setHeader(name, value); // for a handler that writes to reply.raw
+          }
+        }
         if (hold) {
           request.ringlimitHold = hold;
         }

@@ -1,7 +1,14 @@
 import type { Hold } from "../hold.js";
+import { type BunServer, bunServerOf, cloneFixed, hasFixedBody, untilSent } from "./bun.js";
 import type { Exchange, RequestHead } from "./exchange.js";
 import { HeldResponse } from "./held-response.js";
+import { addHeaders, headOf, responseOf } from "./response-copy.js";
 import type { Routing } from "./route.js";
+
+const statusesWithoutBody = [204, 205, 304];
+
+// Such a body fits into a socket's buffer, so a slow client cannot make its response last.
+const maxBytesSentAtOnce = 64 * 1024;
 
 /** A standard Request, and the Response that its handler returns. */
 export class FetchExchange implements Exchange {
@@ -15,6 +22,8 @@ export class FetchExchange implements Exchange {
     readonly request: Request,
     readonly routing: Routing,
     peerAddress: string | undefined,
+    /** What the handler receives after the request. */
+    readonly args: unknown[],
   ) {
     const entries = [...request.headers];
     const socket = { remoteAddress: peerAddress };
@@ -48,32 +57,46 @@ export class FetchExchange implements Exchange {
     if (!this.#held && Object.keys(headers).length === 0) {
       return response;
     }
-    const body = this.#held ? await this.#held.follow(response.body) : response.body;
-    return copyOf(response, body, response.status, headers);
+    // The original may be immutable, or shared by many requests.
+    const copy = hasFixedBody(response) ? await this.#copyFixed(response) : await this.#copyStreamed(response);
+    addHeaders(copy, headers);
+    return copy;
   }
-}
 
-/** The exceptions are Response.error(), an upgrade to a WebSocket, and a handler that returns nothing. */
-function canBeCopied(response: Response | undefined): boolean {
-  return (response?.status ?? 0) >= 200;
-}
-
-/**
- * Returns a response with the added headers. It is a copy, because the original may be immutable, or shared by many
- * requests. A denial keeps its own rate limit headers, which describe the limit that has denied the request.
- */
-export function copyOf(
-  response: Response,
-  body: Response["body"],
-  status: number,
-  added: Record<string, string>,
-): Response {
-  const headers = new Headers(response.headers);
-  for (const [name, value] of Object.entries(added)) {
-    if (status !== 429 || !headers.has(name)) {
-      headers.set(name, value);
+  async #copyFixed(response: Response): Promise<Response> {
+    const { clone, size } = await cloneFixed(response);
+    const server = this.#bunServer();
+    if (server && size > maxBytesSentAtOnce) {
+      this.#held?.endAfter(untilSent(server, this.request));
+    } else {
+      await this.#held?.end();
     }
+    return clone;
   }
-  const statusText = status === response.status ? response.statusText : undefined;
-  return new Response(body, { status, statusText, headers });
+
+  async #copyStreamed(response: Response): Promise<Response> {
+    const head = headOf(response);
+    const body = statusesWithoutBody.includes(head.status) ? null : response.body;
+    if (!this.#held) {
+      return responseOf(body, head);
+    }
+    // The stream may stand for a text or a file that other middleware has copied. Only Bun can find its type or range.
+    const needsBun = !head.headers.has("Content-Type") || this.request.headers.has("Range");
+    const server = body && needsBun && this.#bunServer();
+    if (server) {
+      this.#held.endAfter(untilSent(server, this.request));
+      return responseOf(body, head);
+    }
+    return new Response(await this.#held.follow(body), head);
+  }
+
+  #bunServer(): BunServer | undefined {
+    return this.#held && bunServerOf(this.request, this.args);
+  }
+}
+
+/** The exceptions are Response.error(), an upgrade to a WebSocket, an unusual status from `fetch`, and no response. */
+function canBeCopied(response: Response | undefined): boolean {
+  const status = response?.status ?? 0;
+  return status >= 200 && status <= 599;
 }

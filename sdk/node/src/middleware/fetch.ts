@@ -6,10 +6,11 @@ import { booleanOption, functionOption, listOption } from "../options.js";
 import type { Loose } from "../types.js";
 import { parseAddress, TrustedProxies } from "./address.js";
 import { type Denial, denialOf } from "./denial.js";
-import { copyOf, FetchExchange } from "./fetch-exchange.js";
+import { FetchExchange } from "./fetch-exchange.js";
 import { type Admission, Gate, type MiddlewareOptions, type RequestClient, type RequestFields } from "./gate.js";
 import { warnOfUnknownOptions } from "./known-options.js";
 import { Nesting } from "./nesting.js";
+import { addHeaders, headOf, responseOf } from "./response-copy.js";
 
 export type { Denial } from "./denial.js";
 export type { RequestClient, RequestFields } from "./gate.js";
@@ -41,8 +42,9 @@ export interface FetchOptions<Incoming extends Request = Request, Args extends u
 /**
  * Returns a handler that applies the limits, and then calls `handler` with the same arguments.
  *
- * It returns a copy of the handler's response, whose body is a stream, so the server may omit `Content-Length`. The rate
- * limit headers replace the handler's headers of the same name, unless the status is 429.
+ * It returns a copy of the handler's response. The rate limit headers replace the handler's headers of the same name,
+ * unless the status is 429. In Node.js, the body of a request with a hold is a stream, so it has a `Content-Length` only
+ * if the handler sets that header.
  */
 export type Limiter<Incoming extends Request = Request, Args extends unknown[] = []> = <
   Own extends Incoming = Incoming,
@@ -87,14 +89,16 @@ export function ringlimit<Incoming extends Request = Request, Args extends unkno
       return new Response(request.method === "HEAD" ? null : body, { status, headers });
     }
     const response = await writeDenial(request, denial, ...args);
-    const status = response.status === 200 ? denial.status : response.status;
-    return copyOf(response, response.body, status, denial.headers);
+    const head = headOf(response);
+    const copy = responseOf(response.body, head.status === 200 ? { status: denial.status, headers: head.headers } : head);
+    addHeaders(copy, denial.headers);
+    return copy;
   }
 
   return (handler) =>
     async (request, ...ownArgs) => {
       const args = ownArgs as unknown[] as Args;
-      const exchange = new FetchExchange(request, routing, peerOf({ request, args }));
+      const exchange = new FetchExchange(request, routing, peerOf({ request, args }), args);
       const admission = await gate.admit({ request, args }, exchange);
       if (admission.status !== undefined) {
         return refuse(admission, { request, args });

@@ -1,4 +1,5 @@
 import type { Hold } from "../hold.js";
+import { sleep } from "../real-time.js";
 import { waitAtMost } from "./wait-at-most.js";
 
 // A response's end waits this long for the settlement, so that the client's next request finds the slot free.
@@ -6,6 +7,10 @@ const maxSettleWaitMs = 100;
 
 // A body that is canceled has this long to stop its work and report the cost.
 const maxCancelWaitMs = 2000;
+
+// A slow client can pause between two reads for any time. So only the garbage collector can tell that other code has
+// dropped a body without canceling it.
+const droppedBodies = new FinalizationRegistry<HeldResponse>((held) => void held.cancel(new Error("the body was dropped")));
 
 /** Keeps a hold while a handler runs, and then until the body of its response ends. */
 export class HeldResponse {
@@ -39,8 +44,8 @@ export class HeldResponse {
     const source = body.getReader();
     this.#source = source;
     if (this.#request.method === "HEAD") {
-      await this.#cancel(undefined);
-      return null;
+      await this.cancel(undefined);
+      return bodyOfUnknownLength();
     }
     if (this.#request.signal.aborted) {
       this.#onAbort();
@@ -48,10 +53,24 @@ export class HeldResponse {
       this.#awaitReader();
     }
     source.closed.catch(() => this.end()); // a body can fail while nobody reads it
-    return new ReadableStream(
-      { pull: (stream) => this.#pull(source, stream), cancel: (reason) => this.#cancel(reason) },
+    const followed = new ReadableStream(
+      { pull: (stream) => this.#pull(source, stream), cancel: (reason) => this.cancel(reason) },
       { highWaterMark: 0 },
     );
+    droppedBodies.register(followed, this, this);
+    return followed;
+  }
+
+  /** Keeps the hold for a body that the server sends and cancels itself. */
+  endAfter(sending: Promise<void>): void {
+    const end = async () => {
+      await sending;
+      if (this.#request.signal.aborted) {
+        await sleep(maxCancelWaitMs);
+      }
+      await this.end();
+    };
+    end().catch(this.#onError);
   }
 
   /**
@@ -60,15 +79,15 @@ export class HeldResponse {
    */
   readonly #onAbort = (): void => {
     if (this.#source) {
-      void this.#cancel(this.#request.signal.reason);
+      void this.cancel(this.#request.signal.reason);
     } else {
       this.#afterLifetime(() => this.end());
     }
   };
 
-  /** A body that nobody reads must not keep its slot. It is canceled, so that it cannot continue without the slot. */
+  /** A body that nobody begins to read must not keep its slot. It is canceled, so that it cannot continue without the slot. */
   #awaitReader(): void {
-    this.#afterLifetime(() => this.#cancel(new Error(`nobody read the response for ${this.#hold.ttlSeconds} s`)));
+    this.#afterLifetime(() => this.cancel(new Error(`nobody read the response for ${this.#hold.ttlSeconds} s`)));
   }
 
   #afterLifetime(action: () => Promise<void>): void {
@@ -85,12 +104,12 @@ export class HeldResponse {
       await this.end();
       stream.close();
     } else {
-      this.#awaitReader();
       stream.enqueue(value);
     }
   }
 
-  async #cancel(reason: unknown): Promise<void> {
+  /** Cancels the handler's body, and then ends the hold. It never rejects. */
+  async cancel(reason: unknown): Promise<void> {
     clearTimeout(this.#deadline);
     if (this.#canceled) {
       return; // a server may both abort the request and cancel the body
@@ -102,7 +121,13 @@ export class HeldResponse {
 
   #settle(): Promise<void> {
     clearTimeout(this.#deadline);
+    droppedBodies.unregister(this);
     this.#request.signal.removeEventListener("abort", this.#onAbort);
     return waitAtMost(this.#hold.settle().catch(this.#onError), maxSettleWaitMs);
   }
+}
+
+/** A server describes a response to HEAD by its body. It would send a length of 0 for a body that ends at once. */
+function bodyOfUnknownLength(): ReadableStream {
+  return new ReadableStream({ pull: (stream) => sleep(1).then(() => stream.close()) }, { highWaterMark: 0 });
 }

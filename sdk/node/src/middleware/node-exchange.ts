@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Hold } from "../hold.js";
 import type { Exchange } from "./exchange.js";
 import type { HeaderStore } from "./nesting.js";
+import { keepRepeatedHeaders } from "./repeated-headers.js";
 import type { Routing } from "./route.js";
 import { settleAtEnd } from "./settle.js";
 
@@ -13,7 +14,12 @@ export class NodeExchange implements Exchange {
     readonly target: string,
     readonly routing: Routing,
     readonly headerStore: HeaderStore = response,
-  ) {}
+  ) {
+    // A mock may lack the method.
+    if ((response as Partial<ServerResponse>).getHeaderNames?.().length === 0) {
+      keepRepeatedHeaders(response);
+    }
+  }
 
   get head(): IncomingMessage {
     return this.request;
