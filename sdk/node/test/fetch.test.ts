@@ -259,6 +259,7 @@ test("an inner denial refunds the outer limit, ends its hold, and has only its o
   const handler = ringlimit(client, { request: () => ({ key: "nested" }) })(limitTo("nested", daily)(inner));
   const allowed = await handler(requestOf(""));
   assert.deepEqual([await allowed.text(), allowed.headers.get("RateLimit-Limit")], ["ok", "1"]);
+  assert.deepEqual(allowed.headers.get("RateLimit")?.match(/\w+(?=";)/g)?.slice(2), ["daily", "burst"]);
   const denied = await handler(requestOf(""));
   assert.deepEqual([denied.status, denied.headers.get("RateLimit-Limit")], [429, "1"]);
   await untilSettled(client, "nested", 2000);

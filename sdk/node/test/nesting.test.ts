@@ -154,7 +154,7 @@ for (const name of Object.keys(frameworks)) {
     }
   });
 
-  test(`${name}: a response has the headers of the denial, or else of the least remaining quota`, async (t) => {
+  test(`${name}: a response has the headers of the denial, or else lists all limits`, async (t) => {
     const key = `${name} headers`;
     const limits = [outer, quota("strict", 9), middle];
     const allowing = await start(
@@ -163,7 +163,9 @@ for (const name of Object.keys(frameworks)) {
       limits.map((limit) => layer({ key, limit })),
     );
     const allowed = (await allowing.visit()).headers;
-    assert.deepEqual([allowed["ratelimit-remaining"], allowed["ratelimit-policy"]], ["8", '"strict";q=9;w=86400']);
+    assert.deepEqual([allowed["ratelimit-remaining"], allowed["x-ratelimit-limit"]], ["8", "9"]);
+    assert.equal(allowed["ratelimit-policy"], '"outer";q=100;w=86400, "strict";q=9;w=86400, "middle";q=50;w=86400');
+    assert.match(String(allowed.ratelimit), /^"outer";a=99;[^,]+, "strict";a=8;[^,]+, "middle";a=49;[^,]+$/);
 
     const denying = await start(t, name, [layer({ key, limit: outer }), layer({ key, limit: never })]);
     const denied = (await denying.visit()).headers;
@@ -177,6 +179,22 @@ for (const name of Object.keys(frameworks)) {
     await untilUsed(key, outer, 1);
   });
 }
+
+test("the headers list a name once, and leave out dry runs and a middleware that sends no headers", async (t) => {
+  const key = "listed";
+  const odd = 'a, "b";r=1';
+  const { visit } = await start(t, "Express", [
+    layer({ key, limit: quota(odd, 20) }),
+    [client, { request: () => ({ key, limit: middle }), headers: false, trustedProxies: "127.0.0.1" }],
+    layer({ key, limit: { ...never, shadow: true } }),
+    layer({ key, limit: outer }),
+    layer({ key: `${key} team`, limit: quota(odd, 10) }),
+    layer({ key: `${key} organization`, limit: quota(odd, 30) }),
+  ]);
+  const { headers } = await visit();
+  assert.equal(headers["ratelimit-policy"], `${JSON.stringify(odd)};q=10;w=86400, "outer";q=100;w=86400`);
+  assert.deepEqual(String(headers.ratelimit).match(/;a=\d+/g), [";a=9", ";a=99"]);
+});
 
 test("a limit per address keeps counting, even if the user is anonymous", async (t) => {
   for (const key of ["alice", undefined]) {

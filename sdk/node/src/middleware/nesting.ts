@@ -1,5 +1,6 @@
 import type { Hold } from "../hold.js";
 import type { Refund } from "../refunds.js";
+import { joinLimits, type LimitLists, limitsIn, withLimits } from "./limit-lists.js";
 import { waitAtMost } from "./wait-at-most.js";
 
 type Headers = Record<string, string>;
@@ -22,6 +23,8 @@ export interface Layer {
   headers: Headers;
   /** The quota that the headers stand for, even if the application has chosen not to send it. */
   remaining: number;
+  /** The limits of this and all outer middlewares. The outermost has them only in its headers. */
+  limits?: LimitLists;
   hold: Hold | undefined;
   refund: Refund | undefined;
   onError: (error: unknown) => void;
@@ -54,13 +57,14 @@ export class Nesting {
     return this.#layers.some(({ hold }) => hold);
   }
 
-  /** Adds a middleware that has allowed the request. All layers get the headers with the least remaining quota. */
+  /** Adds a middleware that has allowed the request. All layers get the same headers. */
   allow(layer: Layer): void {
     const outer = this.#layers.at(-1);
-    if (outer && outer.remaining < layer.remaining) {
-      layer.remaining = outer.remaining;
-      replace(layer.headers, outer.headers);
-    } else {
+    if (outer) {
+      const strictest = outer.remaining < layer.remaining ? outer : layer;
+      layer.limits = joinLimits(outer.limits ?? limitsIn(outer.headers), limitsIn(layer.headers));
+      layer.remaining = strictest.remaining;
+      replace(layer.headers, withLimits(strictest.headers, layer.limits));
       this.#replaceOuterHeaders(layer);
     }
     this.#layers.push(layer);
