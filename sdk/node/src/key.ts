@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
+import { inspect, types } from "node:util";
 import { invalid } from "./errors.js";
 import type { Key } from "./types.js";
 
@@ -7,6 +8,8 @@ export const maxKeyBytes = 512;
 
 // Such a key fits as it is, because a character that is not a surrogate takes at most 3 bytes.
 const shortKey = /^[^\ud800-\udfff]{1,170}$/;
+
+const defaultText = /^\[object .*\]$/;
 
 const loneSurrogate = /(\p{Surrogate})/u;
 
@@ -37,12 +40,48 @@ export function isAddressKey(key: string): boolean {
 }
 
 /** Returns the key for a direct call, which selects the counter that the middleware has for the same value. */
-export function directKey(key: Key | undefined): string | undefined {
-  if (Number.isNaN(key)) {
-    throw invalid("key", "is NaN; pass a string or a number");
+export function directKey(key: Key | null | undefined): string | undefined {
+  return key === undefined || key === null ? undefined : fitKey(textOfKey("key", key));
+}
+
+/** Returns the text that a key stands for. It refuses a value whose text other clients would have too. */
+export function textOfKey(field: string, key: unknown): string {
+  if (typeof key === "string") {
+    return key;
   }
-  const isUsable = typeof key === "string" || typeof key === "number" || typeof key === "bigint";
-  return isUsable ? fitKey(String(key)) : key;
+  if (typeof key === "bigint" || (typeof key === "number" && !Number.isNaN(key))) {
+    return String(key);
+  }
+  const text = textOfId(key);
+  if (text === undefined) {
+    throw unusableKey(field, key);
+  }
+  return text;
+}
+
+/** The texts of arrays, bytes and dates lose information, so different values would share a counter. */
+function textOfId(value: unknown): string | undefined {
+  if (typeof value !== "object" || Array.isArray(value) || ArrayBuffer.isView(value) || types.isDate(value)) {
+    return undefined;
+  }
+  const id = value as { toString?: unknown } | null;
+  const text: unknown = typeof id?.toString === "function" ? id.toString.call(id) : undefined;
+  return typeof text === "string" && text !== "" && !defaultText.test(text) ? text : undefined;
+}
+
+/** The error does not show an object's properties, which may be confidential. */
+function unusableKey(field: string, key: unknown): Error {
+  const shown = inspect(key, { depth: -1 });
+  const kind = ArrayBuffer.isView(key) ? "an array of bytes" : shown;
+  return invalid(field, `is ${kind}; it must be a string, a number, or an ID object with its own toString method`);
+}
+
+/** Refuses an object that a library would turn into "[object Object]". A store accepts all other keys, as Redis does. */
+export function requireOwnText(key: unknown): void {
+  // eslint-disable-next-line @typescript-eslint/no-base-to-string -- this looks for the default text
+  if (typeof key === "object" && key !== null && (!("toString" in key) || defaultText.test(String(key)))) {
+    throw unusableKey("key", key);
+  }
 }
 
 /**

@@ -26,8 +26,11 @@ export interface Limit {
 /** A limit or a cost. A fraction is rounded, down for a limit and up for a cost, and no number is too large. */
 export type Amount = number | bigint | string;
 
-/** A number stands for its digits, so the clients `42`, `42n` and `"42"` are the same. */
-export type Key = string | number | bigint;
+/**
+ * A number stands for its digits, so the clients `42`, `42n` and `"42"` are the same. An ID object, such as MongoDB's
+ * ObjectId, stands for the result of its own `toString`. Any other object is an error.
+ */
+export type Key = string | number | bigint | { toString(): string };
 
 /** A request or a limit as calls accept it: each number may be any `Amount`, and the key may be any `Key`. */
 export type Loose<Fields> = { [Name in keyof Fields]: LooseField<Name, Fields[Name]> };

@@ -142,6 +142,7 @@ test("direct calls and the middleware select the counter that Go has for a key",
   const keys: [Key, string][] = [
     [42, "42"],
     [0, "0"],
+    [{ toString: () => "65f1c0de" }, "65f1c0de"],
     [2n ** 64n, "18446744073709551616"],
     ["é".repeat(256), "é".repeat(256)],
     ["é".repeat(257), sha256("é".repeat(257))],
@@ -159,6 +160,34 @@ test("direct calls and the middleware select the counter that Go has for a key",
     assert.deepEqual([await used(counted), await used(key), (await client.peek(request)).remaining], [3, 3, 7]);
     await client.reset(request);
     assert.equal(await used(counted), 0);
+  }
+});
+
+test("a key without a text of its own is an error, and a server error in the middleware", async (t) => {
+  const objects = [{ password: "secret" }, Object.create(null) as object, Promise.resolve("ann"), new Map()];
+  const others = [["ann"], Buffer.from("secret"), new Date(), () => "ann", true, NaN, { toString: () => "" }];
+  const message = /^key: is (?!.*secret).+; it must be a string, a number, or an ID object with its own toString method$/;
+  for (const key of [...objects, ...others]) {
+    const request = { key, limit: api };
+    await assert.rejects(client.check(request), { code: "invalid", message });
+    const app = await serve(t, ringlimit(client, { ...proxies, request: () => request }));
+    assert.equal((await get(app, "/")).status, 500);
+  }
+});
+
+test("the stores count an ID object by its text, and refuse other objects", async () => {
+  const express = new RinglimitStore({ client, prefix: "ids:" });
+  express.init({ windowMs: dayMs, limit: 5 });
+  const fastify = new (ringlimitStore(client, { prefix: "ids" }))({ timeWindow: dayMs, max: 5 });
+  const flexible = new RateLimiterRinglimit({ storeClient: client, keyPrefix: "ids", points: 5, duration: 3600 });
+  const counters = [
+    async (key: string) => (await express.increment(key)).totalHits,
+    (key: string) => new Promise((resolve) => fastify.incr(key, (_, result) => resolve(result?.current), dayMs, 5)),
+    async (key: string) => (await flexible.consume(key)).consumedPoints,
+  ];
+  for (const count of counters) {
+    assert.deepEqual([await count({ toString: () => "ann" } as never), await count("ann")], [1, 2]);
+    await assert.rejects(count({ id: "ann" } as never), { code: "invalid", field: "key" });
   }
 });
 

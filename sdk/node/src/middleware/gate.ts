@@ -2,11 +2,11 @@ import { STATUS_CODES } from "node:http";
 import type { Client, MiddlewareDecision } from "../client.js";
 import { overloadRetryMs, RinglimitError } from "../errors.js";
 import type { Hold } from "../hold.js";
-import { isAddressKey } from "../key.js";
+import { isAddressKey, textOfKey } from "../key.js";
 import { functionOption } from "../options.js";
 import { sleep } from "../real-time.js";
 import { isShadow } from "../shadow.js";
-import type { Attributes, Loose, ReserveRequest } from "../types.js";
+import type { Attributes, Key, Loose, ReserveRequest } from "../types.js";
 import { type MiddlewareCheck, readable, unverifiedIp, type WireResponse } from "../wire.js";
 import type { Exchange, RequestHead } from "./exchange.js";
 import { HeaderChoice } from "./header-choice.js";
@@ -16,7 +16,7 @@ import { routeOf } from "./route.js";
 
 /** What the application knows about a request. */
 export interface RequestFields extends Omit<ReserveRequest, "key" | "ip"> {
-  key?: string | number | bigint | null;
+  key?: Key | null;
   /** The client's tier. If the cluster does not know the tier, the client's own tier or the default tier applies. */
   tier?: string;
   /** `false` exempts a verified key from the per-IP backstop. */
@@ -76,7 +76,7 @@ interface Outcome {
 }
 
 // A visitor cannot correct these fields, so an error in them is a server error.
-const applicationField = /^(limit|ttl_s)\b/;
+const applicationField = /^(limit|ttl_s|request\.key)\b/;
 
 /** The part of the middleware that is the same in every framework. */
 export class Gate<Request> {
@@ -160,7 +160,7 @@ export class Gate<Request> {
 
   /** An application that returns the key of the request's own address has found no user. */
   #ownKeyOf(fields: Fields, request: RequestHead): string {
-    const key = textOfKey(fields.key);
+    const key = textOfKey("request.key", fields.key ?? "");
     const ip = isAddressKey(key) && this.#identity.usesOnlyAddress && this.#identity.clientIp(request);
     return ip && key === `ip:${ip}` ? "" : key;
   }
@@ -251,10 +251,6 @@ function checkOf(fields: Fields, client: ClientFields, route: string): Middlewar
     preflight: client.preflight,
     attributes: fields.attributes && usableAttributes(fields.attributes),
   };
-}
-
-function textOfKey(key: Fields["key"]): string {
-  return typeof key === "number" || typeof key === "bigint" ? String(key) : (key ?? "");
 }
 
 function usableAttributes(attributes: Attributes): Attributes {

@@ -2,6 +2,7 @@ import { RateLimiterRedis, RateLimiterRes } from "rate-limiter-flexible";
 import type { IRateLimiterStoreOptions, RateLimiterStoreAbstract } from "rate-limiter-flexible";
 import type { Client } from "../client.js";
 import { invalid, isOverload, overloadRetryMs, RinglimitError } from "../errors.js";
+import { requireOwnText } from "../key.js";
 import { booleanOption, numberOption } from "../options.js";
 import { refuseCountdown } from "./countdown.js";
 import { type Count, Counters, maxWindowMs, requireWindow } from "./counters.js";
@@ -102,6 +103,11 @@ export class RateLimiterRinglimit extends BaseStore {
       this.#denials = new Denials();
     }
     this.#counters.declareLimit(this.keyPrefix, this.points);
+  }
+
+  override getKey(key: string | number): string {
+    requireOwnText(key);
+    return super.getKey(key);
   }
 
   override set(key: string | number, points: number, secDuration: number, options = {}): Promise<RateLimiterRes> {

@@ -1,4 +1,4 @@
-import { storeKey } from "../key.js";
+import { requireOwnText, storeKey } from "../key.js";
 
 /** Whom a store counts. */
 export interface Subject {
@@ -9,5 +9,6 @@ export interface Subject {
 }
 
 export function subjectOf(counterKey: string, client: string | number): Subject {
+  requireOwnText(client);
   return { key: storeKey(counterKey), client: client === "" ? undefined : storeKey(client) };
 }

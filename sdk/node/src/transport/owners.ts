@@ -22,7 +22,7 @@ export class Owners {
 
   /** Returns the hash under which a request's owner is remembered. Each named limit has its own counter. */
   hashOf({ key, limit }: Partial<NamedRequest>): number {
-    return mix(mix(this.#seed, key), limit?.name);
+    return mix(mix(this.#seed, key?.toString()), limit?.name);
   }
 
   /** Returns the node that owns the most of these counters, if the batch is small and any owner is known. */
@@ -73,8 +73,7 @@ export class Owners {
 }
 
 /** Adds a text to a hash. A collision costs only a hop, so the hash need not be strong. */
-function mix(hash: number, value: unknown): number {
-  const text = typeof value === "number" || typeof value === "bigint" ? String(value) : value;
+function mix(hash: number, text: unknown): number {
   if (typeof text !== "string") {
     return hash;
   }
