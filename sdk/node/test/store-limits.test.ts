@@ -37,16 +37,16 @@ type Create = (client: Client, limit: number, options?: DurabilityOption & { pre
 
 const libraries: Record<string, Create> = {
   "express-rate-limit"(client, limit, options) {
-    const store = new RinglimitStore({ client, ...options });
+    const store = new RinglimitStore({ client, prefix: "api", ...options });
     store.init({ windowMs: 1000, limit });
     return () => store.increment("alice");
   },
   "@fastify/rate-limit"(client, max, options) {
-    const Store = ringlimitStore(client, options);
+    const Store = ringlimitStore(client, { prefix: "api", ...options });
     const store = new Store({ timeWindow: 1000, max: 1000 }).child({ timeWindow: 1000, max });
     return () => new Promise((resolve) => store.incr("alice", resolve, 1000, max));
   },
-  "rate-limiter-flexible"(storeClient, points, { prefix, durability } = {}) {
+  "rate-limiter-flexible"(storeClient, points, { prefix = "api", durability } = {}) {
     const limiter = new RateLimiterRinglimit({ storeClient, points, duration: 1, keyPrefix: prefix, durability });
     return () => limiter.consume("alice");
   },

@@ -374,7 +374,7 @@ test("rate-limiter-flexible refuses a new limiter for each second until midnight
   const storeClient = cluster.client();
   const create = (duration: number) => {
     t.mock.timers.tick(1000);
-    return new RateLimiterRinglimit({ storeClient, points: 3, duration });
+    return new RateLimiterRinglimit({ storeClient, keyPrefix: "daily", points: 3, duration });
   };
   [60, 60, 60, 60, 60, 120, 180, 240, 300, 3600, 3599, 3598].forEach(create);
   assert.throws(() => create(3597), /duration: changes with each new limiter/);
@@ -387,7 +387,7 @@ for (const [unit, stepMs] of [
   test(`rate-limiter-flexible refuses countdowns in ${unit} among other limiters with the same prefix`, (t) => {
     t.mock.timers.enable({ apis: ["Date"] });
     const storeClient = cluster.client();
-    const create = (duration: number) => new RateLimiterRinglimit({ storeClient, points: 3, duration });
+    const create = (duration: number) => new RateLimiterRinglimit({ storeClient, keyPrefix: "daily", points: 3, duration });
     for (let step = 0; step < 300; step++) {
       [10, 20, 30, 60].forEach(create);
       for (const midnight of [dayMs, dayMs / 2]) {
@@ -406,7 +406,7 @@ for (const [unit, stepMs] of [
 test("rate-limiter-flexible accepts fixed durations with the same prefix, however close they are", (t) => {
   t.mock.timers.enable({ apis: ["Date"] });
   const storeClient = cluster.client();
-  const create = (duration: number) => new RateLimiterRinglimit({ storeClient, points: 3, duration });
+  const create = (duration: number) => new RateLimiterRinglimit({ storeClient, keyPrefix: "daily", points: 3, duration });
   const durations = [63, 62, 61, 60.75, 60.5, 60.25, 60];
   assert.doesNotThrow(() => durations.forEach(create));
   for (const duration of [63, 62, 61, 60]) {

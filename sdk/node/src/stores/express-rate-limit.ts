@@ -7,10 +7,11 @@ import { type Durability, type DurabilityOption, durabilityOption } from "./dura
 import { type FailOpenOption, FailurePolicy, requireClient } from "./failure.js";
 import { labelOf } from "./label.js";
 import { type Subject, subjectOf } from "./subject.js";
+import { claimUnnamed } from "./unnamed.js";
 
 export interface RinglimitStoreOptions extends FailOpenOption, DurabilityOption {
   client: Client;
-  /** Names the limiter, and keeps its counters apart from those of other limiters. The default is `rl:`. */
+  /** Names the limiter, and keeps its counters apart from those of other limiters. One store can use the default, `rl:`. */
   prefix?: string;
 }
 
@@ -42,12 +43,15 @@ export class RinglimitStore {
   readonly #terms: Terms = {};
   readonly #denials = new Denials();
 
-  constructor({ client, prefix = defaultPrefix, failOpen, durability }: RinglimitStoreOptions) {
+  constructor({ client, prefix, failOpen, durability }: RinglimitStoreOptions) {
     requireClient("client", client);
     this.#client = client;
     this.#failures = new FailurePolicy(client, failOpen);
     this.#durability = durabilityOption(durability);
-    this.prefix = prefix;
+    this.prefix = prefix ?? defaultPrefix;
+    if (prefix === undefined) {
+      claimUnnamed(client, "express-rate-limit", "prefix"); // init knows the window, but the library only logs its errors
+    }
   }
 
   init(settings: Settings): void {

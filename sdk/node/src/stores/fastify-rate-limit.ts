@@ -11,6 +11,7 @@ import { labelOf } from "./label.js";
 import { reportDenial } from "./report-denial.js";
 import { type Subject, subjectOf } from "./subject.js";
 import { Timers } from "./timers.js";
+import { claimUnnamed } from "./unnamed.js";
 
 type Callback = (error: Error | null, result?: { current: number; ttl: number }) => void;
 
@@ -34,7 +35,7 @@ export interface Store {
 }
 
 export interface RinglimitStoreOptions extends FailOpenOption, DurabilityOption {
-  /** Keeps the counters of different applications apart. The default is `fastify-rate-limit-`. */
+  /** Keeps the counters of different registrations apart. One of them can use the default, `fastify-rate-limit-`. */
   prefix?: string;
 }
 
@@ -70,7 +71,7 @@ class PrefixedStore implements Store {
     this.#common = common;
     this.#prefix = prefix;
     this.#settings = settings;
-    const fixedWindow = typeof settings.timeWindow === "number" ? settings.timeWindow : undefined;
+    const fixedWindow = fixedWindowOf(settings);
     const label = labelOf(client, name, settings.max, fixedWindow);
     this.#label = label;
     this.#counters = new Counters(client, "fastify-rate-limit", { label, windowMs: fixedWindow, durability });
@@ -95,8 +96,21 @@ class PrefixedStore implements Store {
 
   child(settings: Settings): Store {
     const { method = "", url = "" } = settings.routeInfo ?? {};
+    if (!method && !url) {
+      return this.#childWithoutRoute(settings);
+    }
     const prefix = `${this.#prefix}${String(method)}${url}-`;
     return new PrefixedStore(this.#common, prefix, `${String(method)} ${url}`, settings);
+  }
+
+  /** The plugin gives the limiters of `rateLimit()` and `createRateLimit()` no name, and ignores their `groupId`. */
+  #childWithoutRoute(settings: Settings): Store {
+    const ownGroupId = settings.groupId === this.#settings.groupId ? undefined : settings.groupId;
+    const child = new PrefixedStore(this.#common, `${this.#prefix}${ownGroupId ?? ""}-`, ownGroupId ?? "", settings);
+    if (!ownGroupId) {
+      claimUnnamed(this, String(fixedWindowOf(settings)), "groupId");
+    }
+    return child;
   }
 
   #subject(key: string): Subject {
@@ -158,6 +172,10 @@ class PrefixedStore implements Store {
   }
 }
 
+function fixedWindowOf({ timeWindow }: Settings): number | undefined {
+  return typeof timeWindow === "number" ? timeWindow : undefined;
+}
+
 /**
  * Returns the client in a key. The plugin appends the route's `groupId`, and names an IPv6 network by its first address.
  * Nodes take such an address for a /64, so any other network needs its length.
@@ -199,14 +217,18 @@ function answer(callback: Callback, count: Promise<Count>): void {
 /** Returns a class for the `store` option of @fastify/rate-limit. */
 export function ringlimitStore(
   client: Client,
-  { prefix = defaultPrefix, failOpen, durability }: RinglimitStoreOptions = {},
+  { prefix, failOpen, durability }: RinglimitStoreOptions = {},
 ): new (settings: object) => Store {
   requireClient("client", client);
   const failures = new FailurePolicy(client, failOpen);
   const common = { client, failures, durability: durabilityOption(durability) };
+  const name = prefix === defaultPrefix ? "" : (prefix ?? "");
   return class extends PrefixedStore {
     constructor(settings: Settings) {
-      super(common, prefix, prefix === defaultPrefix ? "" : prefix, settings);
+      super(common, prefix ?? defaultPrefix, name, settings);
+      if (prefix === undefined) {
+        claimUnnamed(client, `fastify-rate-limit ${fixedWindowOf(settings)}`, "prefix");
+      }
     }
   };
 }

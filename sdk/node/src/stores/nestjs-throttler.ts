@@ -12,9 +12,10 @@ import { RecentCounts } from "./recent.js";
 import type { Rate } from "./sliding-log.js";
 import { type Subject, subjectOf } from "./subject.js";
 import { type Outcome, Throttler } from "./throttler.js";
+import { claimUnnamed } from "./unnamed.js";
 
 export interface RinglimitThrottlerStorageOptions extends FailOpenOption, DurabilityOption {
-  /** Keeps the counters of different applications apart. The default is `throttler:`. */
+  /** Keeps the counters of different storages apart. One storage can use the default, `throttler:`. */
   prefix?: string;
 }
 
@@ -43,16 +44,19 @@ export class RinglimitThrottlerStorage {
   readonly #denials = new Denials();
   #generated: { key: string; tracker: string } | undefined;
 
-  constructor(client: Client, { prefix = "throttler:", failOpen, durability }: RinglimitThrottlerStorageOptions = {}) {
+  constructor(client: Client, { prefix, failOpen, durability }: RinglimitThrottlerStorageOptions = {}) {
     // Version 5 added this helper when it changed ttl to milliseconds. A store cannot tell the units apart.
     if (!("seconds" in throttler)) {
       throw new Error("the ringlimit store needs @nestjs/throttler 5 or later; older versions give ttl in seconds");
     }
     requireClient("client", client);
     this.#client = client;
-    this.#prefix = prefix;
+    this.#prefix = prefix ?? "throttler:";
     this.#failures = new FailurePolicy(client, failOpen);
     this.#durability = durabilityOption(durability);
+    if (prefix === undefined) {
+      claimUnnamed(client, "nestjs-throttler", "prefix");
+    }
   }
 
   /**

@@ -14,6 +14,7 @@ import { RecentCounts } from "./recent.js";
 import { reportDenial } from "./report-denial.js";
 import { type Subject, subjectOf } from "./subject.js";
 import { Timers } from "./timers.js";
+import { claimUnnamed } from "./unnamed.js";
 
 type Settle = (value: unknown) => void;
 
@@ -101,6 +102,9 @@ export class RateLimiterRinglimit extends BaseStore {
       this.#blocks = new Timers(client, `rate-limiter-flexible-${this.duration}s-block`, `${label} block`);
       this.#usedUp = new RecentCounts();
       this.#denials = new Denials();
+      if (options.keyPrefix === undefined) {
+        claimUnnamed(client, `rate-limiter-flexible ${windowMs}`, "keyPrefix");
+      }
     }
     this.#counters.declareLimit(this.keyPrefix, this.points);
   }
