@@ -23,8 +23,7 @@ const maxWaitMs = 3_600_000;
 async function connectRinglimit(plan: Plan): Promise<Schedule> {
   const client = new Client({ addresses: plan.servers });
   const window = plan.algorithm === "concurrency" ? undefined : "1s";
-  const burst = plan.algorithm === "leaky_bucket" ? plan.limit : undefined; // Go's default
-  const limit = { name: plan.name, limit: plan.limit, algorithm: plan.algorithm || undefined, window, burst };
+  const limit = { name: plan.name, limit: plan.limit, algorithm: plan.algorithm || undefined, window };
   await client.peek({ key, limit });
   if (plan.algorithm === "concurrency") {
     return (cost, work) => client.withHold({ key, limit, cost }, work, { maxWaitMs });

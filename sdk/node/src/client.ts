@@ -2,7 +2,6 @@ import type { ConnectionOptions } from "node:tls";
 import { Batcher } from "./batcher.js";
 import { Encoder } from "./encoder.js";
 import { asError, invalid, overloadRetryMs, RinglimitError } from "./errors.js";
-import { missingEstimateWarning } from "./estimate.js";
 import { DeniedError, Hold, type Post, type Reservation, ttlSecondsOf, waitingTtlSeconds } from "./hold.js";
 import { namespacePrefix } from "./namespace.js";
 import { OptionalFields } from "./optional-fields.js";
@@ -63,7 +62,6 @@ const maxTimeoutMs = 2 ** 31 - 1; // the longest timer
 
 /** A client for a ringlimit cluster. It batches concurrent checks, so share one client across your program. */
 export class Client {
-  readonly #warnOfMissingEstimate = missingEstimateWarning();
   readonly #optionalFields = new OptionalFields();
   readonly #encoder: Encoder;
   readonly #refunds: Refunds;
@@ -248,9 +246,7 @@ export class Client {
       const ttlSeconds = ttlSecondsOf(request.ttlSeconds);
       const body = this.#encoder.encode(request, { estimate: request.estimate, ttl_s: ttlSeconds });
       const wire = await this.#post<WireDecision>("/v1/reserve", body, false);
-      const decision = decodeDecision(wire);
-      this.#warnOfMissingEstimate(request, decision);
-      return { ...decision, hold: this.#holdOf(request, wire, ttlSeconds) };
+      return { ...decodeDecision(wire), hold: this.#holdOf(request, wire, ttlSeconds) };
     } catch (error) {
       return this.#decideAfter(error, request);
     }

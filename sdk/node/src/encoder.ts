@@ -1,4 +1,4 @@
-import { allowanceOf, isGiven, maxAmount, unitsOf } from "./amounts.js";
+import { allowanceOf, costOf, isGiven, maxAmount, unitsOf } from "./amounts.js";
 import { attributesAsText } from "./attributes.js";
 import { invalid } from "./errors.js";
 import { directKey } from "./key.js";
@@ -44,7 +44,7 @@ export class Encoder {
     json = appendField(json, "key", directKey(request.key));
     json = appendField(json, "client", request[ownKey]);
     json = appendField(json, "route", request.route);
-    json = appendField(json, "cost", unitsOf("cost", request.cost));
+    json = appendField(json, "cost", isGiven(request.cost) ? costOf("cost", request.cost) : undefined);
     json = appendField(json, "tier", request.tier);
     json = appendField(json, "ip", request.ip);
     json = appendField(json, "attributes", request.attributes && attributesAsText(request.attributes));

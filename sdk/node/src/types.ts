@@ -10,6 +10,7 @@ export interface Limit {
   limit: number;
   /** A duration such as `60s`, or a calendar's `day` or `month`. Every algorithm except `concurrency` needs a window. */
   window?: string;
+  /** The size of a token bucket, or the length of a leaky bucket's queue. The default is `limit`. */
   burst?: number;
   starts?: "clock" | "first_request";
   /** Where a `day` or a `month` begins, such as `Europe/Berlin`. The default is UTC. */
@@ -53,7 +54,7 @@ export interface CheckRequest {
   key: string;
   /** The request's method and path, such as `GET /orders`. */
   route?: string;
-  /** The units to consume. The default is 1. */
+  /** The units to consume. The default is 1, and a cost of 0 is free. */
   cost?: number;
   tier?: string;
   ip?: string;
@@ -71,7 +72,7 @@ export interface ExplainableRequest extends CheckRequest {
 }
 
 export interface ReserveRequest extends CheckRequest {
-  /** The units to reserve, if the cost is not known yet. Without this or `cost`: the rule's estimate, or 1,000. */
+  /** The units to reserve, if the cost is not known yet. Without this or `cost`: the rule's estimate, or 1. */
   estimate?: number;
   /** The hold's lifetime. The default is 60, or 15 for a call with `maxWaitMs`. */
   ttlSeconds?: number;

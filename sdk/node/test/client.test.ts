@@ -261,18 +261,6 @@ test("a hold reserves quota until it is settled", async () => {
   assert.equal(await hold.renew(), false);
 });
 
-test("a hold without an estimate causes one warning", async (t) => {
-  const warn = t.mock.method(process, "emitWarning", ignore);
-  const fresh = cluster.client();
-  await fresh.withHold({ key: "estimated", estimate: 100 }, ignore);
-  await fresh.withHold({ key: "priced", cost: 1 }, ignore);
-  assert.equal(warn.mock.callCount(), 0);
-  await fresh.withHold({ key: "unestimated-1" }, ignore);
-  await fresh.withHold({ key: "unestimated-2" }, ignore);
-  assert.equal(warn.mock.callCount(), 1);
-  assert.match(String(warn.mock.calls[0]?.arguments[0]), /reserved 100 units/);
-});
-
 test("settling an unknown hold is the node's error, not a wrong port", async () => {
   const { hold } = await client.reserve({ key: "unknown-hold" });
   assert.ok(hold);

@@ -119,10 +119,25 @@ test("a cost is rounded up, and may have any form", async () => {
   assert.equal(await used(request.key, request.limit), 9 + 5 - 2);
 });
 
-test("a cost of 0 counts as 1", async () => {
-  const request = { key: "empty batch", limit: { ...api, limit: 100 }, cost: 0 };
-  assert.equal((await client.check(request)).remaining, 99);
-  assert.equal((await client.reserve(request)).held, 1);
+test("a cost of 0 is free, and does not wait behind other callers", async (t) => {
+  const request = { key: "empty batch", limit: { ...api, limit: 1 } };
+  await client.check(request);
+  const givingUp = new AbortController();
+  t.after(() => givingUp.abort());
+  client.wait(request, { maxWaitMs: Infinity, signal: givingUp.signal }).catch(() => undefined);
+  assert.equal((await client.check(request)).allowed, false);
+
+  const free = { ...request, cost: 0 };
+  await client.wait(free, { maxWaitMs: 1000 });
+  await client.withHold(free, () => undefined, { maxWaitMs: 1000 });
+  assert.equal((await get(await serve(t, ringlimit(client, { ...proxies, request: () => free })), "/")).status, 200);
+  assert.equal(await used(request.key, request.limit), 1);
+});
+
+test("a caller takes no turn in a leaky bucket's default queue if the turn comes too late", async () => {
+  const request = { key: "queued", limit: { ...api, algorithm: "leaky_bucket" as const } };
+  await client.wait(request);
+  await assert.rejects(client.wait(request, { maxWaitMs: 60_000 }), { code: "timeout", mayHaveCounted: false });
 });
 
 test("a value that is no amount gets an error that names it", async () => {

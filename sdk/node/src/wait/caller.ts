@@ -1,4 +1,4 @@
-import { unitsOf } from "../amounts.js";
+import { costOf, isGiven, unitsOf } from "../amounts.js";
 import type { Encoder } from "../encoder.js";
 import type { Reservation } from "../hold.js";
 import type { Decision, Loose, ReserveRequest } from "../types.js";
@@ -25,6 +25,12 @@ export function counterOf(request: Partial<Loose<ReserveRequest>>, encoder: Enco
 function inOrder<Fields extends object>(fields: Fields): Fields {
   const entries = Object.entries(fields).sort(([a], [b]) => (a < b ? -1 : 1));
   return Object.fromEntries(entries) as Fields;
+}
+
+/** A request that costs 0 has nothing to wait for, unless it may need a concurrency slot. */
+export function isFree({ request: { cost, limit }, holds }: Caller): boolean {
+  const mayNeedSlot = holds && (!limit || limit.algorithm === "concurrency");
+  return isGiven(cost) && costOf("cost", cost) === 0 && !mayNeedSlot;
 }
 
 export function demandOf({ request, holds }: Caller): Demand {

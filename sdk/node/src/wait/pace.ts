@@ -22,7 +22,7 @@ const maxGatheringMs = 150;
 
 export function paceOf({ algorithm, window, ...amounts }: Loose<Limit>): Pace {
   const limit = allowanceOf("limit.limit", amounts.limit);
-  const burst = isGiven(amounts.burst) ? allowanceOf("limit.burst", amounts.burst) : 0;
+  const burst = isGiven(amounts.burst) ? allowanceOf("limit.burst", amounts.burst) : limit;
   const windowMs = windowMsOf(window);
   switch (algorithm) {
     case "token_bucket":

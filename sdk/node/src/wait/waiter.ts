@@ -5,7 +5,7 @@ import type { Reservation } from "../hold.js";
 import { numberOption } from "../options.js";
 import { isShadow } from "../shadow.js";
 import type { Decision, Loose, ReserveRequest } from "../types.js";
-import { type Caller, counterOf, demandOf } from "./caller.js";
+import { type Caller, counterOf, demandOf, isFree } from "./caller.js";
 import { lateTurn, TimelyChecker, type Waiting } from "./checker.js";
 import { Line, type Place } from "./line.js";
 import { concurrencyRuleOf, gatheringMs, paceOf } from "./pace.js";
@@ -46,6 +46,9 @@ export class Waiter {
     }
     if (!holds && request.limit?.algorithm === "concurrency") {
       throw keepsNoSlot(request.limit.name, false);
+    }
+    if (isFree(caller)) {
+      return caller.check();
     }
     const counter = counterOf(request, this.#encoder);
     const waiting = { ...caller, counter, pace: request.limit && paceOf(request.limit), deadline, signal };

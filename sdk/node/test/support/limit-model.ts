@@ -64,7 +64,7 @@ export class ModelCounter {
   #decide(cost: number): Decision {
     const now = this.time.now();
     const { algorithm, burst } = this.spec;
-    const limit = algorithm === "leaky_bucket" ? (burst ?? 0) + 1 : (burst ?? this.spec.limit);
+    const limit = algorithm === "leaky_bucket" ? (burst ?? this.spec.limit) + 1 : (burst ?? this.spec.limit);
     this.#returns = this.#returns.filter((at) => at > now + noise);
     const unused = limit - this.#returns.length;
     const resetAfterMs = Math.ceil((this.#returns.at(-1) ?? now) - now - noise) || 0;
