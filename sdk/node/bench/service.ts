@@ -16,7 +16,7 @@ const { values: flags } = parseArgs({
   },
 });
 
-const client = flags.nodes ? new Client({ addresses: flags.nodes.split(",") }) : undefined;
+const client = flags.nodes ? new Client({ addresses: flags.nodes.split(","), namespace: "none" }) : undefined;
 const redis = flags.redis ? new Redis(`redis://${flags.redis}`) : undefined;
 
 function newStore(prefix: string): Store | undefined {

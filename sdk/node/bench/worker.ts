@@ -21,7 +21,7 @@ const key = "provider";
 const maxWaitMs = 3_600_000;
 
 async function connectRinglimit(plan: Plan): Promise<Schedule> {
-  const client = new Client({ addresses: plan.servers });
+  const client = new Client({ addresses: plan.servers, namespace: "none" });
   const window = plan.algorithm === "concurrency" ? undefined : "1s";
   const limit = { name: plan.name, limit: plan.limit, algorithm: plan.algorithm || undefined, window };
   await client.peek({ key, limit });

@@ -26,8 +26,8 @@ export interface ClientOptions {
    */
   addresses: readonly string[] | string;
   /**
-   * Keeps this service's limits in code and stores apart from those of other services. The limit `api` of the namespace
-   * `shop` is called `shop:api`. The variable RINGLIMIT_NAMESPACE replaces this option.
+   * The name of your service, which limits in code and stores need. The limit `api` of the namespace `shop` is called
+   * `shop:api`, and with `none` it is called `api`. The variable RINGLIMIT_NAMESPACE replaces this option.
    */
   namespace?: string;
   /** The deadline for each call, including failover. The default is 1,000. A busy event loop extends it. */
@@ -205,6 +205,11 @@ export class Client {
     } catch (error) {
       return this.#decideAfter(error, request);
     }
+  }
+
+  /** For this package's stores only. It throws if the client has no namespace. */
+  requireNamespace(): void {
+    this.#encoder.requireNamePrefix();
   }
 
   /** For this package's stores only. It counts a request that a store's `failOpen` has allowed. */

@@ -2,6 +2,7 @@ import { allowanceOf, costOf, isGiven, maxAmount, unitsOf } from "./amounts.js";
 import { attributesAsText } from "./attributes.js";
 import { invalid } from "./errors.js";
 import { directKey } from "./key.js";
+import { missingNamespace } from "./namespace.js";
 import { booleanOption } from "./options.js";
 import type { Amount, Loose } from "./types.js";
 import { type LabeledLimit, type NamedRequest, ownKey } from "./wire.js";
@@ -30,11 +31,11 @@ const needsNoEscapes = /^[ !#-[\]-~]*$/;
 
 /** Writes requests as the JSON of the HTTP API. */
 export class Encoder {
-  readonly #namePrefix: string;
+  readonly #namePrefix: string | undefined;
   // A store sends the same frozen limit with every check.
   readonly #frozenLimits = new WeakMap<object, string>();
 
-  constructor(namePrefix: string) {
+  constructor(namePrefix: string | undefined) {
     this.#namePrefix = namePrefix;
   }
 
@@ -67,7 +68,15 @@ export class Encoder {
 
   /** Returns the name by which the cluster knows a limit. A name that is missing or empty stays invalid. */
   fullName(name: string | undefined): string | undefined {
-    return typeof name === "string" && name !== "" ? this.#namePrefix + name : name;
+    return typeof name === "string" && name !== "" ? this.requireNamePrefix() + name : name;
+  }
+
+  /** Throws if the client has no namespace. */
+  requireNamePrefix(): string {
+    if (this.#namePrefix === undefined) {
+      throw missingNamespace();
+    }
+    return this.#namePrefix;
   }
 
   #encodeLimit(limit: Loose<LabeledLimit>): string {

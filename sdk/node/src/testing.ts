@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { Client, type ClientOptions } from "./client.js";
 import { asError } from "./errors.js";
+import { noNamespace } from "./namespace.js";
 import { anyPort, NodeProcess } from "./node-process.js";
 
 export interface TestLimiterOptions {
@@ -36,9 +37,9 @@ export class TestLimiter {
     return this.#address;
   }
 
-  /** Returns a client whose timeout is long enough for a busy test machine. */
+  /** Returns a client whose timeout is long enough for a busy test machine. It needs no namespace. */
   client(options: Partial<ClientOptions> = {}): Client {
-    return new Client({ timeoutMs: 10_000, ...options, addresses: [this.#address] });
+    return new Client({ timeoutMs: 10_000, namespace: noNamespace, ...options, addresses: [this.#address] });
   }
 
   /** Forgets all usage by starting a new node at the same address. It also works after `stop`. */

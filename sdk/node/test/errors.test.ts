@@ -10,7 +10,7 @@ import { startProxy } from "./support/proxy.js";
 
 async function refusedClient(t: TestContext, status: number): Promise<Client> {
   const node = await startProxy(t, "", (response) => void response.writeHead(status).end(JSON.stringify({ status })));
-  return new Client({ addresses: [node.address], timeoutMs: 60_000 });
+  return new Client({ addresses: [node.address], namespace: "none", timeoutMs: 60_000 });
 }
 
 for (const status of [401, 403, 424]) {

@@ -21,7 +21,7 @@ test("a user name counts under its keyed hash", async (t) => {
   t.after(() => node.stop());
   const address = await node.ready;
 
-  const client = new Client({ addresses: address, timeoutMs: 60_000 });
+  const client = new Client({ addresses: address, namespace: "none", timeoutMs: 60_000 });
   const limit = { name: "api", limit: 1, window: "48h", starts: "first_request" } as const;
   assert.equal((await client.check({ key: "ann", secret: true, limit })).allowed, true);
   const app = await serve(t, ringlimit(client, { keyHeader: "X-Auth-User", request: () => ({ limit }) }));

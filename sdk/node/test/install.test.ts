@@ -66,7 +66,7 @@ for (const [file, load] of Object.entries(formats)) {
     const lines = Object.entries(imports).map(([from, name]) => load(name, name, from));
     lines.push(load("ringlimit", "fastifyHook", "ringlimit/fastify"));
     lines.push(`
-      const client = new Client({ addresses: ${JSON.stringify(cluster.addresses)}, timeoutMs: 60000 });
+      const client = new Client({ addresses: ${JSON.stringify(cluster.addresses)}, namespace: "shop", timeoutMs: 60000 });
       ringlimit(client);
       fastifyHook(client);
       new RinglimitStore({ client });

@@ -28,7 +28,7 @@ before(async () => {
   const node = startNode();
   stopNode = () => node.stop();
   address = await node.ready;
-  client = clientOf();
+  client = clientOf("none");
 });
 after(() => stopNode());
 
@@ -247,7 +247,7 @@ test("each namespace has its own counters, whose names show it", async (t) => {
   const app = await serve(t, ringlimit(shop, { ...proxies, request: () => request }));
   assert.match(String((await get(app, "/")).headers["ratelimit-policy"]), /"shop:api"/);
   assert.equal((await clientOf("blog").check(request)).remaining, 9);
-  assert.equal((await clientOf("").check(request)).rule, "api");
+  assert.equal((await clientOf("none").check(request)).rule, "api");
   assert.deepEqual([await used("visitor", api, shop), await used("visitor", { ...api, name: "shop:api" })], [4, 4]);
   assert.deepEqual((await shop.reset({ ...request, rule: "api" })).rules, ["shop:api"]);
   assert.deepEqual([await used("visitor", api, shop), await used("visitor")], [0, 1]);
@@ -263,10 +263,27 @@ test("an inner middleware's denial is refunded in the namespace", async (t) => {
 });
 
 test("RINGLIMIT_NAMESPACE replaces the option unless it is empty", async (t) => {
-  for (const [value, rule] of [[" staging\n", "staging:api"], [" ", "shop:api"]] as const) {
+  for (const [value, rule] of [[" staging\n", "staging:api"], [" ", "shop:api"], ["none", "api"]] as const) {
     setNamespaceVariable(t, value);
     assert.equal((await clientOf("shop").peek({ key: "a", limit: api })).rule, rule);
   }
+});
+
+test("without a namespace, a limit in code is an error that never fails open, and a store does not start", async (t) => {
+  const refusal = { code: "invalid", field: "namespace", message: /^a limit in code needs a namespace.* "none" to keep the counters/ };
+  const unnamed = new Client({ addresses: address, timeoutMs: 60_000, failOpen: true });
+  const request = { key: "unnamed", limit: api };
+  for (const method of ["check", "peek", "wait", "reserve", "refund", "reset", "usage"] as const) {
+    await assert.rejects(unnamed[method](request), refusal);
+  }
+  assert.equal((await get(await serve(t, ringlimit(unnamed, { ...proxies, request: () => request })), "/")).status, 500);
+  assert.throws(() => new RinglimitStore({ client: unnamed }), refusal);
+  assert.throws(() => ringlimitStore(unnamed), refusal);
+  assert.throws(() => new RateLimiterRinglimit({ storeClient: unnamed, points: 5, duration: 60 }), refusal);
+  assert.throws(() => new RinglimitThrottlerStorage(unnamed), refusal);
+
+  const { allowed, error } = await unnamed.check({ key: "unnamed" });
+  assert.deepEqual([allowed, error], [true, undefined]);
 });
 
 test("an invalid namespace throws at once", (t) => {

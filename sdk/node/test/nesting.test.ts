@@ -273,7 +273,8 @@ async function throughProxy(t: TestContext, refund: Behavior, others: string[] =
   };
   const { address, posts } = await startProxy(t, limiter.address, behavior);
   const errors: Error[] = [];
-  const options = { addresses: [address, ...others], timeoutMs: 600_000, onError: (e: Error) => errors.push(e) };
+  const onError = (error: Error) => errors.push(error);
+  const options = { addresses: [address, ...others], namespace: "none", timeoutMs: 600_000, onError };
   return { proxied: new Client(options), posts, errors };
 }
 

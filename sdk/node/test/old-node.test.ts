@@ -33,7 +33,7 @@ async function connect(t: TestContext, unknown: string | string[], options: Part
     }
   });
   const errors: Error[] = [];
-  const client = new Client({ addresses: address, timeoutMs: 60_000, onError: (error) => errors.push(error), ...options });
+  const client = new Client({ addresses: address, namespace: "none", timeoutMs: 60_000, onError: (error) => errors.push(error), ...options });
   return { client, errors, bodies };
 }
 
@@ -51,7 +51,7 @@ test("every call with a limit in code says to upgrade", async (t) => {
 
 test("a request that is allowed without a decision is reported", async (t) => {
   const { client, errors } = await connect(t, "limit.shadow", { failOpen: true });
-  const options = { storeClient: client, points: 2, duration: 60 };
+  const options = { storeClient: client, keyPrefix: "api", points: 2, duration: 60 };
   const calls = [
     () => client.check({ key: "ann", limit }),
     () => client.check({ key: "ann", limit: { ...limit, shadow: true } }),

@@ -41,7 +41,7 @@ function answer(status: number, body: object, headers = {}): Behavior {
 const shed = answer(503, { status: 503 }, marked);
 
 function failingOpen(addresses: string[], timeoutMs = 60_000): Client {
-  return new Client({ addresses, timeoutMs, failOpen: true, onError: ignore });
+  return new Client({ addresses, namespace: "none", timeoutMs, failOpen: true, onError: ignore });
 }
 
 async function clientOf(t: TestContext, behavior: Behavior): Promise<Client> {
@@ -308,14 +308,14 @@ test("failedOpen counts each request that a store allows, and no failure that a 
   const client = failingOpen([await freeAddress()]);
   await assert.rejects(new RinglimitThrottlerStorage(client).increment("down", dayMs, 1, dayMs), { code: "unavailable" });
   assert.equal(client.failedOpen, 0);
-  await new RinglimitThrottlerStorage(client, { failOpen: "true" }).increment("down", dayMs, 1, dayMs);
+  await new RinglimitThrottlerStorage(client, { prefix: "open:", failOpen: "true" }).increment("down", dayMs, 1, dayMs);
   assert.equal(client.failedOpen, 1);
 });
 
 test("a failed reset is thrown, or with failOpen reported", async () => {
   for (const failOpen of [false, true]) {
     const errors: Error[] = [];
-    const client = new Client({ addresses: [await freeAddress()], onError: (error) => errors.push(error) });
+    const client = new Client({ addresses: [await freeAddress()], namespace: "none", onError: (error) => errors.push(error) });
     const store = new RinglimitStore({ client, failOpen });
     store.init({ windowMs: dayMs });
     const resets = [
@@ -344,7 +344,7 @@ test("rate-limiter-flexible denies during overload, and does not use its insuran
   const options = { points: 2, duration: 60 };
   const storeClient = await clientOf(t, shed);
   for (const insuranceLimiter of [undefined, new RateLimiterMemory(options)]) {
-    const limiter = new RateLimiterRinglimit({ ...options, storeClient, insuranceLimiter, blockDuration: 600 });
+    const limiter = new RateLimiterRinglimit({ ...options, storeClient, keyPrefix: "api", insuranceLimiter, blockDuration: 600 });
     await assert.rejects(limiter.consume("alice"), { remainingPoints: 0, msBeforeNext: 1000 });
     await assert.rejects(limiter.get("alice"), { overloaded: true });
   }

@@ -19,7 +19,7 @@ let address: string;
 
 function connect(options: Partial<ClientOptions> = {}): Client {
   const tls = { ca: readFileSync(cert) };
-  return new Client({ addresses: [address], timeoutMs: 60_000, tls, token, onError: () => undefined, ...options });
+  return new Client({ addresses: [address], namespace: "none", timeoutMs: 60_000, tls, token, onError: () => undefined, ...options });
 }
 
 /** Creates a self-signed certificate and its key, and returns their paths. */

@@ -44,7 +44,7 @@ function limitHeaders(headers: object): string[] {
 let node: NodeProcess;
 let address: string;
 // An error would hide a failure behind an allowed request.
-const newClient = () => new Client({ addresses: address, timeoutMs: 60_000, onError: assert.ifError });
+const newClient = () => new Client({ addresses: address, namespace: "none", timeoutMs: 60_000, onError: assert.ifError });
 
 before(async () => {
   node = startNode({ rules });
@@ -112,7 +112,7 @@ test("a ban still denies", async (t) => {
 
 test("the error of an invalid request goes to onError, and only a ban denies the request", async (t) => {
   const errors: string[] = [];
-  const client = new Client({ addresses: address, timeoutMs: 60_000, onError: ({ message }) => errors.push(message) });
+  const client = new Client({ addresses: address, namespace: "none", timeoutMs: 60_000, onError: ({ message }) => errors.push(message) });
   const badNumber = await serve(t, ringlimit(client, { ...proxies, request: () => ({ limit: { ...shadow, limit: NaN } }) }));
   const badKey = await serve(t, ringlimit(client, { ...proxies, keyHeader: "X-API-Key", request: () => ({ limit: shadow }) }));
   const headers = { "X-API-Key": "ip:a" };
@@ -149,7 +149,7 @@ test("a shadow limit counts as it would if it were enforced around another limit
 
 test("an inner shadow limit does not take the cost that is meant for an outer hold", async (t) => {
   // The node may stop before the shadow limit's hold is settled.
-  const client = new Client({ addresses: address, timeoutMs: 60_000, onError: () => undefined });
+  const client = new Client({ addresses: address, namespace: "none", timeoutMs: 60_000, onError: () => undefined });
   const tokens = { ...enforced, name: "tokens", limit: 100, estimate: 50 };
   const limits: Limit[] = [tokens, { name: "slots", algorithm: "concurrency", limit: 1, shadow: true }];
   const middleware = limits.map((limit) => ringlimit(client, { ...proxies, request: () => ({ key: "gus", limit }) }));
@@ -169,7 +169,7 @@ test("a shadow limit allows a request that no node decides, without failOpen", a
   const addresses = [await freeAddress(), ...(await Promise.all(failing)).map(({ address }) => address)];
   for (const address of addresses) {
     const errors: Error[] = [];
-    const client = new Client({ addresses: address, timeoutMs: 60_000, onError: (error) => errors.push(error) });
+    const client = new Client({ addresses: address, namespace: "none", timeoutMs: 60_000, onError: (error) => errors.push(error) });
     const request = { key: "ann", limit: { ...shadow, onFailure: "deny" } } as const;
     for (const decision of [await client.check(request), await client.reserve(request), await client.wait(request)]) {
       assert.ok(decision.allowed && decision.error);
@@ -183,7 +183,7 @@ test("a shadow limit allows a request that no node decides, without failOpen", a
 });
 
 test("a request without a key or an address is allowed", async (t) => {
-  const client = new Client({ addresses: await freeAddress(), onError: () => undefined });
+  const client = new Client({ addresses: await freeAddress(), namespace: "none", onError: () => undefined });
   const dropAddress: RequestHandler = (request, _, next) => {
     Object.defineProperties(request.socket, { remoteAddress: { value: undefined }, localAddress: { value: undefined } });
     next();

@@ -76,7 +76,7 @@ const limiters: Record<string, (client: Client, prefix: string) => Limiter> = {
 for (const [name, create] of Object.entries(limiters)) {
   test(`${name}: a flood makes no calls, and a reset ends it`, async (t) => {
     t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
-    const client = new Client({ addresses: address, timeoutMs: 60_000 });
+    const client = new Client({ addresses: address, namespace: "none", timeoutMs: 60_000 });
     const limiter = create(client, name);
     for (let i = 0; i < 103; i++) {
       assert.equal(await limiter.allows(), i < 2);
@@ -112,7 +112,7 @@ test("a denial is not repeated for a higher limit, or after its window", (t) => 
 
 test("every request counts with a limit of 0, because express-slow-down has its own threshold", async (t) => {
   t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
-  const store = new RinglimitStore({ client: new Client({ addresses: address, timeoutMs: 60_000 }), prefix: "slow:" });
+  const store = new RinglimitStore({ client: new Client({ addresses: address, namespace: "none", timeoutMs: 60_000 }), prefix: "slow:" });
   store.init({ windowMs, limit: 0 });
   for (let sent = 1; sent <= 120; sent++) {
     assert.equal((await store.increment("frank")).totalHits, sent);

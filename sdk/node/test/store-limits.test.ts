@@ -25,7 +25,7 @@ async function startRecorder(t: TestContext): Promise<{ client: Client; sent: Se
     sent.push(...checks.filter((check) => !check.peek && check.limit.limit > 0).map((check) => check.limit));
     response.end(JSON.stringify({ verdicts: checks.map(() => ({ allowed: true })) }));
   });
-  return { client: new Client({ addresses: address, timeoutMs: 60_000 }), sent };
+  return { client: new Client({ addresses: address, namespace: "none", timeoutMs: 60_000 }), sent };
 }
 
 function takeNominalLimits(sent: SentLimit[]): (number | undefined)[] {

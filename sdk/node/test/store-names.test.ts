@@ -25,7 +25,7 @@ async function startRecorder(t: TestContext): Promise<{ client: Client; sent: Se
     const verdicts = body.checks?.map(() => ({ allowed: true }));
     response.end(JSON.stringify({ verdicts, allowed: true }));
   });
-  return { client: new Client({ addresses: address, timeoutMs: 60_000 }), sent };
+  return { client: new Client({ addresses: address, namespace: "none", timeoutMs: 60_000 }), sent };
 }
 
 function takeNames(sent: Sent[]): string[] {

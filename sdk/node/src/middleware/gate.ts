@@ -76,7 +76,7 @@ interface Outcome {
 }
 
 // A visitor cannot correct these fields, so an error in them is a server error.
-const applicationField = /^(limit|ttl_s|request\.key)\b/;
+const applicationField = /^(limit|namespace|ttl_s|request\.key)\b/;
 
 /** The part of the middleware that is the same in every framework. */
 export class Gate<Request> {

@@ -104,11 +104,12 @@ export function throwIfFailed({ error, reason }: Decision): void {
   }
 }
 
-/** Without this check, a leftover Redis client would fail each call, and the library might allow every request. */
+/** A leftover Redis client, or a client without a namespace, would fail each call, and the library might allow every request. */
 export function requireClient(name: string, client: Partial<Client> | undefined): void {
   if (typeof client?.check !== "function" || typeof client.refund !== "function") {
     throw invalid(name, "must be a Client of the ringlimit package");
   }
+  client.requireNamespace?.();
 }
 
 export class OwnerFailure extends RinglimitError {

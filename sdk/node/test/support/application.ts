@@ -6,7 +6,7 @@ import { ringlimit } from "../../src/middleware/express.js";
 import { RinglimitStore } from "../../src/stores/express-rate-limit.js";
 
 const [port, ...addresses] = process.argv.slice(2);
-const client = new Client({ addresses, timeoutMs: 60_000 });
+const client = new Client({ addresses, namespace: "none", timeoutMs: 60_000 });
 const store = new RinglimitStore({ client });
 const limiters = {
   "/middleware": ringlimit(client, { addressLimit: false }),

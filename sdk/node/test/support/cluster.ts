@@ -60,7 +60,7 @@ export class TestCluster {
   }
 
   client(options: Partial<ClientOptions> = {}): Client {
-    return new Client({ addresses: this.addresses, timeoutMs: 60_000, ...options });
+    return new Client({ addresses: this.addresses, namespace: "none", timeoutMs: 60_000, ...options });
   }
 
   async stop(): Promise<void> {

@@ -1,7 +1,7 @@
 // A worker that takes both slots of a limit, and keeps them until it is killed.
 import { Client } from "../../src/index.js";
 
-const client = new Client({ addresses: process.argv.slice(2), timeoutMs: 60_000 });
+const client = new Client({ addresses: process.argv.slice(2), namespace: "none", timeoutMs: 60_000 });
 const request = { key: "killed", ttlSeconds: 3, limit: { name: "slots", algorithm: "concurrency", limit: 2 } } as const;
 const patience = { maxWaitMs: Infinity };
 

@@ -10,7 +10,7 @@ const {Client} = await import(`${sdk.href}build/src/client.js`);
 const {RinglimitStore} = await import(`${sdk.href}build/src/stores/express-rate-limit.js`);
 
 const [port, ...addresses] = process.argv.slice(2);
-const client = new Client({addresses, timeoutMs: 30_000});
+const client = new Client({addresses, namespace: "none", timeoutMs: 30_000});
 /** @param {import("node:http").IncomingMessage} request */
 const keyGenerator = request => request.headers["x-user"] ?? "";
 /** @type {import("node:http").RequestListener} */
