@@ -75,7 +75,7 @@ test("limiters with different windows need no prefix if the store knows the wind
 
 test("@fastify/rate-limit: a second limiter without a route needs a groupId", async () => {
   const app = fastify();
-  await app.register(rateLimit, { global: false, store: ringlimitStore(limiter.client(), { prefix: "pages" }) as never });
+  await app.register(rateLimit, { global: false, store: ringlimitStore(limiter.client(), { prefix: "pages" }) });
   const limit = { max: 1, timeWindow: hourMs };
   app.get("/search", { preHandler: app.rateLimit(limit) }, () => "ok");
   assert.throws(() => app.rateLimit(limit), { code: "invalid", field: "groupId" });

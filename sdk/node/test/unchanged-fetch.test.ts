@@ -21,7 +21,11 @@ function words(): ReadableStream {
     async pull(stream) {
       await sleep(10);
       const word = left.shift();
-      return word ? stream.enqueue(Buffer.from(word)) : stream.close();
+      if (word) {
+        stream.enqueue(Buffer.from(word));
+      } else {
+        stream.close();
+      }
     },
   });
 }
@@ -81,7 +85,8 @@ function honoApp(limited: Limited | undefined): Hono {
     });
   }
   app.get("/own-text", (c) => c.text("Hello"));
-  return app.get("/*", (c) => handler(c.req.raw, c.env as BunServer));
+  app.get("/*", (c) => handler(c.req.raw, c.env as BunServer));
+  return app;
 }
 
 const frameworks: Framework[] = [

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { createReadStream } from "node:fs";
 import http, { type RequestListener, ServerResponse } from "node:http";
-import type { AddressInfo, Socket } from "node:net";
+import type { AddressInfo } from "node:net";
 import { Readable } from "node:stream";
 import type { TestContext } from "node:test";
 import express from "express";
@@ -31,9 +31,9 @@ const rawPaths = Object.keys(rawRoutes).filter((path) => path !== "/large");
 async function listen(t: TestContext, listener: RequestListener): Promise<number> {
   const server = http.createServer(listener);
   // This is how the WebSocket plugins pass an upgrade through a framework's middleware.
-  server.on("upgrade", (request, socket) => {
+  server.on("upgrade", (request) => {
     const response = new ServerResponse(request);
-    response.assignSocket(socket as Socket);
+    response.assignSocket(request.socket);
     listener(request, response);
   });
   await once(server.listen(0, "127.0.0.1"), "listening");

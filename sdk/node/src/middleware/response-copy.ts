@@ -17,8 +17,8 @@ export function headOf(response: Response): ResponseHead {
 
 export function responseOf(body: Response["body"], head: ResponseHead): Response {
   const response = new Response(body, head);
-  // Hono's server sends the length of a complete body only if it has had to create a standard Response.
-  void response.statusText;
+  // Hono's server sends the length of a complete body only if it has had to create a standard Response, as for this property.
+  Reflect.get(response, "statusText");
   return response;
 }
 
