@@ -10,6 +10,7 @@ export interface Limit {
   limit: number;
   /** A duration such as `60s`, or a calendar's `day` or `month`. Every algorithm except `concurrency` needs a window. */
   window?: string;
+  /** The size of a token bucket, or the length of a leaky bucket's queue. The default is `limit`. */
   burst?: number;
   starts?: "clock" | "first_request";
   /** Where a `day` or a `month` begins, such as `Europe/Berlin`. The default is UTC. */
@@ -26,8 +27,11 @@ export interface Limit {
 /** A limit or a cost. A fraction is rounded, down for a limit and up for a cost, and no number is too large. */
 export type Amount = number | bigint | string;
 
-/** A number stands for its digits, so the clients `42`, `42n` and `"42"` are the same. */
-export type Key = string | number | bigint;
+/**
+ * A number stands for its digits, so the clients `42`, `42n` and `"42"` are the same. An ID object, such as MongoDB's
+ * ObjectId, stands for the result of its own `toString`. Any other object is an error.
+ */
+export type Key = string | number | bigint | { toString(): string };
 
 /** A request or a limit as calls accept it: each number may be any `Amount`, and the key may be any `Key`. */
 export type Loose<Fields> = { [Name in keyof Fields]: LooseField<Name, Fields[Name]> };
@@ -50,7 +54,7 @@ export interface CheckRequest {
   key: string;
   /** The request's method and path, such as `GET /orders`. */
   route?: string;
-  /** The units to consume. The default is 1. */
+  /** The units to consume. The default is 1, and a cost of 0 is free. */
   cost?: number;
   tier?: string;
   ip?: string;
@@ -68,7 +72,7 @@ export interface ExplainableRequest extends CheckRequest {
 }
 
 export interface ReserveRequest extends CheckRequest {
-  /** The units to reserve, if the cost is not known yet. Without this or `cost`: the rule's estimate, or 1,000. */
+  /** The units to reserve, if the cost is not known yet. Without this or `cost`: the rule's estimate, or 1. */
   estimate?: number;
   /** The hold's lifetime. The default is 60, or 15 for a call with `maxWaitMs`. */
   ttlSeconds?: number;

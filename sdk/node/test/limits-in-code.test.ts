@@ -28,7 +28,7 @@ before(async () => {
   const node = startNode();
   stopNode = () => node.stop();
   address = await node.ready;
-  client = clientOf();
+  client = clientOf("none");
 });
 after(() => stopNode());
 
@@ -119,10 +119,25 @@ test("a cost is rounded up, and may have any form", async () => {
   assert.equal(await used(request.key, request.limit), 9 + 5 - 2);
 });
 
-test("a cost of 0 counts as 1", async () => {
-  const request = { key: "empty batch", limit: { ...api, limit: 100 }, cost: 0 };
-  assert.equal((await client.check(request)).remaining, 99);
-  assert.equal((await client.reserve(request)).held, 1);
+test("a cost of 0 is free, and does not wait behind other callers", async (t) => {
+  const request = { key: "empty batch", limit: { ...api, limit: 1 } };
+  await client.check(request);
+  const givingUp = new AbortController();
+  t.after(() => givingUp.abort());
+  client.wait(request, { maxWaitMs: Infinity, signal: givingUp.signal }).catch(() => undefined);
+  assert.equal((await client.check(request)).allowed, false);
+
+  const free = { ...request, cost: 0 };
+  await client.wait(free, { maxWaitMs: 1000 });
+  await client.withHold(free, () => undefined, { maxWaitMs: 1000 });
+  assert.equal((await get(await serve(t, ringlimit(client, { ...proxies, request: () => free })), "/")).status, 200);
+  assert.equal(await used(request.key, request.limit), 1);
+});
+
+test("a caller takes no turn in a leaky bucket's default queue if the turn comes too late", async () => {
+  const request = { key: "queued", limit: { ...api, algorithm: "leaky_bucket" as const } };
+  await client.wait(request);
+  await assert.rejects(client.wait(request, { maxWaitMs: 60_000 }), { code: "timeout", mayHaveCounted: false });
 });
 
 test("a value that is no amount gets an error that names it", async () => {
@@ -142,6 +157,7 @@ test("direct calls and the middleware select the counter that Go has for a key",
   const keys: [Key, string][] = [
     [42, "42"],
     [0, "0"],
+    [{ toString: () => "65f1c0de" }, "65f1c0de"],
     [2n ** 64n, "18446744073709551616"],
     ["é".repeat(256), "é".repeat(256)],
     ["é".repeat(257), sha256("é".repeat(257))],
@@ -159,6 +175,34 @@ test("direct calls and the middleware select the counter that Go has for a key",
     assert.deepEqual([await used(counted), await used(key), (await client.peek(request)).remaining], [3, 3, 7]);
     await client.reset(request);
     assert.equal(await used(counted), 0);
+  }
+});
+
+test("a key without a text of its own is an error, and a server error in the middleware", async (t) => {
+  const objects = [{ password: "secret" }, Object.create(null) as object, Promise.resolve("ann"), new Map()];
+  const others = [["ann"], Buffer.from("secret"), new Date(), () => "ann", true, NaN, { toString: () => "" }];
+  const message = /^key: is (?!.*secret).+; it must be a string, a number, or an ID object with its own toString method$/;
+  for (const key of [...objects, ...others]) {
+    const request = { key, limit: api };
+    await assert.rejects(client.check(request), { code: "invalid", message });
+    const app = await serve(t, ringlimit(client, { ...proxies, request: () => request }));
+    assert.equal((await get(app, "/")).status, 500);
+  }
+});
+
+test("the stores count an ID object by its text, and refuse other objects", async () => {
+  const express = new RinglimitStore({ client, prefix: "ids:" });
+  express.init({ windowMs: dayMs, limit: 5 });
+  const fastify = new (ringlimitStore(client, { prefix: "ids" }))({ timeWindow: dayMs, max: 5 });
+  const flexible = new RateLimiterRinglimit({ storeClient: client, keyPrefix: "ids", points: 5, duration: 3600 });
+  const counters = [
+    async (key: string) => (await express.increment(key)).totalHits,
+    (key: string) => new Promise((resolve) => fastify.incr(key, (_, result) => resolve(result?.current), dayMs, 5)),
+    async (key: string) => (await flexible.consume(key)).consumedPoints,
+  ];
+  for (const count of counters) {
+    assert.deepEqual([await count({ toString: () => "ann" } as never), await count("ann")], [1, 2]);
+    await assert.rejects(count({ id: "ann" } as never), { code: "invalid", field: "key" });
   }
 });
 
@@ -203,7 +247,7 @@ test("each namespace has its own counters, whose names show it", async (t) => {
   const app = await serve(t, ringlimit(shop, { ...proxies, request: () => request }));
   assert.match(String((await get(app, "/")).headers["ratelimit-policy"]), /"shop:api"/);
   assert.equal((await clientOf("blog").check(request)).remaining, 9);
-  assert.equal((await clientOf("").check(request)).rule, "api");
+  assert.equal((await clientOf("none").check(request)).rule, "api");
   assert.deepEqual([await used("visitor", api, shop), await used("visitor", { ...api, name: "shop:api" })], [4, 4]);
   assert.deepEqual((await shop.reset({ ...request, rule: "api" })).rules, ["shop:api"]);
   assert.deepEqual([await used("visitor", api, shop), await used("visitor")], [0, 1]);
@@ -219,10 +263,27 @@ test("an inner middleware's denial is refunded in the namespace", async (t) => {
 });
 
 test("RINGLIMIT_NAMESPACE replaces the option unless it is empty", async (t) => {
-  for (const [value, rule] of [[" staging\n", "staging:api"], [" ", "shop:api"]] as const) {
+  for (const [value, rule] of [[" staging\n", "staging:api"], [" ", "shop:api"], ["none", "api"]] as const) {
     setNamespaceVariable(t, value);
     assert.equal((await clientOf("shop").peek({ key: "a", limit: api })).rule, rule);
   }
+});
+
+test("without a namespace, a limit in code is an error that never fails open, and a store does not start", async (t) => {
+  const refusal = { code: "invalid", field: "namespace", message: /^a limit in code needs a namespace.* "none" to keep the counters/ };
+  const unnamed = new Client({ addresses: address, timeoutMs: 60_000, failOpen: true });
+  const request = { key: "unnamed", limit: api };
+  for (const method of ["check", "peek", "wait", "reserve", "refund", "reset", "usage"] as const) {
+    await assert.rejects(unnamed[method](request), refusal);
+  }
+  assert.equal((await get(await serve(t, ringlimit(unnamed, { ...proxies, request: () => request })), "/")).status, 500);
+  assert.throws(() => new RinglimitStore({ client: unnamed }), refusal);
+  assert.throws(() => ringlimitStore(unnamed), refusal);
+  assert.throws(() => new RateLimiterRinglimit({ storeClient: unnamed, points: 5, duration: 60 }), refusal);
+  assert.throws(() => new RinglimitThrottlerStorage(unnamed), refusal);
+
+  const { allowed, error } = await unnamed.check({ key: "unnamed" });
+  assert.deepEqual([allowed, error], [true, undefined]);
 });
 
 test("an invalid namespace throws at once", (t) => {

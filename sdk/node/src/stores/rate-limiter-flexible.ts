@@ -2,6 +2,7 @@ import { RateLimiterRedis, RateLimiterRes } from "rate-limiter-flexible";
 import type { IRateLimiterStoreOptions, RateLimiterStoreAbstract } from "rate-limiter-flexible";
 import type { Client } from "../client.js";
 import { invalid, isOverload, overloadRetryMs, RinglimitError } from "../errors.js";
+import { requireOwnText } from "../key.js";
 import { booleanOption, numberOption } from "../options.js";
 import { refuseCountdown } from "./countdown.js";
 import { type Count, Counters, maxWindowMs, requireWindow } from "./counters.js";
@@ -13,6 +14,7 @@ import { RecentCounts } from "./recent.js";
 import { reportDenial } from "./report-denial.js";
 import { type Subject, subjectOf } from "./subject.js";
 import { Timers } from "./timers.js";
+import { claimUnnamed } from "./unnamed.js";
 
 type Settle = (value: unknown) => void;
 
@@ -100,8 +102,16 @@ export class RateLimiterRinglimit extends BaseStore {
       this.#blocks = new Timers(client, `rate-limiter-flexible-${this.duration}s-block`, `${label} block`);
       this.#usedUp = new RecentCounts();
       this.#denials = new Denials();
+      if (options.keyPrefix === undefined) {
+        claimUnnamed(client, `rate-limiter-flexible ${windowMs}`, "keyPrefix");
+      }
     }
     this.#counters.declareLimit(this.keyPrefix, this.points);
+  }
+
+  override getKey(key: string | number): string {
+    requireOwnText(key);
+    return super.getKey(key);
   }
 
   override set(key: string | number, points: number, secDuration: number, options = {}): Promise<RateLimiterRes> {
