@@ -6,7 +6,7 @@ const maxTokens = 50; // of an answer
 const client = new Client({ addresses: process.env.LIMITER_ADDRESSES, namespace: "assistant" });
 const slots = { name: "slots", limit: 4, algorithm: "concurrency" };
 const tokens = { name: "tokens", limit: 90_000, window: "1m" };
-const requests = { name: "requests", limit: 500, window: "1m", algorithm: "leaky_bucket", burst: 500 };
+const requests = { name: "requests", limit: 500, window: "1m", algorithm: "leaky_bucket" };
 const patience = { maxWaitMs: 600_000 };
 
 function ask(prompt) {

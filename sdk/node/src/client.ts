@@ -139,7 +139,7 @@ export class Client {
   /** Reports how much of each limit a client or an account has used. */
   async usage(request: Loose<CheckRequest> | AccountRequest): Promise<Usage> {
     refuseNullishKey(request);
-    return decodeUsage(await this.#post<WireUsage>("/v1/usage", this.#encoder.encode(asEnforced(request)), true));
+    return decodeUsage(await this.#post<WireUsage>("/v1/usage", this.#encoder.encode(request), true));
   }
 
   /**
@@ -308,32 +308,4 @@ export class Client {
     this.#failedOpen++;
     return { allowed: true, error };
   }
-}
-
-/** A lookup leaves out a shadow limit, but finds the same counter if the limit is enforced. */
-function asEnforced(request: Partial<NamedRequest>): Partial<NamedRequest> {
-  return request.limit && isShadow(request) ? { ...request, limit: { ...request.limit, shadow: false } } : request;
-}
-
-/** A node would treat such a key as omitted, so a failed lookup of one client could reset its whole account. */
-function refuseNullishKey(request: { key?: unknown }): void {
-  if ("key" in request && (request.key === undefined || request.key === null)) {
-    throw invalid("key", `is ${request.key}; pass a string, or omit the key for a whole account`);
-  }
-}
-
-function tlsOption(value: unknown): ConnectionOptions | undefined {
-  if (value === undefined || value === null) {
-    return undefined;
-  }
-  if (typeof value === "object") {
-    const options: ConnectionOptions = value;
-    const rejectUnauthorized = booleanOption("tls.rejectUnauthorized", options.rejectUnauthorized);
-    return rejectUnauthorized === undefined ? options : { ...options, rejectUnauthorized };
-  }
-  const enabled = parseBoolean(value);
-  if (enabled === undefined) {
-    throw invalid("tls", "must be true, false or the options of tls.connect"); // the value may be a private key
-  }
-  return enabled ? {} : undefined;
 }

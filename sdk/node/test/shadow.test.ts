@@ -52,7 +52,7 @@ before(async () => {
 });
 after(() => node.stop());
 
-test("a shadow limit reports its decision, and keeps its usage when it is enforced", async () => {
+test("a shadow limit reports its decision, and enforcement starts at zero", async () => {
   const client = newClient();
   const request = { key: "ann", limit: shadow };
   const decisions = [await client.check(request), await client.check(request), await client.check(request)];
@@ -62,7 +62,7 @@ test("a shadow limit reports its decision, and keeps its usage when it is enforc
     [true, undefined, true, true],
     [true, undefined, false, true],
   ]);
-  assert.equal((await client.check({ key: "ann", limit: { ...enforced, shadow: false } })).allowed, false);
+  assert.equal((await client.check({ key: "ann", limit: { ...enforced, shadow: false } })).remaining, 1);
 });
 
 test("no call denies or delays a request", async () => {

@@ -14,7 +14,7 @@ MAX_TOKENS = 50  # of an answer
 client = Client(os.environ["LIMITER_ADDRESSES"], namespace="assistant")
 SLOTS = Limit(name="slots", limit=4, algorithm="concurrency")
 TOKENS = Limit(name="tokens", limit=90_000, window="1m")
-REQUESTS = Limit(name="requests", limit=500, window="1m", algorithm="leaky_bucket", burst=500)
+REQUESTS = Limit(name="requests", limit=500, window="1m", algorithm="leaky_bucket")
 
 
 def ask(prompt: str) -> str:

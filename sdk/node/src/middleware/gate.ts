@@ -176,10 +176,7 @@ export class Gate<Request> {
 
   /** Returns undefined if the preflight is to be checked like any other request. */
   async #checkPreflight(call: Call, client: ClientFields): Promise<Outcome | undefined> {
-    const { fields } = call;
-    const perAddress = !call.subject.namesUsers && this.#identity.usesOnlyAddress;
-    const context = { secret: Boolean(fields.secret), hasLimit: Boolean(fields.limit), perAddress };
-    const preflight = this.#identity.identifyPreflight(client, context);
+    const preflight = this.#identity.identifyPreflight(client, Boolean(call.fields.secret));
     return preflight && this.#check(call, preflight);
   }
 

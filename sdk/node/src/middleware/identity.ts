@@ -55,15 +55,6 @@ export interface ClientFields {
   preflight?: boolean;
 }
 
-/** What the application has said about a preflight. */
-interface PreflightContext {
-  secret: boolean;
-  /** The application has named a limit in place of the cluster's rules. */
-  hasLimit: boolean;
-  /** The middleware counts every request by its IP address. */
-  perAddress: boolean;
-}
-
 interface ClientAddress {
   address: string | undefined;
   /** The connection comes from a trusted proxy. */
@@ -177,16 +168,16 @@ export class Identity {
     return { key: network && `ip:${network}`, ...origin, secret: false };
   }
 
-  /** Adjusts the result of `identify` for a CORS preflight. It returns undefined if that result stays as it is. */
-  identifyPreflight(
-    client: ClientFields,
-    { secret, hasLimit, perAddress }: PreflightContext,
-  ): ClientFields | undefined {
+  /**
+   * Adjusts the result of `identify` for a CORS preflight. It returns undefined if that result stays as it is. `secret` is
+   * what the application has said about the key.
+   */
+  identifyPreflight(client: ClientFields, secret: boolean): ClientFields | undefined {
     const { key = "ip:unknown", ip, unverifiedIp } = client;
-    const counted = { key, ip, unverifiedIp, secret: false };
-    const preflight = { ...counted, claimed: this.#addressLimit && ip !== undefined, preflight: true };
+    const claimed = this.#addressLimit && ip !== undefined;
+    const preflight = { key, ip, unverifiedIp, secret: false, claimed, preflight: true };
     if (isAddressKey(key)) {
-      return hasLimit && perAddress && ip !== undefined ? counted : preflight;
+      return preflight;
     }
     // Browsers send no API key in a preflight.
     return client.hasHeaderKey || (client.secret ?? secret) ? undefined : preflight;
