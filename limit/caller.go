@@ -7,8 +7,7 @@ import "time"
 //
 // Requests share a counter if they have the same key, Name, Algorithm, Window, Calendar, Starts and Shadow. SlidingWindow
 // and SlidingWindowCounter count as one algorithm for that purpose. The other fields may change
-// without resetting the counter. The numbers may differ for each client. A node accepts only a limited
-// number of combinations of the other fields, so anything else that varies by client belongs in the key.
+// without resetting the counter. The numbers may differ for each client.
 //
 // With StartsFirstRequest, the request that opens a window fixes its end, and the Window of later requests
 // has no effect until then. Such a Window may differ in each request, like the time until midnight.

@@ -83,12 +83,13 @@ func TestAClientCannotChooseItsAddress(t *testing.T) {
 	})
 }
 
-func TestAPreflightCounts(t *testing.T) {
+func TestAPreflightIsLimitedOnlyPerSecond(t *testing.T) {
 	inEachWay(t, func(t *testing.T, newChecker checkerMaker) {
 		h := New(newChecker(nil)).Limit("ip", 1, time.Hour)(ok())
-		for _, want := range []int{http.StatusOK, http.StatusTooManyRequests} {
+		for range 2 {
 			got := call(h, elsewhere, http.MethodOptions, "/", "", "Origin", "https://a.example", "Access-Control-Request-Method", "GET", "Via", "1.1 a")
-			expect(t, "the status", got.Code, want)
+			expect(t, "the status", got.Code, http.StatusOK)
+			expect(t, "the limit", got.Header().Get("X-RateLimit-Limit"), "100")
 		}
 	})
 }

@@ -92,8 +92,6 @@ func (t *Table) Sweep(now int64, partitions int) (dropped int) {
 }
 
 func (t *Table) sweep(p *partition, now int64) (dropped int) {
-	p.mu.Lock()
-	p.mu.Unlock()
 	from, more := uint64(0), true
 	for looks := 1; more; looks++ {
 		var n int

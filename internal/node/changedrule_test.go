@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"maps"
 	"testing"
 	"time"
 
@@ -133,5 +134,23 @@ func TestUpgradeKeepsTheUsageOfLimitsInCode(t *testing.T) {
 		fresh.restore(oldBackup)
 		fresh.wantLeft(0, usedUp...)
 		fresh.wantLeft(2, idle...)
+	})
+}
+
+func TestUsageShowsEachPeriodOfOneName(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		s := newSite(t, "a", 2, rules.PlainNames, "tiers: {default: []}")
+		defer s.stop()
+		s.wantLeft(3, limit.Request{Key: "ann", Limit: &limit.CallerLimit{Name: "api", Limit: 3, Window: time.Hour}})
+		check(t, s.nodes[0], limit.Request{Key: "ann", Cost: 4, Limit: &limit.CallerLimit{Name: "api", Limit: 100, Window: 24 * time.Hour}})
+		usage, err := s.nodes[1].Usage(t.Context(), limit.Request{Key: "ann"})
+		used := map[int64]int64{}
+		for _, l := range usage.Limits {
+			used[l.Limit] = l.Used
+		}
+		if err != nil || !maps.Equal(used, map[int64]int64{3: 3, 100: 4}) {
+			t.Errorf("the usage is %+v, %v", usage, err)
+		}
 	})
 }

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -20,18 +21,18 @@ func TestOperatorsTellADryRunFromRealDenials(t *testing.T) {
 				s := newSite(t, "secret", 2, rules.PlainNames, "tiers: {default: []}")
 				defer s.stop()
 				send := func(shadow bool, times int) {
-					for range times {
+					for i := range times {
 						l := &limit.CallerLimit{Name: "api", Limit: 2, Window: time.Hour, Shadow: shadow}
-						if v := check(t, s.nodes[0], limit.Request{Key: "ann", Client: client, Limit: l}); v.Allowed != shadow {
+						if v := check(t, s.nodes[0], limit.Request{Key: "ann", Client: client, Limit: l}); v.Allowed != (shadow || i < 2) {
 							t.Fatalf("with shadow %v: %+v", shadow, v)
 						}
 					}
 					time.Sleep(2 * time.Second)
 				}
 				send(true, 5)
-				expectShownAsShadow(t, s.nodes[1], true)
-				send(false, 4)
-				expectShownAsShadow(t, s.nodes[1], false)
+				expectShownUsage(t, s.nodes[1], map[bool]int64{true: 2})
+				send(false, 2+4)
+				expectShownUsage(t, s.nodes[1], map[bool]int64{true: 2, false: 2})
 
 				cluster := s.nodes[1].Status(t.Context())
 				denials := map[bool]int64{}
@@ -39,7 +40,7 @@ func TestOperatorsTellADryRunFromRealDenials(t *testing.T) {
 					denials[c.Shadow] += c.Count
 				}
 				i := slices.IndexFunc(cluster.Rules, func(r status.Rule) bool { return r.Rule == "(caller)/api" })
-				if r := cluster.Rules[i]; r.Allowed != 2 || r.ShadowDenied != 3 || r.Denied != 4 || r.RefusedClients != 1 || denials[true] != 3 || denials[false] != 4 {
+				if r := cluster.Rules[i]; r.Allowed != 2+2 || r.ShadowDenied != 3 || r.Denied != 4 || r.RefusedClients != 1 || denials[true] != 3 || denials[false] != 4 {
 					t.Errorf("the limit is %+v, and its clients are %+v", r, cluster.Refused)
 				}
 			})
@@ -47,19 +48,23 @@ func TestOperatorsTellADryRunFromRealDenials(t *testing.T) {
 	}
 }
 
-// expectShownAsShadow checks how a lookup and the export show the used-up limit of ann.
-func expectShownAsShadow(t *testing.T, n *Node, shadow bool) {
+// expectShownUsage checks how a lookup and the export show the used-up limits of ann. want has the usage of the dry run
+// under true, and that of the enforced limit under false.
+func expectShownUsage(t *testing.T, n *Node, want map[bool]int64) {
 	t.Helper()
 	found, err := n.FindCustomer(t.Context(), status.Subject{Name: "ann"}, limit.Request{})
-	if err != nil || len(found.Limits) != 1 || found.Limits[0].Shadow != shadow || (found.State == status.CustomerDenied) == shadow {
-		t.Errorf("with shadow %v, the lookup is %+v, %v", shadow, found, err)
+	used := map[bool]int64{}
+	for _, l := range found.Limits {
+		used[l.Shadow] += l.Used
 	}
-	var listed []status.Counter
-	err = n.ListUsage(t.Context(), n.ListCounters, status.CounterFilter{}, func(counters []status.Counter, _ float64) error {
-		listed = append(listed, counters...)
-		return nil
-	})
-	if err != nil || len(listed) != 1 || listed[0].Shadow != shadow {
-		t.Errorf("with shadow %v, the export is %+v, %v", shadow, listed, err)
+	if err != nil || !maps.Equal(used, want) || (found.State == status.CustomerDenied) != (want[false] > 0) {
+		t.Errorf("the lookup is %+v, %v; want the usage %v", found, err, want)
+	}
+	clear(used)
+	for _, c := range allUsage(t, n, status.CounterFilter{}) {
+		used[c.Shadow] += c.Used
+	}
+	if !maps.Equal(used, want) {
+		t.Errorf("the export has the usage %v, want %v", used, want)
 	}
 }

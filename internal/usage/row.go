@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -196,7 +197,8 @@ func onePerLimit(all []row) []row {
 	for _, r := range withoutSecondCounts(all) {
 		id := [3]string{r.Tier, r.winner.Rule.FullName(), fmt.Sprintf("%q", r.others())}
 		if r.isInCode() { // two limits in code may have the same name
-			id[2] = r.winner.Rule.Algorithm.String()
+			rule := r.winner.Rule
+			id[2] = fmt.Sprint(rule.Algorithm, countername.Period(r.countedName(), &rule.Spec), rule.Shadow)
 			if name := r.countedName(); name != r.winner.Rule.Name { // or the same label
 				id[2] += fmt.Sprint(" ", r.Limit, " ", name)
 			}
