@@ -144,7 +144,7 @@ func TestUsageShowsEachPeriodOfOneName(t *testing.T) {
 		defer s.stop()
 		s.wantLeft(3, limit.Request{Key: "ann", Limit: &limit.CallerLimit{Name: "api", Limit: 3, Window: time.Hour}})
 		check(t, s.nodes[0], limit.Request{Key: "ann", Cost: 4, Limit: &limit.CallerLimit{Name: "api", Limit: 100, Window: 24 * time.Hour}})
-		usage, err := s.nodes[1].Usage(t.Context(), limit.Request{Key: "ann"})
+		usage, err := s.nodes[1].FindCustomer(t.Context(), status.Subject{Name: "ann"}, limit.Request{})
 		used := map[int64]int64{}
 		for _, l := range usage.Limits {
 			used[l.Limit] = l.Used

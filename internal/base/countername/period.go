@@ -59,6 +59,16 @@ func IsDryRun(name []byte) bool {
 	return bytes.HasSuffix(part, []byte(DryRun))
 }
 
+// ClientPart returns the part of a name that a client's counters of one limit in code have in common, whatever their
+// periods are, and whether or not they are dry runs. It returns any other name as it is.
+func ClientPart(name []byte) []byte {
+	_, part, after := cutCallersAlgorithm(name)
+	if part == nil {
+		return name
+	}
+	return after
+}
+
 // cutCallersAlgorithm splits the name of a limit in code around its algorithm. The part is nil for any other name.
 func cutCallersAlgorithm(name []byte) (before, part, after []byte) {
 	rest, _ := preflight.CutCounter(name)

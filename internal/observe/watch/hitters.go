@@ -65,10 +65,10 @@ func (h *hitters) draw() int64 {
 
 func (h *hitters) note(now time.Time, weight int64, counter []byte, v *limit.Verdict, name func() (string, status.Subject)) {
 	var room [192]byte
-	hash := int64(xxhash.Sum64(countername.Identity(room[:0], counter)))
-	id := hash
+	identity := countername.Identity(room[:0], counter)
+	id := int64(xxhash.Sum64(identity))
 	if v.Rule.Shadow {
-		id = ^hash // Envoy's dry run shares its counter with the enforced limit, but its denials are not real
+		id = ^id // Envoy's dry run shares its counter with the enforced limit, but its denials are not real
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -84,7 +84,7 @@ func (h *hitters) note(now time.Time, weight int64, counter []byte, v *limit.Ver
 			c.Client, c.Subject = name()
 		}
 		s.add(id, c)
-		s.countDistinct(hash, algorithm.RuleOf(v.Rule))
+		s.countDistinct(int64(xxhash.Sum64(countername.ClientPart(identity))), algorithm.RuleOf(v.Rule))
 	}
 	c.Last, c.Limit, c.Remaining, c.Shadow = now, v.Limit, v.Remaining, v.Rule.Shadow
 	c.Reason = v.Reason.String()
