@@ -309,3 +309,26 @@ export class Client {
     return { allowed: true, error };
   }
 }
+
+/** A node would treat such a key as omitted, so a failed lookup of one client could reset its whole account. */
+function refuseNullishKey(request: { key?: unknown }): void {
+  if ("key" in request && (request.key === undefined || request.key === null)) {
+    throw invalid("key", `is ${request.key}; pass a string, or omit the key for a whole account`);
+  }
+}
+
+function tlsOption(value: unknown): ConnectionOptions | undefined {
+  if (value === undefined || value === null) {
+    return undefined;
+  }
+  if (typeof value === "object") {
+    const options: ConnectionOptions = value;
+    const rejectUnauthorized = booleanOption("tls.rejectUnauthorized", options.rejectUnauthorized);
+    return rejectUnauthorized === undefined ? options : { ...options, rejectUnauthorized };
+  }
+  const enabled = parseBoolean(value);
+  if (enabled === undefined) {
+    throw invalid("tls", "must be true, false or the options of tls.connect"); // the value may be a private key
+  }
+  return enabled ? {} : undefined;
+}
