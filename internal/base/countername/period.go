@@ -26,7 +26,7 @@ func Period(limitName string, spec *limit.Spec) string {
 	switch {
 	case spec.Algorithm == limit.Concurrency:
 		return ""
-	case spec.Algorithm == limit.SlidingWindowLog && isThrottleHistory(limitName):
+	case spec.Algorithm == limit.SlidingWindowLog && isStoresHistory(limitName):
 		return suffixMark + "any"
 	case spec.Calendar != limit.NoCalendar:
 		return suffixMark + spec.Calendar.String()
@@ -36,11 +36,11 @@ func Period(limitName string, spec *limit.Spec) string {
 	return suffixMark + spec.Window.String()
 }
 
-// isThrottleHistory recognizes the limit in which the SDK for Python keeps the histories of Django REST framework. That
-// library has one history for all rates, and deletes it without naming a rate. A namespace may come before the name.
-func isThrottleHistory(limitName string) bool {
+// isStoresHistory recognizes the logs of the stores for Django REST framework and NestJS. Those libraries have one
+// history for all rates, and delete it without naming a rate. A namespace may come before the name.
+func isStoresHistory(limitName string) bool {
 	name := limitName[strings.IndexByte(limitName, ':')+1:]
-	return name == "throttle" || strings.HasPrefix(name, "throttle-")
+	return name == "nestjs-throttler" || name == "throttle" || strings.HasPrefix(name, "throttle-")
 }
 
 // CutSuffix splits the algorithm in a name from its period and [DryRun].
