@@ -88,7 +88,13 @@ func TestPrecedenceNotes(t *testing.T) {
 tiers:
   default: [{name: daily, route_pattern: "/{version}/export", algorithm: fixed_window, limit: 9, window: day}]
   pro: [{name: reads, route_pattern: "GET /v1/", algorithm: token_bucket, limit: 9, window: 1s}]`
+	const treeRoot = `
+tiers:
+  default:
+    - {name: items, route_pattern: "/a/{x}", algorithm: token_bucket, limit: 9, window: 1s}
+    - {name: daily, route_pattern: "/a/b/", algorithm: fixed_window, limit: 9, window: day}`
 	for file, want := range map[string][]string{
+		treeRoot: {fmt.Sprintf(note, "tier/default", `"/a/{x}" and "/a/b/"`, "daily", "default", "items")},
 		quotasAndRoutes: {
 			fmt.Sprintf(note, "tier/free", `"GET /search"`, "monthly", "free", "search"),
 			fmt.Sprintf(note, "tier/free", `"POST /login"`, "login", "default", "monthly"),

@@ -72,7 +72,8 @@ func (s *Set) sparedRules(entities []entity) (texts []string) {
 	return texts
 }
 
-// overlapRoutes returns samples of the entities' patterns, and of what the first entity's patterns have in common with the others.
+// overlapRoutes returns samples of the entities' patterns, and of what the first entity's patterns have in common with any
+// of them. Its own patterns overlap too, because /a/b/ also matches the path /a/b, as /a/{x} does.
 func overlapRoutes(entities []entity) []string {
 	var patterns []string
 	for _, e := range entities {
@@ -81,7 +82,7 @@ func overlapRoutes(entities []entity) []string {
 		}
 	}
 	own := len(entities[0].rules)
-	return route.SamplesWithOverlaps(patterns[:own], patterns[own:])
+	return route.SamplesWithOverlaps(patterns[:own], patterns)
 }
 
 // spared searches an entity. It returns the rules that apply although another one precedes them, each with that rival.
