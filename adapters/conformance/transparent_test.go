@@ -168,7 +168,7 @@ func httpSite(listener net.Listener, file string, limits []httpfront.Config) fun
 	mux.HandleFunc("/", writeDirectly)
 	mux.HandleFunc("/204", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(204) })
 	mux.HandleFunc("/304", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(304) })
-	mux.Handle("/redirect", http.RedirectHandler("/json", 302))
+	mux.Handle("/redirect", http.RedirectHandler("/json", http.StatusFound))
 	mux.HandleFunc("/json", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		io.WriteString(w, "1")

@@ -8,11 +8,11 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
-// putRules writes the regions, tiers, accounts and clients of set that differ from the active rules, as the admin API
+// putRules writes the regions, tiers, accounts, clients and domains of set that differ from the active rules, as the admin API
 // would. The node's configured rules stay as they are.
 func putRules(n *Node, set *rules.Set) error {
 	_, err := n.CommitRules(nil, func() error {
-		for _, kind := range []rules.EntityKind{rules.RegionsEntity, rules.TierEntity, rules.AccountEntity, rules.ClientEntity} {
+		for _, kind := range []rules.EntityKind{rules.RegionsEntity, rules.TierEntity, rules.AccountEntity, rules.ClientEntity, rules.DomainEntity} {
 			for name, body := range set.Entities() {
 				active, _ := n.Rules().Entity(name)
 				if name.Kind != kind || bytes.Equal(active, body) {
