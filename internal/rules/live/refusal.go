@@ -29,10 +29,10 @@ func (r *refusals) setPending(err error) {
 
 // broken reports whether the state is FileBroken. Rules that wait for other nodes, for example to be upgraded, may
 // still be applied as they are.
-func (r *refusals) broken(waitsFor []string) bool {
+func (r *refusals) broken(waitsForOthers bool) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.dropped != nil || r.pending != nil && len(waitsFor) == 0
+	return r.dropped != nil || r.pending != nil && !waitsForOthers
 }
 
 // reason returns the first line of the error. Later lines may quote the file, which can contain secret keys.

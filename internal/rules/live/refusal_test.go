@@ -3,6 +3,8 @@ package live
 import (
 	"testing"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 func expectFile(t *testing.T, r *Rules, state, reason string) {
@@ -66,5 +68,28 @@ func TestRefusedDeployShowsUntilItIsApplied(t *testing.T) {
 		restore()
 		time.Sleep(2 * followInterval)
 		expectFile(t, r, FileApplied, "")
+	})
+}
+
+// A node that has just started waits for itself. That does not make a refused edit one that may still be applied.
+func TestRefusedEditShowsInTheFirstMinute(t *testing.T) {
+	playOne(t, func(t *testing.T, r *Rules, _ *one, _ *logged) {
+		r.Begin(t.Context())
+		if _, _, err := r.Put(client("2001:db8::1"), []byte(`{"tier":"free"}`), Precondition{}); err != nil {
+			t.Fatal(err)
+		}
+		edited, err := rules.Parse("rules.yaml", []byte("tiers: {free: []}\nclients: {'2001:db8::2': {tier: free}}"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := r.Configure(edited); err == nil {
+			t.Fatal("one network has two entries")
+		}
+		for second := range 2 * lingering / time.Second {
+			time.Sleep(time.Second)
+			if state, waitsFor := r.FileState(); state != FileBroken {
+				t.Fatalf("after %d s the file is %s for %q", second+1, state, waitsFor)
+			}
+		}
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -224,7 +225,8 @@ func (r *Rules) Rename(set *rules.Set) {
 // nothing if there are none. waitsFor names the nodes that keep them from being applied.
 func (r *Rules) FileState() (state string, waitsFor []string) {
 	is := r.follower.state.Load()
-	if r.follower.refusals.broken(is.waitsFor) {
+	waitsForOthers := slices.ContainsFunc(is.waitsFor, func(name string) bool { return name != r.cfg.Node })
+	if r.follower.refusals.broken(waitsForOthers) {
 		return FileBroken, is.waitsFor
 	}
 	return is.is, is.waitsFor
