@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
@@ -51,7 +50,6 @@ func TestStatusSaysWhenRegionsDisagree(t *testing.T) {
 		p := newPlanet(t)
 		a, b := p.start(0, p.rules(2)), p.start(1, p.rules(2))
 		defer stop(t, append(a, b...)...)
-		shown := map[rules.EntityName]string{tier: tier.Name, client: keyname.Hide(client.Name)}
 		for _, test := range []struct {
 			of               rules.EntityName
 			fields, inA, inB string
@@ -64,7 +62,7 @@ func TestStatusSaysWhenRegionsDisagree(t *testing.T) {
 		} {
 			p.applyWith(a[0], test.of, test.fields)
 			time.Sleep(reportedAfter)
-			about := fmt.Sprintf(`Regions disagree about the rule "quota" of %s %q: `, test.of.Kind, shown[test.of])
+			about := fmt.Sprintf(`Regions disagree about the rule "quota" of %s %q: `, test.of.Kind, test.of.Name)
 			if got, want := disagreementsAt(t, a[1]), about+"r0 has "+test.inA+", but r1 has "+test.inB; got != want {
 				t.Errorf("got %q, want %q", got, want)
 			}
