@@ -2,10 +2,12 @@ package owner
 
 import (
 	"bytes"
+	"encoding/base64"
 	"encoding/binary"
 	"sync"
 
 	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 )
 
 const (
@@ -21,7 +23,7 @@ const (
 
 // prefixes stores the common beginnings of a table's counter names once. A prefix reaches to the name's first
 // zero byte, which package rules puts after the tier, the rule, the algorithm and the labels. The zero that begins the
-// tier of a limit in code does not count.
+// tier of a limit in code does not count. For a name with a hidden key, see packedname.go.
 //
 // The stored form of a name is the number of its prefix as a uvarint, followed by the rest of the name. Number 0
 // means that the whole name follows. The zero value is ready to use. Its lock is taken last.
@@ -48,14 +50,22 @@ func prefixLength(name []byte) int {
 	if zero < 0 || start+zero+1 < minPrefix {
 		return 0
 	}
-	return start + zero + 1
+	length := start + zero + 1
+	return length + lengthToHash(name[length:])
 }
 
 // maxStoredSize returns how many bytes of a segment a name takes if its prefix is not shared.
 func maxStoredSize(name []byte) int { return withLength(1 + len(name)) }
 
 // usualStoredSize returns how many bytes of a segment a name takes if its prefix is among the first 127.
-func usualStoredSize(name []byte) int { return withLength(1 + len(name) - prefixLength(name)) }
+func usualStoredSize(name []byte) int {
+	length := prefixLength(name)
+	rest := len(name) - length
+	if isBeforeHash(name[:length]) {
+		rest -= keyname.HashChars - keyname.HashBytes
+	}
+	return withLength(1 + rest)
+}
 
 // store adds a name to a segment's names and returns where it lies. The caller has made room for maxStoredSize,
 // and calls release when it drops the name.
@@ -65,8 +75,14 @@ func (ps *prefixes) store(to *names, name []byte) uint32 {
 	if number == 0 {
 		length = 0
 	}
-	var room [binary.MaxVarintLen16]byte
-	return to.addParts(binary.AppendUvarint(room[:0], uint64(number)), name[length:])
+	var room [binary.MaxVarintLen16 + keyname.HashBytes]byte
+	head := binary.AppendUvarint(room[:0], uint64(number))
+	if isBeforeHash(name[:length]) {
+		hash, _ := hashAfterTilde(name[length-1:])
+		head = append(head, hash[:]...)
+		length += keyname.HashChars
+	}
+	return to.addParts(head, name[length:])
 }
 
 // acquire returns the number of a prefix and counts another name with it. It returns 0 if the prefix is not shared.
@@ -133,11 +149,16 @@ func (ps *prefixes) nameOf(seg *segment, s *slot) []byte {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
 	text := ps.entries[number-1].text
-	length := len(text) + len(rest)
+	var hash []byte
+	if isBeforeHash(text) {
+		hash, rest = rest[:keyname.HashBytes], rest[keyname.HashBytes:]
+	}
+	length := len(text) + base64.RawURLEncoding.EncodedLen(len(hash)) + len(rest)
 	if length > len(ps.buffer) {
 		ps.buffer = make([]byte, max(length, nameBufferSize))
 	}
 	name := append(ps.buffer[:0:length], text...)
 	ps.buffer = ps.buffer[length:]
+	name = base64.RawURLEncoding.AppendEncode(name, hash)
 	return append(name, rest...)
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -22,6 +23,31 @@ func TestPrefixIsStoredOnce(t *testing.T) {
 	check(t, tab)
 }
 
+func TestHiddenNamesArePacked(t *testing.T) {
+	const counters = 100
+	rule := mustRule(t, per(5, time.Hour, limit.FixedWindow))
+	for format, wantBytes := range map[string]int64{"sk_%07d": 14, "sk_live_%024d": 19} {
+		tab := holding(Config{Partitions: 1})
+		nameOf := func(i int) (hidden, name string) {
+			hidden = keyname.Hide(fmt.Sprintf(format, i))
+			return hidden, fmt.Sprintf("\x04free\x03api\x0cfixed_window\x06client\x00%c\xfe%s", 1+len(hidden), hidden)
+		}
+		for i := range counters {
+			_, name := nameOf(i)
+			decide(t, tab, start, on(tab, name, rule))
+		}
+		if _, bytes := tab.Size(0); int64(bytes) != counters*wantBytes {
+			t.Errorf("%s: the names take %d bytes, want %d each", format, bytes, wantBytes)
+		}
+		hidden, name := nameOf(7)
+		found, err := tab.Search(0, start, [][]byte{[]byte(hidden)})
+		if err != nil || len(found) != 1 || string(found[0].Name) != name {
+			t.Errorf("%s: a search for %q finds %+v, %v", format, name, found, err)
+		}
+		check(t, tab)
+	}
+}
+
 // Every name survives, also if its prefix cannot be shared. Prefixes go with their last counter, however it goes.
 func TestPrefixesAreBoundedAndFreed(t *testing.T) {
 	rule := mustRule(t, per(5, time.Hour, limit.FixedWindow))
@@ -34,6 +60,7 @@ func TestPrefixesAreBoundedAndFreed(t *testing.T) {
 		tab.SetPhase(0, None)
 		tab.SetPhase(0, Holding)
 		names := []string{"\x00", "\x00\x00hash", "a\x00b", "ends\x00", "ends\x00\x00", "long\x00" + strings.Repeat("x", 2*nameBufferSize)}
+		names = append(names, "rule\x00~0123456789abcdef", "rule\x00~0123456789abcde", "rule\x00~0123456789ab\r\n\r\ncdef", "rule\x00~0123456789abcd==")
 		for _, length := range []int{125, 126, 127, maxPrefix - 1, maxPrefix} {
 			names = append(names, strings.Repeat("x", length)+"\x00", "rest\x00"+strings.Repeat("x", length))
 		}

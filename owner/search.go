@@ -26,7 +26,7 @@ func (t *Table) Search(partition int, now int64, texts [][]byte) ([]Found, error
 	if !t.has(partition) {
 		return nil, ErrNotHolder
 	}
-	s := tableSearch{table: t, partition: &t.partitions[partition], now: now, texts: texts}
+	s := tableSearch{table: t, partition: &t.partitions[partition], now: now, texts: withPackedHashes(texts)}
 	for {
 		more, err := s.searchSegment()
 		if err != nil || !more {

@@ -10,10 +10,14 @@ import (
 	"strings"
 )
 
+// The size of the hash in a name, as bytes and in URL-safe Base64.
+const (
+	HashBytes = 12
+	HashChars = HashBytes * 8 / 6
+)
+
 const (
 	prefix    = "~"
-	hashBytes = 12
-	hashChars = hashBytes * 8 / 6
 	hintChars = 4
 	// A key gets a hint only if the rest of it is still too long to guess.
 	minHintedKey = 16
@@ -30,7 +34,7 @@ func Append[T string | []byte](dst []byte, key T) []byte {
 	text = append(text, key...)
 	sum := sha256.Sum256(text)
 	dst = append(dst, prefix...)
-	dst = base64.RawURLEncoding.AppendEncode(dst, sum[:hashBytes])
+	dst = base64.RawURLEncoding.AppendEncode(dst, sum[:HashBytes])
 	if hasHint(key) {
 		dst = append(dst, '.')
 		dst = append(dst, key[len(key)-hintChars:]...)
@@ -48,7 +52,7 @@ func hasHint[T string | []byte](key T) bool {
 func IsHidden(name string) bool {
 	rest, ok := strings.CutPrefix(name, prefix)
 	hash, hint, hinted := strings.Cut(rest, ".")
-	return ok && len(hash) == hashChars && isURLSafe(hash) && (!hinted || len(hint) == hintChars && isURLSafe(hint))
+	return ok && len(hash) == HashChars && isURLSafe(hash) && (!hinted || len(hint) == hintChars && isURLSafe(hint))
 }
 
 // isURLSafe reports whether text has only letters, digits, hyphens and underscores.
