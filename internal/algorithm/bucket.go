@@ -14,7 +14,7 @@ import (
 // whole capacity takes to refill.
 //
 // The moment is an exact rational: State.A is Unix nanoseconds, and State.B the fraction of a
-// nanosecond in 1/den. State.C is the time of the last charge or refund.
+// nanosecond in 1/den. State.C is the time of the last charge or refund, unless it is negative; see surplus.
 type bucket struct {
 	num, den uint64 // a unit takes num/den ns to refill, in lowest terms
 	unit     span   // the same as a span
@@ -128,7 +128,7 @@ func (b *bucket) take(s *State, v *limit.Verdict, now, cost int64) {
 		v.ResetAfter = before.roundUp()
 		return
 	}
-	s.A, s.B, s.C = now+after.ns, after.frac, now
+	s.A, s.B, s.C = now+after.ns, after.frac, stampOf(surplus(s, now), now)
 	v.Allowed = true
 	v.Remaining = b.remaining(after)
 	v.ResetAfter = after.roundUp()
@@ -172,7 +172,7 @@ func (b *bucket) refund(s State, now, cost, _ int64) State {
 		d.ns--
 		d.frac += int64(b.den)
 	}
-	return State{A: now + d.ns, B: d.frac, C: now}
+	return State{A: now + d.ns, B: d.frac, C: stampOf(surplus(&s, now), now)}
 }
 
 func (b *bucket) until(s State, now, room int64) time.Duration {
@@ -190,15 +190,19 @@ func (b *bucket) freshAt(s State) int64 { return int64(span{s.A, s.B}.roundUp())
 func (b *bucket) carry(from strategy, s State, now int64) State {
 	old := from.(*bucket)
 	deficit, now := old.deficit(&s, now)
+	units, rest := old.used(deficit)
+	returning := b.returningSurplus(old, &s, now)
+	units += uint64(returning)
+	aside := surplus(&s, now) - returning + max(0, int64(units)-b.capacity)
 	d := b.full
-	if units, rest := old.used(deficit); int64(units) < b.capacity {
+	if int64(units) < b.capacity {
 		part, inexact := mulDiv(rest, b.num, old.num) // in 1/den ns
 		if inexact > 0 {
 			part++ // round up, so that no budget is created
 		}
 		d = b.plus(b.refillTime(int64(units)), span{int64(part / b.den), int64(part % b.den)})
 	}
-	return State{A: now + d.ns, B: d.frac, C: now}
+	return State{A: now + d.ns, B: d.frac, C: stampOf(aside, now)}
 }
 
 // mulDiv returns a*b/c and the remainder. The product may have 128 bits, but the quotient must

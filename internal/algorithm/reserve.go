@@ -252,7 +252,7 @@ func (b *bucket) add(s State, now, cost int64) State {
 		part := min(cost, b.capacity)
 		d, cost = b.owed(b.plus(d, b.refillTime(part))), cost-part
 	}
-	return State{A: now + d.ns, B: d.frac, C: now}
+	return State{A: now + d.ns, B: d.frac, C: stampOf(surplus(&s, now), now)}
 }
 
 // owed bounds a deficit. A bucket owes up to one more capacity, so that nobody waits for more than two refills.

@@ -340,15 +340,8 @@ func (r *Rule) ApplyCarried(from *Rule, c *Charge, s *State, v *limit.Verdict, n
 
 // ForgetsSooner reports whether r continues the usage of from, and forgets it sooner. The caller then has to Carry the
 // state at the first request, even if r denies that request. The client would otherwise wait as long as under from.
-//
-// A smaller bucket with the same window does not count. Two releases may use both sizes side by side, and each denial by
-// the smaller bucket would refill the larger one.
 func (r *Rule) ForgetsSooner(from *Rule) bool {
-	if !r.sharesUsageWith(from) || r.Cycle() >= from.Cycle() {
-		return false
-	}
-	_, isBucket := r.compiled().strategy.(*bucket)
-	return !isBucket || r.Window < from.Window || r.Capacity() >= from.Capacity()
+	return r.sharesUsageWith(from) && r.Limit > 0 && r.Cycle() < from.Cycle()
 }
 
 // waitUnder returns how long a request that r refuses has to wait while s stays a state of
@@ -362,7 +355,11 @@ func (r *Rule) waitUnder(from *Rule, s State, now, cost int64, own time.Duration
 	if counter, fromCounter := from.compiled().strategy.(*slidingCounter); toLog && fromCounter {
 		return log.waitUnderCounts(counter, s, now, r.compiled().capacity-cost)
 	}
-	wait := from.compiled().strategy.until(s, now, r.compiled().capacity-cost)
+	room := r.compiled().capacity - cost
+	if b, isBucket := r.compiled().strategy.(*bucket); isBucket {
+		room = max(0, room-b.returningSurplus(from.compiled().strategy.(*bucket), &s, now))
+	}
+	wait := from.compiled().strategy.until(s, now, room)
 	if toLog {
 		return min(wait, own)
 	}

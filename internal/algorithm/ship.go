@@ -48,11 +48,11 @@ func (r *Rule) Receive(w Shipped, now int64) State { return r.compiled().strateg
 // The merged counter's time never goes back before the later of the two states' times.
 func (r *Rule) Merge(a, b State, now int64) State { return r.compiled().strategy.merge(a, b, now) }
 
-// A bucket is shipped as its deficit: A in nanoseconds, and B for the fraction.
+// A bucket is shipped as its deficit: A in nanoseconds, and B for the fraction. C is its surplus.
 
 func (b *bucket) ship(s State, now int64) Shipped {
 	d, _ := b.deficit(&s, now)
-	return Shipped{A: d.ns, B: d.frac}
+	return Shipped{A: d.ns, B: d.frac, C: surplus(&s, now)}
 }
 
 func (b *bucket) receive(w Shipped, now int64) State {
@@ -60,12 +60,12 @@ func (b *bucket) receive(w Shipped, now int64) State {
 	if d == (span{}) {
 		return State{}
 	}
-	return State{A: now + d.ns, B: d.frac, C: now}
+	return State{A: now + d.ns, B: d.frac, C: stampOf(min(w.C, maxCount), now)}
 }
 
 // merge returns the state with the larger deficit.
-func (b *bucket) merge(x, y State, _ int64) State {
-	last := max(x.C, y.C)
+func (b *bucket) merge(x, y State, now int64) State {
+	last := stampOf(max(surplus(&x, now), surplus(&y, now)), max(x.C, y.C, 0))
 	if x.A < y.A || x.A == y.A && x.B < y.B {
 		x = y
 	}

@@ -60,6 +60,37 @@ func TestNobodyWaitsLongerThanTheNewRuleAllows(t *testing.T) {
 	}
 }
 
+func TestNobodyWaitsLongerThanASmallerBurstAllows(t *testing.T) {
+	t.Parallel()
+	const unit = 36 * time.Second
+	withBurst := func(burst, cost int64) limit.Request {
+		l := &limit.CallerLimit{Name: "api", Algorithm: limit.TokenBucket, Limit: 100, Window: time.Hour, Burst: burst}
+		return limit.Request{Key: "ann", Cost: cost, Limit: l}
+	}
+	bubble.Test(t, func(t *testing.T) {
+		n := start(t, newMemory().config(t, 0, parseRules(t, "tiers: {default: []}")))
+		defer stop(t, n)
+		check(t, n, withBurst(1000, 1000))
+		for range 20 { // two releases run side by side, and together get only the rate
+			for _, burst := range []int64{10, 1000} {
+				v := check(t, n, withBurst(burst, 1))
+				if v.Allowed || v.RetryAfter != unit {
+					t.Fatalf("with a burst of %d, a request gets %+v", burst, v)
+				}
+			}
+			time.Sleep(unit)
+			if v := check(t, n, withBurst(1000, 1)); !v.Allowed || v.Remaining != 0 {
+				t.Fatalf("after the wait, a request gets %+v", v)
+			}
+		}
+		reset := check(t, n, withBurst(10, 1)).ResetAfter
+		time.Sleep(reset)
+		if v := check(t, n, withBurst(10, 10)); !v.Allowed || reset != 10*unit {
+			t.Errorf("after the reset in %v, the whole burst gets %+v", reset, v)
+		}
+	})
+}
+
 func TestEnforcementOfADryRunStartsAtZero(t *testing.T) {
 	t.Parallel()
 	const text = "tiers: {default: [{name: login, algorithm: sliding_window_log, limit: 3, window: 1h, block_for: 5h, shadow: %t}]}"
