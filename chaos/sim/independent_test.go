@@ -1,0 +1,44 @@
+package sim
+
+import (
+	"testing"
+
+	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// limitsOfOneClient returns a run in which one client has 40 limits in code. For each algorithm there is every
+// combination of two names, two periods, and enforcement or a dry run. The counters have their real names, in the
+// spelling of the given phase.
+func limitsOfOneClient(t *testing.T, seed uint64, phase countername.Phase) Config {
+	cfg := having(Join, Leave, Crash)(seed)
+	cfg.Keys = 40
+	cfg.counterName = func(key int, spec limit.Spec) string { // each ten keys have all algorithms and periods
+		declared := limit.CallerLimit{Name: "api", Algorithm: spec.Algorithm, Limit: spec.Limit, Window: spec.Window}
+		declared.Shadow = key/10%2 == 1
+		if key >= 20 {
+			declared.Name = "login"
+		}
+		var matches rules.Matches
+		if err := new(rules.Set).Match(&limit.Request{Key: "ann", Limit: &declared}, &matches); err != nil {
+			t.Fatal(err)
+		}
+		matches.Spell(phase, "ann", countername.Readable)
+		return string(matches.Winners[0].Counter)
+	}
+	return cfg
+}
+
+// The oracle judges each limit by its own requests alone. So no dry run, and no limit with another name or period, may
+// change its count.
+func TestLawOtherLimitsChangeNoCount(t *testing.T) {
+	each(t, 3, func(seed uint64) Config { return limitsOfOneClient(t, seed, countername.Converted) })
+}
+
+func TestNamesWithoutAPeriodBreakTheLaw(t *testing.T) {
+	t.Parallel()
+	if r := Run(limitsOfOneClient(t, 1, countername.LegacyOnly)); len(r.Broken) == 0 {
+		t.Error("limits that share a counter passed")
+	}
+}
