@@ -7,7 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 )
@@ -28,9 +30,18 @@ func disagreementsAt(t *testing.T, n *Node) string {
 // applyWith applies the usual rules of two regions, except that the named entity has one rule with these fields.
 func (p *planet) applyWith(n *Node, name rules.EntityName, fields string) {
 	p.t.Helper()
-	set, err := p.rules(2).With(map[rules.EntityName][]byte{name: []byte(`{"rules":[{"name":"quota",` + fields + `}]}`)})
+	body := []byte(`{"rules":[{"name":"quota",` + fields + `}]}`)
+	changes := map[rules.EntityName][]byte{}
+	if name.Kind != rules.ClientEntity {
+		changes[name] = body
+	}
+	set, err := p.rules(2).With(changes)
 	if err == nil {
 		err = putRules(n, set)
+	}
+	if err == nil && name.Kind == rules.ClientEntity {
+		n.ExpectCredentials()
+		_, err = n.PutClient(name.Name, body, live.Precondition{})
 	}
 	if err != nil {
 		p.t.Fatal(err)
@@ -50,6 +61,7 @@ func TestStatusSaysWhenRegionsDisagree(t *testing.T) {
 		p := newPlanet(t)
 		a, b := p.start(0, p.rules(2)), p.start(1, p.rules(2))
 		defer stop(t, append(a, b...)...)
+		shown := map[rules.EntityName]string{tier: tier.Name, client: keyname.Hide(client.Name)}
 		for _, test := range []struct {
 			of               rules.EntityName
 			fields, inA, inB string
@@ -62,7 +74,7 @@ func TestStatusSaysWhenRegionsDisagree(t *testing.T) {
 		} {
 			p.applyWith(a[0], test.of, test.fields)
 			time.Sleep(reportedAfter)
-			about := fmt.Sprintf(`Regions disagree about the rule "quota" of %s %q: `, test.of.Kind, test.of.Name)
+			about := fmt.Sprintf(`Regions disagree about the rule "quota" of %s %q: `, test.of.Kind, shown[test.of])
 			if got, want := disagreementsAt(t, a[1]), about+"r0 has "+test.inA+", but r1 has "+test.inB; got != want {
 				t.Errorf("got %q, want %q", got, want)
 			}
