@@ -118,7 +118,11 @@ func (s *Set) matchCaller(req *limit.Request, m *Matches) error {
 	if err != nil {
 		return err
 	}
-	only := Set{defaultTier: c.tier, namer: s.namer, raises: s.raises, endings: s.endings}
+	var only Set // a composite literal would be built elsewhere and copied
+	only.defaultTier = c.tier
+	only.namer = s.namer
+	only.raises = s.raises
+	only.endings = s.endings
 	plain := withoutLimit(req)
 	plain.Claimed = req.Claimed && (isAnonymous(req) || ClientEntryOf(s, req) == "") // a listed key is not fake
 	if err := only.matchRules(&plain, m); err != nil {

@@ -13,6 +13,9 @@ func joinLists(outer, inner string, innerIsStricter bool) string {
 	if innerIsStricter && strings.Contains(inner, outer) {
 		return inner // the lists have been joined before
 	}
+	if areUnrelated(outer, inner) {
+		return outer + memberSeparator + inner
+	}
 	members := make([]string, 0, 8)
 	for name, member := range membersOf(outer) {
 		namesake := findMember(inner, name)
@@ -27,6 +30,12 @@ func joinLists(outer, inner string, innerIsStricter bool) string {
 		}
 	}
 	return strings.Join(members, memberSeparator)
+}
+
+// areUnrelated is a quick test for the usual case, in which each list has one member, and their names differ.
+func areUnrelated(a, b string) bool {
+	isOneMember := func(list string) bool { return list != "" && !strings.Contains(list, memberSeparator) }
+	return isOneMember(a) && isOneMember(b) && !strings.EqualFold(quotedPrefix(a), quotedPrefix(b))
 }
 
 // findMember returns the member of a list that has the given quoted name, or "".

@@ -147,12 +147,9 @@ func (p *Pinned) Restore(h http.Header) {
 		return
 	}
 	p.includeLater(h)
-	if p.areIntactIn(h) {
-		return
-	}
 	for name := range h {
-		i := fieldOf(name)
-		if i >= 0 && (name != names[i] || p.values[i] == "") {
+		i := canonicalFieldOf(name)
+		if i < 0 && Includes(name) || i >= 0 && p.values[i] == "" {
 			delete(h, name)
 		}
 	}
