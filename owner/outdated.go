@@ -22,12 +22,12 @@ func (t *Table) HasOutdated() bool { return t.outdated.Load() }
 
 // DropOutdated removes the counters with outdated names from all partitions, and returns how many they were. It passes
 // each partition's counters to save first, and stops if that fails. A counter stays while units of it are held or lent.
-func (t *Table) DropOutdated(save func([]Entry) error) (dropped int, err error) {
+func (t *Table) DropOutdated(isOutdated func(name []byte) bool, save func([]Entry) error) (dropped int, err error) {
 	t.outdated.Store(false)
 	for i := range t.partitions {
 		p := &t.partitions[i]
-		t.returnOutdatedLoans(p)
-		entries := t.exportOutdated(p)
+		t.returnOutdatedLoans(p, isOutdated)
+		entries := t.exportOutdated(p, isOutdated)
 		var ids []ID
 		for i := range entries {
 			ids = append(ids, entries[i].ID)
@@ -47,11 +47,11 @@ func (t *Table) DropOutdated(save func([]Entry) error) (dropped int, err error) 
 
 // returnOutdatedLoans gives back what the partition has borrowed under outdated names, because the other region keeps its
 // counter for as long as any of it is lent.
-func (t *Table) returnOutdatedLoans(p *partition) {
+func (t *Table) returnOutdatedLoans(p *partition, isOutdated func([]byte) bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, a := range p.accounts {
-		if countername.IsOutdated(a.Counter()) {
+		if isOutdated(a.Counter()) {
 			a.ForgetDemand()
 			t.schedule(p, a, t.now())
 		}
@@ -59,7 +59,7 @@ func (t *Table) returnOutdatedLoans(p *partition) {
 }
 
 // exportOutdated copies a partition's counters with outdated names, including those that equal fresh ones.
-func (t *Table) exportOutdated(p *partition) (entries []Entry) {
+func (t *Table) exportOutdated(p *partition, isOutdated func([]byte) bool) (entries []Entry) {
 	for from, done := uint64(0), false; !done; {
 		runtime.Gosched() // checks that wait for the lock go first
 		p.mu.Lock()
@@ -67,7 +67,7 @@ func (t *Table) exportOutdated(p *partition) (entries []Entry) {
 		from, done = p.walk(from, func(seg *segment, s *slot) bool {
 			looked++
 			name, rule := t.prefixes.nameOf(seg, s), t.rules.at(s.rule.number())
-			if countername.IsOutdated(name) {
+			if isOutdated(name) {
 				e, used := t.export(p, now, seg, s)
 				if !used {
 					e = Entry{ID: s.id, Name: name, Rule: rule, State: rule.Ship(p.state(s, rule), now)}

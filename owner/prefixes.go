@@ -6,7 +6,6 @@ import (
 	"encoding/binary"
 	"sync"
 
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/keyname"
 )
 
@@ -23,7 +22,7 @@ const (
 
 // prefixes stores the common beginnings of a table's counter names once. A prefix reaches to the name's first
 // zero byte, which package rules puts after the tier, the rule, the algorithm and the labels. The zero that begins the
-// tier of a limit in code does not count. For a name with a hidden key, see packedname.go.
+// tier of a limit in code, or of a shared counter, does not count. For a name with a hidden key, see packedname.go.
 //
 // The stored form of a name is the number of its prefix as a uvarint, followed by the rest of the name. Number 0
 // means that the whole name follows. The zero value is ready to use. Its lock is taken last.
@@ -43,8 +42,8 @@ type prefix struct {
 // prefixLength returns the length of a name's prefix, or 0 if it has none that could be shared.
 func prefixLength(name []byte) int {
 	start := 0
-	if len(name) > len(countername.CallerTier) && string(name[1:][:len(countername.CallerTier)]) == countername.CallerTier {
-		start = len(countername.CallerTier)
+	if len(name) > 1 && name[0] != 0 && name[1] == 0 {
+		start = 2
 	}
 	zero := bytes.IndexByte(name[start:min(len(name), maxPrefix)], 0)
 	if zero < 0 || start+zero+1 < minPrefix {

@@ -133,6 +133,23 @@ func New(cfg Config) *Engine {
 
 // rules returns the rules that apply now.
 func (e *Engine) rules() *rules.Set {
+	set := e.currentRules()
+	if e.cfg.Phase() == countername.LegacyOnly {
+		return set.WithLegacyQuotas()
+	}
+	return set
+}
+
+// listedRules is like rules, with the names under which lists have the counters.
+func (e *Engine) listedRules() *rules.Set {
+	set := e.currentRules()
+	if e.cfg.Phase().CountsLegacy() {
+		return set.WithLegacyQuotas()
+	}
+	return set
+}
+
+func (e *Engine) currentRules() *rules.Set {
 	set := e.cfg.Rules.Set()
 	if set.HasTemporaryOverrides() {
 		return set.At(e.now())

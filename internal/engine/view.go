@@ -5,7 +5,7 @@ import "github.com/ringlimit/ringlimit/internal/usage"
 // ViewConfig returns the part of a view's configuration that makes it see the rules and counters that checks see.
 func (e *Engine) ViewConfig() usage.Config {
 	return usage.Config{
-		Rules:       e.rules,
+		Rules:       e.listedRules,
 		NewMatches:  e.newMatches,
 		Counters:    e.cfg.Counters,
 		Now:         e.now,

@@ -96,6 +96,7 @@ type converter struct {
 	problem atomic.Pointer[string] // why the latest step has failed; the status reads it
 
 	mustRewrite bool // the files have counters that the table has dropped
+	mustScan    bool // the tables may have quotas under their tiers' names, which only the rules can tell
 }
 
 // runConverter converts the counters whenever they have legacy names, until ctx ends.
@@ -135,6 +136,7 @@ func (c *converter) fail(err error) {
 func (c *converter) step(ctx context.Context) error {
 	n := c.node
 	recorded, known := n.rules.Store().CounterPhase()
+	c.mustScan = c.mustScan || known && recorded != countername.Converted
 	switch {
 	case !known:
 		return nil
@@ -284,7 +286,7 @@ func (c *converter) checkRoom(ctx context.Context) error {
 	err := c.node.listHeldCounters(ctx, func(page *listing.Page) error {
 		for i := range page.Entries {
 			all++
-			if countername.IsOutdated(page.Entries[i].Name) {
+			if c.node.Rules().IsOutdated(page.Entries[i].Name) {
 				outdated++
 			}
 		}
@@ -300,11 +302,11 @@ func (c *converter) checkRoom(ctx context.Context) error {
 // once more, because they may have been charged late, or have come from the disk of a node that was away.
 func (c *converter) removeOutdated(ctx context.Context) error {
 	n := c.node
-	if n.table.HasOutdated() {
+	if n.table.HasOutdated() || c.mustScan {
 		c.next = time.Now().Add(conversionPause)
 		backups := n.Backups()
 		spelling := countername.Hidden // this node must not reveal a key that the leader has hidden
-		dropped, err := n.table.DropOutdated(func(entries []owner.Entry) error {
+		dropped, err := n.table.DropOutdated(n.Rules().IsOutdated, func(entries []owner.Entry) error {
 			if err := backups.CopyToNewNames(ctx, entries, spelling); !errors.Is(err, owner.ErrFull) {
 				return err
 			}
@@ -315,7 +317,8 @@ func (c *converter) removeOutdated(ctx context.Context) error {
 			return err
 		}
 	}
-	n.convertFallback()
+	n.convertFallback(c.mustScan)
+	c.mustScan = false
 	if !c.mustRewrite || n.disk == nil {
 		return nil
 	}
@@ -328,15 +331,15 @@ func (c *converter) removeOutdated(ctx context.Context) error {
 }
 
 // convertFallback gives the counters of on_failure: local their new names, unless the node counts under legacy names.
-func (n *Node) convertFallback() {
+func (n *Node) convertFallback(mustScan bool) {
 	kept := n.fallback.Kept()
-	if n.counterPhase().CountsLegacy() || !kept.HasOutdated() {
+	if n.counterPhase().CountsLegacy() || !mustScan && !kept.HasOutdated() {
 		return
 	}
-	_, _ = kept.DropOutdated(func(entries []owner.Entry) error { // the entries are valid, and the table always receives
+	_, _ = kept.DropOutdated(n.Rules().IsOutdated, func(entries []owner.Entry) error { // the entries are valid, and the table always receives
 		for i := range entries {
 			e := &entries[i]
-			e.Name = countername.Spell(countername.WithPeriod(e.Name, &e.Rule.Spec), countername.Hidden)
+			e.Name = countername.Spell(n.Rules().CurrentName(e.Name, &e.Rule.Spec), countername.Hidden)
 			e.ID = n.place.ID(e.Name)
 		}
 		return kept.Import(0, n.clock.Now(), entries)

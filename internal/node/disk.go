@@ -40,7 +40,7 @@ func (n *Node) loadDisk(ctx context.Context) {
 	n.files.RecordName(n.roster.Original().Name())
 	if n.disk != nil {
 		n.disk.Load(ctx)
-		n.convertFallback()
+		n.convertFallback(false)
 		<-n.disk.Started() // Run has its own goroutine; wait until it has started
 	}
 }

@@ -88,7 +88,7 @@ func expectUnknownUsage(t *testing.T, n *Node, req limit.Request) {
 func TestUsageWithoutTheOwnerOfAnotherTier(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
-		const tier = "  %s: [{name: daily, algorithm: sliding_window_log, limit: 3, window: 24h}]\n"
+		const tier = "  %s: [{name: hourly, algorithm: sliding_window_log, limit: 3, window: 1h}]\n" // tiers would share a quota
 		text := "tiers:\n" + fmt.Sprintf(tier, "default")
 		for i := range 50 { // so many that each node owns a counter
 			text += fmt.Sprintf(tier, fmt.Sprint("tier-", i))

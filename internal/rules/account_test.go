@@ -184,11 +184,11 @@ func TestOtherRegionsFindTheVersionOfAnAccount(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := m.Winners[0]
-	if set.GlobalRuleOf(w.Counter, nil) != w.Rule || set.GlobalRuleWithID(w.Counter, w.Rule.ID(), nil) != w.Rule {
+	if set.GlobalRuleAfter(nil, w.Counter, w.Rule.ID(), nil) != w.Rule || set.GlobalRuleWithID(w.Counter, w.Rule.ID(), nil) != w.Rule {
 		t.Error("the counter does not lead to the account's rule")
 	}
 	later := set.At(overrideEnd)
-	if r := later.GlobalRuleOf(w.Counter, nil); r.Limit != 20 || r.BillingDay != 17 {
+	if r := later.GlobalRuleAfter([]*Set{set}, w.Counter, w.Rule.ID(), nil); r.Limit != 20 || r.BillingDay != 17 {
 		t.Errorf("after the override, the counter leads to %+v", r.Spec)
 	}
 	var sum uint64

@@ -86,8 +86,9 @@ func addressLimitOf(d *schema.Rule, of EntityName) *addressLimit {
 	by := slices.Clone(d.By)
 	by[slices.IndexFunc(by, isClient)] = addressProperty
 	valuesAt := len(appendNameParts(appendPart(nil, of.Name), d.Name, d.Spec.Algorithm, nameSuffix(of, d, &d.Spec), d.By))
-	if d.Counter != "" {
-		valuesAt = len(sharedCounterOf(d).prefix)
+	shared := sharedCounterOf(d, of)
+	if shared != nil {
+		valuesAt = len(shared.prefix)
 	}
 	return &addressLimit{
 		rule:          *rule,

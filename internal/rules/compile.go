@@ -123,7 +123,7 @@ type rule struct {
 	nameParts string // the part of its counter names that appendNameParts makes
 	pattern   string // as written; empty: none
 	name      string
-	shared    *sharedCounter // nil: it has no `counter`
+	shared    *sharedCounter // nil: its counters are its own
 	costs     *costTable     // nil: it has no `costs`
 }
 
@@ -141,7 +141,7 @@ func (p *plan) key() []byte {
 	for _, r := range p.rules {
 		key = appendPart(key, r.nameParts)
 		key = appendPart(key, r.pattern)
-		key = appendPart(key, r.counterName())
+		key = appendPart(key, r.sharedPrefix())
 		key = appendPart(key, r.costsKey())
 		key = binary.AppendVarint(key, int64(r.priority))
 		key = append(key, r.level, r.flags())
@@ -303,7 +303,7 @@ func compileRule(d *schema.Rule, of EntityName) rule {
 		shadow: d.Shadow, denyMissing: d.DenyMissing, unlimited: d.Unlimited, always: d.Always,
 		onlyByClient: len(d.By) == 1 && d.By[0].Kind == schema.ByClient,
 		nameParts:    string(appendNameParts(nil, d.Name, d.Spec.Algorithm, nameSuffix(of, d, &d.Spec), d.By)),
-		shared:       sharedCounterOf(d),
+		shared:       sharedCounterOf(d, of),
 		ofAccount:    schema.IsAccountRule(d.By),
 		dimension:    d.Dimension,
 		quota:        lengthOf(d.Spec) >= quotaWindow,

@@ -249,9 +249,7 @@ func (r *CounterReader) Request(c *Counted) limit.Request {
 }
 
 // HasFormerNames reports whether checks also charge counters under names that they had before; see [FormerCounter].
-func (r *CounterReader) HasFormerNames() bool {
-	return len(r.set.former.ofTiers) > 0 || r.set.former.clients.Len() > 0
-}
+func (r *CounterReader) HasFormerNames() bool { return r.set.former.any() }
 
 // NewNames yields the names that have replaced the name of a counter. It yields nothing for a current name.
 func (r *CounterReader) NewNames(counter []byte) iter.Seq[[]byte] {

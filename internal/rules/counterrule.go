@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 
@@ -12,13 +13,16 @@ import (
 
 // GlobalRuleOf returns the rule with scope: global that a counter belongs to, or nil. It goes by the counter's
 // name, so it does not find a client's own rule if only the address of a request connects the client with its entry.
-// Nor does it find a rule with `counter`, because the name does not tell which of several rules applies.
+// Nor does it find a rule that shares its counters, because the name does not tell which of several rules applies.
 // idsByHash is a result of [Set.IDsByHash], which may come from an earlier Set.
 func (s *Set) GlobalRuleOf(counter []byte, idsByHash map[string]string) *algorithm.Rule {
 	counter = countername.Unmarked(counter)
 	of, rest, ok := cutEntity(counter)
 	if !ok {
 		return nil
+	}
+	if of.Name == sharedTier && of.Kind == TierEntity {
+		return s.onlyGlobalQuota(counter, idsByHash)
 	}
 	if of.Kind == ClientEntity {
 		entry := s.clientEntry(&limit.Request{Key: of.Name}, nil)
@@ -33,11 +37,31 @@ func (s *Set) GlobalRuleOf(counter []byte, idsByHash map[string]string) *algorit
 	}
 	for i, r := range e.rules {
 		n := len(r.nameParts)
-		if e.limits[i].Scope == limit.ScopeGlobal && r.shared == nil && len(rest) >= n && string(rest[:n]) == r.nameParts {
+		if e.limits[i].Scope == limit.ScopeGlobal && r.counterName() == "" && len(rest) >= n && string(rest[:n]) == r.nameParts {
 			return s.versionFor(counter, &e.limits[i], idsByHash)
 		}
 	}
 	return nil
+}
+
+// onlyGlobalQuota returns the global rule of a customer's quota, if only one tier has that quota.
+func (s *Set) onlyGlobalQuota(counter []byte, idsByHash map[string]string) *algorithm.Rule {
+	var only *algorithm.Rule
+	for _, tier := range s.tiers {
+		for shared, r := range tier.sharedRules {
+			if !shared.isQuota || !bytes.HasPrefix(counter, []byte(shared.prefix)) {
+				continue
+			}
+			if only != nil {
+				return nil
+			}
+			only = r
+		}
+	}
+	if only == nil || only.Scope != limit.ScopeGlobal {
+		return nil
+	}
+	return s.versionFor(counter, only, idsByHash)
 }
 
 // GlobalRuleWithID returns the rule with scope: global that has this ID and may charge this counter, or nil.
@@ -230,15 +254,7 @@ func (s *Set) sharedNameOf(counter []byte, idsByHash map[string]string) string {
 		return ""
 	}
 	if name.Shared {
-		for _, tier := range s.tiers {
-			if tier.sharesCounter(counter) {
-				return name.Rule
-			}
-		}
-		if s.clientNamed(clientOfCounter(counter), idsByHash).sharesCounter(counter) {
-			return name.Rule
-		}
-		return ""
+		return s.currentSharedName(counter, idsByHash)
 	}
 	e := s.get(name.Of)
 	if name.Of.Kind == ClientEntity {
@@ -249,8 +265,24 @@ func (s *Set) sharedNameOf(counter []byte, idsByHash map[string]string) string {
 	}
 	_, rest, _ := cutEntity(counter)
 	for _, r := range e.rules {
-		if strings.HasPrefix(string(rest), r.nameParts) {
-			return r.counterName()
+		if r.shared != nil && strings.HasPrefix(string(rest), r.nameParts) {
+			return r.shared.name
+		}
+	}
+	return ""
+}
+
+// currentSharedName is sharedNameOf for the name of a shared counter, which may be a former name.
+func (s *Set) currentSharedName(counter []byte, idsByHash map[string]string) string {
+	names := slices.AppendSeq([][]byte{counter}, s.former.newNames(counter))
+	for _, name := range names {
+		isShared := s.clientNamed(clientOfCounter(name), idsByHash).sharesCounter(name)
+		for _, tier := range s.tiers {
+			isShared = isShared || tier.sharesCounter(name)
+		}
+		if isShared {
+			described, _ := DescribeCounter(name) // no error: a rule makes this name
+			return described.Rule
 		}
 	}
 	return ""

@@ -21,7 +21,7 @@ func (m *Matches) Spell(phase countername.Phase, key string, spelling counternam
 			w.Counter = m.spelled(w.Counter, key, spelling)
 			continue
 		}
-		legacy := m.withoutPeriod(w.Counter)
+		legacy := m.legacy(w)
 		if phase == countername.LegacyOnly || len(m.Winners) >= limit.MaxLimits {
 			w.Counter = legacy
 			continue
@@ -33,6 +33,21 @@ func (m *Matches) Spell(phase countername.Phase, key string, spelling counternam
 			m.Winners = append(m.Winners, former)
 		}
 	}
+	if phase != countername.Converted {
+		m.dropRepeatedNames()
+	}
+}
+
+// dropRepeatedNames removes the former names that an earlier winner has too. A quota has the same legacy name before and
+// after a change of its window.
+func (m *Matches) dropRepeatedNames() {
+	kept := m.Winners[:0]
+	for _, w := range m.Winners {
+		if !w.Former || indexOfCounter(kept, w.Counter) < 0 {
+			kept = append(kept, w)
+		}
+	}
+	m.Winners = kept
 }
 
 // spelled returns a counter's name with the request's key in the given spelling.
@@ -46,11 +61,12 @@ func (m *Matches) spelled(counter []byte, key string, spelling countername.Spell
 	return slices.Clip(names[start:])
 }
 
-func (m *Matches) withoutPeriod(counter []byte) []byte {
+// legacy returns the legacy name of a winner's counter.
+func (m *Matches) legacy(w *Winner) []byte {
 	start := len(m.counterNames)
-	names, hadPeriod := countername.AppendWithoutPeriod(m.counterNames, counter)
-	if !hadPeriod {
-		return counter
+	names, differs := countername.AppendLegacy(m.counterNames, w.Counter, w.Rule.Tier)
+	if !differs {
+		return w.Counter
 	}
 	m.counterNames = names
 	return slices.Clip(names[start:])

@@ -19,7 +19,7 @@ func (s *Set) counterTraps(only string) (warnings []string) {
 	firstUses := map[string]counterUse{}
 	for name, tier := range s.entities(TierEntity) {
 		for _, r := range tier.rules {
-			if r.shared == nil {
+			if r.counterName() == "" {
 				continue
 			}
 			use := counterUse{tier, r}

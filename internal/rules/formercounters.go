@@ -35,11 +35,18 @@ type formerCounters struct {
 	clients cowmap.Map[string, []FormerCounter]
 }
 
+func (f *formerCounters) any() bool { return len(f.ofTiers)+f.clients.Len() > 0 }
+
 func (f *formerCounters) of(name EntityName) []FormerCounter {
 	if name.Kind == ClientEntity {
 		return f.clients.Get(name.Name)
 	}
 	return f.tiers[name.Name]
+}
+
+// hasFormerName reports whether a tier's counter is charged as the former name of another counter.
+func (f *formerCounters) hasFormerName(counter []byte) bool {
+	return slices.ContainsFunc(f.ofTiers, func(c FormerCounter) bool { return bytes.HasPrefix(counter, c.From) })
 }
 
 // newNames yields the names that have replaced a counter's name. It visits every client that has
@@ -91,7 +98,7 @@ func (s *Set) WithFormerCounters(changes map[EntityName][]FormerCounter) *Set {
 	for name, list := range changes {
 		switch {
 		case name.Kind == TierEntity && len(list) > 0:
-			f.tiers[name.Name] = list
+			f.tiers[name.Name] = s.withSharedQuotas(list)
 		case name.Kind == TierEntity:
 			delete(f.tiers, name.Name)
 		case len(list) > 0:

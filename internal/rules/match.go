@@ -95,7 +95,7 @@ func (s *Set) Match(req *limit.Request, m *Matches) error {
 // by its key. Such requests need no search.
 func (s *Set) hasOneLimitPerKey() bool {
 	p := s.defaultTier.plan
-	if p == nil || !p.single || s.sharing || s.clients.table.Len() > 0 || s.raises != nil {
+	if p == nil || !p.single || s.former.any() || s.clients.table.Len() > 0 || s.raises != nil {
 		return false
 	}
 	return p.rules[0].onlyByClient && !p.rules[0].unlimited && p.rules[0].costs == nil

@@ -59,6 +59,10 @@ type Set struct {
 
 	later atomic.Pointer[Set] // the latest result of At
 
+	legacyOnce sync.Once // guards legacy
+	legacy     *Set
+	withShared *Set // the Set whose result of WithLegacyQuotas this is
+
 	jsonOnce   sync.Once // guards limitsJSON
 	limitsJSON []byte
 
@@ -225,7 +229,7 @@ func (s *Set) link() {
 		s.tiersByHandle[e.tier] = e
 	}
 	s.hasLists = s.count(BlockedEntity)+s.count(ExemptEntity) > 0
-	s.sharing = s.index.sharedRules+len(s.former.ofTiers)+s.former.clients.Len() > 0
+	s.sharing = s.index.sharedRules > 0 || s.former.any()
 	s.tierNames = slices.Sorted(maps.Keys(s.tiers))
 	s.clients.passed, s.accounts.passed = s.endings.passed, s.endings.passed
 	s.endings.next = s.periodAround(s.endings.passed).next

@@ -5,39 +5,66 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // A rule with `counter: NAME` has sharedTier in place of its tier or client in the names of its
-// counters, and NAME in place of its own name. No tier can have this name, because it is not printable.
-const sharedTier = "\x00c"
+// counters, and NAME in place of its own name. A customer's quota in a tier is shared under its own name, so that its
+// usage survives a change of plan.
+const sharedTier = countername.SharedTier
 
-// sharedCounter is the `counter` of a rule.
+// sharedCounter is a counter that rules of several tiers or clients can charge.
 type sharedCounter struct {
-	name   string
-	prefix string // start of the counters' names, up to the values
+	name    string
+	prefix  string // start of the counters' names, up to the values
+	isQuota bool   // the rule has no `counter`
 }
 
-// sharedCounterOf returns nil for a rule without `counter`.
-func sharedCounterOf(d *schema.Rule) *sharedCounter {
+// sharedCounterOf returns nil for a rule whose counters are its own.
+func sharedCounterOf(d *schema.Rule, of EntityName) *sharedCounter {
+	shared := sharedCounter{name: d.Counter}
+	suffix := ""
 	if d.Counter == "" {
-		return nil
+		if !isCustomersQuota(d, of) {
+			return nil
+		}
+		shared = sharedCounter{name: d.Name, isQuota: true}
+		suffix = countername.QuotaSuffix(&d.Spec, d.Always, d.RoutePattern)
 	}
-	prefix := appendNameParts(appendPart(nil, sharedTier), d.Counter, d.Spec.Algorithm, "", d.By)
-	return &sharedCounter{name: d.Counter, prefix: string(prefix)}
+	shared.prefix = string(appendNameParts(appendPart(nil, sharedTier), shared.name, d.Spec.Algorithm, suffix, d.By))
+	return &shared
 }
+
+// isCustomersQuota reports whether a rule is an enforced quota of a tier, with counters for each client or account.
+func isCustomersQuota(d *schema.Rule, of EntityName) bool {
+	if of.Kind != TierEntity || of.Name == callerCounters || d.Shadow || d.Unlimited || d.PerTier || lengthOf(d.Spec) < quotaWindow {
+		return false
+	}
+	return slices.ContainsFunc(d.By, isClient) || schema.IsAccountRule(d.By)
+}
+
+func (r *rule) isSharedQuota() bool { return r.shared != nil && r.shared.isQuota }
 
 // counterName returns the rule's `counter`, or "".
 func (r *rule) counterName() string {
-	if r.shared == nil {
+	if r.shared == nil || r.shared.isQuota {
 		return ""
 	}
 	return r.shared.name
 }
 
+// sharedPrefix returns how the names of the rule's counters begin if they are shared, or "".
+func (r *rule) sharedPrefix() string {
+	if r.shared == nil {
+		return ""
+	}
+	return r.shared.prefix
+}
+
 // partnerOf returns another rule of the entity that has the same `counter` as r, or nil.
 func (e entity) partnerOf(r *rule) *rule {
-	if r.shared == nil {
+	if r.counterName() == "" {
 		return nil
 	}
 	for _, other := range e.rules {
@@ -82,7 +109,7 @@ func indexOfCounter(winners []Winner, counter []byte) int {
 	return slices.IndexFunc(winners, func(w Winner) bool { return bytes.Equal(w.Counter, counter) })
 }
 
-// sharedRules yields the entity's rules that have `counter`.
+// sharedRules yields the entity's rules whose counters are shared.
 func (e entity) sharedRules(yield func(*sharedCounter, *algorithm.Rule) bool) {
 	for i, r := range e.rules {
 		if r.shared != nil && !yield(r.shared, &e.limits[i]) {

@@ -18,6 +18,11 @@ func monthlyBody(n int, more string) []byte {
 	return fmt.Appendf(nil, `{"rules":[{"name":"monthly","algorithm":"fixed_window","limit":%d,"window":"month"%s}]}`, n, more)
 }
 
+// hourlyBody is like monthlyBody, for a rule that is no quota. So each tier has its own counters.
+func hourlyBody(n int, more string) []byte {
+	return fmt.Appendf(nil, `{"rules":[{"name":"hourly","algorithm":"fixed_window","limit":%d,"window":"1h"%s}]}`, n, more)
+}
+
 // changedInUse is changed, and keeps the former counters as a node does.
 func changedInUse(t *testing.T, s *Set, name EntityName, body []byte) *Set {
 	t.Helper()
@@ -47,24 +52,24 @@ func TestCounterIsSharedAndKeepsFormerNames(t *testing.T) {
 	const shared = `,"counter":"c"`
 	free, pro, own := limit.Request{Key: "a", Tier: "free"}, limit.Request{Key: "a", Tier: "pro"}, limit.Request{Key: "b"}
 	s := changed(t, new(Set), map[EntityName][]byte{
-		tierName("free"): monthlyBody(10, ""), tierName("pro"): monthlyBody(50, ""), clientName("b"): monthlyBody(90, ""),
+		tierName("free"): hourlyBody(10, ""), tierName("pro"): hourlyBody(50, ""), clientName("b"): hourlyBody(90, ""),
 	})
 
-	s = changedInUse(t, s, tierName("free"), monthlyBody(10, shared))
-	expectCounters(t, s, free, "/c[a] free/monthly[a]")
-	expectCounters(t, s, pro, "pro/monthly[a]")
+	s = changedInUse(t, s, tierName("free"), hourlyBody(10, shared))
+	expectCounters(t, s, free, "/c[a] free/hourly[a]")
+	expectCounters(t, s, pro, "pro/hourly[a]")
 
-	s = changedInUse(t, s, tierName("pro"), monthlyBody(50, shared))
-	s = changedInUse(t, s, clientName("b"), monthlyBody(90, shared))
-	expectCounters(t, s, free, "/c[a] free/monthly[a] pro/monthly[a]")
-	expectCounters(t, s, pro, "/c[a] pro/monthly[a] free/monthly[a]")
-	expectCounters(t, s, own, "/c[b] b/monthly[b] free/monthly[b] pro/monthly[b]")
+	s = changedInUse(t, s, tierName("pro"), hourlyBody(50, shared))
+	s = changedInUse(t, s, clientName("b"), hourlyBody(90, shared))
+	expectCounters(t, s, free, "/c[a] free/hourly[a] pro/hourly[a]")
+	expectCounters(t, s, pro, "/c[a] pro/hourly[a] free/hourly[a]")
+	expectCounters(t, s, own, "/c[b] b/hourly[b] free/hourly[b] pro/hourly[b]")
 
-	s = changedInUse(t, s, tierName("free"), monthlyBody(10, `,"counter":"d"`))
-	expectCounters(t, s, free, "/d[a] free/monthly[a] pro/monthly[a] /c[a]")
-	expectCounters(t, s, pro, "/c[a] pro/monthly[a] free/monthly[a]")
-	s = changedInUse(t, s, tierName("free"), monthlyBody(10, ""))
-	expectCounters(t, s, free, "free/monthly[a] pro/monthly[a] /c[a] /d[a]")
+	s = changedInUse(t, s, tierName("free"), hourlyBody(10, `,"counter":"d"`))
+	expectCounters(t, s, free, "/d[a] free/hourly[a] pro/hourly[a] /c[a]")
+	expectCounters(t, s, pro, "/c[a] pro/hourly[a] free/hourly[a]")
+	s = changedInUse(t, s, tierName("free"), hourlyBody(10, ""))
+	expectCounters(t, s, free, "free/hourly[a] pro/hourly[a] /c[a] /d[a]")
 
 	s = s.WithFormerCounters(map[EntityName][]FormerCounter{tierName("free"): nil, tierName("pro"): nil, clientName("b"): nil})
 	expectCounters(t, s, pro, "/c[a]")
@@ -73,6 +78,11 @@ func TestCounterIsSharedAndKeepsFormerNames(t *testing.T) {
 
 // Usage may be in any counter that a client was charged to, so no change of `counter` may drop one.
 func TestLawChangesOfCounterDropNoName(t *testing.T) {
+	expectNoNameDropped(t, hourlyBody)
+	expectNoNameDropped(t, monthlyBody)
+}
+
+func expectNoNameDropped(t *testing.T, bodyOf func(n int, more string) []byte) {
 	entities := []EntityName{tierName("free"), tierName("pro"), clientName("b")}
 	requests := []limit.Request{{Key: "a", Tier: "free"}, {Key: "a", Tier: "pro"}, {Key: "b"}}
 	depth := longtest.Size(3, 4)
@@ -83,7 +93,7 @@ func TestLawChangesOfCounterDropNoName(t *testing.T) {
 		}
 		for _, name := range entities {
 			for _, counter := range []string{"", `,"counter":"c"`, `,"counter":"d"`} {
-				next := changedInUse(t, s, name, monthlyBody(10, counter))
+				next := changedInUse(t, s, name, bodyOf(10, counter))
 				steps := append(slices.Clone(history), name.Name+counter)
 				for _, req := range requests {
 					after := matchAll(t, next, req)
@@ -99,7 +109,7 @@ func TestLawChangesOfCounterDropNoName(t *testing.T) {
 	}
 	bodies := map[EntityName][]byte{}
 	for _, name := range entities {
-		bodies[name] = monthlyBody(10, "")
+		bodies[name] = bodyOf(10, "")
 	}
 	explore(changed(t, new(Set), bodies), nil)
 }
@@ -121,12 +131,12 @@ func TestSharedCounterKeepsItsAddressLimit(t *testing.T) {
 
 func TestGlobalRuleOfASharedCounter(t *testing.T) {
 	const global = `,"scope":"global"`
-	s := changed(t, new(Set), map[EntityName][]byte{tierName("free"): monthlyBody(10, global)})
-	s = changedInUse(t, s, tierName("free"), monthlyBody(10, global+`,"counter":"c"`))
-	s = changedInUse(t, s, tierName("pro"), monthlyBody(50, global+`,"counter":"c"`))
-	s = changedInUse(t, s, tierName("other"), monthlyBody(70, global))
+	s := changed(t, new(Set), map[EntityName][]byte{tierName("free"): hourlyBody(10, global)})
+	s = changedInUse(t, s, tierName("free"), hourlyBody(10, global+`,"counter":"c"`))
+	s = changedInUse(t, s, tierName("pro"), hourlyBody(50, global+`,"counter":"c"`))
+	s = changedInUse(t, s, tierName("other"), hourlyBody(70, global))
 	other := slices.Collect(s.RulesOf(tierName("other")))[0]
-	expectCounters(t, s, limit.Request{Key: "a", Tier: "pro"}, "/c[a] free/monthly[a]")
+	expectCounters(t, s, limit.Request{Key: "a", Tier: "pro"}, "/c[a] free/hourly[a]")
 	for _, w := range matchAll(t, s, limit.Request{Key: "a", Tier: "pro"}) {
 		if s.GlobalRuleWithID(w.Counter, w.Rule.ID(), nil) != w.Rule || s.GlobalRuleWithID(w.Counter, other.ID(), nil) != nil || s.GlobalRuleOf(w.Counter, nil) != nil {
 			t.Errorf("%q is taken for another rule's counter", w.Counter)
@@ -143,9 +153,9 @@ func TestGlobalRuleOfAFormerCounter(t *testing.T) {
 			for i, from := range counters {
 				for _, to := range slices.Delete(slices.Clone(counters), i, i+1) {
 					s := changed(t, new(Set), map[EntityName][]byte{
-						name: monthlyBody(10, global+by+from), tierName("other"): monthlyBody(70, global+by),
+						name: hourlyBody(10, global+by+from), tierName("other"): hourlyBody(70, global+by),
 					})
-					s = changedInUse(t, s, name, monthlyBody(10, global+by+to))
+					s = changedInUse(t, s, name, hourlyBody(10, global+by+to))
 					other := slices.Collect(s.RulesOf(tierName("other")))[0]
 					winners := matchAll(t, s, limit.Request{Key: "a", Attributes: map[string]string{"org": "o"}})
 					if len(winners) != 2 {

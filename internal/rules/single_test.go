@@ -81,7 +81,7 @@ func TestOneLimitPerKeyAsSearched(t *testing.T) {
 		"tiers: {default: [{" + rule + "}]}":               true,
 		"tiers: {default: [{" + rule + ", shadow: true}]}": true,
 		"tiers: {default: [{" + rule + ", by: [ip]}]}":     false,
-		"tiers: {default: [{" + rule + ", counter: c}]}":   false,
+		"tiers: {default: [{" + rule + ", counter: c}]}":   true,
 		"tiers: {default: [{name: r, unlimited: true}]}":   false,
 
 		"{tiers: {default: [{" + rule + "}], pro: [{" + rule + "}]}, clients: {a: {tier: pro}}}": false,

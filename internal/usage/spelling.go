@@ -20,10 +20,10 @@ import (
 // Hidden, so a View never changes whether a key is readable.
 
 // storedCharges returns the counters under each name that checks count under. The legacy name comes last.
-func storedCharges(phase countername.Phase, counters ...algorithm.Charge) (stored []algorithm.Charge) {
+func storedCharges(set *rules.Set, phase countername.Phase, counters ...algorithm.Charge) (stored []algorithm.Charge) {
 	for _, c := range counters {
 		converted, legacy := c, c
-		converted.Counter = countername.Spell(c.Counter, countername.Hidden)
+		converted.Counter = countername.Spell(set.SharedName(c.Counter), countername.Hidden)
 		legacy.Counter = countername.WithoutPeriod(c.Counter)
 		switch {
 		case phase == countername.Converted:
@@ -40,12 +40,13 @@ func storedCharges(phase countername.Phase, counters ...algorithm.Charge) (store
 // storedCounters implements Counters with the names that the cluster stores.
 type storedCounters struct {
 	owners Counters
+	rules  func() *rules.Set
 	phase  func() countername.Phase
 }
 
 // Decide makes the call for each stored name.
 func (s storedCounters) Decide(ctx context.Context, call *owner.Call, v *limit.Verdict) error {
-	for _, c := range storedCharges(s.phase(), call.Charge) {
+	for _, c := range storedCharges(s.rules(), s.phase(), call.Charge) {
 		stored := *call
 		stored.Charge = c
 		if err := s.owners.Decide(ctx, &stored, v); err != nil {
@@ -57,11 +58,11 @@ func (s storedCounters) Decide(ctx context.Context, call *owner.Call, v *limit.V
 
 // DecideEach answers each peek by the stored name that has the least left.
 func (s storedCounters) DecideEach(ctx context.Context, calls []owner.Call, answer func(int, *limit.Verdict, error)) {
-	phase := s.phase()
+	set, phase := s.rules(), s.phase()
 	var stored []owner.Call
 	var callOf []int
 	for i, call := range calls {
-		for _, call.Charge = range storedCharges(phase, call.Charge) {
+		for _, call.Charge = range storedCharges(set, phase, call.Charge) {
 			stored = append(stored, call)
 			callOf = append(callOf, i)
 		}
@@ -106,6 +107,9 @@ func (v *View) searchStored(ctx context.Context, f *findings) (search.Result, er
 		return name
 	}
 	result, err := v.cfg.Search(ctx, &q)
+	if v.cfg.Phase().CountsLegacy() { // the View has the quotas under their tiers
+		result.Counters = slices.DeleteFunc(result.Counters, func(f owner.Found) bool { return countername.IsQuota(f.Name) })
+	}
 	for i, found := range result.Counters {
 		if countername.SpellingOf(found.Name) == countername.Readable {
 			f.readable = appendNew(f.readable, countername.Key(found.Name))
@@ -155,7 +159,7 @@ func (v *View) listedName(name []byte, rule *algorithm.Rule) ([]byte, bool) {
 		return countername.WithPeriod(name, &rule.Spec), !countername.IsConverted(name)
 	}
 	isReplaced := v.cfg.Privacy.Names == rules.HashedNames && countername.SpellingOf(name) == countername.Linked
-	return countername.Unmarked(name), !isReplaced && !countername.IsOutdated(name)
+	return countername.Unmarked(name), !isReplaced && !v.cfg.Rules().IsOutdated(name)
 }
 
 // mayBeCredential reports whether a stored counter has a readable key of which nobody has said that it may be shown.

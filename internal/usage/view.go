@@ -80,7 +80,7 @@ type View struct{ cfg Config }
 
 // New returns a View.
 func New(cfg Config) *View {
-	cfg.Counters = storedCounters{cfg.Counters, cfg.Phase}
+	cfg.Counters = storedCounters{cfg.Counters, cfg.Rules, cfg.Phase}
 	return &View{cfg: cfg}
 }
 

@@ -102,15 +102,15 @@ func WithPeriod(name []byte, spec *limit.Spec) []byte {
 
 // WithoutPeriod reverses [WithPeriod].
 func WithoutPeriod(name []byte) []byte {
-	legacy, hadPeriod := AppendWithoutPeriod(nil, name)
+	legacy, hadPeriod := appendWithoutPeriod(nil, name)
 	if !hadPeriod {
 		return name
 	}
 	return legacy
 }
 
-// AppendWithoutPeriod appends the result of [WithoutPeriod], unless that is the name itself.
-func AppendWithoutPeriod(dst, name []byte) (_ []byte, hadPeriod bool) {
+// appendWithoutPeriod appends the result of [WithoutPeriod], unless that is the name itself.
+func appendWithoutPeriod(dst, name []byte) (_ []byte, hadPeriod bool) {
 	before, part, after := cutCallersAlgorithm(name)
 	algorithm, suffix := CutSuffix(part)
 	if len(suffix) == 0 || bytes.HasSuffix(suffix, []byte(DryRun)) {
@@ -131,4 +131,16 @@ func appendParts(dst, before, part, after []byte) []byte {
 func IsOutdated(name []byte) bool { return lacksPeriod(name) || IsLegacy(name) }
 
 // IsConverted reports whether only a cluster that has begun the conversion counts under this name.
-func IsConverted(name []byte) bool { return IsSpelled(name) || len(WithoutPeriod(name)) < len(name) }
+func IsConverted(name []byte) bool {
+	return IsSpelled(name) || IsQuota(name) || len(WithoutPeriod(name)) < len(name)
+}
+
+// AppendLegacy appends the legacy name for a name that package rules has made for a rule of the given tier. It returns
+// false if the names are equal.
+func AppendLegacy(dst, name []byte, tier string) (_ []byte, differs bool) {
+	dst, differs = appendUnderTier(dst, name, tier)
+	if differs {
+		return dst, true
+	}
+	return appendWithoutPeriod(dst, name)
+}

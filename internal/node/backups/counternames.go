@@ -33,7 +33,7 @@ func (b *Backups) renamed(entries []owner.Entry, spelling countername.Spelling) 
 	block := backup.Block{At: time.Now()}
 	now := b.Host.Now()
 	for _, e := range entries {
-		if isUnused(e) || !countername.IsOutdated(e.Name) {
+		if isUnused(e) || !b.Book.Rules().IsOutdated(e.Name) {
 			continue
 		}
 		if e.Held > 0 { // the new counter has lent units of its own
@@ -46,10 +46,10 @@ func (b *Backups) renamed(entries []owner.Entry, spelling countername.Spelling) 
 	return block
 }
 
-// newName returns the name of an outdated counter with its period. The key gets the given spelling, unless the rules say
+// newName returns the current name of an outdated counter. The key gets the given spelling, unless the rules say
 // that it is no credential.
 func (b *Backups) newName(e *owner.Entry, spelling countername.Spelling) []byte {
-	name := countername.WithPeriod(e.Name, &e.Rule.Spec)
+	name := b.Book.Rules().CurrentName(e.Name, &e.Rule.Spec)
 	if b.Settings.IsPublic(countername.Key(name)) {
 		spelling = countername.Readable
 	}
@@ -62,7 +62,7 @@ func (b *Backups) convertNames(entries []owner.Entry, spelling countername.Spell
 		return
 	}
 	for i := range entries {
-		if e := &entries[i]; countername.IsOutdated(e.Name) {
+		if e := &entries[i]; b.Book.Rules().IsOutdated(e.Name) {
 			e.Name = b.newName(e, spelling)
 		}
 	}

@@ -68,7 +68,7 @@ func TestEditsOfARuleFile(t *testing.T) {
 		{"an account without its tier", "acme: {tier: pro}", "acme: {billing_day: 3}",
 			[]string{`!account/acme: its keys lose the quota "monthly", because the entry no longer has the tier pro`}},
 		{"a downgrade", "acme: {tier: pro}", "acme: {tier: free}", []string{
-			`account/acme: the limit of "monthly" changes from 1000 to 100`, `account/acme: the quota "monthly" gets a new counter`}},
+			`account/acme: the limit of "monthly" changes from 1000 to 100`}},
 		{"a misspelled account", "key_1: {account: acme}", "key_1: {account: Acme}", []string{
 			`!client/key_1: loses the quota "monthly"`, `!client/key_1: the account "Acme" has no entry; did you mean "acme"?`}},
 		{"a tier on the key", "clients:", "clients:\n  new: {tier: pro, account: other, secret: true}", []string{
@@ -109,11 +109,9 @@ func TestChangesOfAnAccountWithOverrides(t *testing.T) {
 		{raised, "01-02", "01-09", stays + "2027-01-09T00:00:00Z, and then returns to 2000"},
 		{raised, "tier: pro", "tier: pro, billing_day: 3", ""},
 		{"{tier: free, overrides: {monthly: {limit: 200}}}", "free", "pro",
-			`account/acme: the quota "monthly" gets a new counter, and the usage so far does not carry over` + "\n" +
-				`!account/acme: keeps its override of "monthly", so its permanent limit is 200, although the tier pro allows 1000`},
+			`!account/acme: keeps its override of "monthly", so its permanent limit is 200, although the tier pro allows 1000`},
 		{"{tier: free, overrides: {monthly: {limit: 200, temporary: {limit: 9000, until: 2027-01-02}}}}", "free", "pro",
-			`account/acme: the quota "monthly" gets a new counter, and the usage so far does not carry over` + "\n" +
-				`!account/acme: keeps its override of "monthly", so its permanent limit is 200, although the tier pro allows 1000`},
+			`!account/acme: keeps its override of "monthly", so its permanent limit is 200, although the tier pro allows 1000`},
 		{"{tier: default}", "}", ", overrides: {speed: {burst: 50, until: 2027-01-02}}}",
 			`account/acme: the burst of "speed" changes from 20 to 50 until 2027-01-02T00:00:00Z, and then returns to 20`},
 		{"{tier: default, overrides: {speed: {burst: 30, temporary: {burst: 50, until: 2027-01-02}}}}", "30", "40",

@@ -36,6 +36,9 @@ type Rule struct {
 	Pattern   route.Pattern // the zero Pattern if the rule has none
 	Dimension Dimension
 	Limit     *algorithm.Rule // compiled from Spec; nil for an unlimited rule
+
+	// PerTier makes a quota count separately in each tier, as it does up to version 0.8.0. No file can set it.
+	PerTier bool
 }
 
 // ruleField describes one field of a rule.

@@ -1,0 +1,131 @@
+package rules
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/internal/base/preflight"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Releases up to 0.8.0 count a customer's quota separately in each tier. This file translates between their names of
+// counters and the shared names.
+
+// WithLegacyQuotas returns the Set for a cluster that has not begun to convert its counters. Each tier has its own
+// quotas there. Do not derive other Sets from the result.
+func (s *Set) WithLegacyQuotas() *Set {
+	s.legacyOnce.Do(func() { s.legacy = s.compileLegacyQuotas() })
+	return s.legacy
+}
+
+func (s *Set) compileLegacyQuotas() *Set {
+	if !s.sharing {
+		return s
+	}
+	next := s.clone()
+	next.former.tiers, next.former.ofTiers = nil, nil
+	formers := map[EntityName][]FormerCounter{}
+	for name, tier := range s.entities(TierEntity) {
+		formers[name] = underTier(s.former.tiers[name.Name], name.Name)
+		if !slices.ContainsFunc(tier.rules, (*rule).isSharedQuota) {
+			continue
+		}
+		read, _ := schema.ReadBody(name, tier.body(), s.ignoreCase) // no problems: it was compiled before
+		for _, d := range read.Rules {
+			d.PerTier = true
+		}
+		again := compileEntity(read)
+		again.limits = tier.limits
+		next.put(name, again)
+	}
+	next = next.WithFormerCounters(formers)
+	next.withShared = s
+	return next
+}
+
+// SharedName returns the name that a converted cluster has for a counter of this Set. It leaves the key as it is.
+func (s *Set) SharedName(counter []byte) []byte {
+	if s.withShared == nil {
+		return counter
+	}
+	shared := s.withShared.sharedQuotaName(counter)
+	if shared == nil {
+		return counter
+	}
+	return shared
+}
+
+// underTier returns a tier's FormerCounters with legacy names.
+func underTier(list []FormerCounter, tier string) (legacy []FormerCounter) {
+	rename := func(prefix []byte) []byte {
+		renamed, differs := countername.AppendLegacy(nil, prefix, tier)
+		if !differs {
+			return prefix
+		}
+		return renamed
+	}
+	for _, f := range list {
+		f.From, f.To = rename(f.From), rename(f.To)
+		if !bytes.Equal(f.From, f.To) {
+			legacy = append(legacy, f)
+		}
+	}
+	return legacy
+}
+
+// withSharedQuotas returns FormerCounters that lead to a quota's shared name instead of its legacy name.
+func (s *Set) withSharedQuotas(list []FormerCounter) (current []FormerCounter) {
+	for _, f := range list {
+		shared := s.sharedQuotaName(f.To)
+		if shared != nil {
+			f.To = shared
+		}
+		current = append(current, f)
+	}
+	return current
+}
+
+// CurrentName returns the name that the rules make for a counter that may have a legacy name, and that was counted
+// under the given limit. It leaves the key as it is.
+func (s *Set) CurrentName(counter []byte, spec *limit.Spec) []byte {
+	shared := s.sharedQuotaName(counter)
+	if shared != nil {
+		return shared
+	}
+	return countername.WithPeriod(counter, spec)
+}
+
+// IsOutdated reports whether a converted cluster counts under another name than this stored one.
+func (s *Set) IsOutdated(counter []byte) bool {
+	return countername.IsOutdated(counter) || s.sharedQuotaName(counter) != nil
+}
+
+// sharedQuotaName returns the name of a customer's quota for its legacy name. It returns nil for any other name, and for
+// a name that checks still charge as a [FormerCounter].
+func (s *Set) sharedQuotaName(counter []byte) []byte {
+	name, _ := preflight.CutCounter(counter)
+	tierName, rest, _ := cutPart(name)
+	tier := s.tiers[tierName]
+	if !tier.exists() || s.former.hasFormerName(name) {
+		return nil
+	}
+	for _, r := range tier.rules {
+		values, found := bytes.CutPrefix(rest, []byte(r.nameParts))
+		if !found || r.shared == nil {
+			continue
+		}
+		marker := counter[:len(counter)-len(name)]
+		if r.isSharedQuota() {
+			return slices.Concat(marker, []byte(r.shared.prefix), values)
+		}
+		for _, f := range s.former.tiers[tierName] { // the rule may have got its `counter` during the upgrade
+			legacy, isQuota := countername.AppendLegacy(nil, f.From, tierName)
+			if isQuota && bytes.HasPrefix(name, legacy) {
+				return slices.Concat(marker, f.From, values)
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,90 @@
+package rules
+
+import (
+	"bytes"
+	"fmt"
+	"testing"
+
+	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// quotaVariants are rules that differ in more than their limits.
+var quotaVariants = []struct {
+	fields    string
+	customers bool // the rule is a customer's quota
+}{
+	{`"window":"month"`, true},
+	{`"window":"day"`, true},
+	{`"window":"30d"`, true},
+	{`"window":"month","by":["account"]`, true},
+	{`"window":"month","by":["client","route"]`, true},
+	{`"window":"month","route_pattern":"/export"`, true},
+	{`"window":"month","always":true`, true},
+	{`"window":"month","shadow":true`, false},
+	{`"window":"month","by":["everyone"]`, false},
+	{`"window":"1h"`, false},
+}
+
+func quotaBody(n int, fields string) []byte {
+	return fmt.Appendf(nil, `{"rules":[{"name":"quota","algorithm":"fixed_window","limit":%d,%s}]}`, n, fields)
+}
+
+func quotaRequest(tier string) limit.Request {
+	return limit.Request{Key: "ann", Tier: tier, Route: "GET /export", Attributes: map[string]string{limit.AccountAttribute: "acme"}}
+}
+
+func TestLawTiersShareOnlyTheSameQuotaOfACustomer(t *testing.T) {
+	for _, a := range quotaVariants {
+		for _, b := range quotaVariants {
+			s := changed(t, new(Set), map[EntityName][]byte{tierName("free"): quotaBody(10, a.fields), tierName("pro"): quotaBody(50, b.fields)})
+			free, pro := matchAll(t, s, quotaRequest("free"))[0], matchAll(t, s, quotaRequest("pro"))[0]
+			if got, want := bytes.Equal(free.Counter, pro.Counter), a == b && a.customers; got != want {
+				t.Errorf("%s and %s share a counter: %t, want %t", a.fields, b.fields, got, want)
+			}
+		}
+	}
+}
+
+func TestLawALegacyNameLeadsToTheCurrentName(t *testing.T) {
+	for _, variant := range quotaVariants {
+		s := changed(t, new(Set), map[EntityName][]byte{tierName("free"): quotaBody(10, variant.fields)})
+		w := matchAll(t, s, quotaRequest("free"))[0]
+		legacy, differs := countername.AppendLegacy(nil, w.Counter, "free")
+		if differs != variant.customers {
+			t.Errorf("%s: the legacy name of %q is %q", variant.fields, w.Counter, legacy)
+		}
+		if differs && (!s.IsOutdated(legacy) || !bytes.Equal(s.CurrentName(legacy, &w.Rule.Spec), w.Counter)) {
+			t.Errorf("%s: %q does not lead to %q", variant.fields, legacy, w.Counter)
+		}
+	}
+}
+
+func TestLawAChangedWindowChargesEachNameOnce(t *testing.T) {
+	windows := []string{`"window":"1h"`, `"window":"day"`, `"window":"month"`, `"window":"month","route_pattern":"/export"`}
+	for _, before := range windows {
+		for _, after := range windows {
+			for _, phase := range []countername.Phase{countername.LegacyOnly, countername.Converting, countername.Converted} {
+				names := func(s *Set) map[string]int {
+					req, m := quotaRequest("free"), Matches{}
+					if err := s.Match(&req, &m); err != nil {
+						t.Fatal(err)
+					}
+					m.Spell(phase, req.Key, countername.Readable)
+					charges := map[string]int{}
+					for _, w := range m.Winners {
+						charges[string(w.Counter)]++
+					}
+					return charges
+				}
+				s := changed(t, new(Set), map[EntityName][]byte{tierName("free"): quotaBody(10, before)})
+				next := changedInUse(t, s, tierName("free"), quotaBody(10, after))
+				for name := range names(s) {
+					if n := names(next)[name]; n != 1 || phase == countername.Converted && next.IsOutdated([]byte(name)) {
+						t.Errorf("from %s to %s in phase %d: %q is charged %d times, or is outdated", before, after, phase, name, n)
+					}
+				}
+			}
+		}
+	}
+}
