@@ -144,7 +144,7 @@ var layers = map[string]layer{
 		"carries requests about leases, whoever asks whom"},
 	"owner/callkind": {nil,
 		"names the kinds of calls for all packages that handle them, without adding to the API of owner"},
-	"owner": {[]string{"owner/callkind", "internal/base/wait", "internal/transport/batch", "internal/base/cowmap", "limit", "owner/borrow", "internal/algorithm", "internal/base/countername"},
+	"owner": {[]string{"owner/callkind", "internal/base/wait", "internal/transport/batch", "internal/base/cowmap", "limit", "owner/borrow", "internal/algorithm", "internal/base/countername", "internal/base/keyname"},
 		"decides for counters; to it a partition is an int, so that no ring can overrule its phases"},
 	"owner/links": {[]string{"membership"},
 		"decides from probes and reports alone, so that it knows nothing of counters"},
@@ -526,6 +526,8 @@ var dependencies = map[string]layer{
 // testImports lists what the tests of a folder may import besides what its code
 // may.
 var testImports = map[string]layer{
+	"chaos/sim": {[]string{"internal/base/countername", "internal/rules"},
+		"a law needs the real names of counters"},
 	"internal/front/httpapi": {[]string{"front/httpfront", "internal/base/keytext", "ringlimittest"},
 		"its tests have real rules answer, and compare the middleware"},
 	"admin": {[]string{"internal/rules/live", "limit"},
