@@ -13,6 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/buildinfo"
 	"github.com/ringlimit/ringlimit/internal/node/budget"
+	"github.com/ringlimit/ringlimit/internal/node/volume"
 	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/transport/dial"
@@ -95,6 +96,8 @@ type Config struct {
 
 	derivedMemory uint16 // Memory in MiB if it is the default, or else 0
 	lacksSecret   bool   // see joinNeedsSecret
+
+	slot *volume.Slot // of a shared data directory, or nil; DataDir is then the slot's directory
 
 	firstProcess string // the gossip address of the process that has this node's ports, or ""
 	homePort     uint16 // the port of firstProcess

@@ -55,5 +55,5 @@ func (h joinHost) FetchRules(ctx context.Context) error {
 }
 
 func (h joinHost) SameDisk(others []bootstrap.Node) []membership.NodeID {
-	return h.node.sameDisk(others)
+	return append(h.node.sameDisk(others), h.node.sameVolume(others)...)
 }
