@@ -94,6 +94,25 @@ func TestTheLastInstanceWaitsUntilDNSListsItsSuccessors(t *testing.T) {
 	})
 }
 
+// The platform stops the old instance as soon as the new instance is ready, and allows it too little time for a search.
+func TestARolloutWaitsForCurrentDNS(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		p := newPlatform()
+		old := startWithStaleDNS(t, p, new(logged))
+		time.AfterFunc(45*time.Second, func() { p.list("peers", []int{1, 2}) })
+		successor := start(t, p.pod(t, 2, "peers"))
+		defer stop(t, successor)
+		for errors.Is(successor.Ready(), ErrKeptOut) {
+			time.Sleep(time.Second)
+		}
+		stop(t, old)
+		if check(t, successor, daily).Allowed {
+			t.Error("the new instance gives a used-up user a new limit")
+		}
+	})
+}
+
 func TestHowLongTheLastInstanceWaitsForASuccessor(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -169,7 +188,7 @@ func TestAnInstanceReportsWhyItCountsAlone(t *testing.T) {
 		quietFor time.Duration
 	}{
 		"NetworkPolicy":             {[]int{0, 1}, nil, 15 * time.Second},
-		"not headless":              {nil, []string{"10.96.0.7"}, 55 * time.Second},
+		"not headless":              {nil, []string{"10.96.0.7"}, 50 * time.Second}, // Start takes 10 seconds here
 		"the join name is probably": {nil, nil, 55 * time.Second},
 	} {
 		bubble.Test(t, func(t *testing.T) {

@@ -127,6 +127,7 @@ func TestALoneReplicaLogsStaleDNSAndLostUsage(t *testing.T) {
 			cfg := p.pod(t, 0, "peers")
 			cfg.Logger = log.logger()
 			n := start(t, cfg)
+			awaitServing(t, n, time.Minute)
 			check(t, n, alice)
 			stop(t, n)
 			if log.count("is counting alone") != warnings || log.count("their usage is lost") != 1 {

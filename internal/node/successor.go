@@ -9,8 +9,8 @@ import (
 	"github.com/ringlimit/ringlimit/membership"
 )
 
-// After two quick deploys, cached DNS lists only pods that have gone. Unless SRV records help, the newest pods then start a cluster of their own, and
-// the platform stops the pods that have the counters. So the last of those looks for its successors before it leaves.
+// After two quick deploys, cached DNS lists only pods that have gone. Unless SRV records help, the newest pods then find nobody. Without a
+// readiness probe, the platform stops the pods that have the counters. So the last of those looks for its successors before it leaves.
 
 const (
 	// staleDNSTime is how long after its start a node expects DNS to list it. Name servers usually cache for 30 seconds.

@@ -37,6 +37,11 @@ func (j *Joiner) decide(ctx context.Context) (bootstrap.Decision, []bootstrap.No
 		j.setProgress(Progress{KeptOut, reason, s.Parts()})
 		return bootstrap.Decision{}, s.Others
 	}
+	if !s.Begin && s.Self.Owner && j.awaitsCurrentDNS(&search, time.Now()) {
+		j.cfg.Roster.ObserveDiscovery(time.Now()) // the wait must not delay the report of a wrong name
+		j.setProgress(Progress{KeptOut, staleDNS + Causes(search.Errors), s.Parts()})
+		return bootstrap.Decision{}, s.Others
+	}
 	decision := bootstrap.Decide(s)
 	if slices.ContainsFunc(s.Others, bootstrap.Node.Owns) {
 		j.waitingSince = time.Now() // if this node turned ready, a rollout would stop the members that serve
@@ -88,6 +93,9 @@ func (j *Joiner) expectedOwners(search *gossip.Search, others []bootstrap.Node) 
 	self := j.cfg.Roster.GossipAddr()
 	if j.cfg.Elastic && search.Complete && mayServeAlone(search, self, time.Since(j.waitingSince)) {
 		return 1
+	}
+	if j.cfg.Listed && leadsOnlyToSelf(search) && listsOnlyMembers(search, self) {
+		return 1 // the answer lists this node, so it is recent enough to list those that ran before
 	}
 	if leadsOnlyToSelf(search) {
 		if j.onlySelfSince.IsZero() {

@@ -131,6 +131,7 @@ func TestWhenANodeBeginsWithoutRemovedMembers(t *testing.T) {
 	}
 	const waitsForever = "0s looking, 60s sharing"
 	tell(t, map[string]story{
+		"the first deploy":            {settings: listed, given: addresses(map[string]error{own: gossip.ErrSelf}), states: "0s serving"},
 		"DNS lists only the node":     {settings: listed, given: restartsWith(own), states: "0s looking, 60s serving"},
 		"DNS lists a missing member":  {settings: listed, given: restartsWith(own, first), states: waitsForever, roles: "none"},
 		"DNS does not list the node":  {settings: listed, given: restartsWith(), states: waitsForever, roles: "none"},

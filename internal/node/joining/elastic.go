@@ -15,7 +15,26 @@ const (
 	unansweredTime = 5 * time.Second
 	// lookupFailureTime is the same wait if DNS fails. The other nodes are then probably serving.
 	lookupFailureTime = 60 * time.Second
+	// staleAnswerTime is how long after its start a node waits for an answer that is not stale.
+	staleAnswerTime = onlySelfTime
 )
+
+// staleDNS begins the reason of a node that waits for a current answer.
+const staleDNS = "DNS lists neither this node nor a running instance, so its answer is probably cached; this node waits up to a minute for a current answer"
+
+// awaitsCurrentDNS reports whether running instances may be hidden behind a cached answer, as after a quick rollback.
+// If this node became ready, the rollout would stop them before they could hand off their counters.
+func (j *Joiner) awaitsCurrentDNS(search *gossip.Search, now time.Time) bool {
+	if !j.cfg.Elastic || search.Found || j.hasServed.Load() || now.Sub(j.started) >= staleAnswerTime {
+		return false
+	}
+	self := j.cfg.Roster.GossipAddr()
+	isInUse := func(address string) bool {
+		err := search.Errors[address]
+		return address == self || err == nil || errors.Is(err, gossip.ErrSelf) || errors.Is(err, gossip.ErrUntried)
+	}
+	return len(search.Listed) > 0 && !slices.ContainsFunc(search.Listed, isInUse)
+}
 
 // mayServeAlone reports whether a node of an elastic cluster has looked for other nodes long enough. self is the node's
 // gossip address.

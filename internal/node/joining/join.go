@@ -39,6 +39,7 @@ type Joiner struct {
 	ended      chan struct{} // closed when the goroutine has ended
 
 	// Only the goroutine uses these.
+	started        time.Time // when it first began to look
 	waitingSince   time.Time // when it began to look, or last knew of a cluster that it could not join
 	lastUnanswered time.Time // when members last served and none of them answered
 	arrivals       bootstrap.Arrivals
@@ -127,6 +128,7 @@ func (j *Joiner) Await(ctx context.Context, deadline time.Time) error {
 // run joins the cluster. It joins again after the node has withdrawn, and after an error that Await is no
 // longer there to return.
 func (j *Joiner) run(ctx context.Context) {
+	j.started = time.Now()
 	for ctx.Err() == nil {
 		j.waitingSince = time.Now()
 		j.onlyPresentSince = time.Time{}

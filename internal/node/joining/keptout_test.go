@@ -69,6 +69,20 @@ func TestWhatKeepsANodeOut(t *testing.T) {
 	})
 }
 
+// After a quick rollback, cached DNS lists neither the running instances nor the new instance.
+func TestAStaleAnswerKeepsAnElasticNodeOut(t *testing.T) {
+	stale := firstFails(errNoAnswer)
+	tell(t, map[string]story{
+		"until DNS lists a running instance": {settings: elastic, given: stale, then: at{30: members(serving("a"))}, states: "0s kept out, 30s serving"},
+		"until DNS lists only the node": {
+			settings: elastic, given: stale, then: at{30: addresses(map[string]error{own: gossip.ErrSelf})},
+			states: "0s kept out, 30s serving",
+		},
+		"the running instance has another secret": {settings: elastic, given: stale, then: at{30: firstFails(gossip.ErrOtherSecret)}, states: "0s kept out"},
+		"for a minute at most":                    {settings: elastic, given: stale, states: "0s kept out, 60s serving"},
+	})
+}
+
 func TestOnlyAnElasticNodeThatWasKeptOutAndNeverServedYields(t *testing.T) {
 	for _, settings := range []Settings{elastic, expects(1)} {
 		bubble.Test(t, func(t *testing.T) {
