@@ -12,12 +12,16 @@ import (
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 )
 
-// adoptEvery is how often a node looks for abandoned slots. Instances that start together claim theirs sooner.
-const adoptEvery = 3 * time.Second
+const (
+	// adoptEvery is how often a node looks for abandoned slots. Instances that start together claim theirs sooner.
+	adoptEvery = 3 * time.Second
+	// adoptPatience is how long the end of a node waits for a disk that does not answer.
+	adoptPatience = time.Second
+)
 
 // mayShareDataDir reports whether a platform may give all instances the same data directory.
 func (c *Config) mayShareDataDir() bool {
-	return c.DataDir != "" && c.joinName() != "" && !c.Forwarder
+	return c.DataDir != "" && c.joinName() != ""
 }
 
 // newNodeInSlot is newNode, with a slot in place of a data directory that may be shared.
@@ -25,7 +29,7 @@ func newNodeInSlot(cfg Config) (*Node, error) {
 	if !cfg.mayShareDataDir() {
 		return newNode(cfg)
 	}
-	slot, err := volume.Claim(cfg.DataDir)
+	slot, err := volume.Claim(cfg.DataDir, !cfg.Forwarder)
 	if err != nil {
 		return newNode(cfg) // the node reports what is wrong with the directory
 	}
@@ -46,9 +50,22 @@ func newNodeInSlot(cfg Config) (*Node, error) {
 
 // adoptAbandonedSlots takes over the counters that removed instances have left in a shared directory, until ctx ends.
 func (n *Node) adoptAbandonedSlots(ctx context.Context) {
-	if n.cfg.slot == nil {
+	if n.cfg.slot == nil || n.cfg.Forwarder {
 		return
 	}
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		n.keepAdopting(ctx)
+	}()
+	<-ctx.Done()
+	select {
+	case <-ended:
+	case <-time.After(adoptPatience):
+	}
+}
+
+func (n *Node) keepAdopting(ctx context.Context) {
 	adopt := func(dir string) error { return n.disk.Adopt(ctx, dir) }
 	for failed := false; wait.Sleep(ctx, adoptEvery) == nil; {
 		err := n.cfg.slot.AdoptAbandoned(adopt)

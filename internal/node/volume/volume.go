@@ -36,15 +36,17 @@ type Slot struct {
 	lock *os.File // nil unless this instance has the slot
 }
 
-// Claim takes a free slot of the directory, or makes a new slot. Call Release when the node has ended.
-func Claim(root string) (*Slot, error) {
-	known := slots(root)
-	// The newest rules come first, because a slot that was abandoned long ago lacks the bans since then.
-	slices.SortStableFunc(known, func(a, b *Slot) int { return b.rulesTime().Compare(a.rulesTime()) })
+// Claim takes a free slot of the directory, or makes a new slot. Only an owner gets a slot that has counters.
+// Call Release when the node has ended.
+func Claim(root string, isOwner bool) (*Slot, error) {
+	known := newestFirst(slots(root))
 	for i := 0; ; i++ {
 		slot := &Slot{Number: i + 1, root: root}
 		if i < len(known) {
 			slot = known[i]
+		}
+		if !isOwner && i < len(known) && disk.HasCounters(slot.Dir()) {
+			continue
 		}
 		claimed, err := slot.claim()
 		if err != nil {
@@ -58,6 +60,21 @@ func Claim(root string) (*Slot, error) {
 		}
 		return slot, nil
 	}
+}
+
+// newestFirst puts the slots with counters first, and otherwise orders them by the age of their rules. A slot that
+// was abandoned long ago lacks the bans and the members since then.
+func newestFirst(all []*Slot) []*Slot {
+	slices.SortStableFunc(all, func(a, b *Slot) int { return b.rulesTime().Compare(a.rulesTime()) })
+	var used, empty []*Slot
+	for _, slot := range all {
+		if disk.HasCounters(slot.Dir()) {
+			used = append(used, slot)
+		} else {
+			empty = append(empty, slot)
+		}
+	}
+	return append(used, empty...)
 }
 
 // slots returns the slots of a directory in the order of their numbers.

@@ -20,7 +20,7 @@ func must(t *testing.T, err error) {
 
 func claim(t *testing.T, root string) *Slot {
 	t.Helper()
-	slot, err := Claim(root)
+	slot, err := Claim(root, true)
 	must(t, err)
 	t.Cleanup(func() { _ = slot.Release() }) // the test may have released it
 	return slot
@@ -76,4 +76,17 @@ func TestANodeWaitsOnlyForCountersThatAreElsewhere(t *testing.T) {
 	must(t, own.AdoptAbandoned(dropCounters))
 	expect("", "removed")
 	expect("running", "running", "removed")
+}
+
+func TestAJobLeavesTheCountersToTheService(t *testing.T) {
+	root := t.TempDir()
+	service := claim(t, root)
+	use(t, service, "service", 2020)
+	must(t, service.Release())
+	job, err := Claim(root, false)
+	must(t, err)
+	must(t, job.Release())
+	if next := claim(t, root); job.Number == service.Number || next.Number != service.Number {
+		t.Errorf("the job got slot %d, and the service slot %d", job.Number, next.Number)
+	}
 }
