@@ -37,7 +37,10 @@ func nodeName(s *settings.Settings, hostname func() (string, error), log *slog.L
 		if !errors.Is(err, errNoID) {
 			return "", err
 		}
-		log.Warn("the node is named after its host and gossip port", "error", err)
+		sharesVolume := len(s.Join) == 1 && errors.Is(err, errInUse) // as the instances of a service may
+		if !sharesVolume {
+			log.Warn("the node is named after its host and gossip port", "error", err)
+		}
 	}
 	host, err := hostname()
 	if err != nil {
@@ -77,11 +80,13 @@ const idFile = "node-id"
 // That is no reason not to start.
 var errNoID = errors.New("this node has no ID")
 
+var errInUse = fmt.Errorf("%w: another process is using the directory", errNoID)
+
 // ownID returns the ID in a data directory, unless another process runs under it.
 func ownID(dir string) (string, error) {
 	id, err := storedID(dir)
 	if err == nil && disk.InUse(dir) {
-		return "", fmt.Errorf("%w: another process is using the directory", errNoID)
+		return "", errInUse
 	}
 	return id, err
 }
