@@ -1,104 +1,91 @@
 package owner
 
 import (
-	"maps"
 	"slices"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
-// The owner of a counter sees all its charges, so it is the one node that can tell when the counter passes a share
-// of its quota. Only the charge that crosses a threshold makes an event. A new owner therefore repeats no event,
-// although it does not inherit the notes of the old one.
+// The owner of a counter sees all its charges, so it is the one node that can tell when the usage crosses a threshold.
+// Only that crossing makes an event. The usage of a fixed window normally only grows, so its events come once per
+// window, whichever nodes own the counter, and nobody has to remember them. quotanotes.go covers usage that falls again.
 
-const (
-	// ShortestQuota is the shortest window of a limit that has quota events.
-	ShortestQuota = time.Hour
-	// QuotaEventDelay is how long an event waits. If another owner denies the request that has caused the event, the
-	// charge is refunded within this time, and the event is withdrawn.
-	QuotaEventDelay = time.Second
+// shortestQuota is the shortest window of a limit that has quota events.
+const shortestQuota = time.Hour
 
-	maxQuotaNotes   = 1 << 18 // of a table; as many again may wait without being remembered
-	quotaSweepEvery = time.Minute
-)
+// A Threshold is [Config].QuotaShare of a limit, or all of it.
+type Threshold struct {
+	Limit  int64
+	UsedUp bool
+}
 
-// A QuotaEvent says that a counter has passed [Config].QuotaShare of its quota, or has used the quota up.
+// A QuotaEvent says that a counter has reached a threshold. Used and Limit are the numbers that the customer knows,
+// which for a store are not those of the Rule.
 type QuotaEvent struct {
+	Threshold
 	Counter []byte
-	Rule    *algorithm.Rule
+	Rule    *algorithm.Rule // only its Spec is reliable
 	Used    int64
-	UsedUp  bool
 }
 
-// thresholds is a set of the two thresholds of a quota.
-type thresholds uint8
-
-const (
-	pastShare thresholds = 1 << iota
-	usedUp
-)
-
-// quotaNote records which thresholds a counter has crossed in its current window.
-type quotaNote struct {
-	event   QuotaEvent // its Counter is set only while the note is in the queue
-	crossed thresholds
-	waiting thresholds // crossed, but not reported yet
-	denied  thresholds // crossed by a denial, which no refund withdraws
-	due     int64      // when the waiting thresholds are reported
-	until   int64      // when the window ends
+// A quota is a limit as its user has declared it.
+type quota struct {
+	rule  *algorithm.Rule
+	limit int64
+	unit  int64 // what the counter counts for each 1 of the limit
 }
 
-// quotaNotes are the notes of one partition. They outlast its phases.
-type quotaNotes struct {
-	byID      map[ID]*quotaNote
-	queue     []*quotaNote
-	nextSweep int64
+// quotaOf requires a rule that the table watches.
+func quotaOf(rule *algorithm.Rule, counter []byte) quota {
+	if algorithm.OnlyCounts(rule.Spec) {
+		return quota{rule: rule, limit: rule.Nominal.Limit, unit: 1}
+	}
+	unit := countername.UnitsPerRequestOf(counter, &rule.Spec)
+	return quota{rule: rule, limit: rule.Capacity() / unit, unit: unit}
 }
 
-// watches reports whether the counters of a rule have quota events. A region sees only its share of a global limit.
+// ownQuota returns the quota of a counter under its own rule.
+func (t *Table) ownQuota(p *partition, s *slot) quota {
+	rule := t.rules.at(s.rule.number())
+	return quotaOf(rule, t.nameForQuota(p, s, rule))
+}
+
+// nameForQuota returns the name of a counter if quotaOf needs it. Reading a name takes a lock of the whole table.
+func (t *Table) nameForQuota(p *partition, s *slot, rule *algorithm.Rule) []byte {
+	if rule.Algorithm != limit.SlidingWindowCounter {
+		return nil
+	}
+	at, _ := p.find(s.id)
+	return t.prefixes.nameOf(at.seg, s)
+}
+
+// watches reports whether the counters of a rule have quota events. A region sees only its share of a global limit,
+// and a store that does not send its library's limit has the largest one.
 func (t *Table) watches(rule *algorithm.Rule) bool {
 	if t.quotaShare == 0 {
 		return false
 	}
-	isLong := rule.Window >= ShortestQuota || rule.Calendar != limit.NoCalendar
-	return isLong && rule.Capacity() > 0 && !rule.IsPart()
+	isLong := rule.Window >= shortestQuota || rule.Calendar != limit.NoCalendar
+	isKnown := rule.Limit < limit.MaxLimit || algorithm.OnlyCounts(rule.Spec)
+	return isLong && isKnown && rule.Capacity() > 0 && !rule.IsPart()
 }
 
-// reached returns the thresholds that so many used units reach.
-func (t *Table) reached(rule *algorithm.Rule, used int64) (all thresholds) {
-	used = min(used, rule.Capacity())
-	if t.quotaShare < 100 && used*100 >= rule.Capacity()*t.quotaShare {
-		all |= pastShare
+// reaches reports whether a usage is at or above a threshold. With a share of 100%, only UsedUp can be reached.
+func (t *Table) reaches(used int64, at Threshold) bool {
+	if at.UsedUp {
+		return used >= at.Limit
 	}
-	if used == rule.Capacity() {
-		all |= usedUp
-	}
-	return all
+	return t.quotaShare < 100 && min(used, at.Limit)*100 >= at.Limit*t.quotaShare
 }
 
-// noteDecision follows a call that was applied to a counter, whose rule was old until then.
-func (t *Table) noteDecision(p *partition, now int64, old *algorithm.Rule, c *Call, v *limit.Verdict) {
-	if !v.Allowed || !t.watches(c.Rule) {
-		return
-	}
-	used := c.Rule.Capacity() - v.Remaining
-	switch c.Kind() {
-	case callkind.Reset:
-		delete(p.quotas.byID, c.ID)
-	case callkind.Refund, callkind.RefundReport:
-		p.quotas.withdraw(c.ID, t.reached(c.Rule, used))
-	case callkind.Check, callkind.Reserve, callkind.Resume:
-		before := t.reached(c.Rule, used-c.Cost) & t.reached(old, used-c.Cost)
-		if crossed := t.reached(c.Rule, used) &^ before; crossed != 0 {
-			t.noteCrossing(p, now, c.ID, c.Rule, used, crossed)
-		}
-	}
+func (q quota) thresholds() [2]Threshold {
+	return [2]Threshold{{Limit: q.limit}, {Limit: q.limit, UsedUp: true}}
 }
 
-// quotaUsed returns how much a counter has used, or 0 if it has no quota events.
+// quotaUsed returns how many units a counter has used, or 0 if it has no quota events.
 func (t *Table) quotaUsed(p *partition, s *slot, now int64) int64 {
 	rule := t.rules.at(s.rule.number())
 	if !t.watches(rule) {
@@ -107,148 +94,107 @@ func (t *Table) quotaUsed(p *partition, s *slot, now int64) int64 {
 	return rule.Used(rule, p.state(s, rule), now)
 }
 
-// noteSpending follows the charge of a hold, a lease or a fallback report. before is what quotaUsed returned before it.
-func (t *Table) noteSpending(p *partition, s *slot, now, before int64) {
-	used := t.quotaUsed(p, s, now)
-	if used <= before || p.phase != Holding {
+// noteDecision follows a call that was applied to a counter, whose rule was old until then.
+func (t *Table) noteDecision(p *partition, now int64, old *algorithm.Rule, c *Call, v *limit.Verdict) {
+	if c.Mode != algorithm.Take || !v.Allowed || !t.watches(c.Rule) {
 		return
 	}
-	rule := t.rules.at(s.rule.number())
-	if crossed := t.reached(rule, used) &^ t.reached(rule, before); crossed != 0 {
-		t.noteCrossing(p, now, s.id, rule, used, crossed)
+	q := quotaOf(c.Rule, c.Counter)
+	after := c.Rule.Capacity() - v.Remaining
+	before := after - c.Cost
+	if t.watches(old) && old.ID() != c.Rule.ID() {
+		t.noteOtherLimit(p, now, c.ID, quotaOf(old, c.Counter), q, before)
+	}
+	t.noteRise(p, now, c.ID, q, before, after)
+}
+
+// noteSpending follows the charge of a hold, a lease or a fallback report. before is what quotaUsed returned before it.
+func (t *Table) noteSpending(p *partition, s *slot, now, before int64) {
+	after := t.quotaUsed(p, s, now)
+	if after > before {
+		t.noteRise(p, now, s.id, t.ownQuota(p, s), before, after)
 	}
 }
 
-// noteDenial follows a call that was denied. A quota can be used up although no charge has filled it, because the
-// rest is smaller than the cost, or because the limit was lowered.
-//
-// A Peek counts once the share is passed. Nodes peek for a request that another limit denies, and cache the denial,
-// so the owner may never get the next request. A Peek under a lower limit than the counter's does not count, because a
-// usage report peeks under every tier that shares the counter.
-func (t *Table) noteDenial(p *partition, now int64, c *Call, v *limit.Verdict) {
-	if v.Reason != limit.NoReason || !t.watches(c.Rule) || c.Kind().IsForCopy() {
+// noteCarry follows a change of a counter's rule that no check has made.
+func (t *Table) noteCarry(p *partition, s *slot, now int64, old *algorithm.Rule) {
+	used := t.quotaUsed(p, s, now)
+	if used > 0 && t.watches(old) {
+		t.noteOtherLimit(p, now, s.id, quotaOf(old, t.nameForQuota(p, s, old)), t.ownQuota(p, s), used)
+	}
+}
+
+// noteDenial follows a call that was denied. A denial uses nothing, so it matters only if it brings a lower limit. A
+// mere Peek does not count, because a usage report peeks under every tier that shares the counter.
+func (t *Table) noteDenial(p *partition, now int64, c *Call) {
+	if !c.wantsQuota() || !t.watches(c.Rule) {
 		return
 	}
 	at, found := p.find(c.ID)
-	if !found || p.quotas.byID[c.ID] == nil && len(p.quotas.byID) >= t.quotaRoom() { // each denial would be an event
+	if !found {
 		return
 	}
 	own := t.rules.at(at.slot().rule.number())
-	used := c.Rule.Used(own, p.state(at.slot(), own), now)
-	isOnlyLent := used+c.Least() <= c.Rule.Capacity()
-	wasFilled := used >= c.Rule.Capacity() && own.Capacity() <= c.Rule.Capacity()
-	isEarlyPeek := c.Mode != algorithm.Take && t.reached(c.Rule, used) == 0
-	mayBeReport := c.Mode != algorithm.Take && c.Rule.Capacity() < own.Capacity()
-	if isOnlyLent || wasFilled || isEarlyPeek || mayBeReport {
-		return
-	}
-	if note := t.noteCrossing(p, now, c.ID, c.Rule, used, usedUp); note != nil {
-		note.denied = usedUp
+	if t.watches(own) && c.Rule.Capacity() < own.Capacity() {
+		used := c.Rule.Used(own, p.state(at.slot(), own), now)
+		t.noteOtherLimit(p, now, c.ID, quotaOf(own, c.Counter), quotaOf(c.Rule, c.Counter), used)
 	}
 }
 
-// quotaRoom returns how many notes one partition may have.
-func (t *Table) quotaRoom() int { return max(1, maxQuotaNotes/len(t.partitions)) }
+// noteRefund follows a refund. before is what quotaUsed returned before it.
+func (t *Table) noteRefund(p *partition, s *slot, now, before int64) {
+	after := t.quotaUsed(p, s, now)
+	if after >= before {
+		return
+	}
+	q := t.ownQuota(p, s)
+	for _, at := range q.thresholds() {
+		if t.reaches(before/q.unit, at) && !t.reaches(after/q.unit, at) {
+			t.rememberPassed(p, now, s.id, at)
+		}
+	}
+	t.withdrawEvents(p, s, now)
+}
 
-// noteCrossing queues an event for each threshold that is new in this window. It returns nil if there is none.
-func (t *Table) noteCrossing(p *partition, now int64, id ID, rule *algorithm.Rule, used int64, crossed thresholds) *quotaNote {
-	notes := &p.quotas
-	note, known := notes.byID[id]
-	if !known || now >= note.until || note.event.Rule.Capacity() != rule.Capacity() {
-		note = new(quotaNote)
+// noteRise reports the thresholds that lie between two numbers of used units.
+func (t *Table) noteRise(p *partition, now int64, id ID, q quota, before, after int64) {
+	for _, at := range q.thresholds() {
+		if t.reaches(after/q.unit, at) && !t.reaches(before/q.unit, at) {
+			mayRepeat := q.rule.Algorithm != limit.FixedWindow
+			t.queueEvent(p, now, id, QuotaEvent{Threshold: at, Rule: q.rule, Used: after / q.unit}, mayRepeat)
+		}
 	}
-	crossed &^= note.crossed
-	if crossed == 0 {
-		return nil
+}
+
+// noteOtherLimit reports the thresholds that so many used units reach only because the limit is now lower.
+func (t *Table) noteOtherLimit(p *partition, now int64, id ID, old, next quota, used int64) {
+	if old.limit == next.limit {
+		return
 	}
+	for i, at := range next.thresholds() {
+		former := old.thresholds()[i]
+		switch {
+		case t.reaches(used/old.unit, former):
+			t.rememberPassed(p, now, id, former) // the customer may come back to that limit
+		case t.reaches(used/next.unit, at):
+			t.queueEvent(p, now, id, QuotaEvent{Threshold: at, Rule: next.rule, Used: used / next.unit}, true)
+		}
+	}
+}
+
+// queueEvent makes an event wait, unless its threshold was passed before. mayRepeat says that the counter does not keep
+// the same event from coming again.
+func (t *Table) queueEvent(p *partition, now int64, id ID, event QuotaEvent, mayRepeat bool) {
 	at, _ := p.find(id)
-	if note.event.Counter == nil {
-		if len(notes.queue) >= 2*t.quotaRoom() {
-			t.lostQuotaEvents.Add(1)
-			return nil
-		}
-		note.event.Counter = slices.Clone(t.prefixes.nameOf(at.seg, at.slot()))
-		notes.queue = append(notes.queue, note)
-	}
-	if note.waiting == 0 {
-		note.due = now + int64(QuotaEventDelay)
-	}
-	note.crossed |= crossed
-	note.waiting |= crossed
-	note.event.Rule = rule
-	note.event.Used = used
-	note.until = t.quotaWindowEnd(p, at.slot(), now, rule)
-	if known || len(notes.byID) < t.quotaRoom() {
-		notes.remember(id, note)
-	}
-	return note
-}
-
-// quotaWindowEnd returns when a counter may have the same event again.
-func (t *Table) quotaWindowEnd(p *partition, s *slot, now int64, rule *algorithm.Rule) int64 {
-	if rule.Algorithm != limit.FixedWindow {
-		return now + int64(rule.Window)
-	}
-	own := t.rules.at(s.rule.number())
-	return own.FreshAt(p.state(s, own))
-}
-
-func (q *quotaNotes) remember(id ID, note *quotaNote) {
-	if q.byID == nil {
-		q.byID = map[ID]*quotaNote{}
-	}
-	q.byID[id] = note
-}
-
-// withdraw takes back the waiting events for thresholds that a counter no longer reaches.
-func (q *quotaNotes) withdraw(id ID, reached thresholds) {
-	if note := q.byID[id]; note != nil {
-		undone := note.waiting &^ reached &^ note.denied
-		note.waiting &^= undone
-		note.crossed &^= undone
-	}
-}
-
-// QuotaEvents removes and returns the events that are due, and how many were lost because too many were waiting.
-func (t *Table) QuotaEvents(now int64) (events []QuotaEvent, lost int64) {
-	for i := range t.partitions {
-		p := &t.partitions[i]
-		p.mu.Lock()
-		events = p.quotas.appendDue(events, now)
-		p.quotas.sweep(now)
-		p.mu.Unlock()
-	}
-	return events, t.lostQuotaEvents.Swap(0)
-}
-
-func (q *quotaNotes) appendDue(events []QuotaEvent, now int64) []QuotaEvent {
-	var later []*quotaNote
-	for _, note := range q.queue {
-		if now < note.due {
-			later = append(later, note)
-			continue
-		}
-		for _, threshold := range []thresholds{pastShare, usedUp} {
-			if note.waiting&threshold != 0 {
-				note.event.UsedUp = threshold == usedUp
-				events = append(events, note.event)
-			}
-		}
-		note.waiting = 0
-		note.event.Counter = nil
-	}
-	q.queue = later
-	return events
-}
-
-// sweep forgets the notes of past windows.
-func (q *quotaNotes) sweep(now int64) {
-	if now < q.nextSweep {
+	own := t.rules.at(at.slot().rule.number())
+	if p.phase != Holding || own.HasShorterWindow(p.state(at.slot(), own), shortestQuota) || p.quotas.hasPassed(now, id, event.Threshold) {
 		return
 	}
-	q.nextSweep = now + int64(quotaSweepEvery)
-	maps.DeleteFunc(q.byID, func(_ ID, note *quotaNote) bool { return now >= note.until || note.crossed == 0 })
-	if len(q.byID) == 0 {
-		q.byID = nil
+	hasRoom := len(p.quotas.waiting) < 2*t.quotaRoom()
+	if !hasRoom || mayRepeat && !t.rememberPassed(p, now, id, event.Threshold) {
+		t.lostQuotaEvents.Add(1)
+		return
 	}
+	event.Counter = slices.Clone(t.prefixes.nameOf(at.seg, at.slot()))
+	p.quotas.waiting = append(p.quotas.waiting, waitingEvent{QuotaEvent: event, id: id, due: now + int64(QuotaEventDelay)})
 }

@@ -1,10 +1,8 @@
 package search
 
 import (
-	"strconv"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -37,27 +35,4 @@ func PartOfStore(name string, algorithm limit.Algorithm) StorePart {
 		return BlockTimer
 	}
 	return WholeLimit
-}
-
-// maxUnitsPerRequest is _MAX_PARTS_PER_HIT in the SDK for Python.
-const maxUnitsPerRequest = 1_000_000
-
-// UnitsPerRequest returns what one request costs under a store's limit in code. That is 1, except in the sliding window
-// counter for Python's limits library. To round as that library does, the store counts small parts of a request, and
-// has the library's limit in the name, as in "shop-limits-5-per-60s".
-func UnitsPerRequest(name string, rule *algorithm.Rule) int64 {
-	start := strings.LastIndex(name, "limits-")
-	if rule.Algorithm != limit.SlidingWindowCounter || start < 0 {
-		return 1
-	}
-	text, _, _ := strings.Cut(name[start+len("limits-"):], "-per-")
-	requests, err := strconv.ParseInt(text, 10, 64)
-	if err != nil || requests < 0 || requests >= limit.MaxLimit {
-		return 1
-	}
-	units := min(maxUnitsPerRequest, limit.MaxLimit/(requests+1))
-	if rule.Limit != (requests+1)*units-1 {
-		return 1
-	}
-	return units
 }
