@@ -13,7 +13,7 @@ import (
 const quotaRules = `
 tiers:
   default:
-    - {name: monthly, algorithm: fixed_window, limit: 1000, window: month, block_for: 2h}
+    - {name: monthly, algorithm: fixed_window, limit: 990, window: month, block_for: 2h}
     - {name: burst, algorithm: fixed_window, limit: 70, window: 1s}
   leased:
     - {name: monthly, algorithm: fixed_window, limit: 5000, window: month}
@@ -29,7 +29,6 @@ func TestClusterLogsEachQuotaEventOnce(t *testing.T) {
 			cfg := m.config(t, i, set)
 			cfg.Logger = log.logger()
 			cfg.LogQuotas = 80
-			cfg.LogClients = true
 			cfg.Leases = true
 			nodes = append(nodes, start(t, cfg))
 		}
@@ -61,8 +60,8 @@ func TestClusterLogsEachQuotaEventOnce(t *testing.T) {
 		}
 		for _, key := range clients {
 			want = append(want,
-				`nearly used up" tier=default rule=monthly client=`+key+" used=810 limit=1000",
-				`is used up" tier=default rule=monthly client=`+key+" used=990 limit=1000")
+				`nearly used up" tier=default rule=monthly client=`+key+" used=810 limit=990",
+				`is used up" tier=default rule=monthly client=`+key+" used=990 limit=990")
 		}
 		for _, line := range want {
 			if n := log.count(line); n != 1 {
@@ -81,7 +80,7 @@ func TestQuotaEventsKeepSecrets(t *testing.T) {
 		logClients   bool
 		keys, hashes int
 	}{
-		{rules.PlainNames, false, 0, 0},
+		{rules.PlainNames, false, 0, 1},
 		{rules.PlainNames, true, 0, 1},
 		{rules.BothNames, true, 0, 1},
 		{rules.HashedNames, false, 0, 1},

@@ -4,30 +4,39 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
+	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/search"
 )
 
-func TestQuotaEventSaysWhoseItIs(t *testing.T) {
-	for _, names := range []rules.Names{rules.PlainNames, rules.BothNames, rules.HashedNames} {
-		w := newWorld(t, names, saas)
-		w.check(limit.Request{Key: "k1", Secret: true, Cost: 4})
-		want := event{Msg: "a quota is nearly used up", Tier: "default", Rule: "daily", Account: "acme", Hidden: "client", Used: 4, Limit: 5}
-		if w.namer != nil {
-			want.Client = w.namer.Hash("k1")
-			want.Hidden = ""
+// newQuotaWorld returns a world that names counters as in the given phase, and remembers what stores send.
+func newQuotaWorld(t *testing.T, names rules.Names, phase countername.Phase, file string) *world {
+	w := newWorld(t, names, file)
+	aliases := new(search.Aliases)
+	w.engine = engine.New(engine.Config{
+		Rules: w, Counters: w, Now: func() int64 { return w.now.UnixNano() }, Aliases: aliases,
+		Namer: w.namer, NamerReady: w.cfg.NamerReady, Privacy: w.cfg.Privacy, Phase: func() countername.Phase { return phase },
+	})
+	w.cfg = w.engine.ViewConfig()
+	w.changeView(func(cfg *usage.Config) {
+		cfg.KeysAreCredentials = func() bool { return false } // other nodes have received the requests
+		cfg.Search = func(_ context.Context, q *search.Query) (search.Result, error) {
+			return search.Result{Aliases: aliases.Of(w.now.UnixNano(), q)}, nil
 		}
-		if got := w.events(); !slices.Equal(got, []event{want}) {
-			t.Errorf("%v: got %+v, want %+v", names, got, want)
-		}
-	}
+	})
+	return w
 }
 
 // quotaLines returns the lines that the quota events of the table have in the log.
@@ -37,6 +46,33 @@ func (w *world) quotaLines(table usage.QuotaEvents) []string {
 	cancel()
 	w.LogQuotaEvents(ended, table, lineLogger(&log))
 	return takeLines(&log)
+}
+
+// expectBothEvents expects the warning and the event for a quota that is used up.
+func expectBothEvents(t *testing.T, w *world, name, whose string, maxUnits int) {
+	t.Helper()
+	line := fmt.Sprintf("%s used=%d limit=%d", whose, maxUnits, maxUnits)
+	expect(t, name, w.quotaLines(w.table), `msg="a quota is nearly used up" `+line, `msg="a quota is used up" `+line)
+}
+
+func TestAQuotaEventNamesItsCustomerButNoCredential(t *testing.T) {
+	const apiKey = "sk_live_0123456789abcdef"
+	for _, names := range []rules.Names{rules.PlainNames, rules.BothNames, rules.HashedNames} {
+		for _, phase := range []countername.Phase{countername.LegacyOnly, countername.Converting, countername.Converted} {
+			w := newQuotaWorld(t, names, phase, threeTiers("")+"clients: {"+apiKey+": {account: acme}}")
+			name := keyname.Hide(apiKey)
+			if w.namer != nil {
+				name = w.namer.Hash(apiKey)
+			}
+			w.check(limit.Request{Key: apiKey, Secret: true, Cost: 10})
+			expectBothEvents(t, w, fmt.Sprint(names, phase), "tier=default rule=r client="+name+" account=acme", 10)
+		}
+	}
+
+	w := newQuotaWorld(t, rules.PlainNames, countername.Converted, threeTiers(""))
+	w.check(limit.Request{Key: apiKey})
+	w.check(limit.Request{Key: apiKey, Secret: true, Cost: 9})
+	expectBothEvents(t, w, "a key that is marked late", "tier=default rule=r client="+keyname.Hide(apiKey), 10)
 }
 
 func TestFieldsOfAQuotaEvent(t *testing.T) {
@@ -50,27 +86,112 @@ func TestFieldsOfAQuotaEvent(t *testing.T) {
 			threeTiers(", by: [account, attribute model]") + "clients: {alice: {account: acme}}",
 			"tier=default rule=r account=acme attribute_model=large",
 		},
+		"an address":           {threeTiers(", by: [ip]"), "tier=default rule=r ip=192.0.2.1"},
+		"a route":              {threeTiers(", by: [client, route]"), "tier=default rule=r client=alice hidden=route"},
+		"a secret attribute":   {threeTiers(", by: [attribute api_key]"), "tier=default rule=r attribute_api_key=" + keyname.Hide("sk_1")},
 		"an own rule":          {fmt.Sprintf(ownRule, "client"), "rule=own client=alice"},
-		"an own rule by model": {fmt.Sprintf(ownRule, "attribute model"), "rule=own attribute_model=large client=alice"},
-		"an unknown plan":      {shared, "counter=c client=alice"},
-		"a known plan":         {shared + "clients: {alice: {tier: default, account: acme}}", "counter=c tier=default rule=r client=alice account=acme"},
+		"an own rule by model": {fmt.Sprintf(ownRule, "attribute model"), "rule=own client=alice attribute_model=large"},
+		"a shared counter":     {shared, "counter=c tier=default rule=r client=alice"},
+		"two equal plans":      {strings.Replace(shared, "limit: 20", "limit: 10", 1), "counter=c rule=r client=alice"},
+		"a known plan": {
+			strings.Replace(shared, "limit: 20", "limit: 10", 1) + "clients: {alice: {tier: gold, account: acme}}",
+			"counter=c tier=gold rule=r client=alice account=acme",
+		},
 	} {
-		w := newWorld(t, rules.PlainNames, c.file)
-		w.changeView(func(cfg *usage.Config) { cfg.Privacy.LogClients = true })
-		w.check(limit.Request{Key: "alice", Cost: 10, Attributes: model("large")})
-		expect(t, name, w.quotaLines(w.table),
-			`msg="a quota is nearly used up" `+c.want+" used=10 limit=10",
-			`msg="a quota is used up" `+c.want+" used=10 limit=10")
+		w := newQuotaWorld(t, rules.PlainNames, countername.Converted, c.file)
+		w.check(limit.Request{
+			Key: "alice", Cost: 10, IP: netip.MustParseAddr("192.0.2.1"), Route: "GET /reset/token",
+			Attributes: map[string]string{"model": "large", "api_key": "sk_1"},
+		})
+		expectBothEvents(t, w, name, c.want, 10)
 	}
 }
 
-func TestAQuotaEventHidesWhatIsNoHash(t *testing.T) {
-	for names, client := range map[rules.Names]string{rules.PlainNames: rules.HashedPrefix + "abc", rules.HashedNames: "alice"} {
-		w := newWorld(t, names, threeTiers(", counter: c"))
-		w.check(limit.Request{Key: client, Cost: 8})
-		w.configure("tiers: {default: [{name: other, unlimited: true}]}") // the rule of the event is gone
-		expect(t, client, w.quotaLines(w.table), `msg="a quota is nearly used up" counter=c hidden=client used=8 limit=10`)
+func TestQuotaEventsFollowAChangeOfPlan(t *testing.T) {
+	file := threeTiers(", counter: r")
+	w := newQuotaWorld(t, rules.PlainNames, countername.Converted, file)
+	w.check(limit.Request{Key: "alice", Cost: 10})
+	expectBothEvents(t, w, "the first plan", "tier=default rule=r client=alice", 10)
+	w.check(limit.Request{Key: "alice", Tier: "gold", Cost: 10})
+	expectBothEvents(t, w, "a larger plan", "tier=gold rule=r client=alice", 20)
+
+	w.configure(file + "clients: {alice: {overrides: {r: {limit: 25}}, tier: pro}}")
+	w.check(limit.Request{Key: "alice", Cost: 5})
+	expect(t, "an override", w.quotaLines(w.table), `msg="a quota is used up" tier=pro rule=r client=alice used=25 limit=25`)
+
+	w.check(limit.Request{Key: "bob", Tier: "pro", Cost: 20})
+	w.check(limit.Request{Key: "bob", Tier: "gold"})
+	w.check(limit.Request{Key: "bob", Tier: "gold"})
+	expectBothEvents(t, w, "a smaller plan", "tier=gold rule=r client=bob", 20)
+}
+
+func TestALimitWithAFormerNameHasEachQuotaEventOnce(t *testing.T) {
+	w := newQuotaWorld(t, rules.PlainNames, countername.Converted, threeTiers(""))
+	w.check(limit.Request{Key: "alice", Tier: "gold", Cost: 2})
+	w.configure(threeTiers(", counter: r"))
+	for _, key := range []string{"alice", "bob"} {
+		var lines []string
+		for w.check(limit.Request{Key: key, Tier: "gold"}).Allowed {
+			lines = append(lines, w.quotaLines(w.table)...)
+		}
+		expect(t, key, lines,
+			`msg="a quota is nearly used up" tier=gold rule=r client=`+key+" used=16 limit=20",
+			`msg="a quota is used up" tier=gold rule=r client=`+key+" used=20 limit=20")
 	}
+}
+
+func TestQuotaEventsOfLimitsInCode(t *testing.T) {
+	const day = 24 * time.Hour
+	hidden := " client=" + keyname.Hide("alice")
+	for _, c := range []struct {
+		limit limit.CallerLimit
+		cost  int64
+		want  string
+	}{
+		{limit.CallerLimit{Name: "shop:daily", Algorithm: limit.FixedWindow, Limit: 5, Window: day}, 1, "rule=shop:daily" + hidden},
+		{limit.CallerLimit{
+			Name: "shop:express-rate-limit-86400000ms", Label: "shop:api", Algorithm: limit.FixedWindow, Starts: limit.StartsFirstRequest,
+			Limit: limit.MaxLimit, NominalLimit: 5, Window: day,
+		}, 1, "rule=shop:api" + hidden},
+		{limit.CallerLimit{
+			Name: "limits-5-per-86400s", Label: "5/day", Algorithm: limit.SlidingWindowCounter, Limit: 5_999_999, Window: day,
+		}, 1_000_000, "rule=5/day" + hidden},
+		{limit.CallerLimit{Name: "nestjs-throttler-block", Label: "api block", Algorithm: limit.FixedWindow, Limit: 1, Window: day}, 1, ""},
+		{limit.CallerLimit{Name: "trial", Algorithm: limit.FixedWindow, Limit: 5, Window: day, Shadow: true}, 1, ""},
+	} {
+		for _, phase := range []countername.Phase{countername.LegacyOnly, countername.Converted} {
+			w := newQuotaWorld(t, rules.PlainNames, phase, dailyLimit)
+			req := limit.Request{Key: "alice", Secret: true, Cost: c.cost, Limit: &c.limit}
+			if c.limit.Label != "" {
+				req.Key = "prefix:alice"
+				req.Client = "alice"
+			}
+			for range 7 {
+				w.check(req)
+			}
+			want := []string{`msg="a quota is nearly used up" ` + c.want + " used=4 limit=5", `msg="a quota is used up" ` + c.want + " used=5 limit=5"}
+			if c.want == "" {
+				want = nil
+			}
+			expect(t, c.limit.Name, w.quotaLines(w.table), want...)
+		}
+	}
+}
+
+func TestDryRunsHaveNoQuotaEvents(t *testing.T) {
+	const trial = "{name: trial, algorithm: fixed_window, limit: 5, window: day, shadow: true}"
+	for _, file := range []string{"tiers: {default: [" + trial + "]}", threeTiers("") + "clients: {alice: {rules: [" + trial + "]}}"} {
+		w := newQuotaWorld(t, rules.PlainNames, countername.Converted, file)
+		w.check(limit.Request{Key: "alice", Cost: 5})
+		expect(t, file, w.quotaLines(w.table))
+	}
+}
+
+func TestAQuotaEventOutlastsItsRule(t *testing.T) {
+	w := newQuotaWorld(t, rules.PlainNames, countername.Converted, threeTiers(", counter: c"))
+	w.check(limit.Request{Key: "alice", Cost: 10})
+	w.configure("tiers: {default: [{name: other, unlimited: true}]}")
+	expectBothEvents(t, w, "the log", "counter=c client=alice", 10)
 }
 
 // eventsFunc is a table whose quota events come from a function.
@@ -79,7 +200,7 @@ type eventsFunc func() ([]owner.QuotaEvent, int64)
 func (f eventsFunc) QuotaEvents(int64) ([]owner.QuotaEvent, int64) { return f() }
 
 func TestQuotaEventsBeyondTheBoundAreCounted(t *testing.T) {
-	w := newWorld(t, rules.PlainNames, dailyLimit)
+	w := newQuotaWorld(t, rules.PlainNames, countername.Converted, dailyLimit)
 	w.check(limit.Request{Key: "alice", Cost: 4})
 	events, _ := w.table.QuotaEvents(w.now.Add(owner.QuotaEventDelay).UnixNano())
 	lines := w.quotaLines(eventsFunc(func() ([]owner.QuotaEvent, int64) { return slices.Repeat(events, 1002), 5 }))
@@ -88,7 +209,7 @@ func TestQuotaEventsBeyondTheBoundAreCounted(t *testing.T) {
 
 func TestQuotaEventsAreLoggedEachSecondUnderTheLatestRules(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		w := newWorld(t, rules.PlainNames, dailyLimit)
+		w := newQuotaWorld(t, rules.PlainNames, countername.Converted, dailyLimit)
 		w.check(limit.Request{Key: "alice", Cost: 4})
 		events, _ := w.table.QuotaEvents(w.now.Add(owner.QuotaEventDelay).UnixNano())
 		accounts := []string{"first", "second", "last"}
@@ -101,7 +222,7 @@ func TestQuotaEventsAreLoggedEachSecondUnderTheLatestRules(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 2500*time.Millisecond)
 		defer cancel()
 		w.LogQuotaEvents(ctx, table, lineLogger(&log))
-		const line = `msg="a quota is nearly used up" tier=default rule=r account=%s hidden=client used=4 limit=5`
+		const line = `msg="a quota is nearly used up" tier=default rule=r client=alice account=%s used=4 limit=5`
 		expect(t, "the log", takeLines(&log), fmt.Sprintf(line, "first"), fmt.Sprintf(line, "second"), fmt.Sprintf(line, "last"))
 	})
 }

@@ -152,7 +152,7 @@ func (q *Query) aliasSelector() func(*Alias) bool {
 		networks[network] = true
 	}
 	return func(a *Alias) bool {
-		return q.AllAliases || networks[a.Client] || slices.Contains(q.Clients, a.Client) || slices.Contains(q.Clients, a.Key)
+		return q.AllAliases || networks[a.Client] || networks[a.Key] || slices.Contains(q.Clients, a.Client) || slices.Contains(q.Clients, a.Key)
 	}
 }
 

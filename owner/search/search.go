@@ -109,13 +109,13 @@ func Run(ctx context.Context, cluster Cluster, q *Query) (Result, error) {
 			scanned[partition] = true
 		}
 	}
+	texts := q.texts()
 	var rest []int
 	for partition, done := range scanned {
-		if !done {
+		if !done && len(texts) > 0 { // a query for aliases alone selects no counter
 			rest = append(rest, partition)
 		}
 	}
-	texts := q.texts()
 	err := listing.ListHeld(ctx, cluster, rest, func(page *listing.Page) error {
 		result.addPage(page, q, texts)
 		return nil

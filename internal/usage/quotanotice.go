@@ -1,0 +1,192 @@
+package usage
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/search"
+)
+
+// A quotaNotice is a quota event with the names of its limit and its customer. Its Counter is the listed name.
+type quotaNotice struct {
+	owner.QuotaEvent
+	name      rules.CounterName
+	storedKey string // the key or hidden name as the cluster has it, which may be a credential
+	keyedHash string // see [countername.Linked]
+	mustHide  bool   // nothing says whether the key is a credential
+
+	tier, rule string // empty if they are not known
+	account    string
+	// names has the limit's counters, if checks charge it under former names too.
+	names []rules.Winner
+}
+
+// noticeOf returns false for a counter that is no customer's quota, such as a dry run, a block, a per-IP backstop or
+// one of Envoy's.
+func (l *quotaLog) noticeOf(e owner.QuotaEvent) (quotaNotice, bool) {
+	n := quotaNotice{QuotaEvent: e, storedKey: countername.Key(e.Counter), keyedHash: countername.LinkedHash(e.Counter)}
+	listed, ok := l.view.listedName(e.Counter, e.Rule)
+	n.mustHide = l.view.hidesLegacyKey(e.Counter)
+	if n.mustHide {
+		listed = countername.Spell(listed, countername.Hidden)
+	}
+	name, err := rules.DescribeCounter(listed)
+	if !ok || err != nil || name.ByAddress || countername.IsDryRun(listed) || l.view.isSecondName(listed) {
+		return n, false
+	}
+	n.Counter = listed
+	n.name = name
+	if !name.Shared {
+		n.rule = name.Rule
+	}
+	if name.Of.Kind == rules.TierEntity {
+		n.tier = name.Of.Name
+	}
+	if name.Of.Kind == rules.CallerEntity {
+		return n, search.PartOfStore(name.Rule, e.Rule.Algorithm) == search.WholeLimit
+	}
+	l.addPlan(&n)
+	return n, true
+}
+
+// hidesLegacyKey is stricter than mayBeCredential, because the owner of a counter need not have seen the request that
+// marked its key, and a log is kept for long.
+func (v *View) hidesLegacyKey(counter []byte) bool {
+	isUnasked := !v.cfg.Privacy.LogClients && v.cfg.Namer == nil && countername.IsLegacy(counter)
+	return isUnasked || v.mayBeCredential(counter)
+}
+
+// isSecondName reports whether a counter is under a key's keyed hash, while the counter under the key has the same events.
+func (v *View) isSecondName(counter []byte) bool {
+	key := countername.Key(counter)
+	return v.cfg.Privacy.Names == rules.BothNames && strings.HasPrefix(key, rules.HashedPrefix) && !keyname.IsHidden(key)
+}
+
+// addPlan adds what the rules say about a counter, unless its rule has been deleted.
+func (l *quotaLog) addPlan(n *quotaNotice) {
+	if l.placer == nil {
+		l.placer = newPlacer(l.view.cfg.Rules())
+	}
+	c, ok := l.placer.reader.Read(n.Counter, n.Rule)
+	if !ok {
+		return
+	}
+	at := l.placer.place(&c, n.Rule)
+	n.account = at.account
+	n.names = slices.DeleteFunc(at.names, func(w rules.Winner) bool { return l.view.isSecondName(w.Counter) })
+	if !n.name.Shared && len(n.names) < 2 {
+		return
+	}
+
+	req := l.placer.requestOf(&c)
+	customer := planOf(l.placer.set, &req)
+	if customer.hasTier(c.Client == "") && sameNumbers(at.Rule, n.Rule) {
+		n.tier = at.Tier
+		n.rule = at.Name
+		return
+	}
+
+	// The request has named its tier. An owner learns only the numbers of a rule, so those must tell which tier that was.
+	var tiers, ruleNames []string
+	for _, names := range l.placer.namesInEachTier(req, c) {
+		if sameNumbers(names[0].Rule, n.Rule) {
+			tiers = appendNew(tiers, names[0].Rule.Tier)
+			ruleNames = appendNew(ruleNames, names[0].Rule.Name)
+		}
+	}
+	n.tier = ""
+	if len(tiers) == 1 {
+		n.tier = tiers[0]
+	}
+	switch {
+	case len(ruleNames) == 1:
+		n.rule = ruleNames[0]
+	case at.Name == n.name.Rule:
+		n.rule = at.Name
+	}
+}
+
+// isOutrun reports whether the limit has a fuller counter under another name. The fullest counter decides, so only its
+// events are true. Among equals, the first has the events.
+func (v *View) isOutrun(ctx context.Context, n *quotaNotice) bool {
+	own := slices.IndexFunc(n.names, func(w rules.Winner) bool { return countername.Same(w.Counter, n.Counter) })
+	if own < 0 || len(n.names) < 2 {
+		return false
+	}
+	limits := make([]tierLimit, len(n.names))
+	for i, w := range n.names {
+		limits[i] = tierLimit{Winner: w}
+	}
+	rows, err := v.readLimits(ctx, limits)
+	if err != nil || slices.ContainsFunc(rows, func(r row) bool { return r.isIncomplete() }) {
+		return false // an event too many is better than none
+	}
+	fullest := 0
+	for i := range rows {
+		if rows[i].total() > rows[fullest].total() {
+			fullest = i
+		}
+	}
+	return fullest != own
+}
+
+// aliasesOf asks the nodes what stores have told them about the counters of limits in code.
+func (v *View) aliasesOf(ctx context.Context, notices []quotaNotice) search.AliasesByCounter {
+	var q search.Query
+	for i := range notices {
+		if notices[i].name.Of.Kind == rules.CallerEntity {
+			q.Networks = append(q.Networks, notices[i].storedKey)
+		}
+	}
+	if q.Networks == nil {
+		return nil
+	}
+	result, _ := v.cfg.Search(ctx, &q) // without its alias, an event has the counter's own key and name
+	var aliases search.AliasesByCounter
+	aliases.Add(result.Aliases)
+	return withHiddenCounters(aliases)
+}
+
+// fields returns the fields of the notice's line in the log.
+func (n *quotaNotice) fields(privacy *Privacy, aliases search.AliasesByCounter) (fields []any) {
+	add := func(field, value string) {
+		if value != "" {
+			fields = append(fields, field, value)
+		}
+	}
+	alias := aliases.Of(countername.Spell(n.Counter, countername.Hidden))
+	if n.name.Shared && n.name.Rule != n.rule {
+		add("counter", n.name.Rule)
+	}
+	add("tier", n.tier)
+	add("rule", cmp.Or(alias.Label, n.rule))
+	counted := valuesOf(n.Counter)
+	client := cmp.Or(alias.Client, n.keyedHash, counted.key)
+	if n.mustHide {
+		client = countername.HideKey(client)
+	}
+	if client != "" {
+		shown, _ := privacy.ListedClient(client)
+		add(byClient, shown)
+	}
+	add(byAccount, cmp.Or(counted.account, n.account))
+	for _, label := range rules.CounterLabels(n.Counter) {
+		value, isOther := counted.others[label]
+		switch {
+		case !isOther:
+		case label == byRoute && !privacy.LogClients: // a path may contain a token
+			add("hidden", byRoute)
+		case keyname.IsCredentialHeader(strings.TrimPrefix(label, byAttribute)):
+			add(strings.ReplaceAll(label, " ", "_"), countername.HideKey(value))
+		default:
+			add(strings.ReplaceAll(label, " ", "_"), value)
+		}
+	}
+	return append(fields, "used", n.Used, "limit", n.Limit)
+}
