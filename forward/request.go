@@ -98,20 +98,20 @@ func (q *request) refusedHere() bool {
 		return false
 	}
 	calls, results := q.calls[own:], q.results[own:]
-	setMode(calls, algorithm.Peek)
+	setPreview(calls, true)
 	q.router.cfg.Local.DecideFrame(q.began, q.began, calls, results, owner.Inbox{Inbox: q.inbox}, 0)
 	if results[0].Err == nil && owner.Refused(calls, results) {
 		q.due = q.due[:own]
 		q.finish(own, end)
 		return true
 	}
-	setMode(calls, algorithm.Take)
+	setPreview(calls, false)
 	return false
 }
 
-func setMode(calls []owner.Call, m algorithm.Mode) {
+func setPreview(calls []owner.Call, on bool) {
 	for i := range calls {
-		calls[i].Mode = m
+		calls[i].SetPreview(on)
 	}
 }
 

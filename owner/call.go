@@ -90,6 +90,15 @@ func (c *Call) asPeek() Call {
 	return peek
 }
 
+// SetPreview turns a Take into the Peek that is its first step, or back into the Take.
+func (c *Call) SetPreview(on bool) {
+	c.precedesTake = on
+	c.Mode = algorithm.Take
+	if on {
+		c.Mode = algorithm.Peek
+	}
+}
+
 // IsReport says whether the call is a fallback report, which its node repeats until an owner answers. A Settle with
 // an Age has the cost of requests that on_failure allowed so long ago. A Refund with a Hold has the cost of requests
 // that were counted and then denied. The kind of that Hold is Guess if the charge may not have reached the replica.

@@ -82,7 +82,6 @@ func (t *Table) peekGroup(now int64, calls []Call, results []Result) bool {
 		}
 		if !results[i].Verdict.Allowed {
 			t.noteDenyingRule(p, now, &calls[i])
-			t.noteDenial(p, now, &calls[i], &results[i].Verdict)
 		}
 	}
 	return true

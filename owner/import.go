@@ -187,6 +187,10 @@ func outlasts(ra *algorithm.Rule, a algorithm.State, rb *algorithm.Rule, b algor
 	x, y := ra.FreshAt(a), rb.FreshAt(b)
 	// An empty counter, such as a tombstone, must not move the other copy's usage into a shorter window.
 	bothUsed := x > now && y > now
+	// A fixed window can express any count, so the copy with the later charges keeps its limit, even a lower one.
+	if bothUsed && a.C != b.C && algorithm.InSameWindow(ra, a, rb, b) {
+		return a.C > b.C
+	}
 	if bothUsed && ra.Capacity() != rb.Capacity() {
 		return ra.Capacity() > rb.Capacity()
 	}

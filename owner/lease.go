@@ -120,6 +120,7 @@ func (t *Table) carry(p *partition, s *slot, now int64, to *algorithm.Rule) {
 		state, log := to.Carry(old, p.state(s, old), now), logOf(s, old)
 		t.relabel(p, s, now, to)
 		p.keep(s, log, to, &state)
+		t.noteCarry(p, s, now, old)
 	}
 }
 
@@ -247,6 +248,7 @@ func (t *Table) inherit(p *partition, s *slot, now, held, until int64) {
 	rule := t.rules.at(s.rule.number())
 	state, _ := rule.Refund(p.state(s, rule), now, held)
 	p.keep(s, logOf(s, rule), rule, &state)
+	t.withdrawEvents(p, s, now) // chargeInherited has charged the units only for the merge
 	p.setLoans(s.id, append(p.loans[s.id], loan{lease: inherited, right: held, until: until, region: rule.Scope == limit.ScopeGlobal}))
 }
 

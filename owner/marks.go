@@ -88,8 +88,11 @@ func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v 
 	excess, freshAt := p.highestCopy(s.id, rule, state, now, lent)
 	if c.Kind() == callkind.Reset {
 		p.keep(s, logOf(s, rule), rule, &algorithm.State{})
+		p.quotas.noteReset(s.id)
 	}
+	before := t.quotaUsed(p, s, now)
 	t.decideSlot(p, now, s, c, v)
+	t.noteRefund(p, s, now, before)
 	returned := used - rule.Counted(p.state(s, rule), now)
 	switch {
 	case t.marksReset(c):

@@ -39,7 +39,7 @@ func (s *shownVerdict) set(v *limit.Verdict, sent *limit.CallerLimit) {
 	s.rule = *algorithm.RuleOf(v.Rule)
 	s.rule.Name = cmp.Or(sent.Label, v.Rule.Name)
 	s.Rule = s.rule.Public()
-	if units := search.UnitsPerRequest(sent.Name, algorithm.RuleOf(v.Rule)); units > 1 {
+	if units := countername.UnitsPerRequest(sent.Name, &v.Rule.Spec); units > 1 {
 		s.Limit /= units
 		s.Remaining /= units
 	}

@@ -99,13 +99,6 @@ func (p *Privacy) ListedClient(client string) (text string, subject status.Subje
 	return Clip(shown), p.ListedKey(client, shown)
 }
 
-// logged returns a value of a counter as a log may show it, or false if the log must leave it out.
-func (p *Privacy) logged(value string) (string, bool) {
-	value = p.showCounted(value)
-	isHash := p.Names != rules.PlainNames && strings.HasPrefix(value, rules.HashedPrefix)
-	return value, isHash || p.LogClients
-}
-
 // Clip returns a name as valid UTF-8 that is no longer than a key.
 func Clip(name string) string {
 	return strings.ToValidUTF8(fmt.Sprintf("%.*s", limit.MaxKeyBytes, name), "\uFFFD")

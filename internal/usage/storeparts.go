@@ -3,8 +3,8 @@ package usage
 import (
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/search"
 )
 
@@ -27,13 +27,9 @@ func (r *row) showTimerAsBlock() {
 	}
 }
 
-// unitsPerRequest returns what one request costs under a limit; see [search.UnitsPerRequest].
+// unitsPerRequest returns what one request costs under a limit; see [countername.UnitsPerRequest].
 func unitsPerRequest(w *rules.Winner) int64 {
-	if w.Rule.Tier != limit.CallerTier || w.Rule.Algorithm != limit.SlidingWindowCounter {
-		return 1
-	}
-	c, _ := rules.ParseCounter(w.Counter)
-	return search.UnitsPerRequest(c.Name, w.Rule)
+	return countername.UnitsPerRequestOf(w.Counter, &w.Rule.Spec)
 }
 
 // showWholeRequests converts the figures of a counter that counts parts of requests.

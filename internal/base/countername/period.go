@@ -53,9 +53,15 @@ func CutSuffix[T string | []byte](part T) (algorithm, suffix T) {
 	return part, part[len(part):]
 }
 
-// IsDryRun reports whether a name is that of a dry run of a limit in code.
+// IsDryRun reports whether a name is that of a dry run.
 func IsDryRun(name []byte) bool {
-	_, part, _ := cutCallersAlgorithm(name)
+	rest, _ := preflight.CutCounter(name)
+	tier, rest := cutPart(rest)
+	if len(tier) == 0 {
+		_, rest = cutPart(rest) // the client that has the rule
+	}
+	_, rest = cutPart(rest) // the rule
+	part, _ := cutPart(rest)
 	return bytes.HasSuffix(part, []byte(DryRun))
 }
 
