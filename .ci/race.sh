@@ -2,6 +2,13 @@
 # Which tests the race step runs. The long step reads this file too, so that it does not repeat them.
 module=$(go list -m)
 
+# The arithmetic of key exchanges and signatures shares no memory. Without the detector, a TLS handshake takes a third
+# of the time.
+race_flags=(-race)
+for arithmetic in edwards25519 mlkem nistec sha3; do
+  race_flags+=("-gcflags=crypto/internal/fips140/$arithmetic/...=-race=false -dwarf=false")
+done
+
 # The detector makes the tests of internal/node about eight times slower, and all of them would take over 20 minutes.
 # So the step skips the following tests. A test named beside one of them runs similar code. All other tests run, even
 # those that call longtest.Skip.
