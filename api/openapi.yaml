@@ -3809,11 +3809,11 @@ components:
       enum: [token_bucket, leaky_bucket, fixed_window, sliding_window, sliding_window_log, sliding_window_counter, concurrency]
 
     Window:
-      description: A duration such as `500ms`, `24h` or `7d`. A `fixed_window` also accepts `day` and `month`.
+      description: A duration such as `500ms`, `24h` or `7d`. A `fixed_window` also accepts `day`, `week` (from Monday), `month` and `year`.
       type: string
 
     Timezone:
-      description: The IANA time zone in which a `day` or `month` starts. The default is UTC.
+      description: The IANA time zone in which a calendar period starts. The default is UTC.
       type: string
 
     Burst:

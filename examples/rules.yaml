@@ -46,7 +46,7 @@ tiers:
       route_pattern: "POST /v1/exports/"    # also matches every path below it
       algorithm: fixed_window
       limit: 10
-      window: day                    # or month, or a duration
+      window: day                    # or week, month, year or a duration
       timezone: Europe/Berlin        # the day starts at midnight in this zone; the default is UTC
       on_failure: deny
       durability: sync               # each response waits for replication, so a crash loses no usage

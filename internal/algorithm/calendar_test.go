@@ -36,6 +36,14 @@ func TestCalendarWindows(t *testing.T) {
 			"2025-01-01 00:00:00 -0500", "2025-02-01 00:00:00 -0500"},
 		{"a month in which the clocks go forward", limit.CalendarMonth, "Europe/Berlin", "2025-03-31 12:00:00 +0200",
 			"2025-03-01 00:00:00 +0100", "2025-04-01 00:00:00 +0200"},
+		{"Sunday is the last day of a week", limit.CalendarWeek, "", "2027-01-03 23:59:59 +0000",
+			"2026-12-28 00:00:00 +0000", "2027-01-04 00:00:00 +0000"},
+		{"in Tokyo it is Monday already", limit.CalendarWeek, "Asia/Tokyo", "2027-01-03 15:00:00 +0000",
+			"2027-01-04 00:00:00 +0900", "2027-01-11 00:00:00 +0900"},
+		{"a week in which the clocks go forward", limit.CalendarWeek, "Europe/Berlin", "2025-03-26 12:00:00 +0100",
+			"2025-03-24 00:00:00 +0100", "2025-03-31 00:00:00 +0200"},
+		{"the last day of a leap year", limit.CalendarYear, "America/New_York", "2025-01-01 04:59:59 +0000",
+			"2024-01-01 00:00:00 -0500", "2025-01-01 00:00:00 -0500"},
 		{"a day of 23 hours", limit.CalendarDay, "Europe/Berlin", "2025-03-30 12:00:00 +0200",
 			"2025-03-30 00:00:00 +0100", "2025-03-31 00:00:00 +0200"},
 		{"a day of 25 hours", limit.CalendarDay, "Europe/Berlin", "2025-10-26 02:30:00 +0100",
@@ -99,7 +107,7 @@ func TestCalendarWindowsTile(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, c := range []limit.Calendar{limit.CalendarDay, limit.CalendarMonth} {
+		for _, c := range []limit.Calendar{limit.CalendarDay, limit.CalendarWeek, limit.CalendarMonth, limit.CalendarYear} {
 			_, now := calendarWindowAt(c, parseTime(t, "1993-08-01 12:00:00 +0000"), zone)
 			for now < parseTime(t, "2046-01-01 00:00:00 +0000") {
 				start, end := calendarWindowAt(c, now, zone)

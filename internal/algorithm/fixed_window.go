@@ -188,13 +188,22 @@ func (f *fixedWindow) carry(from strategy, s State, now int64) State {
 	return s
 }
 
-// calendarWindowAt returns the day or month in the zone that contains now, from its first midnight to
+// calendarWindowAt returns the period in the zone that contains now, from its first midnight to
 // the next one, in Unix nanoseconds. A day has 23 or 25 hours when the clocks change.
 func calendarWindowAt(c limit.Calendar, now int64, zone *time.Location) (start, end int64) {
-	y, m, d := time.Unix(0, now).In(zone).Date()
-	months, days := 0, 1
-	if c == limit.CalendarMonth {
-		d, months, days = 1, 1, 0
+	local := time.Unix(0, now).In(zone)
+	y, m, d := local.Date()
+	months, days := 0, 0
+	switch c {
+	case limit.CalendarWeek:
+		sinceMonday := (int(local.Weekday()) + 6) % 7
+		d, days = d-sinceMonday, 7
+	case limit.CalendarMonth:
+		d, months = 1, 1
+	case limit.CalendarYear:
+		m, d, months = time.January, 1, 12
+	default:
+		days = 1
 	}
 	end = midnight(y, m, d, zone)
 	// This usually runs once. But if clocks go back over midnight, the date of now may be that

@@ -39,8 +39,12 @@ const (
 // Cycle returns approximately how long it takes to use the whole capacity at the limit's rate.
 func (r *Rule) Cycle() time.Duration {
 	switch {
+	case r.Calendar == limit.CalendarYear:
+		return 365 * 24 * time.Hour
 	case r.Calendar == limit.CalendarMonth:
 		return 30 * 24 * time.Hour
+	case r.Calendar == limit.CalendarWeek:
+		return 7 * 24 * time.Hour
 	case r.Calendar == limit.CalendarDay:
 		return 24 * time.Hour
 	case r.Limit == 0 || r.Algorithm != limit.TokenBucket && r.Algorithm != limit.LeakyBucket:

@@ -48,7 +48,7 @@ func TightSlack(s limit.Spec) int64 {
 // The result can exceed the counter's capacity, if the window is short or the burst is small. A crash cannot lose more
 // than the capacity anyway, so a lower result would only make a busy client wait for the replica.
 func givenBack(maxUnits int64, window time.Duration) int64 {
-	if window <= 0 { // a day or a month, which gives back far less than 1% in that time
+	if window <= 0 { // a calendar period, which gives back far less than 1% in that time
 		return 0
 	}
 	hi, lo := bits.Mul64(uint64(maxUnits), uint64(slackTime))

@@ -88,8 +88,8 @@ func checkWindow(s limit.Spec) *limit.SpecError {
 	switch {
 	case s.Algorithm == limit.Concurrency:
 		return checkConcurrency(s)
-	case s.Calendar > limit.CalendarMonth:
-		return &limit.SpecError{Field: "window", Problem: "is an unknown calendar period; use day, month or a duration such as 60s"}
+	case s.Calendar > limit.CalendarYear:
+		return &limit.SpecError{Field: "window", Problem: "is an unknown calendar period; use day, week, month, year or a duration such as 60s"}
 	case s.Calendar != limit.NoCalendar && s.Algorithm != limit.FixedWindow:
 		return &limit.SpecError{Field: "window", Problem: fmt.Sprintf("is %q, which only fixed_window supports; use a duration such as 24h", s.Calendar)}
 	case s.Calendar != limit.NoCalendar && s.Window != 0:
@@ -105,7 +105,7 @@ func checkTimezone(s limit.Spec) *limit.SpecError {
 		return nil
 	}
 	if s.Calendar == limit.NoCalendar {
-		return &limit.SpecError{Field: "timezone", Problem: "needs a fixed_window with window: day or month"}
+		return &limit.SpecError{Field: "timezone", Problem: "needs a fixed_window with window: day, week, month or year"}
 	}
 	return checkTimezoneName(s.Timezone, loadZone)
 }

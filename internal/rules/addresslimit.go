@@ -133,14 +133,18 @@ func (s *Set) AddressLimits() iter.Seq[*algorithm.Rule] {
 	}
 }
 
-// lengthOf returns the length of the rule's window; for a month, of the shortest one.
+// lengthOf returns the length of the rule's window; for a month or a year, of the shortest one.
 func lengthOf(s limit.Spec) time.Duration {
 	const day = 24 * time.Hour
 	switch s.Calendar {
 	case limit.CalendarDay:
 		return day
+	case limit.CalendarWeek:
+		return 7 * day
 	case limit.CalendarMonth:
 		return 28 * day
+	case limit.CalendarYear:
+		return 365 * day
 	}
 	return s.Window
 }

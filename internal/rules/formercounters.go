@@ -243,8 +243,10 @@ func lifetime(r *algorithm.Rule) time.Duration {
 		return requests.MaxHoldTTL
 	case r.Calendar == limit.CalendarDay:
 		return longestDay
-	case r.Calendar == limit.CalendarMonth:
-		return 30*24*time.Hour + longestDay
+	case r.Calendar == limit.CalendarWeek:
+		return 6*24*time.Hour + longestDay
+	case r.Calendar != limit.NoCalendar: // a month or a year may have one day more than its cycle
+		return r.Cycle() + longestDay
 	case r.Algorithm == limit.SlidingWindowCounter:
 		return 2 * r.Window
 	case r.Limit > 0 && r.Capacity() > r.Limit: // a bucket that takes several windows to refill

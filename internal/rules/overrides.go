@@ -78,7 +78,7 @@ func checkOverride(o *schema.Override, base *algorithm.Rule) *limit.SpecError {
 	case o.Estimate != 0 && (base.PerRequest || base.Algorithm == limit.Concurrency):
 		return &limit.SpecError{Field: "estimate", Problem: "has no effect, because the rule counts each request as 1; remove it"}
 	case o.Timezone != "" && (o.Window == "" && base.Calendar == limit.NoCalendar || o.Window != "" && o.Spec.Calendar == limit.NoCalendar):
-		return &limit.SpecError{Field: "timezone", Problem: "needs a fixed_window with window: day or month"}
+		return &limit.SpecError{Field: "timezone", Problem: "needs a fixed_window with window: day, week, month or year"}
 	}
 	return nil
 }

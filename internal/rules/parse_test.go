@@ -83,7 +83,7 @@ func TestParseProblems(t *testing.T) {
 		{"window of nonsense", rule("{name: b, algorithm: token_bucket, limit: 1, window: week-ish}"), []string{`rules.yaml:4:60: tiers.free[1].window: is "week-ish"; it must be a duration, like 500ms`}},
 		{"calendar with another algorithm", rule("{name: b, algorithm: token_bucket, limit: 1, window: day}"), []string{`rules.yaml:4:60: tiers.free[1].window: is "day", which only fixed_window supports`}},
 		{"timezone unknown", rule("{name: b, algorithm: fixed_window, limit: 1, window: day, timezone: Mars/Olympus}"), []string{`rules.yaml:4:75: tiers.free[1].timezone: "Mars/Olympus" is an unknown time zone`}},
-		{"timezone of a duration", rule("{name: b, algorithm: fixed_window, limit: 1, window: 1h, timezone: Europe/Berlin}"), []string{"rules.yaml:4:74: tiers.free[1].timezone: needs a fixed_window with window: day or month"}},
+		{"timezone of a duration", rule("{name: b, algorithm: fixed_window, limit: 1, window: 1h, timezone: Europe/Berlin}"), []string{"rules.yaml:4:74: tiers.free[1].timezone: needs a fixed_window with window: day, week, month or year"}},
 		{"burst of a window", rule("{name: b, algorithm: fixed_window, limit: 1, window: 1s, burst: 0}"), []string{"rules.yaml:4:71: tiers.free[1].burst: applies only to token_bucket and leaky_bucket"}},
 		{"burst 0 of a token bucket", rule("{name: b, algorithm: token_bucket, limit: 1, window: 1s, burst: 0}"), []string{"rules.yaml:4:71: tiers.free[1].burst: is 0, so the bucket could hold nothing"}},
 		{"burst negative", rule("{name: b, algorithm: leaky_bucket, limit: 1, window: 1s, burst: -1}"), []string{"rules.yaml:4:71: tiers.free[1].burst: is -1; it must be an integer from 0"}},

@@ -38,7 +38,8 @@ const (
 
 	RaisesForEveryone = 10 // applies a raise of a limit in code to all clients
 
-	HiddenKeys = 11 // counts a key, and applies its entries, under the name that package keyname gives it
+	HiddenKeys    = 11 // counts a key, and applies its entries, under the name that package keyname gives it
+	WeeksAndYears = 11 // the calendar periods week and year
 )
 
 // releases has the first release that announces each level.

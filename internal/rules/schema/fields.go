@@ -73,7 +73,10 @@ var ruleFields = []ruleField{
 	{name: "counter", read: (*ruleDraft).setCounter, level: level.Refunds, inherited: byAnyRule},
 	{name: "algorithm", read: (*ruleDraft).setAlgorithm, refusesBlank: true},
 	{name: "limit", read: (*ruleDraft).setLimit, overridable: true, refusesBlank: true},
-	{name: "window", read: (*ruleDraft).setWindow, overridable: true, refusesBlank: true},
+	{
+		name: "window", read: (*ruleDraft).setWindow, overridable: true, refusesBlank: true,
+		valueLevels: map[string]uint8{`"week"`: level.WeeksAndYears, `"year"`: level.WeeksAndYears},
+	},
 	{name: "timezone", read: (*ruleDraft).setTimezone, overridable: true},
 	{name: "starts", read: (*ruleDraft).setStarts, level: level.Refunds},
 	{name: "burst", read: (*ruleDraft).setBurst, overridable: true},

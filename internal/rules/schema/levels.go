@@ -44,7 +44,7 @@ type Need struct {
 // list. If the node does not know the kind of entity, the body is nil.
 //
 // A rule loses a field that is too new. If a value is too new, the whole rule is left out, because the field's
-// default would make it a different limit.
+// default would make it a different limit. The same goes for an override, and for the limit of a descriptor.
 func Downgrade(kind EntityKind, body []byte, announced uint8) (known []byte, missing []Need) {
 	if body == nil || level.HasAll(announced) {
 		return body, nil
@@ -63,10 +63,50 @@ func Downgrade(kind EntityKind, body []byte, announced uint8) (known []byte, mis
 		entity["rules"] = Encode(kept)
 		missing = append(missing, missingInRules...)
 	}
+	missing = append(missing, entity.downgradeOverrides(announced)...)
+	missing = append(missing, entity.downgradeDescriptors("", announced)...)
 	if len(missing) == 0 {
 		return body, nil
 	}
 	return Encode(entity), missing
+}
+
+// downgradeOverrides removes the overrides of a client or account that have too new a value, and returns those values.
+func (o object) downgradeOverrides(announced uint8) (missing []Need) {
+	var overrides map[string]object
+	if json.Unmarshal(o["overrides"], &overrides) != nil {
+		return nil
+	}
+	for _, rule := range slices.Sorted(maps.Keys(overrides)) {
+		path := "overrides." + rule + "."
+		newValues := overrides[rule].newValues(path, announced)
+		newValues = append(newValues, overrides[rule].child("temporary").newValues(path+"temporary.", announced)...)
+		if len(newValues) > 0 {
+			delete(overrides, rule)
+		}
+		missing = append(missing, newValues...)
+	}
+	o["overrides"] = Encode(overrides)
+	return missing
+}
+
+// downgradeDescriptors removes the limits of nested descriptors that have too new a value, and returns those values.
+func (o object) downgradeDescriptors(path string, announced uint8) (missing []Need) {
+	var descriptors []object
+	if json.Unmarshal(o["descriptors"], &descriptors) != nil {
+		return nil
+	}
+	for i, descriptor := range descriptors {
+		inner := fmt.Sprintf("%sdescriptors[%d].", path, i)
+		newValues := descriptor.child("rate_limit").newValues(inner+"rate_limit.", announced)
+		if len(newValues) > 0 {
+			delete(descriptor, "rate_limit")
+		}
+		missing = append(missing, newValues...)
+		missing = append(missing, descriptor.downgradeDescriptors(inner, announced)...)
+	}
+	o["descriptors"] = Encode(descriptors)
+	return missing
 }
 
 func downgradeRules(rules []object, announced uint8) (kept []object, missing []Need) {
@@ -89,6 +129,12 @@ func ruleFieldLevel(field string) uint8 { return fieldNamed(field).level }
 
 // object is a JSON object.
 type object map[string]json.RawMessage
+
+// child returns the object in a field, or nil.
+func (o object) child(field string) (inner object) {
+	_ = json.Unmarshal(o[field], &inner) // anything else has no fields
+	return inner
+}
 
 // removeNewFields deletes the fields that need more than the announced level, and returns them.
 func (o object) removeNewFields(path string, levelOf func(field string) uint8, announced uint8) (removed []Need) {

@@ -78,3 +78,26 @@ func TestAnyEntityMayBeDeleted(t *testing.T) {
 		}
 	}
 }
+
+func TestDowngradeHoldsBackWeeksAndYears(t *testing.T) {
+	for _, c := range []struct {
+		kind                 EntityKind
+		body, known, missing string
+	}{
+		{"tier", `{"rules":[{"name":"a","window":"week"},{"window":"month"}]}`, `{"rules":[{"window":"month"}]}`, `[{rules[0].window: "week" 11}]`},
+		{"client", `{"overrides":{"a":{"window":"year"},"b":{"limit":1}}}`, `{"overrides":{"b":{"limit":1}}}`, `[{overrides.a.window: "year" 11}]`},
+		{"account", `{"overrides":{"a":{"temporary":{"window":"week"}}}}`, `{"overrides":{}}`, `[{overrides.a.temporary.window: "week" 11}]`},
+		{
+			"domain", `{"descriptors":[{"descriptors":[{"key":"k","rate_limit":{"window":"week"}}],"rate_limit":{"unit":"week"}}]}`,
+			`{"descriptors":[{"descriptors":[{"key":"k"}],"rate_limit":{"unit":"week"}}]}`, `[{descriptors[0].descriptors[0].rate_limit.window: "week" 11}]`,
+		},
+	} {
+		known, missing := Downgrade(c.kind, []byte(c.body), level.RaisesForEveryone)
+		if string(known) != c.known || fmt.Sprint(missing) != c.missing {
+			t.Errorf("%s %s became %s without %v, want %s without %s", c.kind, c.body, known, missing, c.known, c.missing)
+		}
+		if known, missing := Downgrade(c.kind, []byte(c.body), level.WeeksAndYears); string(known) != c.body || missing != nil {
+			t.Errorf("at the level of weeks and years, %s became %s without %v", c.body, known, missing)
+		}
+	}
+}
