@@ -176,7 +176,7 @@ func TestParseSpecRefuses(t *testing.T) {
 		`{"algorithm":"bucket","limit":1,"window":1000000000}`,
 		`{"algorithm":"","limit":1,"window":1000000000}`,
 		`{"algorithm":1,"limit":1,"window":1000000000}`,
-		`{"algorithm":"fixed_window","limit":1,"calendar":"year"}`,
+		`{"algorithm":"fixed_window","limit":1,"calendar":"quarter"}`,
 		`{"algorithm":"token_bucket","limit":1,"window":1000000000,"durability":"auto"}`,
 		`{"algorithm":"token_bucket","limit":1,"window":1000000000,"durability":"always"}`,
 		`{"algorithm":"token_bucket","limit":1,"window":1000000000,"durability":""}`,
