@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
@@ -150,18 +151,19 @@ func (t *Table) dropFresh(p *partition, seg *segment, now int64, from uint64, bu
 }
 
 // dropIfFresh drops the counter there if it equals a fresh one, and nothing of it is lent or held.
-// A window that has only just ended stays until the next round.
+// A window that has only just ended stays until the next round, and a calendar period until the next period ends.
 func (t *Table) dropIfFresh(p *partition, at place, now int64) bool {
 	s := at.slot()
 	p.expireReports(now, s.id)
 	if p.loans != nil && t.current(p, s, now) != nil || p.isHeld(s.id) {
 		return false
 	}
+	hasTotal := t.sweepTotal(p, at, now)
 	if m, marked := p.marks[s.id]; marked && m.Gone(now) {
 		t.dropMark(p, at)
 	}
 	t.expirePastLoans(p, s.id, now)
-	if TalliesOf(t).has(p, now, s.id) || !t.isFresh(p, s, now) || t.keepsEnded(p, s, now) {
+	if hasTotal || TalliesOf(t).has(p, now, s.id) || !t.isFresh(p, s, now) || t.keepsEnded(p, s, now) {
 		return false
 	}
 	t.drop(p, at)
@@ -189,6 +191,7 @@ func (t *Table) drop(p *partition, at place) {
 	s := at.slot()
 	t.dropMark(p, at)
 	t.dropPastLoans(p, s.id)
+	p.setTotal(s.id, algorithm.Total{})
 	p.reports.set(&p.memory, s.id, nil)
 	TalliesOf(t).drop(p, s.id)
 	p.memory.add(-p.freeLog(logOf(s, t.rules.at(s.rule.number()))))

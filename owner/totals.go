@@ -1,0 +1,209 @@
+package owner
+
+import (
+	"bytes"
+
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
+)
+
+// A counter of a calendar period keeps the total of its previous period, so that it can be billed. An idle counter
+// simply stays in its slot. Before the slot is used again, its total is copied into a map beside the counters. Totals
+// merge like copies, so it does no harm that a total can be in both places.
+
+// totalBytes is the size of an entry of totals.byCounter, in a map that has just grown.
+const totalBytes = 112
+
+// totals are those of a partition's counters.
+type totals struct {
+	byCounter map[ID]algorithm.Total
+	most      int // see shrunk
+}
+
+// hasTotals reports whether the counters of a rule keep their totals. Nobody lists a table without copies.
+func (t *Table) hasTotals(rule *algorithm.Rule) bool { return rule.HasTotals() && !t.marking.off }
+
+// total returns a counter's total of the previous period, or the zero Total.
+func (t *Table) total(p *partition, s *slot, now int64) algorithm.Total {
+	return t.latestTotal(p, s, now).AsOf(now)
+}
+
+// latestTotal returns the total of the counter's latest period that has ended by the given time, however long ago.
+func (t *Table) latestTotal(p *partition, s *slot, endedBy int64) algorithm.Total {
+	rule := t.rules.at(s.rule.number())
+	if !t.hasTotals(rule) {
+		return algorithm.Total{}
+	}
+	return p.totals.byCounter[s.id].Merge(rule.EndedTotal(p.state(s, rule), p.marks[s.id], endedBy))
+}
+
+// saveTotal must be called before a counter's state or mark changes, because they may be those of an ended period.
+func (t *Table) saveTotal(p *partition, s *slot, now int64) {
+	const end, count = 1, 2 // the words of a fixed window
+	if now >= s.words[end] || s.words[count] == 0 {
+		t.saveEndedTotal(p, s, now)
+	}
+}
+
+// saveEndedTotal is apart from saveTotal, so that the usual check needs no call.
+func (t *Table) saveEndedTotal(p *partition, s *slot, now int64) {
+	if t.hasTotals(t.rules.at(s.rule.number())) {
+		p.setTotal(s.id, t.total(p, s, now))
+	}
+}
+
+// setTotal replaces a counter's entry in the map. The bound on memory does not apply, as the counter exists.
+func (p *partition) setTotal(id ID, total algorithm.Total) {
+	ts := &p.totals
+	before := len(ts.byCounter)
+	switch {
+	case !total.Exists():
+		delete(ts.byCounter, id)
+		ts.byCounter = shrunk(ts.byCounter, &ts.most)
+	case ts.byCounter == nil:
+		ts.byCounter = map[ID]algorithm.Total{id: total}
+	default:
+		ts.byCounter[id] = total
+	}
+	ts.most = max(ts.most, len(ts.byCounter))
+	if more := len(ts.byCounter) - before; more != 0 {
+		p.memory.add(int64(more) * totalBytes)
+	}
+}
+
+// changeTotal is like setTotal, and has the counter written to disk again.
+func (p *partition) changeTotal(s *slot, total algorithm.Total) {
+	p.setTotal(s.id, total)
+	s.rule |= changed
+}
+
+func (p *partition) dropTotals() {
+	p.memory.add(-int64(len(p.totals.byCounter)) * totalBytes)
+	p.totals = totals{}
+}
+
+// sweepTotal drops a counter's total if it is no longer needed, and reports whether the counter still has one.
+func (t *Table) sweepTotal(p *partition, at place, now int64) (isKept bool) {
+	s := at.slot()
+	total := t.total(p, s, now)
+	if total.Exists() && t.memory.tight() && (total.Used == 0 || !mayBeBilled(t.prefixes.nameOf(at.seg, s))) {
+		total = algorithm.Total{}
+	}
+	_, isSaved := p.totals.byCounter[s.id]
+	_, isMarked := p.marks[s.id] // the sweep is about to drop the mark
+	if isSaved || isMarked {
+		p.setTotal(s.id, total)
+	}
+	return total.Exists()
+}
+
+// mayBeBilled reports whether a counter may be that of a paying customer. Dry runs and IP addresses are not, and
+// anybody can create such counters, so their totals make way for new counters when memory is short.
+func mayBeBilled(name []byte) bool {
+	if countername.IsDryRun(name) {
+		return false
+	}
+	if key := countername.Key(name); key != "" {
+		return !countername.IsAddress(key)
+	}
+	isByAddress := bytes.Contains(name, []byte("\x02ip")) || bytes.Contains(name, []byte("\x07address"))
+	return !isByAddress || bytes.Contains(name, []byte("\x07account"))
+}
+
+// chargeEnded adds a cost from an earlier time to the total of its period. It returns false if that period is still
+// running, or if the counter has no totals.
+func (t *Table) chargeEnded(p *partition, s *slot, now, at, cost int64) bool {
+	rule := t.rules.at(s.rule.number())
+	if !t.hasTotals(rule) {
+		return false
+	}
+	total := t.total(p, s, now)
+	if !total.Contains(at) {
+		running := p.state(s, rule)
+		isInRunning := running.C > 0 && running.A <= at && now < running.B // it may have begun under another billing day
+		if isInRunning || now < rule.ExpiresAt(at) {
+			return false
+		}
+		total = total.Merge(rule.EmptyTotal(at)).AsOf(now)
+	}
+	if total.Contains(at) {
+		p.changeTotal(s, total.Charge(cost))
+	}
+	return true
+}
+
+// settleEnded adds the held part of a cost to the total of the period in which the hold began, if that is over.
+// The other regions have already counted what a global limit has borrowed for the hold.
+func (t *Table) settleEnded(p *partition, s *slot, now int64, c *Call, h algorithm.Held) {
+	if h.Units > 0 && now >= h.Until && !c.Rule.IsPart() {
+		t.chargeEnded(p, s, now, h.At, min(c.Cost, h.Units))
+	}
+}
+
+// refundEnded takes a Refund out of the counter's total if its charge was made in that period, and reports whether it
+// has. A refund without an age is one of the running period.
+func (t *Table) refundEnded(p *partition, s *slot, now int64, c *Call) bool {
+	if c.Age <= 0 {
+		return false
+	}
+	total := t.total(p, s, now)
+	if !total.Contains(now - int64(c.Age)) {
+		return false
+	}
+	p.changeTotal(s, total.Refund(c.Cost))
+	return true
+}
+
+// receiveWithTotal is receive, and also merges the totals of both copies.
+func (t *Table) receiveWithTotal(p *partition, now int64, e *Entry) error {
+	if len(e.Name) == 0 || e.Rule == nil || !t.hasTotals(e.Rule) {
+		return t.receive(p, now, e)
+	}
+	total := t.totalOfBoth(p, now, e)
+	if err := t.receive(p, now, e); err != nil || !total.Exists() {
+		return err
+	}
+	if at, found := p.find(e.ID); found {
+		t.respell(p, at.slot().rule, e.ID, e.Name)
+	} else if t.layout.makeRoom(p, e.ID, e.Name, 0, beyondBound) {
+		t.insert(p, e.ID, e.Name, e.Rule, &algorithm.State{})
+	} else {
+		return ErrFull
+	}
+	if p.totals.byCounter[e.ID] != total {
+		at, _ := p.find(e.ID)
+		p.changeTotal(at.slot(), total)
+	}
+	return nil
+}
+
+// totalOfBoth returns the total that a counter has after a copy is merged into it. If the clocks differ, one of the two
+// may be in the next period already. The merge then ends the period of the other.
+func (t *Table) totalOfBoth(p *partition, now int64, e *Entry) algorithm.Total {
+	at, found := p.find(e.ID)
+	if !found {
+		return e.Total(now, now)
+	}
+	s := at.slot()
+	endedBy := max(now, e.Rule.Receive(e.State, now).A)
+	if rule := t.rules.at(s.rule.number()); rule.HasTotals() {
+		endedBy = max(endedBy, p.state(s, rule).A)
+	}
+	return t.latestTotal(p, s, endedBy).Merge(e.Total(now, endedBy)).AsOf(now)
+}
+
+// Total returns the total of the previous period, as of now, of an entry that was exported at that time.
+func (e *Entry) Total(exported, now int64) algorithm.Total {
+	if !e.Rule.HasTotals() {
+		return algorithm.Total{}
+	}
+	state := e.Rule.Receive(e.State, exported)
+	state.C = max(0, state.C-e.Held) // lent units travel as charges
+	ended := e.Rule.EndedTotal(state, e.Mark.Receive(exported), now)
+	return e.Rule.ReceiveTotal(e.State, now).Merge(ended).AsOf(now)
+}
+
+// IsOnlyTotal reports whether an entry has nothing of the running period.
+func (e *Entry) IsOnlyTotal() bool {
+	return e.Rule.HasTotals() && len(e.State.Log) > 0 && e.State.C == 0 && e.Mark == algorithm.Mark{}
+}
