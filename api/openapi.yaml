@@ -2090,6 +2090,44 @@ paths:
         - {name: above, in: query, description: The least used share., schema: {type: number, minimum: 0, maximum: 1}}
         - {name: blocked, in: query, description: Only clients that are denied now., schema: {type: boolean}}
         - {name: partial, in: query, description: 'If counters may be missing, list the others instead of failing.', schema: {type: boolean}}
+        - name: previous
+          in: query
+          description: List the totals of the previous calendar period instead of the counters. Does not work with `above` or `blocked`.
+          schema: {type: boolean}
+      responses:
+        '200':
+          description: JSON lines.
+          headers:
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+          content:
+            application/jsonl:
+              schema: {type: array, items: {$ref: '#/components/schemas/UsageLine'}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    post:
+      operationId: listTotalsOfCustomer
+      tags: [Cluster]
+      summary: Stream one customer's totals of the previous period
+      description: Like the GET with `previous=true`. A key also gets the totals that it shares with its account.
+      security: [{}, {adminToken: []}]
+      parameters:
+        - {name: previous, in: query, required: true, description: Must be true., schema: {type: boolean}}
+        - {name: tier, in: query, description: Only rules of this tier., schema: {type: string}}
+        - {name: rule, in: query, description: Only this rule., schema: {type: string}}
+        - {name: partial, in: query, description: 'If counters may be missing, list the others instead of failing.', schema: {type: boolean}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                key: {type: string, description: 'A key, its hash, or an IP address.'}
+                account: {type: string}
+            example: {account: acme}
       responses:
         '200':
           description: JSON lines.
@@ -2996,10 +3034,25 @@ components:
       type: object
       properties:
         counter: {$ref: '#/components/schemas/Counter'}
+        total: {$ref: '#/components/schemas/Total'}
         progress: {type: number, minimum: 0, maximum: 1}
         done: {type: boolean}
         partial: {type: string, description: 'Comes with `done`, and says why counters may be missing.'}
         error: {type: string}
+
+    Total:
+      description: What a customer has used of a limit in the previous calendar period.
+      type: object
+      required: [tier, rule, used, start, end]
+      properties:
+        tier: {type: string, description: 'The tier whose rule counts the customer now. Empty for a client''s own rule, or a rule that was removed.'}
+        rule: {type: string}
+        client: {type: string}
+        account: {type: string}
+        by: {type: object, additionalProperties: {type: string}, description: The other values that the rule counts by.}
+        used: {type: integer, format: int64}
+        start: {type: string, format: date-time}
+        end: {type: string, format: date-time}
 
     Counter:
       description: The figures are those of LimitUsage.

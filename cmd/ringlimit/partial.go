@@ -21,12 +21,12 @@ func suggestPartial(err error) error {
 }
 
 // markPartial writes the last line of a partial export.
-func markPartial(f format, w io.Writer, reason string) error {
+func markPartial(f format, columns *usageColumns, w io.Writer, reason string) error {
 	switch f {
 	case jsonFormat:
 		return json.NewEncoder(w).Encode(map[string]string{"partial": reason})
 	case csvFormat:
-		row := make([]string, len(csvHeader))
+		row := make([]string, len(columns.csvHeader))
 		row[0] = asText("partial: " + reason)
 		return csv.NewWriter(w).WriteAll([][]string{row})
 	default:

@@ -16,7 +16,7 @@ func TestMarkOfAPartialExportFitsItsFormat(t *testing.T) {
 	const reason = "nodes d, \"e\"\nare down"
 	mark := func(f format) *bytes.Buffer {
 		var out bytes.Buffer
-		if err := markPartial(f, &out, reason); err != nil {
+		if err := markPartial(f, &counterColumns, &out, reason); err != nil {
 			t.Fatal(err)
 		}
 		return &out
@@ -26,7 +26,7 @@ func TestMarkOfAPartialExportFitsItsFormat(t *testing.T) {
 		t.Errorf("the JSON line has %+v, %v", line, err)
 	}
 	rows, err := csv.NewReader(mark(csvFormat)).ReadAll()
-	if err != nil || len(rows) != 1 || len(rows[0]) != len(csvHeader) || rows[0][0] != "partial: "+reason {
+	if err != nil || len(rows) != 1 || len(rows[0]) != len(counterColumns.csvHeader) || rows[0][0] != "partial: "+reason {
 		t.Errorf("the CSV rows are %q, %v", rows, err)
 	}
 	if text := mark(textFormat).String(); !strings.HasPrefix(text, "partial: ") || strings.Count(text, "\n") != 1 {

@@ -60,10 +60,15 @@ or of Envoy's descriptors.
 To see a rule that counts only by IP address or by an attribute, pass --ip or --attribute. If
 KEY is an IP address, --ip defaults to that address.
 
-With --admin or --admin-token-file, the command asks the admin port instead of the HTTP port.`,
+With --previous, it shows the total of each limit's previous calendar period. A total can be
+read until the next period ends.
+
+With --all, --previous, --admin or --admin-token-file, the command asks the admin port instead
+of the HTTP port.`,
 		Example: `  ringlimit usage alice
   ringlimit usage cust_42 --tier pro --attribute org=acme
-  ringlimit usage --all --rule monthly --above 80% --output csv`,
+  ringlimit usage --all --rule monthly --above 80% --output csv
+  ringlimit usage --all --previous --rule monthly --output csv --file invoices.csv`,
 		Args: orAccount(exactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := req.complete(args, attributes); err != nil {
@@ -87,7 +92,7 @@ With --admin or --admin-token-file, the command asks the admin port instead of t
 	bindLimit(f, &req.Limit)
 	server.bind(f)
 	admin.bindAddress(f, c.env)
-	c.addAllUsage(cmd, &req.Tier, &server.tls, &admin)
+	c.addAllUsage(cmd, &req, &attributes, &server.tls, &admin)
 	settings.AcceptSpellings(f)
 	return cmd
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/files/wholefile"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 // The flags of usage that need --all, and those that also work without it.
@@ -25,34 +26,50 @@ var (
 	sharedUsageFlags  = []string{"all", "tier", "output", "ca", "cert", "key-file", "admin", "admin-token-file"}
 )
 
-// addAllUsage adds --all and its flags to the command usage. tier, secured and admin are the values of its other flags.
-func (c *command) addAllUsage(cmd *cobra.Command, tier *string, secured *tlsFlags, admin *adminFlags) {
+// previousUsageFlags are the flags that work with --previous, besides the shared ones.
+var previousUsageFlags = []string{"previous", "rule", "partial", "file", "account", "secret"}
+
+// addAllUsage adds --all, --previous and their flags to the command usage. The other arguments have the values of its
+// other flags.
+func (c *command) addAllUsage(cmd *cobra.Command, req *resetRequest, attributes *[]string, secured *tlsFlags, admin *adminFlags) {
 	var all bool
 	var file string
 	var filter status.CounterFilter
 	f := cmd.Flags()
 	f.BoolVar(&all, "all", false, "list every counter of the cluster, in place of KEY")
-	f.StringVar(&filter.Rule, "rule", "", "with --all: only this rule")
+	f.BoolVar(&filter.Previous, "previous", false, "show the totals of the previous day, week, month or year")
+	f.StringVar(&filter.Rule, "rule", "", "with --all or --previous: only this rule")
 	f.Var((*percentage)(&filter.Above), "above", "with --all: only counters that have used at least this share, such as 80%")
 	f.BoolVar(&filter.Blocked, "blocked", false, "with --all: only clients that are blocked or have nothing left")
-	f.BoolVar(&filter.Partial, "partial", false, "with --all: if counters may be missing, list the others and end with a line that says so")
-	f.StringVar(&file, "file", "", "with --all: write to this file, which is replaced only if the command succeeds")
-	f.Var(tableFormat{&c.out.format}, "output", "output format: text or json; with --all also csv")
+	f.BoolVar(&filter.Partial, "partial", false, "with --all or --previous: if counters may be missing, list the others and end with a line that says so")
+	f.StringVar(&file, "file", "", "with --all or --previous: write to this file, which is replaced only if the command succeeds")
+	f.Var(tableFormat{&c.out.format}, "output", "output format: text or json; with --all or --previous also csv")
 	describeValue(f.Lookup("above"), "a percentage from 0% to 100%; write it like 80%")
 	describeValue(f.Lookup("output"), "text, json or csv")
 
 	checkKey, showOne := cmd.Args, cmd.RunE
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
-		if all {
+		switch {
+		case all && filter.Previous:
+			return cmp.Or(checkAllUsage(cmd.Flags(), args), checkPreviousUsage(cmd.Flags()))
+		case all:
 			return checkAllUsage(cmd.Flags(), args)
+		case filter.Previous:
+			return cmp.Or(checkPreviousUsage(cmd.Flags()), checkKey(cmd, args))
 		}
 		return cmp.Or(c.checkOneUsage(cmd.Flags()), checkKey(cmd, args))
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if !all {
+		if !all && !filter.Previous {
 			return showOne(cmd, args)
 		}
-		filter.Tier = *tier
+		if err := req.complete(args, *attributes); err != nil {
+			return err
+		}
+		filter.Tier, filter.Key, filter.Account = req.Tier, req.Key, req.Attributes[limit.AccountAttribute]
+		if !all && filter.Key == "" && filter.Account == "" { // an unset variable in a script must not select everybody
+			return errors.New("KEY: is empty; give a key, or use --all")
+		}
 		admin.tls = *secured
 		list := func(to io.Writer) error { return c.listUsage(cmd.Context(), admin, filter, to) }
 		if file == "" {
@@ -73,8 +90,20 @@ func checkAllUsage(flags *pflag.FlagSet, args []string) (err error) {
 		switch {
 		case f.Name == "server" || f.Name == "token-file":
 			err = fmt.Errorf("--%s: --all asks the admin port; use --admin and --admin-token-file", f.Name)
-		case !slices.Contains(onlyAllUsageFlags, f.Name) && !slices.Contains(sharedUsageFlags, f.Name):
+		case f.Name != "previous" && !slices.Contains(onlyAllUsageFlags, f.Name) && !slices.Contains(sharedUsageFlags, f.Name):
 			err = fmt.Errorf("--%s: cannot be used with --all", f.Name)
+		}
+	})
+	return err
+}
+
+func checkPreviousUsage(flags *pflag.FlagSet) (err error) {
+	flags.Visit(func(f *pflag.Flag) {
+		switch {
+		case f.Name == "server" || f.Name == "token-file":
+			err = fmt.Errorf("--%s: --previous asks the admin port; use --admin and --admin-token-file", f.Name)
+		case !slices.Contains(previousUsageFlags, f.Name) && !slices.Contains(sharedUsageFlags, f.Name):
+			err = fmt.Errorf("--%s: cannot be used with --previous", f.Name)
 		}
 	})
 	return err
@@ -85,7 +114,7 @@ func (c *command) checkOneUsage(flags *pflag.FlagSet) error {
 		return fmt.Errorf("--%s: needs --all", onlyAllUsageFlags[i])
 	}
 	if c.out.format == csvFormat {
-		return errors.New("--output: csv needs --all")
+		return errors.New("--output: csv needs --all or --previous")
 	}
 	return nil
 }
@@ -100,10 +129,14 @@ func (c *command) listUsage(ctx context.Context, admin *adminFlags, filter statu
 	bar := newProgress(c.stderr)
 	defer bar.clear()
 	out := bufio.NewWriterSize(bar.sharing(to), 64<<10)
-	rows := newCounterWriter(c.out.format, out)
+	columns := &counterColumns
+	if filter.Previous {
+		columns = &totalColumns
+	}
+	rows := newCounterWriter(c.out.format, columns, out)
 	err = node.AllUsage(ctx, filter, func(line *adminfront.UsageLine) error {
-		if line.Counter != nil {
-			return rows.write(line.Counter)
+		if filter.Previous && line.Total != nil || !filter.Previous && line.Counter != nil {
+			return rows.write(line)
 		}
 		err := out.Flush() // the bar must not appear in the middle of a row
 		if line.Progress != nil {
@@ -122,7 +155,7 @@ func (c *command) listUsage(ctx context.Context, admin *adminFlags, filter statu
 	if isPartial {
 		bar.clear()
 		fmt.Fprintln(c.stderr, "warning:", printableLine(incomplete.Error()))
-		if err := markPartial(c.out.format, out, incomplete.Reason); err != nil {
+		if err := markPartial(c.out.format, columns, out, incomplete.Reason); err != nil {
 			return err
 		}
 	}

@@ -18,33 +18,58 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
-// A counterWriter prints the counters of usage --all. It writes only whole rows.
+// usageColumns say how the lines of an export are printed.
+type usageColumns struct {
+	tableHeader, csvHeader []string
+	none                   string // takes the place of an empty table
+	tableRow, csvRow       func(*adminfront.UsageLine) []string
+	object                 func(*adminfront.UsageLine) any
+}
+
+// counterColumns are those of usage --all.
+var counterColumns = usageColumns{
+	tableHeader: []string{"TIER", "RULE", "CLIENT", "USED", "LIMIT", "RESETS", "STATE"},
+	csvHeader: []string{
+		"tier", "rule", "client", "account", "by", "used", "limit", "remaining", "in_use", "region_share",
+		"reset_at", "state", "blocked_until", "shadow",
+	},
+	none:     "no counter matches",
+	tableRow: counterInTable,
+	csvRow:   counterInCSV,
+	object:   func(line *adminfront.UsageLine) any { return line.Counter },
+}
+
+// A counterWriter prints the lines of an export. It writes only whole rows.
 type counterWriter interface {
-	write(*status.Counter) error
+	write(*adminfront.UsageLine) error
 	// end follows the last counter of a complete list.
 	end() error
 }
 
 // newCounterWriter returns a writer that leaves it to the caller to flush w.
-func newCounterWriter(f format, w *bufio.Writer) counterWriter {
+func newCounterWriter(f format, columns *usageColumns, w *bufio.Writer) counterWriter {
 	switch f {
 	case jsonFormat:
-		return counterLines{jsontext.NewEncoder(w)}
+		return counterLines{columns: columns, encoder: jsontext.NewEncoder(w)}
 	case csvFormat:
-		return &counterCSV{w: csv.NewWriter(w)} // it adds no buffer to a bufio.Writer
+		return &counterCSV{columns: columns, w: csv.NewWriter(w)} // it adds no buffer to a bufio.Writer
 	default:
-		return &counterTable{w: w}
+		return &counterTable{columns: columns, w: w}
 	}
 }
 
 // counterLines writes one JSON object in each line.
-type counterLines struct{ encoder *jsontext.Encoder }
+type counterLines struct {
+	columns *usageColumns
+	encoder *jsontext.Encoder
+}
 
-func (l counterLines) write(c *status.Counter) error {
-	return json.MarshalEncode(l.encoder, c, json.Deterministic(true))
+func (l counterLines) write(line *adminfront.UsageLine) error {
+	return json.MarshalEncode(l.encoder, l.columns.object(line), json.Deterministic(true))
 }
 
 func (counterLines) end() error { return nil }
@@ -53,20 +78,26 @@ func (counterLines) end() error { return nil }
 const tableRows = 1000
 
 type counterTable struct {
-	w     io.Writer
-	rows  [][]string
-	begun bool
+	columns *usageColumns
+	w       io.Writer
+	rows    [][]string
+	begun   bool
 }
 
-func (t *counterTable) write(c *status.Counter) error {
+func counterInTable(line *adminfront.UsageLine) []string {
+	c := line.Counter
 	resets := "-"
 	if c.Used > c.InUse {
 		resets = c.ResetAt.Format(time.RFC3339)
 	}
-	t.rows = append(t.rows, []string{
-		tableCell(c.Tier), tableCell(c.Rule), tableCell(whoseCounter(c)),
+	return []string{
+		tableCell(c.Tier), tableCell(c.Rule), tableCell(whoseCounter(c.Client, c.Account, c.By)),
 		strconv.FormatInt(c.Used, 10), strconv.FormatInt(c.Limit, 10), resets, stateWithNotes(c),
-	})
+	}
+}
+
+func (t *counterTable) write(line *adminfront.UsageLine) error {
+	t.rows = append(t.rows, t.columns.tableRow(line))
 	if len(t.rows) == tableRows {
 		t.flush()
 	}
@@ -75,7 +106,7 @@ func (t *counterTable) write(c *status.Counter) error {
 
 func (t *counterTable) end() error {
 	if !t.begun && len(t.rows) == 0 {
-		_, err := fmt.Fprintln(t.w, "no counter matches")
+		_, err := fmt.Fprintln(t.w, t.columns.none)
 		return err
 	}
 	t.flush()
@@ -85,7 +116,7 @@ func (t *counterTable) end() error {
 func (t *counterTable) flush() {
 	slices.SortFunc(t.rows, slices.Compare)
 	if !t.begun {
-		t.rows = slices.Insert(t.rows, 0, []string{"TIER", "RULE", "CLIENT", "USED", "LIMIT", "RESETS", "STATE"})
+		t.rows = slices.Insert(t.rows, 0, t.columns.tableHeader)
 	}
 	table(t.w, t.rows)
 	t.rows, t.begun = t.rows[:0], true
@@ -94,24 +125,24 @@ func (t *counterTable) flush() {
 func tableCell(text string) string { return printable(cmp.Or(text, "-")) }
 
 // whoseCounter returns all values that a counter counts by.
-func whoseCounter(c *status.Counter) string {
+func whoseCounter(client, account string, by map[string]string) string {
 	var values []string
-	if c.Client != "" {
-		values = append(values, c.Client)
+	if client != "" {
+		values = append(values, client)
 	}
-	if c.Account != "" {
-		values = append(values, "account="+c.Account)
+	if account != "" {
+		values = append(values, "account="+account)
 	}
-	return strings.Join(append(values, otherValues(c)...), ",")
+	return strings.Join(append(values, otherValues(by)...), ",")
 }
 
-// otherValues returns the counter's By as sorted pairs, such as org=acme.
-func otherValues(c *status.Counter) (pairs []string) {
-	if len(c.By) == 0 {
+// otherValues returns a counter's By as sorted pairs, such as org=acme.
+func otherValues(by map[string]string) (pairs []string) {
+	if len(by) == 0 {
 		return nil
 	}
-	for _, name := range slices.Sorted(maps.Keys(c.By)) {
-		pairs = append(pairs, strings.TrimPrefix(name, "attribute ")+"="+c.By[name])
+	for _, name := range slices.Sorted(maps.Keys(by)) {
+		pairs = append(pairs, strings.TrimPrefix(name, "attribute ")+"="+by[name])
 	}
 	return pairs
 }
@@ -131,17 +162,14 @@ func stateWithNotes(c *status.Counter) string {
 	return text + usage.notes()
 }
 
-var csvHeader = []string{
-	"tier", "rule", "client", "account", "by", "used", "limit", "remaining", "in_use", "region_share",
-	"reset_at", "state", "blocked_until", "shadow",
-}
-
 type counterCSV struct {
-	w     *csv.Writer
-	begun bool
+	columns *usageColumns
+	w       *csv.Writer
+	begun   bool
 }
 
-func (f *counterCSV) write(c *status.Counter) error {
+func counterInCSV(line *adminfront.UsageLine) []string {
+	c := line.Counter
 	var regionShare, blockedUntil string
 	if c.RegionShare != nil {
 		regionShare = strconv.FormatInt(*c.RegionShare, 10)
@@ -149,12 +177,16 @@ func (f *counterCSV) write(c *status.Counter) error {
 	if !c.BlockedUntil.IsZero() {
 		blockedUntil = c.BlockedUntil.Format(time.RFC3339)
 	}
-	return f.writeRows([]string{
-		asText(c.Tier), asText(c.Rule), asText(c.Client), asText(c.Account), asText(strings.Join(otherValues(c), ",")),
+	return []string{
+		asText(c.Tier), asText(c.Rule), asText(c.Client), asText(c.Account), asText(strings.Join(otherValues(c.By), ",")),
 		strconv.FormatInt(c.Used, 10), strconv.FormatInt(c.Limit, 10), strconv.FormatInt(c.Remaining, 10),
 		strconv.FormatInt(c.InUse, 10), regionShare,
 		c.ResetAt.Format(time.RFC3339), c.State, blockedUntil, strconv.FormatBool(c.Shadow),
-	})
+	}
+}
+
+func (f *counterCSV) write(line *adminfront.UsageLine) error {
+	return f.writeRows(f.columns.csvRow(line))
 }
 
 func (f *counterCSV) end() error { return f.writeRows() }
@@ -162,7 +194,7 @@ func (f *counterCSV) end() error { return f.writeRows() }
 // writeRows writes the header before the first row, so that a command that is refused prints nothing.
 func (f *counterCSV) writeRows(rows ...[]string) error {
 	if !f.begun {
-		rows, f.begun = slices.Insert(rows, 0, csvHeader), true
+		rows, f.begun = slices.Insert(rows, 0, f.columns.csvHeader), true
 	}
 	for _, row := range rows {
 		if err := f.w.Write(row); err != nil {

@@ -14,3 +14,12 @@ func (a cluster) AllUsage(ctx context.Context, filter status.CounterFilter, visi
 	}
 	return n.AllUsage(ctx, filter, visit)
 }
+
+// PreviousUsage implements adminfront.Cluster.
+func (a cluster) PreviousUsage(ctx context.Context, filter status.CounterFilter, visit func([]status.Total, float64) error) error {
+	n, err := a.get()
+	if err != nil {
+		return err
+	}
+	return n.PreviousUsage(ctx, filter, visit)
+}

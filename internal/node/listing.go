@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +10,9 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/membership"
+	"github.com/ringlimit/ringlimit/membership/level"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/listing"
 )
@@ -21,11 +24,29 @@ import (
 // AllUsage stops at the first error of visit. If counters may be missing, for example because two nodes are down, it
 // fails with a *[status.IncompleteError]. With filter.Partial, it first lists the counters that are there.
 func (n *Node) AllUsage(ctx context.Context, filter status.CounterFilter, visit func(counters []status.Counter, done float64) error) error {
-	if !filter.Partial {
-		return n.ListUsage(ctx, n.ListCounters, filter, visit)
+	return n.export(filter.Partial, func(list usage.Lister) error { return n.ListUsage(ctx, list, filter, visit) })
+}
+
+// PreviousUsage is like [Node.AllUsage] for the totals of the previous calendar period.
+func (n *Node) PreviousUsage(ctx context.Context, filter status.CounterFilter, visit func(totals []status.Total, done float64) error) error {
+	var missing error
+	if n.older.present.Load() {
+		missing = &status.IncompleteError{Reason: "a node runs a version before " + level.Release(level.PreviousPeriods) + ", which keeps no totals"}
+	}
+	if missing != nil && !filter.Partial {
+		return missing
+	}
+	err := n.export(filter.Partial, func(list usage.Lister) error { return n.ListTotals(ctx, list, filter, visit) })
+	return cmp.Or(err, missing)
+}
+
+// export calls read with a complete or a partial listing.
+func (n *Node) export(isPartial bool, read func(usage.Lister) error) error {
+	if !isPartial {
+		return read(n.ListCounters)
 	}
 	partial := n.partialListing()
-	if err := n.ListUsage(ctx, partial.List, filter, visit); err != nil {
+	if err := read(partial.List); err != nil {
 		return err
 	}
 	return partial.Missing()

@@ -58,6 +58,11 @@ type CounterFilter struct {
 	// Partial lists the counters that can be read, even if others may be missing. Such a listing goes on to its end, and
 	// only then returns an *[IncompleteError].
 	Partial bool
+
+	// Previous asks for each [Total] instead of each Counter. Above and Blocked then do not apply.
+	Previous bool
+	// Key and Account select the totals of one customer.
+	Key, Account string
 }
 
 // MatchesRule reports whether the filter can select counters of a rule.

@@ -24,20 +24,16 @@ import (
 // ListUsage calls visit with the usage of all counters that list yields and the filter selects, some at a time.
 // done grows to 1. visit may get no counters, and must not keep the slice.
 func (v *View) ListUsage(ctx context.Context, list Lister, filter status.CounterFilter, visit func(counters []status.Counter, done float64) error) error {
-	set := v.cfg.Rules()
-	if err := checkFilter(set, &filter); err != nil {
+	x, err := v.newExport(ctx, filter)
+	if err != nil {
 		return err
 	}
-	x := &export{rowMaker: v.newRowMaker(set), filter: filter, seed: maphash.MakeSeed(), listed: map[uint64]struct{}{}}
 
 	// A limit can have several counters in different partitions: one under each of its names, and their blocks.
 	// A first pass lists such limits, and the second pass lists the rest.
 	passes := []func(context.Context, *listing.Page) error{x.addScattered, x.addRest}
-	if !hasBlockFor(set) && !x.hasSeveralNames() {
+	if !hasBlockFor(x.set) && !x.hasSeveralNames() {
 		passes = passes[1:]
-	}
-	if v.cfg.Aliases != nil {
-		x.aliases = sync.OnceValue(func() search.AliasesByCounter { return withHiddenCounters(v.cfg.Aliases(ctx)) })
 	}
 	for i, add := range passes {
 		err := list(ctx, func(page *listing.Page) error {
@@ -52,6 +48,18 @@ func (v *View) ListUsage(ctx context.Context, list Lister, filter status.Counter
 		}
 	}
 	return nil
+}
+
+func (v *View) newExport(ctx context.Context, filter status.CounterFilter) (*export, error) {
+	set := v.cfg.Rules()
+	if err := checkFilter(set, &filter); err != nil {
+		return nil, err
+	}
+	x := &export{rowMaker: v.newRowMaker(set), filter: filter, seed: maphash.MakeSeed(), listed: map[uint64]struct{}{}}
+	if v.cfg.Aliases != nil {
+		x.aliases = sync.OnceValue(func() search.AliasesByCounter { return withHiddenCounters(v.cfg.Aliases(ctx)) })
+	}
+	return x, nil
 }
 
 func hasBlockFor(set *rules.Set) bool {
@@ -95,6 +103,9 @@ func (x *export) addScattered(ctx context.Context, page *listing.Page) error {
 	var found []placement
 	var limits []tierLimit
 	for i := range page.Entries {
+		if isIdle(page, i) {
+			continue
+		}
 		at, ok := x.scattered(&page.Entries[i])
 		if !ok {
 			continue
@@ -195,6 +206,9 @@ func (x *export) anyListed(names []rules.Winner) bool {
 func (x *export) addRest(_ context.Context, page *listing.Page) error {
 	now := x.view.cfg.Now()
 	for i := range page.Entries {
+		if isIdle(page, i) {
+			continue
+		}
 		at, ok := x.identify(&page.Entries[i], now)
 		x.applyAlias(&at)
 		if ok && !x.isListed(page.Entries[i].Name) && !x.anyListed(at.names) && x.filter.MatchesRule(at.Tier, at.Name) {
@@ -203,6 +217,11 @@ func (x *export) addRest(_ context.Context, page *listing.Page) error {
 		}
 	}
 	return nil
+}
+
+// isIdle reports whether the page's i-th counter is there only for the total of its previous period.
+func isIdle(page *listing.Page, i int) bool {
+	return page.Entries[i].IsOnlyTotal() && page.InUse[i] == 0
 }
 
 func (x *export) add(at *placement, r *row, now time.Time) {

@@ -38,8 +38,9 @@ const (
 
 	RaisesForEveryone = 10 // applies a raise of a limit in code to all clients
 
-	HiddenKeys    = 11 // counts a key, and applies its entries, under the name that package keyname gives it
-	WeeksAndYears = 11 // the calendar periods week and year
+	HiddenKeys      = 11 // counts a key, and applies its entries, under the name that package keyname gives it
+	WeeksAndYears   = 11 // the calendar periods week and year
+	PreviousPeriods = 11 // keeps the total of a counter's previous calendar period
 )
 
 // releases has the first release that announces each level.

@@ -26,7 +26,7 @@ const (
 
 var errSilent = fmt.Errorf("it sent nothing for %v", streamSilence)
 
-// AllUsage calls visit with each line of counters or progress. It returns an error unless the node has
+// AllUsage calls visit with each line of counters, totals or progress. It returns an error unless the node has
 // confirmed that the listing is complete. At the end of a partial listing, the error is a *[status.IncompleteError].
 func (c *Client) AllUsage(ctx context.Context, filter status.CounterFilter, visit func(*adminfront.UsageLine) error) error {
 	defer c.http.CloseIdleConnections()
@@ -34,7 +34,7 @@ func (c *Client) AllUsage(ctx context.Context, filter status.CounterFilter, visi
 	defer cancel(nil)
 	silence := time.AfterFunc(streamSilence, func() { cancel(errSilent) })
 	defer silence.Stop()
-	resp, err := c.openStream(ctx, adminfront.AllUsagePath+"?"+filterQuery(filter).Encode())
+	resp, err := c.openStream(ctx, usageRequest(filter))
 	if err != nil {
 		return err
 	}
@@ -67,6 +67,15 @@ func (c *Client) incomplete(cause error) error {
 	return fmt.Errorf("the list is incomplete: the response of %s broke off: %w", c.Base, cause)
 }
 
+func usageRequest(filter status.CounterFilter) Request {
+	asked := Request{Method: http.MethodGet, Path: adminfront.AllUsagePath + "?" + filterQuery(filter).Encode()}
+	if filter.Key != "" || filter.Account != "" {
+		asked.Method = http.MethodPost
+		asked.Body, _ = json.Marshal(adminfront.OfCustomer{Key: filter.Key, Account: filter.Account}) // the command has checked the text
+	}
+	return asked
+}
+
 func filterQuery(filter status.CounterFilter) url.Values {
 	query := url.Values{}
 	if filter.Tier != "" {
@@ -84,12 +93,15 @@ func filterQuery(filter status.CounterFilter) url.Values {
 	if filter.Partial {
 		query.Set("partial", "true")
 	}
+	if filter.Previous {
+		query.Set("previous", "true")
+	}
 	return query
 }
 
-// openStream sends a GET whose response may take any time. The caller closes the body.
-func (c *Client) openStream(ctx context.Context, path string) (*http.Response, error) {
-	req, err := c.newRequest(ctx, Request{Method: http.MethodGet, Path: path})
+// openStream sends a request whose response may take any time. The caller closes the body.
+func (c *Client) openStream(ctx context.Context, asked Request) (*http.Response, error) {
+	req, err := c.newRequest(ctx, asked)
 	if err == nil {
 		err = c.checkRelease(req)
 	}
@@ -104,7 +116,7 @@ func (c *Client) openStream(ctx context.Context, path string) (*http.Response, e
 		return resp, nil
 	}
 	defer resp.Body.Close()
-	body, err := textfile.ReadAll(resp.Body, c.Base+path, maxResponseBytes)
+	body, err := textfile.ReadAll(resp.Body, c.Base+asked.Path, maxResponseBytes)
 	if err != nil {
 		return nil, err
 	}

@@ -47,6 +47,8 @@ type Cluster interface {
 	ResetCustomer(ctx context.Context, by Author, req status.ResetRequest) (status.ResetReport, error)
 	// AllUsage calls visit with the counters that the filter selects, and with the part of the work that is done.
 	AllUsage(ctx context.Context, filter status.CounterFilter, visit func(counters []status.Counter, done float64) error) error
+	// PreviousUsage is like AllUsage for the totals of the previous calendar period.
+	PreviousUsage(ctx context.Context, filter status.CounterFilter, visit func(totals []status.Total, done float64) error) error
 
 	// Backup writes a backup. If it fails after it has begun to write, the backup itself must say so.
 	Backup(ctx context.Context, by Author, to io.Writer) error
@@ -184,7 +186,7 @@ func New(cfg Config) http.Handler {
 	s.mux.HandleFunc(DryRunRestorePath, s.restore)
 	s.mux.HandleFunc(lookupPath, s.lookUp())
 	s.mux.HandleFunc(lookupResetPath, s.resetCustomer())
-	s.mux.HandleFunc(AllUsagePath, get(s.allUsage))
+	s.mux.HandleFunc(AllUsagePath, s.allUsage)
 	if cfg.Begin != nil {
 		s.mux.HandleFunc("/v1/begin", s.begin)
 	}

@@ -73,6 +73,10 @@ func (c *cluster) AllUsage(context.Context, status.CounterFilter, func([]status.
 	return c.err
 }
 
+func (c *cluster) PreviousUsage(_ context.Context, filter status.CounterFilter, visit func([]status.Total, float64) error) error {
+	return errors.Join(visit([]status.Total{{Rule: filter.Rule, Client: filter.Key, Account: filter.Account}}, 1), c.err)
+}
+
 func (c *cluster) Backup(context.Context, Author, io.Writer) error        { return c.err }
 func (c *cluster) PartialBackup(context.Context, Author, io.Writer) error { return c.err }
 

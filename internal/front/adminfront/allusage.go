@@ -18,8 +18,15 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// AllUsagePath streams everybody's usage, as one [UsageLine] in each line.
+// AllUsagePath streams everybody's usage, as one [UsageLine] in each line. A POST has an [OfCustomer], because a key
+// in a URL would end up in access logs.
 const AllUsagePath = "/v1/usage/all"
+
+// OfCustomer selects the totals of one customer.
+type OfCustomer struct {
+	Key     string `json:"key,omitempty"`
+	Account string `json:"account,omitempty"`
+}
 
 const (
 	progressInterval = 200 * time.Millisecond
@@ -32,6 +39,7 @@ const (
 // with Partial.
 type UsageLine struct {
 	Counter  *status.Counter `json:"counter,omitzero"`
+	Total    *status.Total   `json:"total,omitzero"`
 	Progress *float64        `json:"progress,omitzero"` // from 0 to 1
 	Done     bool            `json:"done,omitzero"`
 	Partial  string          `json:"partial,omitzero"` // why counters may be missing
@@ -40,17 +48,44 @@ type UsageLine struct {
 
 // allUsage needs the same permission as a change, because the response has the key of every client.
 func (s *server) allUsage(w http.ResponseWriter, r *http.Request) {
+	if !isRead(r) && r.Method != http.MethodPost {
+		refuseMethod(w, "GET, HEAD, POST")
+		return
+	}
 	if _, err := s.guard.checkWrite(r); err != nil {
 		refuse(w, err)
 		return
 	}
 	filter, err := readCounterFilter(r.URL)
+	if err == nil && r.Method == http.MethodPost {
+		err = readCustomer(w, r, &filter)
+	}
 	if err != nil {
 		refuse(w, err)
 		return
 	}
 	stream := &usageStream{ctx: r.Context(), response: w, allowsPartial: filter.Partial}
-	stream.end(s.Cluster.AllUsage(r.Context(), filter, stream.send))
+	if filter.Previous {
+		stream.end(s.Cluster.PreviousUsage(r.Context(), filter, stream.sendTotals))
+		return
+	}
+	stream.end(s.Cluster.AllUsage(r.Context(), filter, stream.sendCounters))
+}
+
+// readCustomer adds the customer in the body to the filter.
+func readCustomer(w http.ResponseWriter, r *http.Request, filter *status.CounterFilter) error {
+	if !filter.Previous {
+		return &limit.InputError{Field: "previous", Problem: "must be true in a POST; for a customer's present usage, use POST " + usagePath}
+	}
+	var asked OfCustomer
+	if err := readJSON(w, r, &asked, `{"key":"alice"} or {"account":"acme"}`); err != nil {
+		return err
+	}
+	if asked == (OfCustomer{}) {
+		return &limit.InputError{Field: "body", Problem: "has neither a key nor an account; for all customers, use GET"}
+	}
+	filter.Key, filter.Account = asked.Key, asked.Account
+	return nil
 }
 
 // readCounterFilter refuses unknown parameters, because a misspelled one would select more than was meant.
@@ -79,9 +114,16 @@ func readCounterFilter(u *url.URL) (filter status.CounterFilter, err error) {
 			if filter.Partial, err = strconv.ParseBool(value); err != nil {
 				return filter, &limit.InputError{Field: name, Problem: "must be true or false"}
 			}
+		case name == "previous":
+			if filter.Previous, err = strconv.ParseBool(value); err != nil {
+				return filter, &limit.InputError{Field: name, Problem: "must be true or false"}
+			}
 		default:
-			return filter, &limit.InputError{Field: fmt.Sprintf("%.60s", name), Problem: "unknown parameter; expected one of: tier, rule, above, blocked, partial"}
+			return filter, &limit.InputError{Field: fmt.Sprintf("%.60s", name), Problem: "unknown parameter; expected one of: tier, rule, above, blocked, partial, previous"}
 		}
+	}
+	if filter.Previous && (filter.Above != 0 || filter.Blocked) {
+		return filter, &limit.InputError{Field: "previous", Problem: "cannot be combined with above or blocked, because a total has no limit"}
 	}
 	return filter, nil
 }
@@ -104,7 +146,16 @@ func (s *usageStream) begin() {
 	s.encoder = jsontext.NewEncoder(s.buffer, jsontext.AllowInvalidUTF8(true))
 }
 
-func (s *usageStream) send(counters []status.Counter, done float64) error {
+func (s *usageStream) sendCounters(counters []status.Counter, done float64) error {
+	return s.send(len(counters), func(line *UsageLine, i int) { line.Counter = &counters[i] }, done)
+}
+
+func (s *usageStream) sendTotals(totals []status.Total, done float64) error {
+	return s.send(len(totals), func(line *UsageLine, i int) { line.Total = &totals[i] }, done)
+}
+
+// send writes so many lines, and now and then the progress.
+func (s *usageStream) send(lines int, fill func(line *UsageLine, i int), done float64) error {
 	if s.buffer == nil {
 		s.begin()
 	}
@@ -114,8 +165,8 @@ func (s *usageStream) send(counters []status.Counter, done float64) error {
 		return err
 	}
 	var line UsageLine
-	for i := range counters {
-		line.Counter = &counters[i]
+	for i := range lines {
+		fill(&line, i)
 		if err := json.MarshalEncode(s.encoder, &line); err != nil {
 			return err
 		}
@@ -157,6 +208,6 @@ func (s *usageStream) end(err error) {
 
 // finish ends a listing that has run to its end.
 func (s *usageStream) finish(partial string) {
-	_ = s.send(nil, 1) // begins the response, if no page has
+	_ = s.send(0, nil, 1) // begins the response, if no page has
 	_ = s.sendNow(&UsageLine{Done: true, Partial: partial})
 }

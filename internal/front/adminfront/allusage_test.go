@@ -61,3 +61,26 @@ func TestPartialUsageEndsWithItsReason(t *testing.T) {
 		t.Errorf("status %d, body:\n%s", w.Code, body)
 	}
 }
+
+func TestPreviousUsage(t *testing.T) {
+	h := New(Config{Cluster: new(listingCluster), Rules: &store{}, Metrics: metrics})
+	for _, c := range []struct {
+		method, query, body string
+		status              int
+		want                string
+	}{
+		{"GET", "?previous=true&rule=monthly", "", 200, `{"total":{"tier":"","rule":"monthly","used":0,`},
+		{"POST", "?previous=true", `{"key":"bob","account":"acme"}`, 200, `"client":"bob","account":"acme"`},
+		{"POST", "?previous=true", `{"key":""}`, 400, "neither a key nor an account"},
+		{"POST", "?previous=true", `{"client":"bob"}`, 400, "body"},
+		{"POST", "", `{"key":"bob"}`, 400, "must be true"},
+		{"GET", "?previous=true&above=0.5", "", 400, "cannot be combined"},
+		{"GET", "?previous=month", "", 400, "true or false"},
+		{"PUT", "?previous=true", `{}`, 405, "POST"},
+	} {
+		w := call(h, c.method, AllUsagePath+c.query, c.body, "Content-Type: application/json")
+		if w.Code != c.status || !strings.Contains(w.Body.String(), c.want) {
+			t.Errorf("%+v: %d %s", c, w.Code, w.Body)
+		}
+	}
+}

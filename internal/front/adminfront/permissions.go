@@ -58,9 +58,10 @@ var permissions = map[route]permission{
 	{http.MethodGet, exemptPath}:        inspecting,
 	{http.MethodGet, exemptPath + "/"}:  inspecting,
 
-	{http.MethodGet, AllUsagePath}: reading, // the response has the key of every client
-	{http.MethodPost, usagePath}:   reading,
-	{http.MethodPost, sessionPath}: reading,
+	{http.MethodGet, AllUsagePath}:  reading, // the response has the key of every client
+	{http.MethodPost, AllUsagePath}: reading,
+	{http.MethodPost, usagePath}:    reading,
+	{http.MethodPost, sessionPath}:  reading,
 
 	{http.MethodGet, RaisesPath}:          viewing,
 	{http.MethodGet, RaisesPath + "/"}:    viewing,
