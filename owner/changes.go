@@ -18,7 +18,13 @@ const (
 	spellingShift       = 26
 	spellingFlags label = 3 << spellingShift // see spelling.go
 
-	allFlags = changed | firsthand | handedOff | tombstone | spellingFlags
+	lineShift       = 22
+	lineFlags label = 15 << lineShift // see slot.line
+
+	allFlags = changed | firsthand | handedOff | tombstone | spellingFlags | lineFlags
+
+	// maxRuleNumber is the largest number that fits beside the flags.
+	maxRuleNumber = 1<<lineShift - 1
 )
 
 func (l label) spelling() countername.Spelling {
@@ -64,7 +70,7 @@ func (t *Table) ExportChanges(entries []Entry, p int, now int64, from Cursor, wh
 		if e, used := t.export(pt, now, seg, s); used {
 			entries = append(entries, e)
 			copied++
-			stamps += len(e.State.Log)
+			stamps += e.stamps()
 		}
 		return seen < changesSeen && copied < changesCopied && stamps < exportStamps
 	})

@@ -18,6 +18,11 @@ type Entry struct {
 	// Mark records the counter's refunds. Its times are relative. AppendEntry leaves it and Origin out.
 	Mark   algorithm.Mark
 	Origin Origin
+	// Line is where the counter's usage was counted. With a Branching, it is the line of the latest holder.
+	// AppendEntry leaves both out; see AppendLines. A copy under another name must not keep them, because the counter
+	// with that name may have the same requests in other lines.
+	Line      Line
+	Branching *Branching
 	// Reports lists the recent fallback reports that State contains. Tallied is how many units on_failure has
 	// allowed from the sender's copy that State does not contain. AppendEntry leaves both out.
 	Reports []CountedReport
@@ -31,6 +36,9 @@ func (e *Entry) Age(exported, now int64) bool {
 	mark := e.Mark.Receive(exported)
 	if e.Rule.FreshAt(state) <= now && mark.Gone(now) && e.Tallied == 0 {
 		return false
+	}
+	if e.Branching != nil {
+		e.Branching = e.Branching.receive(e.Rule, e.Line, exported).ship(now)
 	}
 	e.State, e.Mark = e.Rule.Ship(state, now), mark.Shift(-now)
 	return true

@@ -10,8 +10,14 @@ type Cursor uint64
 // lock, which takes about half a millisecond. A single log may exceed it.
 const exportStamps = 1 << 16
 
-// stampsPerReport is how many stamps a counted report counts for.
-const stampsPerReport = 8
+// stampsPerRecord is how many stamps a counted report or a branch counts for.
+const stampsPerRecord = 8
+
+// stamps returns what an entry counts toward exportStamps.
+func (e *Entry) stamps() int {
+	branches, branchStamps := e.Branching.Size()
+	return len(e.State.Log) + branchStamps + stampsPerRecord*(len(e.Reports)+branches)
+}
 
 // Size is how many counters a partition has, and of how many bytes their names
 // are: what to Expect before an Import of them.
@@ -46,7 +52,7 @@ func (t *Table) exportChunk(pt *partition, now int64, from Cursor, most int) (en
 	lo, done := pt.walk(uint64(from), func(seg *segment, s *slot) bool {
 		if e, used := t.exportWithEnded(pt, now, seg, s); used {
 			entries = append(entries, e)
-			stamps += len(e.State.Log) + stampsPerReport*len(e.Reports)
+			stamps += e.stamps()
 		}
 		looked++
 		return looked < most && stamps < exportStamps
@@ -88,6 +94,7 @@ func (t *Table) export(p *partition, now int64, seg *segment, s *slot) (e Entry,
 	e.State = rule.Ship(state, now)
 	e.Reports = p.exportReports(now, s.id)
 	e.Tallied = tallied
+	t.exportLines(p, s, now, &e)
 	return e, true
 }
 

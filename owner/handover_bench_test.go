@@ -18,7 +18,7 @@ func BenchmarkExportMillion(b *testing.B) {
 		p := &tab.partitions[i%benchPartitions]
 		copied, text = make([]slot, 0, p.used), make([]byte, 0, textOf(tab, i%benchPartitions))
 		p.walk(0, func(seg *segment, s *slot) bool {
-			copied, text = append(copied, *s), append(text, seg.names.at(s.name)...)
+			copied, text = append(copied, *s), append(text, seg.names.at(s.nameAt())...)
 			return true
 		})
 	}

@@ -336,7 +336,7 @@ func TestExportOfLongLogs(t *testing.T) {
 		log.Log = append(log.Log, algorithm.Stamp{At: stamps - age, Cost: 1})
 	}
 	for i := range 10 {
-		imported(t, tab, 0, start, []Entry{{on(tab, key(i), rule).ID, []byte(key(i)), rule, log, 0, algorithm.Mark{}, Copied, nil, 0}})
+		imported(t, tab, 0, start, []Entry{{ID: on(tab, key(i), rule).ID, Name: []byte(key(i)), Rule: rule, State: log}})
 	}
 	var sizes []int
 	for from, done := Cursor(0), false; !done; {
@@ -559,7 +559,7 @@ func TestImportAtTheEdges(t *testing.T) {
 	if tab.Sweep(now, 1) != 1 {
 		t.Fatal("nothing was dropped")
 	}
-	imported(t, tab, 0, start, []Entry{{id, []byte("a"), rule, algorithm.Shipped{A: int64(5 * time.Second)}, 0, algorithm.Mark{}, Copied, nil, 0}})
+	imported(t, tab, 0, start, []Entry{{ID: id, Name: []byte("a"), Rule: rule, State: algorithm.Shipped{A: int64(5 * time.Second)}}})
 	if v := decide(t, tab, now, with(on(tab, "a", rule), algorithm.Peek, 1)); v.Remaining != 5 {
 		t.Errorf("%+v; want 5 left, as sent", v)
 	}

@@ -111,6 +111,9 @@ func check(t fataler, tab *Table) {
 		for _, reports := range p.reports.byCounter {
 			own += countedReportBytes * int64(len(reports))
 		}
+		for _, b := range p.branchings {
+			own += b.bytes
+		}
 		bytes += own
 		if p.phase == Holding {
 			sampled += own
@@ -212,7 +215,7 @@ func checkNames(t fataler, tab *Table, seg *segment, prefixNames map[uint64]int)
 			if id := Seed(7).ID(name); id != s.id {
 				t.Fatalf("the counter at %d has the name of another, %q", i, name)
 			}
-			stored := seg.names.at(s.name)
+			stored := seg.names.at(s.nameAt())
 			live += nameSize(stored)
 			number, _ := binary.Uvarint(stored)
 			prefixNames[number]++

@@ -119,6 +119,9 @@ func (t *Table) receive(p *partition, now int64, e *Entry) error {
 	if len(e.Name) == 0 || e.Rule == nil {
 		return errNoCounter
 	}
+	if t.rules.lacksNumber(e.Rule) {
+		return ErrFull
+	}
 	state := e.Rule.Receive(e.State, now)
 	theirs := version{e.Rule, state, e.Mark.Receive(now), e.Origin.flag() != 0}
 	if e.Rule.FreshAt(state) <= now && theirs.mark.Gone(now) {

@@ -4,7 +4,7 @@ package owner
 // unless they say otherwise.
 type layout struct {
 	large   int // counters in a segment that is split, rather than given more room
-	maxText int // bytes of names in a segment: slots have 32 bits to point at them
+	maxText int // bytes of names in a segment: slots have 24 bits to point at them
 }
 
 // makeRoom sees to it that a counter fits that has that name, and a log of that shape.

@@ -78,7 +78,7 @@ func (t *Table) renew(p *partition, s *slot, now int64, c *Call, r *borrow.Reque
 	} else if c.Rule.IsPart() && spent > 0 {
 		spent -= t.spendBorrowed(p, now, c, spent, t.look(p, s, now, c.Rule).Remaining-ls.held())
 	}
-	t.chargeLent(p, s, now, spent)
+	t.chargeOnLine(p, s, now, now, p.ownLine(s), func() { t.chargeLent(p, s, now, spent) })
 	l.number, l.spent, l.right = r.Number, r.Spent, r.Right
 
 	v := t.look(p, s, now, c.Rule)
@@ -162,6 +162,9 @@ func (t *Table) current(p *partition, s *slot, now int64) loans {
 	ended, last := p.remove(s.id, func(l loan) bool { return l.until <= now && l.region && l.lease != inherited })
 	t.chargeLent(p, s, max(last, p.floor), ended)
 	ended, last = p.remove(s.id, func(l loan) bool { return l.until <= now })
+	if ended > 0 { // nobody has reported these units, and every heir of the loan charges them
+		t.leaveLine(p, s, max(last, p.floor))
+	}
 	t.settle(p, s, max(last, p.floor), ended)
 	return p.loans[s.id]
 }
@@ -238,6 +241,9 @@ func (t *Table) chargeInherited(p *partition, s *slot, now int64) (held, until i
 		return 0, 0
 	}
 	held, until = p.remove(s.id, func(l loan) bool { return l.lease == inherited || p.phase != Holding })
+	if held > 0 {
+		t.leaveLine(p, s, now)
+	}
 	t.chargeLent(p, s, now, held)
 	return held, until
 }

@@ -83,6 +83,7 @@ func (t *Table) mayMark(p *partition, c *Call) bool {
 // refund answers a Refund of a counter of which so many units are lent, and records it in the counter's mark.
 func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v *limit.Verdict) {
 	rule := t.rules.at(s.rule.number())
+	before := t.prepareRefund(p, s, now)
 	state := p.state(s, rule)
 	used := rule.Counted(state, now)
 	excess, freshAt := p.highestCopy(s.id, rule, state, now, lent)
@@ -105,6 +106,7 @@ func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v 
 	case returned > 0 && !t.marking.off && !c.keepsCopies && t.mayMark(p, c):
 		t.setMark(p, s.id, p.marks[s.id].Add(now, returned, used+excess, freshAt))
 	}
+	t.enterRefund(p, s, now, c, before, freshAt)
 }
 
 // highestCopy returns how many more units an earlier copy can count than the counter does, and the latest time

@@ -82,6 +82,7 @@ func (t *Table) mergeCopy(p *partition, now int64, s *slot, theirs *version, e *
 	if e.Origin == Streamed && p.phase == Replica {
 		s.rule &^= firsthand
 	}
+	ourLines, theirLines := t.branchingsToJoin(p, s, now, theirs, e)
 	if mark := p.mark(s.id, now); mark != theirs.mark {
 		rule := t.rules.at(s.rule.number())
 		ours := version{rule, p.state(s, rule), mark, s.rule&(firsthand|handedOff) != 0 || p.phase == Holding}
@@ -106,6 +107,9 @@ func (t *Table) mergeCopy(p *partition, now int64, s *slot, theirs *version, e *
 		t.carry(p, s, now, theirs.rule)
 	}
 	t.mergeState(p, now, s, theirs.rule, theirs.state)
+	if ourLines != nil {
+		t.addUp(p, s, now, ourLines, theirLines)
+	}
 	s.rule |= e.Origin.flag()
 }
 
@@ -127,12 +131,10 @@ func (t *Table) insertCopy(p *partition, now int64, e *Entry, theirs *version) {
 	if theirs.mark != (algorithm.Mark{}) {
 		t.setMark(p, e.ID, theirs.mark)
 	}
-	if theirs.firsthand {
-		at, _ := p.find(e.ID)
-		at.slot().rule |= e.Origin.flag()
-	}
+	at, _ := p.find(e.ID)
+	t.insertLines(p, at.slot(), now, theirs, e)
+	at.slot().rule |= e.Origin.flag()
 	if theirs.mark.HasReset && e.Rule.FreshAt(theirs.state) <= now {
-		at, _ := p.find(e.ID)
 		t.addTombstone(p, at.slot(), e.Name)
 	}
 }

@@ -140,7 +140,7 @@ func (ps *prefixes) release(stored []byte) {
 // nameOf returns the whole name of a counter. The result is read-only, and stays valid. Many names share one
 // allocation, because every replicated charge needs its counter's name.
 func (ps *prefixes) nameOf(seg *segment, s *slot) []byte {
-	stored := seg.names.at(s.name)
+	stored := seg.names.at(s.nameAt())
 	number, size := binary.Uvarint(stored)
 	rest := stored[size:]
 	if number == 0 {

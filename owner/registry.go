@@ -21,6 +21,8 @@ type registry struct {
 	inUse atomic.Int64 // how many rules have references
 	bytes atomic.Int64 // of the rules that have references
 
+	mostInUse int64 // see lacksNumber
+
 	mu    sync.Mutex // held to publish
 	bound int        // how many rules without references to hold before they are forgotten
 }
@@ -47,6 +49,9 @@ const (
 	// Rules that no counter uses may take a sixteenth of the table's memory in addition, within these bounds.
 	minUnusedRules = 1 << 12
 	unusedRules    = 1 << 16
+
+	// mostRulesInUse leaves numbers for the unused rules, and as many for the calls that are under way in other partitions.
+	mostRulesInUse = maxRuleNumber - 2*unusedRules
 )
 
 // bytesOfRule includes the forms of the rule that are compiled for older nodes.
@@ -66,6 +71,7 @@ func bytesOfRule(r *algorithm.Rule) int64 {
 
 func (g *registry) init(m *memory) {
 	g.memory = m
+	g.mostInUse = mostRulesInUse
 	g.bound = int(min(max(m.max/16/ruleBytes, minUnusedRules), unusedRules))
 	g.current.Store(&ruleset{entries: make([]*entry, 1)})
 }
@@ -136,6 +142,18 @@ func (g *registry) count(r *algorithm.Rule, sign int64) {
 // isFree reports whether a counter can use the rule without asking for memory.
 func (g *registry) isFree(r *algorithm.Rule) bool {
 	return g.bytes.Load() < uncountedRuleBytes || g.find(r.ID()) != nil
+}
+
+// lacksNumber reports whether no counter may begin to use the rule, because a slot's label could not hold many more
+// numbers. Unlike the bound on memory, this bound also applies to the counters of other nodes.
+func (g *registry) lacksNumber(r *algorithm.Rule) bool {
+	return g.inUse.Load() >= g.mostInUse && !g.isInUse(r)
+}
+
+func (g *registry) isInUse(r *algorithm.Rule) bool {
+	set := g.current.Load()
+	n := set.numbers.Get(r.ID())
+	return n != 0 && set.entries[n].refs.Load() > 0
 }
 
 // hasTooManyUnused reports whether it is time to forget the rules that no counter uses. The caller holds mu.

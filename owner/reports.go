@@ -79,9 +79,11 @@ func (t *Table) spendAt(p *partition, s *slot, now, at int64, c *Call) {
 	}
 	rule := t.rules.at(s.rule.number())
 	before := t.quotaUsed(p, s, now)
-	state := rule.Open(p.state(s, rule), at, c.Window)
-	state = rule.SpendAt(state, now, at, c.Cost)
-	p.keep(s, logOf(s, rule), rule, &state)
+	t.chargeOnLine(p, s, now, at, reportLine(c.Hold), func() {
+		state := rule.Open(p.state(s, rule), at, c.Window)
+		state = rule.SpendAt(state, now, at, c.Cost)
+		p.keep(s, logOf(s, rule), rule, &state)
+	})
 	t.noteSpending(p, s, now, before)
 }
 

@@ -89,6 +89,9 @@ func (t *Table) reserved(p *partition, s *slot, at, units int64) algorithm.Held 
 
 // slotFor returns the slot of a call's counter, and makes a fresh one if there is none.
 func (t *Table) slotFor(p *partition, now int64, c *Call, may admission) (*slot, error) {
+	if t.rules.lacksNumber(c.Rule) {
+		return nil, ErrFull
+	}
 	if at, found := p.find(c.ID); found {
 		t.respell(p, at.slot().rule, c.ID, c.Counter)
 		at, _ = p.find(c.ID)

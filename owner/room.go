@@ -52,8 +52,12 @@ func (t *Table) makeRoom(p *partition, c *Call, state *algorithm.State) bool {
 
 // refusesRule reports whether a Take has to fail with ErrFull, because not even the margin has room for its rule.
 // Without this check, a caller could fill the table with counters and then give each counter a rule of its own.
-// The caller holds the partition's lock.
+// Any call but a Peek also fails if its rule can get no number. The caller holds the partition's lock.
 func (t *Table) refusesRule(now int64, c *Call) bool {
+	if t.rules.lacksNumber(c.Rule) && c.Mode != algorithm.Peek {
+		t.noteRefusal()
+		return true
+	}
 	if t.rules.isFree(c.Rule) || !c.Kind().NeedsQuota() || !t.has(c.Partition) {
 		return false
 	}
@@ -71,6 +75,7 @@ func (t *Table) refusesRule(now int64, c *Call) bool {
 func (t *Table) insert(p *partition, id ID, name []byte, rule *algorithm.Rule, state *algorithm.State) {
 	s := p.segment(id.Lo)
 	c := slot{id: id, rule: changedLabel(t.rules.acquire(rule)) | spellingLabel(name), name: t.prefixes.store(&s.names, name)}
+	c.setLine(p.lineFor(rule))
 	if c.rule&spellingFlags == 0 {
 		t.noteOutdated(name)
 	}

@@ -70,7 +70,7 @@ func (s *tableSearch) hasText(names []byte) bool {
 }
 
 func (s *tableSearch) visit(seg *segment, counter *slot) bool {
-	if !s.hasText(seg.names.at(counter.name)) {
+	if !s.hasText(seg.names.at(counter.nameAt())) {
 		return true
 	}
 	t, p := s.table, s.partition

@@ -99,7 +99,7 @@ func drafted(low uint64, depth uint8, names int, from ...source) draft {
 		for i := range f.counters {
 			if c := &f.counters[i]; c.rule != 0 {
 				d.slots.used++
-				d.leastText += nameSize(f.names.at(c.name))
+				d.leastText += nameSize(f.names.at(c.nameAt()))
 			}
 		}
 	}
@@ -146,7 +146,7 @@ func (d *draft) lay(s *segment) (end int) {
 			i := max(end, d.slots.home(c.id.Lo))
 			if s != nil {
 				s.slots.at[i] = *c
-				s.slots.at[i].name = s.names.add(f.names.at(c.name))
+				s.slots.at[i].setNameAt(s.names.add(f.names.at(c.nameAt())))
 			}
 			end = i + 1
 		}

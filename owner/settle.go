@@ -52,7 +52,7 @@ func (t *Table) chargeHold(p *partition, s *slot, now int64, c *Call, h *hold, k
 	if c.Rule.IsPart() {
 		cost -= t.settleBorrowed(p, s, now, c, h, cost)
 	}
-	t.spend(p, s, now, held, cost)
+	t.chargeOnLine(p, s, now, h.At, p.settleLine(s, h, known), func() { t.spend(p, s, now, held, cost) })
 }
 
 // spend charges the cost of a hold, under the counter's own rule.

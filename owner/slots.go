@@ -10,7 +10,7 @@ type slot struct {
 	id    ID
 	words [3]int64 // the state; see write in state.go
 	rule  label    // the registry's number of its rule, and whether the counter has changed; 0: the slot is empty
-	name  uint32   // where its name lies
+	name  uint32   // where its name lies, and a part of its line; see nameAt
 }
 
 const (

@@ -46,9 +46,9 @@ func (t *Table) respell(p *partition, has label, id ID, name []byte) {
 	s := at.slot()
 	wasTombstone := s.rule&tombstone != 0
 	t.releaseTombstone(p, at)
-	t.prefixes.release(at.seg.names.at(s.name))
-	at.seg.names.drop(s.name)
-	s.name = t.prefixes.store(&at.seg.names, name)
+	t.prefixes.release(at.seg.names.at(s.nameAt()))
+	at.seg.names.drop(s.nameAt())
+	s.setNameAt(t.prefixes.store(&at.seg.names, name))
 	s.rule = s.rule&^spellingFlags | next | changed
 	if wasTombstone {
 		t.addTombstone(p, s, name)

@@ -160,6 +160,7 @@ func (t *Table) dropIfFresh(p *partition, at place, now int64) bool {
 	if m, marked := p.marks[s.id]; marked && m.Gone(now) {
 		t.dropMark(p, at)
 	}
+	t.sweepBranching(p, s, now)
 	t.expirePastLoans(p, s.id, now)
 	if TalliesOf(t).has(p, now, s.id) || !t.isFresh(p, s, now) || t.keepsEnded(p, s, now) {
 		return false
@@ -188,12 +189,13 @@ func (t *Table) keepsEnded(p *partition, s *slot, now int64) bool {
 func (t *Table) drop(p *partition, at place) {
 	s := at.slot()
 	t.dropMark(p, at)
+	t.forgetLines(p, s)
 	t.dropPastLoans(p, s.id)
 	p.reports.set(&p.memory, s.id, nil)
 	TalliesOf(t).drop(p, s.id)
 	p.memory.add(-p.freeLog(logOf(s, t.rules.at(s.rule.number()))))
-	t.prefixes.release(at.seg.names.at(s.name))
-	at.seg.names.drop(s.name)
+	t.prefixes.release(at.seg.names.at(s.nameAt()))
+	at.seg.names.drop(s.nameAt())
 	t.rules.release(s.rule.number())
 	at.seg.slots.remove(at.i)
 	p.used--

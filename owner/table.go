@@ -59,6 +59,8 @@ type Table struct {
 	dropped, refused  atomic.Int64
 	struck, abandoned atomic.Int64
 	lostQuotaEvents   atomic.Int64
+	countsApart       atomic.Bool // see CountApart
+	branchBytes       atomic.Int64
 	withHolds         atomic.Int64 // partitions that TendHolds has to visit
 	reportsExpectedAt atomic.Int64 // see Tallies.ExpectReports
 	outdated          atomic.Bool  // see HasOutdated
@@ -77,7 +79,7 @@ func NewTable(cfg Config) *Table {
 		now:        cfg.Now,
 		place:      cfg.Place,
 		onRefusal:  cfg.Refused,
-		layout:     layout{large: segmentCounters, maxText: min(math.MaxUint32, math.MaxInt)},
+		layout:     layout{large: segmentCounters, maxText: nameMask},
 		pressed:    make(chan struct{}, 1),
 	}
 	if t.memory.max <= 0 {
@@ -146,6 +148,7 @@ func (t *Table) SetPhase(p int, ph Phase) {
 	}
 	if ph == None {
 		t.dropMarks(pt)
+		t.dropBranchings(pt)
 		t.dropAllPastLoans(pt)
 		pt.reports.clear(&pt.memory)
 		gone, stamps = pt.clear()
@@ -163,7 +166,7 @@ func (t *Table) forget(gone directory, stamps logs) {
 		for i := range s.slots.at {
 			if c := &s.slots.at[i]; c.rule.number() != 0 {
 				t.rules.release(c.rule.number())
-				t.prefixes.release(s.names.at(c.name))
+				t.prefixes.release(s.names.at(c.nameAt()))
 			}
 		}
 	}

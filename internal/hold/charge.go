@@ -30,6 +30,12 @@ func (r *Registry) Charge(counter []byte, rule *algorithm.Rule, cost, allowedAt 
 	return r.enterCharge(&part{counter: counter, rule: rule, cost: cost, began: allowedAt})
 }
 
+// ChargeUnseen is like Charge, for requests that have reached no owner. Only these may be added to the usage on the other
+// side of a network partition.
+func (r *Registry) ChargeUnseen(counter []byte, rule *algorithm.Rule, cost, allowedAt int64) *Hold {
+	return r.enterCharge(&part{counter: counter, rule: rule, cost: cost, began: allowedAt, unseen: true})
+}
+
 // A RefundKind says what is known about the charge that a refund gives back.
 type RefundKind uint8
 

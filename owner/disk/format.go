@@ -24,6 +24,7 @@ import (
 //	         the counters, each as owner.AppendEntry writes it
 //	         the specifications of their rules, each behind its length, a uvarint
 //	         the marks of the counters, behind their length as well; see marksTag
+//	         the lines of the counters, in the same way; see linesTag
 //
 // All numbers are little-endian. A block names all its rules: one that is damaged costs no
 // counters but its own, and any processor can read it.
@@ -37,6 +38,10 @@ const (
 	largeBlock = 4 * fullBlock     // … or so many
 	maxBlock   = 32 << 20          // one counter with a full log has 10 MB
 )
+
+// linesTag begins the lines of a block's counters, each as owner.AppendLines writes them. Older releases skip them as
+// a rule that they cannot read.
+const linesTag = "lines:"
 
 // head says whose counters are in a file.
 type head struct {
@@ -119,13 +124,14 @@ type block struct {
 	last  *algorithm.Rule               // that was looked up
 	count int                           // of counters
 	marks []byte
+	lines []byte
 }
 
 func (b *block) empty() bool { return len(b.bytes) <= countersAt }
 
 func (b *block) full() bool { return len(b.bytes) >= fullBlock }
 
-func (b *block) large() bool { return len(b.bytes) >= largeBlock }
+func (b *block) large() bool { return len(b.bytes)+len(b.lines) >= largeBlock }
 
 // add appends a counter.
 func (b *block) add(e *owner.Entry) {
@@ -136,6 +142,7 @@ func (b *block) add(e *owner.Entry) {
 	if e.Mark.Returned > 0 {
 		b.marks = appendMark(b.marks, b.count, e.Mark)
 	}
+	b.lines = owner.AppendLines(b.lines, e)
 	b.count++
 	if e.Rule == b.last {
 		return
@@ -162,6 +169,11 @@ func (b *block) seal(wall int64) []byte {
 	b.bytes = binary.AppendUvarint(b.bytes, uint64(len(marksTag)+len(b.marks)))
 	b.bytes = append(b.bytes, marksTag...)
 	b.bytes = append(b.bytes, b.marks...)
+	if owner.HasLines(b.lines) {
+		b.bytes = binary.AppendUvarint(b.bytes, uint64(len(linesTag)+len(b.lines)))
+		b.bytes = append(b.bytes, linesTag...)
+		b.bytes = append(b.bytes, b.lines...)
+	}
 	body := b.bytes[blockHead:]
 	binary.LittleEndian.PutUint64(body, uint64(wall))
 	binary.LittleEndian.PutUint32(body[8:], uint32(counters))
@@ -172,7 +184,7 @@ func (b *block) seal(wall int64) []byte {
 
 func (b *block) reset() {
 	b.bytes, b.rules, b.last = b.bytes[:0], b.rules[:0], nil
-	b.count, b.marks = 0, b.marks[:0]
+	b.count, b.marks, b.lines = 0, b.marks[:0], b.lines[:0]
 	clear(b.known)
 	if cap(b.bytes) > 2*largeBlock { // a long log was in it
 		b.bytes = nil

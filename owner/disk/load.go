@@ -179,6 +179,7 @@ type parser struct {
 	specs   map[string]*algorithm.Rule           // that it has read; nil for a rule that this version cannot read
 	rules   map[algorithm.RuleID]*algorithm.Rule // of the block at hand
 	marks   []byte                               // of the block at hand
+	lines   []byte                               // of the block at hand
 	older   bool                                 // a version without marks wrote it
 	wall    int64
 	entries []owner.Entry
@@ -207,7 +208,7 @@ func (p *parser) learn(specs []byte) error {
 		p.specs, p.rules = map[string]*algorithm.Rule{}, map[algorithm.RuleID]*algorithm.Rule{}
 	}
 	clear(p.rules)
-	p.marks, p.older = nil, true
+	p.marks, p.lines, p.older = nil, nil, true
 	for len(specs) > 0 {
 		n, used := binary.Uvarint(specs)
 		if used <= 0 || n > uint64(len(specs)-used) {
@@ -217,6 +218,10 @@ func (p *parser) learn(specs []byte) error {
 		specs = specs[used+int(n):]
 		if marks, ok := bytes.CutPrefix(text, []byte(marksTag)); ok {
 			p.marks, p.older = marks, false
+			continue
+		}
+		if lines, ok := bytes.CutPrefix(text, []byte(linesTag)); ok {
+			p.lines = lines
 			continue
 		}
 		rule, known := p.specs[string(text)]
@@ -258,7 +263,8 @@ func (p *parser) counters(b []byte) error {
 		}
 		p.entries = append(p.entries, e)
 	}
-	err := readMarks(p.marks, p.entries)
+	_, err := owner.ReadLines(p.lines, p.entries)
+	err = errors.Join(err, readMarks(p.marks, p.entries))
 	p.entries = slices.DeleteFunc(p.entries, func(e owner.Entry) bool { return e.Rule == nil })
 	return err
 }

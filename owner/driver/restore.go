@@ -22,6 +22,7 @@ func (d *Driver) Restore(ctx context.Context, entries []owner.Entry, locate func
 	for _, e := range entries {
 		var p int
 		e.ID, p = locate(e.Name)
+		e.Line, e.Branching = 0, nil // it may have had another name, and so must not be added
 		byPartition[p] = append(byPartition[p], e)
 	}
 	r := new(restoring)

@@ -76,6 +76,7 @@ func (c *Core) hold(p int) {
 	if store, ok := c.cfg.Store.(intactStore); ok {
 		store.SetIntactSince(p, c.parts[p].intactSince)
 	}
+	c.beginLine(p)
 	c.setPhase(p, owner.Holding)
 	c.appoint(p)
 	if r := &c.parts[p].replica; r.backup {

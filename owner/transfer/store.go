@@ -163,7 +163,8 @@ func (c *Core) exportThese(p int, ids []owner.ID) (entries []owner.Entry, n int)
 func weight(entries []owner.Entry) int {
 	w := len(entries)
 	for i := range entries {
-		w += len(entries[i].State.Log)/stampsWorth + len(entries[i].Reports)/reportsWorth
+		branches, branchStamps := entries[i].Branching.Size()
+		w += branches + (len(entries[i].State.Log)+branchStamps)/stampsWorth + len(entries[i].Reports)/reportsWorth
 	}
 	return w
 }

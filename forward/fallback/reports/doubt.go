@@ -100,7 +100,7 @@ func (q *Queue) reportResolved(now int64, d *doubt, counted hold.RefundKind) {
 	switch {
 	case counted == hold.NoRefund && d.allowed > 0:
 		call.Cost = d.allowed
-		q.addAllowed(d.since, &call)
+		q.addAllowed(&call, newReport(d.since, &call, hold.NoRefund))
 	case counted != hold.NoRefund && d.allowed < call.Cost:
 		call.Cost -= d.allowed
 		q.addRefund(now, d.chargedAt, &call, counted)

@@ -2726,8 +2726,10 @@ type Chunks struct {
 	Marks     *Marks            `protobuf:"bytes,9,opt,name=marks,proto3" json:"marks,omitempty"`
 	Fallbacks []*Fallbacks      `protobuf:"bytes,10,rep,name=fallbacks,proto3" json:"fallbacks,omitempty"`
 	// The ids of the latest checks that the sender knows to be counted, and how many of them each chunk has.
-	Checks        []uint32 `protobuf:"fixed32,11,rep,packed,name=checks,proto3" json:"checks,omitempty"`
-	CheckCounts   []uint32 `protobuf:"varint,12,rep,packed,name=check_counts,json=checkCounts,proto3" json:"check_counts,omitempty"`
+	Checks      []uint32 `protobuf:"fixed32,11,rep,packed,name=checks,proto3" json:"checks,omitempty"`
+	CheckCounts []uint32 `protobuf:"varint,12,rep,packed,name=check_counts,json=checkCounts,proto3" json:"check_counts,omitempty"`
+	// Where the usage of each counter was counted; see owner.AppendLines. Empty if the sender keeps no lines.
+	Lines         []byte `protobuf:"bytes,13,opt,name=lines,proto3" json:"lines,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2842,6 +2844,13 @@ func (x *Chunks) GetChecks() []uint32 {
 func (x *Chunks) GetCheckCounts() []uint32 {
 	if x != nil {
 		return x.CheckCounts
+	}
+	return nil
+}
+
+func (x *Chunks) GetLines() []byte {
+	if x != nil {
+		return x.Lines
 	}
 	return nil
 }
@@ -5477,7 +5486,7 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\x03ats\x18\x04 \x03(\x03R\x03ats\x12\x1c\n" +
 	"\twithdrawn\x18\x05 \x03(\bR\twithdrawn\x12\x18\n" +
 	"\alengths\x18\x06 \x03(\rR\alengths\x12\x16\n" +
-	"\x06broken\x18\a \x03(\rR\x06broken\"\xdb\x04\n" +
+	"\x06broken\x18\a \x03(\rR\x06broken\"\xf1\x04\n" +
 	"\x06Chunks\x12\x1a\n" +
 	"\bcounters\x18\x01 \x01(\fR\bcounters\x12\x18\n" +
 	"\alengths\x18\x02 \x03(\rR\alengths\x12\x14\n" +
@@ -5492,7 +5501,8 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\tfallbacks\x18\n" +
 	" \x03(\v2\x1c.ringlimit.peer.v1.FallbacksR\tfallbacks\x12\x16\n" +
 	"\x06checks\x18\v \x03(\aR\x06checks\x12!\n" +
-	"\fcheck_counts\x18\f \x03(\rR\vcheckCounts\x1a7\n" +
+	"\fcheck_counts\x18\f \x03(\rR\vcheckCounts\x12\x14\n" +
+	"\x05lines\x18\r \x01(\fR\x05lines\x1a7\n" +
 	"\tHeldEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1aR\n" +

@@ -19,6 +19,7 @@ import (
 func (e *encoder) chunks(chunks []*transfer.Chunk) *peerpb.Chunks {
 	b, place := e.counters[:0], uint32(0)
 	var held map[uint32]int64
+	lines := e.lines[:0]
 	for _, k := range chunks {
 		if e.introduce(k.Entries); e.err != nil {
 			return nil
@@ -30,6 +31,7 @@ func (e *encoder) chunks(chunks []*transfer.Chunk) *peerpb.Chunks {
 				entry.Name = countername.Identity(nil, entry.Name)
 			}
 			b = owner.AppendEntry(b, &entry)
+			lines = owner.AppendLines(lines, &entry)
 			if entry.Held > 0 {
 				if held == nil {
 					held = map[uint32]int64{}
@@ -38,7 +40,7 @@ func (e *encoder) chunks(chunks []*transfer.Chunk) *peerpb.Chunks {
 			}
 			place++
 		}
-		if len(b) > maxCounters {
+		if len(b)+len(lines) > maxCounters {
 			e.err = errTooLarge
 			return nil
 		}
@@ -46,12 +48,20 @@ func (e *encoder) chunks(chunks []*transfer.Chunk) *peerpb.Chunks {
 	if e.counters = b; cap(b) > maxKept {
 		e.counters = nil
 	}
+	e.lines = lines
+	if cap(lines) > maxKept {
+		e.lines = nil
+	}
+	if !owner.HasLines(lines) {
+		lines = nil
+	}
 	return &peerpb.Chunks{
 		Checks:        checksOf(chunks),
 		CheckCounts:   column(chunks, func(k **transfer.Chunk) uint32 { return uint32(len((*k).Checks)) }),
 		Holds:         holdsOf(chunks),
 		Counters:      b,
 		Held:          held,
+		Lines:         lines,
 		Marks:         marksOf(chunks),
 		Fallbacks:     fallbacksOf(chunks),
 		Lengths:       column(chunks, func(k **transfer.Chunk) uint32 { return uint32(len((*k).Entries)) }),
@@ -117,6 +127,10 @@ func (d *decoder) chunks(from *peerpb.Chunks, n int) chunks {
 			break
 		}
 		c.entries[place].Held = held
+	}
+	rest, err := owner.ReadLines(from.GetLines(), c.entries)
+	if err != nil || len(rest) > 0 {
+		d.fail("chunks: the lines do not fit the %d counters", total)
 	}
 	c.readMarks()
 	c.readFallbacks()

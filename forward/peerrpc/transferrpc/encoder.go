@@ -28,6 +28,7 @@ type encoder struct {
 	withoutMarks bool // the receiver knows no marks in the names of counters; see package countername
 
 	counters []byte // of the message at hand
+	lines    []byte // likewise
 	err      error  // found in it
 }
 

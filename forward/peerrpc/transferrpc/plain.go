@@ -36,6 +36,7 @@ const (
 	marksField    protowire.Number = 9
 	checksField   protowire.Number = 11
 	countsField   protowire.Number = 12
+	linesField    protowire.Number = 13
 )
 
 // appendPlain appends the encoding of m, if m is plain on the encoder's stream.
@@ -69,7 +70,7 @@ func arePlain(batches []transfer.Batch, e *encoder) bool {
 	return true
 }
 
-// hasOnlyState reports whether owner.AppendEntry encodes all that has to travel of an entry.
+// hasOnlyState reports whether owner.AppendEntry and owner.AppendLines encode all that has to travel of an entry.
 func hasOnlyState(e *owner.Entry) bool {
 	return e.Held == 0 && e.Mark.Returned == 0 && e.Origin != owner.Firsthand && len(e.Reports) == 0 && e.Tallied == 0
 }
@@ -97,7 +98,21 @@ func appendChunks(b []byte, batches []transfer.Batch) []byte {
 	b = appendVarints(b, lengthsField, batches, func(c *transfer.Batch) uint64 { return uint64(len(c.Chunk.Entries)) })
 	b = enclose(b, len(b), marksField) // empty, but present; see marksOf
 	b = appendChecks(b, batches)
+	b = appendLines(b, batches)
 	return enclose(b, start, chunksField)
+}
+
+func appendLines(b []byte, batches []transfer.Batch) []byte {
+	start := len(b)
+	for i := range batches {
+		for j := range batches[i].Chunk.Entries {
+			b = owner.AppendLines(b, &batches[i].Chunk.Entries[j])
+		}
+	}
+	if !owner.HasLines(b[start:]) {
+		return b[:start]
+	}
+	return enclose(b, start, linesField)
 }
 
 // appendChecks appends nothing if no batch has checks.

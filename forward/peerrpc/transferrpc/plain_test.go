@@ -134,7 +134,7 @@ func TestPlainMessagesKnowAllFields(t *testing.T) {
 		reflect.TypeFor[transfer.Replicate]():      2,
 		reflect.TypeFor[transfer.Batch]():          5,
 		reflect.TypeFor[transfer.Chunk]():          8,
-		reflect.TypeFor[owner.Entry]():             9,
+		reflect.TypeFor[owner.Entry]():             11,
 		reflect.TypeFor[transfer.ReplicateReply](): 1,
 		reflect.TypeFor[transfer.Receipt]():        4,
 	} {

@@ -63,10 +63,33 @@ func (r *plainReader) readReplicate(in *cursor, d *decoder) bool {
 	counters := chunks.field(countersField)
 	lengths := chunks.field(lengthsField)
 	marks := chunks.field(marksField)
-	return in.done() && marks.done() && r.readBatches(counters.rest, &lengths, d) && (chunks.done() || r.readChecks(&chunks))
+	if !in.done() || !marks.done() || !r.readBatches(counters.rest, &lengths, d) {
+		return false
+	}
+	if chunks.startsWith(checksField) && !r.readChecks(&chunks) {
+		return false
+	}
+	return chunks.done() || r.readLines(&chunks)
 }
 
-// readChecks reads the rest of the chunks, and gives each batch its checks.
+// readLines reads the rest of the chunks.
+func (r *plainReader) readLines(chunks *cursor) bool {
+	lines := chunks.field(linesField).rest
+	for i := range r.replicate.Batches {
+		entries := r.replicate.Batches[i].Chunk.Entries
+		if len(lines) == 0 && len(entries) > 0 {
+			return false
+		}
+		var err error
+		lines, err = owner.ReadLines(lines, entries)
+		if err != nil {
+			return false
+		}
+	}
+	return chunks.done() && len(lines) == 0
+}
+
+// readChecks gives each batch its checks.
 func (r *plainReader) readChecks(chunks *cursor) bool {
 	const idBytes = 4
 	ids := chunks.field(checksField).rest
@@ -88,7 +111,7 @@ func (r *plainReader) readChecks(chunks *cursor) bool {
 			r.replicate.Batches[i].Chunk.Checks, rest = rest[:n:n], rest[n:]
 		}
 	}
-	return chunks.done() && counts.done() && len(rest) == 0
+	return counts.done() && len(rest) == 0
 }
 
 // readBatches makes a batch for each of the receipts that were read.
@@ -157,6 +180,12 @@ func (c *cursor) tag(field protowire.Number, kind protowire.Type) {
 	if c.varint() != protowire.EncodeTag(field, kind) {
 		*c = cursor{failed: true}
 	}
+}
+
+// startsWith reports whether that field comes next.
+func (c *cursor) startsWith(field protowire.Number) bool {
+	tag, _ := protowire.ConsumeVarint(c.rest)
+	return tag == protowire.EncodeTag(field, protowire.BytesType)
 }
 
 // field reads the next field, and returns a cursor for its content.

@@ -1,0 +1,47 @@
+package owner
+
+// This file adds up the lines of two copies of a counter.
+
+// branchingsToJoin is called before a copy is merged into a counter, and returns the arguments for addUp. They are nil if
+// there is nothing to add up.
+func (t *Table) branchingsToJoin(p *partition, s *slot, now int64, theirs *version, e *Entry) (ours, other *branching) {
+	if e.Branching == nil && s.line() == e.Line { // nearly every merge
+		return nil, nil
+	}
+	ours = t.branchingOf(p, s, now)
+	followsHolder := e.Origin == Streamed || e.Origin == HandedOff
+	if p.phase != Holding && (followsHolder || ours.own == noLine) {
+		ours.own = e.Line
+	}
+	return ours, e.receiveBranching(theirs, now)
+}
+
+// addUp raises a merged counter to the sum of the branches of both copies.
+func (t *Table) addUp(p *partition, s *slot, now int64, ours, other *branching) {
+	rule := t.rules.at(s.rule.number())
+	if !hasLines(rule) {
+		t.forgetLines(p, s)
+		return
+	}
+	ours.carry(rule, now)
+	other.carry(rule, now)
+	ours.join(other, now)
+	if len(ours.branches) > 1 {
+		before := t.quotaUsed(p, s, now)
+		whole := ours.addUp(p.state(s, rule), now)
+		p.keep(s, logOf(s, rule), rule, &whole)
+		t.noteSpending(p, s, now, before)
+	}
+	t.keepBranching(p, s, now, ours)
+}
+
+// insertLines gives a counter that was made from a copy the lines of that copy.
+func (t *Table) insertLines(p *partition, s *slot, now int64, theirs *version, e *Entry) {
+	switch {
+	case !hasLines(e.Rule):
+	case e.Branching == nil:
+		s.setLine(e.Line)
+	default:
+		t.keepBranching(p, s, now, e.receiveBranching(theirs, now))
+	}
+}
