@@ -170,6 +170,9 @@ func (t *Table) receiveWithTotal(p *partition, now int64, e *Entry) error {
 	} else {
 		return ErrFull
 	}
+	for _, report := range e.Reports { // receive skips an idle counter, but a late report must not be charged twice
+		p.reports.add(&p.memory, now, e.ID, report)
+	}
 	if p.totals.byCounter[e.ID] != total {
 		at, _ := p.find(e.ID)
 		p.changeTotal(at.slot(), total)

@@ -178,6 +178,17 @@ func TestAHoldIsBilledInThePeriodInWhichItBegan(t *testing.T) {
 	}
 }
 
+func TestALateReportIsBilledOnceAfterAHandoff(t *testing.T) {
+	b := newBilledCounter(t, calendar(limit.CalendarMonth, 100), date(time.February, 1).Add(5*time.Second))
+	report := algorithm.Charge{Mode: algorithm.Settle, Cost: 3, Age: 10 * time.Second, Hold: b.newHold()}
+	b.ask(report)
+	saved := b.save()
+	b.table = b.emptyTable()
+	b.load(saved)
+	b.ask(report)
+	b.expectTotal(3, date(time.January, 1), date(time.February, 1))
+}
+
 func TestTotalsFollowEachOtherWhenTheBillingDayChanges(t *testing.T) {
 	spec := calendar(limit.CalendarMonth, 100)
 	b := newBilledCounter(t, spec, date(time.January, 10))
