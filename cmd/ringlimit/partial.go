@@ -21,7 +21,7 @@ func suggestPartial(err error) error {
 }
 
 // markPartial writes the last line of a partial export.
-func markPartial(f format, columns *usageColumns, w io.Writer, reason string) error {
+func markPartial(f format, columns usageColumns, w io.Writer, reason string) error {
 	switch f {
 	case jsonFormat:
 		return json.NewEncoder(w).Encode(map[string]string{"partial": reason})

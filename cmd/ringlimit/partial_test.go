@@ -16,7 +16,7 @@ func TestMarkOfAPartialExportFitsItsFormat(t *testing.T) {
 	const reason = "nodes d, \"e\"\nare down"
 	mark := func(f format) *bytes.Buffer {
 		var out bytes.Buffer
-		if err := markPartial(f, &counterColumns, &out, reason); err != nil {
+		if err := markPartial(f, counterColumns, &out, reason); err != nil {
 			t.Fatal(err)
 		}
 		return &out

@@ -129,9 +129,9 @@ func (c *command) listUsage(ctx context.Context, admin *adminFlags, filter statu
 	bar := newProgress(c.stderr)
 	defer bar.clear()
 	out := bufio.NewWriterSize(bar.sharing(to), 64<<10)
-	columns := &counterColumns
+	columns := counterColumns
 	if filter.Previous {
-		columns = &totalColumns
+		columns = totalColumns
 	}
 	rows := newCounterWriter(c.out.format, columns, out)
 	err = node.AllUsage(ctx, filter, func(line *adminfront.UsageLine) error {

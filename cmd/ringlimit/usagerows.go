@@ -51,7 +51,7 @@ type counterWriter interface {
 }
 
 // newCounterWriter returns a writer that leaves it to the caller to flush w.
-func newCounterWriter(f format, columns *usageColumns, w *bufio.Writer) counterWriter {
+func newCounterWriter(f format, columns usageColumns, w *bufio.Writer) counterWriter {
 	switch f {
 	case jsonFormat:
 		return counterLines{columns: columns, encoder: jsontext.NewEncoder(w)}
@@ -64,7 +64,7 @@ func newCounterWriter(f format, columns *usageColumns, w *bufio.Writer) counterW
 
 // counterLines writes one JSON object in each line.
 type counterLines struct {
-	columns *usageColumns
+	columns usageColumns
 	encoder *jsontext.Encoder
 }
 
@@ -78,7 +78,7 @@ func (counterLines) end() error { return nil }
 const tableRows = 1000
 
 type counterTable struct {
-	columns *usageColumns
+	columns usageColumns
 	w       io.Writer
 	rows    [][]string
 	begun   bool
@@ -163,7 +163,7 @@ func stateWithNotes(c *status.Counter) string {
 }
 
 type counterCSV struct {
-	columns *usageColumns
+	columns usageColumns
 	w       *csv.Writer
 	begun   bool
 }

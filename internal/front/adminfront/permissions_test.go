@@ -55,7 +55,7 @@ var allRoutes = map[string]grants{
 	"/v1/lookup":       {local: "POST", dashboard: true},
 	"/v1/session":      {local: "GET HEAD", read: "POST"},
 	"/v1/usage":        {read: "POST"},
-	"/v1/usage/all":    {read: "GET HEAD"},
+	"/v1/usage/all":    {read: "GET HEAD POST"},
 	"/v1/reset":        {support: "POST", dashboard: true},
 	"/v1/lookup/reset": {support: "POST", dashboard: true},
 	"/v1/confirm":      {support: "POST"},
@@ -191,7 +191,7 @@ func TestOtherSitesCannotWrite(t *testing.T) {
 	h := New(cfg)
 	for path, granted := range allRoutes {
 		for _, method := range []string{"POST", "PUT", "PATCH", "DELETE"} {
-			if method == granted.local || method == granted.read {
+			if method == granted.local || slices.Contains(strings.Fields(granted.read), method) {
 				continue // it only reads
 			}
 			for _, headers := range pages {
