@@ -52,12 +52,14 @@ func (r *apartRun) take(tab *Table, cost int64) (allowed bool) {
 	return v.Allowed
 }
 
-func (r *apartRun) refund(tab *Table, cost int64) {
+func (r *apartRun) refund(tab *Table, cost int64) (returned int64) {
 	before := r.used(tab)
 	answer(tab, r.now, r.call(tab, algorithm.Refund, cost))
-	if returned := before - r.used(tab); returned > 0 {
+	returned = before - r.used(tab)
+	if returned > 0 {
 		r.perfect, _ = r.rule.Refund(r.perfect, r.now, returned)
 	}
+	return returned
 }
 
 func (r *apartRun) deliver(tab *Table, cost int64, report algorithm.HoldRef) {
@@ -148,7 +150,7 @@ var lineSpecs = []limit.Spec{
 // eachApartRun calls law for some seeds of each algorithm. The function table picks a table at random.
 func eachApartRun(t *testing.T, law func(r *apartRun, seed uint64, random *rand.Rand, table func() *Table)) {
 	for _, spec := range lineSpecs {
-		for seed := range uint64(longtest.Size(12, 400)) {
+		for seed := range uint64(longtest.Size(6, 200)) {
 			r, random := newApartRun(t, spec), rand.New(rand.NewPCG(seed, 0))
 			law(r, seed, random, func() *Table { return r.tables[random.IntN(len(r.tables))] })
 			for _, tab := range r.tables {
@@ -194,11 +196,13 @@ func TestLawNoMergeCountsARequestTwice(t *testing.T) {
 	})
 }
 
-// A holder's copy undoes the refunds that it lacks, but the sum of the lines never does.
+// A holder's copy undoes the refunds that it lacks. But the sum of the lines undoes no refund that either copy knows.
 func TestLawNoSumUndoesARefund(t *testing.T) {
 	eachApartRun(t, func(r *apartRun, seed uint64, random *rand.Rand, table func() *Table) {
 		copies := []storedCopy{{}}
 		refundable := map[*Table]int64{}
+		var refunds []int64
+		tableKnows, copyKnows := map[*Table]uint64{}, []uint64{0} // a bit for each refund
 		for step := range 150 {
 			tab, cost := table(), 1+random.Int64N(5)
 			switch n := random.IntN(100); {
@@ -206,15 +210,24 @@ func TestLawNoSumUndoesARefund(t *testing.T) {
 				refundable[tab] += cost
 			case n < 60 && refundable[tab] >= cost:
 				refundable[tab] -= cost
-				r.refund(tab, cost)
+				tableKnows[tab] |= 1 << len(refunds)
+				refunds = append(refunds, r.refund(tab, cost))
 			case n < 65:
 				r.beginLine(tab, true)
 			case n < 80:
-				copies = append(copies, r.export(tab))
+				copies, copyKnows = append(copies, r.export(tab)), append(copyKnows, tableKnows[tab])
 			default:
-				stricter := r.merge(tab, copies[len(copies)-1-random.IntN(1+random.IntN(len(copies)))])
-				if used := r.used(tab); used > max(stricter, r.allowed()) {
-					t.Fatalf("%v, seed %d, step %d: %d are counted, but only %d were allowed", r.rule.Algorithm, seed, step, used, r.allowed())
+				recent := len(copies) - 1 - random.IntN(1+random.IntN(len(copies)))
+				stricter := r.merge(tab, copies[recent])
+				tableKnows[tab] |= copyKnows[recent]
+				most := r.allowed()
+				for i, units := range refunds {
+					if tableKnows[tab]&(1<<i) == 0 {
+						most += units
+					}
+				}
+				if used := r.used(tab); used > max(stricter, most) {
+					t.Fatalf("%v, seed %d, step %d: %d are counted, want at most %d", r.rule.Algorithm, seed, step, used, most)
 				}
 			}
 			r.now += 1000

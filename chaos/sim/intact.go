@@ -15,7 +15,7 @@ func (s *store) SetIntactSince(p int, since int64) {
 // judgeIntact checks that a node has every charge that was counted since the given time. Otherwise the refund of such a
 // charge would give back another request's cost. It needs meters whose usage only rises. o may be nil.
 func (o *metering) judgeIntact(n *node, partition int, since int64) {
-	if o == nil || o.w.cfg.Exact || o.w.mostHolders > 1 { // nobody can know what a second holder has counted
+	if o == nil || o.w.cfg.Exact || o.w.cfg.Summed || o.w.mostHolders > 1 { // nobody can know what a second holder has counted
 		return
 	}
 	for _, m := range o.meters {

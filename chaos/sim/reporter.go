@@ -114,6 +114,10 @@ func (n *node) serveReport(c *check) {
 	if w.cfg.flaw == noTrace {
 		call.Hold.Serial = w.rand.Uint64()
 	}
+	w.metering.noteRepeated(m, n, e.reporter, &call)
+	if w.cfg.flaw == linedDoubts && call.Mode == algorithm.Settle {
+		call.Hold.Kind = algorithm.Guess
+	}
 	before := m.usedAt(n)
 	err := n.table.Decide(n.clock(), &call, new(limit.Verdict))
 	if err != nil {

@@ -43,6 +43,7 @@ type metering struct {
 	byName map[string]*meter
 
 	exact ExactResult
+	summing
 }
 
 func (w *world) startMeters() {
@@ -50,6 +51,10 @@ func (w *world) startMeters() {
 	w.metering = o
 	if w.cfg.Exact {
 		o.startUsers()
+		return
+	}
+	if w.cfg.Summed {
+		o.startSums()
 		return
 	}
 	for i := range 12 {
@@ -208,6 +213,10 @@ func (o *metering) verdict() {
 			o.judgeExactly(m)
 			continue
 		}
+		if o.w.cfg.Summed {
+			o.judgeSum(m)
+			continue
+		}
 		if o.w.cfg.Quotas {
 			o.judgeQuota(m)
 			continue
@@ -236,7 +245,7 @@ func (o *metering) judge(m *meter, used int64) {
 			continue
 		}
 		allowed++
-		if c.byFallback && c.decided != 0 && !c.knownCounted { // the owner counted it, and its answers were lost
+		if c.isInDoubt() {
 			inFlight++
 		}
 		if !c.byFallback && c.decided < m.resetAt && m.resetSurvives() && !m.apartAtReset {
