@@ -26,9 +26,9 @@ var endOfJanuary = time.Date(2000, time.February, 1, 0, 0, 0, 0, time.UTC)
 const soldPlans = `
 tiers:
   default:
-    - {name: monthly, counter: monthly, algorithm: fixed_window, limit: 40, window: month}
+    - {name: monthly, algorithm: fixed_window, limit: 40, window: month}
   pro:
-    - {name: monthly, counter: monthly, algorithm: fixed_window, limit: 5000, window: month}
+    - {name: monthly, algorithm: fixed_window, limit: 5000, window: month}
     - {name: team, by: [account], algorithm: fixed_window, limit: 9000, window: month}
 accounts:
   acme: {tier: pro}
