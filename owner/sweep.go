@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
@@ -150,18 +151,20 @@ func (t *Table) dropFresh(p *partition, seg *segment, now int64, from uint64, bu
 }
 
 // dropIfFresh drops the counter there if it equals a fresh one, and nothing of it is lent or held.
-// A window that has only just ended stays until the next round.
+// A window that has only just ended stays until the next round, and a calendar period until the next period ends.
 func (t *Table) dropIfFresh(p *partition, at place, now int64) bool {
 	s := at.slot()
 	p.expireReports(now, s.id)
 	if p.loans != nil && t.current(p, s, now) != nil || p.isHeld(s.id) {
 		return false
 	}
+	hasTotal := t.sweepTotal(p, at, now)
 	if m, marked := p.marks[s.id]; marked && m.Gone(now) {
 		t.dropMark(p, at)
 	}
+	t.sweepBranching(p, s, now)
 	t.expirePastLoans(p, s.id, now)
-	if TalliesOf(t).has(p, now, s.id) || !t.isFresh(p, s, now) || t.keepsEnded(p, s, now) {
+	if hasTotal || TalliesOf(t).has(p, now, s.id) || !t.isFresh(p, s, now) || t.keepsEnded(p, s, now) {
 		return false
 	}
 	t.drop(p, at)
@@ -188,12 +191,14 @@ func (t *Table) keepsEnded(p *partition, s *slot, now int64) bool {
 func (t *Table) drop(p *partition, at place) {
 	s := at.slot()
 	t.dropMark(p, at)
+	t.forgetLines(p, s)
 	t.dropPastLoans(p, s.id)
+	p.setTotal(s.id, algorithm.Total{})
 	p.reports.set(&p.memory, s.id, nil)
 	TalliesOf(t).drop(p, s.id)
 	p.memory.add(-p.freeLog(logOf(s, t.rules.at(s.rule.number()))))
-	t.prefixes.release(at.seg.names.at(s.name))
-	at.seg.names.drop(s.name)
+	t.prefixes.release(at.seg.names.at(s.nameAt()))
+	at.seg.names.drop(s.nameAt())
 	t.rules.release(s.rule.number())
 	at.seg.slots.remove(at.i)
 	p.used--
