@@ -34,13 +34,15 @@ type Entry struct {
 func (e *Entry) Age(exported, now int64) bool {
 	state := e.Rule.Receive(e.State, exported)
 	mark := e.Mark.Receive(exported)
-	if e.Rule.FreshAt(state) <= now && mark.Gone(now) && e.Tallied == 0 {
+	total := e.Total(exported, now)
+	if e.Rule.FreshAt(state) <= now && mark.Gone(now) && e.Tallied == 0 && !total.Exists() {
 		return false
 	}
 	if e.Branching != nil {
 		e.Branching = e.Branching.receive(e.Rule, e.Line, exported).ship(now)
 	}
 	e.State, e.Mark = e.Rule.Ship(state, now), mark.Shift(-now)
+	total.AddTo(&e.State)
 	return true
 }
 

@@ -78,7 +78,7 @@ func (t *Table) ExportThese(p int, now int64, ids []ID) (entries []Entry) {
 	return entries
 }
 
-// export copies out one counter, unless it equals a fresh one and has no mark or tally.
+// export copies out one counter, unless it equals a fresh one and has no mark, tally or total.
 func (t *Table) export(p *partition, now int64, seg *segment, s *slot) (e Entry, used bool) {
 	held, rule := t.lent(p, s, now), t.rules.at(s.rule.number())
 	state := p.state(s, rule)
@@ -87,11 +87,13 @@ func (t *Table) export(p *partition, now int64, seg *segment, s *slot) (e Entry,
 	}
 	mark := p.mark(s.id, now)
 	tallied := TalliesOf(t).unreported(p, now, s.id)
-	if rule.FreshAt(state) <= now && mark.Gone(now) && tallied == 0 {
+	total := t.total(p, s, now)
+	if rule.FreshAt(state) <= now && mark.Gone(now) && tallied == 0 && !total.Exists() {
 		return Entry{}, false
 	}
 	e = Entry{ID: s.id, Name: t.prefixes.nameOf(seg, s), Rule: rule, Held: held, Mark: mark.Shift(-now), Origin: p.origin(s)}
 	e.State = rule.Ship(state, now)
+	total.AddTo(&e.State)
 	e.Reports = p.exportReports(now, s.id)
 	e.Tallied = tallied
 	t.exportLines(p, s, now, &e)
@@ -110,5 +112,6 @@ func (t *Table) exportWithEnded(p *partition, now int64, seg *segment, s *slot) 
 	if !ok {
 		return e, used
 	}
+	t.total(p, s, now).AddTo(&ended)
 	return Entry{ID: s.id, Name: t.prefixes.nameOf(seg, s), Rule: rule, State: ended, Mark: e.Mark, Origin: p.origin(s)}, true
 }

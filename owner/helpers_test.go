@@ -105,6 +105,7 @@ func check(t fataler, tab *Table) {
 		}
 		checkLogs(t, tab, p)
 		own := p.bytes() + markBytes*int64(len(p.marks)) + pastLoanBytes*int64(len(p.pastLoans))
+		own += totalBytes * int64(len(p.totals.byCounter))
 		for _, y := range p.tallies {
 			bytes += y.bytes()
 		}

@@ -104,7 +104,7 @@ func (t *Table) importLocked(p *partition, now int64, batch []Entry, skip func(I
 		if skip != nil && skip(batch[i].ID) {
 			continue
 		}
-		if err := t.receive(p, now, &batch[i]); err != nil {
+		if err := t.receiveWithTotal(p, now, &batch[i]); err != nil {
 			refuse(i, err)
 		} else if batch[i].Tallied > 0 {
 			TalliesOf(t).inherit(p, now, &batch[i])

@@ -117,6 +117,7 @@ func (t *Table) look(p *partition, s *slot, now int64, rule *algorithm.Rule) (v 
 // carry brings a counter under a rule that would admit something of it.
 func (t *Table) carry(p *partition, s *slot, now int64, to *algorithm.Rule) {
 	if old := t.rules.at(s.rule.number()); old.ID() != to.ID() {
+		t.saveTotal(p, s, now)
 		state, log := to.Carry(old, p.state(s, old), now), logOf(s, old)
 		t.relabel(p, s, now, to)
 		p.keep(s, log, to, &state)
@@ -203,6 +204,7 @@ func (t *Table) lent(p *partition, s *slot, now int64) int64 {
 
 // settle charges units that were held, under the counter's own rule.
 func (t *Table) settle(p *partition, s *slot, now, units int64) {
+	t.saveTotal(p, s, now)
 	rule := t.rules.at(s.rule.number())
 	before := t.quotaUsed(p, s, now)
 	state := p.state(s, rule)

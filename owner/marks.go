@@ -82,6 +82,12 @@ func (t *Table) mayMark(p *partition, c *Call) bool {
 
 // refund answers a Refund of a counter of which so many units are lent, and records it in the counter's mark.
 func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v *limit.Verdict) {
+	t.saveTotal(p, s, now)
+	if t.refundEnded(p, s, now, c) {
+		*v = t.look(p, s, now, c.Rule)
+		v.Allowed, v.RetryAfter = true, 0
+		return
+	}
 	rule := t.rules.at(s.rule.number())
 	before := t.prepareRefund(p, s, now)
 	state := p.state(s, rule)

@@ -63,6 +63,10 @@ func (t *Table) wasReset(p *partition, now int64, id ID, since int64) bool {
 
 // spendAt charges the cost of a report as of the given time, under the counter's rule.
 func (t *Table) spendAt(p *partition, s *slot, now, at int64, c *Call) {
+	t.saveTotal(p, s, now)
+	if t.chargeEnded(p, s, now, at, c.Cost) {
+		return
+	}
 	own := t.rules.at(s.rule.number())
 	isFresh := own.FreshAt(p.state(s, own)) <= now
 	if isFresh && c.Window > 0 && now >= at+int64(c.Window) {

@@ -45,6 +45,7 @@ func (t *Table) chargeHold(p *partition, s *slot, now int64, c *Call, h *hold, k
 	if known {
 		h.Held = p.holds.sums[h.id].carried(t.rules.at(s.rule.number()), h.Held)
 	}
+	t.settleEnded(p, s, now, c, h.Held)
 	held, cost := h.Held, c.Cost
 	if h.state == Lapsed {
 		held, cost = algorithm.Held{}, max(0, cost-h.Units)
@@ -57,6 +58,7 @@ func (t *Table) chargeHold(p *partition, s *slot, now int64, c *Call, h *hold, k
 
 // spend charges the cost of a hold, under the counter's own rule.
 func (t *Table) spend(p *partition, s *slot, now int64, h algorithm.Held, cost int64) {
+	t.saveTotal(p, s, now)
 	rule := t.rules.at(s.rule.number())
 	before := t.quotaUsed(p, s, now)
 	state := rule.Spend(p.state(s, rule), now, h, cost)

@@ -186,7 +186,7 @@ func (r *Registry) appendDueCharges(again []owner.Call, s *shard, now int64, lim
 	for _, p := range s.parts {
 		switch {
 		case !p.charge || p.state != settling || now < p.due:
-		case now >= p.rule.ExpiresAt(p.began):
+		case now >= p.rule.ReportUntil(p.began):
 			r.remove(s, p)
 		case p.refund != NoRefund && now-p.ended > int64(owner.RepeatRefund):
 			r.giveUp(s, p)

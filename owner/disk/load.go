@@ -154,7 +154,7 @@ func (l *loader) keep(block *parser) {
 		l.cfg.Table.VoidMarks(at)
 	}
 	entries := slices.DeleteFunc(block.entries, func(e owner.Entry) bool {
-		return e.Rule.FreshAt(e.Rule.Receive(e.State, at)) <= l.now && e.Mark.Receive(at).Gone(l.now)
+		return e.Rule.FreshAt(e.Rule.Receive(e.State, at)) <= l.now && e.Mark.Receive(at).Gone(l.now) && !e.Total(at, l.now).Exists()
 	})
 	l.counters.Add(int64(len(entries)))
 	of := func(e *owner.Entry) int { return l.cfg.Partition(e.ID.Hi) }

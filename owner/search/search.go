@@ -152,7 +152,8 @@ func askMembers(ctx context.Context, cluster Cluster, q *Query) []Answer {
 func (r *Result) addPage(page *listing.Page, q *Query, texts [][]byte) {
 	for i := range page.Entries {
 		entry := &page.Entries[i]
-		if containsAny(entry.Name, texts) && q.Selects(entry.Name) {
+		isIdle := entry.IsOnlyTotal() && page.InUse[i] == 0
+		if !isIdle && containsAny(entry.Name, texts) && q.Selects(entry.Name) {
 			now := time.Now().UnixNano() // the times in a page are relative
 			used := entry.Rule.FreshAt(entry.Rule.Receive(entry.State, now)) > now || page.InUse[i] > 0
 			r.add(owner.Found{Name: entry.Name, Rule: entry.Rule, Used: used})

@@ -131,9 +131,9 @@ func (q *Queue) dropExpired(l *waitingList, now int64) {
 	}
 }
 
-// trim drops the reports of a counter whose window has passed.
+// trim drops the reports of a counter that its owner would ignore.
 func (q *Queue) trim(k *counter, now int64) {
-	for len(k.reports) > 0 && now >= k.oldestRule().ExpiresAt(k.reports[0].at) {
+	for len(k.reports) > 0 && now >= k.oldestRule().ReportUntil(k.reports[0].at) {
 		q.dropOldest(k)
 	}
 }

@@ -72,6 +72,9 @@ func (s *server) answerUsage(w http.ResponseWriter, r *http.Request) ([]byte, er
 }
 
 func (s *server) readUsage(r *http.Request, req limit.Request) (limit.Usage, error) {
+	if r.URL.RawQuery != "" && r.URL.Query().Has("previous") { // the present usage must not be taken for a bill
+		return limit.Usage{}, &limit.InputError{Field: "previous", Problem: "does not work here; use /v1/usage/all?previous=true on the admin port"}
+	}
 	if asksForSearch(r) {
 		return s.Checker.SearchUsage(r.Context(), req)
 	}

@@ -38,7 +38,9 @@ func (b *Backups) renamed(entries []owner.Entry, spelling countername.Spelling) 
 		}
 		if e.Held > 0 { // the new counter has lent units of its own
 			state, _ := e.Rule.Refund(e.Rule.Receive(e.State, now), now, e.Held)
+			total := e.Total(now, now)
 			e.State = e.Rule.Ship(state, now)
+			total.AddTo(&e.State)
 		}
 		e.Name = b.newName(&e, spelling)
 		block.Entries = append(block.Entries, e)
