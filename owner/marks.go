@@ -97,9 +97,9 @@ func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v 
 		p.keep(s, logOf(s, rule), rule, &algorithm.State{})
 		p.quotas.noteReset(s.id)
 	}
-	before := t.quotaUsed(p, s, now)
+	usedOfQuota := t.quotaUsed(p, s, now)
 	t.decideSlot(p, now, s, c, v)
-	t.noteRefund(p, s, now, before)
+	t.noteRefund(p, s, now, usedOfQuota)
 	returned := used - rule.Counted(p.state(s, rule), now)
 	switch {
 	case t.marksReset(c):
