@@ -2774,7 +2774,7 @@ components:
       properties:
         name: {description: The name of the limit., type: string, minLength: 1, maxLength: 128}
         algorithm:
-          description: How requests are counted. The default is `sliding_window`, or `fixed_window` for a day or month, or with `starts`.
+          description: How requests are counted. The default is `sliding_window`, or `fixed_window` for a calendar period, or with `starts`.
           type: string
           enum: [token_bucket, leaky_bucket, fixed_window, sliding_window, sliding_window_log, sliding_window_counter, concurrency, null]
           nullable: true
@@ -2786,9 +2786,18 @@ components:
           type: integer
           format: int64
           minimum: 0
-        window: {description: 'A duration such as `500ms`, or `day` or `month`.', type: string, nullable: true}
+        window: {description: 'A duration such as `500ms`, or `day`, `week`, `month` or `year`.', type: string, nullable: true}
         window_s: {description: The window in seconds., type: integer, format: int64, minimum: 1, nullable: true}
-        timezone: {description: The IANA time zone of a day or month., type: string, nullable: true}
+        timezone: {description: The IANA time zone of a calendar period., type: string, nullable: true}
+        billing_day:
+          description: >-
+            The day on which the client's `month` starts. The default is the `billing_day` of the client's entry, or else 1.
+            It does not select the counter.
+          type: integer
+          format: int64
+          minimum: 1
+          maximum: 31
+          nullable: true
         starts: {description: When a fixed window begins., type: string, enum: [clock, first_request, null], nullable: true}
         burst: {description: "The size of a token bucket, or the length of a leaky bucket's queue. The default is `limit`.", type: integer, format: int64, minimum: 0, nullable: true}
         estimate: {description: What a reservation without an amount holds., type: integer, format: int64, minimum: 1, nullable: true}
@@ -2885,6 +2894,7 @@ components:
       description: >-
         Takes `key` exactly as written. Otherwise an IP address stands for all keys that servers make of it, unless
         the key is `secret` or `claimed`. Outside the admin port, the address must start with `ip:`, or also be in `ip`.
+        With `limit`, `/v1/usage` then reports exactly the counter that a check would charge.
       type: boolean
       nullable: true
 
@@ -2918,7 +2928,7 @@ components:
           type: array
           items: {$ref: '#/components/schemas/LimitUsage'}
         exempt:
-          description: The client is exempt on all routes, and has no limits.
+          description: The client is exempt on all routes. It has no limits, unless the request has `limit` and `literal`.
           type: boolean
         blocked:
           description: The list `blocked` denies the request.

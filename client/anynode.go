@@ -11,7 +11,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 // callAnyNode sends one call to any node, outside the streams, and returns the response.
@@ -55,7 +54,7 @@ func anyNodeError(st *status.Status) error {
 	switch st.Code() {
 	case codes.InvalidArgument:
 		field, problem, _ := strings.Cut(st.Message(), ": ")
-		return &limit.InputError{Field: field, Problem: problem}
+		return inputError(field, problem)
 	case codes.DeadlineExceeded:
 		return ErrTimeout
 	case codes.Canceled: // by Close

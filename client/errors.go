@@ -116,7 +116,7 @@ func errorOf(e *wire.Error) error {
 	case e == nil:
 		return nil
 	case e.Code == codes.InvalidArgument:
-		return &limit.InputError{Field: e.Field, Problem: strings.TrimPrefix(e.Message, e.Field+": ")}
+		return inputError(e.Field, strings.TrimPrefix(e.Message, e.Field+": "))
 	case e.Code == codes.DeadlineExceeded:
 		return ErrTimeout
 	}

@@ -39,6 +39,15 @@ func (l *link) checkRelease(ctx context.Context) error {
 	return nil
 }
 
+// inputError returns the error for a field that a node has refused. The client sends only valid names of calendars, so a
+// node that refuses the name is too old.
+func inputError(field, problem string) error {
+	if field == "limit.calendar" {
+		return &NodeError{codes.Unimplemented, "it is too old for a billing day, a week or a year; upgrade the nodes before their clients"}
+	}
+	return &limit.InputError{Field: field, Problem: problem}
+}
+
 // outdatedError returns the error of a call that no node could take because the nodes are too old, and otherwise nil. It is
 // not an outage, so that nobody allows the request instead. But if the client has used a newer node, that node's absence is one.
 func (c *Client) outdatedError() error {

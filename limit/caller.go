@@ -33,6 +33,9 @@ type CallerLimit struct {
 	// count with its own limit. It is that limit, which lookups then show. A request beyond it counts as denied in lists
 	// and metrics, and [DurabilityAuto] applies to it. It never affects a decision. Zero means unknown.
 	NominalLimit int64
+	// BillingDay is the day on which a CalendarMonth starts, from 1 to 31. A month that is too short for it starts on its
+	// last day. Zero selects the billing_day of the client's entry in the rules, or else the first of the month.
+	BillingDay int64
 	// Label is the name that people see in place of Name. It does not affect which counter is used. Package client does
 	// not send it.
 	Label string

@@ -49,7 +49,7 @@ func newCallerLimits(cfg *Config) *callerLimits {
 // compile is rules.CompileCallerLimit for the limits that this node accepts. It does not allocate if l is in use
 // and its numbers are cached.
 func (c *callerLimits) compile(l limit.CallerLimit) (*rules.CallerRule, error) {
-	if err := c.checkAvailable(); err != nil {
+	if err := c.checkAvailable(l.Calendar); err != nil {
 		return nil, err
 	}
 	oversize.Fit(&l)
@@ -88,12 +88,26 @@ func (c *callerLimits) needsRounding(l *limit.CallerLimit) bool {
 	return l.Starts == limit.StartsFirstRequest && isValid && c.byName[l.Name] >= exactWindows
 }
 
-func (c *callerLimits) checkAvailable() error {
+func (c *callerLimits) checkAvailable(calendar limit.Calendar) error {
 	if c.cfg.NoCallerLimits {
 		return &limit.InputError{Field: "limit", Problem: "is not accepted, because this node has caller_limits: false; remove it to use the node's rules"}
 	}
+	isWeekOrYear := calendar == limit.CalendarWeek || calendar == limit.CalendarYear
+	if isWeekOrYear && c.cfg.LacksWeeksAndYears != nil && c.cfg.LacksWeeksAndYears() {
+		return unknownPeriodError{calendar}
+	}
 	return nil
 }
+
+// unknownPeriodError keeps a counter out of a cluster in which some members could not read it. It ends with the upgrade,
+// so callers treat it as an outage, and not as their own mistake.
+type unknownPeriodError struct{ calendar limit.Calendar }
+
+func (e unknownPeriodError) Error() string {
+	return "a node of the cluster is too old for a limit per " + e.calendar.String() + "; upgrade all nodes first"
+}
+
+func (unknownPeriodError) Unavailable() bool { return true }
 
 func (c *callerLimits) add(now int64, l limit.CallerLimit, compiled *rules.CallerRule) *callerLimit {
 	c.mu.Lock()

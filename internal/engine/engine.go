@@ -86,6 +86,8 @@ type Config struct {
 
 	// NoCallerLimits refuses requests that have their own limit.
 	NoCallerLimits bool
+	// LacksWeeksAndYears reports whether a member of the cluster does not know those calendar periods. It may be nil.
+	LacksWeeksAndYears func() bool
 
 	Metrics Metrics
 	Tracer  trace.Tracer

@@ -35,6 +35,9 @@ func CompileCallerLimit(l limit.CallerLimit) (*CallerRule, error) {
 		problem := fmt.Sprintf("must be positive, and needs a fixed_window with the limit %d", int64(limit.MaxLimit))
 		return nil, &limit.InputError{Field: "limit.nominal_limit", Problem: problem}
 	}
+	if err := checkCallerBillingDay(&l); err != nil {
+		return nil, err
+	}
 	tier := &schema.Entity{Name: EntityName{Kind: TierEntity, Name: callerCounters}, Rules: []*schema.Rule{checked}}
 	return newCallerRule(compileEntity(tier), &l), nil
 }
@@ -79,6 +82,9 @@ func hasValidNominal(l *limit.CallerLimit) bool {
 // newCallerRule completes the tier that was compiled from l.
 func newCallerRule(tier entity, l *limit.CallerLimit) *CallerRule {
 	c := &CallerRule{tier: tier}
+	if l.BillingDay > 1 { // not for the backstop, whose counter is shared by keys with different days
+		*c.Rule() = *onBillingDay(c.Rule(), uint8(l.BillingDay))
+	}
 	if l.NominalLimit != 0 {
 		*c.Rule() = *c.Rule().CountingToward(l.NominalLimit)
 	}
@@ -114,7 +120,13 @@ func (s *Set) matchCaller(req *limit.Request, m *Matches) error {
 	if compile == nil {
 		compile = CompileCallerLimit
 	}
-	c, err := compile(*req.Limit)
+	own := req.Limit
+	if s.takesBillingDay(own) {
+		withDay := *own
+		withDay.BillingDay = int64(s.billingDayOfKey(req, m))
+		own = &withDay
+	}
+	c, err := compile(*own)
 	if err != nil {
 		return err
 	}

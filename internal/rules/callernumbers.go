@@ -15,6 +15,7 @@ func (c *CallerRule) WithNumbers(l limit.CallerLimit) (*CallerRule, error) {
 	d.Spec.Limit = l.Limit
 	d.Spec.Burst = l.Burst
 	d.Spec.Nominal = limit.Nominal{}
+	d.Spec.BillingDay = 0 // newCallerRule applies it
 	if algorithm.ProtectsNominal(like.Spec) {
 		d.Spec.Durability = limit.DurabilityAuto
 	}

@@ -19,6 +19,7 @@ func TestWithNumbersEqualsCompiling(t *testing.T) {
 		{Algorithm: limit.TokenBucket, Window: time.Hour, OnFailure: limit.FailDeny},
 		{Algorithm: limit.LeakyBucket, Window: time.Second, Durability: limit.DurabilityAsync},
 		{Algorithm: limit.FixedWindow, Calendar: limit.CalendarMonth, Timezone: "Asia/Tokyo"},
+		{Algorithm: limit.FixedWindow, Calendar: limit.CalendarMonth, BillingDay: 17},
 		{Algorithm: limit.FixedWindow, Window: time.Hour, Starts: limit.StartsFirstRequest, Durability: limit.DurabilityDisk},
 		{Algorithm: limit.SlidingWindowLog, Window: time.Hour},
 		{Algorithm: limit.SlidingWindowCounter, Window: time.Hour},

@@ -163,7 +163,7 @@ type UsageResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One entry for each rule that limits the client. Shadow rules are left out.
 	Limits []*LimitUsage `protobuf:"bytes,1,rep,name=limits,proto3" json:"limits,omitempty"`
-	// The client is exempt on all routes, and has no limits.
+	// The client is exempt on all routes, and has no limits, unless the request has limit and literal.
 	Exempt bool `protobuf:"varint,2,opt,name=exempt,proto3" json:"exempt,omitempty"`
 	// The list blocked denies the request.
 	Blocked bool `protobuf:"varint,3,opt,name=blocked,proto3" json:"blocked,omitempty"`
@@ -436,7 +436,8 @@ type CheckRequest struct {
 	Secret bool `protobuf:"varint,11,opt,name=secret,proto3" json:"secret,omitempty"`
 	// A limit that applies in place of the rules.
 	Limit *CallerLimit `protobuf:"bytes,14,opt,name=limit,proto3" json:"limit,omitempty"`
-	// For GetUsage: do not read the key as an IP address. A check never does.
+	// For GetUsage: do not read the key as an IP address. A check never does. With limit, the
+	// response then describes exactly the counter that a check would charge.
 	Literal bool `protobuf:"varint,15,opt,name=literal,proto3" json:"literal,omitempty"`
 	// The longest that the caller will wait for its turn under a leaky_bucket rule, in
 	// nanoseconds. If the turn would come later, the request is denied with
@@ -621,7 +622,7 @@ type CallerLimit struct {
 	Limit *int64 `protobuf:"varint,3,opt,name=limit,proto3,oneof" json:"limit,omitempty"`
 	// Required, except with calendar and for concurrency.
 	Window *durationpb.Duration `protobuf:"bytes,4,opt,name=window,proto3" json:"window,omitempty"`
-	// "day" or "month", in place of window.
+	// "day", "week", "month" or "year", in place of window. With billing_day, it is "billing_month".
 	Calendar string `protobuf:"bytes,5,opt,name=calendar,proto3" json:"calendar,omitempty"`
 	Timezone string `protobuf:"bytes,6,opt,name=timezone,proto3" json:"timezone,omitempty"`
 	// "clock" (the default) or "first_request". With "first_request", the request that opens a
@@ -644,7 +645,11 @@ type CallerLimit struct {
 	NominalLimit int64 `protobuf:"varint,14,opt,name=nominal_limit,json=nominalLimit,proto3" json:"nominal_limit,omitempty"`
 	// Makes the limit a dry run, which counts requests but never denies or delays them. It has
 	// counters of its own.
-	Shadow        bool `protobuf:"varint,15,opt,name=shadow,proto3" json:"shadow,omitempty"`
+	Shadow bool `protobuf:"varint,15,opt,name=shadow,proto3" json:"shadow,omitempty"`
+	// The day on which the client's month starts, from 1 to 31. The default is the billing_day of the
+	// client's entry in the rules, or else 1. It needs the calendar "billing_month", which has the same
+	// counter as "month". A node that does not know this field refuses that calendar.
+	BillingDay    int64 `protobuf:"varint,16,opt,name=billing_day,json=billingDay,proto3" json:"billing_day,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -782,6 +787,13 @@ func (x *CallerLimit) GetShadow() bool {
 		return x.Shadow
 	}
 	return false
+}
+
+func (x *CallerLimit) GetBillingDay() int64 {
+	if x != nil {
+		return x.BillingDay
+	}
+	return 0
 }
 
 // RefundRequest repeats the fields of the original check. Its cost is the amount to
@@ -1531,7 +1543,7 @@ type Rule struct {
 	Limit     int64  `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
 	// Absent for a calendar window, and for concurrency.
 	Window *durationpb.Duration `protobuf:"bytes,6,opt,name=window,proto3" json:"window,omitempty"`
-	// "day" or "month" for a calendar window, and empty otherwise.
+	// "day", "week", "month" or "year" for a calendar window, and empty otherwise.
 	Calendar string `protobuf:"bytes,7,opt,name=calendar,proto3" json:"calendar,omitempty"`
 	// The IANA time zone of a calendar window. Empty means UTC.
 	Timezone string `protobuf:"bytes,8,opt,name=timezone,proto3" json:"timezone,omitempty"`
@@ -2834,7 +2846,7 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
-	"\x05_cost\"\xbd\x03\n" +
+	"\x05_cost\"\xde\x03\n" +
 	"\vCallerLimit\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\talgorithm\x18\x02 \x01(\tR\talgorithm\x12\x19\n" +
@@ -2854,7 +2866,9 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x03key\x18\f \x01(\tR\x03key\x12\x14\n" +
 	"\x05exact\x18\r \x01(\bR\x05exact\x12#\n" +
 	"\rnominal_limit\x18\x0e \x01(\x03R\fnominalLimit\x12\x16\n" +
-	"\x06shadow\x18\x0f \x01(\bR\x06shadowB\b\n" +
+	"\x06shadow\x18\x0f \x01(\bR\x06shadow\x12\x1f\n" +
+	"\vbilling_day\x18\x10 \x01(\x03R\n" +
+	"billingDayB\b\n" +
 	"\x06_limit\"\x8c\x04\n" +
 	"\rRefundRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

@@ -24,7 +24,7 @@ const example = `{"name":"login","algorithm":"fixed_window","limit":5,"window_s"
 
 const maxLabelBytes = 256
 
-var fields = [...]string{"name", "algorithm", "limit", "window", "window_s", "timezone", "starts", "burst", "estimate", "on_failure", "durability", "nominal_limit", "label", "shadow"}
+var fields = [...]string{"name", "algorithm", "limit", "window", "window_s", "timezone", "starts", "burst", "estimate", "on_failure", "durability", "nominal_limit", "label", "shadow", "billing_day"}
 
 // parser reads one limit. Parsers are pooled, so that only the result is allocated.
 type parser struct {
@@ -128,6 +128,8 @@ func set(l *limit.CallerLimit, field, value string) (err error) {
 		var seconds int64
 		seconds, err = integer(value, 1, int64(limit.MaxWindow/time.Second))
 		l.Window = time.Duration(seconds) * time.Second
+	case "billing_day":
+		l.BillingDay, err = integer(value, 1, algorithm.MaxBillingDay)
 	case "shadow":
 		l.Shadow, err = boolean(value)
 	default:

@@ -12,6 +12,8 @@ import (
 func TestParse(t *testing.T) {
 	for text, want := range map[string]limit.CallerLimit{
 		example: {Name: "login", Algorithm: limit.FixedWindow, Limit: 5, Window: time.Minute},
+		`{"name":"a","limit":5,"window":"month","billing_day":17}`: {Name: "a", Limit: 5, Calendar: limit.CalendarMonth, BillingDay: 17},
+
 		`{"name":"a","limit":5,"window_s":1,"shadow":true}`:    {Name: "a", Limit: 5, Window: time.Second, Shadow: true},
 		`{"name":"a","limit":5,"window_s":1,"starts":"clock"}`: {Name: "a", Algorithm: limit.FixedWindow, Limit: 5, Window: time.Second},
 		`{"name":"a","limit":100.0,"window_s":6e1,"burst":1e30,"estimate":1e30}`: {

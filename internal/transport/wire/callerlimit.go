@@ -24,7 +24,19 @@ const (
 	lExact      = n13
 	lNominal    = n14
 	lShadow     = n15
+	lBillingDay = n16
 )
+
+// billingMonth is the calendar of a monthly limit that has a billing day. A node of 0.8.0 ignores the field with the
+// day, but refuses this name, so it cannot count in the wrong month.
+const billingMonth = "billing_month"
+
+func calendarName(l *limit.CallerLimit) string {
+	if l.BillingDay != 0 && l.Calendar == limit.CalendarMonth {
+		return billingMonth
+	}
+	return l.Calendar.String()
+}
 
 // appendLimit appends a request's limit, which may be nil.
 func appendLimit(b []byte, l *limit.CallerLimit) []byte {
@@ -38,7 +50,7 @@ func appendLimit(b []byte, l *limit.CallerLimit) []byte {
 	if l.Window != 0 {
 		b = appendDuration(b, lWindow, l.Window)
 	}
-	b = appendString(b, lCalendar, l.Calendar.String())
+	b = appendString(b, lCalendar, calendarName(l))
 	b = appendString(b, lTimezone, l.Timezone)
 	if l.Starts != limit.StartsClock { // naming it would change the default algorithm
 		b = appendString(b, lStarts, l.Starts.String())
@@ -50,6 +62,7 @@ func appendLimit(b []byte, l *limit.CallerLimit) []byte {
 	b = appendBool(b, lExact, l.Exact)
 	b = appendNumber(b, lNominal, uint64(l.NominalLimit))
 	b = appendBool(b, lShadow, l.Shadow)
+	b = appendNumber(b, lBillingDay, uint64(l.BillingDay))
 	return end(b, at)
 }
 
@@ -58,7 +71,7 @@ func maxLimitSize(l *limit.CallerLimit) int {
 	if l == nil {
 		return 0
 	}
-	return 178 + len(l.Name) + len(l.Timezone)
+	return 198 + len(l.Name) + len(l.Timezone)
 }
 
 // limitField gathers a CallerLimit. Protobuf allows fields in any order and a submessage in several
@@ -116,6 +129,8 @@ func (l *limitField) set(f field) (err error) {
 		l.value.Exact = f.number != 0
 	case lShadow | kindVarint:
 		l.value.Shadow = f.number != 0
+	case lBillingDay | kindVarint:
+		l.value.BillingDay = int64(f.number)
 	}
 	return err
 }
@@ -136,8 +151,8 @@ func (c *Check) finishLimit() error {
 func (l *limitField) parse() error {
 	v := &l.value
 	v.Window, _ = readDuration(l.window.String()) // set has checked each part
-	if parseName(l.calendar, &v.Calendar, limit.ParseCalendar) != nil {
-		return &limit.InputError{Field: "limit.calendar", Problem: "is unknown; use day or month"}
+	if err := l.parseCalendar(); err != nil {
+		return err
 	}
 	err := cmp.Or(
 		parseName(l.algorithm, &v.Algorithm, limit.ParseAlgorithm),
@@ -155,6 +170,21 @@ func (l *limitField) parse() error {
 		return &limit.InputError{Field: "limit.limit", Problem: "is missing; it must be the number of units to allow"}
 	}
 	return err
+}
+
+func (l *limitField) parseCalendar() error {
+	v := &l.value
+	if l.calendar == billingMonth {
+		v.Calendar = limit.CalendarMonth
+		return nil
+	}
+	if parseName(l.calendar, &v.Calendar, limit.ParseCalendar) != nil {
+		return &limit.InputError{Field: "limit.calendar", Problem: "is unknown; use day, week, month, year or " + billingMonth}
+	}
+	if v.BillingDay != 0 && v.Calendar == limit.CalendarMonth {
+		return &limit.InputError{Field: "limit.billing_day", Problem: "needs the calendar " + billingMonth + " in place of month"}
+	}
+	return nil
 }
 
 // parseName sets value to what the name stands for. An empty name leaves the default.

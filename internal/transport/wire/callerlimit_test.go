@@ -36,6 +36,9 @@ func requestsWithLimits() []string {
 		whole + part(appendBool(nil, lShadow, true)),
 		whole + part(appendString(nil, lAlgorithm, "unknown")),
 		whole + part(appendString(nil, lCalendar, "unknown")),
+		whole + part(appendNumber(appendString(nil, lCalendar, "month"), lBillingDay, 17)),
+		whole + part(appendNumber(appendString(nil, lCalendar, "billing_month"), lBillingDay, 17)),
+		whole + part(appendString(nil, lCalendar, "billing_month")),
 	}
 }
 
@@ -86,7 +89,14 @@ func modelLimit(m *ringlimitv1.CallerLimit) (_ *limit.CallerLimit, valid bool) {
 	}
 	l := &limit.CallerLimit{
 		Name: m.Name, Limit: m.GetLimit(), Window: m.Window.AsDuration(), Timezone: m.Timezone, Burst: m.Burst, Estimate: m.Estimate,
-		Exact: m.Exact, NominalLimit: m.NominalLimit, Shadow: m.Shadow,
+		Exact: m.Exact, NominalLimit: m.NominalLimit, Shadow: m.Shadow, BillingDay: m.BillingDay,
+	}
+	calendar := m.Calendar
+	switch {
+	case calendar == "month" && m.BillingDay != 0:
+		return l, false
+	case calendar == "billing_month":
+		calendar = "month"
 	}
 	if m.Algorithm == "" && m.Starts != "" {
 		l.Algorithm = limit.FixedWindow
@@ -99,7 +109,7 @@ func modelLimit(m *ringlimitv1.CallerLimit) (_ *limit.CallerLimit, valid bool) {
 	}
 	var err error
 	l.OnFailure, err = limit.ParseOnFailure(cmp.Or(m.OnFailure, "local"))
-	err = errors.Join(err, parse(&l.Algorithm, m.Algorithm), parse(&l.Calendar, m.Calendar),
+	err = errors.Join(err, parse(&l.Algorithm, m.Algorithm), parse(&l.Calendar, calendar),
 		parse(&l.Starts, m.Starts), parse(&l.Durability, m.Durability))
 	return l, err == nil && m.Limit != nil
 }
@@ -119,6 +129,7 @@ func TestALimitArrivesAsItWasWritten(t *testing.T) {
 	for _, sent := range []limit.CallerLimit{
 		{Name: "default", Limit: 5, Window: time.Minute, Shadow: true},
 		{Name: "monthly", Limit: math.MaxInt64, Calendar: limit.CalendarMonth},
+		{Name: "billed", Limit: 5, Calendar: limit.CalendarMonth, BillingDay: 17},
 		{Name: "first", Algorithm: limit.FixedWindow, Limit: 5, Window: time.Minute, Starts: limit.StartsFirstRequest},
 	} {
 		var got Check
