@@ -6,7 +6,8 @@ import "time"
 type Usage struct {
 	// Limits has one entry for each rule that limits the client. It has no shadow rules.
 	Limits []LimitUsage
-	// Exempt reports whether the list exempt covers the client on all routes. Limits is then empty.
+	// Exempt reports whether the list exempt covers the client on all routes. Limits is then empty, unless the
+	// request has both Limit and Literal.
 	Exempt bool
 	// Blocked reports whether the list blocked denies the request, whatever Limits says.
 	Blocked bool

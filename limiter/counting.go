@@ -17,11 +17,17 @@ const (
 	// CalendarDay is a quota that returns at midnight; see [Timezone].
 	CalendarDay time.Duration = math.MinInt64 + 1
 
-	// CalendarMonth is a quota that returns on the first day of each month; see [Timezone].
+	// CalendarMonth is a quota that returns on the first day of each month; see [Timezone] and [BillingDay].
 	CalendarMonth time.Duration = math.MinInt64 + 2
+
+	// CalendarWeek is a quota that returns each Monday; see [Timezone].
+	CalendarWeek time.Duration = math.MinInt64 + 3
+
+	// CalendarYear is a quota that returns on January 1; see [Timezone].
+	CalendarYear time.Duration = math.MinInt64 + 4
 )
 
-// Timezone sets where a [CalendarDay] or a [CalendarMonth] begins, such as "Europe/Berlin". The default is UTC.
+// Timezone sets the time zone of a calendar period such as [CalendarDay], for example "Europe/Berlin". The default is UTC.
 // If the program's machine may have no time zone database, import [time/tzdata].
 func Timezone(name string) Option {
 	return named("Timezone", func(o *options) { o.limit.Timezone = name })
@@ -36,8 +42,8 @@ func Shadow() Option {
 	return func(o *options) { o.limit.Shadow = true }
 }
 
-// Algorithm selects how requests are counted. The default is [limit.SlidingWindow]. For [CalendarDay] and
-// [CalendarMonth], it is [limit.FixedWindow]. A change of the algorithm resets the limit's usage, except between
+// Algorithm selects how requests are counted. The default is [limit.SlidingWindow]. For a calendar
+// period, it is [limit.FixedWindow]. A change of the algorithm resets the limit's usage, except between
 // SlidingWindow and [limit.SlidingWindowCounter].
 func Algorithm(algorithm limit.Algorithm) Option {
 	return named("Algorithm", func(o *options) { o.limit.Algorithm = algorithm })
@@ -72,6 +78,10 @@ func (o *options) callerLimit(name string, n int64, per time.Duration) limit.Cal
 		o.setCalendar(&l, limit.CalendarDay)
 	case CalendarMonth:
 		o.setCalendar(&l, limit.CalendarMonth)
+	case CalendarWeek:
+		o.setCalendar(&l, limit.CalendarWeek)
+	case CalendarYear:
+		o.setCalendar(&l, limit.CalendarYear)
 	default:
 		o.setWindow(&l, per)
 	}

@@ -17,7 +17,7 @@ import (
 // The key is what the function of an option such as [By] would return for the client. If the policy has no such option,
 // "ip:192.0.2.1" selects the counter that [Policy.Handler] has for that address, so add a prefix such as "user:" to keys
 // that clients choose. An empty key is an error. Direct calls ignore the options that read a request, such as [Skip],
-// [Cost] and [Number].
+// [Cost], [Number] and [BillingDay].
 //
 // A denial by Allow refunds no middleware, because the handler is already running; see [RefundIf].
 // For a policy with [AtOnce], Allow returns an error; use [Policy.Acquire].
@@ -31,7 +31,7 @@ func (p *Policy) AllowN(ctx context.Context, key string, n int64) (limit.Verdict
 	if p.isConcurrency() {
 		return limit.Verdict{}, p.errKeepsNoSlot()
 	}
-	p.warnOfUnusedNumber()
+	p.warnOfUnusedValues()
 	req := p.request(key, requestCost(n))
 	p.warnIfCounted(ctx, &req)
 	wait.LimitDelay(ctx, &req)
@@ -41,7 +41,7 @@ func (p *Policy) AllowN(ctx context.Context, key string, n int64) (limit.Verdict
 // Peek reports what [Policy.Allow] would answer, and counts nothing. The verdict's Remaining is the quota that the
 // client has now. Peek also works with [AtOnce].
 func (p *Policy) Peek(ctx context.Context, key string) (limit.Verdict, error) {
-	p.warnOfUnusedNumber()
+	p.warnOfUnusedValues()
 	req := p.request(key, 0)
 	req.Peek = true
 	return p.check(ctx, req)
@@ -118,9 +118,12 @@ func (p *Policy) warnOfUnusedCost(withCost string) {
 	}
 }
 
-// warnOfUnusedNumber is for a method that has no HTTP request from which to take the client's number.
-func (p *Policy) warnOfUnusedNumber() {
-	if p.options.number != nil && !p.ownNumber {
+// warnOfUnusedValues is for a method that has no HTTP request from which to take the client's number and billing day.
+func (p *Policy) warnOfUnusedValues() {
+	if p.lacksNumber() {
 		p.limiter.warnings.ofRequestOption(&p.options, p.limit.Name, "Number", "WithLimit")
+	}
+	if p.lacksBillingDay() {
+		p.limiter.warnings.ofRequestOption(&p.options, p.limit.Name, "BillingDay", "WithBillingDay")
 	}
 }

@@ -27,7 +27,7 @@ func (p *Policy) explain(err error) error {
 	case invalid.Field == "limit.window":
 		problem = fmt.Sprintf("is %v; the period must be from %v to 100 years, such as time.Minute", l.Window, limit.MinWindow)
 	case invalid.Field == "limit.timezone" && l.Calendar == limit.NoCalendar:
-		problem = "needs the period CalendarDay or CalendarMonth"
+		problem = "needs the period CalendarDay, CalendarWeek, CalendarMonth or CalendarYear"
 	case invalid.Field == "limit.burst" && l.Algorithm != limit.TokenBucket && l.Algorithm != limit.LeakyBucket:
 		problem = "needs Algorithm(limit.TokenBucket) or Algorithm(limit.LeakyBucket)"
 	default:

@@ -24,7 +24,7 @@ func TestNewPolicyExplainsAMistakeInTermsOfGo(t *testing.T) {
 		{"a", 1, -time.Hour, nil, "is -1h0m0s; the period must be from 1ms to 100 years, such as time.Minute"},
 		{"a", 1, time.Hour, []Option{Algorithm(limit.Concurrency)}, "pass AtOnce as the period"},
 		{"a", 1, CalendarDay, []Option{Algorithm(limit.TokenBucket)}, "remove the option Algorithm"},
-		{"a", 1, time.Hour, []Option{Timezone("Europe/Berlin")}, "needs the period CalendarDay or CalendarMonth"},
+		{"a", 1, time.Hour, []Option{Timezone("Europe/Berlin")}, "needs the period CalendarDay, CalendarWeek, CalendarMonth or CalendarYear"},
 		{"a", 1, time.Hour, []Option{Burst(2)}, "needs Algorithm(limit.TokenBucket) or Algorithm(limit.LeakyBucket)"},
 	} {
 		_, err := rl.NewPolicy(c.name, c.n, c.per, c.opts...)

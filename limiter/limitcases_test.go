@@ -24,6 +24,7 @@ type limitCase struct {
 		OnFailure                string `json:"on_failure"`
 		Durability               limit.Durability
 		Shadow                   bool
+		BillingDay               int `json:"billing_day"`
 	}
 	Steps []limitStep
 }
@@ -35,6 +36,12 @@ type limitStep struct {
 	Settle          any
 	Allowed         bool
 	Delayed         *bool
+	With            struct {
+		Limit      *int64
+		BillingDay int `json:"billing_day"`
+	}
+	Quota  limit.Quota
+	Resets map[string]int
 }
 
 func TestSharedLimitCases(t *testing.T) {
@@ -80,7 +87,8 @@ func (c *limitCase) declare(t *testing.T, rl *Limiter) *Policy {
 	default:
 		opts = append(opts, Burst(*l.Burst))
 	}
-	per, isNamed := map[string]time.Duration{"": AtOnce, "day": CalendarDay, "month": CalendarMonth}[l.Window]
+	periods := map[string]time.Duration{"": AtOnce, "day": CalendarDay, "week": CalendarWeek, "month": CalendarMonth, "year": CalendarYear}
+	per, isNamed := periods[l.Window]
 	if !isNamed {
 		per, _ = time.ParseDuration(l.Window) // 0 makes the policy invalid
 	}
@@ -92,8 +100,16 @@ func (c *limitCase) declare(t *testing.T, rl *Limiter) *Policy {
 }
 
 func (c *limitCase) run(t *testing.T, rl *Limiter, pass func(time.Duration)) {
-	p := c.declare(t, rl)
+	declared := c.declare(t, rl)
 	for i, step := range c.Steps {
+		p := declared.WithBillingDay(cmp.Or(step.With.BillingDay, c.Limit.BillingDay))
+		if step.With.Limit != nil {
+			p = p.WithLimit(*step.With.Limit)
+		}
+		if step.Op == "quota" {
+			step.checkQuota(t, c.Name, p)
+			continue
+		}
 		var v limit.Verdict
 		for range max(step.Times, 1) {
 			var err error
@@ -108,6 +124,27 @@ func (c *limitCase) run(t *testing.T, rl *Limiter, pass func(time.Duration)) {
 		}
 		if step.Remaining != nil && *step.Remaining != v.Remaining {
 			t.Errorf("%s: after step %d, %d units remain, want %d", c.Name, i+1, v.Remaining, *step.Remaining)
+		}
+	}
+}
+
+func (s *limitStep) checkQuota(t *testing.T, name string, p *Policy) {
+	got, err := p.Quota(t.Context(), "ann")
+	checkReset(t, name, got.ResetAt, s.Resets)
+	got.ResetAt = time.Time{}
+	if err != nil || got != s.Quota {
+		t.Errorf("%s: the quota is %+v, want %+v: %v", name, got, s.Quota, err)
+	}
+}
+
+// checkReset compares a time with the field resets of a step.
+func checkReset(t *testing.T, name string, at time.Time, want map[string]int) {
+	t.Helper()
+	at = at.UTC()
+	got := map[string]int{"day": at.Day(), "weekday": int(at.Weekday()), "month": int(at.Month())}
+	for part, n := range want {
+		if got[part] != n {
+			t.Errorf("%s: the quota resets at %v, want the %s %d", name, at, part, n)
 		}
 	}
 }

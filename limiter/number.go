@@ -22,16 +22,23 @@ func Number(number func(r *http.Request) (n int64, ok bool)) Option {
 	return named("Number", func(o *options) { o.number = number })
 }
 
-// setNumber gives q a copy of its limit with the number for r, if the option Number provides a number.
-func (o *options) setNumber(r *http.Request, q *limit.Request) {
-	if o.number == nil {
-		return
+// setOwnValues gives q a copy of its limit with the number and the billing day for r, if the options provide either.
+func (o *options) setOwnValues(r *http.Request, q *limit.Request) {
+	var n int64
+	var hasNumber bool
+	if o.number != nil {
+		n, hasNumber = o.number(r)
 	}
-	n, ok := o.number(r)
-	if !ok {
+	day := o.billingDayOf(r, q.Limit)
+	if !hasNumber && day == 0 {
 		return
 	}
 	own := *q.Limit
-	own.Limit = n
+	if hasNumber {
+		own.Limit = n
+	}
+	if day != 0 {
+		own.BillingDay = day
+	}
 	q.Limit = &own
 }

@@ -54,6 +54,7 @@ type options struct {
 	skip          []func(*http.Request) bool
 	cost          func(*http.Request) int64
 	number        func(*http.Request) (int64, bool)
+	billingDay    func(*http.Request) int
 
 	identity     httpfront.IdentityConfig
 	denied       func(http.ResponseWriter, *http.Request, *limit.Verdict)
@@ -103,9 +104,9 @@ func (o *options) skips(r *http.Request) bool {
 	return false
 }
 
-// describe sets the key, the number and the cost of q, as far as the options define them.
+// describe sets the key, the number, the billing day and the cost of q, as far as the options define them.
 func (o *options) describe(r *http.Request, q *limit.Request) {
-	o.setNumber(r, q)
+	o.setOwnValues(r, q)
 	if o.key != nil {
 		q.Key = o.key(r)
 		q.Secret = o.keyIsSecret && q.Key != ""

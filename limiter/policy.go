@@ -20,14 +20,15 @@ import (
 // the policy again with another number, for example after a deploy or a reload.
 type Policy struct {
 	*declaration
-	limit     limit.CallerLimit
-	ownNumber bool // the policy comes from WithLimit
+	limit         limit.CallerLimit
+	ownNumber     bool // the policy comes from WithLimit
+	ownBillingDay bool // the policy comes from WithBillingDay
 
 	buildMiddleware sync.Once
 	middleware      func(next http.Handler) http.Handler
 }
 
-// A declaration is what a Policy shares with the policies that WithLimit derives from it.
+// A declaration is what a Policy shares with the policies that WithLimit and WithBillingDay derive from it.
 type declaration struct {
 	limiter  *Limiter
 	options  options
@@ -35,7 +36,7 @@ type declaration struct {
 }
 
 // Policy declares a limit that allows each client n requests in the given time. In place of a duration, per may be
-// [CalendarDay], [CalendarMonth] or [AtOnce].
+// [CalendarDay], [CalendarWeek], [CalendarMonth], [CalendarYear] or [AtOnce].
 //
 //	api := rl.Policy("api", 100, time.Minute, limiter.By(userID))
 //
@@ -82,6 +83,9 @@ func (p *Policy) declare() error {
 		return fmt.Errorf("limiter: the limit %q is one too many: %w", p.limit.Name, err)
 	}
 	p.options.watchPath(p.limit.Name)
+	if p.limit.Calendar != limit.CalendarMonth {
+		p.limiter.warnings.ofOptions(&p.options, p.limit.Name, "without CalendarMonth", "BillingDay")
+	}
 	p.limiter.warnings.ofOptions(&p.options, p.limit.Name, "outside Open", "Setting")
 	if p.options.keyIsSecret && !p.options.keyIsReadable {
 		p.limiter.expectCredentials()
@@ -118,9 +122,23 @@ func (p *Policy) validate() (err error) {
 // A client keeps its usage when its number changes. The number means the same as the result of [Number], which is the
 // way to choose a number in a handler or an interceptor.
 func (p *Policy) WithLimit(n int64) *Policy {
-	own := &Policy{declaration: p.declaration, limit: p.limit, ownNumber: true}
+	own := p.derive()
 	own.limit.Limit = n
+	own.ownNumber = true
 	return own
+}
+
+// derive returns a copy of the policy, without its middleware.
+func (p *Policy) derive() *Policy {
+	return &Policy{declaration: p.declaration, limit: p.limit, ownNumber: p.ownNumber, ownBillingDay: p.ownBillingDay}
+}
+
+// lacksNumber reports whether only an HTTP request can tell the client's number.
+func (p *Policy) lacksNumber() bool { return p.options.number != nil && !p.ownNumber }
+
+// lacksBillingDay reports whether only an HTTP request can tell the client's billing day.
+func (p *Policy) lacksBillingDay() bool {
+	return p.options.billingDay != nil && !p.ownBillingDay && p.limit.Calendar == limit.CalendarMonth
 }
 
 func (p *Policy) isConcurrency() bool { return p.limit.Algorithm == limit.Concurrency }

@@ -41,6 +41,9 @@ func (o options) forOutgoing() options {
 	if !o.has("Number") {
 		o.number = nil
 	}
+	if !o.has("BillingDay") {
+		o.billingDay = nil
+	}
 	o.skip = o.skip[:o.count("Skip")] // the defaults are at the end
 	return o
 }

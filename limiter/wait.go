@@ -33,7 +33,7 @@ func (p *Policy) WaitN(ctx context.Context, key string, n int64) error {
 	if p.isConcurrency() {
 		return p.errKeepsNoSlot()
 	}
-	p.warnOfUnusedNumber()
+	p.warnOfUnusedValues()
 	return p.await(ctx, p.request(key, requestCost(n)))
 }
 
@@ -55,7 +55,7 @@ func (p *Policy) WaitN(ctx context.Context, key string, n int64) error {
 // its slots.
 func (p *Policy) Acquire(ctx context.Context, key string) (*limit.Hold, error) {
 	p.warnOfUnusedCost("AcquireN")
-	p.warnOfUnusedNumber()
+	p.warnOfUnusedValues()
 	return p.acquire(ctx, p.holdingRequest(key))
 }
 
@@ -65,7 +65,7 @@ func (p *Policy) AcquireN(ctx context.Context, key string, n int64) (*limit.Hold
 	if n < 0 && !p.limit.Shadow {
 		return nil, &limit.InputError{Field: "estimate", Problem: fmt.Sprintf("is %d; it must not be negative", n)}
 	}
-	p.warnOfUnusedNumber()
+	p.warnOfUnusedValues()
 	req := p.holdingRequest(key)
 	if !p.isConcurrency() {
 		req.Estimate = min(max(n, 1), limit.MaxCost)

@@ -231,6 +231,13 @@ func (c *Checker) Reset(ctx context.Context, req limit.Request, rule string) (li
 	return result, err
 }
 
+// Usage implements [backend.Complete]. Only the servers know the usage, so it fails during an outage.
+func (c *Checker) Usage(ctx context.Context, req limit.Request) (limit.Usage, error) {
+	keytext.FitRequest(&req)
+	c.spares.refundAll(now(), c.denials.subjectOf(&req)) // no request has used them
+	return c.client.Usage(ctx, req)
+}
+
 // Unidentified implements backend.Local.
 func (c *Checker) Unidentified(reason string) { c.cfg.Metrics.Unidentified(reason) }
 

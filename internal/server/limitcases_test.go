@@ -32,6 +32,9 @@ type limitCase struct {
 		Settle          any
 		Allowed         bool
 		Delayed         *bool
+		With            map[string]any
+		Quota           caseUsage
+		Resets          map[string]int
 	}
 }
 
@@ -41,9 +44,29 @@ type caseAnswer struct {
 	Remaining int64
 	Delay     int64 `json:"delay_ms"`
 	Hold      string
+	Limits    []caseUsage
 }
 
-// A caseCaller sends the body of an HTTP request to the endpoint check, reserve, settle or reset, in some protocol.
+// caseUsage has the fields of a limit's usage that the cases look at.
+type caseUsage struct {
+	Used, Over, Limit, Remaining int64
+	ResetAt                      time.Time `json:"reset_at"`
+}
+
+func (u caseUsage) check(t *testing.T, want caseUsage, resets map[string]int) {
+	at := u.ResetAt.UTC()
+	parts := map[string]int{"day": at.Day(), "weekday": int(at.Weekday()), "month": int(at.Month())}
+	for part, n := range resets {
+		if parts[part] != n {
+			t.Errorf("the quota resets at %v, want the %s %d", at, part, n)
+		}
+	}
+	if u.Used+u.Over != want.Used || u.Limit != want.Limit || u.Remaining != want.Remaining {
+		t.Errorf("the usage is %+v, want %+v", u, want)
+	}
+}
+
+// A caseCaller sends the body of an HTTP request to the endpoint check, reserve, settle, reset or usage, in some protocol.
 type caseCaller func(t *testing.T, endpoint string, body map[string]any) caseAnswer
 
 func TestSharedLimitCases(t *testing.T) {
@@ -78,7 +101,14 @@ func serveCases(t *testing.T) *Listeners {
 func (c *limitCase) run(t *testing.T, key string, call caseCaller) {
 	c.Limit["name"] = c.Name
 	for i, step := range c.Steps {
-		body := map[string]any{"key": key, "limit": c.Limit}
+		own := maps.Clone(c.Limit)
+		maps.Copy(own, step.With)
+		body := map[string]any{"key": key, "limit": own}
+		if step.Op == "quota" {
+			body["literal"] = true
+			call(t, "usage", body).Limits[0].check(t, step.Quota, step.Resets)
+			continue
+		}
 		if step.Cost != nil {
 			body["cost"] = *step.Cost
 		}
@@ -134,6 +164,7 @@ func overGRPC(t *testing.T, listeners *Listeners) caseCaller {
 	t.Cleanup(func() { conn.Close() })
 	return func(t *testing.T, endpoint string, body map[string]any) caseAnswer {
 		var verdict pb.Verdict
+		var usage pb.UsageResponse
 		call := map[string]struct {
 			method  string
 			in, out proto.Message
@@ -142,6 +173,7 @@ func overGRPC(t *testing.T, listeners *Listeners) caseCaller {
 			"reserve": {pb.Holds_Reserve_FullMethodName, new(pb.ReserveRequest), &verdict},
 			"settle":  {pb.Holds_Settle_FullMethodName, new(pb.SettleRequest), new(pb.SettleResponse)},
 			"reset":   {pb.Resets_Reset_FullMethodName, new(pb.ResetRequest), new(pb.ResetResponse)},
+			"usage":   {pb.Usage_GetUsage_FullMethodName, new(pb.CheckRequest), &usage},
 		}[endpoint]
 		text, _ := json.Marshal(withProtoLimit(body))
 		if err := protojson.Unmarshal(text, call.in); err != nil {
@@ -150,7 +182,11 @@ func overGRPC(t *testing.T, listeners *Listeners) caseCaller {
 		if err := conn.Invoke(t.Context(), call.method, call.in, call.out); err != nil {
 			t.Fatalf("%s of %s: %v", endpoint, text, err)
 		}
-		return caseAnswer{verdict.GetAllowed(), verdict.GetRemaining(), verdict.GetDelay().AsDuration().Milliseconds(), verdict.GetHold()}
+		var limits []caseUsage
+		for _, l := range usage.GetLimits() {
+			limits = append(limits, caseUsage{l.GetUsed(), l.GetOver(), l.GetLimit(), l.GetRemaining(), l.GetResetAt().AsTime()})
+		}
+		return caseAnswer{verdict.GetAllowed(), verdict.GetRemaining(), verdict.GetDelay().AsDuration().Milliseconds(), verdict.GetHold(), limits}
 	}
 }
 
@@ -166,6 +202,9 @@ func withProtoLimit(body map[string]any) map[string]any {
 		l["burst"] = limit.NoQueue
 	}
 	window, _ := l["window"].(string)
+	if l["billing_day"] != nil {
+		window = "billing_month"
+	}
 	length, err := time.ParseDuration(window)
 	if err != nil {
 		l["calendar"] = window

@@ -15,6 +15,7 @@ type Complete interface {
 	front.Checker
 	ChargeRefunder
 	resetter
+	usageReporter
 }
 
 // A ChargeRefunder refunds only the limits that the verdict of an earlier check lists as charged.
@@ -25,6 +26,11 @@ type ChargeRefunder interface {
 type resetter interface {
 	// Reset gives a client its whole quota back; see ringlimit.Node.Reset.
 	Reset(ctx context.Context, req limit.Request, rule string) (limit.ResetResult, error)
+}
+
+type usageReporter interface {
+	// Usage reports what a client has used of its limits; see ringlimit.Node.Usage.
+	Usage(ctx context.Context, req limit.Request) (limit.Usage, error)
 }
 
 // A Waiter has its own way to wait until a request is allowed.
@@ -47,6 +53,7 @@ type Abilities struct {
 	// These are nil if the checker lacks the methods.
 	RefundCharged func(ctx context.Context, req limit.Request, checked limit.Verdict) (limit.Verdict, error)
 	Reset         func(ctx context.Context, req limit.Request, rule string) (limit.ResetResult, error)
+	Usage         func(ctx context.Context, req limit.Request) (limit.Usage, error)
 	Wait          func(ctx context.Context, req limit.Request) error
 	Clock         Clock
 }
@@ -59,6 +66,9 @@ func Probe(c front.Checker) *Abilities {
 	}
 	if c, ok := c.(resetter); ok {
 		probed.Reset = c.Reset
+	}
+	if c, ok := c.(usageReporter); ok {
+		probed.Usage = c.Usage
 	}
 	if c, ok := c.(Waiter); ok {
 		probed.Wait = c.Wait
