@@ -12,10 +12,10 @@ import { isShadow } from "./shadow.js";
 import { Cluster } from "./transport/cluster.js";
 import type { Endpoint } from "./transport/endpoint.js";
 import type { CheckRequest, Decision, ExplainableRequest, Loose, ReserveRequest } from "./types.js";
-import type { AccountRequest, ResetRequest, ResetResult, Usage } from "./types.js";
+import type { AccountRequest, Quota, QuotaRequest, ResetRequest, ResetResult, Usage } from "./types.js";
 import { Waiter, type WaitOptions } from "./wait/waiter.js";
 import { throttledWarning } from "./warning.js";
-import { decodeDecision, decodeReset, decodeUsage } from "./wire.js";
+import { decodeDecision, decodeQuota, decodeReset, decodeUsage } from "./wire.js";
 import type { MiddlewareCheck, NamedRequest, WireDecision, WireReset, WireResponse, WireUsage } from "./wire.js";
 
 /** Numbers, booleans and lists may also be strings, as they are in environment variables. */
@@ -140,6 +140,17 @@ export class Client {
   async usage(request: Loose<CheckRequest> | AccountRequest): Promise<Usage> {
     refuseNullishKey(request);
     return decodeUsage(await this.#post<WireUsage>("/v1/usage", this.#encoder.encode(request), true));
+  }
+
+  /**
+   * Reports how much of one limit in code a client has used, and counts nothing. It throws if the owner of the counter
+   * does not answer, whatever `failOpen` says.
+   */
+  async quota(request: Loose<QuotaRequest>): Promise<Quota> {
+    if (!request.limit) {
+      throw invalid("limit", "is missing; for the limits in the rules, call usage");
+    }
+    return decodeQuota(await this.#post<WireUsage>("/v1/usage", this.#encoder.encode(request, { literal: true }), true));
   }
 
   /**

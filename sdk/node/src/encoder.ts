@@ -3,7 +3,7 @@ import { attributesAsText } from "./attributes.js";
 import { invalid } from "./errors.js";
 import { directKey } from "./key.js";
 import { missingNamespace } from "./namespace.js";
-import { booleanOption } from "./options.js";
+import { booleanOption, numberOption } from "./options.js";
 import type { Amount, Loose } from "./types.js";
 import { type LabeledLimit, type NamedRequest, ownKey } from "./wire.js";
 
@@ -12,6 +12,7 @@ interface ExtraFields {
   preflight?: boolean;
   unverified_ip?: boolean;
   readable?: boolean;
+  literal?: boolean;
   peek?: boolean;
   explain?: boolean;
   estimate?: Amount;
@@ -91,7 +92,7 @@ export class Encoder {
   }
 
   /** A limit always begins with `shadow`, so that a node older than 0.8.0 refuses it instead of counting differently. */
-  #wireLimitOf({ shadow, onFailure, nominalLimit, ...fields }: Loose<LabeledLimit>): object {
+  #wireLimitOf({ shadow, onFailure, nominalLimit, billingDay, ...fields }: Loose<LabeledLimit>): object {
     return {
       shadow: booleanOption("limit.shadow", shadow) ?? false,
       ...fields,
@@ -101,6 +102,7 @@ export class Encoder {
       burst: burstOf(fields.burst),
       estimate: unitsOf("limit.estimate", fields.estimate),
       on_failure: onFailure,
+      billing_day: billingDayOf(billingDay),
       nominal_limit: isGiven(nominalLimit) ? allowanceOf("limit.nominal_limit", nominalLimit) : undefined,
     };
   }
@@ -108,6 +110,14 @@ export class Encoder {
 
 function burstOf(burst: unknown): number | undefined {
   return isGiven(burst) ? Math.min(allowanceOf("limit.burst", burst), maxBurst) : undefined;
+}
+
+function billingDayOf(value: unknown): number | undefined {
+  const day = numberOption("limit.billing_day", value);
+  if (day !== undefined && !Number.isFinite(day)) {
+    throw invalid("limit.billing_day", `is ${day}; it must be a day of the month`); // JSON would make it null
+  }
+  return day;
 }
 
 function appendField(json: string, name: string, value: unknown): string {

@@ -13,8 +13,8 @@ export type ErrorCode = "invalid" | "unavailable" | "lost" | "timeout" | "reject
 /** How long a client should wait after its request was refused because of overload. */
 export const overloadRetryMs = 1000;
 
-// Every node from 0.8.0 on knows these fields. Any other unknown field is the application's mistake.
-const newerFields = ["claimed", "client", "limit", "limit.shadow", "only", "preflight", "response"];
+// A node that is as new as this package knows these fields. Any other unknown field is the application's mistake.
+const newerFields = ["claimed", "client", "limit", "limit.billing_day", "limit.shadow", "only", "preflight", "response"];
 const unknownField = /unknown field|not a field/;
 
 interface Details {
@@ -65,7 +65,7 @@ export function invalid(field: string, problem: string): RinglimitError {
 export function errorOfProblem({ status, detail, field, overloaded }: Problem): RinglimitError {
   const message = detail ?? `the node returned status ${status}`;
   if (status === 400 && newerFields.includes(field ?? "") && unknownField.test(message)) {
-    return new RinglimitError("unavailable", "the node is too old; upgrade the servers to 0.8.0 or later");
+    return new RinglimitError("unavailable", "the node is too old; upgrade the servers before their clients");
   }
   if (status === 400 || status === 413) {
     return new RinglimitError("invalid", message, { status, field });

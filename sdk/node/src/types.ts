@@ -3,18 +3,20 @@ import type { RinglimitError } from "./errors.js";
 /** A limit that applies instead of the cluster's rules. The fields have the same meaning as in a rule. */
 export interface Limit {
   name: string;
-  /** The default is `sliding_window`, or `fixed_window` for a calendar day or month, or with `starts`. */
+  /** The default is `sliding_window`, or `fixed_window` for a calendar period, or with `starts`. */
   algorithm?:
     "token_bucket" | "leaky_bucket" | "fixed_window" | "sliding_window" | "sliding_window_log" | "sliding_window_counter" | "concurrency";
   /** Use `Infinity` for a client without a limit. */
   limit: number;
-  /** A duration such as `60s`, or a calendar's `day` or `month`. Every algorithm except `concurrency` needs a window. */
+  /** A duration such as `60s`, or a calendar's `day`, `week`, `month` or `year`. Only `concurrency` needs no window. */
   window?: string;
   /** The size of a token bucket, or the length of a leaky bucket's queue. The default is `limit`. */
   burst?: number;
   starts?: "clock" | "first_request";
-  /** Where a `day` or a `month` begins, such as `Europe/Berlin`. The default is UTC. */
+  /** Where a calendar period begins, such as `Europe/Berlin`. The default is UTC. */
   timezone?: string;
+  /** The day on which the client's `month` starts, from 1 to 31. The default is the day in the client's entry, or 1. */
+  billingDay?: number | null;
   /** Makes the limit a dry run, which counts requests but never denies, delays or fails any. */
   shadow?: boolean;
   estimate?: number;
@@ -158,6 +160,22 @@ export interface Usage {
   exempt: boolean;
   /** The usage fits several tiers. Pass the tier that the client's requests name. */
   planUnknown?: boolean;
+}
+
+/** Selects one client's counter of a limit in code. Its fields must be the same as in the checks. */
+export interface QuotaRequest extends CheckRequest {
+  limit: Limit;
+}
+
+/** What a client has used of one limit in code. */
+export interface Quota {
+  /** It includes held units, and can exceed `limit`, for example after the limit was lowered. */
+  used: number;
+  /** It includes any raise. */
+  limit: number;
+  remaining: number;
+  /** When all usage so far will have expired. For a calendar period, it is always the period's end. */
+  resetAt: Date;
 }
 
 export interface ResetResult {

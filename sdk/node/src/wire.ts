@@ -1,8 +1,8 @@
 // The JSON of the HTTP API, and its conversion to this package's types.
-import type { Problem } from "./errors.js";
+import { type Problem, RinglimitError } from "./errors.js";
 import type { Endpoint } from "./transport/endpoint.js";
 import type { CheckRequest, Decision, Limit, LimitUsage, Loose, ReserveRequest, ResetResult } from "./types.js";
-import type { RuleExplanation, Usage } from "./types.js";
+import type { Quota, RuleExplanation, Usage } from "./types.js";
 
 /** Holds the field `unverified_ip`, which keeps the request's IP address from earning an exemption. */
 export const unverifiedIp: unique symbol = Symbol("unverifiedIp");
@@ -86,6 +86,7 @@ export interface WireUsage {
   blocked_until?: string;
   exempt?: boolean;
   plan_unknown?: boolean;
+  incomplete?: boolean;
 }
 
 export interface WireReset {
@@ -142,6 +143,15 @@ function decodeLimitUsage(wire: WireLimitUsage): LimitUsage {
     regionShare: wire.region_share,
     over: wire.over,
   };
+}
+
+export function decodeQuota(wire: WireUsage): Quota {
+  const own = wire.limits?.[0];
+  // A node of 0.8.0 does not always fail in these cases.
+  if (own?.reset_at === undefined || wire.incomplete) {
+    throw new RinglimitError("unavailable", "the node has not reported the whole usage");
+  }
+  return { used: own.used + (own.over ?? 0), limit: own.limit, remaining: own.remaining, resetAt: new Date(own.reset_at) };
 }
 
 export function decodeReset(wire: WireReset): ResetResult {

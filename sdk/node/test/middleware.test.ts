@@ -276,7 +276,7 @@ for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
       const errors: Error[] = [];
       const client = cluster.client({ addresses: [old.address], failOpen, onError: (error) => errors.push(error) });
       assert.equal((await get(await start(t, {}, client), "/never")).status, failOpen ? 200 : 503);
-      assert.match(String(errors), /upgrade the servers to 0.8.0 or later/);
+      assert.match(String(errors), /upgrade the servers before their clients/);
     }
   });
 

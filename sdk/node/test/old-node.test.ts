@@ -11,7 +11,7 @@ import { readable, unverifiedIp } from "../src/wire.js";
 import { serve } from "./support/express.js";
 import { startProxy } from "./support/proxy.js";
 
-const upgrade = /upgrade the servers to 0\.8\.0 or later/;
+const upgrade = /upgrade the servers before their clients/;
 const limit = { name: "api", limit: 2, window: "1h" };
 const proxies = { trustedProxies: "127.0.0.1" };
 

@@ -150,7 +150,7 @@ def check_node_that_is_too_old_is_reported() -> None:
         TestCase().assertLogs("ringlimit") as logs,
     ):
         assert statuses(1, "olga", UserRateThrottle) == [200]
-    assert "upgrade the servers to 0.8.0 or later" in logs.output[0]
+    assert "upgrade the servers before their clients" in logs.output[0]
 
 
 def check_usage_from_version_040_counts() -> None:

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from blocking import Connect
 
-from ringlimit import Client, Decision, DeniedError, Limit
+from ringlimit import Client, Decision, DeniedError, InputError, Limit, Quota
 from ringlimit._types import Json
 from ringlimit.testing import LocalNode
 
@@ -35,8 +35,17 @@ def hold(client: Client, key: str, fields: Any, step: Json, open_holds: ExitStac
         return denial.decision
 
 
+def check_quota(quota: Quota, step: Json) -> None:
+    assert {"used": quota.used, "limit": quota.limit, "remaining": quota.remaining} == step["quota"]
+    parts = {"day": quota.reset_at.day, "weekday": quota.reset_at.isoweekday() % 7, "month": quota.reset_at.month}
+    assert step.get("resets", {}).items() <= parts.items()
+
+
 def run_step(client: Client, key: str, limit: Json, step: Json, open_holds: ExitStack) -> None:
-    fields: Json = {"limit": limit}
+    fields: Json = {"limit": {**limit, **step.get("with", {})}}
+    if step["op"] == "quota":
+        check_quota(client.quota(key, **fields), step)
+        return
     if "cost" in step:
         fields["cost"] = step["cost"]
     if step["op"] == "reset":
@@ -62,3 +71,15 @@ def test_cases_of_all_languages(connect: Connect, node: LocalNode, key: str, cas
     with ExitStack() as open_holds:
         for step in case["steps"]:
             run_step(client, key, {"name": case["name"], **case["limit"]}, step, open_holds)
+
+
+def test_billing_day_from_a_database(connect: Connect, node: LocalNode, key: str) -> None:
+    client = connect([node.address])
+
+    def reset_day(day: Any) -> int:
+        return client.quota(key, limit=Limit(name="day", limit=1, window="month", billing_day=day)).reset_at.day
+
+    assert [reset_day(None), reset_day("17"), reset_day(17.0)] == [1, 17, 17]
+    for day in (0, 32, 1.5, float("nan"), "soon", True):
+        with pytest.raises(InputError, match="billing_day"):
+            reset_day(day)

@@ -17,7 +17,7 @@ from test_preflight import PREFLIGHT
 from ringlimit import Client, Error, Identity, InputError, Limit, UnavailableError, wsgi
 from ringlimit.limits import RinglimitStorage
 
-UPGRADE = "upgrade the servers to 0.8.0 or later"
+UPGRADE = "upgrade the servers before their clients"
 LIMIT = Limit(name="login", limit=5, window="1h")
 
 

@@ -15,7 +15,12 @@ export interface Pace {
 const hourMs = 3_600_000;
 const unitMs: Record<string, number> = { ms: 1, s: 1000, m: 60_000, h: hourMs, d: 24 * hourMs, w: 168 * hourMs };
 const shortestDayMs = 22 * hourMs; // the clocks may be put forward
-const calendarMs: Record<string, number> = { day: shortestDayMs, month: 27 * 24 * hourMs + shortestDayMs };
+const calendarMs: Record<string, number> = {
+  day: shortestDayMs,
+  week: 6 * 24 * hourMs + shortestDayMs,
+  month: 27 * 24 * hourMs + shortestDayMs,
+  year: 364 * 24 * hourMs + shortestDayMs,
+};
 
 /** The longest that a line lets quota build up, so that it can serve several callers for each denial. */
 const maxGatheringMs = 150;

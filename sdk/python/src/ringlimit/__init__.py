@@ -4,7 +4,7 @@ from ._async_client import AsyncClient, AsyncHold
 from ._client import Client, Hold
 from ._errors import DeadlineError, DeniedError, Error, InputError, LostError, NodeError, UnavailableError
 from ._identity import Identity
-from ._types import Decision, Fields, Limit, LimitUsage, Reset, Usage
+from ._types import Decision, Fields, Limit, LimitUsage, Quota, Reset, Usage
 
 __all__ = [
     "AsyncClient",
@@ -22,6 +22,7 @@ __all__ = [
     "LimitUsage",
     "LostError",
     "NodeError",
+    "Quota",
     "Reset",
     "UnavailableError",
     "Usage",

@@ -18,7 +18,7 @@ from ._keys import Key
 from ._numbers import Number
 from ._refunds import Refund
 from ._requests import prepare
-from ._types import Decision, Fields, Json, Reset, Usage, parse_reset, parse_usage
+from ._types import Decision, Fields, Json, Quota, Reset, Usage, parse_reset, parse_usage
 from ._wait import Lines, Wait
 
 T = TypeVar("T")
@@ -65,6 +65,13 @@ class AsyncClient(BaseClient):
     async def usage(self, key: Key | Omitted = OMITTED, **fields: Unpack[Fields]) -> Usage:
         """Report how much of each limit a key has used. For an account, pass attributes={"account": name} alone."""
         return await self._send(self._counter_call(b"/v1/usage", {**key_field(key), **fields}, parse_usage))
+
+    async def quota(self, key: Key, **fields: Unpack[Fields]) -> Quota:
+        """Report how much of the given limit in code a key has used, and count nothing.
+
+        It raises an Error if the owner of the counter does not answer, whatever fail_open says.
+        """
+        return await self._send(self._quota_call({"key": key, **fields}))
 
     @asynccontextmanager
     async def reserve(

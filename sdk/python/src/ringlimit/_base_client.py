@@ -26,7 +26,7 @@ from ._settle_retries import SettleRetries
 from ._shadow import is_shadow
 from ._transport import Transport
 from ._turns import SpareTurns
-from ._types import Decision, Json, parse_decision
+from ._types import Decision, Json, Quota, parse_decision, parse_quota
 from ._wait import Lines, Wait, keeps_no_slot
 from ._wait_request import WaitRequest, counter_of
 
@@ -118,6 +118,11 @@ class BaseClient:
     def _counter_call(self, path: bytes, request: Json, parse: Callable[[Json], T]) -> Call[T]:
         """Return a call that reads or resets counters."""
         return Call(path, prepare(request, self._name_prefix), parse, repeatable=True)
+
+    def _quota_call(self, request: Json) -> Call[Quota]:
+        if not request.get("limit"):
+            raise InputError("limit: is missing; for the limits in the rules, call usage", "limit")
+        return self._counter_call(b"/v1/usage", {**request, "literal": True}, parse_quota)
 
     def _send_blocking(self, call: Call[T]) -> T:
         self._notice_fork()

@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING, Any
 if TYPE_CHECKING:
     from ._types import Decision
 
-# Every node from 0.8.0 on knows these fields. Any other unknown field is the application's mistake.
-_NEWER_FIELDS = ("claimed", "client", "limit", "limit.shadow", "only", "preflight", "response")
+# A node that is as new as this package knows these fields. Any other unknown field is the application's mistake.
+_NEWER_FIELDS = ("claimed", "client", "limit", "limit.billing_day", "limit.shadow", "only", "preflight", "response")
 _UNKNOWN_FIELD = re.compile("unknown field|not a field")
 
 # The words with which the admin port refuses a call.
@@ -77,7 +77,7 @@ def problem_error(problem: dict[str, Any]) -> Error:
     detail = problem.get("detail", "")
     field = problem.get("field", "")
     if status == 400 and field in _NEWER_FIELDS and _UNKNOWN_FIELD.search(detail):
-        return UnavailableError("the node is too old; upgrade the servers to 0.8.0 or later")
+        return UnavailableError("the node is too old; upgrade the servers before their clients")
     if status in (400, 413):
         return InputError(detail, field)
     if status == 404 and detail == _ADMIN_REFUSAL:

@@ -70,6 +70,19 @@ def _fit_numbers(limit: Json) -> None:
         limit["estimate"] = _to_estimate("limit.estimate", limit["estimate"])
     if limit.get("window_s") is not None:
         _fit_window(limit)
+    if "billing_day" in limit:
+        _fit_billing_day(limit)
+
+
+def _fit_billing_day(limit: Json) -> None:
+    """A day that is None is left out, because a node of 0.8.0 refuses the field."""
+    given = limit.pop("billing_day")
+    if given is None:
+        return
+    day = to_number("limit.billing_day", given)
+    if day not in range(1, 32):
+        raise InputError(f"limit.billing_day: is {given!r:.40}; it must be from 1 to 31", "limit.billing_day")
+    limit["billing_day"] = int(day)
 
 
 def _fit_window(limit: Json) -> None:

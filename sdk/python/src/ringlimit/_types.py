@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, Literal, Required, TypedDict
 
-from ._errors import Error
+from ._errors import Error, UnavailableError
 from ._keys import Key
 from ._numbers import Number
 
@@ -25,16 +25,18 @@ class Limit(TypedDict, total=False):
         "sliding_window_counter",
         "concurrency",
     ]
-    """The default is sliding_window, or fixed_window for a calendar day or month, or with starts."""
+    """The default is sliding_window, or fixed_window for a calendar period, or with starts."""
     limit: Required[Number]
     """A fraction is rounded down, but not to 0. No number is too large, so math.inf means unlimited."""
     window: str
-    """A duration such as "15m", or the calendar's "day" or "month", which begins in timezone."""
+    """A duration such as "15m", or the calendar's "day", "week", "month" or "year", which begins in timezone."""
     window_s: Number
     burst: Number
     """The size of a token bucket, or of a leaky bucket's queue. The default is the limit, and 0 means no queue."""
     starts: Literal["clock", "first_request"]
     timezone: str
+    billing_day: int | None
+    """The day on which the client's month starts, from 1 to 31. The default is the day in the client's entry, or 1."""
     estimate: Number
     durability: Literal["auto", "async", "sync", "disk", "none"]
     on_failure: Literal["local", "allow", "deny"]
@@ -126,6 +128,19 @@ class Usage:
 
 
 @dataclass(slots=True)
+class Quota:
+    """What a client has used of one limit in code."""
+
+    used: int
+    """It includes held units, and can exceed the limit, for example after the limit was lowered."""
+    limit: int
+    """It includes any raise."""
+    remaining: int
+    reset_at: datetime
+    """When all usage so far will have expired. For a calendar period, it is always the period's end."""
+
+
+@dataclass(slots=True)
 class Reset:
     """The rules that were reset, and the nodes and regions that did not confirm the reset."""
 
@@ -166,6 +181,14 @@ def parse_usage(body: Json) -> Usage:
         blocked_until=_parse_time(body.get("blocked_until")),
         plan_unknown=body.get("plan_unknown", False),
     )
+
+
+def parse_quota(body: Json) -> Quota:
+    if not body["limits"] or body.get("incomplete"):  # a node of 0.8.0 does not always fail in these cases
+        raise UnavailableError("the node has not reported the whole usage")
+    own = body["limits"][0]
+    used = own["used"] + own.get("over", 0)
+    return Quota(used, own["limit"], own["remaining"], datetime.fromisoformat(own["reset_at"]))
 
 
 def parse_reset(body: Json) -> Reset:
