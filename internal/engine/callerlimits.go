@@ -93,21 +93,11 @@ func (c *callerLimits) checkAvailable(calendar limit.Calendar) error {
 		return &limit.InputError{Field: "limit", Problem: "is not accepted, because this node has caller_limits: false; remove it to use the node's rules"}
 	}
 	isWeekOrYear := calendar == limit.CalendarWeek || calendar == limit.CalendarYear
-	if isWeekOrYear && c.cfg.LacksWeeksAndYears != nil && c.cfg.LacksWeeksAndYears() {
-		return unknownPeriodError{calendar}
+	if isWeekOrYear && c.cfg.CheckWeeksAndYears != nil {
+		return c.cfg.CheckWeeksAndYears()
 	}
 	return nil
 }
-
-// unknownPeriodError keeps a counter out of a cluster in which some members could not read it. It ends with the upgrade,
-// so callers treat it as an outage, and not as their own mistake.
-type unknownPeriodError struct{ calendar limit.Calendar }
-
-func (e unknownPeriodError) Error() string {
-	return "a node of the cluster is too old for a limit per " + e.calendar.String() + "; upgrade all nodes first"
-}
-
-func (unknownPeriodError) Unavailable() bool { return true }
 
 func (c *callerLimits) add(now int64, l limit.CallerLimit, compiled *rules.CallerRule) *callerLimit {
 	c.mu.Lock()

@@ -34,13 +34,13 @@ func TestAnEntrysBillingDayAllocatesNothing(t *testing.T) {
 
 func TestWeeksAndYearsWaitForTheUpgrade(t *testing.T) {
 	e := newEngine()
-	for _, hasOlder := range []bool{true, false, true} {
-		e.cfg.LacksWeeksAndYears = func() bool { return hasOlder }
+	errOlder := errors.New("a member is too old")
+	for _, refusal := range []error{errOlder, nil, errOlder} {
+		e.cfg.CheckWeeksAndYears = func() error { return refusal }
 		for calendar, isNew := range map[limit.Calendar]bool{limit.CalendarMonth: false, limit.CalendarWeek: true, limit.CalendarYear: true} {
 			_, err := e.Check(t.Context(), limit.Request{Key: "ann", Limit: &limit.CallerLimit{Name: "quota", Limit: 5, Calendar: calendar}})
-			_, isRefused := errors.AsType[unknownPeriodError](err)
-			if isRefused != (hasOlder && isNew) {
-				t.Errorf("a %v, with an older member %v: %v", calendar, hasOlder, err)
+			if errors.Is(err, errOlder) != (refusal != nil && isNew) {
+				t.Errorf("a %v, with the refusal %v: %v", calendar, refusal, err)
 			}
 		}
 	}

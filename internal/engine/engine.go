@@ -86,8 +86,8 @@ type Config struct {
 
 	// NoCallerLimits refuses requests that have their own limit.
 	NoCallerLimits bool
-	// LacksWeeksAndYears reports whether a member of the cluster does not know those calendar periods. It may be nil.
-	LacksWeeksAndYears func() bool
+	// CheckWeeksAndYears returns an error if a member of the cluster does not know those calendar periods. It may be nil.
+	CheckWeeksAndYears func() error
 
 	Metrics Metrics
 	Tracer  trace.Tracer
