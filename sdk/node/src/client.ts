@@ -147,7 +147,8 @@ export class Client {
    * does not answer, whatever `failOpen` says.
    */
   async quota(request: Loose<QuotaRequest>): Promise<Quota> {
-    if (!request.limit) {
+    const limit: unknown = request.limit; // JavaScript may leave it out
+    if (!limit) {
       throw invalid("limit", "is missing; for the limits in the rules, call usage");
     }
     return decodeQuota(await this.#post<WireUsage>("/v1/usage", this.#encoder.encode(request, { literal: true }), true));
