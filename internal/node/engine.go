@@ -2,7 +2,9 @@ package node
 
 import (
 	"context"
+	"net/http"
 
+	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/engine"
@@ -36,8 +38,18 @@ func (n *Node) newEngine(cluster *merging.Cluster) *engine.Engine {
 		Aliases:     &n.aliases,
 		Privacy:     usage.Privacy{Names: n.cfg.Names, Hide: n.showValue, LogClients: n.cfg.LogClients},
 
-		NoCallerLimits: n.cfg.NoCallerLimits,
+		NoCallerLimits:     n.cfg.NoCallerLimits,
+		CheckWeeksAndYears: n.checkWeeksAndYears,
 	})
+}
+
+// checkWeeksAndYears keeps the counters of those periods out of a cluster in which some members could not read them. The
+// error ends with the upgrade, so callers treat it as an outage, and not as their own mistake.
+func (n *Node) checkWeeksAndYears() error {
+	if !n.older.present.Load() {
+		return nil
+	}
+	return front.NewProblem(http.StatusServiceUnavailable, "", "a node is too old for a limit per week or year; upgrade all nodes first")
 }
 
 // newView connects a view of the usage to a node that has its engine.

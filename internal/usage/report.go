@@ -33,6 +33,9 @@ func (v *View) report(ctx context.Context, req limit.Request, f *findings) (limi
 		return limit.Usage{}, err
 	}
 	set := v.cfg.Rules()
+	if namesItsCounter(&req) {
+		return v.reportOwnLimit(ctx, set, req)
+	}
 	names, err := v.searchNames(ctx, set, req, f)
 	if err != nil {
 		return limit.Usage{}, err
