@@ -37,9 +37,13 @@ func (c *Case) counted(t *tally, events []history.Event) []Line {
 		allowed := c.allowedUnderLoad()
 		both = bound("… both together", c.Bounds.Miscounted.Of(allowed), missing+twice, "of %d allowed requests", allowed)
 	}
+	beyond := figure("usage beyond the allowed requests", twice, "")
+	if c.Bounds.NeverTwice {
+		beyond = bound("usage beyond the allowed requests", 0, twice, "")
+	}
 	return []Line{
 		figure("allowed requests that the usage lacks", missing, note),
-		figure("usage beyond the allowed requests", twice, ""),
+		beyond,
 		both,
 	}
 }

@@ -370,6 +370,10 @@ func TestMiscounted(t *testing.T) {
 			history.Record{Cost: filled, Source: history.Owner, Allowed: true, Batched: true},
 			verdict(0, 9000*ms, false, history.Owner))
 		expect(t, find(t, Judge(c), "both together"), miscounted, miscounted > 1)
+
+		c.Bounds.NeverTwice = true
+		twice := max(0, 900-float64(filled))
+		expect(t, find(t, Judge(c), "usage beyond"), twice, twice > 0)
 	}
 }
 

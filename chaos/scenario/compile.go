@@ -227,7 +227,7 @@ func (c *compiler) bounds(b *bounds) Bounds {
 		Resets:     c.optional("$.bounds.resets", b.Resets),
 		Ready:      c.optional("$.bounds.ready", b.Ready),
 		Thawed:     b.Thawed,
-		Counted:    b.Counted || b.Miscounted != "",
+		Counted:    b.Counted || b.NeverTwice || b.Miscounted != "",
 		Growth:     c.share("$.bounds.growth", b.Growth),
 
 		StaysUsedUp: b.StaysUsedUp,
@@ -241,6 +241,7 @@ func (c *compiler) bounds(b *bounds) Bounds {
 
 		UnansweredInRollout: c.rolloutBound(b.UnansweredInRollout),
 
+		NeverTwice:   b.NeverTwice,
 		Miscounted:   c.share("$.bounds.miscounted", b.Miscounted),
 		WrongDenials: c.share("$.bounds.wrong_denials", b.WrongDenials),
 		Ownerless:    c.ownerless(b.Ownerless),

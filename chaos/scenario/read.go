@@ -243,6 +243,7 @@ type (
 
 		UnansweredInRollout string `yaml:"unanswered_in_rollout"`
 
+		NeverTwice   bool   `yaml:"never_twice"`
 		Miscounted   string `yaml:"miscounted"`
 		WrongDenials string `yaml:"wrong_denials"`
 		Ownerless    string `yaml:"ownerless"`

@@ -65,7 +65,7 @@ func TestRead(t *testing.T) {
 	if len(s.Counts) != 2 || !reflect.DeepEqual(s.Counts[1], bucket) {
 		t.Errorf("counters are %+v", s.Counts)
 	}
-	bounds := Bounds{Share{Percent: 1}, 2, 0, false, Share{Unbounded: true}, Share{Percent: 5}, Share{}, time.Second, 2 * time.Second, 3 * time.Second, 4 * time.Second, true, false, Share{Percent: 20}, false, false, 0, 0, false, false, 0, Share{}, Share{}, 15 * time.Second, OneFault, nil}
+	bounds := Bounds{Share{Percent: 1}, 2, 0, false, Share{Unbounded: true}, Share{Percent: 5}, Share{}, time.Second, 2 * time.Second, 3 * time.Second, 4 * time.Second, true, false, Share{Percent: 20}, false, false, 0, 0, false, false, 0, false, Share{}, Share{}, 15 * time.Second, OneFault, nil}
 	if s.Bounds != bounds {
 		t.Errorf("bounds are %+v", s.Bounds)
 	}

@@ -451,6 +451,7 @@ type Bounds struct {
 	NoNewLimit bool          // after an owner has denied a key, no owner allows it, and on_failure allows less than its limit
 	Unowned    time.Duration // for which no node gets an owner's decision for a key
 
+	NeverTwice   bool          // no key's usage may exceed its allowed requests, whatever Counted tolerates
 	Miscounted   Share         // of the allowed requests; if set, Counted tolerates this difference instead of the calls in flight
 	WrongDenials Share         // checks that on_failure denied although their key had room, of its decisions; always judged
 	Ownerless    time.Duration // for which a node gets no owner's decision for a key while the network is intact

@@ -166,6 +166,7 @@ func (d drawer) entry(partition int) owner.Entry {
 	}
 	n := name(partition, rapid.StringN(0, 100, 300).Draw(d.t, "stem"))
 	e := owner.Entry{ID: seed.ID(n), Name: n, Rule: rule, State: rule.Ship(state, now), Held: rapid.Int64Range(0, rule.Capacity()).Draw(d.t, "held")}
+	e.Line = rapid.SampledFrom([]owner.Line{0, 0, 1, 4000}).Draw(d.t, "line")
 	e.Tallied = rapid.Int64Range(0, 2).Draw(d.t, "tallied")
 	for cost := range rapid.Int64Range(0, 2).Draw(d.t, "reports") {
 		e.Reports = append(e.Reports, owner.CountedReport{Holder: d.number(), Serial: d.number(), Cost: cost})

@@ -57,7 +57,7 @@ func (d drawer) plainMessage() transfer.Message {
 		b.Chunk.Checks = d.checks()
 		b.Chunk.Entries = list(d, "entries", 3, func() owner.Entry {
 			e := d.entry(b.Partition)
-			return owner.Entry{ID: e.ID, Name: e.Name, Rule: e.Rule, State: e.State}
+			return owner.Entry{ID: e.ID, Name: e.Name, Rule: e.Rule, State: e.State, Line: e.Line}
 		})
 		return b
 	})}
