@@ -171,10 +171,10 @@ func (t *Table) mergeState(p *partition, now int64, s *slot, theirs *algorithm.R
 		return
 	}
 	if outlasts(theirs, state, ours, own, now) {
-		rule, own = theirs, theirs.Carry(ours, own, now)
+		rule, own = theirs, theirs.CarryCopy(ours, own, now)
 		t.relabel(p, s, now, rule)
 	} else {
-		state = ours.Carry(theirs, state, now)
+		state = ours.CarryCopy(theirs, state, now)
 	}
 	merged := rule.Merge(own, state, now)
 	p.limitLog(rule, &merged, largerShape(log, shapeOf(&state))) // the sender has limited its own log

@@ -24,3 +24,13 @@ func stampOf(surplus, now int64) int64 {
 func (b *bucket) returningSurplus(old *bucket, s *State, now int64) int64 {
 	return clamp(b.capacity-old.capacity, 0, surplus(s, now))
 }
+
+// CarryCopy is like [Rule.Carry] for a copy that is about to be merged. It leaves out a bucket's surplus, so that the
+// order of merges does not matter. A copy under the larger bucket has that usage anyway.
+func (r *Rule) CarryCopy(from *Rule, s State, now int64) State {
+	_, isBucket := from.compiled().strategy.(*bucket)
+	if isBucket && r.ID() != from.ID() {
+		s.C = max(0, s.C)
+	}
+	return r.Carry(from, s, now)
+}
