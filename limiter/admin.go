@@ -15,9 +15,7 @@ import (
 )
 
 // Admin returns a handler for the dashboard, /metrics and every command of the ringlimit program
-// except ready. Mount it at the root of a server of its own:
-//
-//	go http.ListenAndServe("127.0.0.1:7704", rl.Admin())
+// except ready. [Limiter.ServeAdmin] serves it on a port of its own. To serve it yourself, mount it at the root of a server.
 //
 // Unless RINGLIMIT_ADMIN_TOKEN_FILE is set, the handler answers only callers on this machine.
 // If it is set, every caller needs a token, except for /metrics and the dashboard's static files.

@@ -45,7 +45,9 @@ func ExampleLimiter_Admin() {
 		log.Fatal(err)
 	}
 	defer rl.Close()
-	go func() { log.Print(http.ListenAndServe("127.0.0.1:7704", rl.Admin())) }()
+	if err := rl.ServeAdmin("127.0.0.1:7704"); err != nil {
+		log.Print(err)
+	}
 }
 
 func ExampleLimiter_Rules() {

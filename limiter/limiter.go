@@ -31,6 +31,8 @@ type Limiter struct {
 	buildRulesMiddleware sync.Once
 	rulesMiddleware      func(next http.Handler) http.Handler
 
+	adminServers adminServers
+
 	// Open sets one of these.
 	embedded *embeddedNode
 	servers  *separateCluster
@@ -114,7 +116,7 @@ func (l *Limiter) Node() *ringlimit.Node {
 	return (*ringlimit.Node)(l.embedded.node.Handle())
 }
 
-// Close hands the counters over to the other instances, or writes them to RINGLIMIT_DATA_DIR, and stops the node.
+// Close hands the counters over to the other instances, or writes them to the data directory, and stops the node.
 // Shut your server down first, because later requests fail. Close takes at most RINGLIMIT_DRAIN_TIMEOUT, by
 // default 15 seconds, and logs and returns an error if the node has not stopped by then. With a shorter timeout,
 // it may take up to 3 seconds more to write the counters to disk. The last instance of a service may take 25
@@ -122,8 +124,9 @@ func (l *Limiter) Node() *ringlimit.Node {
 // warning about their loss, and returns nil.
 //
 // With a separate cluster, Close waits up to a second for the servers to learn the costs of the last requests.
-// Close does nothing if the Limiter comes from [New].
+// If the Limiter comes from [New], Close leaves its checker open.
 func (l *Limiter) Close() error {
+	l.adminServers.close()
 	if l.servers != nil {
 		l.servers.close()
 	}
