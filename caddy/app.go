@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
+	"github.com/ringlimit/ringlimit/internal/server/statedir"
 )
 
 const appName = "ringlimit"
@@ -75,8 +76,17 @@ func (a *App) read(log *slog.Logger) error {
 		return err
 	}
 	s.Advertise = cmp.Or(s.Advertise, a.Advertise)
+	s.UseDefaultDataDir(stateVariables, statedir.Listener("caddy", s.Gossip))
 	a.inputs, err = nodeconfig.Read(s, nodeconfig.Options{}, log)
 	return err
+}
+
+// stateVariables puts the default data directory next to Caddy's certificates, which deployments already keep.
+func stateVariables(name string) (string, bool) {
+	if name == "XDG_STATE_HOME" {
+		return caddy.AppDataDir(), true
+	}
+	return caddy.NewReplacer().GetString("env." + name)
 }
 
 // Start implements caddy.App.

@@ -10,8 +10,8 @@ import (
 	"github.com/ringlimit/ringlimit/membership"
 )
 
-// A running node cannot adopt a data directory, so a second process whose settings name a directory only forwards. But
-// that process may be the service itself, which has started after a job. So when the first process has ended, it starts
+// A member of a cluster cannot adopt a data directory, so a second process with a join list and a directory only forwards.
+// But that process may be the service itself, which has started after a job. So when the first process has ended, it starts
 // another node, which has the default ports and the directory. The forwarder stays, because the program may have its pointer.
 
 const (

@@ -22,13 +22,17 @@ import (
 	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
+	"github.com/ringlimit/ringlimit/internal/server/statedir"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
 // Open returns a Limiter that is configured by environment variables, or by [Setting]. The options are the defaults
 // for all its limits. The context bounds only the start; call [Limiter.Close] when the program ends.
 //
-// Without any variables, Open starts a node inside the program, which counts alone and opens no port.
+// Without any variables, Open starts a node inside the program, which counts alone and opens no port. It keeps
+// usage, bans and raises in a directory of its own under ~/.local/state/ringlimit, except in tests. In an overlapping
+// restart, the new process continues from the counters of the old process.
+//
 // Two variables make the instances of a service a cluster. That suits a service of a few instances, because
 // each instance pays for a connection to every other:
 //
@@ -38,8 +42,8 @@ import (
 // Open then waits up to 10 seconds for the node to join the other instances and take over its counters. If
 // that takes longer, Open returns, and the node continues in the background.
 //
-// If another process has the default ports, as in an overlapping restart, the node uses free ports. It only forwards
-// checks until that process stops, and then takes over. Open returns an error if such a node finds no other node.
+// If another process has the default ports, as in an overlapping restart, a node of a cluster uses free ports. It only
+// forwards checks until that process stops, and then takes over. Open returns an error if such a node finds no other node.
 //
 // For a larger fleet, or on a serverless platform, two others make the program use a separate cluster.
 // Open then starts no node, and does not wait for the network:
@@ -96,10 +100,14 @@ func open(ctx context.Context, environ []string, defaults []Option) (*Limiter, e
 		}
 		return &Limiter{backend: backend.Probe(servers.checker), defaults: o, clock: algorithm.NewClock(), servers: servers}, nil
 	}
+	deployment, releaseName := reserveDeploymentName(o.namespace)
+	s.UseDefaultDataDir(settings.LookupIn(environ), []string{statedir.ThisProgram().Name(), deployment})
 	embedded, err := startInstance(ctx, s, o.logger)
 	if err != nil {
+		releaseName()
 		return nil, s.NameGiven(err)
 	}
+	embedded.releaseName = releaseName
 	return &Limiter{backend: backend.Probe(embedded.node), defaults: o, clock: algorithm.NewClock(), embedded: embedded}, nil
 }
 
@@ -111,6 +119,7 @@ type embeddedNode struct {
 	identity *httpfront.Identity
 	editor   *admin.Editor
 
+	releaseName  func() // see reserveDeploymentName; may be nil
 	stopWatching context.CancelFunc
 	watching     sync.WaitGroup
 	owner        atomic.Pointer[embeddedNode] // usually nil; see inheritDataDir
@@ -170,6 +179,9 @@ func (e *embeddedNode) watchFiles(ctx context.Context) {
 // close also logs its error, because most programs defer Close and never see the error.
 func (e *embeddedNode) close() error {
 	err := stopWithin(e.closeTimeout(), e.leave)
+	if e.releaseName != nil {
+		e.releaseName()
+	}
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = e.inputs.Settings.Locate("drain-timeout", err)
 	}

@@ -20,7 +20,7 @@ import (
 // An instance that was ready once stays ready.
 //
 // In an overlapping restart, the handler also answers with status 503 while the new process could not take over the counters
-// of the old process, for example because the old process has the data directory.
+// of the old process, for example because the old process has the data directory of a cluster member.
 //
 // If the Limiter comes from [New], the handler always answers with status 200.
 func (l *Limiter) Readiness() http.Handler {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/server"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
+	"github.com/ringlimit/ringlimit/internal/server/statedir"
 	"github.com/ringlimit/ringlimit/internal/server/tracing"
 )
 
@@ -31,8 +32,8 @@ on_failure setting, which by default allows a fraction of the limit. To end the 
 "ringlimit begin".
 
 On SIGTERM or SIGINT, the node hands off its counters to the other nodes and keeps answering
-until the handoff is complete. The last node writes its counters to --data-dir instead. If
-that does not succeed within --drain-timeout, the node exits with 2.
+until the handoff is complete. The last node writes its counters to its data directory
+instead. If that does not succeed within --drain-timeout, the node exits with 2.
 
 After SIGTERM, the node also keeps answering for at least --shutdown-delay, so that load
 balancers can notice that it is not ready. The last node waits only while requests arrive.
@@ -67,6 +68,7 @@ variables, and environment variables override the file.`,
 			if check {
 				return c.checkSettings(s, log)
 			}
+			s.UseDefaultDataDir(c.env, statedir.Listener("serve", s.HTTP))
 			return c.runServer(cmd.Context(), s, tracing.Options{}, func(opts server.Options) (*server.Server, error) {
 				opts.Log = log
 				return server.New(s, opts)

@@ -73,13 +73,14 @@ func startShell(t *testing.T, dir string) *shell {
 //nolint:forbidigo // the shell needs the PATH and Go settings of the user
 func shellEnvironment(t *testing.T) []string {
 	inherited := slices.DeleteFunc(os.Environ(), func(variable string) bool {
-		return strings.HasPrefix(variable, "RINGLIMIT_")
+		return strings.HasPrefix(variable, "RINGLIMIT_") || strings.HasPrefix(variable, "STATE_DIRECTORY=")
 	})
 	bin := t.TempDir()
 	return append(inherited,
 		"GOBIN="+bin,
 		"PATH="+bin+":"+os.Getenv("PATH")+":/usr/sbin",
 		"TMPDIR="+t.TempDir(),
+		"XDG_STATE_HOME="+t.TempDir(),
 		"no_proxy=127.0.0.1",
 		"RINGLIMIT_DEADLINE=2s", // on a busy machine, a check can take longer than the default allows
 	)

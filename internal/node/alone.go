@@ -38,6 +38,11 @@ func (c *Config) formerMembers() []membership.NodeID {
 	return others
 }
 
+// knowsNoOthers reports whether the node neither looks for other nodes nor remembers any.
+func (c *Config) knowsNoOthers() bool {
+	return c.NoPorts || c.runsAlone() && len(c.formerMembers()) == 0
+}
+
 // warnOfFormerMembers warns if a node without ports has the data directory of a cluster member.
 func (c *Config) warnOfFormerMembers() {
 	others := c.formerMembers()

@@ -18,11 +18,12 @@ func (n *Node) openHistory() {
 	n.history = history.NewLog(n.cfg.Names == rules.HashedNames)
 	n.history.SetHiding(n.hiding)
 	n.historyKeeper = history.NewKeeper(history.KeeperConfig{
-		Log:      n.history,
-		Dir:      n.cfg.DataDir,
-		Others:   n.others,
-		Exchange: n.exchangeHistory,
-		Logger:   n.cfg.Logger,
+		Log:       n.history,
+		Dir:       n.cfg.DataDir,
+		Following: n.tenancy.follows.Load,
+		Others:    n.others,
+		Exchange:  n.exchangeHistory,
+		Logger:    n.cfg.Logger,
 	})
 	n.historyKeeper.Load()
 }

@@ -40,7 +40,13 @@ func clusterParts(n *Node) merging.Parts {
 }
 
 func openFiles(n *Node) *remember.Files {
-	return remember.Open(remember.Config{DataDir: n.cfg.DataDir, Elastic: n.cfg.elastic(), State: n.life.State, Logger: n.cfg.Logger})
+	return remember.Open(remember.Config{
+		DataDir:   n.cfg.DataDir,
+		Following: n.tenancy.follows.Load,
+		Elastic:   n.cfg.elastic(),
+		State:     n.life.State,
+		Logger:    n.cfg.Logger,
+	})
 }
 
 // fileParts returns the parts of an assembled node that know what it has to remember.

@@ -77,6 +77,8 @@ type Config struct {
 	// LimitsInCode says that the program's requests have their own Limit. [Node.Status] then does not
 	// warn that there are no rules.
 	LimitsInCode bool
+	// DefaultDataDir takes the place of an empty DataDir.
+	DefaultDataDir DefaultDataDir
 	// Instance is nil unless limiter.Open starts the node.
 	Instance *Instance
 

@@ -37,6 +37,13 @@ func (n *Node) openDisk() {
 // loadDisk records the node's name in the data directory, and reads the counters that are there. The node
 // must not serve yet.
 func (n *Node) loadDisk(ctx context.Context) {
+	if n.tenancy.caughtUp != nil {
+		select {
+		case <-n.tenancy.caughtUp:
+		case <-ctx.Done():
+		}
+		return
+	}
 	n.files.RecordName(n.roster.Original().Name())
 	if n.disk != nil {
 		n.disk.Load(ctx)
@@ -47,21 +54,31 @@ func (n *Node) loadDisk(ctx context.Context) {
 
 // reloadDisk reads them once more, after this node has lost them.
 func (n *Node) reloadDisk(ctx context.Context) {
-	if n.disk != nil {
+	if n.disk != nil && !n.tenancy.follows.Load() {
 		n.disk.Reload(ctx)
 	}
 }
 
 // runDisk writes counters until ctx ends.
 func (n *Node) runDisk(ctx context.Context) {
-	if n.disk != nil {
-		n.disk.Run(ctx)
+	if n.disk == nil {
+		return
 	}
+	if n.tenancy.follows.Load() {
+		if !n.awaitDataDir(ctx) {
+			return
+		}
+		n.inheritDataDir(ctx)
+	}
+	if n.tenancy.claim != nil {
+		n.life.Background().Go(func() { n.answerFollowers(ctx) })
+	}
+	n.disk.Run(ctx)
 }
 
 // flushDisk returns when the counters that have changed or arrived are on disk.
 func (n *Node) flushDisk(ctx context.Context) error {
-	if n.disk == nil {
+	if n.disk == nil || n.tenancy.follows.Load() {
 		return nil
 	}
 	if n.life.State().Leaving() { // a stand-in learns whether its disk works only when it has something to write
@@ -78,19 +95,25 @@ func (n *Node) finishDisk(ctx context.Context) error {
 	if n.disk == nil {
 		return nil
 	}
-	return n.disk.Finish(ctx)
+	if !n.tenancy.follows.Load() || !n.cfg.hasDefaultDataDir() {
+		return n.disk.Finish(ctx)
+	}
+	if !n.tenancy.ambiguous.Load() && n.disk.Finish(ctx) != nil { // the process is a job, or its deploy was rolled back
+		n.cfg.Logger.Info("another process still has the data directory, so the usage that this process counted is not saved")
+	}
+	return nil
 }
 
 // sameDisk returns the names of the nodes that ran on this node's data directory, if the directory's counters
 // are here: this node has read them, or another node that waits has the directory. The result is empty while
-// a process that is out of sight has it.
+// a process that is out of sight has it, unless this node follows that process.
 func (n *Node) sameDisk(others []bootstrap.Node) []membership.NodeID {
 	if n.disk == nil {
 		return nil
 	}
 	names := bootstrap.RecordedNames(n.cfg.DataDir)
 	shares := func(o bootstrap.Node) bool { return !o.Silent && slices.Contains(names, o.Name()) }
-	if n.disk.Loaded() || slices.ContainsFunc(others, shares) {
+	if n.disk.Loaded() || n.tenancy.follows.Load() && n.cfg.firstProcess == "" || slices.ContainsFunc(others, shares) {
 		return names
 	}
 	return nil

@@ -38,6 +38,8 @@ func beginOnFreePorts(ctx context.Context, cfg Config, deadline time.Time) (*Nod
 	if len(n.others()) > 0 || n.joiner.HasServed() && !moved.Forwarder {
 		if !cfg.Forwarder {
 			cfg.Instance.second = n
+		}
+		if !cfg.Forwarder && moved.Forwarder {
 			cfg.Instance.takenDataDir = cfg.DataDir
 		}
 		return n, nil
@@ -67,6 +69,9 @@ func (c Config) onFreePorts() Config {
 
 	suffix := "-" + strings.ToLower(rand.Text()[:8])
 	c.Name = c.Name[:min(len(c.Name), longestName-len(suffix))] + suffix
+	if c.runsAlone() {
+		return c // it inherits the data directory; see tenancy
+	}
 	// The data directory belongs to the first process. Counters that this node took over would no longer be on disk.
 	c.Forwarder = c.Forwarder || c.DataDir != ""
 	c.DataDir = ""

@@ -48,7 +48,10 @@ func (h joinHost) FetchRules(ctx context.Context) error {
 	if err := n.rules.Recover(ctx); err != nil {
 		return &ConfigError{"data-dir", err}
 	}
-	h.beginRules.Do(func() { n.rules.Begin(ctx) })
+	h.beginRules.Do(func() {
+		n.rules.Begin(ctx)
+		n.applyRulesAlone()
+	})
 	n.cluster.LearnBirth() // the record comes with the rules
 	n.regions.Meet(ctx)
 	return nil

@@ -52,6 +52,7 @@ type Node struct {
 
 	handle  Handle
 	cfg     Config
+	tenancy tenancy
 	files   *remember.Files
 	cluster *merging.Cluster
 	roster  *roster.Roster

@@ -66,9 +66,10 @@ func (n *Node) newRules() *live.Rules {
 }
 
 // remembered is the members that this node knew when it ran last. A node without ports waits for none of
-// the others.
+// the others, and a node that was alone does not wait for its own former name.
 func (n *Node) remembered() (names []membership.NodeID) {
-	if n.cfg.NoPorts {
+	hasRunBefore := len(n.files.List().Members) > 0
+	if n.cfg.NoPorts || n.cfg.knowsNoOthers() && (hasRunBefore || n.cfg.hasDefaultDataDir()) {
 		return []membership.NodeID{membership.NodeID(n.cfg.Name)}
 	}
 	for _, m := range n.files.List().Members {

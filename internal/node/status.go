@@ -163,6 +163,9 @@ func (n *Node) Warnings() []string {
 	if problem := n.converter.problem.Load(); problem != nil {
 		warnings = append(warnings, "the stored counters still have readable keys: "+*problem)
 	}
+	if why := n.whyForgets(); why != nil {
+		warnings = append(warnings, forgetsWarning(why))
+	}
 	if n.shares() {
 		warnings = append(warnings, n.whyNotServing().Error())
 	}

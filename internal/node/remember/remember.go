@@ -19,9 +19,11 @@ import (
 // Config has what Files needs from the start.
 type Config struct {
 	DataDir string // empty if nothing is written
-	Elastic bool
-	State   func() lifecycle.State
-	Logger  *slog.Logger
+	// Following reports whether another process has DataDir, so that nothing may be written yet. It may be nil.
+	Following func() bool
+	Elastic   bool
+	State     func() lifecycle.State
+	Logger    *slog.Logger
 }
 
 // Parts are the parts of a node that are made after its Files.
@@ -79,6 +81,10 @@ func (f *Files) Connect(parts Parts) {
 	f.savedBirth = parts.Birth()
 }
 
+func (f *Files) isFollowing() bool { return f.cfg.Following != nil && f.cfg.Following() }
+
+func (f *Files) mayWrite() bool { return f.cfg.DataDir != "" && !f.isFollowing() }
+
 // List returns the remembered members.
 func (f *Files) List() *bootstrap.List { return f.list.Load() }
 
@@ -133,10 +139,11 @@ func (f *Files) updateList(seen sighting, gone bool) (changed bool, err error) {
 	// A write that timed out may reach the disk later. So if a member left and came back in the meantime,
 	// the file may lack that member although the list has not changed.
 	rewrite := f.listUnsaved && self.State == membership.Serving
-	if list.Equal(*was) && !rewrite {
+	if list.Equal(*was) && (!rewrite || f.isFollowing()) {
 		return false, nil
 	}
-	if f.cfg.DataDir != "" {
+	f.listUnsaved = f.listUnsaved || f.isFollowing()
+	if f.mayWrite() {
 		err := f.guard.Write(0, func() error { return list.Save(f.cfg.DataDir) })
 		f.listUnsaved = err != nil
 		if err != nil {
@@ -164,7 +171,7 @@ func (f *Files) SeesStandIn() bool {
 // saveBirth writes the cluster record if it has changed.
 func (f *Files) saveBirth() error {
 	b := f.parts.Birth()
-	if f.cfg.DataDir == "" || b == f.savedBirth {
+	if !f.mayWrite() || b == f.savedBirth {
 		return nil
 	}
 	err := f.guard.Write(0, func() error { return b.Save(f.cfg.DataDir) })
@@ -177,7 +184,7 @@ func (f *Files) saveBirth() error {
 
 // RecordName notes in the data directory that this node runs on it.
 func (f *Files) RecordName(name membership.NodeID) {
-	if f.cfg.DataDir == "" {
+	if !f.mayWrite() {
 		return
 	}
 	err := f.guard.Write(0, func() error { return bootstrap.RecordName(f.cfg.DataDir, name) })

@@ -183,7 +183,9 @@ func (m *mode) probeReplica(ctx context.Context, host string) (bool, error) {
 func (m *mode) warnIfOnlyCopy(consequence string) {
 	n := m.server.Node()
 	takesOver := func(m membership.Member) bool { return m.Owns() && string(m.ID) != n.Name() }
-	if m.settings.DataDir != "" || !m.settings.Owner || slices.ContainsFunc(n.Members(), takesOver) {
+	// The default data directory of a pod ends with the pod.
+	hasDisk := m.settings.DataDir != "" || m.settings.DefaultDataDir.Path != "" && m.finder.Service == ""
+	if hasDisk || !m.settings.Owner || slices.ContainsFunc(n.Members(), takesOver) {
 		return
 	}
 	m.log.Warn("no other instance is serving and there is no data directory, so "+consequence,

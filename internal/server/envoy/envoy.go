@@ -30,6 +30,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/server/envoy/xds"
 	"github.com/ringlimit/ringlimit/internal/server/rulefile"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
+	"github.com/ringlimit/ringlimit/internal/server/statedir"
 	"github.com/ringlimit/ringlimit/internal/server/tracing"
 	"github.com/ringlimit/ringlimit/internal/transport/tlsfile"
 )
@@ -66,6 +67,7 @@ func Configure(env settings.Env, environ []string, logOutput io.Writer) (*Replic
 	if err != nil {
 		return nil, err
 	}
+	m.settings.UseDefaultDataDir(env, statedir.Listener("ratelimit", m.settings.GRPC))
 	v.warn(log, environ)
 	if m.settings.Origins["rules"] != runtimeOrigin { // RINGLIMIT_RULES names exactly what to read
 		m.folder.Siblings = false

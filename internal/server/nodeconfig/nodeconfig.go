@@ -126,6 +126,7 @@ func (in *Inputs) Config() node.Config {
 		PeerCertificates: in.Credentials.Peers,
 		Rules:            in.Rules,
 		DataDir:          s.DataDir,
+		DefaultDataDir:   s.DefaultDataDir,
 		Names:            in.Names(),
 		Memory:           int64(s.Memory),
 		Deadline:         s.Deadline,

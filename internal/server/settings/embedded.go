@@ -15,7 +15,7 @@ const NamespaceVariable = "RINGLIMIT_NAMESPACE"
 func (s *Settings) LoadEmbedded(environ []string) (warnings []error, err error) {
 	s.Spell = Variable
 	s.embedded = true
-	env := lookupIn(environ)
+	env := LookupIn(environ)
 	if file, _ := env(Variable("config")); strings.TrimSpace(file) != "" {
 		return nil, errors.New("RINGLIMIT_CONFIG: an embedded node reads no settings file; set a RINGLIMIT_ variable for each setting")
 	}
@@ -53,7 +53,8 @@ func serverSettings() []string {
 	}
 }
 
-func lookupIn(environ []string) Env {
+// LookupIn returns the variables in a list like that of os.Environ.
+func LookupIn(environ []string) Env {
 	return func(name string) (string, bool) {
 		for _, variable := range environ {
 			if value, found := strings.CutPrefix(variable, name+"="); found {

@@ -21,7 +21,7 @@ func (g Given) origin() string { return fmt.Sprintf("limiter.Setting(%q)", g.Nam
 // LoadProgram is [Settings.LoadEmbedded] for a program that gives some settings itself. If it gives a setting twice,
 // the later value applies. Errors and warnings name such a setting as the program does.
 func (s *Settings) LoadProgram(environ []string, given []Given) (warnings []error, err error) {
-	env := lookupIn(environ)
+	env := LookupIn(environ)
 	s.given = map[string]string{}
 	var standIns []string
 	for _, g := range slices.Backward(given) {

@@ -14,7 +14,7 @@ func TestServersAreReadAsPeopleWriteThem(t *testing.T) {
 		"fd00::1,[fd00::2],[fd00::3]:90": "[fd00::1]:7701 [fd00::2]:7701 [fd00::3]:90",
 		"unix:/run/ringlimit.sock":       "unix:/run/ringlimit.sock",
 	} {
-		servers, err := readServers(lookupIn([]string{ServersVariable + "=" + value}))
+		servers, err := readServers(LookupIn([]string{ServersVariable + "=" + value}))
 		if got := strings.Join(servers.Addresses, " "); err != nil || got != want {
 			t.Errorf("%q: got %q and %v, want %q", value, got, err, want)
 		}

@@ -76,6 +76,9 @@ type Settings struct {
 	// because Envoy's service needs no secret. The node itself still refuses such a peer port or gossip port.
 	SecretOptional bool
 
+	// DefaultDataDir is set by UseDefaultDataDir.
+	DefaultDataDir node.DefaultDataDir
+
 	// Servers and Namespace are set only by LoadEmbedded.
 	Servers   Servers
 	Namespace string
@@ -87,9 +90,10 @@ type Settings struct {
 	// the flag, such as "--data-dir".
 	Spell func(setting string) string
 
-	secretLike []string          // the values of settings that may be a misplaced secret
-	given      map[string]string // the names that the program has used for variables; see LoadProgram
-	embedded   bool              // the node opens only its ports for other nodes
+	secretLike    []string          // the values of settings that may be a misplaced secret
+	given         map[string]string // the names that the program has used for variables; see LoadProgram
+	staysInMemory bool              // data-dir is "none"
+	embedded      bool              // the node opens only its ports for other nodes
 }
 
 // Default returns the settings that apply when none are given.
@@ -130,7 +134,7 @@ func Default() *Settings {
 // flags, so that all values are parsed alike.
 func (s *Settings) Bind(fs *pflag.FlagSet) {
 	fs.StringVar(&s.Name, "name", s.Name, "ID of this node; must be unique and stay the same across restarts (default: the ID stored in --data-dir, or else HOSTNAME-GOSSIPPORT)")
-	fs.StringVar(&s.DataDir, "data-dir", s.DataDir, "directory for this node's counters, rules, member list and ID, so that they survive a stop of all nodes; each node needs its own")
+	fs.StringVar(&s.DataDir, "data-dir", s.DataDir, "directory for this node's counters, rules, member list and ID, or none; each node needs its own (default: in ~/.local/state/ringlimit for a node that runs alone, otherwise none)")
 	fs.StringVar(&s.HTTP, "http", s.HTTP, "listen address of the HTTP API")
 	fs.StringVar(&s.GRPC, "grpc", s.GRPC, "listen address of the gRPC API and grpc.health.v1")
 	fs.StringVar(&s.SPOE, "spoe", s.SPOE, "listen address of the HAProxy SPOE agent, such as 127.0.0.1:7706 (default: off)")

@@ -19,6 +19,7 @@ func (s *Settings) Validate() error {
 	for _, keyword := range []*string{&s.ClientCerts, &s.PeerTLS, &s.Region, &s.LogRefusals} {
 		*keyword = strings.ToLower(strings.TrimSpace(*keyword))
 	}
+	s.normalizeDataDir()
 	v := &validation{Settings: s, check: validate.Checker{Spell: s.spell}}
 	v.ports()
 	v.clients()

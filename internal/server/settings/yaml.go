@@ -116,7 +116,8 @@ func (l *loader) fromEntry(file string, key ast.MapKeyNode, value ast.Node) erro
 		return nil // a template had no value: use the default
 	}
 	for i, value := range values {
-		if isPath(setting) && value != "" && !filepath.IsAbs(value) {
+		isKeyword := setting == "data-dir" && value == noDataDir
+		if isPath(setting) && !isKeyword && value != "" && !filepath.IsAbs(value) {
 			values[i] = filepath.Join(filepath.Dir(file), value)
 		}
 	}

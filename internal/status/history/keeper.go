@@ -24,6 +24,8 @@ type KeeperConfig struct {
 	Log *Log
 	// Dir is the data directory, or "".
 	Dir string
+	// Following reports whether another process has Dir, so that nothing may be written yet. It may be nil.
+	Following func() bool
 	// Others lists the other members.
 	Others func() []membership.Member
 	// Exchange gives items to a member, and returns the member's items.
@@ -124,7 +126,8 @@ func (k *Keeper) seesNewMember() bool {
 
 func (k *Keeper) save() {
 	log := k.cfg.Log.snapshot()
-	if k.file == nil || log.revision == k.saved {
+	isFollowing := k.cfg.Following != nil && k.cfg.Following()
+	if k.file == nil || isFollowing || log.revision == k.saved {
 		return
 	}
 	err := k.file.save(log.items, log.hadKeys > k.saved)

@@ -39,10 +39,14 @@ type Process struct {
 	done chan struct{} // closed once the process is gone and waited for
 }
 
+// noDefaultDataDir keeps a process from finding the counters of an earlier process. Version 0.8.0 would take
+// RINGLIMIT_DATA_DIR=none for a path.
+const noDefaultDataDir = "STATE_DIRECTORY=/dev/null"
+
 func start(c Command) (*Process, error) {
 	cmd := exec.Command(c.Args[0], c.Args[1:]...)
 	p := &Process{cmd: cmd, done: make(chan struct{})}
-	cmd.Env = append([]string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin"}, c.Env...)
+	cmd.Env = append([]string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", noDefaultDataDir}, c.Env...)
 	cmd.Dir = c.Dir
 	cmd.WaitDelay = 5 * time.Second // a child of the process may keep its output open
 	cmd.SysProcAttr = attributes()
