@@ -1,6 +1,7 @@
 package limiter
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -100,14 +101,11 @@ func open(ctx context.Context, environ []string, defaults []Option) (*Limiter, e
 		}
 		return &Limiter{backend: backend.Probe(servers.checker), defaults: o, clock: algorithm.NewClock(), servers: servers}, nil
 	}
-	deployment, releaseName := reserveDeploymentName(o.namespace)
-	s.UseDefaultDataDir(settings.LookupIn(environ), []string{statedir.ThisProgram().Name(), deployment})
+	s.UseDefaultDataDir(settings.LookupIn(environ), []string{statedir.ThisProgram().Name(), cmp.Or(o.namespace, noNamespace)})
 	embedded, err := startInstance(ctx, s, o.logger)
 	if err != nil {
-		releaseName()
 		return nil, s.NameGiven(err)
 	}
-	embedded.releaseName = releaseName
 	return &Limiter{backend: backend.Probe(embedded.node), defaults: o, clock: algorithm.NewClock(), embedded: embedded}, nil
 }
 
@@ -119,7 +117,6 @@ type embeddedNode struct {
 	identity *httpfront.Identity
 	editor   *admin.Editor
 
-	releaseName  func() // see reserveDeploymentName; may be nil
 	stopWatching context.CancelFunc
 	watching     sync.WaitGroup
 	owner        atomic.Pointer[embeddedNode] // usually nil; see inheritDataDir
@@ -179,9 +176,6 @@ func (e *embeddedNode) watchFiles(ctx context.Context) {
 // close also logs its error, because most programs defer Close and never see the error.
 func (e *embeddedNode) close() error {
 	err := stopWithin(e.closeTimeout(), e.leave)
-	if e.releaseName != nil {
-		e.releaseName()
-	}
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = e.inputs.Settings.Locate("drain-timeout", err)
 	}

@@ -82,12 +82,17 @@ func TestASecondOpenSharesTheLimitsAndTakesOver(t *testing.T) {
 	}
 }
 
-func TestASecondProcessWithADataDirectoryIsReadyOnlyAsAWorker(t *testing.T) {
+// asClusterMember are the variables of a fixed cluster that has one member so far.
+func asClusterMember(dataDir string) []string {
+	return []string{dataDir, "RINGLIMIT_JOIN=127.0.0.1:1", "RINGLIMIT_EXPECT=1"}
+}
+
+func TestASecondProcessWithTheDataDirectoryOfAClusterMemberIsReadyOnlyAsAWorker(t *testing.T) {
 	t.Parallel()
 	var host sharedHost
 	dataDir := "RINGLIMIT_DATA_DIR=" + t.TempDir()
 	first := host.mustOpen(t, dataDir)
-	second := host.mustOpen(t, dataDir)
+	second := host.mustOpen(t, asClusterMember(dataDir)...)
 	if !allowsOnce(t, first) || allowsOnce(t, second) {
 		t.Error("the limit is not shared")
 	}
@@ -102,10 +107,21 @@ func TestASecondProcessWithADataDirectoryIsReadyOnlyAsAWorker(t *testing.T) {
 
 func TestAServiceInheritsTheDataDirectoryOfAJob(t *testing.T) {
 	t.Parallel()
+	t.Run("alone", func(t *testing.T) {
+		t.Parallel()
+		testInheritance(t, func(dataDir string) []string { return []string{dataDir} })
+	})
+	t.Run("in a cluster", func(t *testing.T) {
+		t.Parallel()
+		testInheritance(t, asClusterMember)
+	})
+}
+
+func testInheritance(t *testing.T, serviceVariables func(dataDir string) []string) {
 	var host sharedHost
 	dataDir := "RINGLIMIT_DATA_DIR=" + t.TempDir()
 	job := host.mustOpen(t, dataDir)
-	service := host.mustOpen(t, dataDir)
+	service := host.mustOpen(t, serviceVariables(dataDir)...)
 	if !allowsOnce(t, service) {
 		t.Error("the first request is denied")
 	}

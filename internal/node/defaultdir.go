@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/ringlimit/ringlimit/owner/disk"
 )
 
 // DefaultDataDir is the data directory of a node that runs alone and whose settings name none. Nobody has asked for
@@ -22,6 +24,24 @@ const (
 	// after a reboot either of them could be the first to start.
 	ambiguousFile = "ambiguous"
 )
+
+// reserveDefaultDataDir numbers the nodes of one process that have the same default directory, in the order of their
+// starts. Otherwise the second would take the first for a process that it replaces, and continue from its counters.
+func (c *Config) reserveDefaultDataDir() (release func() error) {
+	first := c.DefaultDataDir.Path
+	for number := 2; c.hasDefaultDataDir(); number++ {
+		_ = os.MkdirAll(c.DefaultDataDir.Path, 0o700) // useDefaultDataDir reports the problem
+		release, err := disk.Reserve(c.DefaultDataDir.Path)
+		if err == nil {
+			return release
+		}
+		if !errors.Is(err, disk.ErrInUse) {
+			break
+		}
+		c.DefaultDataDir.Path = fmt.Sprintf("%s#%d", first, number)
+	}
+	return func() error { return nil }
+}
 
 // useDefaultDataDir makes the default directory the node's data directory, if it is usable.
 func (c *Config) useDefaultDataDir() {

@@ -37,6 +37,7 @@ func (n *Node) openDisk() {
 // loadDisk records the node's name in the data directory, and reads the counters that are there. The node
 // must not serve yet.
 func (n *Node) loadDisk(ctx context.Context) {
+	n.files.RecordName(n.roster.Original().Name())
 	if n.tenancy.caughtUp != nil {
 		select {
 		case <-n.tenancy.caughtUp:
@@ -44,7 +45,6 @@ func (n *Node) loadDisk(ctx context.Context) {
 		}
 		return
 	}
-	n.files.RecordName(n.roster.Original().Name())
 	if n.disk != nil {
 		n.disk.Load(ctx)
 		n.convertFallback()
@@ -95,6 +95,7 @@ func (n *Node) finishDisk(ctx context.Context) error {
 	if n.disk == nil {
 		return nil
 	}
+	n.awaitInheritance(ctx)
 	if !n.tenancy.follows.Load() || !n.cfg.hasDefaultDataDir() {
 		return n.disk.Finish(ctx)
 	}
@@ -112,6 +113,10 @@ func (n *Node) sameDisk(others []bootstrap.Node) []membership.NodeID {
 		return nil
 	}
 	names := bootstrap.RecordedNames(n.cfg.DataDir)
+	if n.cfg.hasDefaultDataDir() && n.cfg.firstProcess == "" {
+		// Nodes that have joined this node probably have no disk, so a wait for them would save no counter.
+		return append(names, n.cfg.formerMembers()...)
+	}
 	shares := func(o bootstrap.Node) bool { return !o.Silent && slices.Contains(names, o.Name()) }
 	if n.disk.Loaded() || n.tenancy.follows.Load() && n.cfg.firstProcess == "" || slices.ContainsFunc(others, shares) {
 		return names

@@ -165,9 +165,23 @@ func (n *Node) inheritDataDir(ctx context.Context) {
 	n.historyKeeper.Load()
 	n.tenancy.follows.Store(false)
 	n.historyKeeper.MembersChanged() // it then saves
-	n.files.RecordName(n.roster.Original().Name())
 	n.files.Review()
 	n.cfg.Logger.Info("the other process has ended, and this node has taken over the data directory")
+}
+
+// awaitInheritance gives a follower that stops just after the other process the time to take the directory.
+func (n *Node) awaitInheritance(ctx context.Context) {
+	t := &n.tenancy
+	if !t.follows.Load() || t.ambiguous.Load() || disk.InUse(n.cfg.DataDir) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	defer cancel()
+	for t.follows.Load() {
+		if wait.Sleep(ctx, pollEvery) != nil {
+			return
+		}
+	}
 }
 
 // answerFollowers runs until ctx ends.

@@ -182,9 +182,10 @@ func (f *Files) saveBirth() error {
 	return nil
 }
 
-// RecordName notes in the data directory that this node runs on it.
+// RecordName notes in the data directory that this node runs on it. A follower does so too, because the other process
+// may list it as its successor.
 func (f *Files) RecordName(name membership.NodeID) {
-	if !f.mayWrite() {
+	if f.cfg.DataDir == "" {
 		return
 	}
 	err := f.guard.Write(0, func() error { return bootstrap.RecordName(f.cfg.DataDir, name) })

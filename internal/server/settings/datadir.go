@@ -16,11 +16,10 @@ func (s *Settings) normalizeDataDir() {
 	}
 }
 
-// UseDefaultDataDir gives a node that runs alone the data directory of the deployment with these names, unless the
+// UseDefaultDataDir gives a node that runs alone the data directory of the deployment with these two names, unless the
 // settings name a directory or turn it off. A cluster gets none, because a directory would make an elastic cluster fixed.
 func (s *Settings) UseDefaultDataDir(env Env, names []string) {
-	isAlone := len(s.Join) == 0 && s.Expect <= 1 && s.Owner
-	if !isAlone || s.DataDir != "" || s.staysInMemory {
+	if !s.wantsDefaultDataDir() {
 		return
 	}
 	if len(names) > 0 && s.Cluster != Default().Cluster {
@@ -28,4 +27,9 @@ func (s *Settings) UseDefaultDataDir(env Env, names []string) {
 	}
 	path, err := statedir.Path(env, names)
 	s.DefaultDataDir = node.DefaultDataDir{Path: path, Err: err}
+}
+
+func (s *Settings) wantsDefaultDataDir() bool {
+	isAlone := len(s.Join) == 0 && s.Expect <= 1 && s.Owner
+	return isAlone && s.DataDir == "" && !s.staysInMemory
 }
