@@ -44,7 +44,8 @@ def is_listening(address: str) -> bool:
 def running(command: list[str], folder: pathlib.Path, addresses: list[str], **variables: str) -> Iterator[None]:
     """Runs a program in the folder, and waits until it listens at the addresses. A failure prints its output."""
     log = folder / f"{pathlib.Path(command[0]).name}.log"
-    environment = {name: value for name, value in os.environ.items() if not name.startswith("RINGLIMIT_")} | variables
+    inherited = {name: value for name, value in os.environ.items() if not name.startswith("RINGLIMIT_")}
+    environment = inherited | {"RINGLIMIT_DATA_DIR": "none"} | variables
     with (
         log.open("w") as output,
         subprocess.Popen(command, cwd=folder, env=environment, stdout=output, stderr=output) as process,
