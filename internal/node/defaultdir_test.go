@@ -93,6 +93,7 @@ func TestAnOverlappingRestartKeepsWhatBothProcessesKnew(t *testing.T) {
 			}
 			old := process(0)
 			expectAllowed(t, old, "before", 10, true)
+			expectAllowed(t, old, "both", 2, true)
 			banClient(t, old, "banned-before")
 
 			next := process(1)
@@ -107,6 +108,8 @@ func TestAnOverlappingRestartKeepsWhatBothProcessesKnew(t *testing.T) {
 				t.Errorf("the new process reports a problem: %v", next.Warnings())
 			}
 
+			expectAllowed(t, old, "both", 1, true)
+			expectAllowed(t, next, "both", 4, true)
 			expectAllowed(t, next, "new", 10, true)
 			banClient(t, next, "banned-by-new")
 			expectAllowed(t, old, "last", 10, true)
@@ -120,7 +123,8 @@ func TestAnOverlappingRestartKeepsWhatBothProcessesKnew(t *testing.T) {
 			for _, key := range []string{"before", "during", "new", "last", "banned-before", "banned-during", "banned-by-new", "banned-last"} {
 				expectAllowed(t, third, key, 1, false)
 			}
-			expectAllowed(t, third, "newcomer", 1, true)
+			expectAllowed(t, third, "both", 3, true)
+			expectAllowed(t, third, "both", 1, false)
 			stop(t, third)
 		})
 	}
@@ -225,6 +229,11 @@ func TestADefaultDirectoryMakesNoNodeWaitForThoseThatJoinedIt(t *testing.T) {
 		expectAllowed(t, first, "ann", 1, false)
 		stop(t, first)
 		stop(t, joined)
-		stop(t, startAtOnce(t, cfg))
+		began := time.Now()
+		first = start(t, cfg)
+		if took := time.Since(began); took > 5*time.Second { // it tries the other's address, but does not wait 10 seconds
+			t.Errorf("the start took %v", took)
+		}
+		stop(t, first)
 	})
 }

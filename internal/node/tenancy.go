@@ -101,6 +101,7 @@ func (n *Node) awaitDataDir(ctx context.Context) bool {
 	for isFirst := true; ; isFirst = false {
 		isSpare := n.cfg.firstProcess != "" || len(n.others()) > 0 // the cluster has the counters and the rules
 		hasClaimed := false
+		n.table.CountApart(!isSpare)
 		if !isSpare {
 			counters.Ask()
 			hasClaimed = n.claimWithin(ctx, answerTime, counters.IsAnswered)
@@ -161,6 +162,7 @@ func (n *Node) inheritDataDir(ctx context.Context) {
 		n.cfg.Logger.Warn("cannot save the rules in the data directory", "error", err)
 	}
 	n.disk.Load(ctx)
+	n.table.CountApart(false)
 	n.convertFallback()
 	n.historyKeeper.Load()
 	n.tenancy.follows.Store(false)
