@@ -7,6 +7,9 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
+# A node that a step starts must not find the counters of an earlier run in its default data directory.
+export STATE_DIRECTORY=/dev/null
+
 # Half of a run on a new machine is compiling. With the settings of a release, all steps but the race
 # detector share the compiled code, and nobody debugs these programs. go test need not run vet, which has a step.
 export GOFLAGS="${GOFLAGS:-} -vet=off -trimpath -gcflags=all=-dwarf=false -ldflags=-w" CGO_ENABLED=0 GOTOOLCHAIN=${GOTOOLCHAIN:-auto}

@@ -163,7 +163,7 @@ func (n *Node) inheritDataDir(ctx context.Context) {
 	}
 	n.disk.Load(ctx)
 	n.table.CountApart(false)
-	n.convertFallback()
+	n.convertFallback(false)
 	n.historyKeeper.Load()
 	n.tenancy.follows.Store(false)
 	n.historyKeeper.MembersChanged() // it then saves

@@ -134,7 +134,7 @@ func Default() *Settings {
 // flags, so that all values are parsed alike.
 func (s *Settings) Bind(fs *pflag.FlagSet) {
 	fs.StringVar(&s.Name, "name", s.Name, "ID of this node; must be unique and stay the same across restarts (default: the ID stored in --data-dir, or else HOSTNAME-GOSSIPPORT)")
-	fs.StringVar(&s.DataDir, "data-dir", s.DataDir, "directory for this node's counters, rules, member list and ID, or none; each node needs its own (default: in ~/.local/state/ringlimit for a node that runs alone, otherwise none)")
+	fs.StringVar(&s.DataDir, "data-dir", s.DataDir, "directory for this node's counters, rules, member list and ID, or none; each node needs its own, unless --join is one DNS name (default: in ~/.local/state/ringlimit for a node that runs alone, otherwise none)")
 	fs.StringVar(&s.HTTP, "http", s.HTTP, "listen address of the HTTP API")
 	fs.StringVar(&s.GRPC, "grpc", s.GRPC, "listen address of the gRPC API and grpc.health.v1")
 	fs.StringVar(&s.SPOE, "spoe", s.SPOE, "listen address of the HAProxy SPOE agent, such as 127.0.0.1:7706 (default: off)")
