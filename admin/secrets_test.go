@@ -126,6 +126,8 @@ var actionsWithAKey = []action{
 	{"POST /v1/reset", `{"key":"KEY"}`, 200},
 	{"POST /v1/reset", `{"key":"KEY","rule":"search","route":"GET /search"}`, 200},
 	{"POST /v1/reset", `{"key":"KEY","limit":{"name":"code","algorithm":"fixed_window","limit":5,"window":"1h"}}`, 200},
+	{"POST /v1/usage/all", `{"key":"KEY"}`, 400},
+	{"POST /v1/usage/all?previous=true", `{"key":"KEY"}`, 200},
 
 	{"DELETE /v1/raises/client=KEY&rule=monthly", "", 404},
 	{"PUT /v1/dry-run/raises/client=KEY&rule=monthly", `{"limit":5,` + later + `}`, 200},
