@@ -36,6 +36,14 @@ func (p *placer) hasSeveralNames() bool {
 	return p.set.Names() == rules.BothNames || p.reader.HasFormerNames()
 }
 
+// isFormerName reports whether any limit has left this name. Another tier may still have it as its only name.
+func (p *placer) isFormerName(counter []byte) bool {
+	for range p.reader.NewNames(counter) {
+		return true
+	}
+	return false
+}
+
 // place matches the request that a counter's name describes. The counter was last charged under the rule stored.
 func (p *placer) place(c *rules.Counted, stored *algorithm.Rule) placement {
 	at := placement{Counted: *c, account: c.Account, planUnknown: c.Ambiguous}
@@ -59,7 +67,7 @@ func (p *placer) place(c *rules.Counted, stored *algorithm.Rule) placement {
 		req.Tier = c.Rule.Tier
 	}
 	names, ok := p.namesOfLimit(req, c)
-	if len(names) > 1 && req.Tier != "" && p.reader.HasFormerNames() {
+	if req.Tier != "" && p.reader.HasFormerNames() && (len(names) > 1 || len(names) == 1 && p.isFormerName(c.Counter)) {
 		names, at.planUnknown = p.namesInLastTier(req, c, stored)
 	}
 	if len(names) == 0 {

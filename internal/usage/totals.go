@@ -125,6 +125,10 @@ func (b *billing) hashOfTotal(t *status.Total) uint64 {
 // hashOfLimit is the same for the totals that one limit has under its several names.
 func (b *billing) hashOfLimit(at *placement, t *status.Total) uint64 {
 	name := at.Counter
+	for renamed := range b.reader.NewNames(at.Counter) { // it may be the current name in another tier
+		name = renamed
+		break
+	}
 	if countername.Key(name) != "" {
 		name = countername.WithKey(name, t.Client)
 	}

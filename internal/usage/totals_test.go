@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -16,7 +17,11 @@ import (
 
 // newBillingWorld returns a world whose table keeps totals, as that of a node does.
 func newBillingWorld(t *testing.T, names rules.Names, file string) *world {
-	w := newWorld(t, names, file)
+	return newBillingWorldInPhase(t, countername.LegacyOnly, names, file)
+}
+
+func newBillingWorldInPhase(t *testing.T, phase countername.Phase, names rules.Names, file string) *world {
+	w := newWorldInPhase(t, phase, names, file)
 	w.table.Table = owner.NewTable(owner.Config{Partitions: 4, Now: func() int64 { return w.now.UnixNano() }})
 	for p := range 4 {
 		w.table.SetPhase(p, owner.Holding)
@@ -102,5 +107,27 @@ func TestALimitWithSeveralNamesHasOneTotal(t *testing.T) {
 			}
 			w.set = w.set.WithFormerCounters(nil)
 		}
+	}
+}
+
+// The tier free still counts under the name that pro has left, and only the requests say who is in which tier.
+func TestAFormerNameThatAnotherTierUsesIsBilledOnce(t *testing.T) {
+	const file = `
+tiers:
+  default: []
+  free: [{name: quota, algorithm: fixed_window, limit: 50, window: month}]
+  pro: [{name: quota, algorithm: fixed_window, limit: 100, window: month%s}]
+`
+	for _, change := range []string{", always: true", ", counter: other"} {
+		w := newBillingWorldInPhase(t, countername.Converted, rules.PlainNames, fmt.Sprintf(file, ""))
+		w.check(limit.Request{Key: "stays", Tier: "pro", Cost: 7})
+		w.configure(fmt.Sprintf(file, change))
+		w.check(limit.Request{Key: "stays", Tier: "pro", Cost: 3})
+		w.check(limit.Request{Key: "moves", Tier: "pro", Cost: 2})
+		w.check(limit.Request{Key: "moves", Tier: "free", Cost: 4})
+		w.check(limit.Request{Key: "other", Tier: "free", Cost: 5})
+		w.now = february
+		expect(t, change, w.totals(status.CounterFilter{}),
+			"free/quota moves 6 Jan 1 to Feb 1", "free/quota other 5 Jan 1 to Feb 1", "pro/quota stays 10 Jan 1 to Feb 1")
 	}
 }
