@@ -17,6 +17,8 @@ var quotaVariants = []struct {
 	{`"window":"month"`, true},
 	{`"window":"day"`, true},
 	{`"window":"30d"`, true},
+	{`"window":"30d","starts":"first_request"`, true},
+	{`"window":"24h","starts":"first_request"`, true},
 	{`"window":"month","by":["account"]`, true},
 	{`"window":"month","by":["client","route"]`, true},
 	{`"window":"month","route_pattern":"/export"`, true},

@@ -17,6 +17,9 @@ const SharedTier = "\x00c"
 // apply to one request, or count different requests, so they must not share a counter.
 func QuotaSuffix(spec *limit.Spec, always bool, routePattern string) string {
 	suffix := Period("", spec)
+	if spec.Starts == limit.StartsFirstRequest { // its period lacks the length
+		suffix += suffixMark + spec.Window.String()
+	}
 	if always {
 		suffix += suffixMark + "always"
 	}
