@@ -161,6 +161,9 @@ func (c *converter) isMyTurn() bool {
 	if first := slices.IndexFunc(members, membership.Member.Owns); first < 0 || members[first].ID != n.id() {
 		return false
 	}
+	if len(members) == 1 && n.tenancy.follows.Load() { // the other process still counts under legacy names
+		return false
+	}
 	olderSeen := n.older.lastSeen.Load()
 	isAlone := len(members) == 1 && len(n.cfg.Join) == 0 && len(n.remembered()) <= 1 && olderSeen == 0
 	return isAlone || time.Duration(n.clock.Now()-max(c.serving, olderSeen)) >= n.rules.ConversionDelay()

@@ -53,3 +53,30 @@ func TestUpgradeGivesQuotasToTheirCustomers(t *testing.T) {
 		fresh.wantLeft(0, onPlan("free")...)
 	})
 }
+
+// The old process of an overlapping restart goes on counting under the tier's name.
+func TestAnOverlappingUpgradeKeepsAnAccountsQuota(t *testing.T) {
+	t.Parallel()
+	const file = "tiers: {default: [{name: team, by: [account], algorithm: fixed_window, limit: 10, window: month}]}"
+	bubble.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		process := func(number int, announced uint8) *Node {
+			cfg := loneConfig(t, number, "", file)
+			cfg.DataDir = dir
+			cfg.Level = announced
+			return start(t, cfg)
+		}
+		req := limit.Request{Key: "ann", Cost: 3, Attributes: map[string]string{limit.AccountAttribute: "acme"}}
+		old := process(0, level.Minimum)
+		check(t, old, req)
+		next := process(1, level.Current)
+		defer stop(t, next)
+		time.Sleep(conversionDelay)
+		check(t, old, req)
+		leaveAll(t, old)
+		time.Sleep(conversionDelay)
+		if v := check(t, next, req); v.Remaining != 1 || next.table.Stats().Counters != 1 {
+			t.Errorf("%d units remain, and the node has %d counters", v.Remaining, next.table.Stats().Counters)
+		}
+	})
+}
