@@ -86,9 +86,11 @@ func TestEveryNodeSettingIsAnOption(t *testing.T) {
 
 // A setting outside of settings.Node is not offered in Caddy. This list keeps a new setting of the node from being added
 // there by mistake. Secret and OldSecret have no option, because Caddy reads them from the environment.
+// DefaultDataDir and staysInMemory follow from data_dir.
 // AdminRequireToken has none, because Caddy always requires a token if it has any; see TestAdminAPIRequiresAToken.
 func TestOtherSettingsAreForTheClientPorts(t *testing.T) {
 	known := strings.Fields(`Node Origins Spell SecretOptional Secret OldSecret embedded secretLike given Servers Namespace
+		DefaultDataDir staysInMemory
 		HTTP GRPC SPOE TLSCert TLSKey ClientCA ClientCerts TokenFile AdminNames TrustedNetwork EnvoyDeadline ShutdownDelay Identity
 		IdentityAttributes TrustedProxies ClientIPHeader ProxyCount MaxRetryWait AdminRequireToken`)
 	for field := range reflect.TypeFor[settings.Settings]().Fields() {

@@ -38,7 +38,7 @@ func (l *Limiter) ServeAdmin(address string, own ...ringlimit.Gatherer) error {
 		if listener == nil {
 			return
 		}
-		stop := context.AfterFunc(ctx, func() { server.Close() })
+		stop := context.AfterFunc(ctx, func() { _ = server.Close() })
 		defer stop()
 		if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
 			log.Error("the admin port has failed", "error", err)

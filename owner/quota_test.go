@@ -230,7 +230,7 @@ func TestLawQuotaEventsComeOnceWhenTheyAreTrue(t *testing.T) {
 			return mustRule(t, per(maxUnits, 24*time.Hour, limit.FixedWindow))
 		}
 		cfg := Config{Partitions: 1, QuotaShare: 80}
-		table, now := holding(cfg), int64(start)
+		table, now := holding(cfg), start
 		now -= now % int64(24*time.Hour)
 		maxUnits := int64(10)
 		rule := ruleFor(maxUnits)

@@ -26,7 +26,7 @@ func measureSingle(ctx context.Context) error {
 		return err
 	}
 	cmd := exec.CommandContext(ctx, self, "--single")
-	cmd.Env = append(os.Environ(), "RINGLIMIT_DATA_DIR=none")
+	cmd.Env = append(cmd.Environ(), "RINGLIMIT_DATA_DIR=none")
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	return cmd.Run()
 }
