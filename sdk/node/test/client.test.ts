@@ -111,7 +111,9 @@ test("the error says if a port does not use TLS", async () => {
 test("a node gets checks again once it is ready", async (t) => {
   const withoutRules = await freeAddress();
   const recovering = cluster.client({ addresses: [withoutRules, cluster.addresses[0] ?? ""] });
-  const ruleOfCheck = async () => (await recovering.peek({ key: "recovering" })).rule;
+  // A key's second check could go straight to its owner.
+  let checks = 0;
+  const ruleOfCheck = async () => (await recovering.peek({ key: `recovering ${checks++}` })).rule;
   assert.deepEqual([await ruleOfCheck(), await ruleOfCheck()], ["daily", "daily"]);
   const node = startNode({ http: withoutRules });
   t.after(() => node.stop());
