@@ -23,6 +23,8 @@ type FormerCounter struct {
 	From  []byte    `json:"from"`
 	To    []byte    `json:"to"`
 	Until time.Time `json:"until"`
+	// Since is when checks began to charge both names. It is zero if that is unknown.
+	Since time.Time `json:"since,omitzero"`
 }
 
 // ownPrefix begins From and To in the place of a client's name. One entry may count many clients.
@@ -33,6 +35,8 @@ type formerCounters struct {
 	tiers   map[string][]FormerCounter
 	ofTiers []FormerCounter // all values of tiers, sorted by tier
 	clients cowmap.Map[string, []FormerCounter]
+
+	history cowmap.Map[EntityName, []FormerCounter] // also those that have ended; see [Set.WithCounterHistory]
 }
 
 func (f *formerCounters) any() bool { return len(f.ofTiers)+f.clients.Len() > 0 }
@@ -116,7 +120,7 @@ func (s *Set) WithFormerCounters(changes map[EntityName][]FormerCounter) *Set {
 }
 
 // FormerCountersAfter returns the FormerCounters that a tier or client must have once next replaces s
-// at the time now. It returns false if they stay as they are.
+// at the time now. They include those that have ended. It returns false if they stay as they are.
 func (s *Set) FormerCountersAfter(name EntityName, next *Set, now time.Time) (list []FormerCounter, changed bool) {
 	was, is := s.get(name), next.get(name)
 	if !s.sharing && !next.sharing || !was.exists() || !is.exists() {
@@ -143,14 +147,14 @@ func (s *Set) FormerCountersAfter(name EntityName, next *Set, now time.Time) (li
 			changed = prolong(earlier, from, until) || changed
 		}
 		if from != to {
-			moved = append(moved, FormerCounter{From: []byte(from), To: []byte(to), Until: until})
+			moved = append(moved, FormerCounter{From: []byte(from), To: []byte(to), Since: now.Truncate(time.Second).UTC(), Until: until})
 			changed = true
 		}
 	}
 	if !changed {
 		return nil, false
 	}
-	return afterMoves(earlier, ofTiers, moved), true
+	return withHistory(afterMoves(earlier, ofTiers, moved), s.former.history.Get(name), now), true
 }
 
 // prolong keeps the former counters that lead to prefix at least until the given time. It reports whether
@@ -183,6 +187,7 @@ func afterMoves(earlier, ofTiers, moved []FormerCounter) (list []FormerCounter) 
 		for _, f := range known {
 			if bytes.Equal(f.To, m.From) && !bytes.Equal(f.From, m.To) {
 				f.To = m.To
+				f.Since = m.Since
 				list = addOrProlong(list, f)
 			}
 		}
@@ -193,9 +198,7 @@ func afterMoves(earlier, ofTiers, moved []FormerCounter) (list []FormerCounter) 
 
 // addOrProlong adds f to the list. If the list has the same names already, it keeps the later end.
 func addOrProlong(list []FormerCounter, f FormerCounter) []FormerCounter {
-	i := slices.IndexFunc(list, func(other FormerCounter) bool {
-		return bytes.Equal(other.From, f.From) && bytes.Equal(other.To, f.To)
-	})
+	i := slices.IndexFunc(list, f.hasNamesOf)
 	if i < 0 {
 		return append(list, f)
 	}

@@ -94,6 +94,8 @@ type export struct {
 
 	aliases func() search.AliasesByCounter // it may be nil
 
+	keepsOutdated func(*owner.Entry) bool // reports whether a quota under its tier's name is listed after the conversion; it may be nil
+
 	seed   maphash.Seed
 	listed map[uint64]struct{} // hashes of the counters that the first pass has covered
 }

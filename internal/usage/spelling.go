@@ -158,8 +158,17 @@ func (v *View) listedName(name []byte, rule *algorithm.Rule) ([]byte, bool) {
 	if v.cfg.Phase().CountsLegacy() {
 		return countername.WithPeriod(name, &rule.Spec), !countername.IsConverted(name)
 	}
-	isReplaced := v.cfg.Privacy.Names == rules.HashedNames && countername.SpellingOf(name) == countername.Linked
-	return countername.Unmarked(name), !isReplaced && !v.cfg.Rules().IsOutdated(name)
+	return countername.Unmarked(name), !v.isReplacedSpelling(name) && !v.cfg.Rules().IsOutdated(name)
+}
+
+// isReplacedSpelling reports whether a converted cluster spells a stored name differently, whatever the rules are.
+func (v *View) isReplacedSpelling(name []byte) bool {
+	return countername.IsOutdated(name) || v.cfg.Privacy.Names == rules.HashedNames && countername.SpellingOf(name) == countername.Linked
+}
+
+// isKept reports whether the export lists a counter that listedName leaves out.
+func (x *export) isKept(e *owner.Entry) bool {
+	return x.keepsOutdated != nil && !x.view.cfg.Phase().CountsLegacy() && !x.view.isReplacedSpelling(e.Name) && x.keepsOutdated(e)
 }
 
 // mayBeCredential reports whether a stored counter has a readable key of which nobody has said that it may be shown.
@@ -176,7 +185,7 @@ func (x *export) listedPage(stored *listing.Page) *listing.Page {
 	page.Entries, page.InUse, page.Borrowed = nil, map[int]int64{}, map[int]int64{}
 	for i, e := range stored.Entries {
 		name, ok := v.listedName(e.Name, e.Rule)
-		if !ok {
+		if !ok && !x.isKept(&stored.Entries[i]) {
 			continue
 		}
 		if v.mayBeCredential(e.Name) {

@@ -1,11 +1,13 @@
 package usage
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"hash/maphash"
-	"maps"
+	"math"
 	"slices"
+	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -25,7 +27,11 @@ func (v *View) ListTotals(ctx context.Context, list Lister, filter status.Counte
 	if err != nil {
 		return err
 	}
-	b := &billing{export: x, customer: v.selectedCustomer(x.set, &filter), held: map[uint64]status.Total{}, removed: map[uint64]status.Total{}}
+	b := &billing{
+		export: x, customer: v.selectedCustomer(x.set, &filter), renames: x.set.Renames(),
+		held: map[uint64]*family{}, removed: map[uint64]status.Total{},
+	}
+	x.keepsOutdated = b.hasFormerTotal
 	err = list(ctx, func(page *listing.Page) error {
 		return visit(b.readPage(x.listedPage(page)), page.Done)
 	})
@@ -46,7 +52,9 @@ type billing struct {
 	*export
 	customer *selectedCustomer // nil for everybody
 
-	held    map[uint64]status.Total // of limits with several names, by the limit's current name and the period
+	renames *rules.Renames
+
+	held    map[uint64]*family      // of limits with several names, by the result of hashOfFamily
 	removed map[uint64]status.Total // of counters that no rule charges any more, by the result of hashOfTotal
 }
 
@@ -59,36 +67,84 @@ func (b *billing) readPage(page *listing.Page) (totals []status.Total) {
 		if kept.Used == 0 {
 			continue
 		}
-		at, isCharged := b.identify(entry, now)
-		if !isCharged {
-			at = placementOfRemoved(entry)
-		}
+		start, end := kept.Period()
+		at, isCharged := b.placeTotal(entry, start, now)
 		if !isBilled(&at) {
 			continue
 		}
 		b.applyAlias(&at)
-		total := status.Total{Tier: at.Tier, Rule: at.Name, Client: b.shownClient(&at.Counted), Account: at.Account, By: at.Others, Used: kept.Used}
-		total.Start, total.End = kept.Period()
+		total := status.Total{Tier: at.Tier, Rule: at.Name, Client: b.shownClient(&at.Counted), Account: at.Account, By: at.Others, Used: kept.Used, Start: start, End: end}
 		if b.credentials[total.Client] {
 			total.Client = countername.HideKey(total.Client)
 		}
 		if hash, isLinked := b.keyedHashes[at.Client]; isLinked {
 			total.Client = hash
 		}
-		if !isCharged {
+		kin := b.renames.Kinship(entry.Name, start, end)
+		if !isCharged && !kin.IsRenamed {
 			keepLarger(b.removed, b.hashOfTotal(&total), &total)
 			continue
 		}
 		b.listed[b.hashOfTotal(&total)] = struct{}{}
 		switch {
-		case !b.selects(&total):
-		case b.hasSeveralNames():
-			keepLarger(b.held, b.hashOfLimit(&at, &total), &total)
-		default:
+		case b.customer != nil && !b.customer.owns(&total):
+		case kin.IsRenamed || b.set.Names() == rules.BothNames:
+			b.hold(&at, &kin, &total)
+		case b.selects(&total):
 			totals = append(totals, total)
 		}
 	}
 	return totals
+}
+
+// placeTotal finds the limit that has taken over a counter since the start of its total, and reports whether there is
+// one. If there are several, it prefers the customer's plan, and then the limit that is closest to that of the last charge.
+func (b *billing) placeTotal(entry *owner.Entry, start, now time.Time) (best placement, isCharged bool) {
+	distance := func(at *placement) int64 {
+		if at.inactive {
+			return math.MaxInt64
+		}
+		return max(at.Rule.Limit-entry.Rule.Limit, entry.Rule.Limit-at.Rule.Limit)
+	}
+	best, isCharged = b.identify(entry, now)
+	renamed := *entry
+	later := b.renames.LaterNames(entry.Name, start)
+	for _, renamed.Name = range later {
+		at, ok := b.identify(&renamed, now)
+		if ok && (!isCharged || distance(&at) < distance(&best)) {
+			best, isCharged = at, true
+		}
+	}
+	if !isCharged {
+		return placementOfRemoved(&renamed), false
+	}
+	if len(later) > 0 { // several rules may share a later name
+		best.Name = cmp.Or(rules.RuleOfName(entry.Name), best.Name)
+	}
+	return best, true
+}
+
+// hold adds a total to its family. The filter's tier and rule must not apply yet, because they may select only a twin.
+func (b *billing) hold(at *placement, kin *rules.Kinship, total *status.Total) {
+	hash := b.hashOfFamily(kin, total)
+	f := b.held[hash]
+	if f == nil {
+		f = new(family)
+		b.held[hash] = f
+	}
+	if kin.IsFormer {
+		f.former.add(maphash.String(b.seed, kin.Line), total)
+	} else {
+		f.current.add(b.hashOfLimit(at, kin, total), total)
+	}
+}
+
+// hasFormerTotal reports whether a counter's total was charged under a former name. Such a name may look like one that
+// the conversion has replaced.
+func (b *billing) hasFormerTotal(entry *owner.Entry) bool {
+	now := b.view.cfg.Now().UnixNano()
+	start, end := entry.Total(now, now).Period()
+	return b.renames.Kinship(entry.Name, start, end).IsFormer
 }
 
 // placementOfRemoved describes a counter by its name alone. A plan that is withdrawn still has to be billed. The
@@ -122,29 +178,33 @@ func (b *billing) hashOfTotal(t *status.Total) uint64 {
 	return maphash.Bytes(b.seed, fmt.Appendf(nil, "%q %q %q %q %d", t.Rule, t.Client, t.Account, t.By, t.End.Unix()))
 }
 
-// hashOfLimit is the same for the totals that one limit has under its several names.
-func (b *billing) hashOfLimit(at *placement, t *status.Total) uint64 {
+// hashOfFamily identifies a family of names, a customer and a period.
+func (b *billing) hashOfFamily(kin *rules.Kinship, t *status.Total) uint64 {
+	return maphash.Bytes(b.seed, fmt.Appendf(nil, "%q %q %q %q %d", kin.Family, t.Client, t.Account, t.By, t.End.Unix()))
+}
+
+// hashOfLimit is the same for the totals that one limit has under a key and under its hash.
+func (b *billing) hashOfLimit(at *placement, kin *rules.Kinship, t *status.Total) uint64 {
 	name := at.Counter
-	for renamed := range b.reader.NewNames(at.Counter) { // it may be the current name in another tier
-		name = renamed
-		break
-	}
 	if countername.Key(name) != "" {
 		name = countername.WithKey(name, t.Client)
 	}
-	return maphash.Bytes(b.seed, fmt.Appendf(nil, "%s %d", name, t.End.Unix()))
+	return maphash.Bytes(b.seed, fmt.Appendf(nil, "%q %s", kin.Prefix, name))
 }
 
 // heldBack returns the totals that readPage has not returned. A counter that no rule charges is left out if it may be
 // a former name of a listed one.
 func (b *billing) heldBack() []status.Total {
-	totals := slices.Collect(maps.Values(b.held))
+	var totals []status.Total
+	for _, f := range b.held {
+		totals = append(totals, f.totals()...)
+	}
 	for hash, total := range b.removed {
-		if _, isListed := b.listed[hash]; !isListed && b.selects(&total) {
+		if _, isListed := b.listed[hash]; !isListed {
 			totals = append(totals, total)
 		}
 	}
-	return totals
+	return slices.DeleteFunc(totals, func(t status.Total) bool { return !b.selects(&t) })
 }
 
 func (b *billing) selects(t *status.Total) bool {

@@ -15,12 +15,13 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// newBillingWorld returns a world whose table keeps totals, as that of a node does.
-func newBillingWorld(t *testing.T, names rules.Names, file string) *world {
-	return newBillingWorldInPhase(t, countername.LegacyOnly, names, file)
+func inBothPhases(t *testing.T, test func(*testing.T, countername.Phase)) {
+	t.Run("legacy", func(t *testing.T) { test(t, countername.LegacyOnly) })
+	t.Run("converted", func(t *testing.T) { test(t, countername.Converted) })
 }
 
-func newBillingWorldInPhase(t *testing.T, phase countername.Phase, names rules.Names, file string) *world {
+// newBillingWorld returns a world whose table keeps totals, as that of a node does.
+func newBillingWorld(t *testing.T, phase countername.Phase, names rules.Names, file string) *world {
 	w := newWorldInPhase(t, phase, names, file)
 	w.table.Table = owner.NewTable(owner.Config{Partitions: 4, Now: func() int64 { return w.now.UnixNano() }})
 	for p := range 4 {
@@ -56,7 +57,11 @@ clients:
 `
 
 func TestTotalsOfThePreviousPeriod(t *testing.T) {
-	w := newBillingWorld(t, rules.PlainNames, billedPlans)
+	inBothPhases(t, testTotalsOfThePreviousPeriod)
+}
+
+func testTotalsOfThePreviousPeriod(t *testing.T, phase countername.Phase) {
+	w := newBillingWorld(t, phase, rules.PlainNames, billedPlans)
 	inCode := limit.CallerLimit{Name: "exports", Limit: 9, Calendar: limit.CalendarMonth}
 	dryRun := inCode
 	dryRun.Shadow = true
@@ -88,9 +93,13 @@ func TestTotalsOfThePreviousPeriod(t *testing.T) {
 }
 
 func TestALimitWithSeveralNamesHasOneTotal(t *testing.T) {
+	inBothPhases(t, testALimitWithSeveralNamesHasOneTotal)
+}
+
+func testALimitWithSeveralNamesHasOneTotal(t *testing.T, phase countername.Phase) {
 	const file = "tiers: {default: [{name: monthly, algorithm: fixed_window, limit: 100, window: month%s}]}"
 	for _, names := range []rules.Names{rules.PlainNames, rules.BothNames, rules.HashedNames} {
-		w := newBillingWorld(t, names, fmt.Sprintf(file, ""))
+		w := newBillingWorld(t, phase, names, fmt.Sprintf(file, ""))
 		w.check(limit.Request{Key: "alice", Cost: 7, Secret: true})
 		w.check(limit.Request{Key: "bob", Cost: 4, Secret: true})
 		w.configure(fmt.Sprintf(file, ", counter: quota"))
@@ -105,7 +114,7 @@ func TestALimitWithSeveralNamesHasOneTotal(t *testing.T) {
 			if got := w.totals(status.CounterFilter{}); len(got) != 2 {
 				t.Errorf("names %v, %s: the totals are %q", names, when, got)
 			}
-			w.set = w.set.WithFormerCounters(nil)
+			w.advanceTo(february.AddDate(0, 0, 10))
 		}
 	}
 }
@@ -119,7 +128,7 @@ tiers:
   pro: [{name: quota, algorithm: fixed_window, limit: 100, window: month%s}]
 `
 	for _, change := range []string{", always: true", ", counter: other"} {
-		w := newBillingWorldInPhase(t, countername.Converted, rules.PlainNames, fmt.Sprintf(file, ""))
+		w := newBillingWorld(t, countername.Converted, rules.PlainNames, fmt.Sprintf(file, ""))
 		w.check(limit.Request{Key: "stays", Tier: "pro", Cost: 7})
 		w.configure(fmt.Sprintf(file, change))
 		w.check(limit.Request{Key: "stays", Tier: "pro", Cost: 3})
@@ -129,5 +138,8 @@ tiers:
 		w.now = february
 		expect(t, change, w.totals(status.CounterFilter{}),
 			"free/quota moves 6 Jan 1 to Feb 1", "free/quota other 5 Jan 1 to Feb 1", "pro/quota stays 10 Jan 1 to Feb 1")
+		w.advanceTo(february.AddDate(0, 0, 10))
+		expect(t, change+", free", w.totals(status.CounterFilter{Tier: "free"}), "free/quota moves 6 Jan 1 to Feb 1", "free/quota other 5 Jan 1 to Feb 1")
+		expect(t, change+", pro", w.totals(status.CounterFilter{Tier: "pro"}), "pro/quota stays 10 Jan 1 to Feb 1")
 	}
 }

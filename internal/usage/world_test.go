@@ -90,8 +90,11 @@ func (w *world) configure(file string) {
 	next, err := rules.Parse("rules.yaml", []byte(file))
 	w.must(err)
 	next = next.HashingNames(w.namer)
+	names := []rules.EntityName{{Kind: rules.ClientEntity, Name: "own"}} // the only client whose own rules change
 	for _, tier := range next.Tiers() {
-		name := rules.EntityName{Kind: rules.TierEntity, Name: tier}
+		names = append(names, rules.EntityName{Kind: rules.TierEntity, Name: tier})
+	}
+	for _, name := range names {
 		if w.set == nil {
 			break
 		}
@@ -99,7 +102,13 @@ func (w *world) configure(file string) {
 			w.former[name] = list
 		}
 	}
-	w.set = next.WithFormerCounters(w.former)
+	w.set = next.WithCounterHistory(w.former, w.now)
+}
+
+// advanceTo sets the clock. Like a node, it stops charging the former names that have ended.
+func (w *world) advanceTo(now time.Time) {
+	w.now = now
+	w.set = w.set.WithCounterHistory(w.former, now)
 }
 
 func (w *world) must(err error) {

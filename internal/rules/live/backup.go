@@ -188,7 +188,7 @@ func (s *Store) restoredCounterRecords(saved map[rules.EntityName][]byte, now ti
 // covers reports whether the list has the same former counter as f, for at least as long.
 func covers(list []rules.FormerCounter, f rules.FormerCounter) bool {
 	return slices.ContainsFunc(list, func(has rules.FormerCounter) bool {
-		return bytes.Equal(has.From, f.From) && bytes.Equal(has.To, f.To) && !has.Until.Before(f.Until)
+		return bytes.Equal(has.From, f.From) && bytes.Equal(has.To, f.To) && !has.Until.Before(f.Until) && !has.Since.After(f.Since)
 	})
 }
 

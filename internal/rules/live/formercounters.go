@@ -46,22 +46,35 @@ func (s *Store) withCounterRecords(set *rules.Set, entries []Entry, now time.Tim
 			delete(s.counterExpiry, e.Name)
 			continue
 		}
-		s.counterExpiry[e.Name] = slices.MinFunc(list, func(a, b rules.FormerCounter) int { return a.Until.Compare(b.Until) }).Until
+		s.counterExpiry[e.Name] = nextExpiry(list, now)
 	}
 	if len(changes) == 0 {
 		return set
 	}
-	return set.WithFormerCounters(changes)
+	return set.WithCounterHistory(changes, now)
 }
 
-// unexpired reads the body of a counter record. A deleted or unreadable record lists nothing.
+// nextExpiry returns when the first of the former counters ends or can be forgotten. The list is not empty.
+func nextExpiry(list []rules.FormerCounter, now time.Time) time.Time {
+	var times []time.Time
+	for _, f := range list {
+		times = append(times, f.KeptUntil())
+		if now.Before(f.Until) {
+			times = append(times, f.Until)
+		}
+	}
+	return slices.MinFunc(times, time.Time.Compare)
+}
+
+// unexpired reads the body of a counter record, including the former counters that only billing still needs. A deleted
+// or unreadable record lists nothing.
 func unexpired(body []byte, now time.Time) []rules.FormerCounter {
 	var list []rules.FormerCounter
 	if json.Unmarshal(body, &list) != nil {
 		return nil
 	}
 	return slices.DeleteFunc(list, func(f rules.FormerCounter) bool {
-		return !now.Before(f.Until) || len(f.From) == 0 || len(f.To) == 0
+		return !now.Before(f.KeptUntil()) || len(f.From) == 0 || len(f.To) == 0
 	})
 }
 
