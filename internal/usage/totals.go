@@ -31,12 +31,16 @@ func (v *View) ListTotals(ctx context.Context, list Lister, filter status.Counte
 		export: x, customer: v.selectedCustomer(x.set, &filter), renames: x.set.Renames(),
 		held: map[uint64]*family{}, removed: map[uint64]status.Total{},
 	}
+	b.isRuleUnknown = needsEvidence(x.set, &filter)
 	x.keepsOutdated = b.hasFormerTotal
 	err = list(ctx, func(page *listing.Page) error {
 		return visit(b.readPage(x.listedPage(page)), page.Done)
 	})
 	if err != nil {
 		return err
+	}
+	if b.isRuleUnknown {
+		return unknownRule(&filter)
 	}
 	for totals := range slices.Chunk(b.heldBack(), heldTotalsPerVisit) {
 		if err := visit(totals, 1); err != nil {
@@ -54,6 +58,8 @@ type billing struct {
 
 	renames *rules.Renames
 
+	isRuleUnknown bool // nothing has accounted for the filter's rule so far
+
 	held    map[uint64]*family      // of limits with several names, by the result of hashOfFamily
 	removed map[uint64]status.Total // of counters that no rule charges any more, by the result of hashOfTotal
 }
@@ -63,6 +69,7 @@ func (b *billing) readPage(page *listing.Page) (totals []status.Total) {
 	now := b.view.cfg.Now()
 	for i := range page.Entries {
 		entry := &page.Entries[i]
+		b.isRuleUnknown = b.isRuleUnknown && !accountsForRule(&b.filter, entry)
 		kept := entry.Total(now.UnixNano(), now.UnixNano())
 		if kept.Used == 0 {
 			continue
@@ -80,6 +87,7 @@ func (b *billing) readPage(page *listing.Page) (totals []status.Total) {
 		if hash, isLinked := b.keyedHashes[at.Client]; isLinked {
 			total.Client = hash
 		}
+		b.isRuleUnknown = b.isRuleUnknown && !b.filter.MatchesRule(total.Tier, total.Rule)
 		kin := b.renames.Kinship(entry.Name, start, end)
 		if !isCharged && !kin.IsRenamed {
 			keepLarger(b.removed, b.hashOfTotal(&total), &total)

@@ -92,6 +92,34 @@ func testTotalsOfThePreviousPeriod(t *testing.T, phase countername.Phase) {
 	expect(t, "after an idle period", w.totals(status.CounterFilter{}))
 }
 
+func TestTotalsOfAnUnknownRule(t *testing.T) {
+	inBothPhases(t, func(t *testing.T, phase countername.Phase) {
+		w := newBillingWorld(t, phase, rules.PlainNames, billedPlans)
+		expectRefusal := func(when string, filter status.CounterFilter, want bool) {
+			t.Helper()
+			err := w.ListTotals(t.Context(), w.list, filter, func([]status.Total, float64) error { return nil })
+			if (err != nil) != want || want && !strings.Contains(err.Error(), filter.Rule) {
+				t.Errorf("%s: %+v gives the error %v", when, filter, err)
+			}
+		}
+		expectRefusal("without usage", status.CounterFilter{Rule: "monthly"}, false)
+		w.check(limit.Request{Key: "alice"})
+		expectRefusal("a typo", status.CounterFilter{Rule: "montly"}, true)
+		expectRefusal("counters may be missing", status.CounterFilter{Rule: "montly", Partial: true}, false)
+		expectRefusal("an unused limit in code", status.CounterFilter{Rule: "exports", Tier: limit.CallerTier}, false)
+
+		w.configure(strings.Replace(billedPlans, "name: monthly", "name: other", 1))
+		expectRefusal("a removed rule", status.CounterFilter{Rule: "monthly", Key: "carol"}, false)
+
+		w.check(limit.Request{Key: "alice", Limit: &limit.CallerLimit{Name: "logins", Limit: 9, Window: time.Hour}})
+		expectRefusal("beside a limit in code", status.CounterFilter{Rule: "exports"}, false)
+		expectRefusal("a typo in a tier", status.CounterFilter{Rule: "montly", Tier: "default"}, true)
+
+		w = newBillingWorld(t, phase, rules.PlainNames, "tiers: {default: []}")
+		expectRefusal("without quotas in the rules", status.CounterFilter{Rule: "exports"}, false)
+	})
+}
+
 func TestALimitWithSeveralNamesHasOneTotal(t *testing.T) {
 	inBothPhases(t, testALimitWithSeveralNamesHasOneTotal)
 }
