@@ -2,6 +2,7 @@ package fallback
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
@@ -118,7 +119,7 @@ func (d *Decider) concludeDenied(now int64, r *Request, f *failure) {
 	d.refundIfCounted(now, r.Began, f)
 }
 
-// concludeAllowed sees to it that the owner counts a call once.
+// concludeAllowed sees to it that the owner counts a call once, or not at all if its fate stays unknown.
 func (d *Decider) concludeAllowed(now int64, r *Request, f *failure) {
 	if f.Unreported {
 		return
@@ -137,19 +138,22 @@ func (d *Decider) concludeAllowed(now int64, r *Request, f *failure) {
 	}
 	hasNoRoom := errors.Is(r.Results[f.index].Err, owner.ErrFull) // a report would find no room either
 	if d.cfg.Reports != nil && !hasNoRoom {
-		d.report(now, f.call, f.outcome)
+		d.report(now, f.call, f.outcome, r.lateInGroup(f.index))
 	}
 }
 
-func (d *Decider) report(now int64, c *owner.Call, outcome outcome) {
-	if !outcome.mayBeCounted() {
+// report has a call counted once it is certain that no owner has counted it. The outcome depends on the late calls.
+func (d *Decider) report(now int64, c *owner.Call, outcome outcome, late []Unanswered) {
+	mayBeCounted := func() (bool, bool) {
+		counted, known := outcome()
+		return counted != hold.NoRefund || slices.ContainsFunc(late, hasUnknownFate), known
+	}
+	counted, known := mayBeCounted()
+	if known && !counted {
 		d.cfg.Reports.Add(now, c)
 		return
 	}
-	d.cfg.Reports.AddUnlessCounted(now, c, func() (bool, bool) {
-		counted, known := outcome()
-		return counted != hold.NoRefund, known
-	})
+	d.cfg.Reports.AddUnlessCounted(now, c, mayBeCounted)
 }
 
 // keepHold leaves the estimate of an allowed hold in the tallies until it is settled.
