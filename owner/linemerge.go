@@ -16,6 +16,30 @@ func (t *Table) branchingsToJoin(p *partition, s *slot, now int64, theirs *versi
 	return ours, e.receiveBranching(theirs, now)
 }
 
+// lowerSum takes the refunds that only the other copy knows out of a counter that is just the sum of several lines. The
+// other copy's mark cannot do that, because it covers only that copy's usage. Call it before the merge.
+func (t *Table) lowerSum(p *partition, s *slot, now int64, ours, other *branching) {
+	rule := t.rules.at(s.rule.number())
+	if len(ours.branches) < 2 || ours.rule.ID() != rule.ID() {
+		return
+	}
+	var sum, lacking int64
+	for _, x := range ours.branches {
+		sum += rule.Counted(x.state, now)
+		for _, theirs := range other.branches {
+			if theirs.line == x.line && theirs.returned.life >= x.returned.life {
+				lacking += min(theirs.returned.beyond(x.returned, now), rule.Counted(x.state, now))
+			}
+		}
+	}
+	whole := p.state(s, rule)
+	if lacking == 0 || rule.Counted(whole, now) > sum {
+		return
+	}
+	whole, _ = rule.Refund(whole, now, lacking)
+	p.keep(s, logOf(s, rule), rule, &whole)
+}
+
 // addUp raises a merged counter to the sum of the branches of both copies.
 func (t *Table) addUp(p *partition, s *slot, now int64, ours, other *branching) {
 	rule := t.rules.at(s.rule.number())

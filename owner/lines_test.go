@@ -160,6 +160,22 @@ func eachApartRun(t *testing.T, law func(r *apartRun, seed uint64, random *rand.
 	}
 }
 
+// A copy may be taken between a charge and its refund.
+func TestALaterCopyTakesItsRefundOutOfTheSum(t *testing.T) {
+	for _, spec := range lineSpecs {
+		r := newApartRun(t, spec)
+		a, b := r.tables[0], r.tables[1]
+		r.take(a, 10)
+		r.take(b, 5)
+		r.merge(a, r.export(b))
+		r.refund(b, 2)
+		r.merge(a, r.export(b))
+		if used := r.used(a); used != 13 {
+			t.Errorf("%v: the usage is %d, want 13", spec.Algorithm, used)
+		}
+	}
+}
+
 func TestLawNoMergeCountsARequestTwice(t *testing.T) {
 	eachApartRun(t, func(r *apartRun, seed uint64, random *rand.Rand, table func() *Table) {
 		copies := []storedCopy{{}}

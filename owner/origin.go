@@ -83,6 +83,9 @@ func (t *Table) mergeCopy(p *partition, now int64, s *slot, theirs *version, e *
 		s.rule &^= firsthand
 	}
 	ourLines, theirLines := t.branchingsToJoin(p, s, now, theirs, e)
+	if ourLines != nil {
+		t.lowerSum(p, s, now, ourLines, theirLines)
+	}
 	if mark := p.mark(s.id, now); mark != theirs.mark {
 		rule := t.rules.at(s.rule.number())
 		ours := version{rule, p.state(s, rule), mark, s.rule&(firsthand|handedOff) != 0 || p.phase == Holding}
