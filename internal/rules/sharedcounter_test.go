@@ -78,14 +78,14 @@ func TestCounterIsSharedAndKeepsFormerNames(t *testing.T) {
 
 // Usage may be in any counter that a client was charged to, so no change of `counter` may drop one.
 func TestLawChangesOfCounterDropNoName(t *testing.T) {
-	expectNoNameDropped(t, hourlyBody)
-	expectNoNameDropped(t, monthlyBody)
+	depth := longtest.Size(3, 4)
+	expectNoNameDropped(t, depth, hourlyBody)
+	expectNoNameDropped(t, depth, monthlyBody)
 }
 
-func expectNoNameDropped(t *testing.T, bodyOf func(n int, more string) []byte) {
+func expectNoNameDropped(t *testing.T, depth int, bodyOf func(n int, more string) []byte) {
 	entities := []EntityName{tierName("free"), tierName("pro"), clientName("b")}
 	requests := []limit.Request{{Key: "a", Tier: "free"}, {Key: "a", Tier: "pro"}, {Key: "b"}}
-	depth := longtest.Size(3, 4)
 	var explore func(s *Set, history []string)
 	explore = func(s *Set, history []string) {
 		if len(history) == depth {
