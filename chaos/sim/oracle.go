@@ -219,7 +219,7 @@ func (r *reference) put(s algorithm.State) {
 // no fault touches.
 type history struct {
 	rule      *algorithm.Rule
-	limitless *algorithm.Rule // a bucket has none: it cannot be more than empty
+	limitless *algorithm.Rule // the rule, with a limit that a sliding counter never reaches
 	state     algorithm.State
 	times     []int64
 }
@@ -236,7 +236,7 @@ func newHistory(rule *algorithm.Rule) history {
 
 // add charges, if need be above the limit: what a fault let through counts.
 func (h *history) add(now int64) {
-	h.state, _ = h.limitless.Take(h.state, now, 1)
+	h.state = h.limitless.Spend(h.state, now, algorithm.Held{}, 1)
 	h.times = append(h.times, now)
 }
 
