@@ -95,6 +95,7 @@ func TestAnOverlappingRestartKeepsWhatBothProcessesKnew(t *testing.T) {
 			expectAllowed(t, old, "before", 10, true)
 			expectAllowed(t, old, "both", 2, true)
 			banClient(t, old, "banned-before")
+			time.Sleep(answerEvery / 2) // it writes its member list
 
 			next := process(1)
 			expectAllowed(t, next, "before", 1, false)

@@ -39,9 +39,18 @@ func rosterParts(n *Node) roster.Parts {
 type rosterHost struct{ node *Node }
 
 func (h rosterHost) Rules() membership.RulesSummary { return h.node.RulesSummary() }
-func (h rosterHost) List() *bootstrap.List          { return h.node.files.List() }
 func (h rosterHost) Seed() uint64                   { return uint64(h.node.place.Seed()) }
 func (h rosterHost) HasServed() bool                { return h.node.joiner.HasServed() }
 func (h rosterHost) Yields() bool                   { return h.node.joiner.Yields() }
 func (h rosterHost) BeforeView(v membership.View)   { h.node.cluster.NoticeMerges(v) }
 func (h rosterHost) AfterView(v membership.View)    { h.node.membersChanged(v) }
+
+// List has no members for a node that knows no others. The list then names only processes that have run on the same data
+// directory. Their counters are there, and a dial to an address that does not answer would delay the start.
+func (h rosterHost) List() *bootstrap.List {
+	list := h.node.files.List()
+	if h.node.cfg.knowsNoOthers() {
+		return &bootstrap.List{Count: list.Count}
+	}
+	return list
+}
