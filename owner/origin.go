@@ -21,6 +21,9 @@ const (
 	// HandedOff is the copy that a holder has released to this node. It counts as firsthand, unless this node
 	// abandons the acquisition.
 	HandedOff
+	// Concurrent is a copy from a process that has decided for the same counters at the same time, as in an overlapping
+	// restart. The refunds of each process count for both.
+	Concurrent
 )
 
 // flag returns the flag for a counter that a copy of this origin was merged into, or 0.

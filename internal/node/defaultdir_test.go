@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -131,19 +132,60 @@ func TestAnOverlappingRestartKeepsWhatBothProcessesKnew(t *testing.T) {
 	}
 }
 
-func TestAProcessThatEndsFirstLeavesTheDirectoryAlone(t *testing.T) {
+// portless starts a lone node without ports, as a Go program does.
+func portless(t *testing.T, dir, ruleFile string) *Node {
+	t.Helper()
+	cfg := loneConfig(t, 0, dir, ruleFile)
+	cfg.NoPorts = true
+	return startAtOnce(t, cfg)
+}
+
+func TestOverlappingProcessesMayStopInAnyOrder(t *testing.T) {
+	t.Parallel()
+	orders := [][]int{{0, 1, 2}, {2, 1, 0}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}}
+	pauses := []time.Duration{0, pollEvery / 2, answerTime}
+	for _, order := range orders[:longtest.Size(2, len(orders))] {
+		for _, pause := range pauses[:longtest.Size(1, len(pauses))] {
+			bubble.Test(t, func(t *testing.T) {
+				dir := t.TempDir()
+				processes := []*Node{portless(t, dir, tenAYear), portless(t, dir, tenAYear), portless(t, dir, tenAYear)}
+				for i, n := range processes {
+					expectAllowed(t, n, "all", 3, true)
+					banClient(t, n, "banned-"+strconv.Itoa(i))
+				}
+				for _, i := range order {
+					expectAllowed(t, processes[i], "last-"+strconv.Itoa(i), 10, true)
+					leaveAll(t, processes[i])
+					time.Sleep(pause)
+				}
+				next := portless(t, dir, tenAYear)
+				for i := range processes {
+					expectAllowed(t, next, "last-"+strconv.Itoa(i), 1, false)
+					expectAllowed(t, next, "banned-"+strconv.Itoa(i), 1, false)
+				}
+				expectAllowed(t, next, "all", 1, true)
+				expectAllowed(t, next, "all", 1, false)
+				stop(t, next)
+			})
+		}
+	}
+}
+
+func TestARollbackKeepsUsageAndBansButNotTheRuleFile(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		service := startAtOnce(t, loneConfig(t, 0, dir, tenAYear))
-		job := startAtOnce(t, loneConfig(t, 1, dir, tenAYear))
-		expectAllowed(t, job, "ann", 1, true)
-		banClient(t, job, "bob")
-		leaveAll(t, job)
-		leaveAll(t, service)
-		service = startAtOnce(t, loneConfig(t, 0, dir, tenAYear))
-		expectAllowed(t, service, "bob", 1, true)
-		stop(t, service)
+		old := portless(t, dir, tenAYear)
+		rolledBack := portless(t, dir, strings.Replace(tenAYear, "limit: 10", "limit: 12", 1)+"\nblocked: [{client: eve}]")
+		expectAllowed(t, rolledBack, "eve", 1, false)
+		expectAllowed(t, rolledBack, "ann", 10, true)
+		banClient(t, rolledBack, "bob")
+		leaveAll(t, rolledBack)
+		time.Sleep(answerTime)
+		expectAllowed(t, old, "ann", 1, false)
+		expectAllowed(t, old, "bob", 1, false)
+		expectAllowed(t, old, "eve", 1, true)
+		stop(t, old)
 	})
 }
 

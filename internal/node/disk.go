@@ -64,11 +64,8 @@ func (n *Node) runDisk(ctx context.Context) {
 	if n.disk == nil {
 		return
 	}
-	if n.tenancy.follows.Load() {
-		if !n.awaitDataDir(ctx) {
-			return
-		}
-		n.inheritDataDir(ctx)
+	if n.tenancy.follows.Load() && !n.follow(ctx) {
+		return
 	}
 	if n.tenancy.claim != nil {
 		n.life.Background().Go(func() { n.answerFollowers(ctx) })
@@ -95,14 +92,10 @@ func (n *Node) finishDisk(ctx context.Context) error {
 	if n.disk == nil {
 		return nil
 	}
-	n.awaitInheritance(ctx)
-	if !n.tenancy.follows.Load() || !n.cfg.hasDefaultDataDir() {
-		return n.disk.Finish(ctx)
+	if n.tenancy.follows.Load() {
+		return n.leaveToTenant(ctx)
 	}
-	if !n.tenancy.ambiguous.Load() && n.disk.Finish(ctx) != nil { // the process is a job, or its deploy was rolled back
-		n.cfg.Logger.Info("another process still has the data directory, so the usage that this process counted is not saved")
-	}
-	return nil
+	return n.disk.Finish(ctx)
 }
 
 // sameDisk returns the names of the nodes that ran on this node's data directory, if the directory's counters

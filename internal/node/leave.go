@@ -105,6 +105,7 @@ func (n *Node) shutDown(ctx context.Context) error {
 	n.router.AwaitAnswers()
 	n.holds.Leave(context.WithoutCancel(ctx)) // the drain may have used up ctx
 	n.historyKeeper.HandOff(context.WithoutCancel(ctx))
+	n.stopFollowing(ctx)
 
 	writing, cancel := atLeast(ctx, leaveTime)
 	defer cancel()

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -29,7 +30,20 @@ type tenancy struct {
 	claim     io.Closer     // nil unless the node runs alone and has the directory
 	follows   atomic.Bool   // another process has the directory
 	caughtUp  chan struct{} // closed when a follower has that process's counters; nil if the node has never followed
+	stopping  chan struct{} // closed when a follower has to stop following
+	followed  chan struct{} // closed when it has the directory, or has given up
 	ambiguous atomic.Bool   // see ambiguousFile
+
+	cannotAdopt atomic.Bool // the latest adoptLeftRules has failed
+}
+
+func (t *tenancy) isStopping() bool {
+	select {
+	case <-t.stopping:
+		return true
+	default:
+		return false
+	}
 }
 
 func (t *tenancy) release() error {
@@ -55,6 +69,8 @@ func (n *Node) claimDataDir() {
 	if errors.Is(err, disk.ErrInUse) {
 		t.follows.Store(true)
 		t.caughtUp = make(chan struct{})
+		t.stopping = make(chan struct{})
+		t.followed = make(chan struct{})
 		n.cfg.Logger.Info("another process has the data directory, as in an overlapping restart; this node continues from its counters, "+
 			"and takes the directory when it ends", "directory", n.cfg.DataDir)
 	}
@@ -74,7 +90,20 @@ func (n *Node) loadRules() error {
 	if n.rules.Damaged() && n.cfg.hasDefaultDataDir() && n.cfg.knowsNoOthers() {
 		return errors.New(live.FileIn(n.cfg.DataDir).Path() + " is damaged, or was written by a later version")
 	}
+	n.adoptLeftRules()
 	return nil
+}
+
+// adoptLeftRules merges the bans and raises of followers that have stopped.
+func (n *Node) adoptLeftRules() {
+	if n.tenancy.claim == nil {
+		return
+	}
+	err := n.rules.AdoptLeft(n.cfg.DataDir)
+	failedBefore := n.tenancy.cannotAdopt.Swap(err != nil)
+	if err != nil && !failedBefore {
+		n.cfg.Logger.Warn("cannot take over the bans and raises that another process has left in the data directory", "error", err)
+	}
 }
 
 // applyRulesAlone puts the rule file in force before a node that has no other nodes serves.
@@ -91,8 +120,18 @@ func (n *Node) applyRulesAlone() {
 	}
 }
 
-// awaitDataDir follows the other process until it has ended, and then claims the directory. It returns false if ctx
-// ends first, or if the other process turns out to be another deployment.
+// follow returns true when the node has inherited the directory.
+func (n *Node) follow(ctx context.Context) bool {
+	defer close(n.tenancy.followed)
+	if !n.awaitDataDir(ctx) {
+		return false
+	}
+	n.inheritDataDir(ctx)
+	return true
+}
+
+// awaitDataDir follows the other process until it has ended, and then claims the directory. It returns false if this
+// node stops first, or if the other process turns out to be another deployment.
 func (n *Node) awaitDataDir(ctx context.Context) bool {
 	t := &n.tenancy
 	counters := n.disk.Follow()
@@ -118,7 +157,7 @@ func (n *Node) awaitDataDir(ctx context.Context) bool {
 		switch {
 		case hasClaimed:
 			return true
-		case ctx.Err() != nil:
+		case ctx.Err() != nil || t.isStopping():
 			return false
 		case n.cfg.hasDefaultDataDir() && time.Since(began) > longestOverlap:
 			n.noteAmbiguity(markAmbiguous(n.cfg.DataDir))
@@ -137,7 +176,7 @@ func (n *Node) claimWithin(ctx context.Context, timeout time.Duration, isOver fu
 			n.tenancy.claim = claim
 			return true
 		}
-		if isOver() {
+		if isOver() || n.tenancy.isStopping() {
 			break
 		}
 	}
@@ -161,6 +200,7 @@ func (n *Node) inheritDataDir(ctx context.Context) {
 	if err := n.rules.Inherit(n.cfg.DataDir); err != nil {
 		n.cfg.Logger.Warn("cannot save the rules in the data directory", "error", err)
 	}
+	n.adoptLeftRules()
 	n.disk.Load(ctx)
 	n.table.CountApart(false)
 	n.convertFallback(false)
@@ -171,19 +211,42 @@ func (n *Node) inheritDataDir(ctx context.Context) {
 	n.cfg.Logger.Info("the other process has ended, and this node has taken over the data directory")
 }
 
-// awaitInheritance gives a follower that stops just after the other process the time to take the directory.
-func (n *Node) awaitInheritance(ctx context.Context) {
+// stopFollowing gives a follower that stops a last chance to inherit the directory. Call it while the table still takes
+// counters.
+func (n *Node) stopFollowing(ctx context.Context) {
 	t := &n.tenancy
-	if !t.follows.Load() || t.ambiguous.Load() || disk.InUse(n.cfg.DataDir) {
+	if !t.follows.Load() {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	ctx, cancel := atLeast(ctx, lastMoment)
 	defer cancel()
-	for t.follows.Load() {
-		if wait.Sleep(ctx, pollEvery) != nil {
-			return
-		}
+	ctx, cancel = context.WithTimeout(ctx, answerTime)
+	defer cancel()
+	close(t.stopping)
+	select {
+	case <-t.followed:
+	case <-ctx.Done():
 	}
+}
+
+// leaveToTenant saves what a follower knows, for the process that has the directory or gets it next.
+func (n *Node) leaveToTenant(ctx context.Context) error {
+	if n.tenancy.ambiguous.Load() {
+		return nil
+	}
+	rulesLeft := make(chan error, 1)
+	go func() { rulesLeft <- n.rules.Leave(n.cfg.DataDir) }()
+	err := n.disk.Leave(ctx)
+	select {
+	case rulesErr := <-rulesLeft:
+		err = errors.Join(err, rulesErr)
+	case <-ctx.Done(): // the disk may never answer
+		err = ctx.Err()
+	}
+	if err != nil {
+		return fmt.Errorf("cannot leave this process's usage and bans in the data directory: %w", err)
+	}
+	return nil
 }
 
 // answerFollowers runs until ctx ends.
@@ -197,6 +260,7 @@ func (n *Node) answerFollowers(ctx context.Context) {
 		answered := make(chan struct{})
 		go func() {
 			defer close(answered)
+			n.adoptLeftRules()
 			n.disk.AnswerFollowers(ctx)
 			if n.cfg.hasDefaultDataDir() && checkUnambiguous(n.cfg.DataDir) != nil {
 				n.noteAmbiguity(nil)

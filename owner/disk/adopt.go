@@ -48,14 +48,15 @@ func (d *Disk) Adopt(ctx context.Context, dataDir string) error {
 	if !other.readAll(ctx) {
 		return ctx.Err()
 	}
-	return d.takeFiles(other.dir)
+	d.readLate = d.readLate || d.isStopping()
+	paths, err := logFiles(other.dir)
+	return errors.Join(err, d.takeFiles(paths))
 }
 
 // takeFiles moves files whose counters have been read into the log. They stay until a whole new pass has been written.
-func (d *Disk) takeFiles(dir string) error {
-	all, err := numbers(dir)
-	for _, n := range all {
-		err = errors.Join(err, wholefile.Rename(pathOf(dir, n), pathOf(d.dir, d.latest.Add(1))))
+func (d *Disk) takeFiles(paths []string) (err error) {
+	for _, path := range paths {
+		err = errors.Join(err, wholefile.Rename(path, pathOf(d.dir, d.latest.Add(1))))
 	}
 	d.log.end()
 	d.pass = pass{first: d.latest.Load() + 1, linger: d.pass.linger}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
 )
 
 func TestAdoptedCountersSurviveACrashAfterAnyRound(t *testing.T) {
@@ -53,6 +54,26 @@ func TestTheCountersOfAnotherClusterAreNotAdopted(t *testing.T) {
 		t.Fatal(err)
 	}
 	if left := n.left("alice", daily); left != 100 || HasCounters(stranger.dir) {
+		t.Errorf("alice has %d left", left)
+	}
+}
+
+func TestFilesThatAStoppingNodeHasReadAreKept(t *testing.T) {
+	daily := rule(t, limit.FixedWindow, 100, 24*time.Hour)
+	old := started(t, t.TempDir(), start)
+	old.charge("alice", daily, 30)
+	old.step()
+	old.kill()
+	stopping := newNode(t, old.dir, start)
+	stopping.disk.cfg.Keep = func(int, int64, []owner.Entry) {} // its table takes nothing any more
+	stopping.disk.PrepareStop(t.Context())
+	stopping.disk.Load(t.Context())
+	if err := stopping.disk.Finish(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	next := stopping.restarted(time.Second)
+	defer next.kill()
+	if left := next.left("alice", daily); left != 70 {
 		t.Errorf("alice has %d left", left)
 	}
 }

@@ -79,21 +79,23 @@ type Disk struct {
 	syncer syncer
 	read   atomic.Bool // see Loaded
 
+	hasFollowed atomic.Bool   // see Follow
 	handedOff   atomic.Bool   // a partition was handed off since the last round
 	stopping    chan struct{} // see Stopping
 	prepareStop sync.Once
 
 	// turn has a place for whoever works with what follows, for a whole round. It is no mutex, as
 	// tests in virtual time could not wait for one.
-	turn   chan struct{}
-	lock   *os.File      // nil: this node may not write
-	loaded bool          // all that there was has been read
-	filled []atomic.Bool // by partition: counters of it were read
-	closed bool
-	ending atomic.Bool // Finish has been called: nothing is begun any more
-	log    log
-	round  round
-	pass   pass
+	turn     chan struct{}
+	lock     *os.File      // nil: this node may not write
+	loaded   bool          // all that there was has been read
+	filled   []atomic.Bool // by partition: counters of it were read
+	readLate bool          // files were read while the node was stopping, so the table may have refused their counters
+	closed   bool
+	ending   atomic.Bool // Finish has been called: nothing is begun any more
+	log      log
+	round    round
+	pass     pass
 
 	voidUntil int64 // what the file voidName says, by the node's clock
 }
@@ -175,8 +177,9 @@ func (d *Disk) begin(ctx context.Context) bool {
 	}
 	if d.loaded = d.readAll(ctx); d.loaded {
 		d.restoreFallback()
-		d.read.Store(true)
 		d.health.recovered()
+		d.adoptLeft(ctx)
+		d.read.Store(true)
 		d.syncer.open()
 	}
 	return d.loaded

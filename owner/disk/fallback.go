@@ -14,9 +14,6 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// fallbackChunk is the largest number of counters in one block of a fallback file.
-const fallbackChunk = 256
-
 func (d *Disk) saveFallback() {
 	if d.cfg.Fallback == nil {
 		return
@@ -73,7 +70,7 @@ type fallbackFile struct {
 
 // save writes the table's counters, if it has any.
 func (f *fallbackFile) save(h head) error {
-	blocks := f.encode()
+	blocks := encodePartition(f.table, 0, f.now(), f.wall())
 	if len(blocks) == 0 {
 		return nil
 	}
@@ -92,23 +89,6 @@ func (f *fallbackFile) restore(clusters []string) error {
 	}
 	err = f.merge(content, clusters)
 	return errors.Join(err, os.Remove(f.path))
-}
-
-func (f *fallbackFile) encode() (blocks []byte) {
-	now, wall := f.now(), f.wall()
-	var b block
-	for cursor, done := owner.Cursor(0), false; !done; {
-		var entries []owner.Entry
-		entries, cursor, done = f.table.Export(0, now, cursor, fallbackChunk)
-		for i := range entries {
-			b.add(&entries[i])
-		}
-		if !b.empty() {
-			blocks = append(blocks, b.seal(wall)...)
-			b.reset()
-		}
-	}
-	return blocks
 }
 
 // merge imports the blocks of a file, up to the first damaged block.

@@ -47,7 +47,7 @@ func takeEach(t *testing.T, f *fallbackFile, alg limit.Algorithm, keys int) (all
 }
 
 func TestFallbackCountersSurviveUntilTheyExpire(t *testing.T) {
-	const keys = 3 * fallbackChunk
+	const keys = 3 * exportChunk
 	for _, algorithm := range []limit.Algorithm{limit.TokenBucket, limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter} {
 		for downtime, want := range map[time.Duration]int{-time.Minute: 0, time.Minute: 0, 3 * time.Hour: keys} {
 			dir := t.TempDir()
@@ -113,7 +113,7 @@ func TestALateReadDoesNotUndoAReset(t *testing.T) {
 
 // Each counter is reset just after the reader has found that it was not reset.
 func TestAReadDoesNotUndoAConcurrentReset(t *testing.T) {
-	const keys = 2 * fallbackChunk
+	const keys = 2 * exportChunk
 	dir := t.TempDir()
 	before := fallbackAt(dir, 0)
 	takeEach(t, before, limit.TokenBucket, keys)
@@ -177,7 +177,7 @@ func TestAStopWithoutTheLockWarnsOfLostFallbackCounters(t *testing.T) {
 func TestADamagedFallbackFileIsReportedOnce(t *testing.T) {
 	f := fallbackAt(t.TempDir(), 0)
 	takeEach(t, f, limit.TokenBucket, 1)
-	content := append(head{}.encode(), f.encode()...)
+	content := append(head{}.encode(), encodePartition(f.table, 0, f.now(), f.wall())...)
 	content[len(content)-1]++
 	for _, damaged := range [][]byte{nil, []byte("text\n"), content, content[:len(content)-1]} {
 		if err := os.WriteFile(f.path, damaged, 0o600); err != nil {

@@ -142,6 +142,15 @@ func numbers(dir string) (all []uint64, err error) {
 	return all, err
 }
 
+// logFiles returns the paths of the files that numbers lists.
+func logFiles(dir string) (paths []string, err error) {
+	all, err := numbers(dir)
+	for _, n := range all {
+		paths = append(paths, pathOf(dir, n))
+	}
+	return paths, err
+}
+
 func pathOf(dir string, number uint64) string {
 	return filepath.Join(dir, strconv.FormatUint(number, 10)+suffix)
 }

@@ -46,6 +46,7 @@ func (d *Disk) foreign() (theirs string, err error) {
 // loader reads blocks on all processors.
 type loader struct {
 	*Disk
+	origin   owner.Origin
 	offset   int64 // from the system's time to the node's clock
 	now      int64 // by the node's clock
 	blocks   chan raw
@@ -61,19 +62,27 @@ type raw struct {
 	path string
 }
 
-// readAll reads all files, and reports whether it came to their end.
+// readAll reads all files of the log, and reports whether it came to their end.
 func (d *Disk) readAll(ctx context.Context) bool {
+	origin := owner.Copied
+	if d.hasFollowed.Load() {
+		origin = owner.Concurrent
+	}
+	paths, _ := logFiles(d.dir) // open has read the folder a moment ago
+	return d.readFiles(ctx, paths, origin)
+}
+
+// readFiles reads counter files, and reports whether it came to their end.
+func (d *Disk) readFiles(ctx context.Context, paths []string, origin owner.Origin) bool {
 	began := time.Now()
-	all, _ := numbers(d.dir) // open has read the folder a moment ago
-	l := &loader{Disk: d, now: d.cfg.Now(), blocks: make(chan raw), free: make(chan []byte, 2*runtime.GOMAXPROCS(0))}
+	l := &loader{Disk: d, origin: origin, now: d.cfg.Now(), blocks: make(chan raw), free: make(chan []byte, 2*runtime.GOMAXPROCS(0))}
 	l.offset = l.now - d.wall()
 	l.readVoid()
 	var readers sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {
 		readers.Go(l.work)
 	}
-	for _, n := range all {
-		path := pathOf(d.dir, n)
+	for _, path := range paths {
 		switch err := l.read(ctx, path); {
 		case err == nil || ctx.Err() != nil:
 		case errors.Is(err, errCutShort):
@@ -88,9 +97,10 @@ func (d *Disk) readAll(ctx context.Context) bool {
 	}
 	close(l.blocks)
 	readers.Wait()
+	d.readLate = d.readLate || d.isStopping()
 	d.cfg.Observer.DiskDamaged(int(l.damaged.Load()))
 	if l.counters.Load() > 0 {
-		d.cfg.Logger.Info("counters read from disk", "states", l.counters.Load(), "files", len(all), "took", time.Since(began).Round(time.Millisecond))
+		d.cfg.Logger.Info("counters read from disk", "states", l.counters.Load(), "files", len(paths), "took", time.Since(began).Round(time.Millisecond))
 	}
 	return ctx.Err() == nil
 }
@@ -128,7 +138,7 @@ func (l *loader) read(ctx context.Context, path string) error {
 }
 
 func (l *loader) work() {
-	p := parser{place: l.cfg.Place}
+	p := parser{place: l.cfg.Place, origin: l.origin}
 	for b := range l.blocks {
 		err := errDamaged
 		if crc32.Checksum(b.body, castagnoli) == b.sum {
@@ -176,6 +186,7 @@ func (l *loader) keep(block *parser) {
 // parser reads blocks, one after the other.
 type parser struct {
 	place   *owner.Place
+	origin  owner.Origin
 	specs   map[string]*algorithm.Rule           // that it has read; nil for a rule that this version cannot read
 	rules   map[algorithm.RuleID]*algorithm.Rule // of the block at hand
 	marks   []byte                               // of the block at hand
@@ -258,6 +269,7 @@ func (p *parser) counters(b []byte) error {
 		if len(p.entries) > 0 && isCopyOf(&e, &p.entries[len(p.entries)-1]) {
 			e.Rule = nil
 		}
+		e.Origin = p.origin
 		if p.older {
 			e.Origin = owner.Firsthand
 		}

@@ -6,6 +6,8 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+
+	"github.com/ringlimit/ringlimit/owner"
 )
 
 // In an overlapping restart, the new process serves while the old process still has the data directory. The new process
@@ -33,10 +35,11 @@ func Claim(dataDir string) (io.Closer, error) {
 	return claim, nil
 }
 
-// AnswerFollowers writes all changed counters, including those of short windows, if a [Follower] has asked for that.
+// AnswerFollowers takes over the counters of followers that have stopped. It also writes all changed counters, including
+// those of short windows, if a [Follower] has asked for that.
 func (d *Disk) AnswerFollowers(ctx context.Context) {
 	request := filepath.Join(d.cfg.DataDir, requestName)
-	if _, err := os.Stat(request); err != nil {
+	if _, err := os.Stat(request); err != nil && len(leftFiles(d.dir)) == 0 {
 		return
 	}
 	select {
@@ -46,6 +49,7 @@ func (d *Disk) AnswerFollowers(ctx context.Context) {
 	}
 	defer d.free()
 	if d.loaded && !d.closed {
+		d.adoptLeft(ctx)
 		_ = d.persist(ctx, d.pass.next, nil) // it reports failures
 		_ = os.Remove(request)               // otherwise the follower's wait times out
 	}
@@ -58,7 +62,10 @@ type Follower struct {
 }
 
 // Follow returns a Follower that passes counters to the Disk's Keep.
-func (d *Disk) Follow() *Follower { return &Follower{disk: d} }
+func (d *Disk) Follow() *Follower {
+	d.hasFollowed.Store(true)
+	return &Follower{disk: d}
+}
 
 // Ask asks the other process to write its changed counters.
 func (f *Follower) Ask() {
@@ -79,7 +86,7 @@ func (f *Follower) Read(ctx context.Context) {
 	if theirs, _ := d.foreign(); theirs != "" {
 		return
 	}
-	l := &loader{Disk: d, now: d.cfg.Now(), blocks: make(chan raw)}
+	l := &loader{Disk: d, origin: owner.Concurrent, now: d.cfg.Now(), blocks: make(chan raw)}
 	l.offset = l.now - d.wall()
 	parsed := make(chan struct{})
 	go func() {

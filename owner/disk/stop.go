@@ -57,7 +57,7 @@ func (d *Disk) writeBeforeStop(ctx context.Context) {
 }
 
 // keepsOldFiles reports whether a stopping node may still need the files of earlier passes. Only
-// a node that ends with all partitions does not.
+// a node that ends with all partitions, and with all that it has read, does not.
 func (d *Disk) keepsOldFiles() bool {
 	if !d.isStopping() {
 		return false
@@ -67,5 +67,5 @@ func (d *Disk) keepsOldFiles() bool {
 			return true
 		}
 	}
-	return !d.ending.Load()
+	return d.readLate || !d.ending.Load()
 }

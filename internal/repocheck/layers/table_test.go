@@ -116,7 +116,7 @@ var layers = map[string]layer{
 		"connects by name, whatever is spoken afterwards"},
 	"internal/server/envoy/replicas": {[]string{"internal/transport/grpcguard"},
 		"finds addresses; it knows no gossip"},
-	"internal/rules/live": {[]string{"internal/base/recovery", "internal/status/history", "internal/rules/entrypatch", "internal/rules/schema", "internal/rules/consequence", "internal/files/hungdisk", "internal/base/wait", "internal/files/keptfile", "membership/level", "internal/rules/listtable", "internal/rules/replicated", "membership", "internal/rules", "internal/status", "internal/base/keyname", "internal/rules/hiding", "internal/base/countername"},
+	"internal/rules/live": {[]string{"internal/base/recovery", "internal/status/history", "internal/rules/entrypatch", "internal/rules/schema", "internal/rules/consequence", "internal/files/hungdisk", "internal/base/wait", "internal/files/keptfile", "internal/files/wholefile", "membership/level", "internal/rules/listtable", "internal/rules/replicated", "membership", "internal/rules", "internal/status", "internal/base/keyname", "internal/rules/hiding", "internal/base/countername"},
 		"how rules change and converge; who carries them between nodes does not matter to it"},
 	"ring": {[]string{"membership"},
 		"a pure function of members: no sockets, no counters"},
