@@ -17,7 +17,7 @@ func (t *Table) branchingsToJoin(p *partition, s *slot, now int64, theirs *versi
 }
 
 // addUp raises a merged counter to the sum of the branches of both copies.
-func (t *Table) addUp(p *partition, s *slot, now int64, ours, other *branching) {
+func (t *Table) addUp(p *partition, s *slot, now int64, ours, other *branching, origin Origin) {
 	rule := t.rules.at(s.rule.number())
 	if !hasLines(rule) {
 		t.forgetLines(p, s)
@@ -28,7 +28,11 @@ func (t *Table) addUp(p *partition, s *slot, now int64, ours, other *branching) 
 	ours.join(other, now)
 	if len(ours.branches) > 1 {
 		before := t.quotaUsed(p, s, now)
-		whole := ours.addUp(p.state(s, rule), now)
+		whole := p.state(s, rule)
+		if origin == Concurrent {
+			whole = ours.refill(whole, now)
+		}
+		whole = ours.addUp(whole, now)
 		p.keep(s, logOf(s, rule), rule, &whole)
 		t.noteSpending(p, s, now, before)
 	}

@@ -72,7 +72,7 @@ func (v *version) catchUp(other *version, now, lag int64) {
 		lag > 0 && v.rule.Covers(other.mark, v.state, now+lag) ||
 		other.rule.Covers(other.mark, other.rule.Carry(v.rule, v.state, now), now)
 	if earlier {
-		v.state = v.rule.Lower(v.state, v.rule.Carry(other.rule, other.state, now), now, units)
+		v.lower(other, now, units)
 	}
 }
 
@@ -90,13 +90,16 @@ func (t *Table) mergeCopy(p *partition, now int64, s *slot, theirs *version, e *
 		rule := t.rules.at(s.rule.number())
 		ours := version{rule, p.state(s, rule), mark, s.rule&(firsthand|handedOff) != 0 || p.phase == Holding}
 		voidUntil := t.MarksVoidUntil(now)
+		isConcurrent := e.Origin == Concurrent && max(ours.mark.Last, theirs.mark.Last) > voidUntil
 		switch {
+		case isConcurrent:
+			exchangeRefunds(&ours, theirs, ourLines, theirLines, now)
 		case e.Origin == Streamed:
 			ours.catchUp(theirs, now, standbyLag(rule))
 		case theirs.mark.Last > voidUntil:
 			ours.catchUp(theirs, now, 0)
 		}
-		if ours.mark.Last > voidUntil {
+		if !isConcurrent && ours.mark.Last > voidUntil {
 			theirs.catchUp(&ours, now, 0)
 		}
 		p.keep(s, logOf(s, rule), rule, &ours.state)
@@ -111,7 +114,7 @@ func (t *Table) mergeCopy(p *partition, now int64, s *slot, theirs *version, e *
 	}
 	t.mergeState(p, now, s, theirs.rule, theirs.state)
 	if ourLines != nil {
-		t.addUp(p, s, now, ourLines, theirLines)
+		t.addUp(p, s, now, ourLines, theirLines, e.Origin)
 	}
 	s.rule |= e.Origin.flag()
 }

@@ -189,6 +189,41 @@ func TestARollbackKeepsUsageAndBansButNotTheRuleFile(t *testing.T) {
 	})
 }
 
+func TestResetsAndRefundsSurviveAnOverlap(t *testing.T) {
+	t.Parallel()
+	for _, isRollback := range []bool{false, true} {
+		bubble.Test(t, func(t *testing.T) {
+			dir := t.TempDir()
+			ending := portless(t, dir, tenAYear)
+			expectAllowed(t, ending, "reset", 10, true)
+			expectAllowed(t, ending, "refunded", 6, true)
+			staying := portless(t, dir, tenAYear)
+			if isRollback {
+				ending, staying = staying, ending
+			}
+			expectAllowed(t, staying, "reset", 1, false)
+			expectAllowed(t, staying, "refunded", 4, true)
+			_, resetErr := ending.Reset(t.Context(), limit.Request{Key: "reset"}, "")
+			_, refundErr := ending.Refund(t.Context(), limit.Request{Key: "refunded", Cost: 3})
+			if err := errors.Join(resetErr, refundErr); err != nil {
+				t.Fatal(err)
+			}
+			expectAllowed(t, ending, "reset", 2, true)
+			leaveAll(t, ending)
+			time.Sleep(answerTime)
+			expectAllowed(t, staying, "reset", 1, true)
+			leaveAll(t, staying)
+
+			next := portless(t, dir, tenAYear)
+			for key, left := range map[string]int64{"reset": 7, "refunded": 3} {
+				expectAllowed(t, next, key, left, true)
+				expectAllowed(t, next, key, 1, false)
+			}
+			stop(t, next)
+		})
+	}
+}
+
 func TestTwoDeploymentsWithOneNameLoseTheDefaultDirectory(t *testing.T) {
 	longtest.Skip(t)
 	t.Parallel()
