@@ -101,7 +101,8 @@ func open(ctx context.Context, environ []string, defaults []Option) (*Limiter, e
 		}
 		return &Limiter{backend: backend.Probe(servers.checker), defaults: o, clock: algorithm.NewClock(), servers: servers}, nil
 	}
-	s.UseDefaultDataDir(settings.LookupIn(environ), []string{statedir.ThisProgram().Name(), cmp.Or(o.namespace, noNamespace)})
+	env := settings.LookupIn(environ)
+	s.UseDefaultDataDir(env, []string{statedir.ThisProgram(env).Name(), cmp.Or(o.namespace, noNamespace)})
 	embedded, err := startInstance(ctx, s, o.logger)
 	if err != nil {
 		return nil, s.NameGiven(err)

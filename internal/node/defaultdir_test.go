@@ -224,6 +224,24 @@ func TestResetsAndRefundsSurviveAnOverlap(t *testing.T) {
 	}
 }
 
+func TestAFollowerWarnsWhileTheOverlapLastsTooLong(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		first, second := portless(t, dir, tenAYear), portless(t, dir, tenAYear)
+		time.Sleep(usualOverlap + answerTime)
+		if !slices.Contains(second.Warnings(), overdueWarning(dir)) {
+			t.Errorf("the warnings are %q", second.Warnings())
+		}
+		leaveAll(t, first)
+		time.Sleep(answerTime)
+		if len(second.Warnings()) > 0 {
+			t.Errorf("after the overlap, the warnings are %q", second.Warnings())
+		}
+		stop(t, second)
+	})
+}
+
 func TestTwoDeploymentsWithOneNameLoseTheDefaultDirectory(t *testing.T) {
 	longtest.Skip(t)
 	t.Parallel()

@@ -165,6 +165,8 @@ func (n *Node) Warnings() []string {
 	}
 	if why := n.whyForgets(); why != nil {
 		warnings = append(warnings, forgetsWarning(why))
+	} else if n.tenancy.isOverdue.Load() {
+		warnings = append(warnings, overdueWarning(n.cfg.DataDir))
 	}
 	if n.shares() {
 		warnings = append(warnings, n.whyNotServing().Error())

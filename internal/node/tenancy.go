@@ -23,6 +23,8 @@ const (
 	answerEvery = time.Second
 	// answerTime is how long a follower waits for an answer before it reads what there is.
 	answerTime = answerEvery + answerEvery/2
+	// usualOverlap is how long a node may follow before its status says so.
+	usualOverlap = time.Minute
 )
 
 // tenancy says whether a node may write to its data directory.
@@ -33,6 +35,7 @@ type tenancy struct {
 	stopping  chan struct{} // closed when a follower has to stop following
 	followed  chan struct{} // closed when it has the directory, or has given up
 	ambiguous atomic.Bool   // see ambiguousFile
+	isOverdue atomic.Bool   // the node has followed for longer than usualOverlap
 
 	cannotAdopt atomic.Bool // the latest adoptLeftRules has failed
 }
@@ -154,6 +157,7 @@ func (n *Node) awaitDataDir(ctx context.Context) bool {
 			began = time.Now()
 			hasClaimed = n.claimWithin(ctx, answerTime, func() bool { return false })
 		}
+		n.noteOverdue(!hasClaimed && time.Since(began) > usualOverlap)
 		switch {
 		case hasClaimed:
 			return true
@@ -272,6 +276,19 @@ func (n *Node) answerFollowers(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// noteOverdue warns when the overlap begins to last longer than that of a restart.
+func (n *Node) noteOverdue(isOverdue bool) {
+	wasOverdue := n.tenancy.isOverdue.Swap(isOverdue)
+	if isOverdue && !wasOverdue {
+		n.cfg.Logger.Warn(overdueWarning(n.cfg.DataDir))
+	}
+}
+
+func overdueWarning(dir string) string {
+	return fmt.Sprintf("this process keeps its usage only in memory until it stops, because another process has had %s for more than a minute; "+
+		"if they are two deployments, give each its own RINGLIMIT_DATA_DIR", dir)
 }
 
 // noteAmbiguity warns once that another deployment has the same default directory.

@@ -76,8 +76,29 @@ func TestAProgramKeepsItsNameAcrossReleases(t *testing.T) {
 		"shop":                   {ImportPath: fromFiles, Executable: "/releases/7/shop", WorkingDir: "/releases/7"},
 		"/src/shop/main":         {ImportPath: fromFiles, Executable: "/tmp/go-build1/b001/exe/main", WorkingDir: "/src/shop"},
 	} {
+		p.Env = variables{}.lookup
 		if got := p.Name(); got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestOnlyAWellKnownStageChangesAProgramsName(t *testing.T) {
+	for _, c := range []struct {
+		args []string
+		env  variables
+		want string
+	}{
+		{[]string{"-addr", ":8081", "-env", "staging"}, nil, "app@staging"},
+		{[]string{"--environment=QA"}, nil, "app@qa"},
+		{nil, variables{"APP_ENV": "staging", "ENV": "/etc/profile"}, "app@staging"},
+		{[]string{"-env=production"}, variables{"APP_ENV": "staging"}, "app"},
+		{nil, variables{"APP_ENV": "production"}, "app"},
+		{nil, variables{"ENVIRONMENT": "blue"}, "app"},
+		{[]string{"-addr", ":8082", "-env"}, nil, "app"},
+	} {
+		if got := (Program{ImportPath: "app", Args: c.args, Env: c.env.lookup}).Name(); got != c.want {
+			t.Errorf("%v, %v: got %q, want %q", c.args, c.env, got, c.want)
 		}
 	}
 }
