@@ -147,10 +147,10 @@ var lineSpecs = []limit.Spec{
 	{Algorithm: limit.FixedWindow, Limit: 1000, Calendar: limit.CalendarMonth},
 }
 
-// eachApartRun calls law for some seeds of each algorithm. The function table picks a table at random.
-func eachApartRun(t *testing.T, law func(r *apartRun, seed uint64, random *rand.Rand, table func() *Table)) {
+// eachApartRun calls law for so many seeds of each algorithm. The function table picks a table at random.
+func eachApartRun(t *testing.T, seeds int, law func(r *apartRun, seed uint64, random *rand.Rand, table func() *Table)) {
 	for _, spec := range lineSpecs {
-		for seed := range uint64(longtest.Size(6, 200)) {
+		for seed := range uint64(seeds) {
 			r, random := newApartRun(t, spec), rand.New(rand.NewPCG(seed, 0))
 			law(r, seed, random, func() *Table { return r.tables[random.IntN(len(r.tables))] })
 			for _, tab := range r.tables {
@@ -177,7 +177,7 @@ func TestALaterCopyTakesItsRefundOutOfTheSum(t *testing.T) {
 }
 
 func TestLawNoMergeCountsARequestTwice(t *testing.T) {
-	eachApartRun(t, func(r *apartRun, seed uint64, random *rand.Rand, table func() *Table) {
+	eachApartRun(t, longtest.Size(6, 200), func(r *apartRun, seed uint64, random *rand.Rand, table func() *Table) {
 		copies := []storedCopy{{}}
 		for step := range 200 {
 			switch n := random.IntN(100); {
@@ -214,7 +214,7 @@ func TestLawNoMergeCountsARequestTwice(t *testing.T) {
 
 // A holder's copy undoes the refunds that it lacks. But the sum of the lines undoes no refund that either copy knows.
 func TestLawNoSumUndoesARefund(t *testing.T) {
-	eachApartRun(t, func(r *apartRun, seed uint64, random *rand.Rand, table func() *Table) {
+	eachApartRun(t, longtest.Size(6, 200), func(r *apartRun, seed uint64, random *rand.Rand, table func() *Table) {
 		copies := []storedCopy{{}}
 		refundable := map[*Table]int64{}
 		var refunds []int64
@@ -252,7 +252,7 @@ func TestLawNoSumUndoesARefund(t *testing.T) {
 }
 
 func TestLawMergesAddUpAllLines(t *testing.T) {
-	eachApartRun(t, func(r *apartRun, seed uint64, random *rand.Rand, table func() *Table) {
+	eachApartRun(t, longtest.Size(6, 200), func(r *apartRun, seed uint64, random *rand.Rand, table func() *Table) {
 		for range 80 {
 			switch n := random.IntN(100); {
 			case n < 60:
