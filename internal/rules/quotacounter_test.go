@@ -48,6 +48,17 @@ func TestLawTiersShareOnlyTheSameQuotaOfACustomer(t *testing.T) {
 	}
 }
 
+func TestQuotasWithDifferentSlidingWindowsCountApart(t *testing.T) {
+	body := func(algorithm string) []byte {
+		return fmt.Appendf(nil, `{"rules":[{"name":"quota","algorithm":%q,"limit":10,"window":"30d"}]}`, algorithm)
+	}
+	s := changed(t, new(Set), map[EntityName][]byte{tierName("free"): body("sliding_window"), tierName("pro"): body("sliding_window_counter")})
+	free, pro := matchAll(t, s, quotaRequest("free"))[0], matchAll(t, s, quotaRequest("pro"))[0]
+	if bytes.Equal(free.Counter, pro.Counter) {
+		t.Errorf("both have the counter %q", free.Counter)
+	}
+}
+
 func TestLawALegacyNameLeadsToTheCurrentName(t *testing.T) {
 	for _, variant := range quotaVariants {
 		s := changed(t, new(Set), map[EntityName][]byte{tierName("free"): quotaBody(10, variant.fields)})

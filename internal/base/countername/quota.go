@@ -20,6 +20,9 @@ func QuotaSuffix(spec *limit.Spec, always bool, routePattern string) string {
 	if spec.Starts == limit.StartsFirstRequest { // its period lacks the length
 		suffix += suffixMark + spec.Window.String()
 	}
+	if spec.Algorithm == limit.SlidingWindowCounter { // a name has the same algorithm for sliding_window
+		suffix += suffixMark + "estimated"
+	}
 	if always {
 		suffix += suffixMark + "always"
 	}
