@@ -122,6 +122,9 @@ func (s *Set) GlobalRuleAfter(earlier []*Set, counter []byte, id algorithm.RuleI
 		return unchanged
 	}
 	all := s.rulesSharing(name, entry)
+	if quotas := s.globalQuotasAmong(all, counter); len(quotas) > 0 {
+		all = quotas
+	}
 	for _, candidates := range [][]*algorithm.Rule{rulesForEntry(all, entry), all} {
 		if i := slices.IndexFunc(candidates, func(r *algorithm.Rule) bool { return r.ID() == id }); i >= 0 {
 			return candidates[i]
@@ -189,6 +192,21 @@ func (s *Set) rulesSharing(name string, entry entity) (sharing []*algorithm.Rule
 		}
 	}
 	return sharing
+}
+
+// globalQuotasAmong returns the global rules that charge a counter as a customer's quota. Other tiers may have unrelated
+// rules with the same name.
+func (s *Set) globalQuotasAmong(all []*algorithm.Rule, counter []byte) []*algorithm.Rule {
+	if !countername.IsQuota(counter) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(r *algorithm.Rule) bool {
+		tier := s.tiers[r.Tier]
+		if r.Scope != limit.ScopeGlobal || !tier.exists() {
+			return true
+		}
+		return !bytes.HasPrefix(counter, []byte(tier.ruleNamed(r.Name).sharedPrefix()))
+	})
 }
 
 // rulesForEntry returns the rules that can apply to a client whose requests name no tier. It returns
