@@ -32,7 +32,9 @@ func TestLawNoCounterIsTooHigh(t *testing.T) {
 		sum.Allowed += r.Sums.Allowed
 		sum.Refunded += r.Sums.Refunded
 		sum.Missing += r.Sums.Missing
+		sum.Excess += r.Sums.Excess
 		sum.InDoubt += r.Sums.InDoubt
+		sum.Repeated += r.Sums.Repeated
 		holders = max(holders, r.Holders)
 	}
 	t.Logf("%d seeds: %+v", *seeds, sum)
@@ -41,12 +43,12 @@ func TestLawNoCounterIsTooHigh(t *testing.T) {
 	}
 }
 
-// If a check whose answer and receipt are lost were reported, a one-way cut would count it twice.
+// If the report of an unanswered check got a line, a one-way cut would put that check into two lines.
 func TestSumsConvict(t *testing.T) {
 	t.Parallel()
 	for i := range uint64(20) {
 		flawed := summed(i + 1)
-		flawed.flaw = reportedDoubts
+		flawed.flaw = linedDoubts
 		if r := Run(flawed); strings.Contains(report(r), "is too high") {
 			t.Logf("seed %d: %s", flawed.Seed, r.Broken[0])
 			return

@@ -15,9 +15,7 @@ type Unanswered interface {
 	Confirmed() bool
 }
 
-func hasUnknownFate(call Unanswered) bool { return call.Fate() == batch.Unknown }
-
-// An outcome says whether an owner is known to have counted a call, and whether that is final. It is safe for concurrent use.
+// An outcome says whether an owner has counted a call, and whether that is known yet. It is safe for concurrent use.
 type outcome func() (counted hold.RefundKind, known bool)
 
 func uncounted() (hold.RefundKind, bool)   { return hold.NoRefund, true }

@@ -2,7 +2,6 @@ package fallback
 
 import (
 	"errors"
-	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
@@ -119,7 +118,7 @@ func (d *Decider) concludeDenied(now int64, r *Request, f *failure) {
 	d.refundIfCounted(now, r.Began, f)
 }
 
-// concludeAllowed sees to it that the owner counts a call once, or not at all if its fate stays unknown.
+// concludeAllowed sees to it that the owner counts a call once.
 func (d *Decider) concludeAllowed(now int64, r *Request, f *failure) {
 	if f.Unreported {
 		return
@@ -138,22 +137,19 @@ func (d *Decider) concludeAllowed(now int64, r *Request, f *failure) {
 	}
 	hasNoRoom := errors.Is(r.Results[f.index].Err, owner.ErrFull) // a report would find no room either
 	if d.cfg.Reports != nil && !hasNoRoom {
-		d.report(now, f.call, f.outcome, r.lateInGroup(f.index))
+		d.report(now, f.call, f.outcome)
 	}
 }
 
-// report has a call counted once it is certain that no owner has counted it. The outcome depends on the late calls.
-func (d *Decider) report(now int64, c *owner.Call, outcome outcome, late []Unanswered) {
-	mayBeCounted := func() (bool, bool) {
-		counted, known := outcome()
-		return counted != hold.NoRefund || slices.ContainsFunc(late, hasUnknownFate), known
-	}
-	counted, known := mayBeCounted()
-	if known && !counted {
+func (d *Decider) report(now int64, c *owner.Call, outcome outcome) {
+	if !outcome.mayBeCounted() {
 		d.cfg.Reports.Add(now, c)
 		return
 	}
-	d.cfg.Reports.AddUnlessCounted(now, c, mayBeCounted)
+	d.cfg.Reports.AddUnlessCounted(now, c, func() (bool, bool) {
+		counted, known := outcome()
+		return counted != hold.NoRefund, known
+	})
 }
 
 // keepHold leaves the estimate of an allowed hold in the tallies until it is settled.
