@@ -136,7 +136,7 @@ func TestPodsOnOneVolume(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		m, volume := newMemory(), t.TempDir()
 		var pod *Node
-		for i, step := range []string{"first", "recreate", "roll", "recreate", "roll", "refused", "recreate"} {
+		for i, step := range []string{"first", "recreate", "roll", "recreate", "roll", "rename", "recreate"} {
 			cfg := m.config(t, i, parseRules(t, handoverRules))
 			cfg.Expect, cfg.DataDir, cfg.Join = 1, volume, nil
 			if i >= 5 {
@@ -147,10 +147,11 @@ func TestPodsOnOneVolume(t *testing.T) {
 				stop(t, old)
 			}
 			pod = start(t, cfg)
-			if step == "refused" {
-				saysWhy(t, pod, false, "has another cluster name")
-			}
-			if step == "roll" || step == "refused" {
+			if step == "roll" || step == "rename" {
+				awaitServing(t, pod, 10*time.Second)
+				if allowed := spend(t, pod); allowed > 0 {
+					t.Errorf("pod %d (%s) allows %d beside the old pod", i, step, allowed)
+				}
 				stop(t, old)
 			}
 			awaitServing(t, pod, 10*time.Second)
