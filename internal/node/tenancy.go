@@ -109,8 +109,8 @@ func (n *Node) adoptLeftRules() {
 	}
 }
 
-// applyRulesAlone puts the rule file in force before a node that has no other nodes serves. A node with ports and a
-// directory of its own choice waits as usual. It may be the first node of a cluster, killed before it had recorded the others.
+// applyRulesAlone applies the rule file before a node that runs alone starts to serve. A node with ports and a
+// configured data directory waits as usual. It may be the first node of a cluster, killed before it had recorded the others.
 func (n *Node) applyRulesAlone() {
 	mayBeSeed := !n.cfg.NoPorts && !n.cfg.hasDefaultDataDir()
 	if n.cfg.DataDir == "" || mayBeSeed || !n.cfg.knowsNoOthers() || len(n.others()) > 0 {

@@ -9,7 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
 )
 
-// A counter keeps the total of a period until the next period ends. So whoever bills from the totals has to know
+// A counter keeps the total of a period until the next period ends. So the export of the totals has to know
 // which names were charged together, long after checks have stopped charging the former name.
 
 // twoLongestPeriods is for how long a counter can have a total after its last charge.
