@@ -35,7 +35,9 @@ func (w *responseWriter) restoreHeaders() { w.pinned.Restore(w.inner.Header()) }
 // prepare is called before the code around the middleware gets control: when the response begins, and when the
 // handler ends.
 func (w *responseWriter) prepare() {
-	w.restoreHeaders()
+	if w.status == 0 || w.hijacked { // otherwise the headers have been sent
+		w.restoreHeaders()
+	}
 	if w.copied != nil {
 		w.copied.publish()
 	}
