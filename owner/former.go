@@ -21,7 +21,7 @@ func (t *Table) Detach() *Former {
 		to.phase, from.phase = from.phase, None
 		from.memory.setPhase(None)
 		to.marks, from.marks = from.marks, nil
-		to.totals, from.totals = from.totals, totals{}
+		to.totals, from.totals = from.totals, spilledTotals{}
 		to.branchings, from.branchings = from.branchings, nil
 		to.tombstoneBytes, from.tombstoneBytes = from.tombstoneBytes, 0
 		t.dropAllPastLoans(from)
@@ -56,7 +56,7 @@ func (f *Former) Drain(now int64, size int) iter.Seq[[]Entry] {
 				wanted = len(entries) == 0 || yield(entries)
 			}
 			f.table.dropMarks(p)
-			p.dropTotals()
+			p.dropSpilledTotals()
 			f.table.dropBranchings(p)
 			f.table.forget(p.clear())
 		}

@@ -7,6 +7,7 @@ import (
 
 // The three words of a slot are the A, B and C of its state, unless its rule keeps a log. Then the last word is the log's
 // block. Before a ring come A, and B and C in half a word each. Before a packed log comes its packing.
+// A calendar window shares the words with its previous total; see savedtotals.go.
 
 func keepsLog(rule *algorithm.Rule) bool {
 	return rule.Algorithm == limit.SlidingWindow || rule.Algorithm == limit.SlidingWindowLog
@@ -21,6 +22,10 @@ func (p *partition) state(s *slot, rule *algorithm.Rule) (state algorithm.State)
 // read unpacks a slot into a State that is zero. It sets word by word, as write does: to
 // copy a State that has just been written takes longer than to decide.
 func (p *partition) read(s *slot, rule *algorithm.Rule, to *algorithm.State) {
+	if rule.HasTotals() {
+		readPeriod(s, to)
+		return
+	}
 	if !keepsLog(rule) {
 		to.A, to.B, to.C = s.words[0], s.words[1], s.words[2]
 		return
@@ -38,6 +43,8 @@ func (p *partition) read(s *slot, rule *algorithm.Rule, to *algorithm.State) {
 // write is the reverse of read. The block b has room for the state's log.
 func (p *partition) write(s *slot, rule *algorithm.Rule, state *algorithm.State, b block) {
 	switch {
+	case rule.HasTotals():
+		p.writePeriod(s, state)
 	case !keepsLog(rule):
 		s.words[0], s.words[1], s.words[2] = state.A, state.B, state.C
 	case b.isPacked():

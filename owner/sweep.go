@@ -193,7 +193,7 @@ func (t *Table) drop(p *partition, at place) {
 	t.dropMark(p, at)
 	t.forgetLines(p, s)
 	t.dropPastLoans(p, s.id)
-	p.setTotal(s.id, algorithm.Total{})
+	p.setSpilledTotal(s.id, algorithm.Total{})
 	p.reports.set(&p.memory, s.id, nil)
 	TalliesOf(t).drop(p, s.id)
 	p.memory.add(-p.freeLog(logOf(s, t.rules.at(s.rule.number()))))

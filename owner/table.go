@@ -148,7 +148,7 @@ func (t *Table) SetPhase(p int, ph Phase) {
 	}
 	if ph == None {
 		t.dropMarks(pt)
-		pt.dropTotals()
+		pt.dropSpilledTotals()
 		t.dropBranchings(pt)
 		t.dropAllPastLoans(pt)
 		pt.reports.clear(&pt.memory)

@@ -8,17 +8,8 @@ import (
 )
 
 // A counter of a calendar period keeps the total of its previous period, so that it can be billed. An idle counter
-// simply stays in its slot. Before the slot is used again, its total is copied into a map beside the counters. Totals
-// merge like copies, so it does no harm that a total can be in both places.
-
-// totalBytes is the size of an entry of totals.byCounter, in a map that has just grown.
-const totalBytes = 112
-
-// totals are those of a partition's counters.
-type totals struct {
-	byCounter map[ID]algorithm.Total
-	most      int // see shrunk
-}
+// simply stays in its slot. Before its state is replaced, its total is saved; see savedtotals.go. Totals merge like
+// copies, so it does no harm that the state and the saved total can be those of one period.
 
 // hasTotals reports whether the counters of a rule keep their totals. Nobody lists a table without copies.
 func (t *Table) hasTotals(rule *algorithm.Rule) bool { return rule.HasTotals() && !t.marking.off }
@@ -34,65 +25,40 @@ func (t *Table) latestTotal(p *partition, s *slot, endedBy int64) algorithm.Tota
 	if !t.hasTotals(rule) {
 		return algorithm.Total{}
 	}
-	return p.totals.byCounter[s.id].Merge(rule.EndedTotal(p.state(s, rule), p.marks[s.id], endedBy))
+	return p.savedTotal(s).Merge(rule.EndedTotal(p.state(s, rule), p.marks[s.id], endedBy))
 }
 
 // saveTotal must be called before a counter's state or mark changes, because they may be those of an ended period.
 func (t *Table) saveTotal(p *partition, s *slot, now int64) {
-	const end, count = 1, 2 // the words of a fixed window
-	if now >= s.words[end] || s.words[count] == 0 {
-		t.saveEndedTotal(p, s, now)
+	if !t.hasTotals(t.rules.at(s.rule.number())) {
+		return
 	}
-}
-
-// saveEndedTotal is apart from saveTotal, so that the usual check needs no call.
-func (t *Table) saveEndedTotal(p *partition, s *slot, now int64) {
-	if t.hasTotals(t.rules.at(s.rule.number())) {
-		p.setTotal(s.id, t.total(p, s, now))
-	}
-}
-
-// setTotal replaces a counter's entry in the map. The bound on memory does not apply, as the counter exists.
-func (p *partition) setTotal(id ID, total algorithm.Total) {
-	ts := &p.totals
-	before := len(ts.byCounter)
-	switch {
-	case !total.Exists():
-		delete(ts.byCounter, id)
-		ts.byCounter = shrunk(ts.byCounter, &ts.most)
-	case ts.byCounter == nil:
-		ts.byCounter = map[ID]algorithm.Total{id: total}
-	default:
-		ts.byCounter[id] = total
-	}
-	ts.most = max(ts.most, len(ts.byCounter))
-	if more := len(ts.byCounter) - before; more != 0 {
-		p.memory.add(int64(more) * totalBytes)
+	_, end := s.period().Window()
+	if now >= end || s.period().Count() == 0 {
+		p.setTotal(s, t.total(p, s, now))
 	}
 }
 
 // changeTotal is like setTotal, and has the counter written to disk again.
 func (p *partition) changeTotal(s *slot, total algorithm.Total) {
-	p.setTotal(s.id, total)
+	p.setTotal(s, total)
 	s.rule |= changed
-}
-
-func (p *partition) dropTotals() {
-	p.memory.add(-int64(len(p.totals.byCounter)) * totalBytes)
-	p.totals = totals{}
 }
 
 // sweepTotal drops a counter's total if it is no longer needed, and reports whether the counter still has one.
 func (t *Table) sweepTotal(p *partition, at place, now int64) (isKept bool) {
 	s := at.slot()
+	if !t.hasTotals(t.rules.at(s.rule.number())) {
+		p.setSpilledTotal(s.id, algorithm.Total{}) // from an earlier rule
+		return false
+	}
 	total := t.total(p, s, now)
 	if total.Exists() && t.memory.tight() && (total.Used == 0 || !mayBeBilled(t.prefixes.nameOf(at.seg, s))) {
 		total = algorithm.Total{}
 	}
-	_, isSaved := p.totals.byCounter[s.id]
 	_, isMarked := p.marks[s.id] // the sweep is about to drop the mark
-	if isSaved || isMarked {
-		p.setTotal(s.id, total)
+	if isMarked || p.savedTotal(s).Exists() {
+		p.setTotal(s, total)
 	}
 	return total.Exists()
 }
@@ -173,8 +139,8 @@ func (t *Table) receiveWithTotal(p *partition, now int64, e *Entry) error {
 	for _, report := range e.Reports { // receive skips an idle counter, but a late report must not be charged twice
 		p.reports.add(&p.memory, now, e.ID, report)
 	}
-	if p.totals.byCounter[e.ID] != total {
-		at, _ := p.find(e.ID)
+	at, _ := p.find(e.ID)
+	if t.hasTotals(t.rules.at(at.slot().rule.number())) && p.savedTotal(at.slot()) != total {
 		p.changeTotal(at.slot(), total)
 	}
 	return nil

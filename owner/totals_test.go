@@ -102,11 +102,12 @@ func date(month time.Month, day int) time.Time {
 // Whatever happens to a daily counter, its total is what a ledger has for yesterday.
 func TestLawATotalIsWhatTheLedgerHas(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		b := newBilledCounter(t, calendar(limit.CalendarDay, 20), date(time.January, 1).Add(time.Hour))
+		unit := rapid.SampledFrom([]int64{1, 1 << 20, 1 << 38}).Draw(t, "unit") // large totals do not fit into a slot
+		b := newBilledCounter(t, calendar(limit.CalendarDay, 20*unit), date(time.January, 1).Add(time.Hour))
 		ledger := map[int64]int64{} // by day
 		var saved []savedCopy
 		var lastReset int64
-		costs := rapid.Int64Range(1, 9)
+		costs := rapid.Map(rapid.Int64Range(1, 9), func(n int64) int64 { return n * unit })
 		today := func() int64 { return b.now / oneDay }
 		t.Repeat(map[string]func(*rapid.T){
 			"take": func(t *rapid.T) {
@@ -137,7 +138,7 @@ func TestLawATotalIsWhatTheLedgerHas(t *testing.T) {
 				ledger[today()], lastReset = 0, b.now
 			},
 			"change the limit": func(t *rapid.T) {
-				b.rule = mustRule(t, calendar(limit.CalendarDay, rapid.Int64Range(0, 40).Draw(t, "limit")))
+				b.rule = mustRule(t, calendar(limit.CalendarDay, unit*rapid.Int64Range(0, 40).Draw(t, "limit")))
 			},
 			"wait":  func(t *rapid.T) { b.now += rapid.Int64Range(1, 15).Draw(t, "time") * int64(2*time.Hour) },
 			"sweep": func(*rapid.T) { b.table.Sweep(b.now, 1) },
@@ -234,6 +235,46 @@ func TestLawAMergeAroundTheEndKeepsTheTotal(t *testing.T) {
 			t.Fatalf("the total is %d, want %d", used, most)
 		}
 	})
+}
+
+func TestATotalTakesNoMemory(t *testing.T) {
+	spec := calendar(limit.CalendarMonth, 1e12)
+	spec.Timezone = "Europe/Berlin"
+	spec.BillingDay = 17
+	b := newBilledCounter(t, spec, date(time.March, 20))
+	expectInSlot := func(when string, used int64) {
+		t.Helper()
+		spilled := len(b.table.partitions[0].totals.byCounter)
+		if b.total().Used != used || spilled > 0 {
+			t.Fatalf("%s: the total is %d, want %d; %d totals are outside their slots", when, b.total().Used, used, spilled)
+		}
+	}
+	handOff := func() {
+		saved := b.save()
+		b.now += int64(time.Second)
+		b.table = b.emptyTable()
+		if err := b.table.Import(0, b.now, saved.entries); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for month := time.April; month < time.December; month++ {
+		b.take(9e11)
+		b.ask(algorithm.Charge{Mode: algorithm.Refund, Cost: 1e6})
+		const used = 9e11 - 1e6
+		b.now = date(month, 20).UnixNano()
+		b.table.Sweep(b.now, 1)
+		expectInSlot("idle", used)
+		if month%2 == 0 {
+			handOff()
+			expectInSlot("idle after a handoff", used)
+		}
+		b.take(1)
+		expectInSlot("active", used)
+		handOff()
+		expectInSlot("active after a handoff", used)
+		b.ask(algorithm.Charge{Mode: algorithm.Refund, Cost: 1})
+		expectInSlot("emptied", used)
+	}
 }
 
 func TestOnlyTotalsThatNobodyBillsMakeWay(t *testing.T) {
