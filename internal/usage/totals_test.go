@@ -106,17 +106,19 @@ func TestTotalsOfAnUnknownRule(t *testing.T) {
 		w.check(limit.Request{Key: "alice"})
 		expectRefusal("a typo", status.CounterFilter{Rule: "montly"}, true)
 		expectRefusal("counters may be missing", status.CounterFilter{Rule: "montly", Partial: true}, false)
-		expectRefusal("an unused limit in code", status.CounterFilter{Rule: "exports", Tier: limit.CallerTier}, false)
 
 		w.configure(strings.Replace(billedPlans, "name: monthly", "name: other", 1))
 		expectRefusal("a removed rule", status.CounterFilter{Rule: "monthly", Key: "carol"}, false)
 
 		w.check(limit.Request{Key: "alice", Limit: &limit.CallerLimit{Name: "logins", Limit: 9, Window: time.Hour}})
-		expectRefusal("beside a limit in code", status.CounterFilter{Rule: "exports"}, false)
+		for _, tier := range []string{"", limit.CallerTier} {
+			expectRefusal("a limit in code", status.CounterFilter{Rule: "logins", Tier: tier}, false)
+			expectRefusal("a typo beside a limit in code", status.CounterFilter{Rule: "lgins", Tier: tier}, true)
+		}
 		expectRefusal("a typo in a tier", status.CounterFilter{Rule: "montly", Tier: "default"}, true)
 
 		w = newBillingWorld(t, phase, rules.PlainNames, "tiers: {default: []}")
-		expectRefusal("without quotas in the rules", status.CounterFilter{Rule: "exports"}, false)
+		expectRefusal("without quotas in the rules", status.CounterFilter{Rule: "exports"}, true)
 	})
 }
 

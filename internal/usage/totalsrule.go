@@ -16,34 +16,31 @@ import (
 
 // needsEvidence reports whether the filter's rule is a mistake unless a counter accounts for it.
 func needsEvidence(set *rules.Set, filter *status.CounterFilter) bool {
-	if filter.Rule == "" || filter.Partial || filter.Tier == limit.CallerTier || filter.Tier == status.EnvoyTier {
+	if filter.Rule == "" || filter.Partial || filter.Tier == status.EnvoyTier {
 		return false
 	}
 	isOfDomain := func(domain string) bool { return strings.HasPrefix(filter.Rule, domain+"/") }
 	if slices.ContainsFunc(set.Domains(), isOfDomain) {
 		return false
 	}
-	hasTotals := false
 	for rule := range set.Rules() {
 		if filter.MatchesRule(rule.Tier, rule.Name) {
 			return false
 		}
-		hasTotals = hasTotals || rule.HasTotals()
 	}
-	return hasTotals || filter.Tier != "" // otherwise the cluster can bill only from limits in code
+	return true
 }
 
-// accountsForRule reports whether a counter shows that the filter's rule exists, or may exist. A program that sends one
-// limit may have others that nobody has used.
+// accountsForRule reports whether a counter shows that the filter's rule exists.
 func accountsForRule(filter *status.CounterFilter, entry *owner.Entry) bool {
 	c, ok := rules.ParseCounter(entry.Name)
-	return ok && filter.Tier == "" && (c.Name == filter.Rule || c.Tier == limit.CallerTier)
+	return ok && c.Name == filter.Rule && (filter.Tier == "" || filter.Tier == limit.CallerTier && c.Tier == limit.CallerTier)
 }
 
 func unknownRule(filter *status.CounterFilter) error {
-	if filter.Tier != "" {
+	if filter.Tier != "" && filter.Tier != limit.CallerTier {
 		return &limit.InputError{Field: "rule", Problem: fmt.Sprintf("%.64q is not a rule of the tier %q", filter.Rule, filter.Tier)}
 	}
-	const problem = "%.64q is unknown: no rule and no counter has this name; for a limit in code, also give the tier %q"
-	return &limit.InputError{Field: "rule", Problem: fmt.Sprintf(problem, filter.Rule, limit.CallerTier)}
+	const problem = "%.64q is unknown: no rule and no counter has this name; check its spelling, or whether a limit in code was used in this period or the last"
+	return &limit.InputError{Field: "rule", Problem: fmt.Sprintf(problem, filter.Rule)}
 }
