@@ -85,6 +85,9 @@ func (s *Set) apply(names []EntityName, changes map[EntityName][]byte) (next *Se
 			next.put(name, e)
 		}
 	}
+	if slices.ContainsFunc(names, func(name EntityName) bool { return name.Kind == TierEntity }) {
+		next.joinQuotas()
+	}
 	next.link()
 	return next, problems
 }

@@ -142,6 +142,10 @@ func (p *plan) key() []byte {
 		key = appendPart(key, r.nameParts)
 		key = appendPart(key, r.pattern)
 		key = appendPart(key, r.sharedPrefix())
+		if r.shared != nil {
+			key = appendPart(key, r.shared.quotaPrefix)
+			key = append(key, flags(r.shared.isQuota))
+		}
 		key = appendPart(key, r.costsKey())
 		key = binary.AppendVarint(key, int64(r.priority))
 		key = append(key, r.level, r.flags())

@@ -52,7 +52,7 @@ func (s *Set) onlyGlobalQuota(counter []byte, idsByHash map[string]string) *algo
 			if !shared.isQuota || !bytes.HasPrefix(counter, []byte(shared.prefix)) {
 				continue
 			}
-			if only != nil {
+			if only != nil || shared.isJoined {
 				return nil
 			}
 			only = r

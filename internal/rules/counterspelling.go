@@ -64,6 +64,10 @@ func (m *Matches) spelled(counter []byte, key string, spelling countername.Spell
 // legacy returns the legacy name of a winner's counter.
 func (m *Matches) legacy(w *Winner) []byte {
 	start := len(m.counterNames)
+	if w.isJoined {
+		m.counterNames = countername.AppendWithTier(m.counterNames, w.Counter, w.Rule.Tier)
+		return slices.Clip(m.counterNames[start:])
+	}
 	names, differs := countername.AppendLegacy(m.counterNames, w.Counter, w.Rule.Tier)
 	if !differs {
 		return w.Counter

@@ -35,23 +35,6 @@ func (s *Set) counterTraps(only string) (warnings []string) {
 			}
 		}
 	}
-	return append(warnings, s.unsharedQuotaTraps(firstUses, only)...)
-}
-
-// unsharedQuotaTraps warns of quotas that lack the `counter` which their namesake in another tier has.
-func (s *Set) unsharedQuotaTraps(firstUses map[string]counterUse, only string) (warnings []string) {
-	for name, tier := range s.entities(TierEntity) {
-		for _, r := range tier.rules {
-			first, seen := firstUses[r.name]
-			if !r.isSharedQuota() || !seen || first.rule.name != r.name {
-				continue
-			}
-			if only == "" || only == name.Name || only == first.tier.tierName() {
-				warnings = append(warnings, fmt.Sprintf("%s: the quota %q has a counter in the tier %s, but not here, so a change of plan gives a fresh quota; "+
-					"add counter: %s here, or remove it there", schema.Label(name), r.name, first.tier.tierName(), r.name))
-			}
-		}
-	}
 	return warnings
 }
 

@@ -42,6 +42,7 @@ func (b *setBuilder) Finish(file *schema.Outline) {
 	for kind, rows := range b.listRows {
 		b.set.addRows(kind, rows)
 	}
+	b.set.joinQuotas()
 	b.set.link()
 	file.CheckOverrides(b.overrideProblem)
 	b.placeUnused(file)

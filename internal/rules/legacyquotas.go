@@ -28,17 +28,10 @@ func (s *Set) compileLegacyQuotas() *Set {
 	next.former.tiers, next.former.ofTiers = nil, nil
 	formers := map[EntityName][]FormerCounter{}
 	for name, tier := range s.entities(TierEntity) {
-		formers[name] = underTier(s.former.tiers[name.Name], name.Name)
-		if !slices.ContainsFunc(tier.rules, (*rule).isSharedQuota) {
-			continue
+		formers[name] = s.underTier(s.former.tiers[name.Name], name.Name)
+		if slices.ContainsFunc(tier.rules, (*rule).isSharedQuota) {
+			next.recompileTier(name.Name, func(_ int, d *schema.Rule) { d.PerTier = true })
 		}
-		read, _ := schema.ReadBody(name, tier.body(), s.ignoreCase) // no problems: it was compiled before
-		for _, d := range read.Rules {
-			d.PerTier = true
-		}
-		again := compileEntity(read)
-		again.limits = tier.limits
-		next.put(name, again)
 	}
 	next = next.WithFormerCounters(formers)
 	next.withShared = s
@@ -58,7 +51,7 @@ func (s *Set) SharedName(counter []byte) []byte {
 }
 
 // underTier returns a tier's FormerCounters with legacy names.
-func underTier(list []FormerCounter, tier string) (legacy []FormerCounter) {
+func (s *Set) underTier(list []FormerCounter, tier string) (legacy []FormerCounter) {
 	rename := func(prefix []byte) []byte {
 		renamed, differs := countername.AppendLegacy(nil, prefix, tier)
 		if !differs {
@@ -67,12 +60,27 @@ func underTier(list []FormerCounter, tier string) (legacy []FormerCounter) {
 		return renamed
 	}
 	for _, f := range list {
-		f.From, f.To = rename(f.From), rename(f.To)
+		f.From, f.To = rename(f.From), rename(s.unjoined(f.To, tier))
 		if !bytes.Equal(f.From, f.To) {
 			legacy = append(legacy, f)
 		}
 	}
 	return legacy
+}
+
+// unjoined returns the prefix that a tier's quota would have if it had not joined a `counter`. It returns any other
+// prefix as it is.
+func (s *Set) unjoined(prefix []byte, tierName string) []byte {
+	tier := s.tiers[tierName]
+	if !tier.exists() {
+		return prefix
+	}
+	for _, r := range tier.rules {
+		if r.isJoinedQuota() && r.shared.prefix == string(prefix) {
+			return []byte(r.shared.quotaPrefix)
+		}
+	}
+	return prefix
 }
 
 // withSharedQuotas returns FormerCounters that lead to a quota's shared name instead of its legacy name.
@@ -125,6 +133,9 @@ func (s *Set) sharedQuotaName(counter []byte) []byte {
 			if isQuota && bytes.HasPrefix(name, legacy) {
 				return slices.Concat(marker, f.From, values)
 			}
+		}
+		if r.shared.name == r.name && r.shared.quotaPrefix != "" { // a joined quota gets its `counter` without a former name
+			return slices.Concat(marker, []byte(r.shared.prefix), values)
 		}
 	}
 	return nil

@@ -101,3 +101,57 @@ func TestLawAChangedWindowChargesEachNameOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestLawAQuotaSharesTheCounterThatHasItsName(t *testing.T) {
+	for _, a := range quotaVariants {
+		for _, b := range quotaVariants {
+			if !a.customers {
+				continue
+			}
+			s := changed(t, new(Set), map[EntityName][]byte{tierName("free"): quotaBody(10, a.fields+`,"counter":"quota"`)})
+			alone := matchAll(t, s, quotaRequest("free"))[0]
+			s = changed(t, s, map[EntityName][]byte{tierName("pro"): quotaBody(50, b.fields)}).IgnoringPathCase()
+			free, pro := matchAll(t, s, quotaRequest("free"))[0], matchAll(t, s, quotaRequest("pro"))[0]
+			if !bytes.Equal(free.Counter, alone.Counter) || bytes.Equal(free.Counter, pro.Counter) != (a == b) {
+				t.Errorf("%s and %s have the counters %q and %q", a.fields, b.fields, free.Counter, pro.Counter)
+			}
+		}
+	}
+}
+
+func TestAJoinedQuotaConvertsFromItsTier(t *testing.T) {
+	s := parsePlans(t, `
+tiers:
+  free: [{name: small, counter: monthly, limit: 5, algorithm: fixed_window, window: month}]
+  pro: [{name: monthly, limit: 9, algorithm: fixed_window, window: month}]`)
+	const legacy = "\x03pro\x07monthly\x0cfixed_window\x06client\x00\x03ann"
+	if got := matchAll(t, s.WithLegacyQuotas(), quotaRequest("pro"))[0].Counter; string(got) != legacy {
+		t.Errorf("before the conversion, the counter is %q", got)
+	}
+	m := Matches{Winners: matchAll(t, s, quotaRequest("pro"))}
+	m.Spell(countername.Converting, "ann", countername.Readable)
+	if len(m.Winners) != 2 || string(m.Winners[1].Counter) != legacy {
+		t.Errorf("during the conversion, the limits are %+v", m.Winners)
+	}
+	free := matchAll(t, s, quotaRequest("free"))[0]
+	if got := s.CurrentName([]byte(legacy), &free.Rule.Spec); !bytes.Equal(got, free.Counter) {
+		t.Errorf("the counter is converted to %q, want %q", got, free.Counter)
+	}
+	s = changedInUse(t, s, tierName("pro"), []byte(`{"rules":[{"name":"monthly","counter":"monthly","algorithm":"fixed_window","limit":9,"window":"month"}]}`))
+	if got := s.CurrentName([]byte(legacy), &free.Rule.Spec); !bytes.Equal(got, free.Counter) {
+		t.Errorf("after the rule has got the counter, it is converted to %q, want %q", got, free.Counter)
+	}
+}
+
+func TestAQuotaJoinsNoCounterOfItsOwnTier(t *testing.T) {
+	s := parsePlans(t, `
+tiers:
+  free: [{name: monthly, limit: 9, algorithm: fixed_window, window: month}]
+  pro:
+    - {name: monthly, limit: 9, algorithm: fixed_window, window: month}
+    - {name: other, counter: monthly, limit: 5, algorithm: fixed_window, window: month}`)
+	free, pro := matchAll(t, s, quotaRequest("free")), matchAll(t, s, quotaRequest("pro"))
+	if len(pro) != 2 || !bytes.Equal(free[0].Counter, pro[0].Counter) {
+		t.Errorf("the limits are %+v and %+v", free, pro)
+	}
+}

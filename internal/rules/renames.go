@@ -74,7 +74,7 @@ func (s *Set) Renames() *Renames {
 			r.add(list)
 			continue
 		}
-		r.add(underTier(list, name.Name)) // a name that ended before the conversion has stayed as it was
+		r.add(s.underTier(list, name.Name)) // a name that ended before the conversion has stayed as it was
 		if s.withShared == nil {
 			r.add(s.withSharedQuotas(list))
 		}
@@ -84,6 +84,9 @@ func (s *Set) Renames() *Renames {
 
 func (r *Renames) add(list []FormerCounter) {
 	for _, f := range list {
+		if bytes.Equal(f.From, f.To) { // a quota has joined the `counter` that it once had
+			continue
+		}
 		r.addUnder(string(f.From), f)
 		r.addUnder(string(f.To), f)
 	}

@@ -114,6 +114,7 @@ func (s *Set) IgnoringPathCase() *Set {
 		again.warnings, again.foreignPatterns = e.warnings, e.foreignPatterns
 		next.put(name, again)
 	}
+	next.joinQuotas()
 	next.link()
 	return next.WithListTablesOf(s) // tables have no routes
 }

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
@@ -16,23 +17,33 @@ const sharedTier = countername.SharedTier
 
 // sharedCounter is a counter that rules of several tiers or clients can charge.
 type sharedCounter struct {
-	name    string
-	prefix  string // start of the counters' names, up to the values
-	isQuota bool   // the rule has no `counter`
+	name     string
+	prefix   string // start of the counters' names, up to the values
+	isQuota  bool   // the rule has no `counter`
+	isJoined bool   // but it uses that of another tier; see joinedquotas.go
+
+	// quotaPrefix is the prefix of a customer's quota that has this name, and has joined no `counter`. It is empty if
+	// the rule is no customer's quota.
+	quotaPrefix string
 }
 
 // sharedCounterOf returns nil for a rule whose counters are its own.
 func sharedCounterOf(d *schema.Rule, of EntityName) *sharedCounter {
-	shared := sharedCounter{name: d.Counter}
-	suffix := ""
-	if d.Counter == "" {
-		if !isCustomersQuota(d, of) {
-			return nil
-		}
-		shared = sharedCounter{name: d.Name, isQuota: true}
-		suffix = countername.QuotaSuffix(&d.Spec, d.Always, d.RoutePattern)
+	isQuota := isCustomersQuota(d, of)
+	if d.Counter == "" && !isQuota {
+		return nil
 	}
-	shared.prefix = string(appendNameParts(appendPart(nil, sharedTier), shared.name, d.Spec.Algorithm, suffix, d.By))
+	shared := sharedCounter{name: cmp.Or(d.Counter, d.Name), isQuota: d.Counter == "", isJoined: d.JoinsCounter}
+	prefixWith := func(suffix string) string {
+		return string(appendNameParts(appendPart(nil, sharedTier), shared.name, d.Spec.Algorithm, suffix, d.By))
+	}
+	if isQuota {
+		shared.quotaPrefix = prefixWith(countername.QuotaSuffix(&d.Spec, d.Always, d.RoutePattern))
+	}
+	shared.prefix = shared.quotaPrefix
+	if d.Counter != "" || d.JoinsCounter {
+		shared.prefix = prefixWith("")
+	}
 	return &shared
 }
 
@@ -45,6 +56,8 @@ func isCustomersQuota(d *schema.Rule, of EntityName) bool {
 }
 
 func (r *rule) isSharedQuota() bool { return r.shared != nil && r.shared.isQuota }
+
+func (r *rule) isJoinedQuota() bool { return r.shared != nil && r.shared.isJoined }
 
 // counterName returns the rule's `counter`, or "".
 func (r *rule) counterName() string {

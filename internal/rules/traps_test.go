@@ -65,16 +65,6 @@ func TestWarningsAboutClientsStayFew(t *testing.T) {
 	}
 }
 
-func TestWarningOfAQuotaThatLacksTheCounterOfItsNamesake(t *testing.T) {
-	got := parsePlans(t, `
-tiers:
-  free: [{name: monthly, counter: monthly, limit: 5, algorithm: fixed_window, window: month}]
-  pro: [{name: monthly, limit: 9, algorithm: fixed_window, window: month}]`).WarningsAbout(tierName("pro"))
-	if len(got) != 1 || !strings.Contains(got[0], "add counter: monthly here") {
-		t.Errorf("got %q", got)
-	}
-}
-
 func TestWarningsOfCountersThatTiersCannotShare(t *testing.T) {
 	for fields, want := range map[string]string{
 		"algorithm: fixed_window, window: month":           "",

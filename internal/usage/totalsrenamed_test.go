@@ -24,6 +24,7 @@ clients:
   own: {rules: [{name: q, algorithm: fixed_window, limit: 7000, window: %s}]}
 `
 	const plain, x, y = "month", "month, counter: x", "month, counter: y"
+	const own = "month, counter: q" // a plain quota joins it
 	histories := []map[int]string{ // pro's quota from each day on
 		{0: x, 4: plain},
 		{0: plain, 4: x},
@@ -34,6 +35,10 @@ clients:
 		{0: plain, 4: x, 40: y},
 		{0: x, 4: plain, 44: x},
 		{0: plain, 4: x, 60: plain},
+		{0: own},
+		{0: plain, 4: own},
+		{0: own, 4: plain},
+		{0: plain, 4: own, 8: plain},
 	}
 	tiers := map[string]string{"listed": "pro", "sent": "pro", "leaves": "pro", "other": "free", "own": ""}
 	inBothPhases(t, func(t *testing.T, phase countername.Phase) {

@@ -17,15 +17,31 @@ const counterPrefix = "counter"
 // counterRecords returns the records that have to be written when the changes lead to next. s.mu is held.
 func (s *Store) counterRecords(changes map[rules.EntityName][]byte, next *rules.Set, now time.Time) map[rules.EntityName][]byte {
 	records := map[rules.EntityName][]byte{}
-	for name := range changes {
-		if !hasCounters(name.Kind) {
-			continue
-		}
+	for _, name := range mayBeRenamed(changes, next) {
 		if list, changed := s.Rules().FormerCountersAfter(name, next, now); changed {
 			records[rules.EntityName{Kind: counterPrefix + name.Kind, Name: name.Name}] = asJSON(list)
 		}
 	}
 	return records
+}
+
+// mayBeRenamed returns the tiers and clients whose counters the changes may give new names. A quota can follow the
+// `counter` of another tier, so a change of one tier concerns all.
+func mayBeRenamed(changes map[rules.EntityName][]byte, next *rules.Set) (names []rules.EntityName) {
+	changesTier := false
+	for name := range changes {
+		changesTier = changesTier || name.Kind == rules.TierEntity
+		if name.Kind == rules.ClientEntity {
+			names = append(names, name)
+		}
+	}
+	if !changesTier {
+		return names
+	}
+	for _, tier := range next.Tiers() {
+		names = append(names, rules.EntityName{Kind: rules.TierEntity, Name: tier})
+	}
+	return names
 }
 
 func hasCounters(kind rules.EntityKind) bool {

@@ -2,8 +2,12 @@ package live
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"testing"
 	"time"
+
+	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
@@ -69,4 +73,42 @@ func TestFormerCounterOfAMonthLastsAMonthAfterARestart(t *testing.T) {
 			t.Errorf("%s: a month later, the limits are %+v", name, after.Winners)
 		}
 	}
+}
+
+// An edit of one tier can rename the quota of another, whose customers must keep their usage too.
+func TestLawAQuotaKeepsItsCounterThroughEditsOfOtherTiers(t *testing.T) {
+	const body = `{"rules":[{"name":"monthly",%s"algorithm":"fixed_window","limit":7,"window":"month"}]}`
+	rapid.Check(t, func(t *rapid.T) {
+		s := NewStore("a")
+		if _, _, err := s.Put(tier("default"), fmt.Appendf(nil, body, ""), Precondition{}); err != nil {
+			t.Fatal(err)
+		}
+		var charged []map[string]bool // the names of each earlier request
+		for range 5 {
+			for _, name := range s.Rules().Tiers() {
+				var m rules.Matches
+				_ = s.Rules().Match(&limit.Request{Key: "alice", Tier: name}, &m)
+				names := map[string]bool{}
+				for _, w := range m.Winners {
+					names[string(w.Counter)] = true
+				}
+				charged = append(charged, names)
+			}
+			isComplete := func(name string) bool {
+				return !slices.ContainsFunc(charged, func(names map[string]bool) bool { return !names[name] })
+			}
+			if !slices.ContainsFunc(slices.Collect(maps.Keys(charged[0])), isComplete) {
+				t.Fatalf("no counter has all requests: %v", charged)
+			}
+			name := tier(rapid.SampledFrom([]string{"free", "pro"}).Draw(t, "tier"))
+			field := rapid.SampledFrom([]string{"", `"counter":"monthly",`, "delete"}).Draw(t, "edit")
+			if field == "delete" {
+				_, _, _ = s.Delete(name, Precondition{}) // it may not exist
+				continue
+			}
+			if _, _, err := s.Put(name, fmt.Appendf(nil, body, field), Precondition{}); err != nil {
+				t.Fatal(err)
+			}
+		}
+	})
 }

@@ -39,6 +39,8 @@ type Rule struct {
 
 	// PerTier makes a quota count separately in each tier, as it does up to version 0.8.0. No file can set it.
 	PerTier bool
+	// JoinsCounter makes a quota use the counters of the rules that have its name as their Counter. No file can set it.
+	JoinsCounter bool
 }
 
 // ruleField describes one field of a rule.

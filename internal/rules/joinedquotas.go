@@ -1,0 +1,62 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
+)
+
+// A customer's quota called "monthly" shares its usage with the same quota of a tier that says `counter: monthly`. Rules
+// of any kind can have that `counter`, so its counters keep their names, and the quota without it joins them. An edit of
+// one tier can therefore rename the counters of another.
+
+// joinQuotas compiles the tiers again whose quotas have to join or leave a `counter`. Call it after tiers have changed.
+func (s *Set) joinQuotas() {
+	joinable := s.joinableQuotas()
+	joins := func(r *rule) bool { return r.isSharedQuota() && joinable[r.shared.quotaPrefix] }
+	for _, name := range s.Tiers() {
+		tier := s.tiers[name]
+		if !slices.ContainsFunc(tier.rules, func(r *rule) bool { return r.isJoinedQuota() != joins(r) }) {
+			continue
+		}
+		s.recompileTier(name, func(i int, d *schema.Rule) { d.JoinsCounter = joins(tier.rules[i]) })
+	}
+}
+
+// joinableQuotas returns the quotaPrefix of each quota that has a `counter`. It leaves out a `counter` if one tier has
+// both it and a quota of that name, because those are two limits.
+func (s *Set) joinableQuotas() map[string]bool {
+	counters := map[string]string{} // by quotaPrefix
+	ambiguous := map[string]bool{}
+	for _, tier := range s.tiers {
+		for _, r := range tier.rules {
+			counter := r.counterName()
+			if counter == "" {
+				continue
+			}
+			counters[r.shared.quotaPrefix] = counter
+			if slices.ContainsFunc(tier.rules, func(other *rule) bool { return other.isSharedQuota() && other.name == counter }) {
+				ambiguous[counter] = true
+			}
+		}
+	}
+	joinable := map[string]bool{}
+	for prefix, counter := range counters {
+		joinable[prefix] = !ambiguous[counter]
+	}
+	return joinable
+}
+
+// recompileTier replaces a tier with one that differs only in the names of its counters.
+func (s *Set) recompileTier(tierName string, edit func(i int, d *schema.Rule)) {
+	name := EntityName{Kind: TierEntity, Name: tierName}
+	tier := s.tiers[tierName]
+	read, _ := schema.ReadBody(name, tier.body(), s.ignoreCase) // no problems: it was compiled before
+	for i, d := range read.Rules {
+		edit(i, d)
+	}
+	again := compileEntity(read)
+	again.limits = tier.limits
+	again.warnings, again.foreignPatterns = tier.warnings, tier.foreignPatterns
+	s.put(name, again)
+}
