@@ -30,14 +30,18 @@ func (t *Table) latestTotal(p *partition, s *slot, endedBy int64) algorithm.Tota
 
 // saveTotal must be called before a counter's state or mark changes, because they may be those of an ended period.
 func (t *Table) saveTotal(p *partition, s *slot, now int64) {
-	if !t.hasTotals(t.rules.at(s.rule.number())) {
+	rule := t.rules.at(s.rule.number())
+	if !t.hasTotals(rule) {
 		return
 	}
-	_, end := s.period().Window()
-	if now >= end || s.period().Count() == 0 {
+	state := p.state(s, rule)
+	if isIdle(&state, now) {
 		p.setTotal(s, t.total(p, s, now))
 	}
 }
+
+// isIdle reports whether the state of a fixed window has no usage of the running period.
+func isIdle(state *algorithm.State, now int64) bool { return now >= state.B || state.C == 0 }
 
 // changeTotal is like setTotal, and has the counter written to disk again.
 func (p *partition) changeTotal(s *slot, total algorithm.Total) {
