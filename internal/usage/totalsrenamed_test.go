@@ -25,7 +25,7 @@ clients:
 `
 	const plain, x, y = "month", "month, counter: x", "month, counter: y"
 	const own = "month, counter: q" // a plain quota joins it
-	histories := []map[int]string{ // pro's quota from each day on
+	histories := []map[int]string{  // pro's quota from each day on
 		{0: x, 4: plain},
 		{0: plain, 4: x},
 		{0: x, 20: y},
