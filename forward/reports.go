@@ -16,7 +16,8 @@ import (
 type Reports interface {
 	// Add takes a call that no owner has counted.
 	Add(now int64, c *owner.Call)
-	// AddUnlessCounted takes a call that an owner may still count. The function says what is known so far.
+	// AddUnlessCounted takes a call that an owner may still count. The function says what is known so far. It
+	// says counted if the owner may have counted the call and cannot be asked.
 	AddUnlessCounted(now int64, c *owner.Call, outcome func() (counted, known bool))
 	// Cancel takes the cost of a refund out of the reports that no owner has acknowledged, if it can.
 	Cancel(refund *owner.Call) bool

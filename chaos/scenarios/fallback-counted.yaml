@@ -18,4 +18,4 @@ steps:
   - settle: 20s
   - wait: 3s # for the last reports
   - fill: 60s
-bounds: {extra: 0, unanswered: 10%, counted: true}
+bounds: {extra: 0, unanswered: 10%, counted: true, never_twice: true}

@@ -34,7 +34,7 @@ const (
 
 	unreportedFallbacks
 	noDoubts        // a call that its owner has counted is reported too
-	linedDoubts     // the report of a call that its owner may have counted gets a line
+	reportedDoubts  // a call is reported although its owner may have counted it
 	agelessReports  // they count as of their arrival
 	noRefundReports // what was counted for a denied request stays counted
 	anonymousChecks // a copy cannot tell that it contains a check

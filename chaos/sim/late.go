@@ -7,8 +7,12 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// connectionEnds is how long it takes a node to close a connection on which an answer is missing.
-const connectionEnds = 2 * s
+const (
+	// connectionEnds is how long it takes a node to close a connection on which an answer is missing.
+	connectionEnds = 2 * s
+	// askReceiptsFor is how long the node then tries to get the owner's receipts, as in package peerrpc.
+	askReceiptsFor = 20 * s
+)
 
 // hear takes an owner's verdict.
 func (c *check) hear() {
@@ -78,13 +82,44 @@ func (lateAnswerError) Error() string     { return "the owner's answer is late" 
 func (e lateAnswerError) Confirmed() bool { return e.c.answered }
 
 func (e lateAnswerError) Fate() batch.Fate {
-	switch c := e.c; {
+	c := e.c
+	if c.fate == batch.Pending {
+		c.fate = c.findFate()
+	}
+	if c.fate == batch.Unknown && c.from.w.cfg.flaw == reportedDoubts {
+		return batch.Failed
+	}
+	return c.fate
+}
+
+// staysInDoubt reports whether on_failure has allowed a check, and its gateway could never learn whether the owner has
+// counted it. Such a check is not reported.
+func (c *check) staysInDoubt() bool {
+	if !c.byFallback || !c.followed {
+		return false
+	}
+	return c.fate == batch.Unknown || c.fate == batch.Pending && c.reporter.handedOn
+}
+
+// findFate returns what the gateway can know by now of a check that has missed its deadline.
+func (c *check) findFate() batch.Fate {
+	w := c.from.w
+	asksFrom := c.deadline + connectionEnds
+	switch {
 	case c.toldCounted, c.answered && c.verdict.Allowed:
 		return batch.Counted
 	case c.answered:
 		return batch.Denied
-	case !c.away, c.from.w.now > c.deadline+connectionEnds:
+	case !c.away:
 		return batch.Failed
+	case w.now <= asksFrom:
+		return batch.Pending
+	case !c.sentTo.up, c.sentTo.boots != c.sentToRun, w.now > asksFrom+askReceiptsFor:
+		return batch.Unknown
+	case !c.from.canAsk(c.sentTo):
+		return batch.Pending
+	case c.verdict.Allowed: // it has a receipt
+		return batch.Counted
 	}
-	return batch.Pending
+	return batch.Failed
 }

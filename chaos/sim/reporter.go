@@ -6,6 +6,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward/fallback/reports"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
+	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -55,10 +56,13 @@ func (r meteredReports) AddUnlessCounted(now int64, call *owner.Call, outcome fu
 		return
 	}
 	m := h.n.w.metering.meterOf(call)
+	if c != nil {
+		c.followed = true
+	}
 	h.queue.AddUnlessCounted(now, call, func() (counted, known bool) {
 		counted, known = outcome()
 		if counted && c != nil {
-			c.knownCounted = true
+			c.knownCounted = c.fate != batch.Unknown
 			h.owed[m]--
 		}
 		return counted, known
@@ -113,10 +117,6 @@ func (n *node) serveReport(c *check) {
 	call := e.call
 	if w.cfg.flaw == noTrace {
 		call.Hold.Serial = w.rand.Uint64()
-	}
-	w.metering.noteRepeated(m, n, e.reporter, &call)
-	if w.cfg.flaw == linedDoubts && call.Mode == algorithm.Settle {
-		call.Hold.Kind = algorithm.Guess
 	}
 	before := m.usedAt(n)
 	err := n.table.Decide(n.clock(), &call, new(limit.Verdict))

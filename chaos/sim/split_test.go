@@ -140,8 +140,8 @@ func TestSplits(t *testing.T) {
 func TestSplitsConvict(t *testing.T) {
 	t.Parallel()
 	w := splitTrials["3+2"].run(1, true)
-	if w.mostHolders < 2 || w.worst == 0 || w.metering.Missing == 0 || len(w.broken) == 0 {
-		t.Errorf("without the wait: %d holders, %v%% extra, %d uncounted", w.mostHolders, w.worst, w.metering.Missing)
+	if w.mostHolders < 2 || w.worst == 0 || len(w.broken) == 0 {
+		t.Errorf("without the wait: %d holders, %v%% extra", w.mostHolders, w.worst)
 	}
 }
 

@@ -4,11 +4,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
-	"github.com/ringlimit/ringlimit/owner"
 )
 
 // With Config.Summed, several holders count apart, and merges add their usage up. A meter may end too low, but never too
@@ -18,17 +16,13 @@ import (
 type SumResult struct {
 	Allowed, Refunded int64
 	Missing           int64 // allowed requests that the usage lacks
-	Excess            int64 // usage beyond the allowed requests and their confirmed refunds, which Repeated has to explain
-	InDoubt           int64 // requests that an owner counted without answering, and that were then reported
-	Repeated          int64 // of those, requests whose report reached a counter that had them already
+	InDoubt           int64 // requests that on_failure allowed, and whose gateway never learned whether an owner had counted them
 }
 
 // summing is the part of metering for a run with Config.Summed.
 type summing struct {
 	sums      SumResult
 	sumsUntil int64 // when the requests end
-	received  map[receivedCheck]bool
-	unread    map[link]int
 }
 
 // startSums replaces the usual meters by meters that have refunds instead of resets, and last for any run.
@@ -41,7 +35,7 @@ func (o *metering) startSums() {
 		m.old.OnFailure = limit.FailAllow
 		m.undoes = i >= meterAlgorithms
 	}
-	o.summing = summing{sumsUntil: lastRequest, received: map[receivedCheck]bool{}, unread: map[link]int{}}
+	o.summing = summing{sumsUntil: lastRequest}
 	w.every(s/int64(w.cfg.Metered), func() {
 		n, m := w.nodes[w.rand.IntN(len(w.nodes))], o.meters[w.rand.IntN(len(o.meters))]
 		if w.now < o.sumsUntil && n.running() && n.core.Self().State == membership.Serving {
@@ -50,50 +44,11 @@ func (o *metering) startSums() {
 	})
 }
 
-// isInDoubt reports whether an owner has counted a check whose gateway does not know that, and so reports it.
-func (c *check) isInDoubt() bool { return c.byFallback && c.decided != 0 && !c.knownCounted }
-
-// noteRepeated is called before a node decides a report. A gateway that never hears from an owner has to report its
-// checks, and a counter that has them already then counts them again. That needs no merge, and is the only excuse.
-func (o *metering) noteRepeated(m *meter, at *node, from *holder, report *owner.Call) {
-	if !o.w.cfg.Summed || report.Hold.Kind == algorithm.Guess {
-		return
-	}
-	left := report.Cost
-	for _, c := range m.checks {
-		if left > 0 && !c.repeated && c.isInDoubt() && c.reporter.id == from.id && o.hasCharge(at, c) {
-			c.repeated = true
-			left--
-		}
-	}
-}
-
-type receivedCheck struct {
-	by *node
-	id owner.CheckID
-}
-
-// hasCharge reports whether a node has counted a check, or has received a copy with its charge.
-func (o *metering) hasCharge(n *node, c *check) bool {
-	return c.decidedBy == n || o.received[receivedCheck{n, c.call.Check}] || n.table.HasCounted(c.key.partition, c.call.Check)
-}
-
-// ImportChecks keeps all ids for the oracle, because a table keeps only the latest.
-func (s *store) ImportChecks(p int, ids []owner.CheckID) {
-	s.Table.ImportChecks(p, ids)
-	if !s.n.w.cfg.Summed {
-		return
-	}
-	for _, id := range ids {
-		s.n.w.metering.received[receivedCheck{s.n, id}] = true
-	}
-}
-
 // staysQueued reports whether a check never leaves its gateway, because a real connection carries only a few frames that
 // the other side has not read. Without Config.FewUnread, every check is sent, which puts many more of them in doubt.
 func (c *check) staysQueued(to *node) bool {
 	w, l := c.from.w, link{c.from, to}
-	if !w.cfg.FewUnread || !w.cut[l] || c.errand != nil {
+	if !w.cfg.FewUnread || !w.cut[l] && !to.dark || c.errand != nil || c.key.meter == nil {
 		return false
 	}
 	w.metering.unread[l]++
@@ -102,7 +57,7 @@ func (c *check) staysQueued(to *node) bool {
 
 // judgeSum compares a meter's usage with its allowed requests, less their refunds.
 func (o *metering) judgeSum(m *meter) {
-	var allowed, unheard, repeated, refunded, confirmed int64
+	var allowed, unheard, refunded, confirmed int64
 	for _, c := range m.checks {
 		switch {
 		case c.byFallback || c.heard:
@@ -110,11 +65,8 @@ func (o *metering) judgeSum(m *meter) {
 		case c.decided != 0: // the gateway stopped while it waited
 			unheard++
 		}
-		if c.isInDoubt() {
+		if c.staysInDoubt() {
 			o.sums.InDoubt++
-		}
-		if c.repeated {
-			repeated++
 		}
 	}
 	for _, st := range m.steps {
@@ -124,13 +76,11 @@ func (o *metering) judgeSum(m *meter) {
 		}
 	}
 	used := m.countedAt(o.w.holder(m.partition))
-	if most := allowed + unheard + repeated - confirmed; used > most {
+	if most := allowed + unheard - confirmed; used > most {
 		o.w.wrong("%s is too high: the usage is %d, but at most %d requests count", m.name, used, most)
 	}
-	o.sums.Excess += max(0, used-(allowed+unheard-confirmed))
 	o.sums.Allowed += allowed
 	o.sums.Refunded += refunded
-	o.sums.Repeated += repeated
 	o.sums.Missing += max(0, allowed-refunded-used)
 }
 

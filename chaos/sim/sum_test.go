@@ -32,9 +32,7 @@ func TestLawNoCounterIsTooHigh(t *testing.T) {
 		sum.Allowed += r.Sums.Allowed
 		sum.Refunded += r.Sums.Refunded
 		sum.Missing += r.Sums.Missing
-		sum.Excess += r.Sums.Excess
 		sum.InDoubt += r.Sums.InDoubt
-		sum.Repeated += r.Sums.Repeated
 		holders = max(holders, r.Holders)
 	}
 	t.Logf("%d seeds: %+v", *seeds, sum)
@@ -43,12 +41,12 @@ func TestLawNoCounterIsTooHigh(t *testing.T) {
 	}
 }
 
-// If the report of an unanswered check got a line, a one-way cut would put that check into two lines.
+// If a check whose answer and receipt are lost were reported, a one-way cut would count it twice.
 func TestSumsConvict(t *testing.T) {
 	t.Parallel()
 	for i := range uint64(20) {
 		flawed := summed(i + 1)
-		flawed.flaw = linedDoubts
+		flawed.flaw = reportedDoubts
 		if r := Run(flawed); strings.Contains(report(r), "is too high") {
 			t.Logf("seed %d: %s", flawed.Seed, r.Broken[0])
 			return

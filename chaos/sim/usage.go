@@ -41,13 +41,14 @@ type metering struct {
 	w      *world
 	meters []*meter
 	byName map[string]*meter
+	unread map[link]int // see staysQueued
 
 	exact ExactResult
 	summing
 }
 
 func (w *world) startMeters() {
-	o := &metering{w: w, byName: map[string]*meter{}}
+	o := &metering{w: w, byName: map[string]*meter{}, unread: map[link]int{}}
 	w.metering = o
 	if w.cfg.Exact {
 		o.startUsers()
@@ -231,7 +232,7 @@ func (m *meter) usedAt(n *node) int64 { return m.old.Limit - min(m.old.Limit, n.
 
 // judge compares the usage of a counter with the requests that were made.
 func (o *metering) judge(m *meter, used int64) {
-	var allowed, unheard, inFlight, mustCount, cleared int64
+	var allowed, unheard, mustCount, cleared int64
 	for _, c := range m.checks {
 		switch {
 		case c.byFallback:
@@ -245,9 +246,6 @@ func (o *metering) judge(m *meter, used int64) {
 			continue
 		}
 		allowed++
-		if c.isInDoubt() {
-			inFlight++
-		}
 		if !c.byFallback && c.decided < m.resetAt && m.resetSurvives() && !m.apartAtReset {
 			cleared++
 		}
@@ -256,7 +254,7 @@ func (o *metering) judge(m *meter, used int64) {
 		}
 	}
 	least := mustCount - m.excused - m.diedWith
-	most := allowed + unheard + inFlight - cleared
+	most := allowed + unheard - cleared
 	if used < least || used > most {
 		o.w.wrong("%s: the usage is %d after %d allowed requests; the faults excuse %d to %d", m.name, used, allowed, least, most)
 	}
@@ -269,6 +267,9 @@ func (o *metering) judge(m *meter, used int64) {
 // mustCount reports whether an allowed request has to be in the counter at the end.
 func (m *meter) mustCount(c *check) bool {
 	if c.byFallback && c.knownCounted && !c.durable { // in flight to the replica when its owner failed
+		return false
+	}
+	if c.staysInDoubt() {
 		return false
 	}
 	if m.resetAt == 0 {

@@ -44,7 +44,7 @@ var usageCases = map[string][]Fault{
 }
 
 func metered(seed uint64, faults []Fault) Config {
-	return Config{Seed: seed, Nodes: 5, Forwarders: 1, Partitions: 16, Keys: 5, Rate: 20, Metered: 400, Faults: faults}
+	return Config{Seed: seed, Nodes: 5, Forwarders: 1, Partitions: 16, Keys: 5, Rate: 20, Metered: 400, FewUnread: true, Faults: faults}
 }
 
 func runMetered(t *testing.T, seeds int, config func(seed uint64) Config) (sum UsageResult) {

@@ -134,6 +134,7 @@ func TestCorrections(t *testing.T) {
 		want string
 	}{
 		"the owner counts the request": {batch.Counted, "[standby confirm 2]"},
+		"nobody can tell":              {batch.Unknown, "[standby confirm 2]"},
 		"the request is reported":      {batch.Failed, "[]"},
 	} {
 		r := newRig(t, asGateway)

@@ -2,6 +2,7 @@ package fallback
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
@@ -15,7 +16,9 @@ type Unanswered interface {
 	Confirmed() bool
 }
 
-// An outcome says whether an owner has counted a call, and whether that is known yet. It is safe for concurrent use.
+func hasUnknownFate(call Unanswered) bool { return call.Fate() == batch.Unknown }
+
+// An outcome says whether an owner is known to have counted a call, and whether that is final. It is safe for concurrent use.
 type outcome func() (counted hold.RefundKind, known bool)
 
 func uncounted() (hold.RefundKind, bool)   { return hold.NoRefund, true }
@@ -25,6 +28,21 @@ func confirmed() (hold.RefundKind, bool)   { return hold.Confirmed, true }
 func (o outcome) mayBeCounted() bool {
 	counted, known := o()
 	return counted != hold.NoRefund || !known
+}
+
+// countedIfUnknown returns an outcome that also says counted if nobody can tell the fate of one of the late calls. The
+// call then gets no report, which could count it twice, and no tally waits for that report.
+func (o outcome) countedIfUnknown(late []Unanswered) outcome {
+	if late == nil {
+		return o
+	}
+	return func() (hold.RefundKind, bool) {
+		counted, known := o()
+		if counted == hold.NoRefund && slices.ContainsFunc(late, hasUnknownFate) {
+			return unconfirmed()
+		}
+		return counted, known
+	}
 }
 
 // outcomeOf returns the outcome of the k-th call.

@@ -118,7 +118,7 @@ func (d *Decider) concludeDenied(now int64, r *Request, f *failure) {
 	d.refundIfCounted(now, r.Began, f)
 }
 
-// concludeAllowed sees to it that the owner counts a call once.
+// concludeAllowed sees to it that the owner counts a call once, or not at all if its fate stays unknown.
 func (d *Decider) concludeAllowed(now int64, r *Request, f *failure) {
 	if f.Unreported {
 		return
@@ -131,13 +131,14 @@ func (d *Decider) concludeAllowed(now int64, r *Request, f *failure) {
 	if !followsRequest(f.call) || f.counted {
 		return
 	}
+	outcome := f.outcome.countedIfUnknown(r.lateInGroup(f.index))
 	if f.Inquiry != nil {
 		f.Inquiry.inTallies = true
-		f.Inquiry.outcome = f.outcome
+		f.Inquiry.outcome = outcome
 	}
 	hasNoRoom := errors.Is(r.Results[f.index].Err, owner.ErrFull) // a report would find no room either
 	if d.cfg.Reports != nil && !hasNoRoom {
-		d.report(now, f.call, f.outcome)
+		d.report(now, f.call, outcome)
 	}
 }
 

@@ -56,6 +56,18 @@ func TestLawUsageEqualsTheAllowedCost(t *testing.T) {
 	}
 }
 
+func TestACallWithAnUnknownFateIsNeverReported(t *testing.T) {
+	for _, atDeadline := range []batch.Fate{batch.Pending, batch.Unknown} {
+		r := newRig(t, asGateway)
+		late := &lateError{fate: atDeadline}
+		r.finish(r.failed(r.take("alice", daily(t, 9), 1), late, r.standby))
+		late.fate = batch.Unknown
+		if counted, known := r.doubts[0](); r.reported != 0 || !counted || !known {
+			t.Errorf("fate %d at the deadline: %d reported, counted %v, known %v", atDeadline, r.reported, counted, known)
+		}
+	}
+}
+
 func TestADenialGivesBackWhatOtherLimitsHaveTaken(t *testing.T) {
 	r := newRig(t, asGateway)
 	rule := daily(t, 9)

@@ -41,7 +41,7 @@ func TestTheFateOfACallThatTimedOut(t *testing.T) {
 		"full":                       {late, owner.Result{Err: owner.ErrFull}, batch.Pending, batch.Failed},
 		"waits for the replica":      {0, awaitsReplica, batch.Counted, batch.Counted},
 		"late, and then the replica": {late, awaitsReplica, batch.Pending, batch.Counted},
-		"waits for its partition":    {0, owner.Result{Err: owner.ErrLater}, batch.Pending, batch.Failed},
+		"parked without an answer":   {0, owner.Result{Err: owner.ErrLater}, batch.Pending, batch.Unknown},
 		"many packets are lost":      {4 * time.Second, allowed, batch.Pending, batch.Counted},
 	} {
 		t.Run(name, func(t *testing.T) {

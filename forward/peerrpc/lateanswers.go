@@ -54,7 +54,7 @@ func newLateAnswers() *lateAnswers {
 // be owed so many answers more.
 //
 // While there is room, a frame is kept for followFor after its deadline. A parked call may be counted just before the
-// deadline, and then wait for the replica. Without the answer, the caller would report the call, and it would count twice.
+// deadline, and then wait for the replica. Without the answer, the caller would not learn that the call was counted.
 func (l *lateAnswers) begin(id uint64, now, deadline int64, calls int) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -4,6 +4,9 @@ import (
 	"context"
 	"time"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 )
@@ -28,24 +31,29 @@ func (c *conn) countRefusals(err error) {
 }
 
 // resolveLost finds out in the background which lost calls of the latest stream the peer has counted. If the peer
-// cannot say, the calls are treated as uncounted.
+// cannot say, their fate is unknown.
 func (c *conn) resolveLost(ctx context.Context, lost batch.LostCalls) {
 	if lost.IsEmpty() {
 		return
 	}
 	request := &peerpb.ReceiptsRequest{Stream: c.streamID, FirstFrame: lost.FirstFrame()}
 	c.wg.Go(func() {
+		response := c.fetchReceipts(ctx, request)
 		var receipts []batch.Receipt
-		for _, r := range c.fetchReceipts(ctx, request) {
+		for _, r := range response.GetCounted() {
 			receipts = append(receipts, batch.Receipt(r))
 		}
-		lost.Resolve(receipts)
+		rest := batch.Unknown
+		if response != nil && len(receipts) < maxReceipts { // see receiptLog.since
+			rest = batch.Failed
+		}
+		lost.Resolve(receipts, rest)
 	})
 }
 
-// fetchReceipts asks the peer once it is connected again. It returns nil if the peer's process is gone, or if
-// the peer stays unreachable.
-func (c *conn) fetchReceipts(ctx context.Context, request *peerpb.ReceiptsRequest) []uint64 {
+// fetchReceipts asks the peer once it is connected again. It returns nil if the peer's process is gone, if
+// the peer stays unreachable, or if it lacks the receipts.
+func (c *conn) fetchReceipts(ctx context.Context, request *peerpb.ReceiptsRequest) *peerpb.ReceiptsResponse {
 	ctx, cancel := context.WithTimeout(ctx, askReceiptsFor)
 	defer cancel()
 	for c.refusals.Load() < goneAfterRefusals {
@@ -53,7 +61,10 @@ func (c *conn) fetchReceipts(ctx context.Context, request *peerpb.ReceiptsReques
 			peer := peerpb.NewPeerClient(c.client.Load())
 			response, err := peer.Receipts(hello(ctx, c.cfg, c.peer), request)
 			if err == nil {
-				return response.GetCounted()
+				return response
+			}
+			if status.Code(err) == codes.NotFound {
+				return nil
 			}
 		}
 		select {

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
@@ -30,9 +31,10 @@ type receiptLog struct {
 	mu          sync.Mutex
 	receipts    []batch.Receipt // a ring buffer, once it is full
 	oldest      int
-	sealed      bool  // the caller has asked for the receipts, so no more frames may be decided
-	deciding    bool  // a frame is between beginFrame and endFrame
-	parkedUntil int64 // a parked call may be counted until then
+	dropped     uint64 // the latest frame that has lost a receipt
+	sealed      bool   // the caller has asked for the receipts, so no more frames may be decided
+	deciding    bool   // a frame is between beginFrame and endFrame
+	parkedUntil int64  // a parked call may be counted until then
 }
 
 // beginFrame reports whether another frame may be decided. If so, endFrame must follow.
@@ -75,6 +77,7 @@ func (l *receiptLog) push(r batch.Receipt) {
 		l.receipts = append(l.receipts, r)
 		return
 	}
+	l.dropped = max(l.dropped, l.receipts[l.oldest].Frame())
 	l.receipts[l.oldest] = r
 	l.oldest = (l.oldest + 1) % maxReceipts
 }
@@ -88,12 +91,13 @@ func (l *receiptLog) seal(now int64) (complete bool) {
 	return !l.deciding && now >= l.parkedUntil+int64(margin)
 }
 
-// since returns the receipts of the given frame and of all later frames.
+// since returns the receipts of the given frame and of all later frames. If some of them may have been dropped, it returns
+// all maxReceipts receipts, which tells the caller so.
 func (l *receiptLog) since(frame uint64) (receipts []uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, r := range l.receipts {
-		if r.Frame() >= frame {
+		if r.Frame() >= frame || l.dropped >= frame {
 			receipts = append(receipts, uint64(r))
 		}
 	}
@@ -149,6 +153,8 @@ func (s *Server) offerReceipts(ctx context.Context, log *receiptLog) (end func()
 	return func() { s.receipts.end(s.cfg.Now(), stream, log) }
 }
 
+var errNoReceipts = status.Error(codes.NotFound, "this node cannot say which calls of the stream it has counted")
+
 // Receipts implements the peer protocol.
 func (s *Server) Receipts(ctx context.Context, in *peerpb.ReceiptsRequest) (*peerpb.ReceiptsResponse, error) {
 	if _, err := s.admit(ctx); err != nil {
@@ -156,11 +162,13 @@ func (s *Server) Receipts(ctx context.Context, in *peerpb.ReceiptsRequest) (*pee
 	}
 	log := s.receipts.find(in.GetStream())
 	if log == nil {
-		return new(peerpb.ReceiptsResponse), nil
+		return nil, errNoReceipts
 	}
-	for !log.seal(s.cfg.Now()) && s.stopping.Err() == nil {
+	for !log.seal(s.cfg.Now()) {
 		select {
 		case <-time.After(askReceiptsEvery):
+		case <-s.stopping.Done():
+			return nil, errNoReceipts
 		case <-ctx.Done():
 			return nil, status.FromContextError(ctx.Err()).Err()
 		}

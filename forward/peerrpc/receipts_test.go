@@ -58,7 +58,7 @@ func TestTheFateOfACallWhoseStreamBroke(t *testing.T) {
 		"waits for the replica":    {result: owner.Result{Err: owner.ErrLater, Taken: true}, want: batch.Counted},
 		"parked, and then counted": {result: waits, chargedLater: true, want: batch.Counted},
 		"parked until the end":     {result: waits, want: batch.Failed},
-		"the owner crashes":        {result: allowed, crashes: true, want: batch.Failed},
+		"the owner crashes":        {result: allowed, crashes: true, want: batch.Unknown},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
@@ -100,8 +100,8 @@ func TestReceiptsAreNotAwaitedForever(t *testing.T) {
 		time.Sleep(askReceiptsFor - time.Second)
 		before := call.Fate()
 		time.Sleep(2 * time.Second)
-		if before != batch.Pending || call.Fate() != batch.Failed {
-			t.Errorf("the fate is %v and then %v, want Pending and Failed", before, call.Fate())
+		if before != batch.Pending || call.Fate() != batch.Unknown {
+			t.Errorf("the fate is %v and then %v, want Pending and Unknown", before, call.Fate())
 		}
 	})
 }
@@ -121,8 +121,8 @@ func TestAParkedCallIsFollowedWhileItsStreamIsCongested(t *testing.T) {
 		time.Sleep(followFor / 10)
 		second := p.unansweredCall(t, rule)
 		time.Sleep(6 * followFor)
-		if first.Fate() != batch.Counted || second.Fate() != batch.Failed {
-			t.Errorf("the fates are %v and %v, want Counted and Failed", first.Fate(), second.Fate())
+		if first.Fate() != batch.Counted || second.Fate() != batch.Unknown {
+			t.Errorf("the fates are %v and %v, want Counted and Unknown", first.Fate(), second.Fate())
 		}
 	})
 }
@@ -163,6 +163,18 @@ func TestALogKeepsTheLatestReceipts(t *testing.T) {
 		if got := len(log.since(first)); got != want {
 			t.Errorf("%d receipts since frame %d, want %d", got, first, want)
 		}
+	}
+}
+
+// A missing receipt shows that a call is uncounted only if the log has dropped none of that frame.
+func TestALogThatHasDroppedAReceiptReturnsAll(t *testing.T) {
+	var log receiptLog
+	log.add(batch.NewReceipt(9, 0))
+	for range maxReceipts {
+		log.add(batch.NewReceipt(1, 0)) // these calls were parked
+	}
+	if got := []int{len(log.since(9)), len(log.since(10))}; !slices.Equal(got, []int{maxReceipts, 0}) {
+		t.Errorf("got %v receipts since the frames 9 and 10", got)
 	}
 }
 

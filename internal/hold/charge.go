@@ -24,16 +24,10 @@ const (
 	chargesPerShard = 32
 )
 
-// Charge enters the cost of requests that were allowed at the given time without being counted. The caller either
+// Charge enters the cost of requests that were allowed at the given time, and that no owner has counted. The caller either
 // passes the result to Send, or hands it off. The result is nil if the partition has no room.
 func (r *Registry) Charge(counter []byte, rule *algorithm.Rule, cost, allowedAt int64) *Hold {
 	return r.enterCharge(&part{counter: counter, rule: rule, cost: cost, began: allowedAt})
-}
-
-// ChargeUnseen is like Charge, for requests that have reached no owner. Only these may be added to the usage on the other
-// side of a network partition.
-func (r *Registry) ChargeUnseen(counter []byte, rule *algorithm.Rule, cost, allowedAt int64) *Hold {
-	return r.enterCharge(&part{counter: counter, rule: rule, cost: cost, began: allowedAt, unseen: true})
 }
 
 // A RefundKind says what is known about the charge that a refund gives back.

@@ -117,7 +117,6 @@ type part struct {
 	fallback bool
 	lost     bool // the registry has given up sending the Settle
 	charge   bool // see Charge
-	unseen   bool // see ChargeUnseen
 	listed   bool // List has reported the part, so an owner may count it even if it is denied
 	refund   RefundKind
 
@@ -375,7 +374,7 @@ func (r *Registry) settleOf(p *part) owner.Call {
 	if p.refund != NoRefund {
 		c.Mode = algorithm.Refund
 	}
-	if p.refund == Unconfirmed || p.unseen { // see owner.Call.IsReport
+	if p.refund == Unconfirmed || p.charge && p.refund == NoRefund { // see owner.Call.IsReport
 		c.Hold.Kind = algorithm.Guess
 	}
 	return c

@@ -9,6 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
+	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -42,6 +43,15 @@ func usageOf(t *testing.T, n *Node, req limit.Request) (used []int64) {
 	return used
 }
 
+// fillConnection sends peeks to a silent owner until the node sends it nothing more. No later check is then in doubt.
+func fillConnection(t *testing.T, from, to *Node) {
+	t.Helper()
+	peek := limit.Request{Key: ownedBy(t, from, "default", to.id()), Peek: true}
+	for range batch.MaxUnread {
+		check(t, from, peek)
+	}
+}
+
 // While a node is cut off, its counters get no answers, and other counters wait for their replicas on that node.
 func TestUsageEqualsWhatWasAllowedDuringAnOutage(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
@@ -63,6 +73,8 @@ func TestUsageEqualsWhatWasAllowedDuringAnOutage(t *testing.T) {
 			}
 		}
 		m.isolate(2)
+		fillConnection(t, nodes[0], nodes[2])
+		fillConnection(t, nodes[1], nodes[2])
 		for round := range 6 {
 			for i, req := range requests {
 				v := check(t, nodes[round%2], req)
@@ -95,6 +107,9 @@ func startCutOffGateway(t *testing.T, m *memory) (owners []*Node, gateway *Node)
 	gateway = start(t, cfg)
 	time.Sleep(time.Second)
 	m.isolate(2)
+	for _, owner := range owners {
+		fillConnection(t, gateway, owner)
+	}
 	return owners, gateway
 }
 
@@ -135,6 +150,7 @@ func TestALeavingNodeHandsOnItsReports(t *testing.T) {
 		time.Sleep(time.Second)
 		req := limit.Request{Key: ownedBy(t, gateway, "default", "node-1")}
 		m.cutLink(2, 1)
+		fillConnection(t, gateway, nodes[1])
 		var allowed int64
 		var checking sync.WaitGroup
 		checking.Go(func() { // a program may go on checking while its node leaves
@@ -149,7 +165,7 @@ func TestALeavingNodeHandsOnItsReports(t *testing.T) {
 				time.Sleep(50 * time.Millisecond)
 			}
 		})
-		time.Sleep(10 * time.Millisecond) // the first check is in flight
+		time.Sleep(10 * time.Millisecond) // the first check is waiting
 		stop(t, gateway)
 		checking.Wait()
 		if used := usageOf(t, nodes[0], req); used[0] != allowed || allowed == 0 {

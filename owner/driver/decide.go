@@ -96,6 +96,7 @@ func (d *Driver) redirect(deadline int64, calls []owner.Call, results []owner.Re
 // it: then the result is owner.ErrLater. mu is held.
 func (d *Driver) route(k parked, r *owner.Result) (due transfer.Due) {
 	p := k.call.Partition
+	k.ring = d.ringFingerprint.Load()
 	way, hint := d.core.Route(p)
 	if way == transfer.Decide && d.blocked(d.cfg.Now(), &k.call) {
 		way = transfer.Wait
@@ -141,7 +142,7 @@ func (d *Driver) again(k *parked, r *owner.Result) (due transfer.Due) {
 func (d *Driver) wake(p int) {
 	due, now := transfer.NotDue, d.cfg.Now()
 	for _, k := range d.parked.take(p) {
-		if now >= k.deadline {
+		if k.expire(now) {
 			continue
 		}
 		var r owner.Result

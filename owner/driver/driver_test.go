@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
+	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -515,8 +516,9 @@ func TestOverdueChecksAreDropped(t *testing.T) {
 // before.
 func TestFullQueueIsNotSearchedInVain(t *testing.T) {
 	g := parking{queues: map[int]*queue{}}
+	inbox := batch.NewInbox()
 	add := func(now, deadline int64) bool {
-		return g.add(now, 1, &parked{deadline: deadline, slot: slot{to: answers{}}})
+		return g.add(now, 1, &parked{deadline: deadline, slot: slot{to: owner.Inbox{Inbox: inbox}}})
 	}
 	for i := range int64(mostParked) {
 		add(0, 100+i)
@@ -532,6 +534,9 @@ func TestFullQueueIsNotSearchedInVain(t *testing.T) {
 	}
 	if soonest := g.queues[1].soonest; soonest != 101 {
 		t.Errorf("the earliest deadline is %d, want 101", soonest)
+	}
+	if got := inbox.Take(nil); len(got) != 2 || !errors.Is(got[0].Err, owner.ErrNotHolder) {
+		t.Errorf("got %v, want a refusal of each check that was dropped", got)
 	}
 }
 

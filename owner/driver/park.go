@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
 const (
@@ -22,7 +23,8 @@ type parked struct {
 	call     owner.Call // the name is our own
 	deadline int64
 	slot
-	since int64 // when it was parked, Unix nanoseconds
+	since int64  // when it was parked, Unix nanoseconds
+	ring  uint64 // the fingerprint of the ring at that time
 }
 
 // hasWaited reports whether the call has been in a queue. Otherwise its caller may never read its inbox, and an
@@ -35,6 +37,16 @@ func (k *parked) age(now int64) {
 	if k.call.Age > 0 {
 		k.call.Age += time.Duration(now - k.since)
 	}
+}
+
+// expire refuses the call if its time is up, and reports whether it did. The caller has stopped waiting, but it reports
+// the call only if it learns that the call was not counted.
+func (k *parked) expire(now int64) bool {
+	if now < k.deadline {
+		return false
+	}
+	k.answer(owner.Result{Err: &transfer.NotMine{Ring: k.ring}})
+	return true
 }
 
 // parking is the calls that wait, by partition. The driver's lock guards it.
@@ -101,7 +113,7 @@ func (g *parking) sweep(now int64) {
 }
 
 func (q *queue) sweep(now int64) {
-	q.calls = slices.DeleteFunc(q.calls, func(k *parked) bool { return now >= k.deadline })
+	q.calls = slices.DeleteFunc(q.calls, func(k *parked) bool { return k.expire(now) })
 	q.soonest = math.MaxInt64
 	for _, k := range q.calls {
 		q.soonest = min(q.soonest, k.deadline)

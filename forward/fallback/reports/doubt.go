@@ -17,7 +17,7 @@ const MaxDoubt = 30 * time.Second
 const MaxDoubtAtStop = 2 * time.Second
 
 // A doubt is a call that was sent to an owner, which may still count it. If its request was allowed, the call is
-// reported unless the owner counts it. If its request was denied, the call is refunded if the owner counts it.
+// reported once it is certain to be uncounted. If its request was denied, the call is refunded if the owner counts it.
 type doubt struct {
 	call  owner.Call
 	since int64
@@ -28,7 +28,8 @@ type doubt struct {
 }
 
 // AddUnlessCounted is like Add for a call that its owner has received and may yet answer. The queue polls
-// outcome, which must not block. If the outcome is not known within MaxDoubt, the call is reported.
+// outcome, which must not block. It must say counted unless the call is certain to be uncounted. If the outcome is not
+// known within MaxDoubt, the call is dropped, because a report could count it twice.
 func (q *Queue) AddUnlessCounted(now int64, c *owner.Call, outcome func() (counted, known bool)) {
 	asRefund := func() (hold.RefundKind, bool) {
 		counted, known := outcome()
@@ -74,8 +75,8 @@ func (q *Queue) cancelDoubt(id owner.ID, cost int64) bool {
 	return true
 }
 
-// resolveDoubts queues the reports of the calls whose outcome is known. A call that has been in doubt since before
-// giveUpAt is taken to be uncounted.
+// resolveDoubts queues the reports of the calls whose outcome is known. It drops the other calls that have been in doubt
+// since before giveUpAt.
 func (q *Queue) resolveDoubts(now, giveUpAt int64) {
 	type resolved struct {
 		doubt
@@ -84,11 +85,10 @@ func (q *Queue) resolveDoubts(now, giveUpAt int64) {
 	var ended []resolved
 	q.removeDoubts(func(d *doubt) bool {
 		counted, known := d.outcome()
-		if !known && d.since >= giveUpAt {
-			return false
+		if known {
+			ended = append(ended, resolved{*d, counted})
 		}
-		ended = append(ended, resolved{*d, counted})
-		return true
+		return known || d.since < giveUpAt
 	})
 	for i := range ended {
 		q.reportResolved(now, &ended[i].doubt, ended[i].counted)
@@ -100,7 +100,7 @@ func (q *Queue) reportResolved(now int64, d *doubt, counted hold.RefundKind) {
 	switch {
 	case counted == hold.NoRefund && d.allowed > 0:
 		call.Cost = d.allowed
-		q.addAllowed(&call, newReport(d.since, &call, hold.NoRefund))
+		q.addAllowed(d.since, &call)
 	case counted != hold.NoRefund && d.allowed < call.Cost:
 		call.Cost -= d.allowed
 		q.addRefund(now, d.chargedAt, &call, counted)

@@ -73,7 +73,6 @@ type counter struct {
 type report struct {
 	cost      int64
 	refund    hold.RefundKind // NoRefund if the requests were allowed
-	unseen    bool            // the requests have reached no owner
 	at        int64
 	openUntil int64 // requests before this time are merged into the report
 
@@ -130,13 +129,11 @@ func (q *Queue) Dropped() int64 { return q.dropped.Load() }
 func (q *Queue) Add(now int64, c *owner.Call) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	allowed := newReport(now, c, hold.NoRefund)
-	allowed.unseen = true
-	q.addAllowed(c, allowed)
+	q.addAllowed(now, c)
 }
 
-func (q *Queue) addAllowed(c *owner.Call, allowed report) {
-	if !q.add(c, allowed, q.memory) {
+func (q *Queue) addAllowed(at int64, c *owner.Call) {
+	if !q.add(c, newReport(at, c, hold.NoRefund), q.memory) {
 		q.dropped.Add(c.Cost)
 	}
 }
@@ -206,7 +203,7 @@ func openUntil(rule *algorithm.Rule, at int64) int64 {
 func (k *counter) merge(added *report) bool {
 	for i := len(k.reports) - 1; i >= 0 && added.at < k.reports[i].openUntil; i-- {
 		r := &k.reports[i]
-		if added.at >= r.at && added.refund == r.refund && added.unseen == r.unseen {
+		if added.at >= r.at && added.refund == r.refund {
 			r.cost = min(r.cost+added.cost, limit.MaxCost)
 			return true
 		}
@@ -280,7 +277,6 @@ func (k *counter) total() (cost int64) {
 // Registry delivers charges. *hold.Registry implements it.
 type Registry interface {
 	Charge(counter []byte, rule *algorithm.Rule, cost, allowedAt int64) *hold.Hold
-	ChargeUnseen(counter []byte, rule *algorithm.Rule, cost, allowedAt int64) *hold.Hold
 	Refund(counter []byte, rule *algorithm.Rule, cost, chargedAt int64, kind hold.RefundKind) *hold.Hold
 	Send(charge *hold.Hold)
 	IsOver(charge *hold.Hold) bool

@@ -204,7 +204,7 @@ func TestAFullQueueStillCountsItsCounters(t *testing.T) {
 	r.wantEmpty()
 }
 
-func TestACallInDoubtIsReportedUnlessItWasCounted(t *testing.T) {
+func TestACallInDoubtIsReportedOnlyIfItIsCertainlyUncounted(t *testing.T) {
 	rule := newRule(t, limit.SlidingWindowLog, 100, time.Hour)
 	r := newRig(t, 0)
 	answered := false
@@ -220,9 +220,8 @@ func TestACallInDoubtIsReportedUnlessItWasCounted(t *testing.T) {
 	answered = true
 	r.run(MaxDoubt - time.Second)
 	r.wantUsed(rule, "refused", 1)
-	r.wantUsed(rule, "silent", 0)
 	r.run(time.Second)
-	r.wantUsed(rule, "silent", 1)
+	r.wantUsed(rule, "silent", 0)
 	r.wantUsed(rule, "counted", 0)
 	r.wantUsed(rule, "refunded", 1)
 	r.wantEmpty()

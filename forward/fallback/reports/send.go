@@ -112,9 +112,6 @@ func (q *Queue) enterOldest(k *counter) *hold.Hold {
 	if oldest.refund != hold.NoRefund {
 		return q.registry.Refund(k.name, k.oldestRule(), oldest.cost, oldest.at, oldest.refund)
 	}
-	if oldest.unseen {
-		return q.registry.ChargeUnseen(k.name, k.oldestRule(), oldest.cost, oldest.at)
-	}
 	return q.registry.Charge(k.name, k.oldestRule(), oldest.cost, oldest.at)
 }
 

@@ -28,14 +28,15 @@ func (l LostCalls) FirstFrame() uint64 {
 	return first
 }
 
-// Resolve marks the calls that have a receipt as Counted, and all others as Failed.
-func (l LostCalls) Resolve(receipts []Receipt) {
+// Resolve marks the calls that have a receipt as Counted, and gives all others the fate rest. That is Failed if no receipt
+// can be missing, and otherwise Unknown.
+func (l LostCalls) Resolve(receipts []Receipt, rest Fate) {
 	pending := followed{calls: l.calls}
 	for _, r := range receipts {
 		pending.decide(callID{r.Frame(), int(r % MaxCalls)}, Counted)
 	}
 	for id := range pending.calls {
-		pending.decide(id, Failed)
+		pending.decide(id, rest)
 	}
 }
 

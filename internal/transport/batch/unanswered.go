@@ -13,7 +13,8 @@ const (
 	Pending Fate = iota // no answer has come yet
 	Counted             // the other side allowed the call, or charged it and put off the verdict
 	Denied
-	Failed // the answer was an error, or neither an answer nor a receipt has come
+	Failed  // the answer was an error, or the receipts show that the call was not counted
+	Unknown // neither an answer nor a receipt has come, and the call may have been counted
 )
 
 // Unanswered is the error of a call that was sent and got no answer, if [Config.FollowFor] is set. It wraps
@@ -93,7 +94,7 @@ func (f *followed) expire(now int64, read uint64, congested bool, renewed int64)
 		if end.unread || congested {
 			f.ends = append(f.ends, followEnd{end.id, renewed, end.id.frame > read})
 		} else {
-			f.decide(end.id, Failed)
+			f.decide(end.id, Unknown)
 		}
 	}
 	if len(f.calls) == 0 {
