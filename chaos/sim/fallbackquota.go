@@ -66,6 +66,9 @@ func (m *meter) mayBeUsed() (used int64) {
 func (o *metering) judgeQuota(m *meter) {
 	extra := -m.old.Limit
 	for _, c := range m.checks {
+		if c.staysInDoubt() && c.sentTo.dark { // nobody counts it, so its units are allowed again
+			continue
+		}
 		if c.byFallback || c.heard && c.verdict.Allowed {
 			extra++
 		}

@@ -11,6 +11,7 @@ type quotaTrial struct {
 	fault                    Fault
 	mostExtra                float64 // in percent of the limit
 	mayDeny                  bool    // some nodes can reach no copy
+	fewUnread                bool    // see Config.FewUnread
 }
 
 // busyOwner returns the owner of a quota that is about to run out.
@@ -31,8 +32,8 @@ func cutOff(count int) Fault {
 }
 
 var quotaTrials = map[string]quotaTrial{
-	"power":          {nodes: 4, forwarders: 1, fault: powerOffOwner},
-	"power in zones": {nodes: 6, zones: 3, fault: powerOffOwner},
+	"power":          {nodes: 4, forwarders: 1, fault: powerOffOwner, fewUnread: true},
+	"power in zones": {nodes: 6, zones: 3, fault: powerOffOwner, fewUnread: true},
 	"frozen":         {nodes: 3, fault: func(w *world) { w.pause(busyOwner(w)) }, mostExtra: 100},
 	"slow":           {nodes: 3, fault: stallOwner, mostExtra: 100},
 	"slow of two":    {nodes: 2, fault: stallOwner, mostExtra: 100},
@@ -48,7 +49,7 @@ var quotaTrials = map[string]quotaTrial{
 func (c quotaTrial) run(seed uint64, planted flaw) Result {
 	w := newWorld(Config{
 		Seed: seed, Nodes: c.nodes, Zones: c.zones, Forwarders: c.forwarders, Partitions: 8,
-		Keys: 1, Rate: 1, Metered: 240, Quotas: true, Calm: true, flaw: planted,
+		Keys: 1, Rate: 1, Metered: 240, Quotas: true, Calm: true, FewUnread: c.fewUnread, flaw: planted,
 	})
 	w.after(calmFor+w.between(0, 500*ms), func() {
 		w.metering.noteHomes()
@@ -65,7 +66,7 @@ func (c quotaTrial) run(seed uint64, planted flaw) Result {
 }
 
 // With on_failure: local, a node that can reach a copy denies no client that has quota. One faulty node, or a split in
-// two, costs at most one extra limit. A node that only loses power costs nothing.
+// two, costs at most one extra limit. A node that only loses power costs nothing but the few checks that were sent to it.
 func TestLawLocalDecidesFromCopies(t *testing.T) {
 	t.Parallel()
 	for name, trial := range quotaTrials {
