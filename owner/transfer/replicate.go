@@ -6,6 +6,9 @@ const (
 	batchMost    = 512     // counters in a batch
 	batchesAhead = 2       // batches on their way for one partition
 	batchAgain   = 10 * ms // without an acknowledgement
+	// unhurriedAgain replaces batchAgain if no reply waits. A busy standby is often a few ticks late, and a repeat
+	// makes it busier. It is below unhurriedAfter, so that a lost batch does not look like a stall.
+	unhurriedAgain = 30 * ms
 	// bulkAgain is how long a message with many counters may go unanswered while the other node sends
 	// anything at all. Repeating such a message would slow that node down further.
 	bulkAgain = 200 * ms
@@ -187,7 +190,10 @@ func (c *Core) resend(p int) {
 	}
 	late := func(b *batch) bool {
 		due := b.at + trip
-		if hurried && b.at == b.left {
+		if !hurried {
+			return c.quiet(r.recipient, due, unhurriedAgain, bulkAgain)
+		}
+		if b.at == b.left {
 			due = b.at // the first repeat: if the batch was lost, a check has no round trip to spare
 		}
 		return c.quiet(r.recipient, due, batchAgain, 3*batchAgain)

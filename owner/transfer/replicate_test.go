@@ -92,11 +92,12 @@ func TestARepeatWaitsForARoundTrip(t *testing.T) {
 		"batch":    func(p *peer, partition int) { p.Charge(partition, owner.ID{Lo: 1}, 1, 100, "does not wait") },
 		"snapshot": (*peer).restartSnapshot,
 	} {
+		patience := map[string]int64{"batch": unhurriedAgain, "snapshot": batchAgain}[name]
 		for _, trip := range []int64{0, 25 * ms, longestTrip} {
 			p, i, standby := withSlowStandby(t, trip)
 			send(p, i)
 			p.Replicate(p.now)
-			p.pass(time.Duration(trip + batchAgain - ms))
+			p.pass(time.Duration(trip + patience - ms))
 			if n := len(said[*Replicate](p, standby)); n != 1 {
 				t.Errorf("%s, round trip of %d ms: sent %d times before an answer was due, want 1", name, trip/ms, n)
 			}
@@ -157,7 +158,7 @@ func TestAWaitingReplyEndsASlowStandbysExtraTime(t *testing.T) {
 
 // The standby keeps sending messages. It answered one heartbeat after 80 ms, and the next at once.
 func TestAnEarlierPauseDelaysARepeatOnlyIfNoReplyWaits(t *testing.T) {
-	for slack, want := range map[int64]int64{0: 30 * ms, 100: 100 * ms} {
+	for slack, want := range map[int64]int64{0: 30 * ms, 100: 270 * ms} {
 		p, i, standby := withSlowStandby(t, 80*ms)
 		p.hear(standby, &HeartbeatReply{At: p.now})
 		p.Charge(i, owner.ID{Lo: 1}, 1, slack, "reply")
