@@ -112,3 +112,17 @@ race_packages() {
   local left_out="internal/repocheck/doctest internal/repocheck/typecheck $simulations ${passive[*]}"
   concurrent_packages | grep -vxE "$module/(${left_out// /|})"
 }
+
+# any_of NAME... prints a regular expression that matches exactly these names.
+any_of() (IFS='|' && echo "^($*)\$")
+
+# The detector needs cgo. Programs that the tests build do not, so they reuse what the other steps compiled.
+race_test() { go test "${race_flags[@]}" -exec 'env CGO_ENABLED=0' "$@"; }
+
+# virtual_node_tests prints the tests of internal/node that call package bubble themselves, and so run in virtual time.
+virtual_node_tests() {
+  awk '
+    /^[a-z]/ { test = "" }
+    /^func Test/ { test = $2; sub(/\(.*/, "", test) }
+    test != "" && /^\t+bubble\.Test\(/ { print test }' internal/node/*_test.go | sort -u
+}
