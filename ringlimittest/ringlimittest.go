@@ -76,7 +76,7 @@ func New(set *rules.Set) *Limiter {
 	view := l.engine.ViewConfig()
 	view.Search = counters{l}.search
 	l.view = usage.New(view)
-	l.hidden = backend.Hide(lists{engine: l.engine})
+	l.hidden = backend.Hide(lists{engine: l.engine}, acquirer{l})
 	return l
 }
 

@@ -110,6 +110,9 @@ type Engine struct {
 	batches sync.Pool             // of *batch
 
 	sawCredential atomic.Bool
+
+	pauseRule *algorithm.Rule
+	open      openRequests
 }
 
 // New returns an Engine.
@@ -126,7 +129,8 @@ func New(cfg Config) *Engine {
 	if cfg.HidesKey == nil {
 		cfg.HidesKey = func([]byte) bool { return false }
 	}
-	e := &Engine{cfg: cfg}
+	e := &Engine{cfg: cfg, pauseRule: newPauseRule()}
+	e.open.hasEnded = make(chan struct{})
 	e.callers = newCallerLimits(&e.cfg)
 	e.scratch.New = func() any { return &scratch{matches: e.newCheckMatches(), stripe: cfg.Metrics.Stripe()} }
 	e.batches.New = func() any { return &batch{engine: e, matches: e.newCheckMatches(), stripe: cfg.Metrics.Stripe()} }

@@ -27,19 +27,21 @@ type Waiter struct {
 	Checks []limit.Request
 	// Cost is for the checks that have no Cost. It goes to the limits with an estimate, or else to the only limit that
 	// is not a concurrency limit. Zero means each limit's estimate, or 1. It may be free.Cost.
-	Cost      int64
-	Holds     bool          // slots and the cost are held until they are settled
-	Priority  int           // each level moves the waiter ahead by 30 seconds
-	MaxWait   time.Duration // zero means no deadline, and a negative value no waiting
-	FallsBack bool          // on_failure decides if an owner does not answer
-	IsOpen    bool          // the node may keep the request for LongestOpen
-	Ticket    string        // from the previous answer
+	Cost       int64
+	Holds      bool          // slots and the cost are held until they are settled
+	SplitsHold bool          // the slots get a hold of their own
+	Priority   int           // each level moves the waiter ahead by 30 seconds
+	MaxWait    time.Duration // zero means no deadline, and a negative value no waiting
+	FallsBack  bool          // on_failure decides if an owner does not answer
+	IsOpen     bool          // the node may keep the request for LongestOpen
+	Ticket     string        // from the previous answer
 }
 
 // An Answer allows a waiter, or tells it to give up, or to ask again.
 type Answer struct {
 	Verdict limit.Verdict
 	Hold    *limit.Hold // nil unless the waiter is allowed and holds something
+	Slots   *limit.Hold // with SplitsHold, the slots, which Hold then lacks
 	IsFinal bool        // waiting cannot help
 	Ticket  string      // keeps the waiter's place
 	Width   int         // how many callers of the waiter's queue may ask at once

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -55,12 +56,13 @@ type Abilities struct {
 	Reset         func(ctx context.Context, req limit.Request, rule string) (limit.ResetResult, error)
 	Usage         func(ctx context.Context, req limit.Request) (limit.Usage, error)
 	Wait          func(ctx context.Context, req limit.Request) error
+	Acquirer      wait.Acquirer
 	Clock         Clock
 }
 
 // Probe returns the abilities of c. No other code looks for the methods of a checker at run time.
 func Probe(c front.Checker) *Abilities {
-	probed := &Abilities{Checker: c, Local: localOf(c)}
+	probed := &Abilities{Checker: c, Local: localOf(c), Acquirer: acquirerOf(c)}
 	if c, ok := c.(ChargeRefunder); ok {
 		probed.RefundCharged = c.RefundCharged
 	}

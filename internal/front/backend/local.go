@@ -1,7 +1,11 @@
 package backend
 
 import (
+	"context"
+	"time"
+
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -24,17 +28,25 @@ func (NoLocal) CheckLists(limit.Request) (limit.Verdict, bool) { return limit.Ve
 func (NoLocal) CountedAttributes() map[string]string           { return nil }
 func (NoLocal) Unidentified(string)                            {}
 
-// Hidden carries a Local in a public type, without adding to the methods that programs see. The type embeds it, so
-// [Probe] also finds it in a program's wrapper that embeds that type.
-type Hidden struct{ local Local }
+// Hidden carries a Local and an Acquirer in a public type, without adding to the methods that programs see. The type embeds it, so
+// [Probe] also finds them in a program's wrapper that embeds that type.
+type Hidden struct {
+	local    Local
+	acquirer wait.Acquirer
+}
 
-// Hide returns a Hidden that carries local.
-func Hide(local Local) Hidden { return Hidden{local} }
+// Hide returns a Hidden that carries local and acquirer.
+func Hide(local Local, acquirer wait.Acquirer) Hidden { return Hidden{local, acquirer} }
 
 func (h Hidden) hiddenLocal() Local { return h.local }
 
+func (h Hidden) hiddenAcquirer() wait.Acquirer { return h.acquirer }
+
 // A Hider is a type that embeds [Hidden].
-type Hider interface{ hiddenLocal() Local }
+type Hider interface {
+	hiddenLocal() Local
+	hiddenAcquirer() wait.Acquirer
+}
 
 func localOf(c front.Checker) Local {
 	switch c := c.(type) {
@@ -46,7 +58,17 @@ func localOf(c front.Checker) Local {
 	return NoLocal{}
 }
 
-// viaHider finds the Local anew for each call, because a wrapper may get or replace its node later.
+func acquirerOf(c front.Checker) wait.Acquirer {
+	switch c := c.(type) {
+	case wait.Acquirer:
+		return c
+	case Hider:
+		return viaHider{c}
+	}
+	return nil
+}
+
+// viaHider finds the hidden parts anew for each call, because a wrapper may get or replace its node later.
 type viaHider struct{ Hider }
 
 func (v viaHider) CheckLists(req limit.Request) (limit.Verdict, bool) {
@@ -56,3 +78,11 @@ func (v viaHider) CheckLists(req limit.Request) (limit.Verdict, bool) {
 func (v viaHider) CountedAttributes() map[string]string { return v.hiddenLocal().CountedAttributes() }
 
 func (v viaHider) Unidentified(reason string) { v.hiddenLocal().Unidentified(reason) }
+
+func (v viaHider) Acquire(ctx context.Context, w wait.Waiter) (wait.Answer, error) {
+	return v.hiddenAcquirer().Acquire(ctx, w)
+}
+
+func (v viaHider) Pause(ctx context.Context, checks []limit.Request, d time.Duration) error {
+	return v.hiddenAcquirer().Pause(ctx, checks, d)
+}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -14,6 +15,7 @@ type Node interface {
 	front.Checker
 	ChargeRefunder
 	Local
+	wait.Acquirer
 
 	// CheckAll checks all requests, and returns when each has its answer. It does not keep
 	// reqs. It calls answer exactly once for each index, never concurrently, in any order.

@@ -9,6 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/sidebyside"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -118,4 +119,12 @@ func (n partialNode) SearchUsage(ctx context.Context, req limit.Request) (limit.
 
 func (n partialNode) ResetWith(ctx context.Context, req backend.ResetRequest) (limit.ResetResult, error) {
 	return backend.Probe(n.Checker).Reset(ctx, req.Client, req.Rule)
+}
+
+func (n partialNode) Acquire(ctx context.Context, w wait.Waiter) (wait.Answer, error) {
+	return n.Checker.(wait.Acquirer).Acquire(ctx, w)
+}
+
+func (n partialNode) Pause(ctx context.Context, checks []limit.Request, d time.Duration) error {
+	return n.Checker.(wait.Acquirer).Pause(ctx, checks, d)
 }
