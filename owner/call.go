@@ -41,6 +41,8 @@ type Call struct {
 	precedesTake bool
 	// Check identifies a forwarded Take. A Look has the id of the Take that it asks about.
 	Check CheckID
+	// Claim, unless it is nil, makes a Take or a Peek the call of a waiter. It is valid only during the call.
+	Claim *Claim
 }
 
 // Kind returns what the call asks for. It follows from the fields, so a call that changes its Mode changes its kind.

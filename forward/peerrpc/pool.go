@@ -22,7 +22,7 @@ import (
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
-// PoolConfig is what a Pool needs. All fields but Dial, Patience, Redials, HasLeft and Exited are required.
+// PoolConfig is what a Pool needs. All fields but Dial, Patience, Redials, HasLeft, Exited and Waker are required.
 type PoolConfig struct {
 	Self  membership.NodeID
 	Boot  membership.BootID
@@ -44,6 +44,8 @@ type PoolConfig struct {
 	// Exited is called like Refused, but only once, when a peer's process exits in order. The pool then stops dialing that
 	// process. If Exited is nil, the pool keeps dialing.
 	Exited func(membership.NodeID, membership.BootID)
+	// Waker gets the wake-ups of other nodes, in place of the Waker of each [owner.Claim].
+	Waker  owner.Waker
 	Logger *slog.Logger
 
 	cork *dataconn.Cork // set by NewPool
