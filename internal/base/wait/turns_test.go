@@ -15,22 +15,22 @@ import (
 
 const perUnit = time.Second
 
-// A queue is the owner of a leaky bucket, with a clock.
-type queue struct {
+// A bucket is the owner of a leaky bucket, with a clock.
+type bucket struct {
 	rule   *algorithm.Rule
 	state  algorithm.State
 	now    time.Time
 	reason limit.Reason // of a denial of every request
 }
 
-func newQueue() *queue {
+func newBucket() *bucket {
 	rule, _ := algorithm.NewRule(limit.Spec{Algorithm: limit.LeakyBucket, Limit: 1, Window: perUnit, Burst: 20})
-	return &queue{rule: rule, now: time.Unix(1e9, 0)}
+	return &bucket{rule: rule, now: time.Unix(1e9, 0)}
 }
 
-func (q *queue) clock() time.Time { return q.now }
+func (q *bucket) clock() time.Time { return q.now }
 
-func (q *queue) check(_ context.Context, req limit.Request) (v limit.Verdict, _ error) {
+func (q *bucket) check(_ context.Context, req limit.Request) (v limit.Verdict, _ error) {
 	switch {
 	case q.reason != limit.NoReason:
 		v.Reason = q.reason
@@ -52,7 +52,7 @@ type call struct {
 	runsAt  time.Time
 }
 
-func (q *queue) call(process *Turns, cost int64) (c call, allowed bool) {
+func (q *bucket) call(process *Turns, cost int64) (c call, allowed bool) {
 	c = call{process: process, req: limit.Request{Key: "k", Cost: cost}}
 	v, turn, ok := process.Take(context.Background(), &c.req, q.check, q.clock)
 	if !ok {
@@ -64,10 +64,10 @@ func (q *queue) call(process *Turns, cost int64) (c call, allowed bool) {
 	return c, v.Allowed
 }
 
-func (q *queue) cancel(c call) { c.process.GiveBack(&c.req, c.turn, q.now) }
+func (q *bucket) cancel(c call) { c.process.GiveBack(&c.req, c.turn, q.now) }
 
 // cancelMany makes a process take n turns, and give back all but the first.
-func (q *queue) cancelMany(process *Turns, n int) {
+func (q *bucket) cancelMany(process *Turns, n int) {
 	var calls []call
 	for range n {
 		c, _ := q.call(process, 1)
@@ -80,7 +80,7 @@ func (q *queue) cancelMany(process *Turns, n int) {
 
 func TestLawCallsNeverShareATurn(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		q := newQueue()
+		q := newBucket()
 		processes := []*Turns{{}, {}}
 		var calls []call
 		for range 100 {
@@ -112,7 +112,7 @@ func TestLawCallsNeverShareATurn(t *testing.T) {
 
 func TestLawCanceledCallsDelayNobody(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		q := newQueue()
+		q := newBucket()
 		process := new(Turns)
 		first, _ := q.call(process, 1)
 		var canceled []call
@@ -132,7 +132,7 @@ func TestLawCanceledCallsDelayNobody(t *testing.T) {
 }
 
 func TestTurnsAreNotJoinedIfASlowCheckMayHideATurnBetweenThem(t *testing.T) {
-	q := newQueue()
+	q := newBucket()
 	process := new(Turns)
 	q.call(process, 1)
 	slow, _ := q.call(process, 1)
@@ -148,14 +148,14 @@ func TestTurnsAreNotJoinedIfASlowCheckMayHideATurnBetweenThem(t *testing.T) {
 }
 
 func TestASpareTurnDoesNotSurviveAChange(t *testing.T) {
-	for name, change := range map[string]func(*queue){
-		"a block": func(q *queue) { q.reason = limit.Blocked },
-		"a reset": func(q *queue) { q.state = algorithm.State{} },
-		"another rate": func(q *queue) {
+	for name, change := range map[string]func(*bucket){
+		"a block": func(q *bucket) { q.reason = limit.Blocked },
+		"a reset": func(q *bucket) { q.state = algorithm.State{} },
+		"another rate": func(q *bucket) {
 			q.rule, _ = algorithm.NewRule(limit.Spec{Algorithm: limit.LeakyBucket, Limit: 1, Window: 2 * perUnit, Burst: 20})
 		},
 	} {
-		q := newQueue()
+		q := newBucket()
 		process := new(Turns)
 		q.cancelMany(process, 5)
 		change(q)
@@ -166,7 +166,7 @@ func TestASpareTurnDoesNotSurviveAChange(t *testing.T) {
 }
 
 func TestTurnsThatHavePassedAreForgotten(t *testing.T) {
-	q := newQueue()
+	q := newBucket()
 	process := new(Turns)
 	q.cancelMany(process, 5)
 	q.now = q.now.Add(time.Minute)
