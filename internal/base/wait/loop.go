@@ -54,6 +54,7 @@ func (l *Loop) Wait(ctx context.Context, w Waiter) (Answer, error) {
 	}
 	if err != nil {
 		answer.Hold.Settle(0)
+		answer.Slots.Settle(0)
 		return Answer{Verdict: answer.Verdict}, err
 	}
 	return answer, nil
@@ -63,6 +64,7 @@ func (l *Loop) Wait(ctx context.Context, w Waiter) (Answer, error) {
 func (l *Loop) WaitFor(ctx context.Context, req limit.Request) (limit.Verdict, error) {
 	holds := req.Holds
 	req.Holds = nil
+	req.AsRuled = holds != nil // as in a check
 	fallsBack := req.Limit != nil && req.Limit.OnFailure == limit.FailAllow // FailLocal is also the default
 	answer, err := l.Wait(ctx, Waiter{Checks: []limit.Request{req}, Holds: holds != nil, FallsBack: fallsBack})
 	if holds == nil {
