@@ -58,8 +58,13 @@ func Burst(n int64) Option {
 // OnFailure selects what happens if the owner of a counter does not answer. The default is
 // [limit.FailLocal]. With [limit.FailAllow], a middleware also allows requests while the Go client
 // cannot reach its cluster.
+//
+// A call that can wait keeps waiting instead, unless all its policies have been given this option with FailLocal or FailAllow.
 func OnFailure(onFailure limit.OnFailure) Option {
-	return func(o *options) { o.limit.OnFailure = onFailure }
+	return func(o *options) {
+		o.limit.OnFailure = onFailure
+		o.asksToFallBack = onFailure != limit.FailDeny
+	}
 }
 
 // Durability selects how much usage may be lost if an instance crashes. The default is [limit.DurabilityAuto].

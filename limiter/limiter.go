@@ -10,7 +10,6 @@ import (
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
@@ -23,10 +22,8 @@ type Limiter struct {
 	defaults options
 	declared declaredLimits
 	warnings warner
-	waiting  wait.Lines       // for a checker that has no Wait method
-	pauses   wait.Pauses      // see Policy.Transport
-	clock    *algorithm.Clock // of the pauses
-	wasReady atomic.Bool      // see Readiness
+	waiting  *wait.Loop
+	wasReady atomic.Bool // see Readiness
 
 	buildRulesMiddleware sync.Once
 	rulesMiddleware      func(next http.Handler) http.Handler
@@ -46,13 +43,19 @@ type Limiter struct {
 // RINGLIMIT_SERVERS, which keeps deciding requests during an outage.
 //
 // A checker that wraps another checker must pass each request on unchanged. Let it embed the node or client, so that
-// it keeps their other methods. Otherwise it must forward RefundCharged, and bans apply only to requests with a key.
+// it keeps their other methods. Otherwise it must forward RefundCharged, bans apply only to requests with a key, processes do
+// not take turns in waiting, and there are no pauses and no groups of several policies.
 func New(checker front.Checker, defaults ...Option) *Limiter {
 	o := defaultOptions("limiter.TrustedProxies").with(defaults)
 	if o.has("Setting") {
 		o.log().Warn("limiter.Setting has no effect in New, which starts nothing; use Open")
 	}
-	return &Limiter{backend: backend.Probe(checker), defaults: o, clock: algorithm.NewClock()}
+	return newLimiter(checker, o)
+}
+
+func newLimiter(checker front.Checker, defaults options) *Limiter {
+	abilities := backend.Probe(checker)
+	return &Limiter{backend: abilities, defaults: defaults, waiting: newLoop(abilities)}
 }
 
 // Limit is the short form of a [Policy] that is used only as a middleware. It panics if the limit is invalid.

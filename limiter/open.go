@@ -15,10 +15,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
-	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/files/watch"
-	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
@@ -99,7 +97,9 @@ func open(ctx context.Context, environ []string, defaults []Option) (*Limiter, e
 		if err != nil {
 			return nil, s.NameGiven(err)
 		}
-		return &Limiter{backend: backend.Probe(servers.checker), defaults: o, clock: algorithm.NewClock(), servers: servers}, nil
+		l := newLimiter(servers.checker, o)
+		l.servers = servers
+		return l, nil
 	}
 	env := settings.LookupIn(environ)
 	s.UseDefaultDataDir(env, []string{statedir.ThisProgram(env).Name(), cmp.Or(o.namespace, noNamespace)})
@@ -107,7 +107,10 @@ func open(ctx context.Context, environ []string, defaults []Option) (*Limiter, e
 	if err != nil {
 		return nil, s.NameGiven(err)
 	}
-	return &Limiter{backend: backend.Probe(embedded.node), defaults: o, clock: algorithm.NewClock(), embedded: embedded}, nil
+	l := newLimiter(embedded.node, o)
+	l.embedded = embedded
+	l.waiting.MostOpen = 0 // an open request needs no connection
+	return l, nil
 }
 
 // An embeddedNode is a node together with the files that its settings name.

@@ -46,6 +46,8 @@ type options struct {
 	namespace string
 	settings  []settings.Given // only for Open
 
+	asksToFallBack bool // OnFailure lets a waiting call pass that no owner has counted
+
 	key           func(*http.Request) string
 	keyWithIP     func(*http.Request, netip.Addr) string // replaces key; only a middleware calls it
 	keyIsSecret   bool
@@ -210,7 +212,7 @@ func Cost(cost func(r *http.Request) int64) Option {
 }
 
 // Estimate makes a request hold the given number of units while it runs. A handler reports the
-// actual cost with [ReportCost], and a caller of [Policy.Acquire] with [limit.Hold.Settle].
+// actual cost with [ReportCost], and a caller of [Group.Acquire] with [limit.Hold.Settle].
 func Estimate(units int64) Option {
 	return named("Estimate", func(o *options) { o.limit.Estimate = units })
 }

@@ -142,3 +142,5 @@ func (p *Policy) lacksBillingDay() bool {
 }
 
 func (p *Policy) isConcurrency() bool { return p.limit.Algorithm == limit.Concurrency }
+
+func (p *Policy) hasEstimate() bool { return p.limit.Estimate > 0 }

@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/internal/front/spent"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 // ReportCost reports the real cost of an incoming HTTP request or gRPC call, for limits with an [Estimate]. The context
@@ -19,62 +18,54 @@ import (
 // request holds nothing. It may be called from any goroutine.
 func ReportCost(ctx context.Context, n int64) { spent.Report(ctx, n) }
 
-// Spent reports the real cost of a request that went through [Policy.Transport], for a policy with [Estimate]. Call it
-// before you close the response's body. Without such a call, the request costs what it held.
+// Spent reports the real cost of a request that went through [Group.Transport], for the policies with an [Estimate].
 //
-//	defer response.Body.Close()
 //	err = json.NewDecoder(response.Body).Decode(&answer)
 //	limiter.Spent(response, answer.Tokens)
 //
-// Spent does nothing if n is negative or the request holds nothing. The handler of an incoming request reports its cost
-// with [ReportCost] instead.
+// n is the total cost. While you read the body, a later report replaces an earlier one. After the body has ended or has been
+// closed, the first report is final. A request without a report within 10 seconds of that end costs what it held.
+//
+// Spent does nothing if n is negative or the request holds nothing. If a library hides the response, use [WithSpent].
+// The handler of an incoming request reports its cost with [ReportCost] instead.
 func Spent(response *http.Response, n int64) {
-	if n < 0 || response == nil || response.Request == nil {
+	if response != nil {
+		reportFor(response.Request, n)
+	}
+}
+
+// WithSpent is like [Spent] for a library that hides its responses. Make one call of the library with the returned context,
+// and then pass the call's real cost to the returned function. If the library has repeated its request, the cost is that of
+// the latest attempt with a response.
+//
+//	ctx, spent := limiter.WithSpent(ctx)
+//	answer, err := client.Chat.Completions.New(ctx, params)
+//	if err != nil {
+//		return err
+//	}
+//	spent(answer.Usage.TotalTokens)
+func WithSpent(ctx context.Context) (_ context.Context, report func(n int64)) {
+	latest := new(atomic.Pointer[http.Request])
+	return context.WithValue(ctx, latestAnsweredKey{}, latest), func(n int64) { reportFor(latest.Load(), n) }
+}
+
+type latestAnsweredKey struct{}
+
+// noteAnswer tells [WithSpent] of a response.
+func noteAnswer(ctx context.Context, response *http.Response) {
+	if latest, ok := ctx.Value(latestAnsweredKey{}).(*atomic.Pointer[http.Request]); ok {
+		latest.Store(response.Request)
+	}
+}
+
+// reportFor reports to all transports that a request has passed. sent is the Request of its response, or nil.
+func reportFor(sent *http.Request, n int64) {
+	if n < 0 || sent == nil {
 		return
 	}
-	for cost := callCostOf(response.Request.Context()); cost != nil; cost = cost.outer {
-		if cost.sent.Load() == response.Request {
-			cost.units.Store(n)
+	for a := attemptOf(sent.Context()); a != nil; a = a.outer {
+		if a.sent.Load() == sent {
+			a.report(n)
 		}
 	}
-}
-
-// A callCost is the cost at which a transport will settle the hold of an outgoing request.
-type callCost struct {
-	units     atomic.Int64
-	sent      atomic.Pointer[http.Request] // the Request of the response; nil until there is a response
-	isRefused atomic.Bool                  // a transport further in has not let the request pass
-
-	// outer belongs to a transport further out, or to another request whose context this request uses.
-	outer *callCost
-}
-
-type callCostKey struct{}
-
-// withCallCost returns a copy of r through which Spent finds the new callCost.
-func withCallCost(r *http.Request) (*http.Request, *callCost) {
-	cost := new(callCost)
-	cost.units.Store(limit.AsHeld)
-	cost.outer = callCostOf(r.Context())
-	return r.WithContext(context.WithValue(r.Context(), callCostKey{}, cost)), cost
-}
-
-func callCostOf(ctx context.Context) *callCost {
-	cost, _ := ctx.Value(callCostKey{}).(*callCost)
-	return cost
-}
-
-// noteRefusal tells the transports further out that a request is not sent.
-func noteRefusal(ctx context.Context) {
-	for cost := callCostOf(ctx); cost != nil; cost = cost.outer {
-		cost.isRefused.Store(true)
-	}
-}
-
-// withoutBody returns the cost of a request that has ended without a body to read.
-func (c *callCost) withoutBody() int64 {
-	if c.isRefused.Load() {
-		return 0
-	}
-	return limit.AsHeld
 }

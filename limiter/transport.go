@@ -3,31 +3,48 @@ package limiter
 import (
 	"cmp"
 	"net/http"
+	"slices"
 	"strings"
+	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Transport returns a RoundTripper that keeps the requests to each host within the limit, counted across all instances.
-// If base is nil, [http.DefaultTransport] is used.
+// Transport returns a RoundTripper that keeps the requests to each host within the group's limits, counted across all instances.
+// If base is nil, [http.DefaultTransport] is used. Give it to a provider's library, whose retries are then counted too:
+//
+//	client := &http.Client{Transport: model.Transport(nil)}
+//
+// Each request waits as in [Group.Acquire], and holds the [Estimate] of each policy that has one. Its slots are free when the
+// body of its response has ended, has failed or has been closed. Report its real cost with [Spent] or [WithSpent]. To space the
+// requests evenly, give a policy the [Algorithm] [limit.LeakyBucket].
+//
+// A request with a deadline waits only as long as it can still be answered in time, judging by the RoundTripper's recent requests.
+// Otherwise it fails, and is not sent.
+//
+// If a response has status 429 or 503 and a Retry-After header, the RoundTripper calls [Group.Pause] for that time, but for at most
+// a minute, and returns the response. A request that gets status 429 costs none of the units that it held.
+//
+// The key is the host in lowercase, with its port if the URL has one. Each policy's own options [By], [Skip], [Cost] and
+// [Number] apply, but not those that were passed to [Open] or [New], which describe incoming requests.
+func (g *Group) Transport(base http.RoundTripper, opts ...WaitOption) http.RoundTripper {
+	t := &transport{base: base, group: g, priority: priorityOf(opts)}
+	if g.err == nil {
+		for _, p := range g.policies {
+			t.options = append(t.options, p.options.forOutgoing())
+		}
+	}
+	return t
+}
+
+// Transport is like [Group.Transport] for this policy alone.
 //
 //	client := &http.Client{Transport: payments.Transport(nil)}
 //
-// Requests wait as in [Policy.Wait]. A request whose turn would come after its deadline fails at once, and is not sent.
-// To space the requests evenly, give the policy the [Algorithm] [limit.LeakyBucket]. With [AtOnce] or [Estimate], a
-// request keeps its hold until the body of its response is closed. Report its real cost with [Spent].
-//
-// If a response has status 429 or 503 and a Retry-After header, the RoundTripper returns that response. It then holds back
-// this process's other requests with that key until the given time, but for at most a minute. The policy's methods Wait
-// and Acquire wait for the end of that pause too.
-//
-// The key is the host in lowercase, with its port if the URL has one. The policy's own options [By], [Skip], [Cost] and
-// [Number] apply, but not those that were passed to [Open] or [New], which describe incoming requests.
-//
-// To apply several policies, nest their transports. The outermost transport waits first, and the cost that you pass to
-// [Spent] applies to each policy with [Estimate].
+// If transports are nested, the outermost waits first, and a reported cost applies to all of them.
 func (p *Policy) Transport(base http.RoundTripper) http.RoundTripper {
-	return &transport{base: base, policy: p, options: p.options.forOutgoing()}
+	return p.alone().Transport(base)
 }
 
 // forOutgoing returns the options without the defaults that read a request.
@@ -49,9 +66,11 @@ func (o options) forOutgoing() options {
 }
 
 type transport struct {
-	base    http.RoundTripper // nil means http.DefaultTransport, which tests may replace at any time
-	policy  *Policy
-	options options
+	base        http.RoundTripper // nil means http.DefaultTransport, which tests may replace at any time
+	group       *Group
+	options     []options // for each policy
+	priority    int
+	answerTimes answerTimes
 }
 
 func (t *transport) next() http.RoundTripper {
@@ -62,43 +81,52 @@ func (t *transport) next() http.RoundTripper {
 }
 
 func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
-	if t.options.skips(r) {
+	if t.group.err != nil {
+		return refuse(r, t.group.err)
+	}
+	group, w := t.waiterFor(r)
+	if len(w.Checks) == 0 {
 		return t.next().RoundTrip(r)
 	}
-	req := limit.Request{Limit: &t.policy.limit}
-	t.options.describe(r, &req)
-	t.policy.setKey(&req, cmp.Or(req.Key, strings.ToLower(r.URL.Host)))
-	hold, err := t.policy.acquire(r.Context(), req)
+	answer, err := group.await(r.Context(), w)
 	if err != nil {
-		noteRefusal(r.Context())
-		if r.Body != nil {
-			_ = r.Body.Close() // a RoundTripper must always close the body
-		}
-		return nil, err
+		return refuse(r, err)
 	}
-	response, err := t.send(r, hold)
-	if err == nil && response != nil {
-		t.policy.pauseOf(req.Key).obey(response)
+	a := &attempt{slots: answer.Slots, units: answer.Hold, answerTimes: &t.answerTimes}
+	if !w.SplitsHold && !slices.ContainsFunc(group.policies, (*Policy).hasEstimate) {
+		a.slots, a.units = answer.Hold, nil
 	}
-	return response, err
+	return a.send(t.next(), r, func(response *http.Response) { group.obey(response, w.Checks) })
 }
 
-// send sends a request. If it has a hold, send settles the hold when the response has ended.
-func (t *transport) send(r *http.Request, hold *limit.Hold) (response *http.Response, err error) {
-	if hold == nil {
-		return t.next().RoundTrip(r)
-	}
-	r, cost := withCallCost(r)
-	defer func() {
-		if response == nil || err != nil || response.Body == nil {
-			hold.Settle(cost.withoutBody())
-			return
+// waiterFor returns the policies that do not skip a request, and what the request needs of them.
+func (t *transport) waiterFor(r *http.Request) (*Group, wait.Waiter) {
+	group := &Group{limiter: t.group.limiter}
+	w := wait.Waiter{Priority: t.priority, MaxWait: t.answerTimes.maxWait(r.Context(), time.Now())}
+	for i, p := range t.group.policies {
+		if t.options[i].skips(r) {
+			continue
 		}
-		response.Request = cmp.Or(response.Request, r) // for Spent
-		cost.sent.Store(response.Request)
-		response.Body = newHoldingBody(response.Body, hold, cost)
-	}()
-	return t.next().RoundTrip(r)
+		check := limit.Request{Limit: &p.limit}
+		t.options[i].describe(r, &check)
+		p.setKey(&check, cmp.Or(check.Key, strings.ToLower(r.URL.Host)))
+		group.policies = append(group.policies, p)
+		w.Checks = append(w.Checks, check)
+	}
+	holdsSlots := slices.ContainsFunc(group.policies, (*Policy).isConcurrency)
+	holdsUnits := slices.ContainsFunc(group.policies, (*Policy).hasEstimate)
+	w.Holds = holdsSlots || holdsUnits
+	w.SplitsHold = holdsSlots && holdsUnits
+	return group, w
+}
+
+// refuse ends a request that is not sent.
+func refuse(r *http.Request, err error) (*http.Response, error) {
+	noteRefusal(r.Context())
+	if r.Body != nil {
+		_ = r.Body.Close() // a RoundTripper must always close the body
+	}
+	return nil, err
 }
 
 // CloseIdleConnections is called by [http.Client.CloseIdleConnections].

@@ -65,3 +65,10 @@ func (ws *warner) ofFailedShadow(o *options, limitName string, err error) {
 		o.log().Warn("a limit in shadow mode could not count a request", "limit", limitName, "error", err)
 	}
 }
+
+// ofFailedPause reports an error that a transport cannot return, because it has a response.
+func (ws *warner) ofFailedPause(o *options, limitName string, err error) {
+	if ws.isNew(warning{limit: limitName, about: "Pause"}) {
+		o.log().Warn("a provider has sent Retry-After, but its limit could not be paused", "limit", limitName, "error", err)
+	}
+}

@@ -6,32 +6,20 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 // longestPause keeps a wrong Retry-After from stopping a worker for hours. If the provider means it, it will say so again.
 const longestPause = time.Minute
 
-// A pause is the time in which a provider wants no requests with one key of a policy.
-type pause struct {
-	limiter *Limiter
-	key     wait.PauseKey
-}
-
-func (p *Policy) pauseOf(key string) pause {
-	return pause{limiter: p.limiter, key: wait.PauseKey{Limit: p.limit.Name, Key: key}}
-}
-
-func (p pause) left() time.Duration { return p.limiter.pauses.Left(p.limiter.now(), p.key) }
-
-// obey starts or extends the pause if the response asks for it.
-func (p pause) obey(response *http.Response) {
+// obey pauses the checks for all processes if the response asks for it.
+func (g *Group) obey(response *http.Response, checks []limit.Request) {
 	if response.StatusCode != http.StatusTooManyRequests && response.StatusCode != http.StatusServiceUnavailable {
 		return
 	}
-	now := p.limiter.now()
-	if d := retryAfter(now, response.Header); d > 0 {
-		p.limiter.pauses.Add(now, p.key, d)
+	if err := g.pause(checks, retryAfter(g.limiter.now(), response.Header)); err != nil {
+		first := g.policies[0]
+		g.limiter.warnings.ofFailedPause(&first.options, first.limit.Name, err)
 	}
 }
 
@@ -55,5 +43,5 @@ func (l *Limiter) now() time.Time {
 	if l.backend.Clock != nil {
 		return l.backend.Clock.Now()
 	}
-	return time.Unix(0, l.clock.Now())
+	return time.Now()
 }
