@@ -13,7 +13,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/limiter"
 )
 
@@ -27,7 +26,7 @@ func main() {
 }
 
 func run(ctx context.Context, url string, usesTransport bool, prompts []string) error {
-	rl, err := limiter.Open(ctx, limiter.Namespace("assistant"), limiter.OnFailure(limit.FailDeny))
+	rl, err := limiter.Open(ctx)
 	if err != nil {
 		return err
 	}

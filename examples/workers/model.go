@@ -15,80 +15,52 @@ import (
 
 // docs/workers.md quotes this file.
 
-const (
-	maxTokens = 50 // of an answer
-	attempts  = 3
-)
-
-var errBusy = errors.New("the model has answered with status 429")
+const maxTokens = 50 // of an answer
 
 // A model has an API like OpenAI's.
 type model struct {
-	url                     string
-	slots, tokens, requests *limiter.Policy
-	limited                 *http.Client // waits for all three policies
+	url     string
+	limits  *limiter.Group
+	limited *http.Client // waits for the limits
 }
 
 func newModel(rl *limiter.Limiter, url string) *model {
-	oneKey := limiter.By(func(*http.Request) string { return "model" })
-	slots := rl.Policy("slots", 4, limiter.AtOnce, oneKey)
-	tokens := rl.Policy("tokens", 90_000, time.Minute, limiter.Estimate(1000), oneKey)
-	requests := rl.Policy("requests", 500, time.Minute, limiter.Algorithm(limit.LeakyBucket), oneKey)
+	limits := modelLimits(rl)
+	limited := &http.Client{Transport: limits.Transport(nil)}
+	return &model{url: url, limits: limits, limited: limited}
+}
 
-	limited := &http.Client{Transport: slots.Transport(tokens.Transport(requests.Transport(nil)))}
-	return &model{url: url, slots: slots, tokens: tokens, requests: requests, limited: limited}
+func modelLimits(rl *limiter.Limiter) *limiter.Group {
+	shared := limiter.Namespace("assistant")
+	oneKey := limiter.By(func(*http.Request) string { return "model" })
+	return rl.Group(
+		rl.Policy("slots", 4, limiter.AtOnce, shared, oneKey),
+		rl.Policy("tokens", 90_000, time.Minute, limiter.Estimate(1000), shared, oneKey),
+		rl.Policy("requests", 500, time.Minute, limiter.Algorithm(limit.LeakyBucket), shared, oneKey),
+	)
 }
 
 func (m *model) ask(ctx context.Context, prompt string) (string, error) {
-	slot, err := m.slots.Acquire(ctx, "model")
+	hold, err := m.limits.Acquire(ctx, "model", int64(len(prompt)/4+maxTokens))
 	if err != nil {
 		return "", err
 	}
-	defer slot.Settle(limit.AsHeld)
-
-	tokens, err := m.tokens.AcquireN(ctx, "model", int64(len(prompt)/4+maxTokens))
+	defer hold.Settle(limit.AsHeld) // only the first Settle has an effect
+	answer, err := m.complete(ctx, http.DefaultClient, prompt)
 	if err != nil {
 		return "", err
 	}
-	defer tokens.Settle(limit.AsHeld) // only the first Settle has an effect
-
-	if err := m.requests.Wait(ctx, "model"); err != nil {
-		tokens.Settle(0)
-		return "", err
-	}
-	answer, err := m.complete(ctx, prompt)
-	if err != nil {
-		return "", err
-	}
-	tokens.Settle(answer.tokens)
+	hold.Settle(answer.tokens)
 	return answer.text, nil
 }
 
-func (m *model) askThroughTransport(ctx context.Context, prompt string) (text string, err error) {
-	for range attempts {
-		text, err = m.askOnce(ctx, prompt) // waits for the end of any Retry-After
-		if !errors.Is(err, errBusy) {
-			break
-		}
-	}
-	return text, err
-}
-
-func (m *model) askOnce(ctx context.Context, prompt string) (string, error) {
-	response, err := m.post(ctx, m.limited, prompt)
+func (m *model) askThroughTransport(ctx context.Context, prompt string) (string, error) {
+	ctx, spent := limiter.WithSpent(ctx)
+	answer, err := m.complete(ctx, m.limited, prompt)
 	if err != nil {
 		return "", err
 	}
-	defer response.Body.Close() // frees the slot, and settles the tokens
-	if response.StatusCode == http.StatusTooManyRequests {
-		limiter.Spent(response, 0)
-		return "", errBusy
-	}
-	answer, err := readAnswer(response)
-	if err != nil {
-		return "", err
-	}
-	limiter.Spent(response, answer.tokens)
+	spent(answer.tokens)
 	return answer.text, nil
 }
 
@@ -97,13 +69,29 @@ type completion struct {
 	tokens int64
 }
 
-// complete calls the model without any limit.
-func (m *model) complete(ctx context.Context, prompt string) (completion, error) {
-	response, err := m.post(ctx, http.DefaultClient, prompt)
+// complete stands for a provider's library. Like those, it repeats a request that has got status 429, and hides the response.
+func (m *model) complete(ctx context.Context, client *http.Client, prompt string) (answer completion, err error) {
+	const attempts = 3
+	for range attempts {
+		answer, err = m.completeOnce(ctx, client, prompt)
+		if !errors.Is(err, errBusy) || client != m.limited { // only the transport counts further attempts
+			break
+		}
+	}
+	return answer, err
+}
+
+var errBusy = errors.New("the model has answered with status 429")
+
+func (m *model) completeOnce(ctx context.Context, client *http.Client, prompt string) (completion, error) {
+	response, err := m.post(ctx, client, prompt)
 	if err != nil {
 		return completion{}, err
 	}
 	defer response.Body.Close()
+	if response.StatusCode == http.StatusTooManyRequests {
+		return completion{}, errBusy
+	}
 	return readAnswer(response)
 }
 

@@ -47,7 +47,7 @@ func (p *provider) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // newWorkers returns workers that call the provider, and share their limits.
-func newWorkers(t *testing.T, p *provider, n int) (workers []*model) {
+func newWorkers(t *testing.T, p *provider, n int) (workers []*model, tokensUsed func() int64) {
 	original := http.DefaultTransport
 	http.DefaultTransport = p
 	t.Cleanup(func() { http.DefaultTransport = original })
@@ -59,15 +59,14 @@ func newWorkers(t *testing.T, p *provider, n int) (workers []*model) {
 	for range n {
 		workers = append(workers, newModel(limiter.New(node), "http://model.example"))
 	}
-	return workers
-}
-
-func tokensUsed(t *testing.T, m *model) int64 {
-	verdict, err := m.tokens.Peek(t.Context(), "model")
-	if err != nil {
-		t.Fatal(err)
+	tokens := limiter.New(node).Policy("tokens", 90_000, time.Minute, limiter.Namespace("assistant"))
+	return workers, func() int64 {
+		verdict, err := tokens.Peek(t.Context(), "model")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return verdict.Limit - verdict.Remaining
 	}
-	return verdict.Limit - verdict.Remaining
 }
 
 func TestWorkersShareTheModelsLimits(t *testing.T) {
@@ -75,7 +74,7 @@ func TestWorkersShareTheModelsLimits(t *testing.T) {
 	prompt := strings.Repeat("four", 10)
 	bubble.Test(t, func(t *testing.T) {
 		p := new(provider)
-		workers := newWorkers(t, p, 3)
+		workers, tokensUsed := newWorkers(t, p, 3)
 		var all sync.WaitGroup
 		for i := range calls {
 			ask := workers[i%3].ask
@@ -90,7 +89,7 @@ func TestWorkersShareTheModelsLimits(t *testing.T) {
 		}
 		all.Wait()
 		time.Sleep(time.Second) // for the last settle
-		if used := tokensUsed(t, workers[0]); p.mostAtOnce != 4 || used != calls*tokensPerCall {
+		if used := tokensUsed(); p.mostAtOnce != 4 || used != calls*tokensPerCall {
 			t.Errorf("%d calls have run at once, and %d tokens are counted", p.mostAtOnce, used)
 		}
 		for i := 1; i < calls; i++ {
@@ -104,12 +103,12 @@ func TestWorkersShareTheModelsLimits(t *testing.T) {
 func TestTheSecondAttemptWaitsForRetryAfter(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		p := &provider{retryAfter: "20"}
-		m := newWorkers(t, p, 1)[0]
-		if _, err := m.askThroughTransport(t.Context(), "four"); err != nil {
+		workers, tokensUsed := newWorkers(t, p, 1)
+		if _, err := workers[0].askThroughTransport(t.Context(), "four"); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second) // for the last settle
-		if pause, used := p.calls[1].Sub(p.calls[0]), tokensUsed(t, m); pause < 20*time.Second || used != 1+maxTokens {
+		if pause, used := p.calls[1].Sub(p.calls[0]), tokensUsed(); pause < 20*time.Second || used != 1+maxTokens {
 			t.Errorf("the pause has lasted %v, and %d tokens are counted", pause, used)
 		}
 	})
