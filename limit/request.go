@@ -53,7 +53,7 @@ type Request struct {
 	// MaxDelay, if not zero, is the longest that the caller will wait for its turn under a leaky_bucket rule.
 	// If the turn would come later, the request is denied with the reason [TurnTooLate], and nothing is
 	// charged. A negative value accepts no delay. Requests that arrive at the same moment can still get a
-	// longer Delay. Wait and the middleware set MaxDelay from the deadline of their context.
+	// longer Delay. The middleware sets MaxDelay from the deadline of its context.
 	MaxDelay time.Duration
 	// Peek asks for the result without charging anything.
 	Peek bool
@@ -132,8 +132,7 @@ func (e *RefundError) Error() string {
 func (e *RefundError) Unwrap() error { return e.Err }
 
 // DeniedError means that waiting for a request cannot help. Either the request can never be allowed,
-// or its owner is unreachable and the rule fails closed, or it would be allowed only after the
-// caller's deadline. Nothing was counted.
+// or it would be allowed only after the caller's deadline. Nothing was counted.
 type DeniedError struct{ Verdict Verdict }
 
 func (e *DeniedError) Error() string {

@@ -15,6 +15,10 @@
 //	verdict, err := api.Allow(ctx, user)                    // anywhere
 //	err = api.Wait(ctx, user)                               // in a worker
 //
+// A worker that calls another API waits for all of that API's limits at once, in a [Group]:
+//
+//	hold, err := rl.Group(slots, tokens, requests).Acquire(ctx, "model", cost)
+//
 // [Limiter.Limit] is the short form for a limit that is only a middleware:
 //
 //	r.Use(rl.Limit("ip", 100, time.Minute, limiter.Skip(isProbe))) // health probes must not get 429

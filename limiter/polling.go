@@ -35,9 +35,11 @@ func (p poller) Acquire(ctx context.Context, w wait.Waiter) (wait.Answer, error)
 	if isFree {
 		free.Allow(&v)
 	}
-	answer := wait.Answer{Verdict: v, Hold: holds.Hold(), Width: int(min(v.Remaining/max(req.Cost, 1), wait.MostOpen))}
+	answer := wait.Answer{Verdict: v, Hold: holds.Hold()}
 	switch {
+	case v.Allowed && req.Limit.Algorithm == limit.LeakyBucket: // its turns must stay in order
 	case v.Allowed:
+		answer.Width = int(min(v.Remaining/max(req.Cost, 1), wait.MostOpen))
 	case verdicts.HasWait(&v):
 		answer.RetryIn = max(v.RetryAfter, time.Millisecond)
 		answer.IsFinal = w.MaxWait != 0 && v.RetryAfter >= w.MaxWait
