@@ -1,6 +1,7 @@
 package ringlimittest
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -15,28 +16,48 @@ type acquirer struct{ limiter *Limiter }
 // limit, so for a slot it waits until another goroutine settles a hold.
 func (a acquirer) Acquire(ctx context.Context, w wait.Waiter) (wait.Answer, error) {
 	l := a.limiter
-	w.IsOpen = false
-	for ctx.Err() == nil {
-		settled := l.nextSettle()
-		answer, err := l.engine.Acquire(ctx, w)
+	defer a.wakeOthers()
+	for {
+		freed := l.nextFreed()
+		attempt, err := l.engine.NewAttempt(&w, l.Now().UnixNano())
+		if err != nil {
+			return wait.Answer{}, err
+		}
+		answer, _, err := attempt.Step(ctx, l.Now().UnixNano())
 		if err != nil || answer.Verdict.Allowed || answer.IsFinal {
 			return answer, err
 		}
 		w.Ticket = answer.Ticket
-		if needsSlot(&answer.Verdict) {
-			select {
-			case <-settled:
-			case <-ctx.Done():
-			}
-			continue
+		passed := a.await(ctx, &answer, freed)
+		if ctx.Err() != nil {
+			attempt.Withdraw(ctx, l.Now().UnixNano())
+			return wait.Answer{}, ctx.Err()
 		}
-		step := max(answer.Verdict.RetryAfter, answer.RetryIn, time.Millisecond)
-		l.Advance(step)
 		if w.MaxWait > 0 {
-			w.MaxWait = max(w.MaxWait-step, 1)
+			w.MaxWait = cmp.Or(w.MaxWait-passed, -1)
 		}
 	}
-	return wait.Answer{}, ctx.Err()
+}
+
+// await waits as a denial requires, and returns by how much it has advanced the time.
+func (a acquirer) await(ctx context.Context, denied *wait.Answer, freed <-chan struct{}) time.Duration {
+	if needsSlot(&denied.Verdict) {
+		select {
+		case <-freed:
+		case <-ctx.Done():
+		}
+		return 0
+	}
+	step := max(denied.Verdict.RetryAfter, denied.RetryIn)
+	_ = a.limiter.Sleep(ctx, step) // the caller looks at ctx
+	return step
+}
+
+// wakeOthers is for a waiter that leaves the line, and whose claim may have kept others from a slot.
+func (a acquirer) wakeOthers() {
+	a.limiter.mu.Lock()
+	defer a.limiter.mu.Unlock()
+	a.limiter.announceFreed()
 }
 
 func needsSlot(v *limit.Verdict) bool {

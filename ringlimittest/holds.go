@@ -32,15 +32,20 @@ func (l *Limiter) settle(c owner.Call, _ bool) {
 	defer l.mu.Unlock()
 	c.ID, c.Partition = l.table.Locate(c.Counter)
 	l.table.DecideFrame(l.now.UnixNano(), []owner.Call{c}, make([]owner.Result, 1))
-	close(l.settled)
-	l.settled = make(chan struct{})
+	l.announceFreed()
 }
 
-// nextSettle returns a channel that the next settle closes.
-func (l *Limiter) nextSettle() <-chan struct{} {
+// announceFreed wakes the callers that wait for a slot. It requires the lock.
+func (l *Limiter) announceFreed() {
+	close(l.freed)
+	l.freed = make(chan struct{})
+}
+
+// nextFreed returns a channel that is closed when a slot may have become free.
+func (l *Limiter) nextFreed() <-chan struct{} {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.settled
+	return l.freed
 }
 
 // neverSilent is the owner.Silence of a holder that cannot die.

@@ -30,14 +30,15 @@ import (
 // request would have to wait. A Limiter is safe for concurrent use.
 type Limiter struct {
 	hidden
-	engine *engine.Engine
-	view   *usage.View
-	holds  *hold.Registry
+	engine  *engine.Engine
+	view    *usage.View
+	holds   *hold.Registry
+	waiting wait.Loop
 
-	mu      sync.Mutex
-	now     time.Time
-	table   *engine.Table
-	settled chan struct{} // closed and replaced by each settle
+	mu    sync.Mutex
+	now   time.Time
+	table *engine.Table
+	freed chan struct{} // closed and replaced when a hold or a wait ends
 }
 
 type hidden = backend.Hidden
@@ -63,7 +64,7 @@ func New(set *rules.Set) *Limiter {
 	if set == nil {
 		set = new(rules.Set)
 	}
-	l := &Limiter{now: time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC), settled: make(chan struct{})}
+	l := &Limiter{now: time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC), freed: make(chan struct{})}
 	l.table = engine.NewTable(owner.Config{Partitions: 1, Now: func() int64 { return l.now.UnixNano() }})
 	l.holds = l.newRegistry()
 	l.engine = engine.New(engine.Config{
@@ -77,6 +78,7 @@ func New(set *rules.Set) *Limiter {
 	view.Search = counters{l}.search
 	l.view = usage.New(view)
 	l.hidden = backend.Hide(lists{engine: l.engine}, acquirer{l})
+	l.waiting = wait.Loop{Acquirer: acquirer{l}, Now: l.Now, Sleep: l.Sleep}
 	return l
 }
 
@@ -126,30 +128,7 @@ func (l *Limiter) CheckAll(ctx context.Context, reqs []limit.Request, answer fun
 // Wait is like ringlimit.Node.Wait, but advances the time instead of sleeping. Time does not free a slot of
 // a concurrency limit, so for a slot it waits until another goroutine settles a hold.
 func (l *Limiter) Wait(ctx context.Context, req limit.Request) error {
-	var freed <-chan struct{} // nil: the latest answer was no refusal for a slot
-	ask := func(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-		freed = l.nextSettle()
-		v, err := l.Check(ctx, req)
-		if v.Reason != limit.InUse || v.Rule.Algorithm != limit.Concurrency {
-			freed = nil
-		}
-		return v, err
-	}
-	return wait.Caller{
-		Request: req,
-		Check:   ask,
-		Sleep: func(ctx context.Context, d time.Duration) error {
-			if freed == nil {
-				return l.Sleep(ctx, d)
-			}
-			select {
-			case <-freed:
-			case <-ctx.Done():
-			}
-			freed = nil // the next sleep may be for a pause, which no check precedes
-			return ctx.Err()
-		},
-	}.Admitted(ctx)
+	return l.waiting.Admit(ctx, req)
 }
 
 // Refund refunds req.Cost, as ringlimit.Node.Refund does.

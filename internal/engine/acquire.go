@@ -2,67 +2,49 @@ package engine
 
 import (
 	"context"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/wait"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
-// MostOpenLimits bounds the requests that a node keeps open. Each counts with the number of its limits.
-const MostOpenLimits = 30_000
-
-// openRequests counts the open requests of a node.
-type openRequests struct {
-	limits   atomic.Int64
-	ending   sync.Once
-	hasEnded chan struct{}
-}
-
-// enter reports whether a request with so many limits may stay open. If so, the caller must call leave.
-func (o *openRequests) enter(limits int) bool {
-	select {
-	case <-o.hasEnded:
-		return false
-	default:
-	}
-	if o.limits.Add(int64(limits)) > MostOpenLimits {
-		o.leave(limits)
-		return false
-	}
-	return true
-}
-
-func (o *openRequests) leave(limits int) { o.limits.Add(-int64(limits)) }
-
-// EndOpenRequests answers the open requests with "ask again", and keeps no more requests open. Their claims stay.
-func (e *Engine) EndOpenRequests() {
-	e.open.ending.Do(func() { close(e.open.hasEnded) })
-}
-
-// Acquire answers one request of a waiter. It only sleeps, and [Attempt] decides.
+// Acquire answers one request of a waiter. It only sleeps, and an [Attempt] decides.
 func (e *Engine) Acquire(ctx context.Context, w wait.Waiter) (wait.Answer, error) {
 	a, err := e.NewAttempt(&w, e.cfg.Now())
 	if err != nil {
 		return wait.Answer{}, err
 	}
-	a.isOpen = w.IsOpen && e.open.enter(len(a.members))
-	if a.isOpen {
-		defer e.open.leave(len(a.members))
+	open := e.cfg.Open
+	var bell <-chan struct{}
+	if w.IsOpen {
+		bell = open.enter(a.ticket.id, len(a.members))
 	}
-	for {
+	if bell != nil {
+		defer open.leave(a.ticket.id, len(a.members))
+		a.KeepOpen(open)
+	}
+	answer, err := e.stepAndSleep(ctx, a, bell)
+	isDecided := answer.Verdict.Allowed || answer.IsFinal
+	if ctx.Err() != nil && !isDecided {
+		a.Withdraw(ctx, e.cfg.Now())
+		return wait.Answer{}, ctx.Err()
+	}
+	return answer, err
+}
+
+func (e *Engine) stepAndSleep(ctx context.Context, a *Attempt, bell <-chan struct{}) (wait.Answer, error) {
+	for ctx.Err() == nil {
 		answer, sleep, err := a.Step(ctx, e.cfg.Now())
 		if err != nil || sleep == 0 {
 			return answer, err
 		}
-		timer := time.NewTimer(sleep)
 		select {
-		case <-timer.C:
-		case <-e.open.hasEnded:
-			return a.askAgain(limit.Verdict{}, 0), nil
+		case <-time.After(sleep):
+		case <-bell:
 		case <-ctx.Done():
-			return wait.Answer{}, ctx.Err()
+		}
+		if e.cfg.Open.isOver() {
+			return a.askAgain(0), nil
 		}
 	}
+	return wait.Answer{}, ctx.Err()
 }

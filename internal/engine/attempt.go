@@ -8,51 +8,60 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
 )
 
+// A waiter that nothing will wake polls. It does that less often the longer it has waited.
 const (
-	// mostPriority bounds the priority in both directions.
-	mostPriority = 1000
-	// pollEvery is how often an open request looks if nothing will wake it.
-	pollEvery = 50 * time.Millisecond
-	// A waiter that is not kept open, and whose wait is unknown, asks less often the longer it has waited.
-	shortestRetry = 10 * time.Millisecond
-	longestRetry  = 500 * time.Millisecond
+	shortestPoll = 10 * time.Millisecond
+	longestPoll  = 500 * time.Millisecond
 )
 
 // An Attempt decides one request of a waiter, from the time and the answers of the owners. It never sleeps.
+// docs/internals/waiting.md explains its rules.
 type Attempt struct {
-	engine *Engine
 	*group
+	engine     *Engine
 	ticket     ticket
-	began      int64
-	deadline   int64 // math.MaxInt64: none
+	priority   int
 	splitsHold bool
-	isOpen     bool
-	hasSlept   bool
+	began      int64
+	deadline   int64       // math.MaxInt64: none
+	waker      owner.Waker // nil unless the request is kept open
+
+	expectsRoom bool // as far as is known, nobody has had to wait
+	hasSlept    bool
+	denial      limit.Verdict // the latest
 }
 
 // NewAttempt validates a request that has arrived at the time now.
 func (e *Engine) NewAttempt(w *wait.Waiter, now int64) (*Attempt, error) {
 	if w.Priority < -mostPriority || w.Priority > mostPriority {
-		return nil, &limit.InputError{Field: "priority", Problem: fmt.Sprintf("is %d; it must be from %d to %d", w.Priority, -mostPriority, mostPriority)}
+		problem := fmt.Sprintf("is %d; it must be from %d to %d", w.Priority, -mostPriority, mostPriority)
+		return nil, &limit.InputError{Field: "priority", Problem: problem}
 	}
 	g, err := e.newGroup(w)
 	if err != nil {
 		return nil, err
 	}
-	a := &Attempt{engine: e, group: g, ticket: newTicket(now), began: now, deadline: math.MaxInt64, splitsHold: w.SplitsHold, isOpen: w.IsOpen}
+	a := &Attempt{group: g, engine: e, priority: w.Priority, splitsHold: w.SplitsHold, began: now, deadline: math.MaxInt64}
+	a.expectsRoom = w.Ticket == "" && !w.IsOpen
 	if w.MaxWait != 0 && w.MaxWait < limit.MaxWindow {
 		a.deadline = now + int64(max(w.MaxWait, 0))
 	}
-	if w.Ticket != "" {
-		a.ticket, err = parseTicket(w.Ticket)
+	if w.Ticket == "" {
+		a.ticket = ticket{id: max(e.cfg.WaiterID(), 1), since: now}
+		return a, nil
 	}
+	a.ticket, err = parseTicket(w.Ticket)
 	return a, err
 }
 
-// Step asks the owners, and returns the answer to the request. If sleep is not zero, there is no answer yet, and Step
-// must be called again after that time.
+// KeepOpen lets the request sleep between steps. The owners tell waker when it should step sooner.
+func (a *Attempt) KeepOpen(waker owner.Waker) { a.waker = waker }
+
+// Step asks the owners, and returns the answer to the request. If sleep is not zero, there is no answer yet. Call Step
+// again after that time, or after a wake-up.
 func (a *Attempt) Step(ctx context.Context, now int64) (answer wait.Answer, sleep time.Duration, err error) {
 	if a.refusal != nil {
 		a.engine.cfg.Metrics.Decided(a.refusal, a.stripe)
@@ -63,51 +72,66 @@ func (a *Attempt) Step(ctx context.Context, now int64) (answer wait.Answer, slee
 		return wait.Answer{}, 0, err
 	}
 	if seen.isReady() && a.hasSlept { // only a fresh request takes, so a waiter that has died gets no hold
-		return a.askAgain(limit.Verdict{}, 0), 0, nil
+		return a.askAgain(0), 0, nil
 	}
 	var held holds
 	if seen.isReady() {
-		seen, held, err = a.take(ctx, seen)
+		seen, held, err = a.take(ctx, now, seen)
 		if err != nil {
 			return wait.Answer{}, 0, err
 		}
 	}
 	if seen.isReady() {
-		return wait.Answer{Verdict: a.conclude(seen), Hold: public(held.main), Slots: public(held.slots), Width: a.width(seen), Pace: a.pace()}, 0, nil
+		answer = wait.Answer{Verdict: a.conclude(seen), Width: a.width(seen), Pace: a.pace()}
+		answer.Hold = public(held.main)
+		answer.Slots = public(held.slots)
+		return answer, 0, nil
 	}
-	return a.afterDenial(seen, now)
+	seen, err = a.standInLine(ctx, now, seen)
+	if err != nil {
+		return wait.Answer{}, 0, err
+	}
+	answer, sleep = a.afterDenial(ctx, now, seen)
+	return answer, sleep, nil
 }
 
-// afterDenial decides whether the waiter gives up, sleeps here, or asks again.
-func (a *Attempt) afterDenial(seen *outlook, now int64) (answer wait.Answer, sleep time.Duration, err error) {
-	left := time.Duration(a.deadline - now)
-	if seen.isHopeless || seen.least >= left {
-		return wait.Answer{Verdict: a.conclude(seen), IsFinal: true, Width: 1, Pace: a.pace()}, 0, nil
+// afterDenial decides whether the waiter gives up, asks again, or sleeps here.
+func (a *Attempt) afterDenial(ctx context.Context, now int64, seen *outlook) (answer wait.Answer, sleep time.Duration) {
+	if a.mustGiveUp(now, seen) {
+		a.Withdraw(ctx, now)
+		return wait.Answer{Verdict: a.conclude(seen), IsFinal: true, Width: 1, Pace: a.pace()}, 0
 	}
-	if !a.isOpen {
-		return a.askAgain(a.verdict(seen), min(a.retryIn(seen, now), left)), 0, nil
+	a.denial = a.verdict(seen)
+	untilLook := min(a.untilNextLook(now, seen), a.timeLeft(now), wait.LongestOpen)
+	if a.waker == nil {
+		return a.askAgain(untilLook), 0
 	}
 	openLeft := wait.LongestOpen - time.Duration(now-a.began)
 	if openLeft <= 0 {
-		return a.askAgain(a.verdict(seen), 0), 0, nil
+		return a.askAgain(0), 0
 	}
 	a.hasSlept = true
-	sleep = seen.wait
-	if seen.isUnknown {
-		sleep = max(sleep, pollEvery)
-	}
-	return wait.Answer{}, max(min(sleep, openLeft, left), time.Millisecond), nil
+	return wait.Answer{}, min(untilLook, openLeft)
 }
 
-// retryIn returns when a waiter that is not kept open should ask again.
-func (a *Attempt) retryIn(seen *outlook, now int64) time.Duration {
-	if seen.wait > 0 {
-		return min(seen.wait, wait.LongestOpen)
-	}
-	return min(max(time.Duration(now-a.ticket.since)/8, shortestRetry), longestRetry)
+func (a *Attempt) timeLeft(now int64) time.Duration { return time.Duration(a.deadline - now) }
+
+func (a *Attempt) mustGiveUp(now int64, seen *outlook) bool {
+	return seen.isHopeless || seen.least >= a.timeLeft(now)
 }
 
-func (a *Attempt) askAgain(v limit.Verdict, retryIn time.Duration) wait.Answer {
-	v.Allowed = false
-	return wait.Answer{Verdict: v, Ticket: a.ticket.String(), Width: 1, RetryIn: retryIn, Pace: a.pace()}
+// untilNextLook returns when the waiter has to look again, unless it is woken. The result is positive.
+func (a *Attempt) untilNextLook(now int64, seen *outlook) time.Duration {
+	switch {
+	case seen.needsPolling || seen.needsWaking && a.waker == nil:
+		waited := time.Duration(now - a.ticket.since)
+		return max(seen.wait, min(max(waited/8, shortestPoll), longestPoll))
+	case seen.needsWaking:
+		return wait.LongestOpen
+	}
+	return max(seen.wait, time.Millisecond)
+}
+
+func (a *Attempt) askAgain(retryIn time.Duration) wait.Answer {
+	return wait.Answer{Verdict: a.denial, Ticket: a.ticket.String(), Width: 1, RetryIn: retryIn, Pace: a.pace()}
 }

@@ -12,6 +12,7 @@ package engine
 
 import (
 	"context"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -84,6 +85,11 @@ type Config struct {
 	// RecallDescriptors need it.
 	Recall func(call *owner.Call, stale bool, v *limit.Verdict) bool
 
+	// Open keeps the open requests of waiters. Other nodes' wake-ups must reach it. It may be nil if there are no other nodes.
+	Open *OpenRequests
+	// WaiterID returns the id of a new waiter. The default is a random number.
+	WaiterID func() uint64
+
 	// NoCallerLimits refuses requests that have their own limit.
 	NoCallerLimits bool
 	// CheckWeeksAndYears returns an error if a member of the cluster does not know those calendar periods. It may be nil.
@@ -112,7 +118,6 @@ type Engine struct {
 	sawCredential atomic.Bool
 
 	pauseRule *algorithm.Rule
-	open      openRequests
 }
 
 // New returns an Engine.
@@ -129,8 +134,13 @@ func New(cfg Config) *Engine {
 	if cfg.HidesKey == nil {
 		cfg.HidesKey = func([]byte) bool { return false }
 	}
+	if cfg.Open == nil {
+		cfg.Open = new(OpenRequests)
+	}
+	if cfg.WaiterID == nil {
+		cfg.WaiterID = rand.Uint64
+	}
 	e := &Engine{cfg: cfg, pauseRule: newPauseRule()}
-	e.open.hasEnded = make(chan struct{})
 	e.callers = newCallerLimits(&e.cfg)
 	e.scratch.New = func() any { return &scratch{matches: e.newCheckMatches(), stripe: cfg.Metrics.Stripe()} }
 	e.batches.New = func() any { return &batch{engine: e, matches: e.newCheckMatches(), stripe: cfg.Metrics.Stripe()} }

@@ -153,6 +153,9 @@ func (m *member) canDelay() bool { return !m.isFree && !m.Rule.Shadow }
 
 func (m *member) isTaken() bool { return !m.isFree && m.take.Mode == algorithm.Take }
 
+// claims reports whether the member stands in its counter's line.
+func (m *member) claims() bool { return m.isTaken() && !m.Rule.Shadow }
+
 // show gives a verdict of the member's counter the rule as it was written.
 func (m *member) show(v *limit.Verdict) {
 	v.Rule = m.Rule.Public()

@@ -5,26 +5,12 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
 // nearTurn is how near a turn of a leaky bucket must be before a waiter takes it. A turn cannot be refunded.
 const nearTurn = 50 * time.Millisecond
-
-// An outlook is what the owners have said about a group.
-type outlook struct {
-	limits []limit.Verdict // of each member; the Rule is nil if the member was not asked
-
-	isDenied   bool
-	isHopeless bool          // waiting cannot help
-	isUnknown  bool          // a member cannot tell how long the wait is
-	wait       time.Duration // the longest wait that a member has named
-	least      time.Duration // the call certainly cannot start sooner
-}
-
-func (o *outlook) isReady() bool { return !o.isDenied }
 
 // A question is what a call of a look asks about a member.
 type question struct {
@@ -40,112 +26,107 @@ const (
 	ofBlock
 )
 
-// look asks all counters, pauses and blocks of the group at once, and takes nothing.
+// look asks all counters, pauses and blocks of the group at once. It leaves the waiter's claims, and takes nothing.
 func (a *Attempt) look(ctx context.Context, now int64) (*outlook, error) {
-	calls, questions := a.lookCalls()
+	calls, questions := a.lookCalls(a.claim(now))
 	answers := make([]limit.Verdict, len(calls))
 	if err := a.engine.cfg.Counters.DecideAll(ctx, calls, answers); err != nil {
 		return nil, err
 	}
-	seen := &outlook{limits: make([]limit.Verdict, len(a.members))}
+	seen := &outlook{limits: make([]limit.Verdict, len(a.members)), standings: make([]owner.Standing, len(a.members))}
+	seen.lacksClaims = a.skipsCounter()
 	for k, q := range questions {
 		m := &a.members[q.member]
-		v := &seen.limits[q.member]
-		if q.about == ofCounter {
-			*v = answers[k]
-			m.show(v)
-			m.awaitTurn(v, time.Duration(a.deadline-now), seen)
-		} else {
-			m.obey(v, &answers[k], q.about)
+		v := &answers[k]
+		if q.about != ofCounter {
+			if m.isStoppedBy(v) {
+				seen.add(q.member, m, m.stopped(v, q.about), owner.Standing{})
+			}
+			continue
 		}
+		if m.claims() {
+			seen.standings[q.member] = owner.CutStanding(v)
+		}
+		m.denyDistantTurn(v)
+		m.judgeTurn(v, a.timeLeft(now))
+		seen.add(q.member, m, *v, seen.standings[q.member])
 	}
-	seen.sumUp()
 	return seen, nil
 }
 
 // lookCalls returns the calls of a look. The call for a member's counter comes before the member's other calls.
-func (a *Attempt) lookCalls() (calls []owner.Call, questions []question) {
-	ask := func(i int, about topic, charge algorithm.Charge) {
-		charge.Mode = algorithm.Peek
-		charge.Hold = algorithm.HoldRef{}
-		calls = append(calls, owner.Call{Charge: charge, LocalOnly: a.isLocalOnly})
+func (a *Attempt) lookCalls(claim *owner.Claim) (calls []owner.Call, questions []question) {
+	ask := func(i int, about topic, call owner.Call) {
+		calls = append(calls, call)
 		questions = append(questions, question{i, about})
+	}
+	peek := func(counter []byte, rule *algorithm.Rule) owner.Call {
+		return owner.Call{Charge: algorithm.Charge{Counter: counter, Rule: rule, Cost: 1, Mode: algorithm.Peek}, LocalOnly: a.isLocalOnly}
 	}
 	for i := range a.members {
 		m := &a.members[i]
 		if m.Rule.Shadow {
 			continue
 		}
-		if m.canDelay() && a.needsLook(m) {
-			ask(i, ofCounter, m.take.Charge)
+		if m.canDelay() && !a.skipsCounter() {
+			ask(i, ofCounter, m.lookCall(claim))
 		}
-		ask(i, ofPause, algorithm.Charge{Counter: m.pauseCounter(), Rule: a.engine.pauseRule, Cost: 1})
+		ask(i, ofPause, peek(m.Pause(), a.engine.pauseRule))
 		if block, ok := m.Block(); ok {
-			ask(i, ofBlock, algorithm.Charge{Counter: block.Counter, Rule: block.Rule, Cost: 1})
+			ask(i, ofBlock, peek(block.Counter, block.Rule))
 		}
 	}
 	return calls, questions
 }
 
-// needsLook is false if the take can serve as the look, because a denial would leave nothing to give back.
-func (a *Attempt) needsLook(m *member) bool {
-	return len(a.members) > 1 || a.hasSlept || delaysRequests(m.Rule) || m.check.Peek
+// skipsCounter reports whether the take can serve as the look at the counter. That saves a call if the take is allowed,
+// and with only one counter, a denial leaves nothing to give back.
+func (a *Attempt) skipsCounter() bool {
+	return a.expectsRoom && len(a.members) == 1 && a.members[0].isTaken() && !delaysRequests(a.members[0].Rule)
 }
 
-// awaitTurn turns the verdict of a leaky bucket into a denial, unless its turn is near.
-func (m *member) awaitTurn(v *limit.Verdict, timeLeft time.Duration, seen *outlook) {
-	if !delaysRequests(m.Rule) || !v.Allowed || v.Delay == 0 {
-		return
-	}
-	if m.check.MaxDelay != 0 {
-		timeLeft = min(timeLeft, m.check.MaxDelay)
-	}
-	if v.Delay > timeLeft {
-		*v = lateDenial(v, max(timeLeft, 0))
-		seen.isHopeless = true
-	} else if v.Delay > nearTurn {
+// lookCall returns the call that asks whether the member's whole cost fits.
+func (m *member) lookCall(claim *owner.Claim) owner.Call {
+	call := m.takeCall(claim)
+	call.Mode = algorithm.Peek
+	call.Hold = algorithm.HoldRef{}
+	return call
+}
+
+// denyDistantTurn denies a turn that is not near, as an owner does for a call with a claim. Owners of 0.8.0 and
+// on_failure know no claims.
+func (m *member) denyDistantTurn(v *limit.Verdict) {
+	if delaysRequests(m.Rule) && v.Allowed && v.Delay > nearTurn {
 		*v = lateDenial(v, nearTurn)
+	}
+}
+
+// judgeTurn gives a verdict the reason TurnTooLate if, and only if, the waiter has no time for its turn.
+func (m *member) judgeTurn(v *limit.Verdict, timeLeft time.Duration) {
+	patience := max(timeLeft, 0)
+	if m.check.MaxDelay != 0 {
+		patience = min(patience, max(m.check.MaxDelay, 0))
+	}
+	switch {
+	case v.Allowed && v.Delay > patience:
+		*v = lateDenial(v, patience)
+	case v.Reason == limit.TurnTooLate && v.RetryAfter+nearTurn > patience:
+		v.RetryAfter += nearTurn - patience
+	case v.Reason == limit.TurnTooLate:
 		v.Reason = limit.NoReason
 	}
 }
 
-// obey changes the member's verdict v if the answer says that the member is paused or blocked.
-func (m *member) obey(v, answer *limit.Verdict, about topic) {
-	isUnanswered := answer.Reason == limit.Unavailable
-	if answer.Allowed || isUnanswered && m.fallsBack {
-		return
-	}
-	isDenied := v.Rule != nil && !v.Allowed
-	if isDenied && (isFinalDenial(v) || v.RetryAfter >= answer.RetryAfter) {
-		return
-	}
-	*v = limit.Verdict{Reason: answer.Reason, Source: answer.Source, Limit: m.Rule.Capacity(), RetryAfter: answer.RetryAfter, ResetAfter: answer.RetryAfter}
-	if about == ofBlock && !isUnanswered {
+// isStoppedBy reports whether the answer of the member's pause or block keeps the waiter from taking.
+func (m *member) isStoppedBy(answer *limit.Verdict) bool {
+	return !answer.Allowed && (answer.Reason != limit.Unavailable || !m.fallsBack)
+}
+
+// stopped returns the member's verdict for such an answer.
+func (m *member) stopped(answer *limit.Verdict, about topic) limit.Verdict {
+	v := limit.Verdict{Reason: answer.Reason, Source: answer.Source, Limit: m.Rule.Capacity(), RetryAfter: answer.RetryAfter, ResetAfter: answer.RetryAfter}
+	if about == ofBlock && v.Reason == limit.NoReason {
 		v.Reason = limit.Blocked
 	}
-	m.show(v)
-}
-
-func isFinalDenial(v *limit.Verdict) bool {
-	return v.Reason == limit.CostExceedsLimit || v.Reason == limit.TurnTooLate
-}
-
-// sumUp derives the waits from the verdicts.
-func (o *outlook) sumUp() {
-	for i := range o.limits {
-		v := &o.limits[i]
-		if v.Rule == nil || v.Allowed || v.Rule.Shadow {
-			continue
-		}
-		o.isDenied = true
-		switch {
-		case isFinalDenial(v):
-			o.isHopeless = true
-		case !verdicts.HasWait(v):
-			o.isUnknown = true
-		default:
-			o.wait = max(o.wait, v.RetryAfter)
-			o.least = max(o.least, v.RetryAfter)
-		}
-	}
+	return v
 }

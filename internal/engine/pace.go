@@ -11,7 +11,7 @@ import (
 // mostWidth is the most callers of one queue that ask at once.
 const mostWidth = 32
 
-// width returns for how many more calls like this one the group has room.
+// width returns the waiter's share of the room that is left, in calls like this one.
 func (g *group) width(seen *outlook) int {
 	room := int64(mostWidth)
 	for i := range g.members {
@@ -24,7 +24,7 @@ func (g *group) width(seen *outlook) int {
 		if delaysRequests(m.Rule) && m.unit() > 0 {
 			units = min(units, int64((nearTurn-v.Delay)/m.unit()))
 		}
-		room = min(room, units/m.take.Cost)
+		room = min(room, units/m.take.Cost/max(seen.standings[i].Claims, 1))
 	}
 	return int(max(room, 1))
 }

@@ -3,13 +3,11 @@ package engine
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/hold"
-	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -26,9 +24,6 @@ func newPauseRule() *algorithm.Rule {
 	rule.OnFailure = limit.FailDeny
 	return rule
 }
-
-// pauseCounter returns the name of the counter that records the member's pause.
-func (m *member) pauseCounter() []byte { return slices.Concat(m.Counter, rules.CounterPart("pause")) }
 
 // Pause keeps all waiters from the limits and keys of the checks, for the time d. It returns when the owners have the
 // pause, and is safe to repeat.
@@ -50,7 +45,7 @@ func (e *Engine) Pause(ctx context.Context, checks []limit.Request, d time.Durat
 		if m.Rule.Shadow {
 			continue
 		}
-		charge := e.cfg.Holds.Charge(m.pauseCounter(), e.pauseRule, 1, chargedAt)
+		charge := e.cfg.Holds.Charge(m.Pause(), e.pauseRule, 1, chargedAt)
 		if charge == nil {
 			return hold.ErrTooMany
 		}

@@ -21,14 +21,15 @@ func public(h *hold.Hold) *limit.Hold {
 }
 
 // take charges or holds all members of the group, or none. A member that only peeks keeps its verdict from the look.
-func (a *Attempt) take(ctx context.Context, looked *outlook) (*outlook, holds, error) {
+func (a *Attempt) take(ctx context.Context, now int64, looked *outlook) (*outlook, holds, error) {
 	var calls []owner.Call
 	var asked []int
+	claim := a.claim(now)
 	add := func(slots bool) {
 		for i := range a.members {
 			m := &a.members[i]
 			if m.isTaken() && slots == (m.Rule.Algorithm == limit.Concurrency) {
-				calls = append(calls, m.take)
+				calls = append(calls, m.takeCall(claim))
 				asked = append(asked, i)
 			}
 		}
@@ -44,16 +45,25 @@ func (a *Attempt) take(ctx context.Context, looked *outlook) (*outlook, holds, e
 	if err != nil {
 		return nil, holds{}, err
 	}
-	seen := &outlook{limits: looked.limits}
+	seen := &outlook{limits: looked.limits, standings: looked.standings, lacksClaims: true}
 	for k, i := range asked {
-		seen.limits[i] = answers[k]
-		a.members[i].show(&seen.limits[i])
+		if answers[k].Reason == limit.TurnTooLate { // another waiter was faster
+			answers[k].Reason = limit.NoReason
+		}
+		seen.add(i, &a.members[i], answers[k], owner.Standing{})
 	}
-	seen.sumUp()
 	if seen.isReady() && held == (holds{}) {
 		a.levelNames(ctx, seen)
 	}
 	return seen, held, nil
+}
+
+func (m *member) takeCall(claim *owner.Claim) owner.Call {
+	call := m.take
+	if m.claims() {
+		call.Claim = claim
+	}
+	return call
 }
 
 // decideAndSplit is decideAndHold, with a hold of their own for the first calls, which are so many slots.

@@ -3,7 +3,6 @@ package engine
 import (
 	"encoding/base64"
 	"encoding/binary"
-	"math/rand/v2"
 
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -22,10 +21,6 @@ const (
 	// latestTicketTime is in the year 2200. It leaves room to add a window or a head start.
 	latestTicketTime = 7_258_118_400e9
 )
-
-func newTicket(now int64) ticket {
-	return ticket{id: max(rand.Uint64(), 1), since: now}
-}
 
 func (t ticket) String() string {
 	data := append(make([]byte, 0, ticketBytes), ticketVersion)

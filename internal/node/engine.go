@@ -31,6 +31,7 @@ func (n *Node) newEngine(cluster *merging.Cluster) *engine.Engine {
 		Phase:       n.counterPhase,
 		HidesKey:    n.hidesKey,
 		RegionShare: n.regions.Part,
+		Open:        &n.openRequests,
 		Metrics:     n.metrics,
 		Tracer:      n.cfg.Tracer,
 		Recorder:    n.recorder,

@@ -19,7 +19,7 @@ func (n *Node) Drain(ctx context.Context) error {
 	if !n.life.Drain() {
 		return forward.ErrLeft
 	}
-	n.EndOpenRequests()
+	n.openRequests.End()
 	n.joiner.Stop() // a node that still looks for members would begin to serve while it drains
 	n.cluster.AdoptSeedToLeave()
 	defer n.cluster.AbandonMerge() // the node needs owners for its last settles and reports

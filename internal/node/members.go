@@ -33,6 +33,7 @@ func signal(c chan<- struct{}) {
 // publish is called by the driver, under its lock and so in order.
 func (n *Node) publish(all *ring.Ring) {
 	n.cluster.Publish(all)
+	n.openRequests.WakeAll()
 	n.planMemory(all)
 }
 

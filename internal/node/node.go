@@ -99,7 +99,8 @@ type Node struct {
 	sharers *sharers.Tracker
 	life    *lifecycle.Lifecycle
 
-	waiting wait.Lines // the callers of Wait
+	waiting      wait.Loop // the callers of Wait
+	openRequests engine.OpenRequests
 }
 
 // Name is the node's id: that of its Config, and something longer when a later process

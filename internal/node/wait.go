@@ -11,12 +11,10 @@ import (
 
 // Wait returns nil once req is admitted and its turn has come.
 func (n *Node) Wait(ctx context.Context, req limit.Request) error {
-	return wait.Caller{
-		Request: req,
-		Check:   n.Check,
-		Lines:   &n.waiting,
-		Sleep: func(ctx context.Context, d time.Duration) error {
-			return wait.SleepUnless(ctx, d, n.life.Closing(), forward.ErrLeft)
-		},
-	}.Admitted(ctx)
+	return n.waiting.Admit(ctx, req)
+}
+
+// sleep ends early if the node leaves.
+func (n *Node) sleep(ctx context.Context, d time.Duration) error {
+	return wait.SleepUnless(ctx, d, n.life.Closing(), forward.ErrLeft)
 }

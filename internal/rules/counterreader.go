@@ -86,7 +86,7 @@ type counterParts struct {
 // under this name any more, or if the counter is not that of a rule or a caller's limit.
 func (r *CounterReader) Read(name []byte, stored *algorithm.Rule) (Counted, bool) {
 	c, parts, ok := parseCounter(name)
-	if !ok {
+	if !ok || c.isPause(name) {
 		return Counted{}, false
 	}
 	if parts.of.Kind == CallerEntity {

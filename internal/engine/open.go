@@ -1,0 +1,76 @@
+package engine
+
+import "sync"
+
+// MostOpenLimits bounds the requests that a node keeps open. Each counts with the number of its limits.
+const MostOpenLimits = 10_000
+
+// OpenRequests has the requests that a node keeps open, and wakes them. It implements owner.Waker. The zero value is
+// ready to use, and safe for concurrent use.
+type OpenRequests struct {
+	mu       sync.Mutex
+	bells    map[uint64]chan struct{} // by waiter
+	limits   int
+	hasEnded bool
+}
+
+// enter returns the channel that wakes a request with so many limits, or nil if the request cannot stay open. Unless the
+// result is nil, the caller must call leave. A waiter has only one open request, so a copied ticket gets no second one.
+func (o *OpenRequests) enter(waiter uint64, limits int) <-chan struct{} {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.hasEnded || o.limits+limits > MostOpenLimits || o.bells[waiter] != nil {
+		return nil
+	}
+	if o.bells == nil {
+		o.bells = map[uint64]chan struct{}{}
+	}
+	bell := make(chan struct{}, 1) // a wake-up may overtake the answer to the look
+	o.bells[waiter] = bell
+	o.limits += limits
+	return bell
+}
+
+func (o *OpenRequests) leave(waiter uint64, limits int) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	delete(o.bells, waiter)
+	o.limits -= limits
+}
+
+// Wake makes the waiter's open request look again.
+func (o *OpenRequests) Wake(waiter uint64) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	ring(o.bells[waiter])
+}
+
+// WakeAll makes all open requests look again, which brings their claims to any new owners.
+func (o *OpenRequests) WakeAll() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, bell := range o.bells {
+		ring(bell)
+	}
+}
+
+// End answers the open requests with "ask again", and keeps no more requests open. Their claims stay.
+func (o *OpenRequests) End() {
+	o.mu.Lock()
+	o.hasEnded = true
+	o.mu.Unlock()
+	o.WakeAll()
+}
+
+func (o *OpenRequests) isOver() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.hasEnded
+}
+
+func ring(bell chan<- struct{}) {
+	select {
+	case bell <- struct{}{}:
+	default:
+	}
+}
