@@ -24,7 +24,7 @@ const maxDenial = 5 * time.Second
 // until the wait is over nothing remains, nothing is taken, and the verdict's
 // numbers stay true. While a larger cost is refused, tokens come and smaller
 // costs are admitted: what remains, and when all is back, would soon be wrong.
-// An estimate that running requests leave no room for is remembered too, for [algorithm.InUseFor].
+// A cost that running requests or waiters leave no room for is remembered too, for [algorithm.InUseFor].
 type denyCache struct{ countercache.Cache[denial] }
 
 // denial is an owner's verdict. Its times count from its arrival, so that a

@@ -199,7 +199,10 @@ func (q *request) report() {
 		v, c := &q.verdicts[s.index], &q.all[s.index]
 		*v = result.Verdict
 		v.Rule = c.Rule.Public()
-		if c.Mode == algorithm.Refund || result.Err != nil || v.Source == limit.SourceOwner {
+		if c.Claim != nil && c.Mode != q.calls[k].Mode { // the Take of a refused request has become a Peek
+			owner.CutStanding(v)
+		}
+		if c.Mode == algorithm.Refund || c.Claim != nil || result.Err != nil || v.Source == limit.SourceOwner {
 			continue
 		}
 		if v.Allowed && mayBlock {

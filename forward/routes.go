@@ -78,6 +78,9 @@ func (r *Router) locate(now int64, t *routes, c *owner.Call, v *limit.Verdict) (
 	if c.Mode == algorithm.Refund && r.answerRefund(now, c, v) {
 		return answered
 	}
+	if c.Claim != nil && c.Claim.Lasts <= 0 {
+		r.forgetInUse(now, c)
+	}
 	if to == none || to == t.self || !usesDenyCache(c) {
 		return to
 	}
@@ -86,6 +89,9 @@ func (r *Router) locate(now int64, t *routes, c *owner.Call, v *limit.Verdict) (
 	}
 	if r.hasCarried(now) && r.deniedByCarried(now, c, v) {
 		return answered
+	}
+	if c.Claim != nil { // only the owner knows who is next
+		return to
 	}
 	if r.leases != nil && c.Hold.Kind == algorithm.NoHold && r.leases.Take(now, c, v) || r.denied.find(now, c, v) {
 		v.Rule = c.Rule.Public()

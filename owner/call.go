@@ -82,7 +82,7 @@ func (c *Call) Kind() callkind.Kind {
 }
 
 // wantsQuota reports whether the call is a Take or its first step.
-func (c *Call) wantsQuota() bool { return c.Mode == algorithm.Take || c.precedesTake }
+func (c *Call) wantsQuota() bool { return c.Mode == algorithm.Take || c.precedesTake || c.Claim != nil }
 
 // asPeek returns a Peek that is the first step of the call.
 func (c *Call) asPeek() Call {

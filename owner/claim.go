@@ -23,7 +23,7 @@ type Claim struct {
 	Rank   int64  // the lowest is served first
 
 	Age     time.Duration // since the waiter's first request
-	ReadyIn time.Duration // until the waiter's other counters have room; 0 if they have, or if that is unknown
+	ReadyIn time.Duration // the longest Standing.Wait that is left at any of the waiter's counters
 	Lasts   time.Duration // at most ClaimLife; a Peek with 0 withdraws the claim
 
 	// Waker, unless it is nil, is told when a claim that was denied fits, or when its counter moves to another node.
@@ -38,12 +38,19 @@ type Waker interface {
 
 // A Standing is what an owner says about a claim, in addition to its verdict.
 type Standing struct {
-	// Wait is when a denied claim will probably fit, after the claims ahead of it. It is 0 if that depends on running
-	// requests. The verdict's RetryAfter leaves the claims out, because they may be withdrawn.
+	// Wait is when a denied claim will probably fit, after the claims ahead of it. It is 0 if that is unknown, as for a
+	// slot. The verdict's RetryAfter leaves the claims out, because they may be withdrawn.
 	Wait time.Duration
 	// Claims is how many claims the counter has, including this one. It is 0 if the owner has not kept the claim, and
 	// will therefore wake nobody.
 	Claims int64
+}
+
+func (s Standing) addTo(v *limit.Verdict) {
+	v.Held = s.Claims
+	if !v.Allowed {
+		v.Delay = s.Wait
+	}
 }
 
 // CutStanding removes the Standing from the answer to a Peek with a Claim, and returns it. The Standing travels in

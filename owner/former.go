@@ -26,6 +26,7 @@ func (t *Table) Detach() *Former {
 		to.tombstoneBytes, from.tombstoneBytes = from.tombstoneBytes, 0
 		t.dropAllPastLoans(from)
 		t.dropHolds(from)
+		t.dropClaims(from)
 		from.reports.clear(&from.memory)
 		to.dir.Store(from.dir.Load())
 		to.used, to.logs, to.loans = from.used, from.logs, from.loans

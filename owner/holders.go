@@ -199,6 +199,7 @@ func (t *Table) Reconcile(now int64, holder uint64, list *HoldList) {
 type Silence func(holder uint64) (heard int64, patience time.Duration)
 
 // TendHolds lets long holds fade, and ends those of holders that are gone. Until it is called they count on.
+// It also ends the claims that have expired, and wakes the waiters that fit.
 func (t *Table) TendHolds(now int64, silence Silence) {
 	if !t.HasHolds() {
 		return
@@ -206,15 +207,19 @@ func (t *Table) TendHolds(now int64, silence Silence) {
 	for i := range t.partitions {
 		p := &t.partitions[i]
 		p.mu.Lock()
-		if p.holds != nil && p.phase == Holding && now <= t.until.Load() {
+		decides := p.phase == Holding && now <= t.until.Load()
+		if decides && p.holds != nil {
 			t.tend(p, max(now, p.floor), silence)
+		}
+		if decides {
+			t.tendClaims(p, max(now, p.floor))
 		}
 		p.mu.Unlock()
 	}
 }
 
 // HasHolds reports whether TendHolds has anything to do.
-func (t *Table) HasHolds() bool { return t.withHolds.Load() > 0 }
+func (t *Table) HasHolds() bool { return t.withHolds.Load() > 0 || t.claimBytes.Load() > 0 }
 
 func (t *Table) tend(p *partition, now int64, silence Silence) {
 	for id, by := range p.holds.holders {

@@ -62,6 +62,7 @@ type Table struct {
 	countsApart       atomic.Bool // see CountApart
 	branchBytes       atomic.Int64
 	withHolds         atomic.Int64 // partitions that TendHolds has to visit
+	claimBytes        atomic.Int64 // the part of memory.held that claims take
 	reportsExpectedAt atomic.Int64 // see Tallies.ExpectReports
 	outdated          atomic.Bool  // see HasOutdated
 
@@ -137,6 +138,7 @@ func (t *Table) SetPhase(p int, ph Phase) {
 		t.demote(pt)
 	}
 	t.noteIntact(pt, ph)
+	t.moveClaims(pt, ph)
 	if ph == Holding && len(pt.reports.byCounter) > 0 {
 		pt.reports.renew(t.now())
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 const (
@@ -248,6 +249,6 @@ func (ts Tallies) contests(p *partition, now int64, c *Call) bool {
 	peek := *c
 	peek.Mode = algorithm.Peek
 	var v limit.Verdict
-	err := ts.table.decide(p, now, &peek, &v)
+	err := ts.table.decideByKind(p, max(now, p.floor), callkind.Peek, &peek, &v) // without claims
 	return err == nil && v.Allowed && c.Least() > v.Remaining-reserved
 }

@@ -127,7 +127,7 @@ func (a *answerer) send(f *peerpb.Frame) error {
 	return a.frames.send(f)
 }
 
-// sendLate sends late answers as they come, until the stream ends.
+// sendLate sends late answers and wake-ups as they come, until the stream ends.
 func (a *answerer) sendLate() {
 	var ready []lateResult
 	frame := peerpb.Frame{Id: lateID}
@@ -141,6 +141,10 @@ func (a *answerer) sendLate() {
 			if a.send(&frame) != nil {
 				return // the reader of the stream learns why
 			}
+		}
+		woken := a.late.takeWoken()
+		if len(woken) > 0 && a.sendWakeUps(woken) != nil {
+			return
 		}
 		if clear(ready); cap(ready) > maxRecords { // many, once, are not to stay
 			ready = nil
@@ -195,13 +199,20 @@ func (d *frameDecider) decide(frame *peerpb.Frame, answers []byte) (_ []byte, la
 func (d *frameDecider) read(frame *peerpb.Frame) error {
 	d.calls, d.errs, d.groups = d.calls[:0], d.errs[:0], 0
 	records := frame.Records
-	if frame.Id == goawayID || frame.Id == lateID || len(records) == 0 || len(records) > maxFrame {
+	if frame.Id == goawayID || frame.Id == lateID || frame.Id == wakeID || len(records) == 0 || len(records) > maxFrame {
 		return errBadFrame
 	}
 	var firstErr, firstCall int // of the group that is being read
 	for len(records) > 0 {
 		var r record
+		var claim *owner.Claim
 		var err error
+		if records[0] == claimPrefix {
+			claim, records, err = cutClaim(records, d.late)
+			if err != nil {
+				return err
+			}
+		}
 		if records, err = cutRecord(records, &r); err != nil {
 			return err
 		}
@@ -212,7 +223,7 @@ func (d *frameDecider) read(frame *peerpb.Frame) error {
 			d.groups++
 			firstErr, firstCall = len(d.errs), len(d.calls)
 		}
-		d.errs = append(d.errs, d.add(&r))
+		d.errs = append(d.errs, d.add(&r, claim))
 		if r.joined {
 			d.join(firstErr, firstCall)
 		}
@@ -247,7 +258,7 @@ func fits(group []owner.Call) bool {
 }
 
 // add makes a call of a record, or says why not.
-func (d *frameDecider) add(r *record) error {
+func (d *frameDecider) add(r *record, claim *owner.Claim) error {
 	if !r.valid() {
 		return forward.ErrRejected
 	}
@@ -261,6 +272,7 @@ func (d *frameDecider) add(r *record) error {
 	c.ID, c.Partition, c.Joined, c.Shadow = id, d.cfg.Partition(id.Hi), r.joined, r.shadow
 	c.Counter, c.Rule, c.Cost, c.Mode = r.name, rule, r.cost, r.mode
 	c.Hold, c.Window, c.Async = r.hold, r.window, r.async
+	c.Claim = claim
 	r.unpackDetail(c)
 	return nil
 }

@@ -67,6 +67,9 @@ func (c *conn) add(e *batch.Entry, calls []owner.Call, rules bool, to *batch.Inb
 			return forward.ErrRejected
 		}
 		size += r.maxSize()
+		if c.sendsClaim(&calls[i]) {
+			size += maxClaimBytes
+		}
 	}
 	if len(calls) > 1 && (len(calls) > limit.MaxLimits || size > batch.MaxBytes) {
 		return forward.ErrNoGroup
@@ -79,13 +82,15 @@ func (c *conn) add(e *batch.Entry, calls []owner.Call, rules bool, to *batch.Inb
 	if err := e.Reserve(len(calls), size); err != nil {
 		return err
 	}
-	if len(calls) == 1 {
-		e.Add(to, first, appendRecord(e.Bytes(), &r))
-		return nil
-	}
 	for i := range calls {
-		r.describe(calls, i, rules)
-		e.Add(to, first+i, appendRecord(e.Bytes(), &r))
+		if len(calls) > 1 { // r still describes a single call
+			r.describe(calls, i, rules)
+		}
+		frame := e.Bytes()
+		if c.sendsClaim(&calls[i]) {
+			frame = appendClaim(frame, calls[i].Claim)
+		}
+		e.Add(to, first+i, appendRecord(frame, &r))
 	}
 	return nil
 }

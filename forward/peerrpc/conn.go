@@ -246,6 +246,7 @@ func (c *conn) failChecksIfSlow(ctx context.Context) (stop func()) {
 // process, the one thread then does what would else take two that wake each other.
 func (c *conn) serve(opened *dataconn.Stream) error {
 	s := newStream(opened)
+	s.waker = c.cfg.Waker
 	c.useShortcut(opened)
 	defer c.transfer.UseShortcut(nil)
 	s.onGoaway = func() { c.transfer.UseShortcut(nil) }

@@ -253,7 +253,7 @@ func appendResult(b []byte, r *owner.Result) []byte {
 }
 
 func appendVerdict(b []byte, v *limit.Verdict) []byte {
-	s, held := denied, v.InUse > 0
+	s, held := denied, v.InUse > 0 || v.Held > 0
 	if v.Allowed {
 		s = admitted
 	}

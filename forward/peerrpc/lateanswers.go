@@ -30,6 +30,7 @@ type lateAnswers struct {
 	due     int64                // no deadline in frames is before it
 	early   []lateResult         // to the current frame, whose other answers have to be sent first
 	ready   []lateResult         // to be sent
+	woken   []uint64             // waiters whose wake-ups are to be sent
 }
 
 // owedFrame is a frame of calls to which some answers are yet to come.

@@ -17,6 +17,7 @@ type stream struct {
 	messages              // only for CloseSend: the owner ends the stream then
 	frames   frames       // the same messages
 	out      peerpb.Frame // is sent, again and again
+	waker    owner.Waker  // may be nil
 	onGoaway func()       // is called when the owner says that it stops
 
 	epoch    atomic.Uint64                 // the owner's, as last heard on this stream; 0: not yet
@@ -54,6 +55,9 @@ func (s *stream) serve(to *batch.Batcher, heard func()) error {
 			s.onGoaway()
 			to.GoAway()
 			return nil
+		}
+		if frame.Id == wakeID {
+			return readWakeUps(frame.Records, s.waker)
 		}
 		if err := s.read(&frame, to); err != nil {
 			return err

@@ -41,6 +41,7 @@ const (
 	HiddenKeys      = 11 // counts a key, and applies its entries, under the name that package keyname gives it
 	WeeksAndYears   = 11 // the calendar periods week and year
 	PreviousPeriods = 11 // keeps the total of a counter's previous calendar period
+	Claims          = 11 // keeps the claims of waiters, and wakes them
 )
 
 // releases has the first release that announces each level.

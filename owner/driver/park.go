@@ -20,7 +20,7 @@ const (
 
 // parked is a call that waits until its partition is held, or until it is no longer blocked.
 type parked struct {
-	call     owner.Call // the name is our own
+	call     owner.Call // the name and the claim are our own
 	deadline int64
 	slot
 	since int64  // when it was parked, Unix nanoseconds
@@ -78,6 +78,9 @@ func (g *parking) add(now int64, p int, k *parked) bool {
 		return false
 	}
 	k.call.Counter, k.since = slices.Clone(k.call.Counter), now
+	if k.call.Claim != nil {
+		k.call.Claim = new(*k.call.Claim)
+	}
 	q.calls, q.soonest = append(q.calls, k), min(q.soonest, k.deadline)
 	return true
 }

@@ -58,6 +58,7 @@ func (q *Queue) addDoubt(d *doubt, memory int64) bool {
 		return false
 	}
 	d.call.Counter = slices.Clone(d.call.Counter)
+	d.call.Claim = nil
 	q.doubts = append(q.doubts, *d)
 	return true
 }

@@ -1977,7 +1977,7 @@ func (x *LeaseReplies) GetReplies() []*LeaseReplies_Reply {
 	return nil
 }
 
-// Frame is calls, or answers to calls. Its id tells which of five kinds it is.
+// Frame is calls, or answers to calls. Its id tells which of six kinds it is.
 //
 // Calls, from the caller: up to 512 in a frame, and up to two frames before the first is
 // answered. The owner decides all calls of a frame at one reading of its clock.
@@ -1989,6 +1989,9 @@ func (x *LeaseReplies) GetReplies() []*LeaseReplies_Reply {
 // Late answers, from the owner, with the id 2^64-1: the answers that were to come later, in any
 // order. They come after the frame that said "later". The owner should still send them for a second
 // after the timeout of the calls, because the caller would otherwise report a call that was counted.
+//
+// Wake-ups, from the owner, with the id 2^64-2: waiters that should ask again, each as 8 bytes,
+// little-endian. They come only on the stream that brought the waiter's latest claim.
 //
 // Goaway, from the owner, with the id 0 and nothing else: see "End" above.
 //
@@ -2022,6 +2025,11 @@ type Frame struct {
 	//	uvarint  only with bit 2: the length of the rule, and the rule in JSON
 	//
 	// The byte 255 may come before a call. The answer then does not wait for the replica.
+	//
+	// From level 11 on, a claim may come before that: the byte 254; the waiter and its rank, each as 8
+	// bytes, little-endian; and three uvarints of nanoseconds, which are Age, ReadyIn and Lasts of
+	// owner.Claim. The answer to a look with a claim has an owner.Standing: the wait as the delay of a
+	// denial, and the number of claims as what the request holds.
 	//
 	// Of a group all calls are counted or none. The rule itself is sent only to an owner that has
 	// answered that it does not know it.
