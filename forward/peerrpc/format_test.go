@@ -230,6 +230,7 @@ func FuzzDecide(f *testing.F) {
 	}
 	good := appendRecord(nil, &record{rule: rule.ID(), cost: 2, name: []byte("k"), body: algorithm.EncodeSpec(rule.Spec)})
 	f.Add(append(good, good...))
+	f.Add(append(appendClaim(nil, &owner.Claim{Waiter: 1, Lasts: time.Second}), good...))
 	f.Add(appendRecord(nil, &record{mode: 3, rule: 9, cost: 1, name: []byte("k"), body: []byte(`{"limit":1e9}`)}))
 	other, err := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 5, Window: time.Minute})
 	if err != nil {
