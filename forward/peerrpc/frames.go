@@ -56,10 +56,10 @@ func (s *frames) receive(f *peerpb.Frame, each func() error) error {
 
 // Ids that no frame of calls bears.
 const (
-	goawayID   = 0                  // an owner says that it goes away
-	lateID     = math.MaxUint64     // late answers
-	wakeID     = math.MaxUint64 - 1 // waiters that should ask again
-	transferID = 1 << 63            // a transfer message
+	goawayID   = 0              // an owner says that it goes away
+	lateID     = math.MaxUint64 // late answers
+	wakeID     = transferID + 1 // waiters that should ask again
+	transferID = 1 << 63        // a transfer message
 )
 
 // headBytes is more than a frame is longer than its records.

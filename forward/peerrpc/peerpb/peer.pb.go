@@ -1990,7 +1990,7 @@ func (x *LeaseReplies) GetReplies() []*LeaseReplies_Reply {
 // order. They come after the frame that said "later". The owner should still send them for a second
 // after the timeout of the calls, because the caller would otherwise report a call that was counted.
 //
-// Wake-ups, from the owner, with the id 2^64-2: waiters that should ask again, each as 8 bytes,
+// Wake-ups, from the owner, with the id 2^63+1: waiters that should ask again, each as 8 bytes,
 // little-endian. They come only on the stream that brought the waiter's latest claim.
 //
 // Goaway, from the owner, with the id 0 and nothing else: see "End" above.
