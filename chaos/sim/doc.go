@@ -24,6 +24,12 @@
 //	holdfault  crashes and cuts that are made for holds
 //	holding    what must be true of holds
 //
+// With Config.Waiters the real engine.Attempt runs on top of them:
+//
+//	waiter   clients that wait for groups of limits, and what must be true of them
+//	desk     how a process answers their requests
+//	wakeup   how owners wake those requests, and mistakes to plant in claims
+//
 // With Config.Metered the real reports.Queue runs as well:
 //
 //	reporter   how a process reports what on_failure has allowed

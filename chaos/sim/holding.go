@@ -57,7 +57,7 @@ const (
 func (w *world) startHolds() {
 	o := &holding{w: w, requests: map[holdID]*request{}, paused: map[*node]int64{}}
 	w.holding = o
-	if w.cfg.Requests == 0 { // the holders only deliver fallback reports
+	if w.cfg.Requests == 0 { // the holders only deliver fallback reports, or serve waiters
 		return
 	}
 	for i := range 32 {
@@ -76,10 +76,14 @@ func (w *world) startHolds() {
 }
 
 func (o *holding) add(spec limit.Spec) {
-	k := &counter{key: key{name: fmt.Sprintf("h%d", len(o.counters)), old: mustRule(spec)}}
+	o.counters = append(o.counters, o.w.newCounter(fmt.Sprintf("h%d", len(o.counters)), mustRule(spec)))
+}
+
+func (w *world) newCounter(name string, rule *algorithm.Rule) *counter {
+	k := &counter{key: key{name: name, old: rule}}
 	k.new, k.slack = k.old, algorithm.TightSlack(k.old.Spec)
-	k.id, k.partition = o.w.locate([]byte(k.name))
-	o.counters = append(o.counters, k)
+	k.id, k.partition = w.locate([]byte(k.name))
+	return k
 }
 
 // admitted judges a request that begins to run.

@@ -17,6 +17,8 @@ var (
 	// call is a check or its answer: a stream doubles nothing, and what it
 	// loses is not sent again.
 	call = quality{lose: 0.05, hold: 1}
+	// lossy is a claim or a wake-up. Nobody repeats those, but they must bear being lost.
+	lossy = quality{lose: 1, hold: 5}
 )
 
 // carry takes a message from one node to another. refused is called when no

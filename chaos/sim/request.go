@@ -18,6 +18,7 @@ type request struct {
 	by      *holder
 	counter *counter
 	hold    *hold.Hold
+	settle  func(cost int64)
 	serial  uint64
 	stage   stage
 	units   int64 // that it asks for, and then holds
@@ -64,6 +65,7 @@ func (w *world) someRequest() {
 		w.wrong("%s: %v", n.id, err)
 		return
 	}
+	r.settle = r.hold.Settle
 	r.serial = calls[0].Hold.Serial
 	n.holder.requests = append(n.holder.requests, r)
 	w.holding.requests[holdID{n.holder.id, r.serial}] = r
@@ -118,7 +120,7 @@ func (r *request) lasts() int64 {
 func (r *request) end(cost int64) {
 	if r.stage == running {
 		r.by.n.w.holding.ends(r, cost)
-		r.hold.Settle(cost)
+		r.settle(cost)
 	}
 }
 
@@ -148,6 +150,9 @@ func (n *node) serve(c *check) {
 			call.Hold.Serial = w.rand.Uint64() // which the table has never heard of
 		}
 		w.holding.settles(e.request)
+	}
+	if call.Claim != nil {
+		n.desk.receiveClaim(&call)
 	}
 	var v limit.Verdict
 	if err := n.table.Decide(n.clock(), &call, &v); err != nil {

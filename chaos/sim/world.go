@@ -49,6 +49,7 @@ type world struct {
 	*oracle
 	availability *availability
 	holding      *holding                                 // nil in a run without holds
+	waiting      *waiting                                 // nil in a run without waiters
 	metering     *metering                                // nil in a run without Config.Metered
 	trace        func(format string, args ...any)         // nil, or told what is noted
 	spy          func(from, to *node, m transfer.Message) // nil, or told what nodes say to each other
