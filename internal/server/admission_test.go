@@ -113,6 +113,8 @@ func TestOverloadOverHTTP(t *testing.T) {
 		{"/v1/check", "", `{"key":"greedy","response":true}`, `200 .*"status":429`},
 		{"/v1/reserve", "", `{"key":"new"}`, `503 overloaded=1 `},
 		{"/v1/reserve", "", `{"key":"greedy"}`, `200 .*"allowed":false`},
+		{"/v1/reserves", "", `{"reserves":[{"key":"greedy"},{"key":"new"}]}`, `200 overloaded=1 .*"allowed":false.*"overloaded":true`},
+		{"/v1/acquire", "", `{"waiters":[{"checks":[{"key":"new"}]}]}`, `200 overloaded=1 .*"overloaded":true`},
 		{"/v1/checks", "", `{"checks":[{"key":"greedy"},{"key":"new"}]}`, `200 overloaded=1 .*"allowed":false.*"overloaded":true`},
 		{"/v1/checks", "", `{"checks":[{"key":"greedy"}]}`, `200 overloaded= .*"allowed":false`},
 	} {

@@ -14,9 +14,6 @@ func (p *NodeProxy) Acquire(ctx context.Context, w wait.Waiter) (wait.Answer, er
 	if err != nil {
 		return wait.Answer{}, err
 	}
-	if p.draining.Load() {
-		w.IsOpen = false
-	}
 	if w.IsOpen {
 		p.queue.Leave(ticket) // it sleeps for most of its time, and would keep checks out for seconds
 	} else {

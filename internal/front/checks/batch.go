@@ -17,6 +17,14 @@ import (
 // which there may be a thousand.
 const MaxExplained = 32
 
+// LimitExplained returns an error if a batch may not ask for that many explanations.
+func LimitExplained(count int) error {
+	if count > MaxExplained {
+		return &limit.InputError{Field: "explain", Problem: fmt.Sprintf("appears more than %d times in one batch", MaxExplained)}
+	}
+	return nil
+}
+
 // Batch holds the checks of one request and their results. A verdict is only valid for a moment,
 // so each result is encoded when it arrives. Results returns them in the order of the checks.
 type Batch struct {
@@ -68,9 +76,8 @@ func (b *Batch) Add(req limit.Request, explain bool, err error) {
 	i := len(b.spans)
 	b.spans = append(b.spans, [2]int{})
 	if err == nil && explain {
-		if b.explained++; b.explained > MaxExplained {
-			err = &limit.InputError{Field: "explain", Problem: fmt.Sprintf("appears more than %d times in one batch", MaxExplained)}
-		}
+		b.explained++
+		err = LimitExplained(b.explained)
 	}
 	if err != nil {
 		b.finish(i, nil, nil, err)

@@ -70,6 +70,10 @@ func TestAccess(t *testing.T) {
 		{"/v1/reserve", access.TokenHeader + ": " + reading, false, 403},
 		{"/v1/settle", access.TokenHeader + ": " + reading, false, 403},
 		{"/v1/renew", "", false, 401},
+		{"/v1/reserves", access.TokenHeader + ": " + reading, false, 403},
+		{"/v1/settles", access.TokenHeader + ": " + reading, false, 403},
+		{"/v1/acquire", access.TokenHeader + ": " + reading, false, 403},
+		{"/v1/pause", access.TokenHeader + ": " + reading, false, 403},
 		{"/v1/authorize", bearer + gateway, false, 401},
 		{"/v1/authorize", access.TokenHeader + ": " + gateway, false, 200},
 	} {

@@ -17,7 +17,7 @@ func (s *server) checks(w http.ResponseWriter, r *http.Request) {
 	defer s.putBuffers(buf)
 	defer buf.middlewareChecks.release()
 	buf.overloaded = false
-	err := s.readChecks(buf, w, r)
+	err := buf.readList(w, r, "checks", func() { s.readBatchItem(buf) })
 	if err == nil && buf.batch.Explains() {
 		err = s.mayExplain(r)
 	}
@@ -36,25 +36,25 @@ func (s *server) checks(w http.ResponseWriter, r *http.Request) {
 	s.writeJSON(w, http.StatusOK, buf.response)
 }
 
-// readChecks reads {"checks":[…]}. A body that is not valid JSON is refused as a whole; an
-// invalid check only gets an error as its result.
-func (s *server) readChecks(buf *buffers, w http.ResponseWriter, r *http.Request) error {
+// readList reads a body such as {"checks":[…]}, and calls readItem with each entry in buf.item. A body that is not
+// valid JSON is refused as a whole; an invalid entry only gets an error as its result.
+func (buf *buffers) readList(w http.ResponseWriter, r *http.Request, field string, readItem func()) error {
 	if err := buf.readBody(w, r, maxChecksBytes); err != nil {
 		return err
 	}
 	seen := false
 	err := buf.decoder.object("body", func(name []byte) error {
 		switch {
-		case string(name) != "checks":
-			return &limit.InputError{Field: fmt.Sprintf("%.60s", name), Problem: "unknown field; expected checks"}
+		case string(name) != field:
+			return &limit.InputError{Field: fmt.Sprintf("%.60s", name), Problem: "unknown field; expected " + field}
 		case seen:
-			return errDuplicate("checks")
+			return errDuplicate(field)
 		}
 		seen = true
-		return s.readBatch(buf)
+		return buf.readItems(field, readItem)
 	})
 	if err == nil && !seen {
-		err = &limit.InputError{Field: "checks", Problem: "is missing; it must be a list of checks"}
+		err = errMissingList(field)
 	}
 	if err == nil {
 		err = buf.decoder.end()
@@ -62,30 +62,38 @@ func (s *server) readChecks(buf *buffers, w http.ResponseWriter, r *http.Request
 	return err
 }
 
-func (s *server) readBatch(buf *buffers) error {
+func (buf *buffers) readItems(field string, readItem func()) error {
 	list := buf.decoder.json
 	if list.PeekKind() != '[' {
-		return buf.decoder.notList("checks")
+		return buf.decoder.notList(field)
 	}
 	if _, err := list.ReadToken(); err != nil {
 		return errSyntax(err)
 	}
-	for list.PeekKind() != ']' {
+	for count := 0; list.PeekKind() != ']'; count++ {
 		raw, err := list.ReadValue()
 		if err != nil {
 			return errSyntax(err)
 		}
-		if buf.batch.Len() == maxChecks {
-			return &limit.InputError{Field: "checks", Problem: fmt.Sprintf("has more than %d entries; split the batch", maxChecks)}
+		if count == maxChecks {
+			return errLongBatch(field)
 		}
 		end := int(list.InputOffset())
 		buf.item.reset(raw, buf.decoder.text[end-len(raw):end])
-		s.readBatchItem(buf)
+		readItem()
 	}
 	if _, err := list.ReadToken(); err != nil {
 		return errSyntax(err)
 	}
 	return nil
+}
+
+func errMissingList(field string) error {
+	return &limit.InputError{Field: field, Problem: "is missing; it must be a list of " + field}
+}
+
+func errLongBatch(field string) error {
+	return &limit.InputError{Field: field, Problem: fmt.Sprintf("has more than %d entries; split the batch", maxChecks)}
 }
 
 // readBatchItem reads the check in buf.item.
@@ -110,6 +118,11 @@ func (s *server) appendResult(b []byte, buf *buffers, i int, v *limit.Verdict, e
 	if err == nil {
 		return b
 	}
+	return s.appendFailure(b, buf, err)
+}
+
+// appendFailure appends the result of an entry that has failed.
+func (s *server) appendFailure(b []byte, buf *buffers, err error) []byte {
 	if front.IsOverloaded(err) {
 		buf.overloaded = true
 	}

@@ -156,8 +156,9 @@ func expectedValue(name string) (string, bool) {
 	case fieldAttributes:
 		return "an object of strings", true
 	}
-	if name == "checks" {
-		return "a list of checks", true
+	switch name {
+	case "checks", "reserves", "settles", "waiters":
+		return "a list of " + name, true
 	}
 	return "", false
 }
@@ -265,6 +266,8 @@ func errUnknownField(name []byte, fields fieldSet) error {
 		known += ", rule, domain, descriptors, literal"
 	case fields == reserveFields:
 		known += ", peek, explain, estimate, ttl_s"
+	case fields == waitingFields:
+		known += ", peek, estimate"
 	case fields == checkFields:
 		known += ", peek, explain, response, estimate, ttl_s"
 	case fields == usageFields:

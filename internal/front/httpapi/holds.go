@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
+	"github.com/ringlimit/ringlimit/internal/front/checks"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -50,29 +51,59 @@ func (s *server) reserve(buf *buffers, w http.ResponseWriter, r *http.Request) e
 	if err != nil {
 		return err
 	}
+	reserved := s.decideReserve(r.Context(), &req, buf.response[:0])
+	if reserved.err != nil {
+		return reserved.err
+	}
+	buf.response = s.handOut(r.Context(), &reserved)
+	return nil
+}
+
+// decideReserve appends the JSON of its result to b.
+func (s *server) decideReserve(ctx context.Context, req *checkRequest, b []byte) result {
 	var explanation []byte
 	if req.explain { // first, and by a peek: what cannot be explained is not held
 		peek := req.Request
 		peek.Peek = true
-		if _, explanation, err = s.Checker.CheckExplained(r.Context(), peek); err != nil {
-			return err
+		var err error
+		if _, explanation, err = s.Checker.CheckExplained(ctx, peek); err != nil {
+			return result{err: err}
 		}
 	}
-	hold, v, err := s.Checker.Reserve(r.Context(), req.Request)
+	hold, v, err := s.Checker.Reserve(ctx, req.Request)
+	if err != nil {
+		return result{err: err}
+	}
+	return result{
+		json:    appendVerdict(b, &v, explanation, s.gate.Now()),
+		hold:    hold,
+		ttl:     cmp.Or(req.ttl, requests.DefaultHoldTTL),
+		needsID: v.Allowed && !req.Peek,
+	}
+}
+
+func (s *server) reserves(buf *buffers, w http.ResponseWriter, r *http.Request) error {
+	var entries []entry
+	explained := 0
+	err := buf.readList(w, r, "reserves", func() {
+		req, err := buf.item.check("reserve", reserveFields)
+		requests.MaskIP(&req.Request, s.gate.Identity.Network(req.IP))
+		if err == nil && req.explain {
+			explained++
+			err = cmp.Or(s.mayExplain(r), checks.LimitExplained(explained))
+		}
+		entries = append(entries, entry{err, func(ctx context.Context) result { return s.decideReserve(ctx, &req, nil) }})
+	})
 	if err != nil {
 		return err
 	}
-	b := appendVerdict(buf.response[:0], &v, explanation, s.gate.Now())
-	if v.Allowed && !req.Peek { // also if nothing is held: the caller settles whatever is admitted, and need not know the rules
-		b = appendHoldID(b, s.keep(r.Context(), hold, cmp.Or(req.ttl, requests.DefaultHoldTTL)))
-	}
-	buf.response = b
+	s.answerAll(r.Context(), buf, w, entries)
 	return nil
 }
 
-// appendHoldID adds the "hold" field to the decision at the end of b.
-func appendHoldID(b []byte, id string) []byte {
-	b = append(b[:len(b)-1], `,"hold":`...)
+// appendHoldID adds a field with the id of a hold to the decision at the end of b.
+func appendHoldID(b []byte, prefix, id string) []byte {
+	b = append(b[:len(b)-1], prefix...)
 	b, _ = jsontext.AppendQuote(b, id)
 	return append(b, '}')
 }
@@ -87,24 +118,59 @@ func (s *server) keep(ctx context.Context, hold *limit.Hold, ttl time.Duration) 
 	return s.Checker.Keep(hold, ttl)
 }
 
+const settledJSON = `{"settled":true}`
+
 func (s *server) settle(buf *buffers, w http.ResponseWriter, r *http.Request) error {
-	id, cost := "", int64(limit.AsHeld)
-	_, err := buf.readFields(w, r, maxCheckBytes, settleFields, func(f fieldSet) (err error) {
-		if f == fieldHold {
-			id, err = buf.decoder.string("hold")
-		} else {
-			cost, err = buf.decoder.integer("cost", 0, limit.MaxCost)
-		}
+	if err := buf.readBody(w, r, maxCheckBytes); err != nil {
 		return err
+	}
+	id, cost, err := buf.decoder.settlement("body")
+	if err != nil {
+		return err
+	}
+	if err := buf.decoder.end(); err != nil {
+		return err
+	}
+	buf.response = append(buf.response[:0], settledJSON...)
+	return askAgain(s.Checker.Settle(r.Context(), id, cost))
+}
+
+// settlesTime is how long a batch waits for its settlements. One of them can take a second if a node hangs. The caller
+// would then give up on all.
+const settlesTime = 500 * time.Millisecond
+
+func (s *server) settles(buf *buffers, w http.ResponseWriter, r *http.Request) error {
+	var entries []entry
+	err := buf.readList(w, r, "settles", func() {
+		id, cost, err := buf.item.settlement("settle")
+		entries = append(entries, entry{err, func(ctx context.Context) result {
+			return result{json: []byte(settledJSON), err: askAgain(s.Checker.Settle(ctx, id, cost))}
+		}})
 	})
 	if err != nil {
 		return err
 	}
-	if id == "" {
-		return &limit.InputError{Field: "hold", Problem: "is missing or empty; it must be the id that /v1/reserve or a check returned"}
+	ctx, cancel := context.WithTimeout(r.Context(), settlesTime)
+	defer cancel()
+	s.answerAll(ctx, buf, w, entries)
+	return nil
+}
+
+// settlement reads the hold to settle, and its cost. what names the object in errors.
+func (d *decoder) settlement(what string) (id string, cost int64, err error) {
+	cost = limit.AsHeld
+	_, err = d.fields(what, settleFields, func(f fieldSet) (err error) {
+		if f == fieldHold {
+			id, err = d.string("hold")
+		} else {
+			cost, err = d.integer("cost", 0, limit.MaxCost)
+		}
+		return err
+	})
+	if err == nil && id == "" {
+		err = &limit.InputError{Field: "hold", Problem: "is missing or empty; it must be the id that /v1/reserve or a check returned"}
 	}
-	buf.response = append(buf.response[:0], `{"settled":true}`...)
-	return askAgain(s.Checker.Settle(r.Context(), id, cost))
+	return id, cost, err
 }
 
 func (s *server) renew(buf *buffers, w http.ResponseWriter, r *http.Request) error {

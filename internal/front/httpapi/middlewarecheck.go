@@ -93,7 +93,7 @@ func (s *server) keepHold(b []byte, c *middlewareCheck) []byte {
 	}
 	id := s.Checker.Keep(c.hold, c.ttl)
 	c.hold = nil
-	return appendHoldID(b, id)
+	return appendHoldID(b, `,"hold":`, id)
 }
 
 // release settles the check's hold with a cost of 0, unless the node has it. The caller never gets an id

@@ -1,0 +1,14 @@
+package requests
+
+import "time"
+
+// longestWait keeps a deadline from overflowing.
+const longestWait = 100 * 365 * 24 * time.Hour
+
+// MaxWait returns the MaxWait of a waiter whose caller has stated how much time it has left. Zero would mean no deadline.
+func MaxWait(left time.Duration) time.Duration {
+	if left <= 0 {
+		return -1
+	}
+	return min(left, longestWait)
+}
