@@ -2790,6 +2790,507 @@ func (x *ClearedLimit) GetTier() string {
 	return ""
 }
 
+type AcquireRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// From 1 to 192 checks. They must not ask for an explanation, and their ttl is ignored.
+	Checks []*ReserveRequest `protobuf:"bytes,1,rep,name=checks,proto3" json:"checks,omitempty"`
+	// For the checks without a cost. It goes to the limits with an estimate, or else to the only
+	// limit that is not a concurrency limit. If absent, each limit takes its estimate, or 1.
+	Cost *int64 `protobuf:"varint,2,opt,name=cost,proto3,oneof" json:"cost,omitempty"`
+	// Hold the slots and the cost until they are settled.
+	Hold bool `protobuf:"varint,3,opt,name=hold,proto3" json:"hold,omitempty"`
+	// As in ReserveRequest.
+	Ttl *durationpb.Duration `protobuf:"bytes,4,opt,name=ttl,proto3" json:"ttl,omitempty"`
+	// Each level moves the waiter ahead by 30 seconds.
+	Priority int32 `protobuf:"varint,5,opt,name=priority,proto3" json:"priority,omitempty"`
+	// How much longer the caller will wait. If absent, it has no deadline.
+	MaxWait *durationpb.Duration `protobuf:"bytes,6,opt,name=max_wait,json=maxWait,proto3" json:"max_wait,omitempty"`
+	// Let on_failure decide if an owner does not answer. Otherwise the waiter keeps waiting.
+	FallBack bool `protobuf:"varint,7,opt,name=fall_back,json=fallBack,proto3" json:"fall_back,omitempty"`
+	// The node may keep the call for up to 2 seconds, until it is time to ask again.
+	Open bool `protobuf:"varint,8,opt,name=open,proto3" json:"open,omitempty"`
+	// From the previous response. It keeps the waiter's place.
+	Ticket string `protobuf:"bytes,9,opt,name=ticket,proto3" json:"ticket,omitempty"`
+	// Give the slots of concurrency limits a hold of their own.
+	SplitHold bool `protobuf:"varint,10,opt,name=split_hold,json=splitHold,proto3" json:"split_hold,omitempty"`
+	// Hold only concurrency limits and rules with an estimate, as a check with terms does.
+	AsRuled bool `protobuf:"varint,11,opt,name=as_ruled,json=asRuled,proto3" json:"as_ruled,omitempty"`
+	// The header "ringlimit-session" of an open stream. If that stream leads to this node, it
+	// keeps the holds under the following numbers, as in HoldTerms, and they get no ids.
+	Session       string `protobuf:"bytes,12,opt,name=session,proto3" json:"session,omitempty"`
+	HoldNumber    uint64 `protobuf:"varint,13,opt,name=hold_number,json=holdNumber,proto3" json:"hold_number,omitempty"`
+	SlotsNumber   uint64 `protobuf:"varint,14,opt,name=slots_number,json=slotsNumber,proto3" json:"slots_number,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AcquireRequest) Reset() {
+	*x = AcquireRequest{}
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AcquireRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AcquireRequest) ProtoMessage() {}
+
+func (x *AcquireRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AcquireRequest.ProtoReflect.Descriptor instead.
+func (*AcquireRequest) Descriptor() ([]byte, []int) {
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *AcquireRequest) GetChecks() []*ReserveRequest {
+	if x != nil {
+		return x.Checks
+	}
+	return nil
+}
+
+func (x *AcquireRequest) GetCost() int64 {
+	if x != nil && x.Cost != nil {
+		return *x.Cost
+	}
+	return 0
+}
+
+func (x *AcquireRequest) GetHold() bool {
+	if x != nil {
+		return x.Hold
+	}
+	return false
+}
+
+func (x *AcquireRequest) GetTtl() *durationpb.Duration {
+	if x != nil {
+		return x.Ttl
+	}
+	return nil
+}
+
+func (x *AcquireRequest) GetPriority() int32 {
+	if x != nil {
+		return x.Priority
+	}
+	return 0
+}
+
+func (x *AcquireRequest) GetMaxWait() *durationpb.Duration {
+	if x != nil {
+		return x.MaxWait
+	}
+	return nil
+}
+
+func (x *AcquireRequest) GetFallBack() bool {
+	if x != nil {
+		return x.FallBack
+	}
+	return false
+}
+
+func (x *AcquireRequest) GetOpen() bool {
+	if x != nil {
+		return x.Open
+	}
+	return false
+}
+
+func (x *AcquireRequest) GetTicket() string {
+	if x != nil {
+		return x.Ticket
+	}
+	return ""
+}
+
+func (x *AcquireRequest) GetSplitHold() bool {
+	if x != nil {
+		return x.SplitHold
+	}
+	return false
+}
+
+func (x *AcquireRequest) GetAsRuled() bool {
+	if x != nil {
+		return x.AsRuled
+	}
+	return false
+}
+
+func (x *AcquireRequest) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
+}
+
+func (x *AcquireRequest) GetHoldNumber() uint64 {
+	if x != nil {
+		return x.HoldNumber
+	}
+	return 0
+}
+
+func (x *AcquireRequest) GetSlotsNumber() uint64 {
+	if x != nil {
+		return x.SlotsNumber
+	}
+	return 0
+}
+
+type AcquireResponse struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Verdict *Verdict               `protobuf:"bytes,1,opt,name=verdict,proto3" json:"verdict,omitempty"`
+	// The rules that the verdict refers to.
+	Rules []*Rule `protobuf:"bytes,2,rep,name=rules,proto3" json:"rules,omitempty"`
+	// The waiter is denied, and waiting cannot help.
+	Final  bool   `protobuf:"varint,3,opt,name=final,proto3" json:"final,omitempty"`
+	Ticket string `protobuf:"bytes,4,opt,name=ticket,proto3" json:"ticket,omitempty"`
+	// How many of the process's callers with these checks and this priority may ask at once.
+	Width uint32 `protobuf:"varint,5,opt,name=width,proto3" json:"width,omitempty"`
+	// When to ask again. At most 2 seconds.
+	RetryIn *durationpb.Duration `protobuf:"bytes,6,opt,name=retry_in,json=retryIn,proto3" json:"retry_in,omitempty"`
+	// Absent if nothing is known.
+	Pace *Pace `protobuf:"bytes,7,opt,name=pace,proto3" json:"pace,omitempty"`
+	// Absent if nothing is held.
+	Hold *AcquiredHold `protobuf:"bytes,8,opt,name=hold,proto3" json:"hold,omitempty"`
+	// With split_hold, the slots. Absent if there are none.
+	Slots *AcquiredHold `protobuf:"bytes,9,opt,name=slots,proto3" json:"slots,omitempty"`
+	// As in Reply, if a stream keeps the holds.
+	Owner         uint32 `protobuf:"varint,10,opt,name=owner,proto3" json:"owner,omitempty"`
+	AtOwner       bool   `protobuf:"varint,11,opt,name=at_owner,json=atOwner,proto3" json:"at_owner,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AcquireResponse) Reset() {
+	*x = AcquireResponse{}
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AcquireResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AcquireResponse) ProtoMessage() {}
+
+func (x *AcquireResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AcquireResponse.ProtoReflect.Descriptor instead.
+func (*AcquireResponse) Descriptor() ([]byte, []int) {
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *AcquireResponse) GetVerdict() *Verdict {
+	if x != nil {
+		return x.Verdict
+	}
+	return nil
+}
+
+func (x *AcquireResponse) GetRules() []*Rule {
+	if x != nil {
+		return x.Rules
+	}
+	return nil
+}
+
+func (x *AcquireResponse) GetFinal() bool {
+	if x != nil {
+		return x.Final
+	}
+	return false
+}
+
+func (x *AcquireResponse) GetTicket() string {
+	if x != nil {
+		return x.Ticket
+	}
+	return ""
+}
+
+func (x *AcquireResponse) GetWidth() uint32 {
+	if x != nil {
+		return x.Width
+	}
+	return 0
+}
+
+func (x *AcquireResponse) GetRetryIn() *durationpb.Duration {
+	if x != nil {
+		return x.RetryIn
+	}
+	return nil
+}
+
+func (x *AcquireResponse) GetPace() *Pace {
+	if x != nil {
+		return x.Pace
+	}
+	return nil
+}
+
+func (x *AcquireResponse) GetHold() *AcquiredHold {
+	if x != nil {
+		return x.Hold
+	}
+	return nil
+}
+
+func (x *AcquireResponse) GetSlots() *AcquiredHold {
+	if x != nil {
+		return x.Slots
+	}
+	return nil
+}
+
+func (x *AcquireResponse) GetOwner() uint32 {
+	if x != nil {
+		return x.Owner
+	}
+	return 0
+}
+
+func (x *AcquireResponse) GetAtOwner() bool {
+	if x != nil {
+		return x.AtOwner
+	}
+	return false
+}
+
+// AcquiredHold identifies a hold.
+type AcquiredHold struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// For Settle and Renew. Empty if a stream keeps the hold.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The hold's number on that stream.
+	Number        uint64 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AcquiredHold) Reset() {
+	*x = AcquiredHold{}
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AcquiredHold) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AcquiredHold) ProtoMessage() {}
+
+func (x *AcquiredHold) ProtoReflect() protoreflect.Message {
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AcquiredHold.ProtoReflect.Descriptor instead.
+func (*AcquiredHold) Descriptor() ([]byte, []int) {
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *AcquiredHold) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *AcquiredHold) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+// Pace says that n more units behind a waiter need at least (n - burst) times unit.
+type Pace struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Unit  *durationpb.Duration   `protobuf:"bytes,1,opt,name=unit,proto3" json:"unit,omitempty"`
+	Burst int64                  `protobuf:"varint,2,opt,name=burst,proto3" json:"burst,omitempty"`
+	// Each call is one unit, whatever it costs.
+	PerCall       bool `protobuf:"varint,3,opt,name=per_call,json=perCall,proto3" json:"per_call,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Pace) Reset() {
+	*x = Pace{}
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Pace) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Pace) ProtoMessage() {}
+
+func (x *Pace) ProtoReflect() protoreflect.Message {
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Pace.ProtoReflect.Descriptor instead.
+func (*Pace) Descriptor() ([]byte, []int) {
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *Pace) GetUnit() *durationpb.Duration {
+	if x != nil {
+		return x.Unit
+	}
+	return nil
+}
+
+func (x *Pace) GetBurst() int64 {
+	if x != nil {
+		return x.Burst
+	}
+	return 0
+}
+
+func (x *Pace) GetPerCall() bool {
+	if x != nil {
+		return x.PerCall
+	}
+	return false
+}
+
+type PauseRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in AcquireRequest.
+	Checks []*ReserveRequest `protobuf:"bytes,1,rep,name=checks,proto3" json:"checks,omitempty"`
+	// At most one hour.
+	Duration      *durationpb.Duration `protobuf:"bytes,2,opt,name=duration,proto3" json:"duration,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PauseRequest) Reset() {
+	*x = PauseRequest{}
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PauseRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PauseRequest) ProtoMessage() {}
+
+func (x *PauseRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
+func (*PauseRequest) Descriptor() ([]byte, []int) {
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *PauseRequest) GetChecks() []*ReserveRequest {
+	if x != nil {
+		return x.Checks
+	}
+	return nil
+}
+
+func (x *PauseRequest) GetDuration() *durationpb.Duration {
+	if x != nil {
+		return x.Duration
+	}
+	return nil
+}
+
+type PauseResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PauseResponse) Reset() {
+	*x = PauseResponse{}
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PauseResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PauseResponse) ProtoMessage() {}
+
+func (x *PauseResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ringlimit_v1_ratelimiter_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PauseResponse.ProtoReflect.Descriptor instead.
+func (*PauseResponse) Descriptor() ([]byte, []int) {
+	return file_ringlimit_v1_ratelimiter_proto_rawDescGZIP(), []int{30}
+}
+
 var File_ringlimit_v1_ratelimiter_proto protoreflect.FileDescriptor
 
 const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
@@ -3050,7 +3551,50 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\ablocked\x18\x06 \x01(\bR\ablocked\"6\n" +
 	"\fClearedLimit\x12\x12\n" +
 	"\x04rule\x18\x01 \x01(\tR\x04rule\x12\x12\n" +
-	"\x04tier\x18\x02 \x01(\tR\x04tier*^\n" +
+	"\x04tier\x18\x02 \x01(\tR\x04tier\"\xdc\x03\n" +
+	"\x0eAcquireRequest\x124\n" +
+	"\x06checks\x18\x01 \x03(\v2\x1c.ringlimit.v1.ReserveRequestR\x06checks\x12\x17\n" +
+	"\x04cost\x18\x02 \x01(\x03H\x00R\x04cost\x88\x01\x01\x12\x12\n" +
+	"\x04hold\x18\x03 \x01(\bR\x04hold\x12+\n" +
+	"\x03ttl\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x03ttl\x12\x1a\n" +
+	"\bpriority\x18\x05 \x01(\x05R\bpriority\x124\n" +
+	"\bmax_wait\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\amaxWait\x12\x1b\n" +
+	"\tfall_back\x18\a \x01(\bR\bfallBack\x12\x12\n" +
+	"\x04open\x18\b \x01(\bR\x04open\x12\x16\n" +
+	"\x06ticket\x18\t \x01(\tR\x06ticket\x12\x1d\n" +
+	"\n" +
+	"split_hold\x18\n" +
+	" \x01(\bR\tsplitHold\x12\x19\n" +
+	"\bas_ruled\x18\v \x01(\bR\aasRuled\x12\x18\n" +
+	"\asession\x18\f \x01(\tR\asession\x12\x1f\n" +
+	"\vhold_number\x18\r \x01(\x04R\n" +
+	"holdNumber\x12!\n" +
+	"\fslots_number\x18\x0e \x01(\x04R\vslotsNumberB\a\n" +
+	"\x05_cost\"\xa1\x03\n" +
+	"\x0fAcquireResponse\x12/\n" +
+	"\averdict\x18\x01 \x01(\v2\x15.ringlimit.v1.VerdictR\averdict\x12(\n" +
+	"\x05rules\x18\x02 \x03(\v2\x12.ringlimit.v1.RuleR\x05rules\x12\x14\n" +
+	"\x05final\x18\x03 \x01(\bR\x05final\x12\x16\n" +
+	"\x06ticket\x18\x04 \x01(\tR\x06ticket\x12\x14\n" +
+	"\x05width\x18\x05 \x01(\rR\x05width\x124\n" +
+	"\bretry_in\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\aretryIn\x12&\n" +
+	"\x04pace\x18\a \x01(\v2\x12.ringlimit.v1.PaceR\x04pace\x12.\n" +
+	"\x04hold\x18\b \x01(\v2\x1a.ringlimit.v1.AcquiredHoldR\x04hold\x120\n" +
+	"\x05slots\x18\t \x01(\v2\x1a.ringlimit.v1.AcquiredHoldR\x05slots\x12\x14\n" +
+	"\x05owner\x18\n" +
+	" \x01(\rR\x05owner\x12\x19\n" +
+	"\bat_owner\x18\v \x01(\bR\aatOwner\"6\n" +
+	"\fAcquiredHold\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\"f\n" +
+	"\x04Pace\x12-\n" +
+	"\x04unit\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\x04unit\x12\x14\n" +
+	"\x05burst\x18\x02 \x01(\x03R\x05burst\x12\x19\n" +
+	"\bper_call\x18\x03 \x01(\bR\aperCall\"{\n" +
+	"\fPauseRequest\x124\n" +
+	"\x06checks\x18\x01 \x03(\v2\x1c.ringlimit.v1.ReserveRequestR\x06checks\x125\n" +
+	"\bduration\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\bduration\"\x0f\n" +
+	"\rPauseResponse*^\n" +
 	"\x06Source\x12\x16\n" +
 	"\x12SOURCE_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fSOURCE_OWNER\x10\x01\x12\x15\n" +
@@ -3078,7 +3622,10 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x06Settle\x12\x1b.ringlimit.v1.SettleRequest\x1a\x1c.ringlimit.v1.SettleResponse\x12@\n" +
 	"\x05Renew\x12\x1a.ringlimit.v1.RenewRequest\x1a\x1b.ringlimit.v1.RenewResponse2J\n" +
 	"\x06Resets\x12@\n" +
-	"\x05Reset\x12\x1a.ringlimit.v1.ResetRequest\x1a\x1b.ringlimit.v1.ResetResponseBX\n" +
+	"\x05Reset\x12\x1a.ringlimit.v1.ResetRequest\x1a\x1b.ringlimit.v1.ResetResponse2\x93\x01\n" +
+	"\aWaiting\x12F\n" +
+	"\aAcquire\x12\x1c.ringlimit.v1.AcquireRequest\x1a\x1d.ringlimit.v1.AcquireResponse\x12@\n" +
+	"\x05Pause\x12\x1a.ringlimit.v1.PauseRequest\x1a\x1b.ringlimit.v1.PauseResponseBX\n" +
 	"\x17com.github.ringlimit.v1P\x01Z;github.com/ringlimit/ringlimit/api/ringlimit/v1;ringlimitv1b\x06proto3"
 
 var (
@@ -3094,7 +3641,7 @@ func file_ringlimit_v1_ratelimiter_proto_rawDescGZIP() []byte {
 }
 
 var file_ringlimit_v1_ratelimiter_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_ringlimit_v1_ratelimiter_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_ringlimit_v1_ratelimiter_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_ringlimit_v1_ratelimiter_proto_goTypes = []any{
 	(Source)(0),                   // 0: ringlimit.v1.Source
 	(Reason)(0),                   // 1: ringlimit.v1.Reason
@@ -3123,44 +3670,50 @@ var file_ringlimit_v1_ratelimiter_proto_goTypes = []any{
 	(*ResetRequest)(nil),          // 24: ringlimit.v1.ResetRequest
 	(*ResetResponse)(nil),         // 25: ringlimit.v1.ResetResponse
 	(*ClearedLimit)(nil),          // 26: ringlimit.v1.ClearedLimit
-	nil,                           // 27: ringlimit.v1.CheckRequest.AttributesEntry
-	nil,                           // 28: ringlimit.v1.RefundRequest.AttributesEntry
-	nil,                           // 29: ringlimit.v1.ReserveRequest.AttributesEntry
-	nil,                           // 30: ringlimit.v1.ResetRequest.AttributesEntry
-	(*timestamppb.Timestamp)(nil), // 31: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 32: google.protobuf.Duration
+	(*AcquireRequest)(nil),        // 27: ringlimit.v1.AcquireRequest
+	(*AcquireResponse)(nil),       // 28: ringlimit.v1.AcquireResponse
+	(*AcquiredHold)(nil),          // 29: ringlimit.v1.AcquiredHold
+	(*Pace)(nil),                  // 30: ringlimit.v1.Pace
+	(*PauseRequest)(nil),          // 31: ringlimit.v1.PauseRequest
+	(*PauseResponse)(nil),         // 32: ringlimit.v1.PauseResponse
+	nil,                           // 33: ringlimit.v1.CheckRequest.AttributesEntry
+	nil,                           // 34: ringlimit.v1.RefundRequest.AttributesEntry
+	nil,                           // 35: ringlimit.v1.ReserveRequest.AttributesEntry
+	nil,                           // 36: ringlimit.v1.ResetRequest.AttributesEntry
+	(*timestamppb.Timestamp)(nil), // 37: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 38: google.protobuf.Duration
 }
 var file_ringlimit_v1_ratelimiter_proto_depIdxs = []int32{
 	3,  // 0: ringlimit.v1.UsageResponse.limits:type_name -> ringlimit.v1.LimitUsage
-	31, // 1: ringlimit.v1.UsageResponse.blocked_until:type_name -> google.protobuf.Timestamp
+	37, // 1: ringlimit.v1.UsageResponse.blocked_until:type_name -> google.protobuf.Timestamp
 	3,  // 2: ringlimit.v1.UsageResponse.other_tiers:type_name -> ringlimit.v1.LimitUsage
-	31, // 3: ringlimit.v1.LimitUsage.reset_at:type_name -> google.protobuf.Timestamp
-	31, // 4: ringlimit.v1.LimitUsage.blocked_until:type_name -> google.protobuf.Timestamp
-	27, // 5: ringlimit.v1.CheckRequest.attributes:type_name -> ringlimit.v1.CheckRequest.AttributesEntry
+	37, // 3: ringlimit.v1.LimitUsage.reset_at:type_name -> google.protobuf.Timestamp
+	37, // 4: ringlimit.v1.LimitUsage.blocked_until:type_name -> google.protobuf.Timestamp
+	33, // 5: ringlimit.v1.CheckRequest.attributes:type_name -> ringlimit.v1.CheckRequest.AttributesEntry
 	5,  // 6: ringlimit.v1.CheckRequest.limit:type_name -> ringlimit.v1.CallerLimit
-	32, // 7: ringlimit.v1.CallerLimit.window:type_name -> google.protobuf.Duration
-	28, // 8: ringlimit.v1.RefundRequest.attributes:type_name -> ringlimit.v1.RefundRequest.AttributesEntry
+	38, // 7: ringlimit.v1.CallerLimit.window:type_name -> google.protobuf.Duration
+	34, // 8: ringlimit.v1.RefundRequest.attributes:type_name -> ringlimit.v1.RefundRequest.AttributesEntry
 	13, // 9: ringlimit.v1.RefundRequest.only:type_name -> ringlimit.v1.Rule
 	5,  // 10: ringlimit.v1.RefundRequest.limit:type_name -> ringlimit.v1.CallerLimit
-	29, // 11: ringlimit.v1.ReserveRequest.attributes:type_name -> ringlimit.v1.ReserveRequest.AttributesEntry
-	32, // 12: ringlimit.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
+	35, // 11: ringlimit.v1.ReserveRequest.attributes:type_name -> ringlimit.v1.ReserveRequest.AttributesEntry
+	38, // 12: ringlimit.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
 	5,  // 13: ringlimit.v1.ReserveRequest.limit:type_name -> ringlimit.v1.CallerLimit
-	32, // 14: ringlimit.v1.RenewRequest.ttl:type_name -> google.protobuf.Duration
-	32, // 15: ringlimit.v1.Verdict.retry_after:type_name -> google.protobuf.Duration
-	31, // 16: ringlimit.v1.Verdict.reset_at:type_name -> google.protobuf.Timestamp
-	32, // 17: ringlimit.v1.Verdict.reset_after:type_name -> google.protobuf.Duration
+	38, // 14: ringlimit.v1.RenewRequest.ttl:type_name -> google.protobuf.Duration
+	38, // 15: ringlimit.v1.Verdict.retry_after:type_name -> google.protobuf.Duration
+	37, // 16: ringlimit.v1.Verdict.reset_at:type_name -> google.protobuf.Timestamp
+	38, // 17: ringlimit.v1.Verdict.reset_after:type_name -> google.protobuf.Duration
 	0,  // 18: ringlimit.v1.Verdict.source:type_name -> ringlimit.v1.Source
 	1,  // 19: ringlimit.v1.Verdict.reason:type_name -> ringlimit.v1.Reason
-	32, // 20: ringlimit.v1.Verdict.delay:type_name -> google.protobuf.Duration
+	38, // 20: ringlimit.v1.Verdict.delay:type_name -> google.protobuf.Duration
 	12, // 21: ringlimit.v1.Verdict.limits:type_name -> ringlimit.v1.Verdict
-	32, // 22: ringlimit.v1.Rule.window:type_name -> google.protobuf.Duration
+	38, // 22: ringlimit.v1.Rule.window:type_name -> google.protobuf.Duration
 	4,  // 23: ringlimit.v1.CheckBatchRequest.checks:type_name -> ringlimit.v1.CheckRequest
 	16, // 24: ringlimit.v1.CheckBatchResponse.results:type_name -> ringlimit.v1.CheckResult
 	13, // 25: ringlimit.v1.CheckBatchResponse.rules:type_name -> ringlimit.v1.Rule
 	12, // 26: ringlimit.v1.CheckResult.verdict:type_name -> ringlimit.v1.Verdict
 	17, // 27: ringlimit.v1.CheckResult.error:type_name -> ringlimit.v1.Error
 	19, // 28: ringlimit.v1.CheckStreamRequest.calls:type_name -> ringlimit.v1.Call
-	32, // 29: ringlimit.v1.CheckStreamRequest.timeout:type_name -> google.protobuf.Duration
+	38, // 29: ringlimit.v1.CheckStreamRequest.timeout:type_name -> google.protobuf.Duration
 	4,  // 30: ringlimit.v1.Call.check:type_name -> ringlimit.v1.CheckRequest
 	6,  // 31: ringlimit.v1.Call.refund:type_name -> ringlimit.v1.RefundRequest
 	6,  // 32: ringlimit.v1.Call.partial_refund:type_name -> ringlimit.v1.RefundRequest
@@ -3171,32 +3724,48 @@ var file_ringlimit_v1_ratelimiter_proto_depIdxs = []int32{
 	13, // 37: ringlimit.v1.CheckStreamResponse.rules:type_name -> ringlimit.v1.Rule
 	12, // 38: ringlimit.v1.Reply.verdict:type_name -> ringlimit.v1.Verdict
 	17, // 39: ringlimit.v1.Reply.error:type_name -> ringlimit.v1.Error
-	30, // 40: ringlimit.v1.ResetRequest.attributes:type_name -> ringlimit.v1.ResetRequest.AttributesEntry
+	36, // 40: ringlimit.v1.ResetRequest.attributes:type_name -> ringlimit.v1.ResetRequest.AttributesEntry
 	5,  // 41: ringlimit.v1.ResetRequest.limit:type_name -> ringlimit.v1.CallerLimit
 	26, // 42: ringlimit.v1.ResetResponse.cleared:type_name -> ringlimit.v1.ClearedLimit
-	4,  // 43: ringlimit.v1.RateLimiter.Check:input_type -> ringlimit.v1.CheckRequest
-	14, // 44: ringlimit.v1.RateLimiter.CheckBatch:input_type -> ringlimit.v1.CheckBatchRequest
-	6,  // 45: ringlimit.v1.RateLimiter.Refund:input_type -> ringlimit.v1.RefundRequest
-	18, // 46: ringlimit.v1.RateLimiter.CheckStream:input_type -> ringlimit.v1.CheckStreamRequest
-	4,  // 47: ringlimit.v1.Usage.GetUsage:input_type -> ringlimit.v1.CheckRequest
-	7,  // 48: ringlimit.v1.Holds.Reserve:input_type -> ringlimit.v1.ReserveRequest
-	8,  // 49: ringlimit.v1.Holds.Settle:input_type -> ringlimit.v1.SettleRequest
-	10, // 50: ringlimit.v1.Holds.Renew:input_type -> ringlimit.v1.RenewRequest
-	24, // 51: ringlimit.v1.Resets.Reset:input_type -> ringlimit.v1.ResetRequest
-	12, // 52: ringlimit.v1.RateLimiter.Check:output_type -> ringlimit.v1.Verdict
-	15, // 53: ringlimit.v1.RateLimiter.CheckBatch:output_type -> ringlimit.v1.CheckBatchResponse
-	12, // 54: ringlimit.v1.RateLimiter.Refund:output_type -> ringlimit.v1.Verdict
-	22, // 55: ringlimit.v1.RateLimiter.CheckStream:output_type -> ringlimit.v1.CheckStreamResponse
-	2,  // 56: ringlimit.v1.Usage.GetUsage:output_type -> ringlimit.v1.UsageResponse
-	12, // 57: ringlimit.v1.Holds.Reserve:output_type -> ringlimit.v1.Verdict
-	9,  // 58: ringlimit.v1.Holds.Settle:output_type -> ringlimit.v1.SettleResponse
-	11, // 59: ringlimit.v1.Holds.Renew:output_type -> ringlimit.v1.RenewResponse
-	25, // 60: ringlimit.v1.Resets.Reset:output_type -> ringlimit.v1.ResetResponse
-	52, // [52:61] is the sub-list for method output_type
-	43, // [43:52] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	7,  // 43: ringlimit.v1.AcquireRequest.checks:type_name -> ringlimit.v1.ReserveRequest
+	38, // 44: ringlimit.v1.AcquireRequest.ttl:type_name -> google.protobuf.Duration
+	38, // 45: ringlimit.v1.AcquireRequest.max_wait:type_name -> google.protobuf.Duration
+	12, // 46: ringlimit.v1.AcquireResponse.verdict:type_name -> ringlimit.v1.Verdict
+	13, // 47: ringlimit.v1.AcquireResponse.rules:type_name -> ringlimit.v1.Rule
+	38, // 48: ringlimit.v1.AcquireResponse.retry_in:type_name -> google.protobuf.Duration
+	30, // 49: ringlimit.v1.AcquireResponse.pace:type_name -> ringlimit.v1.Pace
+	29, // 50: ringlimit.v1.AcquireResponse.hold:type_name -> ringlimit.v1.AcquiredHold
+	29, // 51: ringlimit.v1.AcquireResponse.slots:type_name -> ringlimit.v1.AcquiredHold
+	38, // 52: ringlimit.v1.Pace.unit:type_name -> google.protobuf.Duration
+	7,  // 53: ringlimit.v1.PauseRequest.checks:type_name -> ringlimit.v1.ReserveRequest
+	38, // 54: ringlimit.v1.PauseRequest.duration:type_name -> google.protobuf.Duration
+	4,  // 55: ringlimit.v1.RateLimiter.Check:input_type -> ringlimit.v1.CheckRequest
+	14, // 56: ringlimit.v1.RateLimiter.CheckBatch:input_type -> ringlimit.v1.CheckBatchRequest
+	6,  // 57: ringlimit.v1.RateLimiter.Refund:input_type -> ringlimit.v1.RefundRequest
+	18, // 58: ringlimit.v1.RateLimiter.CheckStream:input_type -> ringlimit.v1.CheckStreamRequest
+	4,  // 59: ringlimit.v1.Usage.GetUsage:input_type -> ringlimit.v1.CheckRequest
+	7,  // 60: ringlimit.v1.Holds.Reserve:input_type -> ringlimit.v1.ReserveRequest
+	8,  // 61: ringlimit.v1.Holds.Settle:input_type -> ringlimit.v1.SettleRequest
+	10, // 62: ringlimit.v1.Holds.Renew:input_type -> ringlimit.v1.RenewRequest
+	24, // 63: ringlimit.v1.Resets.Reset:input_type -> ringlimit.v1.ResetRequest
+	27, // 64: ringlimit.v1.Waiting.Acquire:input_type -> ringlimit.v1.AcquireRequest
+	31, // 65: ringlimit.v1.Waiting.Pause:input_type -> ringlimit.v1.PauseRequest
+	12, // 66: ringlimit.v1.RateLimiter.Check:output_type -> ringlimit.v1.Verdict
+	15, // 67: ringlimit.v1.RateLimiter.CheckBatch:output_type -> ringlimit.v1.CheckBatchResponse
+	12, // 68: ringlimit.v1.RateLimiter.Refund:output_type -> ringlimit.v1.Verdict
+	22, // 69: ringlimit.v1.RateLimiter.CheckStream:output_type -> ringlimit.v1.CheckStreamResponse
+	2,  // 70: ringlimit.v1.Usage.GetUsage:output_type -> ringlimit.v1.UsageResponse
+	12, // 71: ringlimit.v1.Holds.Reserve:output_type -> ringlimit.v1.Verdict
+	9,  // 72: ringlimit.v1.Holds.Settle:output_type -> ringlimit.v1.SettleResponse
+	11, // 73: ringlimit.v1.Holds.Renew:output_type -> ringlimit.v1.RenewResponse
+	25, // 74: ringlimit.v1.Resets.Reset:output_type -> ringlimit.v1.ResetResponse
+	28, // 75: ringlimit.v1.Waiting.Acquire:output_type -> ringlimit.v1.AcquireResponse
+	32, // 76: ringlimit.v1.Waiting.Pause:output_type -> ringlimit.v1.PauseResponse
+	66, // [66:77] is the sub-list for method output_type
+	55, // [55:66] is the sub-list for method input_type
+	55, // [55:55] is the sub-list for extension type_name
+	55, // [55:55] is the sub-list for extension extendee
+	0,  // [0:55] is the sub-list for field type_name
 }
 
 func init() { file_ringlimit_v1_ratelimiter_proto_init() }
@@ -3227,15 +3796,16 @@ func file_ringlimit_v1_ratelimiter_proto_init() {
 		(*Reply_Verdict)(nil),
 		(*Reply_Error)(nil),
 	}
+	file_ringlimit_v1_ratelimiter_proto_msgTypes[25].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringlimit_v1_ratelimiter_proto_rawDesc), len(file_ringlimit_v1_ratelimiter_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   29,
+			NumMessages:   35,
 			NumExtensions: 0,
-			NumServices:   4,
+			NumServices:   5,
 		},
 		GoTypes:           file_ringlimit_v1_ratelimiter_proto_goTypes,
 		DependencyIndexes: file_ringlimit_v1_ratelimiter_proto_depIdxs,

@@ -694,3 +694,159 @@ var Resets_ServiceDesc = grpc.ServiceDesc{
 	Streams:  []grpc.StreamDesc{},
 	Metadata: "ringlimit/v1/ratelimiter.proto",
 }
+
+const (
+	Waiting_Acquire_FullMethodName = "/ringlimit.v1.Waiting/Acquire"
+	Waiting_Pause_FullMethodName   = "/ringlimit.v1.Waiting/Pause"
+)
+
+// WaitingClient is the client API for Waiting service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// Waiting serves the callers of all processes in one order. It uses the same status codes as
+// RateLimiter, and needs the permission check.
+type WaitingClient interface {
+	// Acquire allows all checks of a waiter, or none. Unless the response is allowed or final,
+	// call it again after retry_in, with the ticket. Cancelling an open call withdraws the
+	// waiter's claims.
+	Acquire(ctx context.Context, in *AcquireRequest, opts ...grpc.CallOption) (*AcquireResponse, error)
+	// Pause keeps all waiters from the limits and keys of the checks. It returns when the owners
+	// of the counters have the pause, and is safe to retry.
+	Pause(ctx context.Context, in *PauseRequest, opts ...grpc.CallOption) (*PauseResponse, error)
+}
+
+type waitingClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewWaitingClient(cc grpc.ClientConnInterface) WaitingClient {
+	return &waitingClient{cc}
+}
+
+func (c *waitingClient) Acquire(ctx context.Context, in *AcquireRequest, opts ...grpc.CallOption) (*AcquireResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(AcquireResponse)
+	err := c.cc.Invoke(ctx, Waiting_Acquire_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *waitingClient) Pause(ctx context.Context, in *PauseRequest, opts ...grpc.CallOption) (*PauseResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(PauseResponse)
+	err := c.cc.Invoke(ctx, Waiting_Pause_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// WaitingServer is the server API for Waiting service.
+// All implementations must embed UnimplementedWaitingServer
+// for forward compatibility.
+//
+// Waiting serves the callers of all processes in one order. It uses the same status codes as
+// RateLimiter, and needs the permission check.
+type WaitingServer interface {
+	// Acquire allows all checks of a waiter, or none. Unless the response is allowed or final,
+	// call it again after retry_in, with the ticket. Cancelling an open call withdraws the
+	// waiter's claims.
+	Acquire(context.Context, *AcquireRequest) (*AcquireResponse, error)
+	// Pause keeps all waiters from the limits and keys of the checks. It returns when the owners
+	// of the counters have the pause, and is safe to retry.
+	Pause(context.Context, *PauseRequest) (*PauseResponse, error)
+	mustEmbedUnimplementedWaitingServer()
+}
+
+// UnimplementedWaitingServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedWaitingServer struct{}
+
+func (UnimplementedWaitingServer) Acquire(context.Context, *AcquireRequest) (*AcquireResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Acquire not implemented")
+}
+func (UnimplementedWaitingServer) Pause(context.Context, *PauseRequest) (*PauseResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Pause not implemented")
+}
+func (UnimplementedWaitingServer) mustEmbedUnimplementedWaitingServer() {}
+func (UnimplementedWaitingServer) testEmbeddedByValue()                 {}
+
+// UnsafeWaitingServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to WaitingServer will
+// result in compilation errors.
+type UnsafeWaitingServer interface {
+	mustEmbedUnimplementedWaitingServer()
+}
+
+func RegisterWaitingServer(s grpc.ServiceRegistrar, srv WaitingServer) {
+	// If the following call panics, it indicates UnimplementedWaitingServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&Waiting_ServiceDesc, srv)
+}
+
+func _Waiting_Acquire_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AcquireRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(WaitingServer).Acquire(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Waiting_Acquire_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(WaitingServer).Acquire(ctx, req.(*AcquireRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Waiting_Pause_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(PauseRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(WaitingServer).Pause(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Waiting_Pause_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(WaitingServer).Pause(ctx, req.(*PauseRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// Waiting_ServiceDesc is the grpc.ServiceDesc for Waiting service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var Waiting_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "ringlimit.v1.Waiting",
+	HandlerType: (*WaitingServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "Acquire",
+			Handler:    _Waiting_Acquire_Handler,
+		},
+		{
+			MethodName: "Pause",
+			Handler:    _Waiting_Pause_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "ringlimit/v1/ratelimiter.proto",
+}

@@ -69,6 +69,8 @@ type Config struct {
 	// Options are applied after the server's own options, for example credentials or stats handlers.
 	Options []grpc.ServerOption
 
+	// OmitsWaiting leaves out the service Waiting.
+	OmitsWaiting bool
 	// HealthNames are additional service names under which the server reports its health; see
 	// [Server.RegisterService].
 	HealthNames []string
@@ -163,6 +165,9 @@ func New(cfg Config) *Server {
 	s.guarded.RegisterService(s.holdsService(), s)
 	s.guarded.RegisterService(s.resetsService(), s)
 	s.guarded.RegisterService(s.usageService(), s)
+	if !cfg.OmitsWaiting {
+		s.guarded.RegisterService(s.waitingService(), s)
+	}
 	public := publicServices{grpcguard.Public(s.grpc), s.grpc}
 	healthpb.RegisterHealthServer(public, s.health)
 	reflection.Register(public)
@@ -183,7 +188,7 @@ func (s *Server) SetReady(ready bool) {
 	if ready {
 		status = healthpb.HealthCheckResponse_SERVING
 	}
-	for _, name := range append([]string{"", serviceName, usageName, holdsName, resetsName}, s.cfg.HealthNames...) {
+	for _, name := range append([]string{"", serviceName, usageName, holdsName, resetsName, waitingName}, s.cfg.HealthNames...) {
 		s.health.SetServingStatus(name, status)
 	}
 }

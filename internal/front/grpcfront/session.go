@@ -22,8 +22,11 @@ const (
 	handOverTime = 500 * time.Millisecond
 )
 
-// sessions has the sessions that hold something.
-type sessions struct{ byID sync.Map }
+// sessions finds sessions by their ids.
+type sessions struct {
+	byID      sync.Map // those that hold something
+	streaming sync.Map // those whose stream is open
+}
 
 // session has the holds that were taken on one stream. It outlives a stream that breaks: the
 // requests may still run, and the client can settle them on its next one.
@@ -39,7 +42,21 @@ type session struct {
 	moving bool // the client takes its holds to another node
 }
 
-func (all *sessions) open() *session { return &session{id: rand.Text(), all: all} }
+// open returns the session of a new stream. Call endStream when the stream has ended.
+func (all *sessions) open() *session {
+	s := &session{id: rand.Text(), all: all}
+	all.streaming.Store(s.id, s)
+	return s
+}
+
+func (s *session) endStream() { s.all.streaming.Delete(s.id) }
+
+// ofOpenStream returns nil if no open stream has a session with this id.
+func (all *sessions) ofOpenStream(id string) *session {
+	found, _ := all.streaming.Load(id)
+	s, _ := found.(*session)
+	return s
+}
 
 func (s *session) has(number uint64) bool {
 	s.mu.Lock()

@@ -42,6 +42,7 @@ func (s *Server) checkStream(in grpc.ServerStream) error {
 	s.calls.begin()
 	defer s.calls.end()
 	session := s.sessions.open()
+	defer session.endStream()
 	return s.dataConns.Serve(in, s.header(session), func(m dataconn.Messages) error {
 		err := s.serve(in.Context(), m, session, permit)
 		if _, ok := m.(*dataconn.Conn); ok && !errors.Is(err, dataconn.ErrClosed) { // the client does not always get this error
