@@ -32,15 +32,21 @@ func (c *Client) callAnyNode(ctx context.Context, method string, ask wire.Out) (
 // callUnary sends a call to a node that is up, and returns the call's status. If the connection ends before the
 // call is sent, as when its node shuts down, callUnary tries again. The error says why no node got the call.
 func (c *Client) callUnary(ctx context.Context, method string, ask wire.Out) (wire.In, *status.Status, error) {
+	return c.callPicked(ctx, method, c.pick, func(*node) wire.Out { return ask })
+}
+
+// callPicked is callUnary for a call that chooses its node, and whose message depends on that node.
+func (c *Client) callPicked(ctx context.Context, method string, pick func() *node, messageFor func(*node) wire.Out) (wire.In, *status.Status, error) {
 	for {
-		l, cc, err := c.connection(ctx)
+		n, cc, err := c.connection(ctx, pick)
 		if err != nil {
 			return "", nil, err
 		}
+		ask := messageFor(n)
 		var answer wire.In
 		var receiver peer.Peer // gRPC fills it in only if it has begun to send the call
 		st := status.Convert(cc.Invoke(ctx, method, &ask, &answer, grpc.Peer(&receiver)))
-		l.put(cc)
+		n.conn.put(cc)
 		if st.Code() != codes.Unavailable || receiver.Addr != nil {
 			return answer, st, nil
 		}

@@ -145,15 +145,15 @@ const lookAgain = time.Millisecond
 
 // connection is one to a node that is up. It waits while some still connect: gRPC
 // would wait for one of them, which may be silent. It has to be given back by put.
-func (c *Client) connection(ctx context.Context) (*conn, *sharedConn, error) {
+func (c *Client) connection(ctx context.Context, pick func() *node) (*node, *sharedConn, error) {
 	for {
-		n := c.pick()
+		n := pick()
 		if n == nil {
 			return nil, nil, c.nobody()
 		}
 		if n.is(batch.Up) {
 			if cc := n.conn.get(); cc != nil {
-				return &n.conn, cc, nil
+				return n, cc, nil
 			}
 		}
 		if c.sleep(ctx, lookAgain) != nil {

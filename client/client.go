@@ -22,6 +22,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/refundable"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
@@ -84,6 +85,8 @@ func (c Config) withDefaults() (Config, error) {
 // Client sends checks to the nodes of a cluster. It is safe for concurrent use, and each call gets
 // cheaper as more callers share one Client. Call Close when you no longer need it.
 type Client struct {
+	hidden
+
 	cfg   Config
 	began time.Time // of its clock
 	nodes []*node
@@ -99,8 +102,11 @@ type Client struct {
 	latest atomic.Pointer[node] // that was picked
 	picks  atomic.Uint64
 
-	waiting wait.Lines // the callers of Wait
+	waiting wait.Loop // the callers of Wait
 }
+
+// hidden lets package limiter wait in groups, without adding to the methods that programs see.
+type hidden = backend.Hidden
 
 // New returns a client and starts connecting to all nodes in the background. Until the first
 // connection succeeds, calls wait for it, up to their timeout.
@@ -115,6 +121,8 @@ func New(cfg Config) (*Client, error) {
 		c.nodes = append(c.nodes, newNode(address, &c.cfg, c.now, c.release))
 	}
 	c.homes, c.holds = newHomes(c.nodes), newHolds(c)
+	c.hidden = backend.Hide(backend.NoLocal{}, acquirer{c})
+	c.waiting = wait.Loop{Acquirer: acquirer{c}, Sleep: c.sleep, SitsOut: wait.IsOutage, MostOpen: wait.MostOpen}
 	c.wg.Go(func() { c.holds.run(c.ctx) })
 	c.wg.Go(c.keepPulse)
 	for _, n := range c.nodes {

@@ -45,6 +45,9 @@ var errNoConnection error = &failure{text: "no node accepted the call in time; i
 // errBacklog is the ErrOverloaded of a node that hangs. It is an outage, not overload.
 var errBacklog error = &failure{text: "too many calls are waiting for a node that does not answer", is: ErrOverloaded}
 
+// errNotResumed means that a node had no room for a hold, or could not reach its owner.
+var errNotResumed error = &failure{text: "no node could keep the hold"}
+
 // errNotSent means that the node is gone and that another one may be asked.
 var errNotSent = errors.New("not sent")
 

@@ -38,6 +38,13 @@ type hold struct {
 	holds  *holds
 	resume limit.Request
 	owner  uint32 // the number of the node that owned its counter; 0: its first node, or unknown
+	// isAcquired says that the next request for its key is probably a unary call, which can overtake a settle.
+	isAcquired bool
+
+	// The hold of a group comes apart when it moves, because a request resumes only one check.
+	// These are guarded by holds.mu.
+	others    []limit.Request // resume the other checks
+	movedRest *limit.Hold     // what they hold, once they have
 
 	// Guarded by holds.mu.
 	ticket  *ticket // nil: it is over
@@ -141,9 +148,14 @@ func (hs *holds) claim(number uint64, req *limit.Request, v *limit.Verdict) *hol
 	if t == nil {
 		return nil
 	}
-	h := &hold{holds: hs, resume: resumption(req, v), owner: v.Owner, ticket: t, settled: hs.closing, cost: limit.AsHeld}
+	return hs.attach(&hold{resume: resumption(req, v), owner: v.Owner}, t)
+}
+
+// attach completes h, and makes it the hold of a ticket that has been taken. hs.mu is held.
+func (hs *holds) attach(h *hold, t *ticket) *hold {
+	h.holds, h.ticket, h.settled, h.cost = hs, t, hs.closing, limit.AsHeld
 	h.Hold, t.hold = limit.NewHold(h), h
-	hs.client.learnHolder(req.Key, t)
+	hs.client.learnHolder(h.resume.Key, t)
 	if t.session.lost() {
 		hs.wake()
 	}
@@ -169,12 +181,15 @@ func (h *hold) Settle(cost int64) {
 	h.holds.mu.Lock()
 	if !h.settled && h.ticket != nil {
 		h.settled, h.cost, h.ticket.age = true, cost, 0
-		if s = h.holds.settleOf(h.ticket); s.to != nil && s.to != h.holds.holders.of(h.resume.Key) {
+		s = h.holds.settleOf(h.ticket)
+		if s.to != nil && (h.isAcquired || s.to != h.holds.holders.of(h.resume.Key)) {
 			h.holds.beginStray(h.ticket, h.resume.Key)
 		}
 	}
+	rest := h.movedRest
 	h.holds.mu.Unlock()
 	h.holds.send(s)
+	rest.Settle(cost)
 }
 
 // settle is a call that is sent once the lock is released. The zero value is none.

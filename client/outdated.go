@@ -16,6 +16,9 @@ const checkMethod = "/ringlimit.v1.RateLimiter/Check"
 
 var errOutdated = errors.New("runs a release before 0.8.0; upgrade the nodes before their clients")
 
+// errCannotWait is the error of a node that lacks the service Waiting.
+var errCannotWait = &NodeError{codes.Unimplemented, "waiting needs release 0.9.0 or later, and a token in Envoy mode; upgrade the servers first"}
+
 // checkRelease returns errOutdated if the node of a new link is too old. Such a node would ignore the fields that it
 // does not know, and would for example enforce a dry run.
 //

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"errors"
 	"time"
 
@@ -90,21 +91,32 @@ func (hs *holds) move(t *ticket) {
 	}
 	h.moving = true
 	hs.resuming++
-	c.wg.Go(func() { hs.resumeAt(to, h) })
+	others := h.others
+	c.wg.Go(func() { hs.resumeAt(to, h, others) })
 }
 
 // resumeAt has a node take a hold. Only then the old one is released, so that its slots are
 // never free. After a failure it is tried again at the next tick.
-func (hs *holds) resumeAt(n *node, h *hold) {
+func (hs *holds) resumeAt(n *node, h *hold, others []limit.Request) {
 	var v limit.Verdict
 	ctx, number := hs.client.ctx, hs.nextNumber()
-	err := n.ask(ctx, &h.resume, kind{hold: number}, hs.client.deadline(ctx), &v)
+	rest, err := hs.client.resumeAll(ctx, others)
+	if err == nil {
+		err = n.ask(ctx, &h.resume, kind{hold: number}, hs.client.deadline(ctx), &v)
+	}
 	_, invalid := errors.AsType[*limit.InputError](err) // by rules that have changed
 
 	hs.mu.Lock()
 	old, next := h.ticket, hs.take(number)
 	done := next != nil || invalid || err == nil && v.Allowed
+	restCost := int64(0)
 	if done && old != nil { // else the old node has answered the settle meanwhile, and next is released
+		if h.settled {
+			restCost = h.cost
+		} else if rest != nil {
+			h.movedRest, rest = rest, nil
+		}
+		h.others = nil
 		old.hold, old.age, h.ticket = nil, 0, next
 		if next != nil {
 			next.hold, h.owner = h, v.Owner
@@ -119,4 +131,24 @@ func (hs *holds) resumeAt(n *node, h *hold) {
 	hs.mu.Unlock()
 	hs.send(release)
 	hs.send(settle)
+	rest.Settle(restCost)
+}
+
+// resumeAll has nodes hold what requests that are already running have held elsewhere. It holds nothing after an error.
+func (c *Client) resumeAll(ctx context.Context, reqs []limit.Request) (*limit.Hold, error) {
+	var all limit.Holds
+	for _, req := range reqs {
+		v, err := all.Collect(c.reserve(ctx, req))
+		if _, invalid := errors.AsType[*limit.InputError](err); invalid { // by rules that have changed
+			continue
+		}
+		if err == nil && !v.Allowed {
+			err = errNotResumed
+		}
+		if err != nil {
+			all.Hold().Settle(0)
+			return nil, err
+		}
+	}
+	return all.Hold(), nil
 }

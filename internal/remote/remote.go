@@ -14,6 +14,7 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/undo"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -41,6 +42,7 @@ type Checker struct {
 
 	cfg      Config
 	client   *client.Client
+	acquirer wait.Acquirer // the client's
 	denials  *denials
 	spares   *spareCharges
 	local    *lazyLocal
@@ -59,6 +61,7 @@ func New(cfg Config) (*Checker, error) {
 		return nil, err
 	}
 	c := &Checker{cfg: cfg, client: servers, denials: newDenials(), local: &lazyLocal{cfg: cfg}}
+	c.acquirer = backend.Probe(servers).Acquirer
 	c.spares = newSpareCharges(c.refundSpare)
 	return c, nil
 }
@@ -244,6 +247,7 @@ func (c *Checker) Unidentified(reason string) { c.cfg.Metrics.Unidentified(reaso
 // The middleware and package limiter look for these at run time, and would do less without them.
 var (
 	_ backend.Complete = (*Checker)(nil)
+	_ wait.Acquirer    = (*Checker)(nil)
 	_ backend.Local    = (*Checker)(nil)
 	_ backend.Complete = (*client.Client)(nil)
 )

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 
 	"github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/node"
@@ -83,6 +84,15 @@ func (s countingServer) Reserve(ctx context.Context, req limit.Request) (*limit.
 
 func (s countingServer) Refund(ctx context.Context, req limit.Request) (limit.Verdict, error) {
 	return s.f.node.Refund(ctx, req)
+}
+
+func (s countingServer) Acquire(ctx context.Context, w wait.Waiter) (wait.Answer, error) {
+	s.f.asked.Add(1)
+	return s.f.node.Acquire(ctx, w)
+}
+
+func (s countingServer) Pause(ctx context.Context, checks []limit.Request, d time.Duration) error {
+	return s.f.node.Pause(ctx, checks, d)
 }
 
 func (f *fixture) start() {

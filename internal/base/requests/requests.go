@@ -19,6 +19,16 @@ func Units(r *limit.Request) int64 {
 // IsShadow reports whether the request brings along a limit that is a dry run; see [limit.CallerLimit].Shadow.
 func IsShadow(r *limit.Request) bool { return r.Limit != nil && r.Limit.Shadow }
 
+// AreShadows reports whether all requests are dry runs.
+func AreShadows(reqs []limit.Request) bool {
+	for i := range reqs {
+		if !IsShadow(&reqs[i]) {
+			return false
+		}
+	}
+	return true
+}
+
 // IsForAccount reports whether the request has an account but no key; see [limit.ForAccount].
 func IsForAccount(r *limit.Request) bool {
 	return r.Key == "" && r.Attributes[limit.AccountAttribute] != ""
