@@ -53,12 +53,14 @@ func (c *caller) maxWait(now time.Time) time.Duration {
 
 // missesTurn reports whether v is a denial only because a turn in a leaky bucket would come after the deadline.
 func (c *caller) missesTurn(v *limit.Verdict) bool {
-	if v.Allowed || c.deadline.IsZero() || v.Rule == nil || v.Rule.Algorithm != limit.LeakyBucket {
+	if v.Allowed || c.deadline.IsZero() {
 		return false
 	}
-	maxDelay := c.waiter.Checks[0].MaxDelay
-	isBoundByDeadline := maxDelay == 0 || time.Until(c.deadline) < maxDelay
-	return v.Reason == limit.NoReason || v.Reason == limit.TurnTooLate && isBoundByDeadline
+	if v.Reason == limit.TurnTooLate {
+		maxDelay := c.waiter.Checks[0].MaxDelay
+		return maxDelay == 0 || time.Until(c.deadline) < maxDelay
+	}
+	return v.Reason == limit.NoReason && v.Rule != nil && v.Rule.Algorithm == limit.LeakyBucket
 }
 
 // cost returns the cost that the caller has stated, or 1.

@@ -45,13 +45,10 @@ func TestALateTurnEndsTheWaitAtOnce(t *testing.T) {
 			{inAnHour, time.Second, nil},
 			{inAnHour, 0, context.DeadlineExceeded},
 		} {
-			v, err := Caller{
-				Request: limit.Request{MaxDelay: test.maxDelay},
-				Check: func(context.Context, limit.Request) (limit.Verdict, error) {
-					return limit.Verdict{Reason: limit.TurnTooLate, RetryAfter: time.Second}, nil
-				},
-				Sleep: func(context.Context, time.Duration) error { return errors.New("the caller has slept") },
-			}.Wait(test.ctx)
+			loop := &Loop{Acquirer: acquirerFunc(func(context.Context, Waiter) (Answer, error) {
+				return Answer{Verdict: limit.Verdict{Reason: limit.TurnTooLate, RetryAfter: time.Second}, IsFinal: true}, nil
+			})}
+			v, err := loop.WaitFor(test.ctx, limit.Request{MaxDelay: test.maxDelay})
 			if v.Reason != limit.TurnTooLate || !errors.Is(err, test.want) {
 				t.Errorf("with a MaxDelay of %v: %+v, %v", test.maxDelay, v, err)
 			}

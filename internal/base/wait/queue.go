@@ -23,7 +23,7 @@ func queueKeyOf(w *Waiter) queueKey {
 	h.SetSeed(queueSeed)
 	maphash.WriteComparable(&h, w.Priority)
 	for i := range w.Checks {
-		maphash.WriteComparable(&h, lineKeyOf(&w.Checks[i]))
+		maphash.WriteComparable(&h, counterKeyOf(&w.Checks[i]))
 	}
 	return queueKey(h.Sum64())
 }

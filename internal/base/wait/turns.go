@@ -21,6 +21,9 @@ const (
 	sweepEvery = time.Second
 )
 
+// CheckFunc decides a request.
+type CheckFunc func(context.Context, limit.Request) (limit.Verdict, error)
+
 // Turns keeps the turns of callers that have given up, for the next callers of this process.
 //
 // A refund cannot return a turn. The owner knows only where its queue ends, so a refund frees the last turn, which may
@@ -37,13 +40,13 @@ type Turns struct {
 
 // turnKey has the fields of a request that select its counters.
 type turnKey struct {
-	lineKey
+	counterKey
 	claimed, preflight, secret, readable, unverified bool
 }
 
 func turnKeyOf(req *limit.Request) turnKey {
 	k := turnKey{
-		lineKey: lineKeyOf(req), claimed: req.Claimed, preflight: req.Preflight,
+		counterKey: counterKeyOf(req), claimed: req.Claimed, preflight: req.Preflight,
 		secret: req.Secret, readable: req.Readable, unverified: req.UnverifiedIP,
 	}
 	if req.Limit == nil {
