@@ -33,6 +33,7 @@ security: [{}, {token: []}, {bearerToken: []}]
 tags:
   - {name: Checks, description: Decide whether requests are allowed.}
   - {name: Holds, description: Reserve part of a limit while a request runs.}
+  - {name: Waiting, description: Wait for limits in one line with all other processes.}
   - {name: Gateways, description: External authorization for reverse proxies.}
   - {name: Health, description: Probes for load balancers and supervisors.}
   - {name: Rules, description: Read and change the rules of the cluster.}
@@ -302,6 +303,112 @@ paths:
         '413': {$ref: '#/components/responses/TooLarge'}
         '500': {$ref: '#/components/responses/InternalError'}
         '501': {$ref: '#/components/responses/NoHolds'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/reserves:
+    post:
+      operationId: reserveBatch
+      tags: [Holds]
+      summary: Take up to 1,000 holds
+      description: |
+        Decides each entry as `/v1/reserve` does, in no particular order. An entry that fails does not affect the others.
+        The token needs the `check` permission.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/ReserveBatchRequest'}
+            example: {reserves: [{key: alice, estimate: 30}, {key: bob}]}
+      responses:
+        '200':
+          description: One result for each entry, in the same order.
+          headers:
+            Ringlimit-Overloaded: {$ref: '#/components/headers/Ringlimit-Overloaded'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ReserveBatchResponse'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+
+  /v1/settles:
+    post:
+      operationId: settleBatch
+      tags: [Holds]
+      summary: End up to 1,000 holds
+      description: |
+        Settles each entry as `/v1/settle` does. An entry that is not confirmed within 500 ms gets an error with status
+        503, and is safe to retry. The token needs the `check` permission.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/SettleBatchRequest'}
+            example: {settles: [{hold: a.L4OAHVE2C44UOWZLHCXHZTFM2R, cost: 12}]}
+      responses:
+        '200':
+          description: One result for each entry, in the same order.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/SettleBatchResponse'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+
+  /v1/acquire:
+    post:
+      operationId: acquire
+      tags: [Waiting]
+      summary: Ask for the turns of up to 1,000 waiters
+      description: |
+        Allows all checks of a waiter, or none. Unless a result is allowed or final, send the waiter again after
+        `retry_in_ms`, with its `ticket`. A waiter that fails does not affect the others. The token needs the `check`
+        permission.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/AcquireRequest'}
+            example: {waiters: [{checks: [{key: model}], cost: 30, hold: true}]}
+      responses:
+        '200':
+          description: One result for each waiter, in the same order.
+          headers:
+            Ringlimit-Overloaded: {$ref: '#/components/headers/Ringlimit-Overloaded'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/AcquireResponse'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+
+  /v1/pause:
+    post:
+      operationId: pause
+      tags: [Waiting]
+      summary: Pause limits for all waiters
+      description: |
+        Keeps all waiters from the limits and keys of the checks. Other requests are not affected. The call is safe to
+        retry. The token needs the `check` permission.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/PauseRequest'}
+            example: {checks: [{key: model}], duration_ms: 20000}
+      responses:
+        '200':
+          description: The owners of the counters have the pause.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/PauseResponse'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
   /v1/authorize:
@@ -3265,6 +3372,113 @@ components:
           maxItems: 1000
         ttl_s: {$ref: '#/components/schemas/TTL'}
 
+    ReserveBatchRequest:
+      description: Several requests to decide and hold.
+      type: object
+      additionalProperties: false
+      required: [reserves]
+      properties:
+        reserves:
+          description: The requests.
+          type: array
+          items: {$ref: '#/components/schemas/ReserveRequest'}
+          maxItems: 1000
+
+    SettleBatchRequest:
+      description: Several holds to end.
+      type: object
+      additionalProperties: false
+      required: [settles]
+      properties:
+        settles:
+          description: The holds.
+          type: array
+          items: {$ref: '#/components/schemas/SettleRequest'}
+          maxItems: 1000
+
+    AcquireRequest:
+      description: Callers that wait for limits.
+      type: object
+      additionalProperties: false
+      required: [waiters]
+      properties:
+        waiters:
+          description: The waiters.
+          type: array
+          items: {$ref: '#/components/schemas/Waiter'}
+          maxItems: 1000
+        open:
+          description: >-
+            The node may keep the request for up to 2 seconds, until it is time to ask again. It must have only one waiter.
+            Closing the connection withdraws the waiter's claims.
+          type: boolean
+          nullable: true
+
+    Group:
+      description: Checks that are allowed or paused together. They must not have `ttl_s` or `explain`.
+      type: array
+      items: {$ref: '#/components/schemas/ReserveRequest'}
+      minItems: 1
+      maxItems: 192
+
+    Waiter:
+      description: A caller that wants all its checks to be allowed at once.
+      type: object
+      additionalProperties: false
+      required: [checks]
+      properties:
+        checks: {$ref: '#/components/schemas/Group'}
+        cost:
+          description: >-
+            The cost for the checks that have none. It goes to the limits with an estimate, or else to the only limit that
+            is not a concurrency limit. Other limits count 1. The default is each limit's estimate, or 1.
+          type: integer
+          nullable: true
+          format: int64
+          minimum: 0
+          maximum: 9007199254740991
+        hold:
+          description: Hold the slots and the cost until they are settled. A concurrency limit needs this.
+          type: boolean
+          nullable: true
+        split_hold:
+          description: With `hold`, give the slots a hold of their own, so that they can be freed before the cost is known.
+          type: boolean
+          nullable: true
+        ttl_s: {$ref: '#/components/schemas/TTL'}
+        priority:
+          description: Each level moves the waiter ahead by 30 seconds.
+          type: integer
+          nullable: true
+          format: int32
+        max_wait_ms:
+          description: How much longer the caller will wait. With 0 or less, it does not wait. By default it has no deadline.
+          type: integer
+          nullable: true
+          format: int64
+        fall_back:
+          description: Let `on_failure` decide if an owner does not answer. Otherwise the waiter keeps waiting.
+          type: boolean
+          nullable: true
+        ticket:
+          description: The `ticket` of the previous result, which keeps the waiter's place.
+          type: string
+          nullable: true
+
+    PauseRequest:
+      description: What to pause, and for how long.
+      type: object
+      additionalProperties: false
+      required: [checks, duration_ms]
+      properties:
+        checks: {$ref: '#/components/schemas/Group'}
+        duration_ms:
+          description: The length of the pause. Overlapping pauses end at the latest time.
+          type: integer
+          format: int64
+          minimum: 0
+          maximum: 3600000
+
     Source:
       description: |
         Where the decision came from. Absent if no counter was consulted, for example because no rule applies.
@@ -3491,15 +3705,17 @@ components:
             oneOf:
               - $ref: '#/components/schemas/CheckResponse'
               - $ref: '#/components/schemas/BatchError'
-        node:
-          description: The number of the node that answered, as in a decision's `owner`. An empty batch returns it too.
-          type: integer
-          format: int64
-          minimum: 1
-          maximum: 4294967295
+        node: {$ref: '#/components/schemas/NodeNumber'}
+
+    NodeNumber:
+      description: The number of the node that answered, as in a decision's `owner`. An empty batch returns it too.
+      type: integer
+      format: int64
+      minimum: 1
+      maximum: 4294967295
 
     BatchError:
-      description: The result of a check that could not be decided.
+      description: The result of an entry that has failed.
       type: object
       required: [error]
       properties:
@@ -3523,6 +3739,103 @@ components:
           description: The IDs of the holds that had already ended.
           type: array
           items: {type: string}
+
+    ReserveBatchResponse:
+      description: The results of several requests to hold.
+      type: object
+      required: [results]
+      properties:
+        results:
+          description: A decision or an error for each entry.
+          type: array
+          items:
+            oneOf:
+              - $ref: '#/components/schemas/ReserveResponse'
+              - $ref: '#/components/schemas/BatchError'
+        node: {$ref: '#/components/schemas/NodeNumber'}
+
+    SettleBatchResponse:
+      description: The results of several settlements.
+      type: object
+      required: [results]
+      properties:
+        results:
+          description: A confirmation or an error for each entry.
+          type: array
+          items:
+            oneOf:
+              - $ref: '#/components/schemas/SettleResponse'
+              - $ref: '#/components/schemas/BatchError'
+        node: {$ref: '#/components/schemas/NodeNumber'}
+
+    AcquireResponse:
+      description: The results of waiters.
+      type: object
+      required: [results]
+      properties:
+        results:
+          description: A decision or an error for each waiter.
+          type: array
+          items:
+            oneOf:
+              - $ref: '#/components/schemas/WaiterDecision'
+              - $ref: '#/components/schemas/BatchError'
+        node: {$ref: '#/components/schemas/NodeNumber'}
+
+    WaiterDecision:
+      description: Allows a waiter, or tells it to give up, or to ask again.
+      allOf:
+        - $ref: '#/components/schemas/Decision'
+        - type: object
+          required: [width, retry_in_ms]
+          properties:
+            hold:
+              description: >-
+                The ID for `/v1/settle` and `/v1/renew`, if the waiter is allowed and has asked for a hold. With
+                `split_hold`, it is absent if only slots are held.
+              type: string
+            slots_hold:
+              description: With `split_hold`, the ID of the hold that has the slots, if there are any.
+              type: string
+            final:
+              description: The waiter is denied, and waiting cannot help.
+              type: boolean
+            ticket:
+              description: To send with the waiter's next request.
+              type: string
+            width:
+              description: How many of the process's callers with these checks and this priority may ask at once.
+              type: integer
+            retry_in_ms:
+              description: When to ask again. It is at most 2,000, because a claim expires after 3 seconds.
+              type: integer
+              format: int64
+            pace: {$ref: '#/components/schemas/Pace'}
+
+    Pace:
+      description: A lower bound for the callers behind a waiter. They need at least (n - burst) × unit_ms for n more units.
+      type: object
+      required: [unit_ms, burst]
+      properties:
+        unit_ms:
+          description: The milliseconds for each unit, which may be a fraction.
+          type: number
+        burst:
+          description: The units that may need no time.
+          type: integer
+          format: int64
+        per_call:
+          description: Each call is one unit, whatever it costs.
+          type: boolean
+
+    PauseResponse:
+      description: Confirms the pause.
+      type: object
+      required: [paused]
+      properties:
+        paused:
+          description: Always true.
+          type: boolean
 
     Liveness:
       description: The result of a liveness probe.

@@ -27,6 +27,7 @@ func TestRealTrafficMatchesTheDescription(t *testing.T) {
 	})
 	c.checks(n)
 	c.holds(n)
+	c.waiters(n)
 	c.middleware(n)
 	c.gateways(n)
 	c.ruleChanges(n)
@@ -117,6 +118,25 @@ func (c *checker) holds(n *node) {
 	c.expectText(n, 200, api("POST", "/v1/renew", `{"holds":["`+hold+`","ended"],"ttl_s":600}`), `["ended"]`)
 	c.expect(n, 200, api("POST", "/v1/settle", `{"hold":"`+hold+`","cost":0}`))
 	c.expect(n, 404, api("POST", "/v1/settle", `{"hold":"ended"}`))
+
+	c.expectText(n, 200, api("POST", "/v1/reserves", `{"reserves":[{"key":"carol","cost":1},{"key":"carol","tier":"unknown"}]}`), `"hold"`, `"error"`)
+	c.expectText(n, 200, api("POST", "/v1/settles", `{"settles":[{"hold":"`+hold+`","cost":0},{"hold":"ended"}]}`), `"settled"`, `"status":404`)
+}
+
+func (c *checker) waiters(n *node) {
+	const group = `"checks":[{"key":"model","limit":{"name":"calls","algorithm":"concurrency","limit":1}},
+		{"key":"model","limit":{"name":"tokens","algorithm":"token_bucket","limit":100,"window_s":3600,"estimate":10}}]`
+	acquire := func(fields string, texts ...string) {
+		c.t.Helper()
+		c.expectText(n, 200, api("POST", "/v1/acquire", `{"open":false,"waiters":[{`+group+fields+`}]}`), texts...)
+	}
+	acquire(`,"cost":90,"hold":true,"split_hold":true,"ttl_s":600,"priority":1,"fall_back":true,"ticket":null`, `"hold"`, `"slots_hold"`)
+	acquire(`,"cost":90,"hold":true`, `"ticket"`)
+	acquire(`,"cost":101,"hold":true,"max_wait_ms":1000`, `"final":true`)
+	acquire(``, `"error"`)
+	c.expect(n, 200, api("POST", "/v1/check", `{"key":"paced","cost":100}`))
+	c.expectText(n, 200, api("POST", "/v1/acquire", `{"waiters":[{"checks":[{"key":"paced"}]}]}`), `"pace"`)
+	c.expect(n, 200, api("POST", "/v1/pause", `{`+group+`,"duration_ms":1000}`))
 }
 
 func (c *checker) middleware(n *node) {
@@ -388,7 +408,7 @@ func maxBodyBytes(r request) int {
 		return 12 << 20
 	case r.port == adminPort:
 		return 1 << 20
-	case r.path == "/v1/checks":
+	case slices.Contains([]string{"/v1/checks", "/v1/reserves", "/v1/settles", "/v1/acquire"}, r.path):
 		return 4 << 20
 	case r.path == "/v1/renew":
 		return 256 << 10
