@@ -39,7 +39,7 @@ type Config struct {
 	Timeout time.Duration
 	// FailFast is for programs that decide a request themselves when no node answers. Once all nodes have been
 	// silent for two seconds, a check or a refund fails at once instead of waiting for Timeout. A dry run that no
-	// node answers returns its error instead of being allowed.
+	// node answers returns its error instead of being allowed, and so does Wait instead of trying again.
 	FailFast bool
 	// Dial opens a connection to a resolved address. If it is nil, the client dials as gRPC does. The
 	// client opens up to two connections per node, one of which carries only checks.
@@ -122,7 +122,10 @@ func New(cfg Config) (*Client, error) {
 	}
 	c.homes, c.holds = newHomes(c.nodes), newHolds(c)
 	c.hidden = backend.Hide(backend.NoLocal{}, acquirer{c})
-	c.waiting = wait.Loop{Acquirer: acquirer{c}, Sleep: c.sleep, SitsOut: wait.IsOutage, MostOpen: wait.MostOpen}
+	c.waiting = wait.Loop{Acquirer: acquirer{c}, Sleep: c.sleep, MostOpen: wait.MostOpen}
+	if !cfg.FailFast {
+		c.waiting.SitsOut = wait.IsOutage
+	}
 	c.wg.Go(func() { c.holds.run(c.ctx) })
 	c.wg.Go(c.keepPulse)
 	for _, n := range c.nodes {

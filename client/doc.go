@@ -2,7 +2,7 @@
 // HTTP middleware works with a remote cluster just as it does with an embedded node. See
 // docs/reference/go-client.md for examples.
 //
-// A denial is a verdict, not an error. [Client.Wait] waits and retries after a denial.
+// A denial is a verdict, not an error. [Client.Wait] waits until a request is allowed.
 //
 // Any node answers for the whole cluster. The client keeps a connection open to each configured node, batches
 // concurrent calls, and learns which node owns each key.

@@ -23,8 +23,8 @@ import (
 // [context.DeadlineExceeded], and leaves the turn to another caller.
 //
 // If ctx ends or the client is closed during the wait, Wait returns that error and the last verdict.
-// While no node answers, Wait keeps trying. A request whose answer was lost may then be counted twice.
-// Any other error ends the wait.
+// While no node answers, Wait keeps trying, unless Config.FailFast is set. A request whose answer was lost may then
+// be counted twice. Any other error ends the wait.
 func (c *Client) Wait(ctx context.Context, req limit.Request) (limit.Verdict, error) {
 	return c.waiting.WaitFor(ctx, req)
 }

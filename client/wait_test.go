@@ -3,288 +3,218 @@ package client_test
 import (
 	"context"
 	"errors"
-	"sync"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"pgregory.net/rapid"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 
 	"github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/front/access"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
+	"github.com/ringlimit/ringlimit/internal/front/fronttest"
+	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
-	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
+	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// everySecond admits one request a second.
-func everySecond(t testing.TB) *counters {
-	return counting(t, limit.Spec{Algorithm: limit.TokenBucket, Limit: 1, Window: time.Second, Burst: 1})
+// usher makes waiters wait until it opens. Package internal/remote has the tests with a real node.
+type usher struct {
+	*reserver
+	opens     time.Time
+	withdrawn atomic.Int32
+	settledID atomic.Value
 }
 
-// A wait is spread over [wait, 2·wait): nobody comes too early, and not all at once.
-func TestWait(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		n := newNodes(t)
-		n.start("a", everySecond(t))
-		c := n.client("a")
-		took := map[time.Duration]bool{}
-		for i := range 20 {
-			for _, waits := range []bool{false, true} {
-				began := time.Now()
-				v, err := c.Wait(t.Context(), key(i))
-				d := time.Since(began)
-				if err != nil || !v.Allowed || waits != (d > 0) || waits && (d < time.Second || d > 2*time.Second) {
-					t.Fatalf("%+v, %v after %v", v, err, d)
-				}
-				took[d] = true
-			}
+func (u *usher) Acquire(ctx context.Context, w wait.Waiter) (wait.Answer, error) {
+	if time.Now().Before(u.opens) {
+		if w.IsOpen && wait.Sleep(ctx, min(wait.LongestOpen, time.Until(u.opens))) != nil {
+			u.withdrawn.Add(1)
 		}
-		if len(took) < 20 {
-			t.Errorf("only %d waits differ", len(took)-1)
-		}
-	})
+		return wait.Answer{Verdict: limit.Verdict{Reason: limit.InUse}, Ticket: "t", Width: 1}, nil
+	}
+	h, v, err := u.Reserve(ctx, w.Checks[0])
+	if !w.Holds {
+		h = nil
+	}
+	return wait.Answer{Verdict: v, Hold: h, IsFinal: !v.Allowed, Width: 1}, err
 }
 
-func TestWaitWithoutJitter(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		n := newNodes(t)
-		counters := everySecond(t)
-		counters.rule.Jitter = false
-		n.start("a", counters)
-		c := n.client("a")
-		began := time.Now()
-		for range 5 {
-			if v, err := c.Wait(t.Context(), key(1)); err != nil || !v.Allowed {
-				t.Fatalf("%+v, %v", v, err)
-			}
-		}
-		if took := time.Since(began); took != 4*time.Second || counters.times(key(1).Key) != 9 {
-			t.Errorf("5 take %v and %d checks", took, counters.times(key(1).Key))
-		}
-	})
+func (*usher) Pause(context.Context, []limit.Request, time.Duration) error { return nil }
+
+func (n *nodes) startUsher(name string, closedFor time.Duration, cfg grpcfront.Config) *usher {
+	u := &usher{reserver: &reserver{counters: perMinute(n.t, 100)}, opens: time.Now().Add(closedFor)}
+	cfg.Checker = keptByID{fronttest.Node(u), u}
+	n.startWith(name, cfg)
+	return u
 }
 
-// What no wait helps, or none that ctx allows, is denied at once, without another
-// check.
-func TestWaitInVain(t *testing.T) {
-	for name, test := range map[string]struct {
-		req     limit.Request
-		timeout time.Duration
-	}{
-		"cost above the limit":       {req: limit.Request{Key: "k", Cost: 2}, timeout: time.Hour},
-		"no time":                    {req: limit.Request{Key: "k"}, timeout: 999 * time.Millisecond},
-		"time for the wait, no more": {req: limit.Request{Key: "k"}, timeout: time.Second},
+type keptByID struct {
+	backend.Node
+	usher *usher
+}
+
+func (keptByID) Keep(*limit.Hold, time.Duration) string { return "id" }
+
+func (k keptByID) Settle(_ context.Context, id string, _ int64) error {
+	k.usher.settledID.Store(id)
+	return nil
+}
+
+func TestWaitOutlastsItsNode(t *testing.T) {
+	for name, fail := range map[string]func(*nodes){
+		"it stays":   func(*nodes) {},
+		"it stops":   func(n *nodes) { n.stop("a") },
+		"it crashes": func(n *nodes) { n.cut("a") },
 	} {
 		bubble.Test(t, func(t *testing.T) {
 			n := newNodes(t)
-			counters := everySecond(t)
-			n.start("a", counters)
-			c := n.client("a")
-			if v, err := c.Wait(t.Context(), limit.Request{Key: "k"}); err != nil || !v.Allowed {
-				t.Fatalf("%s: %+v, %v", name, v, err)
-			}
-			ctx, cancel := context.WithTimeout(t.Context(), test.timeout)
-			defer cancel()
+			n.startUsher("a", 9*time.Second, grpcfront.Config{})
+			c := n.client("a", "b")
+			time.AfterFunc(time.Second, func() { fail(n) })
+			time.AfterFunc(6*time.Second, func() { n.startUsher("b", 3*time.Second, grpcfront.Config{}) })
 			began := time.Now()
-			v, err := c.Wait(ctx, test.req)
-			if err != nil || v.Allowed || time.Since(began) != 0 || counters.times("k") != 2 {
-				t.Errorf("%s: %+v, %v after %v and %d checks", name, v, err, time.Since(began), counters.times("k"))
+			v, err := c.Wait(t.Context(), key(1))
+			if err != nil || !v.Allowed || time.Since(began) != 9*time.Second {
+				t.Errorf("%s: %+v, %v after %v", name, v, err, time.Since(began))
 			}
 		})
 	}
 }
 
-// Nobody can be asked, and the rule refuses then: another check would only add to the
-// load.
-func TestWaitForNobody(t *testing.T) {
+func TestWaitEndsWithItsContextOrItsClient(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		n := newNodes(t)
-		counters := everySecond(t)
-		counters.amend = func(v *limit.Verdict) { v.Allowed, v.Reason = false, limit.Unavailable }
-		n.start("a", counters)
+		u := n.startUsher("a", time.Hour, grpcfront.Config{})
 		c := n.client("a")
-		if v, err := c.Wait(t.Context(), key(1)); err != nil || v.Reason != limit.Unavailable || counters.times(key(1).Key) != 1 {
-			t.Errorf("%+v, %v after %d checks", v, err, counters.times(key(1).Key))
-		}
-	})
-}
-
-// A denial without a time is not asked again in a loop.
-func TestWaitForNoTime(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		n := newNodes(t)
-		counters := everySecond(t)
-		counters.amend = func(v *limit.Verdict) { v.Allowed, v.RetryAfter = false, 0 }
-		n.start("a", counters)
-		c := n.client("a")
-		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Second)
-		defer cancel()
-		began := time.Now()
-		v, err := c.Wait(ctx, key(1))
-		if asked := counters.times(key(1).Key); v.Allowed || err != nil || asked < 10 || asked > 100 {
-			t.Errorf("%+v, %v after %v and %d checks", v, err, time.Since(began), asked)
-		}
-	})
-}
-
-func TestWaitIsCancelled(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		n := newNodes(t)
-		counters := everySecond(t)
-		n.start("a", counters)
-		c := n.client("a")
-		if _, err := c.Wait(t.Context(), key(1)); err != nil {
-			t.Fatal(err)
-		}
 		ctx, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(300*time.Millisecond, cancel)
 		time.AfterFunc(500*time.Millisecond, c.Close)
 		began := time.Now()
 		v, err := c.Wait(ctx, key(1))
-		if v.Allowed || v.RetryAfter != time.Second || err != context.Canceled || time.Since(began) != 300*time.Millisecond {
+		if v.Reason != limit.InUse || err != context.Canceled || time.Since(began) != 300*time.Millisecond {
 			t.Errorf("cancelled: %+v, %v after %v", v, err, time.Since(began))
 		}
 		v, err = c.Wait(t.Context(), key(1))
 		if v.Allowed || err != client.ErrClosed || time.Since(began) != 500*time.Millisecond {
 			t.Errorf("closed: %+v, %v after %v", v, err, time.Since(began))
 		}
+		synctest.Wait()
+		if got := u.withdrawn.Load(); got != 2 {
+			t.Errorf("the node saw %d waiters leave", got)
+		}
 	})
 }
 
-// What may have been counted is not asked again, neither at first nor later.
-func TestWaitDoesNotRepeatWhatMayHaveBeenCounted(t *testing.T) {
-	for _, want := range []error{client.ErrTimeout, client.ErrLost} {
-		for answered := range 2 {
-			bubble.Test(t, func(t *testing.T) {
-				n := newNodes(t)
-				counters := everySecond(t)
-				counters.rule.Jitter = false
-				counters.amend = func(v *limit.Verdict) { v.Allowed, v.RetryAfter = false, time.Second }
-				defer gateAfter(counters, answered)()
-				n.start("a", counters)
-				n.start("b", counters)
-				c := n.client("a", "b")
-				synctest.Wait()
-				if want == client.ErrLost {
-					time.AfterFunc(time.Duration(answered)*time.Second+500*time.Millisecond, func() { n.cut("a", "b") })
-				}
-				v, err := c.Wait(t.Context(), key(1))
-				if got := counters.times(key(1).Key); v.Allowed || !errors.Is(err, want) || got != answered+1 {
-					t.Errorf("%+v, %v after %d checks; want %v", v, err, got, want)
-				}
-			})
-		}
-	}
-}
-
-// An admitted request waits for its turn. This node ignores MaxDelay, so a request
-// whose turn comes after its deadline fails at once, and leaves the turn to the next caller.
-func TestWaitForATurn(t *testing.T) {
+func TestWaitReturnsAFinalDenial(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		n := newNodes(t)
-		counters := counting(t, limit.Spec{Algorithm: limit.LeakyBucket, Limit: 1, Window: time.Second, Burst: 3})
-		n.start("a", counters)
+		n.startUsher("a", 0, grpcfront.Config{})
+		v, err := n.client("a").Wait(t.Context(), limit.Request{Key: "k", Cost: 101})
+		if err != nil || v.Reason != limit.CostExceedsLimit {
+			t.Errorf("%+v, %v", v, err)
+		}
+	})
+}
+
+func TestWaitFailsFastIfAskedTo(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		c, err := client.New(client.Config{Addresses: []string{"passthrough:///a"}, Dial: newNodes(t).dial, FailFast: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		if _, err := c.Wait(t.Context(), key(1)); !errors.Is(err, client.ErrUnavailable) {
+			t.Error(err)
+		}
+	})
+}
+
+func TestANodeThatCannotWaitSaysToUpgradeIt(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		n := newNodes(t)
+		n.startUsher("a", 0, grpcfront.Config{OmitsWaiting: true})
 		c := n.client("a")
-		began := time.Now()
-		for i := range 2 {
-			v, err := c.Wait(t.Context(), limit.Request{Key: "k"})
-			if want := time.Duration(i) * time.Second; err != nil || !v.Allowed || v.Delay != 0 || v.ResetAfter != time.Second || time.Since(began) != want {
-				t.Errorf("turn %d: %+v, %v after %v", i, v, err, time.Since(began))
-			}
-		}
-		ctx, cancel := context.WithTimeout(t.Context(), 999*time.Millisecond)
-		defer cancel()
-		v, err := c.Wait(ctx, limit.Request{Key: "k"})
-		if !v.Allowed || v.Delay != time.Second || err != context.DeadlineExceeded || time.Since(began) != time.Second {
-			t.Errorf("too late: %+v, %v after %v", v, err, time.Since(began))
-		}
-		ctx, cancel = context.WithCancel(t.Context())
-		time.AfterFunc(time.Second/2, cancel)
-		if v, err = c.Wait(ctx, limit.Request{Key: "k"}); !v.Allowed || err != context.Canceled || time.Since(began) != 1500*time.Millisecond {
-			t.Errorf("cancelled: %+v, %v after %v", v, err, time.Since(began))
-		}
-		if v, err := c.Check(t.Context(), limit.Request{Key: "k"}); err != nil || !v.Allowed || v.Delay != 1500*time.Millisecond {
-			t.Errorf("a check, which does not wait: %+v, %v", v, err)
-		}
-	})
-}
-
-// A crowd that is denied does not multiply its load, whatever the limit and its size:
-// it makes few checks in vain, nobody waits beyond ctx, and the limit is
-// used up all the same.
-func TestWaitOfACrowd(t *testing.T) {
-	longtest.Skip(t)
-	rapid.Check(t, func(rt *rapid.T) {
-		spec := limit.Spec{
-			Algorithm: rapid.SampledFrom([]limit.Algorithm{limit.TokenBucket, limit.FixedWindow, limit.SlidingWindowLog}).Draw(rt, "algorithm"),
-			Limit:     rapid.Int64Range(1, 100).Draw(rt, "limit"), Window: 5 * time.Second,
-		}
-		crowd := rapid.IntRange(1, 300).Draw(rt, "crowd")
-		timeout := time.Duration(rapid.IntRange(1, 20_000).Draw(rt, "ms")) * time.Millisecond
-		var asked, allowed int
-		var took time.Duration
-		bubble.Test(t, func(t *testing.T) {
-			counters := counting(t, spec)
-			began := time.Now()
-			allowed = waitTogether(t, counters, crowd, timeout)
-			asked, took = counters.times("k"), time.Since(began)
-		})
-		if most := float64(crowd+allowed+1) + 10*took.Seconds() + float64(crowd)/5; float64(asked) > most {
-			rt.Fatalf("%d callers asked %d times and %d were allowed; the most is %v", crowd, asked, allowed, most)
-		}
-		if allowed < min(int(spec.Limit), crowd) || took > timeout {
-			rt.Fatalf("%d were allowed after %v", allowed, took)
-		}
-	})
-}
-
-// waitTogether says how many of a crowd were allowed.
-func waitTogether(t *testing.T, c *counters, crowd int, timeout time.Duration) int {
-	n := newNodes(t)
-	n.start("a", c)
-	cl := n.client("a")
-	ctx, cancel := context.WithTimeout(t.Context(), timeout)
-	defer cancel()
-	var allowed atomic.Int64
-	var callers sync.WaitGroup
-	for range crowd {
-		callers.Go(func() {
-			v, err := cl.Wait(ctx, limit.Request{Key: "k"})
-			if err != nil {
+		_, waitErr := c.Wait(t.Context(), key(1))
+		pauseErr := backend.Probe(c).Acquirer.Pause(t.Context(), []limit.Request{key(1)}, time.Second)
+		for _, err := range []error{waitErr, pauseErr} {
+			refusal, ok := errors.AsType[*client.NodeError](err)
+			if !ok || refusal.Code != codes.Unimplemented || !strings.Contains(err.Error(), "upgrade the servers first") {
 				t.Error(err)
 			}
-			if v.Allowed {
-				allowed.Add(1)
-			}
-		})
-	}
-	callers.Wait()
-	return int(allowed.Load())
-}
-
-// A worker that only waits for its turns gets every turn.
-func TestWaitOfAWorker(t *testing.T) {
-	bubble.Test(t, func(t *testing.T) {
-		n := newNodes(t)
-		n.start("a", counting(t, limit.Spec{Algorithm: limit.TokenBucket, Limit: 1000, Window: time.Second, Burst: 1}))
-		c := n.client("a")
-		for range 1000 {
-			if v, err := c.Wait(t.Context(), limit.Request{Key: "k"}); err != nil || !v.Allowed {
-				t.Fatalf("%+v, %v", v, err)
-			}
 		}
 	})
 }
 
-// gateAfter holds up all checks but the first ones until it is opened.
-func gateAfter(c *counters, first int) (open func()) {
-	opened := make(chan struct{})
-	c.before = func(req limit.Request) error {
-		if c.times(req.Key) > first {
-			<-opened
-		}
-		return nil
+func TestWaitOutlastsARotationButNotARevocation(t *testing.T) {
+	for _, rotates := range []bool{true, false} {
+		bubble.Test(t, func(t *testing.T) {
+			n := newNodes(t)
+			gate := access.NewGate(access.Ignored, only(t, oldToken))
+			n.startUsher("a", 9*time.Second, grpcfront.Config{Access: gate})
+			var token atomic.Value
+			token.Store(oldToken)
+			c := n.clientWith(func() string { return token.Load().(string) }, "a")
+			time.AfterFunc(time.Second, func() {
+				if rotates {
+					token.Store(newToken)
+				}
+				gate.SetTokens(only(t, newToken))
+			})
+			v, err := c.Wait(t.Context(), key(1))
+			if v.Allowed != rotates || !rotates && !strings.Contains(err.Error(), "token_file") {
+				t.Errorf("rotates is %v: %+v, %v", rotates, v, err)
+			}
+		})
 	}
-	return sync.OnceFunc(func() { close(opened) })
+}
+
+// intercepting returns a configuration whose server passes its unary calls through around.
+func intercepting(around grpc.UnaryServerInterceptor) grpcfront.Config {
+	return grpcfront.Config{Options: []grpc.ServerOption{grpc.UnaryInterceptor(around)}}
+}
+
+func TestAnAcquiredHoldWhoseAnswerIsLostIsReleased(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		n := newNodes(t)
+		u := n.startUsher("a", 0, intercepting(func(ctx context.Context, ask any, _ *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
+			defer func() { <-ctx.Done() }()
+			return handle(ctx, ask)
+		}))
+		c := n.client("a")
+		ctx, cancel := context.WithCancel(t.Context())
+		time.AfterFunc(100*time.Millisecond, cancel)
+		if _, err := c.Wait(ctx, limit.Request{Key: "k", Holds: new(limit.Holds)}); err != context.Canceled {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		u.want(t, 0)
+	})
+}
+
+// Behind a proxy that balances single calls, the node that is asked does not know the client's session.
+func TestAHoldFromAnotherNodeMovesToTheStream(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		n := newNodes(t)
+		u := n.startUsher("a", 0, intercepting(func(ctx context.Context, ask any, _ *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
+			const otherSession = "\x62\x01x"
+			return handle(ctx, new(*ask.(*wire.In)+otherSession))
+		}))
+		var holds limit.Holds
+		if v, err := n.client("a").Wait(t.Context(), limit.Request{Key: "k", Holds: &holds}); err != nil || !v.Allowed {
+			t.Fatalf("%+v, %v", v, err)
+		}
+		time.Sleep(10 * time.Second)
+		holds.Hold().Settle(812)
+		synctest.Wait()
+		u.want(t, 812)
+		if u.settledID.Load() != "id" {
+			t.Error("the first hold was not released")
+		}
+	})
 }

@@ -29,6 +29,7 @@ func TestAccess(t *testing.T) {
 	c := &keeper{counters: limited(t, 10)}
 	_, cc := serve(t, Config{Checker: fronttest.Node(c), Access: access.NewGate(access.Ignored, tokens)})
 	api, holds := ringlimitv1.NewRateLimiterClient(cc), ringlimitv1.NewHoldsClient(cc)
+	waiting := ringlimitv1.NewWaitingClient(cc)
 	for token, want := range map[string]struct{ check, refund codes.Code }{
 		"":        {codes.Unauthenticated, codes.Unauthenticated},
 		"unknown": {codes.Unauthenticated, codes.Unauthenticated},
@@ -47,6 +48,8 @@ func TestAccess(t *testing.T) {
 			errOf(holds.Reserve(ctx, &ringlimitv1.ReserveRequest{Key: "a"})),
 			errOf(holds.Settle(ctx, &ringlimitv1.SettleRequest{Hold: "id"})),
 			errOf(holds.Renew(ctx, &ringlimitv1.RenewRequest{Holds: []string{"id"}})),
+			errOf(waiting.Acquire(ctx, &ringlimitv1.AcquireRequest{Checks: group("a")})),
+			errOf(waiting.Pause(ctx, &ringlimitv1.PauseRequest{Checks: group("a")})),
 		} {
 			if status.Code(err) != want.check {
 				t.Errorf("%q holds: %v", token, err)

@@ -6,6 +6,12 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/known/emptypb"
+
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
 )
 
@@ -27,6 +33,17 @@ func postReset(t *testing.T, address, token string) int {
 	return resp.StatusCode
 }
 
+// pauseByGRPC sends a pause without a token, and returns the code of the response.
+func pauseByGRPC(t *testing.T, address string) codes.Code {
+	t.Helper()
+	cc, err := grpc.NewClient(address, grpc.WithTransportCredentials(insecure.NewCredentials()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer cc.Close()
+	return status.Code(cc.Invoke(t.Context(), "/ringlimit.v1.Waiting/Pause", new(emptypb.Empty), new(emptypb.Empty)))
+}
+
 func TestOpenPortsOfferOnlyWhatEnvoysServiceOffers(t *testing.T) {
 	root := t.TempDir()
 	servertest.Mount(t, root, "1")
@@ -44,6 +61,12 @@ func TestOpenPortsOfferOnlyWhatEnvoysServiceOffers(t *testing.T) {
 	servertest.ExpectCalls(t, at.HTTP, "200")
 	servertest.AwaitPage(t, debug+"/rlconfig", "^200")
 	servertest.AwaitPage(t, debug+"/metrics", "^404")
+	for _, path := range []string{"/v1/acquire", "/v1/pause", "/v1/reserves", "/v1/settles"} {
+		servertest.AwaitPage(t, at.HTTP+path, "^404")
+	}
+	if got := pauseByGRPC(t, at.GRPC); got != codes.Unimplemented {
+		t.Errorf("a pause on the gRPC port: %v", got)
+	}
 }
 
 func TestATokenResetsOnTheHTTPPort(t *testing.T) {
@@ -56,5 +79,8 @@ func TestATokenResetsOnTheHTTPPort(t *testing.T) {
 		if got := postReset(t, at.HTTP, shown); got != want {
 			t.Errorf("with the token %q: status %d, want %d", shown, got, want)
 		}
+	}
+	if got := pauseByGRPC(t, at.GRPC); got != codes.Unauthenticated {
+		t.Errorf("a pause on the gRPC port: %v", got)
 	}
 }
