@@ -46,7 +46,6 @@ type hidden = backend.Hidden
 // The middleware and package limiter look for these at run time, and would do less without them.
 var _ interface {
 	backend.Complete
-	backend.Waiter
 	backend.Clock
 	backend.Hider
 } = (*Limiter)(nil)

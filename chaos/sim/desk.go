@@ -171,6 +171,7 @@ func (d *desk) DecideAll(_ context.Context, calls []owner.Call, verdicts []limit
 	err := d.await(patience, func(done func()) {
 		for i, call := range calls {
 			answers[i] = limit.Verdict{Rule: call.Rule.Public(), Reason: limit.Unavailable, Source: limit.SourceFallback}
+			answers[i].Allowed = d.n.w.cfg.flaw == hopefulWaiters
 			d.newPart(&call).send(&errand{call: call, answer: func(v limit.Verdict) {
 				v.Source = limit.SourceForwarded
 				answers[i] = v

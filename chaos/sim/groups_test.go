@@ -84,11 +84,11 @@ func TestGroupsConvict(t *testing.T) {
 	}{
 		"each owner has its own order": {arrivalOrder, &groupCases[0], "are never served"},
 		"useless claims count":         {eagerClaims, &groupCases[2], "are never served"},
-		"holders are silent":           {silentHolders, &groupCases[1], "run under a limit"},
+		"waiters fall back":            {hopefulWaiters, &groupCases[1], "run under a limit"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			for i := range uint64(200) {
+			for i := range uint64(30) {
 				r := c.in.run(i+1, c.flaw)
 				if strings.Contains(report(r), c.want) && len(c.in.run(i+1, flawless).Broken) == 0 {
 					t.Logf("seed %d: %s", i+1, r.Broken[0])

@@ -30,8 +30,9 @@ const (
 	noTrace     // of a settle
 	gossipAlone // declares holders dead
 
-	arrivalOrder // each owner serves its claims as they arrived there
-	eagerClaims  // a claim counts although its waiter could not use it
+	arrivalOrder   // each owner serves its claims as they arrived there
+	hopefulWaiters // a call without an answer counts as allowed
+	eagerClaims    // a claim counts although its waiter could not use it
 
 	noRelays // relayed messages are lost
 

@@ -6,6 +6,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -64,8 +65,7 @@ func (a *Attempt) KeepOpen(waker owner.Waker) { a.waker = waker }
 // again after that time, or after a wake-up.
 func (a *Attempt) Step(ctx context.Context, now int64) (answer wait.Answer, sleep time.Duration, err error) {
 	if a.refusal != nil {
-		a.engine.cfg.Metrics.Decided(a.refusal, a.stripe)
-		return wait.Answer{Verdict: *a.refusal, IsFinal: true, Width: mostWidth}, 0, nil
+		return a.refuse(now), 0, nil
 	}
 	seen, err := a.look(ctx, now)
 	if err != nil {
@@ -83,8 +83,8 @@ func (a *Attempt) Step(ctx context.Context, now int64) (answer wait.Answer, slee
 	}
 	if seen.isReady() {
 		answer = wait.Answer{Verdict: a.conclude(seen), Width: a.width(seen), Pace: a.pace()}
-		answer.Hold = public(held.main)
-		answer.Slots = public(held.slots)
+		answer.Hold = publicHold(held.main)
+		answer.Slots = publicHold(held.slots)
 		return answer, 0, nil
 	}
 	seen, err = a.standInLine(ctx, now, seen)
@@ -93,6 +93,17 @@ func (a *Attempt) Step(ctx context.Context, now int64) (answer wait.Answer, slee
 	}
 	answer, sleep = a.afterDenial(ctx, now, seen)
 	return answer, sleep, nil
+}
+
+// refuse answers a waiter whose group has a refusal. Only a ban with an end can be sat out.
+func (a *Attempt) refuse(now int64) wait.Answer {
+	r := a.refusal
+	a.denial = r.verdict
+	if verdicts.HasWait(&r.verdict) && r.verdict.RetryAfter < a.timeLeft(now) {
+		return a.askAgain(min(r.verdict.RetryAfter, wait.LongestOpen))
+	}
+	r.count()
+	return wait.Answer{Verdict: r.verdict, IsFinal: true, Width: mostWidth}
 }
 
 // afterDenial decides whether the waiter gives up, asks again, or sleeps here.
@@ -123,10 +134,10 @@ func (a *Attempt) mustGiveUp(now int64, seen *outlook) bool {
 // untilNextLook returns when the waiter has to look again, unless it is woken. The result is positive.
 func (a *Attempt) untilNextLook(now int64, seen *outlook) time.Duration {
 	switch {
-	case seen.needsPolling || seen.needsWaking && a.waker == nil:
+	case seen.needsPolling || seen.awaitsOthers && a.waker == nil:
 		waited := time.Duration(now - a.ticket.since)
-		return max(seen.wait, min(max(waited/8, shortestPoll), longestPoll))
-	case seen.needsWaking:
+		return max(seen.least, min(max(waited/8, shortestPoll), longestPoll))
+	case seen.awaitsSlot:
 		return wait.LongestOpen
 	}
 	return max(seen.wait, time.Millisecond)

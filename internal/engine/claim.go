@@ -56,7 +56,8 @@ func (a *Attempt) lookAgain(ctx context.Context, now int64, denied *outlook) (*o
 	}
 	denied.wait = shortestPoll
 	denied.least = 0
-	denied.needsWaking = false
+	denied.awaitsOthers = false
+	denied.awaitsSlot = false
 	return denied, nil
 }
 

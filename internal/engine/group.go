@@ -17,11 +17,16 @@ import (
 
 // A group is the limits of a waiter's checks.
 type group struct {
-	members []member
-	// refusal is the verdict of a check that is banned, or that lacks a value. It is nil if there is no such check.
-	refusal     *limit.Verdict
-	stripe      int  // for Metrics.Decided
-	isLocalOnly bool // see [owner.Call]
+	members     []member
+	refusal     *refusal // may be nil
+	stripe      int      // for Metrics.Decided
+	isLocalOnly bool     // see [owner.Call]
+}
+
+// A refusal is the denial of a check that is banned, or that lacks a value.
+type refusal struct {
+	verdict limit.Verdict
+	count   func() // in metrics and lists
 }
 
 // A member is one counter of a group.
@@ -32,7 +37,7 @@ type member struct {
 	take owner.Call
 	// countsCost says that the member counts the cost of the call, and not 1 for each call.
 	countsCost bool
-	// isFree says that the member is asked for nothing. Its pause and its block still apply.
+	// isFree says that the member is only looked at, for the figures in the verdict. Its pause and its block still apply.
 	isFree bool
 	// fallsBack says that on_failure decides if the owner does not answer.
 	fallsBack bool
@@ -68,7 +73,7 @@ func inCheck(err error, index, checks int) error {
 
 func (e *Engine) addCheck(g *group, set *rules.Set, check *costedCheck, fallsBack bool) error {
 	req := &check.Request
-	s := e.begin(req, modeOf(req))
+	s := e.begin(req, algorithm.Peek) // so that the lists record nothing yet
 	defer e.release(s)
 	g.stripe = s.stripe
 	g.isLocalOnly = g.isLocalOnly || e.nameUnknown(req)
@@ -77,13 +82,13 @@ func (e *Engine) addCheck(g *group, set *rules.Set, check *costedCheck, fallsBac
 	}
 	if set.HasLists() && e.askLists(set, req, &s.terms, &s.matches, &s.verdict[0]) {
 		if !s.verdict[0].Allowed {
-			g.refusal = new(s.verdict[0])
+			g.refusal = &refusal{s.verdict[0], func() { e.CheckLists(*req) }}
 		}
 		return nil
 	}
 	for _, winner := range s.matches.Winners {
 		if winner.Missing != "" {
-			e.refuseMissing(g, &winner, s.terms.Mode)
+			e.refuseMissing(g, &winner, modeOf(req))
 			continue
 		}
 		winner.Counter = slices.Clone(winner.Counter)
@@ -95,10 +100,14 @@ func (e *Engine) addCheck(g *group, set *rules.Set, check *costedCheck, fallsBac
 }
 
 func (e *Engine) refuseMissing(g *group, w *rules.Winner, mode algorithm.Mode) {
-	if !w.Rule.Shadow {
-		g.refusal = new(missingVerdict(w))
-		e.recordMissing(w, mode, g.refusal)
+	if w.Rule.Shadow {
+		return
 	}
+	v := missingVerdict(w)
+	g.refusal = &refusal{v, func() {
+		e.recordMissing(w, mode, &v)
+		e.cfg.Metrics.Decided(&v, g.stripe)
+	}}
 }
 
 func (g *group) add(m member) error {

@@ -5,12 +5,10 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
-
-// nearTurn is how near a turn of a leaky bucket must be before a waiter takes it. A turn cannot be refunded.
-const nearTurn = 50 * time.Millisecond
 
 // A question is what a call of a look asks about a member.
 type question struct {
@@ -47,6 +45,9 @@ func (a *Attempt) look(ctx context.Context, now int64) (*outlook, error) {
 		if m.claims() {
 			seen.standings[q.member] = owner.CutStanding(v)
 		}
+		if m.isFree {
+			free.Allow(v)
+		}
 		m.denyDistantTurn(v)
 		m.judgeTurn(v, a.timeLeft(now))
 		seen.add(q.member, m, *v, seen.standings[q.member])
@@ -68,7 +69,7 @@ func (a *Attempt) lookCalls(claim *owner.Claim) (calls []owner.Call, questions [
 		if m.Rule.Shadow {
 			continue
 		}
-		if m.canDelay() && !a.skipsCounter() {
+		if !a.skipsCounter() {
 			ask(i, ofCounter, m.lookCall(claim))
 		}
 		ask(i, ofPause, peek(m.Pause(), a.engine.pauseRule))
@@ -94,10 +95,10 @@ func (m *member) lookCall(claim *owner.Claim) owner.Call {
 }
 
 // denyDistantTurn denies a turn that is not near, as an owner does for a call with a claim. Owners of 0.8.0 and
-// on_failure know no claims.
+// on_failure know no claims. Turns that running requests hold do not come closer with time, so they are no reason to wait.
 func (m *member) denyDistantTurn(v *limit.Verdict) {
-	if delaysRequests(m.Rule) && v.Allowed && v.Delay > nearTurn {
-		*v = lateDenial(v, nearTurn)
+	if delaysRequests(m.Rule) && v.Allowed && v.InUse == 0 && v.Delay > algorithm.NearTurn {
+		*v = lateDenial(v, algorithm.NearTurn)
 	}
 }
 
@@ -110,8 +111,8 @@ func (m *member) judgeTurn(v *limit.Verdict, timeLeft time.Duration) {
 	switch {
 	case v.Allowed && v.Delay > patience:
 		*v = lateDenial(v, patience)
-	case v.Reason == limit.TurnTooLate && v.RetryAfter+nearTurn > patience:
-		v.RetryAfter += nearTurn - patience
+	case v.Reason == limit.TurnTooLate && v.RetryAfter+algorithm.NearTurn > patience:
+		v.RetryAfter += algorithm.NearTurn - patience
 	case v.Reason == limit.TurnTooLate:
 		v.Reason = limit.NoReason
 	}

@@ -16,9 +16,10 @@ type outlook struct {
 	lacksClaims  bool // a counter was not looked at, or a take may have ended its claim
 	isDenied     bool
 	isHopeless   bool          // waiting cannot help
-	needsWaking  bool          // a member waits for running requests, and its owner can say when they have ended
+	awaitsOthers bool          // a member waits for running requests or earlier waiters, and its owner can say when they are done
+	awaitsSlot   bool          // that owner has no estimate of the wait
 	needsPolling bool          // a member has to wait, and nobody will say for how long
-	wait         time.Duration // the longest wait that a member has named
+	wait         time.Duration // the longest wait that a member expects
 	least        time.Duration // the call certainly cannot start sooner
 }
 
@@ -41,9 +42,10 @@ func (o *outlook) add(i int, m *member, v limit.Verdict, standing owner.Standing
 	switch {
 	case m.canNeverPass(&v):
 		o.isHopeless = true
-	case verdicts.HasWait(&v) || standing.Wait > 0:
+	case verdicts.HasWait(&v):
 	case v.Reason == limit.InUse && (standing.Claims > 0 || o.lacksClaims):
-		o.needsWaking = true
+		o.awaitsOthers = true
+		o.awaitsSlot = o.awaitsSlot || standing.Wait == 0
 	default:
 		o.needsPolling = true
 	}

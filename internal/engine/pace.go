@@ -22,7 +22,7 @@ func (g *group) width(seen *outlook) int {
 		}
 		units := v.Remaining
 		if delaysRequests(m.Rule) && m.unit() > 0 {
-			units = min(units, int64((nearTurn-v.Delay)/m.unit()))
+			units = min(units, int64((algorithm.NearTurn-v.Delay)/m.unit()))
 		}
 		room = min(room, units/m.take.Cost/max(seen.standings[i].Claims, 1))
 	}

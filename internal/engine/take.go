@@ -13,7 +13,7 @@ import (
 // holds are what an allowed waiter holds. Either may be nil.
 type holds struct{ main, slots *hold.Hold }
 
-func public(h *hold.Hold) *limit.Hold {
+func publicHold(h *hold.Hold) *limit.Hold {
 	if h == nil {
 		return nil
 	}

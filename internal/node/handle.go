@@ -15,7 +15,6 @@ type hidden = backend.Hidden
 var _ interface {
 	backend.Node
 	backend.Complete
-	backend.Waiter
 } = (*Node)(nil)
 
 // Handle returns the node's handle, which is always the same.

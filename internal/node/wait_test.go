@@ -5,10 +5,12 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
@@ -78,23 +80,119 @@ func TestWaitEnds(t *testing.T) {
 	})
 }
 
-// If a caller that gives up gave its turn back, the next one would get the turn of the last in the queue.
-func TestNoTwoCallersShareATurn(t *testing.T) {
+// slotAndTokens is a waiter for one of two slots, and for 10 of 200 tokens in 5 seconds.
+func slotAndTokens() wait.Waiter {
+	return wait.Waiter{Holds: true, Checks: []limit.Request{
+		{Key: "model", Limit: &limit.CallerLimit{Name: "slots", Algorithm: limit.Concurrency, Limit: 2}},
+		{Key: "model", Limit: &limit.CallerLimit{Name: "tokens", Limit: 200, Window: 5 * time.Second, Estimate: 10}},
+	}}
+}
+
+// Whichever node owns the counters, a freed slot goes to the next waiter at once, and a pause stops all nodes.
+func TestWaitersAreWokenInOrderAndPaused(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
-		n := cluster(t, newMemory(), 1, rulestest.MustNew(rules.Tier("default", rules.Paced("calls", 1, time.Second, 10))))[0]
-		defer stop(t, n)
-		req := limit.Request{Key: "a"}
-		check(t, n, req)
-		impatient, giveUp := context.WithCancel(t.Context())
-		gone := make(chan error)
-		go func() { gone <- n.Wait(impatient, req) }()
-		time.Sleep(time.Millisecond)
-		last := check(t, n, req)
-		giveUp()
-		<-gone
-		if next := check(t, n, req); next.Delay < last.Delay+time.Second {
-			t.Errorf("turns in %v and %v", last.Delay, next.Delay)
+		nodes := cluster(t, newMemory(), 3, nil)
+		defer stop(t, nodes...)
+		const job, pause = 330 * time.Millisecond, 2500 * time.Millisecond
+		began := time.Now()
+		if err := nodes[0].Pause(t.Context(), slotAndTokens().Checks, pause); err != nil {
+			t.Fatal(err)
 		}
+		var callers sync.WaitGroup
+		for i := range 8 {
+			callers.Go(func() {
+				loop := wait.Loop{Acquirer: nodes[i%3]}
+				answer, err := loop.Wait(t.Context(), slotAndTokens())
+				late := time.Since(began) - pause - time.Duration(i/2)*job
+				if err != nil || late < 0 || late > 30*time.Millisecond {
+					t.Errorf("waiter %d starts %v late: %v", i, late, err)
+				}
+				time.Sleep(job)
+				answer.Hold.Settle(10)
+			})
+			time.Sleep(20 * time.Millisecond)
+		}
+		callers.Wait()
+	})
+}
+
+// balancer sends each request of a waiter to the next of the nodes, which may be leaving.
+type balancer struct {
+	wait.Acquirer
+	nodes [3]atomic.Pointer[Node]
+	next  atomic.Int64
+}
+
+// Acquire keeps a hold at the node, as a server does, and gives the caller a hold that is settled by its id.
+func (b *balancer) Acquire(ctx context.Context, w wait.Waiter) (wait.Answer, error) {
+	n := b.pick()
+	answer, err := n.Acquire(ctx, w)
+	if answer.Hold != nil {
+		answer.Hold = new(limit.NewHold(keptHold{b, n.Keep(answer.Hold, time.Minute)}))
+	}
+	return answer, err
+}
+
+func (b *balancer) pick() *Node { return b.nodes[b.next.Add(1)%3].Load() }
+
+type keptHold struct {
+	*balancer
+	id string
+}
+
+func (h keptHold) Settle(cost int64) {
+	for try := 0; try < 100 && h.pick().Settle(context.Background(), h.id, cost) != nil; try++ {
+		time.Sleep(50 * time.Millisecond)
+	}
+}
+
+func TestWaitersSurviveARollingRestart(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		m := newMemory()
+		nodes := cluster(t, m, 3, nil)
+		b := new(balancer)
+		for i, n := range nodes {
+			b.nodes[i].Store(n)
+		}
+		var running, served atomic.Int64
+		var callers sync.WaitGroup
+		const waiters = 24
+		for range waiters {
+			callers.Go(func() {
+				loop := wait.Loop{Acquirer: b, SitsOut: func(err error) bool { return errors.Is(err, forward.ErrLeft) }}
+				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+				defer cancel()
+				answer, err := loop.Wait(ctx, slotAndTokens())
+				if err != nil || !answer.Verdict.Allowed {
+					t.Errorf("a waiter is dropped: %+v, %v", answer.Verdict, err)
+					return
+				}
+				if now := running.Add(1); now > 2 {
+					t.Errorf("%d jobs run on 2 slots", now)
+				}
+				served.Add(1)
+				time.Sleep(time.Second)
+				running.Add(-1)
+				answer.Hold.Settle(10)
+			})
+		}
+		for i := range nodes {
+			time.Sleep(700 * time.Millisecond)
+			if err := nodes[i].Leave(t.Context()); err != nil {
+				t.Error(err)
+			}
+			cfg := m.config(t, i, nil)
+			cfg.Join = []string{nodes[(i+1)%3].GossipAddr()}
+			nodes[i] = start(t, cfg)
+			settle(t, nodes...)
+			b.nodes[i].Store(nodes[i])
+		}
+		if served.Load() == waiters {
+			t.Error("nobody has waited until the last restart")
+		}
+		callers.Wait()
+		stop(t, nodes...)
 	})
 }

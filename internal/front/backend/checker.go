@@ -34,11 +34,6 @@ type usageReporter interface {
 	Usage(ctx context.Context, req limit.Request) (limit.Usage, error)
 }
 
-// A Waiter has its own way to wait until a request is allowed.
-type Waiter interface {
-	Wait(ctx context.Context, req limit.Request) error
-}
-
 // A Clock replaces the real time in response headers, delays and pauses. Only the limiter of package ringlimittest has one.
 type Clock interface {
 	Now() time.Time
@@ -55,7 +50,6 @@ type Abilities struct {
 	RefundCharged func(ctx context.Context, req limit.Request, checked limit.Verdict) (limit.Verdict, error)
 	Reset         func(ctx context.Context, req limit.Request, rule string) (limit.ResetResult, error)
 	Usage         func(ctx context.Context, req limit.Request) (limit.Usage, error)
-	Wait          func(ctx context.Context, req limit.Request) error
 	Acquirer      wait.Acquirer
 	Clock         Clock
 }
@@ -71,9 +65,6 @@ func Probe(c front.Checker) *Abilities {
 	}
 	if c, ok := c.(usageReporter); ok {
 		probed.Usage = c.Usage
-	}
-	if c, ok := c.(Waiter); ok {
-		probed.Wait = c.Wait
 	}
 	probed.Clock, _ = c.(Clock)
 	return probed
