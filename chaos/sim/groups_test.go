@@ -84,7 +84,7 @@ func TestGroupsConvict(t *testing.T) {
 	}{
 		"each owner has its own order": {arrivalOrder, &groupCases[0], "are never served"},
 		"useless claims count":         {eagerClaims, &groupCases[2], "are never served"},
-		"waiters fall back":            {hopefulWaiters, &groupCases[1], "run under a limit"},
+		"waiters fall back":            {hopefulWaiters, &groupCases[8], "beyond a limit"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -14,12 +14,13 @@ func (e *Engine) Acquire(ctx context.Context, w wait.Waiter) (wait.Answer, error
 		return wait.Answer{}, err
 	}
 	open := e.cfg.Open
+	size := openBytes(w.Checks, a.members)
 	var bell <-chan struct{}
 	if w.IsOpen {
-		bell = open.enter(a.ticket.id, len(a.members))
+		bell = open.enter(a.ticket.id, size)
 	}
 	if bell != nil {
-		defer open.leave(a.ticket.id, len(a.members))
+		defer open.leave(a.ticket.id, size)
 		a.KeepOpen(open)
 	}
 	answer, err := e.stepAndSleep(ctx, a, bell)

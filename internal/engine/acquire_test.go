@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"runtime"
 	"slices"
 	"strings"
@@ -287,39 +288,74 @@ func TestPausesEndAtTheLatestTime(t *testing.T) {
 	})
 }
 
-// However many waiters come, a node keeps a bounded number of them, and lets all of them go at once when it stops.
-func TestFloodOfWaiters(t *testing.T) {
+// A provider may answer thousands of calls with a Retry-After.
+func TestManyPauses(t *testing.T) {
 	inBubble(t, func(t *testing.T, l *lone) {
+		random := rand.New(rand.NewPCG(1, 1))
+		var end time.Time
+		for range longtest.Size(300, 5000) {
+			d := time.Duration(1+random.IntN(60_000)) * time.Millisecond
+			_ = l.Pause(t.Context(), checksOf("tokens"), d)
+			if time.Until(end) < d {
+				end = time.Now().Add(d)
+			}
+			if v := l.ask(t, wait.Waiter{Checks: checksOf("tokens")}).Verdict; v.RetryAfter != time.Until(end) {
+				t.Fatalf("the pause ends in %v, not in %v", v.RetryAfter, time.Until(end))
+			}
+			time.Sleep(time.Duration(random.IntN(300)) * time.Millisecond)
+		}
+	})
+}
 
-		kept := longtest.Size(200, MostOpenLimits)
-		l.cfg.Open.limits = MostOpenLimits - kept
-		l.ask(t, forSlot())
-		w := forSlot()
-		w.IsOpen = true
-		before := liveBytes()
-		answers := make(chan wait.Answer, 3*kept)
-		for range cap(answers) {
-			go func() { answers <- l.ask(t, w) }()
-		}
-		synctest.Wait()
-		perRequest := (liveBytes() - before) / int64(kept)
-		t.Logf("%d bytes for each open request", perRequest)
-		if open := cap(answers) - len(answers); open != kept || perRequest > 32<<10 {
-			t.Errorf("%d requests are open, with %d bytes each", open, perRequest)
-		}
-		stopped := time.Now()
-		l.cfg.Open.End()
-		for range cap(answers) {
-			if answer := <-answers; answer.IsFinal || answer.Ticket == "" || time.Since(stopped) > 0 {
-				t.Fatalf("after %v: %+v", time.Since(stopped), answer)
+func TestHeldTurnsDoNotWaitForEachOther(t *testing.T) {
+	inBubble(t, func(t *testing.T, l *lone) {
+		for i := range 3 {
+			v := l.ask(t, wait.Waiter{Checks: checksOf("paced"), Holds: true}).Verdict
+			if !v.Allowed || v.Delay != time.Duration(i)*time.Second {
+				t.Errorf("call %d: %+v", i, v)
 			}
 		}
 	})
 }
 
-func liveBytes() int64 {
+// However many waiters come, a node keeps a bounded number of them, and lets all of them go at once when it stops.
+func TestFloodOfWaiters(t *testing.T) {
+	for _, routeBytes := range []int{0, limit.MaxRouteBytes} {
+		inBubble(t, func(t *testing.T, l *lone) { flood(t, l, routeBytes) })
+	}
+}
+
+func flood(t *testing.T, l *lone, routeBytes int) {
+	room := longtest.Size(1<<19, 4<<20)
+	l.cfg.Open.bytes = mostOpenBytes - room
+	l.ask(t, forSlot())
+	answers := make(chan wait.Answer, 2*room/bytesPerRequest)
+	before := liveHeap()
+	for range cap(answers) {
+		go func() {
+			w := forSlot()
+			w.IsOpen = true
+			w.Checks[0].Route = strings.Repeat("r", routeBytes)
+			answers <- l.ask(t, w)
+		}()
+	}
+	synctest.Wait()
+	open := cap(answers) - len(answers)
+	if grown := liveHeap() - before; open == 0 || len(answers) == 0 || grown > 3*int64(room)/2 { // the answers count too
+		t.Errorf("%d of %d requests are open, and take %d bytes", open, cap(answers), grown)
+	}
+	stopped := time.Now()
+	l.cfg.Open.End()
+	for range cap(answers) {
+		if answer := <-answers; answer.IsFinal || answer.Ticket == "" || time.Since(stopped) > 0 {
+			t.Fatalf("after %v: %+v", time.Since(stopped), answer)
+		}
+	}
+}
+
+func liveHeap() int64 {
 	runtime.GC()
 	var stats runtime.MemStats
 	runtime.ReadMemStats(&stats)
-	return int64(stats.HeapAlloc + stats.StackInuse)
+	return int64(stats.HeapAlloc)
 }

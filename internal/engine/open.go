@@ -1,25 +1,51 @@
 package engine
 
-import "sync"
+import (
+	"sync"
 
-// MostOpenLimits bounds the requests that a node keeps open. Each counts with the number of its limits.
-const MostOpenLimits = 10_000
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+const (
+	// mostOpenBytes bounds the memory of the requests that a node keeps open.
+	mostOpenBytes = 32 << 20
+	// An open request takes about this much, without its texts.
+	bytesPerRequest = 4 << 10
+	bytesPerPart    = 1 << 10 // for each check, and for each limit
+	bytesPerText    = 64
+)
+
+// openBytes estimates the memory that a request takes while it is open.
+func openBytes(checks []limit.Request, members []member) int {
+	total := bytesPerRequest + bytesPerPart*(len(checks)+len(members))
+	for i := range checks {
+		c := &checks[i]
+		total += len(c.Key) + len(c.Client) + len(c.Route) + len(c.Tier)
+		for name, value := range c.Attributes {
+			total += bytesPerText + len(name) + len(value)
+		}
+	}
+	for i := range members {
+		total += len(members[i].Counter)
+	}
+	return total
+}
 
 // OpenRequests has the requests that a node keeps open, and wakes them. It implements owner.Waker. The zero value is
 // ready to use, and safe for concurrent use.
 type OpenRequests struct {
 	mu       sync.Mutex
 	bells    map[uint64]chan struct{} // by waiter
-	limits   int
+	bytes    int
 	hasEnded bool
 }
 
-// enter returns the channel that wakes a request with so many limits, or nil if the request cannot stay open. Unless the
+// enter returns the channel that wakes a request of that size, or nil if the request cannot stay open. Unless the
 // result is nil, the caller must call leave. A waiter has only one open request, so a copied ticket gets no second one.
-func (o *OpenRequests) enter(waiter uint64, limits int) <-chan struct{} {
+func (o *OpenRequests) enter(waiter uint64, bytes int) <-chan struct{} {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.hasEnded || o.limits+limits > MostOpenLimits || o.bells[waiter] != nil {
+	if o.hasEnded || o.bytes+bytes > mostOpenBytes || o.bells[waiter] != nil {
 		return nil
 	}
 	if o.bells == nil {
@@ -27,15 +53,15 @@ func (o *OpenRequests) enter(waiter uint64, limits int) <-chan struct{} {
 	}
 	bell := make(chan struct{}, 1) // a wake-up may overtake the answer to the look
 	o.bells[waiter] = bell
-	o.limits += limits
+	o.bytes += bytes
 	return bell
 }
 
-func (o *OpenRequests) leave(waiter uint64, limits int) {
+func (o *OpenRequests) leave(waiter uint64, bytes int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	delete(o.bells, waiter)
-	o.limits -= limits
+	o.bytes -= bytes
 }
 
 // Wake makes the waiter's open request look again.
