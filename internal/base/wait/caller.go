@@ -18,6 +18,10 @@ type caller struct {
 	deadline time.Time // zero: none
 	isDenied bool      // it has been told to ask again
 
+	// These belong to the latest request.
+	sent       time.Time // in the Acquirer's time
+	narrowings int       // of the queue at that time
+
 	queue *queue
 	woken chan struct{} // closed when the caller leaves the backlog; nil if it has never been there
 

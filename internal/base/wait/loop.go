@@ -129,7 +129,7 @@ func (l *Loop) untilDecided(ctx context.Context, c *caller) (last Answer, _ erro
 // ask sends one request.
 func (l *Loop) ask(ctx context.Context, c *caller) (Answer, error) {
 	c.waiter.MaxWait = c.maxWait(time.Now())
-	c.waiter.IsOpen = l.tryToOpen(c)
+	l.beginRequest(c)
 	if c.waiter.IsOpen {
 		defer l.closeRequest()
 	}
@@ -186,16 +186,17 @@ func (l *Loop) now() time.Time {
 	return l.Now()
 }
 
-// tryToOpen reports whether the caller's next request is open, and counts it if so.
-func (l *Loop) tryToOpen(c *caller) bool {
+// beginRequest notes what the caller knows when it sends a request, and decides whether the request is open.
+func (l *Loop) beginRequest(c *caller) {
+	c.sent = l.now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	c.narrowings = c.queue.narrowings
 	expectsToWait := c.isDenied || c.queue.isContended
-	if !expectsToWait || l.MostOpen > 0 && l.open >= l.MostOpen {
-		return false
+	c.waiter.IsOpen = expectsToWait && (l.MostOpen == 0 || l.open < l.MostOpen)
+	if c.waiter.IsOpen {
+		l.open++
 	}
-	l.open++
-	return true
 }
 
 func (l *Loop) hasRoomToOpen() bool {

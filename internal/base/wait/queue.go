@@ -41,6 +41,7 @@ type queue struct {
 	denial      Answer    // the latest that said to ask again
 	retryAt     time.Time // of that denial, in the Acquirer's time; zero once a caller has stopped asking
 	nextReview  time.Time
+	narrowings  int // how often the width has fallen
 }
 
 // join lets a new caller ask, or puts it at the end of the backlog, or dismisses it.
@@ -95,19 +96,30 @@ func (l *Loop) learn(c *caller, answer *Answer) {
 	if !c.needsQuota() || answer.IsFinal {
 		return // the answer says nothing about other callers
 	}
-	q.width = max(answer.Width, 1)
+	q.resize(c, max(answer.Width, 1))
 	if !answer.Verdict.Allowed {
 		c.isDenied = true
 		q.hasDenial = true
 		q.denial = *answer
 		q.retryAt = time.Time{}
 		if verdicts.HasWait(&answer.Verdict) {
-			q.retryAt = now.Add(answer.Verdict.RetryAfter)
+			q.retryAt = c.sent.Add(answer.Verdict.RetryAfter) // an open request may have got its verdict long ago
 		}
 		q.review(now)
 	}
 	q.isContended = c.isDenied
 	q.fill()
+}
+
+// resize applies the width of a caller's answer. An answer that another has overtaken must not widen the queue. More callers
+// would ask than there is room for, and chance would decide which of them is served.
+func (q *queue) resize(c *caller, width int) {
+	if width < q.width {
+		q.narrowings++
+		q.width = width
+	} else if c.narrowings == q.narrowings {
+		q.width = width
+	}
 }
 
 // leave takes the caller out of its queue.
