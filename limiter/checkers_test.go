@@ -3,10 +3,12 @@ package limiter
 import (
 	"context"
 	"log/slog"
+	"net"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
@@ -50,7 +52,16 @@ func onNodes(t *testing.T, set *rules.Set, test checkerTest) {
 
 // serversWith returns the checker that Open uses with RINGLIMIT_SERVERS, on a network in memory.
 func serversWith(t *testing.T, node front.Checker) *remote.Checker {
-	cfg := remote.Config{Client: clientConfigFor(t, node), Metrics: metrics.NewRemote(), Log: slog.New(slog.DiscardHandler), Memory: outageMemory}
+	return serversAt(t, clientConfigFor(t, node))
+}
+
+func unreachableServers(t *testing.T) *remote.Checker {
+	dial := func(context.Context, string) (net.Conn, error) { return nil, net.ErrClosed }
+	return serversAt(t, client.Config{Addresses: []string{"passthrough:///node"}, Dial: dial})
+}
+
+func serversAt(t *testing.T, servers client.Config) *remote.Checker {
+	cfg := remote.Config{Client: servers, Metrics: metrics.NewRemote(), Log: slog.New(slog.DiscardHandler), Memory: outageMemory}
 	checker, err := remote.New(cfg)
 	if err != nil {
 		t.Fatal(err)

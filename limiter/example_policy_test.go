@@ -212,7 +212,7 @@ func ExamplePolicy_Transport() {
 	// 200 after 40ms
 }
 
-// A request holds the policy's estimate until its body is closed, and then costs what Spent has reported.
+// A request holds the estimate of its policy, and then costs what Spent reports.
 func ExampleSpent() {
 	provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintln(w, `{"tokens": 250}`)

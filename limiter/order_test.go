@@ -5,42 +5,25 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/ringlimittest"
 )
 
-// bubbleChecker decides by the bubble's clock, and has no Wait method, like the Go client.
-type bubbleChecker struct {
-	front.Checker
-	mu    sync.Mutex
-	clock *ringlimittest.Limiter
-}
-
-func newBubbleChecker() *bubbleChecker {
-	clock := ringlimittest.New(nil)
-	return &bubbleChecker{Checker: clock, clock: clock}
-}
-
-func (c *bubbleChecker) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.clock.Advance(time.Since(c.clock.Now()))
-	return c.clock.Check(ctx, req)
-}
-
-// withLines runs a test with the checkers for which the Limiter itself keeps the lines of waiting callers.
+// withLines runs a test with a node, and as with RINGLIMIT_SERVERS.
 func withLines(t *testing.T, test func(*testing.T, front.Checker)) {
-	t.Run("ringlimittest", func(t *testing.T) {
-		bubble.Test(t, func(t *testing.T) { test(t, newBubbleChecker()) })
+	t.Run("node", func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) { test(t, nodeWith(t, nil)) })
 	})
 	t.Run("servers", func(t *testing.T) {
-		bubble.Test(t, func(t *testing.T) { test(t, serversWith(t, nodeWith(t, nil))) })
+		bubble.Test(t, func(t *testing.T) { test(t, connectedServers(t, nil)) })
 	})
 }
 
@@ -93,17 +76,31 @@ func TestALongLineFailsLateCallersAtOnceAndForgetsThoseThatGiveUp(t *testing.T) 
 	})
 }
 
-// distantChecker takes 2 ms for each check.
-type distantChecker struct{ *bubbleChecker }
+// A watchedNode counts the requests of waiters. It delays each of them, and fails them with err while it is down.
+type watchedNode struct {
+	*node.Node
+	delay    time.Duration
+	err      error
+	isDown   atomic.Bool
+	requests atomic.Int64
+}
 
-func (c distantChecker) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	time.Sleep(2 * time.Millisecond)
-	return c.bubbleChecker.Check(ctx, req)
+func distantNode(t *testing.T) *watchedNode {
+	return &watchedNode{Node: nodeWith(t, nil), delay: 2 * time.Millisecond}
+}
+
+func (n *watchedNode) Acquire(ctx context.Context, w wait.Waiter) (wait.Answer, error) {
+	n.requests.Add(1)
+	time.Sleep(n.delay)
+	if n.isDown.Load() {
+		return wait.Answer{}, n.err
+	}
+	return n.Node.Acquire(ctx, w)
 }
 
 func TestALineServesMoreThanOneCallerPerRoundTrip(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		api := New(distantChecker{newBubbleChecker()}, Algorithm(limit.TokenBucket)).Policy("api", 10_000, time.Second)
+		api := New(distantNode(t), Algorithm(limit.TokenBucket)).Policy("api", 10_000, time.Second)
 		expect(t, "the error", api.WaitN(t.Context(), "key", 10_000), nil)
 		began := time.Now()
 		var all sync.WaitGroup

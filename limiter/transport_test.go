@@ -71,7 +71,7 @@ func TestTransportDoesNotSendARequestWhoseTurnIsTooLate(t *testing.T) {
 	for name, newChecker := range map[string]func(*testing.T) front.Checker{
 		"a node":            func(*testing.T) front.Checker { return ringlimittest.New(nil) },
 		"any other Checker": func(*testing.T) front.Checker { return struct{ front.Checker }{ringlimittest.New(nil)} },
-		"servers":           func(t *testing.T) front.Checker { return serversWith(t, nodeWith(t, nil)) },
+		"servers":           func(t *testing.T) front.Checker { return connectedServers(t, nil) },
 	} {
 		bubble.Test(t, func(t *testing.T) {
 			base := new(countingTransport)

@@ -8,7 +8,6 @@ import (
 	"os"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -45,19 +44,6 @@ type millis int64
 
 func (ms millis) duration() time.Duration { return time.Duration(ms) * time.Millisecond }
 
-// countingChecker counts the checks that reach a checker. It hides the checker's Wait method.
-type countingChecker struct {
-	front.Checker
-	checks atomic.Int64
-}
-
-func (c *countingChecker) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	if !req.Peek {
-		c.checks.Add(1)
-	}
-	return c.Checker.Check(ctx, req)
-}
-
 func TestWaitingCasesOfAllLanguages(t *testing.T) {
 	data, err := os.ReadFile("../sdk/testdata/waiting.json")
 	if err != nil {
@@ -73,9 +59,9 @@ func TestWaitingCasesOfAllLanguages(t *testing.T) {
 		})
 		t.Run(test.Name+"/servers", func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
-				checker := &countingChecker{Checker: serversWith(t, nodeWith(t, nil))}
-				test.run(t, checker)
-				if checks := checker.checks.Load(); test.MostChecks != 0 && checks > test.MostChecks {
+				server := &watchedNode{Node: nodeWith(t, nil)}
+				test.run(t, serversWith(t, server))
+				if checks := server.requests.Load(); test.MostChecks != 0 && checks > test.MostChecks {
 					t.Errorf("the callers have made %d checks, want at most %d", checks, test.MostChecks)
 				}
 			})

@@ -36,8 +36,15 @@ func inEachWay(t *testing.T, test func(t *testing.T, newChecker checkerMaker)) {
 	run("ringlimittest", func(_ *testing.T, set *rules.Set) timedChecker { return ringlimittest.New(set) })
 	run("node", func(t *testing.T, set *rules.Set) timedChecker { return timedNode{Node: nodeWith(t, set)} })
 	run("servers", func(t *testing.T, set *rules.Set) timedChecker {
-		return timedServers{Checker: serversWith(t, nodeWith(t, set))}
+		return timedServers{Checker: connectedServers(t, set)}
 	})
+}
+
+// connectedServers needs virtual time. Its first call takes no time to connect.
+func connectedServers(t *testing.T, set *rules.Set) *remote.Checker {
+	servers := serversWith(t, nodeWith(t, set))
+	synctest.Wait()
+	return servers
 }
 
 // These types embed the concrete checkers, so that a middleware finds their optional methods.

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/client"
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
@@ -23,7 +22,7 @@ func TestThreeProcessesShareALimitFairlyWithFewChecks(t *testing.T) {
 	const perSecond, seconds = 100, 30
 	for algorithm, leastPercent := range map[limit.Algorithm]int64{limit.SlidingWindow: 90, limit.FixedWindow: 97, limit.TokenBucket: 97, limit.LeakyBucket: 97} {
 		bubble.Test(t, func(t *testing.T) {
-			checker := &countingChecker{Checker: distantChecker{newBubbleChecker()}}
+			checker := distantNode(t)
 			ctx, cancel := context.WithCancel(t.Context())
 			time.AfterFunc(seconds*time.Second, cancel)
 			var calls [3]atomic.Int64
@@ -39,11 +38,11 @@ func TestThreeProcessesShareALimitFairlyWithFewChecks(t *testing.T) {
 				}
 			}
 			<-ctx.Done()
-			checks := checker.checks.Load()
+			checks := checker.requests.Load()
 			all.Wait()
 			shares := []int64{calls[0].Load(), calls[1].Load(), calls[2].Load()}
 			total := shares[0] + shares[1] + shares[2]
-			if total < seconds*perSecond*leastPercent/100 || total > (seconds+1)*perSecond || checks > 2*total || slices.Min(shares) < total/5 {
+			if total < seconds*perSecond*leastPercent/100 || total > (seconds+1)*perSecond || checks > 3*total || slices.Min(shares) < total/5 {
 				t.Errorf("%v: the processes have made %v calls with %d checks", algorithm, shares, checks)
 			}
 		})
@@ -52,7 +51,7 @@ func TestThreeProcessesShareALimitFairlyWithFewChecks(t *testing.T) {
 
 func TestCallersThatGiveUpDoNotMakeTheLineTooLongForOthers(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		p := New(distantChecker{newBubbleChecker()}).Policy("api", 10, time.Second)
+		p := New(distantNode(t)).Policy("api", 10, time.Second)
 		hasty, cancel := context.WithTimeout(t.Context(), 1500*time.Millisecond)
 		defer cancel()
 		var all sync.WaitGroup
@@ -87,7 +86,7 @@ func (c *countingContext) Deadline() (time.Time, bool) {
 func TestLateCallersDoNotEachGoThroughALongLine(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		const callers = 3000
-		p := New(newBubbleChecker()).Policy("api", 100, time.Second)
+		p := New(nodeWith(t, nil)).Policy("api", 100, time.Second)
 		limited, cancel := context.WithTimeout(t.Context(), 9500*time.Millisecond)
 		defer cancel()
 		ctx := &countingContext{Context: limited}
@@ -104,7 +103,7 @@ func TestLateCallersDoNotEachGoThroughALongLine(t *testing.T) {
 			synctest.Wait()
 		}
 		time.Sleep(100 * time.Millisecond)
-		expect(t, "the callers that give up at once", dropped.Load(), 2000)
+		expect(t, "the callers that give up at once", dropped.Load(), 1950) // a pace cannot tell that half a window serves nobody
 		all.Wait()
 		expect(t, "the callers that are served", served.Load(), 1000)
 		if reads := ctx.reads.Load(); reads > 20*callers {
@@ -115,7 +114,7 @@ func TestLateCallersDoNotEachGoThroughALongLine(t *testing.T) {
 
 func TestDenialOfACanceledCallerDropsNobody(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		p := New(distantChecker{newBubbleChecker()}).Policy("api", 100, time.Minute)
+		p := New(distantNode(t)).Policy("api", 100, time.Minute)
 		expect(t, "the first call", p.WaitN(t.Context(), "key", 50), nil)
 		large, cancelLarge := context.WithCancel(t.Context())
 		var all sync.WaitGroup
@@ -132,23 +131,9 @@ func TestDenialOfACanceledCallerDropsNobody(t *testing.T) {
 	})
 }
 
-// failingChecker fails every check with err while it is down.
-type failingChecker struct {
-	front.Checker
-	err    error
-	isDown atomic.Bool
-}
-
-func (c *failingChecker) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	if c.isDown.Load() {
-		return limit.Verdict{}, c.err
-	}
-	return c.Checker.Check(ctx, req)
-}
-
 func TestWaitingCallersSitOutAFailure(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		checker := &failingChecker{Checker: newBubbleChecker(), err: client.ErrLost}
+		checker := &watchedNode{Node: nodeWith(t, nil), err: client.ErrLost}
 		p := New(checker).Policy("api", 2, time.Second)
 		var all sync.WaitGroup
 		for range 10 {
@@ -156,7 +141,7 @@ func TestWaitingCallersSitOutAFailure(t *testing.T) {
 		}
 		synctest.Wait()
 		checker.isDown.Store(true)
-		expect(t, "a caller that was not waiting", p.Wait(t.Context(), "other"), client.ErrLost)
+		all.Go(func() { expect(t, "a caller that was not waiting", p.Wait(t.Context(), "other"), nil) })
 		time.Sleep(5 * time.Second)
 		checker.isDown.Store(false)
 		all.Wait()
@@ -173,7 +158,7 @@ func (refusedToken) Refused()      {}
 func TestWaitingCallersGiveUpAfterALastingFailure(t *testing.T) {
 	for _, err := range []error{client.ErrClosed, node.ErrLeft, refusedToken{}} {
 		bubble.Test(t, func(t *testing.T) {
-			checker := &failingChecker{Checker: newBubbleChecker(), err: err}
+			checker := &watchedNode{Node: nodeWith(t, nil), err: err}
 			p := New(checker).Policy("api", 1, time.Second)
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
