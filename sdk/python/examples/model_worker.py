@@ -11,19 +11,15 @@ from ringlimit import Client, Limit
 
 MAX_TOKENS = 50  # of an answer
 
-client = Client(os.environ["LIMITER_ADDRESSES"], namespace="assistant")
-SLOTS = Limit(name="slots", limit=4, algorithm="concurrency")
-TOKENS = Limit(name="tokens", limit=90_000, window="1m")
-REQUESTS = Limit(name="requests", limit=500, window="1m", algorithm="leaky_bucket")
+client = Client(os.environ["LIMITER_ADDRESSES"])
+SLOTS = Limit(namespace="assistant", name="slots", limit=4, algorithm="concurrency")
+TOKENS = Limit(namespace="assistant", name="tokens", limit=90_000, window="1m", estimate=1000)
+REQUESTS = Limit(namespace="assistant", name="requests", limit=500, window="1m", algorithm="leaky_bucket")
+model = client.group(SLOTS, TOKENS, REQUESTS)
 
 
 def ask(prompt: str) -> str:
-    cost = len(prompt) // 4 + MAX_TOKENS
-    with (
-        client.reserve("model", limit=SLOTS, cost=1, ttl=10, timeout=600),
-        client.reserve("model", limit=TOKENS, cost=cost, timeout=600) as hold,
-    ):
-        client.wait("model", limit=REQUESTS, timeout=600)
+    with model.acquire("model", len(prompt) // 4 + MAX_TOKENS) as hold:
         answer = complete(prompt)
         hold.settle(answer["usage"]["total_tokens"])
     return str(answer["choices"][0]["message"]["content"])

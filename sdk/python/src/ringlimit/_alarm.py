@@ -1,8 +1,7 @@
-"""Sleeps that a line can interrupt. A wake before the sleep ends that sleep at once."""
+"""Sleeps that a queue can interrupt. A wake before the sleep ends that sleep at once."""
 
 import asyncio
 import threading
-from contextlib import suppress
 
 _LONGEST_SLEEP = 3600.0  # locks refuse very long timeouts, and the caller simply sleeps again
 
@@ -18,24 +17,18 @@ class ThreadAlarm:
         if self._asleep.locked():
             self._asleep.release()
 
-    def sleep(self, seconds: float) -> None:
-        self._asleep.acquire(timeout=min(seconds, _LONGEST_SLEEP))
+    async def sleep(self, seconds: float) -> None:
+        self._asleep.acquire(timeout=min(max(seconds, 0), _LONGEST_SLEEP))
 
 
 class TaskAlarm:
-    """Any thread may call wake."""
-
     def __init__(self) -> None:
         self._loop = asyncio.get_running_loop()
-        self._thread = threading.get_ident()
         self._woken = asyncio.Event()
 
     def wake(self) -> None:
-        with suppress(RuntimeError):  # the loop is closed
-            if threading.get_ident() == self._thread:
-                self._woken.set()
-            else:
-                self._loop.call_soon_threadsafe(self._woken.set)
+        if not self._loop.is_closed():  # the garbage collector ends the tasks that a closed loop has left
+            self._woken.set()
 
     async def sleep(self, seconds: float) -> None:
         timer = self._loop.call_later(min(seconds, _LONGEST_SLEEP), self._woken.set)

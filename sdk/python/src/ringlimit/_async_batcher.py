@@ -1,24 +1,33 @@
-"""Batches the checks of concurrent tasks. Checks from the same turn of the event loop share a request."""
+"""Batches the calls of concurrent tasks. Calls from the same turn of the event loop share a request."""
 
 import asyncio
 from collections import deque
 from collections.abc import Callable, Coroutine
-from typing import Any, TypeVar
+from typing import Any, Generic, TypeVar
 
 from ._async_transport import AsyncTransport
 from ._errors import DeadlineError, Error
-from ._exchange import MAX_BATCHES_IN_FLIGHT, Batch, Check, encode, expired_in_queue, take_batch
+from ._exchange import (
+    CHECKS,
+    MAX_BATCHES_IN_FLIGHT,
+    Batch,
+    Endpoint,
+    Entry,
+    encode,
+    expired_in_queue,
+    stuck_in_queue,
+    take_batch,
+)
 from ._owners import hash_of
-from ._refunds import MAX_REFUNDS_IN_FLIGHT
-from ._types import Decision, Json
+from ._types import Json
 
 T = TypeVar("T")
 
 
-class _TaskCheck(Check):
-    def __init__(self, request: Json, deadline: float, wakeup: asyncio.Future[None]) -> None:
+class _TaskEntry(Entry[T]):
+    def __init__(self, request: Json, deadline: float | None, wakeup: asyncio.Future[None]) -> None:
         super().__init__(encode(request), hash_of(request))
-        self.deadline = deadline
+        self.deadline = deadline  # None for a patient call
         self.wakeup = wakeup
         self.sent = False
         self.abandoned = False
@@ -28,92 +37,111 @@ class _TaskCheck(Check):
             self.wakeup.set_result(None)
 
     def expire(self) -> None:
-        """Let a sender with the same deadline finish first, because it knows whether the check has reached a node."""
+        """Let a sender with the same deadline finish first, because it knows whether the call has reached a node."""
         self.wakeup.get_loop().call_soon(self.wake)
 
 
-class AsyncBatcher:
-    def __init__(self, transport: AsyncTransport, release: Callable[[Decision], Coroutine[Any, Any, None]]) -> None:
-        """The batcher calls release for each hold that no caller receives."""
-        self.transport = transport
-        self.refund_turns = asyncio.Semaphore(MAX_REFUNDS_IN_FLIGHT)
+class Background:
+    """The tasks of one event loop that may outlive their callers."""
+
+    def __init__(self, release: Callable[[str], Coroutine[Any, Any, object]]) -> None:
         self._release = release
         self._loop = asyncio.get_running_loop()
-        self._queue: deque[_TaskCheck] = deque()
-        self._waiting = 0  # checks that are queued or sent
-        self._senders: set[asyncio.Task[None]] = set()
         self._tasks: set[asyncio.Task[Any]] = set()
 
-    async def check(self, request: Json) -> Decision:
-        check = _TaskCheck(request, self.transport.deadline(), self._loop.create_future())
-        self._queue.append(check)
-        self._waiting += 1
-        self.transport.monitor.note_waiting_checks(self._waiting)
-        if len(self._queue) == 1:
-            self._start_sender()
-        alarm = self.transport.clock.at(check.deadline, check.expire)
-        try:
-            await check.wakeup
-        except asyncio.CancelledError:
-            self._abandon(check)
-            raise
-        finally:
-            self._waiting -= 1
-            self.transport.clock.cancel(alarm)
-        if not check.sent:
-            raise self.transport.monitor.classify(expired_in_queue())
-        if check.outcome is None:  # the deadline has passed
-            self._abandon(check)
-            raise self.transport.monitor.classify(DeadlineError())
-        return check.result()
+    def release(self, hold_id: str) -> None:
+        """End a hold that no caller has received."""
+        self.start(self._release(hold_id))
 
-    def start_task(self, coroutine: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
-        """Start a task that may outlive its caller, and that close waits for."""
+    def start(self, coroutine: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
         task = self._loop.create_task(coroutine)
         task.add_done_callback(self._tasks.remove)
         self._tasks.add(task)
         return task
 
-    async def close(self) -> None:
-        while self._senders or self._tasks:
-            await asyncio.wait(self._senders | self._tasks)
-        self.transport.close()
+    async def finish(self) -> None:
+        while self._tasks:
+            await asyncio.wait(self._tasks)
 
-    def _abandon(self, check: _TaskCheck) -> None:
-        """Release the check's hold if it has arrived. Otherwise the sender calls this method again."""
-        check.abandoned = True
-        if isinstance(check.outcome, Decision) and check.outcome.hold_id:
-            self.start_task(self._release(check.outcome))
-            check.outcome = None
+
+class AsyncBatcher(Generic[T]):
+    def __init__(self, endpoint: Endpoint[T], transport: AsyncTransport, background: Background) -> None:
+        self._endpoint = endpoint
+        self._transport = transport
+        self._monitor = transport.monitor
+        self._owners = self._monitor.owners if endpoint is CHECKS else None
+        self._background = background
+        self._loop = asyncio.get_running_loop()
+        self._queue: deque[_TaskEntry[T]] = deque()
+        self._waiting = 0  # calls that are queued or sent
+        self._senders = 0
+
+    async def send(self, request: Json) -> T:
+        deadline = None if self._endpoint.is_patient else self._transport.deadline()
+        entry: _TaskEntry[T] = _TaskEntry(request, deadline, self._loop.create_future())
+        self._queue.append(entry)
+        self._waiting += 1
+        if len(self._queue) == 1:
+            self._start_sender()
+        alarm = None
+        if deadline is not None:
+            self._monitor.note_waiting_checks(self._waiting)
+            alarm = self._transport.clock.at(deadline, entry.expire)
+        try:
+            await entry.wakeup
+        except asyncio.CancelledError:
+            self._abandon(entry)
+            raise
+        finally:
+            self._waiting -= 1
+            if alarm:
+                self._transport.clock.cancel(alarm)
+        if entry.outcome is None:  # the deadline has passed
+            self._abandon(entry)
+            raise self._monitor.classify(DeadlineError() if entry.sent else expired_in_queue())
+        return entry.result()
+
+    def _abandon(self, entry: _TaskEntry[T]) -> None:
+        """Release the call's hold if it has arrived. Otherwise the sender calls this method again."""
+        entry.abandoned = True
+        for hold_id in entry.take_hold_ids():
+            self._background.release(hold_id)
 
     def _start_sender(self) -> None:
-        if self._queue and len(self._senders) < MAX_BATCHES_IN_FLIGHT:
-            sender = self._loop.create_task(self._send_batch())
-            sender.add_done_callback(self._sender_done)
-            self._senders.add(sender)
+        if self._queue and self._senders < MAX_BATCHES_IN_FLIGHT:
+            self._senders += 1
+            self._background.start(self._send_batch()).add_done_callback(self._sender_done)
 
     def _sender_done(self, sender: asyncio.Task[None]) -> None:
-        self._senders.remove(sender)
+        self._senders -= 1
         self._start_sender()
 
     async def _send_batch(self) -> None:
-        checks = [check for check in take_batch(self._queue) if not check.wakeup.done()]
-        if not checks:
+        entries = [entry for entry in take_batch(self._queue) if not entry.wakeup.done()]
+        if not entries:
             return
-        for check in checks:
-            check.sent = True
-        batch = Batch(checks)
-        owners = self.transport.monitor.owners
+        for entry in entries:
+            entry.sent = True
+        batch = Batch(self._endpoint, entries)
         try:
-            if owners:
-                owners.direct(batch)
-            await self.transport.send(batch, checks[-1].deadline)  # the newest check has the latest deadline
+            if self._owners:
+                self._owners.direct(batch)
+            # The newest call has the latest deadline.
+            await self._transport.send(batch, entries[-1].deadline or self._transport.deadline())
         except Error as error:
             batch.fail(error)
+            if batch.leaves_queue_stuck(error):
+                self._fail_queue(stuck_in_queue(error))
         finally:
-            if owners:
-                owners.learn(batch)
-        for check in checks:
-            if check.abandoned:
-                self._abandon(check)
-            check.wake()
+            if self._owners:
+                self._owners.learn(batch)
+            for entry in entries:  # even if this task is cancelled, because no deadline ends a patient call
+                if entry.abandoned:
+                    self._abandon(entry)
+                entry.wake()
+
+    def _fail_queue(self, error: Error) -> None:
+        while self._queue:
+            entry = self._queue.popleft()
+            entry.outcome = error
+            entry.wake()

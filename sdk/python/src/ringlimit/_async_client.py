@@ -1,27 +1,60 @@
 """The asyncio client."""
 
 import asyncio
-from collections.abc import AsyncIterator, Awaitable, Callable
-from contextlib import asynccontextmanager
+from collections.abc import AsyncIterator, Callable, Coroutine, Sequence
+from contextlib import asynccontextmanager, suppress
 from dataclasses import replace
-from typing import Self, TypeVar, Unpack
+from typing import Any, Self, TypeVar, Unpack
 
-from . import _clock
 from ._alarm import TaskAlarm
-from ._async_batcher import AsyncBatcher
+from ._async_batcher import AsyncBatcher, Background
 from ._async_transport import AsyncTransport
 from ._base_client import BaseClient
 from ._errors import DeniedError, Error, InputError
-from ._exchange import OMITTED, Call, Omitted, key_field
+from ._exchange import (
+    CHECKS,
+    MAX_UNBATCHED_IN_FLIGHT,
+    OMITTED,
+    RESERVES,
+    SETTLES,
+    Batch,
+    Entry,
+    Exchange,
+    Omitted,
+    encode,
+    key_field,
+)
+from ._group import BaseGroup
 from ._holds import DEFAULT_TTL, WAITING_TTL, BaseHold
 from ._keys import Key
+from ._monitor import Monitor
 from ._numbers import Number
+from ._queue import Queues
 from ._refunds import Refund
-from ._requests import prepare
-from ._types import Decision, Fields, Json, Quota, Reset, Usage, parse_reset, parse_usage
-from ._wait import Lines, Wait
+from ._requests import prepare, without_none
+from ._types import Decision, Fields, Json, Limit, Quota, Reset, Usage, parse_reset, parse_usage
+from ._waiter import ACQUIRE, LONGEST_OPEN_SECONDS, Answer, Waiter, waiter_for_check
+from ._waiting import Wait
 
 T = TypeVar("T")
+
+# A node allows an open request at once or not at all. So the request of a cancelled caller stays open for this long,
+# in case a hold is already on its way.
+_LAST_ANSWER_SECONDS = 0.1
+
+
+class _LoopState:
+    """What a client has in each event loop. A task in a stopped loop would never leave a queue that loops share."""
+
+    def __init__(self, monitor: Monitor, release: Callable[[str], Coroutine[Any, Any, object]]) -> None:
+        self.transport = AsyncTransport(monitor)
+        self.background = Background(release)
+        self.checks = AsyncBatcher(CHECKS, self.transport, self.background)
+        self.reserves = AsyncBatcher(RESERVES, self.transport, self.background)
+        self.settles = AsyncBatcher(SETTLES, self.transport, self.background)
+        self.waiters = AsyncBatcher(ACQUIRE, self.transport, self.background)
+        self.unbatched_turns = asyncio.Semaphore(MAX_UNBATCHED_IN_FLIGHT)
+        self.queues = Queues()
 
 
 class AsyncClient(BaseClient):
@@ -38,17 +71,17 @@ class AsyncClient(BaseClient):
     async def wait(self, key: Key, *, timeout: float | None = None, **fields: Unpack[Fields]) -> Decision:
         """Wait until the request is allowed and its turn has come. Use it to pace outgoing calls.
 
-        The callers for one counter are served in order. It raises DeniedError as soon as waiting cannot help, or would
-        take longer than timeout seconds. For a concurrency limit, use reserve with a timeout.
+        The callers of all processes are served in one order. It raises DeniedError as soon as waiting cannot help, or
+        would take longer than timeout seconds. For a concurrency limit, use reserve with a timeout.
         """
-        wait, decision = await self._wait_in_line({"key": key, **fields}, timeout, self._check, holds=False)
-        try:
-            if delay := wait.time_until_turn(_clock.now()):
-                await asyncio.sleep(delay)
-        except BaseException:
-            wait.give_back_turn(_clock.now())
-            raise
+        decision = (await self._wait(waiter_for_check({"key": key, **fields}, timeout))).decision
+        if decision.delay:
+            await asyncio.sleep(decision.delay)
         return replace(decision, delay=0)
+
+    def group(self, *limits: Limit) -> "AsyncGroup":
+        """Return a group, whose calls wait until they fit into all these limits at once."""
+        return AsyncGroup(self, limits)
 
     async def refund(self, key: Key, **fields: Unpack[Fields]) -> Decision:
         """Give the cost of a request back."""
@@ -94,14 +127,14 @@ class AsyncClient(BaseClient):
         """
         if ttl is None:
             ttl = DEFAULT_TTL if isinstance(timeout, Omitted) else WAITING_TTL
-        request = {"key": key, "estimate": estimate, "ttl_s": ttl, **fields}
+        request = {"key": key, "estimate": estimate, **fields}
         if isinstance(timeout, Omitted):
-            decision = await self._reserve(request)
+            decision = await self._reserve({**request, "ttl_s": ttl})
         else:
-            decision = await self._reserve_in_line(request, timeout)
+            decision = (await self._wait(Waiter([request], timeout, ttl))).decision
         if not decision.allowed:
             raise DeniedError(decision) from decision.error
-        hold = await self._begin(decision, ttl, self._counter_of(request))
+        hold = await self._begin(decision, ttl)
         try:
             yield hold
         finally:
@@ -109,7 +142,9 @@ class AsyncClient(BaseClient):
 
     async def close(self) -> None:
         """Wait for the checks, settlements and refunds of the running event loop, and close the idle connections."""
-        await self._batcher().close()
+        state = self._state()
+        await state.background.finish()
+        state.transport.close()
         self._transport.close()
 
     async def __aenter__(self) -> Self:
@@ -120,91 +155,59 @@ class AsyncClient(BaseClient):
 
     def _init_connections(self) -> None:
         super()._init_connections()
-        self._batchers: dict[asyncio.AbstractEventLoop, AsyncBatcher] = {}
-        # Each loop has its own lines, because a task in a stopped loop would never leave its place.
-        self._loop_lines: dict[asyncio.AbstractEventLoop, Lines] = {}
+        self._states: dict[asyncio.AbstractEventLoop, _LoopState] = {}
 
-    def _batcher(self) -> AsyncBatcher:
+    def _state(self) -> _LoopState:
         self._notice_fork()
         loop = asyncio.get_running_loop()
-        if loop not in self._batchers:
+        if loop not in self._states:
             self._forget_closed_loops()
-            self._loop_lines[loop] = Lines(self._spare_turns)
-            self._batchers[loop] = AsyncBatcher(AsyncTransport(self._monitor), self._release)
-        return self._batchers[loop]
-
-    def _lines(self) -> Lines:
-        self._batcher()  # notices a fork or a new loop
-        return self._loop_lines[asyncio.get_running_loop()]
-
-    def _free(self, counter: str) -> None:
-        for lines in list(self._loop_lines.values()):
-            lines.free(counter)
+            self._states[loop] = _LoopState(self._monitor, self._release)
+        return self._states[loop]
 
     def _forget_closed_loops(self) -> None:
-        for loop in list(self._batchers):
+        for loop in list(self._states):
             if loop.is_closed():
-                self._batchers.pop(loop, None)
-                self._loop_lines.pop(loop, None)
+                self._states.pop(loop, None)
 
-    async def _wait_in_line(
-        self, request: Json, timeout: float | None, send: Callable[[Json], Awaitable[Decision]], *, holds: bool
-    ) -> tuple[Wait, Decision]:
-        """Send the request whenever its line permits, until it is allowed."""
-        alarm = TaskAlarm()
-        with self._new_wait(self._lines(), request, timeout, alarm.wake, holds=holds) as wait:
-            while True:
-                step = wait.next_step(_clock.now())
-                if not isinstance(step, str):
-                    await alarm.sleep(step)
-                    continue
-                answer = await send({**request, "peek": True} if step == "peek" else request)
-                if decision := wait.answered(answer, _clock.now(), _clock.unix_time()):
-                    return wait, decision
+    async def _wait(self, waiter: Waiter) -> Answer:
+        return await Wait(self, self._state().queues, _TaskCaller(self), waiter).until_allowed()
 
-    async def _reserve_in_line(self, request: Json, timeout: float | None) -> Decision:
-        wait, decision = await self._wait_in_line(request, timeout, self._reserve, holds=True)
-        try:
-            wait.time_until_turn(_clock.now())
-        except DeniedError:
-            await self._release(decision, self._counter_of(request))
-            raise
-        return decision
+    async def _pause(self, checks: Sequence[Json], seconds: float) -> None:
+        async with self._state().unbatched_turns:
+            await self._send(self._pause_call(checks, seconds))
 
     async def _check(self, request: Json) -> Decision:
         request = self._optional_fields.adapt(request)
         try:
-            return await self._batcher().check(prepare(request, self._name_prefix))
+            return await self._state().checks.send(prepare(request, self._name_prefix))
         except Error as error:
             if self._optional_fields.note_refusal(request, error):
                 return await self._check(request)
             return self._failed(request, error)
 
-    async def _send(self, call: Call[T]) -> T:
-        transport = self._batcher().transport
-        return await transport.send(call, transport.deadline())
+    async def _send(self, exchange: Exchange[T]) -> T:
+        transport = self._state().transport
+        return await transport.send(exchange, transport.deadline() + exchange.open_for)
 
     async def _reserve(self, request: Json) -> Decision:
-        """Take a hold. If the caller is cancelled, release the hold when it arrives."""
-        batcher = self._batcher()
         try:
-            reservation = batcher.start_task(self._send(self._decision_call(b"/v1/reserve", request)))
-            return await asyncio.shield(reservation)
+            return await self._state().reserves.send(without_none(prepare(request, self._name_prefix)))
         except Error as error:
             return self._failed(request, error)
-        except asyncio.CancelledError:
-            batcher.start_task(self._release_on_arrival(reservation, self._counter_of(request)))
-            raise
 
-    async def _release_on_arrival(self, reservation: asyncio.Task[Decision], counter: str | None) -> None:
+    async def _settle(self, request: Json) -> bool:
         try:
-            await self._release(await reservation, counter)
+            return await self._state().settles.send(request)
+        except InputError:
+            raise
         except Error as error:
-            self._report(error)
+            self._settle_retries.failed(request, error)
+            return False
 
-    async def _begin(self, decision: Decision, ttl: int, counter: str | None = None) -> "AsyncHold":
+    async def _begin(self, decision: Decision, ttl: int) -> "AsyncHold":
         """Take over the hold of an allowed request, and wait for the request's turn."""
-        hold = AsyncHold(self, decision, ttl, counter)
+        hold = AsyncHold(self, decision, ttl)
         if decision.delay:
             try:
                 await asyncio.sleep(decision.delay)
@@ -213,13 +216,13 @@ class AsyncClient(BaseClient):
                 raise
         return hold
 
-    async def _release(self, decision: Decision, counter: str | None = None) -> None:
-        """End the hold of a check whose caller has stopped waiting."""
-        await AsyncHold(self, decision, DEFAULT_TTL, counter).settle(0)
+    async def _release(self, hold_id: str) -> None:
+        """End a hold whose caller has stopped waiting."""
+        await self._settle({"hold": hold_id, "cost": 0})
 
     async def _send_refund(self, refund: Refund) -> None:
         try:
-            async with self._batcher().refund_turns:
+            async with self._state().unbatched_turns:
                 await self._try_refund(refund)
         except Error as error:
             self._report(error)
@@ -236,10 +239,9 @@ class AsyncClient(BaseClient):
 class AsyncHold(BaseHold):
     """Quota that is reserved while a request runs."""
 
-    def __init__(self, client: AsyncClient, decision: Decision, ttl: int, counter: str | None = None) -> None:
+    def __init__(self, client: AsyncClient, decision: Decision, ttl: int) -> None:
         super().__init__(client._renewer, decision, ttl)
         self._client = client
-        self._counter = counter
 
     async def settle(self, cost: Number | None = None) -> bool:
         """End the hold and count the cost, which defaults to the estimate. Report whether this call stored the cost.
@@ -247,31 +249,82 @@ class AsyncHold(BaseHold):
         The work is already done, so a failure goes to on_error. The only error raised is InputError.
         If no node gives a final answer, the client keeps trying in the background for a minute.
         """
-        call = self._end(cost)
-        if not call:
+        request = self._end(cost)
+        if not request:
             return False
         # Starlette cancels every await of a cancelled request, which would leave the quota reserved.
-        return await asyncio.shield(self._client._batcher().start_task(self._send(call)))
+        return await asyncio.shield(self._client._state().background.start(self._send(request)))
 
     def _undo(self, refund: Refund | None) -> list[asyncio.Task[object]]:
         """End the hold at no cost, and send the refund. Return the tasks that wait for the node."""
-        batcher = self._client._batcher()
+        background = self._client._state().background
         tasks: list[asyncio.Task[object]] = []
-        if call := self._end(0):
-            tasks.append(batcher.start_task(self._send(call)))
+        if request := self._end(0):
+            tasks.append(background.start(self._send(request)))
         if refund:
-            tasks.append(batcher.start_task(self._client._send_refund(refund)))
+            tasks.append(background.start(self._client._send_refund(refund)))
         return tasks
 
-    async def _send(self, call: Call[bool]) -> bool:
+    async def _send(self, request: Json) -> bool:
         try:
-            return await self._client._send(call)
+            return await self._client._settle(request)
         except InputError:
             self._resume()
             raise
-        except Error as error:
-            self._client._settle_retries.failed(call, error)
-            return False
+
+
+class AsyncGroup(BaseGroup[AsyncClient]):
+    """Limits that a call must fit into all at once. Create it with AsyncClient.group."""
+
+    @asynccontextmanager
+    async def acquire(
+        self,
+        key: Key,
+        cost: Number | None = None,
+        *,
+        priority: int = 0,
+        timeout: float | None = None,
+        ttl: int = WAITING_TTL,
+    ) -> AsyncIterator[AsyncHold]:
+        """Wait until the call fits into all limits, and hold its slots and its cost while the block runs.
+
+        The cost goes to the limits with an estimate, and defaults to that estimate. Each level of priority moves the
+        call ahead by 30 seconds. It raises DeniedError as soon as waiting cannot help, or would take longer than
+        timeout seconds. If the process dies, the hold expires after ttl seconds.
+        """
+        answer = await self._client._wait(Waiter(self._checks(key), timeout, ttl, cost, priority))
+        hold = await self._client._begin(answer.decision, ttl)
+        try:
+            yield hold
         finally:
-            if self._counter:
-                self._client._free(self._counter)
+            await hold.settle()
+
+    async def pause(self, key: Key, seconds: float) -> None:
+        """Keep the waiting calls of all processes from these limits, for up to an hour. A failure raises an Error."""
+        await self._client._pause(self._checks(key), seconds)
+
+
+class _TaskCaller(TaskAlarm):
+    def __init__(self, client: AsyncClient) -> None:
+        super().__init__()
+        self._client = client
+
+    async def ask(self, request: Json, *, is_open: bool) -> Answer:
+        state = self._client._state()
+        if not is_open:
+            return await state.waiters.send(request)
+        entry: Entry[Answer] = Entry(encode(request))
+        sending = asyncio.create_task(self._client._send(Batch(ACQUIRE, [entry], LONGEST_OPEN_SECONDS)))
+        try:
+            await asyncio.shield(sending)
+        except asyncio.CancelledError:
+            state.background.start(self._withdraw(sending, entry))
+            raise
+        return entry.result()
+
+    async def _withdraw(self, sending: asyncio.Task[None], entry: Entry[Answer]) -> None:
+        """Close the request, which tells the node that the caller has gone."""
+        with suppress(Error, TimeoutError):
+            await asyncio.wait_for(sending, _LAST_ANSWER_SECONDS)
+        for hold_id in entry.take_hold_ids():
+            await self._client._release(hold_id)

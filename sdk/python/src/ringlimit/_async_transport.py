@@ -155,11 +155,12 @@ class AsyncTransport:
         return self.clock.now() + self.monitor.timeout
 
     async def send(self, exchange: Exchange[T], deadline: float) -> T:
-        failover = Failover(self.monitor, exchange.repeatable, exchange.preferred)
+        failover = Failover(self.monitor, exchange)
         while True:
             now = self.clock.now()
             node, connect_timeout = failover.next_attempt(deadline - now)
-            overdue = self.clock.at(now + self.monitor.overdue_after, partial(failover.suspect, node))
+            overdue_at = now + self.monitor.overdue_after + exchange.open_for
+            overdue = self.clock.at(overdue_at, partial(failover.suspect, node))
             try:
                 request = node.request(exchange.path, exchange.body_for(node))
                 return read_response(exchange, await self._round_trip(node, request, connect_timeout, deadline))

@@ -13,26 +13,26 @@ from typing import TypeVar
 from . import _clock
 from ._deadline import Deadline
 from ._errors import OVERLOAD_RETRY_SECONDS, Error, InputError
-from ._exchange import Call
+from ._exchange import Call, Exchange
 from ._holds import Renewer
-from ._line import Place
 from ._monitor import Monitor
 from ._namespace import read_prefix
 from ._nodes import Nodes
+from ._numbers import to_cost, to_number
 from ._optional_fields import OptionalFields
 from ._options import check_function, to_flag, to_list, to_seconds, to_tls, to_token
 from ._requests import prepare
 from ._settle_retries import SettleRetries
 from ._shadow import is_shadow
 from ._transport import Transport
-from ._turns import SpareTurns
-from ._types import Decision, Json, Quota, parse_decision, parse_quota
-from ._wait import Lines, Wait, keeps_no_slot
-from ._wait_request import WaitRequest, counter_of
+from ._types import Decision, Json, Quota, parse_decision, parse_paused, parse_quota
 
 T = TypeVar("T")
 
 _LOG_INTERVAL_SECONDS = 10
+
+# A node waits this long for the owners to confirm a pause.
+_PAUSE_ANSWER_SECONDS = 2.0
 
 _logger = logging.getLogger("ringlimit")
 _clients: "weakref.WeakSet[BaseClient]" = weakref.WeakSet()
@@ -93,7 +93,6 @@ class BaseClient:
         self._transport = Transport(self._monitor)
         self._renewer = Renewer(self._send_blocking, self._report)
         self._settle_retries = SettleRetries(self._send_blocking, self._report)
-        self._spare_turns = SpareTurns()  # a forked process must not use its parent's turns
 
     def _notice_fork(self) -> None:
         """Start afresh in a new process, which would otherwise read responses that are meant for its relatives.
@@ -124,29 +123,18 @@ class BaseClient:
             raise InputError("limit: is missing; for the limits in the rules, call usage", "limit")
         return self._counter_call(b"/v1/usage", {**request, "literal": True}, parse_quota)
 
-    def _send_blocking(self, call: Call[T]) -> T:
+    def _pause_call(self, checks: Sequence[Json], seconds: float) -> Call[bool]:
+        request = {
+            "checks": [prepare(check, self._name_prefix) for check in checks],
+            "duration_ms": to_cost("seconds", to_number("seconds", seconds) * 1000),
+        }
+        call = Call(b"/v1/pause", request, parse_paused, repeatable=True)
+        call.open_for = _PAUSE_ANSWER_SECONDS
+        return call
+
+    def _send_blocking(self, exchange: Exchange[T]) -> T:
         self._notice_fork()
-        return self._transport.send(call, self._deadline())
-
-    def _deadline(self) -> Deadline:
-        return Deadline(self._timeout)
-
-    def _new_wait(
-        self, lines: Lines, request: Json, timeout: float | None, wake: Callable[[], None], *, holds: bool
-    ) -> Wait:
-        if is_shadow(request):  # nobody else may delay it, and it may be invalid
-            place = Place(WaitRequest({"limit": {"shadow": True}}, holds=True), wake)
-            return Wait(Lines(SpareTurns()), place, timeout, _clock.now())
-        facts = WaitRequest(prepare(request, self._name_prefix), holds=holds)
-        if facts.algorithm == "concurrency" and not holds:
-            raise keeps_no_slot(request["limit"].get("name"))
-        if facts.is_free:
-            lines = Lines(SpareTurns())
-        return Wait(lines, Place(facts, wake), timeout, _clock.now())
-
-    def _counter_of(self, request: Json) -> str | None:
-        """Return the name of the line that the request's hold wakes when it is settled."""
-        return None if is_shadow(request) else counter_of(prepare(request, self._name_prefix))
+        return self._transport.send(exchange, Deadline(self._timeout + exchange.open_for))
 
     def _failed(self, request: Json, error: Error) -> Decision:
         """Decide a check or a reservation that has failed. No error makes a shadow limit stop a request."""

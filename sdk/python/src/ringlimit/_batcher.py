@@ -1,59 +1,54 @@
-"""Batches the checks of concurrent threads. The callers take turns to send, so no background thread sends checks."""
+"""Batches the calls of concurrent threads. The callers take turns to send, so no background thread sends calls."""
 
 import threading
 from collections import deque
 from collections.abc import Callable
+from typing import Generic, TypeVar
 
 from ._deadline import Deadline
 from ._errors import DeadlineError, Error, LostError
-from ._exchange import MAX_BATCHES_IN_FLIGHT, Batch, Check, encode, expired_in_queue, take_batch
+from ._exchange import (
+    CHECKS,
+    MAX_BATCHES_IN_FLIGHT,
+    Batch,
+    Endpoint,
+    Entry,
+    encode,
+    expired_in_queue,
+    stuck_in_queue,
+    take_batch,
+)
 from ._owners import hash_of
-from ._refunds import MAX_REFUNDS_IN_FLIGHT
 from ._transport import Transport
-from ._types import Decision, Json
+from ._types import Json
+
+T = TypeVar("T")
 
 
-class _ThreadCheck(Check):
-    def __init__(self, request: Json, deadline: Deadline) -> None:
-        super().__init__(encode(request), hash_of(request))
-        self.deadline = deadline
-        self.batch_to_send: list[_ThreadCheck] = []
-        self.wakeup = threading.Lock()  # released when the check has an outcome or a batch to send
+class _ThreadEntry(Entry[T]):
+    def __init__(self, body: bytes, hashed: int, deadline: Deadline | None) -> None:
+        super().__init__(body, hashed)
+        self.deadline = deadline  # None for a patient call
+        self.batch_to_send: list[_ThreadEntry[T]] = []
+        self.wakeup = threading.Lock()  # released when the call has an outcome or a batch to send
         self.wakeup.acquire()
         self.abandoned = False
 
 
-class Batcher:
-    def __init__(self, transport: Transport, release: Callable[[Decision], None]) -> None:
-        """The batcher calls release for each hold that no caller receives."""
-        self._transport = transport
-        self._monitor = transport.monitor
+class Releaser:
+    """Gives quota back in threads that may outlive their callers."""
+
+    def __init__(self, release: Callable[[str], None]) -> None:
         self._release = release
         self._lock = threading.Lock()
-        self._queue: deque[_ThreadCheck] = deque()
-        self._waiting: set[_ThreadCheck] = set()  # queued, or in another caller's batch
-        self._senders = 0
         self._threads: list[threading.Thread] = []
-        self.refund_turns = threading.Semaphore(MAX_REFUNDS_IN_FLIGHT)
 
-    def check(self, request: Json, deadline: Deadline) -> Decision:
-        check = _ThreadCheck(request, deadline)
-        self._waiting.add(check)
-        self._monitor.note_waiting_checks(len(self._waiting))
-        try:
-            if not self._enqueue_or_lead(check):
-                self._wait(check)
-        finally:
-            self._waiting.remove(check)
-            # Even an interrupted caller sends its batch, because other callers depend on it.
-            if check.batch_to_send:
-                self._send(check)
-        if check.abandoned:
-            raise self._monitor.classify(DeadlineError())
-        return check.result()
+    def release(self, hold_ids: list[str]) -> None:
+        """End holds that no caller has received."""
+        self.start_thread(lambda: [self._release(hold_id) for hold_id in hold_ids])
 
     def start_thread(self, work: Callable[[], object]) -> threading.Thread:
-        """Start a thread that may outlive its caller, and that close waits for."""
+        """Start a thread that close waits for."""
         thread = threading.Thread(target=work, name="ringlimit-releaser", daemon=True)
         thread.start()
         with self._lock:
@@ -65,74 +60,111 @@ class Batcher:
         for thread in self._threads:
             thread.join()
 
-    def _enqueue_or_lead(self, check: _ThreadCheck) -> bool:
-        """Report whether the caller can send its check at once."""
+
+class Batcher(Generic[T]):
+    def __init__(self, endpoint: Endpoint[T], transport: Transport, releaser: Releaser) -> None:
+        self._endpoint = endpoint
+        self._transport = transport
+        self._monitor = transport.monitor
+        self._owners = self._monitor.owners if endpoint is CHECKS else None
+        self._releaser = releaser
+        self._lock = threading.Lock()
+        self._queue: deque[_ThreadEntry[T]] = deque()
+        self._waiting: set[_ThreadEntry[T]] = set()  # queued, or in another caller's batch
+        self._senders = 0
+
+    def send(self, request: Json) -> T:
+        deadline = None if self._endpoint.is_patient else Deadline(self._monitor.timeout)
+        entry: _ThreadEntry[T] = _ThreadEntry(encode(request), hash_of(request), deadline)
+        self._waiting.add(entry)
+        if deadline:
+            self._monitor.note_waiting_checks(len(self._waiting))
+        try:
+            if not self._enqueue_or_lead(entry):
+                self._wait(entry)
+        finally:
+            self._waiting.remove(entry)
+            # Even an interrupted caller sends its batch, because other callers depend on it.
+            if entry.batch_to_send:
+                self._send(entry)
+        if entry.abandoned:
+            raise self._monitor.classify(DeadlineError())
+        return entry.result()
+
+    def _enqueue_or_lead(self, entry: _ThreadEntry[T]) -> bool:
+        """Report whether the caller can send its call at once."""
         with self._lock:
             if self._senders == MAX_BATCHES_IN_FLIGHT:
-                self._queue.append(check)
+                self._queue.append(entry)
                 return False
             self._senders += 1
-            check.batch_to_send = [check]
+            entry.batch_to_send = [entry]
             return True
 
-    def _wait(self, check: _ThreadCheck) -> None:
+    def _wait(self, entry: _ThreadEntry[T]) -> None:
         woken = False
         try:
-            woken = check.deadline.wait(lambda seconds: check.wakeup.acquire(timeout=seconds))
+            if entry.deadline:
+                woken = entry.deadline.wait(lambda seconds: entry.wakeup.acquire(timeout=seconds))
+            else:
+                woken = entry.wakeup.acquire()
         finally:
             if not woken:
-                self._withdraw(check)
+                self._withdraw(entry)
 
-    def _withdraw(self, check: _ThreadCheck) -> None:
+    def _withdraw(self, entry: _ThreadEntry[T]) -> None:
         with self._lock:
-            if check in self._queue:
-                self._queue.remove(check)
-                check.outcome = self._monitor.classify(expired_in_queue())
-            elif check.outcome is None and not check.batch_to_send:
-                check.abandoned = True
+            if entry in self._queue:
+                self._queue.remove(entry)
+                entry.outcome = self._monitor.classify(expired_in_queue())
+            elif entry.outcome is None and not entry.batch_to_send:
+                entry.abandoned = True
 
-    def _send(self, sender: _ThreadCheck) -> None:
-        checks = sender.batch_to_send
+    def _send(self, sender: _ThreadEntry[T]) -> None:
+        entries = sender.batch_to_send
         sender.batch_to_send = []
-        batch = Batch(checks)
-        owners = self._monitor.owners
+        batch = Batch(self._endpoint, entries)
         try:
-            if owners:
-                owners.direct(batch)
-            self._transport.send(batch, sender.deadline)
+            if self._owners:
+                self._owners.direct(batch)
+            self._transport.send(batch, sender.deadline or Deadline(self._monitor.timeout))
         except Error as error:
             batch.fail(error)
+            if batch.leaves_queue_stuck(error):
+                self._fail_queue(stuck_in_queue(error))
         except BaseException:
-            batch.fail(self._monitor.classify(LostError("the thread that sent the check was interrupted")))
+            batch.fail(self._monitor.classify(LostError("the thread that sent the call was interrupted")))
             raise
         finally:
             self._appoint_next_sender()
-            for check in checks:
-                if check is not sender:
-                    check.wakeup.release()
-            if owners:
-                owners.learn(batch)
-        if len(checks) > 1:  # the sender never abandons its own check
-            self._release_abandoned(checks)
+            for entry in entries:
+                if entry is not sender:
+                    entry.wakeup.release()
+            if self._owners:
+                self._owners.learn(batch)
+        if len(entries) > 1:  # the sender never abandons its own call
+            self._release_abandoned(entries)
 
-    def _release_abandoned(self, checks: list[_ThreadCheck]) -> None:
+    def _fail_queue(self, error: Error) -> None:
+        with self._lock:
+            while self._queue:
+                entry = self._queue.popleft()
+                entry.outcome = error
+                entry.wakeup.release()
+
+    def _release_abandoned(self, entries: list[_ThreadEntry[T]]) -> None:
         """Release the holds in another thread, so that the sender returns by its own deadline."""
         with self._lock:
-            outcomes = [check.outcome for check in checks if check.abandoned]
-        held = [outcome for outcome in outcomes if isinstance(outcome, Decision) and outcome.hold_id]
-        if held:
-            self.start_thread(lambda: self._release_all(held))
-
-    def _release_all(self, decisions: list[Decision]) -> None:
-        for decision in decisions:
-            self._release(decision)
+            hold_ids = [hold_id for entry in entries if entry.abandoned for hold_id in entry.take_hold_ids()]
+        if hold_ids:
+            self._releaser.release(hold_ids)
 
     def _appoint_next_sender(self) -> None:
         with self._lock:
             if not self._queue:
                 self._senders -= 1
                 return
-            checks = take_batch(self._queue)
-            sender = checks[-1]  # the newest check has the latest deadline
-            sender.batch_to_send = checks
+            entries = take_batch(self._queue)
+            sender = entries[-1]  # the newest call has the latest deadline
+            sender.batch_to_send = entries
             sender.wakeup.release()

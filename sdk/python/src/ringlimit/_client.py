@@ -2,25 +2,38 @@
 
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 from typing import Self, Unpack
 
-from . import _clock
 from ._alarm import ThreadAlarm
 from ._base_client import BaseClient
-from ._batcher import Batcher
+from ._batcher import Batcher, Releaser
 from ._errors import DeniedError, Error, InputError, UnavailableError
-from ._exchange import OMITTED, Call, Omitted, key_field
+from ._exchange import (
+    CHECKS,
+    MAX_UNBATCHED_IN_FLIGHT,
+    OMITTED,
+    RESERVES,
+    SETTLES,
+    Batch,
+    Entry,
+    Omitted,
+    encode,
+    key_field,
+)
+from ._group import BaseGroup
 from ._holds import DEFAULT_TTL, WAITING_TTL, BaseHold
 from ._keys import Key
 from ._numbers import Number
+from ._queue import Queues
 from ._refunds import Refund
-from ._requests import prepare
-from ._types import Decision, Fields, Json, Quota, Reset, Usage, parse_reset, parse_usage
-from ._wait import Lines, Wait
+from ._requests import prepare, without_none
+from ._types import Decision, Fields, Json, Limit, Quota, Reset, Usage, parse_reset, parse_usage
+from ._waiter import ACQUIRE, LONGEST_OPEN_SECONDS, Answer, Waiter, waiter_for_check
+from ._waiting import Wait, run_blocking
 
 
 class Client(BaseClient):
@@ -37,17 +50,17 @@ class Client(BaseClient):
     def wait(self, key: Key, *, timeout: float | None = None, **fields: Unpack[Fields]) -> Decision:
         """Wait until the request is allowed and its turn has come. Use it to pace outgoing calls.
 
-        The callers for one counter are served in order. It raises DeniedError as soon as waiting cannot help, or would
-        take longer than timeout seconds. For a concurrency limit, use reserve with a timeout.
+        The callers of all processes are served in one order. It raises DeniedError as soon as waiting cannot help, or
+        would take longer than timeout seconds. For a concurrency limit, use reserve with a timeout.
         """
-        wait, decision = self._wait_in_line({"key": key, **fields}, timeout, self._check, holds=False)
-        try:
-            if delay := wait.time_until_turn(_clock.now()):
-                time.sleep(delay)
-        except BaseException:
-            wait.give_back_turn(_clock.now())
-            raise
+        decision = self._wait(waiter_for_check({"key": key, **fields}, timeout)).decision
+        if decision.delay:
+            time.sleep(decision.delay)
         return replace(decision, delay=0)
+
+    def group(self, *limits: Limit) -> "Group":
+        """Return a group, whose calls wait until they fit into all these limits at once."""
+        return Group(self, limits)
 
     def refund(self, key: Key, **fields: Unpack[Fields]) -> Decision:
         """Give the cost of a request back."""
@@ -93,11 +106,14 @@ class Client(BaseClient):
         """
         if ttl is None:
             ttl = DEFAULT_TTL if isinstance(timeout, Omitted) else WAITING_TTL
-        request = {"key": key, "estimate": estimate, "ttl_s": ttl, **fields}
-        decision = self._reserve(request) if isinstance(timeout, Omitted) else self._reserve_in_line(request, timeout)
+        request = {"key": key, "estimate": estimate, **fields}
+        if isinstance(timeout, Omitted):
+            decision = self._reserve({**request, "ttl_s": ttl})
+        else:
+            decision = self._wait(Waiter([request], timeout, ttl)).decision
         if not decision.allowed:
             raise DeniedError(decision) from decision.error
-        hold = self._begin(decision, ttl, self._counter_of(request))
+        hold = self._begin(decision, ttl)
         try:
             yield hold
         finally:
@@ -106,7 +122,7 @@ class Client(BaseClient):
     def close(self) -> None:
         """Wait for background settlements and refunds, and close the idle connections. A later call connects again."""
         self._notice_fork()
-        self._batcher.close()
+        self._releaser.close()
         self._transport.close()
 
     def __enter__(self) -> Self:
@@ -117,56 +133,53 @@ class Client(BaseClient):
 
     def _init_connections(self) -> None:
         super()._init_connections()
-        self._batcher = Batcher(self._transport, self._release)
-        self._lines = Lines(self._spare_turns)
+        self._releaser = Releaser(self._release)
+        self._checks = Batcher(CHECKS, self._transport, self._releaser)
+        self._reserves = Batcher(RESERVES, self._transport, self._releaser)
+        self._settles = Batcher(SETTLES, self._transport, self._releaser)
+        self._waiters = Batcher(ACQUIRE, self._transport, self._releaser)
+        self._unbatched_turns = threading.Semaphore(MAX_UNBATCHED_IN_FLIGHT)
+        self._queues = Queues()
 
-    def _wait_in_line(
-        self, request: Json, timeout: float | None, send: Callable[[Json], Decision], *, holds: bool
-    ) -> tuple[Wait, Decision]:
-        """Send the request whenever its line permits, until it is allowed."""
+    def _wait(self, waiter: Waiter) -> Answer:
         self._notice_fork()
-        alarm = ThreadAlarm()
-        with self._new_wait(self._lines, request, timeout, alarm.wake, holds=holds) as wait:
-            while True:
-                step = wait.next_step(_clock.now())
-                if not isinstance(step, str):
-                    alarm.sleep(step)
-                    continue
-                answer = send({**request, "peek": True} if step == "peek" else request)
-                if decision := wait.answered(answer, _clock.now(), _clock.unix_time()):
-                    return wait, decision
+        return run_blocking(Wait(self, self._queues, _ThreadCaller(self), waiter).until_allowed())
 
-    def _reserve_in_line(self, request: Json, timeout: float | None) -> Decision:
-        wait, decision = self._wait_in_line(request, timeout, self._reserve, holds=True)
-        try:
-            wait.time_until_turn(_clock.now())
-        except DeniedError:
-            self._release(decision, self._counter_of(request))
-            raise
-        return decision
-
-    def _free(self, counter: str) -> None:
-        self._lines.free(counter)
+    def _pause(self, checks: Sequence[Json], seconds: float) -> None:
+        self._notice_fork()
+        with self._unbatched_turns:
+            self._send_blocking(self._pause_call(checks, seconds))
 
     def _reserve(self, request: Json) -> Decision:
+        self._notice_fork()
         try:
-            return self._send_blocking(self._decision_call(b"/v1/reserve", request))
+            return self._reserves.send(without_none(prepare(request, self._name_prefix)))
         except Error as error:
             return self._failed(request, error)
+
+    def _settle(self, request: Json) -> bool:
+        self._notice_fork()
+        try:
+            return self._settles.send(request)
+        except InputError:
+            raise
+        except Error as error:
+            self._settle_retries.failed(request, error)
+            return False
 
     def _check(self, request: Json) -> Decision:
         self._notice_fork()
         request = self._optional_fields.adapt(request)
         try:
-            return self._batcher.check(prepare(request, self._name_prefix), self._deadline())
+            return self._checks.send(prepare(request, self._name_prefix))
         except Error as error:
             if self._optional_fields.note_refusal(request, error):
                 return self._check(request)
             return self._failed(request, error)
 
-    def _begin(self, decision: Decision, ttl: int, counter: str | None = None) -> "Hold":
+    def _begin(self, decision: Decision, ttl: int) -> "Hold":
         """Take over the hold of an allowed request, and wait for the request's turn."""
-        hold = Hold(self, decision, ttl, counter)
+        hold = Hold(self, decision, ttl)
         if decision.delay:
             try:
                 time.sleep(decision.delay)
@@ -175,13 +188,13 @@ class Client(BaseClient):
                 raise
         return hold
 
-    def _release(self, decision: Decision, counter: str | None = None) -> None:
-        """End the hold of a check whose caller has stopped waiting."""
-        Hold(self, decision, DEFAULT_TTL, counter).settle(0)
+    def _release(self, hold_id: str) -> None:
+        """End a hold whose caller has stopped waiting."""
+        self._settle({"hold": hold_id, "cost": 0})
 
     def _send_refund(self, refund: Refund) -> None:
         try:
-            with self._batcher.refund_turns:
+            with self._unbatched_turns:
                 self._try_refund(refund)
         except Error as error:
             self._report(error)
@@ -196,7 +209,7 @@ class Client(BaseClient):
 
     def _start_threads(self, jobs: list[Callable[[], object]]) -> list[threading.Thread]:
         try:
-            return [self._batcher.start_thread(job) for job in jobs]
+            return [self._releaser.start_thread(job) for job in jobs]
         except RuntimeError as error:
             self._report(UnavailableError(f"cannot give back the quota of a request: {error}"))
             return []
@@ -205,10 +218,9 @@ class Client(BaseClient):
 class Hold(BaseHold):
     """Quota that is reserved while a request runs."""
 
-    def __init__(self, client: Client, decision: Decision, ttl: int, counter: str | None = None) -> None:
+    def __init__(self, client: Client, decision: Decision, ttl: int) -> None:
         super().__init__(client._renewer, decision, ttl)
         self._client = client
-        self._counter = counter
 
     def settle(self, cost: Number | None = None) -> bool:
         """End the hold and count the cost, which defaults to the estimate. Report whether this call stored the cost.
@@ -216,8 +228,8 @@ class Hold(BaseHold):
         The work is already done, so a failure goes to on_error. The only error raised is InputError.
         If no node gives a final answer, the client keeps trying in the background for a minute.
         """
-        call = self._end(cost)
-        return self._send(call) if call else False
+        request = self._end(cost)
+        return self._send(request) if request else False
 
     def _settle_in_background(self) -> None:
         self._client._start_threads([self.settle])
@@ -225,21 +237,59 @@ class Hold(BaseHold):
     def _undo(self, refund: Refund | None) -> list[threading.Thread]:
         """End the hold at no cost, and send the refund. Return the threads that wait for the node."""
         jobs: list[Callable[[], object]] = []
-        if call := self._end(0):
-            jobs.append(partial(self._send, call))
+        if request := self._end(0):
+            jobs.append(partial(self._send, request))
         if refund:
             jobs.append(partial(self._client._send_refund, refund))
         return self._client._start_threads(jobs)
 
-    def _send(self, call: Call[bool]) -> bool:
+    def _send(self, request: Json) -> bool:
         try:
-            return self._client._send_blocking(call)
+            return self._client._settle(request)
         except InputError:
             self._resume()
             raise
-        except Error as error:
-            self._client._settle_retries.failed(call, error)
-            return False
+
+
+class Group(BaseGroup[Client]):
+    """Limits that a call must fit into all at once. Create it with Client.group."""
+
+    @contextmanager
+    def acquire(
+        self,
+        key: Key,
+        cost: Number | None = None,
+        *,
+        priority: int = 0,
+        timeout: float | None = None,
+        ttl: int = WAITING_TTL,
+    ) -> Iterator[Hold]:
+        """Wait until the call fits into all limits, and hold its slots and its cost while the block runs.
+
+        The cost goes to the limits with an estimate, and defaults to that estimate. Each level of priority moves the
+        call ahead by 30 seconds. It raises DeniedError as soon as waiting cannot help, or would take longer than
+        timeout seconds. If the process dies, the hold expires after ttl seconds.
+        """
+        answer = self._client._wait(Waiter(self._checks(key), timeout, ttl, cost, priority))
+        hold = self._client._begin(answer.decision, ttl)
+        try:
+            yield hold
         finally:
-            if self._counter:
-                self._client._free(self._counter)
+            hold.settle()
+
+    def pause(self, key: Key, seconds: float) -> None:
+        """Keep the waiting calls of all processes from these limits, for up to an hour. A failure raises an Error."""
+        self._client._pause(self._checks(key), seconds)
+
+
+class _ThreadCaller(ThreadAlarm):
+    def __init__(self, client: Client) -> None:
+        super().__init__()
+        self._client = client
+
+    async def ask(self, request: Json, *, is_open: bool) -> Answer:
+        if not is_open:
+            return self._client._waiters.send(request)
+        entry: Entry[Answer] = Entry(encode(request))
+        self._client._send_blocking(Batch(ACQUIRE, [entry], LONGEST_OPEN_SECONDS))
+        return entry.result()

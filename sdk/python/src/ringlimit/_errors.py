@@ -13,6 +13,9 @@ _UNKNOWN_FIELD = re.compile("unknown field|not a field")
 # The words with which the admin port refuses a call.
 _ADMIN_REFUSAL = "no such path"
 
+# The words with which a node refuses a call that it does not know.
+_UNKNOWN_PATH = "there is nothing at this path"
+
 # How long a client should wait after its request was refused because of overload.
 OVERLOAD_RETRY_SECONDS = 1
 
@@ -34,6 +37,10 @@ class InputError(Error, ValueError):
 
 class UnavailableError(Error):
     """No node accepted the call. Nothing was counted."""
+
+
+class WrongNodeError(UnavailableError):
+    """The address leads to a node that is too old, to its admin port, or to a server with an untrusted certificate."""
 
 
 class LostError(Error):
@@ -71,17 +78,23 @@ class DeniedError(Exception):
         return f"the request was denied: {self.decision.error or self.decision.reason or 'the quota is used up'}"
 
 
+def is_lasting(error: Error) -> bool:
+    """Report whether the same call would fail again until somebody changes a setting."""
+    return isinstance(error, InputError | WrongNodeError) or (isinstance(error, NodeError) and error.status < 500)
+
+
 def problem_error(problem: dict[str, Any]) -> Error:
     """Return the error for a node's problem document."""
     status = problem["status"]
     detail = problem.get("detail", "")
     field = problem.get("field", "")
-    if status == 400 and field in _NEWER_FIELDS and _UNKNOWN_FIELD.search(detail):
-        return UnavailableError("the node is too old; upgrade the servers before their clients")
+    has_newer_field = status == 400 and field in _NEWER_FIELDS and _UNKNOWN_FIELD.search(detail)
+    if has_newer_field or (status == 404 and detail == _UNKNOWN_PATH):
+        return WrongNodeError("the node is too old; upgrade the servers before their clients")
     if status in (400, 413):
         return InputError(detail, field)
     if status == 404 and detail == _ADMIN_REFUSAL:
-        return UnavailableError("this is the node's admin port; use its HTTP port")
+        return WrongNodeError("this is the node's admin port; use its HTTP port")
     if status == 503:
         error = UnavailableError(detail)
         error.overloaded = problem.get("overloaded", False)

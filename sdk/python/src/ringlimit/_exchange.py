@@ -3,22 +3,26 @@
 import json
 from collections import deque
 from collections.abc import Callable, Mapping, Sequence
-from typing import Generic, Protocol, TypeVar
+from dataclasses import dataclass
+from typing import Any, Generic, Protocol, TypeVar
 
-from ._errors import DeadlineError, Error, InputError, LostError, UnavailableError, problem_error
+from ._errors import DeadlineError, Error, InputError, LostError, UnavailableError, is_lasting, problem_error
 from ._http import Response
 from ._keys import Key
 from ._nodes import Node
-from ._types import Decision, Json, parse_decision
+from ._types import Decision, Json, parse_decision, parse_settled
 
 T = TypeVar("T")
 T_co = TypeVar("T_co", covariant=True)
 
-# Checks queue up, and so form a batch, while this many batches are in flight.
+# Calls queue up, and so form a batch, while this many batches for their endpoint are in flight.
 MAX_BATCHES_IN_FLIGHT = 2
 
+# Refunds and pauses cannot be batched, so a burst of denials would otherwise open a connection for each of them.
+MAX_UNBATCHED_IN_FLIGHT = 8
+
 _MAX_REQUEST_BYTES = 64 << 10
-_MAX_BATCH_CHECKS = 1000
+_MAX_BATCH_ENTRIES = 1000
 _MAX_BATCH_BYTES = 1 << 20
 
 _encode_json = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode
@@ -55,6 +59,8 @@ class Exchange(Protocol[T_co]):
     """Whether it is harmless if two nodes carry out the request."""
     preferred: Node | None
     """The node to try first."""
+    open_for: float
+    """The seconds for which a healthy node may keep the request before it begins to answer."""
 
     def body_for(self, node: Node, /) -> bytes:
         """Return the body to send to this node, whose response parse then gets."""
@@ -66,6 +72,7 @@ class Call(Generic[T]):
     """A request that is not batched."""
 
     preferred: Node | None = None
+    open_for = 0.0
 
     def __init__(
         self, path: bytes, request: Mapping[str, object], parse: Callable[[Json], T], *, repeatable: bool = False
@@ -82,28 +89,54 @@ class Call(Generic[T]):
         return self._parse(body)
 
 
-class Check:
-    """A check that waits for the response to its batch."""
+@dataclass(frozen=True, eq=False)
+class Endpoint(Generic[T]):
+    """A path that takes a list of calls, and returns a result for each of them."""
+
+    path: bytes
+    field: bytes
+    parse: Callable[[Json], T]
+    results: str = "results"
+    repeatable: bool = False
+    is_patient: bool = False
+    """The deadline begins when the call is sent. The call stays queued for as long as the nodes answer its endpoint."""
+
+
+CHECKS = Endpoint(b"/v1/checks", b"checks", parse_decision, results="verdicts")
+RESERVES = Endpoint(b"/v1/reserves", b"reserves", parse_decision)
+SETTLES = Endpoint(b"/v1/settles", b"settles", parse_settled, repeatable=True, is_patient=True)
+
+
+class Entry(Generic[T]):
+    """A call that waits for the response to its batch."""
 
     def __init__(self, body: bytes, hashed: int = 0) -> None:
         self.body = body
-        self.hash = hashed  # identifies the counter in the table of owners
+        self.hash = hashed  # identifies a check's counter in the table of owners
         self.owner: int | None = None  # the number of the node that has decided
-        self.outcome: Decision | Error | None = None
+        self.outcome: T | Error | None = None
+        self.reply: Json | None = None  # what the outcome was parsed from
 
-    def result(self) -> Decision:
-        if isinstance(self.outcome, Decision):
-            return self.outcome
-        raise self.outcome or DeadlineError()
+    def take_hold_ids(self) -> list[str]:
+        """Return the holds of a call whose caller has gone, and forget them."""
+        reply, self.reply = self.reply or {}, None
+        return [reply[field] for field in ("hold", "slots_hold") if reply.get(field)]
+
+    def result(self) -> T:
+        if self.outcome is None:
+            raise DeadlineError
+        if isinstance(self.outcome, Error):
+            raise self.outcome
+        return self.outcome
 
 
-CheckT = TypeVar("CheckT", bound=Check)
+EntryT = TypeVar("EntryT", bound=Entry[Any])
 
 
-def take_batch(queue: deque[CheckT]) -> list[CheckT]:
-    batch: list[CheckT] = []
+def take_batch(queue: deque[EntryT]) -> list[EntryT]:
+    batch: list[EntryT] = []
     size = 0
-    while queue and len(batch) < _MAX_BATCH_CHECKS and size < _MAX_BATCH_BYTES:
+    while queue and len(batch) < _MAX_BATCH_ENTRIES and size < _MAX_BATCH_BYTES:
         batch.append(queue.popleft())
         size += len(batch[-1].body)
     return batch
@@ -113,53 +146,69 @@ def expired_in_queue() -> UnavailableError:
     return UnavailableError("the deadline passed before the check could be sent")
 
 
-class Batch:
-    """Checks that share a request. The body contains only the checks that no node has decided yet."""
+def stuck_in_queue(cause: Error) -> UnavailableError:
+    """Return the error for the patient calls behind a batch that has got no answer."""
+    error = UnavailableError(f"the call was not sent, because an earlier call failed: {cause}")
+    error.overloaded = cause.overloaded
+    return error
 
-    path = b"/v1/checks"
-    repeatable = False
 
-    def __init__(self, checks: Sequence[Check]) -> None:
-        self.checks = checks
+class Batch(Generic[T]):
+    """Calls that share a request. The body contains only the calls that no node has decided yet."""
+
+    def __init__(self, endpoint: Endpoint[T], entries: Sequence[Entry[T]], open_for: float = 0) -> None:
+        self.path = endpoint.path
+        self.repeatable = endpoint.repeatable
+        self.open_for = open_for
+        self.entries = entries
         self.preferred: Node | None = None
         self.started_at = 0.0  # set with preferred
+        self.is_answered = False  # at least in part
         self.answered_by: int | None = None  # the number of the node that answered last
-        self._undecided = checks
+        self._endpoint = endpoint
+        self._undecided = entries
         self._asked: Node | None = None
 
     def body_for(self, node: Node) -> bytes:
         self._asked = node
-        return b'{"checks":[%b]}' % b",".join([check.body for check in self._undecided])
+        start = b'{"open":true,' if self.open_for else b"{"
+        return b'%b"%b":[%b]}' % (start, self._endpoint.field, b",".join([entry.body for entry in self._undecided]))
 
     def parse(self, body: Json) -> None:
-        verdicts = body["verdicts"]
-        outcomes = [self._outcome(verdict) for _, verdict in zip(self._undecided, verdicts, strict=True)]
+        results = body[self._endpoint.results]
+        outcomes = [self._outcome(result) for _, result in zip(self._undecided, results, strict=True)]
+        self.is_answered = True
         self.answered_by = body.get("node")
         refused = []
         refusal = None
-        for check, outcome, verdict in zip(self._undecided, outcomes, verdicts, strict=True):
+        for entry, outcome, result in zip(self._undecided, outcomes, results, strict=True):
             if isinstance(outcome, UnavailableError):
-                refused.append(check)
+                refused.append(entry)
                 if refusal is None or outcome.overloaded:
                     refusal = outcome
             else:
-                check.owner = verdict.get("owner", self.answered_by)
-                check.outcome = outcome
+                entry.owner = result.get("owner", self.answered_by)
+                entry.reply = result
+                entry.outcome = outcome
         if refusal:
             self._undecided = refused
             raise refusal
 
     def fail(self, error: Error) -> None:
-        for check in self._undecided:
-            check.outcome = error
+        for entry in self._undecided:
+            entry.outcome = error
 
-    def _outcome(self, verdict: Json) -> Decision | Error:
-        if "error" in verdict:
-            return problem_error(verdict["error"])
-        decision = parse_decision(verdict)
-        if decision.response and self._asked:
-            decision.node_address = self._asked.address
-        return decision
+    def leaves_queue_stuck(self, error: Error) -> bool:
+        """Report whether the calls behind this failed batch must fail too, because no deadline ends their wait."""
+        return self._endpoint.is_patient and not self.is_answered and not is_lasting(error)
+
+    def _outcome(self, result: Json) -> T | Error:
+        if "error" in result:
+            return problem_error(result["error"])
+        outcome = self._endpoint.parse(result)
+        if isinstance(outcome, Decision) and outcome.response and self._asked:
+            outcome.node_address = self._asked.address
+        return outcome
 
 
 def read_response(exchange: Exchange[T], response: Response) -> T:

@@ -1,7 +1,8 @@
 """When a call may go to another node, and which error it ends with."""
 
 from . import _clock
-from ._errors import DeadlineError, Error, InputError, NodeError, UnavailableError
+from ._errors import DeadlineError, Error, InputError, NodeError, UnavailableError, WrongNodeError
+from ._exchange import Exchange
 from ._monitor import Monitor
 from ._nodes import Node
 
@@ -21,13 +22,15 @@ def is_node_failure(error: Error) -> bool:
 class Failover:
     """The attempts of one call, at most one for each node that fails."""
 
-    def __init__(self, monitor: Monitor, repeatable: bool, preferred: Node | None) -> None:
+    def __init__(self, monitor: Monitor, exchange: Exchange[object]) -> None:
         self._monitor = monitor
         self._untried = monitor.nodes.order[::-1]
-        if preferred:
-            self._untried.remove(preferred)
-            self._untried.append(preferred)
-        self._repeatable = repeatable
+        if exchange.preferred:
+            self._untried.remove(exchange.preferred)
+            self._untried.append(exchange.preferred)
+        self._repeatable = exchange.repeatable
+        self._timeout = monitor.timeout + exchange.open_for
+        self._right_nodes = len(self._untried)  # those that are not known to be wrong for the call
         self._failures: list[str] = []
         self._error_type: type[Error] = UnavailableError
         self._attempt_started_at = 0.0
@@ -61,6 +64,10 @@ class Failover:
         self._monitor.demote(node)
         message = f"{node.address}: {error}"
         self._failures.append(message)
+        if isinstance(error, WrongNodeError):
+            self._right_nodes -= 1
+            if not self._right_nodes:
+                self._error_type = WrongNodeError
         if isinstance(error, UnavailableError):
             return
         if isinstance(error, NodeError):
@@ -77,7 +84,7 @@ class Failover:
         if isinstance(error, DeadlineError) or isinstance(error.__cause__, TimeoutError):
             return True
         # A node closes a connection on which a stalled process has sent nothing, so a late error is a timeout too.
-        return _clock.now() - self._attempt_started_at > self._monitor.timeout
+        return _clock.now() - self._attempt_started_at > self._timeout
 
     def _classify(self, error: Error) -> Error:
         error.overloaded = self._overloaded or (self._timed_out and not self._monitor.is_outage())

@@ -10,7 +10,7 @@ from . import _clock
 from ._errors import Error, NodeError
 from ._exchange import Call
 from ._numbers import Number, to_cost
-from ._types import Decision, parse_settled, parse_unknown_holds
+from ._types import Decision, Json, parse_unknown_holds
 
 DEFAULT_TTL = 60
 # Other workers wait for the slots of a worker that has died, so a hold that was waited for expires sooner.
@@ -31,15 +31,16 @@ class BaseHold:
         if self._id:
             renewer.add(self)
 
-    def _end(self, cost: Number | None) -> Call[bool] | None:
-        """Stop renewing the hold. Return the call that settles it, or None if nothing is held."""
+    def _end(self, cost: Number | None) -> Json | None:
+        """Stop renewing the hold. Return the request that settles it, or None if nothing is held."""
         if not self._id:
             return None
-        units = None if cost is None else to_cost("cost", cost)
-        call = Call(b"/v1/settle", {"hold": self._id, "cost": units}, parse_settled, repeatable=True)
+        request: Json = {"hold": self._id}
+        if cost is not None:
+            request["cost"] = to_cost("cost", cost)
         self._id = None
         self._renewer.remove(self)
-        return call
+        return request
 
     def _resume(self) -> None:
         """Undo _end, because the node has refused the cost and still has the hold."""

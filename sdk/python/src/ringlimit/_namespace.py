@@ -4,6 +4,7 @@ import os
 import re
 from collections.abc import Sequence
 
+from ._errors import InputError
 from ._options import is_unset
 
 MISSING_NAMESPACE = (
@@ -29,7 +30,20 @@ def read_prefix(namespace: object, addresses: Sequence[str]) -> str | None:
     chosen = _to_namespace(_VARIABLE, os.environ.get(_VARIABLE)) or in_code
     if chosen is None:
         return "" if _private_addresses.issuperset(addresses) else None
-    return "" if chosen == _NO_PREFIX else f"{chosen}:"
+    return _to_prefix(chosen)
+
+
+def own_prefix(namespace: object) -> str | None:
+    """Return the prefix for a limit that names its own namespace, which the variable does not replace."""
+    try:
+        chosen = _to_namespace("limit.namespace", namespace)
+    except ValueError as error:
+        raise InputError(str(error), "limit.namespace") from None
+    return None if chosen is None else _to_prefix(chosen)
+
+
+def _to_prefix(namespace: str) -> str:
+    return "" if namespace == _NO_PREFIX else f"{namespace}:"
 
 
 def _to_namespace(name: str, value: object) -> str | None:

@@ -1,9 +1,10 @@
 """Remembers which node owns each key's counter. A check that goes straight to the owner saves a hop."""
 
 from collections.abc import Mapping, Sequence
+from typing import Any
 
 from . import _clock
-from ._exchange import Batch, Check
+from ._exchange import Batch, Entry
 from ._hash_table import MAX_VALUE, HashTable
 from ._node_numbers import NodeNumbers
 from ._nodes import Node
@@ -36,12 +37,12 @@ class Owners:
         self._nodes = nodes[: MAX_VALUE + 1]
         self._numbers = NodeNumbers(nodes, timeout)
         self._table = HashTable()  # the values are indexes of nodes
-        self._running: dict[Node, list[Batch]] = {node: [] for node in nodes}  # oldest first
+        self._running: dict[Node, list[Batch[Any]]] = {node: [] for node in nodes}  # oldest first
         self._warm_up = _WARM_UP_BATCHES
 
-    def direct(self, batch: Batch) -> None:
+    def direct(self, batch: Batch[Any]) -> None:
         """Make the batch prefer the node that owns most of its counters. Call learn when the batch has ended."""
-        index = self._main_owner(batch.checks)
+        index = self._main_owner(batch.entries)
         if index is None:
             return
         node = self._nodes[index]
@@ -50,7 +51,7 @@ class Owners:
             self._running[node].append(batch)
             batch.preferred = node
 
-    def learn(self, batch: Batch) -> None:
+    def learn(self, batch: Batch[Any]) -> None:
         """Remember the owners that the batch's decisions name."""
         if node := batch.preferred:
             self._running[node].remove(batch)
@@ -58,15 +59,15 @@ class Owners:
                 self.avoid(node)
         if self._warm_up > 0:
             self._warm_up -= 1
-        elif len(batch.checks) <= _MAX_DIRECTED_CHECKS:
-            for check in batch.checks:
+        elif len(batch.entries) <= _MAX_DIRECTED_CHECKS:
+            for check in batch.entries:
                 self._learn_owner(check)
 
     def avoid(self, node: Node) -> None:
         """Direct no checks to the node until it has told its number again."""
         self._numbers.forget(node)
 
-    def _main_owner(self, checks: Sequence[Check]) -> int | None:
+    def _main_owner(self, checks: Sequence[Entry[Any]]) -> int | None:
         if len(checks) == 1:
             return self._table.get(checks[0].hash)
         if len(checks) > _MAX_DIRECTED_CHECKS:
@@ -80,7 +81,7 @@ class Owners:
         oldest = self._running[node][:1]  # a copy, because another thread may empty the list
         return not oldest or now - oldest[0].started_at < _PROMPT_SECONDS
 
-    def _learn_owner(self, check: Check) -> None:
+    def _learn_owner(self, check: Entry[Any]) -> None:
         index = self._index_of(check.owner) if check.owner and _should_go_to_owner(check) else None
         if index is None:
             self._table.delete(check.hash)
@@ -95,7 +96,7 @@ class Owners:
         return None
 
 
-def _should_go_to_owner(check: Check) -> bool:
+def _should_go_to_owner(check: Entry[Any]) -> bool:
     """Report whether the next check of the same counter should go to the owner.
 
     Every node can repeat a denial, and a flood should not fall on one node. A hold is safer on a node that does not own

@@ -10,9 +10,6 @@ from ._optional_fields import OPTIONAL_FIELDS
 from ._requests import prepare
 from ._types import Decision, Json, parse_decision
 
-# Refunds cannot be batched, so a burst of denials would otherwise open a connection for each refund.
-MAX_REFUNDS_IN_FLIGHT = 8
-
 # A refund is dropped if it has waited for this many times the client's deadline.
 _MAX_QUEUED_DEADLINES = 10
 

@@ -5,7 +5,7 @@ from typing import Any
 
 from ._errors import InputError
 from ._keys import fit, id_text, to_key
-from ._namespace import MISSING_NAMESPACE
+from ._namespace import MISSING_NAMESPACE, own_prefix
 from ._numbers import MAX_NUMBER, to_cost, to_number, to_quota
 from ._options import to_flag
 from ._types import Json
@@ -33,6 +33,10 @@ def prepare(arguments: Mapping[str, Any], name_prefix: str | None) -> Json:
     return request
 
 
+def without_none(fields: Mapping[str, Any]) -> Json:
+    return {name: value for name, value in fields.items() if value is not None}
+
+
 def _to_estimate(field: str, value: object) -> int:
     """The real cost is not known yet, so a hold reserves at least one unit."""
     return max(to_cost(field, value), 1)
@@ -45,9 +49,12 @@ def _attribute(value: object) -> object:
 
 def _prepare_limit(given: Mapping[str, Any], name_prefix: str | None) -> Json:
     """A limit always begins with shadow, so that a node older than 0.8.0 refuses it instead of counting differently."""
+    limit = {"shadow": False, **given}
+    if "namespace" in limit:
+        own = own_prefix(limit.pop("namespace"))
+        name_prefix = name_prefix if own is None else own
     if name_prefix is None:
         raise InputError(MISSING_NAMESPACE, "limit")
-    limit = {"shadow": False, **given}
     limit["shadow"] = _to_shadow(limit["shadow"])
     _fit_numbers(limit)
     _add_namespace(limit, name_prefix)

@@ -4,11 +4,11 @@ import logging
 import threading
 from collections import deque
 from collections.abc import Callable
-from typing import NamedTuple
 
 from . import _clock
 from ._errors import Error, InputError, NodeError
-from ._exchange import Call
+from ._exchange import SETTLES, Batch, Entry, encode, take_batch
+from ._types import Json
 
 # The pause is much shorter than the 10 seconds for which a node remembers that a hold was settled.
 _PAUSE_SECONDS = 1.0
@@ -17,27 +17,27 @@ _RETRY_SECONDS = 60.0
 _logger = logging.getLogger("ringlimit")
 
 
-class _Retry(NamedTuple):
-    call: Call[bool]
-    due: float
-    give_up_at: float
+class _Retry(Entry[bool]):
+    def __init__(self, request: Json, now: float) -> None:
+        super().__init__(encode(request))
+        self.due = now + _PAUSE_SECONDS
+        self.give_up_at = now + _RETRY_SECONDS
 
 
 class SettleRetries:
     """Repeats settles in a thread, which runs only while there are any."""
 
-    def __init__(self, send: Callable[[Call[bool]], bool], report: Callable[[Error], None]) -> None:
+    def __init__(self, send: Callable[[Batch[bool]], None], report: Callable[[Error], None]) -> None:
         self._send = send
         self._report = report
         self._lock = threading.Lock()
         self._queue: deque[_Retry] = deque()
         self._running = False
 
-    def failed(self, call: Call[bool], error: Error) -> None:
+    def failed(self, request: Json, error: Error) -> None:
         """Report a settle's first failure, and repeat the settle if that can help."""
         if _may_pass(error):
-            now = _clock.now()
-            self._add(_Retry(call, now + _PAUSE_SECONDS, now + _RETRY_SECONDS))
+            self._add(_Retry(request, _clock.now()))
         self._report(error)
 
     def _add(self, retry: _Retry) -> None:
@@ -52,28 +52,34 @@ class SettleRetries:
             self._running = False  # the next failed settle tries to start the thread again
 
     def _run(self) -> None:
-        while retry := self._take():
-            threading.Event().wait(retry.due - _clock.now())  # an application's tests may replace time.sleep
+        while retries := self._take():
+            threading.Event().wait(retries[-1].due - _clock.now())  # an application's tests may replace time.sleep
+            batch = Batch(SETTLES, retries)
             try:
-                self._repeat(retry)
-            except Exception:
-                _logger.exception("settling a hold failed")  # on_error must not end the thread
+                self._send(batch)
+            except Error as error:
+                batch.fail(error)
+            for retry in retries:
+                try:
+                    self._conclude(retry)
+                except Exception:
+                    _logger.exception("settling a hold failed")  # on_error must not end the thread
 
-    def _take(self) -> _Retry | None:
-        """Return the next retry, or None if the thread must end."""
+    def _take(self) -> list[_Retry]:
+        """Return the next retries, or none if the thread must end."""
         with self._lock:
             self._running = bool(self._queue)
-            return self._queue.popleft() if self._queue else None
+            return take_batch(self._queue)
 
-    def _repeat(self, retry: _Retry) -> None:
-        try:
-            self._send(retry.call)
-        except Error as error:
-            now = _clock.now()
-            if _may_pass(error) and now < retry.give_up_at:
-                self._add(retry._replace(due=now + _PAUSE_SECONDS))
-            else:
-                self._report(error)
+    def _conclude(self, retry: _Retry) -> None:
+        if not isinstance(retry.outcome, Error):
+            return
+        now = _clock.now()
+        if _may_pass(retry.outcome) and now < retry.give_up_at:
+            retry.due = now + _PAUSE_SECONDS
+            self._add(retry)
+        else:
+            self._report(retry.outcome)
 
 
 def _may_pass(error: Error) -> bool:

@@ -4,14 +4,16 @@ import encodings.idna  # noqa: F401 - the first connection would import it, whic
 import errno
 import os
 import socket
+import ssl
 
-from ._errors import UnavailableError
+from ._errors import UnavailableError, WrongNodeError
 
 _SHORTAGES = (errno.EMFILE, errno.ENFILE, errno.ENOBUFS, errno.ENOMEM)
 
 
 def connect_error(host: str, cause: OSError) -> UnavailableError:
-    error = UnavailableError(f"cannot connect: {str(cause) or 'timed out'}")
+    kind = WrongNodeError if isinstance(cause, ssl.SSLCertVerificationError) else UnavailableError
+    error = kind(f"cannot connect: {str(cause) or 'timed out'}")
     error.overloaded = _is_shortage(host, cause)
     return error
 

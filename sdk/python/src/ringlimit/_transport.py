@@ -77,9 +77,9 @@ class Transport:
         self._idle: dict[Node, deque[Connection]] = {node: deque() for node in monitor.nodes.order}
 
     def send(self, exchange: Exchange[T], deadline: Deadline) -> T:
-        failover = Failover(self.monitor, exchange.repeatable, exchange.preferred)
+        failover = Failover(self.monitor, exchange)
         while True:
-            attempt = _Attempt(failover, self.monitor.overdue_after, deadline)
+            attempt = _Attempt(failover, self.monitor.overdue_after + exchange.open_for, deadline)
             node = attempt.node
             try:
                 request = node.request(exchange.path, exchange.body_for(node))

@@ -16,6 +16,8 @@ class Limit(TypedDict, total=False):
     """A limit that applies instead of the cluster's rules. Each field has the same meaning as in a rule."""
 
     name: Required[str]
+    namespace: str
+    """Replaces the client's namespace and RINGLIMIT_NAMESPACE, so that several services can share the limit."""
     algorithm: Literal[
         "token_bucket",
         "leaky_bucket",
@@ -197,6 +199,10 @@ def parse_reset(body: Json) -> Reset:
 
 def parse_unknown_holds(body: Json) -> list[str]:
     return list(body["unknown"])
+
+
+def parse_paused(body: Json) -> bool:
+    return bool(body["paused"])
 
 
 def parse_settled(body: Json) -> bool:
