@@ -3,7 +3,7 @@
 import asyncio
 import inspect
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from typing import Any
 
 from ringlimit import Client
@@ -24,9 +24,17 @@ class Blocking:
             return lambda *args, **kwargs: self._run(attribute(*args, **kwargs))
         return attribute
 
+    def group(self, *limits: Any) -> "Blocking":
+        return Blocking(self._target.group(*limits), self._loop)
+
+    def reserve(self, *args: Any, **kwargs: Any) -> AbstractContextManager["Blocking"]:
+        return self._enter(self._target.reserve(*args, **kwargs))
+
+    def acquire(self, *args: Any, **kwargs: Any) -> AbstractContextManager["Blocking"]:
+        return self._enter(self._target.acquire(*args, **kwargs))
+
     @contextmanager
-    def reserve(self, *args: Any, **kwargs: Any) -> Iterator["Blocking"]:
-        manager = self._target.reserve(*args, **kwargs)
+    def _enter(self, manager: Any) -> Iterator["Blocking"]:
         hold = self._run(manager.__aenter__())
         try:
             yield Blocking(hold, self._loop)

@@ -20,6 +20,20 @@ def allow_all(request: Request) -> Reply:
     return 200, {"verdicts": [{"allowed": True} for _ in request["checks"]]}
 
 
+def one_by_one(answer: Callable[[Request], Reply]) -> Callable[[Request], Reply]:
+    """Answer each call of a batch of reserves, settles or waiters as if it had come alone."""
+
+    def result(call: Request) -> object:
+        status, body = answer(call) or (503, UNAVAILABLE)
+        return body if status == 200 else {"error": body}
+
+    def answer_batch(request: Request) -> Reply:
+        calls = request.get("reserves") or request.get("settles") or request.get("waiters")
+        return (200, {"results": list(map(result, calls))}) if calls else answer(request)
+
+    return answer_batch
+
+
 def refuse(field: str, words: str = "unknown field") -> Callable[[Request], Reply]:
     """Answer as a node that does not know the field, and allow every request without the field."""
     refusal = {"status": 400, "field": field, "detail": f"{field}: {words}"}

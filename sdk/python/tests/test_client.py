@@ -18,6 +18,7 @@ from ringlimit import (
     AsyncClient,
     Client,
     DeadlineError,
+    Decision,
     DeniedError,
     Error,
     InputError,
@@ -26,7 +27,7 @@ from ringlimit import (
     NodeError,
     UnavailableError,
 )
-from ringlimit._exchange import Batch, Check, encode
+from ringlimit._exchange import CHECKS, Batch, Entry, encode
 from ringlimit._node_process import NodeProcess
 
 
@@ -113,7 +114,7 @@ def test_checks_queue_up_into_one_batch(connect: Connect) -> None:
         results.append(pool.submit(client.check, "k"))
         wait_until(lambda: len(requests) == 2)
         results += [pool.submit(client.check, "k") for _ in range(18)]
-        batcher = client._batcher if isinstance(client, Client) else next(iter(client._batchers.values()))
+        batcher = client._checks if isinstance(client, Client) else next(iter(client._states.values())).checks
         wait_until(lambda: len(batcher._queue) == 18)
         release.set()
         assert all(result.result() for result in results)
@@ -204,9 +205,9 @@ def test_reconnects_although_the_event_loop_missed_the_restart(tmp_path: Path) -
 
 def test_batch_larger_than_the_socket_buffers(addresses: list[str], key: str) -> None:
     request = encode({"key": key, "tier": "pro", "route": "GET /" + "x" * 4000})
-    checks = [Check(request) for _ in range(1000)]
+    checks: list[Entry[Decision]] = [Entry(request) for _ in range(1000)]
     with Client(addresses, deadline=60) as client:
-        client._transport.send(Batch(checks), client._deadline())
+        client._send_blocking(Batch(CHECKS, checks))
     assert {check.result().remaining for check in checks} == set(range(1000))
 
 

@@ -11,7 +11,7 @@ import anyio
 import pytest
 from blocking import Connect
 from cluster import free_address, wait_until
-from fake_node import UNAVAILABLE, Reply, Request, fake_node
+from fake_node import UNAVAILABLE, Reply, Request, fake_node, one_by_one
 
 from ringlimit import (
     AsyncClient,
@@ -27,6 +27,7 @@ from ringlimit import (
 from ringlimit._deadline import Deadline
 
 SINGLE = "GET /single"
+SLOTS = Limit(name="many-slots", algorithm="concurrency", limit=100_000)
 HELD = {"allowed": True, "hold": "h"}
 
 
@@ -58,7 +59,7 @@ class Keeper:
 def keeper(monkeypatch: pytest.MonkeyPatch) -> Iterator[Keeper]:
     monkeypatch.setattr("ringlimit._holds._RENEWALS_PER_TTL", 3000)  # every 20 ms with the default lifetime
     keeper = Keeper()
-    with fake_node(keeper.answer) as (keeper.address, _):
+    with fake_node(one_by_one(keeper.answer)) as (keeper.address, _):
         yield keeper
 
 
@@ -225,13 +226,13 @@ def test_request_that_is_cancelled_during_its_delay_costs_nothing(keeper: Keeper
     assert keeper.settlements == [{"hold": "k", "cost": 0}]
 
 
-@pytest.mark.parametrize("method", ["check", "reserve"])
+@pytest.mark.parametrize("method", ["check", "reserve", "acquire"])
 def test_cancelled_call_releases_its_hold(method: str) -> None:
     release = threading.Event()
 
     def answer(request: Request) -> Reply:
         release.wait()
-        return 200, {**HELD, "verdicts": [HELD], "settled": True}
+        return 200, {"verdicts": [HELD], "results": [{**HELD, "settled": True}]}
 
     async def run() -> None:
         async with AsyncClient(address, deadline=60) as client:
@@ -242,12 +243,12 @@ def test_cancelled_call_releases_its_hold(method: str) -> None:
             release.set()
 
     async def reserve(client: AsyncClient) -> Decision:
-        async with client.reserve("k"):
+        async with client.reserve("k") if method == "reserve" else client.group(SLOTS).acquire("k"):
             pytest.fail("the block ran")
 
     with fake_node(answer) as (address, requests):
         asyncio.run(run())
-    assert requests[1:] == [{"hold": "h", "cost": 0}]
+    assert requests[1:] == [{"settles": [{"hold": "h", "cost": 0}]}]
 
 
 def test_thread_that_stops_waiting_loses_no_hold(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -257,7 +258,8 @@ def test_thread_that_stops_waiting_loses_no_hold(monkeypatch: pytest.MonkeyPatch
 
     def answer(request: Request) -> Reply:
         replies.acquire(timeout=60)
-        return 200, {"verdicts": [{**HELD, "hold": check["key"]} for check in request.get("checks", ())], "settled": 1}
+        verdicts = [{**HELD, "hold": check["key"]} for check in request.get("checks", ())]
+        return 200, {"verdicts": verdicts, "results": [{"settled": True}]}
 
     def wait_or_give_up(check: Any) -> None:
         if b"impatient" in check.body:
@@ -266,14 +268,14 @@ def test_thread_that_stops_waiting_loses_no_hold(monkeypatch: pytest.MonkeyPatch
         wait(check)
 
     with fake_node(answer) as (address, requests), Client(address, deadline=60) as client, ThreadPoolExecutor() as pool:
-        wait = client._batcher._wait
-        monkeypatch.setattr(client._batcher, "_wait", wait_or_give_up)
+        wait = client._checks._wait
+        monkeypatch.setattr(client._checks, "_wait", wait_or_give_up)
         pool.submit(client.check, "first")
         wait_until(lambda: requests)
         impatient = pool.submit(client.check, "impatient")
-        wait_until(lambda: len(client._batcher._queue) == 1)
+        wait_until(lambda: len(client._checks._queue) == 1)
         sender = pool.submit(client.check, "sender")
-        wait_until(lambda: len(client._batcher._queue) == 2)
+        wait_until(lambda: len(client._checks._queue) == 2)
         replies.release()
         wait_until(lambda: len(requests) == 2)
         time_is_up.set()
@@ -281,4 +283,67 @@ def test_thread_that_stops_waiting_loses_no_hold(monkeypatch: pytest.MonkeyPatch
         replies.release()
         assert sender.result(timeout=30).hold_id == "sender"  # the sender does not wait for the settlement
         replies.release()
-    assert requests[2:] == [{"hold": "impatient", "cost": 0}]
+    assert requests[2:] == [{"settles": [{"hold": "impatient", "cost": 0}]}]
+
+
+def count_sockets() -> int:
+    return len(os.listdir("/dev/fd"))
+
+
+@pytest.mark.parametrize("fields", [{}, {"timeout": None}], ids=["at once", "waiting"])
+def test_tasks_with_many_holds_share_a_few_connections(addresses: list[str], key: str, fields: Any) -> None:
+    count = 1000
+
+    async def hold(client: AsyncClient, number: int, all_held: asyncio.Barrier) -> bool:
+        async with client.reserve(f"{key}-{number}", limit=SLOTS, **fields) as held:
+            await all_held.wait()
+            return await held.settle()
+
+    async def run() -> None:
+        async with AsyncClient(addresses[0], deadline=60) as client:
+            before = count_sockets()
+            all_held = asyncio.Barrier(count)
+            assert all(await asyncio.gather(*(hold(client, number, all_held) for number in range(count))))
+            assert count_sockets() - before <= 4
+
+    asyncio.run(run())
+
+
+def test_threads_with_many_holds_share_a_few_connections(addresses: list[str], key: str) -> None:
+    count = 200
+    all_held = threading.Barrier(count, timeout=60)
+
+    def hold(_: int) -> bool:
+        with client.reserve(key, limit=SLOTS) as held:
+            all_held.wait()
+            return held.settle()
+
+    with Client(addresses[0], deadline=60) as client, ThreadPoolExecutor(count) as pool:
+        before = count_sockets()
+        assert all(pool.map(hold, range(count)))
+        assert count_sockets() - before <= 4
+
+
+def test_settles_behind_an_unanswered_batch_go_to_the_background(connect: Connect) -> None:
+    release = threading.Event()
+
+    def answer(request: Request) -> Reply:
+        if "reserves" in request:
+            return 200, {"results": [HELD]}
+        release.wait()
+        return None
+
+    with fake_node(answer) as (address, requests), ThreadPoolExecutor(5) as pool, ExitStack() as stack:
+        client: Any = connect([address], on_error=lambda _: None)
+        client._settle_retries._running = True  # keeps the retries in their queue
+        holds = [stack.enter_context(client.reserve("k")) for _ in range(5)]
+        results = [pool.submit(holds[0].settle)]
+        wait_until(lambda: len(requests) == 6)
+        results.append(pool.submit(holds[1].settle))
+        wait_until(lambda: len(requests) == 7)
+        results += [pool.submit(hold.settle) for hold in holds[2:]]
+        batcher = client._settles if isinstance(client, Client) else next(iter(client._states.values())).settles
+        wait_until(lambda: len(batcher._queue) == 3)
+        release.set()
+        assert not any(result.result() for result in results)
+    assert (len(requests), len(client._settle_retries._queue)) == (7, 5)

@@ -241,10 +241,13 @@ def test_renews_the_hold_while_a_request_runs(framework: str, monkeypatch: pytes
         wait_until(lambda: renewal in calls)
 
     monkeypatch.setattr("apps.work", respond_after_a_renewal)
-    with fake_node(lambda _: (200, {"verdicts": [decision], "unknown": [], "settled": True})) as (address, calls):
+    with fake_node(lambda _: (200, {"verdicts": [decision], "unknown": [], "results": [{"settled": True}]})) as (
+        address,
+        calls,
+    ):
         assert Site(framework, [address]).get().status_code == 200
     assert renewal in calls
-    assert {"hold": "h"} in calls
+    assert {"settles": [{"hold": "h"}]} in calls
 
 
 @pytest.mark.parametrize("kind", ["asgi", "wsgi"])

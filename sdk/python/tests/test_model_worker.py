@@ -1,4 +1,4 @@
-"""The worker of docs/workers.md."""
+"""The workers of docs/workers.md."""
 
 import json
 import os
@@ -18,7 +18,7 @@ from ringlimit import Client, Limit
 pytestmark = pytest.mark.usefixtures("namespace_from_code")
 
 PACKAGE = Path(__file__).parent.parent
-WORKER = PACKAGE / "examples/model_worker.py"
+WORKERS = [PACKAGE / "examples/model_worker.py", PACKAGE / "examples/model_transport.py"]
 
 
 @pytest.fixture
@@ -45,15 +45,23 @@ def model_url() -> Iterator[str]:
         server.shutdown()
 
 
-def test_two_workers_share_the_limits(addresses: list[str], model_url: str) -> None:
+def test_workers_of_two_services_share_the_limits(addresses: list[str], model_url: str) -> None:
     variables = {"PYTHONPATH": f"{PACKAGE}/src", "LIMITER_ADDRESSES": ",".join(addresses), "MODEL_URL": model_url}
-    command = [sys.executable, str(WORKER), *"abcd"]
-    workers = [subprocess.Popen(command, env=os.environ | variables, stdout=subprocess.PIPE) for _ in range(2)]
+    workers = [
+        subprocess.Popen(
+            [sys.executable, "-B", str(program), *"abcd"],
+            env=os.environ | variables | {"RINGLIMIT_NAMESPACE": program.stem},
+            stdout=subprocess.PIPE,
+        )
+        for program in WORKERS
+    ]
     assert [worker.communicate()[0] for worker in workers] == [b"A\nB\nC\nD\n"] * 2
     with Client(addresses, namespace="assistant", deadline=60) as client:
         assert client.peek("model", limit=Limit(name="tokens", limit=90_000, window="1m")).remaining == 90_000 - 8 * 7
 
 
 def test_the_guide_quotes_the_worker() -> None:
-    [excerpt] = re.findall(r"```python\n(.*?)```", (PACKAGE / "../../docs/workers.md").read_text(), re.DOTALL)
-    assert excerpt in WORKER.read_text()
+    excerpts = re.findall(r"```python\n(.*?)```", (PACKAGE / "../../docs/workers.md").read_text(), re.DOTALL)
+    assert excerpts
+    for excerpt in excerpts:
+        assert any(excerpt in worker.read_text() for worker in WORKERS)

@@ -56,6 +56,21 @@ def test_limit_in_code_needs_a_namespace(connect: Connect, namespace: str | None
     assert requests == []
 
 
+def test_limit_keeps_its_own_namespace(
+    connect: Connect, addresses: list[str], key: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    shared = LOGIN | {"namespace": "assistant"}
+    clients = [connect(addresses), connect(addresses, namespace="shop")]
+    monkeypatch.setenv("RINGLIMIT_NAMESPACE", "support")
+    clients.append(connect(addresses))
+    decisions = [client.check(key, limit=shared) for client in clients]
+    assert [(each.rule, each.remaining) for each in decisions] == [("assistant:login", left) for left in (9, 8, 7)]
+    assert clients[2].check(key, limit=LOGIN | {"namespace": "none"}).rule == "login"
+    assert clients[2].check(key, limit=LOGIN | {"namespace": ""}).rule == "support:login"
+    with pytest.raises(InputError, match=r"limit\.namespace is 'a:b'"):
+        clients[2].check(key, limit=LOGIN | {"namespace": "a:b"})
+
+
 def test_dry_run_reports_a_missing_namespace(connect: Connect, addresses: list[str]) -> None:
     errors: list[Error] = []
     assert connect(addresses, on_error=errors.append).check("frank", limit=LOGIN | {"shadow": True})

@@ -66,10 +66,10 @@ def test_async_client_notices_a_fork_without_hooks(addresses: list[str], monkeyp
     async def run() -> None:
         async with AsyncClient(addresses, deadline=60) as client:
             await client.peek("startup")
-            inherited = client._batcher()
+            inherited = client._state()
             monkeypatch.setattr(os, "getpid", lambda: -1)
             assert await client.peek("startup")
-            assert client._batcher() is not inherited
+            assert client._state() is not inherited
 
     asyncio.run(run())
 

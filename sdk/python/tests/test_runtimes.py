@@ -115,7 +115,7 @@ def test_deadline_passes_after_the_loops_clock_was_frozen() -> None:
     async def run() -> object:
         client = AsyncClient(hung, deadline=0.3)
         with freeze_time("2100-01-01"):
-            client._batcher().transport.deadline()
+            client._state().transport.deadline()
         return (await client.check("k")).error
 
     with fake_node(lambda _: hang_until(done)) as (hung, _):

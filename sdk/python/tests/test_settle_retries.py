@@ -3,7 +3,7 @@ from collections.abc import Iterator
 import pytest
 from blocking import Connect
 from cluster import wait_until
-from fake_node import UNAVAILABLE, Reply, Request, fake_node
+from fake_node import UNAVAILABLE, Reply, Request, fake_node, one_by_one
 
 from ringlimit import Error, NodeError, UnavailableError
 
@@ -31,7 +31,7 @@ class Holder:
 def holder(monkeypatch: pytest.MonkeyPatch) -> Iterator[Holder]:
     monkeypatch.setattr("ringlimit._settle_retries._PAUSE_SECONDS", 0.01)
     holder = Holder()
-    with fake_node(holder.answer) as (holder.address, _):
+    with fake_node(one_by_one(holder.answer)) as (holder.address, _):
         yield holder
 
 
@@ -54,6 +54,17 @@ def test_repeats_a_settle_until_it_has_a_final_answer(
     wait_until(lambda: not client._settle_retries._running)
     assert holder.settlements == [{"hold": "h", "cost": 12}] * len(replies)
     assert [type(error) for error in errors] == reported
+
+
+def test_repeats_many_settles_in_few_requests(connect: Connect, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("ringlimit._settle_retries._PAUSE_SECONDS", 0.01)
+    with fake_node(one_by_one(lambda _: SETTLED)) as (address, requests):
+        retries = connect([address], on_error=lambda _: None)._settle_retries
+        for number in range(1500):
+            retries._running = number < 1499  # the thread starts at the last failure
+            retries.failed({"hold": str(number)}, UnavailableError())
+        wait_until(lambda: not retries._running)
+    assert [len(request["settles"]) for request in requests] == [1000, 500]
 
 
 def test_gives_up_in_the_end(connect: Connect, holder: Holder, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -14,8 +14,7 @@ import pytest
 from blocking import Connect
 from cluster import run_cluster, wait_until
 
-from ringlimit import AsyncClient, Client, Decision, DeniedError, InputError, Limit, _retry
-from ringlimit._wait_request import is_concurrency
+from ringlimit import AsyncClient, Client, DeniedError, InputError, Limit
 
 ENVIRONMENT = {**os.environ, "PYTHONPATH": str(Path(__file__).parents[1] / "src")}
 SLOT = Limit(name="slot", algorithm="concurrency", limit=1)
@@ -41,7 +40,7 @@ def job():
 
 with client.reserve(sys.argv[2], route="GET /single", cost=1):
     threading.Thread(target=job).start()
-    while not any(line.denial is not None for line in list(client._lines.by_counter.values())):
+    while not any(queue.denial for queue in list(client._queues.by_name.values())):
         time.sleep(0.01)
     if not (child := os.fork()):
         job()  # the thread ahead of it exists only in the parent
@@ -65,24 +64,19 @@ with client.reserve(sys.argv[2], route="GET /single", cost=1):
     impatient, patient = gevent.spawn(job, 0.2), gevent.spawn(job, 60)
     assert impatient.get() is None
 assert patient.get() == "served"
-assert not client._lines.by_counter
+assert not client._queues.by_name
 """
 
 
 @pytest.mark.parametrize("fields", [{"limit": SLOT}, {"route": "GET /single"}], ids=["in code", "rule"])
 def test_only_reserve_waits_for_a_slot(connect: Connect, addresses: list[str], key: str, fields: Any) -> None:
     client = connect(addresses)
-    with pytest.raises(InputError, match="use reserve with a timeout"):
+    with pytest.raises(InputError, match="concurrency limit"):
         client.wait(key, **fields)
     with client.reserve(key, cost=1, timeout=0, **fields):
         for arguments in (fields, {**fields, "timeout": 0.1}):
             with pytest.raises(DeniedError, match="in_use"), client.reserve(key, cost=1, **arguments):
                 pass
-
-
-def test_answer_from_a_lease_is_not_taken_for_a_concurrency_limit() -> None:
-    assert is_concurrency(Decision(allowed=True, source="owner", limit=9, remaining=7, in_use=2))
-    assert not is_concurrency(Decision(allowed=True, source="owner", limit=400, remaining=400))
 
 
 def test_shadow_limit_has_a_slot_for_everybody(connect: Connect, addresses: list[str], key: str) -> None:
@@ -92,11 +86,7 @@ def test_shadow_limit_has_a_slot_for_everybody(connect: Connect, addresses: list
         assert client.wait(key, limit=limit)
 
 
-def test_settle_wakes_the_lines_of_all_event_loops(
-    addresses: list[str], key: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(_retry, "_FIRST_POLL", 3600)
-    monkeypatch.setattr(_retry, "_LAST_POLL", 3600)
+def test_event_loops_share_a_slot(addresses: list[str], key: str) -> None:
     client = AsyncClient(addresses, deadline=60)
     running = threading.Lock()
 

@@ -17,6 +17,9 @@ T = TypeVar("T")
 _FIRST_BACKOFF_SECONDS = 0.1
 _LAST_BACKOFF_SECONDS = 1.0
 
+# Callers that fail open would otherwise wait for a hung node one after the other.
+_FAIL_OPEN_WIDTH = 32
+
 # The default generator would repeat the same pauses in processes that were forked without Python's hooks.
 _random = random.SystemRandom()
 
@@ -100,8 +103,10 @@ class Wait:
         try:
             return await self._caller.ask(request, is_open=is_open)
         except Error as error:
-            retry_in = _random.uniform(backoff / 2, backoff)
-            return Answer(self._decide_failure(error), is_final=is_lasting(error), retry_in=retry_in)
+            decision = self._decide_failure(error)
+            if decision.allowed:
+                return Answer(decision, width=_FAIL_OPEN_WIDTH)
+            return Answer(decision, is_final=is_lasting(error), retry_in=_random.uniform(backoff / 2, backoff))
 
     def _decide_failure(self, error: Error) -> Decision:
         if self._is_dry_run:
