@@ -39,6 +39,7 @@ class Keeper:
         self.settlements: list[Request] = []
         self.renewal_reply: Reply = 200, {"unknown": []}
         self.delay_ms = 0
+        self.settles_after_renewals = 0
         self.address = ""
 
     def answer(self, request: Request) -> Reply:
@@ -46,6 +47,7 @@ class Keeper:
             self.renewals.append(request["holds"])
             return self.renewal_reply
         if "hold" in request:
+            self.wait_for_renewals(self.settles_after_renewals)
             self.settlements.append(request)
             return 200, {"settled": True}
         return 200, {"allowed": True, "hold": request["key"], "delay_ms": self.delay_ms}
@@ -129,6 +131,12 @@ def test_holds_share_renewals_until_they_are_settled(connect: Connect, keeper: K
         hold.settle()
         keeper.wait_for_renewals(2)
         assert keeper.renewals[-1] == ["a"]
+
+
+def test_renews_a_hold_until_its_settle_is_answered(connect: Connect, keeper: Keeper) -> None:
+    keeper.settles_after_renewals = 3
+    with connect([keeper.address]).reserve("k") as hold:
+        assert hold.settle()
 
 
 def test_splits_large_renewals(keeper: Keeper, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -266,11 +266,8 @@ class AsyncHold(BaseHold):
         return tasks
 
     async def _send(self, request: Json) -> bool:
-        try:
+        with self._settling():
             return await self._client._settle(request)
-        except InputError:
-            self._resume()
-            raise
 
 
 class AsyncGroup(BaseGroup[AsyncClient]):

@@ -244,11 +244,8 @@ class Hold(BaseHold):
         return self._client._start_threads(jobs)
 
     def _send(self, request: Json) -> bool:
-        try:
+        with self._settling():
             return self._client._settle(request)
-        except InputError:
-            self._resume()
-            raise
 
 
 class Group(BaseGroup[Client]):

@@ -3,11 +3,12 @@
 import logging
 import math
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from weakref import WeakKeyDictionary
 
 from . import _clock
-from ._errors import Error, NodeError
+from ._errors import Error, InputError, NodeError
 from ._exchange import Call
 from ._numbers import Number, to_cost
 from ._types import Decision, Json, parse_unknown_holds
@@ -32,20 +33,26 @@ class BaseHold:
             renewer.add(self)
 
     def _end(self, cost: Number | None) -> Json | None:
-        """Stop renewing the hold. Return the request that settles it, or None if nothing is held."""
+        """Return the request that settles the hold, or None if nothing is held. Send it within _settling."""
         if not self._id:
             return None
         request: Json = {"hold": self._id}
         if cost is not None:
             request["cost"] = to_cost("cost", cost)
         self._id = None
-        self._renewer.remove(self)
         return request
 
-    def _resume(self) -> None:
-        """Undo _end, because the node has refused the cost and still has the hold."""
-        self._id = self.decision.hold_id
-        self._renewer.add(self)
+    @contextmanager
+    def _settling(self) -> Iterator[None]:
+        """Renew the hold until its settle has been answered, which may have to wait behind many others."""
+        try:
+            yield
+        except InputError:  # the node has refused the cost, and still has the hold
+            self._id = self.decision.hold_id
+            raise
+        finally:
+            if not self._id:
+                self._renewer.remove(self)
 
 
 class Renewer:
@@ -104,7 +111,7 @@ class Renewer:
         ids: dict[int, list[str]] = {}
         with self._changed:
             for hold, due in list(self._due.items()):
-                if (hold_id := hold._id) and due - now < _interval(hold) / 2:
+                if (hold_id := hold.decision.hold_id) and due - now < _interval(hold) / 2:
                     self._due[hold] = now + _interval(hold)
                     ids.setdefault(hold._ttl, []).append(hold_id)
         return ids
