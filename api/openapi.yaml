@@ -2758,7 +2758,8 @@ components:
           schema: {$ref: '#/components/schemas/Problem'}
     TooLarge:
       description: >-
-        The body is too large. The HTTP API accepts 64 KiB, but 256 KiB for `/v1/renew` and 4 MiB for `/v1/checks`.
+        The body is too large. The HTTP API accepts 64 KiB, but 256 KiB for `/v1/renew` and 4 MiB for `/v1/checks`,
+        `/v1/reserves`, `/v1/settles` and `/v1/acquire`.
         The admin API accepts 1 MiB, but 12 MiB for a domain.
       headers:
         Cache-Control: {$ref: '#/components/headers/Cache-Control'}
