@@ -21,6 +21,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
+	"github.com/ringlimit/ringlimit/rules"
 )
 
 // lone is a node that owns all counters, on the clock of a bubble.
@@ -358,4 +359,23 @@ func liveHeap() int64 {
 	var stats runtime.MemStats
 	runtime.ReadMemStats(&stats)
 	return int64(stats.HeapAlloc)
+}
+
+func TestPlainWaitForAConcurrencyRule(t *testing.T) {
+	e := newEngine(rules.Tier("default", rules.AtOnce("parallel", 1)))
+	for _, asRuled := range []bool{false, true} {
+		_, err := e.Acquire(t.Context(), wait.Waiter{Checks: []limit.Request{{Key: "k", AsRuled: asRuled}}})
+		if _, isInput := errors.AsType[*limit.InputError](err); isInput == asRuled {
+			t.Errorf("AsRuled %v: %v", asRuled, err)
+		}
+	}
+}
+
+func TestFreeWaiterLearnsWhatRemains(t *testing.T) {
+	e := newEngine()
+	_, _ = e.Acquire(t.Context(), wait.Waiter{Checks: checksOf("requests"), Cost: 100})
+	answer, err := e.Acquire(t.Context(), wait.Waiter{Checks: checksOf("requests"), Cost: free.Cost})
+	if v := answer.Verdict; err != nil || !v.Allowed || v.Limit != 100 || v.Remaining != 0 {
+		t.Errorf("%+v, %v", v, err)
+	}
 }

@@ -122,6 +122,7 @@ func (a *Attempt) afterDenial(ctx context.Context, now int64, seen *outlook) (an
 		return a.askAgain(0), 0
 	}
 	a.hasSlept = true
+	forgetWait(&a.denial)
 	return wait.Answer{}, min(untilLook, openLeft)
 }
 
@@ -145,4 +146,13 @@ func (a *Attempt) untilNextLook(now int64, seen *outlook) time.Duration {
 
 func (a *Attempt) askAgain(retryIn time.Duration) wait.Answer {
 	return wait.Answer{Verdict: a.denial, Ticket: a.ticket.String(), Width: 1, RetryIn: retryIn, Pace: a.pace()}
+}
+
+// forgetWait is for a denial that is sent after a sleep. Clients take its RetryAfter as certain, and drop callers by it.
+func forgetWait(v *limit.Verdict) {
+	v.RetryAfter = 0
+	limits := v.Limits()
+	for i := range limits {
+		limits[i].RetryAfter = 0
+	}
 }

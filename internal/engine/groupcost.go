@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
@@ -15,8 +16,15 @@ import (
 type costedCheck struct {
 	limit.Request
 	countsCost bool
+	mayHold    bool // the waiter has asked for a hold
 	isHeld     bool
 	isEstimate bool // the Cost comes from an estimate
+}
+
+// wouldLoseSlot reports whether any number of callers would be served at once, because none of them keeps a slot of the rule.
+// A check with AsRuled asks for that, like an ordinary check by the rules.
+func (c *costedCheck) wouldLoseSlot(rule *algorithm.Rule) bool {
+	return rule.Algorithm == limit.Concurrency && !rule.Shadow && !c.mayHold && !c.Peek && !c.AsRuled
 }
 
 // shareCost returns copies of the checks of w, and decides what each of them costs and whether it is held.
@@ -33,6 +41,7 @@ func shareCost(w *wait.Waiter) ([]costedCheck, error) {
 		c := &checks[i]
 		c.Request = w.Checks[i]
 		c.Holds = nil
+		c.mayHold = w.Holds
 		c.countsCost = countsCost(&c.Request)
 		if c.Cost == 0 && w.Cost != 0 && (c.countsCost || w.Cost == free.Cost) {
 			c.Cost = w.Cost

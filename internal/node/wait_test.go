@@ -80,8 +80,8 @@ func TestWaitEnds(t *testing.T) {
 	})
 }
 
-// slotAndTokens is a waiter for one of two slots, and for 10 of 200 tokens in 5 seconds.
-func slotAndTokens() wait.Waiter {
+// modelCall is a waiter for one of two slots, and for 10 of 200 tokens in 5 seconds.
+func modelCall() wait.Waiter {
 	return wait.Waiter{Holds: true, Checks: []limit.Request{
 		{Key: "model", Limit: &limit.CallerLimit{Name: "slots", Algorithm: limit.Concurrency, Limit: 2}},
 		{Key: "model", Limit: &limit.CallerLimit{Name: "tokens", Limit: 200, Window: 5 * time.Second, Estimate: 10}},
@@ -96,14 +96,14 @@ func TestWaitersAreWokenInOrderAndPaused(t *testing.T) {
 		defer stop(t, nodes...)
 		const job, pause = 330 * time.Millisecond, 2500 * time.Millisecond
 		began := time.Now()
-		if err := nodes[0].Pause(t.Context(), slotAndTokens().Checks, pause); err != nil {
+		if err := nodes[0].Pause(t.Context(), modelCall().Checks, pause); err != nil {
 			t.Fatal(err)
 		}
 		var callers sync.WaitGroup
 		for i := range 8 {
 			callers.Go(func() {
 				loop := wait.Loop{Acquirer: nodes[i%3]}
-				answer, err := loop.Wait(t.Context(), slotAndTokens())
+				answer, err := loop.Wait(t.Context(), modelCall())
 				late := time.Since(began) - pause - time.Duration(i/2)*job
 				if err != nil || late < 0 || late > 30*time.Millisecond {
 					t.Errorf("waiter %d starts %v late: %v", i, late, err)
@@ -164,7 +164,7 @@ func TestWaitersSurviveARollingRestart(t *testing.T) {
 				loop := wait.Loop{Acquirer: b, SitsOut: func(err error) bool { return errors.Is(err, forward.ErrLeft) }}
 				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 				defer cancel()
-				answer, err := loop.Wait(ctx, slotAndTokens())
+				answer, err := loop.Wait(ctx, modelCall())
 				if err != nil || !answer.Verdict.Allowed {
 					t.Errorf("a waiter is dropped: %+v, %v", answer.Verdict, err)
 					return
