@@ -50,6 +50,7 @@ func (a *Attempt) look(ctx context.Context, now int64) (*outlook, error) {
 		}
 		m.denyDistantTurn(v)
 		m.judgeTurn(v, a.timeLeft(now))
+		m.judgeLine(v, seen.standings[q.member], time.Duration(now-a.began))
 		seen.add(q.member, m, *v, seen.standings[q.member])
 	}
 	return seen, nil
@@ -115,6 +116,19 @@ func (m *member) judgeTurn(v *limit.Verdict, timeLeft time.Duration) {
 		v.RetryAfter += algorithm.NearTurn - patience
 	case v.Reason == limit.TurnTooLate:
 		v.Reason = limit.NoReason
+	}
+}
+
+// judgeLine denies for good if the turn behind the earlier claims comes after the check's MaxDelay. As in an ordinary
+// queue, that bound counts all who are ahead.
+func (m *member) judgeLine(v *limit.Verdict, standing owner.Standing, waited time.Duration) {
+	if !delaysRequests(m.Rule) || m.check.MaxDelay == 0 || v.Allowed || v.InUse > 0 || standing.Wait == 0 || m.canNeverPass(v) {
+		return
+	}
+	lateness := waited + standing.Wait + algorithm.NearTurn - max(m.check.MaxDelay, 0)
+	if lateness > 0 {
+		v.Reason = limit.TurnTooLate
+		v.RetryAfter = lateness
 	}
 }
 
