@@ -64,7 +64,7 @@ func (l *Loop) Wait(ctx context.Context, w Waiter) (Answer, error) {
 func (l *Loop) WaitFor(ctx context.Context, req limit.Request) (limit.Verdict, error) {
 	holds := req.Holds
 	req.Holds = nil
-	req.AsRuled = holds != nil                                              // as in a check
+	req.AsRuled = true                                                      // as in a check
 	fallsBack := req.Limit != nil && req.Limit.OnFailure == limit.FailAllow // FailLocal is also the default
 	answer, err := l.Wait(ctx, Waiter{Checks: []limit.Request{req}, Holds: holds != nil, FallsBack: fallsBack})
 	if holds == nil {
