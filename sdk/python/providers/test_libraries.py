@@ -34,6 +34,8 @@ EVENTS = {
     "/v1/messages": f"event: message_delta\ndata: {json.dumps({'type': 'message_delta', 'usage': USAGE})}\n\n",
 }
 
+arrivals: list[float] = []
+
 
 class Provider(BaseHTTPRequestHandler):
     """Answers a call's attempts with 429, 500 and 200. It tells the library itself to retry almost at once."""
@@ -49,9 +51,6 @@ class Provider(BaseHTTPRequestHandler):
         self.send_header("Retry-After-Ms", "1")
         self.end_headers()
         self.wfile.write((EVENTS[self.path] if is_stream else json.dumps(ANSWER)).encode())
-
-
-arrivals: list[float] = []
 
 
 @pytest.fixture(scope="module")

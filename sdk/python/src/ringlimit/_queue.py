@@ -1,5 +1,6 @@
 """Keeps a process's callers for the same limits, key and priority in order. This module does no I/O."""
 
+import math
 import threading
 from collections import OrderedDict
 from collections.abc import Callable, Iterator
@@ -30,16 +31,20 @@ class Queue:
         self._lock = lock
         self.denial: Answer | None = None  # the latest answer that said to wait, until a caller does not have to
         self._width = 1
+        self._narrowed_at = -math.inf
         self._asking = 0
         self._sleepers: OrderedDict[Place, int] = OrderedDict()  # with the units that each is known to need
         self._unjudged: dict[Place, None] = {}  # the sleepers that have not been compared with a denial yet
         self._units = 0  # of all sleepers
 
-    def note(self, answer: Answer, *, has_waited: bool, now: float) -> None:
+    def note(self, answer: Answer, *, has_waited: bool, asked_at: float, now: float) -> None:
         if answer.is_final:  # it is about one caller's cost or deadline
             return
         with self._lock:
-            self._width = answer.width
+            if answer.width < self._width or not answer.decision.allowed:
+                self._narrowed_at = now
+            # An answer that has crossed a narrower one would let callers race for the last units, and lose their order.
+            self._width = answer.width if asked_at > self._narrowed_at else min(answer.width, self._width)
             if not answer.decision.allowed:
                 self.denial = answer
                 self._judge(now)

@@ -79,12 +79,13 @@ class Wait:
     async def _ask_repeatedly(self, queue: Queue, request: Json) -> Answer:
         backoff = _FIRST_BACKOFF_SECONDS
         while True:
+            asked_at = _clock.now()
             if self._end != math.inf:
-                request["max_wait_ms"] = max(int((self._deadline() - _clock.now()) * 1000), 0)
+                request["max_wait_ms"] = max(int((self._deadline() - asked_at) * 1000), 0)
             has_waited = "ticket" in request
             with self._queues.open_request(is_wanted=has_waited or queue.denial is not None) as is_open:
                 answer = await self._ask(request, is_open, backoff)
-            queue.note(answer, has_waited=has_waited, now=_clock.now())
+            queue.note(answer, has_waited=has_waited, asked_at=asked_at, now=_clock.now())
             if answer.decision.allowed:
                 return answer
             error = answer.decision.error
