@@ -12,6 +12,10 @@ REFERENCE = DOCS / "reference/python.md"
 
 # An example may continue an earlier one. The first context whose text the example contains comes before it.
 CONTEXTS = {
+    "Transport(model)": """
+from ringlimit import Group
+model: Group
+""",
     "app.add_middleware(": """
 from fastapi import FastAPI
 from ringlimit import AsyncClient
@@ -30,7 +34,7 @@ generate: Callable[[], SimpleNamespace]
 
 
 def context_of(example: str) -> str:
-    if "Client(" in example:
+    if re.search(r"= (Async)?Client\(", example):
         return ""
     return next((context for text, context in CONTEXTS.items() if text in example), "")
 
