@@ -4,21 +4,19 @@ import { Client } from "ringlimit";
 const maxTokens = 50; // of an answer
 
 const client = new Client({ addresses: process.env.LIMITER_ADDRESSES, namespace: "assistant" });
-const slots = { name: "slots", limit: 4, algorithm: "concurrency" };
-const tokens = { name: "tokens", limit: 90_000, window: "1m" };
-const requests = { name: "requests", limit: 500, window: "1m", algorithm: "leaky_bucket" };
-const patience = { maxWaitMs: 600_000 };
+const model = client.group(
+  { name: "slots", limit: 4, algorithm: "concurrency" },
+  { name: "tokens", limit: 90_000, window: "1m", estimate: 1000 },
+  { name: "requests", limit: 500, window: "1m", algorithm: "leaky_bucket" },
+);
 
 function ask(prompt) {
   const cost = Math.ceil(prompt.length / 4) + maxTokens;
-  const call = async (hold) => {
-    await client.wait({ key: "model", limit: requests }, patience);
+  return model.withHold("model", cost, async (hold) => {
     const answer = await complete(prompt);
     hold.cost = answer.usage.total_tokens;
     return answer.choices[0].message.content;
-  };
-  const callWithTokens = () => client.withHold({ key: "model", limit: tokens, cost }, call, patience);
-  return client.withHold({ key: "model", limit: slots, ttlSeconds: 10 }, callWithTokens, patience);
+  });
 }
 
 async function complete(prompt) {

@@ -20,7 +20,7 @@ export function costOf(field: string, value: unknown): number {
   return Math.ceil(amountOf(field, value));
 }
 
-/** An estimate has at least one unit, and so has a caller that waits in line. */
+/** An estimate has at least one unit. */
 export function unitsOf(field: string, value: unknown): number | undefined {
   return isGiven(value) ? Math.max(costOf(field, value), 1) : undefined;
 }

@@ -2,11 +2,26 @@ import { errorOfProblem, RinglimitError } from "./errors.js";
 import { afterIo, beforeIo } from "./real-time.js";
 import type { Call, Cluster } from "./transport/cluster.js";
 import { crowdSize } from "./transport/liveness.js";
+import type { Owners } from "./transport/owners.js";
 import type { NamedRequest, WireBatch, WireDecision } from "./wire.js";
 
 const maxBatchChecks = 1000;
 const maxBatchLength = 1024 * 1024; // a node accepts 4 MiB, and a UTF-16 code unit takes at most 3 bytes
-const maxRunningBatches = 32;
+
+/** An endpoint of the HTTP API that takes a list. */
+export interface Route {
+  path: string;
+  /** The body up to the first entry of the list. */
+  opening: string;
+  idempotent: boolean;
+  /** The most batches that run at once. Each needs a connection. */
+  maxRunning: number;
+  /** Returns one result for each entry, if the response has no list of results. */
+  resultsOf?: (response: WireBatch, entries: string[]) => WireDecision[];
+}
+
+export const checksRoute: Route = { path: "/v1/checks", opening: '{"checks":[', idempotent: false, maxRunning: 32 };
+export const reservesRoute: Route = { path: "/v1/reserves", opening: '{"reserves":[', idempotent: false, maxRunning: 8 };
 
 interface Check {
   json: string;
@@ -17,22 +32,26 @@ interface Check {
   reject: (error: unknown) => void;
 }
 
-/** Sends concurrent checks in one request. */
+/** Sends concurrent checks, or concurrent calls of another kind, in one request. */
 export class Batcher {
   readonly #cluster: Cluster;
+  readonly #route: Route;
+  readonly #owners: Owners | undefined;
   readonly #queue: Check[] = [];
   #scheduled = false;
   #running = 0;
   #checksInFlight = 0;
   #lastBatchSize = 0;
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: Cluster, route: Route) {
     this.#cluster = cluster;
+    this.#route = route;
+    this.#owners = route === checksRoute ? cluster.owners : undefined;
   }
 
-  /** `json` is the encoded request. */
-  check(request: Partial<NamedRequest>, json: string, deadline: number): Promise<WireDecision> {
-    const hash = this.#cluster.owners?.hashOf(request) ?? 0;
+  /** `json` is the encoded entry. The `request` of a check leads it to its counter's owner. */
+  send(json: string, deadline: number, request?: Partial<NamedRequest>): Promise<WireDecision> {
+    const hash = (request && this.#owners?.hashOf(request)) ?? 0;
     return new Promise((resolve, reject) => {
       this.#queue.push({ json, hash, deadline, resolve, reject });
       this.#schedule();
@@ -57,7 +76,7 @@ export class Batcher {
       this.#cluster.noteCrowd();
     }
     this.#rejectExpired();
-    while (this.#queue.length > 0 && this.#running < maxRunningBatches) {
+    while (this.#queue.length > 0 && this.#running < this.#route.maxRunning) {
       void this.#run(this.#takeBatch());
     }
   }
@@ -89,26 +108,27 @@ export class Batcher {
 
   async #run(batch: Check[]): Promise<void> {
     const deadline = batch[0]?.deadline ?? 0; // the oldest check comes first
-    const call: Call = { path: "/v1/checks", body: "", deadline, idempotent: false, tried: [], failures: [] };
-    call.preferred = this.#cluster.owners?.choose(batch);
+    const { path, opening, idempotent, resultsOf } = this.#route;
+    const call: Call = { path, body: "", deadline, idempotent, tried: [], failures: [] };
+    call.preferred = this.#owners?.choose(batch);
     let undecided = batch;
     this.#running++;
     this.#checksInFlight += batch.length;
     this.#lastBatchSize = batch.length;
     try {
       while (undecided.length > 0) {
-        call.body = encodeBatch(undecided);
+        call.body = encodeBatch(opening, undecided);
         const response = await this.#cluster.post<WireBatch>(call);
         this.#learnOwners(undecided, response, call);
-        const { verdicts } = response;
-        undecided = deliver(undecided, response, call);
+        const verdicts = response.verdicts ?? response.results ?? resultsOf?.(response, undecided.map(({ json }) => json));
+        undecided = deliver(undecided, verdicts, response.nodeTime, call);
         if (undecided.length > 0 && verdicts?.some(isShed)) {
           this.#cluster.noteOverload(call);
         }
       }
     } catch (error) {
       for (const check of undecided) {
-        this.#cluster.owners?.forget(check.hash);
+        this.#owners?.forget(check.hash);
         check.reject(error);
       }
     }
@@ -118,7 +138,7 @@ export class Batcher {
   }
 
   #learnOwners(checks: Check[], { verdicts, node }: WireBatch, call: Call): void {
-    const { owners } = this.#cluster;
+    const owners = this.#owners;
     const asked = call.tried.at(-1);
     if (!owners || !asked) {
       return;
@@ -128,16 +148,16 @@ export class Batcher {
   }
 }
 
-function encodeBatch(checks: Check[]): string {
+function encodeBatch(opening: string, checks: Check[]): string {
   let list = "";
   for (const { json } of checks) {
     list += list ? `,${json}` : json;
   }
-  return `{"checks":[${list}]}`;
+  return `${opening}${list}]}`;
 }
 
 /** Gives each check its result. It returns the checks that the node declined, which another node may decide. */
-function deliver(checks: Check[], { verdicts, nodeTime }: WireBatch, call: Call): Check[] {
+function deliver(checks: Check[], verdicts: WireDecision[] | undefined, nodeTime: number | undefined, call: Call): Check[] {
   const declined: Check[] = [];
   let failure: string | undefined;
   checks.forEach((check, i) => {

@@ -1,8 +1,10 @@
 import type { ConnectionOptions } from "node:tls";
-import { Batcher } from "./batcher.js";
+import { Batcher, checksRoute, reservesRoute } from "./batcher.js";
 import { Encoder } from "./encoder.js";
-import { asError, invalid, overloadRetryMs, RinglimitError } from "./errors.js";
-import { DeniedError, Hold, type Post, type Reservation, ttlSecondsOf, waitingTtlSeconds } from "./hold.js";
+import { asError, clientClosed, invalid, overloadRetryMs, RinglimitError } from "./errors.js";
+import { Group } from "./group.js";
+import { DeniedError, Hold, type Reservation, ttlSecondsOf } from "./hold.js";
+import { HoldBatches } from "./hold-batches.js";
 import { namespacePrefix } from "./namespace.js";
 import { OptionalFields } from "./optional-fields.js";
 import { booleanOption, functionOption, isUnset, listOption, numberOption, parseBoolean } from "./options.js";
@@ -11,9 +13,12 @@ import { type Refund, Refunds } from "./refunds.js";
 import { isShadow } from "./shadow.js";
 import { Cluster } from "./transport/cluster.js";
 import type { Endpoint } from "./transport/endpoint.js";
-import type { CheckRequest, Decision, ExplainableRequest, Loose, ReserveRequest } from "./types.js";
+import type { CheckRequest, Decision, ExplainableRequest, Limit, Loose, ReserveRequest } from "./types.js";
 import type { AccountRequest, Quota, QuotaRequest, ResetRequest, ResetResult, Usage } from "./types.js";
-import { Waiter, type WaitOptions } from "./wait/waiter.js";
+import { Asker } from "./wait/asker.js";
+import type { WaitOptions } from "./wait/caller.js";
+import { Waiter } from "./wait/waiter.js";
+import { wishOf } from "./wait/wish.js";
 import { throttledWarning } from "./warning.js";
 import { decodeDecision, decodeQuota, decodeReset, decodeUsage } from "./wire.js";
 import type { MiddlewareCheck, NamedRequest, WireDecision, WireReset, WireResponse, WireUsage } from "./wire.js";
@@ -66,7 +71,9 @@ export class Client {
   readonly #encoder: Encoder;
   readonly #refunds: Refunds;
   readonly #cluster: Cluster;
-  readonly #batcher: Batcher;
+  readonly #checks: Batcher;
+  readonly #reserves: Batcher;
+  readonly #holdBatches: HoldBatches;
   readonly #timeoutMs: number;
   readonly #failOpen: boolean;
   readonly #onError: (error: Error) => void;
@@ -82,10 +89,20 @@ export class Client {
     this.#failOpen = booleanOption("failOpen", options.failOpen) ?? false;
     this.#onError = functionOption("onError", options.onError) ?? throttledWarning();
     const credentials = { token: options.token ?? undefined, tls: tlsOption(options.tls) };
-    this.#cluster = new Cluster(listOption("addresses", options.addresses), credentials, this.#timeoutMs);
-    this.#batcher = new Batcher(this.#cluster);
+    const addresses = listOption("addresses", options.addresses);
+    this.#cluster = new Cluster(addresses, credentials, this.#timeoutMs);
+    this.#checks = new Batcher(this.#cluster, checksRoute);
+    this.#reserves = new Batcher(this.#cluster, reservesRoute);
+    this.#holdBatches = new HoldBatches(this.#cluster, this.#timeoutMs);
     this.#encoder = new Encoder(namespacePrefix(options.namespace));
-    this.#waiter = new Waiter(this.#encoder, this.report);
+    const forOpenRequests = new Cluster(addresses, credentials, this.#timeoutMs);
+    this.#waiter = new Waiter({
+      asker: new Asker(this.#cluster, forOpenRequests, this.#timeoutMs, this.#failOpen),
+      timeoutMs: this.#timeoutMs,
+      holdCalls: this.#holdBatches,
+      decideAfter: (error, request) => this.#decideAfter(error, request),
+      report: this.report,
+    });
     this.#refunds = new Refunds(this.#encoder, this.#optionalFields, this.#timeoutMs);
   }
 
@@ -111,16 +128,19 @@ export class Client {
   /**
    * Like `check`, but waits in line until the request is allowed and any delay has passed. It throws a DeniedError as
    * soon as waiting cannot help, so the request may always go ahead if it returns. For a concurrency limit, use `withHold`.
-   *
-   * If a `leaky_bucket` has room for the request, but its turn would come after `maxWaitMs`, it throws a `timeout` error.
    */
   async wait(request: Loose<CheckRequest>, options: WaitOptions = {}): Promise<Decision> {
-    const caller = { request, holds: false, check: () => this.check(request), peek: () => this.peek(request) };
-    const decision = await this.#waiter.wait(caller, options);
+    const decision = await this.#wait(request, false, options);
     if (!decision.allowed) {
       throw new DeniedError(decision);
     }
     return decision;
+  }
+
+  /** Returns a group of limits. Its calls wait until they fit into all of the limits, and then take them at once. */
+  group(...limits: Loose<Limit>[]): Group {
+    const pause = (body: string) => this.#post("/v1/pause", body, true);
+    return new Group(limits, { encoder: this.#encoder, waiter: this.#waiter, pause, report: this.report });
   }
 
   /** Gives `cost` units back. Do not repeat a refund whose error has `mayHaveCounted`. */
@@ -132,7 +152,7 @@ export class Client {
   async reset(request: Loose<ResetRequest> | (AccountRequest & { rule?: string })): Promise<ResetResult> {
     refuseNullishKey(request);
     const namesItsLimit = "limit" in request && request.rule === request.limit?.name;
-    const extra = { rule: namesItsLimit ? this.#encoder.fullName(request.rule) : request.rule };
+    const extra = { rule: namesItsLimit ? this.#encoder.fullName(request.rule, request.limit?.namespace) : request.rule };
     return decodeReset(await this.#post<WireReset>("/v1/reset", this.#encoder.encode(request, extra), true));
   }
 
@@ -162,16 +182,11 @@ export class Client {
    * renewed until you settle it, so a hold that you never settle keeps its slot until the process ends.
    */
   async reserve(request: Loose<ReserveRequest>, options: WaitOptions = {}): Promise<Reservation> {
+    options.signal?.throwIfAborted();
     if (isUnset(options.maxWaitMs)) {
-      options.signal?.throwIfAborted();
       return this.#reserve(request);
     }
-    const check = async () => {
-      const reservation = await this.#reserve({ ...request, ttlSeconds: request.ttlSeconds ?? waitingTtlSeconds });
-      reservation.hold?.keepAlive(this.report);
-      return reservation;
-    };
-    return this.#waiter.wait({ request, holds: true, check, peek: () => this.peek(request) }, options);
+    return this.#wait(request, true, options);
   }
 
   /**
@@ -206,9 +221,9 @@ export class Client {
       const { estimate, preflight } = request;
       const wire = await this.#optionalFields.send(request, (optional) => {
         const extra = { response: true, ttl_s: ttlSeconds, estimate, preflight, ...optional };
-        return this.#batcher.check(request, this.#encoder.encode(request, extra), this.#deadline());
+        return this.#checks.send(this.#encoder.encode(request, extra), this.#deadline(), request);
       });
-      const hold = this.#holdOf(request, wire, ttlSeconds);
+      const hold = this.#holdOf(wire, ttlSeconds);
       const refund = this.#refunds.prepare(request, wire, (body) => this.#postRefund(body, wire.answeredBy));
       const byAddressRule = wire.per_address?.includes(wire.rule ?? "");
       const awaitsCost = hold && (wire.limits ?? [wire]).some(({ held = 0 }) => held > 1);
@@ -251,7 +266,7 @@ export class Client {
       const deadline = this.#deadline();
       const json = this.#encoder.encode(request, extra);
       // A node limits the explanations in a batch, and may refuse the whole batch because of an explanation.
-      const call = explain ? this.#post<WireDecision>("/v1/check", json, false) : this.#batcher.check(request, json, deadline);
+      const call = explain ? this.#post<WireDecision>("/v1/check", json, false) : this.#checks.send(json, deadline, request);
       return decodeDecision(await call);
     } catch (error) {
       return this.#decideAfter(error, request);
@@ -262,9 +277,20 @@ export class Client {
     try {
       const ttlSeconds = ttlSecondsOf(request.ttlSeconds);
       const body = this.#encoder.encode(request, { estimate: request.estimate, ttl_s: ttlSeconds });
-      const wire = await this.#post<WireDecision>("/v1/reserve", body, false);
-      return { ...decodeDecision(wire), hold: this.#holdOf(request, wire, ttlSeconds) };
+      const wire = await this.#reserves.send(body, this.#deadline());
+      return { ...decodeDecision(wire), hold: this.#holdOf(wire, ttlSeconds) };
     } catch (error) {
+      return this.#decideAfter(error, request);
+    }
+  }
+
+  async #wait(request: Loose<ReserveRequest>, holds: boolean, options: WaitOptions): Promise<Reservation> {
+    try {
+      return await this.#waiter.wait(wishOf(this.#encoder, [request], request, holds), options);
+    } catch (error) {
+      if (!isShadow(request)) {
+        throw error;
+      }
       return this.#decideAfter(error, request);
     }
   }
@@ -273,18 +299,8 @@ export class Client {
     return this.#cluster.post({ path, body, deadline: this.#deadline(), idempotent, tried: [], failures: [] });
   }
 
-  #holdOf(request: MiddlewareCheck, { hold }: WireDecision, ttlSeconds: number): Hold | undefined {
-    if (!hold) {
-      return undefined;
-    }
-    const post: Post = (path, body) => this.#postForHold(path, body);
-    return new Hold(hold, ttlSeconds, post, this.report, () => this.#waiter.free(request));
-  }
-
-  /** Works even after `close`, because the work that has the hold may still be running. */
-  #postForHold<Body>(path: string, body: string): Promise<Body> {
-    const deadline = this.#cluster.clock.now() + this.#timeoutMs;
-    return this.#cluster.post({ path, body, deadline, idempotent: true, tried: [], failures: [] });
+  #holdOf({ hold }: WireDecision, ttlSeconds: number): Hold | undefined {
+    return hold ? new Hold(hold, ttlSeconds, this.#holdBatches, this.report) : undefined;
   }
 
   /** Goes to the node that has allowed the request, because no other node can refund it during an outage. */
@@ -296,7 +312,7 @@ export class Client {
   /** Returns the deadline for a new call, or throws if the client takes no more calls. */
   #deadline(): number {
     if (this.#closed) {
-      throw new RinglimitError("closed", "the client is closed");
+      throw clientClosed();
     }
     return this.#cluster.clock.now() + this.#timeoutMs;
   }

@@ -2,7 +2,7 @@ import { allowanceOf, costOf, isGiven, maxAmount, unitsOf } from "./amounts.js";
 import { attributesAsText } from "./attributes.js";
 import { invalid } from "./errors.js";
 import { directKey } from "./key.js";
-import { missingNamespace } from "./namespace.js";
+import { missingNamespace, ownPrefix } from "./namespace.js";
 import { booleanOption, numberOption } from "./options.js";
 import type { Amount, Loose } from "./types.js";
 import { type LabeledLimit, type NamedRequest, ownKey } from "./wire.js";
@@ -68,8 +68,8 @@ export class Encoder {
   }
 
   /** Returns the name by which the cluster knows a limit. A name that is missing or empty stays invalid. */
-  fullName(name: string | undefined): string | undefined {
-    return typeof name === "string" && name !== "" ? this.requireNamePrefix() + name : name;
+  fullName(name: string | undefined, namespace?: string): string | undefined {
+    return typeof name === "string" && name !== "" ? (ownPrefix(namespace) ?? this.requireNamePrefix()) + name : name;
   }
 
   /** Throws if the client has no namespace. */
@@ -92,12 +92,12 @@ export class Encoder {
   }
 
   /** A limit always begins with `shadow`, so that a node older than 0.8.0 refuses it instead of counting differently. */
-  #wireLimitOf({ shadow, onFailure, nominalLimit, billingDay, ...fields }: Loose<LabeledLimit>): object {
+  #wireLimitOf({ namespace, shadow, onFailure, nominalLimit, billingDay, ...fields }: Loose<LabeledLimit>): object {
     return {
       shadow: booleanOption("limit.shadow", shadow) ?? false,
       ...fields,
-      name: this.fullName(fields.name),
-      label: this.fullName(fields.label),
+      name: this.fullName(fields.name, namespace),
+      label: this.fullName(fields.label, namespace),
       limit: allowanceOf("limit.limit", fields.limit),
       burst: burstOf(fields.burst),
       estimate: unitsOf("limit.estimate", fields.estimate),

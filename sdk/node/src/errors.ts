@@ -17,6 +17,8 @@ export const overloadRetryMs = 1000;
 const newerFields = ["claimed", "client", "limit", "limit.billing_day", "limit.shadow", "only", "preflight", "response"];
 const unknownField = /unknown field|not a field/;
 
+export const tooOld = "the node is too old; upgrade the servers before their clients";
+
 interface Details {
   mayHaveCounted?: boolean;
   overloaded?: boolean;
@@ -62,10 +64,14 @@ export function invalid(field: string, problem: string): RinglimitError {
   return new RinglimitError("invalid", `${field}: ${problem}`, { field });
 }
 
+export function clientClosed(): RinglimitError {
+  return new RinglimitError("closed", "the client is closed");
+}
+
 export function errorOfProblem({ status, detail, field, overloaded }: Problem): RinglimitError {
   const message = detail ?? `the node returned status ${status}`;
   if (status === 400 && newerFields.includes(field ?? "") && unknownField.test(message)) {
-    return new RinglimitError("unavailable", "the node is too old; upgrade the servers before their clients");
+    return new RinglimitError("unavailable", tooOld);
   }
   if (status === 400 || status === 413) {
     return new RinglimitError("invalid", message, { status, field });
@@ -85,9 +91,14 @@ export function isOverload(error: unknown): boolean {
   return error instanceof RinglimitError && error.overloaded;
 }
 
+/** Reports whether a node lacks the path of a call. Another node may have it. */
+export function isUnknownPath(error: RinglimitError): boolean {
+  return error.code === "unavailable" && error.nodeStatus === 404;
+}
+
 /** Reports whether an error is a 503 or a missing response, rather than a node's final answer. */
 export function mayPass(error: unknown): boolean {
-  return error instanceof RinglimitError && ["unavailable", "lost", "timeout"].includes(error.code);
+  return error instanceof RinglimitError && ["unavailable", "lost", "timeout"].includes(error.code) && !isUnknownPath(error);
 }
 
 export function asError(thrown: unknown): Error {

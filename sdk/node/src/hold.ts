@@ -2,8 +2,12 @@ import { costOf, isGiven } from "./amounts.js";
 import { asError, mayPass, RinglimitError } from "./errors.js";
 import type { Amount, Decision } from "./types.js";
 
-/** Sends a call that is safe to repeat. */
-export type Post = <Body>(path: string, body: string) => Promise<Body>;
+/** The calls for a hold. Both are safe to repeat. */
+export interface HoldCalls {
+  /** Returns false if the hold has ended. */
+  renew: (id: string, ttlSeconds: number) => Promise<boolean>;
+  settle: (id: string, cost: number | undefined) => Promise<unknown>;
+}
 
 // A node remembers a settled hold for 10 seconds, so a retry must come well before that.
 const retryPauseMs = 1000;
@@ -24,7 +28,7 @@ export class Hold {
   /** The real cost, for `settle`. If it is undefined, the reserved cost or estimate is counted. */
   cost: number | undefined;
 
-  readonly #post: Post;
+  readonly #calls: HoldCalls;
   readonly #onError: (error: unknown) => void;
   readonly #onSettled: () => void;
   #renewals: NodeJS.Timeout | undefined;
@@ -34,20 +38,18 @@ export class Hold {
   constructor(
     readonly id: string,
     readonly ttlSeconds: number,
-    post: Post,
+    calls: HoldCalls,
     onError: (error: unknown) => void,
     onSettled: () => void = () => undefined,
   ) {
-    this.#post = post;
+    this.#calls = calls;
     this.#onError = onError;
     this.#onSettled = onSettled;
   }
 
   /** Restarts the hold's lifetime. It returns false if the hold has already ended. */
-  async renew(): Promise<boolean> {
-    const body = JSON.stringify({ holds: [this.id], ttl_s: this.ttlSeconds });
-    const { unknown } = await this.#post<{ unknown: string[] }>("/v1/renew", body);
-    return unknown.length === 0;
+  renew(): Promise<boolean> {
+    return this.#calls.renew(this.id, this.ttlSeconds);
   }
 
   /** Renews the hold in the background until it is settled. */
@@ -110,7 +112,7 @@ export class Hold {
 
   async #end(): Promise<void> {
     this.#stopRenewing();
-    this.#settled ??= this.#post("/v1/settle", JSON.stringify({ hold: this.id, cost: this.cost })).then(this.#onSettled);
+    this.#settled ??= this.#calls.settle(this.id, this.cost).then(this.#onSettled);
     try {
       await this.#settled;
     } catch (error) {
@@ -130,7 +132,7 @@ export interface Reservation extends Decision {
   hold?: Hold;
 }
 
-/** Thrown by `wait` and `withHold` if the request is denied. */
+/** Thrown by `wait`, `acquire` and `withHold` if the request is denied. */
 export class DeniedError extends Error {
   override readonly name = "DeniedError";
 

@@ -1,5 +1,8 @@
 export { Client, type ClientOptions } from "./client.js";
 export { type ErrorCode, RinglimitError, withoutStatus } from "./errors.js";
+export type { Group, GroupHold } from "./group.js";
 export { DeniedError, type Hold, type Reservation } from "./hold.js";
+export type { FetchOptions } from "./outgoing/fetch.js";
+export { withCost } from "./outgoing/scope.js";
 export type * from "./types.js";
-export type { WaitOptions } from "./wait/waiter.js";
+export type { WaitOptions } from "./wait/caller.js";

@@ -13,7 +13,15 @@ export const noNamespace = "none";
 export function namespacePrefix(option: unknown): string | undefined {
   const inCode = requireNamespace("namespace", option ?? "");
   const inEnvironment = requireNamespace(variable, process.env[variable]?.trim() ?? "");
-  const namespace = inEnvironment || inCode;
+  return prefixOf(inEnvironment || inCode);
+}
+
+/** Returns what goes before the name of a limit, if the limit has its own namespace. */
+export function ownPrefix(namespace: unknown): string | undefined {
+  return namespace === undefined || namespace === null ? undefined : prefixOf(requireNamespace("limit.namespace", namespace));
+}
+
+function prefixOf(namespace: string): string | undefined {
   if (namespace === "") {
     return undefined;
   }

@@ -3,6 +3,8 @@ import type { RinglimitError } from "./errors.js";
 /** A limit that applies instead of the cluster's rules. The fields have the same meaning as in a rule. */
 export interface Limit {
   name: string;
+  /** The limit's own namespace, for a limit that several services share. RINGLIMIT_NAMESPACE does not replace it. */
+  namespace?: string;
   /** The default is `sliding_window`, or `fixed_window` for a calendar period, or with `starts`. */
   algorithm?:
     "token_bucket" | "leaky_bucket" | "fixed_window" | "sliding_window" | "sliding_window_log" | "sliding_window_counter" | "concurrency";
@@ -19,6 +21,7 @@ export interface Limit {
   billingDay?: number | null;
   /** Makes the limit a dry run, which counts requests but never denies, delays or fails any. */
   shadow?: boolean;
+  /** The units that a hold reserves if it has no cost. In a group, it marks the limit that counts the cost. */
   estimate?: number;
   durability?: "auto" | "async" | "sync" | "disk" | "none";
   onFailure?: "local" | "allow" | "deny";

@@ -56,8 +56,32 @@ export interface WireDecision
   answeredBy?: Endpoint;
 }
 
+/** The answer to a waiting caller. */
+export interface WireAnswer extends WireDecision {
+  /** The hold of the slots, if the caller has asked for two holds. */
+  slots_hold?: string;
+  /** Whether waiting cannot help. */
+  final?: boolean;
+  ticket?: string;
+  /** How many callers of the line may ask at once. */
+  width?: number;
+  retry_in_ms?: number;
+  pace?: WirePace;
+}
+
+/** Says that n more units need at least (n - burst) * unit_ms. */
+export interface WirePace {
+  unit_ms: number;
+  burst?: number;
+  /** Whether each call is one unit, whatever it costs. */
+  per_call?: boolean;
+}
+
 export interface WireBatch extends Timed {
   verdicts?: WireDecision[];
+  results?: WireDecision[];
+  /** The holds that a renewal has not found. */
+  unknown?: string[];
   /** The number of the node that answered. */
   node?: number;
 }

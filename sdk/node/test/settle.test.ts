@@ -25,18 +25,19 @@ function scriptedHold(t: TestContext, errors: Error[]) {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const costs: unknown[] = [];
   const reported: unknown[] = [];
-  const post = <Body>(_path: string, body: string): Promise<Body> => {
-    costs.push((JSON.parse(body) as { cost?: number }).cost);
+  const settle = (_id: string, cost: number | undefined) => {
+    costs.push(cost);
     const error = errors.shift();
-    return error ? Promise.reject(error) : Promise.resolve({} as Body);
+    return error ? Promise.reject(error) : Promise.resolve();
   };
+  const calls = { settle, renew: () => Promise.resolve(true) };
   const passSeconds = async (seconds: number) => {
     for (let i = 0; i < seconds; i++) {
       t.mock.timers.tick(1000);
       await new Promise(setImmediate);
     }
   };
-  return { hold: new Hold("h", 60, post, (error) => reported.push(error)), costs, reported, passSeconds };
+  return { hold: new Hold("h", 60, calls, (error) => reported.push(error)), costs, reported, passSeconds };
 }
 
 for (const [name, errors, attempts, reported] of [

@@ -1,4 +1,4 @@
-import { type ErrorCode, errorOfProblem, invalid, type Problem, RinglimitError } from "../errors.js";
+import { type ErrorCode, errorOfProblem, invalid, isUnknownPath, type Problem, RinglimitError, tooOld } from "../errors.js";
 import { performance } from "../real-time.js";
 import type { Timed } from "../wire.js";
 import { LoopClock } from "./clock.js";
@@ -9,6 +9,9 @@ import { nodeTimeOf } from "./node-time.js";
 import { Owners } from "./owners.js";
 import type { Response } from "./response.js";
 
+// Version 0.8.0 lacks these paths.
+const newerPaths = ["/v1/acquire", "/v1/pause", "/v1/reserves", "/v1/settles"];
+
 export interface Call {
   path: string;
   body: string;
@@ -16,6 +19,10 @@ export interface Call {
   deadline: number;
   /** Whether the call is safe to repeat after it may have taken effect. */
   idempotent: boolean;
+  /** How long the node may keep the call on purpose, without looking slow. */
+  openMs?: number;
+  /** Closes the call's connection. */
+  signal?: AbortSignal;
   /** The node to try first, provided that it answers promptly. */
   preferred?: Endpoint;
   /** The node to try first even if it is slow, provided that it is healthy. */
@@ -55,9 +62,9 @@ export class Cluster {
 
   /** Returns the parsed body of the response, with the time on the node's clock. */
   async post<Body>(call: Call): Promise<Body> {
-    const { failures } = call;
+    const { failures, openMs = 0 } = call;
     let mayHaveCounted = false;
-    let unauthorized: RinglimitError | undefined;
+    let refusal: RinglimitError | undefined;
     for (;;) {
       const leftMs = call.deadline - this.clock.now();
       if (leftMs <= 0) {
@@ -68,34 +75,35 @@ export class Cluster {
       if (!endpoint && call.timedOut && !this.isOutage()) {
         await this.#waitForProbes(leftMs);
       }
-      if (!endpoint && unauthorized && !mayHaveCounted && !this.#isOverloaded(call)) {
-        throw unauthorized;
+      if (!endpoint && refusal && !mayHaveCounted && !this.#isOverloaded(call)) {
+        throw refusal;
       }
       if (!endpoint) {
         throw this.#errorOf(call, "unavailable", ["no node is available", ...failures], mayHaveCounted);
       }
-      const shareMs = leftMs / (this.#endpoints.length - call.tried.length); // leaves time for the other nodes
+      const shareMs = Math.min(leftMs, this.#timeoutMs) / (this.#endpoints.length - call.tried.length); // leaves time for the other nodes
       call.tried.push(endpoint);
       const startedAt = performance.now();
-      const overdue = this.clock.after(this.#timeoutMs * overdueShare, () => suspect(endpoint, call));
+      const overdue = this.clock.after(openMs + this.#timeoutMs * overdueShare, () => suspect(endpoint, call));
       try {
-        const response = await endpoint.post(call.path, call.body, call.idempotent ? shareMs : leftMs, shareMs);
+        const response = await endpoint.post(call.path, call.body, call.idempotent ? shareMs : leftMs, shareMs, call.signal);
         if (response.overloaded) {
           this.noteOverload(call);
         }
-        const body = bodyOf(response) as Body & Timed;
+        const body = bodyOf(response, call.path) as Body & Timed;
         body.nodeTime = nodeTimeOf(response.date, Date.now(), performance.now() - startedAt);
         return body;
       } catch (error) {
-        if (error instanceof RinglimitError && error.nodeStatus === 401) {
-          unauthorized = error; // another node may know the token, for example while tokens are rotated
+        call.signal?.throwIfAborted();
+        if (error instanceof RinglimitError && (error.nodeStatus === 401 || isUnknownPath(error))) {
+          refusal = error; // another node may know the token, for example while tokens are rotated
           failures.push(`${endpoint.address}: ${error.message}`);
           continue;
         }
         if (!(error instanceof RinglimitError) || error.code === "invalid" || error.code === "rejected") {
           throw error;
         }
-        this.#noteFailure(call, endpoint, error, performance.now() - startedAt);
+        this.#noteFailure(call, endpoint, error, performance.now() - startedAt - openMs);
         failures.push(`${endpoint.address}: ${error.message}`);
         mayHaveCounted ||= error.mayHaveCounted;
         if (mayHaveCounted && !call.idempotent) {
@@ -197,7 +205,7 @@ function isBetter(a: Endpoint, b: Endpoint): boolean {
   return a.healthy === b.healthy ? a.running < b.running : a.healthy;
 }
 
-function bodyOf({ status, body, overloaded }: Response): unknown {
+function bodyOf({ status, body, overloaded }: Response, path: string): unknown {
   const json = parseObject(body);
   if (status === 200 && json) {
     return json;
@@ -207,6 +215,9 @@ function bodyOf({ status, body, overloaded }: Response): unknown {
   }
   const problem = json as Partial<Problem> | undefined;
   if (problem?.status === status) {
+    if (status === 404 && !problem.field && newerPaths.includes(path)) {
+      throw new RinglimitError("unavailable", `${tooOld}, and check that this is the node's HTTP port`, { status });
+    }
     if (status === 404 && !problem.field) {
       throw new RinglimitError("unavailable", "the path does not exist; check that this is the node's HTTP port");
     }

@@ -94,6 +94,13 @@ export class Connection {
     this.#fail(new Timeout("timeout", "no response arrived in time", { mayHaveCounted: this.#exchange?.sent }));
   }
 
+  /** Stops waiting for the response once the signal is aborted. It returns a function that undoes this. */
+  expireOn(signal: AbortSignal): () => void {
+    const expire = () => this.expire();
+    signal.addEventListener("abort", expire);
+    return () => signal.removeEventListener("abort", expire);
+  }
+
   /** Lets the process exit while the response is outstanding. */
   unref(): void {
     this.#socket.unref();

@@ -99,12 +99,12 @@ export class Endpoint {
     return this.healthy && now - oldest < promptMs && now - this.#shedAt > shedMemoryMs;
   }
 
-  post(path: string, body: string, timeoutMs: number, connectTimeoutMs: number): Promise<Response> {
+  post(path: string, body: string, timeoutMs: number, connectTimeoutMs: number, signal?: AbortSignal): Promise<Response> {
     const bodyHeaders = `Content-Type: application/json\r\nContent-Length: ${Buffer.byteLength(body)}\r\n`;
     const message = `POST ${path} HTTP/1.1\r\n${this.#headers}${bodyHeaders}\r\n${body}`;
     const hasTimeToGreet = 2 * this.#greetingMs <= timeoutMs;
     const idle = hasTimeToGreet ? this.#takeRecent() : this.#takeIdle();
-    return idle ? this.#send(idle, message, timeoutMs) : this.#dialAndSend(message, timeoutMs, connectTimeoutMs);
+    return idle ? this.#send(idle, message, timeoutMs, signal) : this.#dialAndSend(message, timeoutMs, connectTimeoutMs, signal);
   }
 
   /** Finds out in the background whether a node that keeps a call waiting is down or only busy. */
@@ -192,7 +192,7 @@ export class Endpoint {
     return this.#takeRecent() ?? new Connection(this.#target, this.#timing.clock, connectTimeoutMs);
   }
 
-  async #dialAndSend(message: string, timeoutMs: number, connectTimeoutMs: number): Promise<Response> {
+  async #dialAndSend(message: string, timeoutMs: number, connectTimeoutMs: number, signal?: AbortSignal): Promise<Response> {
     const { clock } = this.#timing;
     const deadline = clock.now() + timeoutMs;
     const startedAt = performance.now();
@@ -207,12 +207,17 @@ export class Endpoint {
       this.#keep(connection, performance.now());
       throw new Timeout("unavailable", "connecting left too little time for the call");
     }
-    return this.#send(connection, message, leftMs);
+    if (signal?.aborted) {
+      this.#keep(connection, performance.now());
+      signal.throwIfAborted();
+    }
+    return this.#send(connection, message, leftMs, signal);
   }
 
-  async #send(connection: Connection, message: string, timeoutMs: number): Promise<Response> {
+  async #send(connection: Connection, message: string, timeoutMs: number, signal?: AbortSignal): Promise<Response> {
     const startedAt = performance.now();
     this.#requests.push(startedAt);
+    const stopListening = signal && connection.expireOn(signal);
     try {
       const response = await connection.send(message, timeoutMs);
       const now = performance.now();
@@ -232,6 +237,7 @@ export class Endpoint {
       }
       return response;
     } finally {
+      stopListening?.();
       this.#requests.splice(this.#requests.indexOf(startedAt), 1);
     }
   }

@@ -1,187 +1,196 @@
-// The design is that of Go's Wait. See docs/internals/waiting.md.
-import type { Encoder } from "../encoder.js";
-import { invalid, RinglimitError } from "../errors.js";
-import type { Reservation } from "../hold.js";
-import { numberOption } from "../options.js";
-import { isShadow } from "../shadow.js";
-import type { Decision, Loose, ReserveRequest } from "../types.js";
-import { type Caller, counterOf, demandOf, isFree } from "./caller.js";
-import { lateTurn, TimelyChecker, type Waiting } from "./checker.js";
-import { Line, type Place } from "./line.js";
-import { concurrencyRuleOf, gatheringMs, paceOf } from "./pace.js";
-import { leastPauseMs, pauseMs } from "./pause.js";
-import { realTime, Sleeper, type Time } from "./sleeper.js";
+// The nodes decide who goes next. See docs/internals/waiting.md.
+import { clientClosed, mayPass, RinglimitError } from "../errors.js";
+import { Hold, type HoldCalls } from "../hold.js";
+import type { Decision } from "../types.js";
+import { decodeDecision, type NamedRequest, type WireAnswer } from "../wire.js";
+import type { Asker } from "./asker.js";
+import { Caller, type Grant, type Outcome, type WaitOptions } from "./caller.js";
+import { Line } from "./line.js";
+import { onAbort } from "./signals.js";
+import { realTime, type Time } from "./time.js";
+import type { Wish } from "./wish.js";
 
-export interface WaitOptions {
-  /** The longest time to wait, or `Infinity`. Without it, `wait` has no limit, and `reserve` and `withHold` do not wait. */
-  maxWaitMs?: number | string;
-  /** Ends the wait, which then throws the signal's reason. */
-  signal?: AbortSignal;
+const firstBackoffMs = 100;
+const lastBackoffMs = 1000;
+
+/** What a waiter needs from its client. */
+export interface WaiterParts {
+  asker: Pick<Asker, "mayOpen" | "ask" | "close">;
+  timeoutMs: number;
+  holdCalls: HoldCalls;
+  /** Returns the decision after a failure, or throws. */
+  decideAfter: (error: unknown, request: Partial<NamedRequest>) => Decision;
+  report: (error: unknown) => void;
 }
 
-/** Has the callers of one client wait, in one line for each counter. */
+/** Has the callers of one client wait. */
 export class Waiter {
   readonly #lines = new Map<string, Line>();
-  readonly #encoder: Encoder;
-  readonly #report: (error: unknown) => void;
+  readonly #callers = new Set<Caller>();
+  readonly #parts: WaiterParts;
   readonly #time: Time;
-  readonly #sleeper: Sleeper;
-  readonly #checker: TimelyChecker;
+  #closed = false;
 
-  constructor(encoder: Encoder, report: (error: unknown) => void, time: Time = realTime) {
-    this.#encoder = encoder;
-    this.#report = report;
+  constructor(parts: WaiterParts, time: Time = realTime) {
+    this.#parts = parts;
     this.#time = time;
-    this.#sleeper = new Sleeper(time);
-    this.#checker = new TimelyChecker(encoder, time);
   }
 
-  /** Checks until the request is allowed and its turn has come. It returns a denial as soon as waiting is of no use. */
-  async wait(caller: Caller, { maxWaitMs, signal }: WaitOptions): Promise<Reservation> {
-    const deadline = this.#time.now() + millisecondsOf(maxWaitMs);
-    const { request, holds } = caller;
+  /** Waits until the wish is allowed and its turn has come. It returns a denial as soon as waiting is of no use. */
+  async wait(wish: Wish, options: WaitOptions): Promise<Grant> {
+    const { signal } = options;
+    const caller = new Caller(wish, options, this.#time);
     signal?.throwIfAborted();
-    if (isShadow(request)) {
-      return caller.check();
+    if (this.#closed) {
+      throw clientClosed();
     }
-    if (!holds && request.limit?.algorithm === "concurrency") {
-      throw keepsNoSlot(request.limit.name, false);
+    const name = `${caller.priority} ${wish.name}`;
+    const line = this.#lines.get(name) ?? new Line();
+    this.#lines.set(name, line);
+    this.#callers.add(caller);
+    const stopListening = signal && onAbort(signal, () => caller.end({ thrown: signal.reason }));
+    const stopTimer = this.#watchDeadline(caller, line);
+    const outcome = await new Promise<Outcome>((resolve) => {
+      caller.onEnd = (result) => {
+        line.leave(caller);
+        resolve(result);
+      };
+      line.join(caller, this.#time.now());
+      this.#advance(name, line);
+    });
+    stopListening?.();
+    stopTimer();
+    this.#callers.delete(caller);
+    this.#advance(name, line); // only now, when all callers with the same signal have left
+    if ("thrown" in outcome) {
+      throw outcome.thrown;
     }
-    if (isFree(caller)) {
-      return caller.check();
-    }
-    const counter = counterOf(request, this.#encoder);
-    const waiting = { ...caller, counter, pace: request.limit && paceOf(request.limit), deadline, signal };
-    const decision = await this.#waitInLine(waiting);
-    const concurrencyRule = holds || request.limit ? undefined : concurrencyRuleOf(decision);
-    if (concurrencyRule !== undefined) {
-      throw keepsNoSlot(concurrencyRule, true);
-    }
-    return decision.allowed ? this.#awaitTurn(waiting, decision) : decision;
-  }
-
-  /** Wakes the line of a request whose hold this process has settled. */
-  free(request: Partial<Loose<ReserveRequest>>): void {
-    if (this.#lines.size > 0) {
-      this.#lines.get(counterOf(request, this.#encoder))?.free();
-    }
+    return outcome;
   }
 
   /** Ends every wait. */
   close(): void {
-    this.#sleeper.close();
+    this.#closed = true;
+    for (const caller of this.#callers) {
+      caller.end({ thrown: clientClosed() });
+    }
+    this.#parts.asker.close();
   }
 
-  async #waitInLine(caller: Waiting): Promise<Reservation> {
-    const line = this.#lines.get(caller.counter) ?? new Line(caller.pace);
-    const place = line.join(demandOf(caller), this.#time.now());
-    this.#lines.set(caller.counter, line);
-    let last: Reservation | undefined;
-    try {
-      last = await this.#checkUntilAllowed(caller, line, place);
-      return last;
-    } finally {
-      line.leave(place, last);
-      if (line.length === 0) {
-        this.#lines.delete(caller.counter);
-      }
+  #advance(name: string, line: Line): void {
+    for (let caller = line.next(); caller; caller = line.next()) {
+      const running = caller;
+      this.#run(running, name, line).catch((thrown: unknown) => running.end({ thrown }));
+    }
+    if (line.active.size === 0 && this.#lines.get(name) === line) {
+      this.#lines.delete(name);
     }
   }
 
-  async #checkUntilAllowed(caller: Waiting, line: Line, place: Place): Promise<Reservation> {
-    let denials = 0;
-    let afterSettle = false;
-    for (;;) {
-      const refusal = place.isReleased ? undefined : await this.#awaitRelease(caller, line, place);
-      if (refusal) {
-        return refusal;
-      }
-      const decision = await this.#checker.check(caller);
-      const leastMs = decision.allowed ? undefined : leastPauseMs(decision, line.isWaiting);
-      const now = this.#time.now();
-      const leftMs = caller.deadline - now;
-      if (leastMs === undefined || leastMs >= leftMs) {
-        return decision;
-      }
-      const isFirst = line.noteDenial(place, decision, now);
-      if (!isFirst) {
+  async #run(caller: Caller, name: string, line: Line): Promise<void> {
+    const { asker } = this.#parts;
+    let backoffMs = firstBackoffMs;
+    while (!caller.hasEnded) {
+      const isOpen = asker.mayOpen && (caller.ticket !== undefined || line.denial !== undefined);
+      const isLastTry = caller.leftMs === 0;
+      let answer: WireAnswer;
+      try {
+        answer = await asker.ask(caller, isOpen);
+      } catch (error) {
+        await this.#sitOut(error, caller, line, backoffMs);
+        backoffMs = Math.min(2 * backoffMs, lastBackoffMs);
         continue;
       }
-      const { length, recentShare, pace } = line;
-      const retry = { denials, afterSettle, hasFollowers: length > 1, recentShare, gatheringMs: gatheringMs(pace, decision) };
-      const isFreed = await this.#sleepUnlessFreed(pauseMs(retry, decision, leastMs, leftMs), caller, line, place);
-      denials = isFreed ? 0 : denials + 1;
-      afterSettle ||= isFreed;
+      backoffMs = firstBackoffMs;
+      line.width = Math.max(answer.width ?? 1, 1);
+      if (answer.allowed) {
+        return this.#pass(answer, caller, name, line);
+      }
+      const denial = decodeDecision(answer);
+      if (answer.final || isLastTry || !line.active.has(caller)) {
+        line.denial = denial;
+        caller.end(denial);
+        return;
+      }
+      caller.ticket = answer.ticket ?? "";
+      line.noteDenial(caller, denial, answer.pace, this.#time.now());
+      // A node can wake only an open request, so a caller opens one as soon as it can.
+      if (isOpen || !asker.mayOpen) {
+        await caller.sleep(Math.min(answer.retry_in_ms ?? 0, caller.leftMs));
+      }
     }
   }
 
-  /** Waits until the caller may check. If that would take too long, it returns a denial as soon as it knows. */
-  async #awaitRelease({ deadline, signal }: Waiting, line: Line, place: Place): Promise<Decision | undefined> {
-    let seemedTooLate = false;
-    while (!place.isReleased) {
-      const now = this.#time.now();
-      const denial = line.expectedDenial(place, now);
-      const isOverdue = !denial && now >= deadline; // nothing suggests that it would be denied
-      if (isOverdue || line.mayNeverFit(place)) {
-        line.release(place);
-        break;
-      }
-      const isTooLate = denial !== undefined && denial.retryAfterMs >= deadline - now;
-      if (isTooLate && seemedTooLate) {
-        return denial;
-      }
-      seemedTooLate = isTooLate;
-      // The shortest sleep lets those callers ahead leave who are giving up at this moment.
-      await this.#sleeper.sleep(isTooLate ? 0 : deadline - now, signal, place);
+  /** Sleeps after a failure that may pass. Any other failure ends the wait. */
+  async #sitOut(error: unknown, caller: Caller, line: Line, backoffMs: number): Promise<void> {
+    caller.isAsking = false;
+    if (caller.hasEnded) {
+      return;
     }
-    return undefined;
+    const decision = this.#parts.decideAfter(error, caller.wish.dryRun ?? {});
+    if (decision.allowed) {
+      line.width = Infinity; // otherwise each caller would wait for the timeouts of all callers ahead
+    }
+    if (decision.allowed || !mayPass(error) || caller.leftMs === 0) {
+      caller.end(decision);
+      return;
+    }
+    line.noteDenial(caller, decision, undefined, this.#time.now());
+    await caller.sleep(Math.min(backoffMs * (0.5 + Math.random() / 2), caller.leftMs));
   }
 
-  /** Reports whether this process has settled a hold on the line's counter, which ends the sleep. */
-  async #sleepUnlessFreed(ms: number, { signal }: Waiting, line: Line, place: Place): Promise<boolean> {
-    signal?.throwIfAborted();
-    if (line.takeFreed()) {
-      return true;
+  /** Waits for the answer's delay. A caller that has given up leaves its hold to other callers. */
+  async #pass(answer: WireAnswer, caller: Caller, name: string, line: Line): Promise<void> {
+    const { report } = this.#parts;
+    const hold = this.#holdOf(answer.hold, caller, name);
+    const slots = this.#holdOf(answer.slots_hold, caller, name);
+    if (caller.ticket === undefined) {
+      line.denial = undefined;
     }
-    await this.#sleeper.sleep(ms, signal, place);
-    return line.takeFreed();
+    line.leave(caller);
+    this.#advance(name, line);
+    await caller.sleep(answer.delay_ms ?? 0);
+    if (!caller.end({ ...withoutDelay(decodeDecision(answer)), hold, ...(slots && { slots }) })) {
+      void hold?.settle(0).catch(report);
+      void slots?.settle(0).catch(report);
+    }
   }
 
-  /** Waits for the decision's delay. A caller that gives up leaves its turn or its hold to other callers. */
-  async #awaitTurn(caller: Waiting, decision: Reservation): Promise<Reservation> {
-    const { delayMs = 0, hold } = decision;
-    const at = this.#time.now() + delayMs;
-    try {
-      caller.signal?.throwIfAborted();
-      if (delayMs === 0) {
-        return decision;
-      }
-      if (at > caller.deadline) {
-        throw lateTurn(delayMs, true);
-      }
-      await this.#sleeper.sleep(delayMs, caller.signal);
-      return withoutDelay(decision);
-    } catch (error) {
-      this.#checker.giveBack(caller, decision, at);
-      void hold?.settle(0).catch(this.#report);
-      throw error;
+  /** The end of the hold wakes its line, whose first caller may be sleeping without an open request. */
+  #holdOf(id: string | undefined, { wish }: Caller, name: string): Hold | undefined {
+    if (!id) {
+      return undefined;
     }
+    const { holdCalls, report } = this.#parts;
+    const wakeLine = () => this.#lines.get(name)?.active.forEach((caller) => caller.wake?.());
+    const hold = new Hold(id, wish.ttlSeconds ?? 0, holdCalls, report, wakeLine);
+    hold.keepAlive(report);
+    return hold;
+  }
+
+  /**
+   * Ends the wait of a caller that has not had its turn in time. If the line has met no denial, the caller is only waiting
+   * for other callers' requests, and gets as much more time as a check has.
+   */
+  #watchDeadline(caller: Caller, line: Line): () => void {
+    if (caller.deadline === Infinity) {
+      return () => undefined;
+    }
+    const onTime = (isOverdue: boolean) => {
+      if (line.denial && !caller.isAsking) {
+        caller.end(line.denial);
+      } else if (isOverdue && !caller.isAsking) {
+        const error = new RinglimitError("timeout", "maxWaitMs passed before the call was sent", { overloaded: true });
+        caller.end(this.#parts.decideAfter(error, caller.wish.dryRun ?? {}));
+      } else {
+        stop = this.#time.startTimer(() => onTime(true), this.#parts.timeoutMs);
+      }
+    };
+    let stop = this.#time.startTimer(() => onTime(false), caller.leftMs);
+    return () => stop();
   }
 }
 
-function keepsNoSlot(name: string, mayHaveCounted: boolean): RinglimitError {
-  const message = `wait cannot keep a slot of the concurrency limit "${name}"; use withHold with the option maxWaitMs`;
-  return new RinglimitError("invalid", message, { mayHaveCounted });
-}
-
-function millisecondsOf(maxWaitMs: WaitOptions["maxWaitMs"]): number {
-  const ms = numberOption("maxWaitMs", maxWaitMs) ?? Infinity;
-  if (!(ms >= 0)) {
-    throw invalid("maxWaitMs", `is ${ms}; it must be at least 0`);
-  }
-  return ms;
-}
-
-function withoutDelay(decision: Reservation): Reservation {
+function withoutDelay(decision: Decision): Decision {
   return { ...decision, delayMs: undefined, limits: decision.limits?.map(withoutDelay) };
 }

@@ -1,4 +1,4 @@
-import type { Time } from "../../src/wait/sleeper.js";
+import type { Time } from "../../src/wait/time.js";
 
 interface Timer {
   at: number;
