@@ -1,5 +1,5 @@
 // Sends each argument to a model as a prompt, within the model's limits. docs/workers.md quotes this file.
-import { Client } from "ringlimit";
+import { Client, withCost } from "ringlimit";
 
 const maxTokens = 50; // of an answer
 
@@ -19,8 +19,18 @@ function ask(prompt) {
   });
 }
 
-async function complete(prompt) {
-  const response = await fetch(`${process.env.MODEL_URL}/v1/chat/completions`, {
+const limitedFetch = model.fetch({ key: "model" }); // for a library: new OpenAI({ fetch: limitedFetch })
+
+function askThroughFetch(prompt) {
+  return withCost(async (spent) => {
+    const answer = await complete(prompt, limitedFetch);
+    spent(answer.usage.total_tokens);
+    return answer.choices[0].message.content;
+  });
+}
+
+async function complete(prompt, send = fetch) {
+  const response = await send(`${process.env.MODEL_URL}/v1/chat/completions`, {
     method: "POST",
     headers: { "Content-Type": "application/json" },
     body: JSON.stringify({ model: "small", max_tokens: maxTokens, messages: [{ role: "user", content: prompt }] }),
@@ -31,6 +41,6 @@ async function complete(prompt) {
   return response.json();
 }
 
-const answers = await Promise.all(process.argv.slice(2).map(ask));
+const answers = await Promise.all(process.argv.slice(2).map(process.env.THROUGH_FETCH ? askThroughFetch : ask));
 console.log(answers.join("\n"));
 await client.close();

@@ -286,7 +286,7 @@ export class Client {
 
   async #wait(request: Loose<ReserveRequest>, holds: boolean, options: WaitOptions): Promise<Reservation> {
     try {
-      return await this.#waiter.wait(wishOf(this.#encoder, [request], request, holds), options);
+      return await this.#waiter.wait(wishOf(this.#encoder, request, holds), options);
     } catch (error) {
       if (!isShadow(request)) {
         throw error;

@@ -6,7 +6,7 @@ import { type FetchOptions, LimitedFetch } from "./outgoing/fetch.js";
 import type { Amount, Key, Limit, Loose } from "./types.js";
 import type { Grant, WaitOptions } from "./wait/caller.js";
 import type { Waiter } from "./wait/waiter.js";
-import { wishOf } from "./wait/wish.js";
+import { groupWishOf } from "./wait/wish.js";
 
 /** The slots and the quota that a call has got from a group. */
 export type GroupHold = Pick<Hold, "cost" | "settle">;
@@ -92,7 +92,7 @@ export class Group {
   async #wait(key: Key, cost: Amount | undefined, splitsHold: boolean, options: WaitOptions): Promise<Grant> {
     const { encoder, waiter } = this.#parts;
     const requests = this.#limits.map((limit) => ({ key, limit }));
-    const grant = await waiter.wait({ ...wishOf(encoder, requests, { cost }, true), splitsHold }, options);
+    const grant = await waiter.wait(groupWishOf(encoder, requests, cost, splitsHold), options);
     if (!grant.allowed) {
       throw new DeniedError(grant);
     }

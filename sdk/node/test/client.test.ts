@@ -147,7 +147,7 @@ test("a call that may have been counted is never repeated", async (t) => {
   await assert.rejects(losing.refund({ key: "lost", cost: 3 }), { code: "lost", mayHaveCounted: true });
   assert.equal(await used("lost"), 7);
   assert.equal((await losing.reserve({ key: "lost" })).error?.code, "lost");
-  assert.deepEqual(posts, ["/v1/checks", "/v1/refund", "/v1/reserve"]);
+  assert.deepEqual(posts, ["/v1/checks", "/v1/refund", "/v1/reserves"]);
 });
 
 test("usage and reset take an account without a key", async () => {
@@ -287,7 +287,7 @@ test("withHold renews the hold while the work runs", async (t) => {
     t.mock.timers.tick(200_000);
     await eventually("the hold is renewed", () => posts.includes("/v1/renew"));
   });
-  assert.deepEqual(posts, ["/v1/reserve", "/v1/renew", "/v1/settle"]);
+  assert.deepEqual(posts, ["/v1/reserves", "/v1/renew", "/v1/settles"]);
 });
 
 test("a hold can be settled after close", async () => {

@@ -112,8 +112,9 @@ async function startModel(t: TestContext): Promise<string> {
 test("two processes of model-worker.mjs share the model's limits", async (t) => {
   const limiter = await startLimiter(t);
   const env = { ...process.env, LIMITER_ADDRESSES: limiter.address, MODEL_URL: await startModel(t) };
-  const work = () => promisify(execFile)(process.execPath, ["model-worker.mjs", "a", "b", "c", "d"], { cwd: project, env });
-  for (const { stdout } of await Promise.all([work(), work()])) {
+  const work = (THROUGH_FETCH: string) =>
+    promisify(execFile)(process.execPath, ["model-worker.mjs", "a", "b", "c", "d"], { cwd: project, env: { ...env, THROUGH_FETCH } });
+  for (const { stdout } of await Promise.all([work(""), work("1")])) {
     assert.equal(stdout, "la\n".repeat(4));
   }
   const limit = { name: "tokens", limit: 90_000, window: "1m" };
@@ -122,8 +123,11 @@ test("two processes of model-worker.mjs share the model's limits", async (t) => 
 });
 
 test("docs/workers.md quotes model-worker.mjs", () => {
-  const excerpt = /```js\n(.*?)```/s.exec(readFileSync(path.join(root, "../../docs/workers.md"), "utf8"))?.[1];
-  assert.ok(excerpt && readFileSync(path.join(root, "examples/model-worker.mjs"), "utf8").includes(excerpt));
+  const excerpts = [...readFileSync(path.join(root, "../../docs/workers.md"), "utf8").matchAll(/```js\n(.*?)```/gs)];
+  assert.ok(excerpts.length > 0);
+  for (const [, excerpt = ""] of excerpts) {
+    assert.ok(readFileSync(path.join(root, "examples/model-worker.mjs"), "utf8").includes(excerpt), excerpt);
+  }
 });
 
 test("metrics.mjs counts failed calls, and the manual quotes it", async (t) => {

@@ -137,7 +137,7 @@ test("a cost of 0 is free, and does not wait behind other callers", async (t) =>
 test("a caller takes no turn in a leaky bucket's default queue if the turn comes too late", async () => {
   const request = { key: "queued", limit: { ...api, algorithm: "leaky_bucket" as const } };
   await client.wait(request);
-  await assert.rejects(client.wait(request, { maxWaitMs: 60_000 }), { code: "timeout", mayHaveCounted: false });
+  await assert.rejects(client.wait(request, { maxWaitMs: 60_000 }), { name: "DeniedError" });
 });
 
 test("a value that is no amount gets an error that names it", async () => {

@@ -445,7 +445,7 @@ for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
     const socket = connect(app);
     t.after(() => socket.destroy());
     socket.write("GET /slots HTTP/1.1\r\nHost: test\r\n\r\n");
-    await eventually("the hold is settled", () => posts.includes("/v1/settle"));
+    await eventually("the hold is settled", () => posts.includes("/v1/settles"));
     await eventually("the slot is free", async () => (await used(key, "slots")) === 0);
     assert.equal(handler.mock.callCount(), 0);
   });

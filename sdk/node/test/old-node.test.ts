@@ -28,6 +28,8 @@ async function connect(t: TestContext, unknown: string | string[], options: Part
     if (response.req.url === "/v1/checks") {
       const { checks } = JSON.parse(body) as { checks: unknown[] };
       response.end(JSON.stringify({ verdicts: checks.map(() => (isRefused ? { error: refusal } : allowed)) }));
+    } else if (["/v1/acquire", "/v1/pause", "/v1/reserves"].includes(response.req.url ?? "")) {
+      response.writeHead(404).end(JSON.stringify({ status: 404 }));
     } else {
       response.writeHead(isRefused ? 400 : 200).end(JSON.stringify(isRefused ? refusal : allowed));
     }
@@ -47,6 +49,14 @@ test("every call with a limit in code says to upgrade", async (t) => {
   for (const method of ["refund", "reset", "usage"] as const) {
     await assert.rejects(client[method](request), { code: "unavailable", message: upgrade, mayHaveCounted: false });
   }
+});
+
+test("a caller does not wait for a node that has no line", async (t) => {
+  const { client } = await connect(t, "another");
+  const saysToUpgrade = (error: Error) => upgrade.test(String(error.cause));
+  await assert.rejects(client.wait({ key: "ann", limit }), saysToUpgrade);
+  await assert.rejects(client.group(limit).acquire("ann"), saysToUpgrade);
+  await assert.rejects(client.group(limit).pause("ann", 1000), upgrade);
 });
 
 test("a request that is allowed without a decision is reported", async (t) => {

@@ -56,7 +56,7 @@ void describe("waiting for a slot of one node", { concurrency: true }, () => {
 
   test("a plain wait for a concurrency limit names withHold, unless the limit is a dry run", async () => {
     const client = limiter.client();
-    const refusal = { code: "invalid", message: /"slots".*withHold/ };
+    const refusal = { code: "invalid", message: /slots.*hold/is };
     await assert.rejects(client.wait({ key: "plain", limit: slots }), refusal);
     await assert.rejects(client.wait({ key: "plain", route: "GET /slots" }), refusal);
     for (const route of ["GET /dry", "GET /huge", "GET /unlimited"]) {

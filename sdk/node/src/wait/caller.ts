@@ -10,7 +10,7 @@ export interface WaitOptions {
    * `reserve` and `withHold` do not wait.
    */
   maxWaitMs?: number | string;
-  /** A whole number. Each level moves the call 30 seconds ahead in line. The default is 0. */
+  /** A whole number from -1000 to 1000. Each level moves the call 30 seconds ahead in line. The default is 0. */
   priority?: number | string;
   /** Ends the wait, which then throws the signal's reason. */
   signal?: AbortSignal;

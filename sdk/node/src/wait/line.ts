@@ -83,10 +83,6 @@ export class Line {
   }
 }
 
-/** A hold counts as one unit, because it may be settled at next to nothing. */
 function costOf({ wish }: Caller): number {
-  if (wish.ttlSeconds !== undefined) {
-    return 1;
-  }
-  return Math.min(wish.cost ?? 1, 2 ** 32); // the sums must stay exact
+  return Math.min(wish.leastUnits, 2 ** 32); // the sums must stay exact
 }

@@ -1,4 +1,5 @@
 import { clearTimeout, performance, setTimeout } from "../real-time.js";
+import { onAbort } from "./signals.js";
 
 /** The time of waiting callers, in milliseconds. */
 export interface Time {
@@ -26,3 +27,18 @@ export const realTime: Time = {
     return () => clearTimeout(timer);
   },
 };
+
+/** Throws the signal's reason as soon as the signal is aborted. */
+export async function sleep(time: Time, ms: number, signal: AbortSignal): Promise<void> {
+  signal.throwIfAborted();
+  await new Promise<void>((resolve) => {
+    const wake = () => {
+      stopTimer();
+      stopListening();
+      resolve();
+    };
+    const stopTimer = time.startTimer(wake, ms);
+    const stopListening = onAbort(signal, wake);
+  });
+  signal.throwIfAborted();
+}

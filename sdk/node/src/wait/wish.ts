@@ -1,8 +1,8 @@
-import { allowanceOf, costOf, isGiven, unitsOf } from "../amounts.js";
+import { allowanceOf, costOf, isGiven } from "../amounts.js";
 import type { Encoder } from "../encoder.js";
 import { ttlSecondsOf, waitingTtlSeconds } from "../hold.js";
 import { isShadow } from "../shadow.js";
-import type { Limit, Loose, ReserveRequest } from "../types.js";
+import type { Amount, Limit, Loose, ReserveRequest } from "../types.js";
 
 type Request = Loose<ReserveRequest>;
 
@@ -12,7 +12,10 @@ export interface Wish {
   name: string;
   /** The encoded checks, with commas between them. */
   checks: string;
-  cost: number | undefined;
+  /** The cost that the node gives to the limits with an estimate. */
+  cost?: number;
+  /** The least that the call uses of a limit. A hold counts as 1, because it may be settled at next to nothing. */
+  leastUnits: number;
   /** The lifetime of the hold, if the caller wants one. */
   ttlSeconds: number | undefined;
   /** Whether the slots get a hold of their own. */
@@ -21,17 +24,35 @@ export interface Wish {
   dryRun: Request | undefined;
 }
 
-export function wishOf(encoder: Encoder, requests: Request[], amounts: Omit<Request, "key">, holds: boolean): Wish {
-  const checks = requests.map((request) => encoder.encode({ ...request, cost: undefined })).join();
-  const estimate = holds ? unitsOf("estimate", amounts.estimate) : undefined;
-  const cost = isGiven(amounts.cost) ? costOf("cost", amounts.cost) : estimate;
+/** Returns the wish for one request, whose cost and estimate mean what they mean in any other call. */
+export function wishOf(encoder: Encoder, request: Request, holds: boolean): Wish {
+  const units = unitsOf(request.cost);
+  return {
+    name: `${sizeOf(units, [request])} ${encoder.encode({ ...request, cost: undefined })}`,
+    checks: encoder.encode(request, holds ? { estimate: request.estimate } : undefined),
+    leastUnits: holds ? 1 : (units ?? 1),
+    ttlSeconds: holds ? ttlSecondsOf(request.ttlSeconds ?? waitingTtlSeconds) : undefined,
+    dryRun: isShadow(request) ? request : undefined,
+  };
+}
+
+/** Returns the wish for a hold on a group's limits. */
+export function groupWishOf(encoder: Encoder, requests: Request[], amount: Amount | undefined, splitsHold: boolean): Wish {
+  const checks = requests.map((request) => encoder.encode(request)).join();
+  const cost = unitsOf(amount);
   return {
     name: `${sizeOf(cost, requests)} ${checks}`,
     checks,
     cost,
-    ttlSeconds: holds ? ttlSecondsOf(amounts.ttlSeconds ?? waitingTtlSeconds) : undefined,
+    leastUnits: 1,
+    ttlSeconds: waitingTtlSeconds,
+    splitsHold,
     dryRun: requests.every(isShadow) ? requests[0] : undefined,
   };
+}
+
+function unitsOf(cost: Amount | undefined): number | undefined {
+  return isGiven(cost) ? costOf("cost", cost) : undefined;
 }
 
 /** A free call and a call that can hardly fit get their answers at once, so they do not line up behind other calls. */
