@@ -3,11 +3,12 @@ import { Client, withCost } from "ringlimit";
 
 const maxTokens = 50; // of an answer
 
-const client = new Client({ addresses: process.env.LIMITER_ADDRESSES, namespace: "assistant" });
+const client = new Client({ addresses: process.env.LIMITER_ADDRESSES });
+const namespace = "assistant";
 const model = client.group(
-  { name: "slots", limit: 4, algorithm: "concurrency" },
-  { name: "tokens", limit: 90_000, window: "1m", estimate: 1000 },
-  { name: "requests", limit: 500, window: "1m", algorithm: "leaky_bucket" },
+  { namespace, name: "slots", limit: 4, algorithm: "concurrency" },
+  { namespace, name: "tokens", limit: 90_000, window: "1m", estimate: 1000 },
+  { namespace, name: "requests", limit: 500, window: "1m", algorithm: "leaky_bucket" },
 );
 
 function ask(prompt) {

@@ -118,8 +118,14 @@ test("fetch frees the slot at the end of the body, at a read error, at a cancel,
   let open: http.ServerResponse | undefined;
   const { key, call } = await startProvider(t, (response) => (open = response).write("la"));
   const endings = [
-    async (response: Response) => (open?.end("st"), assert.equal(await response.text(), "last")),
-    (response: Response) => (open?.destroy(), assert.rejects(response.text())),
+    async (response: Response) => {
+      open?.end("st");
+      assert.equal(await response.text(), "last");
+    },
+    (response: Response) => {
+      open?.destroy();
+      return assert.rejects(response.text());
+    },
     (response: Response) => response.body?.cancel(),
     () => open?.end(),
   ];

@@ -67,7 +67,7 @@ export class LimitedFetch {
 
   async fetch(input: Input, init: RequestInit | undefined): Promise<Response> {
     const request = typeof input === "object" && "url" in input ? input : undefined;
-    const { host, protocol } = new URL(request?.url ?? (input as string | URL));
+    const { host, protocol } = new URL(request?.url ?? input);
     const send = this.#send ?? fetch;
     if (!protocol.startsWith("http")) {
       return send(input, init); // libraries fetch a data: URL to find out which classes go with this function
