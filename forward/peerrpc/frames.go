@@ -58,6 +58,7 @@ func (s *frames) receive(f *peerpb.Frame, each func() error) error {
 const (
 	goawayID   = 0              // an owner says that it goes away
 	lateID     = math.MaxUint64 // late answers
+	wakeID     = transferID + 1 // waiters that should ask again
 	transferID = 1 << 63        // a transfer message
 )
 
