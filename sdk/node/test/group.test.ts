@@ -68,6 +68,11 @@ test("a group takes all of its limits or none, and only the limit with an estima
   assert.deepEqual(await usage(), [0, 750, 2]);
 });
 
+test("a running call does not keep its turn in a leaky bucket", async () => {
+  const group = client.group({ name: "paced", algorithm: "leaky_bucket", limit: 100, window: "1s", burst: 1 });
+  await Promise.all([1, 2, 3, 4].map(() => group.acquire("paced", undefined, { maxWaitMs: 30_000 })));
+});
+
 test("a pause holds back the calls of another client", async () => {
   await client.group(slots, tokens).pause("paused", 60_000);
   await assert.rejects(limiter.client().group(slots, tokens).acquire("paused", 1, { maxWaitMs: 30_000 }), DeniedError);

@@ -56,7 +56,7 @@ void describe("waiting for a slot of one node", { concurrency: true }, () => {
 
   test("a plain wait for a concurrency limit names withHold, unless the limit is a dry run", async () => {
     const client = limiter.client();
-    const refusal = { code: "invalid", message: /slots.*hold/is };
+    const refusal = { code: "invalid", message: /"slots".*withHold/ };
     await assert.rejects(client.wait({ key: "plain", limit: slots }), refusal);
     await assert.rejects(client.wait({ key: "plain", route: "GET /slots" }), refusal);
     for (const route of ["GET /dry", "GET /huge", "GET /unlimited"]) {
@@ -80,6 +80,22 @@ void describe("waiting for a slot of one node", { concurrency: true }, () => {
     assert.ok(reservations.every(({ hold }) => hold));
     await Promise.all(reservations.map(async ({ hold }) => hold?.settle()));
   });
+});
+
+test("callers on many keys wait until a node answers", async (t) => {
+  const limiter = await TestLimiter.start();
+  t.after(() => limiter.stop());
+  await limiter.stop();
+  const onError = t.mock.fn();
+  const client = limiter.client({ onError });
+  const limit = { name: "calls", limit: 1, window: "1h" };
+  const waits = Promise.all(Array.from({ length: 500 }, (_, key) => client.wait({ key, limit })));
+  await assert.rejects(client.wait({ key: "hasty", limit }, { maxWaitMs: 50 }), DeniedError);
+  const failingOpen = limiter.client({ failOpen: true, onError });
+  assert.equal(await failingOpen.group(slots, limit).withHold("open", 1, () => "done"), "done");
+  assert.equal(failingOpen.failedOpen, 1);
+  await limiter.reset();
+  assert.ok((await waits).every(({ remaining }) => remaining === 0));
 });
 
 test("a rolling restart drops no waiting caller", async (t) => {

@@ -7,7 +7,7 @@ export interface BodyObserver {
 }
 
 // A caller may look only at the status. Reading this far ahead ends most such responses.
-const readAhead = new ByteLengthQueuingStrategy({ highWaterMark: 64 * 1024 });
+const readAhead = { highWaterMark: 64 * 1024, size: (chunk: Uint8Array) => chunk.byteLength };
 
 // Only the garbage collector can tell that a caller has dropped a larger body without canceling it.
 const droppedBodies = new FinalizationRegistry<ObservedBody>((body) => void body.cancel(undefined).catch(() => undefined));

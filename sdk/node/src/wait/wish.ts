@@ -36,17 +36,18 @@ export function wishOf(encoder: Encoder, request: Request, holds: boolean): Wish
   };
 }
 
-/** Returns the wish for a hold on a group's limits. */
+/** Returns the wish for a group's limits. It has no hold if they only count calls, because a call counts as it starts. */
 export function groupWishOf(encoder: Encoder, requests: Request[], amount: Amount | undefined, splitsHold: boolean): Wish {
   const checks = requests.map((request) => encoder.encode(request)).join();
   const cost = unitsOf(amount);
+  const holds = cost !== undefined || requests.some(({ limit }) => limit?.algorithm === "concurrency" || isGiven(limit?.estimate));
   return {
     name: `${sizeOf(cost, requests)} ${checks}`,
     checks,
     cost,
     leastUnits: 1,
-    ttlSeconds: waitingTtlSeconds,
-    splitsHold,
+    ttlSeconds: holds ? waitingTtlSeconds : undefined,
+    splitsHold: holds && splitsHold,
     dryRun: requests.every(isShadow) ? requests[0] : undefined,
   };
 }
