@@ -6,6 +6,7 @@ import { Encoder } from "../src/encoder.js";
 import { type Decision, RinglimitError, type WaitOptions } from "../src/index.js";
 import { Throttle } from "../src/throttle.js";
 import type { Caller } from "../src/wait/caller.js";
+import { concurrencyRuleOf } from "../src/wait/slots.js";
 import { Waiter } from "../src/wait/waiter.js";
 import { wishOf } from "../src/wait/wish.js";
 import type { WireAnswer } from "../src/wire.js";
@@ -83,6 +84,28 @@ test("as many callers ask at once as the node says", async () => {
   const { time, timed } = start((_, clock) => clock.sleep(10).then(() => ({ allowed: true, width: 4 })));
   const results = await time.run(Promise.all(times(9, () => timed())));
   assert.deepEqual(results.map(([, at]) => at), [10, 20, 20, 20, 20, 30, 30, 30, 30]);
+});
+
+test("a late answer does not widen a line that has been narrowed", async () => {
+  const answers = [[10, 2], [30, 32], [10, 1]];
+  const { time, timed } = start((_, clock) => {
+    const [ms = 100, width = 1] = answers.shift() ?? [];
+    return clock.sleep(ms).then(() => ({ allowed: true, width }));
+  });
+  const results = await time.run(Promise.all(times(5, () => timed())));
+  assert.deepEqual(results.map(([, at]) => at), [10, 40, 20, 140, 240]);
+});
+
+test("the time for which a node has kept a request open drops nobody", async () => {
+  const kept = { ...again, retry_after_ms: 2000, retry_in_ms: 0, pace: { unit_ms: 1, burst: 10 } };
+  const { time, timed } = start((_, clock) => (clock.now() < 2000 ? clock.sleep(2000).then(() => kept) : allowed));
+  assert.deepEqual(await time.run(Promise.all([timed(), timed({ maxWaitMs: 2500 })])), [[true, 2000], [true, 2000]]);
+});
+
+test("an answer from a lease is not taken for a concurrency rule", () => {
+  const untouched = (size: number): Decision => ({ allowed: true, source: "owner", rule: "r", limit: size, remaining: size });
+  assert.equal(concurrencyRuleOf(untouched(399)), "r");
+  assert.equal(concurrencyRuleOf(untouched(400)), undefined);
 });
 
 test("only callers without enough time are dropped, and most of them at once", async () => {

@@ -18,12 +18,13 @@ interface Obstacle {
 export class Line {
   readonly active: Set<Caller> = new Set();
   readonly queued: Queue<Caller> = new Queue();
-  /** How many callers may be active. */
-  width = 1;
   /** The latest denial, unless a caller has since passed without waiting. */
   denial: Decision | undefined;
 
   #obstacle: Obstacle | undefined;
+  /** How many callers may be active. */
+  #width = 1;
+  #narrowedAt = -Infinity;
   #queuedCost = 0;
   #reviewedAt = -Infinity;
 
@@ -35,7 +36,7 @@ export class Line {
 
   /** Makes the next caller active, if there is room. */
   next(): Caller | undefined {
-    const caller = this.active.size < this.width ? this.queued.take() : undefined;
+    const caller = this.active.size < this.#width ? this.queued.take() : undefined;
     if (caller) {
       this.#queuedCost -= costOf(caller);
       this.active.add(caller);
@@ -53,10 +54,23 @@ export class Line {
     }
   }
 
-  /** Records a denial, and drops the callers whose turn certainly comes too late. */
-  noteDenial(caller: Caller, denial: Decision, pace: WirePace | undefined, now: number): void {
+  /** A late answer must not widen a line that has since been narrowed, or its callers would race for the last units. */
+  setWidth(width: number, askedAt: number, now: number): void {
+    if (width < this.#width) {
+      this.#narrowedAt = now;
+      this.#width = width;
+    } else if (askedAt >= this.#narrowedAt) {
+      this.#width = width;
+    }
+  }
+
+  /**
+   * Records a denial, and drops the callers whose turn certainly comes too late. The denial's time counts from `askedAt`,
+   * because a node decides an open request before it keeps the request.
+   */
+  noteDenial(caller: Caller, denial: Decision, pace: WirePace | undefined, askedAt: number, now: number): void {
     this.denial = denial;
-    this.#obstacle = { caller, until: now + (denial.retryAfterMs ?? 0), pace };
+    this.#obstacle = { caller, until: askedAt + (denial.retryAfterMs ?? 0), pace };
     if (!pace || now - this.#reviewedAt < reviewIntervalMs) {
       return;
     }
@@ -79,7 +93,7 @@ export class Line {
     const { until, pace } = this.#obstacle;
     const units = pace.per_call ? calls : cost;
     const earliest = until + Math.max(units - (pace.burst ?? 0), 0) * pace.unit_ms;
-    return earliest > caller.deadline && caller.end({ ...this.denial, retryAfterMs: Math.ceil(earliest - now) });
+    return earliest > caller.deadline && caller.end({ ...this.denial, retryAfterMs: Math.max(Math.ceil(earliest - now), 0) });
   }
 }
 

@@ -93,6 +93,7 @@ export class Waiter {
     while (!caller.hasEnded) {
       const isOpen = asker.mayOpen && (caller.ticket !== undefined || line.denial !== undefined);
       const isLastTry = caller.leftMs === 0;
+      const askedAt = this.#time.now();
       let answer: WireAnswer;
       try {
         answer = await asker.ask(caller, isOpen);
@@ -102,7 +103,7 @@ export class Waiter {
         continue;
       }
       backoffMs = firstBackoffMs;
-      line.width = Math.max(answer.width ?? 1, 1);
+      line.setWidth(Math.max(answer.width ?? 1, 1), askedAt, this.#time.now());
       if (answer.allowed) {
         return this.#pass(answer, caller, name, line);
       }
@@ -113,7 +114,7 @@ export class Waiter {
         return;
       }
       caller.ticket = answer.ticket ?? "";
-      line.noteDenial(caller, denial, answer.pace, this.#time.now());
+      line.noteDenial(caller, denial, answer.pace, askedAt, this.#time.now());
       // A node can wake only an open request, so a caller opens one as soon as it can.
       if (isOpen || !asker.mayOpen) {
         await caller.sleep(Math.min(answer.retry_in_ms ?? 0, caller.leftMs));
@@ -127,15 +128,16 @@ export class Waiter {
     if (caller.hasEnded) {
       return;
     }
+    const now = this.#time.now();
     const decision = this.#parts.decideAfter(error, caller.wish.dryRun ?? {});
     if (decision.allowed) {
-      line.width = Infinity; // otherwise each caller would wait for the timeouts of all callers ahead
+      line.setWidth(Infinity, now, now); // otherwise each caller would wait for the timeouts of all callers ahead
     }
     if (decision.allowed || !mayPass(error) || caller.leftMs === 0) {
       caller.end(decision);
       return;
     }
-    line.noteDenial(caller, decision, undefined, this.#time.now());
+    line.noteDenial(caller, decision, undefined, now, now);
     await caller.sleep(Math.min(backoffMs * (0.5 + Math.random() / 2), caller.leftMs));
   }
 
