@@ -150,7 +150,7 @@ test("thousands of callers share one listener on their signal, and leave nothing
   assert.deepEqual([getEventListeners(job.signal, "abort").length, time.timers], [1, 1]);
   job.abort();
   assert.ok((await waits).every(({ status }) => status === "rejected"));
-  assert.deepEqual([getEventListeners(job.signal, "abort").length, time.timers, requests.length], [0, 0, 2]);
+  assert.deepEqual([getEventListeners(job.signal, "abort").length, time.timers, requests.length], [0, 0, 3]);
 });
 
 test("a caller that gives up during its request or its delay gives its holds back", async () => {
@@ -162,6 +162,16 @@ test("a caller that gives up during its request or its delay gives its holds bac
     await time.run(time.sleep(100));
     assert.deepEqual(costs, [0, 0]);
   }
+});
+
+test("a caller that gives up between two requests withdraws its claims", async () => {
+  const timesLeft: number[] = [];
+  const { time, wait, requests } = start(({ leftMs }) => (timesLeft.push(leftMs), again), false);
+  const job = new AbortController();
+  time.startTimer(() => job.abort(), 100);
+  await assert.rejects(time.run(wait({ signal: job.signal })), { name: "AbortError" });
+  await time.run(time.sleep(5000));
+  assert.deepEqual([timesLeft, requests[1]], [[Infinity, 0], { at: 100, isOpen: false, ticket: "t" }]);
 });
 
 test("invalid options are refused", async () => {

@@ -43,7 +43,7 @@ export class Asker {
     }
     caller.isAsking = false;
     return this.#throttle.run(async (deadline) => {
-      if (caller.hasEnded) {
+      if (!caller.mustAsk) {
         throw new RinglimitError("closed", "the caller has given up");
       }
       caller.isAsking = true;

@@ -53,8 +53,13 @@ export class Caller {
     }
   }
 
+  /** A caller that has given up asks once more, without time to wait. Its claims would otherwise stall others for seconds. */
+  get mustAsk(): boolean {
+    return !this.hasEnded || this.ticket !== undefined;
+  }
+
   get leftMs(): number {
-    return Math.max(this.deadline - this.#time.now(), 0);
+    return this.hasEnded ? 0 : Math.max(this.deadline - this.#time.now(), 0);
   }
 
   /** Returns false if the caller has already ended. */

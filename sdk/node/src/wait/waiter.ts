@@ -90,9 +90,9 @@ export class Waiter {
   async #run(caller: Caller, name: string, line: Line): Promise<void> {
     const { asker } = this.#parts;
     let backoffMs = firstBackoffMs;
-    while (!caller.hasEnded) {
-      const isOpen = asker.mayOpen && (caller.ticket !== undefined || line.denial !== undefined);
+    while (caller.mustAsk) {
       const isLastTry = caller.leftMs === 0;
+      const isOpen = !isLastTry && asker.mayOpen && (caller.ticket !== undefined || line.denial !== undefined);
       const askedAt = this.#time.now();
       let answer: WireAnswer;
       try {
@@ -108,13 +108,15 @@ export class Waiter {
         return this.#pass(answer, caller, name, line);
       }
       const denial = decodeDecision(answer);
-      if (answer.final || isLastTry || !line.active.has(caller)) {
+      if (answer.final || isLastTry) {
         line.denial = denial;
         caller.end(denial);
         return;
       }
       caller.ticket = answer.ticket ?? "";
-      line.noteDenial(caller, denial, answer.pace, askedAt, this.#time.now());
+      if (!caller.hasEnded) {
+        line.noteDenial(caller, denial, answer.pace, askedAt, this.#time.now());
+      }
       // A node can wake only an open request, so a caller opens one as soon as it can.
       if (isOpen || !asker.mayOpen) {
         await caller.sleep(Math.min(answer.retry_in_ms ?? 0, caller.leftMs));
@@ -126,6 +128,7 @@ export class Waiter {
   async #sitOut(error: unknown, caller: Caller, line: Line, backoffMs: number): Promise<void> {
     caller.isAsking = false;
     if (caller.hasEnded) {
+      caller.ticket = undefined; // a closed request withdraws the claims, and otherwise they expire
       return;
     }
     const now = this.#time.now();
@@ -134,6 +137,7 @@ export class Waiter {
       line.setWidth(Infinity, now, now); // otherwise each caller would wait for the timeouts of all callers ahead
     }
     if (decision.allowed || !mayPass(error) || caller.leftMs === 0) {
+      caller.ticket = undefined;
       caller.end(decision);
       return;
     }
