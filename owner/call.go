@@ -41,6 +41,8 @@ type Call struct {
 	precedesTake bool
 	// Check identifies a forwarded Take. A Look has the id of the Take that it asks about.
 	Check CheckID
+	// Claim, unless it is nil, makes a Take or a Peek the call of a waiter. It is valid only during the call.
+	Claim *Claim
 }
 
 // Kind returns what the call asks for. It follows from the fields, so a call that changes its Mode changes its kind.
@@ -80,7 +82,7 @@ func (c *Call) Kind() callkind.Kind {
 }
 
 // wantsQuota reports whether the call is a Take or its first step.
-func (c *Call) wantsQuota() bool { return c.Mode == algorithm.Take || c.precedesTake }
+func (c *Call) wantsQuota() bool { return c.Mode == algorithm.Take || c.precedesTake || c.Claim != nil }
 
 // asPeek returns a Peek that is the first step of the call.
 func (c *Call) asPeek() Call {
