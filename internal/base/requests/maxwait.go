@@ -12,3 +12,6 @@ func MaxWait(left time.Duration) time.Duration {
 	}
 	return min(left, longestWait)
 }
+
+// MaxOpenBytes is the largest request that a server keeps open for a waiter, because the request stays in memory that long.
+const MaxOpenBytes = 16 << 10

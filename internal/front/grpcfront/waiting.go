@@ -7,6 +7,7 @@ import (
 	"google.golang.org/grpc"
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
@@ -37,6 +38,7 @@ func (s *Server) acquire(ctx context.Context, ask string) (wire.Final, error) {
 	if err != nil {
 		return nil, err
 	}
+	a.IsOpen = a.IsOpen && len(ask) <= requests.MaxOpenBytes
 	answer, err := s.cfg.Checker.Acquire(ctx, a.Waiter)
 	if err != nil {
 		return nil, err

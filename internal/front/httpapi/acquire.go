@@ -73,7 +73,7 @@ func (s *server) acquire(buf *buffers, w http.ResponseWriter, r *http.Request) e
 	entries := make([]entry, len(body.Waiters))
 	for i, raw := range body.Waiters {
 		waiter, ttl, err := s.readWaiter(buf, raw)
-		waiter.IsOpen = body.Open
+		waiter.IsOpen = body.Open && buf.decoder.body.Len() <= requests.MaxOpenBytes
 		entries[i] = entry{err, func(ctx context.Context) result { return s.decideWaiter(ctx, waiter, ttl) }}
 	}
 	s.answerAll(r.Context(), buf, w, entries)

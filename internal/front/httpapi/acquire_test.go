@@ -59,6 +59,7 @@ var waitingCalls = []struct {
 	{"acquire", oneWaiter("k", `,"max_wait_ms":9223372036854775807`), 200, `"allowed":true`, "[acquire 1 0 0 876000h0m0s false false]"},
 	{"acquire", `{"open":true,"waiters":[{"checks":[{"key":"later"},{"key":"b","estimate":5}],"hold":true}]}`, 200,
 		`[{"allowed":false,"ticket":"t","width":1,"retry_in_ms":2,"pace":{"unit_ms":0.06,"burst":7}}]`, "[acquire 2 0 0 0s false true]"},
+	{"acquire", `{"open":true,"waiters":[{"checks":[{"key":"k"}]}]}` + strings.Repeat(" ", 16<<10), 200, `"allowed":true`, "[acquire 1 0 0 0s false false]"},
 	{"acquire", oneWaiter("k", `,"hold":true,"split_hold":true`), 200, `0,"slots_hold":"n.1"}]}`, "[acquire 1 0 0 0s false false keep 1m0s]"},
 	{"acquire", oneWaiter("never", ""), 200, `"final":true`, "[acquire 1 0 0 0s false false]"},
 	{"acquire", `{"waiters":[7,{"checks":[{"key":"k"}]}]}`, 200, `waiter: must be a JSON object`, "[acquire 1 0 0 0s false false]"},
