@@ -63,7 +63,10 @@ export class Asker {
     const request = new AbortController();
     const call = { path: route.path, body, deadline, idempotent: false, openMs, signal: request.signal, tried: [], failures: [] };
     caller.isAsking = true;
-    caller.hangUp = () => setTimeout(() => request.abort(), hangUpDelayMs);
+    // The node may just have answered. Only a caller that knows its ticket can then still withdraw its claims.
+    if (caller.ticket !== undefined) {
+      caller.hangUp = () => setTimeout(() => request.abort(), hangUpDelayMs);
+    }
     this.#openRequests++;
     try {
       return answerOf(await cluster.post<WireBatch>(call));

@@ -99,6 +99,9 @@ export class Waiter {
         answer = await asker.ask(caller, isOpen);
       } catch (error) {
         await this.#sitOut(error, caller, line, backoffMs);
+        if (isLastTry && caller.hasEnded) {
+          return; // the claims expire
+        }
         backoffMs = Math.min(2 * backoffMs, lastBackoffMs);
         continue;
       }
@@ -128,7 +131,6 @@ export class Waiter {
   async #sitOut(error: unknown, caller: Caller, line: Line, backoffMs: number): Promise<void> {
     caller.isAsking = false;
     if (caller.hasEnded) {
-      caller.ticket = undefined; // a closed request withdraws the claims, and otherwise they expire
       return;
     }
     const now = this.#time.now();
@@ -137,7 +139,6 @@ export class Waiter {
       line.setWidth(Infinity, now, now); // otherwise each caller would wait for the timeouts of all callers ahead
     }
     if (decision.allowed || !mayPass(error) || caller.leftMs === 0) {
-      caller.ticket = undefined;
       caller.end(decision);
       return;
     }
