@@ -1,5 +1,5 @@
-// Workers measures how well processes whose callers wait for a shared limit use that limit, in Go, Node.js and Python,
-// and with Bottleneck and Redis. It prints a Markdown table. It needs Linux. See ../README.md.
+// Workers measures how fairly and how fully processes share a provider's limits when their calls wait, in Go, Node.js and
+// Python, and with Bottleneck and Redis. It prints a Markdown table. It needs Linux. See ../README.md.
 //
 //	go run -C bench ./workers
 package main
@@ -13,17 +13,20 @@ import (
 	"os"
 	"os/signal"
 	"slices"
+	"sync"
 	"syscall"
 	"time"
 
 	"github.com/ringlimit/ringlimit/bench/internal/cli"
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
+	"github.com/ringlimit/ringlimit/bench/report"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 type options struct {
-	sides, rows []string
-	duration    time.Duration
-	binary      string
+	sides, scenarios []string
+	duration         time.Duration
+	binary           string
 }
 
 func main() {
@@ -32,20 +35,21 @@ func main() {
 	for _, s := range sides() {
 		opts.sides = append(opts.sides, s.name)
 	}
-	for _, r := range rows() {
-		opts.rows = append(opts.rows, r.name)
+	for _, s := range scenarios() {
+		opts.scenarios = append(opts.scenarios, s.name)
 	}
 	flag.Func("sides", fmt.Sprint("the `sides` to measure, separated by commas; default ", opts.sides), cli.Subset(&opts.sides))
-	flag.Func("only", fmt.Sprint("the `rows` to measure, separated by commas; default ", opts.rows), cli.Subset(&opts.rows))
-	flag.DurationVar(&opts.duration, "duration", 30*time.Second, "how long each row runs, except for the jobs")
+	flag.Func("only", fmt.Sprint("the `scenarios` to run, separated by commas; default ", opts.scenarios), cli.Subset(&opts.scenarios))
+	flag.DurationVar(&opts.duration, "duration", shortestRun, "how long the long scenarios run")
 	flag.StringVar(&opts.binary, "binary", "", "the ringlimit `program`; by default, it is built from the checkout")
 	isWorker := flag.Bool("worker", false, "be a Go worker; the benchmark passes this flag to itself")
 	flag.Parse()
 	if *isWorker {
-		log.Fatal(work(flag.Arg(0)))
+		work(flag.Arg(0))
+		return
 	}
-	if opts.duration < time.Second || opts.duration%time.Second != 0 {
-		log.Fatalf("--duration: %v is not a positive number of whole seconds", opts.duration)
+	if opts.duration < shortestRun {
+		log.Fatalf("--duration: %v is too short for a large call; expected at least %v", opts.duration, shortestRun)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := run(ctx, opts)
@@ -55,39 +59,74 @@ func main() {
 	}
 }
 
-// run measures one side after the other, and prints the table. If a side fails, the others still run.
+// run plays all scenarios on all sides at the same time, and prints the table. If a trial fails, the others go on.
 func run(ctx context.Context, opts options) error {
 	machine := cli.DescribeMachine()
-	checkout, err := testbed.Checkout()
-	if err != nil {
-		return err
-	}
+	chosenSides := slices.DeleteFunc(sides(), func(s side) bool { return !slices.Contains(opts.sides, s.name) })
+	chosenScenarios := slices.DeleteFunc(scenarios(), func(s scenario) bool { return !slices.Contains(opts.scenarios, s.name) })
+
 	dir, err := os.MkdirTemp("", "ringlimit-bench-")
 	if err != nil {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	w := &workspace{checkout: checkout, dir: dir, ringlimit: opts.binary}
+	bed := testbed.Bed{Dir: dir, Group: new(launch.Group)}
+	defer bed.Group.Kill()
+	stores := &stores{bed: bed, ringlimit: opts.binary}
 
-	selected := slices.DeleteFunc(rows(), func(r row) bool { return !slices.Contains(opts.rows, r.name) })
-	var columns []column
-	var errs []error
-	for _, s := range sides() {
-		if !slices.Contains(opts.sides, s.name) {
-			continue
-		}
-		log.Print("measuring ", s.title)
-		results, err := s.measure(ctx, w, selected, opts.duration)
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
+	var trials []*trial
+	for _, s := range chosenSides {
+		log.Print("starting the workers for ", s.title)
+		command, err := s.worker(ctx, dir)
 		if err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", s.title, err))
-			continue
+			return err
 		}
-		columns = append(columns, column{s.title, results})
+		for _, sc := range chosenScenarios {
+			t := &trial{side: s, scenario: sc}
+			defer t.close()
+			trials = append(trials, t)
+			if err := t.prepare(ctx, stores, command); err != nil {
+				return t.describe(err)
+			}
+		}
 	}
-	fmt.Printf("%s; %v for each row\n\n", machine, opts.duration)
-	table := tableOf(selected, columns)
-	return errors.Join(append(errs, table.Write(os.Stdout))...)
+
+	log.Print("measuring")
+	var running sync.WaitGroup
+	for _, t := range trials {
+		running.Go(func() { t.run(ctx, opts.duration) })
+	}
+	running.Go(func() { err = stores.handOffUntil(ctx, time.Now().Add(opts.duration)) })
+	running.Wait()
+	if err != nil || ctx.Err() != nil {
+		return errors.Join(err, ctx.Err())
+	}
+
+	fmt.Printf("%s; %v\n\n", machine, opts.duration)
+	table := tableOf(chosenSides, chosenScenarios, trials)
+	errs := []error{table.Write(os.Stdout)}
+	for _, t := range trials {
+		errs = append(errs, t.describe(t.failure))
+	}
+	return errors.Join(errs...)
+}
+
+// tableOf needs the trials in the order of their sides.
+func tableOf(sides []side, scenarios []scenario, trials []*trial) report.Table {
+	table := report.Table{Head: []string{"Figure", "Target"}}
+	for _, s := range sides {
+		table.Head = append(table.Head, s.title)
+	}
+	for _, s := range scenarios {
+		for _, f := range s.figures {
+			cells := []string{s.title + ": " + f.title, f.target}
+			for _, t := range trials {
+				if t.scenario.name == s.name {
+					cells = append(cells, t.cell(f))
+				}
+			}
+			table.Rows = append(table.Rows, cells)
+		}
+	}
+	return table
 }

@@ -4,115 +4,146 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	"regexp"
-	"strconv"
-	"strings"
-
-	"github.com/redis/go-redis/v9"
+	"syscall"
+	"time"
 
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
-// A store keeps the limits of a side. Each limit has the name of its row.
-type store interface {
-	addresses(name string) string
-	checks(ctx context.Context, name string) (float64, error) // so far
-}
-
 const clusterSize = 3
 
-// A cluster has the limits of all rows.
-type cluster struct {
-	nodes []launch.Node
-	port  func(launch.Node) string
+// stores starts each server that keeps limits when the first trial needs it.
+type stores struct {
+	bed       testbed.Bed
+	ringlimit string // the program
+
+	redis  string
+	steady *cluster
+	// moving has a node that owns nothing, which the workers call, and a single owner. To replace that owner moves every
+	// counter, whereas a rolling restart would move a counter only now and then.
+	moving *cluster
 }
 
-func startForGRPC(ctx context.Context, w *workspace, bed testbed.Bed, _ []row) (store, error) {
-	c := &cluster{port: func(n launch.Node) string { return n.GRPC }}
-	return c, c.start(ctx, w, bed)
-}
-
-func startForHTTP(ctx context.Context, w *workspace, bed testbed.Bed, _ []row) (store, error) {
-	c := &cluster{port: func(n launch.Node) string { return n.HTTP }}
-	return c, c.start(ctx, w, bed)
-}
-
-func (c *cluster) start(ctx context.Context, w *workspace, bed testbed.Bed) error {
-	program, err := w.server(ctx)
-	if err != nil {
-		return err
+func (s *stores) addresses(ctx context.Context, p protocol, hasHandoffs bool) (addresses []string, err error) {
+	if p == redisProtocol {
+		err := s.startRedis(ctx)
+		return []string{s.redis}, err
 	}
-	command := launch.Serve(program).With("RINGLIMIT_SECRET=" + rand.Text())
-	for i := range clusterSize {
-		n, err := bed.Group.StartNode(ctx, command.With(fmt.Sprint("RINGLIMIT_NAME=node-", i+1)), c.nodes...)
-		if err != nil {
-			return err
-		}
-		c.nodes = append(c.nodes, n)
-	}
-	return launch.Settle(ctx, c.nodes, clusterSize, true)
-}
-
-func (c *cluster) addresses(string) string {
-	var all []string
-	for _, n := range c.nodes {
-		all = append(all, c.port(n))
-	}
-	return strings.Join(all, ",")
-}
-
-func (c *cluster) checks(ctx context.Context, name string) (float64, error) {
-	var all string
-	for _, n := range c.nodes {
-		metrics, err := n.Metrics(ctx)
-		if err != nil {
-			return 0, err
-		}
-		all += metrics
-	}
-	return sum(all, `(?m)^ringlimit_caller_limit_checks_total\{limit="`+regexp.QuoteMeta(name)+`",.*\} (\S+)$`)
-}
-
-// redisServers has the address of each row's server. Redis counts its calls only as a whole, so the rows cannot share one.
-type redisServers map[string]string
-
-func startRedis(ctx context.Context, _ *workspace, bed testbed.Bed, rows []row) (store, error) {
-	program, err := testbed.Redis.Find()
-	if err != nil {
-		return nil, err
-	}
-	servers := redisServers{}
-	for _, r := range rows {
-		_, servers[r.name], err = bed.StartRedis(ctx, program)
+	if s.ringlimit == "" {
+		s.ringlimit, err = testbed.BuildRinglimit(ctx, s.bed.Dir)
 		if err != nil {
 			return nil, err
 		}
 	}
-	return servers, nil
+	start := s.startSteady
+	if hasHandoffs {
+		start = s.startMoving
+	}
+	nodes, err := start(ctx)
+	for _, n := range nodes {
+		addresses = append(addresses, p.addressOf(n))
+	}
+	return addresses, err
 }
 
-func (s redisServers) addresses(name string) string { return s[name] }
-
-// checks counts the calls of scripts.
-func (s redisServers) checks(ctx context.Context, name string) (float64, error) {
-	client := redis.NewClient(&redis.Options{Addr: s[name]})
-	defer func() { _ = client.Close() }()
-	stats, err := client.Info(ctx, "commandstats").Result()
+func (s *stores) startRedis(ctx context.Context) error {
+	if s.redis != "" {
+		return nil
+	}
+	program, err := testbed.Redis.Find()
 	if err != nil {
-		return 0, err
+		return err
 	}
-	return sum(stats, `(?m)^cmdstat_eval(?:sha)?:calls=(\d+)`)
+	_, s.redis, err = s.bed.StartRedis(ctx, program)
+	return err
 }
 
-// sum adds up the numbers that the pattern's group matches.
-func sum(text, pattern string) (total float64, err error) {
-	for _, match := range regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1) {
-		n, err := strconv.ParseFloat(match[1], 64)
-		if err != nil {
-			return 0, err
-		}
-		total += n
+func (s *stores) startSteady(ctx context.Context) ([]launch.Node, error) {
+	if s.steady != nil {
+		return s.steady.nodes, nil
 	}
-	return total, nil
+	s.steady = s.newCluster()
+	for range clusterSize {
+		if err := s.steady.add(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return s.steady.nodes, launch.Settle(ctx, s.steady.nodes, clusterSize, true)
+}
+
+func (s *stores) startMoving(ctx context.Context) ([]launch.Node, error) {
+	if s.moving != nil {
+		return s.moving.nodes[1:], nil
+	}
+	s.moving = s.newCluster()
+	if err := s.moving.add(ctx); err != nil {
+		return nil, err
+	}
+	if err := s.moving.add(ctx, "RINGLIMIT_OWNER=false"); err != nil {
+		return nil, err
+	}
+	return s.moving.nodes[1:], launch.Settle(ctx, s.moving.nodes, 2, false)
+}
+
+// handOffUntil replaces the owner of the moving cluster again and again.
+func (s *stores) handOffUntil(ctx context.Context, end time.Time) error {
+	if s.moving == nil {
+		return nil
+	}
+	for next := time.Now().Add(handoffInterval); next.Before(end); next = next.Add(handoffInterval) {
+		if err := wait.Sleep(ctx, time.Until(next)); err != nil {
+			return err
+		}
+		if err := s.moving.replaceFirst(ctx); err != nil {
+			return fmt.Errorf("replacing the owner: %w", err)
+		}
+	}
+	return nil
+}
+
+type cluster struct {
+	group   *launch.Group
+	command launch.Command
+	nodes   []launch.Node
+	started int
+}
+
+func (s *stores) newCluster() *cluster {
+	return &cluster{group: s.bed.Group, command: launch.Serve(s.ringlimit).With("RINGLIMIT_SECRET=" + rand.Text())}
+}
+
+func (c *cluster) add(ctx context.Context, env ...string) error {
+	c.started++
+	command := c.command.With(fmt.Sprint("RINGLIMIT_NAME=node-", c.started)).With(env...)
+	n, err := c.group.StartNode(ctx, command, c.nodes...)
+	if err != nil {
+		return err
+	}
+	c.nodes = append(c.nodes, n)
+	return nil
+}
+
+// replaceFirst starts a node, and then stops the first node gracefully. The new node takes its place in the list.
+func (c *cluster) replaceFirst(ctx context.Context) error {
+	if err := c.add(ctx); err != nil {
+		return err
+	}
+	if err := launch.Settle(ctx, c.nodes, len(c.nodes), true); err != nil {
+		return err
+	}
+	old := c.nodes[0]
+	last := len(c.nodes) - 1
+	c.nodes[0] = c.nodes[last]
+	c.nodes = c.nodes[:last]
+	if err := old.Signal(syscall.SIGINT); err != nil {
+		return err
+	}
+	select {
+	case <-old.Done():
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }

@@ -4,10 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"math/rand/v2"
+	"io"
+	"log"
 	"os"
-	"os/signal"
-	"syscall"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/wait"
@@ -15,92 +14,62 @@ import (
 	"github.com/ringlimit/ringlimit/limiter"
 )
 
-const workerKey = "provider"
-
-// work is the Go worker. It returns only if it fails.
-func work(planJSON string) error {
-	var p plan
-	if err := json.Unmarshal([]byte(planJSON), &p); err != nil {
-		return err
-	}
-	if err := os.Setenv("RINGLIMIT_SERVERS", p.Servers); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), time.Hour) // as in the other languages
-	defer cancel()
+// work is the Go worker.
+func work(setupJSON string) {
+	var s setup
+	must(json.Unmarshal([]byte(setupJSON), &s))
+	must(os.Setenv("RINGLIMIT_SERVERS", s.Servers))
+	ctx := context.Background()
 	rl, err := limiter.Open(ctx, limiter.Namespace("bench"))
+	must(err)
+	group := s.declare(rl)
+	announce(ready, 0)
+
+	orders := json.NewDecoder(os.Stdin)
+	for {
+		var o order
+		err := orders.Decode(&o)
+		if err == io.EOF {
+			return
+		}
+		must(err)
+		go func() { must(o.carryOut(ctx, group, s.Key)) }()
+	}
+}
+
+func (s setup) declare(rl *limiter.Limiter) *limiter.Group {
+	estimate := limiter.Estimate(1000)
+	if s.Slots == 0 {
+		return rl.Group(rl.Policy("bucket", s.Tokens, time.Minute, estimate, limiter.Algorithm(limit.TokenBucket)))
+	}
+	return rl.Group(
+		rl.Policy("slots", s.Slots, limiter.AtOnce),
+		rl.Policy("tokens", s.Tokens, time.Minute, estimate),
+		rl.Policy("requests", s.Requests, time.Minute, limiter.Algorithm(limit.LeakyBucket)),
+	)
+}
+
+func (o order) carryOut(ctx context.Context, group *limiter.Group, key string) error {
+	length := time.Duration(o.Millis) * time.Millisecond
+	if o.IsPause {
+		announce(started, o.ID)
+		defer announce(ended, o.ID)
+		return group.Pause(key, length)
+	}
+	hold, err := group.Acquire(ctx, key, o.Cost, limiter.Priority(o.Priority))
 	if err != nil {
 		return err
 	}
-	policy := p.declare(rl)
-	if _, err := policy.Peek(ctx, workerKey); err != nil { // connects
-		return err
-	}
-
-	start := make(chan os.Signal, 1)
-	signal.Notify(start, syscall.SIGHUP)
-	fmt.Println("ready")
-	<-start
-
-	caller := makeCalls
-	if p.Algorithm == "concurrency" {
-		caller = runJob
-	}
-	failures := make(chan error)
-	for range p.Callers {
-		go func() {
-			if err := caller(ctx, policy); err != nil {
-				failures <- err
-			}
-		}()
-	}
-	if p.LargeCost > 0 {
-		go func() { failures <- makeLargeCalls(ctx, policy, p.LargeCost) }()
-	}
-	return <-failures
+	defer hold.Settle(o.Cost)
+	announce(started, o.ID)
+	defer announce(ended, o.ID)
+	return wait.Sleep(ctx, length)
 }
 
-func (p plan) declare(rl *limiter.Limiter) *limiter.Policy {
-	switch p.Algorithm {
-	case "leaky_bucket":
-		return rl.Policy(p.Name, p.Limit, time.Second, limiter.Algorithm(limit.LeakyBucket))
-	case "concurrency":
-		return rl.Policy(p.Name, p.Limit, limiter.AtOnce)
-	}
-	return rl.Policy(p.Name, p.Limit, time.Second)
-}
+func announce(event string, id int) { fmt.Println(event, id, time.Now().UnixMilli()) }
 
-func announce(event string) { fmt.Println(event, time.Now().UnixMilli()) }
-
-func makeCalls(ctx context.Context, policy *limiter.Policy) error {
-	for {
-		if err := policy.Wait(ctx, workerKey); err != nil {
-			return err
-		}
-		announce(called)
-	}
-}
-
-func makeLargeCalls(ctx context.Context, policy *limiter.Policy, cost int64) error {
-	for {
-		if err := wait.Sleep(ctx, time.Second+rand.N(time.Second)); err != nil {
-			return err
-		}
-		announce(largeAsked)
-		if err := policy.WaitN(ctx, workerKey, cost); err != nil {
-			return err
-		}
-		announce(largeCalled)
-	}
-}
-
-func runJob(ctx context.Context, policy *limiter.Policy) error {
-	hold, err := policy.Acquire(ctx, workerKey)
+func must(err error) {
 	if err != nil {
-		return err
+		log.Fatal(err)
 	}
-	defer hold.Settle(limit.AsHeld)
-	announce(called)
-	defer announce(finished)
-	return wait.Sleep(ctx, time.Second)
 }

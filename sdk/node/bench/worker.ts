@@ -1,98 +1,98 @@
-// The worker that `go run -C bench ./workers` measures. Its arguments are "ringlimit" or "bottleneck", and a plan.
-// bench/workers/rows.go describes the plan and the output.
-import { once } from "node:events";
+// The worker that `go run -C bench ./workers` measures. Its arguments are "ringlimit" or "bottleneck", and a setup.
+// bench/workers/protocol.go describes the setup, the orders and the events.
+import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import Bottleneck from "bottleneck";
 import { Client } from "../src/client.js";
 
-interface Plan {
+interface Setup {
   servers: string;
-  name: string;
-  algorithm: "" | "leaky_bucket" | "concurrency";
-  limit: number;
-  callers: number;
-  largeCost: number;
+  key: string;
+  slots: number;
+  tokens: number;
+  requests: number;
 }
 
-/** Runs `work` once the limit allows it. */
-type Schedule = (cost: number, work: () => Promise<void> | void) => Promise<void>;
+interface Order {
+  id: number;
+  millis: number;
+  cost: number;
+  priority: number;
+  isPause: boolean;
+}
 
-const key = "provider";
-const maxWaitMs = 3_600_000;
+type CarryOut = (order: Order) => Promise<void>;
 
-async function connectRinglimit(plan: Plan): Promise<Schedule> {
-  const client = new Client({ addresses: plan.servers, namespace: "none" });
-  const window = plan.algorithm === "concurrency" ? undefined : "1s";
-  const limit = { name: plan.name, limit: plan.limit, algorithm: plan.algorithm || undefined, window };
-  await client.peek({ key, limit });
-  if (plan.algorithm === "concurrency") {
-    return (cost, work) => client.withHold({ key, limit, cost }, work, { maxWaitMs });
+function announce(event: string, id = 0): void {
+  console.log(`${event} ${id} ${Date.now()}`);
+}
+
+async function timed(order: Order, work: () => Promise<unknown>): Promise<void> {
+  announce("started", order.id);
+  await work();
+  announce("ended", order.id);
+}
+
+function call(order: Order): Promise<void> {
+  return timed(order, () => sleep(order.millis));
+}
+
+function connectRinglimit({ servers, key, slots, tokens, requests }: Setup): CarryOut {
+  const client = new Client({ addresses: servers, namespace: "bench" });
+  const group =
+    slots === 0
+      ? client.group({ name: "bucket", limit: tokens, window: "1m", estimate: 1000, algorithm: "token_bucket" })
+      : client.group(
+          { name: "slots", limit: slots, algorithm: "concurrency" },
+          { name: "tokens", limit: tokens, window: "1m", estimate: 1000 },
+          { name: "requests", limit: requests, window: "1m", algorithm: "leaky_bucket" },
+        );
+  return (order) =>
+    order.isPause
+      ? timed(order, () => group.pause(key, order.millis))
+      : group.withHold(key, order.cost, () => call(order), { priority: order.priority });
+}
+
+/** A job's weight counts toward `maxConcurrent` as well as the reservoir, so the tokens need a limiter of their own. */
+async function connectBottleneck(setup: Setup): Promise<CarryOut> {
+  const { hostname, port } = new URL(`redis://${setup.servers}`);
+  const redis = { datastore: "ioredis", clientOptions: { host: hostname, port: Number(port) } };
+  const slots = new Bottleneck({
+    ...redis,
+    id: `${setup.key}-slots`,
+    maxConcurrent: setup.slots,
+    minTime: 60_000 / setup.requests,
+  });
+  const tokens = new Bottleneck({
+    ...redis,
+    id: `${setup.key}-tokens`,
+    reservoir: setup.tokens,
+    reservoirRefreshAmount: setup.tokens,
+    reservoirRefreshInterval: 60_000,
+    heartbeatInterval: 1000, // only a heartbeat refreshes an empty reservoir, by default every five seconds
+  });
+  for (const limiter of [slots, tokens]) {
+    limiter.on("debug", (message) => {
+      if (/^Calling Redis script: (submit|register)\.lua/.test(message)) {
+        announce("requested");
+      }
+    });
+    await limiter.ready();
   }
-  return async (cost, work) => {
-    await client.wait({ key, limit, cost }, { maxWaitMs });
-    await work();
+  return (order) => {
+    const priority = 5 - order.priority;
+    return slots.schedule({ priority }, () => tokens.schedule({ priority, weight: order.cost }, call, order));
   };
 }
 
-function bottleneckLimit({ algorithm, limit }: Plan): Bottleneck.ConstructorOptions {
-  switch (algorithm) {
-    case "concurrency":
-      return { maxConcurrent: limit };
-    case "leaky_bucket":
-      return { minTime: 1000 / limit };
-    case "":
-      // Only a heartbeat refreshes an empty reservoir, and with Redis the default is one every five seconds.
-      return { reservoir: limit, reservoirRefreshAmount: limit, reservoirRefreshInterval: 1000, heartbeatInterval: 250 };
+async function main(library: string, setup: Setup): Promise<void> {
+  const carryOut = library === "bottleneck" ? await connectBottleneck(setup) : connectRinglimit(setup);
+  announce("ready");
+  for await (const line of createInterface(process.stdin)) {
+    void carryOut(JSON.parse(line) as Order); // a rejection ends the process
   }
+  process.exit();
 }
 
-async function connectBottleneck(plan: Plan): Promise<Schedule> {
-  const { hostname, port } = new URL(`redis://${plan.servers}`);
-  const clientOptions = { host: hostname, port: Number(port) };
-  const limiter = new Bottleneck({ id: plan.name, datastore: "ioredis", clientOptions, ...bottleneckLimit(plan) });
-  await limiter.ready();
-  return (weight, work) => limiter.schedule({ weight }, async () => work());
-}
-
-function announce(event: string): void {
-  console.log(`${event} ${Date.now()}`);
-}
-
-async function makeCalls(schedule: Schedule): Promise<never> {
-  for (;;) {
-    await schedule(1, () => announce("called"));
-  }
-}
-
-async function makeLargeCalls(schedule: Schedule, cost: number): Promise<never> {
-  for (;;) {
-    await sleep(1000 + 1000 * Math.random());
-    announce("large-asked");
-    await schedule(cost, () => announce("large-called"));
-  }
-}
-
-function runJob(schedule: Schedule): Promise<void> {
-  return schedule(1, async () => {
-    announce("called");
-    await sleep(1000);
-    announce("finished");
-  });
-}
-
-async function main(library: string, plan: Plan): Promise<void> {
-  setInterval(() => undefined, maxWaitMs); // the worker runs until it is killed
-  const schedule = await (library === "bottleneck" ? connectBottleneck(plan) : connectRinglimit(plan));
-  const start = once(process, "SIGHUP");
-  console.log("ready");
-  await start;
-  const caller = plan.algorithm === "concurrency" ? runJob : makeCalls;
-  const callers = Array.from({ length: plan.callers }, () => caller(schedule));
-  if (plan.largeCost > 0) {
-    callers.push(makeLargeCalls(schedule, plan.largeCost));
-  }
-  await Promise.all(callers);
-}
-
-const [library = "", planJSON = ""] = process.argv.slice(2);
-void main(library, JSON.parse(planJSON) as Plan); // a rejection ends the process
+const [library = "", setupJSON = ""] = process.argv.slice(2);
+void main(library, JSON.parse(setupJSON) as Setup);

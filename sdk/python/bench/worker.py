@@ -1,122 +1,91 @@
-"""The worker that `go run -C bench ./workers` measures. Its arguments are "asyncio" or "threads", and a plan.
+"""The worker that `go run -C bench ./workers` measures. Its arguments are "asyncio" or "threads", and a setup.
 
-bench/workers/rows.go describes the plan and the output.
+bench/workers/protocol.go describes the setup, the orders and the events.
 """
 
 import asyncio
 import json
 import os
-import random
-import signal
 import sys
 import threading
 import time
 import traceback
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import contextmanager
 from typing import Any
 
 from ringlimit import AsyncClient, Client, Limit
 
-KEY = "provider"
-TIMEOUT = 3600
-
-Plan = dict[str, Any]
-
-
-def limit_of(plan: Plan) -> Limit:
-    if plan["algorithm"] == "concurrency":
-        return Limit(name=plan["name"], limit=plan["limit"], algorithm="concurrency")
-    if plan["algorithm"] == "leaky_bucket":
-        return Limit(name=plan["name"], limit=plan["limit"], algorithm="leaky_bucket", window="1s", burst=plan["limit"])
-    return Limit(name=plan["name"], limit=plan["limit"], window="1s")
+Setup = dict[str, Any]
+Order = dict[str, Any]
+Start = Callable[[Order], Future[None]]
 
 
-def announce(event: str) -> None:
-    os.write(1, f"{event} {time.time_ns() // 1_000_000}\n".encode())
+def limits_of(setup: Setup) -> list[Limit]:
+    if not setup["slots"]:
+        return [Limit(name="bucket", limit=setup["tokens"], window="1m", estimate=1000, algorithm="token_bucket")]
+    return [
+        Limit(name="slots", limit=setup["slots"], algorithm="concurrency"),
+        Limit(name="tokens", limit=setup["tokens"], window="1m", estimate=1000),
+        Limit(name="requests", limit=setup["requests"], window="1m", algorithm="leaky_bucket"),
+    ]
 
 
-def await_start() -> None:
-    print("ready", flush=True)
-    signal.sigwait([signal.SIGHUP])
+def announce(event: str, order_id: int) -> None:
+    os.write(1, f"{event} {order_id} {time.time_ns() // 1_000_000}\n".encode())
 
 
-async def run_tasks(plan: Plan) -> None:
-    client = AsyncClient(plan["servers"], namespace="bench")
-    limit = limit_of(plan)
-
-    async def make_calls() -> None:
-        while True:
-            await client.wait(KEY, limit=limit, timeout=TIMEOUT)
-            announce("called")
-
-    async def make_large_calls() -> None:
-        while True:
-            await asyncio.sleep(random.uniform(1, 2))
-            announce("large-asked")
-            await client.wait(KEY, limit=limit, cost=plan["largeCost"], timeout=TIMEOUT)
-            announce("large-called")
-
-    async def run_job() -> None:
-        async with client.reserve(KEY, limit=limit, cost=1, timeout=TIMEOUT):
-            announce("called")
-            await asyncio.sleep(1)
-            announce("finished")
-
-    await client.peek(KEY, limit=limit)  # connects
-    await asyncio.to_thread(await_start)
-    caller = run_job if plan["algorithm"] == "concurrency" else make_calls
-    callers = [caller() for _ in range(plan["callers"])]
-    if plan["largeCost"]:
-        callers.append(make_large_calls())
-    await asyncio.gather(*callers)
-    await asyncio.Event().wait()  # the worker runs until it is killed
+@contextmanager
+def timed(order: Order) -> Iterator[None]:
+    announce("started", order["id"])
+    yield
+    announce("ended", order["id"])
 
 
-def run_threads(plan: Plan) -> None:
-    client = Client(plan["servers"], namespace="bench")
-    limit = limit_of(plan)
-    started = threading.Event()
+def use_tasks(setup: Setup) -> Start:
+    group = AsyncClient(setup["servers"], namespace="bench").group(*limits_of(setup))
 
-    def make_calls() -> None:
-        while True:
-            client.wait(KEY, limit=limit, timeout=TIMEOUT)
-            announce("called")
+    async def carry_out(order: Order) -> None:
+        if order["isPause"]:
+            with timed(order):
+                await group.pause(setup["key"], order["millis"] / 1000)
+            return
+        async with group.acquire(setup["key"], order["cost"], priority=order["priority"]):
+            with timed(order):
+                await asyncio.sleep(order["millis"] / 1000)
 
-    def make_large_calls() -> None:
-        while True:
-            time.sleep(random.uniform(1, 2))
-            announce("large-asked")
-            client.wait(KEY, limit=limit, cost=plan["largeCost"], timeout=TIMEOUT)
-            announce("large-called")
+    loop = asyncio.new_event_loop()
+    threading.Thread(target=loop.run_forever).start()
+    return lambda order: asyncio.run_coroutine_threadsafe(carry_out(order), loop)
 
-    def run_job() -> None:
-        with client.reserve(KEY, limit=limit, cost=1, timeout=TIMEOUT):
-            announce("called")
-            time.sleep(1)
-            announce("finished")
 
-    def run(caller: Callable[[], None]) -> None:
-        started.wait()
-        try:
-            caller()
-        except Exception:
-            traceback.print_exc()
-            os._exit(1)
+def use_threads(setup: Setup) -> Start:
+    group = Client(setup["servers"], namespace="bench").group(*limits_of(setup))
 
-    client.peek(KEY, limit=limit)  # connects
-    callers = [run_job if plan["algorithm"] == "concurrency" else make_calls] * plan["callers"]
-    if plan["largeCost"]:
-        callers.append(make_large_calls)
-    for caller in callers:
-        threading.Thread(target=run, args=[caller]).start()
-    await_start()
-    started.set()
-    threading.Event().wait()  # the worker runs until it is killed
+    def carry_out(order: Order) -> None:
+        if order["isPause"]:
+            with timed(order):
+                group.pause(setup["key"], order["millis"] / 1000)
+            return
+        with group.acquire(setup["key"], order["cost"], priority=order["priority"]), timed(order):
+            time.sleep(order["millis"] / 1000)
+
+    threads = ThreadPoolExecutor(max_workers=1000)
+    return lambda order: threads.submit(carry_out, order)
+
+
+def exit_on_failure(outcome: Future[None]) -> None:
+    error = outcome.exception()
+    if error:
+        traceback.print_exception(error)
+        os._exit(1)
 
 
 if __name__ == "__main__":
-    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGHUP])
-    if sys.argv[1] == "asyncio":
-        asyncio.run(run_tasks(json.loads(sys.argv[2])))
-    else:
-        run_threads(json.loads(sys.argv[2]))
+    use = use_tasks if sys.argv[1] == "asyncio" else use_threads
+    start = use(json.loads(sys.argv[2]))
+    announce("ready", 0)
+    for line in sys.stdin:
+        start(json.loads(line)).add_done_callback(exit_on_failure)
+    os._exit(0)
