@@ -96,10 +96,15 @@ func run(ctx context.Context, opts options) error {
 	for _, t := range trials {
 		running.Go(func() { t.run(ctx, opts.duration) })
 	}
-	running.Go(func() { err = stores.handOffUntil(ctx, time.Now().Add(opts.duration)) })
+	handoffErr := stores.handOffUntil(ctx, time.Now().Add(opts.duration))
 	running.Wait()
-	if err != nil || ctx.Err() != nil {
-		return errors.Join(err, ctx.Err())
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	for _, t := range trials {
+		if t.scenario.hasHandoffs && t.isPossible() {
+			t.failure = errors.Join(t.failure, handoffErr)
+		}
 	}
 
 	fmt.Printf("%s; %v\n\n", machine, opts.duration)
