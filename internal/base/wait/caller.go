@@ -18,6 +18,10 @@ type caller struct {
 	deadline time.Time // zero: none
 	isDenied bool      // it has been told to ask again
 
+	// These belong to the latest request.
+	sent       time.Time // in the Acquirer's time
+	narrowings int       // of the queue at that time
+
 	queue *queue
 	woken chan struct{} // closed when the caller leaves the backlog; nil if it has never been there
 
@@ -53,12 +57,14 @@ func (c *caller) maxWait(now time.Time) time.Duration {
 
 // missesTurn reports whether v is a denial only because a turn in a leaky bucket would come after the deadline.
 func (c *caller) missesTurn(v *limit.Verdict) bool {
-	if v.Allowed || c.deadline.IsZero() || v.Rule == nil || v.Rule.Algorithm != limit.LeakyBucket {
+	if v.Allowed || c.deadline.IsZero() {
 		return false
 	}
-	maxDelay := c.waiter.Checks[0].MaxDelay
-	isBoundByDeadline := maxDelay == 0 || time.Until(c.deadline) < maxDelay
-	return v.Reason == limit.NoReason || v.Reason == limit.TurnTooLate && isBoundByDeadline
+	if v.Reason == limit.TurnTooLate {
+		maxDelay := c.waiter.Checks[0].MaxDelay
+		return maxDelay == 0 || time.Until(c.deadline) < maxDelay
+	}
+	return v.Reason == limit.NoReason && v.Rule != nil && v.Rule.Algorithm == limit.LeakyBucket
 }
 
 // cost returns the cost that the caller has stated, or 1.
