@@ -59,7 +59,7 @@ func main() {
 	}
 }
 
-// run plays all scenarios on all sides at the same time, and prints the table. If a trial fails, the others go on.
+// run measures all sides at the same time, and prints the table. If a trial fails, the others go on.
 func run(ctx context.Context, opts options) error {
 	machine := cli.DescribeMachine()
 	chosenSides := slices.DeleteFunc(sides(), func(s side) bool { return !slices.Contains(opts.sides, s.name) })
@@ -93,8 +93,8 @@ func run(ctx context.Context, opts options) error {
 
 	log.Print("measuring")
 	var running sync.WaitGroup
-	for _, t := range trials {
-		running.Go(func() { t.run(ctx, opts.duration) })
+	for side := range slices.Chunk(trials, max(len(chosenScenarios), 1)) {
+		running.Go(func() { runSide(ctx, side, opts.duration) })
 	}
 	handoffErr := stores.handOffUntil(ctx, time.Now().Add(opts.duration))
 	running.Wait()
@@ -114,6 +114,23 @@ func run(ctx context.Context, opts options) error {
 		errs = append(errs, t.describe(t.failure))
 	}
 	return errors.Join(errs...)
+}
+
+// runSide runs the long trials together, and meanwhile the short trials one after the other. Those make the most calls, and
+// together they would leave a small machine no CPU time to spare.
+func runSide(ctx context.Context, trials []*trial, duration time.Duration) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	for _, t := range trials {
+		if t.scenario.length == 0 {
+			running.Go(func() { t.run(ctx, duration) })
+		}
+	}
+	for _, t := range trials {
+		if t.scenario.length > 0 {
+			t.run(ctx, t.scenario.length)
+		}
+	}
 }
 
 // tableOf needs the trials in the order of their sides.

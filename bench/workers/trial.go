@@ -69,9 +69,6 @@ func (t *trial) prepare(ctx context.Context, stores *stores, command launch.Comm
 
 // run sets the result, or the failure.
 func (t *trial) run(ctx context.Context, length time.Duration) {
-	if t.scenario.length > 0 {
-		length = t.scenario.length
-	}
 	start := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, length)
 	defer cancel()
