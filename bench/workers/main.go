@@ -20,8 +20,12 @@ import (
 	"github.com/ringlimit/ringlimit/bench/internal/cli"
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/bench/report"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
+
+// stagger is the time between the starts of two trials, because a worker's first calls take the most CPU time.
+const stagger = 530 * time.Millisecond
 
 type options struct {
 	sides, scenarios []string
@@ -93,10 +97,13 @@ func run(ctx context.Context, opts options) error {
 
 	log.Print("measuring")
 	var running sync.WaitGroup
+	next := time.Now()
 	for side := range slices.Chunk(trials, max(len(chosenScenarios), 1)) {
-		running.Go(func() { runSide(ctx, side, opts.duration) })
+		start := next
+		running.Go(func() { runSide(ctx, side, start, opts.duration) })
+		next = next.Add(time.Duration(len(side)) * stagger)
 	}
-	handoffErr := stores.handOffUntil(ctx, time.Now().Add(opts.duration))
+	handoffErr := stores.handOffUntil(ctx, next.Add(opts.duration))
 	running.Wait()
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -118,10 +125,12 @@ func run(ctx context.Context, opts options) error {
 
 // runSide runs the long trials together, and meanwhile the short trials one after the other. Those make the most calls, and
 // together they would leave a small machine no CPU time to spare.
-func runSide(ctx context.Context, trials []*trial, duration time.Duration) {
+func runSide(ctx context.Context, trials []*trial, start time.Time, duration time.Duration) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	for _, t := range trials {
+		_ = wait.Sleep(ctx, time.Until(start))
+		start = start.Add(stagger)
 		if t.scenario.length == 0 {
 			running.Go(func() { t.run(ctx, duration) })
 		}
