@@ -176,7 +176,7 @@ var layers = map[string]layer{
 		"what comes from a secret; who asks whom does not matter to it"},
 	"internal/transport/wire": {[]string{"internal/base/wait", "limit", "internal/algorithm", "internal/base/requests", "internal/base/verdicts", "internal/base/free"},
 		"what the public messages look like on the wire; it opens no stream"},
-	"chaos/sim": {[]string{"forward/fallback/copies", "forward/fallback", "internal/transport/batch", "forward/fallback/sharers", "internal/hold", "forward/fallback/reports", "limit", "membership", "membership/bootstrap", "owner", "owner/transfer", "ring", "internal/algorithm"},
+	"chaos/sim": {[]string{"internal/base/countername", "internal/base/wait", "internal/engine", "internal/rules", "forward/fallback/copies", "forward/fallback", "internal/transport/batch", "forward/fallback/sharers", "internal/hold", "forward/fallback/reports", "limit", "membership", "membership/bootstrap", "owner", "owner/transfer", "ring", "internal/algorithm"},
 		"the real core in virtual time: whatever needs a socket cannot be simulated"},
 	"chaos/sim/adminsim": {[]string{"membership/level", "membership", "internal/rules", "internal/rules/live"},
 		"the real rule stores in virtual time, with a simulated network"},
@@ -244,7 +244,7 @@ var layers = map[string]layer{
 		"generated: the frame on the wire"},
 	"front": {[]string{"internal/front/limitheaders", "limit"},
 		"what a program needs to wrap a checker, or to return an error"},
-	"internal/front/backend": {[]string{"front", "internal/algorithm", "limit"},
+	"internal/front/backend": {[]string{"internal/base/wait", "front", "internal/algorithm", "limit"},
 		"says what the servers ask of a node, without knowing one"},
 	"internal/front/limitheaders": {[]string{"internal/algorithm", "internal/base/verdicts", "limit"},
 		"all servers and middlewares send the same headers"},
@@ -322,7 +322,7 @@ var layers = map[string]layer{
 		"counts what a node does; it reads the node through what it is given"},
 	"internal/usage": {[]string{"internal/base/keytext", "internal/base/preflight", "internal/status/history", "owner/search", "internal/base/address", "internal/base/clientname", "internal/base/wait", "owner/listing", "internal/observe/watch", "front", "limit", "owner", "internal/rules", "internal/rules/descriptor", "internal/status", "internal/algorithm", "internal/base/requests", "internal/front/backend", "internal/base/countername", "internal/base/keyname"},
 		"it reads and resets counters through interfaces, and decides no request"},
-	"internal/engine": {[]string{"internal/base/keytext", "internal/base/oversize", "internal/base/refundable", "internal/base/preflight", "owner/search", "internal/base/address", "internal/usage", "owner/listing", "internal/base/undo", "internal/hold", "internal/observe/watch", "limit", "owner", "internal/rules", "internal/rules/descriptor", "internal/status", "internal/algorithm", "internal/base/requests", "internal/base/sidebyside", "internal/base/verdicts", "internal/base/countername", "internal/base/keyname", "internal/base/free"},
+	"internal/engine": {[]string{"internal/base/wait", "internal/base/keytext", "internal/base/oversize", "internal/base/refundable", "internal/base/preflight", "owner/search", "internal/base/address", "internal/usage", "owner/listing", "internal/base/undo", "internal/hold", "internal/observe/watch", "limit", "owner", "internal/rules", "internal/rules/descriptor", "internal/status", "internal/algorithm", "internal/base/requests", "internal/base/sidebyside", "internal/base/verdicts", "internal/base/countername", "internal/base/keyname", "internal/base/free"},
 		"decides requests, wherever the counters are: it knows no router, ring or member"},
 	"internal/node/holds": {[]string{"internal/base/recovery", "forward/fallback/reports", "forward/fallback/shares", "forward", "forward/peerrpc", "internal/hold", "internal/base/wait", "internal/transport/batch", "limit", "membership", "owner", "owner/transfer", "internal/rules/descriptor", "internal/base/requests"},
 		"gives holds a clock and a network; it knows its node only through small interfaces"},
@@ -529,8 +529,6 @@ var dependencies = map[string]layer{
 // testImports lists what the tests of a folder may import besides what its code
 // may.
 var testImports = map[string]layer{
-	"chaos/sim": {[]string{"internal/base/countername", "internal/rules"},
-		"a law needs the real names of counters"},
 	"internal/front/httpapi": {[]string{"front/httpfront", "internal/base/keytext", "ringlimittest"},
 		"its tests have real rules answer, and compare the middleware"},
 	"admin": {[]string{"internal/rules/live", "limit"},
