@@ -15,8 +15,9 @@ import (
 // A caller is one call of [Loop.Wait].
 type caller struct {
 	waiter   Waiter
-	deadline time.Time // zero: none
-	isDenied bool      // it has been told to ask again
+	deadline time.Time     // zero: none
+	spare    time.Duration // a turn must come so long before the deadline
+	isDenied bool          // it has been told to ask again
 
 	// These belong to the latest request.
 	sent       time.Time // in the Acquirer's time
@@ -34,6 +35,9 @@ type caller struct {
 func newCaller(ctx context.Context, w Waiter) *caller {
 	c := &caller{waiter: w}
 	c.deadline, _ = ctx.Deadline()
+	if !c.deadline.IsZero() {
+		c.spare = min(time.Until(c.deadline)/10, maxSpare)
+	}
 	if w.MaxWait == 0 {
 		return c
 	}
@@ -55,6 +59,22 @@ func (c *caller) maxWait(now time.Time) time.Duration {
 	return -1
 }
 
+// request returns the waiter for a request that is sent now. As with [LimitDelay], it takes no turn that leaves no time to use it.
+func (c *caller) request(now time.Time) Waiter {
+	w := c.waiter
+	if c.spare <= 0 {
+		return w
+	}
+	longest := max(c.deadline.Sub(now)-c.spare, 1) // zero would accept any delay
+	w.Checks = slices.Clone(w.Checks)
+	for i := range w.Checks {
+		if check := &w.Checks[i]; check.MaxDelay == 0 || longest < check.MaxDelay {
+			check.MaxDelay = longest
+		}
+	}
+	return w
+}
+
 // missesTurn reports whether v is a denial only because a turn in a leaky bucket would come after the deadline.
 func (c *caller) missesTurn(v *limit.Verdict) bool {
 	if v.Allowed || c.deadline.IsZero() {
@@ -62,7 +82,7 @@ func (c *caller) missesTurn(v *limit.Verdict) bool {
 	}
 	if v.Reason == limit.TurnTooLate {
 		maxDelay := c.waiter.Checks[0].MaxDelay
-		return maxDelay == 0 || time.Until(c.deadline) < maxDelay
+		return maxDelay == 0 || time.Until(c.deadline)-c.spare < maxDelay
 	}
 	return v.Reason == limit.NoReason && v.Rule != nil && v.Rule.Algorithm == limit.LeakyBucket
 }

@@ -133,7 +133,7 @@ func (l *Loop) ask(ctx context.Context, c *caller) (Answer, error) {
 	if c.waiter.IsOpen {
 		defer l.closeRequest()
 	}
-	answer, err := l.Acquirer.Acquire(ctx, c.waiter)
+	answer, err := l.Acquirer.Acquire(ctx, c.request(time.Now()))
 	if err == nil {
 		l.learn(c, &answer)
 		c.waiter.Ticket = answer.Ticket
