@@ -94,6 +94,7 @@ func checksOf(names string) (checks []limit.Request) {
 		"requests": {Limit: 100, Window: time.Minute},
 		"daily":    {Limit: 100, Window: 24 * time.Hour},
 		"paced":    {Algorithm: limit.LeakyBucket, Limit: 1, Window: time.Second, Burst: 10},
+		"single":   {Limit: 1, Window: time.Second},
 		"dry":      {Window: time.Minute, Shadow: true},
 		"lenient":  {Limit: 100, Window: time.Minute, OnFailure: limit.FailAllow},
 	}
@@ -206,6 +207,40 @@ func TestOrderOfWaiters(t *testing.T) {
 			t.Errorf("served %v in %v, with %d verdicts", order, time.Since(freed), l.verdicts)
 		}
 	})
+}
+
+// The job that has the slot takes its limits one by one. If it had to wait for the group, neither would ever go on.
+func TestWaitingForASlotLeavesTurnsToOthers(t *testing.T) {
+	for _, rate := range []string{"paced", "single"} {
+		inBubble(t, func(t *testing.T, l *lone) {
+			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+			defer cancel()
+			waitFor := func(w wait.Waiter) bool {
+				answer, _ := (&wait.Loop{Acquirer: l}).Wait(ctx, w)
+				return answer.Verdict.Allowed
+			}
+			running := l.ask(t, forSlot())
+			var callers sync.WaitGroup
+			callers.Go(func() {
+				if !waitFor(wait.Waiter{Checks: checksOf("slot " + rate), Holds: true}) {
+					t.Errorf("%s: the group is not served", rate)
+				}
+				cancel()
+			})
+			time.Sleep(time.Second)
+			turns := 0
+			for waitFor(wait.Waiter{Checks: checksOf(rate)}) {
+				turns++
+				if turns == 4 {
+					running.Hold.Settle(0)
+				}
+			}
+			callers.Wait()
+			if turns != 4 {
+				t.Errorf("%s: others have had %d turns, want the 4 before the slot was free", rate, turns)
+			}
+		})
+	}
 }
 
 func TestOnlyAFreshRequestTakes(t *testing.T) {

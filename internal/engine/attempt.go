@@ -31,6 +31,7 @@ type Attempt struct {
 	waker      owner.Waker // nil unless the request is kept open
 
 	expectsRoom bool // as far as is known, nobody has had to wait
+	yieldsTurns bool // it waits for a slot; see [member.needsOnlyATurn]
 	hasSlept    bool
 	denial      limit.Verdict // the latest
 }

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/ringlimit/ringlimit/limit"
@@ -28,6 +29,25 @@ func (a *Attempt) claim(now int64) *owner.Claim {
 	}
 }
 
+// needsOnlyATurn reports whether the member has no quota to save up. While its waiter waits for a slot, its claim must not
+// count. It could close the whole counter, even to the jobs that have the slots.
+func (m *member) needsOnlyATurn() bool {
+	if !m.claims() || m.Rule.Algorithm == limit.Concurrency {
+		return false
+	}
+	return delaysRequests(m.Rule) || m.take.Rule.Lead(m.take.Cost) <= time.Second
+}
+
+// claimOf returns the waiter's claim as a look leaves it on the member's counter.
+func (a *Attempt) claimOf(m *member, claim *owner.Claim) *owner.Claim {
+	if !a.yieldsTurns || !m.needsOnlyATurn() {
+		return claim
+	}
+	idle := *claim
+	idle.ReadyIn = limit.MaxWindow
+	return &idle
+}
+
 // standInLine makes sure, after a denial, that each counter has the waiter's claim, and knows when the waiter can use it.
 // It returns the latest outlook, which is a denial.
 func (a *Attempt) standInLine(ctx context.Context, now int64, denied *outlook) (*outlook, error) {
@@ -41,7 +61,9 @@ func (a *Attempt) standInLine(ctx context.Context, now int64, denied *outlook) (
 	}
 	told := max(a.ticket.notBefore, now)
 	a.ticket.notBefore = min(now+int64(min(denied.wait, limit.MaxWindow)), latestTicketTime)
-	if time.Duration(a.ticket.notBefore-told).Abs() <= readyTolerance {
+	yielded := a.yieldsTurns
+	a.yieldsTurns = denied.awaitsSlot && slices.ContainsFunc(a.members, func(m member) bool { return m.needsOnlyATurn() })
+	if a.yieldsTurns == yielded && time.Duration(a.ticket.notBefore-told).Abs() <= readyTolerance {
 		return denied, nil
 	}
 	return a.lookAgain(ctx, now, denied)

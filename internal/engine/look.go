@@ -71,7 +71,7 @@ func (a *Attempt) lookCalls(claim *owner.Claim) (calls []owner.Call, questions [
 			continue
 		}
 		if !a.skipsCounter() {
-			ask(i, ofCounter, m.lookCall(claim))
+			ask(i, ofCounter, m.lookCall(a.claimOf(m, claim)))
 		}
 		ask(i, ofPause, peek(m.Pause(), a.engine.pauseRule))
 		if block, ok := m.Block(); ok {
