@@ -68,7 +68,9 @@ func TestGroups(t *testing.T) {
 func TestGroupsReplay(t *testing.T) {
 	longtest.Skip(t)
 	t.Parallel()
-	if groupCases[1].run(1, flawless).Hash != groupCases[1].run(1, flawless).Hash {
+	first := groupCases[1].run(1, flawless)
+	second := groupCases[1].run(1, flawless)
+	if first.Hash != second.Hash {
 		t.Error("two runs differ")
 	}
 }
