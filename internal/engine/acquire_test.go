@@ -321,13 +321,13 @@ func TestHeldTurnsDoNotWaitForEachOther(t *testing.T) {
 
 // However many waiters come, a node keeps a bounded number of them, and lets all of them go at once when it stops.
 func TestFloodOfWaiters(t *testing.T) {
+	room := longtest.Size(1<<19, 4<<20)
 	for _, routeBytes := range []int{0, limit.MaxRouteBytes} {
-		inBubble(t, func(t *testing.T, l *lone) { flood(t, l, routeBytes) })
+		inBubble(t, func(t *testing.T, l *lone) { flood(t, l, room, routeBytes) })
 	}
 }
 
-func flood(t *testing.T, l *lone, routeBytes int) {
-	room := longtest.Size(1<<19, 4<<20)
+func flood(t *testing.T, l *lone, room, routeBytes int) {
 	l.cfg.Open.bytes = mostOpenBytes - room
 	l.ask(t, forSlot())
 	answers := make(chan wait.Answer, 2*room/bytesPerRequest)

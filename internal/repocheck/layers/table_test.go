@@ -591,7 +591,7 @@ var testImports = map[string]layer{
 		"its tests have real rules answer"},
 	"internal/remote": {[]string{"internal/front/access", "internal/front/grpcfront", "internal/node", "internal/observe/meter"},
 		"its tests ask a real node, and read the metrics"},
-	"limiter": {[]string{"promlimit", "internal/status", "internal/front/access", "internal/front/grpcfront", "internal/testkit/launch", "internal/transport/tlsfile/testca", "ringlimittest", "internal/rules/live"},
+	"limiter": {[]string{"internal/algorithm", "promlimit", "internal/status", "internal/front/access", "internal/front/grpcfront", "internal/testkit/launch", "internal/transport/tlsfile/testca", "ringlimittest", "internal/rules/live"},
 		"its tests and examples need no cluster, and its limits also work through the Go client"},
 	"ringlimittest": {[]string{"internal/front/gate", "internal/front/httpapi", "internal/node"},
 		"it is held against a real node"},
