@@ -92,8 +92,7 @@ func (e *Engine) addCheck(g *group, set *rules.Set, check *costedCheck, fallsBac
 			continue
 		}
 		if check.wouldLoseSlot(winner.Rule) {
-			problem := fmt.Sprintf("is needed, because %q is a concurrency limit, and a plain wait cannot keep its slot; use Acquire or a reservation", winner.Rule.Name)
-			return &limit.InputError{Field: "hold", Problem: problem}
+			return errKeepsNoSlot("hold", winner.Rule.Name)
 		}
 		winner.Counter = slices.Clone(winner.Counter)
 		if err := g.add(e.newMember(winner, check, fallsBack)); err != nil {

@@ -81,10 +81,15 @@ func validateWaiting(check *limit.Request, holds bool) error {
 		return &limit.InputError{Field: "resume", Problem: "is for a request that is already running, which cannot wait"}
 	}
 	if isSlots(check) && !holds && !check.Peek && !requests.IsShadow(check) {
-		const problem = "is concurrency, and a plain wait cannot keep its slot; ask for a hold, as Acquire does"
-		return &limit.InputError{Field: "limit.algorithm", Problem: problem}
+		return errKeepsNoSlot("limit.algorithm", check.Limit.Name)
 	}
 	return nil
+}
+
+func errKeepsNoSlot(field, name string) error {
+	const format = "%q is a concurrency limit, and a plain wait cannot keep its slot; " +
+		"wait for a hold, with Acquire in Go, withHold in Node.js, or reserve in Python"
+	return &limit.InputError{Field: field, Problem: fmt.Sprintf(format, name)}
 }
 
 // costCounters returns a function that reports whether a check counts the waiter's cost.

@@ -17,7 +17,6 @@ import type { CheckRequest, Decision, ExplainableRequest, Limit, Loose, ReserveR
 import type { AccountRequest, Quota, QuotaRequest, ResetRequest, ResetResult, Usage } from "./types.js";
 import { Asker } from "./wait/asker.js";
 import type { WaitOptions } from "./wait/caller.js";
-import { concurrencyRuleOf, keepsNoSlot } from "./wait/slots.js";
 import { Waiter } from "./wait/waiter.js";
 import { wishOf } from "./wait/wish.js";
 import { throttledWarning } from "./warning.js";
@@ -131,17 +130,9 @@ export class Client {
    * soon as waiting cannot help, so the request may always go ahead if it returns. For a concurrency limit, use `withHold`.
    */
   async wait(request: Loose<CheckRequest>, options: WaitOptions = {}): Promise<Decision> {
-    const { limit, cost } = request;
-    if (limit?.algorithm === "concurrency" && !isShadow(request)) {
-      throw keepsNoSlot(limit.name, false);
-    }
     const decision = await this.#wait(request, false, options);
     if (!decision.allowed) {
       throw new DeniedError(decision);
-    }
-    const concurrencyRule = limit || Number(cost ?? 1) === 0 ? undefined : concurrencyRuleOf(decision);
-    if (concurrencyRule !== undefined) {
-      throw keepsNoSlot(concurrencyRule, true);
     }
     return decision;
   }

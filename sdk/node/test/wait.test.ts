@@ -6,7 +6,6 @@ import { Encoder } from "../src/encoder.js";
 import { type Decision, RinglimitError, type WaitOptions } from "../src/index.js";
 import { Throttle } from "../src/throttle.js";
 import type { Caller } from "../src/wait/caller.js";
-import { concurrencyRuleOf } from "../src/wait/slots.js";
 import { Waiter } from "../src/wait/waiter.js";
 import { wishOf } from "../src/wait/wish.js";
 import type { WireAnswer } from "../src/wire.js";
@@ -100,12 +99,6 @@ test("the time for which a node has kept a request open drops nobody", async () 
   const kept = { ...again, retry_after_ms: 2000, retry_in_ms: 0, pace: { unit_ms: 1, burst: 10 } };
   const { time, timed } = start((_, clock) => (clock.now() < 2000 ? clock.sleep(2000).then(() => kept) : allowed));
   assert.deepEqual(await time.run(Promise.all([timed(), timed({ maxWaitMs: 2500 })])), [[true, 2000], [true, 2000]]);
-});
-
-test("an answer from a lease is not taken for a concurrency rule", () => {
-  const untouched = (size: number): Decision => ({ allowed: true, source: "owner", rule: "r", limit: size, remaining: size });
-  assert.equal(concurrencyRuleOf(untouched(399)), "r");
-  assert.equal(concurrencyRuleOf(untouched(400)), undefined);
 });
 
 test("only callers without enough time are dropped, and most of them at once", async () => {
