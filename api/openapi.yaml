@@ -3432,7 +3432,7 @@ components:
         cost:
           description: >-
             The cost for the checks that have none. It goes to the limits with an estimate, or else to the only limit that
-            is not a concurrency limit. Other limits count 1. The default is each limit's estimate, or 1.
+            is not a concurrency limit. Other limits count 1. By default, a hold takes each limit's estimate, and all else counts 1.
           type: integer
           nullable: true
           format: int64

@@ -118,7 +118,7 @@ func TestWhatEachLimitOfAGroupTakes(t *testing.T) {
 		{"slot tokens requests", 40, true, "0+1 0+40 1+0"},
 		{"slot tokens requests", 0, true, "0+1 0+30 1+0"},
 		{"slot tokens requests", free.Cost, true, "0+1 0+0 0+0"},
-		{"tokens requests", 0, false, "30+0 1+0"},
+		{"tokens requests", 0, false, "1+0 1+0"},
 		{"tokens huge", 5, false, "5+0 5+0"},
 		{"slot requests", 40, true, "0+1 0+40"},
 		{"slot requests", 0, true, "0+1 1+0"},

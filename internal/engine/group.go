@@ -135,11 +135,9 @@ func (e *Engine) newMember(w rules.Winner, check *costedCheck, fallsBack bool) m
 	terms.fill(&m.take.Charge, &w)
 	m.isFree = req.Cost == free.Cost && (w.Rule.Algorithm != limit.Concurrency || !check.isHeld)
 	e.useRegionShare(&m.take)
-	if check.isEstimate || m.take.Hold.Kind == algorithm.Guess {
-		m.take.Cost = max(min(m.take.Cost, m.take.Rule.Capacity()), 1) // a guess is no reason to refuse a call for good
-	}
 	if m.take.Hold.Kind == algorithm.Guess {
-		m.take.Hold.Kind = algorithm.Exact // what remains is not enough
+		m.take.Cost = max(min(m.take.Cost, m.take.Rule.Capacity()), 1) // a guess is no reason to refuse a call for good
+		m.take.Hold.Kind = algorithm.Exact                             // what remains is not enough
 	}
 	if req.Peek {
 		m.take.Hold = algorithm.HoldRef{}

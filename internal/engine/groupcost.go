@@ -18,7 +18,6 @@ type costedCheck struct {
 	countsCost bool
 	mayHold    bool // the waiter has asked for a hold
 	isHeld     bool
-	isEstimate bool // the Cost comes from an estimate
 }
 
 // wouldLoseSlot reports whether any number of callers would be served at once, because none of them keeps a slot of the rule.
@@ -49,11 +48,6 @@ func shareCost(w *wait.Waiter) ([]costedCheck, error) {
 		}
 		hasAmount := c.Cost != 0 || estimateOf(&c.Request) > 0 || len(checks) == 1
 		c.isHeld = w.Holds && (isSlots(&c.Request) || c.countsCost && hasAmount)
-		if !c.isHeld && c.Cost == 0 && estimateOf(&c.Request) > 0 {
-			c.Cost = estimateOf(&c.Request)
-			c.Estimate = 0
-			c.isEstimate = true
-		}
 		if c.isHeld && c.Cost == 0 && c.Limit != nil && estimateOf(&c.Request) == 0 {
 			c.Cost = 1
 		}

@@ -2795,7 +2795,7 @@ type AcquireRequest struct {
 	// From 1 to 192 checks. They must not ask for an explanation, and their ttl is ignored.
 	Checks []*ReserveRequest `protobuf:"bytes,1,rep,name=checks,proto3" json:"checks,omitempty"`
 	// For the checks without a cost. It goes to the limits with an estimate, or else to the only
-	// limit that is not a concurrency limit. If absent, each limit takes its estimate, or 1.
+	// limit that is not a concurrency limit. If absent, a hold takes the estimates, and all else counts 1.
 	Cost *int64 `protobuf:"varint,2,opt,name=cost,proto3,oneof" json:"cost,omitempty"`
 	// Hold the slots and the cost until they are settled.
 	Hold bool `protobuf:"varint,3,opt,name=hold,proto3" json:"hold,omitempty"`

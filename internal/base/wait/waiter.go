@@ -26,7 +26,7 @@ type Acquirer interface {
 type Waiter struct {
 	Checks []limit.Request
 	// Cost is for the checks that have no Cost. It goes to the limits with an estimate, or else to the only limit that
-	// is not a concurrency limit. Zero means each limit's estimate, or 1. It may be free.Cost.
+	// is not a concurrency limit. Zero means 1, or for a hold each limit's estimate. It may be free.Cost.
 	Cost       int64
 	Holds      bool          // slots and the cost are held until they are settled
 	SplitsHold bool          // the slots get a hold of their own
