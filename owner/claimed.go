@@ -11,10 +11,10 @@ import (
 // decideClaimed answers a call that has a claim, or whose partition has claims.
 func (t *Table) decideClaimed(p *partition, now int64, kind callkind.Kind, c *Call, v *limit.Verdict) error {
 	competes := (kind.NeedsQuota() || kind == callkind.Peek) && !p.isRunning(c)
-	if competes && c.Claim != nil {
+	cs := p.claims[c.ID]
+	if competes && c.Claim != nil && !cs.isFullBefore(now, c.Claim) {
 		return t.decideWaiter(p, now, kind, c, v)
 	}
-	cs := p.claims[c.ID]
 	if cs == nil {
 		return t.decideByKind(p, now, kind, c, v)
 	}
@@ -38,7 +38,7 @@ func (p *partition) isRunning(c *Call) bool {
 	return known && h.state != Doubtful
 }
 
-// decideLast answers a call without a claim, which ranks behind all claims.
+// decideLast answers a call that ranks behind all claims, and leaves none.
 func (t *Table) decideLast(p *partition, now int64, kind callkind.Kind, cs *claims, c *Call, v *limit.Verdict) error {
 	if now >= cs.due {
 		t.reviewClaims(p, now, c.ID, cs)

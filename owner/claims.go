@@ -69,6 +69,16 @@ func (k *claim) wake() {
 	}
 }
 
+// isFullBefore reports whether the list, which may be nil, is full of earlier claims. A flood of later waiters then
+// costs no more than ordinary checks, because none of them reads the list.
+func (cs *claims) isFullBefore(now int64, later *Claim) bool {
+	if cs == nil || len(cs.inOrder) < MaxClaims || now >= cs.due {
+		return false
+	}
+	last := cs.inOrder[len(cs.inOrder)-1]
+	return last.compare(claim{waiter: later.Waiter, rank: later.Rank}) < 0
+}
+
 // find returns the index of a waiter's claim, or -1.
 func (cs *claims) find(waiter uint64) int {
 	for i := range cs.inOrder {

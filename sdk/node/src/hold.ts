@@ -137,6 +137,6 @@ export class DeniedError extends Error {
   override readonly name = "DeniedError";
 
   constructor(readonly decision: Decision) {
-    super(`the request was denied: ${decision.reason ?? "the quota is used up"}`, { cause: decision.error });
+    super(`the request was denied: ${decision.error?.message ?? decision.reason ?? "the quota is used up"}`, { cause: decision.error });
   }
 }
