@@ -242,9 +242,13 @@ func TestTheSecretMayComeFromAVariable(t *testing.T) {
 func TestCloseLogsAFailedHandoff(t *testing.T) {
 	t.Parallel()
 	anyPort := []string{"RINGLIMIT_PEER=127.0.0.1:0", "RINGLIMIT_GOSSIP=127.0.0.1:0", "RINGLIMIT_SECRET=" + secret}
-	var log bytes.Buffer
+	log, err := os.Create(filepath.Join(t.TempDir(), "log")) // memberlist may still log while the test reads
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer log.Close()
 	hasty := slices.Concat(anyPort, []string{"RINGLIMIT_NAME=hasty", "RINGLIMIT_DRAIN_TIMEOUT=1ms"})
-	rl, err := open(t.Context(), hasty, []Option{Logger(slog.New(slog.NewTextHandler(&log, nil)))})
+	rl, err := open(t.Context(), hasty, []Option{Logger(slog.New(slog.NewTextHandler(log, nil)))})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -254,7 +258,11 @@ func TestCloseLogsAFailedHandoff(t *testing.T) {
 	}
 
 	expect(t, "a timeout", errors.Is(rl.Close(), context.DeadlineExceeded), true)
-	expect(t, "logged", strings.Contains(log.String(), "the node did not stop cleanly"), true)
+	logged, err := os.ReadFile(log.Name())
+	if err != nil {
+		t.Fatal(err)
+	}
+	expect(t, "logged", strings.Contains(string(logged), "the node did not stop cleanly"), true)
 }
 
 func TestCloseKeepsItsTimeLimit(t *testing.T) {
