@@ -43,7 +43,7 @@ func (m *mode) addServices() error {
 	}
 	store := m.parts.Inputs.Credentials
 	m.grpcConfig.TLS = requireClientName(store.TLS("h2"), m.clientName)
-	m.grpcConfig.OmitsWaiting = store.Gate.Open() // whoever reaches the port could pause or claim any limit
+	m.grpcConfig.OmitsWaiting = store.Gate.Open() // without tokens, any caller could pause or block any limit
 	m.envoy.Checker = m
 	grpc, service := m.parts.AddGRPC(server.GRPCPort{API: m.grpcConfig, Envoy: m.envoy, AfterStart: true})
 	replicas.Register(grpc, m.describe)
