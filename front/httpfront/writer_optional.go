@@ -29,15 +29,23 @@ const (
 	notifies
 )
 
-// supports reports whether w, or a writer that it wraps, implements T. [http.ResponseController] searches the same way.
-func supports[T any](w http.ResponseWriter) bool {
+// wrappedCapabilities returns whether w, or a writer that it wraps, flushes and hijacks. [http.ResponseController]
+// searches the same way.
+func wrappedCapabilities(w http.ResponseWriter) capabilities {
+	var has capabilities
 	for {
-		if _, ok := w.(T); ok {
-			return true
+		if _, ok := w.(http.Flusher); ok {
+			has |= flushes
+		}
+		if _, ok := w.(http.Hijacker); ok {
+			has |= hijacks
+		}
+		if has == flushes|hijacks {
+			return has
 		}
 		wrapper, ok := w.(interface{ Unwrap() http.ResponseWriter })
 		if !ok {
-			return false
+			return has
 		}
 		w = wrapper.Unwrap()
 	}
@@ -46,13 +54,7 @@ func supports[T any](w http.ResponseWriter) bool {
 // withOptionalInterfaces returns w with the capabilities of the writer that it wraps, and no others. For example, a
 // handler must not find an [http.Hijacker] on HTTP/2.
 func (w *responseWriter) withOptionalInterfaces() http.ResponseWriter {
-	var has capabilities
-	if supports[http.Flusher](w.inner) {
-		has |= flushes
-	}
-	if supports[http.Hijacker](w.inner) {
-		has |= hijacks
-	}
+	has := wrappedCapabilities(w.inner)
 	pusher, ok := w.inner.(http.Pusher)
 	if ok {
 		has |= pushes

@@ -38,7 +38,7 @@ func Parse(text string) (netip.Addr, bool) {
 	}
 	// Creating an error costs more than looking for a colon first, so ParseAddrPort only runs
 	// if there may be a port.
-	if strings.Count(text, ":") == 1 || strings.Contains(text, "]:") {
+	if HasPort(text) {
 		if a, err := netip.ParseAddrPort(text); err == nil {
 			return Normal(a.Addr()), true
 		}
@@ -50,6 +50,11 @@ func Parse(text string) (netip.Addr, bool) {
 	}
 	a, err := netip.ParseAddr(text)
 	return Normal(a), err == nil
+}
+
+// HasPort reports whether text has a port, provided that [Parse] accepts it.
+func HasPort(text string) bool {
+	return strings.Count(text, ":") == 1 || strings.Contains(text, "]:")
 }
 
 // ParsePrefix parses a network, or a single address as a network. It drops bits after the

@@ -13,7 +13,7 @@ import (
 // That the address appears in a header proves nothing, because a client can put its own address there. But net/http's
 // server always gives RemoteAddr a port, and such middleware leaves the port out.
 func isReplaced(r *http.Request, peer netip.Addr) bool {
-	if !peer.IsValid() || hasPort(r.RemoteAddr) || r.Context().Value(http.ServerContextKey) == nil {
+	if !peer.IsValid() || address.HasPort(r.RemoteAddr) || r.Context().Value(http.ServerContextKey) == nil {
 		return false
 	}
 	for _, name := range [...]string{forwardedFor, "X-Real-Ip", "True-Client-Ip"} {
@@ -24,9 +24,4 @@ func isReplaced(r *http.Request, peer netip.Addr) bool {
 		}
 	}
 	return false
-}
-
-func hasPort(remoteAddr string) bool {
-	_, err := netip.ParseAddrPort(remoteAddr)
-	return err == nil
 }
