@@ -81,11 +81,11 @@ type Pinned struct {
 
 // Pin saves the headers that [Set] has set in h, if any.
 func Pin(h http.Header) Pinned {
-	lines := linesOf(h)
-	if lines == nil {
-		return Pinned{}
+	var p Pinned
+	p.setLines(linesOf(h))
+	if p.policy == nil {
+		return p
 	}
-	p := Pinned{mark: lines[1], left: lines[2], policy: lines}
 	for name, values := range h {
 		if i := canonicalFieldOf(name); i >= 0 && len(values) > 0 {
 			p.values[i] = values[0]
@@ -112,16 +112,21 @@ func Keep(h http.Header, keep []string) Pinned {
 }
 
 // copyTo sets the headers that have a value, and deletes the others.
-func (p *Pinned) copyTo(h http.Header) {
+func (p *Pinned) copyTo(h http.Header) { p.copyChanges(h, nil) }
+
+// copyChanges is like copyTo, but leaves a header alone if current, which may be nil, shows that h has its value.
+func (p *Pinned) copyChanges(h http.Header, current *[len(names)]string) {
 	lines := make([]string, len(names)-1+len(policyLines{})) // one allocation for all headers
 	p.setPolicy(h, (*policyLines)(lines[len(names)-1:]))
 	for i := policyField + 1; i < len(names); i++ {
-		if p.values[i] == "" {
+		switch {
+		case current != nil && current[i] == p.values[i]:
+		case p.values[i] == "":
 			delete(h, names[i])
-			continue
+		default:
+			lines[i-1] = p.values[i]
+			h[names[i]] = lines[i-1 : i : i]
 		}
-		lines[i-1] = p.values[i]
-		h[names[i]] = lines[i-1 : i : i]
 	}
 }
 
@@ -143,65 +148,63 @@ func (p *Pinned) setPolicy(h http.Header, lines *policyLines) {
 // the other verdict. Otherwise RateLimit and RateLimit-Policy list the limits of both, and the remaining headers
 // describe the verdict with the least remaining quota.
 func (p *Pinned) Restore(h http.Header) {
-	if p.mark == "" || p.areIntactIn(h) {
+	if p.mark == "" {
 		return
 	}
-	p.includeLater(h)
-	for name := range h {
-		i := canonicalFieldOf(name)
-		if i < 0 && Includes(name) || i >= 0 && p.values[i] == "" {
-			delete(h, name)
-		}
+	found, isIrregular := readAndTidy(h)
+	if found.policy == p.policy && found.values == p.values && !isIrregular {
+		return // as for nearly all responses
 	}
-	for i, value := range &p.values {
-		current := h[names[i]]
-		switch {
-		case i == policyField:
-			p.setPolicy(h, new(policyLines))
-		case value == "":
-		case len(current) != 1 || current[0] != value:
-			h[names[i]] = []string{value}
-		}
+	if found.policy != nil && found.policy != p.policy {
+		p.include(&found)
 	}
+	if isIrregular {
+		p.copyTo(h)
+		return
+	}
+	p.copyChanges(h, &found.values)
 }
 
-// areIntactIn reports whether h has exactly the pinned headers, as it does for nearly all responses.
-func (p *Pinned) areIntactIn(h http.Header) bool {
-	if linesOf(h) != p.policy {
-		return false
-	}
-	missing := 0
-	for _, value := range &p.values {
-		if value != "" {
-			missing++
-		}
-	}
+// readAndTidy returns the rate limit headers in h, and deletes those whose names are not in canonical form. It also
+// reports whether one of them has several values or an empty one.
+func readAndTidy(h http.Header) (found Pinned, isIrregular bool) {
 	for name, values := range h {
 		i := canonicalFieldOf(name)
-		switch {
-		case i < 0 && Includes(name):
-			return false
-		case i < 0, i == policyField && len(values) == 0:
-		case len(values) != 1 || values[0] == "" || values[0] != p.values[i]:
-			return false
-		default:
-			missing--
+		if i < 0 {
+			if Includes(name) {
+				delete(h, name)
+			}
+			continue
+		}
+		if len(values) > 0 {
+			found.values[i] = values[0]
+		}
+		if i == policyField {
+			found.setLines(linesIn(values))
+		}
+		isOmitted := i == policyField && len(values) == 0
+		if !isOmitted && (len(values) != 1 || values[0] == "") {
+			isIrregular = true
 		}
 	}
-	return missing == 0
+	return found, isIrregular
 }
 
-// includeLater adds the headers in h to the pinned headers, if they belong to a later verdict.
-func (p *Pinned) includeLater(h http.Header) {
-	lines := linesOf(h)
-	if lines == nil || lines == p.policy {
-		return
+// setLines takes what [Set] has recorded beside the headers. lines may be nil.
+func (p *Pinned) setLines(lines *policyLines) {
+	if lines != nil {
+		p.mark = lines[1]
+		p.left = lines[2]
+		p.policy = lines
 	}
+}
+
+// include adds the headers of a later verdict to the pinned headers.
+func (p *Pinned) include(later *Pinned) {
 	earlier := *p
-	later := Pin(h)
 	laterIsStricter := later.remaining() <= earlier.remaining()
 	if laterIsStricter {
-		*p = later
+		*p = *later
 	}
 	if p.mark == refusedMark {
 		return
