@@ -32,9 +32,10 @@ type callerLimits struct {
 }
 
 type callerLimit struct {
-	compiled *rules.CallerRule
-	numbers  callerNumbers // of compiled
-	used     atomic.Int64  // the time of the last request, to within a second
+	compiled       *rules.CallerRule
+	numbers        callerNumbers // of compiled
+	name, timezone string        // copies, because the caller's may be part of a large message
+	used           atomic.Int64  // the time of the last request, to within a second
 }
 
 func newCallerLimits(cfg *Config) *callerLimits {
@@ -46,32 +47,61 @@ func newCallerLimits(cfg *Config) *callerLimits {
 	}
 }
 
-// compile is rules.CompileCallerLimit for the limits that this node accepts. It does not allocate if l is in use
-// and its numbers are cached.
+// compile is rules.CompileCallerLimit for the limits that this node accepts. It does not allocate if l was used
+// recently.
 func (c *callerLimits) compile(l limit.CallerLimit) (*rules.CallerRule, error) {
 	if err := c.checkAvailable(l.Calendar); err != nil {
 		return nil, err
 	}
-	oversize.Fit(&l)
+	l.Label = ""
 	now := c.cfg.Now()
-	c.mu.RLock()
-	known := c.inUse[slotOf(l)]
-	if known == nil && c.needsRounding(&l) {
-		l.Window = roundWindow(l.Window)
-		known = c.inUse[slotOf(l)]
+	place := c.variants.placeOf(&l)
+	recent := place.Load()
+	if recent != nil && recent.limit == l {
+		recent.of.touch(now)
+		return recent.compiled, nil
 	}
-	if known != nil && now-known.used.Load() > int64(time.Second) {
-		known.used.Store(now)
-	}
-	c.mu.RUnlock()
-	if known != nil {
-		return c.variants.get(known, &l)
-	}
-	compiled, err := rules.CompileCallerLimit(l)
+	found, err := c.variantOf(l, now)
 	if err != nil {
 		return nil, err
 	}
-	return c.variants.get(c.add(now, l, compiled), &l)
+	place.Store(found)
+	return found.compiled, nil
+}
+
+// variantOf compiles l, with the help of a known limit that differs only in its numbers.
+func (c *callerLimits) variantOf(l limit.CallerLimit, now int64) (*variant, error) {
+	fitted := l
+	oversize.Fit(&fitted)
+	known := c.find(&fitted)
+	if known == nil {
+		compiled, err := rules.CompileCallerLimit(fitted)
+		if err != nil {
+			return nil, err
+		}
+		known = c.add(now, fitted, compiled)
+	}
+	known.touch(now)
+	return known.variant(l, &fitted)
+}
+
+// find returns the known limit for l, or nil. It may round l's window.
+func (c *callerLimits) find(l *limit.CallerLimit) *callerLimit {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	known := c.inUse[slotOf(*l)]
+	if known == nil && c.needsRounding(l) {
+		l.Window = roundWindow(l.Window)
+		known = c.inUse[slotOf(*l)]
+	}
+	return known
+}
+
+// touch records a request.
+func (l *callerLimit) touch(now int64) {
+	if now-l.used.Load() > int64(time.Second) {
+		l.used.Store(now)
+	}
 }
 
 // slotOf returns the key under which l is kept.
@@ -108,9 +138,9 @@ func (c *callerLimits) add(now int64, l limit.CallerLimit, compiled *rules.Calle
 	}
 	c.sweep(now)
 	c.makeRoom()
-	slot.Name = strings.Clone(l.Name) // it may be part of a large message
+	slot.Name = strings.Clone(l.Name)
 	slot.Timezone = strings.Clone(l.Timezone)
-	added := &callerLimit{compiled: compiled, numbers: numbersOf(&l)}
+	added := &callerLimit{compiled: compiled, numbers: numbersOf(&l), name: slot.Name, timezone: slot.Timezone}
 	added.used.Store(now)
 	c.inUse[slot] = added
 	c.byName[slot.Name]++

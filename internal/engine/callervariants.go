@@ -18,15 +18,25 @@ func numbersOf(l *limit.CallerLimit) callerNumbers {
 	return callerNumbers{limit: l.Limit, burst: l.Burst, estimate: l.Estimate, nominal: l.NominalLimit}
 }
 
-// A variant is a known limit with other numbers.
+// A variant is a limit as a caller has sent it. It is a known limit, possibly with other numbers.
 type variant struct {
-	variantKey
+	limit    limit.CallerLimit
+	of       *callerLimit
 	compiled *rules.CallerRule
 }
 
-type variantKey struct {
-	of      *callerLimit
-	numbers callerNumbers
+// variant returns the variant for sent. Its fitted form differs from l at most in its numbers.
+func (l *callerLimit) variant(sent limit.CallerLimit, fitted *limit.CallerLimit) (*variant, error) {
+	sent.Name = l.name
+	sent.Timezone = l.timezone
+	if numbersOf(fitted) == l.numbers {
+		return &variant{limit: sent, of: l, compiled: l.compiled}, nil
+	}
+	compiled, err := l.compiled.WithNumbers(*fitted)
+	if err != nil {
+		return nil, err
+	}
+	return &variant{limit: sent, of: l, compiled: compiled}, nil
 }
 
 // variantCache keeps recent variants. Each variant has one place, and replaces whatever is there, so the cache needs
@@ -40,20 +50,9 @@ func newVariantCache() variantCache {
 	return variantCache{seed: maphash.MakeSeed(), places: make([]atomic.Pointer[variant], cachedVariants)}
 }
 
-// get returns the compiled form of l, which differs from the known limit at most in its numbers.
-func (c *variantCache) get(known *callerLimit, l *limit.CallerLimit) (*rules.CallerRule, error) {
-	key := variantKey{of: known, numbers: numbersOf(l)}
-	if key.numbers == known.numbers {
-		return known.compiled, nil
-	}
-	place := &c.places[maphash.Comparable(c.seed, key)%cachedVariants]
-	if cached := place.Load(); cached != nil && cached.variantKey == key {
-		return cached.compiled, nil
-	}
-	compiled, err := known.compiled.WithNumbers(*l)
-	if err != nil {
-		return nil, err
-	}
-	place.Store(&variant{variantKey: key, compiled: compiled})
-	return compiled, nil
+// placeOf returns the place of l. It ignores the fields that rarely differ between limits with the same name.
+func (c *variantCache) placeOf(l *limit.CallerLimit) *atomic.Pointer[variant] {
+	numbers := [...]int64{l.Limit, l.Burst, l.Estimate, l.NominalLimit, int64(l.Window), int64(l.Calendar), l.BillingDay}
+	hash := maphash.String(c.seed, l.Name) + maphash.String(c.seed, l.Timezone) + maphash.Comparable(c.seed, numbers)
+	return &c.places[hash%cachedVariants]
 }
