@@ -17,6 +17,8 @@ import (
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
+	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -154,6 +156,7 @@ func (n *pooledNode) setAdminAPI(in *nodeconfig.Inputs) {
 	}
 	identity, _ := httpfront.NewIdentity(httpfront.IdentityConfig{}) // the default is valid
 	editor := admin.NewEditor(func() (*node.Node, error) { return n.running, nil }, in.Log, in.Log)
+	admin.ServeChecks(&cfg, n.running, httpapi.Config{Identity: (*gate.Identity)(identity), Logger: in.Log})
 	api := admin.Handler(cfg, editor, identity)
 	n.adminAPI.Store(&api)
 }

@@ -227,6 +227,37 @@ func TestAdminAPIRequiresAToken(t *testing.T) {
 	expect(second, 200)
 }
 
+func TestAdminAPIServesTheCommandsAboutAClient(t *testing.T) {
+	const read, support, full = "0123456789abcdef-read", "0123456789abcdef-support", "0123456789abcdef-full"
+	s, admin := newSite(t), servertest.FreeAddress(t)
+	tokens := s.write("tokens", read+" read\n"+support+" support\n"+full)
+	s.mustLoad(s.embedded(1, "admin "+admin+"\nadmin_token_file "+tokens), "ringlimit")
+	expect := func(path, token string, want int) {
+		t.Helper()
+		r, _ := http.NewRequest("POST", "http://"+admin+path, strings.NewReader(`{"key": "ip:127.0.0.1"}`))
+		r.Close = true
+		r.Header.Set("Authorization", "Bearer "+token)
+		r.Header.Set("Content-Type", "application/json")
+		response, err := http.DefaultClient.Do(r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		response.Body.Close()
+		if response.StatusCode != want {
+			t.Errorf("%s with the token %q: %d, want %d", path, token, response.StatusCode, want)
+		}
+	}
+	s.expect(200, "/")
+	expect("/v1/usage?search=true", "", 401)
+	expect("/v1/usage?search=true", read, 200)
+	expect("/v1/reset?search=true", read, 403)
+	expect("/v1/check", support, 403)
+	s.expect(429, "/")
+	expect("/v1/reset?search=true", support, 200)
+	expect("/v1/check", full, 200)
+	s.expect(429, "/")
+}
+
 func TestTwoVariablesMakeACluster(t *testing.T) {
 	t.Setenv("RINGLIMIT_JOIN", "caddy-peers")
 	t.Setenv("RINGLIMIT_SECRET", "0123456789abcdef")
