@@ -38,8 +38,8 @@ file and from published lists are independent: requests are denied as long as an
 network on each line, or is in Spamhaus's JSON form. Networks that are huge, or that include
 loopback, private, reserved or exempt addresses, are skipped with a warning.
 
-The ban survives restarts and changes to the rule file. It has no effect when Envoy sends
-descriptors, because only the limits in their domain apply to those requests.`,
+The ban survives restarts and changes to the rule file. It also denies Envoy's calls whose
+descriptors have the address or the key.`,
 		Example: `  ringlimit ban 192.0.2.0/24
   ringlimit ban cust_13 --for 1h --reason "card testing"
   ringlimit ban --from drop.txt --reason drop --replace`,

@@ -48,7 +48,7 @@ func (e *Engine) noteDeniedDescriptor(d *descriptor.Descriptor, s *descriptor.St
 		rule.Tier = s.Rule.Tier // the rule of an override has no names
 		rule.Name = s.Rule.Name
 		denial := search.Denial{Clients: []string{text}, Rule: &rule, Descriptor: text}
-		for _, value := range s.OwnValues(d.Pairs) {
+		for _, value := range s.SearchValues(d.Pairs) {
 			for _, shown := range e.cfg.Privacy.NamesOfValue(value) {
 				if strings.Contains(text, shown) { // the text may be clipped
 					denial.Clients = append(denial.Clients, strings.Clone(shown))

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -19,20 +20,26 @@ type Keeper interface {
 	SettleAll(ctx context.Context, all []descriptor.Settlement)
 }
 
-// CheckDescriptors answers a request of Envoy by the limits of its domain, and settles the holds that
-// the request names.
+// CheckDescriptors answers a request of Envoy by the bans and the limits of its domain, and settles the
+// holds that the request names.
 func (e *Engine) CheckDescriptors(ctx context.Context, req *descriptor.Request) (descriptor.Response, error) {
 	if err := e.failed(); err != nil {
 		return descriptor.Response{}, err
 	}
 	s := e.scratch.Get().(*scratch)
 	defer e.release(s)
+	set := e.rules()
+	if set.HasBans() {
+		resp, banned := e.denyBanned(set, req, s)
+		if banned {
+			return resp, nil
+		}
+	}
 	s.hop.begin(e.cfg.Tracer)
 	if e.cfg.Tracer != nil {
 		s.hop.label = e.cfg.Metrics.RuleLabel
 	}
 	counters := &descriptorCounters{engine: e, scratch: s}
-	set := e.rules()
 	if set.HasRaises() {
 		withRaises := *req
 		withRaises.Raise = set.RaisedDescriptorRule
@@ -57,6 +64,34 @@ func (e *Engine) CheckDescriptors(ctx context.Context, req *descriptor.Request) 
 	}
 	s.hop.end(ctx, spanName(algorithm.Take))
 	return resp, nil
+}
+
+// denyBanned reports whether a ban denies a request of Envoy, and if so returns the response. It charges nothing.
+func (e *Engine) denyBanned(set *rules.Set, req *descriptor.Request, s *scratch) (descriptor.Response, bool) {
+	if !req.ObeysBans() {
+		return descriptor.Response{}, false
+	}
+	now := e.now()
+	ban, banned := set.DescriptorBan(req, now, &s.matches)
+	if !banned {
+		return descriptor.Response{}, false
+	}
+	e.observeBan(ban, now, s)
+	resp := descriptor.Response{Refused: true, Banned: true, BanLeft: s.verdict[0].RetryAfter, Statuses: make([]descriptor.Status, len(req.Descriptors))}
+	if e.cfg.Namer != nil {
+		resp.Hasher = e.cfg.Namer
+	}
+	return resp, true
+}
+
+// observeBan writes the verdict of a ban to s, and passes it to the metrics and the recorder.
+func (e *Engine) observeBan(ban rules.DescriptorBan, now time.Time, s *scratch) {
+	v := &s.verdict[0]
+	*v = ban.Verdict(now)
+	e.cfg.Metrics.Decided(v, s.stripe)
+	if e.cfg.Recorder != nil {
+		e.recordBlocked(&ban.Client, &ban.Entry, v)
+	}
 }
 
 func isInputError(err error) bool {

@@ -99,13 +99,23 @@ func (e *Engine) recallCharge(s *scratch, charge algorithm.Charge, stale bool) (
 // RecallDescriptors is Recall for a request of Envoy that neither refunds nor settles anything. Limits that
 // are not known to deny the request appear unused.
 func (e *Engine) RecallDescriptors(req *descriptor.Request, shed bool) (descriptor.Response, bool) {
-	if req.Shadow || e.failed() != nil {
+	if e.failed() != nil {
 		return descriptor.Response{}, false
 	}
 	s := e.scratch.Get().(*scratch)
 	defer e.release(s)
+	set := e.cfg.Rules.Set()
+	if set.HasBans() {
+		resp, banned := e.denyBanned(set, req, s)
+		if banned {
+			return resp, true
+		}
+	}
+	if req.Shadow {
+		return descriptor.Response{}, false
+	}
 	counters := &recalledCounters{engine: e, scratch: s, shed: shed}
-	resp, err := e.cfg.Rules.Set().Domain(req.Domain).Decide(context.Background(), counters, req)
+	resp, err := set.Domain(req.Domain).Decide(context.Background(), counters, req)
 	if err != nil || resp.UnknownDomain { // its limits may not have arrived yet
 		return descriptor.Response{}, false
 	}

@@ -205,6 +205,7 @@ type prefixLookup interface {
 	LookupPrefixLPM(netip.Prefix) (netip.Prefix, networkValue, bool)
 	OverlapsPrefix(netip.Prefix) bool
 	Subnets(netip.Prefix) iter.Seq2[netip.Prefix, networkValue]
+	Supernets(netip.Prefix) iter.Seq2[netip.Prefix, networkValue]
 }
 
 // networkValue is what is listed for one network. A networkTable uses entries, and a tableIndex uses row. They share
@@ -326,9 +327,9 @@ func (s *Set) checkListSizes(before *Set) (problems []Problem) {
 // listWarnings warns of entries of blocked and exempt that do less than they seem to.
 func (s *Set) listWarnings() (warnings []string) {
 	for _, kind := range listKinds {
-		if s.count(kind) > 0 && len(s.domains) > 0 && len(s.tiers) == 0 {
-			warnings = append(warnings, fmt.Sprintf("%s: does not apply to Envoy's descriptors; "+
-				"give the domain a descriptor with that value and requests_per_unit: 0 or unlimited: true instead", kind))
+		if kind == ExemptEntity && s.count(kind) > 0 && len(s.domains) > 0 && len(s.tiers) == 0 {
+			warnings = append(warnings, "exempt: does not apply to Envoy's descriptors; "+
+				"give the domain a descriptor with that value and unlimited: true instead")
 		}
 		if network, found := s.list(kind).firstNetworkAsClient(); found {
 			warning := fmt.Sprintf("%s: client: %q matches only a key with exactly that text; "+

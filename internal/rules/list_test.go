@@ -283,9 +283,9 @@ func TestWarningsOfListsWithoutEffect(t *testing.T) {
 	const domain = "domains: {edge: {descriptors: [{key: a, rate_limit: {unit: second, requests_per_unit: 1}}]}}\n"
 	const tier = "tiers: {default: [{name: all, algorithm: token_bucket, limit: 1, window: 1s}]}\n"
 	for text, want := range map[string]string{
-		domain + "blocked: [{ip: 192.0.2.1}]":                          "blocked: does not apply to Envoy's descriptors",
+		domain + "exempt: [{ip: 192.0.2.1}]":                           "exempt: does not apply to Envoy's descriptors",
 		tier + "exempt: [{client: 10.1.0.0/16}, {client: 10.0.0.0/8}]": `exempt: client: "10.0.0.0/8" matches only a key`,
-		domain + tier + "blocked: [{ip: 192.0.2.1}, {client: a/b}]":    "",
+		domain + "blocked: [{ip: 192.0.2.1}, {client: a/b}]":           "",
 	} {
 		got := strings.Join(parseLists(t, text).Warnings(), "\n")
 		if !strings.HasPrefix(got, want) || (got == "") != (want == "") || strings.Contains(got, "\n") {

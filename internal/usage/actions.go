@@ -2,7 +2,6 @@ package usage
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -19,7 +18,6 @@ func (v *View) addActions(found *status.Lookup, set *rules.Set, rows []row) {
 		l.CanRaise = l.Raise != nil
 		found.CanReset = found.CanReset || l.CanReset && isResetWith(found.Subject, l)
 	}
-	found.CanReset = found.CanReset && !hasSeveralDescriptors(rows)
 }
 
 // resetOf returns the reset that clears a limit, or nil if there is nothing to clear.
@@ -64,19 +62,4 @@ func raiseOf(r *row) *status.RaiseTarget {
 	}
 	counted := values{key: raise.Client, account: raise.Account, others: map[string]string{byIP: raise.IP}}
 	return &status.RaiseTarget{Subject: counted.subject(), Rule: raise.Rule}
-}
-
-// mayBeBehindEnvoy reports whether nothing suggests that a customer's requests come any other way than as Envoy's
-// descriptors, to which bans do not apply.
-func mayBeBehindEnvoy(set *rules.Set, found *status.Lookup) bool {
-	isCounted := slices.ContainsFunc(found.Limits, func(l status.ClientLimit) bool { return l.Origin != status.OriginEnvoy })
-	for _, tier := range set.Tiers() {
-		isCounted = isCounted || hasRules(set, tier)
-	}
-	return len(set.Domains()) > 0 && !isCounted && len(found.Denials) == 0
-}
-
-func hasRules(set *rules.Set, tier string) bool {
-	x, err := set.Explain(&limit.Request{Key: absentKey, Tier: tier})
-	return err == nil && len(x.Rules) > 0
 }

@@ -54,12 +54,12 @@ func (v *View) FindCustomer(ctx context.Context, subject status.Subject, req lim
 	if v.cfg.Denied != nil {
 		found.Denials = ownDenials(set, &found, v.cfg.Denied(ctx))
 	}
-	requireEvidence(&found, set)
+	requireEvidence(&found)
 	return found, nil
 }
 
 // likelier returns the reading of a name that somebody more likely means, with the other reading in Also if that is known
-// too. A key with only a ban or an entry yields to a descriptor, because Envoy's requests are subject to neither.
+// too. A key with only a ban or an entry yields to a descriptor, whose lookup shows the ban too.
 func likelier(first, second *status.Lookup) status.Lookup {
 	switch {
 	case !second.Known:
@@ -92,7 +92,7 @@ func (v *View) readingsOf(ctx context.Context, set *rules.Set, subject status.Su
 	}
 	q := v.queryFor(set, v.namesOf(set, req))
 	q.Add(&search.Query{Accounts: []string{name}, Attributes: []string{name, value}})
-	q.Add(v.descriptorQuery(name))
+	q.Add(v.descriptorQuery(readEnvoyName(name, false)))
 	v.search(ctx, f, q)
 
 	readings := append(v.clientsOfKey(set, name, f), first, status.Subject{Kind: status.AccountSubject, Name: name})

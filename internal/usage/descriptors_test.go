@@ -79,11 +79,12 @@ func TestInvalidDescriptors(t *testing.T) {
 }
 
 func TestExportOfDescriptors(t *testing.T) {
-	// The lists do not apply to descriptors, and their names are hashes already.
-	w := newWorld(t, rules.BothNames, envoyRules+`blocked: [{route: "*"}]`)
+	// The names of descriptors are hashes already, so the export cannot tell which of them are banned.
+	w := newWorld(t, rules.BothNames, envoyRules)
 	w.hit("user=ann", 7, false)
 	w.hit("right=a", 1, false)
 	w.hit("left=a", 4, false) // overdrawn counters of left and right look the same
+	w.configure(envoyRules + `blocked: [{route: "*"}]`)
 	rows := w.export(status.CounterFilter{Tier: status.EnvoyTier})
 	for i := range rows {
 		if strings.HasPrefix(rows[i].Client, rules.HashedPrefix) {

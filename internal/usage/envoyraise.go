@@ -12,7 +12,7 @@ import (
 // applyRaises gives the limit of a descriptor the raises of its values, and says what a further raise must name. The
 // lookup was for name.
 func (v *View) applyRaises(set *rules.Set, l *tierLimit, name string) {
-	own := v.ownValues(set, l, name)
+	own := ownValues(set, l)
 	for _, value := range own {
 		l.Rule = set.RaisedDescriptorRule(l.Rule, value)
 	}
@@ -26,23 +26,10 @@ func (v *View) applyRaises(set *rules.Set, l *tierLimit, name string) {
 	}
 }
 
-// ownValues returns the values of a descriptor that its domain does not spell out. A value is a hash if the descriptor's
-// text hides it, and name does not reveal it.
-func (v *View) ownValues(set *rules.Set, l *tierLimit, name string) []string {
-	plain := map[string]string{}
-	for _, shown := range v.cfg.Privacy.NamesOfValue(name) {
-		plain[shown] = name
-	}
-	named, _ := descriptor.Parse(name) // a text that cannot be parsed has no pairs
-	for _, p := range named.Pairs {
-		plain[v.cfg.Privacy.ShowDescriptor(p)] = p.Value
-	}
-	d, _ := descriptor.Parse(l.envoy.text)
-	for i, p := range d.Pairs {
-		if value, known := plain[p.Value]; known {
-			d.Pairs[i].Value = value
-		}
-	}
+// ownValues returns the values of a descriptor that its domain does not spell out. A value is a hash if the lookup does
+// not know it.
+func ownValues(set *rules.Set, l *tierLimit) []string {
+	d := descriptor.Descriptor{Pairs: l.envoy.pairs}
 	statuses, err := set.Domain(l.envoy.domain).Match(&descriptor.Request{Domain: l.envoy.domain, Descriptors: []descriptor.Descriptor{d}})
 	if err != nil || !statuses[0].Counts() || statuses[0].Limit.Rule.Name != l.Rule.Name {
 		return nil

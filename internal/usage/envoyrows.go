@@ -24,12 +24,18 @@ const maxDescriptors = 2000
 
 // An envoyLimit describes the counter of a descriptor.
 type envoyLimit struct {
-	domain  string
-	text    string // as the list of denied clients shows it
-	isQuota bool   // it denies only together with other quotas
+	domain string
+	text   string            // as the list of denied clients shows it
+	pairs  []descriptor.Pair // with the hashes of text for the values that the lookup does not know
+	envoyMatch
+	isQuota bool // it denies only together with other quotas
 	// isCertain means that the counter is worth showing without usage: it was named, or it has denied a request.
 	isCertain bool
 	raise     *status.RaiseTarget // nil if no raise would apply
+}
+
+func (e *envoyLimit) hasCredential() bool {
+	return slices.ContainsFunc(e.pairs, descriptor.Pair.IsCredential)
 }
 
 // isAlternativeTo reports whether two descriptors differ only in their values, as they do after a change of plan.
@@ -41,19 +47,23 @@ func (e *envoyLimit) isAlternativeTo(other *envoyLimit) bool {
 }
 
 // descriptorQuery returns the query for the denials of a value, or of a descriptor's text.
-func (v *View) descriptorQuery(name string) *search.Query {
-	return &search.Query{Clients: []string{name, v.cfg.Privacy.Show(name)}}
+func (v *View) descriptorQuery(name *envoyName) *search.Query {
+	q := &search.Query{Clients: []string{name.text}}
+	for _, value := range name.soughtValues() {
+		q.Add(&search.Query{Clients: v.cfg.Privacy.NamesOfValue(value)})
+	}
+	return q
 }
 
 // descriptorRows returns the rows of Envoy's counters for a value, or for a descriptor like plan=free,user=ann.
-func (v *View) descriptorRows(ctx context.Context, set *rules.Set, name string, f *findings) ([]row, error) {
+func (v *View) descriptorRows(ctx context.Context, set *rules.Set, name *envoyName, f *findings) ([]row, error) {
 	v.search(ctx, f, v.descriptorQuery(name))
 	var limits []tierLimit
 	for _, domain := range set.Domains() {
-		for _, pairs := range set.Domain(domain).DescriptorsWith(name) {
+		for _, pairs := range set.Domain(domain).DescriptorsWith(name.valuesFor) {
 			limits = append(limits, v.descriptorLimits(set, domain, pairs, false)...)
 		}
-		if d, err := descriptor.Parse(name); err == nil && strings.Contains(name, "=") && !v.hasHashes(d.Pairs) {
+		if d, err := descriptor.Parse(name.text); err == nil && strings.Contains(name.text, "=") && !v.hasHashes(d.Pairs) {
 			limits = append(limits, v.descriptorLimits(set, domain, d.Pairs, true)...)
 		}
 	}
@@ -64,14 +74,49 @@ func (v *View) descriptorRows(ctx context.Context, set *rules.Set, name string, 
 		limits = limits[:maxDescriptors]
 		f.missed = search.ErrTooMany
 	}
+	plain := v.plainValues(name)
 	for i := range limits {
-		v.applyRaises(set, &limits[i], name)
+		l := limits[i].envoy
+		if l.pairs == nil {
+			l.pairs = revealedPairs(l.text, plain)
+		}
+		l.envoyMatch = name.match(set.Domain(l.domain), l.pairs)
+		l.isSpelled = l.text == name.text || slices.Equal(l.pairs, revealedPairs(name.text, nil))
+		v.applyRaises(set, &limits[i], name.text)
 	}
 	rows, err := v.readRows(ctx, limits) // without overdrafts, which include denied requests
 	if err != nil {
 		return nil, err
 	}
+	for i := range rows {
+		rows[i].Shared = rows[i].envoy.isShared
+	}
 	return shownDescriptorRows(rows), nil
+}
+
+// plainValues returns the values that a name reveals, by the texts that lists show for them.
+func (v *View) plainValues(name *envoyName) map[string]string {
+	plain := map[string]string{}
+	for _, value := range name.soughtValues() {
+		for _, shown := range v.cfg.Privacy.NamesOfValue(value) {
+			plain[shown] = value
+		}
+	}
+	for _, p := range revealedPairs(name.text, nil) {
+		plain[v.cfg.Privacy.ShowDescriptor(p)] = p.Value
+	}
+	return plain
+}
+
+// revealedPairs returns the pairs of a descriptor's text, with plain values in place of the hashes that plain knows.
+func revealedPairs(text string, plain map[string]string) []descriptor.Pair {
+	d, _ := descriptor.Parse(text) // a text that cannot be parsed has no pairs
+	for i, p := range d.Pairs {
+		if value, known := plain[p.Value]; known {
+			d.Pairs[i].Value = value
+		}
+	}
+	return d.Pairs
 }
 
 // hasHashes reports whether a descriptor comes from a list that hides its values.
@@ -91,7 +136,7 @@ func (v *View) descriptorLimits(set *rules.Set, name string, pairs []descriptor.
 	s := &statuses[0]
 	for i, c := range domain.Counters(name, pairs) {
 		envoy := &envoyLimit{
-			domain: name, text: Clip(s.Client(pairs, v.cfg.Privacy.ShowDescriptor)),
+			domain: name, pairs: pairs, text: Clip(s.Client(pairs, v.cfg.Privacy.ShowDescriptor)),
 			isQuota: s.Entry.QuotaMode, isCertain: isCertain && i == 0,
 		}
 		limits = append(limits, tierLimit{Winner: rules.Winner{Counter: c.Counter, Rule: c.Rule}, envoy: envoy})
@@ -128,9 +173,13 @@ func addDeniedLimit(limits []tierLimit, set *rules.Set, d *search.Denial) []tier
 	return append(limits, tierLimit{Winner: rules.Winner{Counter: d.Counter, Rule: rule}, envoy: envoy})
 }
 
-// shownDescriptorRows drops the rows for which there is no evidence, and the unused counter of a monthly limit.
+// shownDescriptorRows drops repeated rows, the rows for which there is no evidence, and the unused counter of a monthly limit.
 func shownDescriptorRows(rows []row) (shown []row) {
 	for _, r := range rows {
+		isRepeated := slices.ContainsFunc(shown, func(other row) bool { return bytes.Equal(other.winner.Counter, r.winner.Counter) })
+		if isRepeated {
+			continue
+		}
 		isTwin := func(other row) bool {
 			return other.envoy.domain == r.envoy.domain && other.envoy.text == r.envoy.text && other.isUsed()
 		}
@@ -139,9 +188,4 @@ func shownDescriptorRows(rows []row) (shown []row) {
 		}
 	}
 	return shown
-}
-
-// hasSeveralDescriptors reports whether the rows belong to more than one descriptor, and so perhaps to several customers.
-func hasSeveralDescriptors(rows []row) bool {
-	return slices.ContainsFunc(rows, func(r row) bool { return r.envoy != nil && r.envoy.text != rows[0].envoy.text })
 }

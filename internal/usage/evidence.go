@@ -12,14 +12,8 @@ import (
 
 // requireEvidence completes a lookup's state. Finding no reason for a denial is not enough to call a customer allowed:
 // the lookup must also have seen the customer, and all counters that can deny it.
-func requireEvidence(found *status.Lookup, set *rules.Set) {
-	found.CanBan = !isValue(found.Subject) && !mayBeBehindEnvoy(set, found)
-	if !found.CanBan && len(found.Blocks) > 0 {
-		found.Reasons = slices.DeleteFunc(found.Reasons, func(r status.Reason) bool { return r.Kind == status.ReasonBan })
-		found.State = status.CustomerUnknown
-		found.StateText = "There is a ban, but it has denied no request in the last minute. Bans do not apply to Envoy's descriptors."
-		return
-	}
+func requireEvidence(found *status.Lookup) {
+	found.CanBan = found.CanBan || !isValue(found.Subject)
 	if found.State != status.CustomerAllowed && found.State != status.CustomerUnknown {
 		return
 	}

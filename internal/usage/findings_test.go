@@ -210,21 +210,21 @@ func (w *world) envoyAllows(text string) bool {
 
 func TestCustomersBehindEnvoy(t *testing.T) {
 	for _, names := range allNames {
-		w := newWorld(t, names, envoyDomain+"blocked: [{client: ann}, {client: idle}]")
+		w := newWorld(t, names, envoyDomain+"blocked: [{client: idle}]")
 		w.envoyAllows("user=ann")
 		for _, text := range []string{"org=acme,member=bob", "org=acme,member=eve"} {
 			w.envoyAllows(text)
 			w.envoyAllows(text)
 		}
-		if found := w.searchFor("idle"); found.State != status.CustomerUnknown || found.CanBan || len(found.Reasons) > 0 {
-			t.Errorf("%v: a ban without an effect gives %+v", names, found)
+		if found := w.searchFor("idle"); found.State != status.CustomerDenied || !found.CanBan || len(found.Reasons) != 1 {
+			t.Errorf("%v: a ban gives %+v", names, found)
 		}
 		if _, err := w.ResetCustomer(t.Context(), status.ResetRequest{Subject: w.searchFor("acme").Subject}, ""); err == nil {
 			t.Errorf("%v: the members of acme were reset together", names)
 		}
 		for name, text := range map[string]string{"ann": "user=ann", "bob": "org=acme,member=bob"} {
 			found := w.searchFor(name)
-			if found.State != status.CustomerDenied || found.CanBan || len(found.Reasons) != 1 || found.Reasons[0].Kind != status.LimitUsedUp {
+			if found.State != status.CustomerDenied || !found.CanBan || len(found.Reasons) != 1 || found.Reasons[0].Kind != status.LimitUsedUp {
 				t.Fatalf("%v: %s has %+v", names, name, found)
 			}
 			expect(t, "by the descriptor", describeLimits(w.searchFor(text).Limits), describeLimits(found.Limits)...)

@@ -24,7 +24,7 @@ func (v *View) Lookup(ctx context.Context, req limit.Request) (status.Lookup, er
 	if err != nil {
 		return status.Lookup{}, err
 	}
-	requireEvidence(&found, set)
+	requireEvidence(&found)
 	return found, nil
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner/search"
 )
 
 // Usage reports what the client of req has used of its limits on all routes. It charges nothing, and
@@ -48,7 +48,12 @@ func (v *View) report(ctx context.Context, req limit.Request, f *findings) (limi
 	if err != nil {
 		return limit.Usage{}, err
 	}
-	usage := limit.Usage{Exempt: client.exempt, Incomplete: client.incomplete || f.isIncomplete(), PlanUnknown: client.planUnknown()}
+	ofEnvoy, err := v.reportedDescriptorRows(ctx, set, &req, f)
+	if err != nil {
+		return limit.Usage{}, err
+	}
+	isExempt := client.exempt && len(ofEnvoy) == 0
+	usage := limit.Usage{Exempt: isExempt, Incomplete: client.incomplete || f.isIncomplete(), PlanUnknown: client.planUnknown()}
 	if client.req.Key != req.Key {
 		usage.Key = client.req.Key
 	}
@@ -56,7 +61,7 @@ func (v *View) report(ctx context.Context, req limit.Request, f *findings) (limi
 		usage.Blocked = true
 		usage.BlockedUntil = client.listing.Entry.Until
 	}
-	for _, r := range slices.Concat(client.rows, ofValue) {
+	for _, r := range slices.Concat(client.rows, ofValue, ofEnvoy) {
 		shown := r.LimitUsage
 		if f != nil {
 			shown = r.forOperator(&req, client)
@@ -74,16 +79,14 @@ func (v *View) report(ctx context.Context, req limit.Request, f *findings) (limi
 	return usage, nil
 }
 
-// rowsOfName returns the rows of the attributes and descriptors whose value is the key, if the key itself has no counters.
+// rowsOfName returns the rows of the attributes whose value is the key, if the key itself has no counters.
 func (v *View) rowsOfName(ctx context.Context, set *rules.Set, client *clientState, f *findings) (rows []row, err error) {
 	name := client.req.Key
 	if f == nil || client.hasCounters || name == "" || client.req.Limit != nil {
 		return nil, nil
 	}
-	q := v.descriptorQuery(name)
-	q.Attributes = []string{name}
-	v.search(ctx, f, q)
-	for _, subject := range append(f.attributesWith(name), status.Subject{Kind: status.DescriptorSubject, Name: name}) {
+	v.search(ctx, f, &search.Query{Attributes: []string{name}})
+	for _, subject := range f.attributesWith(name) {
 		more, err := v.valueRows(ctx, set, subject, f)
 		if err != nil {
 			return nil, err

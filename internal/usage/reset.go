@@ -71,7 +71,13 @@ func (v *View) ResetWith(ctx context.Context, asked backend.ResetRequest) (limit
 	if err := v.cfg.Namer.Check(&req); err != nil {
 		return limit.ResetResult{}, err
 	}
-	targets, err := v.findTargets(ctx, v.cfg.Rules(), req, asked.Rule, asked.Search)
+	var targets resetTargets
+	var err error
+	if asked.Search {
+		targets, err = v.findTargetsWithDescriptors(ctx, v.cfg.Rules(), req, asked.Rule)
+	} else {
+		targets, err = v.findTargets(ctx, v.cfg.Rules(), req, asked.Rule, false)
+	}
 	if err != nil {
 		return limit.ResetResult{}, err
 	}

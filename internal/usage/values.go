@@ -14,7 +14,7 @@ import (
 )
 
 // Some customers are only a value in their requests: an attribute such as an organization, or a value in a descriptor
-// of Envoy. They have counters, but no key, plan or ban.
+// of Envoy. They have counters, but no key or plan.
 
 // isValue reports whether a subject is such a customer.
 func isValue(subject status.Subject) bool {
@@ -30,7 +30,7 @@ func (v *View) valueRows(ctx context.Context, set *rules.Set, subject status.Sub
 		return nil, &limit.InputError{Field: "subject", Problem: fmt.Sprintf("must have a name of 1 to %d bytes", limit.MaxKeyBytes)}
 	}
 	if subject.Kind == status.DescriptorSubject {
-		return v.descriptorRows(ctx, set, subject.Name, f)
+		return v.descriptorRows(ctx, set, readEnvoyName(subject.Name, false), f)
 	}
 	return v.attributeRows(ctx, set, subject.Name, f)
 }
@@ -100,7 +100,13 @@ func (v *View) lookUpValue(ctx context.Context, set *rules.Set, subject status.S
 		}
 	}
 	found.Incomplete = found.Incomplete || f.missed != nil
+	if subject.Kind == status.DescriptorSubject {
+		v.addDescriptorBans(&found, set, rows)
+	}
 	v.addActions(&found, set, rows)
+	if _, err := wholeValueRows(rows); err != nil {
+		found.CanReset = false
+	}
 	for _, l := range found.Limits {
 		if l.CanRaise && subject.Kind == status.DescriptorSubject {
 			v.addRaises(&found, set, []limit.Request{{Key: l.Raise.Subject.Name}})
@@ -126,8 +132,11 @@ func (v *View) valueTargets(ctx context.Context, set *rules.Set, asked *status.R
 		return resetTargets{}, err
 	}
 	rows = slices.DeleteFunc(rows, func(r row) bool { return !resettable(r.winner.Rule) || !r.isSelectedBy(asked) })
-	if hasSeveralDescriptors(rows) {
-		return resetTargets{}, &limit.InputError{Field: "by", Problem: "is missing; the value occurs in several descriptors, so name one of them"}
+	if len(asked.By) == 0 {
+		rows, err = wholeValueRows(rows)
+		if err != nil {
+			return resetTargets{}, err
+		}
 	}
 	return resetTargets{active: rows, missed: f.resetError()}, nil
 }

@@ -17,6 +17,8 @@ func (s *Service) logDescriptors(req *descriptor.Request, resp *descriptor.Respo
 		status := &resp.Statuses[i]
 		_, settles := d.HoldID()
 		switch {
+		case resp.Banned:
+			log.Debug("descriptor belongs to a call that a ban denies")
 		case settles:
 			log.Debug("descriptor settles a hold")
 		case resp.UnknownDomain:

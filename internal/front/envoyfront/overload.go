@@ -38,14 +38,7 @@ func (s *Service) reject(req *descriptor.Request, err error) (*rls.RateLimitResp
 	if !problem.Overloaded {
 		return nil, problem
 	}
-	out := &rls.RateLimitResponse{
-		OverallCode:          rls.RateLimitResponse_OVER_LIMIT,
-		ResponseHeadersToAdd: []*core.HeaderValue{{Key: limitheaders.OverloadedHeader, Value: "1"}, {Key: "Retry-After", Value: "1"}},
-	}
-	for range req.Descriptors {
-		out.Statuses = append(out.Statuses, &rls.RateLimitResponse_DescriptorStatus{Code: rls.RateLimitResponse_OVER_LIMIT})
-	}
-	return out, nil
+	return denial(req, []*core.HeaderValue{{Key: limitheaders.OverloadedHeader, Value: "1"}, {Key: "Retry-After", Value: "1"}}), nil
 }
 
 // extendWait gives a call whose start was delayed more time for owners. If Envoy has not sent its timeout,

@@ -3,8 +3,10 @@ package envoyfront
 import (
 	"cmp"
 	"math"
+	"strconv"
 	"time"
 
+	core "github.com/envoyproxy/go-control-plane/envoy/config/core/v3"
 	rls "github.com/envoyproxy/go-control-plane/envoy/service/ratelimit/v3"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
@@ -31,6 +33,9 @@ func code(over bool) rls.RateLimitResponse_Code {
 }
 
 func (s *Service) response(in *rls.RateLimitRequest, req *descriptor.Request, resp *descriptor.Response) *rls.RateLimitResponse {
+	if resp.Banned {
+		return s.bannedResponse(req, resp)
+	}
 	out := &rls.RateLimitResponse{
 		OverallCode: code(resp.Refused && !req.Shadow),
 		Statuses:    make([]*rls.RateLimitResponse_DescriptorStatus, len(resp.Statuses)),
@@ -59,6 +64,26 @@ func (s *Service) response(in *rls.RateLimitRequest, req *descriptor.Request, re
 	return out
 }
 
+// denial returns a response that denies all descriptors of a request, and names no limit.
+func denial(req *descriptor.Request, headers []*core.HeaderValue) *rls.RateLimitResponse {
+	out := &rls.RateLimitResponse{OverallCode: rls.RateLimitResponse_OVER_LIMIT, ResponseHeadersToAdd: headers}
+	for range req.Descriptors {
+		out.Statuses = append(out.Statuses, &rls.RateLimitResponse_DescriptorStatus{Code: rls.RateLimitResponse_OVER_LIMIT})
+	}
+	return out
+}
+
+func (s *Service) bannedResponse(req *descriptor.Request, resp *descriptor.Response) *rls.RateLimitResponse {
+	headers := retryHeaders(resp, s.cfg.MaxRetryWait)
+	if resp.BanLeft > 0 {
+		headers = append(headers, &core.HeaderValue{Key: "Retry-After", Value: strconv.FormatInt(wholeSeconds(resp.BanLeft), 10)})
+	}
+	return denial(req, headers)
+}
+
+// wholeSeconds rounds up.
+func wholeSeconds(d time.Duration) int64 { return int64((d + time.Second - 1) / time.Second) }
+
 func (s *Service) status(d *descriptor.Descriptor, is *descriptor.Status) *rls.RateLimitResponse_DescriptorStatus {
 	out := &rls.RateLimitResponse_DescriptorStatus{Code: code(is.Over())}
 	if !is.Counts() {
@@ -77,7 +102,7 @@ func (s *Service) status(d *descriptor.Descriptor, is *descriptor.Status) *rls.R
 	if verdicts.WaitsForHolds(is.Reason) { // nobody knows when other requests end
 		reset = time.Second
 	}
-	out.DurationUntilReset = &durationpb.Duration{Seconds: int64((reset + time.Second - 1) / time.Second)}
+	out.DurationUntilReset = &durationpb.Duration{Seconds: wholeSeconds(reset)}
 	if is.Allowed {
 		left := is.Remaining
 		if !d.Negative && (is.Charged || !s.cfg.Uncharged) {

@@ -1,9 +1,12 @@
 package envoyfront
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 )
 
 func TestMaxRetryWait(t *testing.T) {
@@ -50,5 +53,21 @@ func TestMaxRetryWait(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// banning denies every call by a ban that lasts this long.
+type banning time.Duration
+
+func (b banning) CheckDescriptors(_ context.Context, req *descriptor.Request) (descriptor.Response, error) {
+	return descriptor.Response{Refused: true, Banned: true, BanLeft: time.Duration(b), Statuses: make([]descriptor.Status, len(req.Descriptors))}, nil
+}
+
+func TestABanDeniesEvenInShadowMode(t *testing.T) {
+	for left, want := range map[time.Duration]string{0: "X-Should-Retryfalse", 1500 * time.Millisecond: "Retry-After2"} {
+		s := New(Config{Checker: banning(left), Shadow: true, MaxRetryWait: time.Minute, Headers: &Headers{"L", "R", "T"}})
+		if got := ask(t, s, "user=bo"); !strings.Contains(got, "; OVER ") || !strings.Contains(got, want) {
+			t.Errorf("a ban for %v: %s", left, got)
+		}
 	}
 }

@@ -68,7 +68,7 @@ type Config struct {
 	// and again with shed set if Admit reports overload.
 	Recall func(req *descriptor.Request, shed bool) (resp descriptor.Response, ok bool)
 
-	Shadow    bool                 // allow every request; the statuses still show each limit's decision
+	Shadow    bool                 // let no limit deny a request; the statuses still show each limit's decision
 	Quota     bool                 // see descriptor.Request
 	Overdraft descriptor.Overdraft // see descriptor.Request
 	Headers   *Headers             // headers for Envoy to add to its response; nil: none

@@ -14,37 +14,61 @@ func (e *Entry) isHiddenNameOf(value string) bool {
 	return e.isHidden() && e.Pair == Pair{Key: e.Key, Value: value}.Hashed(nil)
 }
 
-// DescriptorsWith returns the descriptors with a limit that a customer's value completes: those in which the domain
-// spells out all other values. It leaves out descriptors that need further values from a request.
-func (d *Domain) DescriptorsWith(value string) (all [][]Pair) {
+// DescriptorsWith returns the descriptors with a limit that one of a customer's values completes: those in which the
+// domain spells out all other values. It leaves out descriptors that need further values from a request. valuesFor
+// returns the values that the customer may have under a key.
+func (d *Domain) DescriptorsWith(valuesFor func(key string) []string) (all [][]Pair) {
 	for e := range d.Entries() {
 		if e.Limit == nil || e.Limit.Unlimited {
 			continue
 		}
-		pairs := make([]Pair, len(e.trail))
-		open := 0
 		for i, level := range e.trail {
-			pairs[i] = level.Pair
-			if level.isOpen() || level.isHiddenNameOf(value) {
-				pairs[i].Value = value
-				open++
+			for _, value := range valuesFor(level.Key) {
+				if pairs := d.complete(e, i, value); pairs != nil {
+					all = append(all, pairs)
+				}
 			}
-		}
-		isNamed := open == 0 && e.Value == value
-		if open != 1 && !isNamed {
-			continue
-		}
-		if trail := d.Follow(pairs); len(trail) == len(pairs) && trail[len(trail)-1] == e {
-			all = append(all, pairs)
 		}
 	}
 	return all
+}
+
+// complete returns the descriptor of an entry that has the value at the i-th level, or nil if there is no single one.
+func (d *Domain) complete(e *Entry, i int, value string) []Pair {
+	level := e.trail[i]
+	isNamed := level.Value == value && (level == e || d.NamesClient(level.Pair))
+	if !isNamed && !level.isOpen() && !level.isHiddenNameOf(value) {
+		return nil
+	}
+	pairs := make([]Pair, len(e.trail))
+	for k, other := range e.trail {
+		if k != i && other.isOpen() {
+			return nil
+		}
+		pairs[k] = other.Pair
+	}
+	pairs[i].Value = value
+	if trail := d.Follow(pairs); len(trail) != len(pairs) || trail[len(trail)-1] != e {
+		return nil
+	}
+	return pairs
 }
 
 // OwnValues returns the values of a descriptor that the domain does not spell out, such as the name of a user.
 func (s *Status) OwnValues(pairs []Pair) (values []string) {
 	for i, p := range pairs {
 		if s.Entry == nil || s.Entry.trail[i].isOpen() {
+			values = append(values, p.Value)
+		}
+	}
+	return values
+}
+
+// SearchValues returns the values by which an operator may look for a descriptor: its own values, and the clients
+// that the domain spells out.
+func (s *Status) SearchValues(pairs []Pair) (values []string) {
+	for i, p := range pairs {
+		if s.Entry == nil || s.Entry.trail[i].isOpen() || p.Key == AddressKey || p.ClientKind() != "" {
 			values = append(values, p.Value)
 		}
 	}

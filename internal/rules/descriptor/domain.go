@@ -68,8 +68,9 @@ func (e *Entry) Path() string {
 // Domain is a tree of entries. It is safe for concurrent use.
 type Domain struct {
 	root       Entry
-	overridden *algorithm.Rule          // stands for all overrides in metrics
-	byName     func() map[string]*Entry // indexNames, called once
+	overridden *algorithm.Rule           // stands for all overrides in metrics
+	byName     func() map[string]*Entry  // indexNames, called once
+	byKey      func() map[string]*keyUse // indexKeys, called once
 }
 
 // TierPrefix, followed by a domain's name, is the Tier of that domain's rules.
@@ -83,6 +84,7 @@ func NewDomain(name string, entries []*Entry) *Domain {
 	tier := TierPrefix + name
 	d := &Domain{root: Entry{Entries: entries}, overridden: &algorithm.Rule{Tier: tier, Name: overrideName}}
 	d.byName = sync.OnceValue(d.indexNames)
+	d.byKey = sync.OnceValue(d.indexKeys)
 	d.root.link(tier)
 	return d
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/keyname"
@@ -62,6 +63,10 @@ type Response struct {
 	UnknownDomain bool     // the domain does not exist, so nothing limits the request
 	Statuses      []Status // one for each descriptor
 	Hold          string   // the id of the request's hold, assigned by a node
+
+	// Banned is set by a node if a ban denies the request, even in shadow mode. No status then has a limit.
+	Banned  bool
+	BanLeft time.Duration // how long the ban lasts; 0 if it has no end
 
 	// Hasher is set by a node that hashes names. Metrics and logs must then show only the hashes of
 	// values.

@@ -17,6 +17,9 @@ const Forever time.Duration = math.MaxInt64
 // Wait returns how long a denied request must wait at least, or [Forever]. The request needs room in
 // all of its ordinary limits, but in only one of its quota groups.
 func (r *Response) Wait() time.Duration {
+	if r.Banned {
+		return cmp.Or(r.BanLeft, Forever)
+	}
 	var wait time.Duration
 	groupWaits := map[int]time.Duration{}
 	for i := range r.Statuses {

@@ -116,7 +116,7 @@ func (s *Stats) Decided(req *descriptor.Request, resp *descriptor.Response) {
 	if resp.UnknownDomain {
 		s.of(limitName{domain: req.Domain}, false, nil).total.Add(uint64(len(req.Descriptors)))
 	}
-	if resp.Refused && req.Shadow {
+	if resp.Refused && req.Shadow && !resp.Banned {
 		s.shadowed.Add(1)
 	}
 	for i := range resp.Statuses {

@@ -1,0 +1,113 @@
+package descriptor
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+)
+
+// The keys under which Envoy sends a client's IP address, and a network that contains the address.
+const (
+	AddressKey = "remote_address"
+	NetworkKey = "masked_remote_address"
+)
+
+// BearerPrefix comes before the key in the value of an Authorization header.
+const BearerPrefix = "Bearer "
+
+// widestVisitor is the prefix length of the largest IPv6 network that providers give to one customer.
+const widestVisitor = 48
+
+// The protocol does not say which values are clients, and a domain's tree has the same shape for user=root as for
+// plan=free. The last word of a key tells them apart.
+var (
+	clientWords = []string{"user", "client", "customer", "account", "tenant", "org", "organization", "email"}
+	groupWords  = []string{
+		"plan", "tier", "path", "route", "method", "host", "authority", "agent", "country", "model", "backend", "cluster",
+		"generic_key", "header_match", "query_match", ModelKey, HoldKey,
+	}
+)
+
+// lastWord returns the word with which a key such as X-User-ID or userName ends, or "" if it is none of these words.
+func lastWord(key string, words []string) string {
+	key = strings.ToLower(key)
+	key = strings.TrimSuffix(key, "id")
+	key = strings.TrimSuffix(key, "name")
+	key = strings.TrimRight(key, "-_.")
+	for _, word := range words {
+		if strings.HasSuffix(key, word) {
+			return word
+		}
+	}
+	return ""
+}
+
+// ClientKind returns the kind of client that the pair's key names, such as "user" or "org". It returns "" if the key
+// does not tell.
+func (p Pair) ClientKind() string { return lastWord(p.Key, clientWords) }
+
+// IsAddress reports whether the pair has the client's IP address or network.
+func (p Pair) IsAddress() bool { return p.Key == AddressKey || p.Key == NetworkKey }
+
+// keyUse says which values a domain expects for a key.
+type keyUse struct {
+	isOpen  bool // an entry matches values that the domain does not spell out
+	written map[string]bool
+}
+
+func (d *Domain) indexKeys() map[string]*keyUse {
+	index := map[string]*keyUse{}
+	for e := range d.Entries() {
+		use := index[e.Key]
+		if use == nil {
+			use = &keyUse{written: map[string]bool{}}
+			index[e.Key] = use
+		}
+		if e.Value == "" || e.IsPattern() {
+			use.isOpen = true
+		} else {
+			use.written[e.Value] = true
+		}
+	}
+	return index
+}
+
+// useOf returns nil if the domain is nil, or has no entry with the key.
+func (d *Domain) useOf(key string) *keyUse {
+	if d == nil {
+		return nil
+	}
+	return d.byKey()[key]
+}
+
+// NamesClient reports whether a pair's value stands for a client, and not for a plan, a route or another group. If
+// the key does not tell, the value must come from the request: the domain neither spells it out, nor has only a
+// fixed choice of values for the key. d may be nil.
+func (d *Domain) NamesClient(p Pair) bool {
+	switch {
+	case p.Value == "" || lastWord(p.Key, groupWords) != "":
+		return false
+	case p.IsAddress() || p.IsCredential() || p.ClientKind() != "":
+		return true
+	}
+	use := d.useOf(p.Key)
+	return use == nil || use.isOpen && !use.written[p.Value]
+}
+
+// IsOneVisitor reports whether a value of NetworkKey stands for one visitor. An IPv6 visitor may have any address in
+// its network. A larger network, or one that the domain spells out, is a group of clients. d may be nil.
+func (d *Domain) IsOneVisitor(value string, network netip.Prefix) bool {
+	if network.IsSingleIP() {
+		return true
+	}
+	use := d.useOf(NetworkKey)
+	isWritten := use != nil && use.written[value]
+	return network.Addr().Is6() && network.Bits() >= widestVisitor && !isWritten
+}
+
+// ObeysBans reports whether a ban can deny the request. A call that settles a hold, or only refunds, belongs to a
+// request that was allowed earlier.
+func (r *Request) ObeysBans() bool {
+	takes := slices.ContainsFunc(r.Descriptors, func(d Descriptor) bool { return !d.Negative })
+	return takes && len(r.Settlements()) == 0
+}

@@ -1,0 +1,141 @@
+package rules
+
+import (
+	"net/netip"
+	"strings"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
+	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// The list exempt does not apply to Envoy's calls. Envoy may take any value from a header, even remote_address, and a
+// call does not say whether it has. A visitor who forges a value to match a ban only denies its own request.
+
+// HasBans reports whether blocked has any entry.
+func (s *Set) HasBans() bool { return s.hasLists && s.blocked.len() > 0 }
+
+// A DescriptorBan is an entry of blocked that denies a call of Envoy.
+type DescriptorBan struct {
+	Listing
+	Client limit.Request // describes the client that the entry matches
+}
+
+// DescriptorBan returns a ban of one of the clients in a call's descriptors, whether or not they match a limit. It uses
+// m as [Set.MatchLists] does.
+func (s *Set) DescriptorBan(call *descriptor.Request, now time.Time, m *Matches) (ban DescriptorBan, banned bool) {
+	q := descriptorSearch{set: s, domain: s.Domain(call.Domain), now: now, m: m, from: sourceOfCall(call)}
+	banned = q.bansCall(call)
+	return q.ban, banned
+}
+
+// sourceOfCall returns the IP address of a call's client, or the zero Addr if no descriptor has the whole address.
+func sourceOfCall(call *descriptor.Request) netip.Addr {
+	for i := range call.Descriptors {
+		for _, p := range call.Descriptors[i].Pairs {
+			if !p.IsAddress() {
+				continue
+			}
+			network, ok := address.ParsePrefix(p.Value)
+			if ok && network.IsSingleIP() {
+				return network.Addr()
+			}
+		}
+	}
+	return netip.Addr{}
+}
+
+// descriptorSearch is the state of one search for a call's ban. Its methods set ban when they report true.
+type descriptorSearch struct {
+	set    *Set
+	domain *descriptor.Domain
+	now    time.Time
+	m      *Matches
+	from   netip.Addr
+	ban    DescriptorBan
+}
+
+func (q *descriptorSearch) bansCall(call *descriptor.Request) bool {
+	if q.bans(q.requestFrom(q.from)) {
+		return true
+	}
+	for i := range call.Descriptors {
+		for _, p := range call.Descriptors[i].Pairs {
+			if q.domain.NamesClient(p) && q.bansPair(p) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (q *descriptorSearch) bansPair(p descriptor.Pair) bool {
+	if p.Key == descriptor.NetworkKey && !q.from.IsValid() && q.bansNetwork(p.Value) {
+		return true
+	}
+	if !p.IsAddress() && address.IsPossible(p.Value) { // from a header such as X-Real-IP
+		addr, ok := address.Parse(p.Value)
+		if ok && q.bans(q.requestFrom(addr)) {
+			return true
+		}
+	}
+	req := q.requestFrom(q.from)
+	req.Key = keytext.Fit(p.Value)
+	req.Secret = true
+	req.Readable = !p.IsCredential()
+	if p.ClientKind() == limit.AccountAttribute {
+		req.Attributes = map[string]string{limit.AccountAttribute: p.Value}
+	}
+	if q.bans(req) {
+		return true
+	}
+	token, isBearer := strings.CutPrefix(p.Value, descriptor.BearerPrefix)
+	if !isBearer || !p.IsCredential() {
+		return false
+	}
+	req.Key = keytext.Fit(token)
+	return q.bans(req)
+}
+
+// bansNetwork looks for the ban of a client of whom only a network is known. Unless the network is one visitor's, a ban
+// must cover all of it, or the ban would deny the client's neighbors.
+func (q *descriptorSearch) bansNetwork(value string) bool {
+	network, ok := address.ParsePrefix(value)
+	if !ok {
+		return false
+	}
+	req := limit.Request{Client: network.String()}
+	if q.domain.IsOneVisitor(value, network) {
+		return q.bans(req)
+	}
+	l := q.set.list(BlockedEntity)
+	around := listSearch{search: search{req: &req, m: q.m}, set: q.set, blocked: true, now: q.now}
+	if l.byNetwork.table != nil {
+		for _, listed := range l.byNetwork.table.Supernets(network) {
+			around.try(l, listed.entries)
+		}
+	}
+	if l.table.rows != nil {
+		for _, listed := range l.table.index().byNetwork.Supernets(network) {
+			around.tryRow(l, listed.row)
+		}
+	}
+	return q.accept(around.found, req)
+}
+
+func (q *descriptorSearch) requestFrom(addr netip.Addr) limit.Request {
+	return limit.Request{IP: q.set.networks.keyPart(addr), FullIP: addr}
+}
+
+func (q *descriptorSearch) bans(req limit.Request) bool {
+	return q.accept(q.set.searchList(BlockedEntity, &req, q.now, q.m), req)
+}
+
+func (q *descriptorSearch) accept(found listMatch, client limit.Request) bool {
+	if found.exists() {
+		q.ban = DescriptorBan{Listing{BlockedEntity, q.set.blocked.entryOf(found)}, client}
+	}
+	return found.exists()
+}

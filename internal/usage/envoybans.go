@@ -1,0 +1,54 @@
+package usage
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// addDescriptorBans adds the bans of the client that the lookup of a descriptor or of its value has found, and says
+// whether a ban would work.
+func (v *View) addDescriptorBans(found *status.Lookup, set *rules.Set, rows []row) {
+	client := v.clientOfDescriptors(set, found.Subject.Name, rows)
+	req, err := v.requestOf(set, client, limit.Request{})
+	if err != nil { // there is no client
+		return
+	}
+	found.CanBan = true
+	v.addBans(found, set, []limit.Request{req})
+	if set.Listing(&req, v.cfg.Now()).Kind == rules.BlockedEntity {
+		found.State = status.CustomerDenied
+	}
+}
+
+// clientOfDescriptors returns the key or the address that a ban must name, or the zero Subject if there is none.
+func (v *View) clientOfDescriptors(set *rules.Set, name string, rows []row) status.Subject {
+	if slices.ContainsFunc(rows, func(r row) bool { return r.envoy.client.Key != "" }) {
+		return subjectOfName(name)
+	}
+	i := slices.IndexFunc(rows, func(r row) bool { return r.envoy.isSpelled })
+	if i < 0 {
+		return status.Subject{}
+	}
+	p := lastClient(set.Domain(rows[i].envoy.domain), rows[i].envoy.pairs)
+	if p.Value == "" || strings.HasPrefix(p.Value, rules.HashedPrefix) && !v.isHash(p.Value) {
+		return status.Subject{} // only the lists of denied clients know this hash
+	}
+	return subjectOfName(p.Value)
+}
+
+// lastClient returns the pair that names a descriptor's client most narrowly, such as the user in an organization. A
+// key goes before an address. The result is the zero Pair if the descriptor names no client.
+func lastClient(domain *descriptor.Domain, pairs []descriptor.Pair) (client descriptor.Pair) {
+	for _, p := range pairs {
+		hasKey := client.Key != "" && !client.IsAddress()
+		if domain.NamesClient(p) && (!p.IsAddress() || !hasKey) {
+			client = p
+		}
+	}
+	return client
+}
