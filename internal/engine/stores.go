@@ -104,17 +104,18 @@ func (e *Engine) noteAlias(req *limit.Request, counter []byte, v *limit.Verdict)
 	})
 }
 
-// clientName returns the request's Client or its hash, or "" if it has none. An address or a network is in standard
-// notation, because Node.js writes 192.0.2.1 as ::ffff:192.0.2.1.
+// clientName returns the request's Client or its hash, or "" if it has none. An address or a network is no credential, so
+// it stays readable, and operators can ban it. It is in standard notation, because Node.js writes 192.0.2.1 as
+// ::ffff:192.0.2.1.
 func (e *Engine) clientName(req *limit.Request) string {
 	if req.Client == "" {
 		return ""
 	}
-	own := limit.Request{Key: strings.Clone(req.Client), Secret: req.Secret, Readable: req.Readable}
-	if addr, err := netip.ParseAddr(own.Key); err == nil {
-		own.Key = address.Normal(addr).String()
-	} else if network, err := netip.ParsePrefix(own.Key); err == nil && network.Addr().Is6() {
-		own.Key = network.Masked().String()
+	if addr, err := netip.ParseAddr(req.Client); err == nil {
+		return address.Normal(addr).String()
 	}
-	return e.shownName(&own)
+	if network, err := netip.ParsePrefix(req.Client); err == nil && network.Addr().Is6() {
+		return network.Masked().String()
+	}
+	return e.shownName(&limit.Request{Key: strings.Clone(req.Client), Secret: req.Secret, Readable: req.Readable})
 }

@@ -87,14 +87,14 @@ func (p *Privacy) ListedKey(key, text string) status.Subject {
 	return subject
 }
 
-// ListedClient is ListedAs for the client of a store, which is a key, an address or the hash of either.
+// ListedClient is ListedAs for the client of a store, which is an address, a network, a key or the hash of a key.
 func (p *Privacy) ListedClient(client string) (text string, subject status.Subject) {
+	if isAddress(client) {
+		return client, status.Subject{Kind: status.AddressSubject, Name: client}
+	}
 	shown := client
 	if p.Names == rules.PlainNames || !strings.HasPrefix(client, rules.HashedPrefix) {
 		shown = p.showCounted(client)
-	}
-	if isAddress(shown) {
-		return shown, status.Subject{Kind: status.AddressSubject, Name: shown}
 	}
 	return Clip(shown), p.ListedKey(client, shown)
 }
