@@ -57,7 +57,6 @@ type raise struct {
 type raiseTable struct {
 	byName map[string]*raise // by the Name of their entities
 
-	// byClient also has the raises of addresses, under the keys that stand for those addresses.
 	byClient, byAccount, byIP map[string][]*raise
 	forEveryone               map[string]*raise // by the name of the limit in code
 	hasHashes                 bool              // some client is a hashed name
@@ -104,8 +103,6 @@ func (t *raiseTable) index(r *raise) {
 	case r.subject == ofIP:
 		addr, _ := address.Parse(r.IP)
 		add(t.byIP, string(addr.AsSlice()))
-		add(t.byClient, r.IP)
-		add(t.byClient, address.KeyPrefix+r.IP)
 	default:
 		add(t.byClient, r.Client)
 		t.hasHashes = t.hasHashes || strings.HasPrefix(r.Client, HashedPrefix)

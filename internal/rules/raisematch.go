@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/address"
@@ -66,10 +67,10 @@ func nextPart(name []byte) (part, rest []byte) {
 }
 
 // customerRaises has the raises of the customers of one request or counter.
-type customerRaises struct{ byKey, byHidden, byHash, byAccount, byIP []*raise }
+type customerRaises struct{ byKey, byKeyAddress, byHidden, byHash, byAccount, byIP []*raise }
 
 func (c *customerRaises) isEmpty() bool {
-	return len(c.byKey)+len(c.byHidden)+len(c.byHash)+len(c.byAccount)+len(c.byIP) == 0
+	return len(c.byKey)+len(c.byKeyAddress)+len(c.byHidden)+len(c.byHash)+len(c.byAccount)+len(c.byIP) == 0
 }
 
 // raisesFor finds the raises of a request's customers. hashed is the hash of the key, or nil if the caller does not
@@ -77,6 +78,9 @@ func (c *customerRaises) isEmpty() bool {
 func (s *Set) raisesFor(key string, hashed []byte, account string, ip netip.Addr, m *Matches) (found customerRaises) {
 	t := s.raises
 	found.byKey = t.byClient[key]
+	if len(t.byIP) > 0 {
+		found.byKeyAddress = s.raisesOfKeyAddress(key)
+	}
 	if t.hasHidden {
 		found.byHidden = t.byClient[string(m.hidden.of(key))]
 	}
@@ -94,6 +98,19 @@ func (s *Set) raisesFor(key string, hashed []byte, account string, ip netip.Addr
 	return found
 }
 
+// raisesOfKeyAddress returns the raises of the address that a key is, in any spelling.
+func (s *Set) raisesOfKeyAddress(key string) []*raise {
+	text := strings.TrimPrefix(key, address.KeyPrefix)
+	if !address.IsPossible(text) {
+		return nil
+	}
+	addr, ok := address.Parse(text)
+	if !ok {
+		return nil
+	}
+	return s.raisesOfAddress(addr)
+}
+
 func (s *Set) raisesOfAddress(ip netip.Addr) []*raise {
 	if ip.Is4() {
 		raw := ip.As4()
@@ -109,6 +126,7 @@ func (s *Set) applyRaises(q *search, hashed []byte) {
 	found := s.raisesFor(q.req.Key, hashed, q.account, q.req.IP, q.m)
 	if q.m.hidden.ownKey(q.req) == "" {
 		found.byKey = nil
+		found.byKeyAddress = nil
 	}
 	if found.isEmpty() {
 		return
@@ -134,6 +152,7 @@ func (s *Set) raise(found *customerRaises, counter []byte, rule *algorithm.Rule,
 		}
 	}
 	applyAll(found.byKey, ofClient)
+	applyAll(found.byKeyAddress, ofClient)
 	applyAll(found.byHidden, ofClient)
 	applyAll(found.byHash, ofClient)
 	applyAll(found.byAccount, ofAccount)
@@ -183,7 +202,7 @@ func (s *Set) RaisedDescriptorRule(rule *algorithm.Rule, value string) *algorith
 		return rule
 	}
 	found := s.raisesFor(value, nil, "", netip.Addr{}, new(Matches))
-	for _, r := range slices.Concat(found.byKey, found.byHidden, found.byHash) {
+	for _, r := range slices.Concat(found.byKey, found.byKeyAddress, found.byHidden, found.byHash) {
 		if r.Rule == rule.Name && !r.Expired(s.endings.passed) {
 			rule = r.versionOf(rule)
 		}
@@ -197,7 +216,7 @@ func (s *Set) RaisesOf(req *limit.Request) (all []Raise) {
 		return nil
 	}
 	found := s.raisesFor(req.Key, nil, s.AccountOf(req), req.IP, new(Matches))
-	for _, r := range slices.Concat(found.byKey, found.byHidden, found.byHash, found.byAccount, found.byIP) {
+	for _, r := range slices.Concat(found.byKey, found.byKeyAddress, found.byHidden, found.byHash, found.byAccount, found.byIP) {
 		if !slices.Contains(all, r.Raise) {
 			all = append(all, r.Raise)
 		}
