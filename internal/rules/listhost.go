@@ -28,6 +28,24 @@ func (n *networks) listedNetworks(kind EntityKind, ip string) []netip.Prefix {
 	return []netip.Prefix{network}
 }
 
+// storedIP returns the IP under which a list has an entry. Each address of an IPv6 client stands for the client's whole
+// network, so a ban that was made by one of these names must be changed and lifted by the others too.
+func (s *Set) storedIP(kind EntityKind, e ListEntry) string {
+	networks := s.networks.listedNetworks(kind, e.IP)
+	table := s.list(kind).byNetwork.table
+	if kind != BlockedEntity || table == nil || len(networks) == 0 || s.get(schema.ListEntryName(kind, e)).exists() {
+		return e.IP
+	}
+	_, listed, _ := table.LookupPrefixLPM(networks[0])
+	for _, other := range listed.entries {
+		hasSameFields := other.Client == e.Client && other.Account == e.Account && other.Route == e.Route
+		if hasSameFields && s.networks.listedNetworks(kind, other.IP)[0] == networks[0] {
+			return other.IP
+		}
+	}
+	return e.IP
+}
+
 // sourceAddress returns as much as is known of the address that a request comes from.
 func (n *networks) sourceAddress(req *limit.Request) netip.Addr {
 	if req.FullIP.IsValid() && n.keyPart(req.FullIP) == req.IP {

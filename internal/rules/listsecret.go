@@ -42,8 +42,10 @@ func (s *Set) hashListedKeys() {
 	})
 }
 
-// storedEntry returns the entry with an alias of its key if the list has such an entry, and otherwise e.
+// storedEntry returns the entry with another name of its key or its IPv6 client if the list has such an entry, and
+// otherwise e.
 func (s *Set) storedEntry(kind EntityKind, e ListEntry) ListEntry {
+	e.IP = s.storedIP(kind, e)
 	for _, alias := range s.Aliases(e.Client) {
 		renamed := e
 		renamed.Client = alias
