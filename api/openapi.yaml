@@ -1300,9 +1300,11 @@ paths:
       tags: [Rules]
       summary: List the active bans that were made by hand or are in the rule file
       security: [{}, {adminToken: []}, {session: []}]
+      parameters:
+        - {name: max, in: query, description: The most bans to list., schema: {type: integer, minimum: 0, default: 100}}
       responses:
         '200':
-          description: The first 100 bans. Keys and accounts come first.
+          description: The first bans. Keys and accounts come first.
           headers:
             Cache-Control: {$ref: '#/components/headers/Cache-Control'}
           content:
@@ -1312,8 +1314,9 @@ paths:
                 required: [bans, total, published]
                 properties:
                   bans: {description: The bans., type: array, items: {$ref: '#/components/schemas/ClientBlock'}}
-                  total: {description: 'The number of these bans, including those beyond the first 100.', type: integer}
+                  total: {description: 'The number of these bans, including those beyond `max`.', type: integer}
                   published: {description: 'The number of addresses and networks of published lists, which are left out.', type: integer}
+        '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -4033,6 +4036,7 @@ components:
       type: object
       required: [rule, limit, until]
       properties:
+        subject: {$ref: '#/components/schemas/Subject'}
         client:
           description: A client's key, or its hash.
           type: string
@@ -4760,6 +4764,12 @@ components:
         can_ban:
           description: A ban of `subject` would deny its requests.
           type: boolean
+        ban_entry:
+          description: With `can_ban`, the name under `/v1/blocked` of the ban of `subject`, whether or not that ban exists.
+          type: string
+        ban_refusal:
+          description: Without `can_ban`, says why in whole sentences.
+          type: string
         can_reset:
           description: A reset of `subject` without a rule would clear something.
           type: boolean
@@ -4835,10 +4845,11 @@ components:
     RaiseTarget:
       description: The customer and the rule that a raise of a limit names.
       type: object
-      required: [subject, rule]
+      required: [subject, rule, entry]
       properties:
         subject: {$ref: '#/components/schemas/Subject'}
         rule: {type: string}
+        entry: {description: 'The name of the raise under `/v1/raises`, whether or not it exists.', type: string}
 
     CustomerResetReport:
       description: What a reset has done, or would do.
@@ -4859,6 +4870,7 @@ components:
       description: An entry of `blocked`.
       type: object
       properties:
+        subject: {$ref: '#/components/schemas/Subject'}
         etag:
           description: The entry's entity tag with its quotes, for `If-Match`.
           type: string

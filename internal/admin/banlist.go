@@ -11,19 +11,16 @@ import (
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
-// maxListedBans is how many bans GET /v1/bans shows.
-const maxListedBans = 100
-
 // ListBans implements adminfront.Rules.
-func (e *Editor) ListBans() (adminfront.BanList, error) {
+func (e *Editor) ListBans(most int) (adminfront.BanList, error) {
 	n, err := e.get()
 	if err != nil {
 		return adminfront.BanList{}, err
 	}
-	return listBans(n, time.Now()), nil
+	return listBans(n, most, time.Now()), nil
 }
 
-func listBans(n *node.Node, now time.Time) (list adminfront.BanList) {
+func listBans(n *node.Node, most int, now time.Time) (list adminfront.BanList) {
 	lists := publishedLists{node: n, byReason: map[string]bool{}}
 	var customers, others []string
 	for entry := range rules.ListEntries(n.Rules(), rules.BlockedEntity) {
@@ -41,7 +38,7 @@ func listBans(n *node.Node, now time.Time) (list adminfront.BanList) {
 	slices.Sort(others)
 	names := slices.Concat(customers, others)
 	list.Total = len(names)
-	for _, name := range names[:min(len(names), maxListedBans)] {
+	for _, name := range names[:min(len(names), most)] {
 		if block, ok := blockOf(n, blockedName(name)); ok {
 			list.Bans = append(list.Bans, block)
 		}
@@ -61,6 +58,7 @@ func blockOf(n *node.Node, name rules.EntityName) (status.Block, bool) {
 	return status.Block{
 		IP: e.IP, Client: e.Client, Account: e.Account, Route: e.Route, Until: e.Until,
 		Entry: name.Name, Reason: e.Reason, Source: string(bans[0].Source), ETag: etag,
+		Subject: status.SubjectOf(e.Client, e.Account, e.IP),
 	}, true
 }
 

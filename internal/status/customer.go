@@ -9,6 +9,19 @@ type Subject struct {
 	Name string `json:"name,omitempty"`
 }
 
+// SubjectOf returns the customer that a ban or a raise with these fields names, or the zero Subject.
+func SubjectOf(client, account, ip string) Subject {
+	switch {
+	case client != "":
+		return Subject{Kind: KeySubject, Name: client}
+	case account != "":
+		return Subject{Kind: AccountSubject, Name: account}
+	case ip != "":
+		return Subject{Kind: AddressSubject, Name: ip}
+	}
+	return Subject{}
+}
+
 // SubjectKind says what the name of a [Subject] is.
 type SubjectKind string
 
@@ -70,6 +83,7 @@ type ResetRequest struct {
 type RaiseTarget struct {
 	Subject Subject `json:"subject"`
 	Rule    string  `json:"rule"`
+	Entry   string  `json:"entry"` // the raise's name in the admin API, whether or not it exists
 }
 
 // ResetReport says what a reset has done, or would do.

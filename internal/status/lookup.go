@@ -46,6 +46,10 @@ type Lookup struct {
 	// Subject without a rule would clear anything.
 	CanBan   bool `json:"can_ban,omitzero"`
 	CanReset bool `json:"can_reset,omitzero"`
+	// BanEntry names the Subject's own ban in the admin API, whether or not that ban exists. Without CanBan it is empty,
+	// and BanRefusal says why in whole sentences.
+	BanEntry   string `json:"ban_entry,omitempty"`
+	BanRefusal string `json:"ban_refusal,omitempty"`
 
 	BillingDay        int        `json:"billing_day,omitzero"`
 	AccountBillingDay int        `json:"account_billing_day,omitzero"`
@@ -72,6 +76,8 @@ type Block struct {
 	Source string `json:"source,omitempty"`
 	// ETag is the entry's entity tag with its quotes, for If-Match.
 	ETag string `json:"etag,omitempty"`
+	// Subject is the customer or the network that is banned. It is zero for a ban of only a route.
+	Subject Subject `json:"subject,omitzero"`
 }
 
 // Values of [ClientLimit].State.

@@ -20,4 +20,6 @@ type Raise struct {
 	ETag  string `json:"etag,omitempty"`  // with its quotes
 
 	Everyone bool `json:"everyone,omitzero"` // Rule is then a limit in code
+
+	Subject Subject `json:"subject,omitzero"` // zero for everyone
 }

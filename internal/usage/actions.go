@@ -17,6 +17,9 @@ func (v *View) addActions(found *status.Lookup, set *rules.Set, rows []row) {
 		l.CanReset = l.Reset != nil
 		l.Raise = raiseOf(r)
 		l.CanRaise = l.Raise != nil
+		if l.CanRaise {
+			l.Raise.Entry = v.raiseEntry(found, l.Raise)
+		}
 		found.CanReset = found.CanReset || l.CanReset && isResetWith(found.Subject, l)
 	}
 	found.CanReset = found.CanReset && !hasSeveralDescriptors(rows)

@@ -4,19 +4,18 @@ import (
 	"context"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/base/clientname"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Libraries such as express-rate-limit name an IPv6 visitor by a network, whose size the application chooses. Such a
-// name may be hashed, so a search asks for every network that contains the visitor's address.
+// Programs spell an address in many ways, and libraries such as express-rate-limit name an IPv6 visitor by a network,
+// whose size the application chooses. Such a name may be hashed, so a search asks for all of them.
 
-// networkNames returns a request for each network by which a store may name the client of req.
-func (v *View) networkNames(set *rules.Set, req limit.Request) (names []limit.Request) {
-	for _, network := range (clientname.Reader{IPv6Prefix: set.IPv6Prefix()}).Networks(&req) {
+// withKeys returns req with each of the keys, and again as a secret if secrets are hashed.
+func (v *View) withKeys(req limit.Request, keys []string) (names []limit.Request) {
+	for _, key := range keys {
 		name := req
-		name.Key = network
+		name.Key = key
 		names = append(names, name)
 		if v.isHashing() {
 			name.Secret = true
@@ -26,21 +25,36 @@ func (v *View) networkNames(set *rules.Set, req limit.Request) (names []limit.Re
 	return names
 }
 
+// spelledNames returns a request for each spelling of the address of req.
+func (v *View) spelledNames(set *rules.Set, req limit.Request) []limit.Request {
+	return v.withKeys(req, v.reader(set).Spellings(&req))
+}
+
+// networkNames returns a request for each network by which a store may name the client of req.
+func (v *View) networkNames(set *rules.Set, req limit.Request) []limit.Request {
+	return v.withKeys(req, v.reader(set).Networks(&req))
+}
+
 // searchClient searches for the counters of the client that req describes. It returns the requests that the client may
-// have sent, including those with a network that a store has named as its client.
+// have sent, including those with the spellings and the networks that the search has found.
 func (v *View) searchClient(ctx context.Context, set *rules.Set, req limit.Request, f *findings) []limit.Request {
 	names := v.namesOf(set, req)
 	v.search(ctx, f, v.queryFor(set, names))
-	clients := map[string]bool{}
+	inUse := map[string]bool{}
 	for _, alias := range f.aliases {
-		clients[alias.Client] = true
+		inUse[alias.Client] = true
 	}
-	for _, network := range v.networkNames(set, req) {
+	for _, c := range f.counters {
+		if c.alias.Client == "" {
+			inUse[c.Client] = true
+		}
+	}
+	for _, other := range slices.Concat(v.spelledNames(set, req), v.networkNames(set, req)) {
 		isKnown := slices.ContainsFunc(names, func(name limit.Request) bool {
-			return name.Key == network.Key && name.Secret == network.Secret
+			return name.Key == other.Key && name.Secret == other.Secret
 		})
-		if !isKnown && clients[v.cfg.Namer.Name(&network)] {
-			names = append(names, network)
+		if !isKnown && inUse[v.cfg.Namer.Name(&other)] {
+			names = append(names, other)
 		}
 	}
 	return names

@@ -65,14 +65,6 @@ func (v *View) clientsOfKey(set *rules.Set, key string, f *findings) (clients []
 	return clients
 }
 
-// subjectOfName returns the subject of a key or an address.
-func subjectOfName(name string) status.Subject {
-	if isAddress(name) {
-		return status.Subject{Kind: status.AddressSubject, Name: name}
-	}
-	return status.Subject{Kind: status.KeySubject, Name: name}
-}
-
 // showAliases shows each limit of a store under the name that the store has for the client, or else under the first
 // name. The rows are those of the lookup's limits.
 func (v *View) showAliases(found *status.Lookup, rows []row, f *findings, names []limit.Request) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/base/clientname"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -14,6 +15,10 @@ import (
 func (v *View) addBans(found *status.Lookup, set *rules.Set, names []limit.Request) {
 	var entries []rules.ListEntry
 	for _, req := range names {
+		network, isNetwork := clientname.Network(req.Key)
+		if isNetwork && !req.Literal && !v.reader(set).IsOneClient(network) {
+			req.Client = network.String() // a key matches the bans of addresses only if it is a single address
+		}
 		for _, e := range set.BlocksOf(&req, v.cfg.Now()) {
 			entries = appendNew(entries, e)
 		}
@@ -24,6 +29,7 @@ func (v *View) addBans(found *status.Lookup, set *rules.Set, names []limit.Reque
 		found.Blocks = append(found.Blocks, status.Block{
 			IP: e.IP, Client: e.Client, Account: e.Account, Route: e.Route, Until: e.Until,
 			Entry: e.Name(), Reason: e.Reason, Source: string(bans[max(0, byHand)].Source), ETag: v.tagOf(set, e),
+			Subject: status.SubjectOf(e.Client, e.Account, e.IP),
 		})
 		for _, ban := range bans {
 			found.Reasons = append(found.Reasons, banReason(&e, &ban))

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
-	"github.com/ringlimit/ringlimit/internal/base/clientname"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
@@ -35,6 +33,41 @@ const (
 func (v *View) FindCustomer(ctx context.Context, subject status.Subject, req limit.Request) (status.Lookup, error) {
 	set := v.cfg.Rules()
 	f := &findings{patience: lookupSearchTime}
+	found, err := v.findTyped(ctx, set, subject, req, f)
+	if err != nil {
+		return status.Lookup{}, err
+	}
+	if v.cfg.Denied != nil {
+		found.Denials = ownDenials(set, &found, v.cfg.Denied(ctx))
+	}
+	requireEvidence(&found, set)
+	v.addBanEntry(&found, set)
+	return found, nil
+}
+
+// findTyped looks up a subject whose name may have been pasted with spaces around it. They are part of the name only if
+// the cluster knows a customer that has them.
+func (v *View) findTyped(ctx context.Context, set *rules.Set, subject status.Subject, req limit.Request, f *findings) (status.Lookup, error) {
+	trimmed := status.Subject{Name: strings.TrimSpace(strings.TrimPrefix(subject.Name, "\uFEFF"))}
+	if subject.Kind != "" || subject == trimmed {
+		return v.findLikeliest(ctx, set, subject, req, f)
+	}
+	found, err := v.findLikeliest(ctx, set, trimmed, req, f)
+	if err != nil || isAddress(trimmed.Name) {
+		return found, err
+	}
+	exact, err := v.findLikeliest(ctx, set, subject, req, f)
+	if err != nil {
+		return status.Lookup{}, err
+	}
+	if exact.Known {
+		return likelier(&exact, &found), nil
+	}
+	return likelier(&found, &exact), nil
+}
+
+// findLikeliest looks up each reading of a subject.
+func (v *View) findLikeliest(ctx context.Context, set *rules.Set, subject status.Subject, req limit.Request, f *findings) (status.Lookup, error) {
 	readings, err := v.readingsOf(ctx, set, subject, req, f)
 	if err != nil {
 		return status.Lookup{}, err
@@ -51,10 +84,6 @@ func (v *View) FindCustomer(ctx context.Context, subject status.Subject, req lim
 		}
 		found = likelier(&found, &reading)
 	}
-	if v.cfg.Denied != nil {
-		found.Denials = ownDenials(set, &found, v.cfg.Denied(ctx))
-	}
-	requireEvidence(&found, set)
 	return found, nil
 }
 
@@ -80,7 +109,7 @@ func (v *View) readingsOf(ctx context.Context, set *rules.Set, subject status.Su
 	if subject.Kind != "" {
 		return []status.Subject{subject}, nil
 	}
-	name := keytext.Fit(strings.TrimSpace(strings.TrimPrefix(subject.Name, "\uFEFF")))
+	name := keytext.Fit(subject.Name)
 	first := subjectOfName(name)
 	req, err := v.requestOf(set, first, req)
 	if err != nil {
@@ -106,18 +135,13 @@ func (v *View) readingsOf(ctx context.Context, set *rules.Set, subject status.Su
 	return readings, nil
 }
 
-func isAddress(text string) bool {
-	_, ok := address.ParsePrefix(address.CutKeyPrefix(text))
-	return ok
-}
-
 // requestOf returns the request that describes a subject to the rules.
 func (v *View) requestOf(set *rules.Set, subject status.Subject, req limit.Request) (limit.Request, error) {
 	req, err := RequestFor(subject, req)
 	if err != nil {
 		return req, err
 	}
-	clientname.Reader{IPv6Prefix: set.IPv6Prefix()}.DefaultIP(&req)
+	v.reader(set).DefaultIP(&req)
 	if v.isHash(req.Key) { // the client's entry may have the plain key
 		named := set.CounterReader().Request(&rules.Counted{Client: req.Key})
 		req.Key = named.Key
@@ -139,7 +163,9 @@ func (v *View) findCustomer(ctx context.Context, set *rules.Set, subject status.
 	if err != nil {
 		return status.Lookup{}, err
 	}
-	if subject.Kind != status.AddressSubject || found.Subject.Kind != status.AddressSubject {
+	// The address that a server has made is cut to its network, so it would not find the keys with the whole address.
+	isUsedKey := func(l status.ClientLimit) bool { return l.Subject.Kind == status.KeySubject && l.Used > 0 }
+	if subject.Kind != status.AddressSubject || found.Subject.Kind != status.AddressSubject || slices.ContainsFunc(found.Limits, isUsedKey) {
 		found.Subject = subject
 	}
 	if subject.Kind == status.AddressSubject { // the lookup may have read the address as a key

@@ -13,7 +13,11 @@ import (
 
 // namesOf returns the requests that the client described by req may have sent. The first is req itself.
 func (v *View) namesOf(set *rules.Set, req limit.Request) []limit.Request {
-	return clientname.Reader{IPv6Prefix: set.IPv6Prefix(), Hashing: v.isHashing()}.Read(req)
+	return v.reader(set).Read(req)
+}
+
+func (v *View) reader(set *rules.Set) clientname.Reader {
+	return clientname.Reader{IPv6Prefix: set.IPv6Prefix(), Hashing: v.isHashing()}
 }
 
 // isHashing reports whether secret keys are counted under hashes that this node can compute.

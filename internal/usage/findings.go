@@ -101,6 +101,9 @@ func (v *View) queryFor(set *rules.Set, names []limit.Request) *search.Query {
 		}
 		all.Add(&q)
 	}
+	for _, spelled := range v.spelledNames(set, names[0]) {
+		all.Add(&search.Query{Clients: []string{v.cfg.Namer.Name(&spelled)}})
+	}
 	for _, network := range v.networkNames(set, names[0]) {
 		all.Networks = append(all.Networks, v.cfg.Namer.Name(&network))
 	}

@@ -25,6 +25,7 @@ func (v *View) Lookup(ctx context.Context, req limit.Request) (status.Lookup, er
 		return status.Lookup{}, err
 	}
 	requireEvidence(&found, set)
+	v.addBanEntry(&found, set)
 	return found, nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/base/clientname"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -80,6 +81,19 @@ func subjectOfKey(key string) status.Subject {
 	return status.Subject{Kind: status.KeySubject, Name: key}
 }
 
+// subjectOfName returns the subject of a name that an operator has typed, or that a store has sent as its client.
+func subjectOfName(name string) status.Subject {
+	if isAddress(name) {
+		return status.Subject{Kind: status.AddressSubject, Name: name}
+	}
+	return status.Subject{Kind: status.KeySubject, Name: name}
+}
+
+func isAddress(name string) bool {
+	_, ok := clientname.Network(name)
+	return ok
+}
+
 // subjectOf returns the customer that a request describes.
 func subjectOf(req *limit.Request) status.Subject {
 	return values{key: req.Key, account: req.Attributes[limit.AccountAttribute]}.subject()
@@ -94,13 +108,12 @@ func RequestFor(subject status.Subject, req limit.Request) (limit.Request, error
 	switch subject.Kind {
 	case status.KeySubject:
 		req.Key = keytext.Fit(req.Key)
-		_, isAddress := address.ParsePrefix(address.CutKeyPrefix(req.Key))
-		req.Literal = isAddress || address.LooksBroken(req.Key)
+		req.Literal = isAddress(req.Key) || address.LooksBroken(req.Key)
 	case status.AccountSubject:
 		req.Key = ""
 		req = withAttribute(req, limit.AccountAttribute, subject.Name)
 	case status.AddressSubject:
-		if _, ok := address.ParsePrefix(address.CutKeyPrefix(req.Key)); !ok {
+		if !isAddress(req.Key) {
 			return req, &limit.InputError{Field: "subject", Problem: fmt.Sprintf("%.64q is not an IP address", subject.Name)}
 		}
 	default:

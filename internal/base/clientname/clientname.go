@@ -15,6 +15,12 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
+// Network returns the address or network that a name stands for, in any spelling. It returns false for any other key.
+// An IPv4 address stays one, even if it is mapped to IPv6 or translated by NAT64.
+func Network(name string) (netip.Prefix, bool) {
+	return address.ParsePrefix(address.CutKeyPrefix(name))
+}
+
 // A Reader has the settings that determine how a node names its clients.
 type Reader struct {
 	IPv6Prefix int  // how many bits of an IPv6 address identify a client
@@ -43,24 +49,17 @@ func (r Reader) Read(req limit.Request) []limit.Request {
 // Address returns the client's address, cut to its network, if the key of req can be one. A secret or
 // claimed key cannot, because a client could then name somebody else's address.
 func (r Reader) Address(req *limit.Request) (netip.Addr, bool) {
-	network, ok := address.ParsePrefix(address.CutKeyPrefix(req.Key))
-	if !ok || req.Literal || req.Secret || req.Claimed {
+	network, ok := Network(req.Key)
+	if !ok || req.Literal || req.Secret || req.Claimed || !r.IsOneClient(network) {
 		return netip.Addr{}, false
 	}
-	bits := r.IPv6Prefix
-	if network.Addr().Is4() {
-		bits = 32
-	}
-	if network.Bits() < bits { // many clients
-		return netip.Addr{}, false
-	}
-	return netip.PrefixFrom(network.Addr(), bits).Masked().Addr(), true
+	return r.ClientOf(network).Addr(), true
 }
 
 // Networks returns the names by which another library may know an IPv6 client: its address, and each network that
 // contains the address. The key of req must stand for an address, as in [Reader.Read], or be a network.
 func (r Reader) Networks(req *limit.Request) (names []string) {
-	given, ok := address.ParsePrefix(address.CutKeyPrefix(req.Key))
+	given, ok := Network(req.Key)
 	if !ok || !given.Addr().Is6() || req.Literal || req.Secret || req.Claimed {
 		return nil
 	}
@@ -80,13 +79,37 @@ func (r Reader) Networks(req *limit.Request) (names []string) {
 	return names
 }
 
+// Spellings returns the keys by which programs may count the address of req; see [address.Spellings]. The key of req
+// must stand for an address, as in [Reader.Read].
+func (r Reader) Spellings(req *limit.Request) []string {
+	given, _ := Network(req.Key)
+	addr, ok := r.Address(req)
+	if !ok || !given.IsSingleIP() || !r.confirms(req, addr) {
+		return nil
+	}
+	return address.Spellings(given.Addr())
+}
+
+// ClientOf returns the client that contains the first address of a network.
+func (r Reader) ClientOf(network netip.Prefix) netip.Prefix {
+	if network.Addr().Is4() {
+		return netip.PrefixFrom(network.Addr(), 32)
+	}
+	return netip.PrefixFrom(network.Addr(), r.IPv6Prefix).Masked()
+}
+
+// IsOneClient reports whether a network lies within one client.
+func (r Reader) IsOneClient(network netip.Prefix) bool {
+	return network.IsValid() && network.Bits() >= r.ClientOf(network).Bits()
+}
+
 // DefaultIP gives a request without an IP the address in its key, if the key can be one.
 func (r Reader) DefaultIP(req *limit.Request) {
 	addr, ok := r.Address(req)
 	if !ok || req.IP.IsValid() {
 		return
 	}
-	given, _ := address.ParsePrefix(address.CutKeyPrefix(req.Key))
+	given, _ := Network(req.Key)
 	req.IP = given.Addr() // a list entry may name this one address
 	requests.MaskIP(req, addr)
 }

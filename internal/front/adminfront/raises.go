@@ -25,7 +25,7 @@ type RaiseList struct {
 }
 
 func (s *server) listRaises(w http.ResponseWriter, r *http.Request) {
-	body, err := s.raiseListJSON(r.URL.Query().Get("max"))
+	body, err := s.raiseListJSON(r)
 	if err != nil {
 		refuse(w, err)
 		return
@@ -34,22 +34,30 @@ func (s *server) listRaises(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, body)
 }
 
-// raiseListJSON returns all raises if most is empty.
-func (s *server) raiseListJSON(most string) ([]byte, error) {
+func (s *server) raiseListJSON(r *http.Request) ([]byte, error) {
 	all, err := s.Rules.ListRaises()
 	if err != nil {
 		return nil, err
 	}
-	all = everyoneFirst(all)
-	list := RaiseList{Raises: all, Total: len(all)}
-	if most != "" {
-		n, err := strconv.Atoi(most)
-		if err != nil || n < 0 {
-			return nil, &limit.InputError{Field: "max", Problem: "must be a whole number, like 100"}
-		}
-		list.Raises = all[:min(len(all), n)]
+	most, err := maxParameter(r, len(all))
+	if err != nil {
+		return nil, err
 	}
+	list := RaiseList{Raises: everyoneFirst(all)[:min(len(all), most)], Total: len(all)}
 	return json.Marshal(list, jsontext.AllowInvalidUTF8(true))
+}
+
+// maxParameter returns how many items of a list a request asks for.
+func maxParameter(r *http.Request, byDefault int) (int, error) {
+	text := r.URL.Query().Get("max")
+	if text == "" {
+		return byDefault, nil
+	}
+	n, err := strconv.Atoi(text)
+	if err != nil || n < 0 {
+		return 0, &limit.InputError{Field: "max", Problem: "must be a whole number, like 100"}
+	}
+	return n, nil
 }
 
 // everyoneFirst moves the raises for everyone to the front, so that the parameter max leaves them out last.

@@ -38,8 +38,8 @@ type Rules interface {
 	Bans(entry string) []Ban
 	// PreviewBan says what a PUT or DELETE of an entry of blocked would do.
 	PreviewBan(BanRequest) (BanPreview, error)
-	// ListBans returns the body of GET /v1/bans.
-	ListBans() (BanList, error)
+	// ListBans returns the body of GET /v1/bans, with at most the given number of bans.
+	ListBans(most int) (BanList, error)
 	// ListRaises returns the raises that have not ended, sorted by name.
 	ListRaises() ([]status.Raise, error)
 }

@@ -67,7 +67,7 @@ func (*store) Confirm() (Confirmation, error)            { return Confirmation{}
 func (*store) StoredKey(key string) string               { return key }
 func (*store) Bans(string) []Ban                         { return nil }
 func (*store) PreviewBan(BanRequest) (BanPreview, error) { return BanPreview{}, nil }
-func (*store) ListBans() (BanList, error)                { return BanList{}, nil }
+func (*store) ListBans(int) (BanList, error)             { return BanList{}, nil }
 func (*store) ListRaises() ([]status.Raise, error)       { return nil, nil }
 
 // call sends a request as from this machine. headers are "Name: value".

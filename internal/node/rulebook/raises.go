@@ -41,7 +41,7 @@ func (b *Book) storedRaise(name rules.EntityName) (status.Raise, bool) {
 	return status.Raise{
 		Client: r.Client, Account: r.Account, IP: r.IP, Everyone: r.Everyone, Rule: r.Rule,
 		Limit: r.Limit, Burst: r.Burst, Until: r.Until, Reason: r.Reason, Author: r.Author,
-		Entry: r.Name(), ETag: etag,
+		Entry: r.Name(), ETag: etag, Subject: status.SubjectOf(r.Client, r.Account, r.IP),
 	}, true
 }
 

@@ -1,0 +1,102 @@
+package usage
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+
+	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/base/clientname"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/status"
+)
+
+// A lookup names the entries that would ban its customer or raise a limit, so that no caller has to work them out.
+
+// addBanEntry names the own ban of a lookup's subject, or says why there can be none. The lookup must have its blocks
+// and CanBan.
+func (v *View) addBanEntry(found *status.Lookup, set *rules.Set) {
+	switch {
+	case !found.CanBan:
+		found.BanRefusal = cmp.Or(found.BanRefusal, "A ban of this name would not deny its requests.")
+	case found.Subject.Kind == status.AccountSubject:
+		found.BanEntry = rules.ListEntry{Account: found.Subject.Name}.Name()
+	case found.Subject.Kind == status.AddressSubject:
+		v.addAddressBan(found, set)
+	default:
+		found.BanEntry = keyBan(found, set)
+	}
+}
+
+func keyBan(found *status.Lookup, set *rules.Set) string {
+	name, _ := rules.ListEntry{Client: found.Subject.Name}.Entity(rules.BlockedEntity)
+	stored, _ := set.FindListEntry(name) // no block has the empty name of an invalid entry
+	if slices.ContainsFunc(found.Blocks, func(b status.Block) bool { return b.Entry == stored.Name }) {
+		return stored.Name
+	}
+	return rules.ListEntry{Client: keyInEntry(found, found.Subject.Name)}.Name()
+}
+
+// keyInEntry returns the hash of a secret key, because the name of an entry is part of a URL, which proxies log.
+func keyInEntry(found *status.Lookup, key string) string {
+	if key == found.Key {
+		return cmp.Or(found.Hash, key)
+	}
+	return key
+}
+
+// addAddressBan is addBanEntry for an address or a network. A store that counts a visitor by a wide IPv6 network denies
+// it if any part of that network is banned. So one client's part is enough, and support staff may ban that.
+func (v *View) addAddressBan(found *status.Lookup, set *rules.Set) {
+	reader := v.reader(set)
+	network, _ := clientname.Network(found.Subject.Name)
+	client := reader.ClientOf(network)
+	isVisitor := reader.IsOneClient(network) || network.Addr().Is6() && hasUsage(found)
+	if !isVisitor {
+		found.CanBan = false
+		found.BanRefusal = "This network has many clients. To ban all of them, use ringlimit ban and a token with the role full."
+		return
+	}
+	if reader.IsOneClient(network) {
+		network = client
+	}
+	found.BanEntry = cmp.Or(banWithin(network, found.Blocks, reader), rules.ListEntry{IP: address.NetworkText(client)}.Name())
+}
+
+// banWithin returns the first entry that bans one client in a network, unless only a published list has that entry.
+func banWithin(network netip.Prefix, blocks []status.Block, reader clientname.Reader) string {
+	for _, b := range blocks {
+		banned, _ := clientname.Network(b.IP)
+		hasOnlyIP := b.Entry == rules.ListEntry{IP: b.IP}.Name()
+		if hasOnlyIP && b.Source != string(rules.ListBan) && reader.IsOneClient(banned) && network.Contains(banned.Addr()) {
+			return b.Entry
+		}
+	}
+	return ""
+}
+
+// raiseEntry names the raise of one of a lookup's limits. The lookup must have its raises.
+func (v *View) raiseEntry(found *status.Lookup, target *status.RaiseTarget) string {
+	raise := rules.Raise{Rule: target.Rule}
+	switch target.Subject.Kind {
+	case status.AccountSubject:
+		raise.Account = target.Subject.Name
+	case status.AddressSubject:
+		raise.IP = target.Subject.Name
+	default:
+		raise.Client = target.Subject.Name
+	}
+	if v.cfg.Raise != nil {
+		if active, isActive := v.cfg.Raise(raise.Name()); isActive {
+			return active.Entry
+		}
+	}
+	for _, active := range found.Raises { // the counter and the raise may have different names of the customer
+		isOwn := active.Subject.Kind == target.Subject.Kind || active.IP != "" && isAddress(raise.Client)
+		if isOwn && active.Rule == target.Rule && !isValue(found.Subject) {
+			return active.Entry
+		}
+	}
+	raise.Client = keyInEntry(found, raise.Client)
+	return raise.Name()
+}
