@@ -21,7 +21,8 @@ func (c *command) top() *cobra.Command {
 		Use:   "top",
 		Short: "List the most denied clients and the clients near a limit",
 		Long: `Print three lists for the whole cluster, covering the last minute: the clients that were
-denied most often, the clients with less than 20% of a limit left, and totals for each rule.`,
+denied most often, the clients with less than 20% of a limit left, and totals for each rule.
+Dry runs are marked "shadow", and come after the enforced limits.`,
 		Example: "  ringlimit top -n 5",
 		Args:    exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -47,18 +48,18 @@ func printTop(w io.Writer, top *status.Top, lines int) {
 	for _, c := range top.Near {
 		near = append(near, []string{clientOf(&c), ruleOf(&c), fmt.Sprint(c.Remaining, " of ", c.Limit), ago(c.Last)})
 	}
-	rules := [][]string{{"RULE", "ALLOWED", "BY-LEASE", "DENIED", "SHADOW-DENIED", "CLIENTS-DENIED", "CLIENTS-NEAR", "LIMIT"}}
+	rules := [][]string{{"RULE", "ALLOWED", "BY-LEASE", "DENIED", "SHADOW-DENIED", "CLIENTS-DENIED", "SHADOW-CLIENTS", "CLIENTS-NEAR", "LIMIT"}}
 	for _, r := range top.Rules {
 		if r.Counts != (status.Counts{}) {
 			rules = append(rules, []string{ruleName(r.Rule), fmt.Sprint(r.Allowed), fmt.Sprint(r.Leased), fmt.Sprint(r.Denied),
-				fmt.Sprint(r.ShadowDenied), fmt.Sprint(r.RefusedClients), fmt.Sprint(r.NearClients), r.Limit})
+				fmt.Sprint(r.ShadowDenied), fmt.Sprint(r.RefusedClients), fmt.Sprint(r.ShadowClients), fmt.Sprint(r.NearClients), limitOfRule(&r)})
 		}
 	}
 	if !slices.ContainsFunc(top.Rules, func(r status.Rule) bool { return r.Leased > 0 }) {
 		dropColumns(rules, "BY-LEASE")
 	}
 	if !slices.ContainsFunc(top.Rules, func(r status.Rule) bool { return r.ShadowDenied > 0 }) {
-		dropColumns(rules, "SHADOW-DENIED")
+		dropColumns(rules, "SHADOW-DENIED", "SHADOW-CLIENTS")
 	}
 	list := func(rows [][]string, empty string) {
 		if len(rows) == 1 {
@@ -78,6 +79,14 @@ func printTop(w io.Writer, top *status.Top, lines int) {
 	if len(top.Missing) > 0 {
 		fmt.Fprintln(w, "\nthese nodes did not report, so their checks are not included:", strings.Join(top.Missing, ", "))
 	}
+}
+
+// limitOfRule describes a rule, and the dry run with its name.
+func limitOfRule(r *status.Rule) string {
+	if r.Limit != "" && r.ShadowLimit != "" {
+		return r.Limit + "; " + r.ShadowLimit
+	}
+	return r.Limit + r.ShadowLimit
 }
 
 // clientOf returns the name of a listed client. It marks an account, which would otherwise pass for a key.

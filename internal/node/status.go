@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/membership"
 )
@@ -49,7 +50,17 @@ func (n *Node) Status(ctx context.Context) status.Cluster {
 	cluster := survey.Status()
 	cluster.Kind = n.cfg.kind()
 	n.nameClients(cluster.Rules)
+	nameRaises(cluster.Rules)
 	return cluster
+}
+
+// nameRaises names each raise by the limit's full name, which cannot be mistaken for the name of a rule.
+func nameRaises(listed []status.Rule) {
+	for _, r := range listed {
+		if r.Raise != nil {
+			r.Raise.Entry = rules.Raise{Everyone: true, Rule: r.Rule}.Name()
+		}
+	}
 }
 
 func (n *Node) reportOf(ctx context.Context, m membership.Member) (*watch.Report, error) {

@@ -39,9 +39,9 @@ const (
 // other regions.
 type Top struct {
 	Time    time.Time `json:"time"`    // on the clock of the collecting node
-	Refused []Client  `json:"refused"` // most often denied first
-	Near    []Client  `json:"near"`    // clients not denied yet, least remaining quota first
-	Rules   []Rule    `json:"rules"`   // the rules that affect the most clients first
+	Refused []Client  `json:"refused"` // most often denied first, but dry runs after all enforced limits
+	Near    []Client  `json:"near"`    // clients not denied yet, least remaining quota first; dry runs last
+	Rules   []Rule    `json:"rules"`   // the rules that deny most first
 	// Estimated reports whether the counts are estimates, because there were too many denials or
 	// clients to count exactly.
 	Estimated bool `json:"estimated"`
@@ -193,15 +193,34 @@ type Client struct {
 	Subject Subject `json:"subject,omitzero"`
 }
 
-// Rule describes a rule's activity in the last Window.
+// Rule describes a rule's activity in the last Window. A dry run with the same name has the fields that begin with Shadow.
 type Rule struct {
 	Rule  string `json:"rule"`
-	Limit string `json:"limit"` // a description such as "100 per 1m, token_bucket"; empty unless exactly one rule has this name
+	Limit string `json:"limit"` // a description such as "100 per 1m, token_bucket"; empty unless exactly one enforced rule has this name
 	// Clients says whose own rule this is, such as "acme, beta" or "12 clients". It is empty for a tier's rule.
 	Clients string `json:"clients,omitempty"`
 	Counts
 	RefusedClients int64 `json:"refused_clients"`
 	NearClients    int64 `json:"near_clients"` // clients with less than a fifth left that were not denied
+
+	ShadowLimit   string `json:"shadow_limit,omitempty"`
+	ShadowClients int64  `json:"shadow_clients,omitempty"` // clients that the dry run would have denied
+
+	// Raise is nil unless this is an enforced limit in code that a raise for everyone would change.
+	Raise *RaiseForEveryone `json:"raise,omitempty"`
+}
+
+// RaiseForEveryone has what an operator needs to raise a limit in code for all its clients.
+type RaiseForEveryone struct {
+	Entry string `json:"entry"` // the raise's name in the admin API
+	Numbers
+}
+
+// Numbers are those that the code gives a limit, without any raise. If they differ between clients, they are the
+// numbers that most clients have.
+type Numbers struct {
+	Limit int64 `json:"limit"`
+	Burst int64 `json:"burst,omitzero"` // zero unless it differs from Limit
 }
 
 // Departure records that a member left or failed.

@@ -29,6 +29,9 @@ func union(all []hll.HllSketch) hll.HllSketch {
 func countDistinct(encoded [][]byte) int64 {
 	var all []hll.HllSketch
 	for _, data := range encoded {
+		if len(data) == 0 {
+			continue
+		}
 		if s, err := hll.NewHllSketchFromSlice(data, true); err == nil {
 			all = append(all, s)
 		}

@@ -67,9 +67,6 @@ func (h *hitters) note(now time.Time, weight int64, counter []byte, v *limit.Ver
 	var room [192]byte
 	identity := countername.Identity(room[:0], counter)
 	id := int64(xxhash.Sum64(identity))
-	if v.Rule.Shadow {
-		id = ^id // Envoy's dry run shares its counter with the enforced limit, but its denials are not real
-	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.steps[0] == nil {
@@ -141,6 +138,32 @@ type Hitters struct {
 	Clients   []status.Client   `json:"clients"`
 	Distinct  map[string][]byte `json:"distinct"` // by rule: an HLL sketch of Apache DataSketches
 	Estimated bool              `json:"estimated"`
+	// ShadowDistinct is Distinct for dry runs.
+	ShadowDistinct map[string][]byte `json:"shadow_distinct,omitempty"`
+}
+
+// clientList keeps dry runs apart. They often deny far more than the enforced limits, and would use up the samples and
+// the room for clients.
+type clientList struct{ enforced, shadow hitters }
+
+func (l *clientList) of(rule *limit.Rule) *hitters {
+	if rule.Shadow {
+		return &l.shadow
+	}
+	return &l.enforced
+}
+
+func (l *clientList) advance() []status.Client {
+	return append(l.enforced.advance(), l.shadow.advance()...)
+}
+
+func (l *clientList) report() Hitters {
+	all := l.enforced.report()
+	shadow := l.shadow.report()
+	all.Clients = append(all.Clients, shadow.Clients...)
+	all.ShadowDistinct = shadow.Distinct
+	all.Estimated = all.Estimated || shadow.Estimated
+	return all
 }
 
 // report lists all clients, in no order.

@@ -2,16 +2,13 @@ package watch
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/status/history"
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -135,13 +132,24 @@ func rank(refused, near []status.Client) (_, _ []status.Client) {
 	return first(over, mostListed, mostOften), first(under, mostListed, leastLeft)
 }
 
+// enforcedFirst keeps the rows of dry runs from pushing the others off a list.
+func enforcedFirst(a, b status.Client) int {
+	switch {
+	case a.Shadow == b.Shadow:
+		return 0
+	case a.Shadow:
+		return 1
+	}
+	return -1
+}
+
 func mostOften(a, b status.Client) int {
-	return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.Rule, b.Rule), cmp.Compare(a.Client, b.Client), b.Last.Compare(a.Last))
+	return cmp.Or(enforcedFirst(a, b), cmp.Compare(b.Count, a.Count), cmp.Compare(a.Rule, b.Rule), cmp.Compare(a.Client, b.Client), b.Last.Compare(a.Last))
 }
 
 func leastLeft(a, b status.Client) int {
 	share := func(c status.Client) float64 { return float64(c.Remaining) / float64(c.Limit) }
-	return cmp.Or(cmp.Compare(share(a), share(b)), mostOften(a, b))
+	return cmp.Or(enforcedFirst(a, b), cmp.Compare(share(a), share(b)), mostOften(a, b))
 }
 
 func mergeDepartures(all []status.Departure) []status.Departure {
@@ -150,76 +158,4 @@ func mergeDepartures(all []status.Departure) []status.Departure {
 		a.Time, a.Lost = earlier(a.Time, b.Time), a.Lost && b.Lost // not all hear in time that a node drains
 		return a
 	}), mostListed, func(a, b status.Departure) int { return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Node, b.Node)) })
-}
-
-// rules lists those in force, and those that have decided something.
-func (s *Survey) rules() []status.Rule {
-	all := map[string]status.Rule{}
-	for _, r := range s.Rules {
-		rule := status.Rule{Rule: r.FullName(), Limit: Describe(r)}
-		if other, ok := all[rule.Rule]; ok && other != rule { // clients' own rules may share a name
-			rule.Limit = ""
-		}
-		all[rule.Rule] = rule
-	}
-	counts, refused, near := map[string]status.Counts{}, map[string][][]byte{}, map[string][][]byte{}
-	for _, a := range s.Answers {
-		if r := a.Report; r != nil {
-			addTo(counts, r.Rules)
-			appendTo(refused, r.Refused.Distinct)
-			appendTo(near, r.Near.Distinct)
-		}
-	}
-	for name, c := range counts {
-		rule := status.Rule{Rule: name, Limit: all[name].Limit, Counts: c, RefusedClients: countDistinct(refused[name])}
-		either := countDistinct(slices.Concat(refused[name], near[name]))
-		rule.NearClients = max(0, min(either-rule.RefusedClients, countDistinct(near[name]))) // all three are estimates
-		all[name] = rule
-	}
-	return first(all, mostRules, func(a, b status.Rule) int {
-		return cmp.Or(cmp.Compare(b.RefusedClients+b.NearClients, a.RefusedClients+a.NearClients),
-			cmp.Compare(b.Allowed+b.Denied, a.Allowed+a.Denied), cmp.Compare(a.Rule, b.Rule))
-	})
-}
-
-func appendTo(all map[string][][]byte, more map[string][]byte) {
-	for rule, sketch := range more {
-		all[rule] = append(all[rule], sketch)
-	}
-}
-
-// Describe returns a rule as text, such as "100 per 1m, token_bucket".
-func Describe(r *algorithm.Rule) string {
-	per := "per " + short(r.Window)
-	switch {
-	case r.Algorithm == limit.Concurrency:
-		per = "at once"
-	case r.Window == 0:
-		per = "per " + r.Calendar.String()
-	}
-	if r.PerRequest {
-		per = "requests " + per
-	}
-	text := fmt.Sprintf("%d %s, %s", r.Limit, per, r.Algorithm)
-	if r.Burst != 0 && r.Burst != r.Limit {
-		text += fmt.Sprintf(", burst %d", r.Burst)
-	}
-	if r.Estimate > 0 {
-		text += fmt.Sprintf(", estimate %d", r.Estimate)
-	}
-	if r.Starts == limit.StartsFirstRequest {
-		text += ", from the first request"
-	}
-	if block := r.Block(); block != nil {
-		text += ", blocks for " + short(block.Window)
-	}
-	if r.Shadow {
-		text += ", shadow"
-	}
-	return text
-}
-
-// short is 1h for 1h0m0s.
-func short(d time.Duration) string {
-	return strings.Replace(strings.Replace(d.String(), "m0s", "m", 1), "h0m", "h", 1)
 }

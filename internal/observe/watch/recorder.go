@@ -36,7 +36,8 @@ type Config struct {
 // Recorder notes what happens at one node. It is safe for concurrent use.
 type Recorder struct {
 	cfg           Config
-	refused, near hitters
+	refused, near clientList
+	numbers       numbersInCode
 
 	mu         sync.Mutex
 	totals     map[string]status.Counts   // when the running step began
@@ -58,9 +59,9 @@ func Remarkable(v *limit.Verdict) bool { return !v.Allowed || verdicts.Near(v) }
 
 // Note takes a remarkable verdict of one limit. name is seldom called, and says whose the counter is.
 func (r *Recorder) Note(counter []byte, v *limit.Verdict, name func() (string, status.Subject)) {
-	list := &r.refused
+	list := r.refused.of(v.Rule)
 	if v.Allowed {
-		list = &r.near
+		list = r.near.of(v.Rule)
 	}
 	if weight := list.draw(); weight > 0 {
 		list.note(r.cfg.Now(), weight, counter, v, name)
@@ -85,6 +86,7 @@ func (r *Recorder) LastSettleLost() time.Time {
 func (r *Recorder) Advance() {
 	r.unauthorized.advance()
 	r.mistakes.advance()
+	r.numbers.advance()
 	r.near.advance()
 	if refused := r.refused.advance(); r.cfg.LogRefusals {
 		r.logRefusals(refused)
@@ -173,13 +175,15 @@ type Report struct {
 
 	// LimitsInCode reports whether the node has ever checked a limit that a caller has sent.
 	LimitsInCode bool `json:"limits_in_code,omitempty"`
+	// Numbers has the numbers with which limits in code were checked, by the limit's name.
+	Numbers map[string][]UsedNumbers `json:"numbers,omitempty"`
 	// RulesVersion is the version of the rules that Health.Rules identifies.
 	RulesVersion uint64 `json:"rules_version,omitempty"`
 }
 
 // Report is what was recorded. The caller adds Health, History, Listing and RulesVersion.
 func (r *Recorder) Report() *Report {
-	report := &Report{Refused: r.refused.report(), Near: r.near.report()}
+	report := &Report{Refused: r.refused.report(), Near: r.near.report(), Numbers: r.numbers.report()}
 	report.Refused.Estimated = report.Refused.Estimated || len(report.Refused.Clients) > mostListed
 	report.Refused.Clients, report.Near.Clients = rank(report.Refused.Clients, report.Near.Clients)
 	r.mu.Lock()

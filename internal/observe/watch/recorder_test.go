@@ -119,7 +119,7 @@ func TestFloodAmongMadeUpKeys(t *testing.T) {
 			n.decide("flood", false)
 		}
 	}
-	if s := n.refused.steps[0]; len(s.clients) > 2*sketchSize || s.noted > 10*samples {
+	if s := n.refused.enforced.steps[0]; len(s.clients) > 2*sketchSize || s.noted > 10*samples {
 		t.Errorf("it keeps %d clients, and has worked on %d verdicts", len(s.clients), s.noted)
 	}
 	c := survey(t, n).Status()

@@ -1,0 +1,134 @@
+package watch
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// ruleActivity is what all nodes report about one rule.
+type ruleActivity struct {
+	counts                       status.Counts
+	refused, near, shadowRefused [][]byte // sketches of clients
+	numbers                      []UsedNumbers
+}
+
+func (a *ruleActivity) add(rule string, r *Report) {
+	counts := r.Rules[rule]
+	a.counts = sum(a.counts, counts)
+	if counts.Denied == 0 && counts.ShadowDenied > 0 { // the previous release has the clients of dry runs in Distinct
+		a.shadowRefused = append(a.shadowRefused, r.Refused.Distinct[rule])
+	} else {
+		a.refused = append(a.refused, r.Refused.Distinct[rule])
+	}
+	a.shadowRefused = append(a.shadowRefused, r.Refused.ShadowDistinct[rule])
+	a.near = append(a.near, r.Near.Distinct[rule])
+	if name, isInCode := strings.CutPrefix(rule, limit.CallerTier+"/"); isInCode {
+		a.numbers = append(a.numbers, r.Numbers[name]...)
+	}
+}
+
+func (a *ruleActivity) fill(rule *status.Rule) {
+	rule.Counts = a.counts
+	rule.RefusedClients = countDistinct(a.refused)
+	rule.ShadowClients = countDistinct(a.shadowRefused)
+	either := countDistinct(slices.Concat(a.refused, a.near))
+	rule.NearClients = max(0, min(either-rule.RefusedClients, countDistinct(a.near))) // all three are estimates
+	if len(a.numbers) > 0 {
+		rule.Raise = &status.RaiseForEveryone{Numbers: mostCommon(a.numbers)}
+	}
+}
+
+// rules lists those in force, and those that have decided something.
+func (s *Survey) rules() []status.Rule {
+	all := describeAll(s.Rules)
+	counts := map[string]status.Counts{}
+	var reports []*Report
+	for _, a := range s.Answers {
+		if a.Report != nil {
+			addTo(counts, a.Report.Rules)
+			reports = append(reports, a.Report)
+		}
+	}
+	for name := range counts {
+		var activity ruleActivity
+		for _, r := range reports {
+			activity.add(name, r)
+		}
+		rule := all[name]
+		rule.Rule = name
+		activity.fill(&rule)
+		all[name] = rule
+	}
+	return first(all, mostRules, deniesMost)
+}
+
+func deniesMost(a, b status.Rule) int {
+	return cmp.Or(cmp.Compare(b.Denied, a.Denied), cmp.Compare(b.ShadowDenied, a.ShadowDenied),
+		cmp.Compare(b.NearClients, a.NearClients), cmp.Compare(b.Allowed, a.Allowed), cmp.Compare(a.Rule, b.Rule))
+}
+
+// describeAll returns a row without activity for each name.
+func describeAll(rules []*algorithm.Rule) map[string]status.Rule {
+	type kind struct {
+		name   string
+		shadow bool
+	}
+	texts := map[kind]string{}
+	for _, r := range rules {
+		of := kind{r.FullName(), r.Shadow}
+		text := Describe(r)
+		other, exists := texts[of]
+		if exists && other != text { // clients' own rules may share a name
+			text = ""
+		}
+		texts[of] = text
+	}
+	all := map[string]status.Rule{}
+	for of := range texts {
+		all[of.name] = status.Rule{Rule: of.name, Limit: texts[kind{of.name, false}], ShadowLimit: texts[kind{of.name, true}]}
+	}
+	return all
+}
+
+// Describe returns a rule as text, such as "100 per 1m, token_bucket".
+func Describe(r *algorithm.Rule) string {
+	per := "per " + short(r.Window)
+	switch {
+	case r.Algorithm == limit.Concurrency:
+		per = "at once"
+	case r.Window == 0:
+		per = "per " + r.Calendar.String()
+	}
+	if r.PerRequest {
+		per = "requests " + per
+	}
+	text := fmt.Sprintf("%d %s, %s", r.Limit, per, r.Algorithm)
+	if r.Burst != 0 && r.Burst != r.Limit {
+		text += fmt.Sprintf(", burst %d", r.Burst)
+	}
+	if r.Estimate > 0 {
+		text += fmt.Sprintf(", estimate %d", r.Estimate)
+	}
+	if r.Starts == limit.StartsFirstRequest {
+		text += ", from the first request"
+	}
+	if block := r.Block(); block != nil {
+		text += ", blocks for " + short(block.Window)
+	}
+	if r.Shadow {
+		text += ", shadow"
+	}
+	return text
+}
+
+// short is 1h for 1h0m0s.
+func short(d time.Duration) string {
+	return strings.Replace(strings.Replace(d.String(), "m0s", "m", 1), "h0m", "h", 1)
+}
