@@ -101,7 +101,9 @@ func (b *batch) add(i int) {
 	case err != nil:
 		b.reply(i, nil, err)
 	case b.set.HasLists() && b.askLists(req):
-		b.engine.cfg.Metrics.Decided(&b.verdict, b.stripe)
+		if !isBookkeeping(req, modeOf(req)) {
+			b.engine.cfg.Metrics.Decided(&b.verdict, b.stripe)
+		}
 		b.reply(i, &b.verdict, nil)
 	case len(winners) == 0:
 		b.verdict = Combine(nil, nil)

@@ -36,7 +36,9 @@ func (e *Engine) decideListed(set *rules.Set, req *limit.Request, s *scratch, v 
 	if !e.askLists(set, req, &s.terms, &s.matches, &s.verdict[0]) {
 		return false
 	}
-	e.cfg.Metrics.Decided(&s.verdict[0], s.stripe)
+	if !isBookkeeping(req, s.terms.Mode) {
+		e.cfg.Metrics.Decided(&s.verdict[0], s.stripe)
+	}
 	*v = s.verdict[0]
 	return true
 }

@@ -25,6 +25,15 @@ func isFromStore(req *limit.Request) bool {
 	return req.Limit != nil && (req.Client != "" || req.Limit.Label != "" || req.Limit.NominalLimit != 0)
 }
 
+// isBookkeeping reports whether a store only reads or corrects a count, or keeps a block. None of that is a request of
+// its client.
+func isBookkeeping(req *limit.Request, mode algorithm.Mode) bool {
+	if !isFromStore(req) {
+		return false
+	}
+	return mode != algorithm.Take || search.PartOfStore(req.Limit.Name, requests.EffectiveAlgorithm(req.Limit)) != search.WholeLimit
+}
+
 // A shownVerdict is a store's verdict as operators see it.
 type shownVerdict struct {
 	limit.Verdict
@@ -65,8 +74,7 @@ func (e *Engine) observeStore(req *limit.Request, winners []rules.Winner, v *lim
 	}
 	mode, shown := s.terms.Mode, &s.shown
 	shown.set(v, req.Limit)
-	// A library also reads and corrects its counts, and keeps blocks. None of that is a request of its client.
-	if mode == algorithm.Take && search.PartOfStore(req.Limit.Name, requests.EffectiveAlgorithm(req.Limit)) == search.WholeLimit {
+	if !isBookkeeping(req, mode) {
 		e.cfg.Metrics.Decided(&shown.Verdict, s.stripe)
 		e.recordStore(req, winners[0].Counter, &shown.Verdict)
 	}
