@@ -10,16 +10,22 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// addDescriptorBans adds the bans of the client that the lookup of a descriptor or of its value has found, and says
-// whether a ban would work.
+// addDescriptorBans adds the bans of the client that the lookup of a descriptor or of its value has found, and names
+// the entry that would ban it.
 func (v *View) addDescriptorBans(found *status.Lookup, set *rules.Set, rows []row) {
 	client := v.clientOfDescriptors(set, found.Subject.Name, rows)
 	req, err := v.requestOf(set, client, limit.Request{})
 	if err != nil { // there is no client
 		return
 	}
-	found.CanBan = true
 	v.addBans(found, set, []limit.Request{req})
+	ofClient := *found
+	ofClient.Subject = client
+	ofClient.CanBan = true
+	v.addBanEntry(&ofClient, set)
+	found.CanBan = ofClient.CanBan
+	found.BanEntry = ofClient.BanEntry
+	found.BanRefusal = ofClient.BanRefusal
 	if set.Listing(&req, v.cfg.Now()).Kind == rules.BlockedEntity {
 		found.State = status.CustomerDenied
 	}

@@ -241,8 +241,11 @@ func TestALookupOfADescriptorShowsItsClientsBan(t *testing.T) {
 			w.envoyAllows(text)
 		}
 		w.configure(edgeDomain + "blocked: [{client: ann}, {client: free}, {ip: 192.0.2.0/24}]")
-		for _, name := range []string{"ann", "plan=free,user=ann", "192.0.2.7", "remote_address=192.0.2.7"} {
-			if found := w.searchFor(name); !found.CanBan || len(found.Blocks) != 1 || found.State != status.CustomerDenied {
+		entries := map[string]string{
+			"ann": "client=ann", "plan=free,user=ann": "client=ann", "192.0.2.7": "ip=192.0.2.7", "remote_address=192.0.2.7": "ip=192.0.2.7",
+		}
+		for name, entry := range entries {
+			if found := w.searchFor(name); found.BanEntry != entry || len(found.Blocks) != 1 || found.State != status.CustomerDenied {
 				t.Errorf("%v: %s has %+v", names, name, found)
 			}
 		}

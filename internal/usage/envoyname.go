@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/base/clientname"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 )
 
@@ -20,7 +21,7 @@ type envoyName struct {
 // readEnvoyName returns the name's values. A literal name is not read as an address.
 func readEnvoyName(text string, literal bool) *envoyName {
 	n := &envoyName{text: text, spellings: []string{text}}
-	network, isAddress := address.ParsePrefix(address.CutKeyPrefix(text))
+	network, isAddress := clientname.Network(text)
 	if !isAddress || literal {
 		return n
 	}
