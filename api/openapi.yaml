@@ -5353,7 +5353,7 @@ components:
               description: The rule, as `tier/name`.
               type: string
             limit:
-              description: The limit as text for people. Empty unless exactly one rule has this name.
+              description: The limit as text for people. Empty unless exactly one enforced rule has this name.
               type: string
             clients:
               description: Whose own rule this is, such as `acme, beta` or `12 clients`. Absent for a tier's rule.
@@ -5366,6 +5366,31 @@ components:
               description: The number of clients that were near the limit but not denied.
               type: integer
               format: int64
+            shadow_limit:
+              description: The dry run with this name, as text for people.
+              type: string
+            shadow_clients:
+              description: The number of clients that the dry run would have denied. `refused_clients` does not count them.
+              type: integer
+              format: int64
+            raise:
+              description: >-
+                Present for an enforced limit in code that a raise for everyone would change. The numbers are those in the
+                code, without any raise. If they differ between clients, they are the numbers that most clients have.
+              type: object
+              required: [entry, limit]
+              properties:
+                entry:
+                  description: The name of the raise for everyone.
+                  type: string
+                limit:
+                  description: The limit.
+                  type: integer
+                  format: int64
+                burst:
+                  description: The burst, if it differs from the limit.
+                  type: integer
+                  format: int64
 
     RegionStatus:
       description: >-

@@ -17,6 +17,9 @@ const (
 
 	// callerLimitIdle is how long a limit counts as in use after its last request.
 	callerLimitIdle = time.Minute
+
+	// samplesPerSecond bounds the requests of one variant that the recorder is told of, so that the others cost nothing.
+	samplesPerSecond = 8
 )
 
 // callerLimits keeps the compiled limits that callers have named. It never refuses a limit for lack of room, because
@@ -49,7 +52,7 @@ func newCallerLimits(cfg *Config) *callerLimits {
 
 // compile is rules.CompileCallerLimit for the limits that this node accepts. It does not allocate if l was used
 // recently.
-func (c *callerLimits) compile(l limit.CallerLimit) (*rules.CallerRule, error) {
+func (c *callerLimits) compile(l limit.CallerLimit, key string) (*rules.CallerRule, error) {
 	if err := c.checkAvailable(l.Calendar); err != nil {
 		return nil, err
 	}
@@ -58,7 +61,9 @@ func (c *callerLimits) compile(l limit.CallerLimit) (*rules.CallerRule, error) {
 	place := c.variants.placeOf(&l)
 	recent := place.Load()
 	if recent != nil && recent.limit == l {
-		recent.of.touch(now)
+		if now >= recent.nextSample.Load() {
+			c.sample(recent, key, now)
+		}
 		return recent.compiled, nil
 	}
 	found, err := c.variantOf(l, now)
@@ -66,7 +71,19 @@ func (c *callerLimits) compile(l limit.CallerLimit) (*rules.CallerRule, error) {
 		return nil, err
 	}
 	place.Store(found)
+	c.sample(found, key, now)
 	return found.compiled, nil
+}
+
+// sample marks a variant as in use, and tells the recorder which client has its numbers.
+func (c *callerLimits) sample(v *variant, key string, now int64) {
+	v.of.touch(now)
+	if v.samples.Add(1)%samplesPerSecond == 0 {
+		v.nextSample.Store(now + int64(time.Second))
+	}
+	if c.cfg.Recorder != nil {
+		c.cfg.Recorder.NoteLimitInCode(&v.limit, key)
+	}
 }
 
 // variantOf compiles l, with the help of a known limit that differs only in its numbers.
@@ -81,7 +98,6 @@ func (c *callerLimits) variantOf(l limit.CallerLimit, now int64) (*variant, erro
 		}
 		known = c.add(now, fitted, compiled)
 	}
-	known.touch(now)
 	return known.variant(l, &fitted)
 }
 

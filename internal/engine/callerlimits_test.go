@@ -114,7 +114,7 @@ func TestCompiledLimitsAreBoundedAndFreed(t *testing.T) {
 	use := func(n int) {
 		t.Helper()
 		l := limit.CallerLimit{Name: fmt.Sprint("shop-", n), Algorithm: limit.FixedWindow, Limit: 5, Window: time.Hour}
-		compiled, err := c.compile(l)
+		compiled, err := c.compile(l, "")
 		if err != nil || compiled.Rule().Name != l.Name {
 			t.Fatalf("%s is compiled to %+v, %v", l.Name, compiled, err)
 		}

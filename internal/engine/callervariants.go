@@ -23,6 +23,9 @@ type variant struct {
 	limit    limit.CallerLimit
 	of       *callerLimit
 	compiled *rules.CallerRule
+
+	samples    atomic.Int64 // how many requests the recorder has been told of
+	nextSample atomic.Int64 // the time from which it is told again
 }
 
 // variant returns the variant for sent. Its fitted form differs from l at most in its numbers.

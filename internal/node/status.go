@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -50,16 +52,23 @@ func (n *Node) Status(ctx context.Context) status.Cluster {
 	cluster := survey.Status()
 	cluster.Kind = n.cfg.kind()
 	n.nameClients(cluster.Rules)
-	nameRaises(cluster.Rules)
+	nameRaises(cluster.Rules, n.Rules())
 	return cluster
 }
 
-// nameRaises names each raise by the limit's full name, which cannot be mistaken for the name of a rule.
-func nameRaises(listed []status.Rule) {
+// nameRaises names the raises for everyone as the list of raises does. If a rule has the name of the limit in code, the
+// admin API accepts only the limit's full name.
+func nameRaises(listed []status.Rule, set *rules.Set) {
 	for _, r := range listed {
-		if r.Raise != nil {
-			r.Raise.Entry = rules.Raise{Everyone: true, Rule: r.Rule}.Name()
+		if r.Raise == nil {
+			continue
 		}
+		name := strings.TrimPrefix(r.Rule, limit.CallerTier+"/")
+		_, isRule := set.LimitsRaisedBy(rules.Raise{Rule: name})
+		if isRule {
+			name = r.Rule
+		}
+		r.Raise.Entry = rules.Raise{Everyone: true, Rule: name}.Name()
 	}
 }
 

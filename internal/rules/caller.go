@@ -118,7 +118,7 @@ func withoutLimit(req *limit.Request) limit.Request {
 func (s *Set) matchCaller(req *limit.Request, m *Matches) error {
 	compile := m.CompileLimit
 	if compile == nil {
-		compile = CompileCallerLimit
+		compile = func(l limit.CallerLimit, _ string) (*CallerRule, error) { return CompileCallerLimit(l) }
 	}
 	own := req.Limit
 	if s.takesBillingDay(own) {
@@ -126,7 +126,7 @@ func (s *Set) matchCaller(req *limit.Request, m *Matches) error {
 		withDay.BillingDay = int64(s.billingDayOfKey(req, m))
 		own = &withDay
 	}
-	c, err := compile(*own)
+	c, err := compile(*own, req.Key)
 	if err != nil {
 		return err
 	}

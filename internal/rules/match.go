@@ -40,7 +40,7 @@ type Matches struct {
 	Winners []Winner
 	// CompileLimit, if not nil, replaces [CompileCallerLimit] for requests that have their own limit. It can
 	// cache the results, refuse limits, and round up a window that starts at the first request.
-	CompileLimit func(limit.CallerLimit) (*CallerRule, error)
+	CompileLimit func(l limit.CallerLimit, key string) (*CallerRule, error)
 
 	counterNames []byte      // buffer for the winners' counter names
 	hashed       []byte      // the hashed name of a client whose key is a secret

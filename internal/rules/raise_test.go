@@ -333,7 +333,7 @@ func TestMatchWithRaisesDoesNotAllocate(t *testing.T) {
 	}
 	sms := limit.CallerLimit{Name: "sms", Algorithm: limit.SlidingWindowCounter, Exact: true, Limit: 3, Window: time.Hour}
 	compiled, _ := CompileCallerLimit(sms)
-	m := Matches{CompileLimit: func(limit.CallerLimit) (*CallerRule, error) { return compiled, nil }}
+	m := Matches{CompileLimit: func(limit.CallerLimit, string) (*CallerRule, error) { return compiled, nil }}
 	requests := []limit.Request{{Key: long, IP: netip.MustParseAddr("2001:db8::")}, {Key: "member"}, {Key: "other"}, {Key: "a", Limit: &sms}}
 	for i := range requests {
 		if n := testing.AllocsPerRun(10, func() { _ = set.Match(&requests[i], &m) }); n > 0 {

@@ -62,7 +62,7 @@ func TestARaiseForEveryoneCompilesEachPlanOnce(t *testing.T) {
 		plans[n], _ = CompileCallerLimit(l)
 		requests = append(requests, limit.Request{Key: "a", Limit: &l})
 	}
-	m := Matches{CompileLimit: func(l limit.CallerLimit) (*CallerRule, error) { return plans[l.Limit], nil }}
+	m := Matches{CompileLimit: func(l limit.CallerLimit, _ string) (*CallerRule, error) { return plans[l.Limit], nil }}
 	matchAll := func() {
 		for i := range requests {
 			_ = set.Match(&requests[i], &m)

@@ -137,7 +137,7 @@ func BenchmarkSearch(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			c := newTestCluster(b, 4096)
 			compiled, _ := rules.CompileCallerLimit(*sms)
-			c.matches.CompileLimit = func(limit.CallerLimit) (*rules.CallerRule, error) { return compiled, nil }
+			c.matches.CompileLimit = func(limit.CallerLimit, string) (*rules.CallerRule, error) { return compiled, nil }
 			for i := range 1_000_000 {
 				c.charge(b, limit.Request{Key: fmt.Sprintf("sk_live_%024d", i), Limit: callerLimit})
 			}
