@@ -501,6 +501,45 @@ tests:
       - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
         eval_time: 25m
         exp_samples: [{labels: '{alertname="RinglimitClientErrors"}', value: 1}]
+  - name: ClientErrors fires and ends with three workers, one of which is always new
+    interval: 30s
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - series: 'ringlimit_client_last_error_timestamp_seconds{job="shop",instance="a"}'
+        values: 0 25 50 0 115 140 0 205 230 0 295 320 0 385 410 0 475 500 0 565 590 0 595 590 0 595 590 0 595 590 0 595 590 0 595 590 0 595 590 0 595 590
+    promql_expr_test:
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{labels: '{alertname="RinglimitClientErrors"}', value: 1}]
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="RinglimitClientErrors"}', value: 1}]
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[8m]))
+        eval_time: 20m
+        exp_samples: []
+  - name: one burst of errors in many workers is no alarm
+    interval: 30s
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - series: 'ringlimit_client_last_error_timestamp_seconds{job="shop",instance="a"}'
+        values: 0 0 30 31 32 33 34 35 36 37 38 39 40 41 42 43 44 45 46 47 48 49 50 51 52 53 54 55
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[13m]))
+        eval_time: 13m
+        exp_samples: []
+  - name: ClientErrors fires and ends with the counters of three workers
+    interval: 30s
+    input_series:
+      - {series: 'up{job="ringlimit",instance="b"}', values: 1x60}
+      - series: 'ringlimit_client_errors_total{job="shop",instance="a"}'
+        values: 0 2 6 3 8 15 6 14 24 9 20 33 12 26 42 15 32 51 18 38 60 20 40 60 20 40 60 20 40 60 20 40 60 20 40 60 20 40 60 20 40 60
+    promql_expr_test:
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples: [{labels: '{alertname="RinglimitClientErrors"}', value: 1}]
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[6m]))
+        eval_time: 20m
+        exp_samples: []
   - name: one burst of errors in a client is no alarm
     interval: 1m
     input_series:
@@ -712,6 +751,15 @@ tests:
         eval_time: 25m
         exp_samples: []
   - name: so may a Node.js service
+    interval: 1m
+    input_series:
+      - {series: 'up{job="shop",instance="a"}', values: 1x30}
+      - {series: 'ringlimit_client_last_error_timestamp_seconds{job="shop",instance="a"}', values: 0x30}
+    promql_expr_test:
+      - expr: group by (alertname) (last_over_time(ALERTS{alertstate="firing"}[30m]))
+        eval_time: 25m
+        exp_samples: []
+  - name: so may a Node.js service that exports a counter
     interval: 1m
     input_series:
       - {series: 'up{job="shop",instance="a"}', values: 1x30}

@@ -16,7 +16,7 @@ from programs import Traffic, get, jobs, wait_until
 from prometheus import WINDOW_SECONDS, Prometheus
 
 GO_PANELS = {"Services: checks for the servers", "Services: decided by on_failure"}
-SDK_PANELS = {"Services: failed calls in Node.js and Python"}
+SDK_PANELS = {"Services: failing instances in Node.js and Python"}
 # No setup here has regions, leases or estimates.
 UNUSED_PANELS = {
     "Counters that borrow from other regions",

@@ -22,6 +22,7 @@ def shorten_ranges(rules: str) -> str:
         seconds = int(duration[1]) * {"s": 1, "m": 60, "h": 3600}[duration[2]]
         return f"{seconds // SPEEDUP}s"
 
+    rules = re.sub(r"(?<=time\(\) - )\d+", lambda age: str(int(age[0]) // SPEEDUP), rules)
     return re.sub(r"\[[\dsmh:]+\]|offset \w+", lambda found: re.sub(r"(\d+)([smh])", shorten, found[0]), rules)
 
 

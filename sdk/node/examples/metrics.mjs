@@ -1,15 +1,19 @@
 // Exports the client's failures to Prometheus. To run it: npm install express prom-client && node metrics.mjs
 import express from "express";
-import { Counter, register } from "prom-client";
+import { Gauge, register } from "prom-client";
 import { Client } from "ringlimit";
 import { ringlimit } from "ringlimit/express";
 
 const addresses = process.env.RINGLIMIT_ADDRESSES ?? "127.0.0.1:7700";
 const token = process.env.RINGLIMIT_TOKEN;
 
-const errors = new Counter({ name: "ringlimit_client_errors_total", help: "Failed calls to ringlimit." });
+const lastError = new Gauge({
+  name: "ringlimit_client_last_error_timestamp_seconds",
+  help: "When a call to ringlimit last failed.",
+  aggregator: "max",
+});
 const onError = (error) => {
-  errors.inc();
+  lastError.setToCurrentTime();
   console.error("ringlimit:", error.message);
 };
 const client = new Client({ addresses, token, failOpen: true, onError });

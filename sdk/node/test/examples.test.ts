@@ -130,7 +130,7 @@ test("docs/workers.md quotes model-worker.mjs", () => {
   }
 });
 
-test("metrics.mjs counts failed calls, and the manual quotes it", async (t) => {
+test("metrics.mjs exports the time of a failed call, and the manual quotes it", async (t) => {
   const file = path.join(project, "metrics.mjs");
   const quoted = /```js\n(.*?)```/s.exec(readFileSync(path.join(root, "../../docs/monitoring.md"), "utf8"))?.[1];
   assert.ok(quoted);
@@ -147,8 +147,8 @@ test("metrics.mjs counts failed calls, and the manual quotes it", async (t) => {
   for (const status of [200, 200, 429]) {
     assert.equal((await get("/")).status, status);
   }
-  assert.match(await (await get("/metrics")).text(), /^ringlimit_client_errors_total 0$/m);
+  assert.match(await (await get("/metrics")).text(), /^ringlimit_client_last_error_timestamp_seconds 0$/m);
   await limiter.stop();
   assert.equal((await get("/")).status, 200);
-  assert.match(await (await get("/metrics")).text(), /^ringlimit_client_errors_total 1$/m);
+  assert.match(await (await get("/metrics")).text(), /^ringlimit_client_last_error_timestamp_seconds \d{10}(\.\d+)?$/m);
 });

@@ -3,17 +3,21 @@
 import logging
 import os
 
-from prometheus_client import Counter
+from prometheus_client import Gauge
 
 from ringlimit import Client, Error
 
 addresses = os.environ.get("RINGLIMIT_ADDRESSES", "127.0.0.1:7700")
 
-errors = Counter("ringlimit_client_errors_total", "Failed calls to ringlimit.")
+last_error = Gauge(
+    "ringlimit_client_last_error_timestamp_seconds",
+    "When a call to ringlimit last failed.",
+    multiprocess_mode="max",
+)
 
 
 def on_error(error: Error) -> None:
-    errors.inc()
+    last_error.set_to_current_time()
     logging.warning("ringlimit: %s", error)
 
 

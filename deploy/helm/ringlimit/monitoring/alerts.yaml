@@ -8,7 +8,8 @@ groups:
           max by (job) (up{job=~".*ringlimit.*"} or up and on (job) last_over_time(ringlimit_members[6h])) == 0
           or absent(up{job=~".*ringlimit.*"}) and on () (
           last_over_time(up{job=~".*ringlimit.*"}[6h])
-          or absent(last_over_time(ringlimit_fallback_active[6h]) or on () last_over_time(ringlimit_client_errors_total[6h])))
+          or absent(last_over_time(ringlimit_fallback_active[6h]) or on () last_over_time(ringlimit_client_last_error_timestamp_seconds[6h])
+          or on () last_over_time(ringlimit_client_errors_total[6h])))
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -83,8 +84,14 @@ groups:
           summary: "The servers fail to decide checks of {{ $labels.job }} {{ $labels.instance }}, so its limits are not shared"
           runbook: "Read the service's log for the cause. If ringlimit_remote_checks_total has result=rejected, check the service's token and the servers' caller_limits setting. Otherwise check RINGLIMIT_SERVERS, the TLS settings and access to port 7701."
       - alert: RinglimitClientErrors
-        # Node.js and Python services export this metric with a few lines; see docs/monitoring.md.
-        expr: sum by (job) (rate(ringlimit_client_errors_total[2m])) > 0
+        # Node.js and Python services export the time with a few lines; see docs/monitoring.md. Each scrape may reach another worker.
+        # A service may export a counter instead. If that jumps between the counts of several workers, only a new maximum is a failure.
+        expr: >-
+          group by (job) (
+          max_over_time(ringlimit_client_last_error_timestamp_seconds[2m]) > time() - 120
+          or rate(ringlimit_client_errors_total[2m]) > 0
+          unless (resets(ringlimit_client_errors_total[2m]) > 0
+          and max_over_time(ringlimit_client_errors_total[2m]) <= max_over_time(ringlimit_client_errors_total[10m] offset 2m)))
         for: 5m
         labels: {severity: warning}
         annotations:
