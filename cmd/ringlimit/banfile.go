@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -17,18 +18,21 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
 )
 
-// readBlockFile returns the addresses and networks in a published list. The file "-" is stdin.
-func (c *command) readBlockFile(file string) ([]string, error) {
+// readBlockFile returns the clients in a published list or a CSV file. The file "-" is stdin.
+func (c *command) readBlockFile(file string) (blocklist.List, error) {
 	if file == "" {
-		return nil, errors.New("--from: is empty; name a file, or - for stdin")
+		return blocklist.List{}, errors.New("--from: is empty; name a file, or - for stdin")
 	}
 	name, text, err := readText(file)
 	if err != nil {
-		return nil, err
+		return blocklist.List{}, err
 	}
 	list, err := blocklist.Parse(name, string(text))
 	c.printWarnings(list.Warnings)
-	return list.Networks, err
+	if list.Header != "" { // it might be a client with an unlucky name
+		fmt.Fprintf(c.stderr, "note: %s: %q is taken as the header\n", name, list.Header)
+	}
+	return list, err
 }
 
 // oneArgumentUnless requires one argument, or none if one of the flags takes its place.
@@ -47,12 +51,15 @@ func oneArgumentUnless(flags ...string) cobra.PositionalArgs {
 	}
 }
 
-// blockFile adds the addresses in a file to a change, and makes the change. Without force, it skips the networks that
+// blockFile adds the clients in a file to a change, and makes the change. Without force, it skips the networks that
 // could lock out the operator's own traffic.
 func (c *command) blockFile(cmd *cobra.Command, admin *adminFlags, file string, change rules.BlockChange, force bool) error {
-	networks, err := c.readBlockFile(file)
+	list, err := c.readBlockFile(file)
 	if err != nil {
 		return err
+	}
+	if change.Replace && len(list.Keys) > 0 {
+		return errors.New(`--replace: works only with IP addresses and networks, but the file has keys; remove the flag, and end old bans with "ringlimit unban --from"`)
 	}
 	node, err := admin.client()
 	if err != nil {
@@ -62,16 +69,24 @@ func (c *command) blockFile(cmd *cobra.Command, admin *adminFlags, file string, 
 	if err != nil {
 		return err
 	}
-	lockouts := rules.Lockouts(networks, slices.Values(exempt), time.Now())
+	lockouts := rules.Lockouts(list.Networks, slices.Values(exempt), time.Now())
 	c.warnOfLockouts(lockouts, force)
 	if force {
 		lockouts = nil
 	}
-	change.Add = withoutLockouts(networks, lockouts)
-	if len(change.Add) == 0 { // with --replace, the change would lift the whole list
+	change.Add = withoutLockouts(list.Networks, lockouts)
+	if len(change.Add)+len(list.Keys) == 0 { // with --replace, the change would lift the whole list
 		return errors.New("--from: every network in the list was skipped, so nothing was changed")
 	}
-	return c.changeBlocks(cmd, node, change, lockouts)
+	result, err := c.changeNetworks(cmd.Context(), node, change)
+	if err != nil {
+		return err
+	}
+	result.Skipped = lockouts
+	if err := c.banKeys(cmd.Context(), node, list.Keys, change, &result); err != nil {
+		return err
+	}
+	return c.printChanged(node, result)
 }
 
 func withoutLockouts(networks []string, lockouts []rules.Lockout) []string {
@@ -101,15 +116,20 @@ func (c *command) warnOfLockouts(lockouts []rules.Lockout, force bool) {
 	}
 }
 
-// unblockMany ends the bans that the flags of unban select: those of the addresses in a file, those with a reason,
+// unblockMany ends the bans that the flags of unban select: those of the clients in a file, those with a reason,
 // or a published list's ban of one address.
 func (c *command) unblockMany(cmd *cobra.Command, admin *adminFlags, args []string, file, reason string) (err error) {
 	change := rules.BlockChange{Reason: reason}
+	var list blocklist.List
 	switch {
 	case cmd.Flags().Changed("reason") && strings.TrimSpace(reason) == "":
 		err = errors.New("--reason: is empty; give the reason of the bans that you want to end")
 	case cmd.Flags().Changed("from"):
-		change.Remove, err = c.readBlockFile(file)
+		list, err = c.readBlockFile(file)
+		change.Remove = list.Networks
+		if reason != "" && len(list.Keys) > 0 {
+			err = errors.New("--reason: works only with IP addresses and networks, but the file has keys; remove the flag")
+		}
 	case len(args) > 0:
 		change.Remove = args
 		if entry, _ := rules.ListEntryFor(args[0]); entry.IP == "" {
@@ -125,7 +145,14 @@ func (c *command) unblockMany(cmd *cobra.Command, admin *adminFlags, args []stri
 	if err != nil {
 		return err
 	}
-	return c.changeBlocks(cmd, node, change, nil)
+	result, err := c.changeNetworks(cmd.Context(), node, change)
+	if err != nil {
+		return err
+	}
+	if err := unbanKeys(cmd.Context(), node, list.Keys, &result); err != nil {
+		return err
+	}
+	return c.printChanged(node, result)
 }
 
 // changedBlocks is the result of a change of many blocks with --output json.
@@ -137,16 +164,23 @@ type changedBlocks struct {
 	adminfront.Confirmation
 }
 
-func (c *command) changeBlocks(cmd *cobra.Command, node *apiclient.Client, change rules.BlockChange, skipped []rules.Lockout) error {
-	changed, err := node.ChangeBlocks(cmd.Context(), change)
+func (c *command) changeNetworks(ctx context.Context, node *apiclient.Client, change rules.BlockChange) (changedBlocks, error) {
+	if len(change.Add)+len(change.Remove) == 0 && !change.Replace { // the file has only keys
+		return changedBlocks{DryRun: change.DryRun}, nil
+	}
+	changed, err := node.ChangeBlocks(ctx, change)
 	if err != nil {
-		return err
+		return changedBlocks{}, err
 	}
 	if slices.Contains(changed.Warnings, consequence.OnlyDomains) { // the others are about networks that --force has kept
 		c.printWarnings([]string{consequence.OnlyDomains})
 	}
-	c.warnUnlessStored(node.Confirmation())
-	result := changedBlocks{changed.BlockCounts, change.DryRun, changed.Examples, skipped, node.Confirmation()}
+	return changedBlocks{BlockCounts: changed.BlockCounts, DryRun: change.DryRun, Examples: changed.Examples}, nil
+}
+
+func (c *command) printChanged(node *apiclient.Client, result changedBlocks) error {
+	result.Confirmation = node.Confirmation()
+	c.warnUnlessStored(result.Confirmation)
 	return c.out.print(result, result.text)
 }
 

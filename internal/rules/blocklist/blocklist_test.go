@@ -74,10 +74,11 @@ func TestNoCutOfAJSONListGoesUnnoticed(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	f.Add("; list\r\n192.0.2.1 # x\n2001:db8::1/128\n::ffff:192.0.2.0/120 ; y")
 	f.Add(spamhaus)
+	f.Add("sep=;\nclient;note\n\" ann\";\"a\nb\"\n;\n192.0.2.1;x")
 	f.Add(`[{"cidr":" 224.0.0.0/3"}, {"type":"metadata","records":null}]`)
 	f.Fuzz(func(t *testing.T, text string) {
 		list, err := Parse("list", text)
-		if err != nil {
+		if err != nil || len(list.Networks) == 0 {
 			return
 		}
 		var records []record
