@@ -73,7 +73,8 @@ function nest(throttler: Partial<ThrottlerOptions>, ipv6SubnetPrefix?: number, G
   return async (client, ip) => {
     const storage = new RinglimitThrottlerStorage(client);
     const throttlers = [{ ttl: hour, limit, ...throttler }];
-    const guard = new Guard({ throttlers, ipv6SubnetPrefix, generateKey: storage.generateKey }, storage, new Reflector());
+    const generateKey = Guard === OneKeyGuard ? storage.generateKey : undefined; // must not replace the guard's keys
+    const guard = new Guard({ throttlers, ipv6SubnetPrefix, generateKey }, storage, new Reflector());
     await guard.onModuleInit();
     let requests = 0;
     return () => {
@@ -117,6 +118,7 @@ const limiters: Record<string, Create> = {
   "@nestjs/throttler without a block": nest({ blockDuration: 0 }),
   "@nestjs/throttler with a short block": nest({ blockDuration: hour / 2 }),
   "@nestjs/throttler with ipv6SubnetPrefix 120": nest({}, 120),
+  "@nestjs/throttler with a throttler's own keys": nest({ generateKey: (_context, tracker) => btoa(tracker) }),
   "@nestjs/throttler with a custom guard": nest({}, undefined, OneKeyGuard),
 };
 

@@ -67,7 +67,7 @@ test("@fastify/rate-limit names a route's limit after the route", async (t) => {
   assert.deepEqual(takeNames(sent), ["fastify-rate-limit-GET/orders-frank | frank | GET /orders"]);
 });
 
-test("@nestjs/throttler: generateKey tells the storage whose key the hash is", async (t) => {
+test("@nestjs/throttler: the storage knows whose key a hash is", async (t) => {
   const { client, sent } = await startRecorder(t);
   const storage = new RinglimitThrottlerStorage(client);
   const { generateKey } = storage;

@@ -40,6 +40,7 @@ export class RinglimitStore {
   readonly #failures: FailurePolicy;
   readonly #durability: Durability | undefined;
   #initialized: Counters | undefined;
+  #onlyDelays = false;
   readonly #terms: Terms = {};
   readonly #denials = new Denials();
 
@@ -64,6 +65,7 @@ export class RinglimitStore {
     this.#initialized = new Counters(this.#client, "express-rate-limit", options);
     this.#terms.limit = typeof limit === "number" ? limit : undefined;
     this.#initialized.declareLimit(this.prefix, limit);
+    this.#onlyDelays = (settings.limit ?? settings.max) === 0 && !passOnStoreError;
     if (passOnStoreError || this.#failures.failOpen) {
       this.#terms.rememberFrom = this.#terms.limit ?? 0; // a function can return any limit
     }
@@ -80,19 +82,20 @@ export class RinglimitStore {
     const denied = this.#denials.repeat(subject.key, limit);
     if (denied) {
       this.#counters.noteUncounted(subject);
-      return hitsOf(denied);
+      return this.#hitsUnlessBanned(denied);
     }
+    let count: Count;
     try {
-      const count = await this.#counters.add(subject, 1, this.#terms);
-      this.#denials.note(subject.key, count, limit);
-      return hitsOf(count);
+      count = await this.#counters.add(subject, 1, this.#terms);
     } catch (error) {
-      const count = this.#failures.countAfter(error, this.windowMs ?? 0, capacity);
+      const fallback = this.#failures.countAfter(error, this.windowMs ?? 0, capacity);
       if (!isOverload(error)) {
         this.#counters.noteUncounted(subject); // the request has failed open
       }
-      return hitsOf(count);
+      return hitsOf(fallback);
     }
+    this.#denials.note(subject.key, count, limit);
+    return this.#hitsUnlessBanned(count);
   }
 
   /** Reports a failure instead of throwing, because the library calls this method after the response has been sent. */
@@ -117,6 +120,14 @@ export class RinglimitStore {
         throw error;
       }
     }
+  }
+
+  /** express-slow-down lets every request through after a delay, so only an error keeps a banned client out. */
+  #hitsUnlessBanned(count: Count): Hits {
+    if (this.#onlyDelays && count.total === capacity) {
+      throw Object.assign(new Error("Too Many Requests"), { status: 429, statusCode: 429, expose: true });
+    }
+    return hitsOf(count);
   }
 
   #subject(key: string): Subject {

@@ -180,8 +180,9 @@ function fixedWindowOf({ timeWindow }: Settings): number | undefined {
  * Returns the client in a key. The plugin appends the route's `groupId`, and names an IPv6 network by its first address.
  * Nodes take such an address for a /64, so any other network needs its length.
  */
-function clientOf(key: string, { groupId, ipv6Subnet = 64 }: Settings): string {
-  const client = groupId && key.endsWith(groupId) ? key.slice(0, -groupId.length) : key;
+function clientOf(key: string, { groupId, ipv6Subnet = 64, routeInfo }: Settings): string {
+  const suffix = routeInfo?.url ? groupId : undefined; // without a route, the same ending is a part of the client's name
+  const client = suffix && key.endsWith(suffix) ? key.slice(0, -suffix.length) : key;
   if (ipv6Subnet === 64 || ipv6Subnet === 128 || !isIPv6(client) || client.includes("%")) {
     return client;
   }

@@ -6,7 +6,7 @@ import { capacity } from "./counters.js";
 import { Denials } from "./denials.js";
 import { type Durability, type DurabilityOption, durabilityOption } from "./durability.js";
 import { type FailOpenOption, FailurePolicy, isOwnerFailure, requireClient } from "./failure.js";
-import { type GenerateKey, observeKeys } from "./guard-keys.js";
+import { clientOfKey, defaultKeys, type GenerateKey, watchGuards } from "./guard-keys.js";
 import { labelOf } from "./label.js";
 import { RecentCounts } from "./recent.js";
 import type { Rate } from "./sliding-log.js";
@@ -42,7 +42,9 @@ export class RinglimitThrottlerStorage {
   readonly #throttlers = new Map<string, Throttler>(); // by label
   readonly #usedUp = new RecentCounts();
   readonly #denials = new Denials();
-  #generated: { key: string; tracker: string } | undefined;
+
+  /** The module's `generateKey` option accepts this function, which leaves the keys to your guard. */
+  readonly generateKey: GenerateKey = defaultKeys;
 
   constructor(client: Client, { prefix, failOpen, durability }: RinglimitThrottlerStorageOptions = {}) {
     // Version 5 added this helper when it changed ttl to milliseconds. A store cannot tell the units apart.
@@ -57,15 +59,8 @@ export class RinglimitThrottlerStorage {
     if (prefix === undefined) {
       claimUnnamed(client, "nestjs-throttler", "prefix");
     }
+    watchGuards();
   }
-
-  /**
-   * Pass this as the module's `generateKey` option. The keys stay those of your guard, which are usually hashes, and the
-   * storage learns whose keys they are. If you pass your own function instead, a client's name is whatever it returns.
-   */
-  readonly generateKey: GenerateKey = observeKeys((key, tracker) => {
-    this.#generated = { key, tracker }; // the guard calls increment next, without waiting in between
-  });
 
   /** Version 5 passes only `key` and `ttl`, and compares `totalHits` with the limit itself. */
   async increment(
@@ -108,8 +103,7 @@ export class RinglimitThrottlerStorage {
   }
 
   #subject(key: string, name: string | undefined): Subject {
-    const client = this.#generated?.key === key ? this.#generated.tracker : key;
-    return subjectOf(`${this.#prefix}${key}:${name ?? "default"}`, client);
+    return subjectOf(`${this.#prefix}${key}:${name ?? "default"}`, clientOfKey(key));
   }
 
   #throttler(name: string | undefined): Throttler {
