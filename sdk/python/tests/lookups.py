@@ -5,6 +5,7 @@ from collections.abc import Callable
 from contextlib import closing
 from http.client import HTTPConnection
 from typing import Any
+from urllib.parse import quote
 
 
 def ask_admin(admin: str, method: str, path: str, body: object) -> Any:
@@ -35,6 +36,6 @@ def assert_lookups_agree(admin: str, name: str, limit: int, is_allowed: Callable
     assert [(shown["limit"], shown["used"]) for shown in look_up(admin, name)["limits"]] == [(limit, 1)]
 
     field = "ip" if found["subject"]["kind"] == "address" else "client"
-    ask_admin(admin, "PUT", f"/v1/blocked/{field}={name}", {})
+    ask_admin(admin, "PUT", f"/v1/blocked/{field}={quote(name, safe='')}", {})
     assert look_up(admin, name)["state"] == "denied"
     assert not is_allowed(), name

@@ -97,6 +97,14 @@ def check_client_and_scope_are_named() -> None:
     assert (check["key"], check["client"], check["limit"]["label"]) == (":1:throttle_user_ann", "ann", "user")
 
 
+def check_denial_from_the_history_is_reported_once() -> None:
+    assert statuses(2, "hal", LoggingThrottle) == [200] * 2
+    with mock.patch.object(ringlimit.Client, "check", autospec=True, side_effect=ringlimit.Client.check) as check:
+        assert statuses(3, "hal", LoggingThrottle) == [429] * 3
+    sent = [(call.kwargs["client"], call.kwargs["limit"]["limit"]) for call in check.call_args_list]
+    assert sent == [("hal", 0)] * 3
+
+
 def check_flood_does_not_reach_the_nodes() -> None:
     assert statuses(102, "flo", UserRateThrottle) == [200] * 2 + [429] * 100
     with mock.patch("ringlimit._denials._clock") as clock, mock.patch.object(ringlimit.Client, "check") as check:

@@ -1,5 +1,6 @@
 """Tests what the storage for limits tells the nodes about its clients and limits."""
 
+import itertools
 from typing import Any
 
 import pytest
@@ -7,24 +8,20 @@ from fake_node import allow_all, fake_node
 from limits import parse
 from limits.strategies import STRATEGIES
 
-from ringlimit._storage_names import client_of
+from ringlimit._storage_names import client_of, watch_keys
 from ringlimit._store_fields import StoreFields
 from ringlimit.limits import RinglimitStorage
 
 
-@pytest.mark.parametrize(
-    ("identifiers", "prefix", "client"),
-    [
-        (["frank"], "", "frank"),
-        (["frank", "orders.list:GET"], "", "frank"),
-        (["frank", "/orders/7"], "", "frank"),
-        (["2001:db8::/64", "global"], "", "2001:db8::/64"),
-        (["acme/frank", "/"], "", "acme/frank"),
-        (["shop", "frank", "login"], "shop", "frank"),
-    ],
-)
-def test_client_is_found_in_the_key(identifiers: list[str], prefix: str, client: str) -> None:
-    assert client_of(parse("5/minute").key_for(*identifiers), prefix) == client
+def test_client_is_found_whatever_the_identifiers_contain() -> None:
+    watch_keys()
+    item = parse("5/minute")
+    texts = ["frank", "/", "/orders/7", "a//b", "2001:db8::/64", "https://example.com/", " ann ", "5/1/minute"]
+    for prefix, client, scope in itertools.product(texts, repeat=3):
+        assert client_of(item.key_for(client)) == client
+        assert client_of(item.key_for(client, scope)) == client
+        assert client_of(item.key_for(prefix, client, scope)) == client
+    assert client_of("own/key") == "own/key"
 
 
 @pytest.mark.parametrize(

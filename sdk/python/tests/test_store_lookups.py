@@ -44,7 +44,7 @@ def test_lookups_agree_with_prefixes_and_asyncio(
 
     addresses, admin = store_nodes
     uri = f"async+ringlimit://{addresses}"
-    storage = AsyncRinglimitStorage(uri, deadline=60, key_prefix="shop", limiter_prefix="api", namespace="lookups")
+    storage = AsyncRinglimitStorage(uri, deadline=60, key_prefix="shop", namespace="lookups")
     strategy_class: Any = aio.strategies.STRATEGIES[strategy]
     limiter = strategy_class(storage)
     try:

@@ -9,7 +9,7 @@ from ._client import Client
 from ._denials import Denials
 from ._errors import Error, InputError, UnavailableError
 from ._options import Durability
-from ._store_fields import StoreFields
+from ._store_fields import CLOSED_LIMIT, StoreFields
 from ._types import Decision, Json, Limit
 from ._used_up import UsedUpKeys
 
@@ -134,6 +134,13 @@ class RequestLog:
         decision = self._decide(self._longest_log(), count, peek=False)
         self._decide(log, self._rate.requests, peek=False)  # is denied, because the log is not empty
         return decision
+
+    def report_denial(self) -> None:
+        """Make the nodes' statistics show a denial that a throttle has decided from the history."""
+        try:
+            self._call(self._client.check, CLOSED_LIMIT)
+        except Error as error:
+            self._client._report(error)
 
     def remove(self, count: int) -> None:
         """Remove the newest requests. A failure goes to on_error."""

@@ -18,8 +18,8 @@ from ._fake_clock import FakeClockGuard
 from ._keys import short_key
 from ._options import Durability
 from ._storage_limits import MAX_COUNT, counter, limits_of, log, parse_key, parts_per_hit, sliding_counter
-from ._storage_names import client_of, label_of
-from ._store_fields import StoreFields
+from ._storage_names import client_of, label_of, watch_keys
+from ._store_fields import CLOSED_LIMIT, StoreFields
 from ._types import Decision, Json, Limit
 from ._used_up import UsedUpKeys
 
@@ -42,16 +42,16 @@ Operation = Generator[Step, Any, T]
 
 
 class Operations:
-    def __init__(self, client: BaseClient, key_prefix: str, limiter_prefix: str, durability: Durability | None) -> None:
+    def __init__(self, client: BaseClient, key_prefix: str, durability: Durability | None) -> None:
         self._client = client
         self._durability = durability
         self._prefix = f"{key_prefix}:" if key_prefix else ""
         self._application = re.split("[^A-Za-z]", key_prefix[:_MAX_APPLICATION_LETTERS])[0]
-        self._limiter_prefix = limiter_prefix
         self._store_fields = StoreFields()
         self._denials = Denials()
         self._used_up = UsedUpKeys()
         self._clock_guard = FakeClockGuard()
+        watch_keys()
 
     def incr(self, key: str, expiry: int, amount: int) -> Operation[int]:
         cost = _whole_cost(amount)
@@ -126,6 +126,18 @@ class Operations:
         decision: Decision = yield Step("peek", "health", {"limit": self._configured(counter("health"))})
         return decision.error is None and decision.reason != "unavailable"
 
+    def report_denial(self, key: str) -> Operation[None]:
+        """Make the nodes' statistics show a denial that the library has decided after a peek."""
+        if self._denials.repeat(key, "report") is not None:
+            return
+        fields = self._store_fields.add({"limit": CLOSED_LIMIT, "secret": True}, client_of(key), label_of(key))
+        try:
+            decision = yield Step("check", self._key(key), fields)
+        except Error as error:
+            self._client._report(error)
+        else:
+            self._denials.add(key, "report", decision, None)
+
     def _time_left(self, key: str) -> Operation[float]:
         """Return how long a fixed window lasts. A request for the whole limit would have to wait that long."""
         decision = yield from self._decide("peek", key, counter(key), MAX_COUNT)
@@ -173,8 +185,7 @@ class Operations:
 
     def _call(self, method: Method, key: str, limit: Limit, **extra: int) -> Operation[Any]:
         plain: Json = {**extra, "limit": self._configured(limit), "secret": True}
-        client = client_of(key, self._limiter_prefix)
-        fields = self._store_fields.add(plain, client, label_of(key), _nominal_limit(key, limit))
+        fields = self._store_fields.add(plain, client_of(key), label_of(key), _nominal_limit(key, limit))
         if "nominal_limit" in fields["limit"]:
             fields["limit"]["durability"] = self._durability or "auto"  # a node applies this to the nominal limit
         return (yield Step(method, self._key(key), fields))

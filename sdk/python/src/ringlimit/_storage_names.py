@@ -1,17 +1,40 @@
-"""Finds the client and a name for the limit in a key of the limits library."""
+"""Finds the client and a name for the limit of a key of the limits library."""
+
+import functools
+from contextvars import ContextVar
+from typing import Any
+
+from limits.limits import RateLimitItem, safe_string
 
 from ._storage_limits import parse_key
 
+_latest_key: ContextVar[tuple[str, tuple[Any, ...]]] = ContextVar("ringlimit_latest_key", default=("", ()))
 
-def client_of(key: str, limiter_prefix: str) -> str:
-    """Flask-Limiter and slowapi write LIMITER/PREFIX/CLIENT/SCOPE/5/1/minute, where the prefix is optional."""
-    if not parse_key(key):
+
+@functools.cache
+def watch_keys() -> None:
+    """Make client_of work. The keys stay the same.
+
+    The library joins the identifiers with slashes, which a prefix, a client and a scope may all contain. It has no hook
+    that sees them before that, but each strategy makes the key just before it calls the storage.
+    """
+    join = RateLimitItem.key_for
+
+    @functools.wraps(join)
+    def key_for(item: RateLimitItem, *identifiers: Any) -> str:
+        key = join(item, *identifiers)
+        _latest_key.set((key, identifiers))
         return key
-    _, _, identifiers = key.rsplit("/", 3)[0].partition("/")
-    if limiter_prefix:
-        identifiers = identifiers.removeprefix(f"{limiter_prefix}/")
-    client, separator, _ = identifiers.partition("//")  # slowapi's scope is the request's path
-    return client if separator else identifiers.rsplit("/", 1)[0]
+
+    RateLimitItem.key_for = key_for  # type: ignore[method-assign, assignment]
+
+
+def client_of(key: str) -> str:
+    """Flask-Limiter and slowapi pass an optional prefix, the client and the scope. Any other key is its own client."""
+    latest, identifiers = _latest_key.get()
+    if not identifiers or latest not in key:  # a subclass of the item may add to the key
+        return key
+    return safe_string(identifiers[-2] if len(identifiers) > 1 else identifiers[0])
 
 
 def label_of(key: str) -> str:

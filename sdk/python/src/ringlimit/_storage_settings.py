@@ -25,6 +25,7 @@ _IGNORED = (
     "decode_responses",
     "health_check_interval",
     "implementation",
+    "limiter_prefix",  # the storage finds the client without it
     "max_connections",
     "retry",
     "retry_on_error",
@@ -47,7 +48,6 @@ _URI_ADVICE = "write the URI like ringlimit://:TOKEN@HOST:PORT?NAME=VALUE&NAME=V
 class Settings(Generic[ClientT]):
     client: ClientT
     key_prefix: str
-    limiter_prefix: str
     wrap_exceptions: bool
     durability: Durability | None
 
@@ -60,13 +60,12 @@ def read_settings(kind: type[ClientT], uri: str, options: dict[str, Any]) -> Set
         if _scheme_asks_for_tls(uri) and not to_bool("ssl", settings.setdefault("ssl", True)):
             raise ValueError("ssl is false, but the scheme asks for TLS")
         key_prefix = str(settings.pop("key_prefix", ""))
-        limiter_prefix = str(settings.pop("limiter_prefix", ""))
         wrap_exceptions = to_flag("wrap_exceptions", settings.pop("wrap_exceptions", False))
         durability = to_durability("durability", settings.pop("durability", None))
         client = kind(addresses, **_client_options(settings))
         if client._name_prefix is None:
             raise ValueError(MISSING_NAMESPACE)
-        return Settings(client, key_prefix, limiter_prefix, wrap_exceptions, durability)
+        return Settings(client, key_prefix, wrap_exceptions, durability)
     except (OSError, TypeError, ValueError) as error:
         raise ConfigurationError(f"ringlimit storage: {error}") from error
 

@@ -2,8 +2,11 @@
 
 import re
 
-from ._keys import short_key
-from ._types import Json
+from ._keys import fit
+from ._types import Json, Limit
+
+# A check with this limit reports a denial that no count has caused. It is always denied, and keeps no count.
+CLOSED_LIMIT = Limit(name="store-denial", algorithm="fixed_window", limit=0, window="1s", on_failure="deny")
 
 _MAX_LABEL_LENGTH = 64
 _MAX_LABELS = 100  # an application may give each user another rate
@@ -20,7 +23,7 @@ class StoreFields:
         """Return the request's fields with the client's own key, the limit's name for people, and the real limit."""
         fields = {**plain, "limit": {**plain["limit"]}}
         if client:
-            fields["client"] = short_key(client)
+            fields["client"] = fit(client)
         if label:
             fields["limit"]["label"] = self._fit(label)
         if nominal_limit:

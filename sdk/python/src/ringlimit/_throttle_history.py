@@ -73,6 +73,9 @@ class History:
             self._saved = list(times)
         return decision
 
+    def report_denial(self) -> None:
+        self._log.report_denial()
+
     def clear(self) -> bool:
         self._saved = None
         return self._log.clear()

@@ -17,6 +17,7 @@ from limits.storage.base import TimestampedSlidingWindow  # marks storages whose
 from ._async_client import AsyncClient
 from ._client import Client
 from ._errors import Error
+from ._flask_denials import note_hit, watch_requests
 from ._storage import Operation, Operations
 from ._storage_settings import read_settings
 
@@ -38,9 +39,8 @@ class RinglimitStorage(Storage, MovingWindowSupport, SlidingWindowCounterSupport
         settings = read_settings(Client, uri, {"wrap_exceptions": wrap_exceptions, **options})
         super().__init__(uri, wrap_exceptions=settings.wrap_exceptions)
         self.storage = settings.client  # the library's storages use this name, and Flask-Limiter's commands read it
-        self._operations = Operations(
-            settings.client, settings.key_prefix, settings.limiter_prefix, settings.durability
-        )
+        self._operations = Operations(settings.client, settings.key_prefix, settings.durability)
+        watch_requests(self, RinglimitStorage._report_denial)
 
     @property
     def base_exceptions(self) -> type[Exception]:
@@ -49,6 +49,7 @@ class RinglimitStorage(Storage, MovingWindowSupport, SlidingWindowCounterSupport
     def incr(self, key: str, expiry: int, amount: int = 1, *, elastic_expiry: bool = False) -> int:
         if elastic_expiry:  # only limits 4 has this strategy
             warnings.warn(_NO_ELASTIC_EXPIRY, stacklevel=2)
+        note_hit(key)
         return self._run(self._operations.incr(key, expiry, amount))
 
     def get(self, key: str) -> int:
@@ -58,12 +59,14 @@ class RinglimitStorage(Storage, MovingWindowSupport, SlidingWindowCounterSupport
         return self._run(self._operations.get_expiry(key))
 
     def acquire_entry(self, key: str, limit: int, expiry: int, amount: int = 1) -> bool:
+        note_hit(key)
         return self._run(self._operations.acquire_entry(key, limit, expiry, amount))
 
     def get_moving_window(self, key: str, limit: int, expiry: int) -> tuple[float, int]:
         return self._run(self._operations.get_moving_window(key, limit, expiry))
 
     def acquire_sliding_window_entry(self, key: str, limit: int, expiry: int, amount: int = 1) -> bool:
+        note_hit(key)
         return self._run(self._operations.acquire_sliding_window_entry(key, limit, expiry, amount))
 
     def get_sliding_window(self, key: str, expiry: int) -> tuple[int, float, int, float]:
@@ -80,6 +83,9 @@ class RinglimitStorage(Storage, MovingWindowSupport, SlidingWindowCounterSupport
 
     def reset(self) -> int | None:
         raise NotImplementedError(_NO_RESET)
+
+    def _report_denial(self, key: str) -> None:
+        self._run(self._operations.report_denial(key))
 
     def _run(self, operation: Operation[T]) -> T:
         try:
@@ -110,9 +116,7 @@ class AsyncRinglimitStorage(
         settings = read_settings(AsyncClient, uri, {"wrap_exceptions": wrap_exceptions, **options})
         super().__init__(uri, wrap_exceptions=settings.wrap_exceptions)
         self.storage = settings.client  # the library's storages use this name, and Flask-Limiter's commands read it
-        self._operations = Operations(
-            settings.client, settings.key_prefix, settings.limiter_prefix, settings.durability
-        )
+        self._operations = Operations(settings.client, settings.key_prefix, settings.durability)
 
     @property
     def base_exceptions(self) -> type[Exception]:

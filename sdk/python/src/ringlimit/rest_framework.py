@@ -72,7 +72,7 @@ class SimpleRateThrottle(throttling.SimpleRateThrottle):
         if not isinstance(self.cache, ThrottleCache):  # the class has been given another cache since its definition
             self.cache = wrap(self.cache, self)
         if type(self).throttle_success is not SimpleRateThrottle.throttle_success:
-            return bool(super().allow_request(request, view))  # the subclass decides what to count
+            return self._allow_by_history(request, view)
         if self.rate is None:
             return True
         self.key = self.get_cache_key(request, view)
@@ -97,6 +97,13 @@ class SimpleRateThrottle(throttling.SimpleRateThrottle):
             return None
         seconds: float | None = super().wait()
         return seconds
+
+    def _allow_by_history(self, request: Any, view: Any) -> bool:
+        """The subclass decides what to count. The framework denies after it has only read the history."""
+        allowed = bool(super().allow_request(request, view))
+        if not allowed and self._denial is None:
+            self.cache.resume(self.key).report_denial()
+        return allowed
 
     def _conclude(self, decision: Decision) -> bool:
         if decision.allowed:
