@@ -25,6 +25,15 @@ func isFromStore(req *limit.Request) bool {
 	return req.Limit != nil && (req.Client != "" || req.Limit.Label != "" || req.Limit.NominalLimit != 0)
 }
 
+// isBookkeeping reports whether a store only reads or corrects a count, or keeps a block. None of that is a request of
+// its client.
+func isBookkeeping(req *limit.Request, mode algorithm.Mode) bool {
+	if !isFromStore(req) {
+		return false
+	}
+	return mode != algorithm.Take || search.PartOfStore(req.Limit.Name, requests.EffectiveAlgorithm(req.Limit)) != search.WholeLimit
+}
+
 // A shownVerdict is a store's verdict as operators see it.
 type shownVerdict struct {
 	limit.Verdict
@@ -65,8 +74,7 @@ func (e *Engine) observeStore(req *limit.Request, winners []rules.Winner, v *lim
 	}
 	mode, shown := s.terms.Mode, &s.shown
 	shown.set(v, req.Limit)
-	// A library also reads and corrects its counts, and keeps blocks. None of that is a request of its client.
-	if mode == algorithm.Take && search.PartOfStore(req.Limit.Name, requests.EffectiveAlgorithm(req.Limit)) == search.WholeLimit {
+	if !isBookkeeping(req, mode) {
 		e.cfg.Metrics.Decided(&shown.Verdict, s.stripe)
 		e.recordStore(req, winners[0].Counter, &shown.Verdict)
 	}
@@ -104,17 +112,18 @@ func (e *Engine) noteAlias(req *limit.Request, counter []byte, v *limit.Verdict)
 	})
 }
 
-// clientName returns the request's Client or its hash, or "" if it has none. An address or a network is in standard
-// notation, because Node.js writes 192.0.2.1 as ::ffff:192.0.2.1.
+// clientName returns the request's Client or its hash, or "" if it has none. An address or a network is no credential, so
+// it stays readable, and operators can ban it. It is in standard notation, because Node.js writes 192.0.2.1 as
+// ::ffff:192.0.2.1.
 func (e *Engine) clientName(req *limit.Request) string {
 	if req.Client == "" {
 		return ""
 	}
-	own := limit.Request{Key: strings.Clone(req.Client), Secret: req.Secret, Readable: req.Readable}
-	if addr, err := netip.ParseAddr(own.Key); err == nil {
-		own.Key = address.Normal(addr).String()
-	} else if network, err := netip.ParsePrefix(own.Key); err == nil && network.Addr().Is6() {
-		own.Key = network.Masked().String()
+	if addr, err := netip.ParseAddr(req.Client); err == nil {
+		return address.Normal(addr).String()
 	}
-	return e.shownName(&own)
+	if network, err := netip.ParsePrefix(req.Client); err == nil && network.Addr().Is6() {
+		return network.Masked().String()
+	}
+	return e.shownName(&limit.Request{Key: strings.Clone(req.Client), Secret: req.Secret, Readable: req.Readable})
 }
