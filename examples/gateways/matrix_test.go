@@ -83,6 +83,9 @@ func testWay(t *testing.T, w *way) {
 			if reason := w.cannot[k.name]; reason != "" {
 				t.Skip(reason)
 			}
+			if w.repeatsDenials {
+				t.Parallel() // the cells wait together
+			}
 			c := cell{t: t, way: w, kind: k, deployment: usual, proxy: clientAt(t, l.proxy)}
 			if k.by == by56 {
 				c.deployment = wide
@@ -98,7 +101,6 @@ type cell struct {
 	way   *way
 	kind  kind
 	proxy *client
-	sent  int
 	deployment
 }
 
@@ -114,36 +116,59 @@ func (c *cell) play() {
 	c.checkUsage()
 
 	c.command("reset")
-	c.visit("the client after a reset", client, 1, http.StatusOK)
+	c.readmit("the client after a reset")
 
 	c.command("ban")
 	c.visit("the banned client", client, len(client.from), http.StatusTooManyRequests)
 	c.visit("the neighbor of a banned client", neighbor, 1, http.StatusOK)
 
 	c.command("unban")
-	c.visit("the unbanned client", client, len(client.from), http.StatusOK)
+	c.readmit("the unbanned client")
 	c.visit("the neighbor's last allowed request", neighbor, 1, http.StatusOK)
 	c.visit("the neighbor, whom nobody has reset", neighbor, 1, http.StatusTooManyRequests)
 }
 
-// visit sends requests as a load balancer would forward them. The name is both in a header and in the query.
 func (c *cell) visit(who string, v visitor, times, want int) {
 	c.t.Helper()
-	query := url.Values{"way": {c.way.name}, "node": {c.node}, "by": {c.kind.by}}
-	var key []string
-	if v.name != "" {
-		query.Set("name", v.name)
-		key = []string{"X-API-Key: " + v.name}
-	}
-	for range times {
-		from := v.from[c.sent%len(v.from)]
-		c.sent++
-		a := c.proxy.get(c.t, c.url+"/?"+query.Encode(), append(key, "X-Forwarded-For: "+from)...)
-		if a.status != want {
-			c.t.Errorf("%s, from %s: got status %d, want %d: %.200s", who, from, a.status, want, a.body)
+	for i := range times {
+		if err := c.send(v.name, v.from[i%len(v.from)], want); err != nil {
+			c.t.Errorf("%s, request %d: %v", who, i+1, err)
 			return
 		}
 	}
+}
+
+// readmit checks that the client is allowed again from each of its addresses.
+func (c *cell) readmit(who string) {
+	c.t.Helper()
+	client := c.kind.client
+	if !c.way.repeatsDenials {
+		c.visit(who, client, len(client.from), http.StatusOK)
+		return
+	}
+	ctx, cancel := context.WithTimeout(c.t.Context(), 10*time.Second)
+	defer cancel()
+	for _, from := range client.from {
+		err := launch.Await(ctx, func(context.Context) error { return c.send(client.name, from, http.StatusOK) })
+		if err != nil {
+			c.t.Errorf("%s: %v", who, err)
+		}
+	}
+}
+
+// send makes a request as a load balancer would forward it. The name is both in a header and in the query.
+func (c *cell) send(name, from string, want int) error {
+	query := url.Values{"way": {c.way.name}, "node": {c.node}, "by": {c.kind.by}}
+	headers := []string{"X-Forwarded-For: " + from}
+	if name != "" {
+		query.Set("name", name)
+		headers = append(headers, "X-API-Key: "+name)
+	}
+	a := c.proxy.get(c.t, c.url+"/?"+query.Encode(), headers...)
+	if a.status != want {
+		return fmt.Errorf("got status %d from %s, want %d: %.200s", a.status, from, want, a.body)
+	}
+	return nil
 }
 
 // ringlimit runs a command against the admin port, and returns its output.
@@ -164,34 +189,27 @@ func (c *cell) command(name string) {
 	c.t.Logf("%s %q: %s", name, c.kind.typed, bytes.TrimSpace(c.ringlimit(name, c.kind.typed)))
 }
 
-func (c *cell) checkTop() {
+func (c *cell) read(result any, args ...string) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), reportPatience)
-	defer cancel()
-	err := launch.Await(ctx, func(context.Context) error {
-		var top struct {
-			Refused []struct {
-				Client  string
-				Subject struct{ Name string }
-			}
-		}
-		if err := json.Unmarshal(c.ringlimit("top", "--output", "json"), &top); err != nil {
-			return err
-		}
-		for _, row := range top.Refused {
-			if c.kind.isCalled(row.Subject.Name) {
-				return nil
-			}
-		}
-		return fmt.Errorf("top does not list the client as denied: %q", top.Refused)
-	})
-	if err != nil {
-		c.t.Error(err)
+	output := c.ringlimit(append(args, "--output", "json")...)
+	if err := json.Unmarshal(output, result); err != nil {
+		c.t.Fatalf("ringlimit %q: %v", args, err)
 	}
 }
 
-// reportPatience is for a store that reports its library's denials in the background.
-const reportPatience = 5 * time.Second
+func (c *cell) checkTop() {
+	c.t.Helper()
+	var top struct {
+		Refused []struct{ Subject struct{ Name string } }
+	}
+	c.read(&top, "top")
+	for _, row := range top.Refused {
+		if c.kind.isCalled(row.Subject.Name) {
+			return
+		}
+	}
+	c.t.Errorf("top does not list the client as denied: %q", top.Refused)
+}
 
 // isCalled reports whether a name stands for the client, and not for its neighbor.
 func (k *kind) isCalled(name string) bool {
@@ -214,15 +232,11 @@ func (k *kind) isCalled(name string) bool {
 func (c *cell) checkUsage() {
 	c.t.Helper()
 	type row struct {
-		Rule                   string
-		Limit, Used, Remaining int
+		Rule                         string
+		Limit, Used, Over, Remaining int
 	}
 	var usage struct{ Limits []row }
-	output := c.ringlimit("usage", c.kind.typed, "--output", "json")
-	if err := json.Unmarshal(output, &usage); err != nil {
-		c.t.Errorf("usage: %v", err)
-		return
-	}
+	c.read(&usage, "usage", c.kind.typed)
 	var used []row
 	for _, r := range usage.Limits {
 		isBlock := strings.HasSuffix(r.Rule, " block")
@@ -233,9 +247,9 @@ func (c *cell) checkUsage() {
 	}
 	want := row{Limit: limited, Used: limited}
 	if c.way.countsDenials {
-		want.Used++
+		want.Over = 1
 	}
 	if len(used) != 1 || used[0] != want {
-		c.t.Errorf("usage %q shows %+v as used, want one limit with %d of %d", c.kind.typed, used, want.Used, want.Limit)
+		c.t.Errorf("usage %q shows %+v as used, want only %+v", c.kind.typed, used, want)
 	}
 }

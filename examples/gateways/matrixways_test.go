@@ -15,10 +15,11 @@ import (
 
 // A way of counting is one row of TestMatrix.
 type way struct {
-	name          string
-	cannot        map[string]string // the kinds of client that it cannot have, each with the reason
-	countsDenials bool              // the library counts requests beyond the limit too
-	embedded      bool              // the service starts the node
+	name           string
+	cannot         map[string]string // the kinds of client that it cannot have, each with the reason
+	countsDenials  bool              // the library counts requests beyond the limit too
+	repeatsDenials bool              // the service repeats a denial for a second, without asking the node
+	embedded       bool              // the service starts the node
 
 	// start runs the way with a node of its own. Only gateways need to know the size of an IPv6 client's network.
 	start func(t *testing.T, l *land, prefix string) deployment
@@ -45,6 +46,11 @@ func inHeader() map[string]string {
 	return map[string]string{"spaces": "HTTP strips the spaces at the ends of a header"}
 }
 
+// byNetwork is for the libraries that cut every IPv6 address to its network before they call a store.
+func byNetwork() map[string]string {
+	return map[string]string{"NAT64": "the library gives all NAT64 visitors one key, that of the network 64:ff9b::"}
+}
+
 func goWays(t *testing.T) []way {
 	service, err := launch.BuildPackage(t.Context(), ".", "./testdata/matrix", filepath.Join(t.TempDir(), "service"))
 	if err != nil {
@@ -53,9 +59,9 @@ func goWays(t *testing.T) []way {
 	return served(t, []string{service, tempFile(t, rules)}, []way{
 		{name: "http-api"},
 		{name: "grpc-api"},
-		{name: "servers-rules", cannot: inHeader()},
-		{name: "servers-policy"},
-		{name: "servers-allow"},
+		{name: "servers-rules", repeatsDenials: true, cannot: inHeader()},
+		{name: "servers-policy", repeatsDenials: true},
+		{name: "servers-allow", repeatsDenials: true},
 		{name: "embedded-rules", embedded: true, cannot: inHeader()},
 		{name: "embedded-policy", embedded: true},
 		{name: "embedded-by-header", embedded: true, cannot: inHeader()},
@@ -71,10 +77,10 @@ func nodeWays(t *testing.T) []way {
 		{name: "http", cannot: inHeader()},
 		{name: "limit-in-middleware"},
 		{name: "limit-in-code"},
-		{name: "express-rate-limit", countsDenials: true},
-		{name: "fastify-rate-limit", countsDenials: true},
+		{name: "express-rate-limit", countsDenials: true, cannot: byNetwork()},
+		{name: "fastify-rate-limit", countsDenials: true, cannot: byNetwork()},
 		{name: "rate-limiter-flexible", countsDenials: true},
-		{name: "nestjs-throttler", countsDenials: true},
+		{name: "nestjs-throttler", countsDenials: true, cannot: byNetwork()},
 	})
 }
 
