@@ -17,6 +17,7 @@ import (
 // and CanBan.
 func (v *View) addBanEntry(found *status.Lookup, set *rules.Set) {
 	switch {
+	case found.BanEntry != "": // a descriptor has the ban of its client
 	case !found.CanBan:
 		found.BanRefusal = cmp.Or(found.BanRefusal, "A ban of this name would not deny its requests.")
 	case found.Subject.Kind == status.AccountSubject:
