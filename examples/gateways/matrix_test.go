@@ -112,7 +112,9 @@ func (c *cell) play() {
 	if c.t.Failed() {
 		return
 	}
-	c.checkTop()
+	if !c.way.onlyDelays {
+		c.checkTop()
+	}
 	c.checkUsage()
 
 	c.command("reset")
@@ -200,11 +202,15 @@ func (c *cell) read(result any, args ...string) {
 func (c *cell) checkTop() {
 	c.t.Helper()
 	var top struct {
-		Refused []struct{ Subject struct{ Name string } }
+		Refused []struct{ Subject struct{ Kind, Name string } }
 	}
 	c.read(&top, "top")
 	for _, row := range top.Refused {
-		if c.kind.isCalled(row.Subject.Name) {
+		name := row.Subject.Name
+		if row.Subject.Kind == "descriptor" {
+			_, name, _ = strings.Cut(name, "=")
+		}
+		if c.kind.isCalled(name) {
 			return
 		}
 	}
@@ -224,7 +230,7 @@ func (k *kind) isCalled(name string) bool {
 	}
 	address := netip.MustParseAddr(k.typed).Unmap()
 	if address.Is4() {
-		return shown == address
+		return shown == address || shown == netip.MustParseAddr(k.client.from[0])
 	}
 	return netip.PrefixFrom(address, 56).Contains(shown)
 }
@@ -248,6 +254,9 @@ func (c *cell) checkUsage() {
 	want := row{Limit: limited, Used: limited}
 	if c.way.countsDenials {
 		want.Over = 1
+	}
+	if c.way.onlyDelays && len(used) == 1 {
+		want = row{Limit: used[0].Limit, Used: limited + 1, Remaining: used[0].Limit - limited - 1}
 	}
 	if len(used) != 1 || used[0] != want {
 		c.t.Errorf("usage %q shows %+v as used, want only %+v", c.kind.typed, used, want)

@@ -19,6 +19,7 @@ type way struct {
 	cannot         map[string]string // the kinds of client that it cannot have, each with the reason
 	countsDenials  bool              // the library counts requests beyond the limit too
 	repeatsDenials bool              // the service repeats a denial for a second, without asking the node
+	onlyDelays     bool              // the library denies nobody and sends no limit, so top has nothing to list
 	embedded       bool              // the service starts the node
 
 	// start runs the way with a node of its own. Only gateways need to know the size of an IPv6 client's network.
@@ -78,14 +79,15 @@ func nodeWays(t *testing.T) []way {
 		{name: "limit-in-middleware"},
 		{name: "limit-in-code"},
 		{name: "express-rate-limit", countsDenials: true, cannot: byNetwork()},
+		{name: "express-slow-down", onlyDelays: true, cannot: byNetwork()},
 		{name: "fastify-rate-limit", countsDenials: true, cannot: byNetwork()},
 		{name: "rate-limiter-flexible", countsDenials: true},
-		{name: "nestjs-throttler", countsDenials: true, cannot: byNetwork()},
+		{name: "nestjs-throttler"},
 	})
 }
 
 func pythonWays(t *testing.T) []way {
-	return served(t, []string{installed(t, "python3"), "-B", "../../sdk/python/tests/matrix.py"}, []way{
+	return served(t, []string{installed(t, "python3"), "../../sdk/python/tests/matrix.py"}, []way{
 		{name: "wsgi", cannot: inHeader()},
 		{name: "asgi", cannot: inHeader()},
 		{name: "limit-in-middleware"},

@@ -8,6 +8,7 @@ import { ExecutionContextHost } from "@nestjs/core/helpers/execution-context-hos
 import { ThrottlerException, ThrottlerGuard } from "@nestjs/throttler";
 import express, { type Request, type RequestHandler } from "express";
 import { ipKeyGenerator, rateLimit } from "express-rate-limit";
+import { slowDown } from "express-slow-down";
 import Fastify, { type FastifyInstance } from "fastify";
 import { RateLimiterRes } from "rate-limiter-flexible";
 import { Client } from "../../src/index.js";
@@ -51,7 +52,7 @@ function keyOf(request: Request, { byName, prefix }: Setup): string {
 }
 
 function inExpress(middleware: RequestHandler): Application {
-  const app = express().set("trust proxy", "loopback");
+  const app = express().set("trust proxy", "loopback").set("env", "test");
   return app.use(middleware, (_, response) => void response.end());
 }
 
@@ -98,6 +99,15 @@ const ways: Record<string, (setup: Setup) => Application | Promise<Application>>
   "express-rate-limit"({ client, byName, prefix }) {
     const identity = byName ? { keyGenerator: nameOf } : { ipv6Subnet: prefix };
     return inExpress(rateLimit({ windowMs: hour, limit, store: new RinglimitStore({ client }), ...identity }));
+  },
+  "express-slow-down"({ client, byName, prefix }) {
+    const identity = byName ? { keyGenerator: nameOf } : { ipv6Subnet: prefix };
+    const delayMs = (_used: number, request: Request) => {
+      request.res?.status(429); // stands for the delay
+      return 0;
+    };
+    const store = new RinglimitStore({ client });
+    return inExpress(slowDown({ windowMs: hour, delayAfter: limit, delayMs, store, ...identity }));
   },
   "fastify-rate-limit"({ client, byName, prefix }) {
     const identity = byName ? { keyGenerator: nameOf } : { ipv6Subnet: prefix };
