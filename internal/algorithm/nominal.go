@@ -9,10 +9,10 @@ func (r *Rule) WithNominal(n limit.Nominal) *Rule {
 	return r.withSpec(spec)
 }
 
-// WithoutNominal returns the rule without its nominal numbers. Only the result's Spec and ID are reliable.
+// WithoutNominal returns a rule that only counts without its nominal numbers. Only the result's Spec and ID are reliable.
 //
-// Counters are replicated, handed off and saved under this rule, so only the owner that has charged a counter knows its
-// nominal numbers.
+// Counters are replicated, handed off and saved under this rule. A raised rule keeps its nominal numbers, because
+// nothing else tells a lookup the limit in code after the raise has ended.
 func (r *Rule) WithoutNominal() *Rule {
 	if r.compiled().withoutNominal != nil {
 		return r.compiled().withoutNominal

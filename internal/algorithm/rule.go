@@ -84,7 +84,7 @@ func NewRule(spec limit.Spec) (*Rule, error) {
 		c.wholeID = idOf(whole)
 	}
 	c.leaseTick = r.compileLeaseTick()
-	if spec.Nominal != (limit.Nominal{}) {
+	if spec.Nominal != (limit.Nominal{}) && spec.Limit == limit.MaxLimit { // a raise is never that high
 		spec.Nominal = limit.Nominal{}
 		c.withoutNominal, _ = NewRule(spec) // no error: Nominal is not validated
 		c.compatible = c.withoutNominal.Compatible()
@@ -140,7 +140,7 @@ func (r *Rule) shareZone(from *Rule) {
 }
 
 // ForTransfer returns the rule under which the peer protocol carries a counter of r. It has [limit.DurabilitySync] in
-// place of [limit.DurabilityDisk], and no nominal numbers.
+// place of [limit.DurabilityDisk], and has nominal numbers only if it is raised.
 func (r *Rule) ForTransfer() *Rule {
 	if r.compiled().older != nil {
 		return r.compiled().older

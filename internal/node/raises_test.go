@@ -148,6 +148,7 @@ func TestALookupNeedsNoRequestToSeeThatARaiseHasEnded(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		s := newSite(t, "secret", 2, rules.PlainNames, "tiers: {default: []}")
 		defer s.stop()
+		limits := map[string]int64{}
 		for key, l := range map[string]limit.CallerLimit{
 			"window": {Algorithm: limit.FixedWindow, Limit: 2},
 			"exact":  {Algorithm: limit.SlidingWindowCounter, Limit: 2, Exact: true},
@@ -165,6 +166,13 @@ func TestALookupNeedsNoRequestToSeeThatARaiseHasEnded(t *testing.T) {
 			for _, n := range s.nodes {
 				expectLookup(t, n, key, status.CustomerDenied, max(l.Limit, l.Burst))
 			}
+			limits[key] = max(l.Limit, l.Burst)
+		}
+		if err := s.nodes[1].Leave(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		for key, want := range limits {
+			expectLookup(t, s.nodes[0], key, status.CustomerDenied, want)
 		}
 	})
 }
