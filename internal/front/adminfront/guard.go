@@ -101,6 +101,8 @@ func (g *guard) authorize(r *http.Request, c caller, p permission) error {
 		return forbidden(c, access.RoleFull)
 	case hasCredentials && c.role.Includes(p.role):
 		return nil
+	case c.role != "" && p.why != "":
+		return insufficientRole(p.why)
 	case hasCredentials:
 		return forbidden(c, p.role)
 	case g.shutsOut(r) && r.URL.Path != metricsPath:
@@ -246,7 +248,10 @@ func forbidden(c caller, needed access.Role) error {
 	if c.session {
 		credential = "session"
 	}
-	detail := fmt.Sprintf("Authorization: this %s has the role %s, but the request needs the role %s", credential, c.role, needed)
+	return insufficientRole(fmt.Sprintf("Authorization: this %s has the role %s, but the request needs the role %s", credential, c.role, needed))
+}
+
+func insufficientRole(detail string) error {
 	return &Refusal{
 		Problem:      front.NewProblem(http.StatusForbidden, "Authorization", detail),
 		authenticate: `Bearer realm="ringlimit admin", error="insufficient_scope"`,

@@ -15,6 +15,7 @@ type permission struct {
 	local     bool        // callers on this machine need no token, unless the server is private
 	dashboard bool        // the dashboard's sessions may, if they have the role
 	fullToken bool        // the caller's token, or the token behind its session, must have the role full
+	why       string      // if not empty, the reason that a caller with too low a role gets
 }
 
 var (
@@ -24,6 +25,8 @@ var (
 	helping    = permission{role: access.RoleSupport, dashboard: true}
 	operating  = permission{role: access.RoleSupport, dashboard: true, fullToken: true}
 	anything   = permission{role: access.RoleFull}
+
+	banningMany = permission{role: access.RoleFull, why: "this ban covers more than one customer, so it needs ringlimit ban or unban, and a token with the role full"}
 )
 
 // A route is a method and a path. A path that ends with a slash stands for all paths below it.
@@ -94,10 +97,13 @@ func permissionFor(r *http.Request, ipv6Prefix int) permission {
 		}
 	}
 	entry, isBan := strings.CutPrefix(asked.path, blockedPath+"/")
-	if isBan && isChange && namesOneCustomer(entry, ipv6Prefix) {
+	switch {
+	case !isBan || !isChange:
+		return anything
+	case namesOneCustomer(entry, ipv6Prefix):
 		return helping
 	}
-	return anything
+	return banningMany
 }
 
 func (r route) covers(asked route) bool {
