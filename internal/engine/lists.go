@@ -89,6 +89,9 @@ func (e *Engine) recordBlocked(req *limit.Request, entry *rules.ListEntry, v *li
 		if e.cfg.Namer == nil {
 			text = e.cfg.Privacy.Show(text)
 		}
+		if client.Kind == status.KeySubject && req.Client != "" {
+			return e.cfg.Privacy.ListedClient(client.Name)
+		}
 		if client.Kind == status.KeySubject {
 			return usage.Clip(text), e.cfg.Privacy.ListedKey(client.Name, text)
 		}

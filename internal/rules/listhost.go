@@ -28,18 +28,27 @@ func (n *networks) listedNetworks(kind EntityKind, ip string) []netip.Prefix {
 	return []netip.Prefix{network}
 }
 
+// NetworkOfBan returns the network that an entry of blocked with this IP denies, or the zero Prefix.
+func (s *Set) NetworkOfBan(ip string) netip.Prefix {
+	networks := s.networks.listedNetworks(BlockedEntity, ip)
+	if len(networks) == 0 {
+		return netip.Prefix{}
+	}
+	return networks[0]
+}
+
 // storedIP returns the IP under which a list has an entry. Each address of an IPv6 client stands for the client's whole
 // network, so a ban that was made by one of these names must be changed and lifted by the others too.
 func (s *Set) storedIP(kind EntityKind, e ListEntry) string {
-	networks := s.networks.listedNetworks(kind, e.IP)
+	network := s.NetworkOfBan(e.IP)
 	table := s.list(kind).byNetwork.table
-	if kind != BlockedEntity || table == nil || len(networks) == 0 || s.get(schema.ListEntryName(kind, e)).exists() {
+	if kind != BlockedEntity || table == nil || !network.Addr().Is6() || s.get(schema.ListEntryName(kind, e)).exists() {
 		return e.IP
 	}
-	_, listed, _ := table.LookupPrefixLPM(networks[0])
+	_, listed, _ := table.LookupPrefixLPM(network)
 	for _, other := range listed.entries {
 		hasSameFields := other.Client == e.Client && other.Account == e.Account && other.Route == e.Route
-		if hasSameFields && s.networks.listedNetworks(kind, other.IP)[0] == networks[0] {
+		if hasSameFields && s.NetworkOfBan(other.IP) == network {
 			return other.IP
 		}
 	}

@@ -99,7 +99,7 @@ func (s *Set) searchList(kind EntityKind, req *limit.Request, now time.Time, m *
 		return listMatch{}
 	}
 	found := s.improveMatch(listMatch{}, kind, req, nil, now, m)
-	if req.Client == "" {
+	if clientOf(req) == "" {
 		return found
 	}
 	own, from := asClient(req, kind)

@@ -10,15 +10,23 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
+// clientOf returns a request's Client. A key that is an IPv6 network names a visitor in the same way.
+func clientOf(req *limit.Request) string {
+	if req.Client == "" && strings.Contains(req.Key, "::/") {
+		return req.Key
+	}
+	return req.Client
+}
+
 // asClient returns the request as it would be with its Client as the key. For a ban, a Client that is an address or a
 // network also tells where the request comes from, and is returned as from. It does not for an exemption, because
 // visitors may choose their keys.
 func asClient(req *limit.Request, kind EntityKind) (own limit.Request, from netip.Prefix) {
 	own = *req
-	own.Key = req.Client
-	text, _, _ := strings.Cut(req.Client, "/")
+	own.Key = clientOf(req)
+	text, _, _ := strings.Cut(own.Key, "/")
 	if kind == BlockedEntity && !req.IP.IsValid() && !req.Claimed && address.IsPossible(text) {
-		from, _ = address.ParsePrefix(req.Client)
+		from, _ = address.ParsePrefix(own.Key)
 		own.IP = from.Addr()
 	}
 	subnet := netip.PrefixFrom(own.IP, address.SubnetBits)

@@ -16,7 +16,7 @@ import (
 func (s *Set) BlocksOf(req *limit.Request, now time.Time) []ListEntry {
 	matchesKey := s.blockMatcher(req, netip.Prefix{})
 	matchesClient := func(ListEntry) bool { return false }
-	if req.Client != "" {
+	if clientOf(req) != "" {
 		own, from := asClient(req, BlockedEntity)
 		matchesClient = s.blockMatcher(&own, from)
 	}

@@ -3,6 +3,7 @@ package usage
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
@@ -33,6 +34,13 @@ func (v *View) spelledNames(set *rules.Set, req limit.Request) []limit.Request {
 // networkNames returns a request for each network by which a store may name the client of req.
 func (v *View) networkNames(set *rules.Set, req limit.Request) []limit.Request {
 	return v.withKeys(req, v.reader(set).Networks(&req))
+}
+
+// isUsualNetwork reports whether a network has a size that providers give to one customer. Only those are searched for as
+// keys, because each key makes a scan slower.
+func isUsualNetwork(network string) bool {
+	_, bits, _ := strings.Cut(network, "/")
+	return slices.Contains([]string{"48", "52", "56", "60", "64", "128"}, bits)
 }
 
 // searchClient searches for the counters of the client that req describes. It returns the requests that the client may

@@ -106,6 +106,9 @@ func (v *View) queryFor(set *rules.Set, names []limit.Request) *search.Query {
 	}
 	for _, network := range v.networkNames(set, names[0]) {
 		all.Networks = append(all.Networks, v.cfg.Namer.Name(&network))
+		if isUsualNetwork(network.Key) {
+			all.Add(&search.Query{Clients: []string{v.cfg.Namer.Name(&network)}})
+		}
 	}
 	return &all
 }

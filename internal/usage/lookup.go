@@ -64,6 +64,7 @@ func (v *View) lookUp(ctx context.Context, set *rules.Set, req limit.Request, f 
 	if !client.exempt {
 		found.Omitted = omittedRules(set, client, !f.isIncomplete())
 	}
+	slices.SortStableFunc(client.rows, dryRunsLast)
 	found.Limits = v.clientLimits(set, req, client.rows)
 	v.showAliases(&found, client.rows, f, names)
 	v.showHidden(&found, client.rows, f)

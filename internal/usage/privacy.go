@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/base/preflight"
@@ -77,7 +78,10 @@ func (p *Privacy) ListedAs(counter []byte) (text string, subject status.Subject)
 // not find the key by that text.
 func (p *Privacy) ListedKey(key, text string) status.Subject {
 	subject := subjectOfKey(key)
+	addr, isParsed := address.Parse(text)
 	switch {
+	case isParsed && slices.Contains(address.Spellings(addr)[1:], text): // nobody would choose such a name
+		return status.Subject{Kind: status.AddressSubject, Name: addr.String()}
 	case subject.Kind != status.KeySubject:
 	case text != key && p.Names == rules.PlainNames:
 		subject.Name = ""

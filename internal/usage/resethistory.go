@@ -2,6 +2,7 @@ package usage
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/countername"
@@ -21,7 +22,9 @@ func (v *View) noteReset(author string, targets *resetTargets) {
 		return
 	}
 	var limits, customers []string
-	for _, r := range clearedRows(targets.active) {
+	cleared := clearedRows(targets.active)
+	slices.SortStableFunc(cleared, dryRunsLast)
+	for _, r := range cleared {
 		if len(reset.Lines) == maxResetLines {
 			reset.Lines = append(reset.Lines, "… and more")
 			break
@@ -32,7 +35,11 @@ func (v *View) noteReset(author string, targets *resetTargets) {
 		}
 		client, subject := v.cfg.Privacy.inHistory(&r)
 		name := r.winner.WrittenName()
-		reset.Lines = append(reset.Lines, fmt.Sprintf("reset %s of %q", name, client))
+		line := fmt.Sprintf("reset %s of %q", name, client)
+		if r.winner.Rule.Shadow {
+			line += " (dry run)"
+		}
+		reset.Lines = append(reset.Lines, line)
 		limits = appendNew(limits, history.Name(name))
 		switch {
 		case subject.Name != "":

@@ -189,6 +189,16 @@ func (r *row) blockUntil(end time.Time) {
 	}
 }
 
+func dryRunsLast(a, b row) int {
+	switch {
+	case a.winner.Rule.Shadow == b.winner.Rule.Shadow:
+		return 0
+	case a.winner.Rule.Shadow:
+		return 1
+	}
+	return -1
+}
+
 // onePerLimit merges the rows of a client's several names. The result shows the counter with the least left, which
 // is the counter that decides. As in a verdict, a per-IP backstop appears only if it denies.
 func onePerLimit(all []row) []row {
