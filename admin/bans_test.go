@@ -3,11 +3,14 @@ package admin_test
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 func decoded[T any](t *testing.T, text string) (value T) {
@@ -73,5 +76,53 @@ func TestTheListOfBansIsBoundedAndLeavesOutPublishedLists(t *testing.T) {
 	}
 	if first, second := list.Bans[0], list.Bans[1]; first.Account != "zeta" || first.Source != "manual" || second.Source != "rule_file" {
 		t.Errorf("the list begins with %+v and %+v", first, second)
+	}
+	if all := decoded[adminfront.BanList](t, n.expect(200, "GET", "/v1/bans?max=200", "")); len(all.Bans) != 121 {
+		t.Errorf("with max, got %d bans", len(all.Bans))
+	}
+}
+
+func TestTheBanOfAVisitorWhomAStoreCountsByANetwork(t *testing.T) {
+	n := startHashing(t)
+	const network = "2001:db8:0:100::/56"
+	store := &limit.CallerLimit{Name: "store", Algorithm: limit.FixedWindow, Limit: limit.MaxLimit, NominalLimit: 5, Window: time.Hour}
+	isBanned := func() bool {
+		v, err := n.Check(t.Context(), limit.Request{Key: "rl:" + network, Client: network, Secret: true, Limit: store})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return v.Reason == limit.Blocked
+	}
+	isBanned()
+	preview := n.expect(200, "POST", "/v1/preview/blocked", `{"action":"block","entry":"ip=2001:db8:0:105::7"}`)
+	if !strings.Contains(preview, "2001:db8:0:105::/64") || !strings.Contains(preview, network) {
+		t.Errorf("the preview is %s", preview)
+	}
+	n.expect(201, "PUT", "/v1/blocked/ip=2001:db8:0:105::7", `{}`)
+	for _, search := range []string{"2001:db8:0:105::8", "2001:db8:0:105::/64", network} {
+		found := decoded[status.Lookup](t, n.expect(200, "POST", "/v1/lookup", `{"search":"`+search+`"}`))
+		if !isBanned() || found.BanEntry != "ip=2001:db8:0:105::7" {
+			t.Errorf("%s: got %+v", search, found)
+		}
+	}
+	n.expect(200, "PUT", "/v1/blocked/?name=ip=2001:db8:0:105::/64", `{"reason":"changed"}`)
+	n.expect(404, "DELETE", "/v1/blocked/ip=2001:db8:0:106::7", "")
+	n.expect(404, "DELETE", "/v1/blocked/?name=ip=2001:db8:0:105::7/128", "")
+	n.expect(204, "DELETE", "/v1/blocked/ip=2001:db8:0:105::8", "")
+	if isBanned() {
+		t.Error("the visitor is still banned")
+	}
+}
+
+func TestARaiseThatWouldMissTheClientsKeyIsRefused(t *testing.T) {
+	n := startHashing(t)
+	login := &limit.CallerLimit{Name: "login", Limit: 5, Window: time.Hour}
+	for key, client := range map[string]string{"rl:ann": "ann", "bob": "bob", "::ffff:192.0.2.1": "::ffff:192.0.2.1"} {
+		if _, err := n.Check(t.Context(), limit.Request{Key: key, Client: client, Secret: true, Limit: login}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for customer, want := range map[string]int{"client=ann": 400, "client=rl:ann": 201, "client=bob": 201, "ip=192.0.2.1": 201} {
+		n.expect(want, "PUT", "/v1/raises/"+customer+"&rule=login", `{"limit":9,"until":"2099-01-01"}`)
 	}
 }

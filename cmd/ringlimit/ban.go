@@ -35,8 +35,9 @@ same address, network or key again replaces the end time and the reason. Bans fr
 file and from published lists are independent: requests are denied as long as any ban lasts.
 
 --from loads a published list, and --reason names that list. The file has one address or
-network on each line, or is in Spamhaus's JSON form. Networks that are huge, or that include
-loopback, private, reserved or exempt addresses, are skipped with a warning.
+network on each line, or is in Spamhaus's JSON form. It may also be a CSV file whose first
+column has the clients; keys need a header such as "client". Networks that are huge, or that
+include loopback, private, reserved or exempt addresses, are skipped with a warning.
 
 The ban survives restarts and changes to the rule file. It has no effect when Envoy sends
 descriptors, because only the limits in their domain apply to those requests.`,

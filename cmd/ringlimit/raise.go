@@ -38,8 +38,8 @@ Each request gets the higher of the raise and the limit that would otherwise app
 never lowers a limit. The customer's usage stays when the raise begins and when it ends.
 
 --rule names a rule or a limit in code. A name as "ringlimit top" prints it, such as
-default/monthly, means the same as monthly. If the raise has no effect, for example because
-the name is misspelled, the command prints a warning.
+default/monthly, means the same as monthly. The command fails if the raise cannot take effect,
+as with the limit of a store. It prints a warning if no limit in code has the name yet.
 
 --everyone raises a limit in code for all clients, without a deploy. If your service has a
 namespace, it is part of the limit's name, as in shop:ip.

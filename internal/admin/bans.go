@@ -62,10 +62,17 @@ func previewBan(n *node.Node, asked adminfront.BanRequest, now time.Time) (admin
 	for _, wider := range entriesAround(n.Rules(), entry, p.key, now) {
 		p.Bans = append(p.Bans, bansOf(n, wider.Name())...)
 	}
+	reach := reachOf(n, entry)
+	for _, block := range reach.blocks {
+		if block.IP != "" && !slices.ContainsFunc(p.Bans, func(ban adminfront.Ban) bool { return ban.Entry == block.Entry }) {
+			p.Bans = append(p.Bans, bansOf(n, block.Entry)...)
+		}
+	}
 	dryRun := live.Precondition{DryRun: true}
 	if asked.Action == adminfront.BlockAction {
 		_, err = n.PutListEntry(name, body, dryRun)
 		p.describeBlock()
+		p.Warnings = append(p.Warnings, reach.sentences()...)
 		return p.BanPreview, err
 	}
 	_, err = n.DeleteListEntry(name, dryRun)
@@ -109,7 +116,7 @@ func (p *banPreview) say(format string, args ...any) {
 func (p *banPreview) subject() string {
 	switch p.entry.Name() {
 	case rules.ListEntry{IP: p.entry.IP}.Name():
-		return p.entry.IP
+		return address.NetworkText(p.node.Rules().NetworkOfBan(p.entry.IP))
 	case rules.ListEntry{Client: p.entry.Client}.Name():
 		return fmt.Sprintf("the client %q", p.key)
 	case rules.ListEntry{Account: p.entry.Account}.Name():
@@ -141,7 +148,7 @@ func (p *banPreview) describeBlock() {
 	name, body := p.entry.Entity(rules.BlockedEntity)
 	after, _ := before.WithLenient(map[rules.EntityName][]byte{name: body})
 	p.Warnings = consequence.Of(before, after, p.now).Warnings
-	if p.subject() == p.entry.IP {
+	if p.entry.Name() == (rules.ListEntry{IP: p.entry.IP}).Name() {
 		p.Warnings = append(p.Warnings, lockoutWarnings(before, []string{p.entry.IP}, p.now)...)
 	}
 }

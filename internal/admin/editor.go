@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/dustin/go-humanize/english"
 
@@ -97,6 +98,10 @@ func (e *Editor) Change(c adminfront.Change) (adminfront.Outcome, error) {
 	if err != nil {
 		return adminfront.Outcome{}, err
 	}
+	findUsed := sync.OnceValue(func() consequence.UsedLimits { return usedLimits(n, c.Entity.Name) })
+	if err := checkRaise(n, c, findUsed); err != nil {
+		return adminfront.Outcome{}, err
+	}
 	written, err := e.write(n, c)
 	if err != nil {
 		failed := adminfront.Outcome{Confirmation: adminfront.Confirmation(written.Confirmation)}
@@ -105,7 +110,7 @@ func (e *Editor) Change(c adminfront.Change) (adminfront.Outcome, error) {
 		}
 		return failed, e.problemOf(n, adminfront.Entity{Kind: c.Entity.Kind, Name: cmp.Or(written.Name, c.Entity.Name)}, err)
 	}
-	outcome := outcomeOf(n, c, written)
+	outcome := outcomeOf(n, c, written, findUsed)
 	if !c.DryRun {
 		consequence.LogWarnings(e.log, c.Author.String(), n.Rules().Hiding().LoggedTexts(outcome.Warnings))
 	}

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"encoding/json"
 	"net/http"
 	"time"
 
@@ -11,8 +12,8 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
 )
 
-// outcomeOf describes a change that has been made or tried.
-func outcomeOf(n *node.Node, c adminfront.Change, written rulebook.Written) adminfront.Outcome {
+// outcomeOf describes a change that has been made or tried. findUsed is for a raise.
+func outcomeOf(n *node.Node, c adminfront.Change, written rulebook.Written, findUsed func() consequence.UsedLimits) adminfront.Outcome {
 	name := rules.EntityName{Kind: rules.EntityKind(c.Entity.Kind), Name: written.Name}
 	o := adminfront.Outcome{
 		DryRun:       c.DryRun,
@@ -33,12 +34,18 @@ func outcomeOf(n *node.Node, c adminfront.Change, written rulebook.Written) admi
 	}
 	switch {
 	case name.Kind == rules.RaiseEntity:
-		o.Effects, o.Warnings = consequencesOfRaise(n, c.Entity.Name, written)
+		report := consequence.OfRaise(n.Rules(), raiseIn(written.Was), raiseIn(written.Is), time.Now(), findUsed)
+		o.Effects = report.Effects
+		o.Warnings = report.Warnings
 	case concernsCustomers(name, written):
 		o.Effects, o.Warnings = consequencesOf(n.Rules(), name, written)
 	}
 	if name.Kind == rules.BlockedEntity && written.Is != nil {
 		o.Warnings = append(o.Warnings, consequence.BanWarnings(n.Rules())...)
+	}
+	var ban rules.ListEntry
+	if name.Kind == rules.BlockedEntity && json.Unmarshal(written.Is, &ban) == nil {
+		o.Warnings = append(o.Warnings, reachOf(n, ban).sentences()...)
 	}
 	return o
 }

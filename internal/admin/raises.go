@@ -4,13 +4,15 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/node"
-	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
 	"github.com/ringlimit/ringlimit/internal/rules/hiding"
@@ -37,46 +39,62 @@ func raiseDocument(n *node.Node, name string) (adminfront.Document, bool) {
 	return adminfront.Document{Body: body, ETag: r.ETag, Name: r.Entry}, exists
 }
 
-// consequencesOfRaise describes a write of a raise. name is the raise's name in the request.
-func consequencesOfRaise(n *node.Node, name string, written rulebook.Written) (effects, warnings []string) {
-	is := raiseIn(written.Is)
-	findUsed := func() consequence.UsedLimits {
-		typed := *is // a lookup finds more by the key than by its hash
-		typed.Client = hiding.KeyOf(rules.EntityName{Kind: rules.RaiseEntity, Name: name}, nil)
-		return usedLimits(n, &typed)
+// checkRaise refuses the PUT of a raise that cannot take effect. It leaves an invalid request to the write.
+func checkRaise(n *node.Node, c adminfront.Change, findUsed func() consequence.UsedLimits) error {
+	if c.Entity.Kind != adminfront.Raise || c.Method != http.MethodPut {
+		return nil
 	}
-	report := consequence.OfRaise(n.Rules(), raiseIn(written.Was), is, time.Now(), findUsed)
-	return report.Effects, report.Warnings
+	raise, invalid := n.Rules().PlaceRaise(c.Entity.Name, c.Body)
+	if invalid != nil {
+		return nil
+	}
+	report := consequence.OfRaise(n.Rules(), nil, &raise, time.Now(), findUsed)
+	if report.Refusal == "" {
+		return nil
+	}
+	return front.NewProblem(http.StatusBadRequest, "rule", "The raise would have no effect. "+report.Refusal)
 }
 
-// raiseLookupTime bounds the search for limits in code, which delays the response to a write that has succeeded.
+// raiseLookupTime bounds the search for limits in code, which delays a write.
 const raiseLookupTime = 2 * time.Second
 
-// usedLimits finds the limits in code that a raise may be meant for.
-func usedLimits(n *node.Node, r *rules.Raise) (used consequence.UsedLimits) {
+// usedLimits finds the limits in code that a raise may be meant for. name is the raise's valid name in the request.
+func usedLimits(n *node.Node, name string) (used consequence.UsedLimits) {
 	ctx, cancel := context.WithTimeout(context.Background(), raiseLookupTime)
 	defer cancel()
-	var cluster status.Cluster
-	switch {
-	case r.Everyone:
-		cluster = n.Status(ctx)
-		i := slices.IndexFunc(cluster.Refused, func(c status.Client) bool { return c.Rule == inCodePrefix+r.Rule })
-		if i >= 0 {
-			used.OfCustomer = limitsInCode(ctx, n, cluster.Refused[i].Subject)
-		}
-	case r.IP != "":
-		used.OfCustomer = limitsInCode(ctx, n, status.Subject{Kind: status.AddressSubject, Name: r.IP})
-		cluster = n.Status(ctx)
-	default:
-		used.OfCustomer = limitsInCode(ctx, n, status.Subject{Kind: status.KeySubject, Name: r.Client})
-		cluster = n.Status(ctx)
+	raise, _ := n.Rules().FindRaise(name)
+	raise.Client = hiding.KeyOf(rules.EntityName{Kind: rules.RaiseEntity, Name: name}, nil) // a lookup finds more by the key than by its hash
+	if raise.IP != "" {                                                                     // the stored address is cut to its network, and would not find a key with the whole address
+		raise.IP = typedAddress(name)
 	}
-	for _, rule := range cluster.Rules {
-		if name, isInCode := strings.CutPrefix(rule.Rule, inCodePrefix); isInCode {
-			used.Names = append(used.Names, name)
+	if !raise.Everyone {
+		used.OfCustomer = limitsInCode(ctx, n, status.SubjectOf(raise.Client, "", raise.IP))
+	}
+	for _, rule := range n.Status(ctx).Rules {
+		name, isInCode := strings.CutPrefix(rule.Rule, inCodePrefix)
+		if !isInCode {
+			continue
+		}
+		used.Names = append(used.Names, name)
+		switch {
+		case name != raise.Rule:
+		case rule.Raise != nil:
+			used.OfEveryone.Limit = rule.Raise.Limit
+		default:
+			used.OfEveryone.OfStore = !n.HasOlderMembers() // they do not say which limits can be raised
 		}
 	}
 	return used
+}
+
+// typedAddress returns the address in a name such as "ip=192.0.2.1&rule=login".
+func typedAddress(name string) string {
+	for part := range strings.SplitSeq(name, "&") {
+		if ip, found := strings.CutPrefix(part, "ip="); found {
+			return ip
+		}
+	}
+	return ""
 }
 
 // inCodePrefix begins the name of a limit in code in a status.
@@ -88,6 +106,7 @@ func limitsInCode(ctx context.Context, n *node.Node, subject status.Subject) (us
 	if err != nil { // the raise then gets the warning that nothing was found
 		return nil
 	}
+	keys := raisedKeys(n.Rules(), subject)
 	for _, l := range found.Limits {
 		if l.Origin != status.OriginCode {
 			continue
@@ -95,10 +114,25 @@ func limitsInCode(ctx context.Context, n *node.Node, subject status.Subject) (us
 		inCode := consequence.LimitInCode{Name: l.Name, Limit: cmp.Or(l.Rate, l.Limit), OfStore: !l.CanRaise}
 		if l.CanRaise {
 			inCode.Name = l.Raise.Rule
+			isNetwork := subject.Kind == status.AddressSubject && strings.Contains(l.Raise.Subject.Name, "/")
+			inCode.OfOtherKey = (l.Raise.Subject != l.Subject || isNetwork) && !slices.Contains(keys, l.Raise.Subject.Name)
 		}
 		used = append(used, inCode)
 	}
 	return used
+}
+
+// raisedKeys returns the keys that the raise of a key or an address applies to, and their hashes.
+func raisedKeys(set *rules.Set, subject status.Subject) []string {
+	keys := []string{subject.Name}
+	addr, isAddress := address.Parse(subject.Name)
+	if isAddress && subject.Kind == status.AddressSubject {
+		keys = address.Spellings(addr)
+	}
+	for _, key := range keys {
+		keys = append(keys, set.Aliases(key)...)
+	}
+	return keys
 }
 
 // raiseIn returns nil for the body of a raise that does not exist.

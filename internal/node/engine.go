@@ -44,6 +44,9 @@ func (n *Node) newEngine(cluster *merging.Cluster) *engine.Engine {
 	})
 }
 
+// HasOlderMembers reports whether any member runs the previous release.
+func (n *Node) HasOlderMembers() bool { return n.older.present.Load() }
+
 // checkWeeksAndYears keeps the counters of those periods out of a cluster in which some members could not read them. The
 // error ends with the upgrade, so callers treat it as an outage, and not as their own mistake.
 func (n *Node) checkWeeksAndYears() error {

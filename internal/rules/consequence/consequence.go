@@ -18,6 +18,8 @@ type Report struct {
 	Effects []string
 	// Warnings are the consequences that the author has probably overlooked.
 	Warnings []string
+	// Refusal says why a raise cannot take effect. It is empty if the raise should be made.
+	Refusal string
 }
 
 // Of describes the change from one set of rules to another, made at the given time. If one set was derived from the

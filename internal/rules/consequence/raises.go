@@ -37,13 +37,13 @@ func OfRaise(set *rules.Set, was, is *rules.Raise, now time.Time, findUsed func(
 	}
 	switch {
 	case is.Everyone:
-		r.checkLimitOfEveryone(was, is, findUsed())
+		r.checkLimitOfEveryone(is, findUsed())
 	case len(limits) > 0:
 		r.checkRaisedLimits(limits)
 	case is.Account != "" && !isNamed:
-		r.warn("The raise has no effect, because no rule is named %q.%s", clip(is.Rule), suggestion(is.Rule, ruleNames(set)))
-	case isNamed:
-		r.warn("The raise does not apply to the rule %q, which has no counter of its own for %s.", clip(is.Rule), customerOf(is))
+		r.refuse("No rule is named %q.%s", clip(is.Rule), suggestion(is.Rule, ruleNames(set)))
+	case isNamed && (is.Account != "" || len(findUsed().named(is.Rule)) == 0):
+		r.refuse("The rule %q has no counter of its own for %s.", clip(is.Rule), customerOf(is))
 	default:
 		r.checkLimitInCode(set, was, is, findUsed())
 	}

@@ -20,15 +20,19 @@ type LimitInCode struct {
 	Name    string
 	Limit   int64 // with the customer's raises
 	OfStore bool  // the cluster only counts, and the application's library enforces the limit
+	// OfOtherKey reports that the customer is only the client of the requests, whose key a raise has to name.
+	OfOtherKey bool
 }
 
 // UsedLimits has the limits in code that a raise may be meant for.
 type UsedLimits struct {
-	// OfCustomer has those that the raise's customer has used. For a raise for everyone, the customer is the client that
-	// the limit denies most often.
+	// OfCustomer has those that the raise's customer has used. It is empty for a raise for everyone.
 	OfCustomer []LimitInCode
 	// Names has the names of those that any client has used in the last minute.
 	Names []string
+	// OfEveryone is the limit that a raise for everyone names, with the number that most clients have. It is zero if
+	// that is unknown.
+	OfEveryone LimitInCode
 }
 
 // named returns the customer's limits with a name.
@@ -44,21 +48,19 @@ func (u UsedLimits) allNames() []string {
 	return names
 }
 
-const storeWarning = "The raise has no effect, because %q is the limit of a store, which your application's library enforces. Raise it in your code, or reset the customer's usage."
+func (r *Report) refuse(format string, args ...any) { r.Refusal = fmt.Sprintf(format, args...) }
 
 // checkLimitOfEveryone describes a raise for everyone.
-func (r *Report) checkLimitOfEveryone(was, is *rules.Raise, used UsedLimits) {
+func (r *Report) checkLimitOfEveryone(is *rules.Raise, used UsedLimits) {
 	name := clip(is.Rule)
-	named := used.named(is.Rule)
-	i := slices.IndexFunc(named, func(l LimitInCode) bool { return !l.OfStore })
 	switch {
-	case !slices.Contains(used.allNames(), is.Rule):
+	case !slices.Contains(used.Names, is.Rule):
 		r.warn("No limit in code named %q was used in the last minute.%s The raise has no effect until your code uses a limit with this name.",
 			name, suggestion(is.Rule, used.allNames()))
-	case len(named) > 0 && i < 0:
-		r.warn(storeWarning, name)
-	case len(named) > 0 && was == nil && is.Burst == 0 && named[i].Limit > is.Limit:
-		r.warn("The raise does not help the client with the most denials, whose limit is already %s.", humanize.Comma(named[i].Limit))
+	case used.OfEveryone.OfStore:
+		r.refuse("%q is a dry run, or the limit of a store, which your application's library enforces. Raise it in your code.", name)
+	case is.Burst == 0 && used.OfEveryone.Limit >= is.Limit:
+		r.warn("The raise does not help most clients, whose limit is already %s.", humanize.Comma(used.OfEveryone.Limit))
 	default:
 		r.say("The raise applies to all clients of the limit in code %q. A client whose limit is higher keeps that limit.", name)
 	}
@@ -74,7 +76,9 @@ func (r *Report) checkLimitInCode(set *rules.Set, was, is *rules.Raise, used Use
 		r.warn("No rule is named %q, and no usage of such a limit in code was found for %s.%s The raise has no effect until your code uses a limit with this name.",
 			name, customerOf(is), suggestion(is.Rule, append(ruleNames(set), used.allNames()...)))
 	case i < 0:
-		r.warn(storeWarning, name)
+		r.refuse("%q is the limit of a store, which your application's library enforces. Raise it in your code, or reset the customer's usage.", name)
+	case !slices.ContainsFunc(named, func(l LimitInCode) bool { return !l.OfStore && !l.OfOtherKey }):
+		r.refuse("%q counts this client under another key. Give that key, or raise the limit on the client's page of the dashboard.", name)
 	case was == nil && is.Burst == 0 && named[i].Limit > is.Limit: // a replaced raise may be the cause of the higher limit
 		r.warn("The raise has no effect now, because the limit in code is already %s.", humanize.Comma(named[i].Limit))
 	default:
