@@ -7,7 +7,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/rules/consequence"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
@@ -41,9 +40,6 @@ func (e *Editor) ChangeBlocks(w adminfront.Write, body []byte) (adminfront.Docum
 		if len(warnings) > 0 {
 			e.log.Warn("the blocked networks may lock out your own traffic", "reason", changed.Reason, "networks", warnings)
 		}
-	}
-	if counts.Added+counts.Updated > 0 {
-		warnings = append(warnings, consequence.BanWarnings(n.Rules())...)
 	}
 	result, err := json.Marshal(ChangedBlocks{counts, changed.DryRun, changed.Examples, warnings})
 	return adminfront.Document{Body: result, Confirmation: adminfront.Confirmation(changed.Confirmation)}, err

@@ -40,9 +40,6 @@ func outcomeOf(n *node.Node, c adminfront.Change, written rulebook.Written, find
 	case concernsCustomers(name, written):
 		o.Effects, o.Warnings = consequencesOf(n.Rules(), name, written)
 	}
-	if name.Kind == rules.BlockedEntity && written.Is != nil {
-		o.Warnings = append(o.Warnings, consequence.BanWarnings(n.Rules())...)
-	}
 	var ban rules.ListEntry
 	if name.Kind == rules.BlockedEntity && json.Unmarshal(written.Is, &ban) == nil {
 		o.Warnings = append(o.Warnings, reachOf(n, ban).sentences()...)
