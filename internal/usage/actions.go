@@ -14,7 +14,9 @@ func (v *View) addActions(found *status.Lookup, set *rules.Set, rows []row) {
 		r, l := &rows[i], &found.Limits[i]
 		l.Reset = v.resetOf(set, found, r, l)
 		l.CanReset = l.Reset != nil
-		l.Raise = raiseOf(r)
+		if r.isInCode() || r.isUsed() || !isNetwork(l.Subject.Name) { // the rules hardly ever get a network as a key
+			l.Raise = raiseOf(r)
+		}
 		l.CanRaise = l.Raise != nil
 		if l.CanRaise {
 			l.Raise.Entry = v.raiseEntry(found, l.Raise)

@@ -52,7 +52,9 @@ func (v *View) addAddressBan(found *status.Lookup, set *rules.Set) {
 	reader := v.reader(set)
 	network, _ := clientname.Network(found.Subject.Name)
 	client := reader.ClientOf(network)
-	isVisitor := reader.IsOneClient(network) || network.Addr().Is6() && hasUsage(found)
+	isInCode := func(l status.ClientLimit) bool { return l.Origin == status.OriginCode } // shown even after a reset
+	isCounted := hasUsage(found) || slices.ContainsFunc(found.Limits, isInCode)
+	isVisitor := reader.IsOneClient(network) || network.Addr().Is6() && isCounted
 	if !isVisitor {
 		found.CanBan = false
 		found.BanRefusal = "This network has many clients. To ban all of them, use ringlimit ban and a token with the role full."

@@ -94,6 +94,12 @@ func isAddress(name string) bool {
 	return ok
 }
 
+// isNetwork reports whether a name stands for more than one address.
+func isNetwork(name string) bool {
+	network, ok := clientname.Network(name)
+	return ok && !network.IsSingleIP()
+}
+
 // subjectOf returns the customer that a request describes.
 func subjectOf(req *limit.Request) status.Subject {
 	return values{key: req.Key, account: req.Attributes[limit.AccountAttribute]}.subject()
