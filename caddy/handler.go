@@ -164,7 +164,9 @@ func (h *Handler) checker(ctx caddy.Context, unchecked *uncheckedCounters) (fron
 	if err != nil {
 		return nil, err
 	}
-	return app.(*App).node, nil
+	embedded := app.(*App)
+	embedded.ipv6Prefixes = append(embedded.ipv6Prefixes, h.IPv6Prefix)
+	return embedded.node, nil
 }
 
 // Cleanup implements caddy.CleanerUpper.
