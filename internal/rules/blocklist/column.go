@@ -70,8 +70,8 @@ func (c column) mismatch(text string) error {
 	case ofEmails:
 		return fmt.Errorf(`%.64q is not an email address; correct or remove the row, or name the column "client" if it has other keys too`, text)
 	}
-	return fmt.Errorf(`%.64q is not an IP address or network; write one per line, like 192.0.2.1 or 2001:db8::/32. `+
-		`A CSV file with keys or with a header must begin with the name of its first column, such as "client", "ip" or "email"`, text)
+	return fmt.Errorf(`%.64q is not an IP address or network, and the file does not begin with a header such as "client", "ip" or "email"; `+
+		`write one address per line, like 192.0.2.1 or 2001:db8::/32, or put the clients in the first column under such a header`, text)
 }
 
 func isAddress(text string) bool {
