@@ -98,8 +98,9 @@ func TestTheBanOfAVisitorWhomAStoreCountsByANetwork(t *testing.T) {
 	if !strings.Contains(preview, "2001:db8:0:105::/64") || !strings.Contains(preview, network) {
 		t.Errorf("the preview is %s", preview)
 	}
+	n.expect(200, "POST", "/v1/lookup/reset", `{"subject":{"kind":"address","name":"`+network+`"}}`)
 	n.expect(201, "PUT", "/v1/blocked/ip=2001:db8:0:105::7", `{}`)
-	for _, search := range []string{"2001:db8:0:105::8", "2001:db8:0:105::/64", network} {
+	for _, search := range []string{"2001:db8:0:105::8", "2001:db8:0:105::/64", "2001:db8:0:1ff::1", network} {
 		found := decoded[status.Lookup](t, n.expect(200, "POST", "/v1/lookup", `{"search":"`+search+`"}`))
 		if !isBanned() || found.BanEntry != "ip=2001:db8:0:105::7" {
 			t.Errorf("%s: got %+v", search, found)

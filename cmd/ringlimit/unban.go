@@ -21,8 +21,8 @@ func (c *command) unban() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "unban {IP-OR-KEY | --account NAME}",
 		Short: "End the ban of an IP address, a network or a client",
-		Long: `End the ban of an address, network or key. The argument must match the ban exactly:
-unbanning one address does not lift a ban on its network. The output names any ban that
+		Long: `End the ban of an address, network or key. An IPv6 address stands for its whole /64.
+Unbanning an address does not lift a ban on a wider network. The output names any ban that
 remains.
 
 If both "ringlimit ban" and the rule file have banned the entry, the rule file's ban

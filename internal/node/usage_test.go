@@ -128,7 +128,7 @@ func TestLookupShowsBlocksAndOwnRules(t *testing.T) {
 		time.Sleep(2 * conversionDelay)
 		found, err := n.Lookup(t.Context(), limit.Request{Key: "alice"})
 		alice, acme := keyname.Hide("alice"), keyname.Hide("acme")
-		if err != nil || found.HiddenName != alice || len(found.Blocks) != 1 || found.Blocks[0] != (status.Block{Client: alice, Route: "POST /a", Entry: "client=" + alice + "&route=POST /a", Source: "rule_file", ETag: found.Blocks[0].ETag}) {
+		if err != nil || found.HiddenName != alice || len(found.Blocks) != 1 || found.Blocks[0] != (status.Block{Client: alice, Route: "POST /a", Entry: "client=" + alice + "&route=POST /a", Source: "rule_file", ETag: found.Blocks[0].ETag, Subject: status.SubjectOf(alice, "", "")}) {
 			t.Errorf("a block on one route: %+v, %v", found, err)
 		}
 		found, err = n.Lookup(t.Context(), limit.Request{Key: "acme"})

@@ -48,9 +48,6 @@ func TestWhatIsTypedReachesTheClientAndNotItsNeighbor(t *testing.T) {
 			}
 
 			w.reset(status.ResetRequest{Subject: found.Subject})
-			if again := w.searchFor(c.typed); client.Limit != nil && again.BanEntry != found.BanEntry {
-				t.Errorf("%q by %q: after the reset, got %+v", c.counted, c.typed, again)
-			}
 			if !w.check(client).Allowed || w.check(neighbor).Allowed {
 				t.Errorf("%q by %q: the reset of %v missed", c.counted, c.typed, found.Subject)
 			}

@@ -63,7 +63,25 @@ func (v *View) addAddressBan(found *status.Lookup, set *rules.Set) {
 	if reader.IsOneClient(network) {
 		network = client
 	}
-	found.BanEntry = cmp.Or(banWithin(network, found.Blocks, reader), rules.ListEntry{IP: address.NetworkText(client)}.Name())
+	own := banWithin(network, found.Blocks, reader)
+	ofNetwork := banWithin(onlyCountedNetwork(found), found.Blocks, reader)
+	found.BanEntry = cmp.Or(own, ofNetwork, rules.ListEntry{IP: address.NetworkText(client)}.Name())
+}
+
+// onlyCountedNetwork returns the network by which all of a visitor's limits count it, or the zero Prefix. A ban of
+// another part of that network is then as good as the visitor's own.
+func onlyCountedNetwork(found *status.Lookup) (counted netip.Prefix) {
+	for _, l := range found.Limits {
+		if l.Shared || l.Used == 0 && l.Origin != status.OriginCode {
+			continue
+		}
+		network, _ := clientname.Network(l.Subject.Name)
+		if !isNetwork(l.Subject.Name) || counted.IsValid() && network != counted {
+			return netip.Prefix{}
+		}
+		counted = network
+	}
+	return counted
 }
 
 // banWithin returns the first entry that bans one client in a network, unless only a published list has that entry.

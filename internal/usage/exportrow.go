@@ -107,8 +107,12 @@ func peekListed(call *owner.Call, page *listing.Page, i int, now int64) *limit.V
 // counter returns a row as the export shows it.
 func (m *rowMaker) counter(at *placement, r *row, now time.Time) status.Counter {
 	req := m.requestOf(&at.Counted)
+	client := m.shownClient(&at.Counted)
 	if at.ofStore {
 		req.Client = at.Client
+	}
+	if at.ofStore && isAddress(at.Client) {
+		client = at.Client
 	}
 	listed := rules.Listing{}
 	if m.set.HasLists() && at.Tier != status.EnvoyTier {
@@ -116,7 +120,7 @@ func (m *rowMaker) counter(at *placement, r *row, now time.Time) status.Counter 
 	}
 	r.inactive = at.inactive || listed.Kind == rules.ExemptEntity
 	c := status.Counter{
-		Tier: at.Tier, Rule: at.Name, Client: m.shownClient(&at.Counted), Account: at.Account, By: at.Others,
+		Tier: at.Tier, Rule: at.Name, Client: client, Account: at.Account, By: at.Others,
 		Used: r.total(), Limit: r.Limit, Remaining: r.Remaining, InUse: r.InUse, ResetAt: r.ResetAt,
 		State: r.state(), BlockedUntil: r.BlockedUntil, Shadow: at.Rule.Shadow, PlanUnknown: at.planUnknown,
 	}

@@ -93,8 +93,9 @@ func (v *View) searchStored(ctx context.Context, f *findings) (search.Result, er
 	q.Clients = slices.Clone(q.Clients)
 	keys := map[string]string{} // by hidden name
 	for _, key := range f.asked.Clients {
-		if hidden := countername.HideKey(key); !slices.Contains(q.Clients, hidden) {
-			q.Clients = append(q.Clients, hidden)
+		if countername.HasSpellings(key) {
+			hidden := countername.HideKey(key)
+			q.Clients = appendNew(q.Clients, hidden) // a query for descriptors has it already
 			keys[hidden] = key
 		}
 	}
