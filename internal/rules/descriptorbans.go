@@ -72,8 +72,8 @@ func (q *descriptorSearch) bansCall(call *descriptor.Request) bool {
 }
 
 func (q *descriptorSearch) bansPair(p descriptor.Pair) bool {
-	if p.Key == descriptor.NetworkKey && !q.from.IsValid() && q.bansNetwork(p.Value) {
-		return true
+	if p.Key == descriptor.NetworkKey { // as a key, a network would match the ban of any address in it
+		return !q.from.IsValid() && q.bansNetwork(p.Value)
 	}
 	if !p.IsAddress() && address.IsPossible(p.Value) { // from a header such as X-Real-IP
 		addr, ok := address.Parse(p.Value)

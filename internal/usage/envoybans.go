@@ -44,6 +44,9 @@ func (v *View) clientOfDescriptors(set *rules.Set, name string, rows []row) stat
 	if p.Value == "" || strings.HasPrefix(p.Value, rules.HashedPrefix) && !v.isHash(p.Value) {
 		return status.Subject{} // only the lists of denied clients know this hash
 	}
+	if p.Key == descriptor.NetworkKey && !isAddress(p.Value) {
+		return status.Subject{} // the ban of a hash does not match a network
+	}
 	return subjectOfName(p.Value)
 }
 
