@@ -97,6 +97,20 @@ def check_client_and_scope_are_named() -> None:
     assert (check["key"], check["client"], check["limit"]["label"]) == (":1:throttle_user_ann", "ann", "user")
 
 
+def check_client_is_found_in_the_key_of_a_subclass() -> None:
+    class PerMethod(UserRateThrottle):
+        def get_cache_key(self, request: Any, view: Any) -> str:
+            return f"{super().get_cache_key(request, view)}_{request.method}"
+
+    class OtherScope(UserRateThrottle):
+        def get_cache_key(self, request: Any, view: Any) -> str:
+            return self.cache_format % {"scope": "log_in", "ident": request.user.pk}
+
+    for base in (PerMethod, OtherScope):
+        user = f"throttle_user_{base.__name__}/a_GET"
+        assert_lookups_agree(sys.argv[2], user, 3, functools.partial(is_allowed, user, with_rate(base, "3/day")))
+
+
 def check_denial_from_the_history_is_reported_once() -> None:
     assert statuses(2, "hal", LoggingThrottle) == [200] * 2
     with mock.patch.object(ringlimit.Client, "check", autospec=True, side_effect=ringlimit.Client.check) as check:

@@ -6,6 +6,7 @@ from typing import Any
 
 from ._keys import short_key
 from ._request_log import Names, Rate
+from ._throttle_format import client_of
 from ._throttle_history import History
 from ._throttle_names import limit_name
 
@@ -85,12 +86,10 @@ class ThrottleCache:
         return key in self._throttle._returned_keys or key == getattr(self._throttle, "key", None)
 
     def _names(self, key: str) -> Names:
-        """The framework builds the key from cache_format, which puts the scope before the client's identity."""
         if self._throttle is None:
             return Names()
         scope = getattr(self._throttle, "scope", None)
-        before, _, after = str(self._throttle.cache_format).replace("%(scope)s", str(scope)).partition("%(ident)s")
-        client = key.removeprefix(before).removesuffix(after)
+        client = client_of(key, self._throttle.cache_format, scope)
         return Names(client, str(scope or type(self._throttle).__name__))
 
     def _rate(self) -> Rate:

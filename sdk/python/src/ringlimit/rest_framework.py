@@ -13,6 +13,7 @@ from django.core.exceptions import ImproperlyConfigured
 from rest_framework import throttling
 
 from ._throttle_cache import CacheAttribute, ThrottleCache, wrap
+from ._throttle_format import KeyFormat
 from ._throttle_history import History, Unavailable, check_namespace
 from ._throttle_subclass import never_counts, problems
 from ._types import Decision
@@ -36,6 +37,7 @@ class SimpleRateThrottle(throttling.SimpleRateThrottle):
     _denial: Decision | None = None
     _histories: dict[str, History]
     _returned_keys: set[str]
+    cache_format: str
     get_cache_key: Callable[..., Any]
 
     def __init_subclass__(cls, **options: Any) -> None:
@@ -58,6 +60,8 @@ class SimpleRateThrottle(throttling.SimpleRateThrottle):
         throttle._histories = {}
         throttle._returned_keys = set()
         throttle.get_cache_key = _remembering_keys(throttle.get_cache_key, throttle._returned_keys)
+        if isinstance(cls.cache_format, str):  # it may be a property
+            throttle.cache_format = KeyFormat(cls.cache_format)
         return throttle
 
     def __getattr__(self, name: str) -> Any:
