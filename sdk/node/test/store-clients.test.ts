@@ -84,7 +84,7 @@ function nest(options: object, Guard = ThrottlerGuard, routeOptions = {}): Creat
     const storage = new RinglimitThrottlerStorage(client);
     const guard = new Guard({ throttlers: [{ ttl: hour, limit }], ...options }, storage, new Reflector());
     await guard.onModuleInit();
-    class Shop {}
+    const Shop = class extends Object {};
     Throttle({ default: routeOptions })(Shop);
     return (name) => {
       const request = { name, ip: "198.51.100.1", headers: {} };
