@@ -5,13 +5,16 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -49,7 +52,24 @@ func (n *Node) Status(ctx context.Context) status.Cluster {
 	cluster := survey.Status()
 	cluster.Kind = n.cfg.kind()
 	n.nameClients(cluster.Rules)
+	nameRaises(cluster.Rules, n.Rules())
 	return cluster
+}
+
+// nameRaises names the raises for everyone as the list of raises does. If a rule has the name of the limit in code, the
+// admin API accepts only the limit's full name.
+func nameRaises(listed []status.Rule, set *rules.Set) {
+	for _, r := range listed {
+		if r.Raise == nil {
+			continue
+		}
+		name := strings.TrimPrefix(r.Rule, limit.CallerTier+"/")
+		_, isRule := set.LimitsRaisedBy(rules.Raise{Rule: name})
+		if isRule {
+			name = r.Rule
+		}
+		r.Raise.Entry = rules.Raise{Everyone: true, Rule: name}.Name()
+	}
 }
 
 func (n *Node) reportOf(ctx context.Context, m membership.Member) (*watch.Report, error) {
