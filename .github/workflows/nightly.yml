@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [scenarios, deploys, overlap, serverless, monitoring, docker, soak, seeds, fuzz, platforms, qemu, wine, macos, java, nextjs, providers, newest-go, updates] # the list in .ci/nightly
+        step: [scenarios, deploys, overlap, serverless, monitoring, docker, soak, seeds, fuzz, platforms, qemu, wine, macos, matrix, java, nextjs, providers, newest-go, updates] # the list in .ci/nightly
     runs-on: ubuntu-latest
     timeout-minutes: 180
     # The steps install Debian packages, and create network namespaces as root.

@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"net/url"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -77,20 +78,43 @@ func TestMatrix(t *testing.T) {
 
 func testWay(t *testing.T, w *way) {
 	l := newLand(t)
-	usual, wide := w.start(t, l, by64), w.start(t, l, by56)
+	proxy := clientAt(t, l.proxy)
+	usual := w.start(t, l, by64)
+	wide := usual
+	if w.fixedPrefix {
+		wide = w.start(t, l, by56)
+	}
+
+	// Commands take most of the time, so all clients use up their limits first, and share one call of top.
+	var cells []*cell
 	for _, k := range kinds() {
-		t.Run(k.name, func(t *testing.T) {
-			if reason := w.cannot[k.name]; reason != "" {
+		c := &cell{t: t, way: w, kind: k, proxy: proxy, deployment: usual}
+		if k.by == by56 {
+			c.deployment = wide
+		}
+		if w.cannot[k.name] == "" {
+			c.useUp()
+		}
+		cells = append(cells, c)
+	}
+	denied := usual.denied(t)
+	if w.fixedPrefix {
+		denied = append(denied, wide.denied(t)...)
+	}
+
+	for _, c := range cells {
+		t.Run(c.kind.name, func(t *testing.T) {
+			if reason := w.cannot[c.kind.name]; reason != "" {
 				t.Skip(reason)
 			}
 			if w.repeatsDenials {
 				t.Parallel() // the cells wait together
 			}
-			c := cell{t: t, way: w, kind: k, deployment: usual, proxy: clientAt(t, l.proxy)}
-			if k.by == by56 {
-				c.deployment = wide
+			if !w.onlyDelays && !slices.ContainsFunc(denied, c.kind.isCalled) {
+				t.Errorf("top does not list the client as denied: %q", denied)
 			}
-			c.play()
+			c.t = t
+			c.help()
 		})
 	}
 }
@@ -104,17 +128,15 @@ type cell struct {
 	deployment
 }
 
-func (c *cell) play() {
+func (c *cell) useUp() {
+	c.visit("the client within its limit", c.kind.client, limited, http.StatusOK)
+	c.visit("the client over its limit", c.kind.client, 1, http.StatusTooManyRequests)
+	c.visit("the neighbor of a denied client", c.kind.neighbor, limited-2, http.StatusOK)
+}
+
+// help does what support would do for a client that has used up its limit.
+func (c *cell) help() {
 	client, neighbor := c.kind.client, c.kind.neighbor
-	c.visit("the client within its limit", client, limited, http.StatusOK)
-	c.visit("the client over its limit", client, 1, http.StatusTooManyRequests)
-	c.visit("the neighbor of a denied client", neighbor, limited-2, http.StatusOK)
-	if c.t.Failed() {
-		return
-	}
-	if !c.way.onlyDelays {
-		c.checkTop()
-	}
 	c.checkUsage()
 
 	c.command("reset")
@@ -134,7 +156,7 @@ func (c *cell) visit(who string, v visitor, times, want int) {
 	c.t.Helper()
 	for i := range times {
 		if err := c.send(v.name, v.from[i%len(v.from)], want); err != nil {
-			c.t.Errorf("%s, request %d: %v", who, i+1, err)
+			c.t.Errorf("%s: %s, request %d: %v", c.kind.name, who, i+1, err)
 			return
 		}
 	}
@@ -173,48 +195,48 @@ func (c *cell) send(name, from string, want int) error {
 	return nil
 }
 
-// ringlimit runs a command against the admin port, and returns its output.
-func (c *cell) ringlimit(args ...string) []byte {
+func (c *cell) command(name string) {
 	c.t.Helper()
-	cmd := exec.CommandContext(c.t.Context(), program(c.t), append(args, "--admin", c.node+":"+adminPort)...)
+	c.t.Logf("%s %q: %s", name, c.kind.typed, c.ringlimit(c.t, name, c.kind.typed))
+}
+
+// ringlimit runs a command against the admin port, and returns its output.
+func (d deployment) ringlimit(t *testing.T, args ...string) []byte {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), program(t), append(args, "--admin", d.node+":"+adminPort)...)
+	cmd.Env = []string{"GOMAXPROCS=1", "GOGC=off"} // it starts faster
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	output, err := cmd.Output()
 	if err != nil {
-		c.t.Errorf("ringlimit %q: %v: %s", args, err, &stderr)
+		t.Fatalf("ringlimit %q: %v: %s", args, err, &stderr)
 	}
-	return output
+	return bytes.TrimSpace(output)
 }
 
-func (c *cell) command(name string) {
-	c.t.Helper()
-	c.t.Logf("%s %q: %s", name, c.kind.typed, bytes.TrimSpace(c.ringlimit(name, c.kind.typed)))
-}
-
-func (c *cell) read(result any, args ...string) {
-	c.t.Helper()
-	output := c.ringlimit(append(args, "--output", "json")...)
+func (d deployment) read(t *testing.T, result any, args ...string) {
+	t.Helper()
+	output := d.ringlimit(t, append(args, "--output", "json")...)
 	if err := json.Unmarshal(output, result); err != nil {
-		c.t.Fatalf("ringlimit %q: %v", args, err)
+		t.Fatalf("ringlimit %q: %v", args, err)
 	}
 }
 
-func (c *cell) checkTop() {
-	c.t.Helper()
+// denied returns the clients that top lists as denied.
+func (d deployment) denied(t *testing.T) (names []string) {
+	t.Helper()
 	var top struct {
 		Refused []struct{ Subject struct{ Kind, Name string } }
 	}
-	c.read(&top, "top")
+	d.read(t, &top, "top")
 	for _, row := range top.Refused {
 		name := row.Subject.Name
 		if row.Subject.Kind == "descriptor" {
 			_, name, _ = strings.Cut(name, "=")
 		}
-		if c.kind.isCalled(name) {
-			return
-		}
+		names = append(names, name)
 	}
-	c.t.Errorf("top does not list the client as denied: %q", top.Refused)
+	return names
 }
 
 // isCalled reports whether a name stands for the client, and not for its neighbor.
@@ -242,7 +264,7 @@ func (c *cell) checkUsage() {
 		Limit, Used, Over, Remaining int
 	}
 	var usage struct{ Limits []row }
-	c.read(&usage, "usage", c.kind.typed)
+	c.read(c.t, &usage, "usage", c.kind.typed)
 	var used []row
 	for _, r := range usage.Limits {
 		isBlock := strings.HasSuffix(r.Rule, " block")

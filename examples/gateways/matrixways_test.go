@@ -21,8 +21,9 @@ type way struct {
 	repeatsDenials bool              // the service repeats a denial for a second, without asking the node
 	onlyDelays     bool              // the library denies nobody and sends no limit, so top has nothing to list
 	embedded       bool              // the service starts the node
+	fixedPrefix    bool              // the size of an IPv6 client's network is a setting, so each size needs a deployment
 
-	// start runs the way with a node of its own. Only gateways need to know the size of an IPv6 client's network.
+	// start runs the way with a node of its own.
 	start func(t *testing.T, l *land, prefix string) deployment
 }
 
@@ -135,7 +136,7 @@ func served(t *testing.T, command []string, ways []way) []way {
 func gatewayWays(*testing.T) []way {
 	var ways []way
 	add := func(name string, start func(t *testing.T, l *land, prefix string) deployment) {
-		ways = append(ways, way{name: name, cannot: inHeader(), start: start})
+		ways = append(ways, way{name: name, cannot: inHeader(), fixedPrefix: true, start: start})
 	}
 	for _, g := range all() {
 		add(g.name, g.deploy)
@@ -144,7 +145,7 @@ func gatewayWays(*testing.T) []way {
 		}
 	}
 	if *javaClassPath == "" {
-		add("envoy-ratelimit", deployEnvoysProtocol)
+		ways = append(ways, way{name: "envoy-ratelimit", cannot: inHeader(), start: deployEnvoysProtocol})
 	}
 	return ways
 }
