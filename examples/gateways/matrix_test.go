@@ -79,6 +79,7 @@ func TestMatrix(t *testing.T) {
 func testWay(t *testing.T, w *way) {
 	l := newLand(t)
 	proxy := clientAt(t, l.proxy)
+	proxy.Timeout = patience // the first request makes a service load its libraries
 	usual := w.start(t, l, by64)
 	wide := usual
 	if w.fixedPrefix {

@@ -1,5 +1,5 @@
-// The Node.js service of TestMatrix in examples/gateways. Its argument is its address. The query of each request names a
-// way of counting, the node's host, and how to identify the client.
+// The Node.js service of TestMatrix in examples/gateways. Its argument is its address. The query of each request
+// names a way of counting, the node's host, and how to identify the client.
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import fastifyRateLimit from "@fastify/rate-limit";
 import { getRequestListener } from "@hono/node-server";
@@ -75,7 +75,9 @@ function deniesWith(denial: new () => object, decide: (request: Request) => Prom
 
 const ways: Record<string, (setup: Setup) => Application | Promise<Application>> = {
   express: ({ client, prefix }) => inExpress(forExpress(client, { ipv6Prefix: prefix })),
-  fastify: ({ client, prefix }) => inFastify((app) => app.addHook("onRequest", forFastify(client, { ipv6Prefix: prefix }))),
+  fastify({ client, prefix }) {
+    return inFastify((app) => app.addHook("onRequest", forFastify(client, { ipv6Prefix: prefix })));
+  },
   fetch({ client, prefix }) {
     const limited = forFetch(client, { trustedProxies: ["private"], ipv6Prefix: prefix });
     return getRequestListener(limited(() => new Response("ok")));
@@ -121,7 +123,8 @@ const ways: Record<string, (setup: Setup) => Application | Promise<Application>>
   async "nestjs-throttler"({ client, byName, prefix }) {
     const storage = new RinglimitThrottlerStorage(client);
     const identity = byName ? { getTracker: nameOf } : { ipv6SubnetPrefix: prefix };
-    const guard = new ThrottlerGuard({ throttlers: [{ ttl: hour, limit }], storage, ...identity }, storage, new Reflector());
+    const options = { throttlers: [{ ttl: hour, limit }], storage, ...identity };
+    const guard = new ThrottlerGuard(options, storage, new Reflector());
     await guard.onModuleInit();
     const contextOf = (request: Request) => new ExecutionContextHost([request, request.res], Object, nameOf);
     return inExpress(deniesWith(ThrottlerException, (request) => guard.canActivate(contextOf(request))));
