@@ -6,16 +6,19 @@ const supportKey = `ringlimit support session ${location.pathname}`; // this ses
 const tokenHeader = "Ringlimit-Token"; // Authorization is left to a proxy with basic authentication
 
 /** An error with the node's own words. */
-export class APIError extends Error {
+class APIError extends Error {
   /**
    * @param {number} status
-   * @param {string} [detail]
+   * @param {string} detail
    */
   constructor(status, detail) {
-    super(detail ?? `HTTP status ${status}`);
+    super(detail);
     this.status = status;
   }
 }
+
+/** No answer has come from the node, which may have received the request anyway. */
+class NoAnswer extends Error {}
 
 /** @param {unknown} error */
 export const messageOf = error => error instanceof Error ? error.message : String(error);
@@ -32,10 +35,57 @@ export const needsToken = error => error instanceof APIError && (error.status ==
  */
 export const isConflict = error => error instanceof APIError && error.status === 412;
 
+/** @param {unknown} error */
+export const isUnanswered = error => error instanceof NoAnswer;
+
 /** How many bits of an IPv6 address identify a client, according to the node's latest response. */
 export let ipv6Prefix = "128";
 
 const session = () => localStorage.getItem(supportKey) ?? localStorage.getItem(readKey);
+
+/**
+ * Returns a response and its whole body. The browser's own errors, such as "Failed to fetch", mean nothing to the user.
+ * @param {string} path
+ * @param {RequestInit} request
+ */
+async function send(path, request) {
+  const seconds = request.method === "GET" ? 4 : 30;
+  const signal = AbortSignal.timeout(seconds * 1000);
+  try {
+    const response = await fetch(path, {...request, signal});
+    return {response, text: await response.text()};
+  } catch {
+    if (signal.aborted) throw new NoAnswer(`The node at ${location.host} did not answer within ${seconds} seconds.`);
+    throw new NoAnswer(`The node at ${location.host} cannot be reached. It may have stopped, or your network may be down.`);
+  }
+}
+
+/**
+ * Returns undefined if the text is not JSON.
+ * @param {string} text
+ * @returns {unknown}
+ */
+function parsed(text) {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * Returns the error for a response that is not the answer to a request.
+ * @param {number} status
+ * @param {unknown} body
+ */
+function errorOf(status, body) {
+  if (status === 401) return new APIError(status, "You are no longer signed in. Reload the page, and sign in again.");
+  const detail = /** @type {{detail?: string} | undefined} */ (body)?.detail;
+  if (detail) return new APIError(status, detail);
+  const proxy = `A proxy at ${location.host} answered in place of the node, with HTTP status ${status}.`;
+  if (status >= 500) return new NoAnswer(`${proxy} The node may have stopped.`);
+  return new APIError(status, `${proxy} Reload the page, in case the proxy wants you to sign in.`);
+}
 
 /**
  * @param {string} method
@@ -49,13 +99,11 @@ export async function ask(method, path, body, extraHeaders) {
   const token = session();
   if (token && !headers.has(tokenHeader)) headers.set(tokenHeader, token);
   if (body) headers.set("Content-Type", "application/json");
-  const signal = AbortSignal.timeout(method === "GET" ? 4000 : 30000);
-  const response = await fetch(path, {method, headers, body: body && JSON.stringify(body), signal});
+  const {response, text} = await send(path, {method, headers, body: body && JSON.stringify(body)});
   ipv6Prefix = response.headers.get("Ringlimit-Ipv6-Prefix") ?? ipv6Prefix;
-  if (response.ok) return response.status === 204 ? undefined : response.json();
-  /** @type {unknown} */
-  const problem = await response.json().catch(() => ({}));
-  throw new APIError(response.status, /** @type {{detail?: string}} */ (problem).detail);
+  const answer = parsed(text);
+  if (response.ok && (answer !== undefined || text === "")) return answer;
+  throw errorOf(response.status, answer);
 }
 
 /** Returns who the node takes the user for. If the support session has ended, the user can still read. */

@@ -5,6 +5,7 @@ import {ask, mayTake, messageOf} from "./api.js";
 import {customerView} from "./customer.js";
 import {openDialog} from "./dialog.js";
 import {alertOf, button, html} from "./elements.js";
+import {asSentence} from "./format.js";
 import {fragmentOf, subjectOf} from "./links.js";
 import {show} from "./render.js";
 
@@ -99,7 +100,7 @@ export class CustomerPage {
       return;
     }
     show("customer",
-      this.#error && alertOf(`The data below is out of date: ${this.#error}`),
+      this.#error && alertOf(`${asSentence(this.#error)} The data below is out of date.`),
       customerView(this.#customer, this.#history, offer, refresh),
       this.#user.role === "read" && html("p.faint.wide", "You can only read. To reset, raise or ban, sign in with a support token."));
   }

@@ -4,7 +4,7 @@ import {ask, currentUser, mayTake, messageOf, needsToken, signIn, signOut} from 
 import {CustomerPage} from "./customerpage.js";
 import {openDialog} from "./dialog.js";
 import {alertOf, button, byId, html} from "./elements.js";
-import {timeOfDay} from "./format.js";
+import {asSentence, timeOfDay} from "./format.js";
 import {changesOf} from "./history.js";
 import {subjectOf} from "./links.js";
 import {loadEntries, showOverview, showVerdict} from "./overview.js";
@@ -67,7 +67,7 @@ function showFailure(error) {
   byId("overview").classList.add("stale");
   showVerdict([{
     severity: "critical", text: `No status from ${status?.node ?? location.host}`,
-    advice: `${messageOf(error)}. Other nodes may still be healthy, and each node serves this dashboard.${status ? " The data below is out of date." : ""}`,
+    advice: `${asSentence(messageOf(error))} Other nodes may still be healthy, and each node serves this dashboard.${status ? " The data below is out of date." : ""}`,
   }]);
 }
 
@@ -94,8 +94,9 @@ async function refresh() {
 function navigate() {
   show("message");
   searchInput.value = "";
-  void customerPage.open();
   arrange();
+  byId("content").focus({preventScroll: true}); // the link that had the focus is gone
+  void customerPage.open();
   scrollTo(0, 0);
 }
 
@@ -126,6 +127,7 @@ onSubmit("search", "message", async () => {
   await customerPage.search(searchInput.value);
   searchInput.value = "";
   arrange();
+  scrollTo(0, 0);
 });
 
 /** @param {boolean} wanted */

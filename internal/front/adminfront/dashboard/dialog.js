@@ -1,8 +1,9 @@
 // Shows what an action will do, and makes the change only after that.
-/** @import {Action, DialogEvents, Field, Preview} from "./types.js" */
-import {isConflict, messageOf} from "./api.js";
+/** @import {Action, Field, Preview} from "./types.js" */
+import {isConflict, isUnanswered, messageOf} from "./api.js";
 import {alertOf, button, html} from "./elements.js";
 import {withLocalTimes} from "./format.js";
+import {showModal} from "./modal.js";
 import {show} from "./render.js";
 
 const typingPause = 250; // milliseconds
@@ -19,108 +20,137 @@ const describe = preview => html("ul.reasons",
   preview.effects.map(text => html("li.notice", withLocalTimes(text))),
   preview.warnings.map(text => html("li.warning", withLocalTimes(text))));
 
+const conflict = "Your change was not made, because somebody else has changed this in the meantime. The page shows the current state.";
+
 class ActionDialog {
   dialog = document.createElement("dialog");
   form = document.createElement("form");
   confirm = document.createElement("button");
   outcome = Object.assign(html("div.outcome"), {ariaLive: "polite"});
+  /** @type {"opening" | "checking" | "ready" | "impossible" | "applying"} */
+  state = "opening";
   edits = 0; // a preview is shown only if the fields have not been edited since it was requested
+  isConfirmedEarly = false; // the user has pressed Enter right after typing, before the preview was back
+  /** @type {string[]} */
+  seenWarnings = [];
 
   /**
    * @param {Action} action
-   * @param {DialogEvents} events
+   * @param {(message: HTMLElement) => void} report is called with the result, after the dialog has closed.
    */
-  constructor(action, events) {
+  constructor(action, report) {
     this.action = action;
-    this.events = events;
+    this.report = report;
     this.confirm.textContent = action.confirm;
     this.confirm.className = action.dangerous ? "primary critical" : "primary";
+    this.confirm.autofocus = !action.fields;
     this.form.autocomplete = "off";
     this.form.append(
       html("h2", action.title),
       html("div.fields", action.fields?.map(inputFor)),
       html("h3", "What will happen"),
       this.outcome,
-      html("div.buttons", button("Cancel", () => this.dialog.close()), this.confirm));
-    this.form.oninput = () => void this.preview(typingPause);
+      html("div.buttons", button("Cancel", () => void this.close()), this.confirm));
+    this.form.oninput = () => {
+      if (this.state !== "applying") void this.preview("checking", typingPause);
+    };
+    this.form.onkeydown = event => {
+      if (event.key === "Enter" && event.repeat) event.preventDefault(); // the press that has opened the dialog
+    };
     this.form.onsubmit = event => {
       event.preventDefault();
-      void this.apply();
+      this.isConfirmedEarly = this.state === "checking";
+      if (this.state === "ready") void this.apply();
     };
     this.dialog.ariaLabel = action.title;
-    this.dialog.onclose = () => this.dialog.remove();
     this.dialog.append(this.form);
+    this.close = showModal(this.dialog);
+  }
+
+  /** @param {ActionDialog["state"]} state */
+  enter(state) {
+    this.state = state;
+    this.confirm.ariaDisabled = String(state !== "ready"); // a disabled button would lose the focus, and ignore Enter
   }
 
   values() {
     return Object.fromEntries([...this.form.querySelectorAll("input")].map(input => [input.name, input.value.trim()]));
   }
 
-  /** @param {number} delay in milliseconds */
-  async preview(delay) {
+  /**
+   * @param {"opening" | "checking"} state
+   * @param {number} delay in milliseconds
+   */
+  async preview(state, delay) {
     const edit = ++this.edits;
-    this.confirm.disabled = true;
+    this.enter(state);
+    this.isConfirmedEarly = false;
     this.outcome.replaceChildren(html("p.faint", "Checking…"));
     await new Promise(resolve => setTimeout(resolve, delay));
     if (edit !== this.edits) return;
     if (!this.form.checkValidity()) {
+      this.enter("impossible");
       this.outcome.replaceChildren(html("p.faint", "Fill in the fields above."));
       return;
     }
     try {
       const preview = await this.action.preview(this.values());
-      if (edit !== this.edits) return;
-      this.outcome.replaceChildren(describe(preview));
-      this.confirm.disabled = preview.possible === false;
+      if (edit === this.edits) this.showPreview(preview);
     } catch (error) {
-      if (edit === this.edits) this.fail(error);
+      if (edit === this.edits) await this.fail(error, messageOf(error));
     }
   }
 
+  /** @param {Preview} preview */
+  showPreview(preview) {
+    const hasNewWarning = preview.warnings.some(warning => !this.seenWarnings.includes(warning));
+    this.seenWarnings = preview.warnings;
+    this.outcome.replaceChildren(describe(preview));
+    this.enter(preview.possible === false ? "impossible" : "ready");
+    if (this.state === "ready" && this.isConfirmedEarly && !hasNewWarning && this.dialog.open) void this.apply();
+  }
+
   async apply() {
-    this.confirm.disabled = true;
+    this.enter("applying");
     try {
       const answer = /** @type {{notes?: string[]} | undefined} */ (await this.action.apply(this.values()));
-      this.dialog.close();
-      this.events.onDone(answer?.notes ?? []);
+      await this.close();
+      this.report(html("p.good", [this.action.done, ...answer?.notes ?? []].join(" ")));
     } catch (error) {
-      this.fail(error, button("Check again", () => void this.preview(0)));
+      const doubt = isUnanswered(error) ? " Your change may not have been made." : "";
+      await this.fail(error, messageOf(error) + doubt);
     }
   }
 
   /**
    * @param {unknown} error
-   * @param {HTMLElement[]} remedies
+   * @param {string} text
    */
-  fail(error, ...remedies) {
-    if (isConflict(error)) {
-      this.dialog.close();
-      this.events.onConflict();
+  async fail(error, text) {
+    const hasNotWaited = this.state === "applying" && !this.dialog.open;
+    this.enter("impossible");
+    if (isConflict(error) || hasNotWaited) {
+      await this.close();
+      this.report(alertOf(isConflict(error) ? conflict : text));
       return;
     }
-    this.outcome.replaceChildren(alertOf(messageOf(error)), ...remedies);
+    this.outcome.replaceChildren(alertOf(text), button("Check again", () => {
+      this.confirm.focus();
+      void this.preview("opening", 0);
+    }));
   }
 }
 
-const conflict = "Your change was not made, because somebody else has changed this in the meantime. Check the current state below.";
-
 /**
- * Opens the dialog of an action, and reports at the top of the page how it has ended.
+ * Opens the dialog of an action, and reports at the top of the window how it has ended.
  * @param {Action} action
  * @param {() => void} onChange is called when the page may be out of date.
  */
 export function openDialog(action, onChange) {
-  /** @param {HTMLElement} message */
-  function report(message) {
+  show("message");
+  const view = new ActionDialog(action, message => {
     show("message", message);
     onChange();
-  }
-  show("message");
-  const view = new ActionDialog(action, {
-    onDone: notes => report(html("p.good", [action.done, ...notes].join(" "))),
-    onConflict: () => report(alertOf(conflict)),
   });
-  document.body.append(view.dialog);
-  view.dialog.showModal();
-  void view.preview(0);
+  void view.preview("opening", 0);
 }

@@ -49,6 +49,12 @@ export const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
 export const withLocalTimes = sentence =>
   sentence.replace(/(?<=\b(?:until|at) )\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)/g, when);
 
+/**
+ * Ends a text with a period, which the node's errors lack.
+ * @param {string} text
+ */
+export const asSentence = text => text.endsWith(".") ? text : `${text}.`;
+
 const inCode = "(caller)/";
 
 /** @param {string} rule such as "free/hourly" or "(caller)/login" */

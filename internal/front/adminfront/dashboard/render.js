@@ -2,6 +2,7 @@
 // differences into the page. So an element that is still wanted keeps its focus, selection and scroll position.
 /** @import {Content} from "./types.js" */
 import {byId, nodesOf} from "./elements.js";
+import {rememberFocus} from "./focus.js";
 
 /**
  * Nodes with the same identity stand for the same thing. If siblings share an identity, they are paired in order.
@@ -87,8 +88,10 @@ const waiting = new Map(); // by the id of the element
 
 function showWaiting() {
   if (isPressed) return;
+  const restoreFocus = rememberFocus();
   for (const [id, content] of waiting) patchChildren(byId(id), nodesOf(content));
   waiting.clear();
+  restoreFocus();
 }
 
 addEventListener("pointerdown", event => {

@@ -252,13 +252,6 @@ export interface Action {
   apply: (values: Record<string, string>) => Promise<unknown>;
 }
 
-export interface DialogEvents {
-  /** The change has been made. The notes are what the node has to say about it. */
-  onDone: (notes: string[]) => void;
-  /** The change was not made, because what it would replace is no longer what the user saw. */
-  onConflict: () => void;
-}
-
 export type Content = Node | string | number | boolean | undefined | Content[];
 
 /** A column's title, its classes, and a function that returns the content of a row's cell. */
