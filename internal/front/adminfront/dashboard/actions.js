@@ -1,15 +1,23 @@
 // The changes that support staff can make. The node decides what each one would do, in a dry run.
-/** @import {Action, Ban, Customer, Field, Limit, Override, Preview, Raise, RaiseTarget, Reset} from "./types.js" */
+/** @import {Action, Ban, Customer, Field, Limit, Override, Preview, Raise, RaiseForEveryone, RaiseTarget, Reset} from "./types.js" */
 import {ask, needsToken} from "./api.js";
-import {belongsTo, entryFor, escaped, ifUnchanged, pathOf} from "./entries.js";
+import {ifUnchanged, pathOf} from "./entries.js";
 import {exact, ruleName, zone} from "./format.js";
 
 /**
- * Returns a limit's name, with the values that tell its counters apart, as in "tokens (model large)".
+ * Returns the values that tell a limit's counters apart, such as "model large".
+ * @param {Limit} limit
+ */
+const valuesOf = limit =>
+  Object.entries(limit.by ?? {}).filter(([, value]) => value !== limit.subject?.name).map(([name, value]) => `${name.replace(/^attribute /, "")} ${value}`);
+
+/**
+ * Returns a name for one counter of a limit, as in "tokens (model large)". A dry run may have the name of a real limit.
  * @param {Limit} limit
  */
 export function labelOf(limit) {
-  const values = Object.entries(limit.by ?? {}).filter(([, value]) => value !== limit.subject?.name).map(([name, value]) => `${name.replace(/^attribute /, "")} ${value}`);
+  const values = valuesOf(limit);
+  if (limit.shadow) values.push("shadow mode");
   return values.length > 0 ? `${limit.name} (${values.join(", ")})` : limit.name;
 }
 
@@ -73,19 +81,13 @@ function tomorrow() {
 const reasonField = value => ({name: "reason", label: "Reason (the customer never sees it)", type: "text", value: value ?? ""});
 
 /**
- * @param {Limit} limit
- * @param {Raise | undefined} earlier
- * @returns {Field[]}
+ * @param {"limit" | "burst"} name
+ * @param {number} now
+ * @param {number} used
+ * @returns {Field}
  */
-function raiseFields(limit, earlier) {
-  const used = limit.used + (limit.over ?? 0);
-  const doubled = String(2 * Math.max(limit.limit, used));
-  /** @type {Field[]} */
-  const amounts = limit.rate // for a token bucket with its own burst, limit.limit is the burst
-    ? [{name: "limit", label: `New limit (now ${exact(limit.rate)})`, type: "number", value: String(2 * limit.rate), required: true},
-      {name: "burst", label: `New burst (now ${exact(limit.limit)})`, type: "number", value: doubled, required: true}]
-    : [{name: "limit", label: `New limit (now ${exact(limit.limit)})`, type: "number", value: doubled, required: true}];
-  return [...amounts, ...termFields(earlier)];
+function amountField(name, now, used = 0) {
+  return {name, label: `New ${name} (now ${exact(now)})`, type: "number", value: String(2 * Math.max(now, used)), required: true};
 }
 
 /**
@@ -117,22 +119,24 @@ const raiseWriter = (entry, earlier) => (collection, values) => ask("PUT", pathO
  * @param {RaiseTarget} target
  * @returns {Action}
  */
-export function raise(customer, limit, {subject, rule}) {
-  const earlier = customer.raises?.find(other => other.rule === rule && belongsTo(other, customer, subject));
-  const entry = earlier?.entry ?? `${entryFor(customer, subject)}&rule=${escaped(rule)}`;
+export function raise(customer, limit, {subject, entry}) {
+  const earlier = customer.raises?.find(other => other.entry === entry);
   const used = limit.used + (limit.over ?? 0);
+  const amounts = limit.rate // for a token bucket with its own burst, limit.limit is the burst
+    ? [amountField("limit", limit.rate), amountField("burst", limit.limit, used)]
+    : [amountField("limit", limit.limit, used)];
   const put = raiseWriter(entry, earlier);
   return {
     title: `Raise ${limit.name} for the ${subject.kind} ${subject.name}`,
     confirm: "Raise limit",
     done: "The raise was stored.",
-    fields: raiseFields(limit, earlier),
+    fields: [...amounts, ...termFields(earlier)],
     async preview(values) {
       const {effects, warnings} = /** @type {Preview} */ (await put("dry-run/raises", values));
       const capacity = Number(values.burst || values.limit);
       const isHigher = Number(values.limit) > (limit.rate ?? limit.limit) || capacity > limit.limit;
       if (!isHigher && !earlier) return {effects: ["A raise must be higher than the current limit."], warnings: [], possible: false};
-      if (labelOf(limit) !== limit.name) effects.push(`This applies to all of the ${subject.kind}'s counters of ${limit.name}, not only to ${labelOf(limit)}.`);
+      if (valuesOf(limit).length > 0) effects.push(`This applies to all of the ${subject.kind}'s counters of ${limit.name}, not only to ${labelOf(limit)}.`);
       if (capacity <= used) warnings.push(`The usage is already ${exact(used)}, so requests will be denied.`);
       if (limit.state === "blocked") warnings.push("A raise does not end the block. To end it, reset the limit.");
       return {effects, warnings};
@@ -143,22 +147,22 @@ export function raise(customer, limit, {subject, rule}) {
 
 /**
  * @param {string} rule a limit in code, such as "(caller)/login"
- * @param {number | undefined} denying the limit of a client that is denied
+ * @param {RaiseForEveryone} own has the limit's numbers in the code.
  * @param {Raise[]} raises
  * @returns {Action}
  */
-export function raiseForEveryone(rule, denying, raises) {
-  const name = ruleName(rule);
-  const earlier = raises.find(other => other.everyone && other.rule === name);
-  const put = raiseWriter(`everyone&rule=${escaped(rule)}`, earlier);
-  const current = earlier?.limit ?? denying;
-  const label = current === undefined ? "New limit" : `New limit (now ${exact(current)})`;
+export function raiseForEveryone(rule, own, raises) {
+  const earlier = raises.find(other => other.entry === own.entry);
+  const amounts = [amountField("limit", Math.max(own.limit, earlier?.limit ?? 0))];
+  const burst = Math.max(own.burst ?? 0, earlier?.burst ?? 0);
+  if (burst > 0) amounts.push(amountField("burst", burst));
+  const put = raiseWriter(own.entry, earlier);
   return {
-    title: `Raise ${name} for everyone`,
+    title: `Raise ${ruleName(rule)} for everyone`,
     needsFullToken: true,
     confirm: "Raise limit",
     done: "The raise was stored.",
-    fields: [{name: "limit", label, type: "number", value: current ? String(2 * current) : "", required: true}, ...termFields(earlier)],
+    fields: [...amounts, ...termFields(earlier)],
     preview: values => /** @type {Promise<Preview>} */ (put("dry-run/raises", values)),
     apply: values => put("raises", values),
   };
@@ -207,17 +211,10 @@ export function endOverride(override) {
 const previewBan = change => /** @type {Promise<Preview>} */ (ask("POST", "v1/preview/blocked", change));
 
 /**
- * Returns the ban that the customer already has, unless it is from a published list or also matches something else.
+ * Returns the ban that a new ban of the customer would replace.
  * @param {Customer} customer
  */
-export function ownBan(customer) {
-  const {subject} = customer;
-  /** @param {Ban} other */
-  const isOwn = other => subject.kind === "address"
-    ? other.entry === entryFor(customer, subject)
-    : belongsTo(other, customer, subject) && !other.entry.includes("&");
-  return customer.blocks.find(other => other.source !== "list" && isOwn(other));
-}
+export const ownBan = customer => customer.blocks.find(other => other.source !== "list" && other.entry === customer.ban_entry);
 
 /**
  * Bans a customer, or changes the reason and the end of its ban.
@@ -225,9 +222,8 @@ export function ownBan(customer) {
  * @returns {Action}
  */
 export function ban(customer) {
-  const {subject} = customer;
+  const {subject, ban_entry: entry = ""} = customer;
   const earlier = ownBan(customer);
-  const entry = earlier?.entry ?? entryFor(customer, subject);
   const until = earlier?.until ? inputValueOf(new Date(earlier.until)) : "";
   return {
     title: `${earlier ? "Change the ban of" : "Ban"} the ${subject.kind} ${subject.name}`,
@@ -248,7 +244,7 @@ export function unban(active) {
   /** @param {string} collection */
   const remove = collection => ask("DELETE", pathOf(collection, active.entry), undefined, ifUnchanged(active));
   return {
-    title: `Lift the ban of ${active.entry}`,
+    title: `Lift the ban of ${[active.client, active.account, active.ip, active.route].filter(Boolean).join(", ")}`,
     confirm: "Unban",
     done: "The ban was lifted.",
     async preview() {

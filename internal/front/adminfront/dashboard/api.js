@@ -38,9 +38,6 @@ export const isConflict = error => error instanceof APIError && error.status ===
 /** @param {unknown} error */
 export const isUnanswered = error => error instanceof NoAnswer;
 
-/** How many bits of an IPv6 address identify a client, according to the node's latest response. */
-export let ipv6Prefix = "128";
-
 const session = () => localStorage.getItem(supportKey) ?? localStorage.getItem(readKey);
 
 /**
@@ -100,7 +97,6 @@ export async function ask(method, path, body, extraHeaders) {
   if (token && !headers.has(tokenHeader)) headers.set(tokenHeader, token);
   if (body) headers.set("Content-Type", "application/json");
   const {response, text} = await send(path, {method, headers, body: body && JSON.stringify(body)});
-  ipv6Prefix = response.headers.get("Ringlimit-Ipv6-Prefix") ?? ipv6Prefix;
   const answer = parsed(text);
   if (response.ok && (answer !== undefined || text === "")) return answer;
   throw errorOf(response.status, answer);

@@ -5,6 +5,7 @@ import json
 import pathlib
 import sys
 import urllib.error
+import urllib.parse
 import urllib.request
 from collections.abc import Iterator
 
@@ -13,6 +14,9 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[4] / "sdk/python
 from ringlimit._node_process import NodeProcess as NodeProcess
 
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+READ, SUPPORT, FULL = "the-token-that-reads", "the-token-that-helps", "the-token-that-rules"
+TOKENS = f"{READ} read rita\n{SUPPORT} support sam\n{FULL}\n"
 
 
 def send(method: str, url: str, body: object = None, token: str = "") -> tuple[int, str]:
@@ -31,12 +35,18 @@ class Node:
         self.http = "http://" + process.addresses["http"]
         self.admin = "http://" + process.addresses["admin"]
         self.log = process.log
+        self.process = process
 
     def allows(self, key: str, **fields: object) -> bool:
         """Makes a real check."""
         status, body = send("POST", f"{self.http}/v1/check", {"key": key} | fields)
         assert status in (200, 403, 429), body
         return bool(json.loads(body)["allowed"])
+
+    def ban(self, entry: str) -> None:
+        """Bans as a colleague would. The node must have the TOKENS."""
+        status, body = send("PUT", f"{self.admin}/v1/blocked/?name={urllib.parse.quote(entry)}", {}, FULL)
+        assert status < 300, body
 
 
 @contextlib.contextmanager

@@ -31,6 +31,15 @@ def find(page: Page, text: str) -> Locator:
     return page.locator("#summary")
 
 
+def refresh(page: Page) -> None:
+    """Makes the page ask for the status now, as it does when the user returns to its tab."""
+    page.evaluate("document.dispatchEvent(new Event('visibilitychange'))")
+
+
+def go_home(page: Page) -> None:
+    page.get_by_role("link", name="ringlimit").click()
+
+
 def row(page: Page, section: str, text: str) -> Locator:
     return page.locator(section).locator("tr").filter(has_text=text)
 
@@ -43,4 +52,4 @@ def start(place: Locator, label: str) -> Locator:
 
 def confirm(dialog: Locator, label: str) -> None:
     dialog.get_by_role("button", name=label, exact=True).click()
-    expect(dialog).to_have_count(0)
+    expect(dialog.page.locator("dialog")).to_have_count(0)

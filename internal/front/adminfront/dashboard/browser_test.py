@@ -15,13 +15,16 @@ import tempfile
 import threading
 from collections.abc import Iterator
 
+import bans_test
+import failure_test
+import keyboard_test
+import limits_test
 import refresh_test
-from browser_node import Node, running_node, send
+import scroll_test
+from browser_node import FULL, READ, SUPPORT, TOKENS, Node, running_node, send
 from browser_page import chromium, confirm, find, row, start
 from playwright.sync_api import Browser, Page, expect
 
-READ, SUPPORT, FULL = "the-token-that-reads", "the-token-that-helps", "the-token-that-rules"
-TOKENS = f"{READ} read rita\n{SUPPORT} support sam\n{FULL}\n"
 # A text that would do harm if the page took it for markup, or for a part of a URL.
 ODD = "<img src=x onerror=alert(1)> it's 100% a/b?c#d&ip=0.0.0.0/0"
 RULES = """
@@ -230,7 +233,7 @@ def test_addresses(page: Page, node: Node) -> None:
     dialog = start(row(page, "#bans", "192.0.2.0/24"), "Unban")
     expect(dialog.get_by_role("alert")).to_contain_text("full")
     expect(dialog.get_by_role("button", name="Unban")).to_be_disabled()
-    dialog.get_by_role("button", name="Cancel").click()
+    confirm(dialog, "Cancel")
 
 
 def test_denials_that_a_lookup_cannot_explain(page: Page, node: Node) -> None:
@@ -249,7 +252,7 @@ def test_previews_when_requests_name_their_tier(page: Page, node: Node) -> None:
     dialog.get_by_label("New limit").fill("1")
     expect(dialog.locator(".outcome")).to_contain_text("must be higher")
     expect(dialog.get_by_role("button", name="Raise limit")).to_be_disabled()
-    dialog.get_by_role("button", name="Cancel").click()
+    confirm(dialog, "Cancel")
 
     override = {"overrides": {"hourly": {"temporary": {"limit": 5, "until": "2999-01-01T00:00:00Z"}}}}
     assert send("PATCH", f"{node.admin}/v1/clients/zed", override, FULL)[0] < 300
@@ -313,7 +316,7 @@ def test_bad_input(page: Page, _: Node) -> None:
     dialog.get_by_label("Until").fill("2020-01-01T00:00")
     expect(dialog.get_by_role("alert")).to_contain_text("until")
     expect(dialog.get_by_role("button", name="Raise limit")).to_be_disabled()
-    dialog.get_by_role("button", name="Cancel").click()
+    confirm(dialog, "Cancel")
 
 
 def test_times_name_their_zone(page: Page, _: Node) -> None:
@@ -323,7 +326,7 @@ def test_times_name_their_zone(page: Page, _: Node) -> None:
     dialog = start(row(page, "#usage", "daily"), "Raise")
     dialog.get_by_label("Until (Asia/Tokyo)").fill("2999-01-02T10:00")
     expect(dialog.locator(".outcome")).to_contain_text(re.compile(r"Jan 2, 2999, 10:00\sAM GMT\+9"))
-    dialog.get_by_role("button", name="Cancel").click()
+    confirm(dialog, "Cancel")
 
 
 def test_phone(page: Page, _: Node) -> None:
@@ -414,7 +417,7 @@ def test_another_site_cannot_write(page: Page, node: Node) -> None:
     assert "cross-site requests may not" in node.log.read_text(), "no request has reached the node"
 
 
-def run_tests(browser: Browser, with_tokens: Node, without_tokens: Node) -> None:
+def run_tests(browser: Browser, with_tokens: Node, without_tokens: Node, with_disk: Node) -> None:
     for node, token, tests in [
         (
             with_tokens,
@@ -440,6 +443,32 @@ def run_tests(browser: Browser, with_tokens: Node, without_tokens: Node) -> None
         (with_tokens, FULL, [test_an_operator_raises_a_limit_in_code_for_everyone]),
         (with_tokens, READ, [test_a_read_token_changes_nothing, test_a_customers_url_has_no_api_key]),
         (without_tokens, "", [test_a_hashed_key_stays_hidden, test_another_site_cannot_write]),
+        (
+            with_disk,
+            SUPPORT,
+            [
+                bans_test.test_a_ban_of_an_address_in_any_spelling,
+                bans_test.test_a_visitor_whom_a_store_counts_by_a_wider_network,
+                bans_test.test_every_ban_can_be_reached,
+            ],
+        ),
+        (
+            with_disk,
+            FULL,
+            [
+                limits_test.test_the_limit_of_a_store_has_no_raise_for_everyone,
+                limits_test.test_a_raise_for_everyone_starts_from_the_numbers_in_the_code,
+                limits_test.test_real_denials_come_before_those_of_dry_runs,
+                limits_test.test_the_rules_that_deny_most_come_first,
+                limits_test.test_a_restart_revives_no_raise_and_enforces_no_dry_run,
+                keyboard_test.test_enter_confirms_and_the_focus_stays_in_place,
+                keyboard_test.test_enter_confirms_nothing_unseen,
+                keyboard_test.test_back_closes_only_the_dialog,
+                scroll_test.test_results_come_into_view,
+                failure_test.test_a_proxy_answers_for_the_node,
+                failure_test.test_the_node_has_stopped,
+            ],
+        ),
     ]:
         with dashboard(browser, node, token) as page:
             for test in tests:
@@ -458,8 +487,15 @@ def main() -> None:
         running_node(
             program, pathlib.Path(folder, "b"), {"rules": RULES, "secret-file": "s" * 32}, "--names=hashed"
         ) as without_tokens,
+        running_node(
+            program,
+            pathlib.Path(folder, "c"),
+            {"rules": limits_test.RULES, "admin-token-file": TOKENS},
+            f"--data-dir={folder}/data",
+            "--shutdown-delay=0s",
+        ) as with_disk,
     ):
-        run_tests(browser, with_tokens, without_tokens)
+        run_tests(browser, with_tokens, without_tokens, with_disk)
 
 
 if __name__ == "__main__":

@@ -67,7 +67,7 @@ function ruleCell(limit) {
     limit.origin === "code" && !actions.onlyCounts(limit) && "limit in code",
     limit.own && "own rule",
     limit.tier && `for requests that name the tier ${limit.tier}`,
-    limit.shadow && "shadow mode, not enforced",
+    limit.shadow && "not enforced",
     limit.state === "inactive" && "not in the current plan",
     limit.shared && "shared by all clients",
     limit.of_account && "shared by the account's keys",
@@ -107,7 +107,7 @@ function usage(c, offer) {
     limit.can_reset && limit.reset && offer("Reset…", actions.reset(limit.reset, limit)));
   const omitted = c.omitted.filter(rule => !c.limits.some(limit => limit.name === rule.name)).map(rule => `${rule.name} (counted per ${rule.needs})`);
   const element = section("usage", ["Usage ", html("small", `as of ${timeOfDay(c.time)}`)],
-    c.limits.length === 0 ? note("No limit to show.") : table(c.limits, limit => [limit.rule, limit.by], [
+    c.limits.length === 0 ? note("No limit to show.") : table(c.limits, limit => [limit.rule, limit.by, limit.shadow], [
       ["Limit", "text", ruleCell], ["Used", "number", usedCell], ["", "actions", buttons]]),
     omitted.length > 0 && note(`Not shown: ${omitted.join(", ")}.`),
     c.incomplete && note("Not all counters could be read in time, so some usage may be missing."));
@@ -137,9 +137,7 @@ function plan(c) {
  * @param {Customer} c
  * @param {Offer} offer
  */
-const raises = (c, offer) => section("raises", "Raises", !c.raises?.length ? note("No raises.") : table(c.raises, raise => raise.entry, [
-  ...raiseColumns,
-  ["", "actions", raise => offer("End now…", actions.endRaise(raise))]]));
+const raises = (c, offer) => section("raises", "Raises", !c.raises?.length ? note("No raises.") : table(c.raises, raise => raise.entry, raiseColumns(offer)));
 
 /**
  * @param {Customer} c
@@ -154,16 +152,15 @@ const overrides = (c, offer) => c.overrides?.length ? section("overrides", "Over
  * @param {Customer} c
  * @param {Offer} offer
  */
-const bans = (c, offer) => section("bans", "Bans", c.blocks.length === 0 ? note("No bans.") : table(c.blocks, ban => [ban.entry, ban.source], [
-  ...banColumns,
-  ["", "actions", ban => ban.source !== "list" && offer("Unban…", actions.unban(ban))]]));
+const bans = (c, offer) => section("bans", "Bans", c.blocks.length === 0 ? note("No bans.") : table(c.blocks, ban => [ban.entry, ban.source], banColumns(offer)),
+  c.ban_refusal && note(c.ban_refusal));
 
 /** @param {Customer} c */
-const denials = c => section("denials", ["Recent denials ", html("small", "last minute")], !c.denials?.length ? note("No denials.") : table(c.denials, d => [d.client, d.rule], [
+const denials = c => section("denials", ["Recent denials ", html("small", "last minute")], !c.denials?.length ? note("No denials.") : table(c.denials, d => [d.client, d.rule, d.shadow], [
   ["Rule", "text", d => [
     html("span", html("b", ruleName(d.rule)), d.shadow && " (shadow mode, not enforced)", d.reason && ` (${d.reason.replace("_", " ")})`),
     html("small", link(d.subject, d.client))]],
-  ["Denied", "number", d => plural(d.count, "time")],
+  ["Denied", "number", d => [plural(d.count, "time"), d.shadow && html("small", "would be denied")]],
   ["Last", "number", d => `${age(d.last, c.time)}\u00a0ago`]]));
 
 /**

@@ -1,5 +1,6 @@
 // Starts the page: signs the user in, polls the status, and switches between the overview and a customer.
 /** @import {Offer, Status, User} from "./types.js" */
+import {loadEntries} from "./allentries.js";
 import {ask, currentUser, mayTake, messageOf, needsToken, signIn, signOut} from "./api.js";
 import {CustomerPage} from "./customerpage.js";
 import {openDialog} from "./dialog.js";
@@ -7,8 +8,9 @@ import {alertOf, button, byId, html} from "./elements.js";
 import {asSentence, timeOfDay} from "./format.js";
 import {changesOf} from "./history.js";
 import {subjectOf} from "./links.js";
-import {loadEntries, showOverview, showVerdict} from "./overview.js";
+import {showOverview, showVerdict} from "./overview.js";
 import {show} from "./render.js";
+import {showRules} from "./rules.js";
 
 const customerPage = new CustomerPage(() => void refresh());
 const tokenInput = /** @type {HTMLInputElement} */ (byId("token"));
@@ -59,7 +61,12 @@ async function loadStatus() {
   customerPage.update(user, changesOf(status));
   show("where", `${status.kind === "fixed" ? "fixed-size" : status.kind} cluster ${status.cluster}, reported by ${status.node} at ${timeOfDay(status.time)}`);
   byId("overview").classList.remove("stale");
-  if (!subjectOf(location.hash)) void loadEntries(status, offer);
+  if (!subjectOf(location.hash)) void showEntries();
+}
+
+async function showEntries() {
+  await loadEntries(offer);
+  if (status) showRules(status, offer); // its buttons depend on the raises
 }
 
 /** @param {unknown} error */

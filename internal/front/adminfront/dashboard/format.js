@@ -61,12 +61,6 @@ const inCode = "(caller)/";
 export const isInCode = rule => rule.startsWith(inCode);
 
 /**
- * Reports whether a name is that of a limit in code, and not the name that all further limits share.
- * @param {string} rule
- */
-export const isOneLimitInCode = rule => isInCode(rule) && rule !== `${inCode}*`;
-
-/**
  * Returns a rule's name for people. A limit in code has no tier.
  * @param {string} rule
  */

@@ -1,18 +1,37 @@
 // Lists bans and raises, of one customer or of all.
-/** @import {Ban, Column, Raise} from "./types.js" */
+/** @import {Ban, Column, Content, Entry, Offer, Raise} from "./types.js" */
+import {endRaise, unban} from "./actions.js";
 import {html} from "./elements.js";
-import {matchOf} from "./entries.js";
 import {exact, when} from "./format.js";
+import {link} from "./links.js";
 
 /** @type {Column<{until?: string}>} */
 export const endColumn = ["Ends", "number", ({until}) => until ? when(until) : html("span.faint", "never")];
 
+/**
+ * Shows whom an entry matches, with a link to the customer that the node has named.
+ * @param {Entry} entry
+ * @returns {Content}
+ */
+function matchOf({subject, client, account, ip, route}) {
+  return [
+    client && ["key ", link(subject, client), " "],
+    account && ["account ", link(client ? undefined : subject, account), " "],
+    ip && [ip.includes("/") ? "network " : "address ", link(client || account ? undefined : subject, ip), " "],
+    route && ["route ", html("code", route)],
+  ];
+}
+
 const sources = {manual: "banned by hand", list: "from a published list", rule_file: "from the rule file"};
 
-/** @type {Column<Ban>[]} */
-export const banColumns = [
+/**
+ * @param {Offer} offer
+ * @returns {Column<Ban>[]}
+ */
+export const banColumns = offer => [
   ["Ban", "text", ban => [html("span", matchOf(ban)), html("small", [ban.source && sources[ban.source], ban.reason].filter(Boolean).join(": "))]],
   endColumn,
+  ["", "actions", ban => ban.source !== "list" && offer("Unban…", unban(ban))],
 ];
 
 /** @param {Raise} raise */
@@ -24,5 +43,8 @@ function raiseCell(raise) {
   ];
 }
 
-/** @type {Column<Raise>[]} */
-export const raiseColumns = [["Raise", "text", raiseCell], endColumn];
+/**
+ * @param {Offer} offer
+ * @returns {Column<Raise>[]}
+ */
+export const raiseColumns = offer => [["Raise", "text", raiseCell], endColumn, ["", "actions", raise => offer("End now…", endRaise(raise))]];

@@ -1,38 +1,14 @@
-// Shows /v1/status, the bans and the raises. The node decides what is wrong, so that the command says the same.
-/** @import {BanList, ClusterNode, Column, Content, Counts, ListedClient, Offer, Problem, Raise, RaiseList, Status} from "./types.js" */
-import {endRaise, raiseForEveryone} from "./actions.js";
-import {ask, messageOf} from "./api.js";
+// Shows /v1/status. The node decides what is wrong, so that the command says the same.
+/** @import {ClusterNode, Column, Content, Counts, ListedClient, Offer, Problem, Status} from "./types.js" */
 import * as charts from "./charts.js";
-import {alertOf, button, byId, html, keyed, table} from "./elements.js";
-import {age, exact, isInCode, isOneLimitInCode, number, plural, ruleName} from "./format.js";
+import {byId, html, keyed} from "./elements.js";
+import {age, number, plural, ruleName} from "./format.js";
 import {changesOf, changeText, newestFirst} from "./history.js";
 import {link, withLinks} from "./links.js";
-import {banColumns, raiseColumns} from "./lists.js";
 import {region} from "./region.js";
 import {show} from "./render.js";
-
-/** @type {Set<string>} */
-const expanded = new Set(); // the lists that show all their rows
-/** @type {Raise[]} */
-let listedRaises = [];
-
-/**
- * Shows the first rows, and a button for all.
- * @template Row
- * @param {string} id
- * @param {Row[]} rows
- * @param {(row: Row) => unknown} keyOf
- * @param {string} empty
- * @param {Column<Row>[]} columns
- */
-function list(id, rows, keyOf, empty, columns) {
-  const few = 6, all = expanded.has(id);
-  const more = button(all ? "Show fewer" : `Show ${rows.length - few} more`, () => {
-    if (!expanded.delete(id)) expanded.add(id);
-    list(id, rows, keyOf, empty, columns);
-  });
-  show(id, rows.length === 0 ? html("p.faint", empty) : table(all ? rows : rows.slice(0, few), keyOf, columns), rows.length > few && keyed("more", more));
-}
+import {showRules} from "./rules.js";
+import {list} from "./shortlist.js";
 
 const signs = {good: "✓", notice: "i", warning: "!", critical: "✕"};
 
@@ -86,8 +62,9 @@ function showClients(status) {
   /** @param {ListedClient} c */
   const keyOf = c => [c.client, c.rule, c.shadow];
   show("refused-note", "last minute", status.estimated && ", estimated", status.missing.length > 0 && `, excluding ${plural(status.missing.length, "node")}`);
+  const most = Math.max(...status.refused.map(c => c.count));
   list("refused", status.refused, keyOf, "No clients were denied.", [who,
-    ["Denials", "number", c => [number(c.count), charts.bar(c.count / status.refused[0].count, c.shadow ? "shadow_denied" : "denied")]],
+    ["Denials", "number", c => [number(c.count), charts.bar(c.count / most, c.shadow ? "shadow_denied" : "denied"), c.shadow && html("small", "would be denied")]],
     ["First denied", "number", c => ago(c.since)], last]);
   list("near", status.near, keyOf, "No clients are near a limit.", [who,
     ["Remaining", "number", c => [`${number(c.remaining)} of ${number(c.limit)}`, charts.bar(c.remaining / c.limit, "warning")]], last]);
@@ -140,56 +117,6 @@ function showRegion(status) {
   if (status.region) show("region", region(status.region));
 }
 
-/** @param {string} clients such as "acme, beta" or "12 clients" */
-const ownersOf = clients => /^\d+ clients$/.test(clients) ? clients : withLinks(clients, clients.split(", ").map(name => ({kind: "key", name})));
-
-/**
- * @param {Status} status
- * @param {string} rule
- * @param {Offer} offer
- */
-function raiseButton(status, rule, offer) {
-  const denying = status.refused.find(c => c.rule === rule)?.limit;
-  return offer("Raise for everyone…", raiseForEveryone(rule, denying, listedRaises));
-}
-
-/**
- * Names the limits in code that deny several clients, because only a raise changes them without a deploy.
- * @param {Status} status
- * @param {Offer} offer
- */
-function showDenyingLimits(status, offer) {
-  const denying = status.rules.filter(r => isOneLimitInCode(r.rule) && r.denied > 0 && r.refused_clients > 1);
-  show("denying", denying.map(r => keyed(r.rule, html("p",
-    html("span", "The limit ", html("code", ruleName(r.rule)), ` has denied ${plural(r.refused_clients, "client")}.`), raiseButton(status, r.rule, offer)))));
-}
-
-/**
- * @param {Status} status
- * @param {Offer} offer
- */
-function showRules(status, offer) {
-  /** @param {number} n */
-  const orNone = n => n > 0 ? number(n) : html("span.faint", "–");
-  list("rules", status.rules, r => [r.rule, r.clients], "There are no rules.", [
-    ["Rule", "text", r => [html("code", ruleName(r.rule)), r.clients && html("small", "own rule of ", ownersOf(r.clients)), html("small", isInCode(r.rule) ? "limit in code" : r.limit),
-      isOneLimitInCode(r.rule) && raiseButton(status, r.rule, offer)]],
-    ["Allowed", "number.extra", r => [orNone(r.allowed), r.leased ? html("small", `${Math.floor(100 * r.leased / r.allowed)}% from leases`) : ""]],
-    ["Denied", "number", r => [orNone(r.denied), r.shadow_denied > 0 && html("small", `${number(r.shadow_denied)} would be denied (shadow)`),
-      r.refused_clients > 0 && html("small", plural(r.refused_clients, "client"))]],
-    ["Near limit", "number", r => r.near_clients > 0 ? plural(r.near_clients, "client") : orNone(0)]]);
-}
-
-/**
- * Shows the parts whose buttons depend on the listed raises.
- * @param {Status} status
- * @param {Offer} offer
- */
-function showLimits(status, offer) {
-  showDenyingLimits(status, offer);
-  showRules(status, offer);
-}
-
 /** @param {Status} status */
 function showHistory(status) {
   const events = [
@@ -206,41 +133,5 @@ function showHistory(status) {
  */
 export function showOverview(status, offer) {
   for (const part of [showProblems, showTraffic, showClients, showCluster, showRegion, showHistory]) part(status);
-  showLimits(status, offer);
-}
-
-/**
- * @param {number} shown
- * @param {number} total
- */
-const excerptNote = (shown, total) => shown < total && `${exact(shown)} of ${exact(total)}`;
-
-async function loadBans() {
-  const {bans, total, published} = /** @type {BanList} */ (await ask("GET", "v1/bans"));
-  const notes = [excerptNote(bans.length, total), published > 0 && `without ${exact(published)} from published lists`];
-  show("all-bans-note", notes.filter(Boolean).join(", "));
-  list("all-bans", bans, ban => [ban.entry, ban.source], "No bans.", banColumns);
-}
-
-/**
- * @param {Status} status
- * @param {Offer} offer
- */
-async function loadRaises(status, offer) {
-  const {raises, total} = /** @type {RaiseList} */ (await ask("GET", "v1/raises?max=100"));
-  listedRaises = raises;
-  showLimits(status, offer);
-  show("all-raises-note", excerptNote(raises.length, total));
-  list("all-raises", raises, raise => raise.entry, "No raises.", [...raiseColumns, ["", "actions", raise => offer("End now…", endRaise(raise))]]);
-}
-
-/**
- * Lists the current bans and raises.
- * @param {Status} status
- * @param {Offer} offer
- */
-export function loadEntries(status, offer) {
-  /** @type {(id: string) => (error: unknown) => void} */
-  const reportIn = id => error => show(id, alertOf(messageOf(error)));
-  return Promise.all([loadBans().catch(reportIn("all-bans")), loadRaises(status, offer).catch(reportIn("all-raises"))]);
+  showRules(status, offer);
 }

@@ -5,7 +5,7 @@ from collections.abc import Callable
 from typing import Any
 
 from browser_node import Node
-from browser_page import find, row
+from browser_page import confirm, find, row
 from playwright.sync_api import Page, Route, expect
 
 # Makes the page refresh at once, and waits until it has put a text into its title, if only for a moment.
@@ -57,7 +57,7 @@ def test_a_refresh_loses_no_click(page: Page, node: Node) -> None:
     page.mouse.down()
     refresh_with(page, lambda status: status["problems"].extend([problem("This moves the page down")] * 3))
     page.mouse.up()
-    page.get_by_role("dialog").get_by_role("button", name="Cancel").click()
+    confirm(page.get_by_role("dialog"), "Cancel")
 
     page.get_by_role("link", name="ringlimit").click()
     refresh_with(page, denied("ann", "bob", "cy"))

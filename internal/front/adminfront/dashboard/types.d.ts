@@ -71,6 +71,15 @@ export interface Rule extends Counts {
   clients?: string;
   refused_clients: number;
   near_clients: number;
+  shadow_clients?: number;
+  shadow_limit?: string;
+  raise?: RaiseForEveryone;
+}
+
+export interface RaiseForEveryone {
+  entry: string;
+  limit: number;
+  burst?: number;
 }
 
 export interface Change {
@@ -146,12 +155,13 @@ export interface Reset {
 
 export interface RaiseTarget {
   subject: Required<Subject>;
-  rule: string;
+  entry: string;
 }
 
 /** What bans and raises have in common. */
 export interface Entry {
   entry: string;
+  subject?: Subject;
   etag?: string;
   ip?: string;
   client?: string;
@@ -215,6 +225,8 @@ export interface Customer {
   state: "allowed" | "denied" | "partly_denied" | "unknown";
   state_text?: string;
   can_ban?: boolean;
+  ban_entry?: string;
+  ban_refusal?: string;
   can_reset?: boolean;
   reasons?: {kind: string; text: string}[];
   limits: Limit[];

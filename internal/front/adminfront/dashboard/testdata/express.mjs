@@ -1,4 +1,5 @@
-// An Express application with a general limiter and one for logins. Its arguments are its port and a node's HTTP address.
+// An Express application with a general limiter, one for logins, and one with the library's own key, the visitor's address.
+// Its arguments are its port and a node's HTTP address.
 /* eslint-disable @typescript-eslint/no-unsafe-assignment, @typescript-eslint/no-unsafe-call, @typescript-eslint/no-unsafe-member-access -- the packages of sdk/node are loaded at run time */
 import {createRequire} from "node:module";
 
@@ -18,6 +19,8 @@ const hello = (_, response) => void response.end("Hello\n");
 const options = {windowMs: 86_400_000, keyGenerator};
 
 const app = express();
+app.set("trust proxy", "loopback");
+app.get("/visit", rateLimit({windowMs: options.windowMs, limit: 3, store: new RinglimitStore({client, prefix: "visit:"})}), hello);
 app.use(rateLimit({...options, limit: 100, store: new RinglimitStore({client})}));
 app.get("/login", rateLimit({...options, limit: 3, store: new RinglimitStore({client, prefix: "login:"})}), hello);
 app.listen(Number(port), "127.0.0.1");
