@@ -104,6 +104,7 @@ function navigate() {
   arrange();
   byId("content").focus({preventScroll: true}); // the link that had the focus is gone
   void customerPage.open();
+  if (!subjectOf(location.hash)) void refresh(); // its lists are as old as the user's last visit
   scrollTo(0, 0);
 }
 

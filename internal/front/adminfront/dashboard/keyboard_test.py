@@ -1,7 +1,5 @@
 """Tests the dialogs with the keyboard and the browser's Back button. browser_test.py runs these tests."""
 
-import re
-
 from browser_node import Node
 from browser_page import find, row
 from playwright.sync_api import Locator, Page, expect
@@ -57,13 +55,14 @@ def test_enter_confirms_nothing_unseen(page: Page, node: Node) -> None:
 
 
 def test_back_closes_only_the_dialog(page: Page, _: Node) -> None:
-    find(page, "max")
+    earlier = page.url
     summary = find(page, "ned")
+    url = page.url
     for leave in [page.go_back, lambda: page.keyboard.press("Escape"), page.get_by_text("Cancel").click]:
         open_with_enter(summary, "Ban")
         leave()
         expect(page.locator("dialog")).to_have_count(0)
         expect(summary.get_by_role("button", name="Ban")).to_be_focused()
-        expect(page).to_have_url(re.compile("#key/ned$"))
+        expect(page).to_have_url(url)
     page.go_back()
-    expect(summary.locator("h1")).to_have_text("max")
+    expect(page).to_have_url(earlier)
