@@ -1,6 +1,6 @@
 // The changes that support staff can make. The node decides what each one would do, in a dry run.
 /** @import {Action, Ban, Customer, Field, Limit, Override, Preview, Raise, RaiseForEveryone, RaiseTarget, Reset} from "./types.js" */
-import {ask, needsToken} from "./api.js";
+import {ask} from "./api.js";
 import {ifUnchanged, pathOf} from "./entries.js";
 import {exact, ruleName, zone} from "./format.js";
 
@@ -249,12 +249,7 @@ export function unban(active) {
     done: "The ban was lifted.",
     async preview() {
       const preview = await previewBan({action: "unblock", entry: active.entry});
-      try {
-        if (preview.possible) await remove("dry-run/blocked");
-      } catch (error) {
-        if (!needsToken(error)) throw error;
-        throw new Error("This ban covers more than one customer. Lift it with ringlimit unban and a token with the role full.");
-      }
+      if (preview.possible) await remove("dry-run/blocked"); // the user may lack the role
       return preview;
     },
     apply: () => remove("blocked"),

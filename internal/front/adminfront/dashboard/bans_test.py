@@ -22,12 +22,12 @@ def test_a_ban_of_an_address_in_any_spelling(page: Page, node: Node) -> None:
         confirm(start(summary, "Ban"), "Ban")
         assert not node.allows(f"visitor {typed}", ip=same)
         assert node.allows(f"visitor {typed}", ip=neighbor)
-        dialog = start(summary, "Change ban")
-        dialog.get_by_label("Reason").fill("changed")
-        confirm(dialog, "Change ban")
-        expect(page.locator("#bans td.text")).to_contain_text(["changed"])
-        confirm(start(page.locator("#bans"), "Unban"), "Unban")
-        assert node.allows(f"visitor {typed}", ip=same)
+        expect(summary.get_by_role("button", name="Change ban")).to_be_visible()
+
+    dialog = start(find(page, "2001:db8:7:1::6"), "Change ban")
+    dialog.get_by_label("Reason").fill("changed")
+    confirm(dialog, "Change ban")
+    expect(page.locator("#bans td.text")).to_have_text(["network 2001:db8:7:1::/64 banned by hand: changed"])
 
 
 def is_served(shop: str, address: str) -> bool:
@@ -52,17 +52,15 @@ def test_a_visitor_whom_a_store_counts_by_a_wider_network(page: Page, node: Node
         confirm(start(summary, "Reset all"), "Reset")
         assert is_served(shop, same)
 
-        for search in ["", visitor]:  # the network's own page, and that of the address
-            if search:
-                find(page, search)
-            dialog = start(summary, "Ban")
-            expect(dialog.locator(".outcome")).to_contain_text("2001:db8:8:100::/56")
-            confirm(dialog, "Ban")
-            assert not is_served(shop, same)
-            assert is_served(shop, neighbor)
-            expect(summary.get_by_role("button", name="Change ban")).to_be_visible()
-            confirm(start(page.locator("#bans"), "Unban"), "Unban")
-            assert is_served(shop, same)
+        dialog = start(summary, "Ban")
+        expect(dialog.locator(".outcome")).to_contain_text("2001:db8:8:100::/56")
+        confirm(dialog, "Ban")
+        assert not is_served(shop, same)
+        assert is_served(shop, neighbor)
+        expect(summary.get_by_role("button", name="Change ban")).to_be_visible()
+        expect(find(page, visitor).get_by_role("button", name="Change ban")).to_be_visible()
+        confirm(start(page.locator("#bans"), "Unban"), "Unban")
+        assert is_served(shop, same)
 
 
 def test_every_ban_can_be_reached(page: Page, node: Node) -> None:

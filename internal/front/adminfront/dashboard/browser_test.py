@@ -447,9 +447,9 @@ def run_tests(browser: Browser, with_tokens: Node, without_tokens: Node, with_di
             with_disk,
             SUPPORT,
             [
+                bans_test.test_every_ban_can_be_reached,
                 bans_test.test_a_ban_of_an_address_in_any_spelling,
                 bans_test.test_a_visitor_whom_a_store_counts_by_a_wider_network,
-                bans_test.test_every_ban_can_be_reached,
             ],
         ),
         (

@@ -48,6 +48,7 @@ def test_a_raise_for_everyone_starts_from_the_numbers_in_the_code(page: Page, no
 def test_the_limit_of_a_store_has_no_raise_for_everyone(page: Page, _: Node) -> None:
     go_home(page)
     expect(row(page, "#rules", "visit")).to_contain_text("1 client")
+    expect(row(page, "#rules", "visit")).not_to_contain_text("shadow")
     expect(row(page, "#rules", "visit").get_by_role("button")).to_have_count(0)
 
 

@@ -31,7 +31,7 @@ const deniedCell = rule => [
   orNone(rule.denied),
   rule.refused_clients > 0 && html("small", plural(rule.refused_clients, "client")),
   rule.shadow_denied > 0 && html("small", `${number(rule.shadow_denied)} would be denied (shadow)`),
-  rule.shadow_clients !== undefined && html("small", `${plural(rule.shadow_clients, "client")} (shadow)`),
+  rule.shadow_clients > 0 && html("small", `${plural(rule.shadow_clients, "client")} (shadow)`),
 ];
 
 /**

@@ -71,7 +71,7 @@ export interface Rule extends Counts {
   clients?: string;
   refused_clients: number;
   near_clients: number;
-  shadow_clients?: number;
+  shadow_clients: number;
   shadow_limit?: string;
   raise?: RaiseForEveryone;
 }
