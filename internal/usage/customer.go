@@ -40,7 +40,7 @@ func (v *View) FindCustomer(ctx context.Context, subject status.Subject, req lim
 	if v.cfg.Denied != nil {
 		found.Denials = ownDenials(set, &found, v.cfg.Denied(ctx))
 	}
-	requireEvidence(&found, set)
+	requireEvidence(&found)
 	v.addBanEntry(&found, set)
 	return found, nil
 }
@@ -88,7 +88,7 @@ func (v *View) findLikeliest(ctx context.Context, set *rules.Set, subject status
 }
 
 // likelier returns the reading of a name that somebody more likely means, with the other reading in Also if that is known
-// too. A key with only a ban or an entry yields to a descriptor, because Envoy's requests are subject to neither.
+// too. A key with only a ban or an entry yields to a descriptor, whose lookup shows the ban too.
 func likelier(first, second *status.Lookup) status.Lookup {
 	switch {
 	case !second.Known:
@@ -121,7 +121,7 @@ func (v *View) readingsOf(ctx context.Context, set *rules.Set, subject status.Su
 	}
 	q := v.queryFor(set, v.namesOf(set, req))
 	q.Add(&search.Query{Accounts: []string{name}, Attributes: []string{name, value}})
-	q.Add(v.descriptorQuery(name))
+	q.Add(v.descriptorQuery(readEnvoyName(name, false)))
 	v.search(ctx, f, q)
 
 	readings := append(v.clientsOfKey(set, name, f), first, status.Subject{Kind: status.AccountSubject, Name: name})
