@@ -202,7 +202,7 @@ def envoy(programs: Programs, folder: pathlib.Path) -> Iterator[Setup]:
         running(["envoy", "-c", "envoy.yaml", "--concurrency", "1", "--disable-hot-restart"], folder, [gateway]),
     ):
         wait_until(lambda: send("GET", f"http://{http}/healthcheck")[0] == 200, "the node is healthy")
-        yield Setup(f"http://{gateway}/", f"http://{admin}/", [Customer("erin", "erin", "user", ALL_BUTTONS - {"Ban"})])
+        yield Setup(f"http://{gateway}/", f"http://{admin}/", [Customer("erin", "erin", "user")])
 
 
 SETUPS = [plans_in_rules, production_guide, go_limiter, node_store, python_store, envoy]
