@@ -53,12 +53,14 @@ def test_the_limit_of_a_store_has_no_raise_for_everyone(page: Page, _: Node) -> 
 
 
 def expect_real_denials_first(page: Page, node: Node, prefix: str) -> None:
-    for i in range(6):  # as many as the short list has rows, and each with more denials than the real one
+    for i in range(6):  # each has more denials than any real one
         assert node.allows(f"{prefix}{i}", tier="tried")
         assert all([node.allows(f"{prefix}{i}", limit=EXPORT | {"shadow": True}, cost=2) for _ in range(6)])
     both = f"{prefix}both"
     assert [node.allows(both, tier="tried") for _ in range(3)] == [True, True, False]
     go_home(page)
+    page.reload()  # the list is short again
+    page.locator("#refused").get_by_role("button", name="more").click()
     expect(row(page, "#refused", both).filter(has_text="hourly")).not_to_contain_text("shadow")
     expect(row(page, "#refused", "export").first).to_contain_text("shadow mode, not enforced")
     is_dry_run = ["shadow" in text for text in page.locator("#refused td.text").all_inner_texts()]
