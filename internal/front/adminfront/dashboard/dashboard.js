@@ -1,14 +1,16 @@
 // Starts the page: signs the user in, polls the status, and switches between the overview and a customer.
 /** @import {Offer, Status, User} from "./types.js" */
+import {loadEntries} from "./allentries.js";
 import {ask, currentUser, mayTake, messageOf, needsToken, signIn, signOut} from "./api.js";
 import {CustomerPage} from "./customerpage.js";
 import {openDialog} from "./dialog.js";
 import {alertOf, button, byId, html} from "./elements.js";
-import {timeOfDay} from "./format.js";
+import {asSentence, timeOfDay} from "./format.js";
 import {changesOf} from "./history.js";
 import {subjectOf} from "./links.js";
-import {loadEntries, showOverview, showVerdict} from "./overview.js";
+import {showOverview, showVerdict} from "./overview.js";
 import {show} from "./render.js";
+import {showRules} from "./rules.js";
 
 const customerPage = new CustomerPage(() => void refresh());
 const tokenInput = /** @type {HTMLInputElement} */ (byId("token"));
@@ -59,7 +61,12 @@ async function loadStatus() {
   customerPage.update(user, changesOf(status));
   show("where", `${status.kind === "fixed" ? "fixed-size" : status.kind} cluster ${status.cluster}, reported by ${status.node} at ${timeOfDay(status.time)}`);
   byId("overview").classList.remove("stale");
-  if (!subjectOf(location.hash)) void loadEntries(status, offer);
+  if (!subjectOf(location.hash)) void showEntries();
+}
+
+async function showEntries() {
+  await loadEntries(offer);
+  if (status) showRules(status, offer); // its buttons depend on the raises
 }
 
 /** @param {unknown} error */
@@ -67,7 +74,7 @@ function showFailure(error) {
   byId("overview").classList.add("stale");
   showVerdict([{
     severity: "critical", text: `No status from ${status?.node ?? location.host}`,
-    advice: `${messageOf(error)}. Other nodes may still be healthy, and each node serves this dashboard.${status ? " The data below is out of date." : ""}`,
+    advice: `${asSentence(messageOf(error))} Other nodes may still be healthy, and each node serves this dashboard.${status ? " The data below is out of date." : ""}`,
   }]);
 }
 
@@ -94,8 +101,10 @@ async function refresh() {
 function navigate() {
   show("message");
   searchInput.value = "";
-  void customerPage.open();
   arrange();
+  byId("content").focus({preventScroll: true}); // the link that had the focus is gone
+  void customerPage.open();
+  if (!subjectOf(location.hash)) void refresh(); // its lists are as old as the user's last visit
   scrollTo(0, 0);
 }
 
@@ -126,6 +135,7 @@ onSubmit("search", "message", async () => {
   await customerPage.search(searchInput.value);
   searchInput.value = "";
   arrange();
+  scrollTo(0, 0);
 });
 
 /** @param {boolean} wanted */

@@ -49,16 +49,16 @@ export const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
 export const withLocalTimes = sentence =>
   sentence.replace(/(?<=\b(?:until|at) )\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)/g, when);
 
+/**
+ * Ends a text with a period, which the node's errors lack.
+ * @param {string} text
+ */
+export const asSentence = text => text.endsWith(".") ? text : `${text}.`;
+
 const inCode = "(caller)/";
 
 /** @param {string} rule such as "free/hourly" or "(caller)/login" */
 export const isInCode = rule => rule.startsWith(inCode);
-
-/**
- * Reports whether a name is that of a limit in code, and not the name that all further limits share.
- * @param {string} rule
- */
-export const isOneLimitInCode = rule => isInCode(rule) && rule !== `${inCode}*`;
 
 /**
  * Returns a rule's name for people. A limit in code has no tier.

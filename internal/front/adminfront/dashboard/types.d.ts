@@ -71,6 +71,15 @@ export interface Rule extends Counts {
   clients?: string;
   refused_clients: number;
   near_clients: number;
+  shadow_clients: number;
+  shadow_limit?: string;
+  raise?: RaiseForEveryone;
+}
+
+export interface RaiseForEveryone {
+  entry: string;
+  limit: number;
+  burst?: number;
 }
 
 export interface Change {
@@ -146,12 +155,13 @@ export interface Reset {
 
 export interface RaiseTarget {
   subject: Required<Subject>;
-  rule: string;
+  entry: string;
 }
 
 /** What bans and raises have in common. */
 export interface Entry {
   entry: string;
+  subject?: Subject;
   etag?: string;
   ip?: string;
   client?: string;
@@ -215,6 +225,8 @@ export interface Customer {
   state: "allowed" | "denied" | "partly_denied" | "unknown";
   state_text?: string;
   can_ban?: boolean;
+  ban_entry?: string;
+  ban_refusal?: string;
   can_reset?: boolean;
   reasons?: {kind: string; text: string}[];
   limits: Limit[];
@@ -250,13 +262,6 @@ export interface Action {
   fields?: Field[];
   preview: (values: Record<string, string>) => Promise<Preview>;
   apply: (values: Record<string, string>) => Promise<unknown>;
-}
-
-export interface DialogEvents {
-  /** The change has been made. The notes are what the node has to say about it. */
-  onDone: (notes: string[]) => void;
-  /** The change was not made, because what it would replace is no longer what the user saw. */
-  onConflict: () => void;
 }
 
 export type Content = Node | string | number | boolean | undefined | Content[];
