@@ -15,7 +15,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/blocklist"
-	"github.com/ringlimit/ringlimit/internal/rules/consequence"
 )
 
 // readBlockFile returns the clients in a published list or a CSV file. The file "-" is stdin.
@@ -171,9 +170,6 @@ func (c *command) changeNetworks(ctx context.Context, node *apiclient.Client, ch
 	changed, err := node.ChangeBlocks(ctx, change)
 	if err != nil {
 		return changedBlocks{}, err
-	}
-	if slices.Contains(changed.Warnings, consequence.OnlyDomains) { // the others are about networks that --force has kept
-		c.printWarnings([]string{consequence.OnlyDomains})
 	}
 	return changedBlocks{BlockCounts: changed.BlockCounts, DryRun: change.DryRun, Examples: changed.Examples}, nil
 }

@@ -48,7 +48,7 @@ var layers = map[string]layer{
 		"tells nodes about members; it does not know rings or counters"},
 	"membership/gossip/memnet": {nil,
 		"a network in memory for packets; it knows no members"},
-	"internal/rules": {[]string{"internal/base/preflight", "internal/rules/schema", "internal/rules/packed", "internal/rules/lockout", "internal/base/logqueue", "internal/base/address", "internal/rules/customer", "internal/rules/timeline", "internal/rules/listtable", "internal/base/cowmap", "internal/rules/document", "internal/rules/route", "limit", "internal/rules/descriptor", "internal/algorithm", "internal/base/requests", "internal/base/keyname", "internal/rules/hiding", "internal/base/countername"},
+	"internal/rules": {[]string{"internal/base/keytext", "internal/base/preflight", "internal/rules/schema", "internal/rules/packed", "internal/rules/lockout", "internal/base/logqueue", "internal/base/address", "internal/rules/customer", "internal/rules/timeline", "internal/rules/listtable", "internal/base/cowmap", "internal/rules/document", "internal/rules/route", "limit", "internal/rules/descriptor", "internal/algorithm", "internal/base/requests", "internal/base/keyname", "internal/rules/hiding", "internal/base/countername"},
 		"rule files mean the same with and without a cluster"},
 	"internal/rules/schema": {[]string{"internal/base/address", "internal/base/timestamp", "internal/duration", "internal/files/textfile", "membership/level", "internal/rules/customer", "internal/rules/document", "internal/rules/route", "limit", "internal/rules/descriptor", "internal/algorithm", "internal/base/requests"},
 		"reads and checks the rule language, and knows nothing of how requests are matched"},
