@@ -24,7 +24,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 from starlette.routing import Route
 from uvicorn.middleware.proxy_headers import ProxyHeadersMiddleware
-from uvicorn.middleware.wsgi import WSGIMiddleware
+from uvicorn.middleware.wsgi import WSGIMiddleware  # type: ignore[attr-defined]
 from werkzeug.middleware.proxy_fix import ProxyFix
 
 import ringlimit.limits  # noqa: F401 - registers the URI scheme
