@@ -38,7 +38,9 @@ func exampleFiles(t *testing.T) []string {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("found no example files: %v", err)
 	}
-	return slices.DeleteFunc(files, func(file string) bool { return filepath.Dir(file) == "java" }) // it has its own page
+	return slices.DeleteFunc(files, func(file string) bool {
+		return filepath.Dir(file) == "testdata" || filepath.Dir(file) == "java" // Java has its own page
+	})
 }
 
 func TestPagesLinkToEveryFile(t *testing.T) {
