@@ -14,6 +14,8 @@ type Found struct {
 	Rule *algorithm.Rule
 	// Used reports whether the counter has charges or holds. Otherwise it only remembers a refund or a reset.
 	Used bool
+	// FreshAt is when its charges end. It is not sent to other nodes.
+	FreshAt int64
 }
 
 // Search returns the counters of a partition whose names contain one of the texts after their first zero byte. It may
@@ -75,10 +77,10 @@ func (s *tableSearch) visit(seg *segment, counter *slot) bool {
 	}
 	t, p := s.table, s.partition
 	rule := t.rules.at(counter.rule.number())
-	isFresh := rule.FreshAt(p.state(counter, rule)) <= s.now
-	used := !isFresh || p.inUse(counter.id) > 0 || t.lent(p, counter, s.now) > 0
+	freshAt := rule.FreshAt(p.state(counter, rule))
+	used := freshAt > s.now || p.inUse(counter.id) > 0 || t.lent(p, counter, s.now) > 0
 	if used || !p.mark(counter.id, s.now).Gone(s.now) {
-		s.found = append(s.found, Found{Name: t.prefixes.nameOf(seg, counter), Rule: t.lastRule(p, counter), Used: used})
+		s.found = append(s.found, Found{Name: t.prefixes.nameOf(seg, counter), Rule: t.lastRule(p, counter), Used: used, FreshAt: freshAt})
 	}
 	return true
 }

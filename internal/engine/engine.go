@@ -103,7 +103,7 @@ type Config struct {
 	Privacy  usage.Privacy
 	// Denials remembers the denials that a lookup cannot find by the names of counters. It may be nil.
 	Denials *search.Denials
-	// Aliases remembers the clients and the labels that stores send. It may be nil.
+	// Aliases saves the clients and the labels that stores send. It may be nil.
 	Aliases *search.Aliases
 }
 

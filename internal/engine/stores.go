@@ -104,11 +104,16 @@ func (e *Engine) noteAlias(req *limit.Request, counter []byte, v *limit.Verdict)
 	}
 	use := search.AliasUse{
 		Counter: counter, Client: req.Client, Label: req.Limit.Label, Limit: req.Limit.NominalLimit,
-		UsedUp: v.Remaining == 0, ResetAfter: v.ResetAfter,
+		UsedUp: v.Remaining == 0, ResetAfter: v.ResetAfter, Secret: isCredential(req),
 	}
-	e.cfg.Aliases.Note(e.cfg.Now(), &use, func() search.Alias {
-		counted, _ := rules.ParseCounter(countername.Unmarked(counter))
-		return search.Alias{Key: counted.Client, Client: e.clientName(req), Label: strings.Clone(req.Limit.Label)}
+	if v.Rule.Algorithm != limit.TokenBucket { // a store's timer is a bucket with a window of years
+		use.Window = v.Rule.Window
+	}
+	e.cfg.Aliases.Note(e.cfg.Now(), &use, func() string {
+		if !use.Secret && countername.SpellingOf(counter) == countername.Secret { // the rules hide this key
+			return countername.HideKey(e.clientName(req))
+		}
+		return e.clientName(req)
 	})
 }
 

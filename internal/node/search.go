@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/search"
@@ -20,8 +21,18 @@ func (n *Node) searchOwn(ctx context.Context, seed owner.Seed, q *search.Query) 
 		return search.Answer{}
 	}
 	answer.Denials = n.denials.Of(n.clock.Now(), q)
-	answer.Aliases = n.aliases.Of(n.clock.Now(), q)
+	answer.Aliases = append(n.aliases.Of(n.clock.Now(), q), answer.Aliases...)
 	return answer
+}
+
+// aliasTable returns the cluster's counters as the place for aliases. Until the counters are converted, a member may not
+// know records, and a record could not name its counter without revealing the key.
+func (n *Node) aliasTable() search.AliasTable {
+	return search.AliasTable{
+		Now:        n.clock.Now,
+		IsReady:    func() bool { return n.counterPhase() == countername.Converted },
+		DecideEach: n.router.DecideEach,
+	}
 }
 
 // answerSearch is searchOwn for another member.

@@ -120,6 +120,25 @@ func TestAStoresCustomersAreFoundAfterAHandoff(t *testing.T) {
 	})
 }
 
+func TestAStoresClientIsFoundAfterARestart(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		s := newSite(t, "secret", 1, rules.PlainNames, "tiers: {default: []}", inDirectories(t))
+		defer s.stop()
+		lockOut(t, s.nodes[0], "frank")
+		s.stop()
+		s.nodes[0] = start(t, s.config(0))
+		found := findCustomer(t, s.nodes[0], "frank", status.CustomerDenied)
+		if len(found.Limits) != 2 || found.Limits[1].Name != "login" {
+			t.Fatalf("got %+v", found.Limits)
+		}
+		if _, err := s.nodes[0].ResetCustomer(t.Context(), *found.Limits[1].Reset, "ann"); err != nil {
+			t.Fatal(err)
+		}
+		findCustomer(t, s.nodes[0], "frank", status.CustomerAllowed)
+	})
+}
+
 func TestListsApplyToTheClientOfAStore(t *testing.T) {
 	t.Parallel()
 	const lists = `

@@ -22,7 +22,9 @@ func (f *findings) aliasedKeys() *search.Query {
 	return &q
 }
 
+// applyAliases gives the counters their aliases, and notes if any may be missing.
 func (f *findings) applyAliases() {
+	f.missed = cmp.Or(f.missed, f.aliases.Check())
 	for i := range f.counters {
 		f.counters[i].alias = f.aliases.Of(f.counters[i].Counter)
 	}

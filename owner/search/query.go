@@ -76,7 +76,7 @@ func overlap(a, b []string) bool {
 	return slices.ContainsFunc(a, func(value string) bool { return slices.Contains(b, value) })
 }
 
-// texts returns byte strings of which the name of each selected counter contains at least one.
+// texts returns byte strings of which the name of each selected counter or record contains at least one.
 func (q *Query) texts() (texts [][]byte) {
 	values := slices.Concat(q.Clients, q.Accounts, q.Attributes)
 	for _, text := range q.Addresses {
@@ -95,7 +95,7 @@ func (q *Query) texts() (texts [][]byte) {
 			texts = append(texts, countername.ReadablePart(value))
 		}
 	}
-	return texts
+	return append(texts, q.recordTexts()...)
 }
 
 func containsAny(name []byte, texts [][]byte) bool {

@@ -5,7 +5,7 @@
 // Any other partition, such as one that is moving or whose owner has not answered, is read page by page.
 //
 // The name of a counter does not always tell who has used it. So each node also remembers whom such counters have
-// denied; see [Denials]. Likewise, it remembers whose counters those of stores are; see [Aliases].
+// denied; see [Denials]. The clients of stores' counters are in records among the counters; see [Aliases].
 //
 // This package carries no promise of compatibility.
 package search
@@ -28,6 +28,10 @@ const (
 	MaxCounters = 10_000
 	// maxNameBytes bounds the names in a result, so that it fits into one message.
 	maxNameBytes = 4 << 20
+	// maxAnswerAliasBytes bounds the saved aliases in a member's answer. Its other partitions are read page by page.
+	maxAnswerAliasBytes = 1 << 20
+	// maxAliases is the most aliases that a search returns. Only an export asks for nearly that many.
+	maxAliases = 1 << 20
 	// askTime is how long a member has to answer, before its partitions are read page by page.
 	askTime = 2 * time.Second
 	// partitionsPerTurn is how many partitions a scan reads before it lets checks have the CPU.
@@ -45,7 +49,7 @@ type Result struct {
 	// Truncated reports that further counters were left out.
 	Truncated bool
 
-	nameBytes int
+	nameBytes, aliasBytes int
 }
 
 func (r *Result) add(counter owner.Found) {
@@ -57,25 +61,44 @@ func (r *Result) add(counter owner.Found) {
 	r.nameBytes += len(counter.Name)
 }
 
+func (r *Result) addAlias(alias Alias) {
+	if len(r.Aliases) == maxAliases {
+		r.Truncated = true
+		return
+	}
+	r.Aliases = append(r.Aliases, alias)
+	r.aliasBytes += alias.size()
+}
+
+// addSelected adds a counter, or the alias in a record, if the query selects it.
+func (r *Result) addSelected(found owner.Found, q *Query, selectsAlias func(*Alias) bool) {
+	alias, isRecord := aliasIn(&found)
+	switch {
+	case isRecord && found.Used && selectsAlias(&alias):
+		r.addAlias(alias)
+	case !isRecord && !r.Truncated && q.Selects(found.Name):
+		r.add(found)
+	}
+}
+
 // An Answer is the result of one member.
 type Answer struct {
 	Result
 	Partitions []int // those that the member has scanned
 }
 
-// Scan searches the partitions that a table decides for. It stops early if ctx ends.
+// Scan searches the partitions that a table decides for. It stops early if ctx ends, or if the aliases fill a message.
 func Scan(ctx context.Context, table *owner.Table, partitions int, now func() int64, q *Query) (answer Answer) {
 	texts := q.texts()
-	for partition := 0; partition < partitions && ctx.Err() == nil; partition++ {
+	selectsAlias := q.aliasSelector()
+	for partition := 0; partition < partitions && ctx.Err() == nil && answer.aliasBytes < maxAnswerAliasBytes; partition++ {
 		candidates, err := table.Search(partition, now(), texts)
 		if err != nil {
 			continue
 		}
 		answer.Partitions = append(answer.Partitions, partition)
 		for _, counter := range candidates {
-			if !answer.Truncated && q.Selects(counter.Name) {
-				answer.add(counter)
-			}
+			answer.addSelected(counter, q, selectsAlias)
 		}
 		if len(answer.Partitions)%partitionsPerTurn == 0 {
 			runtime.Gosched()
@@ -103,7 +126,9 @@ func Run(ctx context.Context, cluster Cluster, q *Query) (Result, error) {
 			result.add(counter)
 		}
 		result.Denials = append(result.Denials, answer.Denials...)
-		result.Aliases = append(result.Aliases, answer.Aliases...)
+		for _, alias := range answer.Aliases {
+			result.addAlias(alias)
+		}
 		result.Truncated = result.Truncated || answer.Truncated
 		for _, partition := range answer.Partitions {
 			scanned[partition] = true
@@ -112,12 +137,13 @@ func Run(ctx context.Context, cluster Cluster, q *Query) (Result, error) {
 	texts := q.texts()
 	var rest []int
 	for partition, done := range scanned {
-		if !done && len(texts) > 0 { // a query for aliases alone selects no counter
+		if !done && len(texts) > 0 {
 			rest = append(rest, partition)
 		}
 	}
+	selectsAlias := q.aliasSelector()
 	err := listing.ListHeld(ctx, cluster, rest, func(page *listing.Page) error {
-		result.addPage(page, q, texts)
+		result.addPage(page, q, texts, selectsAlias)
 		return nil
 	})
 	switch {
@@ -149,14 +175,15 @@ func askMembers(ctx context.Context, cluster Cluster, q *Query) []Answer {
 	return answers
 }
 
-func (r *Result) addPage(page *listing.Page, q *Query, texts [][]byte) {
+func (r *Result) addPage(page *listing.Page, q *Query, texts [][]byte, selectsAlias func(*Alias) bool) {
 	for i := range page.Entries {
 		entry := &page.Entries[i]
 		isIdle := entry.IsOnlyTotal() && page.InUse[i] == 0
-		if !isIdle && containsAny(entry.Name, texts) && q.Selects(entry.Name) {
+		if !isIdle && containsAny(entry.Name, texts) {
 			now := time.Now().UnixNano() // the times in a page are relative
-			used := entry.Rule.FreshAt(entry.Rule.Receive(entry.State, now)) > now || page.InUse[i] > 0
-			r.add(owner.Found{Name: entry.Name, Rule: entry.Rule, Used: used})
+			freshAt := entry.Rule.FreshAt(entry.Rule.Receive(entry.State, now))
+			used := freshAt > now || page.InUse[i] > 0
+			r.addSelected(owner.Found{Name: entry.Name, Rule: entry.Rule, Used: used, FreshAt: freshAt}, q, selectsAlias)
 		}
 	}
 }

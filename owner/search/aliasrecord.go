@@ -1,0 +1,94 @@
+package search
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math/bits"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// A record is an ordinary counter whose name is an alias, so it moves, is replicated and is stored like any other. It
+// has a sliding window that never fills up, and so lasts for one window after its latest charge. Its name is:
+//
+//	recordPrefix
+//	the counter's name, the client and the label, each after its length as a uvarint
+//	the limit, and the window in seconds, as varints
+
+const (
+	// recordPrefix stands for a client without an id, so no rule names a counter like this.
+	recordPrefix = "\x00\x00alias"
+	// lostPrefix begins the record of an alias without a counter.
+	lostPrefix = recordPrefix + "\x00"
+	// recordGrace is how long a record outlasts its counter at least.
+	recordGrace = 10 * time.Second
+	// maxNetworkTexts is for how many networks a scan looks. For more, it is faster to read all records.
+	maxNetworkTexts = 16
+)
+
+// recordLife returns how long the record of a counter lasts. It adds a quarter, so that few requests have to renew the
+// record. It rounds up to three binary digits, so that records need few rules.
+func recordLife(counterLife time.Duration) time.Duration {
+	counterLife = min(max(counterLife, 0), limit.MaxWindow)
+	seconds := int64((counterLife + counterLife/4 + recordGrace) / time.Second)
+	step := int64(1) << (bits.Len64(uint64(seconds)) - 3) //nolint:gosec // it is positive
+	return min(time.Duration((seconds/step+1)*step)*time.Second, limit.MaxWindow)
+}
+
+func recordRule(life time.Duration) *algorithm.Rule {
+	spec := limit.Spec{Algorithm: limit.SlidingWindow, Limit: limit.MaxLimit, Window: life, Durability: limit.DurabilitySync}
+	rule, err := algorithm.NewRule(spec)
+	if err != nil {
+		panic("search: the rule of a record is invalid: " + err.Error())
+	}
+	rule.OnFailure = limit.FailDeny
+	rule.Quiet = true
+	return rule
+}
+
+func recordName(a *Alias, life time.Duration) []byte {
+	name := []byte(recordPrefix)
+	for _, part := range []string{string(a.Counter), a.Client, a.Label} {
+		name = append(name, rules.CounterPart(part)...)
+	}
+	name = binary.AppendVarint(name, a.Limit)
+	return binary.AppendVarint(name, int64(life/time.Second))
+}
+
+// aliasIn returns the alias in a record. It returns false for any other counter.
+func aliasIn(record *owner.Found) (Alias, bool) {
+	rest, isRecord := bytes.CutPrefix(record.Name, []byte(recordPrefix))
+	if !isRecord {
+		return Alias{}, false
+	}
+	var parts [3][]byte
+	for i := range parts {
+		length, size := binary.Uvarint(rest)
+		if size <= 0 || length > uint64(len(rest)-size) {
+			return Alias{}, false
+		}
+		parts[i] = rest[size:][:length:length]
+		rest = rest[size:][length:]
+	}
+	nominal, size := binary.Varint(rest)
+	savedAt := record.FreshAt - int64(record.Rule.Window)
+	return Alias{Counter: parts[0], Client: string(parts[1]), Label: string(parts[2]), Limit: nominal, At: savedAt}, size > 0
+}
+
+// recordTexts returns the texts of the selected records that the texts for the query's clients do not find.
+func (q *Query) recordTexts() (texts [][]byte) {
+	if q.AllAliases || len(q.Networks) > maxNetworkTexts {
+		return [][]byte{[]byte(recordPrefix)}
+	}
+	for _, network := range q.Networks {
+		texts = append(texts, rules.CounterPart(network))
+	}
+	if len(q.Clients)+len(q.Networks) > 0 {
+		texts = append(texts, []byte(lostPrefix))
+	}
+	return texts
+}

@@ -1,0 +1,110 @@
+package search
+
+import (
+	"context"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+const (
+	// recordsPerBatch is how many records are saved at a time.
+	recordsPerBatch = 512
+	// savePause lets the aliases of a busy node share messages.
+	savePause = 5 * time.Millisecond
+	// retryPause follows a batch of which little could be saved.
+	retryPause = 500 * time.Millisecond
+	// flushTime is how long Flush goes on.
+	flushTime = time.Second
+)
+
+// An AliasTable is where the records of aliases are saved.
+type AliasTable struct {
+	Now func() int64
+	// IsReady reports whether the cluster may have records.
+	IsReady func() bool
+	// DecideEach is documented at forward.Router.
+	DecideEach func(ctx context.Context, calls []owner.Call, answer func(i int, v *limit.Verdict, err error))
+}
+
+// Run saves the aliases as soon as they are noted, until ctx ends. It repeats a save until an owner has confirmed it.
+func (a *Aliases) Run(ctx context.Context, table AliasTable) {
+	wake := make(chan struct{}, 1)
+	a.mu.Lock()
+	a.wake = wake
+	a.mu.Unlock()
+	for {
+		for !a.saveAll(ctx, table) {
+			a.dropEnded(table.Now())
+			if wait.Sleep(ctx, retryPause) != nil {
+				return
+			}
+		}
+		if wait.Sleep(ctx, savePause) != nil {
+			return
+		}
+		select {
+		case <-wake:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// Flush tries to save the remaining aliases of a node that leaves, even if ctx has ended.
+func (a *Aliases) Flush(ctx context.Context, table AliasTable) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), flushTime)
+	defer cancel()
+	a.saveAll(ctx, table)
+}
+
+// saveAll saves batches for as long as they are full and mostly succeed. It returns false if an alias could not be saved.
+func (a *Aliases) saveAll(ctx context.Context, table AliasTable) bool {
+	for {
+		batch := a.someUnsaved(recordsPerBatch)
+		if len(batch) == 0 {
+			return true
+		}
+		if ctx.Err() != nil || !table.IsReady() {
+			return false
+		}
+		saved := saveBatch(ctx, table, batch)
+		a.noteSaved(saved)
+		if len(batch) < recordsPerBatch || len(saved) < len(batch)/2 {
+			return len(saved) == len(batch)
+		}
+	}
+}
+
+// saveBatch returns the aliases that it has saved.
+func saveBatch(ctx context.Context, table AliasTable, batch []*notedAlias) (saved []*notedAlias) {
+	calls := make([]owner.Call, len(batch))
+	ruleOf := map[time.Duration]*algorithm.Rule{}
+	for i, noted := range batch {
+		if ruleOf[noted.life] == nil {
+			ruleOf[noted.life] = recordRule(noted.life)
+		}
+		calls[i].Charge = algorithm.Charge{Counter: noted.recordName(), Rule: ruleOf[noted.life], Mode: algorithm.Take, Cost: 1}
+	}
+	table.DecideEach(ctx, calls, func(i int, v *limit.Verdict, err error) {
+		if err == nil && v.Allowed && verdicts.ByOwner(v.Source) {
+			saved = append(saved, batch[i])
+		}
+	})
+	return saved
+}
+
+// recordName hides a credential in a legacy name, which may have been noted before the cluster converted its counters.
+func (n *notedAlias) recordName() []byte {
+	stored := n.Alias
+	if n.secret {
+		stored.Counter = countername.Spell(stored.Counter, countername.Hidden)
+	}
+	stored.Counter = countername.Unmarked(stored.Counter)
+	return recordName(&stored, n.life)
+}
