@@ -71,7 +71,9 @@ func (o *olderMembers) note(members []membership.Member, now int64) {
 }
 
 // countsCredentials reports whether a key with a legacy name may be a credential.
-func (n *Node) countsCredentials() bool { return n.cfg.KeysAreCredentials() || n.SawCredential() }
+func (n *Node) countsCredentials() bool {
+	return n.cfg.KeysAreCredentials() || n.SawCredential() || n.converter.foundCredential.Load()
+}
 
 // legacySpelling returns the spelling for a legacy name, which does not say whether its key is a credential.
 func (n *Node) legacySpelling() countername.Spelling {
@@ -94,6 +96,8 @@ type converter struct {
 	next    time.Time // no step is taken before then
 
 	problem atomic.Pointer[string] // why the latest step has failed; the status reads it
+
+	foundCredential atomic.Bool // see lookForCredentials
 
 	mustRewrite bool // the files have counters that the table has dropped
 	mustScan    bool // the tables may have quotas under their tiers' names, which only the rules can tell
@@ -197,6 +201,9 @@ func (c *converter) convert(ctx context.Context, recorded countername.Phase) err
 	if err := c.waitForHolds(ctx); err != nil {
 		return err
 	}
+	if err := c.lookForCredentials(ctx); err != nil {
+		return err
+	}
 	if err := c.copyTwice(ctx); err != nil {
 		return err
 	}
@@ -211,6 +218,20 @@ func (c *converter) convert(ctx context.Context, recorded countername.Phase) err
 	}
 	n.cfg.Logger.Info("the counters have been converted to hide API keys; a rollback to an earlier version would lose their usage")
 	return nil
+}
+
+// lookForCredentials learns from the records of aliases whether other nodes have counted credentials. A record would
+// otherwise become readable with its counter, and no later request would hide it.
+func (c *converter) lookForCredentials(ctx context.Context) error {
+	if c.node.countsCredentials() {
+		return nil
+	}
+	return c.node.listHeldCounters(ctx, func(page *listing.Page) error {
+		if slices.ContainsFunc(page.Entries, func(e owner.Entry) bool { return countername.IsLegacyAlias(e.Name) }) {
+			c.foundCredential.Store(true)
+		}
+		return nil
+	})
 }
 
 // copyTwice copies the counters to their new names. The second copy repairs those that were charged or refunded while

@@ -7,7 +7,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/search"
@@ -25,12 +24,12 @@ func (n *Node) searchOwn(ctx context.Context, seed owner.Seed, q *search.Query) 
 	return answer
 }
 
-// aliasTable returns the cluster's counters as the place for aliases. Until the counters are converted, a member may not
-// know records, and a record could not name its counter without revealing the key.
+// aliasTable returns the cluster's counters as the place for aliases. A member of an earlier version would not find
+// their records.
 func (n *Node) aliasTable() search.AliasTable {
 	return search.AliasTable{
 		Now:        n.clock.Now,
-		IsReady:    func() bool { return n.counterPhase() == countername.Converted },
+		IsReady:    func() bool { return !n.HasOlderMembers() },
 		DecideEach: n.router.DecideEach,
 	}
 }

@@ -122,10 +122,18 @@ func TestAnAliasWaitsUntilItCanBeSaved(t *testing.T) {
 	}
 	w.isDown = false
 	w.save()
-	if len(w.saved(q)) != 1 || bytes.Contains(w.saves[0], []byte("sk_live")) {
-		t.Errorf("the node has saved %q", w.saves)
+	if len(w.saved(q)) != 1 || !countername.IsOutdated(w.saves[0]) {
+		t.Fatalf("the node has saved %q", w.saves)
 	}
-	if _, isCounter := rules.ParseCounter(w.saves[0]); isCounter || countername.IsOutdated(w.saves[0]) {
+	hide := func(counter []byte) []byte { return countername.Spell(counter, countername.Secret) }
+	converted := countername.ConvertAlias(w.saves[0], hide)
+	want := recordName(&notedAlias{
+		Alias: Alias{Counter: hide(use.Counter), Client: hidden, Label: use.Label, Limit: use.Limit}, life: recordLife(time.Hour),
+	})
+	if !bytes.Equal(converted, want) || bytes.Contains(converted, []byte("sk_live")) || countername.IsOutdated(converted) {
+		t.Errorf("the conversion makes %q, want %q", converted, want)
+	}
+	if _, isCounter := rules.ParseCounter(converted); isCounter {
 		t.Error("a record passes for the counter of a rule")
 	}
 }
@@ -170,10 +178,10 @@ func FuzzRecord(f *testing.F) {
 	f.Add([]byte("counter"), "ann", "login", int64(3))
 	f.Fuzz(func(t *testing.T, counter []byte, client, label string, nominal int64) {
 		rule := recordRule(time.Minute)
-		aliasIn(&owner.Found{Name: append([]byte(recordPrefix), counter...), Rule: rule})
-		name := recordName(&Alias{Counter: counter, Client: client, Label: label, Limit: nominal}, time.Minute)
+		aliasIn(&owner.Found{Name: append([]byte(countername.CurrentAlias), counter...), Rule: rule})
+		name := recordName(&notedAlias{Alias: Alias{Counter: counter, Client: client, Label: label, Limit: nominal}, life: time.Minute})
 		got, ok := aliasIn(&owner.Found{Name: name, Rule: rule})
-		if !ok || !bytes.Equal(got.Counter, counter) || got.Client != client || got.Label != label || got.Limit != nominal {
+		if !ok || !bytes.Equal(got.Counter, countername.Unmarked(counter)) || got.Client != client || got.Label != label || got.Limit != nominal {
 			t.Errorf("got %+v, %v", got, ok)
 		}
 	})

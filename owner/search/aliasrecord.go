@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -15,15 +16,13 @@ import (
 // A record is an ordinary counter whose name is an alias, so it moves, is replicated and is stored like any other. It
 // has a sliding window that never fills up, and so lasts for one window after its latest charge. Its name is:
 //
-//	recordPrefix
+//	countername.CurrentAlias or countername.LegacyAlias
 //	the counter's name, the client and the label, each after its length as a uvarint
 //	the limit, and the window in seconds, as varints
 
 const (
-	// recordPrefix stands for a client without an id, so no rule names a counter like this.
-	recordPrefix = "\x00\x00alias"
 	// lostPrefix begins the record of an alias without a counter.
-	lostPrefix = recordPrefix + "\x00"
+	lostPrefix = countername.CurrentAlias + "\x00"
 	// recordGrace is how long a record outlasts its counter at least.
 	recordGrace = 10 * time.Second
 	// maxNetworkTexts is for how many networks a scan looks. For more, it is faster to read all records.
@@ -50,18 +49,24 @@ func recordRule(life time.Duration) *algorithm.Rule {
 	return rule
 }
 
-func recordName(a *Alias, life time.Duration) []byte {
-	name := []byte(recordPrefix)
-	for _, part := range []string{string(a.Counter), a.Client, a.Label} {
+func recordName(a *notedAlias) []byte {
+	name := []byte(countername.CurrentAlias)
+	if a.secret && countername.IsLegacy(a.Counter) {
+		name = []byte(countername.LegacyAlias)
+	}
+	for _, part := range []string{string(countername.Unmarked(a.Counter)), a.Client, a.Label} {
 		name = append(name, rules.CounterPart(part)...)
 	}
 	name = binary.AppendVarint(name, a.Limit)
-	return binary.AppendVarint(name, int64(life/time.Second))
+	return binary.AppendVarint(name, int64(a.life/time.Second))
 }
 
 // aliasIn returns the alias in a record. It returns false for any other counter.
 func aliasIn(record *owner.Found) (Alias, bool) {
-	rest, isRecord := bytes.CutPrefix(record.Name, []byte(recordPrefix))
+	rest, isRecord := bytes.CutPrefix(record.Name, []byte(countername.CurrentAlias))
+	if !isRecord {
+		rest, isRecord = bytes.CutPrefix(record.Name, []byte(countername.LegacyAlias))
+	}
 	if !isRecord {
 		return Alias{}, false
 	}
@@ -82,7 +87,7 @@ func aliasIn(record *owner.Found) (Alias, bool) {
 // recordTexts returns the texts of the selected records that the texts for the query's clients do not find.
 func (q *Query) recordTexts() (texts [][]byte) {
 	if q.AllAliases || len(q.Networks) > maxNetworkTexts {
-		return [][]byte{[]byte(recordPrefix)}
+		return [][]byte{[]byte(countername.AnyAlias)}
 	}
 	for _, network := range q.Networks {
 		texts = append(texts, rules.CounterPart(network))

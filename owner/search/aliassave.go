@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/limit"
@@ -89,7 +88,7 @@ func saveBatch(ctx context.Context, table AliasTable, batch []*notedAlias) (save
 		if ruleOf[noted.life] == nil {
 			ruleOf[noted.life] = recordRule(noted.life)
 		}
-		calls[i].Charge = algorithm.Charge{Counter: noted.recordName(), Rule: ruleOf[noted.life], Mode: algorithm.Take, Cost: 1}
+		calls[i].Charge = algorithm.Charge{Counter: recordName(noted), Rule: ruleOf[noted.life], Mode: algorithm.Take, Cost: 1}
 	}
 	table.DecideEach(ctx, calls, func(i int, v *limit.Verdict, err error) {
 		if err == nil && v.Allowed && verdicts.ByOwner(v.Source) {
@@ -97,14 +96,4 @@ func saveBatch(ctx context.Context, table AliasTable, batch []*notedAlias) (save
 		}
 	})
 	return saved
-}
-
-// recordName hides a credential in a legacy name, which may have been noted before the cluster converted its counters.
-func (n *notedAlias) recordName() []byte {
-	stored := n.Alias
-	if n.secret {
-		stored.Counter = countername.Spell(stored.Counter, countername.Hidden)
-	}
-	stored.Counter = countername.Unmarked(stored.Counter)
-	return recordName(&stored, n.life)
 }

@@ -134,7 +134,7 @@ func appendParts(dst, before, part, after []byte) []byte {
 
 // IsOutdated reports whether a converted cluster counts under another name, because this name has a readable key
 // without a mark, or lacks its period.
-func IsOutdated(name []byte) bool { return lacksPeriod(name) || IsLegacy(name) }
+func IsOutdated(name []byte) bool { return lacksPeriod(name) || IsLegacy(name) || IsLegacyAlias(name) }
 
 // IsConverted reports whether only a cluster that has begun the conversion counts under this name.
 func IsConverted(name []byte) bool {

@@ -51,11 +51,16 @@ func (b *Backups) renamed(entries []owner.Entry, spelling countername.Spelling) 
 // newName returns the current name of an outdated counter. The key gets the given spelling, unless the rules say
 // that it is no credential.
 func (b *Backups) newName(e *owner.Entry, spelling countername.Spelling) []byte {
-	name := b.Book.Rules().CurrentName(e.Name, &e.Rule.Spec)
-	if b.Settings.IsPublic(countername.Key(name)) {
-		spelling = countername.Readable
+	spell := func(name []byte) []byte {
+		if b.Settings.IsPublic(countername.Key(name)) {
+			return countername.Spell(name, countername.Readable)
+		}
+		return countername.Spell(name, spelling)
 	}
-	return countername.Spell(name, spelling)
+	if countername.IsLegacyAlias(e.Name) {
+		return countername.ConvertAlias(e.Name, spell)
+	}
+	return spell(b.Book.Rules().CurrentName(e.Name, &e.Rule.Spec))
 }
 
 // convertNames gives the outdated counters their new names, once the cluster has been converted.
