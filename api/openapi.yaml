@@ -2969,6 +2969,7 @@ components:
       description: >-
         The client's own key or IP address, if `key` is made from it. Bans and exemptions apply to both. With a `limit`,
         operators see and find the counter under this name. It is as secret as `key`. Over 512 bytes, it is hashed like `key`.
+        If `key` has the first address of an IPv6 network that counts as one client, this is that network.
       type: string
       nullable: true
 

@@ -31,7 +31,8 @@ type Request struct {
 	Key string
 	// Client is the client's own key or IP address, if Key is made from it, as "rl:frank" is from "frank". It is as
 	// secret as Key. The lists blocked and exempt apply to both. With a Limit, operators see and find the counter
-	// under Client. Package client does not send it.
+	// under Client. If Key has the first address of an IPv6 network that counts as one client, Client is that network,
+	// such as "2001:db8:0:100::/56". Package client sends Client only in that case.
 	Client string
 	// Route is what the client calls: "METHOD /path", or any other name. It may be empty.
 	Route string

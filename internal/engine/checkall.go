@@ -189,6 +189,9 @@ func (b *batch) decided(k int, v *limit.Verdict, err error) {
 		b.engine.cfg.Metrics.Decided(v, b.stripe)
 		b.hop.add(v)
 		b.engine.record(b.calls[k].Counter, isCredential(req), b.calls[k].Mode, v)
+		if req.Client != "" {
+			b.engine.noteNetwork(req, v)
+		}
 		if !v.Allowed {
 			b.engine.noteDenyingCounter(&b.reqs[b.indexes[k]], b.calls[k].Counter, v)
 		}

@@ -102,6 +102,9 @@ func (e *Engine) decide(ctx context.Context, set *rules.Set, req *limit.Request,
 		return nil
 	}
 	e.cfg.Metrics.Decided(&s.verdict[0], s.stripe)
+	if req.Client != "" {
+		e.noteNetwork(req, v)
+	}
 	if !v.Allowed && s.terms.Mode == algorithm.Take {
 		e.noteDenial(req, s.matches.Winners, v)
 	}

@@ -19,16 +19,24 @@ func clientOf(req *limit.Request) string {
 }
 
 // asClient returns the request as it would be with its Client as the key. For a ban, a Client that is an address or a
-// network also tells where the request comes from, and is returned as from. It does not for an exemption, because
-// visitors may choose their keys.
+// network also tells where the request comes from, and is returned as from. A network must contain the request's IP, if
+// there is one. Neither holds for an exemption, because visitors may choose their keys.
 func asClient(req *limit.Request, kind EntityKind) (own limit.Request, from netip.Prefix) {
 	own = *req
 	own.Key = clientOf(req)
 	text, _, _ := strings.Cut(own.Key, "/")
-	if kind == BlockedEntity && !req.IP.IsValid() && !req.Claimed && address.IsPossible(text) {
-		from, _ = address.ParsePrefix(own.Key)
-		own.IP = from.Addr()
+	if kind != BlockedEntity || !address.IsPossible(text) {
+		return own, from
 	}
+	named, _ := address.ParsePrefix(own.Key)
+	switch {
+	case req.IP.IsValid() && isVisitorsNetwork(named) && (named.Contains(req.IP) || named.Contains(req.FullIP)):
+		return own, named
+	case req.IP.IsValid() || req.Claimed:
+		return own, from
+	}
+	from = named
+	own.IP = from.Addr()
 	subnet := netip.PrefixFrom(own.IP, address.SubnetBits)
 	if from.IsSingleIP() && own.IP.Is6() && subnet == subnet.Masked() {
 		from = subnet

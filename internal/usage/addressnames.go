@@ -48,6 +48,10 @@ func isUsualNetwork(network string) bool {
 func (v *View) searchClient(ctx context.Context, set *rules.Set, req limit.Request, f *findings) []limit.Request {
 	names := v.namesOf(set, req)
 	v.search(ctx, f, v.queryFor(set, names))
+	if wide := v.wideNames(set, req, f); len(wide) > 0 {
+		v.search(ctx, f, v.queryFor(set, wide))
+		names = append(names, wide...)
+	}
 	inUse := map[string]bool{}
 	for _, alias := range f.aliases {
 		inUse[alias.Client] = true

@@ -72,7 +72,7 @@ func (v *View) addAddressBan(found *status.Lookup, set *rules.Set) {
 // another part of that network is then as good as the visitor's own.
 func onlyCountedNetwork(found *status.Lookup) (counted netip.Prefix) {
 	for _, l := range found.Limits {
-		if l.Shared || l.Used == 0 && l.Origin != status.OriginCode {
+		if l.Shared || l.Used == 0 && l.Origin != status.OriginCode && !isNetwork(l.Subject.Name) {
 			continue
 		}
 		network, _ := clientname.Network(l.Subject.Name)

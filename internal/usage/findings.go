@@ -149,7 +149,7 @@ func (v *View) countersOf(set *rules.Set, req *limit.Request, f *findings) (own 
 		default:
 			belongs = isForAddress(req) && c.Others[byIP] != "" || hasValues(req, c.Others)
 		}
-		if belongs && agrees(req, c.Others) {
+		if belongs && agrees(req, c.Others) && !c.isNeighborOf(req) {
 			own = append(own, c)
 		}
 	}

@@ -67,6 +67,7 @@ func (v *View) lookUp(ctx context.Context, set *rules.Set, req limit.Request, f 
 	slices.SortStableFunc(client.rows, dryRunsLast)
 	found.Limits = v.clientLimits(set, req, client.rows)
 	v.showAliases(&found, client.rows, f, names)
+	showWideNetwork(&found, &req)
 	v.showHidden(&found, client.rows, f)
 	v.addDecision(&found, set, client)
 	v.addActions(&found, set, client.rows)

@@ -42,6 +42,7 @@ type world struct {
 	former  map[rules.EntityName][]rules.FormerCounter
 	listErr error // of listings and searches
 	denials search.Denials
+	aliases search.Aliases
 
 	listings int                     // how often the counters were listed or searched
 	isLate   func(*owner.Call) bool  // reports whether the owner misses the deadline of a peek; it may be nil
@@ -66,6 +67,7 @@ func newWorldInPhase(t tester, phase countername.Phase, names rules.Names, file 
 	holds := hold.NewRegistry(hold.Config{Holder: 1, Partitions: 4, Locate: w.table.Locate, Now: clock, Send: func(owner.Call, bool) {}})
 	w.engine = engine.New(engine.Config{
 		Rules: w, Counters: w, Holds: holds, Now: clock, Namer: w.namer, NamerReady: namerReady, Privacy: privacy, Denials: &w.denials,
+		Aliases:     &w.aliases,
 		Phase:       func() countername.Phase { return phase },
 		RegionShare: func(r *algorithm.Rule) *algorithm.Rule { return r.WithPart(r.PartOf(0, 1, 2)) }, // one of two regions
 	})
@@ -166,6 +168,7 @@ func (w *world) search(ctx context.Context, q *search.Query) (search.Result, err
 		return search.Result{}, w.listErr
 	}
 	result, err := w.table.Search(ctx, w.now.UnixNano(), q)
+	result.Aliases = w.aliases.Of(w.now.UnixNano(), q)
 	result.Denials = w.denials.Of(w.now.UnixNano(), q)
 	return result, err
 }

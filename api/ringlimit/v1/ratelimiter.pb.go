@@ -421,6 +421,9 @@ type CheckRequest struct {
 	// The client's whole IPv6 address, if ip has only its prefix. Only the lists blocked and
 	// exempt use it. Leave it empty if ip is the whole address.
 	FullIp string `protobuf:"bytes,18,opt,name=full_ip,json=fullIp,proto3" json:"full_ip,omitempty"`
+	// The IPv6 network that counts as one client, such as "2001:db8:0:100::/56", if key has only
+	// its first address. Lookups, resets and bans of any address in it then reach the client.
+	KeyNetwork string `protobuf:"bytes,23,opt,name=key_network,json=keyNetwork,proto3" json:"key_network,omitempty"`
 	// Additional values that rules can count by: at most 32, of at most 512 bytes each.
 	Attributes map[string]string `protobuf:"bytes,6,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Return the result without charging anything.
@@ -528,6 +531,13 @@ func (x *CheckRequest) GetIp() string {
 func (x *CheckRequest) GetFullIp() string {
 	if x != nil {
 		return x.FullIp
+	}
+	return ""
+}
+
+func (x *CheckRequest) GetKeyNetwork() string {
+	if x != nil {
+		return x.KeyNetwork
 	}
 	return ""
 }
@@ -806,6 +816,7 @@ type RefundRequest struct {
 	Tier       string                 `protobuf:"bytes,4,opt,name=tier,proto3" json:"tier,omitempty"`
 	Ip         string                 `protobuf:"bytes,5,opt,name=ip,proto3" json:"ip,omitempty"`
 	FullIp     string                 `protobuf:"bytes,18,opt,name=full_ip,json=fullIp,proto3" json:"full_ip,omitempty"`
+	KeyNetwork string                 `protobuf:"bytes,23,opt,name=key_network,json=keyNetwork,proto3" json:"key_network,omitempty"`
 	Attributes map[string]string      `protobuf:"bytes,6,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	Claimed    bool                   `protobuf:"varint,9,opt,name=claimed,proto3" json:"claimed,omitempty"`
 	// The limits to refund, each identified by its name and tier. If empty, all limits are
@@ -892,6 +903,13 @@ func (x *RefundRequest) GetFullIp() string {
 	return ""
 }
 
+func (x *RefundRequest) GetKeyNetwork() string {
+	if x != nil {
+		return x.KeyNetwork
+	}
+	return ""
+}
+
 func (x *RefundRequest) GetAttributes() map[string]string {
 	if x != nil {
 		return x.Attributes
@@ -959,6 +977,7 @@ type ReserveRequest struct {
 	Tier       string            `protobuf:"bytes,4,opt,name=tier,proto3" json:"tier,omitempty"`
 	Ip         string            `protobuf:"bytes,5,opt,name=ip,proto3" json:"ip,omitempty"`
 	FullIp     string            `protobuf:"bytes,18,opt,name=full_ip,json=fullIp,proto3" json:"full_ip,omitempty"`
+	KeyNetwork string            `protobuf:"bytes,23,opt,name=key_network,json=keyNetwork,proto3" json:"key_network,omitempty"`
 	Attributes map[string]string `protobuf:"bytes,6,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	Peek       bool              `protobuf:"varint,7,opt,name=peek,proto3" json:"peek,omitempty"`
 	Explain    bool              `protobuf:"varint,8,opt,name=explain,proto3" json:"explain,omitempty"`
@@ -1049,6 +1068,13 @@ func (x *ReserveRequest) GetIp() string {
 func (x *ReserveRequest) GetFullIp() string {
 	if x != nil {
 		return x.FullIp
+	}
+	return ""
+}
+
+func (x *ReserveRequest) GetKeyNetwork() string {
+	if x != nil {
+		return x.KeyNetwork
 	}
 	return ""
 }
@@ -3322,14 +3348,16 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x04tier\x18\n" +
 	" \x01(\tR\x04tier\x12\x12\n" +
 	"\x04over\x18\v \x01(\x03R\x04overB\x0f\n" +
-	"\r_region_share\"\xcc\x04\n" +
+	"\r_region_share\"\xed\x04\n" +
 	"\fCheckRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05route\x18\x02 \x01(\tR\x05route\x12\x17\n" +
 	"\x04cost\x18\x03 \x01(\x03H\x00R\x04cost\x88\x01\x01\x12\x12\n" +
 	"\x04tier\x18\x04 \x01(\tR\x04tier\x12\x0e\n" +
 	"\x02ip\x18\x05 \x01(\tR\x02ip\x12\x17\n" +
-	"\afull_ip\x18\x12 \x01(\tR\x06fullIp\x12J\n" +
+	"\afull_ip\x18\x12 \x01(\tR\x06fullIp\x12\x1f\n" +
+	"\vkey_network\x18\x17 \x01(\tR\n" +
+	"keyNetwork\x12J\n" +
 	"\n" +
 	"attributes\x18\x06 \x03(\v2*.ringlimit.v1.CheckRequest.AttributesEntryR\n" +
 	"attributes\x12\x12\n" +
@@ -3370,14 +3398,16 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x06shadow\x18\x0f \x01(\bR\x06shadow\x12\x1f\n" +
 	"\vbilling_day\x18\x10 \x01(\x03R\n" +
 	"billingDayB\b\n" +
-	"\x06_limit\"\x8c\x04\n" +
+	"\x06_limit\"\xad\x04\n" +
 	"\rRefundRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05route\x18\x02 \x01(\tR\x05route\x12\x17\n" +
 	"\x04cost\x18\x03 \x01(\x03H\x00R\x04cost\x88\x01\x01\x12\x12\n" +
 	"\x04tier\x18\x04 \x01(\tR\x04tier\x12\x0e\n" +
 	"\x02ip\x18\x05 \x01(\tR\x02ip\x12\x17\n" +
-	"\afull_ip\x18\x12 \x01(\tR\x06fullIp\x12K\n" +
+	"\afull_ip\x18\x12 \x01(\tR\x06fullIp\x12\x1f\n" +
+	"\vkey_network\x18\x17 \x01(\tR\n" +
+	"keyNetwork\x12K\n" +
 	"\n" +
 	"attributes\x18\x06 \x03(\v2+.ringlimit.v1.RefundRequest.AttributesEntryR\n" +
 	"attributes\x12\x18\n" +
@@ -3392,14 +3422,16 @@ const file_ringlimit_v1_ratelimiter_proto_rawDesc = "" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
-	"\x05_cost\"\x91\x05\n" +
+	"\x05_cost\"\xb2\x05\n" +
 	"\x0eReserveRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05route\x18\x02 \x01(\tR\x05route\x12\x17\n" +
 	"\x04cost\x18\x03 \x01(\x03H\x00R\x04cost\x88\x01\x01\x12\x12\n" +
 	"\x04tier\x18\x04 \x01(\tR\x04tier\x12\x0e\n" +
 	"\x02ip\x18\x05 \x01(\tR\x02ip\x12\x17\n" +
-	"\afull_ip\x18\x12 \x01(\tR\x06fullIp\x12L\n" +
+	"\afull_ip\x18\x12 \x01(\tR\x06fullIp\x12\x1f\n" +
+	"\vkey_network\x18\x17 \x01(\tR\n" +
+	"keyNetwork\x12L\n" +
 	"\n" +
 	"attributes\x18\x06 \x03(\v2,.ringlimit.v1.ReserveRequest.AttributesEntryR\n" +
 	"attributes\x12\x12\n" +

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
@@ -124,6 +125,9 @@ func (id *Identity) readKey(h http.Header, client *clientAddress, sources []keyS
 func (id *Identity) useKey(key *key, client *clientAddress, req *headerRequest) {
 	req.Key, req.Secret, req.ByAddress = key.text, key.secret, key.kind == requestAddress
 	req.Readable = key.readable
+	if req.ByAddress || key.kind == headerAddress && key.addr == req.IP {
+		req.Client = id.wideNetwork(req.Key)
+	}
 	if key.kind != headerAddress || !client.proxied || client.found && key.addr != req.IP {
 		req.Claimed = id.addressLimit && !req.ByAddress && req.IP.IsValid()
 		return
@@ -133,6 +137,15 @@ func (id *Identity) useKey(key *key, client *clientAddress, req *headerRequest) 
 	if !client.found && key.fullAddr != key.addr {
 		req.FullIP = key.fullAddr
 	}
+}
+
+// wideNetwork returns the IPv6 network that an address key stands for, if it is wider than a subnet, or else "". The
+// key does not tell the network's size, and the node may have another prefix.
+func (id *Identity) wideNetwork(key string) string {
+	if id.ipv6Bits >= address.SubnetBits || !strings.Contains(key, "::") {
+		return ""
+	}
+	return address.CutKeyPrefix(key) + "/" + strconv.Itoa(id.ipv6Bits)
 }
 
 func (id *Identity) readRoute(r *http.Request, via Entrypoint, client *clientAddress, path string, req *headerRequest) (err error) {

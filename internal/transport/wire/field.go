@@ -44,6 +44,7 @@ const (
 	n20   = 20 << 3
 	n21   = 21 << 3
 	n22   = 22 << 3
+	n23   = 23 << 3
 )
 
 // field is one field as it came: a number or bytes, as its tag says.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/free"
+	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -43,6 +44,9 @@ func AppendRefund(b []byte, req *limit.Request) []byte {
 	}
 	if req.FullIP.IsValid() {
 		b = appendString(b, n18, req.FullIP.WithZone("").String())
+	}
+	if req.Client != "" && requests.NamesNetwork(req) {
+		b = appendString(b, n23, req.Client)
 	}
 	for name, value := range req.Attributes {
 		var at int
@@ -157,6 +161,8 @@ func (c *Check) field(f *field) (err error) {
 		c.IP, err = text("ip", f.bytes)
 	case n18 | kindBytes:
 		c.FullIP, err = text("full_ip", f.bytes)
+	case n23 | kindBytes:
+		c.Client, err = text("key_network", f.bytes)
 	case six | kindBytes:
 		err = c.attribute(f.bytes)
 	case seven | kindVarint:

@@ -11,6 +11,7 @@ export const unverifiedIp: unique symbol = Symbol("unverifiedIp");
 export const readable: unique symbol = Symbol("readable");
 
 export interface MiddlewareCheck extends Partial<Loose<ReserveRequest>> {
+  [ownKey]?: string;
   [unverifiedIp]?: boolean;
   [readable]?: boolean;
   preflight?: boolean;

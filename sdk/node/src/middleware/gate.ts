@@ -7,7 +7,7 @@ import { functionOption } from "../options.js";
 import { sleep } from "../real-time.js";
 import { isShadow } from "../shadow.js";
 import type { Attributes, Key, Loose, ReserveRequest } from "../types.js";
-import { type MiddlewareCheck, readable, unverifiedIp, type WireResponse } from "../wire.js";
+import { type MiddlewareCheck, ownKey as clientField, readable, unverifiedIp, type WireResponse } from "../wire.js";
 import type { Exchange, RequestHead } from "./exchange.js";
 import { HeaderChoice } from "./header-choice.js";
 import { type ClientFields, Identity, type IdentityOptions, isPreflight } from "./identity.js";
@@ -238,6 +238,7 @@ function checkOf(fields: Fields, client: ClientFields, route: string): Middlewar
   return {
     ...fields,
     key: client.key,
+    [clientField]: client.network,
     ip: client.ip,
     [unverifiedIp]: client.unverifiedIp,
     route,

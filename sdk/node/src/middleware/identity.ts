@@ -42,6 +42,8 @@ export interface ClientFields {
   /** Undefined if the request has no key, or needs none. */
   key: string | undefined;
   ip: string | undefined;
+  /** The IPv6 network that the key stands for, if the node cannot tell its size. */
+  network?: string;
   claimed?: boolean;
   /** Undefined if the key is the application's. */
   secret?: boolean;
@@ -149,7 +151,8 @@ export class Identity {
     const keyNetwork = keyAddress && this.#networkOf(keyAddress);
     if (keyAddress && keyNetwork && client.proxied && !client.named) {
       // The proxy reports the address only in this header.
-      return { key: keyNetwork, ip: this.#ipOf(keyAddress), unverifiedIp: this.#trustsByDefault, secret: false };
+      const fromHeader = { ip: this.#ipOf(keyAddress), unverifiedIp: this.#trustsByDefault };
+      return { key: keyNetwork, network: this.#wideNetwork(keyNetwork), ...fromHeader, secret: false };
     }
     if (!this.#warned && !client.fromSource && this.#isProxyAddress(request, client)) {
       this.#warnOfSharedAddress(client.address);
@@ -159,13 +162,14 @@ export class Identity {
     }
     if (keyNetwork) {
       const isOwnNetwork = client.proxied && keyNetwork === network;
-      return { key: keyNetwork, ...origin, claimed: claimed && !isOwnNetwork, secret: false };
+      const wide = isOwnNetwork ? this.#wideNetwork(keyNetwork) : undefined;
+      return { key: keyNetwork, network: wide, ...origin, claimed: claimed && !isOwnNetwork, secret: false };
     }
     if (headerKey) {
       const marks = { secret: this.#keyIsSecret, readable: this.#keyIsReadable };
       return { key: normalizeKey(headerKey), ...origin, claimed, ...marks, hasHeaderKey: true };
     }
-    return { key: network && `ip:${network}`, ...origin, secret: false };
+    return { key: network && `ip:${network}`, network: this.#wideNetwork(network), ...origin, secret: false };
   }
 
   /**
@@ -233,6 +237,11 @@ export class Identity {
    */
   #ipOf(address: string): string {
     return this.#ipv6Prefix < defaultIpv6Prefix ? this.#networkOf(address) : address;
+  }
+
+  /** Returns the IPv6 network that begins at an address, if it is wider than a node assumes. */
+  #wideNetwork(first: string | undefined): string | undefined {
+    return this.#ipv6Prefix < defaultIpv6Prefix && first?.includes(":") ? `${first}/${this.#ipv6Prefix}` : undefined;
   }
 
   /** Returns the client's address if the key's header is meant for addresses and has an address. */

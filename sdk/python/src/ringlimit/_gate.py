@@ -103,6 +103,8 @@ class Gate:
         check = {"response": True, "ttl_s": self.hold_ttl, **fields}
         if key:
             check["key"] = key
+        if network := self._identity.wide_network(key, fields):
+            check["client"] = network
         return check
 
     def read_preflight(self, request: HttpRequest, own_key: OwnKey, own_fields: Fields | None) -> Json | None:

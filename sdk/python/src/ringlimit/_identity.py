@@ -83,7 +83,7 @@ class Identity:
     By default, proxies on private networks are trusted, but a forwarded address earns an exemption only if you set
     trusted_proxies.
 
-    Give the nodes the same ipv6_prefix. If it is below 64, the blocked and exempt lists see only the client's network.
+    If ipv6_prefix is below 64, the blocked and exempt lists see only the client's network.
     """
 
     def __init__(
@@ -167,6 +167,13 @@ class Identity:
         """Return the part of the client's IP address that limits count by."""
         address = self._origin(request).address
         return str(self._network(address)) if address else None
+
+    def wide_network(self, key: str, fields: Fields) -> str | None:
+        """Return the IPv6 network that an address key stands for, if it is wider than a node assumes."""
+        if self._ipv6_prefix >= _DEFAULT_IPV6_PREFIX or fields.get("claimed"):
+            return None
+        first = fields.get("ip", "")
+        return f"{first}/{self._ipv6_prefix}" if ":" in first and key.removeprefix("ip:") == first else None
 
     def needs_key(self, request: HttpRequest) -> bool:
         """Report whether to deny the request if it has no key."""

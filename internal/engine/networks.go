@@ -1,0 +1,23 @@
+package engine
+
+import (
+	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/base/requests"
+	"github.com/ringlimit/ringlimit/internal/usage"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner/search"
+)
+
+// noteNetwork remembers that the rules count a whole IPv6 network under a request's key, which has only the network's
+// first address. A limit in code needs no such note, because its counter has an alias.
+func (e *Engine) noteNetwork(req *limit.Request, v *limit.Verdict) {
+	if v.Rule == nil || !requests.NamesNetwork(req) {
+		return
+	}
+	use := search.AliasUse{
+		Counter: usage.NetworkNote(req.Key, v.Rule.Name), Client: req.Client,
+		UsedUp: v.Remaining == 0, ResetAfter: v.ResetAfter,
+	}
+	e.cfg.Aliases.Note(e.cfg.Now(), &use, func() search.Alias { return search.Alias{Client: strings.Clone(req.Client)} })
+}

@@ -1,0 +1,62 @@
+package usage
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/base/clientname"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Middleware may count a wider IPv6 network than the node does. Its key, such as ip:2001:db8:0:100::, then looks like
+// that of the network's first /64. Only an alias tells the two apart.
+
+// NetworkNote returns the Counter of the alias which says that a rule counts a network under a key. It is not the name
+// of a counter, because the key stands for the network in all rules.
+func NetworkNote(key, rule string) []byte { return []byte(key + " " + rule) }
+
+// wideNames returns the requests under which the rules count the wider networks that contain the client of req.
+func (v *View) wideNames(set *rules.Set, req limit.Request, f *findings) (names []limit.Request) {
+	networks := v.reader(set).Networks(&req)
+	for _, alias := range f.aliases {
+		wide := req
+		wide.Key, _, _ = strings.Cut(string(alias.Counter), " ")
+		wide.Client = alias.Client
+		first, isAddress := clientname.Network(wide.Key)
+		isKnown := slices.ContainsFunc(names, func(name limit.Request) bool { return name.Key == wide.Key })
+		if !isAddress || isKnown || !slices.Contains(networks, wide.Client) {
+			continue
+		}
+		wide.IP = v.reader(set).ClientOf(first).Addr()
+		wide.FullIP = netip.Addr{}
+		names = append(names, wide)
+	}
+	slices.SortFunc(names, func(a, b limit.Request) int { return strings.Compare(a.Key, b.Key) })
+	return names
+}
+
+// isWide reports whether the key of req is the first address of the network that it stands for.
+func isWide(req *limit.Request) bool {
+	return isNetwork(req.Client) && isAddress(req.Key) && !isNetwork(req.Key)
+}
+
+// isNeighborOf reports whether a limit in code counts only the first subnet of the network that req stands for.
+func (c *foundCounter) isNeighborOf(req *limit.Request) bool {
+	return c.isInCode() && c.alias.Client == "" && isWide(req)
+}
+
+// showWideNetwork shows the limits of req's key as those of the network that the key stands for.
+func showWideNetwork(found *status.Lookup, req *limit.Request) {
+	if !isWide(req) {
+		return
+	}
+	for i := range found.Limits {
+		l := &found.Limits[i]
+		if l.Origin != status.OriginCode && l.Subject == subjectOf(req) {
+			l.Subject = status.Subject{Kind: status.AddressSubject, Name: req.Client}
+		}
+	}
+}
