@@ -1,10 +1,12 @@
 package engine
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/base/preflight"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
@@ -49,9 +51,13 @@ func (e *Engine) noteDeniedDescriptor(d *descriptor.Descriptor, s *descriptor.St
 		rule.Name = s.Rule.Name
 		denial := search.Denial{Clients: []string{text}, Rule: &rule, Descriptor: text}
 		for _, value := range s.SearchValues(d.Pairs) {
-			for _, shown := range e.cfg.Privacy.NamesOfValue(value) {
-				if strings.Contains(text, shown) { // the text may be clipped
-					denial.Clients = append(denial.Clients, strings.Clone(shown))
+			names := e.cfg.Privacy.NamesOfValue(value)
+			if !slices.ContainsFunc(names, func(name string) bool { return strings.Contains(text, name) }) {
+				continue // the text is clipped
+			}
+			for _, name := range names {
+				if strings.Contains(text, name) || keyname.IsHidden(name) { // a ban has the hidden name of any value
+					denial.Clients = append(denial.Clients, strings.Clone(name))
 				}
 			}
 		}

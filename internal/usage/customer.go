@@ -106,6 +106,9 @@ func likelier(first, second *status.Lookup) status.Lookup {
 
 // readingsOf returns the subjects that somebody may mean. It searches for all of them at once.
 func (v *View) readingsOf(ctx context.Context, set *rules.Set, subject status.Subject, req limit.Request, f *findings) ([]status.Subject, error) {
+	if subject.Kind == status.KeySubject && v.isHash(subject.Name) && len(set.Domains()) > 0 {
+		return v.readingsOfHash(ctx, set, subject, req, f)
+	}
 	if subject.Kind != "" {
 		return []status.Subject{subject}, nil
 	}
@@ -130,9 +133,21 @@ func (v *View) readingsOf(ctx context.Context, set *rules.Set, subject status.Su
 		readings = append(readings, pair)
 	}
 	if len(set.Domains()) > 0 {
-		readings = append(readings, status.Subject{Kind: status.DescriptorSubject, Name: name})
+		readings = append(readings, status.Subject{Kind: status.DescriptorSubject, Name: f.deniedValue(name)})
 	}
 	return readings, nil
+}
+
+// readingsOfHash is readingsOf for a hashed key. The list of bans has a value of Envoy's descriptors in that form too.
+func (v *View) readingsOfHash(ctx context.Context, set *rules.Set, hash status.Subject, req limit.Request, f *findings) ([]status.Subject, error) {
+	req, err := v.requestOf(set, hash, req)
+	if err != nil {
+		return nil, err
+	}
+	q := v.queryFor(set, v.namesOf(set, req))
+	q.Add(v.descriptorQuery(readEnvoyName(hash.Name, true)))
+	v.search(ctx, f, q)
+	return []status.Subject{hash, {Kind: status.DescriptorSubject, Name: f.deniedValue(hash.Name)}}, nil
 }
 
 // requestOf returns the request that describes a subject to the rules.
@@ -165,7 +180,9 @@ func (v *View) findCustomer(ctx context.Context, set *rules.Set, subject status.
 	}
 	// The address that a server has made is cut to its network, so it would not find the keys with the whole address.
 	isUsedKey := func(l status.ClientLimit) bool { return l.Subject.Kind == status.KeySubject && l.Used > 0 }
-	if subject.Kind != status.AddressSubject || found.Subject.Kind != status.AddressSubject || slices.ContainsFunc(found.Limits, isUsedKey) {
+	isOfNetwork := func(l status.ClientLimit) bool { return isNetwork(l.Subject.Name) }
+	hasOtherName := slices.ContainsFunc(found.Limits, isUsedKey) || slices.ContainsFunc(found.Limits, isOfNetwork)
+	if subject.Kind != status.AddressSubject || found.Subject.Kind != status.AddressSubject || hasOtherName {
 		found.Subject = subject
 	}
 	if subject.Kind == status.AddressSubject { // the lookup may have read the address as a key

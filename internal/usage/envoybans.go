@@ -1,9 +1,12 @@
 package usage
 
 import (
+	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/base/clientname"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -29,6 +32,31 @@ func (v *View) addDescriptorBans(found *status.Lookup, set *rules.Set, rows []ro
 	if set.Listing(&req, v.cfg.Now()).Kind == rules.BlockedEntity {
 		found.State = status.CustomerDenied
 	}
+	if network := onlySentNetwork(set, rows); network != "" {
+		found.CanBan = false
+		found.BanEntry = ""
+		found.BanRefusal = fmt.Sprintf("Envoy sends only the network %s, so a ban of one address in it has no effect there. "+
+			"Ban the whole network, or add %s to Envoy's actions and to the domain.", network, descriptor.AddressKey)
+	}
+}
+
+// onlySentNetwork returns the narrowest network that Envoy sends in place of a client's address, or "" if Envoy may
+// send the address too.
+func onlySentNetwork(set *rules.Set, rows []row) string {
+	var narrowest netip.Prefix
+	for _, r := range rows {
+		if !r.envoy.isShared || set.Domain(r.envoy.domain).HasKey(descriptor.AddressKey) {
+			return ""
+		}
+		network, _ := clientname.Network(r.envoy.client.Value)
+		if network.Bits() > narrowest.Bits() {
+			narrowest = network
+		}
+	}
+	if !narrowest.IsValid() {
+		return ""
+	}
+	return narrowest.String()
 }
 
 // clientOfDescriptors returns the key or the address that a ban must name, or the zero Subject if there is none.

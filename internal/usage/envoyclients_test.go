@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
@@ -251,6 +252,31 @@ func TestALookupOfADescriptorShowsItsClientsBan(t *testing.T) {
 		}
 		if found := w.searchFor("plan=free"); found.CanBan || len(found.Blocks) > 0 {
 			t.Errorf("%v: a plan has %+v", names, found)
+		}
+	}
+}
+
+func TestTheHiddenNameInABanFindsADeniedDescriptor(t *testing.T) {
+	w := newWorld(t, rules.PlainNames, edgeDomain)
+	for range 2 {
+		w.answer(w.edgeCall("user=ann"))
+	}
+	w.must(w.resetTyped(typed("ann")))
+	w.answer(w.edgeCall("user=ann"))
+	found := w.find(key(countername.HideKey("ann")), limit.Request{})
+	if !found.Known || len(found.Limits) != 1 || found.Limits[0].Used != 1 {
+		t.Errorf("got %+v", found)
+	}
+}
+
+func TestAnAddressCannotBeBannedIfEnvoySendsOnlyItsNetwork(t *testing.T) {
+	const onlyNetworks = "domains: {edge: {descriptors: [{key: masked_remote_address, rate_limit: {unit: day, requests_per_unit: 1}}]}}"
+	for file, canBan := range map[string]bool{onlyNetworks: false, edgeDomain: true} {
+		w := newWorld(t, rules.PlainNames, file)
+		w.answer(w.edgeCall("masked_remote_address=192.0.2.0/24"))
+		found := w.searchFor("192.0.2.7")
+		if found.CanBan != canBan || strings.Contains(found.BanRefusal, "192.0.2.0/24") == canBan {
+			t.Errorf("got %+v, want CanBan %t", found, canBan)
 		}
 	}
 }

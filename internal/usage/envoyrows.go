@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
@@ -106,6 +107,18 @@ func (v *View) plainValues(name *envoyName) map[string]string {
 		plain[v.cfg.Privacy.ShowDescriptor(p)] = p.Value
 	}
 	return plain
+}
+
+// deniedValue returns the value behind a hidden name if a denied descriptor shows that value, or else the name.
+func (f *findings) deniedValue(name string) string {
+	for _, d := range f.denials {
+		for _, p := range revealedPairs(d.Descriptor, nil) {
+			if countername.HideKey(p.Value) == name {
+				return p.Value
+			}
+		}
+	}
+	return name
 }
 
 // revealedPairs returns the pairs of a descriptor's text, with plain values in place of the hashes that plain knows.

@@ -80,6 +80,9 @@ func (d *Domain) useOf(key string) *keyUse {
 	return d.byKey()[key]
 }
 
+// HasKey reports whether any entry of the domain has the key. d may be nil.
+func (d *Domain) HasKey(key string) bool { return d.useOf(key) != nil }
+
 // NamesClient reports whether a pair's value stands for a client, and not for a plan, a route or another group. If
 // the key does not tell, the value must come from the request: the domain neither spells it out, nor has only a
 // fixed choice of values for the key. d may be nil.
