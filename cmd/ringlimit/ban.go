@@ -115,6 +115,10 @@ func blockName(e rules.ListEntry) rules.EntityName {
 }
 
 func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rules.ListEntry) error {
+	visitor := lookUpVisitor(cmd.Context(), node, entry)
+	if !strings.Contains(entry.IP, "/") { // a network is banned as it was typed
+		entry.IP = cmp.Or(visitor.ownBan(), entry.IP)
+	}
 	c.answerAsTyped(blockName(entry))
 	_, body := entry.Entity(rules.BlockedEntity)
 	if cmd.Flags().Changed("secret") && !entry.Secret { // the entry's own JSON leaves out false
@@ -132,6 +136,9 @@ func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rul
 	c.warnUnlessStored(node.Confirmation())
 	created := a.Status == http.StatusCreated
 	result := state{Entity: blockName(stored).String(), ETag: a.ETag, Created: &created, Body: a.Body, Warnings: a.Warnings, Confirmation: node.Confirmation()}
+	if refusal := visitor.refusal(); refusal != "" {
+		return fmt.Errorf("the ban of %s is stored, but does not keep the client out. %s", subjectOf(stored), refusal)
+	}
 	return c.out.print(result, func(w io.Writer) {
 		fmt.Fprintf(w, "banned %s until %s\n", subjectOf(stored), endOf(entry, "it is unbanned"))
 		if !stored.Outlasts(entry) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,6 +23,7 @@ func (c *command) unban() *cobra.Command {
 		Use:   "unban {IP-OR-KEY | --account NAME}",
 		Short: "End the ban of an IP address, a network or a client",
 		Long: `End the ban of an address, network or key. An IPv6 address stands for its whole /64.
+If an application counts the address by a wider network, this also ends that visitor's ban.
 Unbanning an address does not lift a ban on a wider network. The output names any ban that
 remains.
 
@@ -81,7 +83,14 @@ type unblocking struct {
 }
 
 func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry rules.ListEntry, liftFile bool) error {
+	typed := entry
 	a, err := node.Unblock(cmd.Context(), entry, liftFile)
+	if apiclient.IsNotFound(err) {
+		entry.IP = cmp.Or(lookUpVisitor(cmd.Context(), node, typed).ownBan(), typed.IP)
+	}
+	if entry != typed {
+		a, err = node.Unblock(cmd.Context(), entry, liftFile)
+	}
 	c.warnUnlessStored(node.Confirmation())
 	if errors.Is(err, apiclient.ErrOnlyInRuleFile) {
 		return fmt.Errorf("%s: %w; to lift it, remove it from the file or add --rule-file", subjectOf(entry), err)
@@ -113,6 +122,12 @@ func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry 
 			if e.IP != entry.IP {
 				causes = append(causes, e.IP)
 			}
+		}
+	}
+	for _, ip := range lookUpVisitor(cmd.Context(), node, typed).bannedNetworks() {
+		if !slices.Contains(result.StillBlockedBy, ip) {
+			result.StillBlockedBy = append(result.StillBlockedBy, ip)
+			causes = append(causes, ip)
 		}
 	}
 	return c.out.print(result, func(w io.Writer) {

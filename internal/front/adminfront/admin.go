@@ -184,7 +184,7 @@ func New(cfg Config) http.Handler {
 	s.mux.HandleFunc(BackupPath, s.backup)
 	s.mux.HandleFunc(RestorePath, s.restore)
 	s.mux.HandleFunc(DryRunRestorePath, s.restore)
-	s.mux.HandleFunc(lookupPath, s.lookUp())
+	s.mux.HandleFunc(LookupPath, s.lookUp())
 	s.mux.HandleFunc(lookupResetPath, s.resetCustomer())
 	s.mux.HandleFunc(AllUsagePath, s.allUsage)
 	if cfg.Begin != nil {

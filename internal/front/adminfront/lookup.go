@@ -19,7 +19,7 @@ import (
 
 // A lookup changes nothing. It is a POST because a key in a URL would end up in access logs.
 const (
-	lookupPath      = "/v1/lookup"
+	LookupPath      = "/v1/lookup"
 	lookupResetPath = "/v1/lookup/reset"
 	maxLookupBytes  = 1 << 20
 )

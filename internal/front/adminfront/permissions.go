@@ -37,7 +37,7 @@ type route struct{ method, path string }
 var permissions = map[route]permission{
 	{http.MethodGet, statusPath}:  viewing,
 	{http.MethodGet, sessionPath}: viewing,
-	{http.MethodPost, lookupPath}: viewing,
+	{http.MethodPost, LookupPath}: viewing,
 
 	{http.MethodGet, bansPath}:        viewing,
 	{http.MethodPost, BanPreviewPath}: viewing,

@@ -1,0 +1,60 @@
+package main
+
+import (
+	"context"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/internal/status"
+)
+
+// A visitor is the client that the node finds for an address. Only the node knows by which network it is counted.
+type visitor struct{ status.Lookup }
+
+// lookUpVisitor returns the visitor at an entry's address. The result is empty if the entry has no address, names exactly
+// one IPv6 address, or the lookup fails: a ban must also work while the cluster is in trouble.
+func lookUpVisitor(ctx context.Context, node *apiclient.Client, entry rules.ListEntry) visitor {
+	if entry.IP == "" || strings.HasSuffix(entry.IP, schema.HostSuffix) {
+		return visitor{}
+	}
+	found, err := node.Search(ctx, entry.IP)
+	if err != nil {
+		return visitor{}
+	}
+	return visitor{found}
+}
+
+// ownBan returns the address or network in the visitor's existing ban, or "". The ban of one IPv6 address is not that
+// of a whole visitor. A node of version 0.8.0 names no ban.
+func (v visitor) ownBan() string {
+	for _, b := range v.Blocks {
+		if b.Entry == v.BanEntry && !strings.HasSuffix(b.IP, schema.HostSuffix) {
+			return b.IP
+		}
+	}
+	return ""
+}
+
+// refusal returns why a ban would not keep out a visitor behind Envoy, or "".
+func (v visitor) refusal() string {
+	isNetwork := strings.Contains(v.Subject.Name, "/") // the dashboard may not ban a network, but the command may
+	if v.Subject.Kind != status.DescriptorSubject || isNetwork {
+		return ""
+	}
+	return v.BanRefusal
+}
+
+// bannedNetworks returns the addresses and networks whose bans deny all of the visitor's requests.
+func (v visitor) bannedNetworks() (networks []string) {
+	if v.BanEntry == "" { // a network of many clients has the bans of each
+		return nil
+	}
+	for _, b := range v.Blocks {
+		if b.Entry == (rules.ListEntry{IP: b.IP}).Name() {
+			networks = append(networks, b.IP)
+		}
+	}
+	return networks
+}
