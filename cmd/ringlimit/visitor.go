@@ -6,9 +6,11 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
+
+// hostSuffix marks an IPv6 address that does not stand for its network.
+const hostSuffix = "/128"
 
 // A visitor is the client that the node finds for an address. Only the node knows by which network it is counted.
 type visitor struct{ status.Lookup }
@@ -16,7 +18,7 @@ type visitor struct{ status.Lookup }
 // lookUpVisitor returns the visitor at an entry's address. The result is empty if the entry has no address, names exactly
 // one IPv6 address, or the lookup fails: a ban must also work while the cluster is in trouble.
 func lookUpVisitor(ctx context.Context, node *apiclient.Client, entry rules.ListEntry) visitor {
-	if entry.IP == "" || strings.HasSuffix(entry.IP, schema.HostSuffix) {
+	if entry.IP == "" || strings.HasSuffix(entry.IP, hostSuffix) {
 		return visitor{}
 	}
 	found, err := node.Search(ctx, entry.IP)
@@ -30,7 +32,7 @@ func lookUpVisitor(ctx context.Context, node *apiclient.Client, entry rules.List
 // of a whole visitor. A node of version 0.8.0 names no ban.
 func (v visitor) ownBan() string {
 	for _, b := range v.Blocks {
-		if b.Entry == v.BanEntry && !strings.HasSuffix(b.IP, schema.HostSuffix) {
+		if b.Entry == v.BanEntry && !strings.HasSuffix(b.IP, hostSuffix) {
 			return b.IP
 		}
 	}

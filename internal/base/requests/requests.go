@@ -5,7 +5,6 @@ import (
 	"net/netip"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -47,7 +46,7 @@ func MaskIP(r *limit.Request, prefix netip.Addr) {
 // NamesNetwork reports whether the request says that its key, which is an address, stands for an IPv6 network.
 func NamesNetwork(r *limit.Request) bool {
 	first, _, isNetwork := strings.Cut(r.Client, "/")
-	return isNetwork && r.IP.Is6() && address.CutKeyPrefix(r.Key) == first
+	return isNetwork && r.IP.Is6() && strings.TrimPrefix(r.Key, "ip:") == first
 }
 
 // EffectiveAlgorithm returns the algorithm by which l counts. The default is [limit.SlidingWindow], or [limit.FixedWindow] if l has
