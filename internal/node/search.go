@@ -20,8 +20,18 @@ func (n *Node) searchOwn(ctx context.Context, seed owner.Seed, q *search.Query) 
 		return search.Answer{}
 	}
 	answer.Denials = n.denials.Of(n.clock.Now(), q)
-	answer.Aliases = n.aliases.Of(n.clock.Now(), q)
+	answer.Aliases = append(n.aliases.Of(n.clock.Now(), q), answer.Aliases...)
 	return answer
+}
+
+// aliasTable returns the cluster's counters as the place for aliases. A member of an earlier version would not find
+// their records.
+func (n *Node) aliasTable() search.AliasTable {
+	return search.AliasTable{
+		Now:        n.clock.Now,
+		IsReady:    func() bool { return !n.HasOlderMembers() },
+		DecideEach: n.router.DecideEach,
+	}
 }
 
 // answerSearch is searchOwn for another member.
