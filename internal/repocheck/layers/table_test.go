@@ -124,7 +124,7 @@ var layers = map[string]layer{
 		"holders without clock or network, so that a seed replays them"},
 	"owner/listing": {[]string{"internal/status", "internal/base/wait", "membership", "owner", "owner/transfer"},
 		"follows partitions from node to node; it is told how to ask a node"},
-	"owner/search": {[]string{"owner/listing", "limit", "membership", "owner", "internal/rules", "internal/algorithm", "internal/base/countername", "internal/base/keyname"},
+	"owner/search": {[]string{"owner/listing", "limit", "membership", "owner", "internal/rules", "internal/algorithm", "internal/base/countername", "internal/base/keyname", "internal/base/verdicts", "internal/base/wait"},
 		"finds a customer's counters by their names; it is told how to ask a node"},
 	"forward/fallback/countercache": {[]string{"owner", "internal/algorithm"},
 		"remembers answers about counters, and knows nothing of how they are used"},
