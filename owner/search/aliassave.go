@@ -14,8 +14,8 @@ import (
 const (
 	// recordsPerBatch is how many records are saved at a time.
 	recordsPerBatch = 512
-	// savePause lets the aliases of a busy node share messages.
-	savePause = 5 * time.Millisecond
+	// savePause lets aliases share messages. A message for each would cost more than the check that has noted it.
+	savePause = time.Second
 	// retryPause follows a batch of which little could be saved.
 	retryPause = 500 * time.Millisecond
 	// flushTime is how long Flush goes on.
