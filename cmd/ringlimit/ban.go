@@ -136,7 +136,7 @@ func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rul
 	c.warnUnlessStored(node.Confirmation())
 	created := a.Status == http.StatusCreated
 	result := state{Entity: blockName(stored).String(), ETag: a.ETag, Created: &created, Body: a.Body, Warnings: a.Warnings, Confirmation: node.Confirmation()}
-	if refusal := visitor.refusal(); refusal != "" {
+	if refusal := cmp.Or(visitor.refusal(), accountRefusal(cmd.Context(), node, entry)); refusal != "" {
 		return fmt.Errorf("the ban of %s is stored, but does not keep the client out. %s", subjectOf(stored), refusal)
 	}
 	return c.out.print(result, func(w io.Writer) {

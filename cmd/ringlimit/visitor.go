@@ -60,3 +60,16 @@ func (v visitor) bannedNetworks() (networks []string) {
 	}
 	return networks
 }
+
+// accountRefusal returns why the ban of a key would not keep out the client that Envoy counts under that name, or "".
+func accountRefusal(ctx context.Context, node *apiclient.Client, entry rules.ListEntry) string {
+	if entry.Client == "" {
+		return ""
+	}
+	found, err := node.Search(ctx, entry.Client)
+	isAccount := found.BanEntry == rules.ListEntry{Account: entry.Client}.Name()
+	if err != nil || !isAccount || found.Subject.Kind != status.DescriptorSubject {
+		return ""
+	}
+	return "Envoy has sent this name only as an account, such as an organization. To ban that account, use --account."
+}

@@ -27,8 +27,10 @@ type DescriptorBan struct {
 // m as [Set.MatchLists] does.
 func (s *Set) DescriptorBan(call *descriptor.Request, now time.Time, m *Matches) (ban DescriptorBan, banned bool) {
 	q := descriptorSearch{set: s, domain: s.Domain(call.Domain), now: now, m: m, from: sourceOfCall(call)}
-	banned = q.bansCall(call)
-	return q.ban, banned
+	if !q.bansCall(call) {
+		return DescriptorBan{}, false
+	}
+	return q.ban, true
 }
 
 // sourceOfCall returns the IP address of a call's client, or the zero Addr if no descriptor has the whole address.
@@ -62,8 +64,9 @@ func (q *descriptorSearch) bansCall(call *descriptor.Request) bool {
 		return true
 	}
 	for i := range call.Descriptors {
-		for _, p := range call.Descriptors[i].Pairs {
-			if q.domain.NamesClient(p) && q.bansPair(p) {
+		d := &call.Descriptors[i]
+		for k, p := range d.Pairs {
+			if q.domain.NamesClient(p) && q.bansPair(p) && q.domain.IsBannable(d, k) { // last, because it allocates
 				return true
 			}
 		}
@@ -75,6 +78,11 @@ func (q *descriptorSearch) bansPair(p descriptor.Pair) bool {
 	if p.Key == descriptor.NetworkKey { // as a key, a network would match the ban of any address in it
 		return !q.from.IsValid() && q.bansNetwork(p.Value)
 	}
+	if p.IsAccount() {
+		req := q.requestFrom(q.from)
+		req.Attributes = map[string]string{limit.AccountAttribute: p.Value}
+		return q.bans(req)
+	}
 	if !p.IsAddress() && address.IsPossible(p.Value) { // from a header such as X-Real-IP
 		addr, ok := address.Parse(p.Value)
 		if ok && q.bans(q.requestFrom(addr)) {
@@ -85,9 +93,6 @@ func (q *descriptorSearch) bansPair(p descriptor.Pair) bool {
 	req.Key = keytext.Fit(p.Value)
 	req.Secret = true
 	req.Readable = !p.IsCredential()
-	if p.ClientKind() == limit.AccountAttribute {
-		req.Attributes = map[string]string{limit.AccountAttribute: p.Value}
-	}
 	if q.bans(req) {
 		return true
 	}

@@ -21,7 +21,7 @@ func (v *View) addDescriptorBans(found *status.Lookup, set *rules.Set, rows []ro
 	if err != nil { // there is no client
 		return
 	}
-	v.addBans(found, set, []limit.Request{req})
+	v.addBans(found, set, append(accountsIn(rows), req))
 	ofClient := *found
 	ofClient.Subject = client
 	ofClient.CanBan = true
@@ -29,7 +29,9 @@ func (v *View) addDescriptorBans(found *status.Lookup, set *rules.Set, rows []ro
 	found.CanBan = ofClient.CanBan
 	found.BanEntry = ofClient.BanEntry
 	found.BanRefusal = ofClient.BanRefusal
-	if set.Listing(&req, v.cfg.Now()).Kind == rules.BlockedEntity {
+	isBanned := func(req limit.Request) bool { return set.Listing(&req, v.cfg.Now()).Kind == rules.BlockedEntity }
+	isAccountOpen := func(r row) bool { return !slices.ContainsFunc(accountsIn([]row{r}), isBanned) }
+	if isBanned(req) || !slices.ContainsFunc(rows, isAccountOpen) {
 		found.State = status.CustomerDenied
 	}
 	if network := onlySentNetwork(set, rows); network != "" {
@@ -38,6 +40,18 @@ func (v *View) addDescriptorBans(found *status.Lookup, set *rules.Set, rows []ro
 		found.BanRefusal = fmt.Sprintf("Envoy sends only the network %s, so a ban of one address in it has no effect there. "+
 			"Ban the whole network, or add %s to Envoy's actions and to the domain.", network, descriptor.AddressKey)
 	}
+}
+
+// accountsIn returns a request for each account in the descriptors of the rows.
+func accountsIn(rows []row) (accounts []limit.Request) {
+	for _, r := range rows {
+		for _, p := range r.envoy.pairs {
+			if p.IsAccount() && p.Value != "" {
+				accounts = append(accounts, limit.ForAccount(p.Value))
+			}
+		}
+	}
+	return accounts
 }
 
 // onlySentNetwork returns the narrowest network that Envoy sends in place of a client's address, or "" if Envoy may
@@ -59,16 +73,23 @@ func onlySentNetwork(set *rules.Set, rows []row) string {
 	return narrowest.String()
 }
 
-// clientOfDescriptors returns the key or the address that a ban must name, or the zero Subject if there is none.
+// clientOfDescriptors returns the key, address or account that a ban must name, or the zero Subject if there is none. If
+// a user and an account have the same name, it returns the user.
 func (v *View) clientOfDescriptors(set *rules.Set, name string, rows []row) status.Subject {
-	if slices.ContainsFunc(rows, func(r row) bool { return r.envoy.client.Key != "" }) {
+	if slices.ContainsFunc(rows, func(r row) bool { return r.envoy.client.Key != "" && !r.envoy.client.IsAccount() }) {
 		return subjectOfName(name)
+	}
+	if slices.ContainsFunc(rows, func(r row) bool { return r.envoy.client.IsAccount() }) {
+		return v.accountNamed(name)
 	}
 	i := slices.IndexFunc(rows, func(r row) bool { return r.envoy.isSpelled })
 	if i < 0 {
 		return status.Subject{}
 	}
 	p := lastClient(set.Domain(rows[i].envoy.domain), rows[i].envoy.pairs)
+	if p.IsAccount() {
+		return v.accountNamed(p.Value)
+	}
 	if p.Value == "" || strings.HasPrefix(p.Value, rules.HashedPrefix) && !v.isHash(p.Value) {
 		return status.Subject{} // only the lists of denied clients know this hash
 	}
@@ -78,12 +99,21 @@ func (v *View) clientOfDescriptors(set *rules.Set, name string, rows []row) stat
 	return subjectOfName(p.Value)
 }
 
+// accountNamed returns the zero Subject for a hash, because the ban of an account needs its plain name.
+func (v *View) accountNamed(name string) status.Subject {
+	if v.isHash(name) || strings.HasPrefix(name, rules.HashedPrefix) {
+		return status.Subject{}
+	}
+	return status.Subject{Kind: status.AccountSubject, Name: name}
+}
+
 // lastClient returns the pair that names a descriptor's client most narrowly, such as the user in an organization. A
-// key goes before an address. The result is the zero Pair if the descriptor names no client.
+// key goes before an account, and both go before an address. The result is the zero Pair if the descriptor names no client.
 func lastClient(domain *descriptor.Domain, pairs []descriptor.Pair) (client descriptor.Pair) {
 	for _, p := range pairs {
 		hasKey := client.Key != "" && !client.IsAddress()
-		if domain.NamesClient(p) && (!p.IsAddress() || !hasKey) {
+		isWider := p.IsAddress() || p.IsAccount() && !client.IsAccount()
+		if domain.NamesClient(p) && (!isWider || !hasKey) {
 			client = p
 		}
 	}

@@ -31,6 +31,8 @@ domains:
       - {key: seat, ONE}
       - {key: seat, value: guest, ONE}
       - {key: edition, value: pro, ONE}
+      - {key: pool, value: "a*", share_threshold: true, ONE}
+      - {key: guest, rate_limit: {unlimited: true}}
       - {key: trial, shadow_mode: true, ONE}
       - {key: plan, value: free, ONE, descriptors: [{key: user, ONE}]}
       - {key: org, ONE, descriptors: [{key: user, ONE}]}
@@ -134,7 +136,18 @@ func TestWhichCallsABanDenies(t *testing.T) {
 		entry, call string
 		want        bool
 	}{
-		{`{client: ann}`, "unknown=ann", true},
+		{`{client: ann}`, "unknown=ann", false},
+		{`{client: ann}`, "X-User-ID=ann", true},
+		{`{client: ann}`, "login=ann", false},
+		{`{client: ann}`, "seat=ann,unknown=x", false},
+		{`{client: ann}`, "pool=ann", false},
+		{`{client: ann}`, "guest=ann", false},
+		{`{client: eu}`, "user=8;region=eu", false},
+		{`{client: "42"}`, "user=7;org=42", false},
+		{`{client: "42"}`, "tenant_id=42;account=42", false},
+		{`{client: "42"}`, "org=42,user=42", true},
+		{`{account: acme}`, "user=7;org=acme", true},
+		{`{account: acme}`, "X-Tenant-ID=acme", true},
 		{`{client: ann}`, "trial=ann", true},
 		{`{client: ann}`, "user=ann,unknown=x", true},
 		{`{client: basic}`, "edition=basic", false},
@@ -277,6 +290,35 @@ func TestAnAddressCannotBeBannedIfEnvoySendsOnlyItsNetwork(t *testing.T) {
 		found := w.searchFor("192.0.2.7")
 		if found.CanBan != canBan || strings.Contains(found.BanRefusal, "192.0.2.0/24") == canBan {
 			t.Errorf("got %+v, want CanBan %t", found, canBan)
+		}
+	}
+}
+
+func TestALookupNamesTheBanThatDeniesAUserOrAnOrganization(t *testing.T) {
+	tests := []struct{ typed, entry, ban, call, neighbor string }{
+		{"42", "client=42", `{client: "42"}`, "user=42;org=1", "user=7;org=42"},
+		{"org=42", "account=42", `{account: "42"}`, "user=7;org=42", "user=42;org=1"},
+		{"acme", "account=acme", `{account: acme}`, "org=acme", "user=acme"},
+		{"org=big,user=ann", "client=ann", `{client: ann}`, "org=big,user=ann", "org=big,user=bob"},
+		{"org=big,user=ann", "client=ann", `{account: big}`, "org=big,user=ann", "org=1,user=ann"},
+	}
+	for _, names := range allNames {
+		for _, test := range tests {
+			w := newWorld(t, names, edgeDomain)
+			for _, text := range []string{"user=42", "org=42", "org=acme", "org=big,user=ann"} {
+				w.answer(w.edgeCall(text))
+			}
+			w.configure(edgeDomain + "blocked: [" + test.ban + "]")
+			found := w.searchFor(test.typed)
+			if found.BanEntry != test.entry || len(found.Blocks) != 1 || found.Blocks[0].Account+found.Blocks[0].Client == "" {
+				t.Errorf("%v: %s has %+v", names, test.typed, found)
+			}
+			if found.State != status.CustomerDenied {
+				t.Errorf("%v: with %s, %s is %s", names, test.ban, test.typed, found.State)
+			}
+			if !w.answer(w.edgeCall(test.call)).Banned || w.answer(w.edgeCall(test.neighbor)).Banned {
+				t.Errorf("%v: %s does not deny just %s", names, test.ban, test.call)
+			}
 		}
 	}
 }

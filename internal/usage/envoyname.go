@@ -95,7 +95,7 @@ func (n *envoyName) match(domain *descriptor.Domain, pairs []descriptor.Pair) (m
 		case !domain.NamesClient(p):
 		case !slices.Contains(n.valuesFor(p.Key), p.Value):
 			m.hasOthers = m.hasOthers || !p.IsAddress()
-		case m.client.Key == "" || m.isShared:
+		case m.client.Key == "" || m.isShared || m.client.IsAccount():
 			m.client = p
 			m.isShared = p.Key == descriptor.NetworkKey && n.sharesNetwork(domain, p.Value)
 		}

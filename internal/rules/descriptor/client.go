@@ -21,9 +21,10 @@ const widestVisitor = 48
 // The protocol does not say which values are clients, and a domain's tree has the same shape for user=root as for
 // plan=free. The last word of a key tells them apart.
 var (
-	clientWords = []string{"user", "client", "customer", "account", "tenant", "org", "organization", "email"}
-	groupWords  = []string{
-		"plan", "tier", "path", "route", "method", "host", "authority", "agent", "country", "model", "backend", "cluster",
+	accountWords = []string{"account", "tenant", "org", "organization", "organisation", "company", "workspace"}
+	clientWords  = append([]string{"user", "client", "customer", "email"}, accountWords...)
+	groupWords   = []string{
+		"plan", "tier", "path", "route", "method", "host", "authority", "agent", "country", "region", "model", "backend", "cluster",
 		"generic_key", "header_match", "query_match", ModelKey, HoldKey,
 	}
 )
@@ -46,12 +47,18 @@ func lastWord(key string, words []string) string {
 // does not tell.
 func (p Pair) ClientKind() string { return lastWord(p.Key, clientWords) }
 
+// IsAccount reports whether the pair's key names an account, such as an organization. A user may have the same ID.
+func (p Pair) IsAccount() bool { return lastWord(p.Key, accountWords) != "" }
+
+// hasClientKey reports whether the key alone shows that the value is a client.
+func (p Pair) hasClientKey() bool { return p.IsAddress() || p.IsCredential() || p.ClientKind() != "" }
+
 // IsAddress reports whether the pair has the client's IP address or network.
 func (p Pair) IsAddress() bool { return p.Key == AddressKey || p.Key == NetworkKey }
 
 // keyUse says which values a domain expects for a key.
 type keyUse struct {
-	isOpen  bool // an entry matches values that the domain does not spell out
+	isOpen  bool // an entry has a counter for each value that the domain does not spell out
 	written map[string]bool
 }
 
@@ -63,7 +70,7 @@ func (d *Domain) indexKeys() map[string]*keyUse {
 			use = &keyUse{written: map[string]bool{}}
 			index[e.Key] = use
 		}
-		if e.Value == "" || e.IsPattern() {
+		if e.isOpen() {
 			use.isOpen = true
 		} else {
 			use.written[e.Value] = true
@@ -90,11 +97,30 @@ func (d *Domain) NamesClient(p Pair) bool {
 	switch {
 	case p.Value == "" || lastWord(p.Key, groupWords) != "":
 		return false
-	case p.IsAddress() || p.IsCredential() || p.ClientKind() != "":
+	case p.hasClientKey():
 		return true
 	}
 	use := d.useOf(p.Key)
 	return use == nil || use.isOpen && !use.written[p.Value]
+}
+
+// IsBannable reports whether a ban applies to the i-th pair of a descriptor, given that the pair [Domain.NamesClient].
+// If the key does not tell that the value is a client, a limit must count that value separately. d may be nil.
+func (d *Domain) IsBannable(of *Descriptor, i int) bool {
+	switch {
+	case of.Pairs[i].hasClientKey():
+		return true
+	case d == nil:
+		return false
+	case of.Override != nil:
+		return true
+	}
+	trail := d.Follow(of.Pairs)
+	if len(trail) != len(of.Pairs) {
+		return false
+	}
+	counted := trail[len(trail)-1].Limit
+	return counted != nil && !counted.Unlimited && trail[i].isOpen()
 }
 
 // IsOneVisitor reports whether a value of NetworkKey stands for one visitor. An IPv6 visitor may have any address in
