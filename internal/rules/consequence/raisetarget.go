@@ -48,12 +48,22 @@ func (u UsedLimits) allNames() []string {
 	return names
 }
 
+// lacksNamespace reports whether a name is in use only with a namespace before it.
+func (u UsedLimits) lacksNamespace(name string) bool {
+	names := u.allNames()
+	return !slices.Contains(names, name) && slices.ContainsFunc(names, func(full string) bool { return isInNamespace(full, name) })
+}
+
+func isInNamespace(full, name string) bool { return strings.HasSuffix(full, ":"+name) }
+
 func (r *Report) refuse(format string, args ...any) { r.Refusal = fmt.Sprintf(format, args...) }
 
 // checkLimitOfEveryone describes a raise for everyone.
 func (r *Report) checkLimitOfEveryone(is *rules.Raise, used UsedLimits) {
 	name := clip(is.Rule)
 	switch {
+	case used.lacksNamespace(is.Rule):
+		r.refuse("No limit in code is named %q.%s", name, suggestion(is.Rule, used.allNames()))
 	case !slices.Contains(used.Names, is.Rule):
 		r.warn("No limit in code named %q was used in the last minute.%s The raise has no effect until your code uses a limit with this name.",
 			name, suggestion(is.Rule, used.allNames()))
@@ -70,13 +80,17 @@ func (r *Report) checkLimitOfEveryone(is *rules.Raise, used UsedLimits) {
 func (r *Report) checkLimitInCode(set *rules.Set, was, is *rules.Raise, used UsedLimits) {
 	name := clip(is.Rule)
 	named := used.named(is.Rule)
+	if used.lacksNamespace(is.Rule) {
+		r.refuseWithoutNamespace(is.Rule, used)
+		return
+	}
 	i := slices.IndexFunc(named, func(l LimitInCode) bool { return !l.OfStore })
 	switch {
 	case len(named) == 0:
 		r.warn("No rule is named %q, and no usage of such a limit in code was found for %s.%s The raise has no effect until your code uses a limit with this name.",
 			name, customerOf(is), suggestion(is.Rule, append(ruleNames(set), used.allNames()...)))
 	case i < 0:
-		r.refuse("%q is the limit of a store, which your application's library enforces. Raise it in your code, or reset the customer's usage.", name)
+		r.refuseStore(name)
 	case !slices.ContainsFunc(named, func(l LimitInCode) bool { return !l.OfStore && !l.OfOtherKey }):
 		r.refuse("%q counts this client under another key. Give that key, or raise the limit on the client's page of the dashboard.", name)
 	case was == nil && is.Burst == 0 && named[i].Limit > is.Limit: // a replaced raise may be the cause of the higher limit
@@ -84,6 +98,21 @@ func (r *Report) checkLimitInCode(set *rules.Set, was, is *rules.Raise, used Use
 	default:
 		r.say("The raise applies to the limit in code %q. If the code asks for more, its limit applies.", name)
 	}
+}
+
+func (r *Report) refuseStore(name string) {
+	r.refuse("%q is the limit of a store, which your application's library enforces. Raise it in your code, or reset the customer's usage.", name)
+}
+
+// refuseWithoutNamespace refuses a customer's raise whose name lacks its namespace. It does not suggest a store's
+// limit, which would be refused too.
+func (r *Report) refuseWithoutNamespace(name string, used UsedLimits) {
+	meant := slices.DeleteFunc(slices.Clone(used.OfCustomer), func(l LimitInCode) bool { return !isInNamespace(l.Name, name) })
+	if len(meant) > 0 && !slices.ContainsFunc(meant, func(l LimitInCode) bool { return !l.OfStore }) {
+		r.refuseStore(clip(meant[0].Name))
+		return
+	}
+	r.refuse("No rule or limit in code is named %q.%s", clip(name), suggestion(name, used.allNames()))
 }
 
 // minSimilarity is how similar a name must be to be worth suggesting.
@@ -102,7 +131,7 @@ func suggestion(unknown string, known []string) string {
 	known = slices.Compact(known)
 	var namespaced []string
 	for _, name := range known {
-		if strings.HasSuffix(name, ":"+unknown) && len(namespaced) < maxLines {
+		if isInNamespace(name, unknown) && len(namespaced) < maxLines {
 			namespaced = append(namespaced, strconv.Quote(clip(name)))
 		}
 	}
