@@ -341,3 +341,14 @@ func TestMatchWithRaisesDoesNotAllocate(t *testing.T) {
 		}
 	}
 }
+
+func TestNoRaiseMakesARuleOneThatOnlyCounts(t *testing.T) {
+	base, err := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 10, Window: time.Hour})
+	if err != nil {
+		t.Fatal(err)
+	}
+	raised := newRaise(Raise{Client: "a", Rule: "r", Limit: limit.MaxLimit}).compile(base)
+	if raised.Limit != limit.MaxLimit-1 || algorithm.OnlyCounts(raised.Spec) {
+		t.Errorf("got %+v", raised.Spec)
+	}
+}

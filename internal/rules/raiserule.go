@@ -44,7 +44,7 @@ func (r *raise) compile(base *algorithm.Rule) *algorithm.Rule {
 	return raised
 }
 
-// highestLimit returns the highest limit that a rule can have.
+// highestLimit returns the highest limit that a raise can give a rule.
 func highestLimit(alg limit.Algorithm, tier string) int64 {
 	switch {
 	case alg == limit.SlidingWindowLog:
@@ -54,7 +54,7 @@ func highestLimit(alg limit.Algorithm, tier string) int64 {
 	case strings.HasPrefix(tier, descriptor.TierPrefix): // Envoy's protocol has 32 bits for it
 		return math.MaxUint32
 	}
-	return limit.MaxLimit
+	return limit.MaxLimit - 1 // MaxLimit marks a rule that only counts
 }
 
 // raisedBurst returns the Burst of a bucket whose limit is raised to newLimit. Unless the raise has a burst, the
