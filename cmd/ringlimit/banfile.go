@@ -78,15 +78,22 @@ func (c *command) blockFile(cmd *cobra.Command, admin *adminFlags, file string, 
 		return errors.New("--from: every network in the list was skipped, so nothing was changed")
 	}
 	result, err := c.changeNetworks(cmd.Context(), node, change)
+	singles := keyEntries(list.Keys)
+	if isForbidden(err) && isExport(list) && !change.Replace {
+		singles, err = withAddresses(singles, change.Add, err)
+	}
 	if err != nil {
 		return err
 	}
 	result.Skipped = lockouts
-	if err := c.banKeys(cmd.Context(), node, list.Keys, change, &result); err != nil {
+	if err := c.banEach(cmd.Context(), node, singles, change, &result); err != nil {
 		return err
 	}
 	return c.printChanged(node, result)
 }
+
+// isExport reports whether a file is a CSV export, and not a published list.
+func isExport(list blocklist.List) bool { return list.Header != "" || len(list.Keys) > 0 }
 
 func withoutLockouts(networks []string, lockouts []rules.Lockout) []string {
 	skipped := map[string]bool{}
@@ -126,9 +133,6 @@ func (c *command) unblockMany(cmd *cobra.Command, admin *adminFlags, args []stri
 	case cmd.Flags().Changed("from"):
 		list, err = c.readBlockFile(file)
 		change.Remove = list.Networks
-		if reason != "" && len(list.Keys) > 0 {
-			err = errors.New("--reason: works only with IP addresses and networks, but the file has keys; remove the flag")
-		}
 	case len(args) > 0:
 		change.Remove = args
 		if entry, _ := rules.ListEntryFor(args[0]); entry.IP == "" {
@@ -145,10 +149,17 @@ func (c *command) unblockMany(cmd *cobra.Command, admin *adminFlags, args []stri
 		return err
 	}
 	result, err := c.changeNetworks(cmd.Context(), node, change)
+	singles := keyEntries(list.Keys)
+	switch {
+	case change.Replace && (err == nil || isForbidden(err)):
+		singles, err = entriesWithReason(cmd.Context(), node, reason, err)
+	case isForbidden(err) && isExport(list):
+		singles, err = withAddresses(singles, list.Networks, err)
+	}
 	if err != nil {
 		return err
 	}
-	if err := unbanKeys(cmd.Context(), node, list.Keys, &result); err != nil {
+	if err := unbanEach(cmd.Context(), node, singles, reason, &result); err != nil {
 		return err
 	}
 	return c.printChanged(node, result)
@@ -169,7 +180,7 @@ func (c *command) changeNetworks(ctx context.Context, node *apiclient.Client, ch
 	}
 	changed, err := node.ChangeBlocks(ctx, change)
 	if err != nil {
-		return changedBlocks{}, err
+		return changedBlocks{DryRun: change.DryRun}, err
 	}
 	return changedBlocks{BlockCounts: changed.BlockCounts, DryRun: change.DryRun, Examples: changed.Examples}, nil
 }

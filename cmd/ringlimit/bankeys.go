@@ -1,74 +1,196 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
+	"strings"
+	"time"
 
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
+	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
-// A published list has only addresses, so the keys in a file are banned and unbanned one by one, as if by hand.
+// A published list has only addresses, and needs the role full. So the keys in a file are banned and unbanned one by
+// one, as if by hand. With the role support, so are its addresses.
 
-// banKey bans a key with the end time and the reason of a change.
-func (c *command) banKey(ctx context.Context, node *apiclient.Client, key string, change rules.BlockChange) (isNew bool, err error) {
-	entry := rules.ListEntry{Client: key, Until: change.Until, Reason: change.Reason}
-	path := apiclient.EntityPath(blockName(entry))
-	if change.DryRun {
-		_, err := node.Get(ctx, path)
-		if apiclient.IsNotFound(err) {
-			return true, nil
-		}
-		return false, err
+func keyEntries(keys []string) (entries []rules.ListEntry) {
+	for _, key := range keys {
+		entries = append(entries, rules.ListEntry{Client: key})
 	}
-	_, body := entry.Entity(rules.BlockedEntity)
-	answer, err := node.Send(ctx, apiclient.Request{Method: http.MethodPut, Path: path, Body: body})
-	c.printWarnings(answer.Warnings)
-	return answer.Status == http.StatusCreated, err
+	return entries
 }
 
-// banKeys bans the keys, and adds them to the result.
-func (c *command) banKeys(ctx context.Context, node *apiclient.Client, keys []string, change rules.BlockChange, result *changedBlocks) error {
-	for i, key := range keys {
-		isNew, err := c.banKey(ctx, node, key, change)
-		switch {
-		case err != nil:
-			return stoppedAt(i, keys, err)
-		case !isNew:
-			result.Updated++
-			continue
-		case change.DryRun && len(result.Examples.Added) < maxKeyExamples:
-			result.Examples.Added = append(result.Examples.Added, fmt.Sprintf("%q", key))
+func isForbidden(err error) bool {
+	refused, ok := errors.AsType[*apiclient.Error](err)
+	return ok && refused.Status == http.StatusForbidden
+}
+
+func isOneVisitor(ip string) bool {
+	network, _ := address.ParsePrefix(ip)
+	return network.IsSingleIP() || network.Bits() >= address.SubnetBits
+}
+
+// withAddresses adds the addresses of a change that the node has refused to the entries. It fails with that refusal
+// if there is a network among them.
+func withAddresses(entries []rules.ListEntry, ips []string, refusal error) ([]rules.ListEntry, error) {
+	for _, ip := range ips {
+		if !isOneVisitor(ip) {
+			return nil, fmt.Errorf("--from: %s is a network, so nothing was changed: %w", ip, refusal)
 		}
-		result.Added++
+		entries = append(entries, rules.ListEntry{IP: ip})
 	}
-	return nil
+	return entries, nil
+}
+
+// entriesWithReason returns the keys that are banned for a reason. If the node has refused to lift the reason's list,
+// it returns the addresses too, or that refusal if one of their bans needs the role full.
+func entriesWithReason(ctx context.Context, node *apiclient.Client, reason string, refusal error) (entries []rules.ListEntry, err error) {
+	all, err := node.List(ctx, rules.BlockedEntity)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range all {
+		isKey := e.Name() == rules.ListEntry{Client: e.Client}.Name()
+		isAddress := e.Name() == rules.ListEntry{IP: e.IP}.Name()
+		if !isKey && (!isAddress || refusal == nil) {
+			continue
+		}
+		for _, ban := range bansOf(ctx, node, e) { // the entry shows only the reason of its longest ban
+			switch {
+			case ban.Source == adminfront.RuleFileBan || !hasReason(ban, reason):
+			case isKey || ban.Source == adminfront.ManualBan && isOneVisitor(e.IP):
+				entries = append(entries, e)
+			case refusal != nil:
+				return nil, refusal
+			}
+		}
+	}
+	return entries, nil
+}
+
+// bansOf returns the active bans of a stored entry. If the node does not tell their sources, it assumes a manual ban.
+func bansOf(ctx context.Context, node *apiclient.Client, stored rules.ListEntry) []adminfront.Ban {
+	bans := node.OwnBans(ctx, stored)
+	if len(bans) > 0 || stored.Expired(time.Now()) {
+		return bans
+	}
+	return []adminfront.Ban{{Source: adminfront.ManualBan, Reason: stored.Reason, Until: stored.Until}}
+}
+
+func hasReason(ban adminfront.Ban, reason string) bool {
+	return ban.Reason == strings.TrimSpace(reason)
+}
+
+// manualBan returns the active ban that a PUT of the entry would replace.
+func manualBan(ctx context.Context, node *apiclient.Client, entry rules.ListEntry) (ban adminfront.Ban, exists bool, err error) {
+	body, err := node.Get(ctx, apiclient.EntityPath(blockName(entry)))
+	if apiclient.IsNotFound(err) {
+		return ban, false, nil
+	}
+	if err != nil {
+		return ban, false, err
+	}
+	var stored rules.ListEntry
+	if err := node.Decode(body, &stored); err != nil {
+		return ban, false, err
+	}
+	bans := bansOf(ctx, node, stored)
+	i := slices.IndexFunc(bans, func(ban adminfront.Ban) bool { return ban.Source == adminfront.ManualBan })
+	if i < 0 {
+		return ban, false, nil
+	}
+	return bans[i], true, nil
 }
 
 // maxKeyExamples is the number of examples up to which a dry run adds keys.
 const maxKeyExamples = 10
 
-// unbanKeys ends the bans of the keys, and adds them to the result.
-func unbanKeys(ctx context.Context, node *apiclient.Client, keys []string, result *changedBlocks) error {
-	for i, key := range keys {
-		answer, err := node.Unblock(ctx, rules.ListEntry{Client: key}, false)
-		switch {
-		case err == nil:
-			result.Removed++
-		case errors.Is(err, apiclient.ErrOnlyInRuleFile):
-			result.StillBlocked++
-		case !apiclient.IsNotFound(err):
-			return stoppedAt(i, keys, err)
+// banEach bans the entries with the end time and the reason of a change, and adds them to the result. An existing ban
+// only gets longer. It keeps its reason, or "unban --reason" would lift it together with those of the file.
+func (c *command) banEach(ctx context.Context, node *apiclient.Client, entries []rules.ListEntry, change rules.BlockChange, result *changedBlocks) error {
+	kept := 0
+	for i, entry := range entries {
+		earlier, exists, err := manualBan(ctx, node, entry)
+		if err != nil {
+			return stoppedAt(i, entries, err)
 		}
-		if answer.RuleFileUntil != "" {
-			result.StillBlocked++
+		entry.Until = change.Until
+		entry.Reason = change.Reason
+		if exists && !hasReason(earlier, change.Reason) {
+			entry.Reason = earlier.Reason
+			kept++
+		}
+		switch {
+		case !exists:
+			result.addEntry(entry)
+		case entry.Outlasts(rules.ListEntry{Until: earlier.Until}):
+			result.Updated++
+		default:
+			result.Unchanged++
+			continue
+		}
+		if change.DryRun {
+			continue
+		}
+		_, body := entry.Entity(rules.BlockedEntity)
+		answer, err := node.Send(ctx, apiclient.Request{Method: http.MethodPut, Path: apiclient.EntityPath(blockName(entry)), Body: body})
+		if err != nil {
+			return stoppedAt(i, entries, err)
+		}
+		c.printWarnings(answer.Warnings)
+	}
+	if kept > 0 {
+		fmt.Fprintf(c.stderr, "note: %d already banned for another reason, which is kept\n", kept)
+	}
+	return nil
+}
+
+func (r *changedBlocks) addEntry(e rules.ListEntry) {
+	r.Added++
+	if r.DryRun && len(r.Examples.Added) < maxKeyExamples {
+		r.Examples.Added = append(r.Examples.Added, cmp.Or(e.IP, fmt.Sprintf("%q", e.Client)))
+	}
+}
+
+// unbanEach ends the bans of the entries, and adds them to the result. With a reason, it ends only bans that have it.
+func unbanEach(ctx context.Context, node *apiclient.Client, entries []rules.ListEntry, reason string, result *changedBlocks) error {
+	for i, entry := range entries {
+		if err := unbanOne(ctx, node, entry, reason, result); err != nil {
+			return stoppedAt(i, entries, err)
 		}
 	}
 	return nil
 }
 
-func stoppedAt(i int, keys []string, err error) error {
-	return fmt.Errorf("--from: stopped at key %d of %d: %w", i+1, len(keys), err)
+func unbanOne(ctx context.Context, node *apiclient.Client, entry rules.ListEntry, reason string, result *changedBlocks) error {
+	if reason != "" {
+		ban, exists, err := manualBan(ctx, node, entry)
+		if err != nil || exists && !hasReason(ban, reason) {
+			return err
+		}
+	}
+	answer, err := node.Unblock(ctx, entry, false)
+	_, isInList := errors.AsType[*apiclient.InListError](err)
+	switch {
+	case err == nil:
+		result.Removed++
+	case isInList || errors.Is(err, apiclient.ErrOnlyInRuleFile):
+		result.StillBlocked++
+	case !apiclient.IsNotFound(err):
+		return err
+	}
+	if answer.RuleFileUntil != "" || len(answer.PublishedLists) > 0 {
+		result.StillBlocked++
+	}
+	return nil
+}
+
+func stoppedAt(i int, entries []rules.ListEntry, err error) error {
+	return fmt.Errorf("stopped at client %d of %d: %w", i+1, len(entries), err)
 }

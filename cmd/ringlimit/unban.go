@@ -67,8 +67,8 @@ block that a rule's block_for has started, use "ringlimit reset".`,
 	cmd.Flags().String("account", "", "unban this account")
 	cmd.Flags().BoolVar(&liftFile, "rule-file", false, "also lift the rule file's ban")
 	cmd.Flags().BoolVar(&literal, "literal", false, literalBlockUsage)
-	cmd.Flags().StringVar(&from, "from", "", "unban the addresses and networks in this `file`; the rule file's bans remain")
-	cmd.Flags().StringVar(&reason, "reason", "", "the published list whose bans to end; by itself, it unbans all addresses and networks with this reason")
+	cmd.Flags().StringVar(&from, "from", "", "unban the clients in this `file`; the rule file's bans remain")
+	cmd.Flags().StringVar(&reason, "reason", "", "the published list whose bans to end; by itself, it unbans all addresses, networks and keys with this reason")
 	for _, flag := range []string{"from", "reason"} {
 		cmd.MarkFlagsMutuallyExclusive(flag, "rule-file")
 		cmd.MarkFlagsMutuallyExclusive(flag, "account")
