@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
-	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
@@ -31,9 +31,13 @@ func isForbidden(err error) bool {
 	return ok && refused.Status == http.StatusForbidden
 }
 
+// visitorBits is the prefix length of an IPv6 visitor's network.
+const visitorBits = 64
+
+// isOneVisitor reports whether a canonical address or network belongs to one client.
 func isOneVisitor(ip string) bool {
-	network, _ := address.ParsePrefix(ip)
-	return network.IsSingleIP() || network.Bits() >= address.SubnetBits
+	network, err := netip.ParsePrefix(ip)
+	return err != nil || network.IsSingleIP() || network.Bits() >= visitorBits // an address has no prefix length
 }
 
 // withAddresses adds the addresses of a change that the node has refused to the entries. It fails with that refusal
