@@ -5,12 +5,10 @@ import (
 	"errors"
 	"log/slog"
 	"reflect"
-	"slices"
 	"time"
 
 	"github.com/caddyserver/caddy/v2"
 
-	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/server/statedir"
@@ -30,9 +28,8 @@ type App struct {
 	// SecretFiles are the paths of the cluster's secrets, newest first.
 	SecretFiles []string `json:"secret_files,omitempty"`
 
-	node         *pooledNode
-	inputs       *nodeconfig.Inputs
-	ipv6Prefixes []int // of the directives that use the node; 0 is the default
+	node   *pooledNode
+	inputs *nodeconfig.Inputs
 }
 
 var (
@@ -94,22 +91,8 @@ func stateVariables(name string) (string, bool) {
 
 // Start implements caddy.App.
 func (a *App) Start() error {
-	if a.node.running == nil {
-		a.node.identity = a.identity()
-	}
 	a.node.apps = append(a.node.apps, a)
 	return a.node.run(a.inputs)
-}
-
-// identity returns how the node names clients. It must cut an IPv6 address as the directives do, or commands and bans
-// would miss the client. If the directives disagree, the default applies.
-func (a *App) identity() *httpfront.Identity {
-	var cfg httpfront.IdentityConfig
-	if prefixes := slices.Compact(slices.Clone(a.ipv6Prefixes)); len(prefixes) == 1 {
-		cfg.IPv6Prefix = prefixes[0]
-	}
-	identity, _ := httpfront.NewIdentity(cfg) // the directives have validated the prefix
-	return identity
 }
 
 // Stop implements caddy.App. The node keeps running, because the next configuration may use it and

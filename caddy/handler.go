@@ -164,9 +164,7 @@ func (h *Handler) checker(ctx caddy.Context, unchecked *uncheckedCounters) (fron
 	if err != nil {
 		return nil, err
 	}
-	embedded := app.(*App)
-	embedded.ipv6Prefixes = append(embedded.ipv6Prefixes, h.IPv6Prefix)
-	return embedded.node, nil
+	return app.(*App).node, nil
 }
 
 // Cleanup implements caddy.CleanerUpper.

@@ -31,8 +31,7 @@ import (
 type pooledNode struct {
 	settings  Settings
 	hasSecret bool
-	identity  *httpfront.Identity // fixed once the node runs
-	apps      []*App              // started and not yet cleaned up; the last one is the current configuration
+	apps      []*App // started and not yet cleaned up; the last one is the current configuration
 
 	started     chan struct{} // closed when the start has ended
 	markStarted func()
@@ -48,11 +47,7 @@ type pooledNode struct {
 
 func newNode(s Settings, hasSecret bool) *pooledNode {
 	started := make(chan struct{})
-	identity, _ := httpfront.NewIdentity(httpfront.IdentityConfig{}) // the default is valid
-	return &pooledNode{
-		settings: s, hasSecret: hasSecret, identity: identity, metrics: meter.NewRegistry(),
-		started: started, markStarted: sync.OnceFunc(func() { close(started) }),
-	}
+	return &pooledNode{settings: s, hasSecret: hasSecret, started: started, markStarted: sync.OnceFunc(func() { close(started) }), metrics: meter.NewRegistry()}
 }
 
 // run starts the node, or gives the running node the rules and credentials of another configuration.
@@ -124,7 +119,6 @@ func (n *pooledNode) config(in *nodeconfig.Inputs) node.Config {
 	cfg.JoinTimeout = joinTimeout
 	cfg.Memory = n.settings.Memory // if it is not set, the default of an embedded node applies, and not the server's
 	cfg.Registry = n.metrics
-	cfg.Identity = n.identity
 	if cfg.PeerCertificates != nil {
 		peers := *cfg.PeerCertificates
 		peers.Current = func() (*tls.Certificate, *x509.CertPool) { return n.inputs.Load().Credentials.Peers.Current() }
@@ -160,9 +154,10 @@ func (n *pooledNode) setAdminAPI(in *nodeconfig.Inputs) {
 		cfg.NamedTokens = in.Credentials.AdminTokens
 		cfg.Private = true
 	}
+	identity, _ := httpfront.NewIdentity(httpfront.IdentityConfig{}) // the default is valid
 	editor := admin.NewEditor(func() (*node.Node, error) { return n.running, nil }, in.Log, in.Log)
-	admin.ServeChecks(&cfg, n.running, httpapi.Config{Identity: (*gate.Identity)(n.identity), Logger: in.Log})
-	api := admin.Handler(cfg, editor, n.identity)
+	admin.ServeChecks(&cfg, n.running, httpapi.Config{Identity: (*gate.Identity)(identity), Logger: in.Log})
+	api := admin.Handler(cfg, editor, identity)
 	n.adminAPI.Store(&api)
 }
 

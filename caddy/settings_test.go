@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/caddyserver/caddy/v2"
 	"github.com/caddyserver/caddy/v2/caddyconfig"
 	"github.com/caddyserver/caddy/v2/caddyconfig/caddyfile"
 
@@ -257,18 +256,6 @@ func TestAdminAPIServesTheCommandsAboutAClient(t *testing.T) {
 	expect("/v1/reset?search=true", support, 200)
 	expect("/v1/check", full, 200)
 	s.expect(429, "/")
-}
-
-func TestTheNodeHasTheIPv6PrefixOfTheDirectives(t *testing.T) {
-	s := newSite(t)
-	s.mustLoad(s.embedded(1, ""), "ringlimit {\nipv6_prefix 56\n}")
-	app, err := caddy.ActiveContext().App(appName)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := app.(*App).node.running.Rules().IPv6Prefix(); got != 56 {
-		t.Errorf("the node's prefix is %d", got)
-	}
 }
 
 func TestTwoVariablesMakeACluster(t *testing.T) {
