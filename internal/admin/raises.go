@@ -46,7 +46,7 @@ func checkRaise(n *node.Node, c adminfront.Change, findUsed func() consequence.U
 	}
 	raise, invalid := n.Rules().PlaceRaise(c.Entity.Name, c.Body)
 	if invalid != nil {
-		return nil
+		return nil //nolint:nilerr // the write reports it, with the right status
 	}
 	report := consequence.OfRaise(n.Rules(), nil, &raise, time.Now(), findUsed)
 	if report.Refusal == "" {
