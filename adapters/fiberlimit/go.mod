@@ -6,7 +6,7 @@ replace github.com/ringlimit/ringlimit => ../..
 
 require (
 	github.com/gofiber/fiber/v3 v3.5.0
-	github.com/ringlimit/ringlimit v0.0.0-20270108203912-e68ff6afe935
+	github.com/ringlimit/ringlimit v0.0.0-20270109021745-868d6833c6f6
 	github.com/valyala/fasthttp v1.75.0
 )
 
