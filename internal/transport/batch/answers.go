@@ -25,7 +25,6 @@ var ErrUnasked = errors.New("received an answer that matches no request")
 // that the other side has read. Its error ends the stream; the answers before the bad one are
 // good. It keeps nothing of replies, which have to be made anew each time.
 func (b *Batcher) Receive(read uint64, replies []Reply) error {
-	b.heardAt.Store(max(b.cfg.Now(), b.heardAt.Load()+1))
 	leads, err := b.claim(read, replies)
 	var last *Inbox // is rung once for the answers that lie side by side
 	for i := range replies {
@@ -66,6 +65,8 @@ func HaveSeveralCallers(replies []Reply) bool {
 func (b *Batcher) claim(read uint64, replies []Reply) (leads bool, err error) {
 	b.mu.Lock()
 	defer b.unlock()
+	// Under the lock, so that a caller who sees the change finds room for its next ping.
+	b.heardAt.Store(max(b.cfg.Now(), b.heardAt.Load()+1))
 	if read > b.sent {
 		return false, ErrUnasked
 	}

@@ -564,3 +564,21 @@ func TestEveryMessageAdvancesHeardAt(t *testing.T) {
 		}
 	}
 }
+
+// A caller that sees HeardAt change sends its next ping at once. If the message had not been applied by then, the ping would
+// find no room, and the other side would seem dead.
+func TestHeardAtChangesUnderTheLock(t *testing.T) {
+	b := newTestBatcher(false)
+	b.Start(&wire{})
+	b.Ping()
+	b.cfg.Now = func() int64 {
+		if b.mu.TryLock() {
+			b.mu.Unlock()
+			t.Error("HeardAt changes before the message is applied")
+		}
+		return 7
+	}
+	if err := b.Receive(MaxUnread, nil); err != nil || b.HeardAt() != 7 {
+		t.Errorf("heard at %d: %v", b.HeardAt(), err)
+	}
+}
