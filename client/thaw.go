@@ -132,7 +132,7 @@ func (c *Client) hasReconnected(t *thaw) bool {
 		switch {
 		case n.is(batch.Up):
 			anyUp = true
-		case n.failedFrom.Load() < t.at:
+		case n.failedFrom.Load() <= t.at: // an attempt with the thaw's own time may have come before it
 			allFailed = false
 			n.keeper.Hurry()
 		}

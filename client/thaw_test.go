@@ -2,8 +2,10 @@ package client_test
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"log/slog"
+	"net"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -66,6 +68,33 @@ func TestTheFirstCheckAfterAFreezeIsAnswered(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAnAttemptAtTheInstantOfTheThawIsRepeated(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		n := newNodes(t)
+		dialed := make(chan struct{})
+		dial := func(ctx context.Context, name string) (net.Conn, error) {
+			select {
+			case dialed <- struct{}{}:
+			default:
+			}
+			return n.dial(ctx, name)
+		}
+		c, err := client.New(client.Config{Addresses: []string{"passthrough:///a"}, Dial: dial})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		time.Sleep(time.Minute)
+		<-dialed
+		synctest.Wait()
+		n.start("a", perMinute(t, 100))
+		c.PretendFrozen(time.Hour)
+		if _, err := c.Check(t.Context(), key(1)); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestAFreezeDoesNotDelayTheErrorOfAnOutage(t *testing.T) {
