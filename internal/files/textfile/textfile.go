@@ -10,7 +10,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 )
@@ -25,20 +24,14 @@ var (
 // that the parser of the text can report its place. The error says what the file is, and how to
 // save it. Text that is UTF-8 already is not copied.
 func Decode(data []byte) ([]byte, error) {
-	switch {
-	case bytes.HasPrefix(data, []byte("\xff\xfe\x00\x00")), bytes.HasPrefix(data, []byte("\x00\x00\xfe\xff")):
-		return nil, errUTF32
-	case hasUTF16Mark(data):
-		return decodeUTF16(data)
-	case len(data) >= 2 && (data[0] == 0) != (data[1] == 0): // every other byte of ASCII in UTF-16 is 0
-		return nil, errUnmarked
+	if err := checkSupported(data); err != nil {
+		return nil, err
 	}
-	return bytes.TrimLeft(data, "\ufeff"), nil // there may be several marks, from scripts that add one
-}
-
-func decodeUTF16(data []byte) ([]byte, error) {
-	text, _, err := transform.Bytes(unicode.BOMOverride(encoding.Nop.NewDecoder()), data)
-	if err != nil || len(data)%2 != 0 || bytes.ContainsRune(text, '\ufffd') {
+	if !hasUTF16Mark(data) {
+		return bytes.TrimLeft(data, "\ufeff"), nil // there may be several marks, from scripts that add one
+	}
+	text, _, err := transform.Bytes(newDecoder(), data)
+	if err != nil || bytes.ContainsRune(text, utf8.RuneError) {
 		return nil, errCut
 	}
 	return text, nil
@@ -48,17 +41,27 @@ func decodeUTF16(data []byte) ([]byte, error) {
 func NewReader(r io.Reader) (io.Reader, error) {
 	b := bufio.NewReader(r)
 	start, _ := b.Peek(4)
-	switch {
-	case bytes.HasPrefix(start, []byte("\xff\xfe\x00\x00")), bytes.HasPrefix(start, []byte("\x00\x00\xfe\xff")):
-		return nil, errUTF32
-	case bytes.HasPrefix(start, []byte("\xff\xfe")), bytes.HasPrefix(start, []byte("\xfe\xff")):
-		return transform.NewReader(b, unicode.BOMOverride(encoding.Nop.NewDecoder())), nil
-	case len(start) == 4 && (start[0] == 0) != (start[1] == 0) && (start[2] == 0) != (start[3] == 0):
-		return nil, errUnmarked
-	case bytes.HasPrefix(start, []byte("\ufeff")):
-		_, _ = b.Discard(len("\ufeff")) // it is there
+	if err := checkSupported(start); err != nil {
+		return nil, err
 	}
-	return b, nil
+	return transform.NewReader(b, newDecoder()), nil
+}
+
+func newDecoder() transform.Transformer { return unicode.BOMOverride(transform.Nop) }
+
+// checkSupported refuses the encodings that the decoder would misread without an error. Zero bytes give them away. A text
+// that starts with nothing but zeros passes, because a log does after it was truncated.
+func checkSupported(data []byte) error {
+	start := data[:min(len(data), 4)]
+	switch {
+	case bytes.IndexByte(start, 0) < 0, string(start) == "\x00\x00\x00\x00":
+		return nil
+	case bytes.HasPrefix(start, []byte("\x00\x00")), bytes.HasSuffix(start, []byte("\x00\x00")):
+		return errUTF32
+	case hasUTF16Mark(start):
+		return nil
+	}
+	return errUnmarked
 }
 
 // UnixLines ends the lines of a text as Unix does. The parser of YAML counts some lines twice that end

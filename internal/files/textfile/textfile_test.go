@@ -42,17 +42,23 @@ func TestRefused(t *testing.T) {
 		"UTF-32BE":             {[]byte("\x00\x00\xfe\xff\x00\x00\x00a"), errUTF32},
 		"UTF-16 without mark":  {inUTF16("tiers:", binary.LittleEndian)[2:], errUnmarked},
 		"the other byte order": {inUTF16("tiers:", binary.BigEndian)[2:], errUnmarked},
+		"UTF-32LE, no mark":    {[]byte("a\x00\x00\x00"), errUTF32},
+		"UTF-32BE, no mark":    {[]byte("\x00\x00\x00a"), errUTF32},
+		"no mark, not ASCII":   {inUTF16("€ 5", binary.LittleEndian)[2:], errUnmarked},
 		"half a unit":          {append(inUTF16("tiers:", binary.LittleEndian), 'x'), errCut},
 		"half a pair":          {append(inUTF16("tiers:", binary.LittleEndian), 0x00, 0xd8), errCut},
 	} {
 		if got, err := Decode(test.data); err != test.want || got != nil {
 			t.Errorf("%s: %q, %v; want %v", name, got, err, test.want)
 		}
+		if _, err := NewReader(bytes.NewReader(test.data)); test.want != errCut && err != test.want {
+			t.Errorf("%s, as a stream: %v; want %v", name, err, test.want)
+		}
 	}
 }
 
 func TestOtherBytesStay(t *testing.T) {
-	for _, data := range []string{"", "a", "\xe4 in Latin-1", "\xff"} {
+	for _, data := range []string{"", "a", "\xe4 in Latin-1", "\xff", "\x00\x00\x00\x00a truncated log"} {
 		if got, err := Decode([]byte(data)); err != nil || string(got) != data {
 			t.Errorf("%q: %q, %v", data, got, err)
 		}
