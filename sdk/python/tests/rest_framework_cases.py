@@ -2,6 +2,7 @@
 
 import functools
 import os
+import pickle
 import sys
 import time
 import warnings
@@ -236,9 +237,9 @@ def check_used_up_key_stays_denied_while_its_owner_is_late() -> None:
         assert statuses(1, "gus", throttle) + statuses(1, "hal", throttle) == [429, 200]
 
 
-def check_subclasses_that_cannot_work_fail_at_their_definition() -> None:
-    def reset(self: Any, request: Any) -> None:
-        key = self.get_cache_key(request, None)
+def check_subclasses_that_cannot_work_fail_at_a_request() -> None:
+    def reset(self: Any) -> None:
+        key = self.get_cache_key(request_of("ida"), None)
         cache.delete(key)
 
     def import_and_reset(self: Any) -> None:
@@ -256,19 +257,48 @@ def check_subclasses_that_cannot_work_fail_at_their_definition() -> None:
         self.cache.clear()
 
     def remember_user(self: Any) -> None:
-        self.history.insert(0, self.user.id)
+        self.history.insert(0, 17)
+        UserRateThrottle.throttle_success(self)
 
     def block(self: Any) -> None:
         self.history.insert(0, self.now + 600)
+        self.cache.set(self.key, self.history)
 
+    def read_first(self: Any, request: Any, view: Any) -> bool:
+        cache.get(self.get_cache_key(request, view))
+        return UserRateThrottle.allow_request(self, request, view)
+
+    def build_key(self: Any, request: Any, view: Any) -> bool:
+        self.key = "built"
+        cache.set(self.key, [self.timer(), *self.cache.get(self.key, [])])
+        return True
+
+    direct = "use self.cache instead"
     causes: list[tuple[dict[str, Any], str]] = [
-        ({"reset": reset}, "call self.cache.delete instead"),
-        ({"reset": import_and_reset}, "call self.cache.delete instead"),
-        ({"throttle_success": store}, "call self.cache.set instead"),
-        ({"count_failure": count_failure}, "call self.cache.get instead"),
-        ({"reset": clear}, "delete each key"),
-        ({"throttle_success": remember_user}, "adds self.user.id to the history"),
-        ({"throttle_failure": block}, "only the times of past requests"),
+        ({"throttle_success": reset}, direct),
+        ({"throttle_success": import_and_reset}, direct),
+        ({"throttle_success": store}, direct),
+        ({"throttle_success": count_failure}, direct),
+        ({"throttle_success": lambda self: cache.get_many([self.key])}, direct),
+        ({"throttle_success": lambda self: caches["other"].set(self.key, []), "cache": caches["other"]}, direct),
+        ({"allow_request": read_first}, direct),
+        ({"allow_request": build_key}, direct),
+        ({"throttle_success": clear}, "delete each key"),
+        ({"throttle_success": remember_user}, "only the times of past requests"),
+        ({"throttle_success": block}, "only the times of past requests"),
+    ]
+    for attributes, cause in causes:
+        throttle = type("Throttle", (UserRateThrottle,), attributes)
+        for _ in range(2):
+            with pytest.raises(ImproperlyConfigured, match=cause):
+                statuses(1, "ida", throttle)
+
+    with pytest.raises(ImproperlyConfigured, match=direct):
+        reset(UserRateThrottle())
+
+
+def check_subclasses_that_cannot_work_fail_at_their_definition() -> None:
+    causes: list[tuple[dict[str, Any], str]] = [
         ({"timer": lambda self: -1000}, "not the real clock"),
         ({"parse_rate": lambda self, rate: (1, 10**10)}, "100 years"),
     ]
@@ -284,13 +314,6 @@ def check_subclasses_that_cannot_work_fail_at_their_definition() -> None:
     throttle = UserRateThrottle()
     with pytest.raises(ImproperlyConfigured, match="only the times of past requests"):
         throttle.cache.set(throttle.get_cache_key(request_of("ida"), None), [throttle.timer() + 600])
-
-
-def clearing(cache: Any) -> Any:
-    def clear(self: Any) -> None:
-        cache.clear()
-
-    return clear
 
 
 def check_harmless_subclasses_are_accepted() -> None:
@@ -309,14 +332,23 @@ def check_harmless_subclasses_are_accepted() -> None:
         key += ":blocked"
         cache.set(key, True)
 
-    def add_start(self: Any) -> None:
-        self.history.insert(0, self.started)
+    def use_own_cache(self: Any) -> None:
+        self.cache.has_key(self.key)
+        self.cache.touch(key=self.key)
+        self.cache.get_many([self.key])
 
-    cases: list[dict[str, Any]] = [
-        {"helper": helper} for helper in (read_dictionary, clear_dictionary, use_other_cache, use_longer_key, add_start)
-    ]
-    cases.append({"helper": clearing(plan_cache)})
-    cases.append({"helper": eval("lambda self: cache.clear()")})  # has no source
+    def store_key(self: Any) -> None:
+        assert type(pickle.loads(pickle.dumps(self.key))) is str
+
+    def calling(helper: Any) -> Any:
+        def throttle_success(self: Any) -> bool:
+            helper(self)
+            return UserRateThrottle.throttle_success(self)
+
+        return throttle_success
+
+    helpers = (read_dictionary, clear_dictionary, use_other_cache, use_longer_key, use_own_cache, store_key)
+    cases: list[dict[str, Any]] = [{"throttle_success": calling(helper)} for helper in helpers]
     cases.append({"timer": lambda self: time.time() - 7200})
     cases.append({"timer": staticmethod(functools.wraps(time.time)(lambda: time.time()))})
     for index, attributes in enumerate(cases):
@@ -325,8 +357,6 @@ def check_harmless_subclasses_are_accepted() -> None:
 
     with mock.patch("time.time", return_value=0):
         type("Throttle", (UserRateThrottle,), {})
-    with pytest.raises(ImproperlyConfigured, match=r"self\.cache\.set"):
-        type("Throttle", (UserRateThrottle,), {"helper": use_other_cache, "cache": caches["other"]})
 
 
 def check_subclass_can_deny_without_a_history() -> None:
@@ -335,17 +365,22 @@ def check_subclass_can_deny_without_a_history() -> None:
 
 
 def check_subclass_that_never_counts_logs_a_warning() -> None:
-    with TestCase().assertLogs("ringlimit") as logs:
+    class Counting(LoggingThrottle):
+        pass
 
-        class Counting(LoggingThrottle):
+    class Silent(UserRateThrottle):
+        def throttle_success(self) -> bool:
+            return True
+
+    class Login(Silent):
+        def count_failure(self) -> None:
             pass
 
-        class Silent(UserRateThrottle):
-            def throttle_success(self) -> bool:
-                return True
-
+    with TestCase().assertLogs("ringlimit") as logs:
+        for throttle in (Silent, Login, Counting):
+            assert statuses(2, "lou", throttle) == [200, 200]
     assert len(logs.output) == 1
-    assert "Silent counts no requests" in logs.output[0]
+    assert "Silent did not count a request" in logs.output[0]
 
 
 for name, check in list(globals().items()):

@@ -1,16 +1,18 @@
 """The attribute cache of the throttles. Subclasses use it to read, change and delete a history."""
 
+import inspect
 import logging
 import time
 from typing import Any
 
 from ._keys import short_key
 from ._request_log import Names, Rate
+from ._throttle_direct import guarded, unguarded, unsupported
 from ._throttle_format import client_of
 from ._throttle_history import History
 from ._throttle_names import limit_name
 
-CANNOT_CLEAR = "the cluster cannot forget all keys at once; delete each key instead"
+_CANNOT_CLEAR = "the cluster cannot forget all keys at once; delete each key instead"
 
 # A throttle has no rate until it has seen a view. The framework's longest period covers any history.
 _UNKNOWN_RATE = Rate(0, 86400)
@@ -31,14 +33,25 @@ class ThrottleCache:
         self._throttle = throttle
 
     def __getattr__(self, name: str) -> Any:
-        return getattr(self._cache, name)
+        attribute = getattr(self._cache, name)
+        if not inspect.ismethod(attribute):
+            return attribute
+
+        def call(*arguments: Any, **options: Any) -> Any:
+            if "key" in options:
+                options["key"] = unguarded(options["key"])
+            return attribute(*map(unguarded, arguments[:1]), *arguments[1:], **options)
+
+        return call
 
     def __contains__(self, key: str) -> bool:
         return self.get(key) is not None
 
     def get(self, key: str, default: Any = None, version: int | None = None) -> Any:
+        key = unguarded(key)
         if not self._is_throttled(key):
             return self._cache.get(key, default, version)
+        self._throttle._storage.use_cluster()
         if times := self.begin(key, version).read(self._now()):
             return times
         if isinstance(default, list):
@@ -47,6 +60,7 @@ class ThrottleCache:
         return default if isinstance(value, list) else value  # the framework's own throttle has left that list
 
     def set(self, key: str, value: Any, *arguments: Any, **options: Any) -> Any:
+        key = unguarded(key)
         if not self._is_throttled(key) or not isinstance(value, list):
             return self._cache.set(key, value, *arguments, **options)
         self.resume(key, options.get("version")).write(value, self._now(), may_deny=False)
@@ -54,7 +68,7 @@ class ThrottleCache:
 
     def delete(self, key: str, version: int | None = None) -> bool:
         """Any key may have a history, because a caller can build the key from cache_format."""
-        self._cache.delete(key, version)
+        self._cache.delete(unguarded(key), version)
         return self.begin(key, version).clear()
 
     def delete_many(self, keys: list[str], version: int | None = None) -> None:
@@ -62,12 +76,18 @@ class ThrottleCache:
             self.delete(key, version)
 
     def clear(self) -> Any:
-        _logger.warning("clearing a throttle's cache keeps its counts, because %s", CANNOT_CLEAR)
+        if self._throttle is not None:
+            raise unsupported(type(self._throttle).__qualname__, f"it clears the cache, but {_CANNOT_CLEAR}")
+        _logger.warning("clearing a throttle's cache keeps its counts, because %s", _CANNOT_CLEAR)
         return self._cache.clear()
+
+    def guard(self, key: Any) -> Any:
+        """Return the throttle's key in a form that notices if it bypasses this object."""
+        return guarded(key, self._cache, self._throttle._storage)
 
     def begin(self, key: str, version: int | None = None) -> History:
         """Return the key's history, without what an earlier request has read."""
-        full_key = self._cache.make_key(key, version)  # the cache's KEY_PREFIX or KEY_FUNCTION separates sites
+        full_key = self._cache.make_key(unguarded(key), version)  # KEY_PREFIX or KEY_FUNCTION separates sites
         history = History(self._limit_name, short_key(str(full_key)), self._rate(), self._names(str(key)))
         if self._throttle is not None:
             self._throttle._histories[key] = history
@@ -110,15 +130,11 @@ class CacheAttribute:
         self._cache = cache
         self._limit_name = _limit_name(cache)
 
-    @property
-    def djangos_cache(self) -> Any:
-        return _unwrap(self._cache)
-
     def __get__(self, throttle: Any, owner: type) -> Any:
         if throttle is not None and "cache" in vars(throttle):
             return wrap(vars(throttle)["cache"], throttle)
         if not hasattr(type(self._cache), "__get__"):
-            return ThrottleCache(self.djangos_cache, self._limit_name, throttle)
+            return ThrottleCache(_unwrap(self._cache), self._limit_name, throttle)
         if throttle is None:
             return self._cache
         return wrap(self._cache.__get__(throttle, owner), throttle)  # a property

@@ -16,7 +16,7 @@ from ._options import to_durability
 from ._request_log import Cluster, Names, Rate, RequestLog
 from ._types import Decision
 
-ONLY_PAST_TIMES = "the cluster stores only the times of past requests; keep other data under another cache key"
+_ONLY_PAST_TIMES = "the cluster stores only the times of past requests; keep other data under another cache key"
 
 _DAY = 86400
 
@@ -35,6 +35,7 @@ class History:
 
     def __init__(self, name: str, key: str, rate: Rate, names: Names) -> None:
         self.rate = rate
+        self.is_written = False
         self._log = RequestLog(_cluster(), name, key, rate, names)
         self._saved: list[float] | None = None  # the times that the cluster is known to have
 
@@ -56,7 +57,8 @@ class History:
         """
         earliest = now - self.rate.seconds - _DAY
         if not all(isinstance(time, int | float) and earliest < time < now + 1 for time in times):
-            raise ImproperlyConfigured(f"a throttle cannot store this history, because {ONLY_PAST_TIMES}")
+            raise ImproperlyConfigured(f"a throttle cannot store this history, because {_ONLY_PAST_TIMES}")
+        self.is_written = True
         before = self.read(now) if self._saved is None else self._saved
         count = self._count_unexpired(times, now)
         added = count - self._count_unexpired(before, now)
