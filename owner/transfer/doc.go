@@ -30,6 +30,7 @@
 //
 //	partition  the phases of a partition
 //	acquire    a new owner asks everybody and collects what they have
+//	           (acquirereply takes the answers, and roundend ends the attempt)
 //	merging    checks wait while the counters of a second holder are on their way
 //	release    the holder gives its counters away, once
 //	bulk       large copies that can wait are spaced out
