@@ -17,16 +17,13 @@ const (
 
 	// callerLimitIdle is how long a limit counts as in use after its last request.
 	callerLimitIdle = time.Minute
-
-	// samplesPerSecond bounds the requests of one variant that the recorder is told of, so that the others cost nothing.
-	samplesPerSecond = 8
 )
 
 // callerLimits keeps the compiled limits that callers have named. It never refuses a limit for lack of room, because
 // one service's limits would then make the requests of another fail.
 type callerLimits struct {
 	cfg      *Config
-	variants variantCache
+	variants *variantCache
 
 	mu     sync.RWMutex
 	inUse  map[limit.CallerLimit]*callerLimit // by slotOf
@@ -39,6 +36,7 @@ type callerLimit struct {
 	numbers        callerNumbers // of compiled
 	name, timezone string        // copies, because the caller's may be part of a large message
 	used           atomic.Int64  // the time of the last request, to within a second
+	samples        sampler
 }
 
 func newCallerLimits(cfg *Config) *callerLimits {
@@ -58,32 +56,17 @@ func (c *callerLimits) compile(l limit.CallerLimit, key string) (*rules.CallerRu
 	}
 	l.Label = ""
 	now := c.cfg.Now()
-	place := c.variants.placeOf(&l)
-	recent := place.Load()
-	if recent != nil && recent.limit == l {
-		if now >= recent.nextSample.Load() {
-			c.sample(recent, key, now)
+	found := c.variants.find(&l)
+	if found == nil {
+		var err error
+		found, err = c.variantOf(l, now)
+		if err != nil {
+			return nil, err
 		}
-		return recent.compiled, nil
+		c.variants.put(found)
 	}
-	found, err := c.variantOf(l, now)
-	if err != nil {
-		return nil, err
-	}
-	place.Store(found)
 	c.sample(found, key, now)
 	return found.compiled, nil
-}
-
-// sample marks a variant as in use, and tells the recorder which client has its numbers.
-func (c *callerLimits) sample(v *variant, key string, now int64) {
-	v.of.touch(now)
-	if v.samples.Add(1)%samplesPerSecond == 0 {
-		v.nextSample.Store(now + int64(time.Second))
-	}
-	if c.cfg.Recorder != nil {
-		c.cfg.Recorder.NoteLimitInCode(&v.limit, key)
-	}
 }
 
 // variantOf compiles l, with the help of a known limit that differs only in its numbers.

@@ -2,14 +2,19 @@ package engine
 
 import (
 	"hash/maphash"
+	"sync"
 	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// cachedVariants is the size of a variantCache.
-const cachedVariants = 4096
+const (
+	// cachedVariants is how many variants a variantCache keeps. Each takes about 600 bytes.
+	cachedVariants = 1 << 15
+	// minVariantPlaces is the size of an empty variantTable.
+	minVariantPlaces = 64
+)
 
 // callerNumbers has the fields of a caller's limit that may differ for each customer.
 type callerNumbers struct{ limit, burst, estimate, nominal int64 }
@@ -20,12 +25,11 @@ func numbersOf(l *limit.CallerLimit) callerNumbers {
 
 // A variant is a limit as a caller has sent it. It is a known limit, possibly with other numbers.
 type variant struct {
-	limit    limit.CallerLimit
+	hash     uint64 // of limit; set by variantCache.put
 	of       *callerLimit
 	compiled *rules.CallerRule
-
-	samples    atomic.Int64 // how many requests the recorder has been told of
-	nextSample atomic.Int64 // the time from which it is told again
+	limit    limit.CallerLimit
+	samples  sampler
 }
 
 // variant returns the variant for sent. Its fitted form differs from l at most in its numbers.
@@ -42,20 +46,82 @@ func (l *callerLimit) variant(sent limit.CallerLimit, fitted *limit.CallerLimit)
 	return &variant{limit: sent, of: l, compiled: compiled}, nil
 }
 
-// variantCache keeps recent variants. Each variant has one place, and replaces whatever is there, so the cache needs
-// no lock and never refuses a number.
+// variantCache keeps recent variants. It grows with them, and starts afresh when it is full, so it never refuses a
+// number. Readers take no lock.
 type variantCache struct {
-	seed   maphash.Seed
-	places []atomic.Pointer[variant]
+	seed  maphash.Seed
+	table atomic.Pointer[variantTable]
+
+	mu    sync.Mutex // held to write
+	count int
 }
 
-func newVariantCache() variantCache {
-	return variantCache{seed: maphash.MakeSeed(), places: make([]atomic.Pointer[variant], cachedVariants)}
+// variantTable is a hash table with linear probing. Its length is a power of two, and at least half of it is free.
+type variantTable []atomic.Pointer[variant]
+
+func newVariantCache() *variantCache {
+	c := &variantCache{seed: maphash.MakeSeed()}
+	c.table.Store(new(make(variantTable, minVariantPlaces)))
+	return c
 }
 
-// placeOf returns the place of l. It ignores the fields that rarely differ between limits with the same name.
-func (c *variantCache) placeOf(l *limit.CallerLimit) *atomic.Pointer[variant] {
+// find returns the variant for l, or nil.
+func (c *variantCache) find(l *limit.CallerLimit) *variant {
+	_, found := c.table.Load().locate(c.hashOf(l), l)
+	return found
+}
+
+// put adds a new variant, or replaces the one with the same limit.
+func (c *variantCache) put(v *variant) {
+	v.hash = c.hashOf(&v.limit)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	place, replaced := c.table.Load().locate(v.hash, &v.limit)
+	if replaced == nil {
+		c.makeRoom()
+		c.count++
+		place, _ = c.table.Load().locate(v.hash, &v.limit)
+	}
+	place.Store(v)
+}
+
+// makeRoom prepares the table for one more variant. The caller holds mu.
+func (c *variantCache) makeRoom() {
+	table := *c.table.Load()
+	switch {
+	case c.count == cachedVariants:
+		c.table.Store(new(make(variantTable, minVariantPlaces)))
+		c.count = 0
+	case c.count == len(table)/2:
+		c.table.Store(new(table.doubled()))
+	}
+}
+
+// hashOf ignores the fields that rarely differ between limits with the same name.
+func (c *variantCache) hashOf(l *limit.CallerLimit) uint64 {
 	numbers := [...]int64{l.Limit, l.Burst, l.Estimate, l.NominalLimit, int64(l.Window), int64(l.Calendar), l.BillingDay}
-	hash := maphash.String(c.seed, l.Name) + maphash.String(c.seed, l.Timezone) + maphash.Comparable(c.seed, numbers)
-	return &c.places[hash%cachedVariants]
+	return maphash.String(c.seed, l.Name) + maphash.String(c.seed, l.Timezone) + maphash.Comparable(c.seed, numbers)
+}
+
+// locate returns the variant for l and its place, or else a free place for it.
+func (t variantTable) locate(hash uint64, l *limit.CallerLimit) (*atomic.Pointer[variant], *variant) {
+	for i := hash; ; i++ {
+		place := &t[i&uint64(len(t)-1)]
+		v := place.Load()
+		if v == nil || v.hash == hash && v.limit == *l {
+			return place, v
+		}
+	}
+}
+
+func (t variantTable) doubled() variantTable {
+	larger := make(variantTable, 2*len(t))
+	for i := range t {
+		v := t[i].Load()
+		if v != nil {
+			place, _ := larger.locate(v.hash, &v.limit)
+			place.Store(v)
+		}
+	}
+	return larger
 }

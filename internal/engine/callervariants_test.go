@@ -15,7 +15,7 @@ func credits(n int) limit.CallerLimit {
 
 func TestNumbersTakeNoSlots(t *testing.T) {
 	c := newCallerLimits(&Config{Now: func() int64 { return now }})
-	for n := range cachedVariants + 100 {
+	for n := range cachedCallerLimits + 100 {
 		l := credits(1 + n)
 		l.Burst, l.Estimate = int64(5+2*n), int64(n)
 		compiled, err := c.compile(l, "")
@@ -33,6 +33,45 @@ func TestNumbersTakeNoSlots(t *testing.T) {
 	expectRefusal(t, err, "limit.limit", "")
 	if allocations := testing.AllocsPerRun(10, func() { c.compile(credits(7), "") }); allocations != 0 {
 		t.Errorf("a cached number takes %v allocations", allocations)
+	}
+}
+
+func TestANumberForEachCustomerIsCompiledOnce(t *testing.T) {
+	const customers = 20_000
+	c := newCallerLimits(&Config{Now: func() int64 { return now }})
+	checkAll := func() {
+		for n := 1; n <= customers; n++ {
+			compiled, err := c.compile(credits(n), "")
+			if err != nil || compiled.Rule().Limit != int64(n) {
+				t.Fatalf("the limit %d is compiled wrongly; the error is %v", n, err)
+			}
+		}
+	}
+	if allocations := testing.AllocsPerRun(1, checkAll); allocations != 0 {
+		t.Errorf("known numbers take %v allocations", allocations)
+	}
+	if samples := c.inUse[slotOf(credits(1))].samples.taken.Load(); samples != samplesOfLimit {
+		t.Errorf("%d samples were taken in one second", samples)
+	}
+}
+
+func TestAFullVariantCacheStartsAfresh(t *testing.T) {
+	c := newVariantCache()
+	for n := range cachedVariants + 1 {
+		c.put(&variant{limit: credits(n)})
+		c.put(&variant{limit: credits(n)})
+	}
+	if c.count != 1 || c.find(new(credits(0))) != nil || c.find(new(credits(cachedVariants))) == nil {
+		t.Errorf("the cache has %d variants, want only the last", c.count)
+	}
+}
+
+func BenchmarkNumberForEachCustomer(b *testing.B) {
+	c := newCallerLimits(&Config{Now: func() int64 { return now }})
+	for n := 0; b.Loop(); n++ {
+		if _, err := c.compile(credits(1+n%20_000), ""); err != nil {
+			b.Fatal(err)
+		}
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
@@ -20,7 +21,9 @@ const callerCounters = countername.CallerTier
 
 // CallerRule is a compiled [limit.CallerLimit]. It is immutable.
 type CallerRule struct {
-	tier entity // has this one rule
+	tier entity // has this one rule, but not its backstop
+
+	withBackstop atomic.Pointer[origin] // nil until it is needed; see claimedOrigin
 }
 
 // CompileCallerLimit validates and compiles a limit in the same way as a rule. The result does not refer to
@@ -39,7 +42,15 @@ func CompileCallerLimit(l limit.CallerLimit) (*CallerRule, error) {
 		return nil, err
 	}
 	tier := &schema.Entity{Name: EntityName{Kind: TierEntity, Name: callerCounters}, Rules: []*schema.Rule{checked}}
-	return newCallerRule(compileEntity(tier), &l), nil
+	compiled := compileEntity(tier)
+	whole := compiled.origin
+	for _, backstop := range whole.byAddress {
+		markAsCallers(&backstop.rule)
+	}
+	compiled.origin = &origin{counterPrefixes: whole.counterPrefixes}
+	c := newCallerRule(compiled, &l)
+	c.withBackstop.Store(whole)
+	return c, nil
 }
 
 // fieldsOfCallerLimit returns the limit as a rule file has it, without the fields that have their default.
@@ -89,9 +100,6 @@ func newCallerRule(tier entity, l *limit.CallerLimit) *CallerRule {
 		*c.Rule() = *c.Rule().CountingToward(l.NominalLimit)
 	}
 	markAsCallers(c.Rule())
-	for _, backstop := range c.tier.byAddress {
-		markAsCallers(&backstop.rule)
-	}
 	return c
 }
 
@@ -137,6 +145,9 @@ func (s *Set) matchCaller(req *limit.Request, m *Matches) error {
 	only.endings = s.endings
 	plain := withoutLimit(req)
 	plain.Claimed = req.Claimed && (isAnonymous(req) || ClientEntryOf(s, req) == "") // a listed key is not fake
+	if plain.Claimed {
+		only.defaultTier.origin = c.claimedOrigin()
+	}
 	if err := only.matchRules(&plain, m); err != nil {
 		return err
 	}

@@ -10,8 +10,7 @@ import (
 // limit that c was compiled from only in Limit, Burst, Estimate and NominalLimit.
 func (c *CallerRule) WithNumbers(l limit.CallerLimit) (*CallerRule, error) {
 	like := c.Rule()
-	d := &schema.Rule{Name: like.Name, By: c.tier.rules[0].by, Spec: like.Spec, OnFailure: like.OnFailure, Jitter: like.Jitter, Estimate: l.Estimate}
-	d.Shadow = like.Shadow
+	d := c.asRead()
 	d.Spec.Limit = l.Limit
 	d.Spec.Burst = l.Burst
 	d.Spec.Nominal = limit.Nominal{}
@@ -26,13 +25,35 @@ func (c *CallerRule) WithNumbers(l limit.CallerLimit) (*CallerRule, error) {
 		return CompileCallerLimit(l)
 	}
 
-	name := EntityName{Kind: TierEntity, Name: callerCounters}
 	tier := c.tier
-	tier.limits = []algorithm.Rule{limitOf(d, name)}
-	tier.origin = &origin{counterPrefixes: c.tier.counterPrefixes}
-	if backstop := addressLimitOf(d, name); backstop != nil {
-		backstop.rule.Name += addressSuffix
-		tier.byAddress = []*addressLimit{backstop}
-	}
+	tier.limits = []algorithm.Rule{limitOf(&d, EntityName{Kind: TierEntity, Name: callerCounters})}
 	return newCallerRule(tier, &l), nil
+}
+
+// asRead returns the rule in the form from which rules are compiled.
+func (c *CallerRule) asRead() schema.Rule {
+	r := c.Rule()
+	return schema.Rule{
+		Name: r.Name, By: c.tier.rules[0].by, Spec: r.Spec, Limit: r,
+		OnFailure: r.OnFailure, Jitter: r.Jitter, Estimate: r.Estimate, Shadow: r.Shadow,
+	}
+}
+
+// claimedOrigin returns the tier's origin for a request with a claimed key. Only such requests have a backstop, which
+// would double the size of every customer's rule, so the first of them compiles it.
+func (c *CallerRule) claimedOrigin() *origin {
+	known := c.withBackstop.Load()
+	if known != nil {
+		return known
+	}
+	d := c.asRead()
+	whole := &origin{counterPrefixes: c.tier.counterPrefixes}
+	backstop := addressLimitOf(&d, EntityName{Kind: TierEntity, Name: callerCounters})
+	if backstop != nil {
+		backstop.rule.Name += addressSuffix
+		markAsCallers(&backstop.rule)
+		whole.byAddress = []*addressLimit{backstop}
+	}
+	c.withBackstop.CompareAndSwap(nil, whole)
+	return c.withBackstop.Load()
 }
