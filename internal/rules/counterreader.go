@@ -40,7 +40,7 @@ func (s *Set) CounterReader() *CounterReader {
 	for entry := range s.blocked.all {
 		r.learnKey(entry.Client)
 	}
-	for _, raise := range s.raises.all() {
+	for _, raise := range s.raises.all {
 		r.learnKey(raise.Client)
 	}
 	return r

@@ -3,14 +3,9 @@ package rules
 import (
 	"encoding/json"
 	"iter"
-	"maps"
-	"slices"
-	"sort"
-	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
-	"github.com/ringlimit/ringlimit/internal/base/keyname"
+	"github.com/ringlimit/ringlimit/internal/base/cowmap"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
@@ -47,21 +42,11 @@ const (
 // raise is a Raise in a Set.
 type raise struct {
 	Raise
+	entityName   string
 	subject      subjects // the one that the Raise names, if any
 	versionCache          // of the rules that it has been applied to
 
 	backstop *raise // only in a raise for everyone
-}
-
-// raiseTable holds the raises of a Set, including those that have ended. It is immutable.
-type raiseTable struct {
-	byName map[string]*raise // by the Name of their entities
-
-	byClient, byAccount, byIP map[string][]*raise
-	forEveryone               map[string]*raise // by the name of the limit in code
-	hasHashes                 bool              // some client is a hashed name
-	hasHidden                 bool              // some client is a hidden name
-	ends                      []time.Time       // sorted
 }
 
 func newRaise(r Raise) *raise {
@@ -78,73 +63,25 @@ func newRaise(r Raise) *raise {
 	return added
 }
 
-// newRaiseTable returns nil if there are no raises.
-func newRaiseTable(byName map[string]*raise) *raiseTable {
-	if len(byName) == 0 {
-		return nil
-	}
-	t := &raiseTable{byName: byName, byClient: map[string][]*raise{}, byAccount: map[string][]*raise{}, byIP: map[string][]*raise{}}
-	t.forEveryone = map[string]*raise{}
-	for _, name := range slices.Sorted(maps.Keys(byName)) { // so that all nodes apply several raises in the same order
-		t.index(byName[name])
-	}
-	slices.SortFunc(t.ends, time.Time.Compare)
-	return t
-}
-
-func (t *raiseTable) index(r *raise) {
-	add := func(index map[string][]*raise, name string) { index[name] = append(index[name], r) }
-	t.ends = append(t.ends, r.Until)
-	switch {
-	case r.Everyone:
-		t.forEveryone[r.Rule] = r
-	case r.subject == ofAccount:
-		add(t.byAccount, r.Account)
-	case r.subject == ofIP:
-		addr, _ := address.Parse(r.IP)
-		add(t.byIP, string(addr.AsSlice()))
-	default:
-		add(t.byClient, r.Client)
-		t.hasHashes = t.hasHashes || strings.HasPrefix(r.Client, HashedPrefix)
-		t.hasHidden = t.hasHidden || keyname.IsHidden(r.Client)
-	}
-}
-
-// all returns the raises by the names of their entities. The table may be nil.
-func (t *raiseTable) all() map[string]*raise {
-	if t == nil {
-		return nil
-	}
-	return t.byName
-}
-
-// around returns the period between two ends of raises that has the given time. The table may be nil.
-func (t *raiseTable) around(now time.Time) (period endings) {
-	if t == nil {
-		return period
-	}
-	i := sort.Search(len(t.ends), func(i int) bool { return now.Before(t.ends[i]) })
-	if i > 0 {
-		period.passed = t.ends[i-1]
-	}
-	if i < len(t.ends) {
-		period.next = t.ends[i]
-	}
-	return period
-}
-
 // WithRaises returns a copy of the Set with some raises changed. The map has the results of Raise.Entity. A body
 // that is nil or cannot be read removes the raise. Sets that are derived from the result have the same raises.
 func (s *Set) WithRaises(changes map[EntityName][]byte) *Set {
-	byName := cloneMap(s.raises.all())
+	var table raiseTable
+	if s.raises != nil {
+		table = *s.raises
+	}
+	edit := new(cowmap.Edit)
 	for name, body := range changes {
-		delete(byName, name.Name)
+		table.remove(edit, name.Name)
 		var r Raise
 		if json.Unmarshal(body, &r) == nil && !r.Until.IsZero() {
-			byName[name.Name] = newRaise(r)
+			table.add(edit, name.Name, newRaise(r))
 		}
 	}
-	return s.withRaiseTable(newRaiseTable(byName))
+	if table.byName.Len() == 0 {
+		return s.withRaiseTable(nil)
+	}
+	return s.withRaiseTable(&table)
 }
 
 // WithRaisesOf returns the Set with the raises of another Set in place of its own.
@@ -163,9 +100,17 @@ func (s *Set) withRaiseTable(t *raiseTable) *Set {
 // HasRaises reports whether the Set has raises. [Set.Match] may then return rules that [Set.Rules] does not list.
 func (s *Set) HasRaises() bool { return s.raises != nil }
 
+// ActiveRaises returns how many raises have not ended at the given time.
+func (s *Set) ActiveRaises(now time.Time) int {
+	if s.raises == nil {
+		return 0
+	}
+	return s.raises.ends.Remaining(now).Count
+}
+
 // Raise returns the raise whose entity has this name. The raise may have ended.
 func (s *Set) Raise(name string) (Raise, bool) {
-	r := s.raises.all()[name]
+	r := s.raises.named(name)
 	if r == nil {
 		return Raise{}, false
 	}
@@ -175,7 +120,7 @@ func (s *Set) Raise(name string) (Raise, bool) {
 // Raises yields the raises and the names of their entities, in no particular order. Some may have ended.
 func (s *Set) Raises() iter.Seq2[EntityName, Raise] {
 	return func(yield func(EntityName, Raise) bool) {
-		for name, r := range s.raises.all() {
+		for name, r := range s.raises.all {
 			if !yield(EntityName{Kind: RaiseEntity, Name: name}, r.Raise) {
 				return
 			}
@@ -202,7 +147,7 @@ func (s *Set) FindRaise(name string) (Raise, error) {
 func (s *Set) storedRaise(r Raise) (stored Raise, exists bool) {
 	has := func(r Raise) bool {
 		name, _ := r.Entity()
-		return s.raises.all()[name.Name] != nil
+		return s.raises.named(name.Name) != nil
 	}
 	if has(r) { // it may date from before names were hashed
 		return r, true

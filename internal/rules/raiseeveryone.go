@@ -26,10 +26,14 @@ func backstopRaise(r Raise) *raise {
 func (s *Set) raiseForEveryone(counter []byte, rule *algorithm.Rule, apply func(*raise, *algorithm.Rule) *algorithm.Rule) *algorithm.Rule {
 	tier, rest := nextPart(counter)
 	name, _ := nextPart(rest)
-	r := s.raises.forEveryone[string(name)]
-	if r == nil || string(tier) != callerCounters || r.Expired(s.endings.passed) {
+	if string(tier) != callerCounters {
 		return rule
 	}
+	found := s.raises.forEveryone.Get(string(name))
+	if len(found) == 0 || found[0].Expired(s.endings.passed) {
+		return rule
+	}
+	r := found[0]
 	if isBackstop := headOf(counter).subjects == 0; isBackstop {
 		return apply(r.backstop, rule)
 	}

@@ -77,22 +77,22 @@ func (c *customerRaises) isEmpty() bool {
 // know it. The Set must have raises.
 func (s *Set) raisesFor(key string, hashed []byte, account string, ip netip.Addr, m *Matches) (found customerRaises) {
 	t := s.raises
-	found.byKey = t.byClient[key]
-	if len(t.byIP) > 0 {
+	found.byKey = t.byClient.Get(key)
+	if t.byIP.Len() > 0 {
 		found.byKeyAddress = s.raisesOfKeyAddress(key)
 	}
-	if t.hasHidden {
-		found.byHidden = t.byClient[string(m.hidden.of(key))]
+	if t.hidden > 0 {
+		found.byHidden = t.byClient.Get(string(m.hidden.of(key)))
 	}
-	if t.hasHashes && s.namer != nil {
+	if t.hashed > 0 && s.namer != nil {
 		if hashed == nil { // a hashed raise also applies to requests that do not mark the key as secret
 			m.raisedKey = s.namer.appendHash(m.raisedKey[:0], key)
 			hashed = m.raisedKey
 		}
-		found.byHash = t.byClient[string(hashed)]
+		found.byHash = t.byClient.Get(string(hashed))
 	}
-	found.byAccount = t.byAccount[account]
-	if len(t.byIP) > 0 && ip.IsValid() {
+	found.byAccount = t.byAccount.Get(account)
+	if t.byIP.Len() > 0 && ip.IsValid() {
 		found.byIP = s.raisesOfAddress(address.Normal(ip))
 	}
 	return found
@@ -114,11 +114,11 @@ func (s *Set) raisesOfKeyAddress(key string) []*raise {
 func (s *Set) raisesOfAddress(ip netip.Addr) []*raise {
 	if ip.Is4() {
 		raw := ip.As4()
-		return s.raises.byIP[string(raw[:])]
+		return s.raises.byIP.Get(string(raw[:]))
 	}
 	network, _ := ip.Prefix(s.networks.ipv6Prefix()) // no error: the length fits an IPv6 address
 	raw := network.Addr().As16()
-	return s.raises.byIP[string(raw[:])]
+	return s.raises.byIP.Get(string(raw[:]))
 }
 
 // applyRaises replaces the rules of the winners with the customers' raised versions. The counters stay.

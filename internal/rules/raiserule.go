@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -137,7 +138,7 @@ func (s *Set) planOf(r *raise) (customer entity, tier string) {
 	case ofIP:
 		customer = s.clientNamed(r.IP, nil)
 	default:
-		customer = s.clientNamed(r.Client, s.CounterReader().keysByHash)
+		customer = s.clientNamed(r.Client, s.clientsBehind(r.Client))
 	}
 	if !customer.exists() {
 		return customer, ""
@@ -146,6 +147,19 @@ func (s *Set) planOf(r *raise) (customer entity, tier string) {
 		return customer, account.tierName()
 	}
 	return customer, customer.tierName()
+}
+
+// clientsBehind returns the ids of the clients by their hashed and hidden names, if name is such a name. It then has
+// to visit every client.
+func (s *Set) clientsBehind(name string) map[string]string {
+	if !strings.HasPrefix(name, HashedPrefix) && !keyname.IsHidden(name) {
+		return nil
+	}
+	r := &CounterReader{set: s, keysByHash: map[string]string{}}
+	for id := range s.clients.table.Names() {
+		r.learnKey(id)
+	}
+	return r.keysByHash
 }
 
 // appliesTo reports whether the counters of a rule can have the raise's customer in their names.

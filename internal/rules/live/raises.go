@@ -93,21 +93,11 @@ func (s *Store) checkRaises(changes map[rules.EntityName][]byte, now time.Time) 
 	if added == 0 {
 		return nil
 	}
-	if total := s.countRaises(now) + added; total > rules.MaxRaises {
+	if total := s.Rules().ActiveRaises(now) + added; total > rules.MaxRaises {
 		text := fmt.Sprintf("there would be %d raises; at most %d are allowed, so end some, or move those customers to a tier", total, rules.MaxRaises)
 		return &rules.Error{Problems: []rules.Problem{{File: string(rules.RaiseEntity), Line: 1, Column: 1, Text: text}}}
 	}
 	return nil
-}
-
-// countRaises returns how many raises have not ended.
-func (s *Store) countRaises(now time.Time) (active int) {
-	for _, raise := range s.Rules().Raises() {
-		if !raise.Expired(now) {
-			active++
-		}
-	}
-	return active
 }
 
 // endedRaises returns the writes that delete the raises that have ended. s.mu is held.
