@@ -334,7 +334,7 @@ func someOf(names iter.Seq[string]) (some []string) {
 func (e *Editor) logWrite(set *rules.Set, w adminfront.Write, written rulebook.Written) {
 	by := w.Author.String()
 	name := rules.EntityName{Kind: rules.EntityKind(w.Entity.Kind), Name: written.Name}
-	changes := changesOf(name, written)
+	changes := changesOf(set, name, written)
 	if len(changes) == 0 {
 		logged, _ := hiding.Entity(name, nil, set.Hiding().Logged)
 		e.audit.Info("rules written without changes", "by", by, "entity", logged.String(), "etag", written.ETag)
@@ -344,19 +344,22 @@ func (e *Editor) logWrite(set *rules.Set, w adminfront.Write, written rulebook.W
 
 // changesOf compares only the changed entity, because there may be a hundred thousand. If this
 // version cannot read the old body, the result has both bodies.
-func changesOf(name rules.EntityName, written rulebook.Written) []rules.Change {
+func changesOf(set *rules.Set, name rules.EntityName, written rulebook.Written) []rules.Change {
 	if name.Kind == rules.RaiseEntity {
 		return []rules.Change{{Entity: name, From: string(written.Was), To: string(written.Is)}}
 	}
-	was, is := setOf(name, written.Was), setOf(name, written.Is)
+	if name.Kind != rules.TierEntity { // a tier compiles faster with the help of its active version
+		set = new(rules.Set)
+	}
+	was, is := withBody(set, name, written.Was), withBody(set, name, written.Is)
 	if _, readable := was.Entity(name); !readable && written.Was != nil {
 		return []rules.Change{{Entity: name, From: string(written.Was), To: string(written.Is)}}
 	}
-	return rules.Diff(was, is)
+	return rules.DiffOf(name, was, is)
 }
 
-// setOf returns a Set with one entity, or with none if body is nil.
-func setOf(name rules.EntityName, body []byte) *rules.Set {
-	set, _ := new(rules.Set).WithLenient(map[rules.EntityName][]byte{name: body}) // lenient, because the Set does not have its tier
-	return set
+// withBody returns set with another body for one entity, or without the entity if body is nil.
+func withBody(set *rules.Set, name rules.EntityName, body []byte) *rules.Set {
+	changed, _ := set.WithLenient(map[rules.EntityName][]byte{name: body}) // lenient, because the Set may lack its tier
+	return changed
 }

@@ -28,7 +28,7 @@ func outcomeOf(n *node.Node, c adminfront.Change, written rulebook.Written, find
 		o.ETag = written.ETag
 	}
 	if c.DryRun || c.Method == http.MethodPatch {
-		for _, change := range changesOf(name, written) {
+		for _, change := range changesOf(n.Rules(), name, written) {
 			o.Changes = append(o.Changes, change.String())
 		}
 	}
@@ -59,8 +59,7 @@ func concernsCustomers(name rules.EntityName, written rulebook.Written) bool {
 // consequencesOf compares two sets that differ only in the written entity, so that it does not matter whether set has
 // the write, or has the writes of other nodes too.
 func consequencesOf(set *rules.Set, name rules.EntityName, written rulebook.Written) (effects, warnings []string) {
-	before, _ := set.WithLenient(map[rules.EntityName][]byte{name: written.Was})
-	after, _ := set.WithLenient(map[rules.EntityName][]byte{name: written.Is})
+	before, after := withBody(set, name, written.Was), withBody(set, name, written.Is)
 	report := consequence.Of(before, after, time.Now())
 	return report.Effects, append(report.Warnings, after.WarningsAbout(name)...)
 }

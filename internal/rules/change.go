@@ -92,10 +92,15 @@ func (s *Set) apply(names []EntityName, changes map[EntityName][]byte) (next *Se
 	return next, problems
 }
 
-// compile compiles a body, unless a customer has the same rules.
+// compile compiles a body, unless a customer has the same rules, or a tier has nearly the same.
 func (s *Set) compile(name EntityName, body []byte) (entity, []Problem) {
 	if name.Kind.IsCustomer() && schema.NameProblem(name) == "" {
 		if e, ok := s.customers(name.Kind).compiled(body); ok {
+			return e, nil
+		}
+	}
+	if name.Kind == TierEntity {
+		if e, ok := s.editTier(name, body); ok {
 			return e, nil
 		}
 	}

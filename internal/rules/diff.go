@@ -96,6 +96,10 @@ func DiffOf(n EntityName, from, to *Set) []Change {
 		return []Change{{Entity: n, From: string(a), To: string(b)}}
 	case n.Kind == DomainEntity:
 		return diffEntity(n, flatten(from.Domain(n.Name)), flatten(to.Domain(n.Name)))
+	case n.Kind == TierEntity:
+		if changes, ok := diffEdits(n, a, b); ok {
+			return changes
+		}
 	}
 	return diffEntity(n, decodeBody(a), decodeBody(b))
 }

@@ -29,8 +29,8 @@ func (s *Set) MatchAll(req *limit.Request, m *Matches) error {
 		return err
 	}
 	sample := *req
+	found := &Matches{sampling: true, renamed: &Matches{sampling: true}, former: &Matches{sampling: true}}
 	for _, sample.Route = range routes {
-		found := &Matches{sampling: true, renamed: &Matches{sampling: true}, former: &Matches{sampling: true}}
 		if s.Match(&sample, found) != nil {
 			continue // a request for this route would be refused, so it has no counters
 		}
@@ -52,6 +52,7 @@ func (m *Matches) addDistinct(winners []Winner, seen map[[2]string]bool) {
 		id := [2]string{w.Rule.Name, string(w.Counter)}
 		if !seen[id] {
 			seen[id] = true
+			w.Counter = bytes.Clone(w.Counter) // the next Match reuses its buffer
 			m.Winners = append(m.Winners, w)
 		}
 	}

@@ -126,10 +126,14 @@ func (s *Set) put(name EntityName, e entity) {
 		return
 	}
 	old := s.get(name)
-	if old.exists() {
-		s.release(name, old)
+	if old.plan == e.plan { // the key of a large plan is slow to build
+		s.index.remove(s.edit, name, old)
+	} else {
+		if old.exists() {
+			s.release(name, old)
+		}
+		e.plan = s.plans.acquire(s.edit, e.plan)
 	}
-	e.plan = s.plans.acquire(s.edit, e.plan)
 	if name.Kind.IsCustomer() {
 		e = s.customers(name.Kind).put(s.edit, name.Name, e)
 	} else {

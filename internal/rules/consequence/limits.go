@@ -46,8 +46,10 @@ func (p prober) limitsOf(set *rules.Set, who caller) limits {
 		return nil
 	}
 	var found limits
+	seen := make(map[string]bool, len(m.Winners))
 	for _, w := range m.Winners {
-		if !w.Rule.Shadow && !w.Former && found.named(w.Rule.Name) == nil {
+		if !w.Rule.Shadow && !w.Former && !seen[w.Rule.Name] {
+			seen[w.Rule.Name] = true
 			found = append(found, w)
 		}
 	}
@@ -75,8 +77,12 @@ func (l limits) quotas() limits {
 
 // without returns the limits whose usage has nothing to do with any of the others.
 func (l limits) without(others limits) limits {
+	counters := make(map[string]bool, len(others)) // saves the search for the many limits that stay
+	for _, other := range others {
+		counters[string(other.Counter)] = true
+	}
 	return slices.DeleteFunc(slices.Clone(l), func(w rules.Winner) bool {
-		return slices.ContainsFunc(others, func(other rules.Winner) bool { return sharesUsage(w, other) })
+		return counters[string(w.Counter)] || slices.ContainsFunc(others, func(other rules.Winner) bool { return sharesUsage(w, other) })
 	})
 }
 
@@ -144,8 +150,12 @@ func describeLimits(before, after, added limits, endOf func(rule string) ending)
 	for _, w := range added {
 		texts = append(texts, fmt.Sprintf("gets the quota %q, with a limit of %d%s", w.Rule.Name, w.Rule.Limit, endOf(w.Rule.Name).ofLimit()))
 	}
+	earlier := make(map[string]*algorithm.Rule, len(before))
+	for _, w := range before {
+		earlier[w.Rule.Name] = w.Rule
+	}
 	for _, w := range after {
-		was, is := before.named(w.Rule.Name), w.Rule
+		was, is := earlier[w.Rule.Name], w.Rule
 		switch {
 		case was == nil || added.named(is.Name) != nil:
 		case was.Limit != is.Limit:

@@ -22,7 +22,7 @@ func (s *Store) Put(name rules.EntityName, body []byte, p Precondition) (was, is
 	if err := p.check(was); err != nil {
 		return Entry{}, Entry{}, err
 	}
-	canonical, err := parse(name, body, was.Body)
+	canonical, err := parse(s.Rules(), name, body, was.Body)
 	if err != nil {
 		return Entry{}, Entry{}, err
 	}
@@ -57,10 +57,10 @@ func (s *Store) writeEntity(name rules.EntityName, changes map[rules.EntityName]
 }
 
 // parse reads a body. A single rule goes into what the tier has now.
-func parse(name rules.EntityName, body, current []byte) ([]byte, error) {
+func parse(set *rules.Set, name rules.EntityName, body, current []byte) ([]byte, error) {
 	switch name.Kind {
 	case rules.TierEntity:
-		return rules.ParseTierBody(name.Name, body, current)
+		return rules.ParseTierChange(set, name.Name, body, current)
 	case rules.ClientEntity:
 		return rules.ParseClientBody(name.Name, body)
 	case rules.AccountEntity:

@@ -1,0 +1,167 @@
+package rules
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
+)
+
+// Most changes of a large tier give a few rules other limits. The tier then keeps its plan, and the checks of its rules
+// against each other still hold, so only those rules are read. Every other change, and every error, takes the full path.
+
+// rulesPerEdit is how many rules a tier must have for each edited one. With fewer, reading all of them is as fast.
+const rulesPerEdit = 4
+
+// A ruleEdit is the change of the rule at one place in a tier.
+type ruleEdit struct {
+	index   int
+	was, is []byte // bodies of a tier with only this rule
+}
+
+// ruleEdits compares a tier's canonical body with another body. It returns nil unless a few rules were changed in place.
+func ruleEdits(from, to []byte) (edits []ruleEdit) {
+	was, is := schema.SplitTier(from), schema.SplitTier(to)
+	if len(was) != len(is) {
+		return nil
+	}
+	for i := range was {
+		if bytes.Equal(was[i], is[i]) {
+			continue
+		}
+		if len(edits) == len(was)/rulesPerEdit {
+			return nil
+		}
+		edits = append(edits, ruleEdit{index: i, was: schema.JoinTier(was[i]), is: schema.JoinTier(is[i])})
+	}
+	return edits
+}
+
+// isEditable reports whether a tier exists and has no warnings. Those have positions, which an edit would move.
+func (e entity) isEditable() bool { return e.exists() && len(e.warnings) == 0 }
+
+// editTier is like compileBody for a tier of the Set. It returns false unless body only gives a few rules other limits.
+func (s *Set) editTier(name EntityName, body []byte) (entity, bool) {
+	tier := s.tiers[name.Name]
+	if !tier.isEditable() {
+		return entity{}, false
+	}
+	edits := ruleEdits(tier.template, body)
+	if edits == nil || !stillFits(tier.template, body) {
+		return entity{}, false
+	}
+	tier.limits = slices.Clone(tier.limits)
+	tier.origin = &origin{template: slices.Clone(body), counterPrefixes: tier.counterPrefixes, byAddress: slices.Clone(tier.byAddress)}
+	for _, edit := range edits {
+		alone, ok := s.compileEdit(name, edit)
+		if !ok {
+			return entity{}, false
+		}
+		tier.limits[edit.index] = alone.limits[0]
+		if alone.byAddress != nil {
+			tier.byAddress[edit.index] = tier.byAddress[edit.index].withLimitOf(alone.byAddress[0])
+		}
+	}
+	return tier, true
+}
+
+// stillFits reports whether an edited body is small enough for a tier. Counting its JSON values is slow, but an edit of
+// limits cannot add one without a comma.
+func stillFits(was, is []byte) bool {
+	comma := []byte(",")
+	if bytes.Count(is, comma) > bytes.Count(was, comma) {
+		return schema.FitsTier(is)
+	}
+	return len(is) <= schema.MaxBytes(TierEntity)
+}
+
+// compileEdit compiles the edited rule alone. It returns false if the edit can matter to the tier's other rules.
+func (s *Set) compileEdit(name EntityName, edit ruleEdit) (entity, bool) {
+	was, _ := compileBody(name, edit.was, s.ignoreCase)
+	is, _ := compileBody(name, edit.is, s.ignoreCase)
+	if !was.exists() || !is.exists() || !bytes.Equal(is.template, edit.is) || len(is.warnings) > 0 {
+		return entity{}, false
+	}
+	if !bytes.Equal(was.key(), is.key()) || len(was.byAddress) != len(is.byAddress) {
+		return entity{}, false
+	}
+	before, after := &was.limits[0], &is.limits[0]
+	keepsWindows := schema.SameWindows(before, after) && before.Scope == after.Scope
+	return is, keepsWindows || is.rules[0].counterName() == "" // rules with the same `counter` must agree on those
+}
+
+// withLimitOf returns a copy of l that has its own names, and the limit of other.
+func (l *addressLimit) withLimitOf(other *addressLimit) *addressLimit {
+	edited := *l
+	edited.rule = other.rule
+	edited.rule.Name = l.rule.Name
+	return &edited
+}
+
+// ParseTierChange returns the same as [ParseTierBody]. If the Set has the tier's current body, and the request gives
+// one rule another limit, it reads only that rule.
+func ParseTierChange(s *Set, tier string, body, current []byte) (canonical []byte, err error) {
+	name := EntityName{Kind: TierEntity, Name: tier}
+	merged := s.mergeRule(name, body, current)
+	if merged == nil {
+		return ParseTierBody(tier, body, current)
+	}
+	if _, ok := s.editTier(name, merged); ok || bytes.Equal(merged, current) {
+		return merged, nil
+	}
+	return ParseTierBody(tier, body, current)
+}
+
+// mergeRule returns current with a single rule in the place of the one that it replaces, or nil.
+func (s *Set) mergeRule(name EntityName, body, current []byte) []byte {
+	tier := s.tiers[name.Name]
+	if !tier.isEditable() || !bytes.Equal(tier.template, current) {
+		return nil
+	}
+	at, ok := tier.replacedBy(body)
+	if !ok {
+		return nil
+	}
+	all := schema.SplitTier(current)
+	alone, _ := ParseTierBody(name.Name, body, schema.JoinTier(all[at]))
+	merged := schema.SplitTier(alone)
+	if len(merged) != 1 {
+		return nil
+	}
+	all[at] = merged[0]
+	return schema.JoinTier(all...)
+}
+
+// replacedBy returns the index of the only rule that has the name in a request, or else its pattern.
+func (p *plan) replacedBy(body []byte) (index int, ok bool) {
+	var sent struct {
+		Name    string          `json:"name"`
+		Pattern string          `json:"route_pattern"`
+		Rules   json.RawMessage `json:"rules"`
+	}
+	if json.Unmarshal(body, &sent) != nil || sent.Rules != nil {
+		return 0, false
+	}
+	found := 0
+	for i, r := range p.rules {
+		if r.name == sent.Name || sent.Name == "" && r.pattern == sent.Pattern {
+			index = i
+			found++
+		}
+	}
+	return index, found == 1
+}
+
+// diffEdits is DiffOf for two canonical bodies of a tier. It returns false unless a few rules were changed in place.
+func diffEdits(n EntityName, from, to []byte) (changes []Change, ok bool) {
+	edits := ruleEdits(from, to)
+	for _, edit := range edits {
+		was, is := decodeBody(edit.was), decodeBody(edit.is)
+		if !slices.Equal(was.names, is.names) {
+			return nil, false
+		}
+		changes = append(changes, diffEntity(n, was, is)...)
+	}
+	return changes, edits != nil
+}
