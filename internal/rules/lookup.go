@@ -4,7 +4,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"strings"
+	"sort"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
@@ -26,7 +26,7 @@ func (s *Set) BlocksOf(req *limit.Request, now time.Time) []ListEntry {
 			blocks = append(blocks, e)
 		}
 	}
-	slices.SortFunc(blocks, func(a, b ListEntry) int { return strings.Compare(a.Name(), b.Name()) })
+	sort.Slice(blocks, func(i, j int) bool { return blocks[i].Name() < blocks[j].Name() })
 	return blocks
 }
 

@@ -6,6 +6,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
@@ -71,13 +72,14 @@ func (v *View) searchOnce(ctx context.Context, f *findings, q *search.Query) {
 			f.counters = append(f.counters, foundCounter{Counted: c, last: withoutRaise(found.Rule), used: found.Used})
 		}
 	}
-	slices.SortStableFunc(f.counters, func(a, b foundCounter) int {
-		return cmp.Or(bytes.Compare(a.Counter, b.Counter), blocksLast(&a, &b))
+	sort.SliceStable(f.counters, func(i, j int) bool {
+		a, b := f.counters[i], f.counters[j]
+		return cmp.Or(bytes.Compare(a.Counter, b.Counter), blocksLast(&a, &b)) < 0
 	})
 	f.counters = slices.CompactFunc(f.counters, func(a, b foundCounter) bool { return bytes.Equal(a.Counter, b.Counter) })
 	if f.denials == nil {
 		f.denials = result.Denials
-		slices.SortStableFunc(f.denials, func(a, b search.Denial) int { return cmp.Compare(b.At, a.At) })
+		sort.SliceStable(f.denials, func(i, j int) bool { return f.denials[j].At < f.denials[i].At })
 	}
 }
 

@@ -3,6 +3,7 @@ package usage
 import (
 	"context"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/countername"
@@ -64,7 +65,7 @@ func (v *View) lookUp(ctx context.Context, set *rules.Set, req limit.Request, f 
 	if !client.exempt {
 		found.Omitted = omittedRules(set, client, !f.isIncomplete())
 	}
-	slices.SortStableFunc(client.rows, dryRunsLast)
+	sort.SliceStable(client.rows, func(i, j int) bool { return dryRunsLast(client.rows[i], client.rows[j]) < 0 })
 	found.Limits = v.clientLimits(set, req, client.rows)
 	v.showAliases(&found, client.rows, f, names)
 	showWideNetwork(&found, &req)

@@ -2,7 +2,7 @@ package usage
 
 import (
 	"fmt"
-	"slices"
+	"sort"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/countername"
@@ -23,7 +23,7 @@ func (v *View) noteReset(author string, targets *resetTargets) {
 	}
 	var limits, customers []string
 	cleared := clearedRows(targets.active)
-	slices.SortStableFunc(cleared, dryRunsLast)
+	sort.SliceStable(cleared, func(i, j int) bool { return dryRunsLast(cleared[i], cleared[j]) < 0 })
 	for _, r := range cleared {
 		if len(reset.Lines) == maxResetLines {
 			reset.Lines = append(reset.Lines, "… and more")

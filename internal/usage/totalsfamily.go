@@ -3,6 +3,7 @@ package usage
 import (
 	"cmp"
 	"slices"
+	"sort"
 
 	"github.com/ringlimit/ringlimit/internal/status"
 )
@@ -38,8 +39,9 @@ func (f *family) totals() (totals []status.Total) {
 	for _, t := range f.current {
 		common += t.Used
 	}
-	slices.SortFunc(f.former, func(a, b hashedTotal) int {
-		return cmp.Or(cmp.Compare(b.Used, a.Used), cmp.Compare(a.Rule, b.Rule), cmp.Compare(a.Tier, b.Tier))
+	sort.Slice(f.former, func(i, j int) bool {
+		a, b := f.former[i], f.former[j]
+		return cmp.Or(cmp.Compare(b.Used, a.Used), cmp.Compare(a.Rule, b.Rule), cmp.Compare(a.Tier, b.Tier)) < 0
 	})
 	if len(f.former) == 0 || f.former[0].Used <= common {
 		for _, t := range f.current {

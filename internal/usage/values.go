@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -67,7 +68,7 @@ func (f *findings) attributesWith(value string) (subjects []status.Subject) {
 			}
 		}
 	}
-	slices.SortFunc(subjects, func(a, b status.Subject) int { return strings.Compare(a.Name, b.Name) })
+	sort.Slice(subjects, func(i, j int) bool { return subjects[i].Name < subjects[j].Name })
 	return subjects
 }
 

@@ -3,6 +3,7 @@ package usage
 import (
 	"net/netip"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
@@ -34,7 +35,7 @@ func (v *View) wideNames(set *rules.Set, req limit.Request, f *findings) (names 
 		wide.FullIP = netip.Addr{}
 		names = append(names, wide)
 	}
-	slices.SortFunc(names, func(a, b limit.Request) int { return strings.Compare(a.Key, b.Key) })
+	sort.Slice(names, func(i, j int) bool { return names[i].Key < names[j].Key })
 	return names
 }
 

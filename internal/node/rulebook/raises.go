@@ -1,8 +1,8 @@
 package rulebook
 
 import (
-	"cmp"
 	"slices"
+	"sort"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
@@ -29,7 +29,7 @@ func (b *Book) Raises() []status.Raise {
 			all = append(all, raise)
 		}
 	}
-	slices.SortFunc(all, func(a, b status.Raise) int { return cmp.Compare(a.Entry, b.Entry) })
+	sort.Slice(all, func(i, j int) bool { return all[i].Entry < all[j].Entry })
 	return all
 }
 

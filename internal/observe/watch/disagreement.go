@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -22,7 +23,7 @@ func mergeDisagreements(nodes []status.Node) []status.Disagreement {
 			}
 		}
 	}
-	slices.SortStableFunc(all, func(a, b status.Disagreement) int { return cmp.Compare(a.Region, b.Region) })
+	sort.SliceStable(all, func(i, j int) bool { return all[i].Region < all[j].Region })
 	return all
 }
 

@@ -1,9 +1,8 @@
 package live
 
 import (
-	"cmp"
 	"encoding/json"
-	"slices"
+	"sort"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -17,7 +16,7 @@ func (r *Rules) RaisesForBackup(now time.Time) (active []rules.Raise) {
 			active = append(active, raise)
 		}
 	}
-	slices.SortFunc(active, func(a, b rules.Raise) int { return cmp.Compare(a.Name(), b.Name()) })
+	sort.Slice(active, func(i, j int) bool { return active[i].Name() < active[j].Name() })
 	return active
 }
 
@@ -35,6 +34,6 @@ func addedRaises(changes map[rules.EntityName][]byte) (added []rules.Change) {
 			added = append(added, rules.Change{Entity: name, To: string(body)})
 		}
 	}
-	slices.SortFunc(added, func(a, b rules.Change) int { return cmp.Compare(a.Entity.Name, b.Entity.Name) })
+	sort.Slice(added, func(i, j int) bool { return added[i].Entity.Name < added[j].Entity.Name })
 	return added
 }

@@ -1,8 +1,8 @@
 package live
 
 import (
-	"cmp"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -65,7 +65,7 @@ func (src listSources) withBans(ip string, bans []commandBan) listSources {
 	if len(bans) == 0 {
 		return src
 	}
-	slices.SortFunc(bans, func(a, b commandBan) int { return cmp.Compare(a.Reason, b.Reason) })
+	sort.Slice(bans, func(i, j int) bool { return bans[i].Reason < bans[j].Reason })
 	last := bans[0]
 	for _, b := range bans[1:] {
 		if b.outlasts(last) || b.Manual && !last.outlasts(b) {

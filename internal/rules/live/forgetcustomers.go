@@ -3,6 +3,7 @@ package live
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -104,8 +105,9 @@ func (s *Store) olderCustomerTombstones() []rules.EntityName {
 			tombstones = append(tombstones, e.Entry)
 		}
 	}
-	slices.SortFunc(tombstones, func(a, b Entry) int {
-		return cmp.Or(cmp.Compare(a.Version.Count, b.Version.Count), s.entries.CompareNames(a.Name, b.Name))
+	sort.Slice(tombstones, func(i, j int) bool {
+		a, b := tombstones[i], tombstones[j]
+		return cmp.Or(cmp.Compare(a.Version.Count, b.Version.Count), s.entries.CompareNames(a.Name, b.Name)) < 0
 	})
 	names := make([]rules.EntityName, len(tombstones)-s.deleted.keep)
 	for i := range names {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"sort"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -156,7 +157,7 @@ func (p *puller) differing(members []membership.Member) (differ []membership.Mem
 			delete(p.peers, id)
 		}
 	}
-	slices.SortStableFunc(differ, func(a, b membership.Member) int { return p.source(a.ID).retry.Compare(p.source(b.ID).retry) })
+	sort.SliceStable(differ, func(i, j int) bool { return p.source(differ[i].ID).retry.Compare(p.source(differ[j].ID).retry) < 0 })
 	return differ
 }
 

@@ -1,10 +1,9 @@
 package live
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
-	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -96,7 +95,7 @@ func (v *votes) against(now time.Time, self membership.Member) (all []objection)
 	if len(all) == 0 && !v.complete(now, self) {
 		all = append(all, objection{self.ID, "started less than a minute ago and may not have discovered all nodes"})
 	}
-	slices.SortFunc(all, func(a, b objection) int { return cmp.Compare(a.by, b.by) })
+	sort.Slice(all, func(i, j int) bool { return all[i].by < all[j].by })
 	return all
 }
 

@@ -3,6 +3,7 @@ package schema
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -66,7 +67,7 @@ func (r *reader) readOverrides(ed *entityDraft, v *document.Value, path string) 
 			ed.Overrides = append(ed.Overrides, o)
 		}
 	}
-	slices.SortStableFunc(ed.Overrides, func(a, b Override) int { return cmp.Compare(a.Name, b.Name) })
+	sort.SliceStable(ed.Overrides, func(i, j int) bool { return ed.Overrides[i].Name < ed.Overrides[j].Name })
 }
 
 // isOverrideField reports whether a member of overrides is a field of an override, rather than a rule that is named like a field.

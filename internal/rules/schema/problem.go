@@ -3,7 +3,7 @@ package schema
 import (
 	"cmp"
 	"fmt"
-	"slices"
+	"sort"
 	"strings"
 )
 
@@ -59,8 +59,9 @@ func (e *Error) Error() string {
 
 // NewError sorts the problems by place, because some are found later than others.
 func NewError(problems []Problem) *Error {
-	slices.SortStableFunc(problems, func(a, b Problem) int {
-		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column))
+	sort.SliceStable(problems, func(i, j int) bool {
+		a, b := problems[i], problems[j]
+		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column)) < 0
 	})
 	listed := min(len(problems), maxProblems)
 	return &Error{Problems: problems[:listed], More: len(problems) - listed}

@@ -1,11 +1,10 @@
 package schema
 
 import (
-	"cmp"
 	"fmt"
 	"net"
 	"regexp"
-	"slices"
+	"sort"
 	"strconv"
 	"strings"
 
@@ -54,7 +53,7 @@ func (r *reader) readRegions(ed *entityDraft, v *document.Value) {
 		}
 		ed.Regions = append(ed.Regions, r.readRegion(e, path))
 	}
-	slices.SortFunc(ed.Regions, func(a, b Region) int { return cmp.Compare(a.Name, b.Name) })
+	sort.Slice(ed.Regions, func(i, j int) bool { return ed.Regions[i].Name < ed.Regions[j].Name })
 	if r.found == before && len(Weights(ed.Regions)) == 0 {
 		r.report(v.At, ed.path, "has no region with a weight; add at least one, like eu: %s", regionExample)
 	}

@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"slices"
+	"sort"
 
 	"github.com/ringlimit/ringlimit/internal/status"
 )
@@ -50,7 +51,7 @@ func Merge(lists ...[]Item) []Item {
 			merged = append(merged, item)
 		}
 	}
-	slices.SortFunc(merged, newestFirst)
+	sort.Slice(merged, func(i, j int) bool { return newestFirst(merged[i], merged[j]) < 0 })
 	return trim(merged)
 }
 
@@ -120,8 +121,9 @@ func Show(items []Item) (changes, resets []status.Change) {
 			changes = append(changes, item.Shown())
 		}
 	}
-	slices.SortFunc(changes, func(a, b status.Change) int {
-		return cmp.Or(cmp.Compare(b.Version, a.Version), cmp.Compare(b.Node, a.Node))
+	sort.Slice(changes, func(i, j int) bool {
+		a, b := changes[i], changes[j]
+		return cmp.Or(cmp.Compare(b.Version, a.Version), cmp.Compare(b.Node, a.Node)) < 0
 	})
 	position := 0
 	for _, expiry := range expiries {
