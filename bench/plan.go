@@ -13,12 +13,11 @@ import (
 
 // plan is what a run does.
 type plan struct {
-	Entries  []rival.Entry
-	Cells    []load.Cell // of the rivals that say nothing else
-	Narrow   []load.Cell // of those that are narrow
-	Rounds   int
-	Slice    time.Duration
-	Counters int // that memory is measured with; 0: it is not
+	Entries []rival.Entry
+	Cells   []load.Cell // of the rivals that say nothing else
+	Callers []int       // the columns of the comparisons
+	Rounds  int
+	Slice   time.Duration
 }
 
 // warm is how long a load runs before its slice begins.
@@ -68,11 +67,8 @@ func (p *plan) steps() (all []step) {
 }
 
 func (p *plan) cellsOf(e rival.Entry) []load.Cell {
-	switch {
-	case e.Only != nil:
+	if e.Only != nil {
 		return e.Only
-	case e.Narrow:
-		return slices.Concat(p.Narrow, e.Also)
 	}
 	return slices.Concat(p.Cells, e.Also)
 }
@@ -88,18 +84,6 @@ func (p *plan) allCells() []load.Cell {
 		}
 	}
 	return all
-}
-
-// cross is the default: the callers with the first keys, and the keys with 64
-// callers, not each with each.
-func cross(callers []int, keys []string) (cells []load.Cell) {
-	for _, c := range callers {
-		cells = append(cells, load.Cell{Callers: c, Keys: keys[0]})
-	}
-	for _, k := range keys[1:] {
-		cells = append(cells, load.Cell{Callers: 64, Keys: k})
-	}
-	return cells
 }
 
 // each is every number of callers with all keys.

@@ -18,57 +18,43 @@ func planOf(t *testing.T, args ...string) plan {
 	if err := cmd.ParseFlags(args); err != nil {
 		t.Fatal(err)
 	}
-	p, err := o.plan(cmd)
+	p, err := o.plan()
 	if err != nil {
 		t.Fatal(err)
 	}
 	return p
 }
 
-// Without flags the callers vary with one kind of keys, and the keys with 64 callers;
-// with flags it is each with each.
+// Each number of callers gets each kind of keys.
 func TestCells(t *testing.T) {
-	if p := planOf(t); len(p.Cells) != 8 || len(p.Narrow) != 4 || p.Rounds != 3 || p.Slice < 500*time.Millisecond {
-		t.Errorf("%v, %v", p.Cells, p.Narrow)
-	}
-	want := []load.Cell{{Callers: 2, Keys: "one"}, {Callers: 3, Keys: "one"}, {Callers: 2, Keys: "zipf-5"}, {Callers: 3, Keys: "zipf-5"}}
-	if p := planOf(t, "--callers", "2,3", "--keys", "one,zipf-5"); !slices.Equal(p.Cells, want) || !slices.Equal(p.Narrow, want) {
-		t.Errorf("%v, %v, want both %v", p.Cells, p.Narrow, want)
-	}
-	p := planOf(t, "--quick", "--rounds", "1")
-	if want := []load.Cell{{Callers: 1, Keys: "uniform-10k"}, {Callers: 64, Keys: "uniform-10k"}}; !slices.Equal(p.Cells, want) || !slices.Equal(p.Narrow, want) || p.Rounds != 1 || p.Slice >= 500*time.Millisecond {
-		t.Errorf("%v, %v, %d rounds of %v", p.Cells, p.Narrow, p.Rounds, p.Slice)
+	want := []load.Cell{{Callers: 2, Keys: "one"}, {Callers: 3, Keys: "one"}, {Callers: 2, Keys: "uniform-5"}, {Callers: 3, Keys: "uniform-5"}}
+	if p := planOf(t, "--callers", "2,3", "--keys", "one,uniform-5"); !slices.Equal(p.Cells, want) {
+		t.Errorf("%v, want %v", p.Cells, want)
 	}
 }
 
-// The default run is to take thirteen minutes and a try two, of which the loads are not
-// all: there are starts, and memory.
+// The loads of the default run take at most two minutes.
 func TestRunIsShort(t *testing.T) {
-	for _, tt := range []struct {
-		args []string
-		most time.Duration
-	}{{nil, 11*time.Minute + 30*time.Second}, {[]string{"--quick"}, 75 * time.Second}} {
-		p, steps := planOf(t, tt.args...), 0
-		for _, phase := range p.phases() {
-			steps += len(phase.steps())
-		}
-		if took := time.Duration(steps) * (p.warm() + p.Slice); took > tt.most {
-			t.Errorf("%v: the loads alone take %v", tt.args, took)
-		}
+	p, steps := planOf(t), 0
+	for _, phase := range p.phases() {
+		steps += len(phase.steps())
+	}
+	if took := time.Duration(steps) * (p.warm() + p.Slice); took > 2*time.Minute {
+		t.Errorf("the loads alone take %v", took)
 	}
 }
 
 func TestBadFlags(t *testing.T) {
 	for _, args := range [][]string{
 		{"--callers", "0"}, {"--callers", "10001"}, {"--keys", "some"}, {"--keys", ""}, {"--rounds", "0"}, {"--slice", "1ms"},
-		{"--counters", "-1"}, {"--only", "("}, {"--only", "nobody"},
+		{"--only", "("}, {"--only", "nobody"},
 	} {
 		var o options
 		cmd := o.command()
 		if err := cmd.ParseFlags(args); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := o.plan(cmd); err == nil {
+		if _, err := o.plan(); err == nil {
 			t.Errorf("%v: no error", args)
 		}
 	}
@@ -112,7 +98,7 @@ func TestPhases(t *testing.T) {
 // Each rival has one turn a round in each of its cells, what is compared is done in a
 // row, and not always in the same order.
 func TestSteps(t *testing.T) {
-	p := planOf(t, "--only", "^(ringlimit-forward-one|tcp-one|unary-one|redis|tcp|gubernator-1000)$")
+	p := planOf(t, "--callers", "1,16,64,256", "--only", "^(ringlimit-forward-one|tcp-one|unary-one|redis|tcp|haproxy)$")
 	turns := map[string]int{}
 	orders := map[string]bool{}
 	var last step
@@ -125,16 +111,13 @@ func TestSteps(t *testing.T) {
 		order += s.entry.Name + " "
 		last = s
 	}
-	for _, name := range []string{"ringlimit-forward-one", "tcp-one", "unary-one", "redis"} {
+	for _, name := range []string{"ringlimit-forward-one", "tcp-one", "unary-one", "redis", "tcp"} {
 		if turns[name] != p.Rounds*len(p.Cells) {
 			t.Errorf("%s has %d turns, want %d", name, turns[name], p.Rounds*len(p.Cells))
 		}
 	}
-	if turns["tcp"] != p.Rounds*len(p.Narrow) {
-		t.Errorf("tcp has %d turns, want %d", turns["tcp"], p.Rounds*len(p.Narrow))
-	}
-	if turns["gubernator-1000"] != p.Rounds {
-		t.Errorf("the batch has %d turns, want %d", turns["gubernator-1000"], p.Rounds)
+	if turns["haproxy"] != p.Rounds {
+		t.Errorf("haproxy has %d turns, want %d", turns["haproxy"], p.Rounds)
 	}
 	if blocks := p.Rounds * (len(p.Cells) + 1); len(orders) < 8 || len(orders) > blocks {
 		t.Errorf("%d orders in %d blocks", len(orders), blocks)

@@ -27,16 +27,15 @@ type workerProcess struct {
 	log     string
 }
 
-// programs are what workers need to know. profiles is a folder for them; empty: none
-// are taken.
-type programs struct{ dir, ringlimit, redis, profiles string }
+// programs are what workers need to know.
+type programs struct{ dir, ringlimit, redis string }
 
 const maxProcs = "GOMAXPROCS"
 
 // procsApart is how many threads of each of several processes may run at once: half of
 // the machine's, unless the environment says otherwise. A Go process that runs out of
 // work lets a thread look for more, on the core that another process wants. On two cores
-// every rival is faster so, but for batches.
+// every rival is faster so.
 func procsApart() int {
 	if os.Getenv(maxProcs) != "" {
 		return runtime.GOMAXPROCS(0)
@@ -49,11 +48,8 @@ const slack = 3 * time.Minute
 
 // startWorker starts a worker and returns when its rival is ready. A *absentError says that
 // the rival cannot be had.
-func startWorker(ctx context.Context, e rival.Entry, p programs, memory bool) (*workerProcess, error) {
+func startWorker(ctx context.Context, e rival.Entry, p programs) (*workerProcess, error) {
 	dir := filepath.Join(p.dir, e.Name)
-	if memory {
-		dir += "-memory"
-	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
@@ -63,14 +59,8 @@ func startWorker(ctx context.Context, e rival.Entry, p programs, memory bool) (*
 		return nil, err
 	}
 	args := []string{"worker", e.Name, "--dir", dir, "--ringlimit", p.ringlimit, "--redis", p.redis}
-	switch {
-	case memory:
-		args = append(args, "--memory")
-	case p.profiles != "":
-		args = append(args, "--profile", filepath.Join(p.profiles, e.Name))
-	}
 	w.cmd = exec.Command(self, args...)
-	if e.Apart() {
+	if e.Kind != rival.InProcess {
 		w.cmd.Env = append(os.Environ(), fmt.Sprintf("%s=%d", maxProcs, procsApart()))
 	}
 	if err := w.start(); err != nil {

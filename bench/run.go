@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -35,7 +34,7 @@ func (b *bench) run(ctx context.Context) error {
 			return err
 		}
 	}
-	return b.measureMemory(ctx)
+	return nil
 }
 
 func (b *bench) runPhase(ctx context.Context, phase plan) error {
@@ -67,7 +66,7 @@ func left(began time.Time, done, all int) time.Duration {
 func (b *bench) startAll(ctx context.Context, entries []rival.Entry) error {
 	for _, e := range entries {
 		b.say("starting %s", e.Name)
-		w, err := startWorker(ctx, e, b.programs, false)
+		w, err := startWorker(ctx, e, b.programs)
 		switch absent, ok := errors.AsType[*absentError](err); {
 		case ctx.Err() != nil:
 			return ctx.Err()
@@ -96,7 +95,7 @@ func (b *bench) step(ctx context.Context, s step) string {
 	if why, failed := b.results.Failed(at); failed {
 		return s.entry.Name + " failed before: " + why
 	}
-	o := task{Round: s.round, Cell: s.cell, Warm: b.plan.warm(), Slice: b.plan.Slice}
+	o := task{Cell: s.cell, Warm: b.plan.warm(), Slice: b.plan.Slice}
 	a, err := b.workers[s.entry.Name].do(ctx, o, o.Warm+o.Slice)
 	if err != nil {
 		b.results.Fail(at, err.Error())
@@ -104,36 +103,6 @@ func (b *bench) step(ctx context.Context, s step) string {
 	}
 	b.results.Add(s.round, at, a.Sample)
 	return fmt.Sprintf("%s %.0f checks/s, p50 %s", s.entry.Name, report.Rate(a.Sample), report.Duration(a.Sample.P50))
-}
-
-// measureMemory measures what counters take, in rivals that were not used before.
-func (b *bench) measureMemory(ctx context.Context) error {
-	for _, e := range b.plan.Entries {
-		if _, absent := b.results.WhyAbsent(e.Name); absent || !e.Memory || b.plan.Counters == 0 {
-			continue
-		}
-		bytes, err := b.memoryOf(ctx, e)
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		if err != nil {
-			b.say("memory of %s failed: %v", e.Name, err)
-			continue
-		}
-		b.say("memory of %s: %.0f bytes per counter", e.Name, bytes)
-		b.results.AddBytes(e.Name, bytes)
-	}
-	return nil
-}
-
-func (b *bench) memoryOf(ctx context.Context, e rival.Entry) (float64, error) {
-	w, err := startWorker(ctx, e, b.programs, true)
-	if err != nil {
-		return 0, err
-	}
-	defer w.stop()
-	a, err := w.do(ctx, task{Fill: b.plan.Counters}, time.Duration(b.plan.Counters)*100*time.Microsecond)
-	return a.Bytes, err
 }
 
 // find looks for the programs, and builds ringlimit unless it is given.
@@ -161,25 +130,12 @@ func (b *bench) tell(w io.Writer) error {
 	if err := b.results.Cells(w, b.plan.allCells(), groups(b.plan.Entries)); err != nil {
 		return err
 	}
-	if err := b.writeMemory(w); err != nil {
-		return err
-	}
 	for _, e := range b.plan.Entries {
 		if why, ok := b.results.WhyAbsent(e.Name); ok {
 			fmt.Fprintf(w, "%s cannot be had: %s\n\n", e.Name, why)
 		}
 	}
-	return report.WriteCompared(w, b.results.Compare(report.Comparisons()))
-}
-
-func (b *bench) writeMemory(w io.Writer) error {
-	var names []string
-	for _, e := range b.plan.Entries {
-		if e.Memory {
-			names = append(names, e.Name)
-		}
-	}
-	return b.results.Memory(w, names, b.plan.Counters)
+	return b.results.Compare(w, report.Comparisons(), b.plan.Callers)
 }
 
 // groups are the entries by their kind, in their order.
@@ -192,14 +148,4 @@ func groups(entries []rival.Entry) (all []report.Group) {
 		all[i].Rivals = append(all[i].Rivals, e.Name)
 	}
 	return all
-}
-
-// record is the run for a file.
-func (b *bench) record() report.Run {
-	run := report.Run{Machine: b.machine, Versions: b.versions, Command: os.Args[1:], Rivals: map[string]string{}, Counters: b.plan.Counters}
-	for _, e := range b.plan.Entries {
-		run.Rivals[e.Name] = e.What
-	}
-	run.Fill(b.results)
-	return run
 }

@@ -13,7 +13,6 @@ import (
 
 func tableCommand() *cobra.Command {
 	p := counters.Plan{Rounds: 101, Idle: 3 * time.Second}
-	var file string
 	cmd := &cobra.Command{
 		Use:   "table",
 		Short: "Measure ten million counters: memory, collections, decisions, stalls",
@@ -27,14 +26,10 @@ func tableCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := writeTable(cmd.OutOrStdout(), machine, &r); err != nil || file == "" {
-				return err
-			}
-			return writeFile(file, map[string]any{"machine": machine, "result": r})
+			return writeTable(cmd.OutOrStdout(), machine, &r)
 		},
 	}
 	cmd.Flags().IntVar(&p.Counters, "counters", 10_000_000, "how many")
-	cmd.Flags().StringVar(&file, "json", "", "write everything to this file, too")
 	return cmd
 }
 

@@ -11,10 +11,7 @@ import (
 
 // compared are the modules whose versions are told with a run.
 func compared() []string {
-	return []string{
-		"github.com/gubernator-io/gubernator/v2", "github.com/redis/go-redis/v9", "github.com/throttled/throttled/v2",
-		"github.com/sethvargo/go-limiter", "golang.org/x/time", "google.golang.org/grpc",
-	}
+	return []string{"github.com/gubernator-io/gubernator/v2", "github.com/redis/go-redis/v9", "google.golang.org/grpc"}
 }
 
 // versions is what takes part, as it was built into this program, and Redis.

@@ -1,13 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"syscall"
@@ -17,7 +17,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/cpu"
 	"github.com/ringlimit/ringlimit/bench/load"
-	"github.com/ringlimit/ringlimit/bench/profile"
 	"github.com/ringlimit/ringlimit/bench/report"
 	"github.com/ringlimit/ringlimit/bench/rival"
 )
@@ -26,20 +25,17 @@ import (
 // is the client whose processor time counts. So no rival's memory is another's
 // garbage to collect. Tasks come as JSON lines and are answered in order.
 
-// task is what a worker is told to do: a piece of load, or to fill.
+// task is what a worker is told to do: a piece of load.
 type task struct {
-	Round int           `json:"round"`
 	Cell  load.Cell     `json:"cell"`
 	Warm  time.Duration `json:"warm"`
 	Slice time.Duration `json:"slice"`
-	Fill  int           `json:"fill"` // so many counters; 0: a piece of load
 }
 
 // answer is its answer. The first one, to no task, says whether the rival is there.
 type answer struct {
 	Error  string        `json:"error,omitempty"`
 	Sample report.Sample `json:"sample"`
-	Bytes  float64       `json:"bytes"` // that a counter takes
 }
 
 func workerCommand() *cobra.Command {
@@ -55,24 +51,17 @@ func workerCommand() *cobra.Command {
 	cmd.Flags().StringVar(&w.env.Dir, "dir", "", "folder for logs and sockets")
 	cmd.Flags().StringVar(&w.env.Ringlimit, "ringlimit", "", "the ringlimit program")
 	cmd.Flags().StringVar(&w.env.Redis, "redis", "", "redis-server")
-	cmd.Flags().StringVar(&w.profiles, "profile", "", "folder for profiles; empty: none")
-	cmd.Flags().BoolVar(&w.memory, "memory", false, "make it to be filled")
 	return cmd
 }
 
 type worker struct {
-	env      rival.Env
-	memory   bool
-	profiles string // folder; empty: none are taken
-	self     profile.Source
-	entry    rival.Entry
-	rival    rival.Rival
-	keys     map[string]*load.Keys
+	env   rival.Env
+	entry rival.Entry
+	rival rival.Rival
 }
 
 // run carries out tasks until there are no more.
 func (w *worker) run(ctx context.Context, name string, in io.Reader, out io.Writer) error {
-	w.keys = map[string]*load.Keys{}
 	defer w.env.Close()
 	say := json.NewEncoder(out)
 	if err := w.start(ctx, name); err != nil {
@@ -89,7 +78,8 @@ func (w *worker) run(ctx context.Context, name string, in io.Reader, out io.Writ
 		} else if err != nil {
 			return err
 		}
-		a, err := w.carryOut(ctx, o)
+		sample, err := w.load(ctx, o)
+		a := answer{Sample: sample}
 		if err != nil {
 			a = answer{Error: err.Error()}
 		}
@@ -110,17 +100,7 @@ func (w *worker) start(ctx context.Context, name string) (err error) {
 		return err
 	}
 	w.env.Variables = runtimeVariables()
-	if w.profiles != "" {
-		w.env.Profiled = true
-		w.self = profile.Source{Name: "client", Kinds: profile.Kinds()}
-		if w.self.Addr, err = profile.Serve(); err != nil {
-			return err
-		}
-	}
 	w.rival = w.entry.ForLoad()
-	if w.memory {
-		w.rival = w.entry.ForMemory()
-	}
 	return w.rival.Start(ctx, &w.env)
 }
 
@@ -135,33 +115,19 @@ func runtimeVariables() (set []string) {
 	return set
 }
 
-func (w *worker) carryOut(ctx context.Context, o task) (answer, error) {
-	if o.Fill > 0 {
-		bytes, err := w.fill(ctx, o.Fill)
-		return answer{Bytes: bytes}, err
-	}
-	sample, err := w.load(ctx, o)
-	return answer{Sample: sample}, err
-}
-
 func (w *worker) load(ctx context.Context, o task) (s report.Sample, err error) {
-	keys, err := w.sequence(o.Cell.Keys)
+	count, err := load.ParseSpread(o.Cell.Keys)
 	if err != nil {
 		return s, err
 	}
+	keys := load.NewKeys(count)
 	runtime.GC() // none of what was before is to be collected within the slice
 	var marks []usage
-	var profiled chan error
 	got, err := load.Run(ctx, load.Spec{
-		Callers: o.Cell.Callers, Batch: w.entry.Keys(), Keys: keys, Warm: o.Warm, Slice: o.Slice,
+		Callers: o.Cell.Callers, Keys: keys, Warm: o.Warm, Slice: o.Slice,
 		Timed: w.entry.Timed(), Refused: w.entry.Refused,
-	}, w.rival.Caller, func() {
-		if len(marks) == 0 {
-			profiled = w.profile(ctx, o)
-		}
-		marks = append(marks, w.usage())
-	})
-	if err := firstError(err, <-profiled); err != nil {
+	}, w.rival.Caller, func() { marks = append(marks, w.usage()) })
+	if err != nil {
 		return s, err
 	}
 	if got.Checks == 0 {
@@ -172,81 +138,18 @@ func (w *worker) load(ctx context.Context, o task) (s report.Sample, err error) 
 		Checks: got.Checks, Took: got.Took,
 		P50:    time.Duration(got.Waits.ValueAtQuantile(50)),
 		P99:    time.Duration(got.Waits.ValueAtQuantile(99)),
-		P999:   time.Duration(got.Waits.ValueAtQuantile(99.9)),
-		Client: to.client - from.client, Server: to.server - from.server, Objects: to.objects - from.objects,
-		ClientWrites: to.clientWrites - from.clientWrites, ServerWrites: to.serverWrites - from.serverWrites,
-	}, firstError(from.err, to.err)
+		Client: to.client - from.client, Server: to.server - from.server,
+	}, cmp.Or(from.err, to.err)
 }
 
-// profile takes profiles of the slice that begins, if there are to be some, of this
-// process and its servers, and then sends an error or nil.
-func (w *worker) profile(ctx context.Context, o task) chan error {
-	done := make(chan error, 1)
-	if w.profiles == "" {
-		close(done)
-		return done
-	}
-	dir := filepath.Join(w.profiles, fmt.Sprintf("%d-%s", o.Cell.Callers, o.Cell.Keys))
-	sources := append([]profile.Source{w.self}, w.env.Profiles()...)
-	go func() { done <- profile.Take(ctx, dir, o.Round+1, o.Slice, sources) }()
-	return done
-}
-
-func firstError(errs ...error) error {
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// sequence draws the keys of a spread once.
-func (w *worker) sequence(text string) (*load.Keys, error) {
-	if k := w.keys[text]; k != nil {
-		return k, nil
-	}
-	spread, err := load.ParseSpread(text)
-	if err == nil {
-		w.keys[text] = load.NewKeys(spread)
-	}
-	return w.keys[text], err
-}
-
-// usage is what was used so far.
+// usage is the CPU time that was used so far.
 type usage struct {
-	client, server             time.Duration
-	clientWrites, serverWrites int64
-	objects                    uint64
-	err                        error
+	client, server time.Duration
+	err            error
 }
 
 func (w *worker) usage() (u usage) {
-	var errs [3]error
-	u.client, u.objects = cpu.Self(), cpu.Allocations()
-	u.server, errs[0] = cpu.Processes(w.env.PIDs())
-	u.clientWrites, _, errs[1] = cpu.Writes(os.Getpid())
-	u.serverWrites, _, errs[2] = cpu.Writes(w.env.PIDs()...)
-	u.err = firstError(errs[:]...)
+	u.client = cpu.Self()
+	u.server, u.err = cpu.Precise(w.env.PIDs()...)
 	return u
-}
-
-// fillCallers is enough to keep pipelines full.
-const fillCallers = 64
-
-// fill makes so many counters and returns the bytes that each takes.
-func (w *worker) fill(ctx context.Context, counters int) (float64, error) {
-	sized, ok := w.rival.(rival.Sized)
-	if !ok {
-		return 0, fmt.Errorf("%s cannot tell what it takes", w.entry.Name)
-	}
-	before, err := sized.Used(ctx)
-	if err != nil {
-		return 0, err
-	}
-	if err := load.Fill(ctx, fillCallers, w.entry.Keys(), counters, w.rival.Caller); err != nil {
-		return 0, err
-	}
-	after, err := sized.Used(ctx)
-	return float64(after-before) / float64(counters), err
 }

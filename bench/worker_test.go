@@ -3,26 +3,23 @@ package main
 import (
 	"bytes"
 	"encoding/json"
-	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/ringlimit/ringlimit/bench/load"
 )
 
-// A worker whose rival is all inside has no server, counts what both ends write, and
-// takes profiles of its slices, each round into files of its own.
+// A worker answers its start and each task. A rival in its own process has no server.
 func TestWorker(t *testing.T) {
-	w := worker{profiles: t.TempDir()}
+	var w worker
 	var tasks, answers bytes.Buffer
 	give := json.NewEncoder(&tasks)
-	for round := range 2 {
-		if err := give.Encode(task{Round: round, Cell: load.Cell{Callers: 8, Keys: "one"}, Warm: 20 * time.Millisecond, Slice: 200 * time.Millisecond}); err != nil {
+	for range 2 {
+		if err := give.Encode(task{Cell: load.Cell{Callers: 8, Keys: "one"}, Warm: 20 * time.Millisecond, Slice: 200 * time.Millisecond}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := w.run(t.Context(), "tcp-inside", &tasks, &answers); err != nil {
+	if err := w.run(t.Context(), "ringlimit-owner", &tasks, &answers); err != nil {
 		t.Fatal(err)
 	}
 	got := json.NewDecoder(&answers)
@@ -31,16 +28,8 @@ func TestWorker(t *testing.T) {
 		if err := got.Decode(&a); err != nil || a.Error != "" {
 			t.Fatalf("answer %d: %q, %v", i, a.Error, err)
 		}
-		if s := a.Sample; i > 0 && (s.Checks == 0 || s.ClientWrites == 0 || s.ClientWrites > 3*s.Checks || s.Server != 0 || s.ServerWrites != 0) {
+		if s := a.Sample; i > 0 && (s.Checks == 0 || s.Client == 0 || s.Server != 0) {
 			t.Errorf("answer %d: %+v", i, s)
-		}
-	}
-	for _, kind := range []string{"cpu", "mutex", "block"} {
-		for _, round := range []string{"1", "2"} {
-			file := filepath.Join(w.profiles, "8-one", "client."+kind+"."+round+".pb.gz")
-			if info, err := os.Stat(file); err != nil || info.Size() == 0 {
-				t.Errorf("%s: %v", file, err)
-			}
 		}
 	}
 }

@@ -3,13 +3,10 @@ package cluster
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
-	"sync"
 	"time"
 
-	"github.com/HdrHistogram/hdrhistogram-go"
-
+	"github.com/ringlimit/ringlimit/bench/internal/traffic"
 	"github.com/ringlimit/ringlimit/bench/load"
 	"github.com/ringlimit/ringlimit/bench/report"
 	"github.com/ringlimit/ringlimit/internal/node"
@@ -22,8 +19,8 @@ import (
 type Disk struct {
 	Counters      int           // that a node has for all but Checks
 	Checks        report.Figure // a second, with a data directory over those without
-	Without, With Waits         // of checks while the node has much to write
-	Stop, Start   time.Duration // with all counters
+	Without, With time.Duration // the slowest check while the node has much to write
+	Start         time.Duration // with all counters
 }
 
 // DiskPlan says how thoroughly.
@@ -36,7 +33,7 @@ type DiskPlan struct {
 }
 
 // checked is how many counters checks are compared with.
-const checked = "uniform-1M"
+const checked = 1_000_000
 
 // MeasureDisk does all of it, one after the other; say tells what is being done.
 func MeasureDisk(ctx context.Context, p DiskPlan, say func(string)) (d Disk, err error) {
@@ -46,7 +43,7 @@ func MeasureDisk(ctx context.Context, p DiskPlan, say func(string)) (d Disk, err
 		return d, err
 	}
 	say("waits without one")
-	if d.Without, _, err = p.fill(ctx, ""); err != nil {
+	if d.Without, err = p.watch(ctx, ""); err != nil {
 		return d, err
 	}
 	say("waits with one")
@@ -54,7 +51,7 @@ func MeasureDisk(ctx context.Context, p DiskPlan, say func(string)) (d Disk, err
 	if err != nil {
 		return d, err
 	}
-	if d.With, d.Stop, err = p.fill(ctx, dir); err != nil {
+	if d.With, err = p.watch(ctx, dir); err != nil {
 		return d, err
 	}
 	say("a start with all counters")
@@ -65,15 +62,15 @@ func MeasureDisk(ctx context.Context, p DiskPlan, say func(string)) (d Disk, err
 	}
 	defer leave(n)
 	for n.Ready() != nil { // Start does not wait for ever
-		if err := sleep(ctx, time.Millisecond); err != nil {
+		traffic.Pause(ctx, time.Millisecond)
+		if err := ctx.Err(); err != nil {
 			return d, err
 		}
 	}
 	d.Start = time.Since(began)
 	for i := 0; i < p.Counters; i += 7919 {
-		v, err := n.Check(ctx, limit.Request{Key: load.Name(i)})
-		if err != nil || v.Remaining > v.Limit-2 {
-			return d, errors.Join(err, fmt.Errorf("a counter has forgotten that it was used before: %+v", v))
+		if err := remembers(n.Check(ctx, limit.Request{Key: load.Name(i)})); err != nil {
+			return d, err
 		}
 	}
 	return d, nil
@@ -91,26 +88,16 @@ func hourly(ctx context.Context, dataDir string) (*node.Node, error) {
 }
 
 // leave ends a node, which writes all its counters.
-func leave(n *node.Node) (time.Duration, error) {
+func leave(n *node.Node) error {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	began := time.Now()
-	err := n.Leave(ctx)
-	return time.Since(began), err
+	return n.Leave(ctx)
 }
 
 func ask(n *node.Node) load.Ask {
-	return func(ctx context.Context, keys []string) (admitted int, err error) {
-		for _, key := range keys {
-			v, err := n.Check(ctx, limit.Request{Key: key})
-			if err != nil {
-				return admitted, err
-			}
-			if v.Allowed {
-				admitted++
-			}
-		}
-		return admitted, nil
+	return func(ctx context.Context, key string) (bool, error) {
+		v, err := n.Check(ctx, limit.Request{Key: key})
+		return v.Allowed, err
 	}
 }
 
@@ -131,16 +118,10 @@ func compare(ctx context.Context, p DiskPlan) (report.Figure, error) {
 	}
 	defer leave(without)
 
-	spread, err := load.ParseSpread(checked)
-	if err != nil {
-		return report.Figure{}, err
-	}
-	keys := load.NewKeys(spread)
+	keys := load.NewKeys(checked)
 	rate := func(n *node.Node) (float64, error) {
-		if err := sleep(ctx, p.Pause); err != nil {
-			return 0, err
-		}
-		got, err := load.Run(ctx, load.Spec{Callers: 64, Batch: 1, Keys: keys, Warm: p.Slice / 4, Slice: p.Slice, Timed: 64},
+		traffic.Pause(ctx, p.Pause)
+		got, err := load.Run(ctx, load.Spec{Callers: 64, Keys: keys, Warm: p.Slice / 4, Slice: p.Slice, Timed: 64},
 			func(int) load.Ask { return ask(n) }, func() {})
 		return float64(got.Checks) / got.Took.Seconds(), err
 	}
@@ -168,48 +149,22 @@ func compare(ctx context.Context, p DiskPlan) (report.Figure, error) {
 	return report.FigureOf(ratios), nil
 }
 
-// fill makes a node with all counters, watches checks while it writes them, and ends it.
-func (p *DiskPlan) fill(ctx context.Context, dataDir string) (w Waits, stop time.Duration, err error) {
+// watch makes a node with all counters, watches checks while it writes them, and ends it.
+func (p *DiskPlan) watch(ctx context.Context, dataDir string) (slowest time.Duration, err error) {
 	n, err := hourly(ctx, dataDir)
 	if err != nil {
-		return w, 0, err
+		return 0, err
 	}
-	if err = load.Fill(ctx, 64, 1000, p.Counters, func(int) load.Ask { return ask(n) }); err == nil {
-		w, err = steadily(ctx, n, p.Counters, 3*p.Slice)
+	defer func() { err = errors.Join(err, leave(n)) }()
+	check := func(key string) (limit.Verdict, error) { return n.Check(ctx, limit.Request{Key: key}) }
+	if err := fill(ctx, p.Counters, check); err != nil {
+		return 0, err
 	}
-	stop, left := leave(n)
-	return w, stop, errors.Join(err, left)
-}
-
-// steadily checks about 30,000 times a second, by callers so many that a stall meets some.
-func steadily(ctx context.Context, n *node.Node, counters int, lasts time.Duration) (Waits, error) {
-	const callers, pause = 32, time.Millisecond
-	over, end := context.WithTimeout(ctx, lasts)
-	defer end()
-	waits := make([]*hdrhistogram.Histogram, callers)
-	errs := make([]error, callers)
-	var running sync.WaitGroup
-	for i := range waits {
-		waits[i] = hdrhistogram.New(1, int64(time.Minute), 3)
-		running.Go(func() {
-			tick := time.NewTicker(pause)
-			defer tick.Stop()
-			for at := i; errs[i] == nil; at += 7919 {
-				select {
-				case <-over.Done():
-					return
-				case <-tick.C:
-				}
-				key := load.Name(at % counters)
-				began := time.Now()
-				_, errs[i] = n.Check(ctx, limit.Request{Key: key})
-				_ = waits[i].RecordValue(int64(time.Since(began)))
-			}
-		})
-	}
-	running.Wait()
-	for _, w := range waits[1:] {
-		waits[0].Merge(w)
-	}
-	return waitsOf(waits[0]), errors.Join(errs...)
+	watching, stop := context.WithTimeout(ctx, 3*p.Slice)
+	defer stop()
+	const callers = 32 // so many that a stall meets some
+	return steadily(watching, callers, p.Counters, func(key string) error {
+		_, err := check(key)
+		return err
+	})
 }

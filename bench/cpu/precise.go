@@ -9,7 +9,7 @@ import (
 )
 
 // Precise returns the CPU time that the processes have used. It reads their CPU clocks, which are
-// much finer than the 10 ms of [Processes]. It needs Linux.
+// much finer than the 10 ms of /proc. It needs Linux.
 func Precise(pids ...int) (sum time.Duration, err error) {
 	for _, pid := range pids {
 		clock := int32(^pid<<3 | 2) // as clock_getcpuclockid(3) computes it

@@ -10,14 +10,15 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
-// Ask takes one unit of each key and returns how many of them were admitted. One
-// caller uses it, and does not keep keys.
-type Ask func(ctx context.Context, keys []string) (admitted int, err error)
+// Ask takes one unit of a key. One caller uses it.
+type Ask func(ctx context.Context, key string) (allowed bool, err error)
+
+// places is the part of the sequence of keys over which the callers' starts are spread.
+const places = 1 << 20
 
 // Spec is one piece of load.
 type Spec struct {
 	Callers int
-	Batch   int // keys in one question
 	Keys    *Keys
 	Warm    time.Duration // is not measured
 	Slice   time.Duration // is
@@ -32,7 +33,7 @@ type Spec struct {
 type Outcome struct {
 	Checks int64
 	Took   time.Duration
-	Waits  *hdrhistogram.Histogram // of whole questions, in nanoseconds
+	Waits  *hdrhistogram.Histogram // in nanoseconds
 }
 
 // Run puts the load on, and calls mark where the slice begins and where it ends.
@@ -45,7 +46,7 @@ func Run(ctx context.Context, s Spec, ask func(caller int) Ask, mark func()) (Ou
 	var phase atomic.Int32
 	var all sync.WaitGroup
 	for i := range callers {
-		callers[i] = &caller{spec: &s, ask: ask(i), phase: &phase, place: i * (draws / s.Callers)}
+		callers[i] = &caller{spec: &s, ask: ask(i), phase: &phase, place: i * (places / s.Callers)}
 		all.Go(func() {
 			ctx, done := context.WithCancel(ctx) // as a request has: a common one would be a common lock
 			defer done()
@@ -98,41 +99,29 @@ type caller struct {
 }
 
 func (c *caller) run(ctx context.Context) error {
-	keys := make([]string, c.spec.Batch)
-	want := len(keys)
-	if c.spec.Refused {
-		want = 0
-	}
 	var began time.Time
 	for i := 0; c.phase.Load() != over; i++ {
-		c.next(keys)
+		key := c.spec.Keys.at(c.place + i)
 		timed := i%c.spec.Timed == 0
 		if timed {
 			began = time.Now()
 		}
-		admitted, err := c.ask(ctx, keys)
+		allowed, err := c.ask(ctx, key)
 		if err != nil {
 			return err
 		}
-		if admitted != want {
-			return fmt.Errorf("%d of %d checks were admitted, where %d had to be", admitted, len(keys), want)
+		if allowed == c.spec.Refused {
+			return fmt.Errorf("a check got the wrong verdict: allowed is %t", allowed)
 		}
 		if c.phase.Load() != measuring {
 			continue
 		}
-		c.checks += int64(len(keys))
+		c.checks++
 		if timed {
 			c.waits = append(c.waits, int64(time.Since(began)))
 		}
 	}
 	return nil
-}
-
-func (c *caller) next(keys []string) {
-	for i := range keys {
-		keys[i] = c.spec.Keys.at(c.place)
-		c.place++
-	}
 }
 
 func sum(callers []*caller, took time.Duration) Outcome {

@@ -11,8 +11,6 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-func startIdle(ctx context.Context, s *side, w *workload) error { return s.startNodes(ctx, w) }
-
 // startHTTP sends each check to a random node, as a load balancer would.
 func startHTTP(ctx context.Context, s *side, w *workload) (err error) {
 	if err := s.startNodes(ctx, w); err != nil {

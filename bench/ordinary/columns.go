@@ -31,11 +31,6 @@ func (w *workload) columns() []column {
 		server.head = "Nodes' CPU per request"
 		throughput.head = "Requests/s"
 		return []column{server, {"Gateway's CPU per request", median(gatewayCPU, cli.FormatMicros)}, throughput, p50, p99}
-	case idle:
-		return []column{
-			{"CPU, in % of a core", median(percentPerNode, report.Number)},
-			{"Context switches per second", median(switchesPerNodeSecond, cli.FormatCount)},
-		}
 	}
 	return []column{server, caller, throughput, p50, p99, switches}
 }
@@ -59,13 +54,5 @@ func gatewayCPU(s traffic.Sample) float64       { return cli.Micros(s.Gateway) /
 func callerCPU(s traffic.Sample) float64        { return cli.Micros(s.Caller) / float64(s.Checks) }
 func switchesPerCheck(s traffic.Sample) float64 { return float64(s.Switches) / float64(s.Checks) }
 func checksPerSecond(s traffic.Sample) float64  { return float64(s.Checks) / s.Took.Seconds() }
-
-func percentPerNode(s traffic.Sample) float64 {
-	return 100 * s.Server.Seconds() / s.Took.Seconds() / nodeCount
-}
-
-func switchesPerNodeSecond(s traffic.Sample) float64 {
-	return float64(s.Switches) / s.Took.Seconds() / nodeCount
-}
 
 func residentMemory(s *side) string { return fmt.Sprintf("%d MiB", s.memory>>20) }

@@ -14,10 +14,7 @@ import (
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
 )
 
-const (
-	fillers  = 128              // the callers that create a million counters
-	calmDown = 15 * time.Second // for new nodes to drop the replicas that they no longer need
-)
+const fillers = 128 // the callers that create a million counters
 
 // measure starts the sides, lets them take turns, and stops them. The results are left in the sides.
 func measure(ctx context.Context, opts *options, dir string, w *workload, sides []*side) (err error) {
@@ -31,10 +28,6 @@ func measure(ctx context.Context, opts *options, dir string, w *workload, sides 
 	}
 	if err := together(sides, func(s *side) error { return s.start(ctx, s, w) }); err != nil {
 		return err
-	}
-	if w.kind == idle {
-		traffic.Pause(ctx, calmDown)
-		return together(sides, func(s *side) error { return s.measureIdle(ctx, opts) })
 	}
 
 	for round := range opts.rounds {
@@ -120,19 +113,6 @@ func (s *side) allowedInMetrics(ctx context.Context) (checkCounts, error) {
 		counts.add(metrics)
 	}
 	return counts, nil
-}
-
-// measureIdle takes one long sample. A median of short ones would leave out work that is done rarely.
-func (s *side) measureIdle(ctx context.Context, opts *options) error {
-	length := 2 * time.Duration(opts.rounds) * opts.slice
-	awaitProfiles := s.startProfiles(ctx, opts.profiles, length)
-	sample, err := traffic.Observe(s.usage, func() { traffic.Pause(ctx, length) })
-	profileErr := awaitProfiles()
-	if err != nil {
-		return err
-	}
-	s.samples = append(s.samples, sample)
-	return profileErr
 }
 
 // startProfiles profiles the nodes unless dir is empty. The returned function waits for the files.

@@ -20,7 +20,6 @@ func TestSelection(t *testing.T) {
 		"--only http,go":                          "http go alone pipelined wait",
 		"--only go-saturated --redis wait":        "go-saturated wait",
 		"--only http --redis none --baseline old": "http http-baseline",
-		"--only idle":                             "idle",
 		"--only nginx,envoy":                      "nginx nginx-alone (envoy is not in the PATH)",
 	} {
 		opts, err := parseOptions(strings.Fields(args), io.Discard)

@@ -72,7 +72,7 @@ func (r *results) ratios() report.Table {
 	}
 	for _, t := range r.tables {
 		for _, s := range t.sides {
-			if len(s.nodes) == 0 || t.kind == idle {
+			if len(s.nodes) == 0 {
 				continue
 			}
 			cells := make([]string, len(ratios.Head))
@@ -128,7 +128,7 @@ func (t table) notes() (notes []string) {
 			notes = append(notes, fmt.Sprintf("%s, while warming up: %v.", s.title, s.warmUp))
 		}
 	}
-	if len(notes) == 0 && t.kind != idle {
+	if len(notes) == 0 {
 		return []string{"No check was denied, fell back or timed out."}
 	}
 	return notes

@@ -75,10 +75,3 @@ func TestMissedChecksAreReportedAndFailAboveOnePercent(t *testing.T) {
 		t.Error("a run whose warm-up missed 10% is valid")
 	}
 }
-
-func TestIdleFiguresArePerNode(t *testing.T) {
-	s := traffic.Sample{Usage: traffic.Usage{Server: 60 * time.Millisecond, Switches: 600}, Took: 2 * time.Second}
-	if percent, switches := percentPerNode(s), switchesPerNodeSecond(s); percent != 1 || switches != 100 {
-		t.Errorf("%v%% and %v switches per second; want 1%% and 100", percent, switches)
-	}
-}

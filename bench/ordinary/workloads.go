@@ -32,7 +32,6 @@ const (
 	production                // the same, and each check also counts in two quotas
 	manyKeys                  // the same, and every key has a counter in memory
 	behindGateway             // callers send requests to a gateway
-	idle                      // there are no callers
 )
 
 // A setup is a way to decide checks: some servers, and the clients that call them.
@@ -116,10 +115,6 @@ func workloads() []*workload {
 			{"nginx-alone", "nginx without a limiter", testbed.Nginx, startNginx},
 			{"envoy-alone", "Envoy without a limiter", testbed.Envoy, startEnvoy},
 		},
-	}, {
-		title: "No traffic", kind: idle,
-		limit: 100, window: time.Minute,
-		rows: []setup{{name: "idle", title: "ringlimit, one node of three", start: startIdle}},
 	}}
 }
 

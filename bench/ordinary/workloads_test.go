@@ -8,7 +8,7 @@ import (
 // However fast a side is, a saturated turn leaves every key some tokens.
 func TestSaturatedTurnsDoNotRunOutOfTokens(t *testing.T) {
 	for _, w := range workloads() {
-		if w.kind == idle || !w.saturated() {
+		if !w.saturated() {
 			continue
 		}
 		used := map[string]int64{}

@@ -10,15 +10,15 @@ import (
 
 // Machine is what a run ran on.
 type Machine struct {
-	CPU   string `json:"cpu"`
-	Cores int    `json:"cores"`
-	Procs int    `json:"gomaxprocs"`       // of a process that is alone
-	Apart int    `json:"gomaxprocs_apart"` // of each of several
-	OS    string `json:"os"`
-	Go    string `json:"go"`
+	CPU   string
+	Cores int
+	Procs int // of a process that is alone
+	Apart int // of each of several
+	OS    string
+	Go    string
 	// Load is the load average of the last minute before the run: over 0 there was
 	// other work.
-	Load string `json:"load"`
+	Load string
 }
 
 // ThisMachine describes where we are. What cannot be read stays empty. apart is

@@ -2,7 +2,6 @@ package report
 
 import (
 	"bytes"
-	"encoding/json"
 	"math"
 	"strings"
 	"testing"
@@ -20,17 +19,17 @@ func place(rival string) Place { return Place{rival, cell} }
 
 // at is a sample with a rate.
 func at(rate float64) Sample {
-	return Sample{Checks: int64(rate), Took: time.Second, P50: 1500 * time.Nanosecond, Client: time.Second, Server: 2 * time.Second, Objects: 10, ClientWrites: 100_000, ServerWrites: 60_000}
+	return Sample{Checks: int64(rate), Took: time.Second, P50: 1500 * time.Nanosecond, Client: time.Second, Server: 2 * time.Second}
 }
 
 func TestFiguresOfASample(t *testing.T) {
-	s := Sample{Checks: 4000, Took: 2 * time.Second, P50: 1500, P99: 2500, P999: 3500, Client: 8 * time.Millisecond, Server: 4 * time.Millisecond, Objects: 2000, ClientWrites: 1000, ServerWrites: 400}
+	s := Sample{Checks: 4000, Took: 2 * time.Second, P50: 1500, P99: 2500, Client: 8 * time.Millisecond, Server: 4 * time.Millisecond}
 	for name, tt := range map[string]struct {
 		m    Metric
 		want float64
 	}{
-		"rate": {Rate, 2000}, "p50": {P50, 1.5}, "p99": {P99, 2.5}, "p99.9": {P999, 3.5}, "client": {ClientCPU, 2},
-		"server": {ServerCPU, 1}, "allocations": {Allocs, 0.5}, "client writes": {ClientWrites, 0.25}, "server writes": {ServerWrites, 0.1},
+		"rate": {Rate, 2000}, "p50": {P50, 1.5}, "p99": {P99, 2.5}, "client": {ClientCPU, 2},
+		"server": {ServerCPU, 1},
 	} {
 		if got := tt.m(s); math.Abs(got-tt.want) > 1e-9 {
 			t.Errorf("%s: %v, want %v", name, got, tt.want)
@@ -131,16 +130,13 @@ func TestCompare(t *testing.T) {
 		r.Add(round, place("peer"), at(50))
 	}
 	side := func(rival string) Side { return Side{rival, cell.Keys} }
-	got := r.Compare([]Comparison{{"ours / peer", side("ours"), side("peer")}, {"ours / absent", side("ours"), side("absent")}})
-	if len(got) != 1 || len(got[0].ByCallers) != 1 || got[0].ByCallers[64] != (Figure{4, 2, 12}) {
-		t.Errorf("%+v", got)
-	}
+	all := []Comparison{{"ours / peer", side("ours"), side("peer")}, {"ours / absent", side("ours"), side("absent")}}
 	var b bytes.Buffer
 	want := `| checks/s over those of the peer (min–max) | 1 caller |       64 callers | 256 callers |
 | ----------------------------------------- | -------: | ---------------: | ----------: |
 | ours / peer                               |          | 4.00 (2.00–12.0) |             |
 `
-	if err := WriteCompared(&b, got); err != nil || b.String() != want {
+	if err := r.Compare(&b, all, []int{1, 64, 256}); err != nil || b.String() != want {
 		t.Errorf("%v, got\n%s\nwant\n%s", err, b.String(), want)
 	}
 }
@@ -153,11 +149,11 @@ func TestTable(t *testing.T) {
 	if err := r.Cells(&b, []load.Cell{cell}, []Group{{"near", []string{"ours", "theirs", "absent"}}}); err != nil {
 		t.Fatal(err)
 	}
-	want := `| 64 callers, one | checks/s |     (min–max) | p50 µs | p99 µs | p99.9 µs | client CPU µs | server CPU µs | client writes | server writes |  allocs |   ringlimit × |
-| --------------- | -------: | ------------: | -----: | -----: | -------: | ------------: | ------------: | ------------: | ------------: | ------: | ------------: |
-| *near*          |          |               |        |        |          |               |               |               |               |         |               |
-| ours            |   2.00 M | 2.00 M–2.00 M |   1.50 |   0.00 |     0.00 |          0.50 |          1.00 |          0.05 |          0.03 |   5e-06 |               |
-| theirs          |   12.3 k | 12.3 k–12.3 k |   1.50 |   0.00 |     0.00 |          81.0 |           162 |          8.10 |          4.86 | 0.00081 | 162 (162–162) |
+	want := `| 64 callers, one | checks/s |     (min–max) | p50 µs | p99 µs | client CPU µs | server CPU µs |   ringlimit × |
+| --------------- | -------: | ------------: | -----: | -----: | ------------: | ------------: | ------------: |
+| *near*          |          |               |        |        |               |               |               |
+| ours            |   2.00 M | 2.00 M–2.00 M |   1.50 |   0.00 |          0.50 |          1.00 |               |
+| theirs          |   12.3 k | 12.3 k–12.3 k |   1.50 |   0.00 |          81.0 |           162 | 162 (162–162) |
 
 `
 	if b.String() != want {
@@ -180,27 +176,5 @@ func TestNumbers(t *testing.T) {
 		if got := Duration(d); len(got) > len(want)+2 {
 			t.Errorf("%d: %q, want about %q", d, got, want)
 		}
-	}
-}
-
-// The file has every round, and figures that JSON can hold.
-func TestJSON(t *testing.T) {
-	r := NewResults(2)
-	r.Add(1, place("ours"), at(100))
-	r.Fail(place("wrong"), "errs")
-	r.AddBytes("ours", 54)
-	var run Run
-	run.Fill(r)
-	var b bytes.Buffer
-	if err := WriteJSON(&b, run); err != nil {
-		t.Fatal(err)
-	}
-	var got Run
-	if err := json.Unmarshal(b.Bytes(), &got); err != nil {
-		t.Fatal(err)
-	}
-	if len(got.Cells) != 2 || got.Cells[0].Rounds[0] != nil || got.Cells[0].Rounds[1].Checks != 100 ||
-		got.Cells[0].Figures["checks_per_s"].Median != 100 || got.Cells[1].Failed != "errs" || got.Bytes["ours"] != 54 {
-		t.Errorf("%s", b.String())
 	}
 }

@@ -10,19 +10,12 @@ import (
 
 // Sample is what one rival did in one cell in one round.
 type Sample struct {
-	Checks  int64         `json:"checks"`
-	Took    time.Duration `json:"took_ns"`
-	P50     time.Duration `json:"p50_ns"` // of questions; a batch is one
-	P99     time.Duration `json:"p99_ns"`
-	P999    time.Duration `json:"p999_ns"`
-	Client  time.Duration `json:"client_cpu_ns"` // processor time of the process that asks
-	Server  time.Duration `json:"server_cpu_ns"` // of all others
-	Objects uint64        `json:"client_allocations"`
-	// System calls that write, as the kernel counts them for a process: to sockets, and
-	// to a thread of its own that sleeps in the poller. What batches makes less than
-	// one a check.
-	ClientWrites int64 `json:"client_writes"`
-	ServerWrites int64 `json:"server_writes"`
+	Checks int64         `json:"checks"`
+	Took   time.Duration `json:"took_ns"`
+	P50    time.Duration `json:"p50_ns"`
+	P99    time.Duration `json:"p99_ns"`
+	Client time.Duration `json:"client_cpu_ns"` // processor time of the process that asks
+	Server time.Duration `json:"server_cpu_ns"` // of all others
 }
 
 // Metric is a figure of a sample.
@@ -32,22 +25,16 @@ type Metric func(Sample) float64
 func Rate(s Sample) float64      { return float64(s.Checks) / s.Took.Seconds() }
 func P50(s Sample) float64       { return micros(s.P50) }
 func P99(s Sample) float64       { return micros(s.P99) }
-func P999(s Sample) float64      { return micros(s.P999) }
 func ClientCPU(s Sample) float64 { return micros(s.Client) / float64(s.Checks) }
 func ServerCPU(s Sample) float64 { return micros(s.Server) / float64(s.Checks) }
-func Allocs(s Sample) float64    { return float64(s.Objects) / float64(s.Checks) }
-
-// Writes for a check.
-func ClientWrites(s Sample) float64 { return float64(s.ClientWrites) / float64(s.Checks) }
-func ServerWrites(s Sample) float64 { return float64(s.ServerWrites) / float64(s.Checks) }
 
 func micros(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
 
 // Figure is a median over rounds, and the least and the most.
 type Figure struct {
-	Median float64 `json:"median"`
-	Min    float64 `json:"min"`
-	Max    float64 `json:"max"`
+	Median float64
+	Min    float64
+	Max    float64
 }
 
 // FigureOf sums up the values of some rounds, one at least.
@@ -59,7 +46,7 @@ func FigureOf(values []float64) Figure {
 
 // Place is where a sample belongs.
 type Place struct {
-	Rival string `json:"rival"`
+	Rival string
 	load.Cell
 }
 
@@ -69,14 +56,13 @@ type Results struct {
 	samples map[Place][]*Sample // by round; nil: none
 	failed  map[Place]string
 	absent  map[string]string
-	bytes   map[string]float64
 }
 
 // NewResults is for so many rounds.
 func NewResults(rounds int) *Results {
 	return &Results{
 		rounds: rounds, samples: map[Place][]*Sample{}, failed: map[Place]string{},
-		absent: map[string]string{}, bytes: map[string]float64{},
+		absent: map[string]string{},
 	}
 }
 
@@ -104,15 +90,6 @@ func (r *Results) Absent(rival, why string) { r.absent[rival] = why }
 func (r *Results) WhyAbsent(rival string) (why string, absent bool) {
 	why, absent = r.absent[rival]
 	return why, absent
-}
-
-// AddBytes notes what a counter of the rival takes.
-func (r *Results) AddBytes(rival string, bytes float64) { r.bytes[rival] = bytes }
-
-// Bytes is what AddBytes noted.
-func (r *Results) Bytes(rival string) (float64, bool) {
-	b, ok := r.bytes[rival]
-	return b, ok
 }
 
 // at are the samples of a place, by round; none if it failed.

@@ -55,7 +55,7 @@ type Group struct {
 // Cells writes a table for each cell: its groups, and in them the rivals.
 func (r *Results) Cells(w io.Writer, cells []load.Cell, groups []Group) error {
 	for _, c := range cells {
-		t := Table{Head: []string{c.String(), "checks/s", "(min–max)", "p50 µs", "p99 µs", "p99.9 µs", "client CPU µs", "server CPU µs", "client writes", "server writes", "allocs", "ringlimit ×"}}
+		t := Table{Head: []string{c.String(), "checks/s", "(min–max)", "p50 µs", "p99 µs", "client CPU µs", "server CPU µs", "ringlimit ×"}}
 		for _, g := range groups {
 			t.Rows = append(t.Rows, r.rows(c, g)...)
 		}
@@ -93,7 +93,7 @@ func (r *Results) rows(c load.Cell, g Group) (rows [][]string) {
 			continue
 		}
 		row := []string{name, number(rate.Median), number(rate.Min) + "–" + number(rate.Max)}
-		for _, m := range []Metric{P50, P99, P999, ClientCPU, ServerCPU, ClientWrites, ServerWrites, Allocs} {
+		for _, m := range []Metric{P50, P99, ClientCPU, ServerCPU} {
 			f, _ := r.Figure(p, m)
 			row = append(row, small(f.Median))
 		}
@@ -145,24 +145,6 @@ func small(v float64) string {
 		return fmt.Sprintf("%.2g", v)
 	}
 	return digits(v)
-}
-
-// Memory writes what a counter takes.
-func (r *Results) Memory(w io.Writer, rivals []string, counters int) error {
-	t := Table{Head: []string{fmt.Sprintf("bytes per counter, %s counters", number(float64(counters))), "bytes"}}
-	for _, name := range rivals {
-		if b, ok := r.Bytes(name); ok {
-			t.Rows = append(t.Rows, []string{name, fmt.Sprintf("%.0f", b)})
-		}
-	}
-	if len(t.Rows) == 0 {
-		return nil
-	}
-	if err := t.Write(w); err != nil {
-		return err
-	}
-	_, err := fmt.Fprintln(w)
-	return err
 }
 
 // brief cuts a reason short: a server's answer may be long.

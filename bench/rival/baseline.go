@@ -3,7 +3,6 @@ package rival
 import (
 	"context"
 	"io"
-	"net"
 	"strconv"
 
 	"github.com/cespare/xxhash/v2"
@@ -15,45 +14,22 @@ import (
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
-// hop is owners behind a wire and nothing else; a key's hash says which of them to ask.
-// They are processes of their own, or inside the caller's process.
-type hop struct {
-	inside    bool
-	owners    int
-	listeners []net.Listener // of those inside
-}
+// hop is a number of owners behind a wire and nothing else. A key's hash says which of them to ask.
+type hop int
 
 // start starts the owners, a kind of server, and returns their addresses.
-func (h *hop) start(ctx context.Context, env *Env, kind string, serve func(net.Listener, *baseline.Decider) error) (addresses []string, err error) {
-	for range h.owners {
-		at := []string{""}
-		if h.inside {
-			at[0], err = h.run(serve)
-		} else {
-			_, at, err = env.serve(ctx, kind)
-		}
+func (h hop) start(ctx context.Context, env *Env, kind string) (addresses []string, err error) {
+	for range h {
+		address, err := env.serve(ctx, kind)
 		if err != nil {
 			return nil, err
 		}
-		addresses = append(addresses, at[0])
+		addresses = append(addresses, address)
 	}
 	return addresses, nil
 }
 
-// run is an owner inside this process.
-func (h *hop) run(serve func(net.Listener, *baseline.Decider) error) (address string, err error) {
-	d, l, err := listen()
-	if err != nil {
-		return "", err
-	}
-	h.listeners = append(h.listeners, l)
-	go func() { _ = serve(l, d) }() // until the listener is closed
-	return l.Addr().String(), nil
-}
-
-func (h *hop) ownerOf(key string) uint64 { return xxhash.Sum64String(key) % uint64(h.owners) }
-
-func (h *hop) stop() { closeAll(h.listeners) }
+func (h hop) ownerOf(key string) uint64 { return xxhash.Sum64String(key) % uint64(h) }
 
 func closeAll[C io.Closer](closers []C) {
 	for _, c := range closers {
@@ -68,7 +44,7 @@ type tcp struct {
 }
 
 func (t *tcp) Start(ctx context.Context, env *Env) error {
-	addresses, err := t.start(ctx, env, "tcp", baseline.ServeTCP)
+	addresses, err := t.start(ctx, env, "tcp")
 	if err != nil {
 		return err
 	}
@@ -83,16 +59,13 @@ func (t *tcp) Start(ctx context.Context, env *Env) error {
 }
 
 func (t *tcp) Caller(int) load.Ask {
-	return one(func(_ context.Context, key string) (bool, error) {
+	return func(_ context.Context, key string) (bool, error) {
 		v, err := t.clients[t.ownerOf(key)].Check(key)
 		return v.Allowed, err
-	})
+	}
 }
 
-func (t *tcp) Stop() {
-	closeAll(t.clients)
-	t.stop()
-}
+func (t *tcp) Stop() { closeAll(t.clients) }
 
 // unary is the same behind plain grpc-go.
 type unary struct {
@@ -101,7 +74,7 @@ type unary struct {
 }
 
 func (u *unary) Start(ctx context.Context, env *Env) error {
-	addresses, err := u.start(ctx, env, "unary", baseline.ServeUnary)
+	addresses, err := u.start(ctx, env, "unary")
 	if err != nil {
 		return err
 	}
@@ -116,16 +89,13 @@ func (u *unary) Start(ctx context.Context, env *Env) error {
 }
 
 func (u *unary) Caller(int) load.Ask {
-	return one(func(ctx context.Context, key string) (bool, error) {
+	return func(ctx context.Context, key string) (bool, error) {
 		v, err := u.clients[u.ownerOf(key)].Check(ctx, key)
 		return v.Allowed, err
-	})
+	}
 }
 
-func (u *unary) Stop() {
-	closeAll(u.clients)
-	u.stop()
-}
+func (u *unary) Stop() { closeAll(u.clients) }
 
 // mesh is three processes that do all by unary calls, and a client with a connection
 // to each; callers take them in turn.
@@ -139,7 +109,7 @@ func (m *mesh) Start(ctx context.Context, env *Env) error {
 		return err
 	}
 	for i := range addresses {
-		if _, _, err := env.serve(ctx, "mesh", append([]string{strconv.Itoa(i)}, addresses...)...); err != nil {
+		if _, err := env.serve(ctx, "mesh", append([]string{strconv.Itoa(i)}, addresses...)...); err != nil {
 			return err
 		}
 	}
@@ -171,12 +141,12 @@ func dialDoors(addresses []string) ([]grpcDoor, error) {
 
 // inTurn asks one door after the other.
 func inTurn(doors []grpcDoor, next int) load.Ask {
-	return one(func(ctx context.Context, key string) (bool, error) {
+	return func(ctx context.Context, key string) (bool, error) {
 		next++
 		v, err := doors[next%len(doors)].Check(ctx, &pb.CheckRequest{Key: key})
 		if err != nil {
 			return false, err
 		}
 		return v.Allowed, expectSource(v)
-	})
+	}
 }

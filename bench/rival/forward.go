@@ -20,12 +20,11 @@ type forward struct {
 }
 
 func (f *forward) Start(ctx context.Context, env *Env) (err error) {
-	if err := f.fleet.Start(ctx, env, f.owners, 0); err != nil {
+	if err := f.fleet.Start(ctx, env, f.owners); err != nil {
 		return err
 	}
 	f.node, err = start(ctx, f.fleet.limit, node.Config{
 		Name: "gateway", Forwarder: true, Join: []string{f.fleet.nodes[0].Gossip},
-		Deadline: f.fleet.deadline(),
 	})
 	if err != nil {
 		return err
@@ -48,10 +47,10 @@ func seesAll(ctx context.Context, members int, nodes ...*node.Node) error {
 }
 
 func (f *forward) Caller(int) load.Ask {
-	return one(func(ctx context.Context, key string) (bool, error) {
+	return func(ctx context.Context, key string) (bool, error) {
 		v, err := f.node.Check(ctx, limit.Request{Key: key, Tier: f.tier})
 		return v.Allowed, expect(&v, limit.SourceForwarded, err)
-	})
+	}
 }
 
 func (f *forward) Stop() { leave(f.node) }
@@ -69,11 +68,11 @@ func (d *denied) Start(ctx context.Context, env *Env) error {
 }
 
 func (d *denied) Caller(int) load.Ask {
-	return one(func(ctx context.Context, key string) (bool, error) {
+	return func(ctx context.Context, key string) (bool, error) {
 		v, err := d.node.Check(ctx, limit.Request{Key: key, Tier: "refused"})
 		if v.Source == limit.SourceForwarded {
 			return v.Allowed, err
 		}
 		return v.Allowed, expect(&v, limit.SourceDenyCache, err)
-	})
+	}
 }

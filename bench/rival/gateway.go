@@ -28,7 +28,7 @@ func (g *gatewayClient) start(ctx context.Context, env *Env, program testbed.Pro
 }
 
 func (g *gatewayClient) Caller(int) load.Ask {
-	return one(func(ctx context.Context, key string) (bool, error) {
+	return func(ctx context.Context, key string) (bool, error) {
 		req, err := http.NewRequestWithContext(ctx, http.MethodGet, g.url+key, nil)
 		if err != nil {
 			return false, err
@@ -39,47 +39,18 @@ func (g *gatewayClient) Caller(int) load.Ask {
 			return false, err
 		}
 		return resp.StatusCode == http.StatusOK, resp.Body.Close()
-	})
+	}
 }
 
 func (g *gatewayClient) Stop() { g.client.CloseIdleConnections() }
 
 // gatewayProgram is a gateway that is its own backend. In its files DIR stands for the folder of
-// the files, FRONT and BACK for two addresses, and HTTP1, GRPC1, SPOE1 and so on for those of three nodes.
+// the files, FRONT and BACK for two addresses, and GRPC1, SPOE1 and so on for those of three nodes.
 // Nothing passes unasked, and a late answer counts as late.
 type gatewayProgram struct {
 	testbed.Program
 	config string // the name of the main file
 	files  map[string]string
-}
-
-// nginx has one worker, and asks what the upstream names; "": nobody.
-func nginx(upstream string) gatewayProgram {
-	asking := ""
-	if upstream != "" {
-		asking = `auth_request /ask; auth_request_set $limit $upstream_http_ratelimit; add_header RateLimit $limit always;`
-	} else {
-		upstream = "server BACK;"
-	}
-	return gatewayProgram{testbed.Nginx, "nginx.conf", map[string]string{"nginx.conf": `
-daemon off; master_process off; pid DIR/pid;
-events { worker_connections 4096; }
-http {
-	access_log off; keepalive_requests 1000000;
-	client_body_temp_path DIR/b; proxy_temp_path DIR/p; fastcgi_temp_path DIR/f; uwsgi_temp_path DIR/u; scgi_temp_path DIR/s;
-	proxy_http_version 1.1;
-	upstream app { server BACK; keepalive 256; }
-	upstream asked { ` + upstream + ` keepalive 256; }
-	server { listen BACK; location / { return 200; } location /v1/ { return 204; } }
-	server {
-		listen FRONT;
-		location / { ` + asking + ` proxy_pass http://app; proxy_set_header Connection ""; }
-		location = /ask {
-			proxy_pass http://asked/v1/authorize; proxy_pass_request_body off; proxy_set_header Connection "";
-			proxy_set_header X-Original-Method $request_method; proxy_set_header X-Original-URI $request_uri;
-		}
-	}
-}`}}
 }
 
 func caddy(global, directive string) gatewayProgram {
@@ -151,7 +122,7 @@ func (b *behindGateway) Start(ctx context.Context, env *Env) error {
 		return err
 	}
 	fleet := Fleet{limit: forLoad, spoe: b.program.Name == testbed.HAProxy.Name}
-	if err := fleet.Start(ctx, env, b.nodes, 0); err != nil {
+	if err := fleet.Start(ctx, env, b.nodes); err != nil {
 		return err
 	}
 	at, err := launch.FreeAddresses(2)
@@ -160,7 +131,7 @@ func (b *behindGateway) Start(ctx context.Context, env *Env) error {
 	}
 	words := []string{"DIR", env.Dir, "FRONT", at[0], "BACK", at[1]}
 	for i, n := range fleet.nodes {
-		words = append(words, fmt.Sprint("HTTP", i+1), n.HTTP, fmt.Sprint("GRPC", i+1), n.GRPC, fmt.Sprint("SPOE", i+1), n.SPOE)
+		words = append(words, fmt.Sprint("GRPC", i+1), n.GRPC, fmt.Sprint("SPOE", i+1), n.SPOE)
 	}
 	fill := strings.NewReplacer(words...).Replace
 	for name, text := range b.program.files {

@@ -64,11 +64,9 @@ func (l Limit) gubernator(key string) *gubernator.RateLimitReq {
 	}
 }
 
-// gubernatorClient asks its three nodes over gRPC, as its users do, in turn: one key
-// in a question, or as many as the load has.
+// gubernatorClient asks its three nodes over gRPC, as its users do, in turn.
 type gubernatorClient struct {
 	limit   Limit
-	server  *child
 	clients []gubernator.V1Client
 }
 
@@ -77,7 +75,7 @@ func (g *gubernatorClient) Start(ctx context.Context, env *Env) error {
 	if err != nil {
 		return err
 	}
-	if g.server, _, err = env.serve(ctx, "gubernator", addresses...); err != nil {
+	if _, err := env.serve(ctx, "gubernator", addresses...); err != nil {
 		return err
 	}
 	for _, a := range addresses {
@@ -91,33 +89,19 @@ func (g *gubernatorClient) Start(ctx context.Context, env *Env) error {
 }
 
 func (g *gubernatorClient) Caller(next int) load.Ask {
-	return func(ctx context.Context, keys []string) (int, error) {
+	return func(ctx context.Context, key string) (bool, error) {
 		next++
-		req := &gubernator.GetRateLimitsReq{Requests: make([]*gubernator.RateLimitReq, len(keys))}
-		for i, key := range keys {
-			req.Requests[i] = g.limit.gubernator(key)
-		}
+		req := &gubernator.GetRateLimitsReq{Requests: []*gubernator.RateLimitReq{g.limit.gubernator(key)}}
 		resp, err := g.clients[next%len(g.clients)].GetRateLimits(ctx, req)
 		if err != nil {
-			return 0, err
+			return false, err
 		}
-		return admittedBy(resp)
+		verdict := resp.Responses[0]
+		if verdict.Error != "" {
+			return false, errors.New(verdict.Error)
+		}
+		return verdict.Status == gubernator.Status_UNDER_LIMIT, nil
 	}
-}
-
-func admittedBy(resp *gubernator.GetRateLimitsResp) (admitted int, err error) {
-	for _, r := range resp.Responses {
-		if r.Error != "" {
-			return 0, errors.New(r.Error)
-		}
-		if r.Status == gubernator.Status_UNDER_LIMIT {
-			admitted++
-		}
-	}
-	return admitted, nil
 }
 
 func (g *gubernatorClient) Stop() {}
-
-// Used is of all three nodes.
-func (g *gubernatorClient) Used(ctx context.Context) (int64, error) { return g.server.heap(ctx) }

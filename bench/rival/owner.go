@@ -1,7 +1,6 @@
 package rival
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -12,8 +11,8 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// deadline replaces the default of 50 ms, except in the benchmarks of the default settings. On a busy
-// machine, a late answer then counts as latency. Otherwise on_failure would decide the check, and the
+// deadline replaces the default of 50 ms. On a busy machine,
+// a late answer then counts as latency. Otherwise on_failure would decide the check, and the
 // result would be discarded. With an even longer deadline, a node does extra work for each check.
 const deadline = 250 * time.Millisecond
 
@@ -33,9 +32,6 @@ func ruleText(l Limit) string {
     - {name: all, algorithm: token_bucket, limit: %[1]d, window: %[2]v, durability: auto}
   sync:
     - {name: all, algorithm: token_bucket, limit: %[1]d, window: %[2]v, durability: sync}
-  two:
-    - {name: all, algorithm: token_bucket, limit: %[1]d, window: %[2]v, durability: none}
-    - {name: too, algorithm: token_bucket, limit: %[1]d, window: %[2]v, durability: none}
   refused:
     - {name: all, algorithm: token_bucket, limit: 1, window: 24h, durability: none}
 `, l.Count, l.Window)
@@ -48,7 +44,7 @@ func start(ctx context.Context, l Limit, cfg node.Config) (*node.Node, error) {
 		return nil, err
 	}
 	cfg.Rules, cfg.Peer, cfg.Gossip, cfg.Memory = set, "127.0.0.1:0", "127.0.0.1:0", room
-	cfg.Deadline = cmp.Or(cfg.Deadline, deadline)
+	cfg.Deadline = deadline
 	return node.Start(ctx, cfg)
 }
 
@@ -71,15 +67,13 @@ func (o *owner) Start(ctx context.Context, _ *Env) (err error) {
 }
 
 func (o *owner) Caller(int) load.Ask {
-	return one(func(ctx context.Context, key string) (bool, error) {
+	return func(ctx context.Context, key string) (bool, error) {
 		v, err := o.node.Check(ctx, limit.Request{Key: key})
 		return v.Allowed, expect(&v, limit.SourceOwner, err)
-	})
+	}
 }
 
 func (o *owner) Stop() { leave(o.node) }
-
-func (o *owner) Used(context.Context) (int64, error) { return heap(), nil }
 
 // expect refuses a verdict of another source: on_failure answers fast.
 func expect(v *limit.Verdict, source limit.Source, err error) error {

@@ -35,7 +35,7 @@ func threeReplicas(ctx context.Context, env *Env) ([]string, error) {
 		With(domain, "RINGLIMIT_DEADLINE="+deadline.String(), "RINGLIMIT_ENVOY_DEADLINE="+deadline.String())
 	var f Fleet
 	for range nodes {
-		if err := f.add(ctx, env, command, true); err != nil {
+		if err := f.add(ctx, env, command); err != nil {
 			return nil, err
 		}
 	}
@@ -87,7 +87,7 @@ func (s *shouldRateLimit) Start(ctx context.Context, env *Env) error {
 func (s *shouldRateLimit) Caller(next int) load.Ask {
 	entry := &common.RateLimitDescriptor_Entry{Key: "user"}
 	req := &rls.RateLimitRequest{Domain: "bench", Descriptors: []*common.RateLimitDescriptor{{Entries: []*common.RateLimitDescriptor_Entry{entry}}}}
-	return one(func(ctx context.Context, key string) (bool, error) {
+	return func(ctx context.Context, key string) (bool, error) {
 		next, entry.Value = next+1, key
 		resp, err := rls.NewRateLimitServiceClient(s.doors[next%len(s.doors)]).ShouldRateLimit(ctx, req)
 		if err != nil {
@@ -98,7 +98,7 @@ func (s *shouldRateLimit) Caller(next int) load.Ask {
 			return false, fmt.Errorf("no counter has decided: %v", is)
 		}
 		return resp.OverallCode == rls.RateLimitResponse_OK, nil
-	})
+	}
 }
 
 func (s *shouldRateLimit) Stop() { closeAll(s.doors) }

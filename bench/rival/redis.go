@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
-	"strconv"
 	"sync"
 
 	"github.com/redis/go-redis/v9"
@@ -49,15 +48,6 @@ func (r *redisServer) Start(ctx context.Context, env *Env) error {
 
 func (r *redisServer) Stop() { _ = r.client.Close() }
 
-// Used is what Redis says that it has allocated.
-func (r *redisServer) Used(ctx context.Context) (int64, error) {
-	info, err := r.client.InfoMap(ctx, "memory").Result()
-	if err != nil {
-		return 0, err
-	}
-	return strconv.ParseInt(info["Memory"]["used_memory"], 10, 64)
-}
-
 // admits reads the script's answer.
 func admits(cmd *redis.Cmd) (bool, error) {
 	values, err := cmd.Int64Slice()
@@ -74,9 +64,9 @@ func admits(cmd *redis.Cmd) (bool, error) {
 type redisSingle struct{ redisServer }
 
 func (r *redisSingle) Caller(int) load.Ask {
-	return one(func(ctx context.Context, key string) (bool, error) {
+	return func(ctx context.Context, key string) (bool, error) {
 		return admits(r.client.EvalSha(ctx, r.script.Hash(), []string{key}, r.args...))
-	})
+	}
 }
 
 // redisPipelined gathers the callers' checks into pipelines in the same natural way
@@ -105,7 +95,7 @@ const (
 
 func (r *redisPipelined) Caller(int) load.Ask {
 	q := &question{done: make(chan struct{}, 1)}
-	return one(func(_ context.Context, key string) (bool, error) {
+	return func(_ context.Context, key string) (bool, error) {
 		q.key, q.err = key, nil
 		r.mu.Lock()
 		r.open = append(r.open, q)
@@ -116,7 +106,7 @@ func (r *redisPipelined) Caller(int) load.Ask {
 		}
 		<-q.done
 		return q.allowed, q.err
-	})
+	}
 }
 
 // claim makes the caller the leader, if one is wanted. r.mu is held.

@@ -3,7 +3,9 @@ package rival
 import (
 	"context"
 	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -22,19 +24,16 @@ func limited(t *testing.T, r Rival, env *Env) {
 	for key := range 3 {
 		admitted := 0
 		for i := range 9 {
-			n, err := r.Caller(i)(t.Context(), []string{load.Name(key)})
+			allowed, err := r.Caller(i)(t.Context(), load.Name(key))
 			if err != nil {
 				t.Fatal(err)
 			}
-			admitted += n
+			if allowed {
+				admitted++
+			}
 		}
 		if admitted != 6 {
 			t.Errorf("%s: 9 checks of a limit of 6, %d admitted", load.Name(key), admitted)
-		}
-	}
-	if sized, ok := r.(Sized); ok {
-		if used, err := sized.Used(t.Context()); err != nil || used < 1000 {
-			t.Errorf("uses %d bytes, %v", used, err)
 		}
 	}
 }
@@ -47,41 +46,21 @@ func TestLimitsInProcess(t *testing.T) {
 	}
 }
 
-// Both ends of a hop are in this process, and each check takes it.
-func TestInside(t *testing.T) {
-	for _, e := range All() {
-		if e.Kind != Inside && e.Kind != InsideBatched {
-			continue
-		}
-		t.Run(e.Name, func(t *testing.T) {
-			env := &Env{}
-			r := e.ForLoad()
-			if err := r.Start(t.Context(), env); err != nil {
-				t.Fatal(err)
-			}
-			if n, err := r.Caller(0)(t.Context(), []string{load.Name(0), load.Name(1)}); n != 2 || err != nil || len(env.PIDs()) > 0 {
-				t.Errorf("%d of 2 admitted, %v, by %v", n, err, env.PIDs())
-			}
-			r.Stop()
-			if _, err := r.Caller(0)(t.Context(), []string{load.Name(0)}); err == nil {
-				t.Error("it is stopped, and answers")
-			}
-		})
-	}
-}
-
 // What a process is told by its environment it is told here, too, and it is the
 // process that is counted: nothing stands between.
 func TestVariables(t *testing.T) {
-	env := &Env{Dir: t.TempDir(), Variables: []string{"GOMAXPROCS=1", "GOGC=50"}}
+	script := filepath.Join(t.TempDir(), "server")
+	if err := os.WriteFile(script, []byte("#!/bin/sh\necho \"serving $$/$GOMAXPROCS/$GOGC\"; exec sleep 60\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	env := &Env{Self: script, Variables: []string{"GOMAXPROCS=1", "GOGC=50"}}
 	defer env.Close()
-	c, err := env.spawn("sh", "-c", `echo "$$ $GOMAXPROCS $GOGC"; exec sleep 60`)
+	got, err := env.serve(t.Context(), "any")
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := c.line(t.Context(), "", "")
-	if want := fmt.Sprintf("%d 1 50", c.PID()); got != want || err != nil {
-		t.Errorf("%q, %v; want %q", got, err, want)
+	if want := fmt.Sprintf("%d/1/50", env.PIDs()[0]); got != want {
+		t.Errorf("%q, want %q", got, want)
 	}
 }
 
@@ -123,9 +102,6 @@ func TestList(t *testing.T) {
 			if _, err := load.ParseSpread(c.Keys); err != nil || c.Callers < 1 {
 				t.Errorf("%s: %+v, %v", e.Name, c, err)
 			}
-		}
-		if _, sized := e.ForMemory().(Sized); e.Memory && !sized {
-			t.Errorf("%s cannot tell what it takes", e.Name)
 		}
 	}
 }

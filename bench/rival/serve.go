@@ -6,26 +6,14 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
-	"os/signal"
 	"strconv"
-	"syscall"
 
 	"github.com/ringlimit/ringlimit/bench/baseline"
-	"github.com/ringlimit/ringlimit/bench/profile"
 )
 
 // Serve is a server process of a rival: it prints where it listens, and runs until
 // it is killed. It is not for people; see Env.serve.
-func Serve(ctx context.Context, out io.Writer, profiled bool, kind string, args []string) error {
-	if profiled {
-		addr, err := profile.Serve()
-		if err != nil {
-			return err
-		}
-		fmt.Fprintln(out, profiles+addr)
-	}
-	go reportHeap(ctx, out)
+func Serve(ctx context.Context, out io.Writer, kind string, args []string) error {
 	switch kind {
 	case "tcp":
 		return serveDecider(out, baseline.ServeTCP)
@@ -39,36 +27,17 @@ func Serve(ctx context.Context, out io.Writer, profiled bool, kind string, args 
 	return fmt.Errorf("%q is no kind of server", kind)
 }
 
-func reportHeap(ctx context.Context, out io.Writer) {
-	asked := make(chan os.Signal, 1)
-	signal.Notify(asked, syscall.SIGUSR1)
-	for n := 1; ; n++ {
-		select {
-		case <-asked:
-			fmt.Fprintln(out, heapSize+strconv.Itoa(n), heap())
-		case <-ctx.Done():
-			return
-		}
-	}
-}
-
 func serveDecider(out io.Writer, serve func(net.Listener, *baseline.Decider) error) error {
-	d, l, err := listen()
+	d, err := baseline.NewDeciderPer(forLoad.Count, forLoad.Window)
+	if err != nil {
+		return err
+	}
+	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return err
 	}
 	fmt.Fprintln(out, serving+l.Addr().String())
 	return serve(l, d)
-}
-
-// listen is what a server that only decides is made of.
-func listen() (*baseline.Decider, net.Listener, error) {
-	d, err := baseline.NewDeciderPer(forLoad.Count, forLoad.Window)
-	if err != nil {
-		return nil, nil, err
-	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	return d, l, err
 }
 
 // serveMesh is one node of a mesh: its number, then all addresses.

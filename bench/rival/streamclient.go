@@ -17,7 +17,7 @@ type streamClient struct {
 }
 
 func (s *streamClient) Start(ctx context.Context, env *Env) (err error) {
-	if err := s.fleet.Start(ctx, env, nodes, 0); err != nil {
+	if err := s.fleet.Start(ctx, env, nodes); err != nil {
 		return err
 	}
 	s.client, err = client.New(client.Config{Addresses: s.fleet.GRPC(), Timeout: timeout})
@@ -25,13 +25,13 @@ func (s *streamClient) Start(ctx context.Context, env *Env) (err error) {
 }
 
 func (s *streamClient) Caller(int) load.Ask {
-	return one(func(ctx context.Context, key string) (bool, error) {
+	return func(ctx context.Context, key string) (bool, error) {
 		v, err := s.client.Check(ctx, limit.Request{Key: key})
 		if err == nil && verdicts.Decider(v.Source) != "owner" {
 			return false, fmt.Errorf("the verdict is by %q: %+v", v.Source, v)
 		}
 		return v.Allowed, err
-	})
+	}
 }
 
 func (s *streamClient) Stop() { s.client.Close() }

@@ -2,25 +2,40 @@ package testbed
 
 import (
 	"context"
+	"fmt"
+	"math"
+	"net/http"
+	"os"
 	"path/filepath"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/ringlimit/ringlimit/bench/profile"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // StartProfiles saves CPU profiles of the nodes in dir/row, unless dir is empty. The returned function waits for the files.
 func StartProfiles(ctx context.Context, nodes []launch.Node, dir, row string, round int, length time.Duration) (wait func() error) {
 	var group errgroup.Group
-	if dir == "" || len(nodes) == 0 {
+	if dir == "" {
 		return group.Wait
 	}
-	var sources []profile.Source
 	for _, n := range nodes {
-		sources = append(sources, profile.Source{Name: n.Name, Addr: n.Admin, Kinds: []string{profile.CPU}})
+		file := filepath.Join(dir, row, fmt.Sprintf("%s.cpu.%d.pb.gz", n.Name, round))
+		group.Go(func() error { return saveProfile(ctx, n, file, length) })
 	}
-	group.Go(func() error { return profile.Take(ctx, filepath.Join(dir, row), round, length, sources) })
 	return group.Wait
+}
+
+// saveProfile rounds the length up to whole seconds, as pprof requires.
+func saveProfile(ctx context.Context, n launch.Node, file string, length time.Duration) error {
+	url := fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%.0f", n.Admin, math.Ceil(length.Seconds()))
+	profile, err := launch.Get(ctx, url, http.StatusOK)
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+		return err
+	}
+	return os.WriteFile(file, []byte(profile), 0o600)
 }
