@@ -2,9 +2,9 @@ package counters
 
 import (
 	"runtime"
-	"slices"
 
 	"github.com/ringlimit/ringlimit/bench/cpu"
+	"github.com/ringlimit/ringlimit/bench/report"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 )
 
@@ -35,6 +35,5 @@ func collect(alive any) float64 {
 		costs = append(costs, (cpu.Self() - before).Seconds())
 	}
 	runtime.KeepAlive(alive)
-	slices.Sort(costs)
-	return costs[collections/2]
+	return report.Median(costs)
 }

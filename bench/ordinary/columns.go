@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 
-	"github.com/ringlimit/ringlimit/bench/internal/cli"
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
 	"github.com/ringlimit/ringlimit/bench/report"
 )
@@ -15,11 +14,11 @@ type column struct {
 }
 
 func (w *workload) columns() []column {
-	server := column{"Server CPU per check", median(serverCPU, cli.FormatMicros)}
-	caller := column{"Caller CPU per check", median(callerCPU, cli.FormatMicros)}
-	throughput := column{"Checks/s", median(checksPerSecond, cli.FormatCount)}
-	p50 := column{"p50", median(func(s traffic.Sample) float64 { return cli.Micros(s.P50) }, cli.FormatMillis)}
-	p99 := column{"p99", median(func(s traffic.Sample) float64 { return cli.Micros(s.P99) }, cli.FormatMillis)}
+	server := column{"Server CPU per check", median(serverCPU, report.FormatMicros)}
+	caller := column{"Caller CPU per check", median(callerCPU, report.FormatMicros)}
+	throughput := column{"Checks/s", median(checksPerSecond, report.Count)}
+	p50 := column{"p50", median(func(s traffic.Sample) float64 { return report.Micros(s.P50) }, report.FormatMillis)}
+	p99 := column{"p99", median(func(s traffic.Sample) float64 { return report.Micros(s.P99) }, report.FormatMillis)}
 	switches := column{"Context switches per check", median(switchesPerCheck, report.Number)}
 	if w.roundTrip > 0 { // the callers' CPU time would include the relay's
 		return []column{server, throughput, p50, p99, switches}
@@ -30,7 +29,7 @@ func (w *workload) columns() []column {
 	case behindGateway:
 		server.head = "Nodes' CPU per request"
 		throughput.head = "Requests/s"
-		return []column{server, {"Gateway's CPU per request", median(gatewayCPU, cli.FormatMicros)}, throughput, p50, p99}
+		return []column{server, {"Gateway's CPU per request", median(gatewayCPU, report.FormatMicros)}, throughput, p50, p99}
 	}
 	return []column{server, caller, throughput, p50, p99, switches}
 }
@@ -42,16 +41,16 @@ func median(figure func(traffic.Sample) float64, format func(float64) string) fu
 		for _, sample := range s.samples {
 			values = append(values, figure(sample))
 		}
-		if middle := report.FigureOf(values).Median; middle != 0 {
+		if middle := report.Median(values); middle != 0 {
 			return format(middle)
 		}
 		return ""
 	}
 }
 
-func serverCPU(s traffic.Sample) float64        { return cli.Micros(s.Server) / float64(s.Checks) }
-func gatewayCPU(s traffic.Sample) float64       { return cli.Micros(s.Gateway) / float64(s.Checks) }
-func callerCPU(s traffic.Sample) float64        { return cli.Micros(s.Caller) / float64(s.Checks) }
+func serverCPU(s traffic.Sample) float64        { return report.Micros(s.Server) / float64(s.Checks) }
+func gatewayCPU(s traffic.Sample) float64       { return report.Micros(s.Gateway) / float64(s.Checks) }
+func callerCPU(s traffic.Sample) float64        { return report.Micros(s.Caller) / float64(s.Checks) }
 func switchesPerCheck(s traffic.Sample) float64 { return float64(s.Switches) / float64(s.Checks) }
 func checksPerSecond(s traffic.Sample) float64  { return float64(s.Checks) / s.Took.Seconds() }
 

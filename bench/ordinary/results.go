@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/bench/internal/cli"
 	"github.com/ringlimit/ringlimit/bench/report"
 )
 
@@ -45,9 +44,9 @@ func (r *results) write(w io.Writer) error {
 	var out bytes.Buffer
 	fmt.Fprintf(&out, "%s\n", strings.Join(append([]string{r.machine}, r.versions...), ", "))
 	fmt.Fprintf(&out, "%s\n\n", r.opts.describe())
-	cli.WriteTable(&out, r.ratios())
+	r.ratios().Append(&out)
 	for _, t := range r.tables {
-		cli.WriteTable(&out, t.figures())
+		t.figures().Append(&out)
 		for _, note := range t.notes() {
 			fmt.Fprintf(&out, "%s\n\n", note)
 		}

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"fmt"
 	"io"
 	"strings"
 
@@ -60,13 +59,5 @@ func (r *Results) Compare(w io.Writer, all []Comparison, callers []int) error {
 			t.Rows = append(t.Rows, append([]string{c.What}, cells...))
 		}
 	}
-	if len(t.Rows) == 0 {
-		return nil
-	}
 	return t.Write(w)
-}
-
-// String is a ratio with its spread.
-func (f Figure) String() string {
-	return fmt.Sprintf("%s (%s–%s)", small(f.Median), small(f.Min), small(f.Max))
 }

@@ -135,6 +135,7 @@ func TestCompare(t *testing.T) {
 	want := `| checks/s over those of the peer (min–max) | 1 caller |       64 callers | 256 callers |
 | ----------------------------------------- | -------: | ---------------: | ----------: |
 | ours / peer                               |          | 4.00 (2.00–12.0) |             |
+
 `
 	if err := r.Compare(&b, all, []int{1, 64, 256}); err != nil || b.String() != want {
 		t.Errorf("%v, got\n%s\nwant\n%s", err, b.String(), want)
@@ -149,11 +150,11 @@ func TestTable(t *testing.T) {
 	if err := r.Cells(&b, []load.Cell{cell}, []Group{{"near", []string{"ours", "theirs", "absent"}}}); err != nil {
 		t.Fatal(err)
 	}
-	want := `| 64 callers, one | checks/s |     (min–max) | p50 µs | p99 µs | client CPU µs | server CPU µs |   ringlimit × |
-| --------------- | -------: | ------------: | -----: | -----: | ------------: | ------------: | ------------: |
-| *near*          |          |               |        |        |               |               |               |
-| ours            |   2.00 M | 2.00 M–2.00 M |   1.50 |   0.00 |          0.50 |          1.00 |               |
-| theirs          |   12.3 k | 12.3 k–12.3 k |   1.50 |   0.00 |          81.0 |           162 | 162 (162–162) |
+	want := `| 64 callers, one |  checks/s |           (min–max) | p50 µs | p99 µs | client CPU µs | server CPU µs |   ringlimit × |
+| --------------- | --------: | ------------------: | -----: | -----: | ------------: | ------------: | ------------: |
+| *near*          |           |                     |        |        |               |               |               |
+| ours            | 2,000,000 | 2,000,000–2,000,000 |   1.50 |   0.00 |          0.50 |          1.00 |               |
+| theirs          |    12,300 |       12,300–12,300 |   1.50 |   0.00 |          81.0 |           162 | 162 (162–162) |
 
 `
 	if b.String() != want {
@@ -162,13 +163,13 @@ func TestTable(t *testing.T) {
 }
 
 func TestNumbers(t *testing.T) {
-	for v, want := range map[float64]string{0: "0", 9999: "9999", 10_000: "10.0 k", 345_678: "346 k", 1_234_567: "1.23 M"} {
-		if got := number(v); got != want {
+	for v, want := range map[float64]string{0: "0", 999: "999", 10_000: "10,000", 345_678: "346,000", 1_234_567: "1,230,000"} {
+		if got := Count(v); got != want {
 			t.Errorf("%v: %q, want %q", v, got, want)
 		}
 	}
 	for v, want := range map[float64]string{0: "0.00", 0.0123: "0.012", 0.5: "0.50", 12.34: "12.3", 123.4: "123"} {
-		if got := small(v); got != want {
+		if got := Number(v); got != want {
 			t.Errorf("%v: %q, want %q", v, got, want)
 		}
 	}

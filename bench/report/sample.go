@@ -2,7 +2,6 @@
 package report
 
 import (
-	"slices"
 	"time"
 
 	"github.com/ringlimit/ringlimit/bench/load"
@@ -23,26 +22,10 @@ type Metric func(Sample) float64
 
 // Figures of a sample. Times are in microseconds.
 func Rate(s Sample) float64      { return float64(s.Checks) / s.Took.Seconds() }
-func P50(s Sample) float64       { return micros(s.P50) }
-func P99(s Sample) float64       { return micros(s.P99) }
-func ClientCPU(s Sample) float64 { return micros(s.Client) / float64(s.Checks) }
-func ServerCPU(s Sample) float64 { return micros(s.Server) / float64(s.Checks) }
-
-func micros(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
-
-// Figure is a median over rounds, and the least and the most.
-type Figure struct {
-	Median float64
-	Min    float64
-	Max    float64
-}
-
-// FigureOf sums up the values of some rounds, one at least.
-func FigureOf(values []float64) Figure {
-	sorted := slices.Sorted(slices.Values(values))
-	n := len(sorted)
-	return Figure{Median: (sorted[(n-1)/2] + sorted[n/2]) / 2, Min: sorted[0], Max: sorted[n-1]}
-}
+func P50(s Sample) float64       { return Micros(s.P50) }
+func P99(s Sample) float64       { return Micros(s.P99) }
+func ClientCPU(s Sample) float64 { return Micros(s.Client) / float64(s.Checks) }
+func ServerCPU(s Sample) float64 { return Micros(s.Server) / float64(s.Checks) }
 
 // Place is where a sample belongs.
 type Place struct {

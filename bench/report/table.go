@@ -1,11 +1,10 @@
 package report
 
 import (
+	"bytes"
 	"fmt"
 	"io"
-	"math"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"github.com/ringlimit/ringlimit/bench/load"
@@ -17,8 +16,19 @@ type Table struct {
 	Rows [][]string
 }
 
-// Write writes it. All columns but the first are aligned to the right.
-func (t *Table) Write(w io.Writer) error {
+// Write is like [Table.Append], for any writer.
+func (t Table) Write(w io.Writer) error {
+	var b bytes.Buffer
+	t.Append(&b)
+	_, err := b.WriteTo(w)
+	return err
+}
+
+// Append adds the table and an empty line, unless it has no rows. All columns but the first are aligned to the right.
+func (t Table) Append(b *bytes.Buffer) {
+	if len(t.Rows) == 0 {
+		return
+	}
 	widths := make([]int, len(t.Head))
 	for _, row := range append([][]string{t.Head}, t.Rows...) {
 		for i, cell := range row {
@@ -30,7 +40,6 @@ func (t *Table) Write(w io.Writer) error {
 		rule[i] = strings.Repeat("-", max(2, width-1)) + ":"
 	}
 	rule[0] = strings.Repeat("-", max(3, widths[0]))
-	var b strings.Builder
 	for _, row := range append([][]string{t.Head, rule}, t.Rows...) {
 		for i, cell := range row {
 			pad := strings.Repeat(" ", max(0, widths[i]-utf8.RuneCountInString(cell)))
@@ -41,8 +50,7 @@ func (t *Table) Write(w io.Writer) error {
 		}
 		b.WriteString("|\n")
 	}
-	_, err := io.WriteString(w, b.String())
-	return err
+	b.WriteString("\n")
 }
 
 // Group is rivals that are compared with each other, the first of them with each of
@@ -59,10 +67,8 @@ func (r *Results) Cells(w io.Writer, cells []load.Cell, groups []Group) error {
 		for _, g := range groups {
 			t.Rows = append(t.Rows, r.rows(c, g)...)
 		}
-		if len(t.Rows) > 0 {
-			if err := t.Write(w); err != nil {
-				return err
-			}
+		if err := t.Write(w); err != nil {
+			return err
 		}
 		if err := r.failures(w, c, groups); err != nil {
 			return err
@@ -77,11 +83,11 @@ func (r *Results) failures(w io.Writer, c load.Cell, groups []Group) error {
 	for _, g := range groups {
 		for _, name := range g.Rivals {
 			if why, failed := r.Failed(Place{name, c}); failed {
-				fmt.Fprintf(&b, "\n%s is not counted here: %s\n", name, brief(why))
+				fmt.Fprintf(&b, "%s is not counted here: %.240s\n\n", name, why) // a server's answer may be long
 			}
 		}
 	}
-	_, err := io.WriteString(w, b.String()+"\n")
+	_, err := io.WriteString(w, b.String())
 	return err
 }
 
@@ -92,10 +98,10 @@ func (r *Results) rows(c load.Cell, g Group) (rows [][]string) {
 		if !ok {
 			continue
 		}
-		row := []string{name, number(rate.Median), number(rate.Min) + "–" + number(rate.Max)}
+		row := []string{name, Count(rate.Median), Count(rate.Min) + "–" + Count(rate.Max)}
 		for _, m := range []Metric{P50, P99, ClientCPU, ServerCPU} {
 			f, _ := r.Figure(p, m)
-			row = append(row, small(f.Median))
+			row = append(row, Number(f.Median))
 		}
 		rows = append(rows, append(row, r.against(Place{g.Rivals[0], c}, p)))
 	}
@@ -112,56 +118,4 @@ func (r *Results) against(first, p Place) string {
 		return ""
 	}
 	return f.String()
-}
-
-// Number formats a figure with three digits, or two if it is below 0.1.
-func Number(v float64) string { return small(v) }
-
-// number is a large one, with k or M.
-func number(v float64) string {
-	switch {
-	case v >= 1e6:
-		return digits(v/1e6) + " M"
-	case v >= 1e4:
-		return digits(v/1e3) + " k"
-	}
-	return fmt.Sprintf("%.0f", v)
-}
-
-// digits is three of them.
-func digits(v float64) string {
-	switch a := math.Abs(v); {
-	case a >= 100:
-		return fmt.Sprintf("%.0f", v)
-	case a >= 10:
-		return fmt.Sprintf("%.1f", v)
-	}
-	return fmt.Sprintf("%.2f", v)
-}
-
-// small is a ratio or a time.
-func small(v float64) string {
-	if v != 0 && math.Abs(v) < 0.1 {
-		return fmt.Sprintf("%.2g", v)
-	}
-	return digits(v)
-}
-
-// brief cuts a reason short: a server's answer may be long.
-func brief(why string) string {
-	const most = 240
-	if len(why) <= most {
-		return why
-	}
-	return strings.ToValidUTF8(why[:most], "") + "…"
-}
-
-// Duration is a time for people, to three digits.
-func Duration(d time.Duration) string {
-	for unit := time.Nanosecond; unit < time.Second; unit *= 10 {
-		if d < 1000*unit {
-			return d.Round(unit).String()
-		}
-	}
-	return d.Round(10 * time.Millisecond).String()
 }

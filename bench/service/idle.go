@@ -11,7 +11,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/ringlimit/ringlimit/bench/cpu"
-	"github.com/ringlimit/ringlimit/bench/internal/cli"
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
 	"github.com/ringlimit/ringlimit/bench/report"
 )
@@ -75,5 +74,5 @@ func idleCells(svc service, s traffic.Sample) []string {
 	nodeSeconds := s.Took.Seconds() * float64(svc.replicas)
 	percent := 100 * s.Server.Seconds() / nodeSeconds
 	switches := float64(s.Switches) / nodeSeconds
-	return []string{svc.title, report.Number(percent), cli.FormatCount(switches)}
+	return []string{svc.title, report.Number(percent), report.Count(switches)}
 }

@@ -7,7 +7,8 @@ import (
 	"io"
 	"strconv"
 
-	"github.com/ringlimit/ringlimit/bench/internal/cli"
+	"github.com/dustin/go-humanize"
+
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
 	"github.com/ringlimit/ringlimit/bench/report"
 )
@@ -60,10 +61,10 @@ func (r *results) validate() error {
 func (r *results) write(w io.Writer) error {
 	var out bytes.Buffer
 	fmt.Fprintf(&out, "%s\n\n", r.heading)
-	cli.WriteTable(&out, r.summary())
-	cli.WriteTable(&out, r.idle)
+	r.summary().Append(&out)
+	r.idle.Append(&out)
 	for _, t := range r.tables {
-		cli.WriteTable(&out, t.figures())
+		t.figures().Append(&out)
 		for _, rec := range t.records {
 			if err := rec.tally.FirstError; err != nil {
 				fmt.Fprintf(&out, "%s, first failure: %v\n\n", rec.limiter, err)
@@ -88,11 +89,11 @@ func (r *results) summary() report.Table {
 func (t table) summarize(title string, l limiter) []string {
 	return []string{
 		title,
-		cli.FormatMicros(mean(t.added(l, cpuPerRequest))),
+		report.FormatMicros(report.Mean(t.added(l, cpuPerRequest))),
 		t.cpuRatio(l, redisReplica),
 		t.cpuRatio(l, redisWait),
-		cli.FormatMillis(median(t.added(l, p50))),
-		cli.FormatMillis(median(t.added(redisReplica, p50))),
+		report.FormatMillis(report.Median(t.added(l, p50))),
+		report.FormatMillis(report.Median(t.added(redisReplica, p50))),
 	}
 }
 
@@ -104,16 +105,16 @@ func (t table) figures() report.Table {
 		l := rec.limiter
 		figures.Rows = append(figures.Rows, []string{
 			string(l),
-			cli.FormatMicros(mean(t.values(l, cpuPerRequest))),
-			cli.FormatMicros(mean(t.added(l, cpuPerRequest))),
-			cli.FormatCount(median(t.values(l, requestsPerSecond))),
-			cli.FormatMillis(median(t.values(l, p50))),
-			cli.FormatMillis(median(t.values(l, p99))),
+			report.FormatMicros(report.Mean(t.values(l, cpuPerRequest))),
+			report.FormatMicros(report.Mean(t.added(l, cpuPerRequest))),
+			report.Count(report.Median(t.values(l, requestsPerSecond))),
+			report.FormatMillis(report.Median(t.values(l, p50))),
+			report.FormatMillis(report.Median(t.values(l, p99))),
 			strconv.Itoa(len(rec.samples)),
-			cli.Thousands(rec.tally.Total()),
-			cli.Thousands(rec.fallbacks),
-			cli.Thousands(rec.tally.Failed),
-			cli.Thousands(rec.unexpectedDenials()),
+			humanize.Comma(rec.tally.Total()),
+			humanize.Comma(rec.fallbacks),
+			humanize.Comma(rec.tally.Failed),
+			humanize.Comma(rec.unexpectedDenials()),
 		})
 	}
 	return figures
@@ -147,12 +148,10 @@ func (t table) cpuRatio(l, reference limiter) string {
 	if divisors == nil {
 		return ""
 	}
-	return ratioOf(t.added(l, cpuPerRequest), divisors).String()
+	return report.CostRatioOf(t.added(l, cpuPerRequest), divisors).String()
 }
 
-func median(values []float64) float64 { return report.FigureOf(values).Median }
-
-func cpuPerRequest(s traffic.Sample) float64     { return cli.Micros(s.Server) / float64(s.Checks) }
+func cpuPerRequest(s traffic.Sample) float64     { return report.Micros(s.Server) / float64(s.Checks) }
 func requestsPerSecond(s traffic.Sample) float64 { return float64(s.Checks) / s.Took.Seconds() }
-func p50(s traffic.Sample) float64               { return cli.Micros(s.P50) }
-func p99(s traffic.Sample) float64               { return cli.Micros(s.P99) }
+func p50(s traffic.Sample) float64               { return report.Micros(s.P50) }
+func p99(s traffic.Sample) float64               { return report.Micros(s.P99) }

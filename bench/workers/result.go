@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/ringlimit/ringlimit/bench/internal/cli"
+	"github.com/dustin/go-humanize"
 )
 
 // travel is how much later than another call a call may start after ringlimit has allowed it, or after a pause has begun.
@@ -137,7 +137,7 @@ func (r *result) mostTokensIn(interval time.Duration) string {
 		}
 		most = max(most, tokens)
 	}
-	return cli.Thousands(most)
+	return humanize.Comma(most)
 }
 
 // deepestBucket is the size of the smallest bucket that allows all calls, if each may come a little early.
@@ -150,7 +150,7 @@ func (r *result) deepestBucket() string {
 		deepest = max(deepest, missing-refill(travel))
 		previous = c.started
 	}
-	return cli.Thousands(int64(deepest))
+	return humanize.Comma(int64(deepest))
 }
 
 func (r *result) callsInPauses() string {

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/ringlimit/ringlimit/bench/internal/cli"
+	"github.com/dustin/go-humanize"
 )
 
 // A Checker takes one token of a key. It returns an error if it gets no verdict in time.
@@ -63,7 +63,7 @@ func (t Tally) Valid() bool { return t.Missed()*100 <= t.Total() }
 
 func (t Tally) String() string {
 	text := fmt.Sprintf("of %s checks, %s were denied, %s fell back, and %s failed or timed out",
-		cli.Thousands(t.Total()), cli.Thousands(t.Denied), cli.Thousands(t.FellBack), cli.Thousands(t.Failed))
+		humanize.Comma(t.Total()), humanize.Comma(t.Denied), humanize.Comma(t.FellBack), humanize.Comma(t.Failed))
 	if t.FirstError != nil {
 		text += fmt.Sprintf(" (%v)", t.FirstError)
 	}
