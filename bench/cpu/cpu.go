@@ -2,11 +2,11 @@
 package cpu
 
 import (
-	"fmt"
-	"os"
 	"runtime/metrics"
 	"syscall"
 	"time"
+
+	"github.com/prometheus/procfs"
 )
 
 // Self is the time that this process has used, in user mode and in the kernel.
@@ -28,15 +28,15 @@ func Allocations() uint64 {
 // Memory is what several processes have resident, in bytes.
 func Memory(pids ...int) (sum int64, err error) {
 	for _, pid := range pids {
-		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
+		process, err := procfs.NewProc(pid)
 		if err != nil {
 			return 0, err
 		}
-		var size, resident int64
-		if _, err := fmt.Sscan(string(text), &size, &resident); err != nil {
+		status, err := process.NewStatus()
+		if err != nil {
 			return 0, err
 		}
-		sum += resident * int64(os.Getpagesize())
+		sum += int64(status.VmRSS)
 	}
 	return sum, nil
 }

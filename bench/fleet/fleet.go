@@ -149,17 +149,11 @@ type usage struct {
 }
 
 func usageOf(pids []int) (u usage, err error) {
-	for _, pid := range pids {
-		process, err := procfs.NewProc(pid)
-		if err != nil {
-			return u, err
-		}
-		stat, err := process.Stat()
-		if err != nil {
-			return u, err
-		}
-		u.memory += stat.ResidentMemory()
+	memory, err := cpu.Memory(pids...)
+	if err != nil {
+		return u, err
 	}
+	u.memory = int(memory)
 	used, err := cpu.Precise(pids...) // an idle instance uses less than one clock tick
 	u.cpu = used.Seconds()
 	return u, err

@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync/atomic"
 	"testing"
 
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/promtext"
 )
 
 func TestReadVerdict(t *testing.T) {
@@ -37,15 +39,22 @@ ringlimit_checks_total{rule="default/api",source="fallback",verdict="allowed"} 3
 ringlimit_checks_total{rule="default/api",source="owner",verdict="denied"} 4000
 `
 	counts := checkCounts{}
-	counts.add(metrics)
+	add := func(page string) {
+		parsed, err := promtext.Parse(strings.NewReader(page + "\n"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		counts.add(parsed)
+	}
+	add(metrics)
 	if got := counts.since(nil); got != 1_000_020 {
 		t.Errorf("got %d; want 1000020", got)
 	}
-	counts.add(`ringlimit_checks_total{rule="default/monthly",source="owner",verdict="allowed"} 7`)
+	add(`ringlimit_checks_total{rule="default/monthly",source="owner",verdict="allowed"} 7`)
 	if got := counts.since(checkCounts{"default/monthly": 2}); got != 5 {
 		t.Errorf("with a second rule that has fewer: got %d; want 5", got)
 	}
-	counts.add(`ringlimit_checks_total{rule="default/daily",source="fallback",verdict="allowed"} 7`)
+	add(`ringlimit_checks_total{rule="default/daily",source="fallback",verdict="allowed"} 7`)
 	if got := counts.since(nil); got != 0 {
 		t.Errorf("with a rule that has only fallen back: got %d; want 0", got)
 	}

@@ -6,10 +6,9 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/promtext"
 )
 
 const nodeCount = 3
@@ -87,22 +86,17 @@ func (s *side) nodeVariables(name string) ([]string, error) {
 type checkCounts map[string]int64
 
 // add adds the checks that a node received.
-func (c checkCounts) add(metrics string) {
-	for line := range strings.Lines(metrics) {
-		labels, value, _ := strings.Cut(strings.TrimSpace(line), "} ")
-		labels, isCheck := strings.CutPrefix(labels, `ringlimit_checks_total{rule="`)
-		if !isCheck || !strings.Contains(labels, `verdict="allowed"`) {
-			continue
+func (c checkCounts) add(metrics promtext.Metrics) {
+	for rule, allowed := range metrics.Named("ringlimit_checks_total").With("verdict", "allowed").By("rule") {
+		for source, series := range allowed.By("source") {
+			switch source {
+			case "": // no limit applied
+			case "fallback":
+				c[rule] += 0 // a rule that has only fallen back still needs its entry
+			default:
+				c[rule] += series.Sum()
+			}
 		}
-		count, err := strconv.ParseFloat(value, 64)
-		if err != nil || strings.Contains(labels, `source=""`) {
-			continue
-		}
-		if strings.Contains(labels, `source="fallback"`) {
-			count = 0 // a rule that has only fallen back still needs its entry
-		}
-		rule, _, _ := strings.Cut(labels, `"`)
-		c[rule] += int64(count)
 	}
 }
 

@@ -1,11 +1,10 @@
 package report
 
 import (
-	"bufio"
 	"fmt"
-	"os"
 	"runtime"
-	"strings"
+
+	"github.com/prometheus/procfs"
 )
 
 // Machine is what a run ran on.
@@ -25,24 +24,19 @@ type Machine struct {
 // GOMAXPROCS for each of several processes.
 func ThisMachine(apart int) Machine {
 	m := Machine{Cores: runtime.NumCPU(), Procs: runtime.GOMAXPROCS(0), Apart: apart, OS: runtime.GOOS + "/" + runtime.GOARCH, Go: runtime.Version()}
-	m.CPU = field("/proc/cpuinfo", "model name\t: ")
-	m.Load, _, _ = strings.Cut(field("/proc/loadavg", ""), " ")
-	return m
-}
-
-// field is what follows on the first line that begins so.
-func field(file, prefix string) string {
-	f, err := os.Open(file)
+	proc, err := procfs.NewDefaultFS()
 	if err != nil {
-		return ""
+		return m
 	}
-	defer f.Close()
-	for in := bufio.NewScanner(f); in.Scan(); {
-		if rest, ok := strings.CutPrefix(in.Text(), prefix); ok {
-			return strings.TrimSpace(rest)
-		}
+	cores, _ := proc.CPUInfo()
+	if len(cores) > 0 {
+		m.CPU = cores[0].ModelName
 	}
-	return ""
+	load, err := proc.LoadAvg()
+	if err == nil {
+		m.Load = fmt.Sprintf("%.2f", load.Load1)
+	}
+	return m
 }
 
 // String is one line for people.

@@ -2,11 +2,8 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/ringlimit/ringlimit/bench/cpu"
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
@@ -72,26 +69,7 @@ func (s *side) fallbacks(ctx context.Context) (total int64, err error) {
 		if err != nil {
 			return 0, err
 		}
-		count, err := countFallbacks(metrics)
-		if err != nil {
-			return 0, err
-		}
-		total += count
-	}
-	return total, nil
-}
-
-func countFallbacks(metrics string) (total int64, err error) {
-	for line := range strings.Lines(metrics) {
-		series, value, _ := strings.Cut(strings.TrimSpace(line), "} ")
-		if !strings.HasPrefix(series, "ringlimit_checks_total{") || !strings.Contains(series, `source="fallback"`) {
-			continue
-		}
-		count, err := strconv.ParseFloat(value, 64)
-		if err != nil {
-			return 0, fmt.Errorf("cannot read the metric %q: %w", line, err)
-		}
-		total += int64(count)
+		total += metrics.Named("ringlimit_checks_total").With("source", "fallback").Sum()
 	}
 	return total, nil
 }

@@ -38,13 +38,3 @@ func TestGoServiceLimitsEachClient(t *testing.T) {
 		})
 	}
 }
-
-func TestCountFallbacks(t *testing.T) {
-	const metrics = `ringlimit_checks_total{rule="ip",source="fallback",verdict="allowed"} 1e+06
-ringlimit_checks_total{rule="ip",source="owner",verdict="allowed"} 300
-ringlimit_checks_total{rule="user",source="fallback",verdict="denied"} 20
-`
-	if got, err := countFallbacks(metrics); got != 1_000_020 || err != nil {
-		t.Errorf("got %d, %v; want 1000020", got, err)
-	}
-}

@@ -2,9 +2,11 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"os"
 	"strings"
+
+	"github.com/prometheus/procfs"
 )
 
 // Strain is what load has done to the running nodes since they started. It does not come from samples
@@ -40,25 +42,19 @@ func (c *Cluster) Strain() (Strain, error) {
 }
 
 func peakMemory(pid int) (int64, error) {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	process, err := procfs.NewProc(pid)
 	if err != nil {
 		return 0, err
 	}
-	_, rest, _ := strings.Cut(string(status), "VmHWM:")
-	var kib int64
-	_, err = fmt.Sscan(rest, &kib)
-	return kib << 10, err
+	status, err := process.NewStatus()
+	if err == nil && status.VmHWM == 0 {
+		err = errors.New("the process has ended")
+	}
+	return int64(status.VmHWM), err
 }
 
 // Verdicts returns how many checks the running nodes have answered, and how many of those by on_failure.
 func (c *Cluster) Verdicts(ctx context.Context) (all, fallbacks int64, err error) {
-	for _, n := range c.Running() {
-		metrics, err := n.Metrics(ctx)
-		if err != nil {
-			return 0, 0, err
-		}
-		all += checks(metrics, "")
-		fallbacks += checks(metrics, `source="fallback"`)
-	}
-	return all, fallbacks, nil
+	checks, err := c.checks(ctx)
+	return checks.Sum(), checks.With("source", "fallback").Sum(), err
 }

@@ -5,10 +5,11 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/chaos/history"
+	"github.com/ringlimit/ringlimit/internal/testkit/promtext"
 )
 
 func TestReadMetrics(t *testing.T) {
-	got, err := readMetrics(strings.NewReader(`# HELP go_goroutines Number of goroutines that currently exist.
+	metrics, err := promtext.Parse(strings.NewReader(`# HELP go_goroutines Number of goroutines that currently exist.
 go_goroutines 53
 process_open_fds 17
 process_resident_memory_bytes 3.1457280e+07
@@ -16,6 +17,7 @@ ringlimit_counters 1000
 ringlimit_members 3
 ringlimit_checks_total{rule="default/log",source="owner",verdict="allowed"} 7
 `))
+	got := sampleOf(metrics)
 	want := history.Sample{Members: 3, Counters: 1000, Memory: 30 << 20, Goroutines: 53, Files: 17}
 	if err != nil || got != want {
 		t.Errorf("sample is %+v, %v; want %+v", got, err, want)

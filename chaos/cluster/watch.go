@@ -1,16 +1,14 @@
 package cluster
 
 import (
-	"bufio"
 	"context"
 	"io"
 	"net/http"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/history"
+	"github.com/ringlimit/ringlimit/internal/testkit/promtext"
 )
 
 // How often the nodes are looked at, and how long one may take to answer: a node
@@ -54,39 +52,29 @@ func (c *Cluster) sampleAll(ctx context.Context) {
 	asked.Wait()
 }
 
-func (n *Node) sample(ctx context.Context) (s history.Sample, err error) {
-	err = n.get(ctx, adminPort, "/metrics", func(r *http.Response) error {
-		s, err = readMetrics(io.LimitReader(r.Body, answerBytes))
-		return err
-	})
+func (n *Node) sample(ctx context.Context) (history.Sample, error) {
+	metrics, err := n.scrape(ctx)
+	s := sampleOf(metrics)
 	s.Node, s.At = n.Number, n.cluster.History.Now()
 	return s, err
 }
 
-// readMetrics picks the few figures that are watched out of the text format of
-// Prometheus.
-func readMetrics(r io.Reader) (s history.Sample, err error) {
-	lines := bufio.NewScanner(r)
-	for lines.Scan() {
-		name, value, _ := strings.Cut(lines.Text(), " ")
-		x, err := strconv.ParseFloat(value, 64)
-		if err != nil {
-			continue // a comment
-		}
-		switch name {
-		case "ringlimit_members":
-			s.Members = int(x)
-		case "ringlimit_members_owning":
-			s.Owners = int(x)
-		case "ringlimit_counters":
-			s.Counters = int(x)
-		case "process_resident_memory_bytes":
-			s.Memory = int64(x)
-		case "go_goroutines":
-			s.Goroutines = int(x)
-		case "process_open_fds":
-			s.Files = int(x)
-		}
+func (n *Node) scrape(ctx context.Context) (metrics promtext.Metrics, err error) {
+	err = n.get(ctx, adminPort, "/metrics", func(r *http.Response) error {
+		metrics, err = promtext.Parse(io.LimitReader(r.Body, answerBytes))
+		return err
+	})
+	return metrics, err
+}
+
+// sampleOf picks the few figures that are watched.
+func sampleOf(metrics promtext.Metrics) history.Sample {
+	return history.Sample{
+		Members:    int(metrics.Named("ringlimit_members").Sum()),
+		Owners:     int(metrics.Named("ringlimit_members_owning").Sum()),
+		Counters:   int(metrics.Named("ringlimit_counters").Sum()),
+		Memory:     metrics.Named("process_resident_memory_bytes").Sum(),
+		Goroutines: int(metrics.Named("go_goroutines").Sum()),
+		Files:      int(metrics.Named("process_open_fds").Sum()),
 	}
-	return s, lines.Err()
 }

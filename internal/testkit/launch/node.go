@@ -9,6 +9,8 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/testkit/promtext"
 )
 
 // Program is the package of the ringlimit program.
@@ -88,17 +90,21 @@ func (g *Group) StartNode(ctx context.Context, c Command, cluster ...Node) (Node
 	return n, err
 }
 
-// Metrics returns the node's metrics in the text format of Prometheus.
-func (n Node) Metrics(ctx context.Context) (string, error) {
-	return Get(ctx, "http://"+n.Admin+"/metrics", http.StatusOK)
+// Metrics returns the node's metrics.
+func (n Node) Metrics(ctx context.Context) (promtext.Metrics, error) {
+	page, err := Get(ctx, "http://"+n.Admin+"/metrics", http.StatusOK)
+	if err != nil {
+		return nil, err
+	}
+	return promtext.Parse(strings.NewReader(page))
 }
 
 // Settle waits until each node sees the given number of members, and has all of its partitions. With replicas, it
 // also waits until each partition has a replica, for which the cluster needs two owners.
 func Settle(ctx context.Context, nodes []Node, members int, replicas bool) error {
-	wanted := []string{fmt.Sprint("ringlimit_members ", members), "ringlimit_partitions_acquiring 0"}
+	wanted := map[string]int{"ringlimit_members": members, "ringlimit_partitions_acquiring": 0}
 	if replicas {
-		wanted = append(wanted, "ringlimit_partitions_unguarded 0")
+		wanted["ringlimit_partitions_unguarded"] = 0
 	}
 	for _, n := range nodes {
 		err := n.Await(ctx, func(ctx context.Context) error { return n.hasMetrics(ctx, wanted) })
@@ -109,14 +115,15 @@ func Settle(ctx context.Context, nodes []Node, members int, replicas bool) error
 	return nil
 }
 
-func (n Node) hasMetrics(ctx context.Context, lines []string) error {
+func (n Node) hasMetrics(ctx context.Context, wanted map[string]int) error {
 	metrics, err := n.Metrics(ctx)
 	if err != nil {
 		return err
 	}
-	for _, line := range lines {
-		if !strings.Contains(metrics, "\n"+line+"\n") {
-			return fmt.Errorf("the metrics of %s lack %q", n.Name, line)
+	for name, value := range wanted {
+		series := metrics.Named(name)
+		if len(series) == 0 || series.Sum() != int64(value) {
+			return fmt.Errorf("the metrics of %s lack \"%s %d\"", n.Name, name, value)
 		}
 	}
 	return nil
