@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -22,9 +21,7 @@ const (
 func envoyStories(ca *authority) []story {
 	restart := thenAwait("rollout restart "+ratelimitSet, ratelimitSet, 3)
 	deleteAll := thenAwait("delete pods --all", ratelimitSet, 3)
-	roots := x509.NewCertPool()
-	roots.AddCert(ca.certificate)
-	connectGateway := connectEnvoy("envoy-ratelimit", &tls.Config{RootCAs: roots, ServerName: certificateName})
+	connectGateway := connectEnvoy("envoy-ratelimit", &tls.Config{RootCAs: ca.Pool(), ServerName: certificateName})
 	return []story{
 		{"envoy-gateway", false, connectGateway, []event{
 			{"envoy-gateway-install", "Envoy Gateway's Deployment with the documented values", ca.installGateway},

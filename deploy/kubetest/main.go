@@ -60,11 +60,7 @@ func main() {
 	flag.Parse()
 	log.SetFlags(log.Ltime)
 
-	ca, err := newAuthority()
-	if err != nil {
-		log.Fatal(err)
-	}
-	stories, err := choose(slices.Concat(chartStories(*released), envoyStories(ca), serviceStories()), flag.Args())
+	stories, err := choose(slices.Concat(chartStories(*released), envoyStories(newAuthority()), serviceStories()), flag.Args())
 	if err != nil {
 		log.Print(err)
 		os.Exit(2)

@@ -25,9 +25,12 @@ type Authority struct {
 }
 
 // New makes an authority with a certificate of its own.
-func New() *Authority {
+func New() *Authority { return NewUntil(time.Now().Add(time.Hour)) }
+
+// NewUntil makes one whose certificate ends at a time.
+func NewUntil(end time.Time) *Authority {
 	a := new(Authority)
-	a.cert, a.key = a.sign("authority", time.Now().Add(time.Hour))
+	a.cert, a.key = a.sign("authority", end)
 	return a
 }
 
@@ -36,7 +39,7 @@ func (a *Authority) sign(name string, end time.Time) (*x509.Certificate, crypto.
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(time.Now().UnixNano()), Subject: pkix.Name{CommonName: name},
 		DNSNames: []string{name}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
-		NotBefore: end.Add(-2 * time.Hour), NotAfter: end,
+		NotBefore: end.Add(-max(time.Until(end), time.Hour) - time.Hour), NotAfter: end,
 		BasicConstraintsValid: true, IsCA: a.key == nil,
 	}
 	parent, signer := a.cert, a.key
