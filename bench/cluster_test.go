@@ -20,7 +20,7 @@ func TestCluster(t *testing.T) {
 		want string
 	}{
 		{[]string{"join", "--ringlimit", program, "--counters", "500"}, "a third node joins two with 500 counters"},
-		{[]string{"disk", "--counters", "5000", "--rounds", "1", "--slice", "1s", "--pause", "0s"}, "checks while it writes 5000 counters"},
+		{[]string{"disk", "--counters", "5000", "--rounds", "1", "--slice", "1s", "--pause", "0s"}, "the slowest check while it writes 5000 counters"},
 	} {
 		t.Run(tt.args[0], func(t *testing.T) {
 			t.Parallel()

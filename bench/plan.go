@@ -20,9 +20,6 @@ type plan struct {
 	Slice   time.Duration
 }
 
-// warm is how long a load runs before its slice begins.
-func (p *plan) warm() time.Duration { return max(p.Slice/4, 100*time.Millisecond) }
-
 // step is a piece of load on one rival.
 type step struct {
 	round int

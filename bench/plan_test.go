@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/bench/internal/traffic"
 	"github.com/ringlimit/ringlimit/bench/load"
 	"github.com/ringlimit/ringlimit/bench/report"
 	"github.com/ringlimit/ringlimit/bench/rival"
@@ -39,7 +40,7 @@ func TestRunIsShort(t *testing.T) {
 	for _, phase := range p.phases() {
 		steps += len(phase.steps())
 	}
-	if took := time.Duration(steps) * (p.warm() + p.Slice); took > 2*time.Minute {
+	if took := time.Duration(steps) * (traffic.LeadIn + p.Slice); took > 2*time.Minute {
 		t.Errorf("the loads alone take %v", took)
 	}
 }

@@ -95,8 +95,8 @@ func (b *bench) step(ctx context.Context, s step) string {
 	if why, failed := b.results.Failed(at); failed {
 		return s.entry.Name + " failed before: " + why
 	}
-	o := task{Cell: s.cell, Warm: b.plan.warm(), Slice: b.plan.Slice}
-	a, err := b.workers[s.entry.Name].do(ctx, o, o.Warm+o.Slice)
+	o := task{Cell: s.cell, Slice: b.plan.Slice}
+	a, err := b.workers[s.entry.Name].do(ctx, o, o.Slice)
 	if err != nil {
 		b.results.Fail(at, err.Error())
 		return s.entry.Name + " failed: " + err.Error()

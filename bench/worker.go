@@ -1,9 +1,9 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringlimit/ringlimit/bench/cpu"
+	"github.com/ringlimit/ringlimit/bench/internal/traffic"
 	"github.com/ringlimit/ringlimit/bench/load"
 	"github.com/ringlimit/ringlimit/bench/report"
 	"github.com/ringlimit/ringlimit/bench/rival"
@@ -28,7 +29,6 @@ import (
 // task is what a worker is told to do: a piece of load.
 type task struct {
 	Cell  load.Cell     `json:"cell"`
-	Warm  time.Duration `json:"warm"`
 	Slice time.Duration `json:"slice"`
 }
 
@@ -120,36 +120,32 @@ func (w *worker) load(ctx context.Context, o task) (s report.Sample, err error) 
 	if err != nil {
 		return s, err
 	}
-	keys := load.NewKeys(count)
+	checkers := make([]traffic.Checker, o.Cell.Callers)
+	for i := range checkers {
+		ctx, done := context.WithCancel(ctx) // as a request has: a common one would be a common lock
+		defer done()
+		ask := w.rival.Caller(i)
+		checkers[i] = func(key string) (traffic.Outcome, error) { return traffic.OutcomeOf(ask(ctx, key)) }
+	}
+	turn := traffic.Turn{Names: load.NewKeys(count), Slice: o.Slice, TimeEvery: w.entry.Timed()}
 	runtime.GC() // none of what was before is to be collected within the slice
-	var marks []usage
-	got, err := load.Run(ctx, load.Spec{
-		Callers: o.Cell.Callers, Keys: keys, Warm: o.Warm, Slice: o.Slice,
-		Timed: w.entry.Timed(), Refused: w.entry.Refused,
-	}, w.rival.Caller, func() { marks = append(marks, w.usage()) })
+	got, tally, err := turn.Run(ctx, checkers, w.usage)
 	if err != nil {
 		return s, err
 	}
-	if got.Checks == 0 {
-		return s, fmt.Errorf("nothing was answered within %v", o.Slice)
+	// One error or wrong verdict spoils the turn, because a limiter that does not answer is fast.
+	right := tally.Allowed
+	if w.entry.Refused {
+		right = tally.Denied
 	}
-	from, to := marks[0], marks[1]
-	return report.Sample{
-		Checks: got.Checks, Took: got.Took,
-		P50:    time.Duration(got.Waits.ValueAtQuantile(50)),
-		P99:    time.Duration(got.Waits.ValueAtQuantile(99)),
-		Client: to.client - from.client, Server: to.server - from.server,
-	}, cmp.Or(from.err, to.err)
+	if right != tally.Total() {
+		return s, errors.New(tally.String())
+	}
+	return report.Sample{Checks: int64(got.Checks), Took: got.Took, P50: got.P50, P99: got.P99, Client: got.Caller, Server: got.Server}, nil
 }
 
-// usage is the CPU time that was used so far.
-type usage struct {
-	client, server time.Duration
-	err            error
-}
-
-func (w *worker) usage() (u usage) {
-	u.client = cpu.Self()
-	u.server, u.err = cpu.Precise(w.env.PIDs()...)
-	return u
+func (w *worker) usage() (u traffic.Usage, err error) {
+	u.Caller = cpu.Self()
+	u.Server, err = cpu.Precise(w.env.PIDs()...)
+	return u, err
 }

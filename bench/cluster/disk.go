@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
@@ -94,13 +95,6 @@ func leave(n *node.Node) error {
 	return n.Leave(ctx)
 }
 
-func ask(n *node.Node) load.Ask {
-	return func(ctx context.Context, key string) (bool, error) {
-		v, err := n.Check(ctx, limit.Request{Key: key})
-		return v.Allowed, err
-	}
-}
-
 // compare asks a node with a data directory and one without in turns.
 func compare(ctx context.Context, p DiskPlan) (report.Figure, error) {
 	dir, err := os.MkdirTemp(p.Dir, "checks-")
@@ -121,8 +115,16 @@ func compare(ctx context.Context, p DiskPlan) (report.Figure, error) {
 	keys := load.NewKeys(checked)
 	rate := func(n *node.Node) (float64, error) {
 		traffic.Pause(ctx, p.Pause)
-		got, err := load.Run(ctx, load.Spec{Callers: 64, Keys: keys, Warm: p.Slice / 4, Slice: p.Slice, Timed: 64},
-			func(int) load.Ask { return ask(n) }, func() {})
+		check := func(key string) (traffic.Outcome, error) {
+			v, err := n.Check(ctx, limit.Request{Key: key})
+			return traffic.OutcomeOf(v.Allowed, err)
+		}
+		turn := traffic.Turn{Names: keys, Slice: p.Slice, TimeEvery: 64}
+		noUsage := func() (traffic.Usage, error) { return traffic.Usage{}, nil }
+		got, tally, err := turn.Run(ctx, slices.Repeat([]traffic.Checker{check}, 64), noUsage)
+		if err == nil && tally.Missed() > 0 {
+			err = errors.New(tally.String())
+		}
 		return float64(got.Checks) / got.Took.Seconds(), err
 	}
 	var ratios []float64

@@ -21,10 +21,7 @@ type checkFunc func(key string) (limit.Verdict, error)
 func fill(ctx context.Context, counters int, check checkFunc) error {
 	checker := func(key string) (traffic.Outcome, error) {
 		v, err := check(key)
-		if !v.Allowed {
-			return traffic.Denied, err
-		}
-		return traffic.Allowed, err
+		return traffic.OutcomeOf(v.Allowed, err)
 	}
 	tally := traffic.CheckEach(ctx, traffic.KeyRange{Count: counters}, slices.Repeat([]traffic.Checker{checker}, 64))
 	if tally.Missed() > 0 {

@@ -1,5 +1,4 @@
-// Package load asks a rival as fast as a number of callers can, each of whom
-// waits for an answer before it asks again.
+// Package load names the keys of the benchmarks, and the loads of the peak benchmark.
 package load
 
 import (
@@ -65,8 +64,8 @@ func NewKeys(count int) *Keys {
 	return &Keys{names: names.String(), count: count}
 }
 
-// at is the key at a place of the sequence.
-func (k *Keys) at(place int) string {
+// At is the key at a place of the sequence.
+func (k *Keys) At(place int64) string {
 	var random rand.PCG
 	random.Seed(1, uint64(place))
 	i := int(random.Uint64() % uint64(k.count))

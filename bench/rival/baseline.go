@@ -10,7 +10,6 @@ import (
 
 	pb "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/bench/baseline"
-	"github.com/ringlimit/ringlimit/bench/load"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
@@ -58,7 +57,7 @@ func (t *tcp) Start(ctx context.Context, env *Env) error {
 	return nil
 }
 
-func (t *tcp) Caller(int) load.Ask {
+func (t *tcp) Caller(int) Ask {
 	return func(_ context.Context, key string) (bool, error) {
 		v, err := t.clients[t.ownerOf(key)].Check(key)
 		return v.Allowed, err
@@ -88,7 +87,7 @@ func (u *unary) Start(ctx context.Context, env *Env) error {
 	return nil
 }
 
-func (u *unary) Caller(int) load.Ask {
+func (u *unary) Caller(int) Ask {
 	return func(ctx context.Context, key string) (bool, error) {
 		v, err := u.clients[u.ownerOf(key)].Check(ctx, key)
 		return v.Allowed, err
@@ -117,7 +116,7 @@ func (m *mesh) Start(ctx context.Context, env *Env) error {
 	return err
 }
 
-func (m *mesh) Caller(i int) load.Ask { return inTurn(m.doors, i) }
+func (m *mesh) Caller(i int) Ask { return inTurn(m.doors, i) }
 
 func (m *mesh) Stop() { closeAll(m.doors) }
 
@@ -140,7 +139,7 @@ func dialDoors(addresses []string) ([]grpcDoor, error) {
 }
 
 // inTurn asks one door after the other.
-func inTurn(doors []grpcDoor, next int) load.Ask {
+func inTurn(doors []grpcDoor, next int) Ask {
 	return func(ctx context.Context, key string) (bool, error) {
 		next++
 		v, err := doors[next%len(doors)].Check(ctx, &pb.CheckRequest{Key: key})

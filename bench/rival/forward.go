@@ -46,7 +46,7 @@ func seesAll(ctx context.Context, members int, nodes ...*node.Node) error {
 	})
 }
 
-func (f *forward) Caller(int) load.Ask {
+func (f *forward) Caller(int) Ask {
 	return func(ctx context.Context, key string) (bool, error) {
 		v, err := f.node.Check(ctx, limit.Request{Key: key, Tier: f.tier})
 		return v.Allowed, expect(&v, limit.SourceForwarded, err)
@@ -67,7 +67,7 @@ func (d *denied) Start(ctx context.Context, env *Env) error {
 	return err
 }
 
-func (d *denied) Caller(int) load.Ask {
+func (d *denied) Caller(int) Ask {
 	return func(ctx context.Context, key string) (bool, error) {
 		v, err := d.node.Check(ctx, limit.Request{Key: key, Tier: "refused"})
 		if v.Source == limit.SourceForwarded {

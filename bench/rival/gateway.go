@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
-	"github.com/ringlimit/ringlimit/bench/load"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
@@ -27,7 +26,7 @@ func (g *gatewayClient) start(ctx context.Context, env *Env, program testbed.Pro
 	return gateway.AwaitStatus(ctx, g.url, http.StatusOK)
 }
 
-func (g *gatewayClient) Caller(int) load.Ask {
+func (g *gatewayClient) Caller(int) Ask {
 	return func(ctx context.Context, key string) (bool, error) {
 		req, err := http.NewRequestWithContext(ctx, http.MethodGet, g.url+key, nil)
 		if err != nil {

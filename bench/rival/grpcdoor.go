@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	pb "github.com/ringlimit/ringlimit/api/ringlimit/v1"
-	"github.com/ringlimit/ringlimit/bench/load"
 )
 
 // grpcService is three real nodes asked by unary gRPC; callers take them in turn.
@@ -29,7 +28,7 @@ func (f *Fleet) GRPC() (addresses []string) {
 	return addresses
 }
 
-func (g *grpcService) Caller(i int) load.Ask { return inTurn(g.doors, i) }
+func (g *grpcService) Caller(i int) Ask { return inTurn(g.doors, i) }
 
 func (g *grpcService) Stop() { closeAll(g.doors) }
 

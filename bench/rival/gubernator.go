@@ -9,7 +9,6 @@ import (
 	gubernator "github.com/gubernator-io/gubernator/v2"
 	"github.com/sirupsen/logrus"
 
-	"github.com/ringlimit/ringlimit/bench/load"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
@@ -88,7 +87,7 @@ func (g *gubernatorClient) Start(ctx context.Context, env *Env) error {
 	return nil
 }
 
-func (g *gubernatorClient) Caller(next int) load.Ask {
+func (g *gubernatorClient) Caller(next int) Ask {
 	return func(ctx context.Context, key string) (bool, error) {
 		next++
 		req := &gubernator.GetRateLimitsReq{Requests: []*gubernator.RateLimitReq{g.limit.gubernator(key)}}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/ringlimit/ringlimit/bench/load"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
@@ -66,7 +65,7 @@ func (o *owner) Start(ctx context.Context, _ *Env) (err error) {
 	return err
 }
 
-func (o *owner) Caller(int) load.Ask {
+func (o *owner) Caller(int) Ask {
 	return func(ctx context.Context, key string) (bool, error) {
 		v, err := o.node.Check(ctx, limit.Request{Key: key})
 		return v.Allowed, expect(&v, limit.SourceOwner, err)

@@ -9,7 +9,6 @@ import (
 	rls "github.com/envoyproxy/go-control-plane/envoy/service/ratelimit/v3"
 
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
-	"github.com/ringlimit/ringlimit/bench/load"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
@@ -84,7 +83,7 @@ func (s *shouldRateLimit) Start(ctx context.Context, env *Env) error {
 	return err
 }
 
-func (s *shouldRateLimit) Caller(next int) load.Ask {
+func (s *shouldRateLimit) Caller(next int) Ask {
 	entry := &common.RateLimitDescriptor_Entry{Key: "user"}
 	req := &rls.RateLimitRequest{Domain: "bench", Descriptors: []*common.RateLimitDescriptor{{Entries: []*common.RateLimitDescriptor_Entry{entry}}}}
 	return func(ctx context.Context, key string) (bool, error) {

@@ -10,7 +10,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/ringlimit/ringlimit/bench/internal/luabucket"
-	"github.com/ringlimit/ringlimit/bench/load"
 )
 
 // redisServer is one redis-server without persistence, on loopback TCP as everyone
@@ -63,7 +62,7 @@ func admits(cmd *redis.Cmd) (bool, error) {
 // redisSingle sends one EVALSHA a check, as most that use it do.
 type redisSingle struct{ redisServer }
 
-func (r *redisSingle) Caller(int) load.Ask {
+func (r *redisSingle) Caller(int) Ask {
 	return func(ctx context.Context, key string) (bool, error) {
 		return admits(r.client.EvalSha(ctx, r.script.Hash(), []string{key}, r.args...))
 	}
@@ -93,7 +92,7 @@ const (
 	pipelineChecks      = 512
 )
 
-func (r *redisPipelined) Caller(int) load.Ask {
+func (r *redisPipelined) Caller(int) Ask {
 	q := &question{done: make(chan struct{}, 1)}
 	return func(_ context.Context, key string) (bool, error) {
 		q.key, q.err = key, nil

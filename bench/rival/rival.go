@@ -16,10 +16,13 @@ type Rival interface {
 	// starts through env is ended with env.
 	Start(ctx context.Context, env *Env) error
 	// Caller is what caller number i asks with.
-	Caller(i int) load.Ask
+	Caller(i int) Ask
 	// Stop ends what runs in this process.
 	Stop()
 }
+
+// Ask takes one unit of a key. One caller uses it.
+type Ask func(ctx context.Context, key string) (allowed bool, err error)
 
 // Limit is what every counter has: a token bucket of Count in Window, burst Count.
 type Limit struct {

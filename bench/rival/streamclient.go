@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/ringlimit/ringlimit/bench/load"
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
@@ -24,7 +23,7 @@ func (s *streamClient) Start(ctx context.Context, env *Env) (err error) {
 	return err
 }
 
-func (s *streamClient) Caller(int) load.Ask {
+func (s *streamClient) Caller(int) Ask {
 	return func(ctx context.Context, key string) (bool, error) {
 		v, err := s.client.Check(ctx, limit.Request{Key: key})
 		if err == nil && verdicts.Decider(v.Source) != "owner" {

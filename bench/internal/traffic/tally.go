@@ -19,6 +19,14 @@ const (
 	FellBack                // the owner did not answer within the nodes' timeout
 )
 
+// OutcomeOf is for checkers that return an error if a check falls back.
+func OutcomeOf(allowed bool, err error) (Outcome, error) {
+	if !allowed {
+		return Denied, err
+	}
+	return Allowed, err
+}
+
 // A Tally counts checks by how they ended. Every check of a workload should be allowed.
 type Tally struct {
 	Allowed, Denied, FellBack, Failed int64

@@ -25,9 +25,13 @@ type Turn struct {
 	Seed      uint64 // chooses the keys and the times of arrival
 	Rate      int    // checks per second; 0 means as many as the callers can make
 	Slice     time.Duration
-	MaxChecks int64 // ends the turn early
+	MaxChecks int64 // ends the turn early; 0 means no limit
 	Evenly    bool  // every key gets a check before any key gets another
 	Bursts    bool  // a key gets five checks in quick succession
+
+	// These are for checks that take less time than making a name or reading the clock.
+	Names     *load.Keys // replaces Keys and Seed in the choice of keys
+	TimeEvery int        // a caller times one in so many checks; 0 means all
 }
 
 // A KeyRange has the numbers of consecutive keys. See [load.Name].
@@ -35,6 +39,9 @@ type KeyRange struct{ First, Count int }
 
 // Key returns the key of the turn's nth check.
 func (t Turn) Key(n int64) string {
+	if t.Names != nil {
+		return t.Names.At(n)
+	}
 	if t.Evenly {
 		const stride = 7919 // a prime, so that the steps reach every key
 		return load.Name(t.Keys.First + int(n*stride%int64(t.Keys.Count)))
@@ -61,25 +68,37 @@ func (t Turn) Run(ctx context.Context, checkers []Checker, read func() (Usage, e
 		awaitArrival = func() bool { return <-due }
 	}
 
-	var started atomic.Int64
+	var started, measured atomic.Int64
 	var measuring atomic.Bool
 	tallies := make([]Tally, len(checkers))
 	latencies := make([][]time.Duration, len(checkers))
 	for i, check := range checkers {
 		wg.Go(func() {
-			for awaitArrival() {
+			var tally Tally
+			var checks int64
+			for sent := 0; awaitArrival(); sent++ {
 				n := started.Add(1)
-				if n > t.MaxChecks {
+				if t.MaxChecks > 0 && n > t.MaxChecks {
 					stop()
-					return
+					break
 				}
 				key := t.Key(n)
-				began := time.Now()
-				tallies[i].Count(check(key))
-				if measuring.Load() {
+				timed := sent%max(1, t.TimeEvery) == 0
+				var began time.Time
+				if timed {
+					began = time.Now()
+				}
+				tally.Count(check(key))
+				if !measuring.Load() {
+					continue
+				}
+				checks++
+				if timed {
 					latencies[i] = append(latencies[i], time.Since(began))
 				}
 			}
+			tallies[i] = tally
+			measured.Add(checks)
 		})
 	}
 
@@ -99,7 +118,7 @@ func (t Turn) Run(ctx context.Context, checkers []Checker, read func() (Usage, e
 		return s, Tally{}, errors.New("no check ended within the slice; " + sum(tallies).String())
 	}
 	slices.Sort(sorted)
-	s.Checks = len(sorted)
+	s.Checks = int(measured.Load())
 	s.P50 = sorted[len(sorted)/2]
 	s.P99 = sorted[len(sorted)*99/100]
 	return s, sum(tallies), nil

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ringlimit/ringlimit/bench/load"
@@ -109,4 +110,19 @@ func TestBurstsHaveFiveChecksOfEachKey(t *testing.T) {
 			t.Errorf("%s is checked %d times", key, count)
 		}
 	}
+}
+
+// All checks of the slice count, although only some are timed.
+func TestTurnTimesSomeChecks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		check := func(string) (Outcome, error) {
+			time.Sleep(8 * time.Millisecond)
+			return Allowed, nil
+		}
+		turn := Turn{Names: load.NewKeys(10), Slice: 800 * time.Millisecond, TimeEvery: 8}
+		s, _, err := turn.Run(t.Context(), []Checker{check, check}, func() (Usage, error) { return Usage{}, nil })
+		if err != nil || s.Checks != 200 || s.P50 != 8*time.Millisecond {
+			t.Errorf("%+v, %v; want 200 checks of 8 ms", s, err)
+		}
+	})
 }
