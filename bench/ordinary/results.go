@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/bench/internal/cli"
 	"github.com/ringlimit/ringlimit/bench/report"
 )
 
@@ -45,9 +44,9 @@ func (r *results) write(w io.Writer) error {
 	var out bytes.Buffer
 	fmt.Fprintf(&out, "%s\n", strings.Join(append([]string{r.machine}, r.versions...), ", "))
 	fmt.Fprintf(&out, "%s\n\n", r.opts.describe())
-	cli.WriteTable(&out, r.ratios())
+	r.ratios().Append(&out)
 	for _, t := range r.tables {
-		cli.WriteTable(&out, t.figures())
+		t.figures().Append(&out)
 		for _, note := range t.notes() {
 			fmt.Fprintf(&out, "%s\n\n", note)
 		}
@@ -72,7 +71,7 @@ func (r *results) ratios() report.Table {
 	}
 	for _, t := range r.tables {
 		for _, s := range t.sides {
-			if len(s.nodes) == 0 || t.kind == idle {
+			if len(s.nodes) == 0 {
 				continue
 			}
 			cells := make([]string, len(ratios.Head))
@@ -128,7 +127,7 @@ func (t table) notes() (notes []string) {
 			notes = append(notes, fmt.Sprintf("%s, while warming up: %v.", s.title, s.warmUp))
 		}
 	}
-	if len(notes) == 0 && t.kind != idle {
+	if len(notes) == 0 {
 		return []string{"No check was denied, fell back or timed out."}
 	}
 	return notes

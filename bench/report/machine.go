@@ -1,48 +1,42 @@
 package report
 
 import (
-	"bufio"
 	"fmt"
-	"os"
 	"runtime"
-	"strings"
+
+	"github.com/prometheus/procfs"
 )
 
 // Machine is what a run ran on.
 type Machine struct {
-	CPU   string `json:"cpu"`
-	Cores int    `json:"cores"`
-	Procs int    `json:"gomaxprocs"`       // of a process that is alone
-	Apart int    `json:"gomaxprocs_apart"` // of each of several
-	OS    string `json:"os"`
-	Go    string `json:"go"`
+	CPU   string
+	Cores int
+	Procs int // of a process that is alone
+	Apart int // of each of several
+	OS    string
+	Go    string
 	// Load is the load average of the last minute before the run: over 0 there was
 	// other work.
-	Load string `json:"load"`
+	Load string
 }
 
 // ThisMachine describes where we are. What cannot be read stays empty. apart is
 // GOMAXPROCS for each of several processes.
 func ThisMachine(apart int) Machine {
 	m := Machine{Cores: runtime.NumCPU(), Procs: runtime.GOMAXPROCS(0), Apart: apart, OS: runtime.GOOS + "/" + runtime.GOARCH, Go: runtime.Version()}
-	m.CPU = field("/proc/cpuinfo", "model name\t: ")
-	m.Load, _, _ = strings.Cut(field("/proc/loadavg", ""), " ")
-	return m
-}
-
-// field is what follows on the first line that begins so.
-func field(file, prefix string) string {
-	f, err := os.Open(file)
+	proc, err := procfs.NewDefaultFS()
 	if err != nil {
-		return ""
+		return m
 	}
-	defer f.Close()
-	for in := bufio.NewScanner(f); in.Scan(); {
-		if rest, ok := strings.CutPrefix(in.Text(), prefix); ok {
-			return strings.TrimSpace(rest)
-		}
+	cores, _ := proc.CPUInfo()
+	if len(cores) > 0 {
+		m.CPU = cores[0].ModelName
 	}
-	return ""
+	load, err := proc.LoadAvg()
+	if err == nil {
+		m.Load = fmt.Sprintf("%.2f", load.Load1)
+	}
+	return m
 }
 
 // String is one line for people.

@@ -5,13 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
-	"strconv"
 	"sync"
 
 	"github.com/redis/go-redis/v9"
 
 	"github.com/ringlimit/ringlimit/bench/internal/luabucket"
-	"github.com/ringlimit/ringlimit/bench/load"
 )
 
 // redisServer is one redis-server without persistence, on loopback TCP as everyone
@@ -49,15 +47,6 @@ func (r *redisServer) Start(ctx context.Context, env *Env) error {
 
 func (r *redisServer) Stop() { _ = r.client.Close() }
 
-// Used is what Redis says that it has allocated.
-func (r *redisServer) Used(ctx context.Context) (int64, error) {
-	info, err := r.client.InfoMap(ctx, "memory").Result()
-	if err != nil {
-		return 0, err
-	}
-	return strconv.ParseInt(info["Memory"]["used_memory"], 10, 64)
-}
-
 // admits reads the script's answer.
 func admits(cmd *redis.Cmd) (bool, error) {
 	values, err := cmd.Int64Slice()
@@ -73,10 +62,10 @@ func admits(cmd *redis.Cmd) (bool, error) {
 // redisSingle sends one EVALSHA a check, as most that use it do.
 type redisSingle struct{ redisServer }
 
-func (r *redisSingle) Caller(int) load.Ask {
-	return one(func(ctx context.Context, key string) (bool, error) {
+func (r *redisSingle) Caller(int) Ask {
+	return func(ctx context.Context, key string) (bool, error) {
 		return admits(r.client.EvalSha(ctx, r.script.Hash(), []string{key}, r.args...))
-	})
+	}
 }
 
 // redisPipelined gathers the callers' checks into pipelines in the same natural way
@@ -103,9 +92,9 @@ const (
 	pipelineChecks      = 512
 )
 
-func (r *redisPipelined) Caller(int) load.Ask {
+func (r *redisPipelined) Caller(int) Ask {
 	q := &question{done: make(chan struct{}, 1)}
-	return one(func(_ context.Context, key string) (bool, error) {
+	return func(_ context.Context, key string) (bool, error) {
 		q.key, q.err = key, nil
 		r.mu.Lock()
 		r.open = append(r.open, q)
@@ -116,7 +105,7 @@ func (r *redisPipelined) Caller(int) load.Ask {
 		}
 		<-q.done
 		return q.allowed, q.err
-	})
+	}
 }
 
 // claim makes the caller the leader, if one is wanted. r.mu is held.
