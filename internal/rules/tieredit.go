@@ -87,8 +87,8 @@ func (s *Set) compileEdit(name EntityName, edit ruleEdit) (entity, bool) {
 		return entity{}, false
 	}
 	before, after := &was.limits[0], &is.limits[0]
-	keepsWindows := schema.SameWindows(before, after) && before.Scope == after.Scope
-	return is, keepsWindows || is.rules[0].counterName() == "" // rules with the same `counter` must agree on those
+	sharesAsBefore := before.Algorithm == after.Algorithm && before.Scope == after.Scope && schema.SameWindows(before, after)
+	return is, sharesAsBefore || is.rules[0].counterName() == ""
 }
 
 // withLimitOf returns a copy of l that has its own names, and the limit of other.
