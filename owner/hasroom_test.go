@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -19,6 +20,23 @@ func TestHasRoomFor(t *testing.T) {
 	tab.SetReserve(Reserve{Unusable: 0.5})
 	if tab.HasRoomFor(4) {
 		t.Error("the partitions fit into half of the memory, with room to spare")
+	}
+}
+
+func TestRecordsOfAliasesLeaveRoomForCounters(t *testing.T) {
+	tab := holding(Config{Partitions: 1, Memory: 1 << 20})
+	rule := mustRule(t, per(3, time.Hour, limit.FixedWindow))
+	var v limit.Verdict
+	var err error
+	for i := 0; err == nil; i++ {
+		record := on(tab, countername.CurrentAlias+key(i), rule)
+		err = tab.Decide(start, record, &v)
+	}
+	if refused := tab.refused.Load(); refused != 0 {
+		t.Errorf("%d records count as refused counters", refused)
+	}
+	for i := range 100 {
+		decide(t, tab, start, on(tab, key(i), rule))
 	}
 }
 

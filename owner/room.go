@@ -1,6 +1,9 @@
 package owner
 
-import "github.com/ringlimit/ringlimit/internal/algorithm"
+import (
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
+)
 
 const (
 	// reclaimSlots bounds how many counters a call looks at to make room for its own.
@@ -12,6 +15,9 @@ const (
 
 // create makes a counter. It reports false when the memory is used up.
 func (t *Table) create(p *partition, now int64, c *Call, state *algorithm.State) bool {
+	if countername.IsAlias(c.Counter) && t.memory.tight() { // the remaining room is for counters that limit someone
+		return false
+	}
 	if !t.roomNow(p, now, c, state) {
 		return false
 	}

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"strings"
+	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/usage"
@@ -18,6 +19,9 @@ func (e *Engine) noteNetwork(req *limit.Request, v *limit.Verdict) {
 	use := search.AliasUse{
 		Counter: usage.NetworkNote(req.Key, v.Rule.Name), Client: req.Client,
 		UsedUp: v.Remaining == 0, ResetAfter: v.ResetAfter,
+	}
+	if !v.Allowed { // a shared counter may deny a flood of new networks, which have no usage
+		use.ResetAfter = min(use.ResetAfter, time.Minute)
 	}
 	e.cfg.Aliases.Note(e.cfg.Now(), &use, func() string { return strings.Clone(req.Client) })
 }

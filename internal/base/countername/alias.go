@@ -13,6 +13,9 @@ const (
 	LegacyAlias = AnyAlias + "L"
 )
 
+// IsAlias reports whether a name is that of a record.
+func IsAlias(name []byte) bool { return bytes.HasPrefix(name, []byte(AnyAlias)) }
+
 // IsLegacyAlias reports whether a name is that of a record which has to be converted with its counter.
 func IsLegacyAlias(name []byte) bool { return bytes.HasPrefix(name, []byte(LegacyAlias)) }
 
