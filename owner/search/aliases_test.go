@@ -154,9 +154,9 @@ func TestSearchesLearnOfALostAlias(t *testing.T) {
 	if got := w.saved(q).Of(use.Counter); got.Client != "ann" {
 		t.Errorf("after the next request, got %+v", got)
 	}
-	w.now += int64(2 * time.Hour)
+	w.now += int64(2 * time.Minute)
 	if err := w.saved(q).Check(); err != nil {
-		t.Errorf("after the counter's end, got %v", err)
+		t.Errorf("two minutes after the loss, got %v", err)
 	}
 }
 

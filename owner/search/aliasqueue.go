@@ -21,6 +21,9 @@ const (
 	// recentAliases is how many saved aliases a node still returns itself. A search could otherwise miss one that is
 	// saved after its owner has been asked, and before this node is.
 	recentAliases = 1024
+	// lostLife is how long searches report that an alias was lost. It is short, because resets of all clients fail
+	// meanwhile, and the client's next request notes the alias again.
+	lostLife = time.Minute
 )
 
 // An AliasUse is a request for a counter that has an alias.
@@ -89,11 +92,11 @@ func (a *Aliases) enqueue(noted *notedAlias) bool {
 	defer a.mu.Unlock()
 	fits := noted.size() <= maxAliasBytes && a.unsavedBytes+noted.bytes() <= maxUnsavedBytes
 	if !fits {
-		if noted.until() <= a.lostUntil {
+		if time.Duration(a.lostUntil-noted.At) > lostLife/2 {
 			return false
 		}
+		noted = &notedAlias{Alias: Alias{At: noted.At}, life: lostLife}
 		a.lostUntil = noted.until()
-		noted = &notedAlias{Alias: Alias{At: noted.At}, life: noted.life}
 	}
 	if replaced := a.unsaved[string(noted.Counter)]; replaced != nil {
 		a.remove(replaced)
