@@ -58,6 +58,7 @@ func (b *Backups) newName(e *owner.Entry, spelling countername.Spelling) []byte 
 		return countername.Spell(name, spelling)
 	}
 	if countername.IsLegacyAlias(e.Name) {
+		spelling = countername.Hidden // its prefix says that the key is a credential
 		return countername.ConvertAlias(e.Name, spell)
 	}
 	return spell(b.Book.Rules().CurrentName(e.Name, &e.Rule.Spec))
