@@ -296,6 +296,15 @@ def check_subclasses_that_cannot_work_fail_at_a_request() -> None:
     with pytest.raises(ImproperlyConfigured, match=direct):
         reset(UserRateThrottle())
 
+    # A stray call before the first request must not make the requests fail.
+    exempting = type(
+        "Throttle", (UserRateThrottle,), {"allow_request": lambda *call: UserRateThrottle.allow_request(*call)}
+    )
+    stray = exempting()
+    stray.key = "stray"
+    cache.delete(stray.key)
+    assert statuses(1, "ivy", exempting) == [200]
+
 
 def check_subclasses_that_cannot_work_fail_at_their_definition() -> None:
     causes: list[tuple[dict[str, Any], str]] = [

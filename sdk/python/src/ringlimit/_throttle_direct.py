@@ -12,26 +12,36 @@ def unsupported(name: str, problem: str) -> ImproperlyConfigured:
 
 
 @dataclass
-class Storage:
-    """Where a throttle class keeps its counts. With its own allow_request, it may use either place, but not both."""
+class ClassStorage:
+    """Whether a throttle class is known to keep its counts in the cluster."""
 
     name: str
     in_cluster: bool
+
+
+@dataclass
+class Storage:
+    """Where one throttle keeps its counts. With its own allow_request, it may use either place, but not both.
+
+    The class does not remember a use of Django's cache, or one stray call would make all later requests fail.
+    """
+
+    of_class: ClassStorage
     in_djangos_cache: bool = False
 
     def use_cluster(self) -> None:
         if self.in_djangos_cache:
             raise self._error()
-        self.in_cluster = True
+        self.of_class.in_cluster = True
 
     def use_djangos_cache(self) -> None:
-        if self.in_cluster:
+        if self.of_class.in_cluster:
             raise self._error()
         self.in_djangos_cache = True
 
     def _error(self) -> ImproperlyConfigured:
         problem = "its key is used with Django's cache, which does not have the history; use self.cache instead"
-        return unsupported(self.name, problem)
+        return unsupported(self.of_class.name, problem)
 
 
 class _KeyGuard:

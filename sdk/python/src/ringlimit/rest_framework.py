@@ -12,7 +12,7 @@ from typing import Any, Self
 from rest_framework import throttling
 
 from ._throttle_cache import CacheAttribute, ThrottleCache, wrap
-from ._throttle_direct import Storage, unsupported
+from ._throttle_direct import ClassStorage, Storage, unsupported
 from ._throttle_format import KeyFormat
 from ._throttle_history import History, Unavailable, check_namespace
 from ._throttle_subclass import adds_methods, problems
@@ -37,7 +37,8 @@ class SimpleRateThrottle(throttling.SimpleRateThrottle):
     _denial: Decision | None = None
     _histories: dict[str, History]
     _returned_keys: set[str]
-    _storage = Storage("SimpleRateThrottle", in_cluster=True)
+    _storage: Storage
+    _class_storage = ClassStorage("SimpleRateThrottle", in_cluster=True)
     _may_never_count = False
     cache_format: str
     get_cache_key: Callable[..., Any]
@@ -51,7 +52,7 @@ class SimpleRateThrottle(throttling.SimpleRateThrottle):
         if problem is not None:
             raise unsupported(cls.__qualname__, problem)
         has_own_decision = cls.allow_request.__module__ not in (__name__, throttling.__name__)
-        cls._storage = Storage(cls.__qualname__, in_cluster=not has_own_decision)
+        cls._class_storage = ClassStorage(cls.__qualname__, in_cluster=not has_own_decision)
         cls._may_never_count = not adds_methods(
             cls
         )  # such a method may count only some requests, such as failed logins
@@ -59,6 +60,7 @@ class SimpleRateThrottle(throttling.SimpleRateThrottle):
     def __new__(cls, *arguments: Any, **options: Any) -> Self:
         """Subclasses, such as the framework's ScopedRateThrottle, often skip __init__."""
         throttle: Self = super().__new__(cls)
+        throttle._storage = Storage(cls._class_storage)
         throttle._histories = {}
         throttle._returned_keys = set()
         throttle.get_cache_key = _remembering_keys(throttle)
