@@ -37,7 +37,7 @@ func join(ctx context.Context, w io.Writer, ringlimit string, counters int) erro
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer func() { _ = os.RemoveAll(dir) }()
 	found, err := find(ctx, dir, ringlimit)
 	if err != nil {
 		return err
