@@ -227,6 +227,7 @@ func (c *checker) ruleChanges(n *node) {
 	c.expectText(n, 200, admin("POST", "/v1/preview/blocked", `{"action":"unblock","entry":"ip=198.51.100.0/28"}`), `"possible":false`)
 	c.expect(n, 400, admin("POST", "/v1/preview/blocked", `{"action":"block","entry":"alice"}`))
 	c.expectText(n, 200, admin("GET", "/v1/bans", ""), `"entry":"ip=198.51.100.1"`, `"etag"`, `"published":1`)
+	c.expect(n, 400, admin("GET", "/v1/bans?max=many", ""))
 	c.conditionalReads(n, "/v1/blocked")
 	c.conditionalReads(n, "/v1/exempt")
 	c.expectText(n, 200, admin("GET", "/v1/raises", ""), `"etag"`, `"total":1`)
