@@ -3,6 +3,9 @@ package wire
 import (
 	"time"
 
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
@@ -26,100 +29,44 @@ func AppendAcquired(b []byte, a *Acquired, now time.Time) []byte {
 	b, at := begin(b, one)
 	b = end(AppendVerdict(b, &a.Verdict, now, &numbers), at)
 	b = numbers.take(b, two)
-	b = appendBool(b, three, a.IsFinal)
-	b = appendString(b, four, a.Ticket)
-	b = appendNumber(b, five, uint64(a.Width))
-	b = appendDuration(b, six, a.RetryIn)
-	if a.Pace.Unit > 0 {
-		b, at = begin(b, seven)
-		b = appendDuration(b, one, a.Pace.Unit)
-		b = appendNumber(b, two, uint64(a.Pace.Burst))
-		b = end(appendBool(b, three, a.Pace.IsPerCall), at)
+	m := &ringlimitv1.AcquireResponse{
+		Final: a.IsFinal, Ticket: a.Ticket, Width: uint32(a.Width), RetryIn: durationpb.New(a.RetryIn),
+		Hold: a.Held.message(), Slots: a.HeldSlots.message(), Owner: a.Verdict.Owner, AtOwner: a.AtOwner,
 	}
-	b = appendAcquiredHold(b, eight, a.Held)
-	b = appendAcquiredHold(b, nine, a.HeldSlots)
-	b = appendNumber(b, ten, uint64(a.Verdict.Owner))
-	return appendBool(b, n11, a.AtOwner)
+	if a.Pace.Unit > 0 {
+		m.Pace = &ringlimitv1.Pace{Unit: durationpb.New(a.Pace.Unit), Burst: a.Pace.Burst, PerCall: a.Pace.IsPerCall}
+	}
+	return appendMessage(b, m)
 }
 
-func appendAcquiredHold(b []byte, tag uint64, h AcquiredHold) []byte {
+func (h AcquiredHold) message() *ringlimitv1.AcquiredHold {
 	if h == (AcquiredHold{}) {
-		return b
+		return nil
 	}
-	b, at := begin(b, tag)
-	b = appendString(b, one, h.ID)
-	return end(appendNumber(b, two, h.Number), at)
+	return &ringlimitv1.AcquiredHold{Id: h.ID, Number: h.Number}
 }
 
 // ReadAcquired reads an AcquireResponse.
-func ReadAcquired(s string) (a Acquired, err error) {
-	var verdict string
-	var rules Rules
-	var owner uint32
-	err = eachField(s, "response", func(f field) (err error) {
-		switch f.tag {
-		case one | kindBytes:
-			verdict = f.bytes
-		case two | kindBytes:
-			err = rules.learn(f.bytes)
-		case three | kindVarint:
-			a.IsFinal = f.number != 0
-		case four | kindBytes:
-			a.Ticket = f.bytes
-		case five | kindVarint:
-			a.Width = int(uint32(f.number))
-		case six | kindBytes:
-			a.RetryIn, err = readDuration(f.bytes)
-		case seven | kindBytes:
-			a.Pace, err = readPace(f.bytes)
-		case eight | kindBytes:
-			a.Held, err = readAcquiredHold(f.bytes)
-		case nine | kindBytes:
-			a.HeldSlots, err = readAcquiredHold(f.bytes)
-		case ten | kindVarint:
-			owner = uint32(f.number)
-		case n11 | kindVarint:
-			a.AtOwner = f.number != 0
-		}
-		return err
-	})
-	if err != nil {
-		return a, err
+func ReadAcquired(s string) (Acquired, error) {
+	var m ringlimitv1.AcquireResponse
+	if err := readResponse(s, &m); err != nil {
+		return Acquired{}, err
 	}
-	err = readVerdict(verdict, &a.Verdict, &rules)
-	a.Verdict.Owner = owner
+	pace := wait.Pace{Unit: m.Pace.GetUnit().AsDuration(), Burst: m.Pace.GetBurst(), IsPerCall: m.Pace.GetPerCall()}
+	a := Acquired{
+		Answer:    wait.Answer{IsFinal: m.Final, Ticket: m.Ticket, Width: int(m.Width), RetryIn: m.RetryIn.AsDuration(), Pace: pace},
+		Held:      AcquiredHold{ID: m.Hold.GetId(), Number: m.Hold.GetNumber()},
+		HeldSlots: AcquiredHold{ID: m.Slots.GetId(), Number: m.Slots.GetNumber()},
+		AtOwner:   m.AtOwner,
+	}
+	// Verdicts and rules have only one reader, which takes their bytes.
+	var rules Rules
+	for _, r := range m.Rules {
+		if err := rules.learn(string(appendMessage(nil, r))); err != nil {
+			return Acquired{}, err
+		}
+	}
+	err := readVerdict(string(appendMessage(nil, m.Verdict)), &a.Verdict, &rules)
+	a.Verdict.Owner = m.Owner
 	return a, err
-}
-
-func readPace(s string) (p wait.Pace, err error) {
-	err = eachField(s, "pace", func(f field) (err error) {
-		switch f.tag {
-		case one | kindBytes:
-			p.Unit, err = readDuration(f.bytes)
-		case two | kindVarint:
-			p.Burst = int64(f.number)
-		case three | kindVarint:
-			p.IsPerCall = f.number != 0
-		}
-		return err
-	})
-	return p, err
-}
-
-func readAcquiredHold(s string) (h AcquiredHold, err error) {
-	err = eachField(s, "hold", func(f field) error {
-		switch f.tag {
-		case one | kindBytes:
-			h.ID = f.bytes
-		case two | kindVarint:
-			h.Number = f.number
-		}
-		return nil
-	})
-	return h, err
-}
-
-// AppendSettle appends the fields of a SettleRequest with a cost.
-func AppendSettle(b []byte, id string, cost int64) []byte {
-	return appendPresent(appendString(b, one, id), two, uint64(cost))
 }

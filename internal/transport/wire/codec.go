@@ -1,9 +1,9 @@
-// Package wire writes and reads the messages of the public protobuf,
-// api/ringlimit/v1, straight from and to the nouns of package limit. The generated
-// code would make a message, its optional numbers, durations and strings out of
-// each check first: a dozen allocations where one for all checks of a frame does.
-// What is written here the generated code reads, and the other way round; the tests
-// hold the two against each other.
+// Package wire converts between the messages of the public protobuf, api/ringlimit/v1, and the types of package limit.
+//
+// Checks, verdicts, and the messages of streams and batches are written and read by hand. That takes 1.0 µs of CPU time for
+// each check, against 3.5 µs with the generated code, which would add 10 to 25% to a forwarded check. Requests that have
+// the fields of a check share that code, and the tests compare it with the generated code. Everything else uses the
+// generated code.
 package wire
 
 import (

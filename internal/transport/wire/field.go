@@ -189,3 +189,17 @@ func end(b []byte, at int) []byte {
 	copy(b[at-1:], length[:more+1])
 	return b
 }
+
+// eachField calls visit for the fields of a message until it returns an error. name is what
+// the error calls a message that is malformed. The paths of plain checks do without it, and
+// save a call for each field.
+func eachField(s, name string, visit func(f field) error) (err error) {
+	for len(s) > 0 && err == nil {
+		var f field
+		if s, err = f.cut(s); err != nil {
+			return Malformed(name)
+		}
+		err = visit(f)
+	}
+	return err
+}

@@ -190,9 +190,13 @@ func (c *Check) field(f *field) (err error) {
 // text holds a string to what protobuf says of strings.
 func text(name, s string) (string, error) {
 	if !utf8.ValidString(s) {
-		return "", &limit.InputError{Field: name, Problem: "is not valid UTF-8"}
+		return "", errNotUTF8(name)
 	}
 	return s, nil
+}
+
+func errNotUTF8(name string) error {
+	return &limit.InputError{Field: name, Problem: "is not valid UTF-8"}
 }
 
 // amount is for a cost or an estimate that is there: 0 is no default then.

@@ -3,6 +3,7 @@ package wire
 import (
 	"fmt"
 
+	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -23,7 +24,7 @@ func AppendReset(b []byte, req limit.Request, rule string) []byte {
 
 // AppendResetDescriptors appends the fields of a ResetRequest for Envoy's descriptors.
 func AppendResetDescriptors(b []byte, domain string, descriptors []string) []byte {
-	return appendStrings(appendString(b, n12, domain), n13, descriptors)
+	return appendMessage(b, &ringlimitv1.ResetRequest{Domain: domain, Descriptors: descriptors})
 }
 
 // ReadReset reads a ResetRequest. Its error is a *limit.InputError.
@@ -64,65 +65,26 @@ func (r *Reset) addDescriptor(s string) error {
 
 // AppendResetResult appends the fields of a ResetResponse.
 func AppendResetResult(b []byte, result *limit.ResetResult) []byte {
-	b = appendStrings(b, one, result.Rules)
-	b = appendStrings(b, two, result.UnreachedNodes)
-	b = appendStrings(b, three, result.UnreachedRegions)
-	for _, l := range result.Cleared {
-		var at int
-		b, at = begin(b, four)
-		b = appendString(b, one, l.Rule)
-		b = appendString(b, two, l.Tier)
-		b = end(b, at)
+	m := &ringlimitv1.ResetResponse{
+		Rules: result.Rules, UnreachedNodes: result.UnreachedNodes, UnreachedRegions: result.UnreachedRegions,
+		Global: result.Global, Blocked: result.Blocked,
 	}
-	b = appendBool(b, five, result.Global)
-	return appendBool(b, six, result.Blocked)
+	for _, l := range result.Cleared {
+		m.Cleared = append(m.Cleared, &ringlimitv1.ClearedLimit{Rule: l.Rule, Tier: l.Tier})
+	}
+	return appendMessage(b, m)
 }
 
 // ReadResetResult reads a ResetResponse.
 func ReadResetResult(s string) (limit.ResetResult, error) {
-	var result limit.ResetResult
-	err := eachField(s, "response", func(f field) error {
-		switch f.tag {
-		case one | kindBytes:
-			result.Rules = append(result.Rules, f.bytes)
-		case two | kindBytes:
-			result.UnreachedNodes = append(result.UnreachedNodes, f.bytes)
-		case three | kindBytes:
-			result.UnreachedRegions = append(result.UnreachedRegions, f.bytes)
-		case four | kindBytes:
-			l, err := readClearedLimit(f.bytes)
-			result.Cleared = append(result.Cleared, l)
-			return err
-		case five | kindVarint:
-			result.Global = f.number != 0
-		case six | kindVarint:
-			result.Blocked = f.number != 0
-		}
-		return nil
-	})
-	return result, err
-}
-
-func readClearedLimit(s string) (limit.ClearedLimit, error) {
-	var l limit.ClearedLimit
-	err := eachField(s, "cleared", func(f field) error {
-		switch f.tag {
-		case one | kindBytes:
-			l.Rule = f.bytes
-		case two | kindBytes:
-			l.Tier = f.bytes
-		}
-		return nil
-	})
-	return l, err
-}
-
-// appendStrings appends a repeated field. An empty string is an entry, too.
-func appendStrings(b []byte, tag uint64, list []string) []byte {
-	for _, s := range list {
-		var at int
-		b, at = begin(b, tag)
-		b = end(append(b, s...), at)
+	var m ringlimitv1.ResetResponse
+	err := readResponse(s, &m)
+	result := limit.ResetResult{
+		Rules: m.Rules, UnreachedNodes: m.UnreachedNodes, UnreachedRegions: m.UnreachedRegions,
+		Global: m.Global, Blocked: m.Blocked,
 	}
-	return b
+	for _, l := range m.Cleared {
+		result.Cleared = append(result.Cleared, limit.ClearedLimit{Rule: l.Rule, Tier: l.Tier})
+	}
+	return result, err
 }

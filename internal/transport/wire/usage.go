@@ -1,8 +1,12 @@
 package wire
 
 import (
+	"strings"
 	"time"
 
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -29,120 +33,59 @@ func ReadUsageRequest(s string, c *Check) error {
 
 // AppendUsage appends the fields of a UsageResponse.
 func AppendUsage(b []byte, usage *limit.Usage) []byte {
-	b = appendLimitUsages(b, one, usage.Limits)
-	b = appendBool(b, two, usage.Exempt)
-	b = appendBool(b, three, usage.Blocked)
-	b = appendOptionalTime(b, four, usage.BlockedUntil)
-	b = appendString(b, five, usage.Key)
-	b = appendLimitUsages(b, six, usage.OtherTiers)
-	b = appendBool(b, seven, usage.Incomplete)
-	return appendBool(b, eight, usage.PlanUnknown)
+	return appendMessage(b, &ringlimitv1.UsageResponse{
+		Key: strings.ToValidUTF8(usage.Key, "\ufffd"), Limits: usageMessages(usage.Limits), OtherTiers: usageMessages(usage.OtherTiers),
+		Exempt: usage.Exempt, Blocked: usage.Blocked, BlockedUntil: timestampOf(usage.BlockedUntil),
+		Incomplete: usage.Incomplete, PlanUnknown: usage.PlanUnknown,
+	})
 }
 
-func appendLimitUsages(b []byte, tag uint64, limits []limit.LimitUsage) []byte {
-	for i := range limits {
-		var at int
-		b, at = begin(b, tag)
-		b = end(appendLimitUsage(b, &limits[i]), at)
+func usageMessages(limits []limit.LimitUsage) (messages []*ringlimitv1.LimitUsage) {
+	for _, l := range limits {
+		m := &ringlimitv1.LimitUsage{
+			Rule: l.Rule, Tier: l.Tier, Limit: l.Limit, Used: l.Used, Remaining: l.Remaining, InUse: l.InUse, Over: l.Over,
+			ResetAt: timestampOf(l.ResetAt), BlockedUntil: timestampOf(l.BlockedUntil), Shared: l.Shared,
+		}
+		if l.Regional {
+			m.RegionShare = new(l.RegionShare)
+		}
+		messages = append(messages, m)
 	}
-	return b
-}
-
-func appendLimitUsage(b []byte, l *limit.LimitUsage) []byte {
-	b = appendString(b, one, l.Rule)
-	b = appendNumber(b, two, uint64(l.Limit))
-	b = appendNumber(b, three, uint64(l.Used))
-	b = appendNumber(b, four, uint64(l.Remaining))
-	b = appendOptionalTime(b, five, l.ResetAt)
-	b = appendNumber(b, six, uint64(l.InUse))
-	b = appendOptionalTime(b, seven, l.BlockedUntil)
-	b = appendBool(b, eight, l.Shared)
-	if l.Regional {
-		b = appendPresent(b, nine, uint64(l.RegionShare))
-	}
-	b = appendString(b, ten, l.Tier)
-	return appendNumber(b, n11, uint64(l.Over))
-}
-
-func appendOptionalTime(b []byte, tag uint64, t time.Time) []byte {
-	if t.IsZero() {
-		return b
-	}
-	return appendTime(b, tag, t)
+	return messages
 }
 
 // ReadUsage reads a UsageResponse.
 func ReadUsage(s string) (limit.Usage, error) {
-	var usage limit.Usage
-	err := eachField(s, "response", func(f field) (err error) {
-		switch f.tag {
-		case one | kindBytes:
-			var l limit.LimitUsage
-			err = readLimitUsage(f.bytes, &l)
-			usage.Limits = append(usage.Limits, l)
-		case two | kindVarint:
-			usage.Exempt = f.number != 0
-		case three | kindVarint:
-			usage.Blocked = f.number != 0
-		case four | kindBytes:
-			usage.BlockedUntil, err = readTimestamp(f.bytes)
-		case five | kindBytes:
-			usage.Key = f.bytes
-		case six | kindBytes:
-			var l limit.LimitUsage
-			err = readLimitUsage(f.bytes, &l)
-			usage.OtherTiers = append(usage.OtherTiers, l)
-		case seven | kindVarint:
-			usage.Incomplete = f.number != 0
-		case eight | kindVarint:
-			usage.PlanUnknown = f.number != 0
-		}
-		return err
-	})
-	return usage, err
+	var m ringlimitv1.UsageResponse
+	err := readResponse(s, &m)
+	return limit.Usage{
+		Key: m.Key, Limits: limitUsages(m.Limits), OtherTiers: limitUsages(m.OtherTiers),
+		Exempt: m.Exempt, Blocked: m.Blocked, BlockedUntil: timeOf(m.BlockedUntil),
+		Incomplete: m.Incomplete, PlanUnknown: m.PlanUnknown,
+	}, err
 }
 
-func readLimitUsage(s string, l *limit.LimitUsage) error {
-	return eachField(s, "limits", func(f field) (err error) {
-		switch f.tag {
-		case one | kindBytes:
-			l.Rule = f.bytes
-		case two | kindVarint:
-			l.Limit = int64(f.number)
-		case three | kindVarint:
-			l.Used = int64(f.number)
-		case four | kindVarint:
-			l.Remaining = int64(f.number)
-		case five | kindBytes:
-			l.ResetAt, err = readTimestamp(f.bytes)
-		case six | kindVarint:
-			l.InUse = int64(f.number)
-		case seven | kindBytes:
-			l.BlockedUntil, err = readTimestamp(f.bytes)
-		case eight | kindVarint:
-			l.Shared = f.number != 0
-		case nine | kindVarint:
-			l.Regional = true
-			l.RegionShare = int64(f.number)
-		case ten | kindBytes:
-			l.Tier = f.bytes
-		case n11 | kindVarint:
-			l.Over = int64(f.number)
-		}
-		return err
-	})
+func limitUsages(messages []*ringlimitv1.LimitUsage) (limits []limit.LimitUsage) {
+	for _, m := range messages {
+		limits = append(limits, limit.LimitUsage{
+			Rule: m.Rule, Tier: m.Tier, Limit: m.Limit, Used: m.Used, Remaining: m.Remaining, InUse: m.InUse, Over: m.Over,
+			ResetAt: timeOf(m.ResetAt), BlockedUntil: timeOf(m.BlockedUntil), Shared: m.Shared,
+			Regional: m.RegionShare != nil, RegionShare: m.GetRegionShare(),
+		})
+	}
+	return limits
 }
 
-func readTimestamp(s string) (time.Time, error) {
-	var seconds, nanos int64
-	err := eachField(s, "timestamp", func(f field) error {
-		switch f.tag {
-		case one | kindVarint:
-			seconds = int64(f.number)
-		case two | kindVarint:
-			nanos = int64(int32(f.number))
-		}
+func timestampOf(t time.Time) *timestamppb.Timestamp {
+	if t.IsZero() {
 		return nil
-	})
-	return time.Unix(seconds, nanos).UTC(), err
+	}
+	return timestamppb.New(t)
+}
+
+func timeOf(t *timestamppb.Timestamp) time.Time {
+	if t == nil {
+		return time.Time{}
+	}
+	return t.AsTime()
 }

@@ -1,0 +1,61 @@
+package wire
+
+import (
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+)
+
+// appendMessage appends the fields of m. Only invalid UTF-8 makes that fail. The result then ends with the invalid text, so
+// that the receiver refuses it and names the field.
+func appendMessage(b []byte, m proto.Message) []byte {
+	b, _ = proto.MarshalOptions{}.MarshalAppend(b, m)
+	return b
+}
+
+// readResponse reads a node's response into m.
+func readResponse(s string, m proto.Message) error {
+	if err := proto.Unmarshal([]byte(s), m); err != nil {
+		return Malformed("response")
+	}
+	return nil
+}
+
+// readRequest reads a request into m one field at a time, so that its *limit.InputError can name the field. If entry is not
+// nil, it gets the entries of the list in field 1 instead of m, and can refuse a long list before that takes memory.
+func readRequest(s string, m proto.Message, entry func(body string) error) error {
+	data := []byte(s)
+	for len(s) > 0 {
+		var f field
+		rest, err := f.cut(s)
+		if err != nil {
+			return Malformed("request")
+		}
+		size := len(s) - len(rest)
+		if entry != nil && f.tag == one|kindBytes {
+			err = entry(f.bytes)
+		} else {
+			err = mergeField(data[:size], m, f)
+		}
+		if err != nil {
+			return err
+		}
+		s, data = rest, data[size:]
+	}
+	return nil
+}
+
+// mergeField merges data, which is the encoding of f, into m.
+func mergeField(data []byte, m proto.Message, f field) error {
+	err := proto.UnmarshalOptions{Merge: true, DiscardUnknown: true}.Unmarshal(data, m)
+	if err == nil {
+		return nil
+	}
+	declared := m.ProtoReflect().Descriptor().Fields().ByNumber(protoreflect.FieldNumber(f.tag >> 3))
+	switch {
+	case declared == nil:
+		return Malformed("request")
+	case declared.Kind() == protoreflect.StringKind:
+		return errNotUTF8(string(declared.Name()))
+	}
+	return Malformed(string(declared.Name()))
+}
