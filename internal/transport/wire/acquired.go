@@ -28,9 +28,8 @@ func AppendAcquired(b []byte, a *Acquired, now time.Time) []byte {
 	var numbers Numbers
 	b, at := begin(b, one)
 	b = end(AppendVerdict(b, &a.Verdict, now, &numbers), at)
-	b = numbers.take(b, two)
 	m := &ringlimitv1.AcquireResponse{
-		Final: a.IsFinal, Ticket: a.Ticket, Width: uint32(a.Width), RetryIn: durationpb.New(a.RetryIn),
+		Rules: numbers.fresh, Final: a.IsFinal, Ticket: a.Ticket, Width: uint32(a.Width), RetryIn: durationpb.New(a.RetryIn),
 		Hold: a.Held.message(), Slots: a.HeldSlots.message(), Owner: a.Verdict.Owner, AtOwner: a.AtOwner,
 	}
 	if a.Pace.Unit > 0 {
@@ -59,13 +58,13 @@ func ReadAcquired(s string) (Acquired, error) {
 		HeldSlots: AcquiredHold{ID: m.Slots.GetId(), Number: m.Slots.GetNumber()},
 		AtOwner:   m.AtOwner,
 	}
-	// Verdicts and rules have only one reader, which takes their bytes.
 	var rules Rules
 	for _, r := range m.Rules {
-		if err := rules.learn(string(appendMessage(nil, r))); err != nil {
+		if err := rules.add(r); err != nil {
 			return Acquired{}, err
 		}
 	}
+	// Verdicts have only one reader, which takes their bytes.
 	err := readVerdict(string(appendMessage(nil, m.Verdict)), &a.Verdict, &rules)
 	a.Verdict.Owner = m.Owner
 	return a, err

@@ -3,7 +3,7 @@
 // Checks, verdicts, and the messages of streams and batches are written and read by hand. That takes 1.0 µs of CPU time for
 // each check, against 3.5 µs with the generated code, which would add 10 to 25% to a forwarded check. Requests that have
 // the fields of a check share that code, and the tests compare it with the generated code. Everything else uses the
-// generated code.
+// generated code, including the rules and settlements on a stream.
 package wire
 
 import (

@@ -12,6 +12,12 @@ func appendMessage(b []byte, m proto.Message) []byte {
 	return b
 }
 
+// appendNested appends m as a field.
+func appendNested(b []byte, tag uint64, m proto.Message) []byte {
+	b, at := begin(b, tag)
+	return end(appendMessage(b, m), at)
+}
+
 // readResponse reads a node's response into m.
 func readResponse(s string, m proto.Message) error {
 	if err := proto.Unmarshal([]byte(s), m); err != nil {

@@ -57,8 +57,8 @@ func TestRefusedAsGenerated(t *testing.T) {
 // The limits that a refund names are held to the same.
 func TestRefundsRefusedAsGenerated(t *testing.T) {
 	for name, rule := range map[string]string{
-		"a name that is not UTF-8":       bytesOf(rName, "\xff"),
-		"so an algorithm, which is idle": bytesOf(rAlgorithm, "\xff"),
+		"a name that is not UTF-8":       bytesOf(two, "\xff"),
+		"so an algorithm, which is idle": bytesOf(four, "\xff"),
 		"cut short":                      "\x12\x05x",
 	} {
 		s := bytesOf(one, "k") + bytesOf(ten, rule)

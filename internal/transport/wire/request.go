@@ -5,6 +5,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
@@ -65,10 +66,7 @@ func AppendRefund(b []byte, req *limit.Request) []byte {
 // appendOnly appends the limits that get a refund.
 func appendOnly(b []byte, only []*algorithm.Rule) []byte {
 	for _, r := range only {
-		var at int
-		b, at = begin(b, ten)
-		b = appendString(b, rName, r.Name)
-		b = end(appendString(b, rTier, r.Tier), at)
+		b = appendNested(b, ten, &ringlimitv1.Rule{Name: r.Name, Tier: r.Tier})
 	}
 	return b
 }
@@ -108,37 +106,16 @@ func (c *Check) readOnly(s string) error {
 		if s, _ = f.cut(s); f.tag != ten|kindBytes {
 			continue
 		}
-		r, err := readLimit(f.bytes)
-		if err != nil {
-			return err
+		var m ringlimitv1.Rule
+		if err := readRequest(f.bytes, &m, nil); err != nil {
+			return Malformed("only")
 		}
-		if c.Only = append(c.Only, r); len(c.Only) > limit.MaxLimits {
+		c.Only = append(c.Only, &algorithm.Rule{Name: m.Name, Tier: m.Tier})
+		if len(c.Only) > limit.MaxLimits {
 			return &limit.InputError{Field: "only", Problem: fmt.Sprintf("has more than %d entries", limit.MaxLimits)}
 		}
 	}
 	return nil
-}
-
-// readLimit reads the name and the tier of a Rule.
-func readLimit(s string) (*algorithm.Rule, error) {
-	var t told
-	for len(s) > 0 {
-		var f field
-		var err error
-		if s, err = f.cut(s); err == nil {
-			err = t.read(&f)
-		}
-		if err != nil {
-			return nil, Malformed("only")
-		}
-		switch f.tag {
-		case rName | kindBytes, rTier | kindBytes, rAlgorithm | kindBytes, rCalendar | kindBytes, rTimezone | kindBytes, rStarts | kindBytes:
-			if _, err := text("only", f.bytes); err != nil {
-				return nil, err
-			}
-		}
-	}
-	return &algorithm.Rule{Name: t.name, Tier: t.tier}, nil
 }
 
 // Malformed says that what is in a field, or the request, is no message.

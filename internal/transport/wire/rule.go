@@ -1,30 +1,11 @@
 package wire
 
 import (
-	"strings"
+	"google.golang.org/protobuf/types/known/durationpb"
 
+	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
-)
-
-// Fields of a Rule.
-const (
-	rID         = one
-	rName       = two
-	rTier       = three
-	rAlgorithm  = four
-	rLimit      = five
-	rWindow     = six
-	rCalendar   = seven
-	rTimezone   = eight
-	rBurst      = nine
-	rJitter     = ten
-	rShadow     = n11
-	rEstimate   = n12
-	rPerRequest = n13
-	rBillingDay = 15 << 3
-	rStarts     = n14
-	rPerAddress = n16
 )
 
 // maxRules bounds the rules that a stream has numbers for. Rules that change are new
@@ -35,7 +16,7 @@ const maxRules = 4096
 // not safe for concurrent use.
 type Numbers struct {
 	ids   map[*algorithm.Rule]uint32
-	fresh []byte // their messages, for a client that has not heard of them
+	fresh []*ringlimitv1.Rule // those that the client has not heard of
 }
 
 // of is the rule's number, and 0 on a nil Numbers.
@@ -50,7 +31,7 @@ func (n *Numbers) of(r *algorithm.Rule) uint64 {
 			n.ids = map[*algorithm.Rule]uint32{}
 		}
 		n.ids[r] = id
-		n.fresh = appendRule(n.fresh, id, r)
+		n.fresh = append(n.fresh, ruleMessage(id, r))
 	}
 	return uint64(id)
 }
@@ -58,11 +39,10 @@ func (n *Numbers) of(r *algorithm.Rule) uint64 {
 // take appends the rules that were named for the first time since the last take, as
 // the field of a message.
 func (n *Numbers) take(b []byte, tag uint64) []byte {
-	for rest := string(n.fresh); len(rest) > 0; {
-		var rule string
-		rule, rest, _ = cutBytes(rest) // our own
-		b = appendString(b, tag, rule)
+	for _, m := range n.fresh {
+		b = appendNested(b, tag, m)
 	}
+	clear(n.fresh)
 	n.fresh = n.fresh[:0]
 	return b
 }
@@ -75,30 +55,19 @@ func (n *Numbers) Renew() {
 	}
 }
 
-// appendRule appends a Rule with its length.
-func appendRule(b []byte, id uint32, r *algorithm.Rule) []byte {
-	at := len(b) + 1
-	b = append(b, 0)
-	b = appendNumber(b, rID, uint64(id))
-	b = appendString(b, rName, r.Name)
-	b = appendString(b, rTier, r.Tier)
-	b = appendString(b, rAlgorithm, r.Algorithm.String())
-	b = appendNumber(b, rLimit, uint64(r.Limit))
+func ruleMessage(id uint32, r *algorithm.Rule) *ringlimitv1.Rule {
+	m := &ringlimitv1.Rule{
+		Id: id, Name: r.Name, Tier: r.Tier, Algorithm: r.Algorithm.String(), Limit: r.Limit, Burst: r.Burst,
+		Calendar: r.Calendar.String(), Timezone: r.Timezone, BillingDay: uint32(r.BillingDay), Estimate: r.Estimate,
+		RetryJitter: r.Jitter, Shadow: r.Shadow, PerRequest: r.PerRequest, PerAddress: r.PerAddress,
+	}
 	if r.Window > 0 {
-		b = appendDuration(b, rWindow, r.Window)
+		m.Window = durationpb.New(r.Window)
 	}
-	b = appendString(b, rCalendar, r.Calendar.String())
-	b = appendString(b, rTimezone, r.Timezone)
-	b = appendNumber(b, rBurst, uint64(r.Burst))
-	b = appendBool(b, rJitter, r.Jitter)
-	b = appendNumber(b, rEstimate, uint64(r.Estimate))
-	b = appendBool(b, rPerRequest, r.PerRequest)
-	b = appendBool(b, rPerAddress, r.PerAddress)
-	b = appendNumber(b, rBillingDay, uint64(r.BillingDay))
 	if r.Starts != limit.StartsClock {
-		b = appendString(b, rStarts, r.Starts.String())
+		m.Starts = r.Starts.String()
 	}
-	return end(appendBool(b, rShadow, r.Shadow), at)
+	return m
 }
 
 // Rules is the rules that a client has heard of on one stream or in one batch. A
@@ -107,25 +76,21 @@ type Rules struct{ known map[uint64]*algorithm.Rule }
 
 // learn reads a Rule.
 func (k *Rules) learn(s string) error {
-	var r told
-	s = strings.Clone(s) // the rule's texts outlive the message
-	for len(s) > 0 {
-		var f field
-		var err error
-		if s, err = f.cut(s); err != nil {
-			return err
-		}
-		if err = r.read(&f); err != nil {
-			return err
-		}
+	var m ringlimitv1.Rule
+	if err := readResponse(s, &m); err != nil {
+		return err
 	}
+	return k.add(&m)
+}
+
+func (k *Rules) add(m *ringlimitv1.Rule) error {
 	if k.known == nil {
 		k.known = map[uint64]*algorithm.Rule{}
 	}
 	if len(k.known) >= 2*maxRules { // only for a client that does not keep to the protocol
 		return errMalformed
 	}
-	k.known[r.id] = r.rule()
+	k.known[uint64(m.Id)] = ruleOf(m)
 	return nil
 }
 
@@ -141,65 +106,21 @@ func (k *Rules) find(id uint64, name string) *algorithm.Rule {
 	return &algorithm.Rule{Name: name, Jitter: true}
 }
 
-// told is a rule as a node tells it.
-type told struct {
-	id             uint64
-	name, tier     string
-	jitter, shadow bool
-	estimate       int64
-	perRequest     bool
-	perAddress     bool
-	spec           limit.Spec
-}
-
-func (t *told) read(f *field) (err error) {
-	switch f.tag {
-	case rID | kindVarint:
-		t.id = f.number
-	case rName | kindBytes:
-		t.name = f.bytes
-	case rTier | kindBytes:
-		t.tier = f.bytes
-	case rAlgorithm | kindBytes:
-		t.spec.Algorithm, _ = limit.ParseAlgorithm(f.bytes) // one of a later version is none
-	case rLimit | kindVarint:
-		t.spec.Limit = int64(f.number)
-	case rWindow | kindBytes:
-		t.spec.Window, err = readDuration(f.bytes)
-	case rCalendar | kindBytes:
-		t.spec.Calendar, _ = limit.ParseCalendar(f.bytes)
-	case rTimezone | kindBytes:
-		t.spec.Timezone = f.bytes
-	case rStarts | kindBytes:
-		t.spec.Starts, _ = limit.ParseStarts(f.bytes)
-	case rBurst | kindVarint:
-		t.spec.Burst = int64(f.number)
-	case rBillingDay | kindVarint:
-		t.spec.BillingDay = uint8(f.number)
-	case rJitter | kindVarint:
-		t.jitter = f.number != 0
-	case rShadow | kindVarint:
-		t.shadow = f.number != 0
-	case rEstimate | kindVarint:
-		t.estimate = int64(f.number)
-	case rPerRequest | kindVarint:
-		t.perRequest = f.number != 0
-	case rPerAddress | kindVarint:
-		t.perAddress = f.number != 0
-	}
-	return err
-}
-
-// rule compiles what is told, so that it knows how long a month is. What this
+// ruleOf compiles a rule, so that it knows how long a month is. What this
 // version cannot compile (an algorithm of a later one, a time zone that this machine
 // lacks) still has its numbers.
-func (t *told) rule() *algorithm.Rule {
-	r, err := algorithm.NewRule(t.spec)
+func ruleOf(m *ringlimitv1.Rule) *algorithm.Rule {
+	spec := limit.Spec{Limit: m.Limit, Window: m.Window.AsDuration(), Timezone: m.Timezone, Burst: m.Burst, BillingDay: uint8(m.BillingDay)}
+	// A name of a later version leaves the zero value.
+	_ = parseName(m.Algorithm, &spec.Algorithm, limit.ParseAlgorithm)
+	_ = parseName(m.Calendar, &spec.Calendar, limit.ParseCalendar)
+	_ = parseName(m.Starts, &spec.Starts, limit.ParseStarts)
+	r, err := algorithm.NewRule(spec)
 	if err != nil {
-		r = &algorithm.Rule{Spec: t.spec}
+		r = &algorithm.Rule{Spec: spec}
 	}
-	r.Name, r.Tier, r.Jitter, r.Shadow = t.name, t.tier, t.jitter, t.shadow
-	r.Estimate, r.PerRequest = t.estimate, t.perRequest
-	r.PerAddress = t.perAddress
+	r.Name, r.Tier, r.Jitter, r.Shadow = m.Name, m.Tier, m.RetryJitter, m.Shadow
+	r.Estimate, r.PerRequest = m.Estimate, m.PerRequest
+	r.PerAddress = m.PerAddress
 	return r
 }

@@ -3,6 +3,7 @@ package wire
 import (
 	"time"
 
+	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -71,27 +72,20 @@ func (s *Settle) MaxSize() int { return 64 + len(s.Session) }
 
 // AppendSettleCall writes a settle for AppendCall.
 func AppendSettleCall(b []byte, s *Settle) []byte {
-	b, at := begin(b, six)
-	b = appendNumber(appendString(b, one, s.Session), two, s.Number)
+	m := &ringlimitv1.StreamSettle{Session: s.Session, Number: s.Number}
 	if s.Cost >= 0 {
-		b = appendPresent(b, three, uint64(s.Cost))
+		m.Cost = &s.Cost
 	}
-	return end(b, at)
+	return appendNested(b, six, m)
 }
 
 // ReadStreamSettle reads a StreamSettle. Its error is a *limit.InputError.
-func ReadStreamSettle(body string) (s Settle, err error) {
-	s.Cost = limit.AsHeld
-	err = eachField(body, "settle", func(f field) (err error) {
-		switch f.tag {
-		case one | kindBytes:
-			s.Session, err = text("session", f.bytes)
-		case two | kindVarint:
-			s.Number = f.number
-		case three | kindVarint:
-			s.Cost, err = amount("cost", int64(f.number), 0)
-		}
-		return err
-	})
+func ReadStreamSettle(body string) (Settle, error) {
+	var m ringlimitv1.StreamSettle
+	err := readRequest(body, &m, nil)
+	s := Settle{Session: m.Session, Number: m.Number, Cost: limit.AsHeld}
+	if err == nil && m.Cost != nil {
+		s.Cost, err = amount("cost", *m.Cost, 0)
+	}
 	return s, err
 }
