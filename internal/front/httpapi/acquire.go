@@ -96,12 +96,9 @@ func (s *server) readWaiter(buf *buffers, raw jsontext.Value) (waiter wait.Waite
 		}
 		waiter.Cost = free.Encode(*body.Cost)
 	}
-	ttl = requests.DefaultHoldTTL
-	if body.TTLS != nil {
-		if err := checkRange("ttl_s", *body.TTLS, 1, int64(requests.MaxHoldTTL/time.Second)); err != nil {
-			return waiter, 0, err
-		}
-		ttl = time.Duration(*body.TTLS) * time.Second
+	ttl, err = holdTTL(body.TTLS)
+	if err != nil {
+		return waiter, 0, err
 	}
 	waiter.Checks, err = s.readWaitingChecks(buf, body.Checks)
 	return waiter, ttl, err

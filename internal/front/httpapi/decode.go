@@ -16,9 +16,11 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// decoder reads JSON strictly: it refuses unknown and duplicate fields, values of another type,
-// and anything after the object. It reads tokens, because other decoders do not keep how a
-// number is written: a cost must be a plain integer, not 1e2 or 1.0.
+// decoder reads JSON strictly: it refuses unknown and duplicate fields, values of another type, integers such as 1e2
+// or 1.0, and anything after the object.
+//
+// It is only for checks, and for requests that have their fields; all others use unmarshal. json.Unmarshal would take
+// 0.5 µs more, and allocate the key. That adds 8 to 17% to the servers' CPU time for a check in a batch of 32.
 //
 // Errors are a *limit.InputError that names the field.
 type decoder struct {
@@ -103,7 +105,7 @@ func isEmpty(raw jsontext.Value) bool {
 // end checks that nothing follows.
 func (d *decoder) end() error {
 	if _, err := d.json.ReadToken(); err != io.EOF {
-		return &limit.InputError{Field: "body", Problem: "has extra data after the JSON object"}
+		return errExtraData()
 	}
 	return nil
 }
@@ -174,6 +176,30 @@ func (d *decoder) attributes() (map[string]string, error) {
 	})
 }
 
+// strings reads a list with at most that many strings.
+func (d *decoder) strings(name string, most int) (list []string, err error) {
+	if d.json.PeekKind() != '[' {
+		return nil, d.notList(name)
+	}
+	if _, err := d.json.ReadToken(); err != nil {
+		return nil, errSyntax(err)
+	}
+	for d.json.PeekKind() != ']' {
+		text, err := d.string(fmt.Sprintf("%s[%d]", name, len(list)))
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, text)
+		if len(list) > most {
+			return nil, &limit.InputError{Field: name, Problem: fmt.Sprintf("has too many entries; at most %d are allowed", most)}
+		}
+	}
+	if _, err := d.json.ReadToken(); err != nil {
+		return nil, errSyntax(err)
+	}
+	return list, nil
+}
+
 // scalar reads a value of the given kind, and returns it as written.
 func (d *decoder) scalar(name string, kind jsontext.Kind) (jsontext.Value, error) {
 	got := d.json.PeekKind()
@@ -185,6 +211,10 @@ func (d *decoder) scalar(name string, kind jsontext.Kind) (jsontext.Value, error
 		return nil, errWrongKind(name, raw)
 	}
 	return raw, nil
+}
+
+func errExtraData() error {
+	return &limit.InputError{Field: "body", Problem: "has extra data after the JSON object"}
 }
 
 func errWrongKind(name string, raw jsontext.Value) error {

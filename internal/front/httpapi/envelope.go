@@ -20,6 +20,10 @@ type rawList []jsontext.Value
 // twenty times as much memory.
 func (l *rawList) UnmarshalJSONFrom(d *jsontext.Decoder) error {
 	field := d.StackPointer().LastToken()
+	if d.PeekKind() == jsontext.KindBeginObject {
+		*l = rawList{}
+		return (&decoder{json: d}).notList(field)
+	}
 	var entries []jsontext.Value
 	count := 0
 	bounded := json.UnmarshalFromFunc(func(*jsontext.Decoder, *jsontext.Value) error {
@@ -51,8 +55,14 @@ func unmarshal(what string, text []byte, into any) error {
 	if input, ok := errors.AsType[*limit.InputError](err); ok {
 		return input
 	}
-	wrong, ok := errors.AsType[*json.SemanticError](err)
-	if _, broken := errors.AsType[*jsontext.SyntacticError](err); broken || !ok {
+	broken, isSyntax := errors.AsType[*jsontext.SyntacticError](err)
+	wrong, isSemantic := errors.AsType[*json.SemanticError](err)
+	switch {
+	case isSyntax && errors.Is(err, jsontext.ErrDuplicateName):
+		return errDuplicate(fieldPath(broken.JSONPointer))
+	case isSyntax && jsontext.Value(text[:broken.ByteOffset]).IsValid():
+		return errExtraData()
+	case isSyntax || !isSemantic:
 		return errSyntax(err)
 	}
 	field := what

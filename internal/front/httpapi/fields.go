@@ -25,8 +25,6 @@ const (
 	fieldLimit
 	fieldEstimate
 	fieldTTL
-	fieldHold
-	fieldHolds
 	fieldRule
 	fieldDomain
 	fieldDescriptors
@@ -75,10 +73,6 @@ func fieldOf(name []byte) fieldSet {
 		return fieldEstimate
 	case "ttl_s":
 		return fieldTTL
-	case "hold":
-		return fieldHold
-	case "holds":
-		return fieldHolds
 	case "rule":
 		return fieldRule
 	case "domain":
@@ -103,13 +97,13 @@ const (
 // expectedValue says for an error what a field must be.
 func expectedValue(name string) (string, bool) {
 	switch fieldOf([]byte(name)) {
-	case fieldKey, fieldClient, fieldRoute, fieldTier, fieldIP, fieldHold, fieldRule, fieldDomain:
+	case fieldKey, fieldClient, fieldRoute, fieldTier, fieldIP, fieldRule, fieldDomain:
 		return "a string", true
 	case fieldCost, fieldEstimate:
 		return costSyntax, true
 	case fieldTTL:
 		return ttlSyntax, true
-	case fieldHolds, fieldDescriptors, fieldOnly:
+	case fieldDescriptors, fieldOnly:
 		return "a list of strings", true
 	case fieldPeek, fieldExplain, fieldSecret, fieldReadable, fieldClaimed, fieldResponse, fieldLiteral, fieldPreflight, fieldUnverifiedIP:
 		return "true or false", true
@@ -117,7 +111,7 @@ func expectedValue(name string) (string, bool) {
 		return "an object of strings", true
 	}
 	switch name {
-	case "checks", "reserves", "settles", "waiters":
+	case "checks", "reserves", "settles", "waiters", "holds":
 		return "a list of " + name, true
 	}
 	return "", false
@@ -148,7 +142,7 @@ func (s fieldSet) required() fieldSet {
 	if s&fieldDomain != 0 {
 		return 0 // descriptors may take the place of the key
 	}
-	return s & (fieldKey | fieldHold | fieldHolds)
+	return s & fieldKey
 }
 
 func (d *decoder) skipNull() error {
@@ -160,22 +154,18 @@ func (d *decoder) skipNull() error {
 
 func errUnknownField(name []byte, fields fieldSet) error {
 	known := "key, route, cost, tier, ip, attributes, secret, claimed, limit, client"
-	switch {
-	case fields == settleFields:
-		known = "hold, cost"
-	case fields == renewFields:
-		known = "holds, ttl_s"
-	case fields == refundFields:
+	switch fields {
+	case refundFields:
 		known += ", only"
-	case fields == resetFields:
+	case resetFields:
 		known += ", rule, domain, descriptors, literal"
-	case fields == reserveFields:
+	case reserveFields:
 		known += ", peek, explain, estimate, ttl_s"
-	case fields == waitingFields:
+	case waitingFields:
 		known += ", peek, estimate"
-	case fields == checkFields:
+	case checkFields:
 		known += ", peek, explain, response, estimate, ttl_s"
-	case fields == usageFields:
+	case usageFields:
 		known += ", peek, explain, literal"
 	}
 	return &limit.InputError{Field: fmt.Sprintf("%.60s", name), Problem: "unknown field; expected one of: " + known}

@@ -18,17 +18,20 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-const (
-	reserveFields = plainCheckFields | fieldEstimate | fieldTTL
-	settleFields  = fieldHold | fieldCost
-	renewFields   = fieldHolds | fieldTTL
-)
+const reserveFields = plainCheckFields | fieldEstimate | fieldTTL
 
-// Limits on one call of /v1/renew. The body has room for the ids of nodes with the longest names.
-const (
-	maxRenewed    = 1000
-	maxRenewBytes = 256 << 10
-)
+// maxRenewBytes has room for a full list with the ids of nodes that have the longest names.
+const maxRenewBytes = 256 << 10
+
+type settleRequest struct {
+	Hold string `json:"hold"`
+	Cost *int64 `json:"cost"`
+}
+
+type renewRequest struct {
+	Holds rawList `json:"holds"`
+	TTLS  *int64  `json:"ttl_s"`
+}
 
 // holdCall is a call about holds. It leaves the body of its response in buf.response.
 type holdCall func(buf *buffers, w http.ResponseWriter, r *http.Request) error
@@ -124,11 +127,8 @@ func (s *server) settle(buf *buffers, w http.ResponseWriter, r *http.Request) er
 	if err := buf.readBody(w, r, maxCheckBytes); err != nil {
 		return err
 	}
-	id, cost, err := buf.decoder.settlement("body")
+	id, cost, err := readSettlement("body", buf.decoder.body.Bytes())
 	if err != nil {
-		return err
-	}
-	if err := buf.decoder.end(); err != nil {
 		return err
 	}
 	buf.response = append(buf.response[:0], settledJSON...)
@@ -142,7 +142,7 @@ const settlesTime = 500 * time.Millisecond
 func (s *server) settles(buf *buffers, w http.ResponseWriter, r *http.Request) error {
 	var entries []entry
 	err := buf.readList(w, r, "settles", func() {
-		id, cost, err := buf.item.settlement("settle")
+		id, cost, err := readSettlement("settle", buf.item.body.Bytes())
 		entries = append(entries, entry{err, func(ctx context.Context) result {
 			return result{json: []byte(settledJSON), err: askAgain(s.Checker.Settle(ctx, id, cost))}
 		}})
@@ -156,39 +156,38 @@ func (s *server) settles(buf *buffers, w http.ResponseWriter, r *http.Request) e
 	return nil
 }
 
-// settlement reads the hold to settle, and its cost. what names the object in errors.
-func (d *decoder) settlement(what string) (id string, cost int64, err error) {
-	cost = limit.AsHeld
-	_, err = d.fields(what, settleFields, func(f fieldSet) (err error) {
-		if f == fieldHold {
-			id, err = d.string("hold")
-		} else {
-			cost, err = d.integer("cost", 0, limit.MaxCost)
-		}
-		return err
-	})
-	if err == nil && id == "" {
-		err = &limit.InputError{Field: "hold", Problem: "is missing or empty; it must be the id that /v1/reserve or a check returned"}
+// readSettlement returns the hold to settle, and its cost. what names the object in errors.
+func readSettlement(what string, text []byte) (id string, cost int64, err error) {
+	var body settleRequest
+	err = unmarshal(what, text, &body)
+	switch {
+	case err != nil:
+		return "", 0, err
+	case body.Hold == "":
+		return "", 0, &limit.InputError{Field: "hold", Problem: "is missing or empty; it must be the id that /v1/reserve or a check returned"}
+	case body.Cost == nil:
+		return body.Hold, limit.AsHeld, nil
 	}
-	return id, cost, err
+	return body.Hold, *body.Cost, checkRange("cost", *body.Cost, 0, limit.MaxCost)
 }
 
 func (s *server) renew(buf *buffers, w http.ResponseWriter, r *http.Request) error {
-	var ids []string
-	ttl := requests.DefaultHoldTTL
-	seen, err := buf.readFields(w, r, maxRenewBytes, renewFields, func(f fieldSet) (err error) {
-		if f == fieldHolds {
-			ids, err = buf.decoder.strings("holds", maxRenewed)
-		} else {
-			ttl, err = buf.decoder.ttl()
-		}
-		return err
-	})
-	if err != nil {
+	var body renewRequest
+	if err := buf.readEnvelope(w, r, maxRenewBytes, &body); err != nil {
 		return err
 	}
-	if seen&fieldHolds == 0 {
+	if body.Holds == nil {
 		return &limit.InputError{Field: "holds", Problem: "is missing; it must list ids that /v1/reserve or a check returned"}
+	}
+	ids := make([]string, len(body.Holds))
+	for i, raw := range body.Holds {
+		if raw.Kind() != jsontext.KindString || json.Unmarshal(raw, &ids[i]) != nil {
+			return errWrongKind(fmt.Sprintf("holds[%d]", i), raw)
+		}
+	}
+	ttl, err := holdTTL(body.TTLS)
+	if err != nil {
+		return err
 	}
 	unknown, err := s.Checker.Renew(r.Context(), ids, ttl)
 	if err != nil {
@@ -198,46 +197,18 @@ func (s *server) renew(buf *buffers, w http.ResponseWriter, r *http.Request) err
 	return err
 }
 
+// holdTTL returns what ttl_s stands for, or the default if it is absent.
+func holdTTL(seconds *int64) (time.Duration, error) {
+	if seconds == nil {
+		return requests.DefaultHoldTTL, nil
+	}
+	return time.Duration(*seconds) * time.Second, checkRange("ttl_s", *seconds, 1, int64(requests.MaxHoldTTL/time.Second))
+}
+
 // askAgain words the error of a node that could not ask another node. It returns others as they are.
 func askAgain(err error) error {
 	if _, worded := errors.AsType[*front.Problem](err); worded || err == nil || respond.ProblemOf(err).Status != http.StatusServiceUnavailable {
 		return err
 	}
 	return front.NewProblem(http.StatusServiceUnavailable, "", "a node that has the hold or its counter did not answer; it is safe to retry the call")
-}
-
-// readFields reads a body that is one object with some of these fields, and returns those that it has.
-func (buf *buffers) readFields(w http.ResponseWriter, r *http.Request, bound int64, fields fieldSet, value func(fieldSet) error) (fieldSet, error) {
-	if err := buf.readBody(w, r, bound); err != nil {
-		return 0, err
-	}
-	seen, err := buf.decoder.fields("body", fields, value)
-	if err != nil {
-		return 0, err
-	}
-	return seen, buf.decoder.end()
-}
-
-// strings reads a list with at most that many strings.
-func (d *decoder) strings(name string, most int) (list []string, err error) {
-	if d.json.PeekKind() != '[' {
-		return nil, d.notList(name)
-	}
-	if _, err := d.json.ReadToken(); err != nil {
-		return nil, errSyntax(err)
-	}
-	for d.json.PeekKind() != ']' {
-		text, err := d.string(fmt.Sprintf("%s[%d]", name, len(list)))
-		if err != nil {
-			return nil, err
-		}
-		list = append(list, text)
-		if len(list) > most {
-			return nil, &limit.InputError{Field: name, Problem: fmt.Sprintf("has too many entries; at most %d are allowed", most)}
-		}
-	}
-	if _, err := d.json.ReadToken(); err != nil {
-		return nil, errSyntax(err)
-	}
-	return list, nil
 }

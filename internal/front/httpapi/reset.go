@@ -60,11 +60,14 @@ func (s *server) answerReset(w http.ResponseWriter, r *http.Request) ([]byte, er
 }
 
 func (buf *buffers) readReset(w http.ResponseWriter, r *http.Request) (*backend.ResetRequest, error) {
+	if err := buf.readBody(w, r, maxCheckBytes); err != nil {
+		return nil, err
+	}
 	var req backend.ResetRequest
 	var check checkRequest
 	d := &buf.decoder
 	hasKey := false
-	_, err := buf.readFields(w, r, maxCheckBytes, resetFields, func(f fieldSet) (err error) {
+	_, err := d.fields("body", resetFields, func(f fieldSet) (err error) {
 		switch f {
 		case fieldRule:
 			req.Rule, err = d.string("rule")
@@ -83,6 +86,9 @@ func (buf *buffers) readReset(w http.ResponseWriter, r *http.Request) (*backend.
 		}
 		return err
 	})
+	if err == nil {
+		err = d.end()
+	}
 	if err == nil && check.explain {
 		err = &limit.InputError{Field: "explain", Problem: "is not supported by a reset; leave it out"}
 	}
