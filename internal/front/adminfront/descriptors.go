@@ -21,5 +21,5 @@ func (s *server) locateDescriptor(w http.ResponseWriter, r *http.Request) {
 		respond.ProblemOf(err).Write(w)
 		return
 	}
-	writeJSON(w, appendLocation(nil, &at, time.Now()))
+	writeJSON(w, locationJSON(&at, time.Now()))
 }

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/front/limitjson"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
@@ -30,7 +30,7 @@ func (s *server) key(w http.ResponseWriter, r *http.Request, key string) {
 		respond.ProblemOf(err).Write(w)
 		return
 	}
-	writeJSON(w, appendLocation(nil, &at, time.Now()))
+	writeJSON(w, locationJSON(&at, time.Now()))
 }
 
 // locateRequest reads the query. It refuses unknown parameters, because a misspelled one would
@@ -88,39 +88,42 @@ func parseAttributes(pairs []string) (map[string]string, error) {
 	return attributes, nil
 }
 
-func appendLocation(b []byte, at *Location, now time.Time) []byte {
-	b, _ = jsontext.AppendQuote(append(b, `{"key":`...), at.Key)
-	if rule := algorithm.RuleOf(at.Verdict.Rule); rule != nil && rule.Tier == limit.CallerTier && at.Owner == "" { // a lookup has found it
-		b, _ = jsontext.AppendQuote(append(b, `,"tier":`...), rule.Tier)
-	} else if rule != nil && (at.Owner != "" || at.Verdict.Reason != limit.Blocked) { // the list blocked has no counters
-		b = strconv.AppendInt(append(b, `,"partition":`...), int64(at.Partition), 10)
-		b, _ = jsontext.AppendQuote(append(b, `,"owner":`...), at.Owner)
-		if tier := at.Verdict.Rule.Tier; tier != "" { // otherwise the rule is the client's own
-			b, _ = jsontext.AppendQuote(append(b, `,"tier":`...), tier)
-		}
-	}
-	if at.Exempt {
-		b = append(b, `,"exempt":true`...)
-	}
-	if at.Holding != nil {
-		b = appendHolders(b, at.Holding.Holders)
-	}
-	start := len(b)
-	b = respond.AppendVerdict(b, &at.Verdict, now)
-	b[start] = ',' // continue our object with the verdict's members
-	return b
+// locationResponse has the fields that come before the verdict.
+type locationResponse struct {
+	Key       string           `json:"key"`
+	Partition *int             `json:"partition,omitzero"`
+	Owner     *string          `json:"owner,omitzero"`
+	Tier      string           `json:"tier,omitzero"` // empty if the rule is the client's own
+	Exempt    bool             `json:"exempt,omitzero"`
+	Holders   []holderResponse `json:"holders,omitzero"`
 }
 
-// appendHolders appends the member holders, if there are any.
-func appendHolders(b []byte, holders []Holder) []byte {
-	if len(holders) == 0 {
-		return b
+type holderResponse struct {
+	Node     string `json:"node"`
+	Holds    int64  `json:"holds"`
+	Units    int64  `json:"units"`
+	OldestMS int64  `json:"oldest_ms"`
+}
+
+func locationJSON(at *Location, now time.Time) []byte {
+	response := locationResponse{Key: at.Key, Exempt: at.Exempt}
+	switch rule := at.Verdict.Rule; {
+	case rule == nil:
+	case rule.Tier == limit.CallerTier && at.Owner == "": // a lookup has found it
+		response.Tier = rule.Tier
+	case at.Owner != "" || at.Verdict.Reason != limit.Blocked: // the list blocked has no counters
+		response.Partition = &at.Partition
+		response.Owner = &at.Owner
+		response.Tier = rule.Tier
 	}
-	b = append(b, `,"holders":[`...)
-	for _, h := range holders {
-		b, _ = jsontext.AppendQuote(append(b, `{"node":`...), h.Node)
-		b = fmt.Appendf(b, `,"holds":%d,"units":%d,"oldest_ms":%d},`, h.Holds, h.Units, h.Oldest.Milliseconds())
+	if at.Holding != nil {
+		for _, h := range at.Holding.Holders {
+			response.Holders = append(response.Holders, holderResponse{h.Node, h.Holds, h.Units, h.Oldest.Milliseconds()})
+		}
 	}
-	b[len(b)-1] = ']'
+	b, _ := json.Marshal(response, jsontext.AllowInvalidUTF8(true))
+	last := len(b) - 1
+	b = respond.AppendVerdict(b[:last], &at.Verdict, now)
+	b[last] = ',' // continue our object with the verdict's members
 	return b
 }
