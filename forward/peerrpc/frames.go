@@ -51,8 +51,8 @@ func (s *frames) receive(f *peerpb.Frame, each func() error) error {
 	return err
 }
 
-// Frames of checks are written and read by hand, into memory that is used again: a frame is on
-// its way a hundred thousand times a second. What is on the wire is what protobuf makes of it.
+// Frames of checks are written and read by hand, into memory that is used again. The generated code would add only 1% to
+// a check that travels alone, but would allocate the records of every frame. The bytes are ordinary protobuf.
 
 // Ids that no frame of calls bears.
 const (

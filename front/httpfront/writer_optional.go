@@ -53,6 +53,9 @@ func wrappedCapabilities(w http.ResponseWriter) capabilities {
 
 // withOptionalInterfaces returns w with the capabilities of the writer that it wraps, and no others. For example, a
 // handler must not find an [http.Hijacker] on HTTP/2.
+//
+// felixge/httpsnoop cannot do this, because it inspects only the outermost writer. Behind a wrapper that has only
+// Unwrap, [http.ResponseController] would flush or hijack without us, and the headers of the limits could be lost.
 func (w *responseWriter) withOptionalInterfaces() http.ResponseWriter {
 	has := wrappedCapabilities(w.inner)
 	pusher, ok := w.inner.(http.Pusher)

@@ -26,7 +26,8 @@ const maxLabelBytes = 256
 
 var fields = [...]string{"name", "algorithm", "limit", "window", "window_s", "timezone", "starts", "burst", "estimate", "on_failure", "durability", "nominal_limit", "label", "shadow", "billing_day"}
 
-// parser reads one limit. Parsers are pooled, so that only the result is allocated.
+// parser reads one limit. Parsers are pooled, so that only the result is allocated. If each customer has another limit,
+// the Cache does not help, and json.Unmarshal would add 7 to 22% to the servers' CPU time for a check in a batch of 32.
 type parser struct {
 	json  jsontext.Decoder
 	input bytes.Buffer
