@@ -36,10 +36,9 @@ def _report_denials(app: Any, **_: Any) -> None:
     limiters = app.extensions.get("limiter")
     if not isinstance(limiters, set):
         return
-    hits = sys.modules["flask"].request.environ.get(_HITS, ())
     for limiter in limiters:
         for limit in limiter.current_limits:
-            if not limit.breached or limit.key in hits:
+            if not limit.breached or limit.key in sys.modules["flask"].request.environ.get(_HITS, ()):
                 continue
             storage = limiter.limiter.storage  # is in memory during a fallback
             if storage in _reporters:

@@ -13,6 +13,10 @@ from ._types import Json
 MAX_WINDOW_SECONDS = 36525 * 86400
 
 
+class PreparedLimit(dict[str, Any]):
+    """A limit as the nodes get it. A store sends the same one with many requests, so it must not be changed."""
+
+
 def prepare(arguments: Mapping[str, Any], name_prefix: str | None) -> Json:
     """Return a new request, or raise InputError. Mistakes that this function does not know are left to the node."""
     request = dict(arguments)
@@ -26,8 +30,8 @@ def prepare(arguments: Mapping[str, Any], name_prefix: str | None) -> Json:
     if attributes and isinstance(attributes, Mapping):
         request["attributes"] = {name: _attribute(value) for name, value in attributes.items()}
     limit = request.get("limit")
-    if limit and isinstance(limit, Mapping):
-        request["limit"] = _prepare_limit(limit, name_prefix)
+    if limit and not isinstance(limit, PreparedLimit) and isinstance(limit, Mapping):
+        request["limit"] = prepare_limit(limit, name_prefix)
         if request.get("rule") and request["rule"] == limit.get("name"):
             request["rule"] = request["limit"]["name"]
     return request
@@ -47,9 +51,9 @@ def _attribute(value: object) -> object:
     return value if text is None else fit(text)
 
 
-def _prepare_limit(given: Mapping[str, Any], name_prefix: str | None) -> Json:
+def prepare_limit(given: Mapping[str, Any], name_prefix: str | None) -> PreparedLimit:
     """A limit always begins with shadow, so that a node older than 0.8.0 refuses it instead of counting differently."""
-    limit = {"shadow": False, **given}
+    limit = PreparedLimit({"shadow": False, **given})
     if "namespace" in limit:
         own = own_prefix(limit.pop("namespace"))
         name_prefix = name_prefix if own is None else own

@@ -8,16 +8,30 @@ import re
 import time
 from collections.abc import Generator
 from contextlib import suppress
-from typing import Any, Literal, NamedTuple, TypeVar
+from functools import lru_cache
+from typing import Any, Literal, NamedTuple, TypeVar, Unpack
 
 from . import _clock
 from ._base_client import BaseClient
 from ._denials import Denials
 from ._errors import Error, InputError, UnavailableError
 from ._fake_clock import FakeClockGuard
-from ._keys import short_key
+from ._keys import fit, short_key
 from ._options import Durability
-from ._storage_limits import MAX_COUNT, counter, limits_of, log, parse_key, parts_per_hit, sliding_counter
+from ._requests import PreparedLimit, prepare_limit
+from ._storage_limits import (
+    CACHED_RATES,
+    MAX_COUNT,
+    Rate,
+    counter,
+    limits_of,
+    log,
+    parse_key,
+    parse_rate,
+    parts_per_hit,
+    rate_of,
+    sliding_counter,
+)
 from ._storage_names import client_of, label_of, watch_keys
 from ._store_fields import CLOSED_LIMIT, StoreFields
 from ._types import Decision, Json, Limit
@@ -51,6 +65,7 @@ class Operations:
         self._denials = Denials()
         self._used_up = UsedUpKeys()
         self._clock_guard = FakeClockGuard()
+        self._prepared = lru_cache(CACHED_RATES, typed=True)(self._prepare)
         watch_keys()
 
     def incr(self, key: str, expiry: int, amount: int) -> Operation[int]:
@@ -115,7 +130,7 @@ class Operations:
         self._used_up.discard(self._key(key))
         try:
             for limit in limits_of(key):
-                yield from self._call("reset", key, limit)
+                yield self._step("reset", key, self._prepared(rate_of(key), **limit))
         except Error as error:
             if not self._client._fail_open or isinstance(error, InputError):
                 raise
@@ -130,7 +145,7 @@ class Operations:
         """Make the nodes' statistics show a denial that the library has decided after a peek."""
         if self._denials.repeat(key, "report") is not None:
             return
-        fields = self._store_fields.add({"limit": CLOSED_LIMIT, "secret": True}, client_of(key), label_of(key))
+        fields = self._store_fields.add({"limit": CLOSED_LIMIT, "secret": True}, client_of(key), label_of(rate_of(key)))
         try:
             decision = yield Step("check", self._key(key), fields)
         except Error as error:
@@ -167,14 +182,15 @@ class Operations:
         question = (method, limit["algorithm"], limit["limit"], cost)
         if (repeated := self._denials.repeat(key, question)) is not None:
             return repeated
+        prepared = self._prepared(rate_of(key), **limit)
         decision: Decision
         try:
-            decision = yield from self._call(method, key, limit, cost=min(cost, MAX_COUNT))
+            decision = yield self._step(method, key, prepared, cost=min(cost, MAX_COUNT))
         except Error as error:
             decision = self._client._undecided(error)
         if decision.reason == "unavailable":
             decision = self._decide_without_owner(key)
-        elif _shows_no_room(method, key, limit, decision):
+        elif _shows_no_room(method, prepared, decision):
             seconds_left = decision.retry_after or self._used_up.time_left(self._key(key), _clock.now())
             self._denials.add(key, question, decision, seconds_left)
         else:
@@ -183,12 +199,19 @@ class Operations:
             raise decision.error
         return decision
 
-    def _call(self, method: Method, key: str, limit: Limit, **extra: int) -> Operation[Any]:
-        plain: Json = {**extra, "limit": self._configured(limit), "secret": True}
-        fields = self._store_fields.add(plain, client_of(key), label_of(key), _nominal_limit(key, limit))
-        if "nominal_limit" in fields["limit"]:
-            fields["limit"]["durability"] = self._durability or "auto"  # a node applies this to the nominal limit
-        return (yield Step(method, self._key(key), fields))
+    def _step(self, method: Method, key: str, limit: PreparedLimit, **extra: int) -> Step:
+        fields: Json = {**extra, "limit": limit, "secret": True}
+        if client := client_of(key):
+            fields["client"] = fit(client)
+        return Step(method, self._key(key), fields)
+
+    def _prepare(self, rate: Rate, **limit: Unpack[Limit]) -> PreparedLimit:
+        """Return the limit that the nodes get for all keys with this rate."""
+        sent = {**self._configured(limit), "label": self._store_fields.fit_label(label_of(rate))}
+        if nominal_limit := _nominal_limit(rate, limit):
+            sent["nominal_limit"] = nominal_limit
+            sent["durability"] = self._durability or "auto"  # a node applies this to the nominal limit
+        return prepare_limit(sent, self._client._name_prefix)
 
     def _decide_without_owner(self, key: str) -> Decision:
         """A flood can make the owner answer too late, so a key that has used up its limit stays denied."""
@@ -228,19 +251,19 @@ class Operations:
         return short_key(self._prefix + key)
 
 
-def _shows_no_room(method: Method, key: str, limit: Limit, decision: Decision) -> bool:
+def _shows_no_room(method: Method, limit: PreparedLimit, decision: Decision) -> bool:
     if method == "refund" or decision.error:
         return False
-    nominal_limit = _nominal_limit(key, limit)
+    nominal_limit: int | None = limit.get("nominal_limit")
     if nominal_limit is None or decision.remaining is None:
         return not decision.allowed
     count = MAX_COUNT - decision.remaining
     return count > nominal_limit if method == "check" else count >= nominal_limit
 
 
-def _nominal_limit(key: str, limit: Limit) -> int | None:
+def _nominal_limit(rate: Rate, limit: Limit) -> int | None:
     """Return the library's limit if the nodes only count."""
-    parsed = parse_key(key) if limit["algorithm"] == "fixed_window" else None
+    parsed = parse_rate(rate) if limit["algorithm"] == "fixed_window" else None
     return parsed[0] if parsed and 0 < parsed[0] <= MAX_COUNT else None
 
 

@@ -7,25 +7,28 @@ from limits.limits import GRANULARITIES
 from ._types import Limit
 
 MAX_COUNT = 2**53 - 1
+CACHED_RATES = 256
 
 _MAX_PARTS_PER_HIT = 1_000_000
 _MAX_LOG_LIMIT = 1_000_000
 _MAX_USUAL_MULTIPLES = 366
 _DAY = 86400
-_CACHED_RATES = 256
+
+Rate = tuple[str, ...]
+"""The last three parts of a key."""
 
 
 def parse_key(key: str) -> tuple[int, int] | None:
     """Return the limit and the window in seconds, which the library writes at the end of each key: .../5/1/minute."""
-    return _parse_rate(_rate_of(key))
+    return parse_rate(rate_of(key))
 
 
-def _rate_of(key: str) -> tuple[str, ...]:
+def rate_of(key: str) -> Rate:
     return tuple(key.rsplit("/", 3)[1:])
 
 
-@lru_cache(_CACHED_RATES)
-def _parse_rate(rate: tuple[str, ...]) -> tuple[int, int] | None:
+@lru_cache(CACHED_RATES)
+def parse_rate(rate: Rate) -> tuple[int, int] | None:
     try:
         limit, multiples, unit = rate
         return int(limit), int(multiples) * GRANULARITIES[unit].GRANULARITY.seconds
@@ -39,12 +42,12 @@ def counter(key: str, expiry: int | None = None) -> Limit:
     Only the request that opens a window needs an expiry. The default durability may lose a share of the limit in a
     crash, which here would be the whole count. The caller must not change the result.
     """
-    return _counter(_rate_of(key), expiry)
+    return _counter(rate_of(key), expiry)
 
 
-@lru_cache(_CACHED_RATES, typed=True)
-def _counter(rate: tuple[str, ...], expiry: int | None) -> Limit:
-    _, window = _parse_rate(rate) or (0, 0)
+@lru_cache(CACHED_RATES, typed=True)
+def _counter(rate: Rate, expiry: int | None) -> Limit:
+    _, window = parse_rate(rate) or (0, 0)
     return Limit(
         name=_counter_name(rate, window),
         algorithm="fixed_window",
@@ -56,7 +59,7 @@ def _counter(rate: tuple[str, ...], expiry: int | None) -> Limit:
     )
 
 
-def _counter_name(rate: tuple[str, ...], window: int) -> str:
+def _counter_name(rate: Rate, window: int) -> str:
     """Windows that vary share a name, because nodes restrict the number of names.
 
     The few usual windows have the names that earlier versions use, so that an upgrade keeps their counts.

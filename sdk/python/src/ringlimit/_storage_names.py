@@ -6,7 +6,7 @@ from typing import Any
 
 from limits.limits import RateLimitItem, safe_string
 
-from ._storage_limits import parse_key
+from ._storage_limits import Rate, parse_rate
 
 _latest_key: ContextVar[tuple[str, tuple[Any, ...]]] = ContextVar("ringlimit_latest_key", default=("", ()))
 
@@ -37,9 +37,9 @@ def client_of(key: str) -> str:
     return safe_string(identifiers[-2] if len(identifiers) > 1 else identifiers[0])
 
 
-def label_of(key: str) -> str:
+def label_of(rate: Rate) -> str:
     """Return the rate. The scope is not used, because it may be a path or a key that a visitor has chosen."""
-    if not parse_key(key):
+    if not parse_rate(rate):
         return "default"
-    _, limit, multiples, unit = key.rsplit("/", 3)
+    limit, multiples, unit = rate
     return f"{limit} per {unit}" if multiples == "1" else f"{limit} per {multiples} {unit}s"

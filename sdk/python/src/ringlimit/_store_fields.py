@@ -19,18 +19,16 @@ class StoreFields:
     def __init__(self) -> None:
         self._labels: dict[str, str] = {}
 
-    def add(self, plain: Json, client: str, label: str, nominal_limit: int | None = None) -> Json:
-        """Return the request's fields with the client's own key, the limit's name for people, and the real limit."""
+    def add(self, plain: Json, client: str, label: str) -> Json:
+        """Return the request's fields with the client's own key, and the limit's name for people."""
         fields = {**plain, "limit": {**plain["limit"]}}
         if client:
             fields["client"] = fit(client)
         if label:
-            fields["limit"]["label"] = self._fit(label)
-        if nominal_limit:
-            fields["limit"]["nominal_limit"] = nominal_limit
+            fields["limit"]["label"] = self.fit_label(label)
         return fields
 
-    def _fit(self, label: str) -> str:
+    def fit_label(self, label: str) -> str:
         if label not in self._labels and len(self._labels) < _MAX_LABELS:
             self._labels[label] = re.sub("[^ -~]", "?", label[:_MAX_LABEL_LENGTH])
         return self._labels.get(label, _OTHER_LABEL)

@@ -154,11 +154,11 @@ class Reset:
 def parse_decision(body: Json) -> Decision:
     retry_after_ms = body.get("retry_after_ms")
     limits = body.get("limits")
-    return Decision(
-        allowed=body["allowed"],
-        limit=body.get("limit"),
-        remaining=body.get("remaining"),
-        retry_after=None if retry_after_ms is None else retry_after_ms / 1000,
+    return Decision(  # with more keywords, Python would build a dictionary for the call
+        body["allowed"],
+        body.get("limit"),
+        body.get("remaining"),
+        None if retry_after_ms is None else retry_after_ms / 1000,
         reset_at=_parse_time(body.get("reset_at")),
         rule=body.get("rule"),
         source=body.get("source"),
