@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"net"
 	"syscall"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -24,10 +25,16 @@ func hangupProbe(c net.Conn) func() bool {
 	}
 	return func() bool {
 		hungUp := false
-		err := raw.Control(func(fd uintptr) {
-			ready, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}, 0)
-			hungUp = err == nil && ready > 0
-		})
+		err := raw.Control(func(fd uintptr) { hungUp = hasHungUp(fd) })
 		return hungUp || err != nil
 	}
+}
+
+// hasHungUp never waits, so it need not tell Go's scheduler about its system call. That would wake the monitor thread
+// for every check that is forwarded over a slow network.
+func hasHungUp(fd uintptr) bool {
+	poll := unix.PollFd{Fd: int32(fd), Events: unix.POLLRDHUP}
+	var noWait unix.Timespec
+	ready, _, errno := unix.RawSyscall6(unix.SYS_PPOLL, uintptr(unsafe.Pointer(&poll)), 1, uintptr(unsafe.Pointer(&noWait)), 0, 0, 0)
+	return errno == 0 && ready > 0
 }
