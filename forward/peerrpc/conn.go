@@ -250,6 +250,10 @@ func (c *conn) serve(opened *dataconn.Stream) error {
 	c.useShortcut(opened)
 	defer c.transfer.UseShortcut(nil)
 	s.onGoaway = func() { c.transfer.UseShortcut(nil) }
+	if dataconn.PosterOf(opened) != nil { // only then is it certain that the stream has a real socket
+		stopAlarm := c.calls.UseAlarm()
+		defer stopAlarm()
+	}
 	c.calls.Start(s)
 	c.endTurn()
 	c.stood.Do(func() { close(c.stands) })

@@ -86,6 +86,7 @@ func (b *Batcher) claim(read uint64, replies []Reply) (leads bool, err error) {
 		}
 		i += n
 	}
+	b.stopIdleAlarm()
 	return b.claimLead(), nil
 }
 
@@ -142,14 +143,6 @@ func (b *Batcher) settle(id uint64, c *callers, n int) {
 func (b *Batcher) count(more int) {
 	b.pending += more
 	b.load.Store(int64(b.pending))
-}
-
-// due has scan called at that time. b.mu is held.
-func (b *Batcher) due(deadline int64) {
-	if deadline < b.scanAt {
-		b.scanAt = deadline
-		b.wake(time.Duration(deadline - b.cfg.Now()))
-	}
 }
 
 // scan answers the overdue calls, and has itself called again if others wait. An overdue call

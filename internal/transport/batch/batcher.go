@@ -115,6 +115,9 @@ type Batcher struct {
 	pool    pool
 
 	followed followed
+
+	alarm      alarm // nil without UseAlarm
+	alarmIsSet bool  // it may be what calls scan next
 }
 
 // New makes a Batcher without a stream.
