@@ -29,7 +29,7 @@ export class LoopClock {
   /** Returns the time in milliseconds. The clock stops while nobody uses it. */
   now(): number {
     if (!this.#ticking) {
-      this.#scheduleTick(this.#tickMs);
+      this.#scheduleTick(2 * this.#tickMs); // in light traffic, this tick wakes the process only to find no alarm
     }
     return this.#timeAtTick + Math.min(performance.now() - this.#realTimeAtTick, this.#maxTurnMs);
   }
