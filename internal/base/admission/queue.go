@@ -94,7 +94,7 @@ func (q *Queue) Enter(ctx context.Context, checks int) (Ticket, error) {
 	if w == nil {
 		return ticket, err
 	}
-	ticket = w.awaitTurn()
+	ticket = <-w.turn
 	now := time.Now()
 	err = w.expired(ctx, now)
 	if err == nil {

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/front/access"
 )
 
@@ -22,6 +23,7 @@ func (s *Service) Register(server grpc.ServiceRegistrar) {
 	desc.Methods = []grpc.MethodDesc{{
 		MethodName: generated.MethodName,
 		Handler: func(service any, ctx context.Context, read func(any) error, interceptor grpc.UnaryServerInterceptor) (any, error) {
+			admission.GrowStack()
 			if err := s.cfg.Allow(ctx, access.Check); err != nil { // before the message is read
 				return s.refuseCaller(err), nil
 			}

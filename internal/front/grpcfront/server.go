@@ -296,6 +296,7 @@ func (s *Server) unary(service, name string, needed access.Right, m unaryMethod)
 	return grpc.MethodDesc{
 		MethodName: name,
 		Handler: func(_ any, ctx context.Context, read func(any) error, interceptor grpc.UnaryServerInterceptor) (any, error) {
+			admission.GrowStack()
 			if err := s.Allow(ctx, needed); err != nil {
 				return nil, s.failure(err).status()
 			}
