@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
@@ -81,10 +82,7 @@ func (hs *holds) nextNumber() uint64 { return hs.numbers.Add(1)%math.MaxInt + 1 
 
 // wake has run look at all tickets.
 func (hs *holds) wake() {
-	select {
-	case hs.woken <- struct{}{}:
-	default:
-	}
+	wait.Signal(hs.woken)
 }
 
 // lose is for a session on which nothing more can be sent.

@@ -59,10 +59,7 @@ func (c *Client) noticeThaw(now time.Time) *thaw {
 			close(earlier.ready)
 		}
 		f.ranAt.Store(now.UnixNano())
-		select {
-		case f.noticed <- struct{}{}:
-		default:
-		}
+		wait.Signal(f.noticed)
 	}
 	return f.current.Load()
 }

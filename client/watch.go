@@ -5,6 +5,8 @@ import (
 	"errors"
 	"sync"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
 // An open connection does not show that a node is alive, because a sidecar acknowledges TCP segments and answers
@@ -73,9 +75,7 @@ func (w *watcher) run(ctx context.Context) *link {
 
 // tick waits for the next tick, and updates silentTicks. It returns false if ctx has ended.
 func (w *watcher) tick(ctx context.Context) bool {
-	select {
-	case <-time.After(watchTick):
-	case <-ctx.Done():
+	if wait.Sleep(ctx, watchTick) != nil {
 		return false
 	}
 	w.silentTicks++

@@ -10,6 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
 	"github.com/ringlimit/ringlimit/bench/load"
 	"github.com/ringlimit/ringlimit/bench/report"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
@@ -63,7 +64,7 @@ func MeasureDisk(ctx context.Context, p DiskPlan, say func(string)) (d Disk, err
 	}
 	defer leave(n)
 	for n.Ready() != nil { // Start does not wait for ever
-		traffic.Pause(ctx, time.Millisecond)
+		_ = wait.Sleep(ctx, time.Millisecond)
 		if err := ctx.Err(); err != nil {
 			return d, err
 		}
@@ -114,7 +115,7 @@ func compare(ctx context.Context, p DiskPlan) (report.Figure, error) {
 
 	keys := load.NewKeys(checked)
 	rate := func(n *node.Node) (float64, error) {
-		traffic.Pause(ctx, p.Pause)
+		_ = wait.Sleep(ctx, p.Pause)
 		check := func(key string) (traffic.Outcome, error) {
 			v, err := n.Check(ctx, limit.Request{Key: key})
 			return traffic.OutcomeOf(v.Allowed, err)

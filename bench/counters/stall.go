@@ -11,6 +11,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -37,7 +38,7 @@ func stalls(ctx context.Context, n int, lasts time.Duration) (s Stall, err error
 		return s, err
 	}
 	calls := t.random(old)
-	idle := func(stop context.CancelFunc) error { return sleep(ctx, lasts, stop) }
+	idle := func(stop context.CancelFunc) error { defer stop(); return wait.Sleep(ctx, lasts) }
 	grow := func(stop context.CancelFunc) error { defer stop(); return t.fill(old, n) }
 	expire := func(stop context.CancelFunc) error { defer stop(); t.Sweep(start+later, stallPartitions); return nil }
 	if s.Idle, err = t.ask(ctx, calls, 0, idle); err != nil {
@@ -52,15 +53,6 @@ func stalls(ctx context.Context, n int, lasts time.Duration) (s Stall, err error
 
 // later is when every counter equals a fresh one.
 const later = int64(48 * time.Hour)
-
-func sleep(ctx context.Context, d time.Duration, stop context.CancelFunc) error {
-	defer stop()
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err()
-}
 
 // ask keeps two callers asking while something is done.
 func (t *table) ask(ctx context.Context, calls []owner.Call, after int64, do func(stop context.CancelFunc) error) (Wait, error) {

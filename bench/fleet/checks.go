@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
 const (
@@ -28,7 +30,7 @@ func (f *fleet) sendChecks(ctx context.Context) error {
 
 func sendChecksTo(ctx context.Context, node int) error {
 	const interval = time.Second / checksPerSecond
-	if err := sleep(ctx, rand.N(interval)); err != nil { // so that the nodes do not get their checks at the same moments
+	if err := wait.Sleep(ctx, rand.N(interval)); err != nil { // so that the nodes do not get their checks at the same moments
 		return err
 	}
 	ticker := time.NewTicker(interval)

@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/procfs"
 
 	"github.com/ringlimit/ringlimit/bench/cpu"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
@@ -65,7 +66,7 @@ func (f *fleet) startNode(i int) error {
 // awaitRing waits until the nodes have settled.
 func (f *fleet) awaitRing(ctx context.Context) error {
 	for !f.settled(ctx) {
-		if err := sleep(ctx, pollInterval); err != nil {
+		if err := wait.Sleep(ctx, pollInterval); err != nil {
 			return fmt.Errorf("the nodes have not formed one ring: %w", err)
 		}
 	}
@@ -112,7 +113,7 @@ type sample struct {
 
 // sample measures the nodes after a delay.
 func (f *fleet) sample(ctx context.Context, delay time.Duration) (sample, error) {
-	if err := sleep(ctx, delay); err != nil {
+	if err := wait.Sleep(ctx, delay); err != nil {
 		return sample{}, err
 	}
 	self, err := procfs.Self()

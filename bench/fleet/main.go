@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/bench/internal/servers"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
 const (
@@ -97,10 +98,10 @@ func measure(ctx context.Context, f *fleet) error {
 	}
 	fmt.Printf("%d nodes: settled after %.1f s, %.1f s of CPU time and %d TCP connections\n",
 		f.size, settled.at.Sub(before.at).Seconds(), settled.cpu-before.cpu, settled.connections-before.connections)
-	if err := sleep(ctx, calmDown); err != nil {
+	if err := wait.Sleep(ctx, calmDown); err != nil {
 		return err
 	}
-	idle, err := measureUsage(ctx, f, "idle", func(ctx context.Context) error { return sleep(ctx, measuredTime) })
+	idle, err := measureUsage(ctx, f, "idle", func(ctx context.Context) error { return wait.Sleep(ctx, measuredTime) })
 	if err != nil {
 		return err
 	}
@@ -155,13 +156,4 @@ func measureJoin(ctx context.Context, f *fleet, idleCores float64) error {
 	fmt.Printf("one more node: %.2f s of CPU time in all\n", after.cpu-before.cpu-idleCores*after.at.Sub(before.at).Seconds())
 	fmt.Printf("false deaths: %d\n", after.deaths)
 	return nil
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

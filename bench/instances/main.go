@@ -56,12 +56,3 @@ func run(binary string, size int, timeout time.Duration, single bool) error {
 	}
 	return measureRestart(ctx, cluster, size)
 }
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/bench/internal/servers"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/limiter"
 )
 
@@ -58,7 +59,7 @@ func openInstances(ctx context.Context, n int) (instances []*limiter.Limiter, er
 		var rl *limiter.Limiter
 		if rl, err = limiter.Open(ctx, limiter.Logger(slog.New(slog.DiscardHandler))); err == nil {
 			instances = append(instances, rl)
-			err = sleep(ctx, openEvery)
+			err = wait.Sleep(ctx, openEvery)
 		}
 	}
 	return instances, err
@@ -78,7 +79,7 @@ func restartUnderLoad(ctx context.Context, cluster *servers.Cluster, size int) e
 
 // printConnections counts the connections after calmTime.
 func printConnections(ctx context.Context, when string, size int) error {
-	if err := sleep(ctx, calmTime); err != nil {
+	if err := wait.Sleep(ctx, calmTime); err != nil {
 		return err
 	}
 	connections, err := mostConnections()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/cpu"
 	"github.com/ringlimit/ringlimit/internal/base/verdicts"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/limiter"
 )
 
@@ -46,7 +47,7 @@ func reportOwnCosts(ctx context.Context) error {
 	if err := checkNewKeys(ctx, policy, "first", 1); err != nil {
 		return err
 	}
-	if err := sleep(ctx, connectTime); err != nil {
+	if err := wait.Sleep(ctx, connectTime); err != nil {
 		return err
 	}
 	start, err := cpu.Precise(os.Getpid())

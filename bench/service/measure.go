@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
 // clients is the number of ordinary clients. Each has its own address and user.
@@ -31,7 +32,7 @@ func (svc service) measure(ctx context.Context, opts *options, w workspace) (tab
 		}
 		sides = append(sides, s)
 	}
-	traffic.Pause(ctx, svc.rest)
+	_ = wait.Sleep(ctx, svc.rest)
 	for _, s := range sides {
 		s.warm(ctx)
 	}

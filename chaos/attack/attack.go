@@ -11,6 +11,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
 // Port is where a node can be reached.
@@ -41,16 +43,7 @@ var openings = [...]string{
 // Garbage sends nonsense to a port until ctx ends.
 func Garbage(ctx context.Context, p Port, seed uint64) {
 	r := rand.New(rand.NewPCG(seed, 3))
-	tick := time.NewTicker(each)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			throw(ctx, p, piece(r))
-		}
-	}
+	wait.Every(ctx, each, func() { throw(ctx, p, piece(r)) })
 }
 
 func piece(r *rand.Rand) []byte {
@@ -90,7 +83,7 @@ func SlowHeaders(ctx context.Context, p Port, connections int) {
 		open.Go(func() {
 			for ctx.Err() == nil {
 				if !dribble(ctx, p) {
-					rest(ctx, patience)
+					_ = wait.Sleep(ctx, patience)
 				}
 			}
 		})
@@ -108,20 +101,10 @@ func dribble(ctx context.Context, p Port) bool {
 	if _, err := io.WriteString(conn, "POST /v1/check HTTP/1.1\r\nX-Slow: "); err != nil {
 		return true
 	}
-	for rest(ctx, drip) {
+	for wait.Sleep(ctx, drip) == nil {
 		if _, err := conn.Write([]byte("a")); err != nil {
 			return true
 		}
 	}
 	return true
-}
-
-// rest waits, and says whether ctx let it.
-func rest(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
 }

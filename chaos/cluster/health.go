@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/chaos/history"
 	"github.com/ringlimit/ringlimit/chaos/load"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
 // How a load balancer asks after a node: clients are sent only to those that
@@ -49,16 +50,7 @@ func (n *Node) probe(ctx context.Context) {
 	if n.cluster.Service != nil {
 		interval = probePodEvery
 	}
-	tick := time.NewTicker(interval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			n.probed(n.readiness(ctx))
-		}
-	}
+	wait.Every(ctx, interval, func() { n.probed(n.readiness(ctx)) })
 }
 
 var errDown = errors.New("down")

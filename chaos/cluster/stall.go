@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/history"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
@@ -23,10 +24,7 @@ func (n *Node) Stall(ctx context.Context, d time.Duration) error {
 	if err := proc.Signal(syscall.SIGSTOP); err != nil {
 		return err
 	}
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
+	_ = wait.Sleep(ctx, d)
 	err := n.endStall(proc)
 	h.Mark(history.Event{At: began, Took: h.Now() - began, Kind: history.Stalled, Node: n.Number, Text: n.Name})
 	return err

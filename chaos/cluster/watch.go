@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/history"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/testkit/promtext"
 )
 
@@ -26,16 +27,7 @@ func (c *Cluster) Watch(ctx context.Context) {
 	if c.Service != nil {
 		interval = watchPodsEvery
 	}
-	tick := time.NewTicker(interval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			c.sampleAll(ctx)
-		}
-	}
+	wait.Every(ctx, interval, func() { c.sampleAll(ctx) })
 }
 
 func (c *Cluster) sampleAll(ctx context.Context) {

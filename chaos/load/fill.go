@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/history"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
 // Filling is fast, but must not starve the nodes: a check that waits for the
@@ -41,17 +42,10 @@ func (c *Clients) Fill(ctx context.Context, keys []uint32) error {
 			return fmt.Errorf("%d of %d keys were not refused by their owner in time; the last error: %s", len(left), len(keys), c.LastError())
 		}
 		if len(left) == before && !admitted {
-			wait(ctx, pause)
+			_ = wait.Sleep(ctx, pause)
 		}
 	}
 	return nil
-}
-
-func wait(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }
 
 func stillOpen(all []*open) (left []*open) {

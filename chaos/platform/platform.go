@@ -18,6 +18,7 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/cluster"
 	"github.com/ringlimit/ringlimit/chaos/netns"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
 // A pod has its network and its sidecar for this long before its program starts, and after its program has exited.
@@ -114,7 +115,7 @@ func (p *Platform) start(ctx context.Context, count int) error {
 	if err != nil {
 		return err
 	}
-	if err := wait(ctx, setupTime); err != nil {
+	if err := wait.Sleep(ctx, setupTime); err != nil {
 		return err
 	}
 	if err := p.Cluster.Start(0, nodes(pods)...); err != nil {
@@ -144,7 +145,7 @@ func (p *Platform) stopOne(ctx context.Context, pod *pod) error {
 	if err := cluster.Await(ctx, pod.exited); err != nil {
 		return err
 	}
-	if err := wait(ctx, teardownTime); err != nil {
+	if err := wait.Sleep(ctx, teardownTime); err != nil {
 		return err
 	}
 	p.setState(pod, removed)
@@ -157,15 +158,6 @@ func (p *pod) exited(context.Context) error {
 		return fmt.Errorf("%s has not exited; see %s", p.Name, p.Log())
 	}
 	return nil
-}
-
-func wait(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }
 
 func nodes(pods []*pod) (all []*cluster.Node) {

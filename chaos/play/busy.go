@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
 const (
@@ -64,10 +66,8 @@ func (st *stage) stallNodes(ctx context.Context) error {
 	for number := uint64(0); ; number++ {
 		nodes := st.cluster.Nodes()
 		gap, lengths := st.Stalls.round(st.Seed, number, len(nodes))
-		select {
-		case <-ctx.Done():
+		if wait.Sleep(ctx, gap) != nil {
 			return nil
-		case <-time.After(gap):
 		}
 		var stalls sync.WaitGroup
 		errs := make([]error, len(nodes))

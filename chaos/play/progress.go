@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/chaos/history"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
 // Progress is how far a run is.
@@ -52,16 +53,7 @@ func (st *stage) report(ctx context.Context) {
 	if st.Progress == nil {
 		return
 	}
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			st.Progress(st.progress())
-		}
-	}
+	wait.Every(ctx, time.Second, func() { st.Progress(st.progress()) })
 }
 
 func (st *stage) progress() Progress {

@@ -8,6 +8,7 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/cluster"
 	"github.com/ringlimit/ringlimit/chaos/history"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
 func (st *stage) steps(ctx context.Context, steps []scenario.Step) error {
@@ -54,7 +55,7 @@ func (st *stage) step(ctx context.Context, s *scenario.Step) error {
 	case s.Flood != nil:
 		return within(ctx, s.Flood.Within, func(ctx context.Context) error { return st.clients.Flood(ctx, st.keys.Once()) })
 	case s.Wait > 0:
-		return wait(ctx, s.Wait)
+		return wait.Sleep(ctx, s.Wait)
 	case s.Fresh:
 		st.keys.Fresh()
 	case s.Forget:
@@ -149,15 +150,6 @@ func (st *stage) cut(c *scenario.Cut) error {
 func (st *stage) heal() error {
 	defer st.history.Mark(history.Event{Kind: history.Healed, Node: history.NoNode})
 	return st.links.Heal()
-}
-
-func wait(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }
 
 // resets notes when budgets are back, or compares with the note.

@@ -15,6 +15,8 @@ import (
 	"io"
 	"sync"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
 const (
@@ -57,10 +59,7 @@ func New(seed uint64) *Switch {
 
 // rouse has the writer look again.
 func (p *plug) rouse() {
-	select {
-	case p.wake <- struct{}{}:
-	default: // it will look anyway
-	}
+	wait.Signal(p.wake)
 }
 
 // Plug connects a machine and returns the number of its port, from 0 on. The

@@ -11,6 +11,8 @@ import (
 	"os/exec"
 	"strings"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
 const (
@@ -129,10 +131,8 @@ func rollBackAtOnce(ctx context.Context, ns *namespace) error {
 // It first lets the answers from before the rollback expire. A new pod cannot be refused by pods that DNS does not list.
 func changeSecret(secret string) func(context.Context, *namespace) error {
 	return func(ctx context.Context, ns *namespace) error {
-		select {
-		case <-time.After(dnsCacheTime):
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := wait.Sleep(ctx, dnsCacheTime); err != nil {
+			return err
 		}
 		if err := errors.Join(ns.setSecrets(ctx, rand.Text(), ""), ns.kubectl(ctx, "rollout restart "+deployment)); err != nil {
 			return err

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
 // Each key is checked once a second.
@@ -175,10 +177,8 @@ func (t *traffic) takeCounts() counts {
 func await(ctx context.Context, try func() error) error {
 	err := try()
 	for err != nil {
-		select {
-		case <-ctx.Done():
+		if wait.Sleep(ctx, 500*time.Millisecond) != nil {
 			return fmt.Errorf("gave up waiting: %w", err)
-		case <-time.After(500 * time.Millisecond):
 		}
 		next := try()
 		if next == nil || ctx.Err() == nil {

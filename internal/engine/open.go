@@ -3,6 +3,7 @@ package engine
 import (
 	"sync"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -95,8 +96,5 @@ func (o *OpenRequests) isOver() bool {
 }
 
 func ring(bell chan<- struct{}) {
-	select {
-	case bell <- struct{}{}:
-	default:
-	}
+	wait.Signal(bell)
 }

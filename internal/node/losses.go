@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner/listing"
 )
@@ -51,22 +52,15 @@ func (l *losses) report(n *Node) listing.Report {
 
 // run keeps the losses of a node up to date until ctx ends.
 func (l *losses) run(ctx context.Context, n *Node) {
-	ticker := time.NewTicker(reviewLossesEvery)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return
-		}
+	wait.Every(ctx, reviewLossesEvery, func() {
 		l.collect(n)
 		if len(l.Report().Losses) == 0 {
-			continue
+			return
 		}
 		if census, err := takeCensus(ctx, n); err == nil {
 			l.Forget(census)
 		}
-	}
+	})
 }
 
 // takeCensus asks all members that may have counters for their reports.

@@ -22,14 +22,6 @@ func (n *Node) membersChanged(v membership.View) {
 	n.joiner.MembersChanged()
 }
 
-// signal wakes the reader of c, unless it is to wake up anyway.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
-
 // publish is called by the driver, under its lock and so in order.
 func (n *Node) publish(all *ring.Ring) {
 	n.cluster.Publish(all)

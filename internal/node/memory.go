@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/node/budget"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/ring"
@@ -42,7 +43,7 @@ func newMemoryAlarm(cfg *Config) *memoryAlarm {
 }
 
 // noteRefusal does not block.
-func (a *memoryAlarm) noteRefusal() { signal(a.refusals) }
+func (a *memoryAlarm) noteRefusal() { wait.Signal(a.refusals) }
 
 func (a *memoryAlarm) run(ctx context.Context) {
 	for {

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
@@ -92,9 +93,7 @@ func (n *Node) stepDownIfDiskFails(ctx context.Context) {
 		return
 	}
 	for !n.disk.Failing() || !anySucceeded(n.flushOthers(ctx, n.driver.StandsInFor(), diskTestTime)) {
-		select {
-		case <-time.After(diskWatchInterval):
-		case <-ctx.Done():
+		if wait.Sleep(ctx, diskWatchInterval) != nil {
 			return
 		}
 	}

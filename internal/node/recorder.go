@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/membership"
@@ -22,16 +23,7 @@ func (n *Node) newRecorder() *watch.Recorder {
 
 // runRecorder advances the recorder at every step until ctx ends.
 func (n *Node) runRecorder(ctx context.Context) {
-	steps := time.NewTicker(status.Step)
-	defer steps.Stop()
-	for {
-		select {
-		case <-steps.C:
-			n.recorder.Advance()
-		case <-ctx.Done():
-			return
-		}
-	}
+	wait.Every(ctx, status.Step, n.recorder.Advance)
 }
 
 // showValue hashes a value that may be an API key if this node hashes names. Envoy does not say which values are secrets.

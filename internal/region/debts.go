@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -76,9 +77,6 @@ func (r *Regions) audit(ctx context.Context) {
 		spreading = changed || spreading && !spread
 		audited = p
 		auditedNaming = naming
-		select {
-		case <-time.After(helloEvery/2 + auditRest*time.Duration(r.cfg.Now()-began)):
-		case <-ctx.Done():
-		}
+		_ = wait.Sleep(ctx, helloEvery/2+auditRest*time.Duration(r.cfg.Now()-began))
 	}
 }

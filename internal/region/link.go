@@ -15,6 +15,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/leaserpc"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/transport/trust"
 	"github.com/ringlimit/ringlimit/owner/borrow"
@@ -165,7 +166,7 @@ func (l *link) borrow(ctx context.Context, requests []borrow.Request) []*borrow.
 		if replies, err := leaserpc.Ask(ctx, client, requests); err == nil {
 			return replies
 		}
-		signal(l.doubt)
+		wait.Signal(l.doubt)
 	}
 	return make([]*borrow.Reply, len(requests))
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/leaserpc"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/borrow"
@@ -90,14 +91,7 @@ func New(cfg Config) *Regions {
 }
 
 // RulesChanged says that other rules are in force. It never blocks.
-func (r *Regions) RulesChanged() { signal(r.news) }
-
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
+func (r *Regions) RulesChanged() { wait.Signal(r.news) }
 
 // Run keeps the links and the cluster's record, and borrows, until ctx ends.
 func (r *Regions) Run(ctx context.Context) {
@@ -139,7 +133,7 @@ func (r *Regions) Meet(ctx context.Context) {
 		case <-r.stepped:
 			return
 		case <-time.After(borrow.Gathering):
-			signal(r.news)
+			wait.Signal(r.news)
 		case <-ctx.Done():
 			return
 		}
@@ -164,7 +158,7 @@ func (r *Regions) step(ctx context.Context) {
 	}
 	r.cfg.Table.SetLenders(lenders)
 	if r.linked(p) && r.record(p, ls.heard()) && tried {
-		signal(r.stepped)
+		wait.Signal(r.stepped)
 	}
 	if tried {
 		r.logWarnings()
@@ -186,7 +180,7 @@ func (r *Regions) connect(ctx context.Context, p *parts) *links {
 	ctx, ls.stop = context.WithCancel(ctx)
 	for _, region := range list {
 		if region.Name != r.cfg.Name && !region.Gone {
-			l := newLink(&r.cfg, region, &r.catalogs, func() { signal(r.news) })
+			l := newLink(&r.cfg, region, &r.catalogs, func() { wait.Signal(r.news) })
 			ls.all = append(ls.all, l)
 			ls.running.Go(func() { l.run(ctx) })
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward/fallback/copies"
 	"github.com/ringlimit/ringlimit/forward/fallback/shares"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -130,16 +131,7 @@ func (l *local) settle(c owner.Call, byFallback bool) {
 
 // tendHolds lets the shares forget their settled holds, until ctx ends.
 func (l *local) tendHolds(ctx context.Context) {
-	ticker := time.NewTicker(time.Second)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ticker.C:
-			l.shares.TendHolds(l.clock.Now(), holder)
-		case <-ctx.Done():
-			return
-		}
-	}
+	wait.Every(ctx, time.Second, func() { l.shares.TendHolds(l.clock.Now(), holder) })
 }
 
 var errNoServer = errors.New("no server has answered")

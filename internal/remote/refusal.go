@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -83,9 +84,7 @@ func peekUntilReached(ctx context.Context, c *client.Client, req limit.Request) 
 		if !errors.Is(err, client.ErrUnavailable) || refusesToken(err) || time.Until(deadline) < 5*peekEvery {
 			return err
 		}
-		select {
-		case <-time.After(peekEvery):
-		case <-ctx.Done():
+		if wait.Sleep(ctx, peekEvery) != nil {
 			return err
 		}
 	}

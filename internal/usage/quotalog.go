@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -23,17 +24,8 @@ type QuotaEvents interface {
 // LogQuotaEvents logs the table's quota events until ctx ends.
 func (v *View) LogQuotaEvents(ctx context.Context, table QuotaEvents, logger *slog.Logger) {
 	log := &quotaLog{view: v, table: table, logger: logger}
-	ticks := time.NewTicker(time.Second)
-	defer ticks.Stop()
-	for {
-		select {
-		case <-ticks.C:
-			log.write(ctx, v.cfg.Now())
-		case <-ctx.Done():
-			log.write(ctx, v.cfg.Now().Add(owner.QuotaEventDelay))
-			return
-		}
-	}
+	wait.Every(ctx, time.Second, func() { log.write(ctx, v.cfg.Now()) })
+	log.write(ctx, v.cfg.Now().Add(owner.QuotaEventDelay))
 }
 
 type quotaLog struct {

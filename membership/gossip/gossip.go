@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -184,10 +185,7 @@ func (g *Gossip) Update(change func(*membership.Member)) error {
 }
 
 func (g *Gossip) scheduleRepeat() {
-	select {
-	case g.announced <- struct{}{}:
-	default: // a repetition is due already
-	}
+	wait.Signal(g.announced)
 }
 
 // repeatAnnouncements announces everything a second time, a moment later. memberlist v0.7.0 can

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/level"
 )
@@ -81,10 +82,7 @@ func (g *Gossip) Join(ctx context.Context) error {
 
 // hurry has rejoin look at once whether an address has not been tried yet.
 func (g *Gossip) hurry() {
-	select {
-	case g.joined <- struct{}{}:
-	default: // it is about to look
-	}
+	wait.Signal(g.joined)
 }
 
 // rejoin regularly dials join addresses and lost members that are not in the view. Nothing else

@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"sync"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
 // lookups resolves the names in Config.Join in the background. A resolver may take many seconds, for
@@ -48,10 +50,7 @@ func (l *lookups) finish(host string, ips []netip.Addr, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.byHost[host].overdue {
-		select {
-		case l.late <- struct{}{}:
-		default: // a round is due already
-		}
+		wait.Signal(l.late)
 	}
 	*l.byHost[host] = lookup{ips: ips, err: err, unused: true}
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -53,10 +54,7 @@ func newRoster(self membership.Member) *roster {
 }
 
 func (r *roster) markDirty() {
-	select {
-	case r.dirty <- struct{}{}:
-	default: // it is signalled already
-	}
+	wait.Signal(r.dirty)
 }
 
 // put records a boot that joined or changed.

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
 // awakeRounds is how many empty rounds of gossip follow a sign of news. memberlist may queue the news a moment later.
@@ -64,10 +66,7 @@ func (s *sleeper) sleepIfEmpty(room int) {
 
 // wake never blocks.
 func (s *sleeper) wake() {
-	select {
-	case s.news <- struct{}{}:
-	default:
-	}
+	wait.Signal(s.news)
 }
 
 func (s *sleeper) stop() { close(s.stopped) }

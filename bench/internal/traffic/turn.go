@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/ringlimit/ringlimit/bench/load"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
 // LeadIn is the load that precedes the measured slice of a turn. Servers put off some work, such as
@@ -102,10 +103,10 @@ func (t Turn) Run(ctx context.Context, checkers []Checker, read func() (Usage, e
 		})
 	}
 
-	Pause(running, LeadIn)
+	_ = wait.Sleep(running, LeadIn)
 	s, err := Observe(read, func() {
 		measuring.Store(true)
-		Pause(running, t.Slice)
+		_ = wait.Sleep(running, t.Slice)
 		measuring.Store(false)
 	})
 	stop()
@@ -177,12 +178,4 @@ func sum(tallies []Tally) (all Tally) {
 		all.Add(t)
 	}
 	return all
-}
-
-// Pause waits for d, or until ctx ends.
-func Pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }

@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -167,10 +168,7 @@ func (q *Queue) reserve(bytes int, memory int64) bool {
 		return false
 	}
 	if q.IsEmpty() {
-		select {
-		case q.filled <- struct{}{}:
-		default:
-		}
+		wait.Signal(q.filled)
 	}
 	q.used.Add(int64(bytes))
 	return true

@@ -3,6 +3,8 @@ package recovery
 import (
 	"context"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
 // Calls is a Budget with its clock, for goroutines that repeat calls to other nodes. Its zero value allows every call.
@@ -32,9 +34,7 @@ func (c Calls) Take(waited time.Duration) bool {
 func (c Calls) Wait(ctx context.Context) {
 	began := time.Now()
 	for !c.Take(time.Since(began)) {
-		select {
-		case <-time.After(burstTime):
-		case <-ctx.Done():
+		if wait.Sleep(ctx, burstTime) != nil {
 			return
 		}
 	}

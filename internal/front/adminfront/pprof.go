@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -57,12 +58,7 @@ func cpuProfile(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer pprof.StopCPUProfile()
-	timer := time.NewTimer(time.Duration(seconds) * time.Second)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-r.Context().Done():
-	}
+	_ = wait.Sleep(r.Context(), time.Duration(seconds)*time.Second)
 }
 
 func queryInt(r *http.Request, name string, otherwise, low, high int) (int, error) {

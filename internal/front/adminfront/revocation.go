@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
 // reauthorizeEvery is how often the token of a request in progress is checked again. A listing, a backup or a profile
@@ -36,14 +38,10 @@ func (s *server) endOnRevocation(w http.ResponseWriter, r *http.Request) (_ *htt
 
 // awaitRevocation returns why the request is no longer authorized, or nil when ctx ends.
 func (s *server) awaitRevocation(ctx context.Context, r *http.Request, needed permission) error {
-	for {
-		select {
-		case <-time.After(reauthorizeEvery):
-		case <-ctx.Done():
-			return nil
-		}
+	for wait.Sleep(ctx, reauthorizeEvery) == nil {
 		if err := s.guard.authorize(r, s.guard.identify(r), needed); err != nil {
 			return err
 		}
 	}
+	return nil
 }

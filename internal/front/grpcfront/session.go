@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/requests"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -140,10 +141,7 @@ func (all *sessions) end(ctx context.Context) {
 	moving := false
 	all.each(func(s *session) { moving = moving || s.moving })
 	if moving {
-		select {
-		case <-time.After(handOverTime):
-		case <-ctx.Done():
-		}
+		_ = wait.Sleep(ctx, handOverTime)
 	}
 	all.each((*session).end)
 }

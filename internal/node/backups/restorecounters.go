@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/backup"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
@@ -80,10 +81,8 @@ func (s counterSender) deliverBatch(ctx context.Context, batch backup.Block) err
 		if err == nil || errors.Is(err, owner.ErrFull) || time.Now().After(deadline) {
 			return err
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := wait.Sleep(ctx, pause); err != nil {
+			return err
 		}
 	}
 }

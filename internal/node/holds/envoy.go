@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -91,9 +92,7 @@ func (e *Envoy) settleWithRetries(ctx context.Context, s descriptor.Settlement) 
 			e.logger.Debug("cannot settle the hold of an Envoy request", "error", err)
 			return
 		}
-		select {
-		case <-time.After(settlePause):
-		case <-ctx.Done():
+		if wait.Sleep(ctx, settlePause) != nil {
 			return
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
@@ -59,10 +60,8 @@ func (s *surveyor) fresh(ctx context.Context) *survey {
 	if latest.number > before {
 		return latest
 	}
-	select {
-	case <-time.After(surveyEvery - time.Since(latest.began)):
-	case <-ctx.Done():
-		return &survey{missing: ctx.Err()}
+	if err := wait.Sleep(ctx, surveyEvery-time.Since(latest.began)); err != nil {
+		return &survey{missing: err}
 	}
 	latest = s.askAll(context.WithoutCancel(ctx)) // other callers may be waiting for the result
 	s.latest.Store(latest)

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 	"github.com/ringlimit/ringlimit/membership/gossip"
@@ -77,12 +78,12 @@ func (j *Joiner) HasServed() bool { return j.hasServed.Load() }
 func (j *Joiner) IsSpare() bool { return j.spare.Load() }
 
 // MembersChanged wakes the Joiner, because its next decision may differ.
-func (j *Joiner) MembersChanged() { signal(j.changed) }
+func (j *Joiner) MembersChanged() { wait.Signal(j.changed) }
 
 // Begin makes the node begin a cluster with the nodes that are here.
 func (j *Joiner) Begin() {
 	j.forceBegin.Store(true)
-	signal(j.changed)
+	wait.Signal(j.changed)
 }
 
 // Start starts the goroutine, which runs until ctx ends or Stop is called.
@@ -146,10 +147,7 @@ func (j *Joiner) run(ctx context.Context) {
 			j.watch(ctx)
 		case ctx.Err() == nil:
 			j.setProgress(Progress{Refused, err.Error(), j.progress.Load().Parts})
-			select {
-			case <-time.After(silenceTime):
-			case <-ctx.Done():
-			}
+			_ = wait.Sleep(ctx, silenceTime)
 		}
 	}
 }
@@ -253,12 +251,4 @@ func (j *Joiner) exchangeMembers(ctx context.Context, others []bootstrap.Node) e
 		j.cfg.Logger.Warn("some members have not reported their member lists; starting anyway", "error", err)
 	}
 	return nil
-}
-
-// signal wakes the reader of c, unless it is to wake up anyway.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }

@@ -93,11 +93,3 @@ func (c *Cluster) Locate(counter []byte) (owner.ID, int) {
 	id := c.place.ID(counter)
 	return id, c.nobody.Partition(id.Hi)
 }
-
-// signal wakes the reader of c, unless it is to wake up anyway.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 	"github.com/ringlimit/ringlimit/ring"
@@ -93,7 +94,7 @@ func (g *merger) isStranger(id membership.NodeID) bool {
 
 func (g *merger) begin(m *merge) {
 	g.current = m
-	signal(g.begun)
+	wait.Signal(g.begun)
 }
 
 func (g *merger) choose(all *ring.Ring) *ring.Ring {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 	"github.com/ringlimit/ringlimit/owner"
@@ -79,9 +80,7 @@ func (c *Cluster) awaitMerge(ctx context.Context) {
 			c.endMerge(m)
 			return
 		}
-		select {
-		case <-time.After(mergeCheckEvery):
-		case <-ctx.Done():
+		if wait.Sleep(ctx, mergeCheckEvery) != nil {
 			return
 		}
 	}

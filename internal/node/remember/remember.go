@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/files/hungdisk"
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
@@ -89,7 +90,7 @@ func (f *Files) mayWrite() bool { return f.cfg.DataDir != "" && !f.isFollowing()
 func (f *Files) List() *bootstrap.List { return f.list.Load() }
 
 // Review makes Run check whether the members or the cluster record have changed.
-func (f *Files) Review() { signal(f.listOutdated) }
+func (f *Files) Review() { wait.Signal(f.listOutdated) }
 
 // Run writes each change until ctx ends.
 func (f *Files) Run(ctx context.Context) { (&rememberer{files: f}).run(ctx) }
@@ -191,13 +192,5 @@ func (f *Files) RecordName(name membership.NodeID) {
 	err := f.guard.Write(0, func() error { return bootstrap.RecordName(f.cfg.DataDir, name) })
 	if err != nil {
 		f.cfg.Logger.Warn("cannot write the node's name to the data directory; if the node restarts under another name, it will wait for the old name", "error", err)
-	}
-}
-
-// signal wakes the reader of c, unless it is to wake up anyway.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
 	}
 }

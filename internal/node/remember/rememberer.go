@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
 	"github.com/ringlimit/ringlimit/membership"
 )
@@ -35,7 +36,7 @@ func (r *rememberer) run(ctx context.Context) {
 		}
 		failed = err != nil
 		if failed {
-			signal(f.listOutdated)
+			wait.Signal(f.listOutdated)
 		} else if !changed {
 			continue
 		}
@@ -69,7 +70,7 @@ func (r *rememberer) pause(ctx context.Context) bool {
 			r.observe()
 		case <-end:
 			if outdated {
-				signal(f.listOutdated)
+				wait.Signal(f.listOutdated)
 			}
 			return true
 		case <-ctx.Done():

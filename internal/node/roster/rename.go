@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 )
@@ -57,9 +58,7 @@ func (r *Roster) replaceGossip(ctx context.Context, v membership.View) *gossip.G
 	g, err := r.startGossipBeside(v)
 	for ; err != nil; g, err = r.startGossipBeside(v) {
 		r.cfg.Logger.Error("cannot restart gossip; retrying", "error", err)
-		select {
-		case <-time.After(time.Second):
-		case <-ctx.Done():
+		if wait.Sleep(ctx, time.Second) != nil {
 			return nil
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/node/discovery"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/gossip"
@@ -100,7 +101,7 @@ func (r *Roster) NextView() *membership.View { return r.poolView.Load() }
 func (r *Roster) Discovery() *discovery.Watch { return &r.discovery }
 
 // Ignored tells the Roster that the other members remember a later process with this node's name.
-func (r *Roster) Ignored() { signal(r.ignored) }
+func (r *Roster) Ignored() { wait.Signal(r.ignored) }
 
 // ID returns the ID that the node has now, which changes if a later process takes its name.
 func (r *Roster) ID() membership.NodeID { return r.Me().ID }
@@ -148,12 +149,4 @@ func (r *Roster) isSecondProcess(m membership.Member) bool {
 // network fails, so they say nothing about the other instances.
 func (r *Roster) OtherInstances() []membership.Member {
 	return slices.DeleteFunc(r.Others(), r.isSecondProcess)
-}
-
-// signal wakes the reader of c, unless it is to wake up anyway.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/transport/trust"
 	"github.com/ringlimit/ringlimit/membership"
@@ -135,7 +136,7 @@ func (s *secrets) hear(others []membership.Member, now time.Time) (accepted [][]
 		case here:
 		case h.missing.IsZero():
 			s.heard[who] = heard{h.accepts, now}
-			time.AfterFunc(lastWords, func() { signal(s.reconsider) })
+			time.AfterFunc(lastWords, func() { wait.Signal(s.reconsider) })
 		case now.Sub(h.missing) >= lastWords:
 			delete(s.heard, who)
 			continue
@@ -154,7 +155,7 @@ func (r *Roster) UseSecrets(given [][]byte) error {
 		return errNoSecret
 	}
 	r.secrets.trust.Give(derive(given))
-	signal(r.secrets.reconsider)
+	wait.Signal(r.secrets.reconsider)
 	return nil
 }
 
@@ -169,7 +170,7 @@ func (r *Roster) chooseSecret(members []membership.Member) {
 	changed := s.trust.Use(s.hear(others, time.Now()))
 	if changed {
 		log.Info("this node now uses another secret because all members accept it", "secret", s.trust.Used().ID.String())
-		signal(s.changed)
+		wait.Signal(s.changed)
 	}
 	g := r.gossip.Load()
 	if err := g.UseKeys(s.gossip()); err != nil {
@@ -202,7 +203,7 @@ func (r *Roster) renewConnections(ctx context.Context) {
 			return
 		}
 		r.parts.Pool.Renew(ctx)
-		signal(r.secrets.reconsider) // the router has to learn of them
+		wait.Signal(r.secrets.reconsider) // the router has to learn of them
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -173,7 +174,7 @@ func (r *Rules) StoreFrom(ctx context.Context, id membership.NodeID) error {
 		if i := slices.IndexFunc(members, func(m membership.Member) bool { return m.ID == id }); i >= 0 {
 			return r.storeFrom(ctx, members[i])
 		}
-		if err := pause(ctx); err != nil { // the member may have joined a moment ago
+		if err := wait.Sleep(ctx, lookInterval); err != nil { // the member may have joined a moment ago
 			return err
 		}
 	}
@@ -187,16 +188,6 @@ func (r *Rules) storeFrom(ctx context.Context, m membership.Member) error {
 		return damage.err
 	}
 	return r.store.ensureSaved()
-}
-
-// pause waits for lookInterval, unless ctx ends first.
-func pause(ctx context.Context) error {
-	select {
-	case <-time.After(lookInterval):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }
 
 // askAll calls ask for all other members at once. The caller has the turn.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership/level"
 )
 
@@ -94,5 +95,5 @@ func (r *Rules) respellConfigured() {
 	if set := r.follower.respell(); r.provisional.Load() != nil {
 		r.provisional.Store(set)
 	}
-	signal(r.store.changed) // the others are told which rules this node has now
+	wait.Signal(r.store.changed) // the others are told which rules this node has now
 }

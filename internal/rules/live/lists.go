@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -23,22 +24,15 @@ const (
 func (r *Rules) expire(ctx context.Context) {
 	start := time.Now()
 	clock := newSteadyClock(start)
-	again := time.NewTicker(expiryInterval)
-	defer again.Stop()
-	for {
-		select {
-		case <-again.C:
-			now := clock.read(time.Now(), time.Since(start))
-			r.mergeOwn(r.store.expired(now))
-			r.deleteEndedOverrides(now)
-			r.store.retryReplacingFile()
-			if err := r.store.forgetTombstones(time.Now()); err != nil {
-				r.cfg.Logger.Warn("cannot save the rules after dropping the records of deleted blocks", "error", err)
-			}
-		case <-ctx.Done():
-			return
+	wait.Every(ctx, expiryInterval, func() {
+		now := clock.read(time.Now(), time.Since(start))
+		r.mergeOwn(r.store.expired(now))
+		r.deleteEndedOverrides(now)
+		r.store.retryReplacingFile()
+		if err := r.store.forgetTombstones(time.Now()); err != nil {
+			r.cfg.Logger.Warn("cannot save the rules after dropping the records of deleted blocks", "error", err)
 		}
-	}
+	})
 }
 
 // repairLists restores the entries of blocked and exempt that one source has overwritten. It waits for the

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/membership"
 )
@@ -67,7 +68,7 @@ func (ro *roster) see(members []membership.Member, now time.Time) {
 		}
 		delete(ro.away, name)
 	}
-	signal(ro.changed)
+	wait.Signal(ro.changed)
 }
 
 // names returns the nodes that are present or away.

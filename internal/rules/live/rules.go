@@ -113,7 +113,7 @@ func New(cfg Config) *Rules {
 	r.puller.retries = cfg.Retries
 	r.puller.merge = r.merge
 	r.provisional.Store(cfg.Initial)
-	signal(r.changed)
+	wait.Signal(r.changed)
 	return r
 }
 
@@ -197,7 +197,7 @@ func (r *Rules) Delete(name rules.EntityName, p Precondition) (was, is Entry, er
 func (r *Rules) Configure(set *rules.Set) ([]rules.Change, error) {
 	r.beginning.Lock()
 	defer r.beginning.Unlock()
-	defer signal(r.store.changed) // the others are told which rules this node has now
+	defer wait.Signal(r.store.changed) // the others are told which rules this node has now
 	set = r.store.spelled(set)
 	before := r.provisional.Load()
 	if before == nil || set == nil {
@@ -218,7 +218,7 @@ func (r *Rules) Rename(set *rules.Set) {
 	if r.provisional.Load() != nil {
 		r.provisional.Store(set)
 	}
-	signal(r.store.changed) // the others are told which rules this node has now
+	wait.Signal(r.store.changed) // the others are told which rules this node has now
 }
 
 // FileState says what became of the configured rules: FileBroken, FileWaiting, FileApplied, or
@@ -273,15 +273,7 @@ func (r *Rules) Run(ctx context.Context) {
 // MembersChanged says that Others gives other members now. It never blocks.
 func (r *Rules) MembersChanged() {
 	r.roster.see(r.cfg.Peers.Others(), time.Now())
-	signal(r.puller.news)
-}
-
-// signal wakes the reader of c, unless it is to wake up anyway.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
+	wait.Signal(r.puller.news)
 }
 
 // Begin puts the cluster's rules in force, or the initial ones where there are none. A
@@ -298,7 +290,7 @@ func (r *Rules) Begin(ctx context.Context) {
 		return
 	}
 	r.cfg.Logger.Error("cannot get the rules from any member; this node enforces only its configured rules, rejects rule changes, and keeps retrying")
-	signal(r.behind)
+	wait.Signal(r.behind)
 }
 
 // beginLate goes on where Begin has given up: it waits for the cluster's rules to come after
@@ -339,8 +331,8 @@ func (r *Rules) initialize() {
 	}
 	r.begun.Store(true)
 	r.store.keepHistory(time.Now)
-	signal(r.roster.changed)
-	signal(r.changed)
+	wait.Signal(r.roster.changed)
+	wait.Signal(r.changed)
 }
 
 // rulesCame is called when the store has the rules of the other members.
@@ -354,7 +346,7 @@ func (r *Rules) endProvisional() {
 	r.beginning.Lock()
 	defer r.beginning.Unlock()
 	if r.provisional.Swap(nil) != nil {
-		signal(r.changed)
+		wait.Signal(r.changed)
 	}
 }
 
@@ -399,7 +391,7 @@ func (r *Rules) announce(ctx context.Context) {
 	for {
 		select {
 		case <-r.store.Changed():
-			signal(r.changed)
+			wait.Signal(r.changed)
 			r.cfg.Announce(r.Summary())
 		case <-ctx.Done():
 			return

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 	"github.com/ringlimit/ringlimit/internal/rules/listtable"
@@ -173,8 +174,5 @@ func (s *Store) noteRemoval(e stored) {
 // publish tells the reader of [Store.Changed] that the store has a new summary. s.mu is held.
 func (s *Store) publish() {
 	s.summary.Store(new(s.entries.Summary()))
-	select {
-	case s.changed <- struct{}{}:
-	default: // not yet read
-	}
+	wait.Signal(s.changed)
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -76,7 +77,7 @@ func (k *Keeper) Load() {
 }
 
 // MembersChanged tells the Keeper to look for new members. It never blocks.
-func (k *Keeper) MembersChanged() { signal(k.membersChanged) }
+func (k *Keeper) MembersChanged() { wait.Signal(k.membersChanged) }
 
 // Run keeps the file and the other members up to date until ctx ends. It then saves the log for the last time.
 func (k *Keeper) Run(ctx context.Context) {
@@ -107,7 +108,7 @@ func (k *Keeper) pause(ctx context.Context) {
 	for {
 		select {
 		case <-k.membersChanged:
-			signal(k.cfg.Log.changed) // the next round follows the pause
+			wait.Signal(k.cfg.Log.changed) // the next round follows the pause
 			if k.seesNewMember() {
 				return
 			}

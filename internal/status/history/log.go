@@ -3,6 +3,8 @@ package history
 import (
 	"slices"
 	"sync"
+
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
 // Log is one node's copy of the history. It is safe for concurrent use.
@@ -37,7 +39,7 @@ func (l *Log) HideKeys() {
 		l.items = Merge(items)
 		l.revision++
 		l.hadKeys = l.revision
-		signal(l.changed)
+		wait.Signal(l.changed)
 	}
 }
 
@@ -57,7 +59,7 @@ func (l *Log) Add(item Item) {
 	if item.By != "" || item.Source != "" {
 		l.news++
 	}
-	signal(l.changed)
+	wait.Signal(l.changed)
 }
 
 // Merge adds the items of another log.
@@ -74,7 +76,7 @@ func (l *Log) take(items []Item) {
 	l.merge(items)
 	if !slices.EqualFunc(before, l.items, isSameCopy) {
 		l.revision++
-		signal(l.changed)
+		wait.Signal(l.changed)
 	}
 }
 
@@ -104,12 +106,4 @@ func (l *Log) snapshot() snapshot {
 	defer l.mu.Unlock()
 	l.merge(nil)
 	return snapshot{l.items, l.revision, l.news, l.hadKeys}
-}
-
-// signal wakes the reader of c, unless it is to wake up anyway.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }

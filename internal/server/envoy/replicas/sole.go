@@ -9,6 +9,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
 // lookEvery is how often a Sole asks the load balancer.
@@ -51,9 +53,7 @@ func (s *Sole) Run(ctx context.Context, log *slog.Logger) {
 			log.Error("this instance is not ready, because it has no secret and another instance is serving; set RINGLIMIT_SECRET_FILE on all of them", "instance", rival)
 		}
 		logged = rival
-		select {
-		case <-time.After(lookEvery):
-		case <-ctx.Done():
+		if wait.Sleep(ctx, lookEvery) != nil {
 			return
 		}
 	}

@@ -25,6 +25,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/structpb"
 
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -75,7 +76,7 @@ func (c *Client) Run(ctx context.Context) {
 			told = err.Error()
 			c.report(err)
 		}
-		pause(ctx, between/2+rand.N(between/2))
+		_ = wait.Sleep(ctx, between/2+rand.N(between/2))
 	}
 }
 
@@ -93,13 +94,6 @@ func (c *Client) maxMessage() int {
 		return defaultMaxMessage
 	}
 	return c.MaxMessage
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }
 
 // follow serves one stream to its end, and calls heard for each response. It begins without a version: a
@@ -130,7 +124,7 @@ func (c *Client) follow(ctx context.Context, heard func()) error {
 		heard()
 		nonce = resp.nonce
 		if refusal != nil && resp.version == last.version && resp.sum == last.sum {
-			pause(ctx, refusalPause)
+			_ = wait.Sleep(ctx, refusalPause)
 			if last.problem != nil {
 				continue // the same resources have the same problem; a failure of Apply may pass
 			}
