@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"strconv"
 	"strings"
+
+	"github.com/dustin/go-humanize/english"
 )
 
 // maxKeys bounds a spread: all names are kept in memory.
@@ -34,12 +36,7 @@ type Cell struct {
 func (c Cell) String() string { return Callers(c.Callers) + ", " + c.Keys }
 
 // Callers is a number of them for people.
-func Callers(n int) string {
-	if n == 1 {
-		return "1 caller"
-	}
-	return fmt.Sprintf("%d callers", n)
-}
+func Callers(n int) string { return english.Plural(n, "caller", "") }
 
 // nameWidth is the length of every key.
 const nameWidth = 17

@@ -18,6 +18,7 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/cluster"
 	"github.com/ringlimit/ringlimit/chaos/netns"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
+	"github.com/ringlimit/ringlimit/internal/base/each"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
@@ -126,12 +127,7 @@ func (p *Platform) start(ctx context.Context, count int) error {
 
 // stop sends SIGTERM to the pods at once, and waits until they are removed.
 func (p *Platform) stop(ctx context.Context, pods []*pod) error {
-	errs := make([]error, len(pods))
-	var stopped sync.WaitGroup
-	for i, pod := range pods {
-		stopped.Go(func() { errs[i] = p.stopOne(ctx, pod) })
-	}
-	stopped.Wait()
+	errs := each.AtOnce(pods, func(pod *pod) error { return p.stopOne(ctx, pod) })
 	return errors.Join(errs...)
 }
 

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -48,7 +49,7 @@ func exactArgs(n int) cobra.PositionalArgs {
 		if len(args) == n {
 			return nil
 		}
-		return fmt.Errorf("%s given; want %s%s", plural(len(args), "argument"), strings.TrimSuffix(cmd.UseLine(), " [flags]"), hintForBool(cmd.Flags(), args))
+		return fmt.Errorf("%s given; want %s%s", english.Plural(len(args), "argument", ""), strings.TrimSuffix(cmd.UseLine(), " [flags]"), hintForBool(cmd.Flags(), args))
 	}
 }
 
@@ -106,12 +107,4 @@ func expectedValue(f *pflag.Flag) string {
 		return description[0]
 	}
 	return settings.DescribeType(f.Value.Type())
-}
-
-// plural returns "1 rule" or "2 rules".
-func plural(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprintf("%d %s", n, noun)
 }

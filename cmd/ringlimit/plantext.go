@@ -109,7 +109,7 @@ func (t planText) log() {
 		trouble("Skipped: "+part(unread.Count, l.Lines, "lines"), unread)
 	}
 	for _, doubt := range l.Doubts {
-		trouble("Suspicious: "+plural(int(doubt.Count), "line"), doubt)
+		trouble("Suspicious: "+english.Plural(int(doubt.Count), "line", ""), doubt)
 	}
 }
 

@@ -48,6 +48,14 @@ func Standard(text string) string {
 	return d.String()
 }
 
+// Text returns a duration as people write it: 1h, not 1h0m0s.
+func Text(d time.Duration) string {
+	if d%time.Minute != 0 {
+		return d.String()
+	}
+	return strings.Replace(strings.TrimSuffix(d.String(), "0s"), "h0m", "h", 1)
+}
+
 func hasLongUnit(text string) bool { return strings.ContainsAny(text, "dw") }
 
 // cutTerm splits off the first number and its unit.

@@ -2,10 +2,11 @@ package node
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/each"
+	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -24,12 +25,7 @@ func (n *Node) forgetEverywhere(ctx context.Context, counters []algorithm.Charge
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(forgetTime, n.cfg.Deadline))
 	defer cancel()
 	others := n.faults.WithUnseen(n.others())
-	errs := make([]error, len(others))
-	var calling sync.WaitGroup
-	for i, m := range others {
-		calling.Go(func() { errs[i] = n.pool.Forget(ctx, m, ids) })
-	}
-	calling.Wait()
+	errs := each.AtOnce(others, func(m membership.Member) error { return n.pool.Forget(ctx, m, ids) })
 	for i, m := range others {
 		if errs[i] != nil {
 			unreached = append(unreached, string(m.Name()))

@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/duration"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
@@ -88,7 +89,7 @@ func TestLawAProposalIsTheSmallestThatSparesTheOthers(t *testing.T) {
 		result := must(traffic.Replay(t.Context(), Question{Rules: set}))(t)
 		spec, busiest := result.Rules[0].rule.Spec, result.Clients/20
 		seen[spec.Algorithm] = true
-		comment := fmt.Sprintf("up to %d in %s, with a burst of %d:", spec.Limit, Shortly(spec.Window), spec.Burst)
+		comment := fmt.Sprintf("up to %d in %s, with a burst of %d:", spec.Limit, duration.Text(spec.Window), spec.Burst)
 		who := fmt.Sprintf("all but the busiest %d of %d clients needed ", result.RefusedClients, result.Clients)
 		comment = strings.Replace(who, "but the busiest 0 of ", "", 1) + comment
 		comment = strings.Replace(comment, ", with a burst of 0", "", 1)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/duration"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
@@ -209,7 +210,7 @@ func (c *class) describeDemand(refusedClients int64) string {
 	if c.peaks.requests == 1 {
 		requests = "1 request"
 	}
-	text := fmt.Sprintf("%s; %s needed up to %d in %s", requests, who, c.spec.Limit, Shortly(c.spec.Window))
+	text := fmt.Sprintf("%s; %s needed up to %d in %s", requests, who, c.spec.Limit, duration.Text(c.spec.Window))
 	if c.spec.Burst > 0 {
 		text += fmt.Sprint(", with a burst of ", c.spec.Burst)
 	}
@@ -245,7 +246,7 @@ func (p *proposal) write(b *strings.Builder) {
 		} else if c.tier != rules.DefaultTier && defaultHasRoutes {
 			b.WriteString("priority: 1, ") // or the default tier's route rules would limit this tier too
 		}
-		fmt.Fprintf(b, "algorithm: %v, limit: %d, window: %s", c.spec.Algorithm, c.spec.Limit, Shortly(c.spec.Window))
+		fmt.Fprintf(b, "algorithm: %v, limit: %d, window: %s", c.spec.Algorithm, c.spec.Limit, duration.Text(c.spec.Window))
 		if c.spec.Burst > 0 {
 			fmt.Fprintf(b, ", burst: %d", c.spec.Burst)
 		}

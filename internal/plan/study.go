@@ -7,6 +7,7 @@ import (
 	"math/bits"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/duration"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -58,7 +59,7 @@ type student struct {
 
 func newStudent(result *Result, of *Rule) *student {
 	r := of.rule
-	of.Study = &Study{Window: cmp.Or(r.Calendar.String(), Shortly(r.Window)), Busiest: result.series()}
+	of.Study = &Study{Window: cmp.Or(r.Calendar.String(), duration.Text(r.Window)), Busiest: result.series()}
 	for _, factor := range []float64{0.1, 0.2, 0.33, 0.5, 0.67, 0.8, 1, 1.25, 1.5, 2, 3, 5, 10} {
 		scaled := func(n int64) int64 { return int64(min(math.Ceil(float64(n)*factor), limit.MaxLimit-1)) }
 		spec := r.Spec

@@ -13,6 +13,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/duration"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
@@ -107,19 +108,11 @@ func describe(r *algorithm.Rule) string {
 	if r.Algorithm == limit.Concurrency {
 		return fmt.Sprintf("%d at once", r.Limit)
 	}
-	text := fmt.Sprintf("%d per %s", r.Limit, cmp.Or(r.Calendar.String(), Shortly(r.Window)))
+	text := fmt.Sprintf("%d per %s", r.Limit, cmp.Or(r.Calendar.String(), duration.Text(r.Window)))
 	if r.Burst > 0 {
 		text += fmt.Sprintf(", burst %d", r.Burst)
 	}
 	return text + ", " + r.Algorithm.String()
-}
-
-// Shortly returns 1h for 1h0m0s.
-func Shortly(d time.Duration) string {
-	if d%time.Minute != 0 {
-		return d.String()
-	}
-	return strings.Replace(strings.TrimSuffix(d.String(), "0s"), "h0m", "h", 1)
 }
 
 func (t *tally) count(r *request, is, was outcome) {

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"google.golang.org/grpc/codes"
 
 	"github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/internal/base/each"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -61,18 +61,13 @@ func (c *Checker) peekEverywhere(ctx context.Context, req limit.Request) []error
 			clients = append(clients, single)
 		}
 	}
-	errs := make([]error, len(clients))
-	var asking sync.WaitGroup
-	for i, each := range clients {
-		asking.Go(func() {
-			errs[i] = peekUntilReached(ctx, each, req)
-			if errs[i] == nil {
-				cancel()
-			}
-		})
-	}
-	asking.Wait()
-	return errs
+	return each.AtOnce(clients, func(asked *client.Client) error {
+		err := peekUntilReached(ctx, asked, req)
+		if err == nil {
+			cancel()
+		}
+		return err
+	})
 }
 
 // peekUntilReached tries again while no server can be reached, because an address may lead to another server next time.

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
+	"github.com/ringlimit/ringlimit/internal/base/phrase"
 )
 
 // LogChanges logs each change, with by as its author.
@@ -25,5 +25,5 @@ func shorten(s string) string {
 	if len(s) <= maxLogged {
 		return s
 	}
-	return fmt.Sprintf("%s… (%d bytes)", strings.ToValidUTF8(s[:maxLogged], ""), len(s))
+	return fmt.Sprintf("%s (%d bytes)", phrase.Clip(s, maxLogged), len(s))
 }

@@ -12,6 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/each"
+	"github.com/ringlimit/ringlimit/internal/base/phrase"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 )
 
@@ -169,12 +171,6 @@ func describeUnlisted(s *Sight) string {
 // firstFew lists the IP addresses of the first few nodes.
 func firstFew(addresses []string) string {
 	const most = 3
-	var names []string
-	for _, address := range addresses[:min(len(addresses), most)] {
-		names = append(names, ipOf(address).String())
-	}
-	if len(addresses) > most {
-		names = append(names, fmt.Sprintf("and %d more", len(addresses)-most))
-	}
-	return strings.Join(names, ", ")
+	names := each.Map(addresses, func(address string) string { return ipOf(address).String() })
+	return strings.Join(phrase.FirstFew(names, most), ", ")
 }

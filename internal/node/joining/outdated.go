@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/each"
+	"github.com/ringlimit/ringlimit/internal/base/phrase"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 	"github.com/ringlimit/ringlimit/membership/level"
@@ -26,13 +28,7 @@ func outdatedOwners(nodes []gossip.Outdated, now time.Time) []gossip.Outdated {
 // DescribeOutdated names some outdated nodes, and says what to do about them. There must be at least one.
 func DescribeOutdated(nodes []gossip.Outdated) string {
 	const maxNamed = 3
-	var names []string
-	for _, node := range nodes[:min(len(nodes), maxNamed)] {
-		names = append(names, fmt.Sprintf("%q at %s", node.Name(), node.Gossip))
-	}
-	if len(nodes) > maxNamed {
-		names = append(names, fmt.Sprintf("and %d more", len(nodes)-maxNamed))
-	}
+	names := each.Map(nodes, func(node gossip.Outdated) string { return fmt.Sprintf("%q at %s", node.Name(), node.Gossip) })
 	return fmt.Sprintf("%s %s, and has turned away %s; %s",
-		level.OutdatedWarning, level.Release(level.Minimum), strings.Join(names, ", "), level.UpgradeAdvice())
+		level.OutdatedWarning, level.Release(level.Minimum), strings.Join(phrase.FirstFew(names, maxNamed), ", "), level.UpgradeAdvice())
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/phrase"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 )
@@ -98,13 +99,10 @@ func Causes(errs map[string]error) string {
 			all = append(all, address+": "+err.Error())
 		}
 	}
-	if len(all) > most {
-		all = append(all[:most], fmt.Sprintf("and %d more", len(all)-most))
-	}
 	if len(all) == 0 {
 		return ""
 	}
-	return ": " + strings.Join(all, ", ")
+	return ": " + strings.Join(phrase.FirstFew(all, most), ", ")
 }
 
 // setProgress records how far the node is. It logs changes once Await has returned without serving.

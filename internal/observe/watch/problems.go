@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/phrase"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership/level"
@@ -84,15 +85,8 @@ func (f *findings) nodes(such func(*status.Node) bool) (ids []string) {
 // at adds one problem for all nodes that have it. Their names end the text.
 func (f *findings) at(severity status.Severity, text, advice string, has func(*status.Node) bool) {
 	if ids := f.nodes(has); len(ids) > 0 {
-		f.add(severity, text+" "+listed(ids), advice, ids...)
+		f.add(severity, text+" "+phrase.List(ids, mostNamed), advice, ids...)
 	}
-}
-
-func listed(ids []string) string {
-	if len(ids) > mostNamed+1 {
-		return fmt.Sprintf("%s and %d more", strings.Join(ids[:mostNamed], ", "), len(ids)-mostNamed)
-	}
-	return strings.Join(ids, ", ")
 }
 
 func (f *findings) ago(t time.Time) string {
@@ -118,7 +112,7 @@ func (f *findings) ofMembers(owners, expect int) {
 		accounted = append(accounted, d.Node)
 	}
 	if len(lost) > 0 {
-		f.add(status.Warning, fmt.Sprintf("Lost %s: %s", f.ago(last), listed(lost)),
+		f.add(status.Warning, fmt.Sprintf("Lost %s: %s", f.ago(last), phrase.List(lost, mostNamed)),
 			"These nodes crashed or are unreachable. The other nodes continue from replicas. If a network partition outlasts split_wait, each side may allow the full limit.", lost...)
 	}
 	missing := expect - owners - len(f.nodes(f.withdrawn))

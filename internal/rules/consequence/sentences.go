@@ -9,6 +9,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/ringlimit/ringlimit/internal/base/phrase"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 )
@@ -42,12 +43,7 @@ func (s subject) String() string {
 	return string(s.Kind) + "/" + name
 }
 
-func clip(name string) string {
-	if len(name) <= maxNameBytes {
-		return name
-	}
-	return strings.ToValidUTF8(name[:maxNameBytes], "") + "…"
-}
+func clip(name string) string { return phrase.Clip(name, maxNameBytes) }
 
 // sentences collects sentences, and combines those that differ only in the name of their subject.
 type sentences struct{ groups map[predicate]*group }

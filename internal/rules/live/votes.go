@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/each"
+	"github.com/ringlimit/ringlimit/internal/base/phrase"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -148,12 +150,6 @@ func (v *votes) even(digest uint64) bool {
 const maxNamed = 5
 
 func listed(all []objection) string {
-	var lines []string
-	for _, o := range all[:min(len(all), maxNamed)] {
-		lines = append(lines, fmt.Sprintf("%s %s", o.by, o.why))
-	}
-	if more := len(all) - maxNamed; more > 0 {
-		lines = append(lines, fmt.Sprintf("and %d more", more))
-	}
-	return strings.Join(lines, "; ")
+	lines := each.Map(all, func(o objection) string { return fmt.Sprintf("%s %s", o.by, o.why) })
+	return strings.Join(phrase.FirstFew(lines, maxNamed), "; ")
 }

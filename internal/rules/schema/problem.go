@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"sort"
 	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/base/phrase"
 )
 
 // maxProblems is how many problems an Error lists. It only counts the others.
@@ -68,9 +70,4 @@ func NewError(problems []Problem) *Error {
 }
 
 // ClipName shortens an overlong name of a tier or rule for an error.
-func ClipName(name string) string {
-	if len(name) <= maxNameBytes {
-		return name
-	}
-	return strings.ToValidUTF8(name[:maxNameBytes], "") + "…"
-}
+func ClipName(name string) string { return phrase.Clip(name, maxNameBytes) }

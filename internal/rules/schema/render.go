@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"encoding/json"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/duration"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -160,8 +160,5 @@ func DurationText(d time.Duration) string {
 	if d == 0 {
 		return ""
 	}
-	if d%time.Minute != 0 {
-		return d.String()
-	}
-	return strings.Replace(strings.TrimSuffix(d.String(), "0s"), "h0m", "h", 1)
+	return duration.Text(d)
 }

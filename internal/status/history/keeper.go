@@ -4,9 +4,9 @@ import (
 	"context"
 	"log/slog"
 	"slices"
-	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/each"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
 )
@@ -177,15 +177,9 @@ func (k *Keeper) HandOff(ctx context.Context) {
 func (k *Keeper) exchange(ctx context.Context, members []membership.Member, items []Item) []error {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
-	errs := make([]error, len(members))
-	var asking sync.WaitGroup
-	for i, m := range members {
-		asking.Go(func() {
-			var theirs []Item
-			theirs, errs[i] = k.cfg.Exchange(ctx, m, items)
-			k.cfg.Log.Merge(theirs)
-		})
-	}
-	asking.Wait()
-	return errs
+	return each.AtOnce(members, func(m membership.Member) error {
+		theirs, err := k.cfg.Exchange(ctx, m, items)
+		k.cfg.Log.Merge(theirs)
+		return err
+	})
 }
