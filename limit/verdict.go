@@ -58,26 +58,18 @@ const (
 	TurnTooLate             // the request's turn would come after Request.MaxDelay
 )
 
-// String returns the reason as it appears in JSON responses.
-func (r Reason) String() string {
-	switch r {
-	case CostExceedsLimit:
-		return "cost_exceeds_limit"
-	case MissingDimension:
-		return "missing_dimension"
-	case Unavailable:
-		return "unavailable"
-	case InUse:
-		return "in_use"
-	case TooManyHolds:
-		return "too_many_holds"
-	case Blocked:
-		return "blocked"
-	case TurnTooLate:
-		return "turn_too_late"
-	}
-	return ""
+var reasonNames = [...]string{
+	CostExceedsLimit: "cost_exceeds_limit",
+	MissingDimension: "missing_dimension",
+	Unavailable:      "unavailable",
+	InUse:            "in_use",
+	TooManyHolds:     "too_many_holds",
+	Blocked:          "blocked",
+	TurnTooLate:      "turn_too_late",
 }
+
+// String returns the reason as it appears in JSON responses.
+func (r Reason) String() string { return nameOf(r, reasonNames[:]) }
 
 // Source identifies which node decided a check.
 type Source uint8
@@ -91,22 +83,16 @@ const (
 	SourceLease                   // the receiving node, from quota leased from the owner
 )
 
-// String returns the source as it appears in metric labels.
-func (s Source) String() string {
-	switch s {
-	case SourceOwner:
-		return "owner"
-	case SourceForwarded:
-		return "forwarded"
-	case SourceDenyCache:
-		return "deny_cache"
-	case SourceFallback:
-		return "fallback"
-	case SourceLease:
-		return "lease"
-	}
-	return ""
+var sourceNames = [...]string{
+	SourceOwner:     "owner",
+	SourceForwarded: "forwarded",
+	SourceDenyCache: "deny_cache",
+	SourceFallback:  "fallback",
+	SourceLease:     "lease",
 }
+
+// String returns the source as it appears in metric labels.
+func (s Source) String() string { return nameOf(s, sourceNames[:]) }
 
 // Combine returns the verdict for a request that must pass all the given limits. The result is the
 // verdict of the most restrictive limit, and its Limits method returns all of them. Each verdict must
