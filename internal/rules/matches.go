@@ -1,0 +1,88 @@
+package rules
+
+import (
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/rules/route"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// Winner is one limit that the request has to pass.
+type Winner struct {
+	// Rule is the limit, with Name, Tier, OnFailure, Jitter and Shadow set.
+	Rule *algorithm.Rule
+	// Missing, if not empty, names a property that the request lacks. The rule has on_missing: deny,
+	// so the request must be denied.
+	Missing string
+	// Counter is the counter's name. It is nil if a property is missing.
+	Counter []byte
+	// Hashed reports whether an earlier Winner is the same limit under another name of the same
+	// client.
+	Hashed bool
+	// Former reports whether that other name dates from before two clusters merged, or before the
+	// rule's `counter` changed; see [Namer.SetFormerKeys] and [FormerCounter].
+	Former bool
+	// Weight is the cost of the request's route under the rule's `costs`.
+	Weight algorithm.Weight
+
+	ofAccount bool
+	isJoined  bool          // see joinedquotas.go
+	byAddress *addressLimit // the address's own limit beside the rule; nil: none
+}
+
+// Matches holds the limits that apply to a request. The zero value is ready to use. Reuse a Matches to
+// avoid allocations; [Set.Match] overwrites its contents.
+type Matches struct {
+	// Winners are sorted by precedence level, most specific first, and then in file order. Limits that
+	// apply only under another interpretation of the path come last.
+	Winners []Winner
+	// CompileLimit, if not nil, replaces [CompileCallerLimit] for requests that have their own limit. It can
+	// cache the results, refuse limits, and round up a window that starts at the first request.
+	CompileLimit func(l limit.CallerLimit, key string) (*CallerRule, error)
+
+	counterNames []byte      // buffer for the winners' counter names
+	hashed       []byte      // the hashed name of a client whose key is a secret
+	hidden       hiddenName  // by which the client's entries are found
+	raisedKey    []byte      // the hash of another key, by which its raises are found
+	renamed      *Matches    // the same limits under that name, if the client is counted by both; else nil
+	former       *Matches    // room for the same limits under a former name
+	withEntry    *Matches    // room for the limits of an unverified address's entry
+	entities     [2]entity   // copies of the client and the tier
+	accountTier  entity      // a copy of the account's tier
+	route        route.Route // the parsed route, if a rule needed it
+	candidates   []*rule     // the rules that could apply, in the order of their precedence
+	chosen       []*rule     // those of one level that do apply
+	sampling     bool        // the route is a sample of MatchAll, not the request's own
+}
+
+// Forget drops all references to rules and to the request, and keeps the buffers. Otherwise
+// pooled Matches would keep replaced rules in memory.
+func (m *Matches) Forget() {
+	all := m.Winners[:cap(m.Winners)] // an earlier Match may have had more
+	for i := range all {
+		w := &all[i] // field by field: clearing a slice of one costs a call
+		w.Rule, w.Missing, w.Counter, w.byAddress = nil, "", nil, nil
+	}
+	if cap(m.candidates) > 0 {
+		clear(m.candidates[:cap(m.candidates)])
+		clear(m.chosen[:cap(m.chosen)])
+	}
+	for i := range m.entities {
+		if m.entities[i].exists() {
+			m.entities[i] = entity{}
+		}
+	}
+	if m.accountTier.exists() {
+		m.accountTier = entity{}
+	}
+	m.route.Forget()
+	m.Winners, m.candidates = m.Winners[:0], m.candidates[:0]
+	if m.former != nil {
+		m.former.Forget()
+	}
+	if m.renamed != nil {
+		m.renamed.Forget()
+	}
+	if m.withEntry != nil {
+		m.withEntry.Forget()
+	}
+}
