@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
 	"github.com/ringlimit/ringlimit/bench/load"
+	"github.com/ringlimit/ringlimit/internal/testkit/senders"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -42,20 +42,13 @@ func remembers(v limit.Verdict, err error) error {
 func steadily(ctx context.Context, callers, counters int, check func(key string) error) (time.Duration, error) {
 	slowest := make([]time.Duration, callers)
 	errs := make([]error, callers)
-	var running sync.WaitGroup
-	for i := range callers {
-		running.Go(func() {
-			tick := time.NewTicker(time.Millisecond)
-			defer tick.Stop()
-			for at := i; errs[i] == nil && ctx.Err() == nil; at += 7919 {
-				<-tick.C
-				key := load.Name(at % counters)
-				began := time.Now()
-				errs[i] = check(key)
-				slowest[i] = max(slowest[i], time.Since(began))
-			}
-		})
-	}
-	running.Wait()
+	senders.Run(ctx, callers, senders.Every(time.Millisecond), func(i int, isDue func() bool) {
+		for at := i; errs[i] == nil && isDue(); at += 7919 {
+			key := load.Name(at % counters)
+			began := time.Now()
+			errs[i] = check(key)
+			slowest[i] = max(slowest[i], time.Since(began))
+		}
+	})
 	return slices.Max(slowest), errors.Join(errs...)
 }

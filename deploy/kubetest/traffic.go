@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/testkit/senders"
 )
 
 // Each key is checked once a second.
@@ -79,25 +80,14 @@ func (t *traffic) run(ctx context.Context, connect func() (dialer, error)) {
 	t.mu.Lock()
 	t.probe = checkers[workers]
 	t.mu.Unlock()
-	for worker := range workers {
-		go t.work(ctx, checkers[worker], worker)
-	}
-}
-
-func (t *traffic) work(ctx context.Context, check checker, firstKey int) {
-	ticker := time.NewTicker(pause)
-	defer ticker.Stop()
-	for key := firstKey; ; key = (key + workers) % keys {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
+	senders.Run(ctx, workers, senders.Every(pause), func(worker int, isDue func() bool) {
+		for key := worker; isDue(); key = (key + workers) % keys {
+			began := time.Now()
+			a, err := checkers[worker](ctx, fmt.Sprint("key-", key))
+			a.took = time.Since(began)
+			t.record(key, a, err)
 		}
-		began := time.Now()
-		a, err := check(ctx, fmt.Sprint("key-", key))
-		a.took = time.Since(began)
-		t.record(key, a, err)
-	}
+	})
 }
 
 func (t *traffic) record(key int, a answer, err error) {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/load"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/testkit/senders"
 )
 
 // LeadIn is the load that precedes the measured slice of a turn. Servers put off some work, such as
@@ -62,22 +63,25 @@ func (t Turn) Run(ctx context.Context, checkers []Checker, read func() (Usage, e
 	running, stop := context.WithCancel(ctx)
 	defer stop()
 	var wg sync.WaitGroup
-	awaitArrival := func() bool { return running.Err() == nil }
+	pace := senders.BackToBack
 	if t.Rate > 0 {
 		due := make(chan bool)
 		wg.Go(func() { t.pace(running, due) })
-		awaitArrival = func() bool { return <-due }
+		pace = func(context.Context) func() bool {
+			return func() bool { return <-due }
+		}
 	}
 
 	var started, measured atomic.Int64
 	var measuring atomic.Bool
 	tallies := make([]Tally, len(checkers))
 	latencies := make([][]time.Duration, len(checkers))
-	for i, check := range checkers {
-		wg.Go(func() {
+	wg.Go(func() {
+		senders.Run(running, len(checkers), pace, func(i int, isDue func() bool) {
+			check := checkers[i]
 			var tally Tally
 			var checks int64
-			for sent := 0; awaitArrival(); sent++ {
+			for sent := 0; isDue(); sent++ {
 				n := started.Add(1)
 				if t.MaxChecks > 0 && n > t.MaxChecks {
 					stop()
@@ -101,7 +105,7 @@ func (t Turn) Run(ctx context.Context, checkers []Checker, read func() (Usage, e
 			tallies[i] = tally
 			measured.Add(checks)
 		})
-	}
+	})
 
 	_ = wait.Sleep(running, LeadIn)
 	s, err := Observe(read, func() {
@@ -154,20 +158,16 @@ func SleepPrecisely(d time.Duration) {
 func CheckEach(ctx context.Context, keys KeyRange, checkers []Checker) Tally {
 	const maxFailures = 10 // of one caller; each may take as long as CallTimeout
 	var started atomic.Int64
-	var wg sync.WaitGroup
 	tallies := make([]Tally, len(checkers))
-	for i, check := range checkers {
-		wg.Go(func() {
-			for ctx.Err() == nil && tallies[i].Failed < maxFailures {
-				n := int(started.Add(1)) - 1
-				if n >= keys.Count {
-					return
-				}
-				tallies[i].Count(check(load.Name(keys.First + n)))
+	senders.Run(ctx, len(checkers), senders.BackToBack, func(i int, isDue func() bool) {
+		for isDue() && tallies[i].Failed < maxFailures {
+			n := int(started.Add(1)) - 1
+			if n >= keys.Count {
+				return
 			}
-		})
-	}
-	wg.Wait()
+			tallies[i].Count(checkers[i](load.Name(keys.First + n)))
+		}
+	})
 	all := sum(tallies)
 	all.Failed += int64(keys.Count) - all.Total() // the keys that were given up
 	return all

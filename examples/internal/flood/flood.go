@@ -7,9 +7,10 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/testkit/senders"
 )
 
 const (
@@ -53,21 +54,19 @@ func (f Flood) Run(ctx context.Context) *Result {
 	if f.Streams {
 		perConnection = streamsPerConnection
 	}
-	result := new(Result)
-	var senders sync.WaitGroup
-	for range inFlight / perConnection {
-		transport := f.transport()
-		defer transport.CloseIdleConnections()
-		for range perConnection {
-			senders.Go(func() {
-				result.count(f.send(ctx, transport)) // even if a busy machine starts this sender late
-				for sending.Err() == nil {
-					result.count(f.send(ctx, transport))
-				}
-			})
-		}
+	transports := make([]*http.Transport, inFlight/perConnection)
+	for i := range transports {
+		transports[i] = f.transport()
+		defer transports[i].CloseIdleConnections()
 	}
-	senders.Wait()
+	result := new(Result)
+	senders.Run(sending, inFlight, senders.BackToBack, func(sender int, isDue func() bool) {
+		transport := transports[sender/perConnection]
+		result.count(f.send(ctx, transport)) // even if a busy machine starts this sender late
+		for isDue() {
+			result.count(f.send(ctx, transport))
+		}
+	})
 	return result
 }
 
