@@ -185,14 +185,10 @@ func (st *stage) disk(ctx context.Context, d *scenario.Disk) error {
 
 // begin tells nodes to serve with those that are there. One that does not breaks a promise.
 func (st *stage) begin(ctx context.Context, t scenario.Target) error {
-	nodes, err := st.choose(ctx, t)
-	if err != nil {
-		return err
-	}
-	for _, n := range nodes {
+	return st.forEach(ctx, t, func(n *cluster.Node) error {
 		if err := n.Begin(ctx); err != nil {
 			return stuck{err}
 		}
-	}
-	return nil
+		return nil
+	})
 }

@@ -100,16 +100,8 @@ func (c *command) locateDescriptors(cmd *cobra.Command, admin *adminFlags, envoy
 
 // showLocation prints the location at a path of the admin API, and its key and tier unless they are the given ones.
 func (c *command) showLocation(cmd *cobra.Command, admin *adminFlags, path, key, tier string) error {
-	node, err := admin.client()
-	if err != nil {
-		return err
-	}
-	body, err := node.Get(cmd.Context(), path)
-	if err != nil {
-		return err
-	}
 	var at location
-	return c.out.show(node, body, &at, func(w io.Writer) {
+	return c.fetch(cmd.Context(), admin, path, &at, func(w io.Writer) {
 		fmt.Fprintln(w, at.textFor(key))
 		isOtherTier := at.Tier != "" && at.Tier != rules.DefaultTier && at.Tier != limit.CallerTier
 		if key != "" && tier == "" && isOtherTier {

@@ -191,16 +191,8 @@ func (c *command) raises() *cobra.Command {
 		Example: "  ringlimit raises",
 		Args:    exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			node, err := admin.client()
-			if err != nil {
-				return err
-			}
-			body, err := node.Get(cmd.Context(), adminfront.RaisesPath)
-			if err != nil {
-				return err
-			}
 			var list adminfront.RaiseList
-			return c.out.show(node, body, &list, func(w io.Writer) { raisesText(w, list.Raises) })
+			return c.fetch(cmd.Context(), &admin, adminfront.RaisesPath, &list, func(w io.Writer) { raisesText(w, list.Raises) })
 		},
 	}
 	admin.bind(cmd.Flags(), c.env)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
@@ -43,6 +44,17 @@ type resetResult struct {
 type clearedLimit struct {
 	Rule string `json:"rule"`
 	Tier string `json:"tier,omitzero"`
+}
+
+// bindClient defines the flags that describe a client, for both reset and usage.
+func (r *resetRequest) bindClient(f *pflag.FlagSet, attributes *[]string) {
+	f.StringVar(&r.Tier, "tier", "", allTiersUsage)
+	f.StringVar(&r.IP, "ip", "", "IP address of the client")
+	f.StringArrayVar(attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
+	bindAccount(f, wholeAccountUsage)
+	f.BoolVar(&r.Secret, "secret", false, "mark KEY as confidential, so that nodes store and show only its hash")
+	bindLiteralKey(f, &r.Literal)
+	bindLimit(f, &r.Limit)
 }
 
 func (c *command) reset() *cobra.Command {
@@ -105,13 +117,7 @@ with 2, unless you add --literal.`,
 	f := cmd.Flags()
 	f.StringVar(&rule, "rule", "", "reset only the rule with this name (default: all of the client's rules)")
 	f.StringVar(&req.Route, "route", "", `reset only the limits of this route, such as "POST /v1/charges"`)
-	f.StringVar(&req.Tier, "tier", "", allTiersUsage)
-	f.StringVar(&req.IP, "ip", "", "IP address of the client")
-	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
-	bindAccount(f, wholeAccountUsage)
-	f.BoolVar(&req.Secret, "secret", false, "mark KEY as confidential, so that nodes store and show only its hash")
-	bindLiteralKey(f, &req.Literal)
-	bindLimit(f, &req.Limit)
+	req.bindClient(f, &attributes)
 	envoy.bindInPlaceOf(cmd, "rule", "limit", "route", "tier", "ip", "attribute", "account", "secret", "literal")
 	server.bind(f)
 	admin.bindAddress(f, c.env)

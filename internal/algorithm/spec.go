@@ -43,6 +43,15 @@ func ParseSpec(data []byte) (limit.Spec, error) {
 	return s, nil
 }
 
+// ParseRule compiles the result of [ParseSpec].
+func ParseRule(data []byte) (*Rule, error) {
+	spec, err := ParseSpec(data)
+	if err != nil {
+		return nil, err
+	}
+	return NewRule(spec)
+}
+
 // normalizedSpec removes values that equal the default, so that Specs with the same meaning are equal.
 func normalizedSpec(s limit.Spec) limit.Spec {
 	if s.Timezone == "UTC" {

@@ -112,7 +112,7 @@ func decodeRules(specs []byte) (map[algorithm.RuleID]*algorithm.Rule, error) {
 		if !ok {
 			return nil, damaged("the rule of a counter is cut short")
 		}
-		rule, err := parseRule(text)
+		rule, err := algorithm.ParseRule(text)
 		if err != nil {
 			return nil, &FileError{"the backup has a rule that this version cannot read: " + err.Error()}
 		}
@@ -120,14 +120,6 @@ func decodeRules(specs []byte) (map[algorithm.RuleID]*algorithm.Rule, error) {
 		specs = rest
 	}
 	return known, nil
-}
-
-func parseRule(text []byte) (*algorithm.Rule, error) {
-	spec, err := algorithm.ParseSpec(text)
-	if err != nil {
-		return nil, err
-	}
-	return algorithm.NewRule(spec)
 }
 
 // appendField appends the length of a field as a uvarint, and then the field.

@@ -112,7 +112,7 @@ func decodeAnswer(in *peerpb.SearchResponse, partitions int) (answer search.Answ
 		answer.Partitions = append(answer.Partitions, int(partition))
 	}
 	for _, c := range in.GetCounters() {
-		rule, err := decodeRule(c.GetRule())
+		rule, err := algorithm.ParseRule(c.GetRule())
 		if err != nil {
 			return search.Answer{}, err
 		}
@@ -121,7 +121,7 @@ func decodeAnswer(in *peerpb.SearchResponse, partitions int) (answer search.Answ
 	for _, d := range in.GetDenials() {
 		denial := search.Denial{Counter: d.GetCounter(), At: d.GetAt(), Until: d.GetUntil(), Descriptor: string(d.GetPairs())}
 		if len(d.GetRule()) > 0 {
-			denial.Rule, err = decodeRule(d.GetRule())
+			denial.Rule, err = algorithm.ParseRule(d.GetRule())
 			if err != nil {
 				return search.Answer{}, err
 			}
@@ -135,14 +135,6 @@ func decodeAnswer(in *peerpb.SearchResponse, partitions int) (answer search.Answ
 		answer.Aliases = append(answer.Aliases, alias)
 	}
 	return answer, nil
-}
-
-func decodeRule(data []byte) (*algorithm.Rule, error) {
-	spec, err := algorithm.ParseSpec(data)
-	if err != nil {
-		return nil, err
-	}
-	return algorithm.NewRule(spec)
 }
 
 func textsOf(values [][]byte) (texts []string) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -24,8 +25,8 @@ func backstopRaise(r Raise) *raise {
 // raiseForEveryone returns the rule of a counter with the raise for everyone, if the counter has one that has not ended.
 // apply applies the raise. The Set must have raises.
 func (s *Set) raiseForEveryone(counter []byte, rule *algorithm.Rule, apply func(*raise, *algorithm.Rule) *algorithm.Rule) *algorithm.Rule {
-	tier, rest := nextPart(counter)
-	name, _ := nextPart(rest)
+	tier, rest := countername.CutPart(counter)
+	name, _ := countername.CutPart(rest)
 	if string(tier) != callerCounters {
 		return rule
 	}

@@ -1,13 +1,13 @@
 package rules
 
 import (
-	"encoding/binary"
 	"net/netip"
 	"slices"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -32,17 +32,17 @@ type counterHead struct {
 
 // headOf reads the name of a counter without allocating.
 func headOf(counter []byte) (head counterHead) {
-	tier, rest := nextPart(counter)
+	tier, rest := countername.CutPart(counter)
 	if len(tier) == 0 { // a client's own rule
 		var client []byte
-		if client, rest = nextPart(rest); len(client) == 0 {
+		if client, rest = countername.CutPart(rest); len(client) == 0 {
 			return head
 		}
 		head.subjects = ofClient
 	}
-	head.rule, rest = nextPart(rest)
-	_, rest = nextPart(rest) // the algorithm
-	for label, rest := nextPart(rest); len(label) > 0; label, rest = nextPart(rest) {
+	head.rule, rest = countername.CutPart(rest)
+	_, rest = countername.CutPart(rest) // the algorithm
+	for label, rest := countername.CutPart(rest); len(label) > 0; label, rest = countername.CutPart(rest) {
 		switch string(label) {
 		case "client":
 			head.subjects |= ofClient
@@ -55,15 +55,6 @@ func headOf(counter []byte) (head counterHead) {
 		}
 	}
 	return head
-}
-
-// nextPart is like cutPart, but copies nothing. Both results are empty if the name is not valid.
-func nextPart(name []byte) (part, rest []byte) {
-	n, size := binary.Uvarint(name)
-	if size <= 0 || n > uint64(len(name)-size) {
-		return nil, nil
-	}
-	return name[size:][:n], name[size:][n:]
 }
 
 // customerRaises has the raises of the customers of one request or counter.

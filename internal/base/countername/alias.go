@@ -21,6 +21,6 @@ func IsLegacyAlias(name []byte) bool { return bytes.HasPrefix(name, []byte(Legac
 
 // ConvertAlias returns the name that such a record has after the conversion. The function spell converts its counter.
 func ConvertAlias(name []byte, spell func(counter []byte) []byte) []byte {
-	counter, rest := cutPart(name[len(LegacyAlias):])
+	counter, rest := CutPart(name[len(LegacyAlias):])
 	return appendParts(nil, []byte(CurrentAlias), Unmarked(spell(counter)), rest)
 }

@@ -58,19 +58,19 @@ type parsed struct {
 func parse(name []byte) (p parsed) {
 	p.name = name
 	rest, _ := preflight.CutCounter(name)
-	tier, rest := cutPart(rest)
+	tier, rest := CutPart(rest)
 	if len(tier) == 0 {
 		rest = p.cutKey(rest)
 		if len(p.key) == 0 {
 			return parsed{name: name}
 		}
 	}
-	_, rest = cutPart(rest) // the rule
-	_, rest = cutPart(rest) // the algorithm
+	_, rest = CutPart(rest) // the rule
+	_, rest = CutPart(rest) // the algorithm
 	before := -1            // how many values precede the key
 	for i := 0; ; i++ {
 		var label []byte
-		label, rest = cutPart(rest)
+		label, rest = CutPart(rest)
 		if len(label) == 0 {
 			break
 		}
@@ -82,7 +82,7 @@ func parse(name []byte) (p parsed) {
 		return p
 	}
 	for range before {
-		_, rest = cutPart(rest)
+		_, rest = CutPart(rest)
 	}
 	if p.cutKey(rest); len(p.key) == 0 {
 		return parsed{name: name}
@@ -90,8 +90,8 @@ func parse(name []byte) (p parsed) {
 	return p
 }
 
-// cutPart returns the first part and what follows. Both are empty if there is no valid part.
-func cutPart(name []byte) (part, rest []byte) {
+// CutPart returns the first part and what follows. Both are empty if there is no valid part.
+func CutPart(name []byte) (part, rest []byte) {
 	n, size := binary.Uvarint(name)
 	if size <= 0 || n > uint64(len(name)-size) {
 		return nil, nil
@@ -101,7 +101,7 @@ func cutPart(name []byte) (part, rest []byte) {
 
 // cutKey notes that the first part of tail is the key, and returns what follows.
 func (p *parsed) cutKey(tail []byte) (rest []byte) {
-	p.key, rest = cutPart(tail)
+	p.key, rest = CutPart(tail)
 	p.places[p.count].start = len(p.name) - len(tail)
 	p.places[p.count].end = len(p.name) - len(rest)
 	p.count++

@@ -56,12 +56,12 @@ func CutSuffix[T string | []byte](part T) (algorithm, suffix T) {
 // IsDryRun reports whether a name is that of a dry run.
 func IsDryRun(name []byte) bool {
 	rest, _ := preflight.CutCounter(name)
-	tier, rest := cutPart(rest)
+	tier, rest := CutPart(rest)
 	if len(tier) == 0 {
-		_, rest = cutPart(rest) // the client that has the rule
+		_, rest = CutPart(rest) // the client that has the rule
 	}
-	_, rest = cutPart(rest) // the rule
-	part, _ := cutPart(rest)
+	_, rest = CutPart(rest) // the rule
+	part, _ := CutPart(rest)
 	return bytes.HasSuffix(part, []byte(DryRun))
 }
 
@@ -78,12 +78,12 @@ func ClientPart(name []byte) []byte {
 // cutCallersAlgorithm splits the name of a limit in code around its algorithm. The part is nil for any other name.
 func cutCallersAlgorithm(name []byte) (before, part, after []byte) {
 	rest, _ := preflight.CutCounter(name)
-	tier, rest := cutPart(rest)
+	tier, rest := CutPart(rest)
 	if string(tier) != CallerTier {
 		return nil, nil, nil
 	}
-	_, rest = cutPart(rest) // the limit's name
-	part, after = cutPart(rest)
+	_, rest = CutPart(rest) // the limit's name
+	part, after = CutPart(rest)
 	return name[:len(name)-len(rest)], part, after
 }
 
@@ -100,8 +100,8 @@ func WithPeriod(name []byte, spec *limit.Spec) []byte {
 	}
 	before, algorithm, after := cutCallersAlgorithm(name)
 	rest, _ := preflight.CutCounter(name)
-	_, rest = cutPart(rest) // the tier
-	limitName, _ := cutPart(rest)
+	_, rest = CutPart(rest) // the tier
+	limitName, _ := CutPart(rest)
 	period := Period(string(limitName), spec)
 	return appendParts(nil, before, slices.Concat(algorithm, []byte(period)), after)
 }

@@ -36,12 +36,12 @@ func QuotaSuffix(spec *limit.Spec, always bool, routePattern string) string {
 // for any other name.
 func appendUnderTier(dst, name []byte, tier string) (_ []byte, isQuota bool) {
 	rest, _ := preflight.CutCounter(name)
-	shared, afterTier := cutPart(rest)
+	shared, afterTier := CutPart(rest)
 	if string(shared) != SharedTier {
 		return dst, false
 	}
-	_, afterRule := cutPart(afterTier)
-	part, after := cutPart(afterRule)
+	_, afterRule := CutPart(afterTier)
+	part, after := CutPart(afterRule)
 	algorithm, suffix := CutSuffix(part)
 	if len(suffix) == 0 {
 		return dst, false
@@ -55,7 +55,7 @@ func appendUnderTier(dst, name []byte, tier string) (_ []byte, isQuota bool) {
 // AppendWithTier appends a name with another tier.
 func AppendWithTier(dst, name []byte, tier string) []byte {
 	rest, _ := preflight.CutCounter(name)
-	_, afterTier := cutPart(rest)
+	_, afterTier := CutPart(rest)
 	return appendParts(dst, name[:len(name)-len(rest)], []byte(tier), afterTier)
 }
 

@@ -35,10 +35,10 @@ func UnitsPerRequestOf(name []byte, spec *limit.Spec) int64 {
 	if spec.Algorithm != limit.SlidingWindowCounter {
 		return 1
 	}
-	tier, rest := cutPart(name)
+	tier, rest := CutPart(name)
 	if string(tier) != CallerTier {
 		return 1
 	}
-	limitName, _ := cutPart(rest)
+	limitName, _ := CutPart(rest)
 	return UnitsPerRequest(view(limitName), spec)
 }
