@@ -69,9 +69,7 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Addresses, err = c.addresses(); err != nil {
 		return c, err
 	}
-	if c.Timeout == 0 {
-		c.Timeout = defaultTimeout
-	}
+	c.Timeout = cmp.Or(c.Timeout, defaultTimeout)
 	if c.Timeout < 0 {
 		return c, errors.New("client: Timeout: is negative; it must be a duration such as 1s")
 	}

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -27,10 +28,7 @@ func (s Variant) outside() bool { return s.Secret || s.Refused }
 
 // program is what the node runs.
 func (n *Node) program() string {
-	if n.Binary != "" {
-		return n.Binary
-	}
-	return n.cluster.Binary
+	return cmp.Or(n.Binary, n.cluster.Binary)
 }
 
 // Change changes how the node is started, from its next start on.

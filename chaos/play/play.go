@@ -6,6 +6,7 @@
 package play
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -149,9 +150,7 @@ func Play(ctx context.Context, s *scenario.Scenario, opts Options) (_ *Outcome, 
 }
 
 func newStage(s *scenario.Scenario, opts Options) (*stage, error) {
-	if opts.Nodes == 0 {
-		opts.Nodes = s.Nodes
-	}
+	opts.Nodes = cmp.Or(opts.Nodes, s.Nodes)
 	if opts.Nodes < s.Needs {
 		return nil, fmt.Errorf("%s needs at least %d nodes, not %d", s.Name, s.Needs, opts.Nodes)
 	}

@@ -198,12 +198,7 @@ func (o *oracle) of(p int) (keys []*key) {
 
 // held says that a node besides this one decides for a partition.
 func (o *oracle) held(p int, but *node) bool {
-	for _, n := range o.w.nodes {
-		if n != but && n.decides(p) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(o.w.nodes, func(n *node) bool { return n != but && n.decides(p) })
 }
 
 // decides says that a node would decide now. One that stands still does not.

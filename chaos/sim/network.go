@@ -1,6 +1,10 @@
 package sim
 
-import "github.com/ringlimit/ringlimit/owner/transfer"
+import (
+	"slices"
+
+	"github.com/ringlimit/ringlimit/owner/transfer"
+)
 
 // link is a way from one node to another.
 type link struct{ from, to *node }
@@ -87,12 +91,7 @@ func (w *world) reach(a, b *node) bool {
 	if w.touch(a, b) {
 		return true
 	}
-	for _, c := range w.nodes {
-		if c != a && c != b && w.touch(a, c) && w.touch(c, b) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(w.nodes, func(c *node) bool { return c != a && c != b && w.touch(a, c) && w.touch(c, b) })
 }
 
 // touch says whether two running processes reach each other, both ways.

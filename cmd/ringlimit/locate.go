@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -145,9 +146,7 @@ func (l location) text() string {
 		return "a limit in code applies; a check now: " + l.verdict.text()
 	}
 	owner := l.Owner
-	if owner == "" {
-		owner = "no node"
-	}
+	owner = cmp.Or(owner, "no node")
 	return fmt.Sprintf("%s owns the counter (partition %d); a check now: %s", owner, l.Partition, l.verdict.text())
 }
 

@@ -3,7 +3,10 @@
 // docs/reference/http-api.md.
 package status
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 const (
 	// Step is the time that one item of [Cluster.Traffic] covers.
@@ -141,12 +144,7 @@ type Region struct {
 
 // DisagreesWith reports whether a global limit is known to differ in the other region.
 func (r *Region) DisagreesWith(other string) bool {
-	for _, d := range r.Disagreements {
-		if d.Region == other {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.Disagreements, func(d Disagreement) bool { return d.Region == other })
 }
 
 // Disagreement is a global limit that is different or missing in one of two regions.

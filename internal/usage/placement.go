@@ -1,6 +1,7 @@
 package usage
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -58,9 +59,7 @@ func (p *placer) place(c *rules.Counted, stored *algorithm.Rule) placement {
 	if !customer.hasEntry() && !p.hasSeveralNames() {
 		return at
 	}
-	if at.account == "" {
-		at.account = customer.account.Name
-	}
+	at.account = cmp.Or(at.account, customer.account.Name)
 	if customer.hasTier(c.Client == "") {
 		at.planUnknown = false
 	} else {

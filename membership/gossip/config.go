@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -80,9 +81,7 @@ func (c *Config) check() error {
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
-	if c.Self.State == 0 {
-		c.Self.State = membership.Joining
-	}
+	c.Self.State = cmp.Or(c.Self.State, membership.Joining)
 	if c.Self.Boot == 0 {
 		return fmt.Errorf("gossip: self: boot: 0, want the start time in nanoseconds")
 	}
@@ -173,9 +172,7 @@ func (c *Config) resolveAddress(field, s string) (netip.AddrPort, error) {
 	if err != nil {
 		return netip.AddrPort{}, fmt.Errorf("gossip: %s: %q: the port is not from 0 to 65535", field, s)
 	}
-	if host == "" {
-		host = "0.0.0.0"
-	}
+	host = cmp.Or(host, "0.0.0.0")
 	ips, err := resolve(context.Background(), c.Lookup, host)
 	if err == nil {
 		err = Reachable(ips[0])

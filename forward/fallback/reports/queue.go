@@ -102,9 +102,7 @@ func (k *counter) oldestRule() *algorithm.Rule { return cmp.Or(k.reports[0].rule
 
 // NewQueue returns an empty Queue.
 func NewQueue(cfg Config) *Queue {
-	if cfg.Memory == 0 {
-		cfg.Memory = DefaultMemory
-	}
+	cfg.Memory = cmp.Or(cfg.Memory, DefaultMemory)
 	if cfg.RefundLost == nil {
 		cfg.RefundLost = func() {}
 	}

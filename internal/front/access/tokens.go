@@ -2,6 +2,7 @@ package access
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -79,9 +80,7 @@ func (t *Tokens) add(token string, rights []string) error {
 		}
 		may |= r
 	}
-	if may == 0 {
-		may = All
-	}
+	may = cmp.Or(may, All)
 	t.byHash[hash] = may
 	return nil
 }

@@ -1,6 +1,7 @@
 package fronttest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -43,9 +44,7 @@ func (c *Counters) decide(ctx context.Context, req limit.Request, step func(*alg
 		return limit.Verdict{}, err
 	}
 	tier := req.Tier
-	if tier == "" {
-		tier = "default"
-	}
+	tier = cmp.Or(tier, "default")
 	rule, ok := c.Tiers[tier]
 	if !ok {
 		return limit.Verdict{}, &limit.InputError{Field: "tier", Problem: "is unknown; there are default, free"}

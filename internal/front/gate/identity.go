@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/http"
@@ -135,9 +136,7 @@ func (c IdentityConfig) WithDefaults() IdentityConfig {
 	case "false", "no": // templates may turn off into these
 		c.AddressLimit = "off"
 	}
-	if c.IPv6Prefix == 0 {
-		c.IPv6Prefix = 64
-	}
+	c.IPv6Prefix = cmp.Or(c.IPv6Prefix, 64)
 	return c
 }
 

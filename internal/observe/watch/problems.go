@@ -31,12 +31,7 @@ func isCallersLimit(r status.Rule) bool { return strings.HasPrefix(r.Rule, limit
 
 // hasLimitsInCode reports whether the program or any node's callers bring their own limits, even if they are idle now.
 func (s *Survey) hasLimitsInCode() bool {
-	for _, a := range s.Answers {
-		if a.Report != nil && a.Report.LimitsInCode {
-			return true
-		}
-	}
-	return s.LimitsInCode
+	return slices.ContainsFunc(s.Answers, func(a Answer) bool { return a.Report != nil && a.Report.LimitsInCode }) || s.LimitsInCode
 }
 
 func (s *Survey) problems(c *status.Cluster) []status.Problem {

@@ -3,6 +3,7 @@ package consequence
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -88,11 +89,7 @@ func compareGroups(a, b *group) int {
 }
 
 func (s *sentences) lines() []string {
-	var groups []*group
-	for _, g := range s.groups {
-		groups = append(groups, g)
-	}
-	slices.SortFunc(groups, compareGroups)
+	groups := slices.SortedFunc(maps.Values(s.groups), compareGroups)
 	var lines []string
 	for _, g := range groups[:min(len(groups), maxLines)] {
 		who := g.first.String()

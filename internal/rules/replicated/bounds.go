@@ -2,6 +2,7 @@ package replicated
 
 import (
 	"fmt"
+	"strings"
 	"unicode/utf8"
 )
 
@@ -51,10 +52,5 @@ func (s Stamp[N, F]) Check() error {
 }
 
 func isWord(s string) bool {
-	for _, c := range []byte(s) {
-		if c < 'a' || c > 'z' {
-			return false
-		}
-	}
-	return s != "" && len(s) <= maxKind
+	return s != "" && len(s) <= maxKind && !strings.ContainsFunc(s, func(c rune) bool { return c < 'a' || c > 'z' })
 }

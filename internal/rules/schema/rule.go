@@ -167,8 +167,7 @@ func (d *ruleDraft) checkBlockFor() {
 
 // refuseSpec reports a *limit.SpecError at the field that it names.
 func (d *ruleDraft) refuseSpec(err error) {
-	var spec *limit.SpecError
-	if errors.As(err, &spec) {
+	if spec, ok := errors.AsType[*limit.SpecError](err); ok {
 		d.refuse(spec.Field, "%s", spec.Problem)
 	} else if err != nil {
 		d.refuse("", "%v", err)
