@@ -11,6 +11,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/base/each"
 	"github.com/ringlimit/ringlimit/internal/node"
 	internal "github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/transport/trust"
@@ -223,10 +224,7 @@ func (e *ConfigError) Unwrap() error { return e.Err }
 // publicError returns an error of the node, or several joined errors, with ConfigErrors that programs can find.
 func publicError(err error) error {
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
-		var errs []error
-		for _, part := range joined.Unwrap() {
-			errs = append(errs, publicError(part))
-		}
+		errs := each.Map(joined.Unwrap(), publicError)
 		return errors.Join(errs...)
 	}
 	if wrong, ok := errors.AsType[*node.ConfigError](err); ok {

@@ -13,6 +13,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/ringlimit/ringlimit/chaos/scenario"
+	"github.com/ringlimit/ringlimit/internal/base/each"
 )
 
 //go:embed scenarios/*.yaml
@@ -24,11 +25,7 @@ func names() []string {
 	if err != nil {
 		return nil // the pattern is a constant, and right
 	}
-	var all []string
-	for _, f := range files {
-		all = append(all, strings.TrimSuffix(path.Base(f), ".yaml"))
-	}
-	return all
+	return each.Map(files, func(f string) string { return strings.TrimSuffix(path.Base(f), ".yaml") })
 }
 
 // find reads the scenarios that the arguments name: those that come with the

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
 	"github.com/ringlimit/ringlimit/bench/report"
+	"github.com/ringlimit/ringlimit/internal/base/each"
 )
 
 // A column shows one figure of each side.
@@ -37,10 +38,7 @@ func (w *workload) columns() []column {
 // median returns a cell with the median of a figure over the rounds. The cell is empty if that is zero.
 func median(figure func(traffic.Sample) float64, format func(float64) string) func(*side) string {
 	return func(s *side) string {
-		var values []float64
-		for _, sample := range s.samples {
-			values = append(values, figure(sample))
-		}
+		values := each.Map(s.samples, figure)
 		if middle := report.Median(values); middle != 0 {
 			return format(middle)
 		}

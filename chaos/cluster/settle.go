@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+
+	"github.com/ringlimit/ringlimit/internal/base/each"
 )
 
 // Settled says why the cluster is not at rest. It is when all that run are
@@ -23,10 +25,7 @@ func (c *Cluster) Settled(ctx context.Context) error {
 }
 
 func seeEachOther(ctx context.Context, running []*Node) error {
-	var names []string
-	for _, n := range running {
-		names = append(names, n.memberID())
-	}
+	names := each.Map(running, (*Node).memberID)
 	slices.Sort(names)
 	for _, n := range running {
 		if !n.Ready() {

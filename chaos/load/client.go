@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/chaos/history"
 	"github.com/ringlimit/ringlimit/chaos/keyspace"
+	"github.com/ringlimit/ringlimit/internal/base/each"
 )
 
 // Clients ask for keys and record the answers. Safe for concurrent use.
@@ -143,10 +144,7 @@ func (c *Clients) Check(ctx context.Context, key uint32) {
 
 // batch asks for keys in one call, and returns the answers, or nil.
 func (c *Clients) batch(ctx context.Context, keys []uint32) []answer {
-	asks := make([]ask, len(keys))
-	for i, key := range keys {
-		asks[i] = c.ask(key)
-	}
+	asks := each.Map(keys, c.ask)
 	var got []answer
 	began := c.History.Now()
 	node, fault, ok := c.call(ctx, func(ctx context.Context, d *Endpoint) (err error) {

@@ -21,6 +21,7 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/mounts"
 	"github.com/ringlimit/ringlimit/chaos/names"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
+	"github.com/ringlimit/ringlimit/internal/base/each"
 )
 
 // firstNumber is the number of the first instance in the history. No node has it, so a node's restart excuses no check.
@@ -79,10 +80,7 @@ func serversOf(c *cluster.Cluster) string {
 	if c.Names != nil {
 		return names.Name
 	}
-	var addresses []string
-	for _, n := range c.Nodes() {
-		addresses = append(addresses, n.GRPC())
-	}
+	addresses := each.Map(c.Nodes(), (*cluster.Node).GRPC)
 	return strings.Join(addresses, ",")
 }
 

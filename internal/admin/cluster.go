@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/base/each"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/node"
@@ -44,11 +45,7 @@ func (a cluster) Members() []adminfront.Member {
 	if err != nil {
 		return nil
 	}
-	var all []adminfront.Member
-	for _, m := range n.Members() {
-		all = append(all, adminMember(m))
-	}
-	return all
+	return each.Map(n.Members(), adminMember)
 }
 
 func adminMember(m membership.Member) adminfront.Member {

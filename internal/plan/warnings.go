@@ -11,6 +11,7 @@ import (
 
 	"github.com/realclientip/realclientip-go/ranges"
 
+	"github.com/ringlimit/ringlimit/internal/base/each"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
 )
 
@@ -132,10 +133,7 @@ func compareForwarding(a, b accesslog.Forwarding) int {
 
 // cdnWarning looks for Cloudflare's proxies, which are so many that they look like ordinary clients.
 func (c *census) cdnWarning() string {
-	var networks []netip.Prefix
-	for _, text := range ranges.Cloudflare {
-		networks = append(networks, netip.MustParsePrefix(text))
-	}
+	networks := each.Map(ranges.Cloudflare, netip.MustParsePrefix)
 	proxied := 0
 	for addr, requests := range c.byAddress {
 		if slices.ContainsFunc(networks, func(n netip.Prefix) bool { return n.Contains(addr) }) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/base/each"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -15,10 +16,7 @@ func (n *Namer) SetFormerKeys(keys [][16]byte) {
 	if slices.EqualFunc(n.formerKeys(), keys, same) {
 		return
 	}
-	former := make([]*keyed, len(keys))
-	for i, key := range keys {
-		former[i] = newKeyed(key)
-	}
+	former := each.Map(keys, newKeyed)
 	n.former.Store(&former)
 }
 

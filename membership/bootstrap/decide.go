@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/each"
 	"github.com/ringlimit/ringlimit/internal/base/phrase"
 	"github.com/ringlimit/ringlimit/membership"
 )
@@ -237,11 +238,7 @@ func successors(here []Node, wanted []membership.NodeID) []membership.NodeID {
 }
 
 func names(l List) []membership.NodeID {
-	ids := make([]membership.NodeID, len(l.Members))
-	for i, m := range l.Members {
-		ids[i] = m.ID
-	}
-	return ids
+	return each.Map(l.Members, func(m membership.Member) membership.NodeID { return m.ID })
 }
 
 func isHere(here []Node, id membership.NodeID) bool {

@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/base/each"
 )
 
 // These headers in the response to a PUT or DELETE carry a [Confirmation]. They are absent if all members have
@@ -50,10 +52,7 @@ func (c Confirmation) setHeaders(h http.Header) {
 	if len(c.UnreachedNodes) == 0 {
 		return
 	}
-	names := make([]string, len(c.UnreachedNodes))
-	for i, name := range c.UnreachedNodes {
-		names[i] = url.PathEscape(name)
-	}
+	names := each.Map(c.UnreachedNodes, url.PathEscape)
 	h.Set(UnreachedNodesHeader, strings.Join(names, ", "))
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/each"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/limit"
@@ -68,11 +69,7 @@ func (c *Counters) decide(ctx context.Context, req limit.Request, step func(*alg
 
 // Keys returns the keys that were checked, in order.
 func (c *Counters) Keys() []string {
-	var keys []string
-	for _, req := range c.Asked {
-		keys = append(keys, req.Key)
-	}
-	return keys
+	return each.Map(c.Asked, func(req limit.Request) string { return req.Key })
 }
 
 func (c *Counters) LimitsJSON() []byte { return []byte(`{"tiers":{}}`) }

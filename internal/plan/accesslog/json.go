@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/tidwall/gjson"
+
+	"github.com/ringlimit/ringlimit/internal/base/each"
 )
 
 // jsonReader remembers the members of the JSON lines that a parser has seen.
@@ -146,16 +148,10 @@ func (j *jsonField) read(object gjson.Result, p *parser, depth int) {
 func (j *jsonField) textOfArray(array gjson.Result) string {
 	switch {
 	case j.has(roleMessage): // journalctl writes a message with control characters as bytes
-		var text []byte
-		for _, item := range array.Array() {
-			text = append(text, byte(item.Int()))
-		}
+		text := each.Map(array.Array(), func(item gjson.Result) byte { return byte(item.Int()) })
 		return string(text)
 	case (j.has(roleAddress) || j.has(roleForwarded)) && strings.Contains(array.Raw, `",`):
-		var list []string
-		for _, item := range array.Array() {
-			list = append(list, item.Str)
-		}
+		list := each.Map(array.Array(), func(item gjson.Result) string { return item.Str })
 		return strings.Join(list, ",")
 	}
 	return array.Get("0").String()

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/each"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -58,10 +59,7 @@ func (e *Entry) Name() string { return e.name }
 
 // Path returns the pairs that lead to the entry in readable form, such as "plan=free,user". It hides credentials.
 func (e *Entry) Path() string {
-	pairs := make([]string, len(e.trail))
-	for i, above := range e.trail {
-		pairs[i] = above.Stored().String()
-	}
+	pairs := each.Map(e.trail, func(above *Entry) string { return above.Stored().String() })
 	return strings.Join(pairs, ",")
 }
 

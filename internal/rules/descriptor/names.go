@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/base/each"
 	"github.com/ringlimit/ringlimit/internal/base/keyname"
 )
 
@@ -32,10 +33,7 @@ func (p Pair) Stored() Pair {
 
 // HashedName is like Name, with hashes in place of the values. A nil Hasher hides only credentials.
 func (e *Entry) HashedName(h Hasher) string {
-	levels := make([]string, len(e.trail))
-	for i, above := range e.trail {
-		levels[i] = above.Hashed(h).joined("_")
-	}
+	levels := each.Map(e.trail, func(above *Entry) string { return above.Hashed(h).joined("_") })
 	return strings.Join(levels, ".")
 }
 

@@ -6,6 +6,7 @@ import (
 	"sort"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/base/each"
 	"github.com/ringlimit/ringlimit/internal/base/phrase"
 )
 
@@ -47,10 +48,7 @@ type Error struct {
 }
 
 func (e *Error) Error() string {
-	lines := make([]string, 0, len(e.Problems)+1)
-	for _, p := range e.Problems {
-		lines = append(lines, p.String())
-	}
+	lines := each.Map(e.Problems, Problem.String)
 	if len(e.Problems)+e.More >= maxKeptProblems {
 		lines = append(lines, fmt.Sprintf("… and at least %d more", e.More))
 	} else if e.More > 0 {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/base/each"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/transport/errno"
@@ -43,10 +44,7 @@ func (s *Settings) LocateListenError(setting string, err error) error {
 // LocateNodeError adds the origins to the errors of ringlimit.Start and Config.Validate.
 func (s *Settings) LocateNodeError(err error) error {
 	if all, ok := err.(interface{ Unwrap() []error }); ok {
-		var placed []error
-		for _, err := range all.Unwrap() {
-			placed = append(placed, s.LocateNodeError(err))
-		}
+		placed := each.Map(all.Unwrap(), s.LocateNodeError)
 		return errors.Join(placed...)
 	}
 	var wrong *node.ConfigError
