@@ -145,8 +145,7 @@ func (l location) text() string {
 	case l.Tier == limit.CallerTier && l.Owner == "":
 		return "a limit in code applies; a check now: " + l.verdict.text()
 	}
-	owner := l.Owner
-	owner = cmp.Or(owner, "no node")
+	owner := cmp.Or(l.Owner, "no node")
 	return fmt.Sprintf("%s owns the counter (partition %d); a check now: %s", owner, l.Partition, l.verdict.text())
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/dustin/go-humanize"
 	"github.com/dustin/go-humanize/english"
 
+	"github.com/ringlimit/ringlimit/internal/duration"
 	"github.com/ringlimit/ringlimit/internal/plan"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
 	"github.com/ringlimit/ringlimit/internal/plan/report"
@@ -138,7 +139,7 @@ func (t planText) plots(traffic, refused []int64) {
 	rows := [][]string{}
 	for i, series := range [][]int64{traffic, refused} {
 		line, most, steps := sparkline(series, plotWidth)
-		rows = append(rows, []string{[]string{"requests", "denied"}[i], line, fmt.Sprintf("up to %s in %v", humanize.Comma(most), plan.Shortly(t.Step*time.Duration(steps)))})
+		rows = append(rows, []string{[]string{"requests", "denied"}[i], line, fmt.Sprintf("up to %s in %v", humanize.Comma(most), duration.Text(t.Step*time.Duration(steps)))})
 	}
 	table(t.w, rows)
 }

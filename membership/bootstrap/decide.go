@@ -238,7 +238,7 @@ func successors(here []Node, wanted []membership.NodeID) []membership.NodeID {
 }
 
 func names(l List) []membership.NodeID {
-	return each.Map(l.Members, func(m membership.Member) membership.NodeID { return m.ID })
+	return each.Map(l.Members, func(m Member) membership.NodeID { return m.ID })
 }
 
 func isHere(here []Node, id membership.NodeID) bool {

@@ -44,8 +44,7 @@ func (c *Counters) decide(ctx context.Context, req limit.Request, step func(*alg
 	if err := requests.Validate(&req); err != nil {
 		return limit.Verdict{}, err
 	}
-	tier := req.Tier
-	tier = cmp.Or(tier, "default")
+	tier := cmp.Or(req.Tier, "default")
 	rule, ok := c.Tiers[tier]
 	if !ok {
 		return limit.Verdict{}, &limit.InputError{Field: "tier", Problem: "is unknown; there are default, free"}

@@ -3,7 +3,6 @@ package live
 import (
 	"fmt"
 	"maps"
-	"slices"
 	"sort"
 	"strings"
 	"time"
@@ -116,7 +115,12 @@ func (v *votes) complete(now time.Time, self membership.Member) bool {
 }
 
 func (v *votes) hasOlder(self membership.Member) bool {
-	return slices.ContainsFunc(v.present, func(m membership.Member) bool { return m.Boot < self.Boot })
+	for _, m := range v.present {
+		if m.Boot < self.Boot {
+			return true
+		}
+	}
+	return false
 }
 
 // turn is how many members that bring the same rules have run for longer than self, and so may
@@ -134,7 +138,12 @@ func (v *votes) turn(self membership.Member) (n int) {
 // together with what it brings. So nobody has changed its rule file, and written what changed
 // in it, without this node having heard of the file.
 func (v *votes) even(digest uint64) bool {
-	return !slices.ContainsFunc(v.present, func(m membership.Member) bool { return m.Rules.Digest != digest })
+	for _, m := range v.present {
+		if m.Rules.Digest != digest {
+			return false
+		}
+	}
+	return true
 }
 
 // maxNamed is how many objections a line of the log has.
