@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/phrase"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
@@ -64,7 +63,7 @@ func (f *findings) ofNetwork() {
 func (f *findings) ofSplitWait() {
 	silent, seconds := f.splitWait()
 	if len(silent) > 0 {
-		f.add(status.Critical, fmt.Sprintf("Waiting up to %ds for silent members: %s", seconds, phrase.List(silent, mostNamed)),
+		f.add(status.Critical, fmt.Sprintf("Waiting up to %ds for silent members: %s", seconds, listed(silent)),
 			"They may be serving across a network partition, so on_failure decides for their counters until split_wait has passed. If they are down, run ringlimit begin to take over now.",
 			silent...)
 	}

@@ -80,7 +80,7 @@ func (f *findings) nodes(such func(*status.Node) bool) (ids []string) {
 // at adds one problem for all nodes that have it. Their names end the text.
 func (f *findings) at(severity status.Severity, text, advice string, has func(*status.Node) bool) {
 	if ids := f.nodes(has); len(ids) > 0 {
-		f.add(severity, text+" "+phrase.List(ids, mostNamed), advice, ids...)
+		f.add(severity, text+" "+listed(ids), advice, ids...)
 	}
 }
 
@@ -107,7 +107,7 @@ func (f *findings) ofMembers(owners, expect int) {
 		accounted = append(accounted, d.Node)
 	}
 	if len(lost) > 0 {
-		f.add(status.Warning, fmt.Sprintf("Lost %s: %s", f.ago(last), phrase.List(lost, mostNamed)),
+		f.add(status.Warning, fmt.Sprintf("Lost %s: %s", f.ago(last), listed(lost)),
 			"These nodes crashed or are unreachable. The other nodes continue from replicas. If a network partition outlasts split_wait, each side may allow the full limit.", lost...)
 	}
 	missing := expect - owners - len(f.nodes(f.withdrawn))
@@ -253,3 +253,5 @@ func (f *findings) ofRules() {
 			fmt.Sprintf("The rule %s is limiting this client. The denials began %s.", c.Rule, f.ago(c.Since)))
 	}
 }
+
+func listed(ids []string) string { return phrase.List(ids, mostNamed) }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/base/phrase"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
@@ -55,7 +54,7 @@ func (f *findings) ofRegion() {
 	}
 	f.ofDisagreements()
 	if waitsFor := f.Region.WaitsFor; len(waitsFor) > 0 {
-		f.add(status.Warning, fmt.Sprintf("The updated region list has not reached: %.200s", phrase.List(waitsFor, mostNamed)),
+		f.add(status.Warning, fmt.Sprintf("The updated region list has not reached: %.200s", listed(waitsFor)),
 			"Until it does, part of each global limit is unavailable. Give all regions the same list, or mark a dead region with gone: true.")
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/each"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/transport/errno"
@@ -44,7 +43,10 @@ func (s *Settings) LocateListenError(setting string, err error) error {
 // LocateNodeError adds the origins to the errors of ringlimit.Start and Config.Validate.
 func (s *Settings) LocateNodeError(err error) error {
 	if all, ok := err.(interface{ Unwrap() []error }); ok {
-		placed := each.Map(all.Unwrap(), s.LocateNodeError)
+		var placed []error
+		for _, err := range all.Unwrap() {
+			placed = append(placed, s.LocateNodeError(err))
+		}
 		return errors.Join(placed...)
 	}
 	var wrong *node.ConfigError
