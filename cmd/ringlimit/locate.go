@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -100,16 +101,8 @@ func (c *command) locateDescriptors(cmd *cobra.Command, admin *adminFlags, envoy
 
 // showLocation prints the location at a path of the admin API, and its key and tier unless they are the given ones.
 func (c *command) showLocation(cmd *cobra.Command, admin *adminFlags, path, key, tier string) error {
-	node, err := admin.client()
-	if err != nil {
-		return err
-	}
-	body, err := node.Get(cmd.Context(), path)
-	if err != nil {
-		return err
-	}
 	var at location
-	return c.out.show(node, body, &at, func(w io.Writer) {
+	return c.fetch(cmd.Context(), admin, path, &at, func(w io.Writer) {
 		fmt.Fprintln(w, at.textFor(key))
 		isOtherTier := at.Tier != "" && at.Tier != rules.DefaultTier && at.Tier != limit.CallerTier
 		if key != "" && tier == "" && isOtherTier {
@@ -152,10 +145,7 @@ func (l location) text() string {
 	case l.Tier == limit.CallerTier && l.Owner == "":
 		return "a limit in code applies; a check now: " + l.verdict.text()
 	}
-	owner := l.Owner
-	if owner == "" {
-		owner = "no node"
-	}
+	owner := cmp.Or(l.Owner, "no node")
 	return fmt.Sprintf("%s owns the counter (partition %d); a check now: %s", owner, l.Partition, l.verdict.text())
 }
 

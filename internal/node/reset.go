@@ -2,10 +2,11 @@ package node
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/each"
+	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -15,21 +16,13 @@ const forgetTime = 300 * time.Millisecond
 // forgetEverywhere has all members forget their denials of the counters, also if the caller gives up. It
 // returns the members that did not confirm it.
 func (n *Node) forgetEverywhere(ctx context.Context, counters []algorithm.Charge) (unreached []string) {
-	ids := make([]owner.ID, len(counters))
-	for i, c := range counters {
-		ids[i] = n.place.ID(c.Counter)
-	}
+	ids := each.Map(counters, func(c algorithm.Charge) owner.ID { return n.place.ID(c.Counter) })
 	n.forget(ids)
 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(forgetTime, n.cfg.Deadline))
 	defer cancel()
 	others := n.faults.WithUnseen(n.others())
-	errs := make([]error, len(others))
-	var calling sync.WaitGroup
-	for i, m := range others {
-		calling.Go(func() { errs[i] = n.pool.Forget(ctx, m, ids) })
-	}
-	calling.Wait()
+	errs := each.AtOnce(others, func(m membership.Member) error { return n.pool.Forget(ctx, m, ids) })
 	for i, m := range others {
 		if errs[i] != nil {
 			unreached = append(unreached, string(m.Name()))

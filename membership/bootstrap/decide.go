@@ -4,9 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/each"
+	"github.com/ringlimit/ringlimit/internal/base/phrase"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -237,11 +238,7 @@ func successors(here []Node, wanted []membership.NodeID) []membership.NodeID {
 }
 
 func names(l List) []membership.NodeID {
-	ids := make([]membership.NodeID, len(l.Members))
-	for i, m := range l.Members {
-		ids[i] = m.ID
-	}
-	return ids
+	return each.Map(l.Members, func(m Member) membership.NodeID { return m.ID })
 }
 
 func isHere(here []Node, id membership.NodeID) bool {
@@ -249,10 +246,4 @@ func isHere(here []Node, id membership.NodeID) bool {
 }
 
 // some names the first of many.
-func some(names []string) string {
-	const most = 3
-	if len(names) <= most+1 {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-}
+func some(names []string) string { return phrase.List(names, 3) }

@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -101,9 +102,7 @@ func (k *counter) oldestRule() *algorithm.Rule { return cmp.Or(k.reports[0].rule
 
 // NewQueue returns an empty Queue.
 func NewQueue(cfg Config) *Queue {
-	if cfg.Memory == 0 {
-		cfg.Memory = DefaultMemory
-	}
+	cfg.Memory = cmp.Or(cfg.Memory, DefaultMemory)
 	if cfg.RefundLost == nil {
 		cfg.RefundLost = func() {}
 	}
@@ -167,10 +166,7 @@ func (q *Queue) reserve(bytes int, memory int64) bool {
 		return false
 	}
 	if q.IsEmpty() {
-		select {
-		case q.filled <- struct{}{}:
-		default:
-		}
+		wait.Signal(q.filled)
 	}
 	q.used.Add(int64(bytes))
 	return true

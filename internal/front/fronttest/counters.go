@@ -1,6 +1,7 @@
 package fronttest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/base/each"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/limit"
@@ -42,10 +44,7 @@ func (c *Counters) decide(ctx context.Context, req limit.Request, step func(*alg
 	if err := requests.Validate(&req); err != nil {
 		return limit.Verdict{}, err
 	}
-	tier := req.Tier
-	if tier == "" {
-		tier = "default"
-	}
+	tier := cmp.Or(req.Tier, "default")
 	rule, ok := c.Tiers[tier]
 	if !ok {
 		return limit.Verdict{}, &limit.InputError{Field: "tier", Problem: "is unknown; there are default, free"}
@@ -69,11 +68,7 @@ func (c *Counters) decide(ctx context.Context, req limit.Request, step func(*alg
 
 // Keys returns the keys that were checked, in order.
 func (c *Counters) Keys() []string {
-	var keys []string
-	for _, req := range c.Asked {
-		keys = append(keys, req.Key)
-	}
-	return keys
+	return each.Map(c.Asked, func(req limit.Request) string { return req.Key })
 }
 
 func (c *Counters) LimitsJSON() []byte { return []byte(`{"tiers":{}}`) }

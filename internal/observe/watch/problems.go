@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/phrase"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership/level"
@@ -30,12 +31,7 @@ func isCallersLimit(r status.Rule) bool { return strings.HasPrefix(r.Rule, limit
 
 // hasLimitsInCode reports whether the program or any node's callers bring their own limits, even if they are idle now.
 func (s *Survey) hasLimitsInCode() bool {
-	for _, a := range s.Answers {
-		if a.Report != nil && a.Report.LimitsInCode {
-			return true
-		}
-	}
-	return s.LimitsInCode
+	return slices.ContainsFunc(s.Answers, func(a Answer) bool { return a.Report != nil && a.Report.LimitsInCode }) || s.LimitsInCode
 }
 
 func (s *Survey) problems(c *status.Cluster) []status.Problem {
@@ -86,13 +82,6 @@ func (f *findings) at(severity status.Severity, text, advice string, has func(*s
 	if ids := f.nodes(has); len(ids) > 0 {
 		f.add(severity, text+" "+listed(ids), advice, ids...)
 	}
-}
-
-func listed(ids []string) string {
-	if len(ids) > mostNamed+1 {
-		return fmt.Sprintf("%s and %d more", strings.Join(ids[:mostNamed], ", "), len(ids)-mostNamed)
-	}
-	return strings.Join(ids, ", ")
 }
 
 func (f *findings) ago(t time.Time) string {
@@ -264,3 +253,5 @@ func (f *findings) ofRules() {
 			fmt.Sprintf("The rule %s is limiting this client. The denials began %s.", c.Rule, f.ago(c.Since)))
 	}
 }
+
+func listed(ids []string) string { return phrase.List(ids, mostNamed) }

@@ -3,12 +3,14 @@ package consequence
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/ringlimit/ringlimit/internal/base/phrase"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 )
@@ -42,12 +44,7 @@ func (s subject) String() string {
 	return string(s.Kind) + "/" + name
 }
 
-func clip(name string) string {
-	if len(name) <= maxNameBytes {
-		return name
-	}
-	return strings.ToValidUTF8(name[:maxNameBytes], "") + "…"
-}
+func clip(name string) string { return phrase.Clip(name, maxNameBytes) }
 
 // sentences collects sentences, and combines those that differ only in the name of their subject.
 type sentences struct{ groups map[predicate]*group }
@@ -92,11 +89,7 @@ func compareGroups(a, b *group) int {
 }
 
 func (s *sentences) lines() []string {
-	var groups []*group
-	for _, g := range s.groups {
-		groups = append(groups, g)
-	}
-	slices.SortFunc(groups, compareGroups)
+	groups := slices.SortedFunc(maps.Values(s.groups), compareGroups)
 	var lines []string
 	for _, g := range groups[:min(len(groups), maxLines)] {
 		who := g.first.String()

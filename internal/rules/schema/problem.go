@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"sort"
 	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/base/each"
+	"github.com/ringlimit/ringlimit/internal/base/phrase"
 )
 
 // maxProblems is how many problems an Error lists. It only counts the others.
@@ -45,10 +48,7 @@ type Error struct {
 }
 
 func (e *Error) Error() string {
-	lines := make([]string, 0, len(e.Problems)+1)
-	for _, p := range e.Problems {
-		lines = append(lines, p.String())
-	}
+	lines := each.Map(e.Problems, Problem.String)
 	if len(e.Problems)+e.More >= maxKeptProblems {
 		lines = append(lines, fmt.Sprintf("… and at least %d more", e.More))
 	} else if e.More > 0 {
@@ -68,9 +68,4 @@ func NewError(problems []Problem) *Error {
 }
 
 // ClipName shortens an overlong name of a tier or rule for an error.
-func ClipName(name string) string {
-	if len(name) <= maxNameBytes {
-		return name
-	}
-	return strings.ToValidUTF8(name[:maxNameBytes], "") + "…"
-}
+func ClipName(name string) string { return phrase.Clip(name, maxNameBytes) }

@@ -4,9 +4,10 @@ import (
 	"context"
 	"log/slog"
 	"slices"
-	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/each"
+	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -76,7 +77,7 @@ func (k *Keeper) Load() {
 }
 
 // MembersChanged tells the Keeper to look for new members. It never blocks.
-func (k *Keeper) MembersChanged() { signal(k.membersChanged) }
+func (k *Keeper) MembersChanged() { wait.Signal(k.membersChanged) }
 
 // Run keeps the file and the other members up to date until ctx ends. It then saves the log for the last time.
 func (k *Keeper) Run(ctx context.Context) {
@@ -107,7 +108,7 @@ func (k *Keeper) pause(ctx context.Context) {
 	for {
 		select {
 		case <-k.membersChanged:
-			signal(k.cfg.Log.changed) // the next round follows the pause
+			wait.Signal(k.cfg.Log.changed) // the next round follows the pause
 			if k.seesNewMember() {
 				return
 			}
@@ -176,15 +177,9 @@ func (k *Keeper) HandOff(ctx context.Context) {
 func (k *Keeper) exchange(ctx context.Context, members []membership.Member, items []Item) []error {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
-	errs := make([]error, len(members))
-	var asking sync.WaitGroup
-	for i, m := range members {
-		asking.Go(func() {
-			var theirs []Item
-			theirs, errs[i] = k.cfg.Exchange(ctx, m, items)
-			k.cfg.Log.Merge(theirs)
-		})
-	}
-	asking.Wait()
-	return errs
+	return each.AtOnce(members, func(m membership.Member) error {
+		theirs, err := k.cfg.Exchange(ctx, m, items)
+		k.cfg.Log.Merge(theirs)
+		return err
+	})
 }
