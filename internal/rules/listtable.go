@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"net/netip"
 	"slices"
 	"strings"
 	"sync"
@@ -22,8 +23,9 @@ type listTable struct {
 
 // tableIndex has the numbers of a table's rows.
 type tableIndex struct {
-	byNetwork prefixLookup      // of several rows for one network, the one that ends last
-	byIPv4    map[[4]byte]int32 // single addresses, which would take several times the memory in byNetwork
+	byNetwork prefixLookup           // of several rows for one network, the one that ends last
+	outlasted map[netip.Prefix][]int // the other rows for such a network
+	byIPv4    map[[4]byte]int32      // single addresses, which would take several times the memory in byNetwork
 	byClient  map[string]int
 	hidden    int // how many clients are hidden names
 }
@@ -47,7 +49,7 @@ func (s *Set) setTable(kind EntityKind, rows *listtable.Table) {
 
 func newTableIndex(kind EntityKind, rows *listtable.Table, n *networks) *tableIndex {
 	byNetwork := new(bart.Table[networkValue])
-	index := &tableIndex{byNetwork: byNetwork, byIPv4: map[[4]byte]int32{}, byClient: map[string]int{}}
+	index := &tableIndex{byNetwork: byNetwork, outlasted: map[netip.Prefix][]int{}, byIPv4: map[[4]byte]int32{}, byClient: map[string]int{}}
 	for i := range rows.Len() {
 		e := entryOfRow(rows.Row(i))
 		if e.Client != "" {
@@ -61,8 +63,14 @@ func newTableIndex(kind EntityKind, rows *listtable.Table, n *networks) *tableIn
 				continue
 			}
 			other, taken := byNetwork.Get(network)
-			if !taken || e.Outlasts(entryOfRow(rows.Row(other.row))) {
+			switch {
+			case !taken:
 				byNetwork.Insert(network, networkValue{row: i})
+			case e.Outlasts(entryOfRow(rows.Row(other.row))):
+				byNetwork.Insert(network, networkValue{row: i})
+				index.outlasted[network] = append(index.outlasted[network], other.row)
+			default:
+				index.outlasted[network] = append(index.outlasted[network], i)
 			}
 		}
 	}

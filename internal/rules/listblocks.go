@@ -1,0 +1,103 @@
+package rules
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// BlocksOf returns all entries of blocked that match the request's client on any route, sorted by name. It does not
+// visit the bans of other clients.
+func (s *Set) BlocksOf(req *limit.Request, now time.Time) (blocks []ListEntry) {
+	found := map[string]ListEntry{}
+	s.addBlocks(found, req, netip.Prefix{})
+	if clientOf(req) != "" {
+		own, from := asClient(req, BlockedEntity)
+		s.addBlocks(found, &own, from)
+	}
+	for _, name := range slices.Sorted(maps.Keys(found)) {
+		if !found[name].Expired(now) {
+			blocks = append(blocks, found[name])
+		}
+	}
+	return blocks
+}
+
+// addBlocks adds the entries that match a request by its Key, on any route. client is the network that a store has
+// named as the request's client, if any.
+func (s *Set) addBlocks(found map[string]ListEntry, req *limit.Request, client netip.Prefix) {
+	q := listSearch{search: search{req: req, m: new(Matches)}, set: s, blocked: true}
+	networks := s.networksOf(req, client)
+	overlaps := func(listed netip.Prefix) bool { return slices.ContainsFunc(networks, listed.Overlaps) }
+	keys := []string{req.Key, string(q.m.hidden.of(req.Key)), string(q.hashedKey())}
+	for _, candidate := range s.blocked.candidates(networks, keys, q.findAccount()) {
+		e, exists := s.ListEntry(schema.ListEntryName(BlockedEntity, candidate))
+		inNetwork := e.IP == "" || slices.ContainsFunc(s.networks.listedNetworks(BlockedEntity, e.IP), overlaps)
+		if exists && inNetwork && q.matchesClient(e.Client) && q.matchesAccount(e.Account) {
+			found[e.Name()] = e
+		}
+	}
+}
+
+// networksOf returns the addresses, and the visitor's network, by which a request can be banned.
+func (s *Set) networksOf(req *limit.Request, client netip.Prefix) (networks []netip.Prefix) {
+	from := s.networks.sourceAddress(req)
+	if from.IsValid() {
+		networks = append(networks, netip.PrefixFrom(from, from.BitLen()))
+	}
+	inKey, hasAddress := s.networks.otherKeyAddress(req)
+	if hasAddress {
+		networks = append(networks, netip.PrefixFrom(inKey, inKey.BitLen()))
+	}
+	if isVisitorsNetwork(client) {
+		networks = append(networks, client)
+	}
+	return networks
+}
+
+// candidates returns every entry that may match a client, and perhaps some that do not exist.
+func (l *list) candidates(networks []netip.Prefix, keys []string, account string) (all []ListEntry) {
+	separate := slices.Concat(l.byRoute, l.byAccount.Get(account))
+	for _, key := range keys {
+		separate = append(separate, l.byClient.Get(key)...)
+		all = append(all, ListEntry{Client: key}) // as a row
+	}
+	for _, network := range networks {
+		all = append(all, ListEntry{IP: network.Addr().String()}) // an IPv4 address is found by its name
+		for _, listed := range overlapping(l.byNetwork.table, network) {
+			separate = append(separate, listed.entries...)
+		}
+		all = append(all, l.table.rowsNear(network)...)
+	}
+	for _, e := range separate {
+		all = append(all, e.ListEntry)
+	}
+	return all
+}
+
+// rowsNear returns the rows whose networks may overlap a network, except single IPv4 addresses.
+func (t *listTable) rowsNear(network netip.Prefix) (rows []ListEntry) {
+	if t.rows == nil {
+		return nil
+	}
+	for listed, best := range overlapping(t.index().byNetwork, network) {
+		for _, row := range append([]int{best.row}, t.index().outlasted[listed]...) {
+			rows = append(rows, entryOfRow(t.rows.Row(row)))
+		}
+	}
+	return rows
+}
+
+// overlapping returns what is listed for the networks around and within a network. The table may be nil.
+func overlapping(t prefixLookup, network netip.Prefix) map[netip.Prefix]networkValue {
+	if t == nil {
+		return nil
+	}
+	all := maps.Collect(t.Supernets(network))
+	maps.Insert(all, t.Subnets(network))
+	return all
+}
