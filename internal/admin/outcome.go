@@ -34,7 +34,7 @@ func outcomeOf(n *node.Node, c adminfront.Change, written rulebook.Written, find
 	}
 	switch {
 	case name.Kind == rules.RaiseEntity:
-		report := consequence.OfRaise(n.Rules(), raiseIn(written.Was), raiseIn(written.Is), time.Now(), findUsed)
+		report := consequence.OfRaise(n.Rules(), c.Entity.Name, raiseIn(written.Was), raiseIn(written.Is), time.Now(), findUsed)
 		o.Effects = report.Effects
 		o.Warnings = report.Warnings
 	case concernsCustomers(name, written):

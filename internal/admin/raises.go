@@ -48,7 +48,7 @@ func checkRaise(n *node.Node, c adminfront.Change, findUsed func() consequence.U
 	if invalid != nil {
 		return nil //nolint:nilerr // the write reports it, with the right status
 	}
-	report := consequence.OfRaise(n.Rules(), nil, &raise, time.Now(), findUsed)
+	report := consequence.OfRaise(n.Rules(), c.Entity.Name, nil, &raise, time.Now(), findUsed)
 	if report.Refusal == "" {
 		return nil
 	}

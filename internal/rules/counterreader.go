@@ -24,7 +24,7 @@ type CounterReader struct {
 	contested  map[string]bool              // the prefixes whose rules differ between tiers
 }
 
-// CounterReader returns a reader for the Set. It visits every client and every block.
+// CounterReader returns a reader for the Set. It visits every raise, and every client or ban if any has a readable key.
 func (s *Set) CounterReader() *CounterReader {
 	r := &CounterReader{set: s, keysByHash: map[string]string{}, sharers: map[string][]*algorithm.Rule{}, contested: map[string]bool{}}
 	for _, tier := range s.tierNames {
@@ -34,11 +34,13 @@ func (s *Set) CounterReader() *CounterReader {
 			r.sharers[shared.prefix] = append(r.sharers[shared.prefix], rule)
 		}
 	}
-	for id := range s.clients.table.Names() {
+	for id := range s.readableClients {
 		r.learnKey(id)
 	}
-	for entry := range s.blocked.all {
-		r.learnKey(entry.Client)
+	if s.blocked.hasReadableKeys() {
+		for entry := range s.blocked.all {
+			r.learnKey(entry.Client)
+		}
 	}
 	for _, raise := range s.raises.all {
 		r.learnKey(raise.Client)

@@ -10,20 +10,38 @@ import (
 // reports whether the two ids name the same client: one is the hash of the other, or both are spellings of one
 // address. Otherwise the hidden entry is that of a larger network.
 //
-// If id is a hash, HiddenEntry may hash the id of every client.
+// If id is a hash, HiddenEntry may hash every readable id.
 func HiddenEntry(set *Set, id string) (hidden string, same bool) {
 	if network, ok := set.networks.parse(id); ok {
 		return set.networks.around(network)
 	}
-	if !strings.HasPrefix(id, HashedPrefix) {
-		return "", false
+	hidden = set.clientBehind(id)
+	return hidden, hidden != ""
+}
+
+// clientBehind returns the readable id of the client that has this hashed or hidden name, or "".
+func (s *Set) clientBehind(name string) string {
+	if !strings.HasPrefix(name, HashedPrefix) {
+		return ""
 	}
-	for other := range set.clients.table.Names() {
-		if !strings.HasPrefix(other, HashedPrefix) && slices.Contains(set.Aliases(other), id) {
-			return other, true
+	for id := range s.readableClients {
+		if slices.Contains(s.Aliases(id), name) {
+			return id
 		}
 	}
-	return "", false
+	return ""
+}
+
+// readableClients yields the ids that are neither hashed nor hidden. By default there are none, and it visits no client.
+func (s *Set) readableClients(yield func(string) bool) {
+	if s.index.hiddenClients == s.clients.table.Len() {
+		return
+	}
+	for id := range s.clients.table.Names() {
+		if !strings.HasPrefix(id, HashedPrefix) && !yield(id) {
+			return
+		}
+	}
 }
 
 // around returns the entry of the smallest network that contains p, and whether that network is p itself.

@@ -16,6 +16,7 @@ type index struct {
 	terms  termIndex
 
 	hiddenClients     int // how many clients have hidden names
+	keysOfAccounts    int // how many clients name an account
 	countingByAccount int // how many tiers and clients have a rule that counts by account
 
 	sharedRules int                                              // how many rules have `counter`
@@ -45,6 +46,9 @@ func (x *index) add(edit *cowmap.Edit, name EntityName, e entity) {
 	if name.Kind == ClientEntity {
 		x.hiddenClients += countHidden(name.Name)
 	}
+	if e.hasAccount {
+		x.keysOfAccounts++
+	}
 	if e.countsByAccount() {
 		x.countingByAccount++
 	}
@@ -73,6 +77,9 @@ func (x *index) remove(edit *cowmap.Edit, name EntityName, e entity) {
 	x.terms.remove(edit, name, e)
 	if name.Kind == ClientEntity {
 		x.hiddenClients -= countHidden(name.Name)
+	}
+	if e.hasAccount {
+		x.keysOfAccounts--
 	}
 	if e.countsByAccount() {
 		x.countingByAccount--

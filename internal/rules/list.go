@@ -27,6 +27,7 @@ type list struct {
 	entries cowmap.Map[string, *listEntry] // by name
 	ending  cowmap.Map[string, struct{}]   // names of the entries that have an Until
 	routes  int                            // how many entries have a Route
+	keys    int                            // how many entries have a Client
 	hidden  int                            // how many entries have a hidden name as their Client
 	hosts   int                            // how many entries have only an IPv4 address; a search finds them by name
 
@@ -45,6 +46,11 @@ func (s *Set) list(kind EntityKind) *list {
 }
 
 func (l *list) len() int { return l.entries.Len() + l.table.rows.Len() }
+
+// hasReadableKeys reports whether any entry has a Client that is not a hidden name.
+func (l *list) hasReadableKeys() bool {
+	return l.keys > l.hidden || l.table.rows != nil && len(l.table.index().byClient) > l.table.index().hidden
+}
 
 // find returns the entry with this name. If both a row and a separate entry have it, the one that ends later wins.
 func (l *list) find(name string) (listEntry, bool) {
@@ -106,6 +112,9 @@ func (s *Set) putListed(name EntityName, e *listEntry) {
 	if e.route != nil {
 		l.routes++
 	}
+	if e.Client != "" {
+		l.keys++
+	}
 	l.hidden += countHidden(e.Client)
 	if e.isIPv4Host() {
 		l.hosts++
@@ -127,6 +136,9 @@ func (s *Set) removeListed(name EntityName) {
 	cowmap.Delete(&l.ending, s.edit, name.Name)
 	if e.route != nil {
 		l.routes--
+	}
+	if e.Client != "" {
+		l.keys--
 	}
 	l.hidden -= countHidden(e.Client)
 	if e.isIPv4Host() {

@@ -3,11 +3,12 @@ package rules
 import (
 	"math"
 	"math/big"
+	"slices"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -130,6 +131,16 @@ func (s *Set) LimitsRaisedBy(of Raise) (limits []RaisedLimit, isNamed bool) {
 	return limits, isNamed
 }
 
+// WithTypedKey returns a raise with the key in place of its hashed or hidden name, if the name that a caller has typed
+// has that key. [Set.LimitsRaisedBy] then need not hash the readable ids of all clients to find the customer's entry.
+func (s *Set) WithTypedKey(r Raise, typed string) Raise {
+	key := schema.ClientInName(typed)
+	if slices.Contains(s.Aliases(key), r.Client) {
+		r.Client = key
+	}
+	return r
+}
+
 // planOf returns the entry of a raise's customer, which need not exist, and the tier that the rules give it, or "".
 func (s *Set) planOf(r *raise) (customer entity, tier string) {
 	switch r.subject {
@@ -138,7 +149,10 @@ func (s *Set) planOf(r *raise) (customer entity, tier string) {
 	case ofIP:
 		customer = s.clientNamed(r.IP, nil)
 	default:
-		customer = s.clientNamed(r.Client, s.clientsBehind(r.Client))
+		customer = s.clientNamed(r.Client, nil)
+		if !customer.exists() {
+			customer = s.clients.get(s.clientBehind(r.Client))
+		}
 	}
 	if !customer.exists() {
 		return customer, ""
@@ -147,19 +161,6 @@ func (s *Set) planOf(r *raise) (customer entity, tier string) {
 		return customer, account.tierName()
 	}
 	return customer, customer.tierName()
-}
-
-// clientsBehind returns the ids of the clients by their hashed and hidden names, if name is such a name. It then has
-// to visit every client.
-func (s *Set) clientsBehind(name string) map[string]string {
-	if !strings.HasPrefix(name, HashedPrefix) && !keyname.IsHidden(name) {
-		return nil
-	}
-	r := &CounterReader{set: s, keysByHash: map[string]string{}}
-	for id := range s.clients.table.Names() {
-		r.learnKey(id)
-	}
-	return r.keysByHash
 }
 
 // appliesTo reports whether the counters of a rule can have the raise's customer in their names.

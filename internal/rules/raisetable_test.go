@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -67,6 +68,27 @@ func TestARaiseDoesNotVisitTheOthers(t *testing.T) {
 	}
 	if first, last := allocations(10), allocations(1000); last > first+100 { // the trees get deeper
 		t.Errorf("a raise takes %v allocations at first, and %v at last", first, last)
+	}
+}
+
+func TestAHiddenRaiseFindsItsEntryWithoutHashingTheOthers(t *testing.T) {
+	bodies := map[EntityName][]byte{}
+	for n := range 200 {
+		bodies[EntityName{Kind: ClientEntity, Name: raiseOfCustomer(n).Client}] = []byte(`{"tier":"pro"}`)
+	}
+	set, _ := new(Set).WithLenient(bodies)
+	for n, wantTier := range map[int]string{7: "pro", 200: ""} {
+		typed := raiseOfCustomer(n)
+		stored := typed
+		stored.Client = keyname.Hide(typed.Client)
+		if _, tier := set.planOf(newRaise(stored)); tier != wantTier {
+			t.Errorf("by its hidden name, customer %d has the tier %q", n, tier)
+		}
+		var tier string
+		allocations := testing.AllocsPerRun(5, func() { _, tier = set.planOf(newRaise(set.WithTypedKey(stored, typed.Name()))) })
+		if tier != wantTier || allocations > 20 {
+			t.Errorf("customer %d has the tier %q, after %v allocations", n, tier, allocations)
+		}
 	}
 }
 

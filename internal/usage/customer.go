@@ -214,9 +214,9 @@ func keysOf(set *rules.Set, account string) (keys []status.Subject, count int) {
 		return nil, 0
 	}
 	var names []string
-	for client := range rules.Customers(set, rules.ClientEntity) {
-		if client.Account == account {
-			names = append(names, client.Name)
+	for of, name := range rules.KeysOfAccounts(set) {
+		if of == account {
+			names = append(names, name)
 		}
 	}
 	slices.Sort(names)

@@ -54,7 +54,7 @@ func (b *Book) PutRaise(name string, body []byte, p live.Precondition) (Written,
 		if err != nil {
 			return Written{}, err
 		}
-		if err := b.checkRaise(raise); err != nil {
+		if err := b.checkRaise(b.Rules().WithTypedKey(raise, name)); err != nil {
 			return Written{}, err
 		}
 		raise.Author = p.Author

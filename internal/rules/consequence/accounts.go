@@ -88,9 +88,9 @@ func (c *change) checkDeletedAccounts() {
 	for _, name := range c.accounts.deleted {
 		keys[name] = 0
 	}
-	for client := range rules.Customers(c.after, rules.ClientEntity) {
-		if _, deleted := keys[client.Account]; deleted {
-			keys[client.Account]++
+	for account := range rules.KeysOfAccounts(c.after) {
+		if _, deleted := keys[account]; deleted {
+			keys[account]++
 		}
 	}
 	for name, count := range keys {

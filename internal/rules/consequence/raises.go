@@ -15,14 +15,15 @@ import (
 )
 
 // OfRaise describes how a raise begins, changes or ends, in whole sentences. was is nil for a new raise, and is is nil
-// for one that ends. findUsed is called only if the raise applies to no rule, so it may be slow.
-func OfRaise(set *rules.Set, was, is *rules.Raise, now time.Time, findUsed func() UsedLimits) Report {
+// for one that ends. findUsed is called only if the raise applies to no rule, so it may be slow. typed is the
+// raise's name in the request.
+func OfRaise(set *rules.Set, typed string, was, is *rules.Raise, now time.Time, findUsed func() UsedLimits) Report {
 	set = set.At(now)
 	if is == nil {
-		return ofEndedRaise(set, was)
+		return ofEndedRaise(set, typed, was)
 	}
 	var r Report
-	limits, isNamed := set.LimitsRaisedBy(*is)
+	limits, isNamed := set.LimitsRaisedBy(set.WithTypedKey(*is, typed))
 	r.say("The limit %s will be at least %s until %s. Usage so far still counts.",
 		limitOf(is), numbersOf(is), is.Until.UTC().Format(time.RFC3339))
 	for _, l := range limits[:min(len(limits), maxLines)] {
@@ -64,9 +65,9 @@ func (r *Report) hideKey(set *rules.Set, raise *rules.Raise) {
 	}
 }
 
-func ofEndedRaise(set *rules.Set, was *rules.Raise) (r Report) {
+func ofEndedRaise(set *rules.Set, typed string, was *rules.Raise) (r Report) {
 	r.say("This ends the raise of the limit %s to %s. Usage so far still counts.", limitOf(was), numbersOf(was))
-	limits, _ := set.LimitsRaisedBy(*was)
+	limits, _ := set.LimitsRaisedBy(set.WithTypedKey(*was, typed))
 	for _, l := range limits[:min(len(limits), maxLines)] {
 		if l.Raised != l.Base {
 			r.say("%s, the limit returns from %s to %s.", placeOf(l.Base), describeNumbers(l.Raised), describeNumbers(l.Base))
