@@ -102,6 +102,7 @@ func (e *Editor) Change(c adminfront.Change) (adminfront.Outcome, error) {
 	if err := checkRaise(n, c, findUsed); err != nil {
 		return adminfront.Outcome{}, err
 	}
+	earlier := n.Rules()
 	written, err := e.write(n, c)
 	if err != nil {
 		failed := adminfront.Outcome{Confirmation: adminfront.Confirmation(written.Confirmation)}
@@ -110,7 +111,7 @@ func (e *Editor) Change(c adminfront.Change) (adminfront.Outcome, error) {
 		}
 		return failed, e.problemOf(n, adminfront.Entity{Kind: c.Entity.Kind, Name: cmp.Or(written.Name, c.Entity.Name)}, err)
 	}
-	outcome := outcomeOf(n, c, written, findUsed)
+	outcome := outcomeOf(n, earlier, c, written, findUsed)
 	if !c.DryRun {
 		consequence.LogWarnings(e.log, c.Author.String(), n.Rules().Hiding().LoggedTexts(outcome.Warnings))
 	}
@@ -123,7 +124,8 @@ func (e *Editor) write(n *node.Node, c adminfront.Change) (written rulebook.Writ
 		return written, live.ErrAbandoned
 	}
 	defer e.unlock()
-	record := func(written rulebook.Written) { e.logWrite(n.Rules(), c.Write, written) }
+	earlier := n.Rules()
+	record := func(written rulebook.Written) { e.logWrite(earlier, n.Rules(), c.Write, written) }
 	switch c.Method {
 	case http.MethodPatch:
 		return patch(n, c, record)
@@ -331,10 +333,10 @@ func someOf(names iter.Seq[string]) (some []string) {
 }
 
 // logWrite logs the changes of a PUT or DELETE.
-func (e *Editor) logWrite(set *rules.Set, w adminfront.Write, written rulebook.Written) {
+func (e *Editor) logWrite(earlier, set *rules.Set, w adminfront.Write, written rulebook.Written) {
 	by := w.Author.String()
 	name := rules.EntityName{Kind: rules.EntityKind(w.Entity.Kind), Name: written.Name}
-	changes := changesOf(set, name, written)
+	changes := changesOf(earlier, set, name, written)
 	if len(changes) == 0 {
 		logged, _ := hiding.Entity(name, nil, set.Hiding().Logged)
 		e.audit.Info("rules written without changes", "by", by, "entity", logged.String(), "etag", written.ETag)
@@ -343,15 +345,16 @@ func (e *Editor) logWrite(set *rules.Set, w adminfront.Write, written rulebook.W
 }
 
 // changesOf compares only the changed entity, because there may be a hundred thousand. If this
-// version cannot read the old body, the result has both bodies.
-func changesOf(set *rules.Set, name rules.EntityName, written rulebook.Written) []rules.Change {
+// version cannot read the old body, the result has both bodies. earlier and set are the rules before and after the write.
+func changesOf(earlier, set *rules.Set, name rules.EntityName, written rulebook.Written) []rules.Change {
 	if name.Kind == rules.RaiseEntity {
 		return []rules.Change{{Entity: name, From: string(written.Was), To: string(written.Is)}}
 	}
-	if name.Kind != rules.TierEntity { // a tier compiles faster with the help of its active version
+	if name.Kind != rules.TierEntity { // a large tier is slow to compile again
 		set = new(rules.Set)
+		earlier = set
 	}
-	was, is := withBody(set, name, written.Was), withBody(set, name, written.Is)
+	was, is := withBody(earlier, name, written.Was), withBody(set, name, written.Is)
 	if _, readable := was.Entity(name); !readable && written.Was != nil {
 		return []rules.Change{{Entity: name, From: string(written.Was), To: string(written.Is)}}
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
 )
 
-// outcomeOf describes a change that has been made or tried. findUsed is for a raise.
-func outcomeOf(n *node.Node, c adminfront.Change, written rulebook.Written, findUsed func() consequence.UsedLimits) adminfront.Outcome {
+// outcomeOf describes a change that has been made or tried. earlier has the rules before it. findUsed is for a raise.
+func outcomeOf(n *node.Node, earlier *rules.Set, c adminfront.Change, written rulebook.Written, findUsed func() consequence.UsedLimits) adminfront.Outcome {
 	name := rules.EntityName{Kind: rules.EntityKind(c.Entity.Kind), Name: written.Name}
 	o := adminfront.Outcome{
 		DryRun:       c.DryRun,
@@ -28,7 +28,7 @@ func outcomeOf(n *node.Node, c adminfront.Change, written rulebook.Written, find
 		o.ETag = written.ETag
 	}
 	if c.DryRun || c.Method == http.MethodPatch {
-		for _, change := range changesOf(n.Rules(), name, written) {
+		for _, change := range changesOf(earlier, n.Rules(), name, written) {
 			o.Changes = append(o.Changes, change.String())
 		}
 	}
@@ -38,7 +38,7 @@ func outcomeOf(n *node.Node, c adminfront.Change, written rulebook.Written, find
 		o.Effects = report.Effects
 		o.Warnings = report.Warnings
 	case concernsCustomers(name, written):
-		o.Effects, o.Warnings = consequencesOf(n.Rules(), name, written)
+		o.Effects, o.Warnings = consequencesOf(earlier, n.Rules(), name, written)
 	}
 	var ban rules.ListEntry
 	if name.Kind == rules.BlockedEntity && json.Unmarshal(written.Is, &ban) == nil {
@@ -58,8 +58,21 @@ func concernsCustomers(name rules.EntityName, written rulebook.Written) bool {
 
 // consequencesOf compares two sets that differ only in the written entity, so that it does not matter whether set has
 // the write, or has the writes of other nodes too.
-func consequencesOf(set *rules.Set, name rules.EntityName, written rulebook.Written) (effects, warnings []string) {
-	before, after := withBody(set, name, written.Was), withBody(set, name, written.Is)
+func consequencesOf(earlier, set *rules.Set, name rules.EntityName, written rulebook.Written) (effects, warnings []string) {
+	if name.Kind != rules.TierEntity || differsElsewhere(earlier, set, name) { // otherwise it has the old tier compiled
+		earlier = set
+	}
+	before, after := withBody(earlier.WithRaisesOf(set), name, written.Was), withBody(set, name, written.Is)
 	report := consequence.Of(before, after, time.Now())
 	return report.Effects, append(report.Warnings, after.WarningsAbout(name)...)
+}
+
+// differsElsewhere reports whether two sets differ in an entity other than the named one.
+func differsElsewhere(a, b *rules.Set, name rules.EntityName) bool {
+	for changed := range rules.Changed(a, b) {
+		if changed != name {
+			return true
+		}
+	}
+	return false
 }
