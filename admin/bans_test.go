@@ -3,6 +3,7 @@ package admin_test
 import (
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -79,6 +80,31 @@ func TestTheListOfBansIsBoundedAndLeavesOutPublishedLists(t *testing.T) {
 	}
 	if all := decoded[adminfront.BanList](t, n.expect(200, "GET", "/v1/bans?max=200", "")); len(all.Bans) != 121 {
 		t.Errorf("with max, got %d bans", len(all.Bans))
+	}
+}
+
+func TestTheBansWithAReason(t *testing.T) {
+	n := startHashing(t)
+	set, err := rules.Parse("rules.yaml", []byte(hashingRules+"blocked: [{account: a}, {account: file, reason: <ü> x}]"))
+	if err == nil {
+		_, err = n.ConfigureRules(set)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.expect(200, "PUT", "/v1/blocked/account=a", `{"reason":"<ü> x","until":"2099-01-01T00:00:00Z"}`) // the file's ban is longer
+	n.expect(201, "PUT", "/v1/blocked/account=b", `{"reason":"<ü> x"}`)
+	n.expect(201, "PUT", "/v1/blocked/account=c", `{"reason":"<ü> xy"}`)
+	n.expect(200, "PATCH", "/v1/blocked", `{"add":["198.51.100.1","198.51.100.2"],"reason":"drop"}`)
+	n.expect(200, "PATCH", "/v1/blocked", `{"add":["198.51.100.2"],"reason":"<ü> x","until":"2099-01-01T00:00:00Z"}`)
+	for reason, want := range map[string]string{"<ü> x": "account=a account=b ip=198.51.100.2", "ü": ""} {
+		var names []string
+		for _, e := range decoded[map[string][]rules.ListEntry](t, n.expect(200, "GET", "/v1/blocked?reason="+url.QueryEscape(reason), ""))["blocked"] {
+			names = append(names, e.Name())
+		}
+		if got := strings.Join(names, " "); got != want {
+			t.Errorf("%s: got %q, want %q", reason, got, want)
+		}
 	}
 }
 

@@ -1109,6 +1109,10 @@ paths:
       summary: Get all entries of the list blocked
       security: [{}, {adminToken: []}]
       parameters:
+        - name: reason
+          in: query
+          description: Selects the entries that have a manual ban or a published list's ban with this reason. An entry still shows its longest ban.
+          schema: {type: string}
         - $ref: '#/components/parameters/If-None-Match'
         - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/Range'

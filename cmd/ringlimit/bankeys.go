@@ -55,7 +55,7 @@ func withAddresses(entries []rules.ListEntry, ips []string, refusal error) ([]ru
 // entriesWithReason returns the keys that are banned for a reason. If the node has refused to lift the reason's list,
 // it returns the addresses too, or that refusal if one of their bans needs the role full.
 func entriesWithReason(ctx context.Context, node *apiclient.Client, reason string, refusal error) (entries []rules.ListEntry, err error) {
-	all, err := node.List(ctx, rules.BlockedEntity)
+	all, err := node.BlockedFor(ctx, reason)
 	if err != nil {
 		return nil, err
 	}

@@ -7,11 +7,11 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
+	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -113,14 +113,14 @@ func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry 
 		causes = append(causes, ruleFileUntil(a.RuleFileUntil))
 	}
 	if entry.IP != "" {
-		remaining, err := node.BlocksAround(cmd.Context(), entry.IP, time.Now())
+		remaining, err := node.BansAround(cmd.Context(), entry)
 		if err != nil {
 			fmt.Fprintln(c.stderr, "warning: cannot tell whether a wider network is banned too:", err)
 		}
-		for _, e := range remaining {
-			result.StillBlockedBy = append(result.StillBlockedBy, e.IP)
-			if e.IP != entry.IP {
-				causes = append(causes, e.IP)
+		for _, ip := range networksOf(remaining) {
+			result.StillBlockedBy = append(result.StillBlockedBy, ip)
+			if ip != entry.IP {
+				causes = append(causes, ip)
 			}
 		}
 	}
@@ -137,6 +137,18 @@ func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry 
 		}
 		fmt.Fprintf(w, "ended the ban of %s, but it is still banned by %s\n", subjectOf(entry), strings.Join(causes, " and "))
 	})
+}
+
+// networksOf returns the addresses and networks of the bans that have no other field, sorted.
+func networksOf(bans []adminfront.Ban) (networks []string) {
+	for _, ban := range bans {
+		ip, hasIP := strings.CutPrefix(ban.Entry, "ip=")
+		if hasIP && ban.Entry == (rules.ListEntry{IP: ip}).Name() {
+			networks = append(networks, ip)
+		}
+	}
+	slices.Sort(networks)
+	return slices.Compact(networks)
 }
 
 // errNotListed explains that unban found no entry, and names the other blocks that may deny the client.

@@ -94,7 +94,7 @@ func entriesAround(set *rules.Set, entry rules.ListEntry, key string, now time.T
 		req.Attributes = map[string]string{"account": entry.Account}
 	}
 	return slices.DeleteFunc(set.BlocksOf(&req, now), func(other rules.ListEntry) bool {
-		around, _ := address.ParsePrefix(other.IP)
+		around := set.NetworkOfBan(other.IP)
 		isNarrower := around.Bits() > network.Bits() || other.Route != "" && other.Route != entry.Route
 		return isNarrower || other.Name() == entry.Name()
 	})

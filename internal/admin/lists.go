@@ -1,6 +1,8 @@
 package admin
 
 import (
+	"encoding/json"
+
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -20,4 +22,15 @@ func listDocument(n *node.Node, of adminfront.Entity) (adminfront.Document, bool
 	body, etag, ok := n.ListEntry(name)
 	stored, _ := n.Rules().FindListEntry(name) // ok is false for an invalid name
 	return adminfront.Document{Body: body, ETag: etag, Name: stored.Name}, ok
+}
+
+// BlockedFor implements adminfront.Rules.
+func (e *Editor) BlockedFor(reason string) (adminfront.Document, error) {
+	n, err := e.get()
+	if err != nil {
+		return adminfront.Document{}, err
+	}
+	tag := n.RulesETag() // first; see Editor.All
+	body, err := json.Marshal(map[rules.EntityKind]any{rules.BlockedEntity: n.BlockedFor(reason)})
+	return adminfront.Document{ETag: tag, Body: body}, err
 }

@@ -30,13 +30,19 @@ func (c *Client) ChangeBlocks(ctx context.Context, change rules.BlockChange) (ch
 	return changed, err
 }
 
-// OwnBans returns the active bans of an entry of blocked. It returns none if the request fails.
-func (c *Client) OwnBans(ctx context.Context, entry rules.ListEntry) (bans []adminfront.Ban) {
-	body, _ := json.Marshal(adminfront.BanRequest{Action: adminfront.UnblockAction, Entry: entry.Name()}) // strings only
-	response, err := c.Send(ctx, Request{Method: http.MethodPost, Path: adminfront.BanPreviewPath, Body: body})
-	var preview adminfront.BanPreview
-	if err != nil || c.Decode(response.Body, &preview) != nil {
-		return nil
+// BansAround returns the active bans of an entry of blocked, and those of the wider entries that cover it.
+func (c *Client) BansAround(ctx context.Context, entry rules.ListEntry) ([]adminfront.Ban, error) {
+	body, err := c.Post(ctx, adminfront.BanPreviewPath, adminfront.BanRequest{Action: adminfront.UnblockAction, Entry: entry.Name()})
+	if err != nil {
+		return nil, err
 	}
-	return slices.DeleteFunc(preview.Bans, func(ban adminfront.Ban) bool { return ban.Entry != entry.Name() })
+	var preview adminfront.BanPreview
+	err = c.Decode(body, &preview)
+	return preview.Bans, err
+}
+
+// OwnBans returns the active bans of an entry of blocked. It returns none if the request fails.
+func (c *Client) OwnBans(ctx context.Context, entry rules.ListEntry) []adminfront.Ban {
+	bans, _ := c.BansAround(ctx, entry)
+	return slices.DeleteFunc(bans, func(ban adminfront.Ban) bool { return ban.Entry != entry.Name() })
 }

@@ -6,13 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/hiding"
@@ -28,7 +25,16 @@ func IsNotFound(err error) bool {
 
 // List returns the entries of blocked or exempt.
 func (c *Client) List(ctx context.Context, kind rules.EntityKind) ([]rules.ListEntry, error) {
-	body, err := c.Get(ctx, "/v1/"+string(kind))
+	return c.list(ctx, kind, "")
+}
+
+// BlockedFor returns the entries that a command has banned for a reason. A node of 0.8.0 returns all entries of blocked.
+func (c *Client) BlockedFor(ctx context.Context, reason string) ([]rules.ListEntry, error) {
+	return c.list(ctx, rules.BlockedEntity, "?reason="+url.QueryEscape(reason))
+}
+
+func (c *Client) list(ctx context.Context, kind rules.EntityKind, query string) ([]rules.ListEntry, error) {
+	body, err := c.Get(ctx, "/v1/"+string(kind)+query)
 	if err != nil {
 		return nil, err
 	}
@@ -80,30 +86,6 @@ func (c *Client) Unblock(ctx context.Context, e rules.ListEntry, liftFile bool) 
 		return Response{}, ErrOnlyInRuleFile
 	}
 	return c.Send(ctx, Request{Method: http.MethodDelete, Path: path, IfMatch: `"` + remaining.ETag + `"`})
-}
-
-// BlocksAround returns the blocks that deny all requests from an address or network at the given time.
-func (c *Client) BlocksAround(ctx context.Context, ip string, now time.Time) ([]rules.ListEntry, error) {
-	entries, err := c.List(ctx, rules.BlockedEntity)
-	if err != nil {
-		return nil, err
-	}
-	inner, _ := address.ParsePrefix(ip)
-	return slices.DeleteFunc(entries, func(e rules.ListEntry) bool {
-		outer := c.networkOf(e.IP)
-		covers := outer.Bits() <= inner.Bits() && outer.Contains(inner.Addr())
-		return !covers || e.Client != "" || e.Account != "" || e.Route != "" || e.Expired(now)
-	}), nil
-}
-
-// networkOf returns the network that an entry with this ip matches. A node widens an IPv6 address without
-// a prefix length to its IPv6 prefix.
-func (c *Client) networkOf(ip string) netip.Prefix {
-	network, _ := address.ParsePrefix(ip)
-	if network.Addr().Is6() && c.ipv6Prefix > 0 && !strings.Contains(ip, "/") {
-		return netip.PrefixFrom(network.Addr(), min(network.Bits(), c.ipv6Prefix))
-	}
-	return network
 }
 
 // addListBodies adds the entries of a list to bodies. It keeps their text, so that a field of a later version

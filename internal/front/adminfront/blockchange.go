@@ -13,7 +13,7 @@ const maxBlockChangeBody = 12 << 20
 func (s *server) blocked(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case isRead(r):
-		get(s.list(Blocked))(w, r)
+		get(s.listBlocked)(w, r)
 	case r.Method == http.MethodPatch:
 		s.changeBlocks(w, r)
 	default:

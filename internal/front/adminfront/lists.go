@@ -46,6 +46,21 @@ func (s *server) list(kind Kind) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) { s.serveEntity(w, r, Entity{Kind: kind}) }
 }
 
+// listBlocked serves the entries of blocked, or those with the parameter reason.
+func (s *server) listBlocked(w http.ResponseWriter, r *http.Request) {
+	reason := strings.TrimSpace(r.URL.Query().Get("reason"))
+	if reason == "" {
+		s.serveEntity(w, r, Entity{Kind: Blocked})
+		return
+	}
+	doc, err := s.Rules.BlockedFor(reason)
+	if err != nil {
+		refuse(w, err)
+		return
+	}
+	serveDocument(w, r, doc)
+}
+
 // RuleFileUntilHeader is in the response to the deletion of an entry of blocked or exempt if the rule file has the
 // same entry, which remains active. Its value is the end of that entry in RFC 3339 format, or [Forever].
 const RuleFileUntilHeader = "Ringlimit-Rule-File-Until"

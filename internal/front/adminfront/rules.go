@@ -34,6 +34,8 @@ type Rules interface {
 	// ChangeBlocks blocks or unblocks many addresses in one change. It returns the body of the response to
 	// PATCH /v1/blocked. The Document has no entity tag.
 	ChangeBlocks(w Write, body []byte) (Document, error)
+	// BlockedFor returns the body of GET /v1/blocked with only the entries that a command has banned for a reason.
+	BlockedFor(reason string) (Document, error)
 	// Bans returns the active bans of an entry of blocked.
 	Bans(entry string) []Ban
 	// PreviewBan says what a PUT or DELETE of an entry of blocked would do.

@@ -65,6 +65,7 @@ func (s *store) ChangeBlocks(w Write, _ []byte) (Document, error) {
 
 func (*store) Confirm() (Confirmation, error)            { return Confirmation{}, nil }
 func (*store) StoredKey(key string) string               { return key }
+func (*store) BlockedFor(string) (Document, error)       { return Document{}, nil }
 func (*store) Bans(string) []Ban                         { return nil }
 func (*store) PreviewBan(BanRequest) (BanPreview, error) { return BanPreview{}, nil }
 func (*store) ListBans(int) (BanList, error)             { return BanList{}, nil }

@@ -1,6 +1,8 @@
 package rulebook
 
 import (
+	"encoding/json"
+
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
@@ -24,6 +26,9 @@ func (b *Book) Bans(name rules.EntityName) []rules.Ban {
 	}
 	return b.rules.Bans(stored, b.now())
 }
+
+// BlockedFor returns the entries of blocked that a command has banned for a reason.
+func (b *Book) BlockedFor(reason string) []json.RawMessage { return b.rules.Store().BlockedFor(reason) }
 
 // PutListEntry adds or replaces an entry of blocked or exempt. The body is {} or has the fields until, reason and
 // secret. See [Book.ListEntry] for the name, and [Book.PutLimits] for when the change takes effect.

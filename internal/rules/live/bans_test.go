@@ -167,3 +167,20 @@ func TestThereIsRoomForAllStatedLimits(t *testing.T) {
 		t.Errorf("there is room for %d entries, but %d are needed", got, fromFile+tombstones)
 	}
 }
+
+func TestFindingAReasonDecodesNoOtherBan(t *testing.T) {
+	allocations := func(others int) float64 {
+		s := NewStore("a")
+		var ips []string
+		for i := range others {
+			ips = append(ips, fmt.Sprintf("192.0.2.%d", i))
+		}
+		slices.Sort(ips)
+		changeBlocks(t, s, rules.BlockChange{Add: ips, Reason: "drop"})
+		changeBlocks(t, s, rules.BlockChange{Add: []string{"198.51.100.1"}, Reason: "fraud"})
+		return testing.AllocsPerRun(5, func() { s.BlockedFor("fraud") })
+	}
+	if few, many := allocations(10), allocations(200); many > few+20 {
+		t.Errorf("a search takes %v allocations among few bans, and %v among many", few, many)
+	}
+}

@@ -73,7 +73,7 @@ func (s *Store) newBlockBatch(c rules.BlockChange, now time.Time) (*blockBatch, 
 	}
 	removed := slices.Clone(c.Remove)
 	if c.Replace {
-		removed = append(removed, s.blockedFor(c.Reason)...)
+		removed = append(removed, s.addressesBlockedFor(c.Reason)...)
 	}
 	slices.Sort(removed)
 	for _, ip := range slices.Compact(removed) {
@@ -86,21 +86,6 @@ func (s *Store) newBlockBatch(c rules.BlockChange, now time.Time) (*blockBatch, 
 	}
 	b.updateListRecord()
 	return b, nil
-}
-
-// blockedFor returns the addresses and networks that commands have blocked for a reason. s.mu is held.
-func (s *Store) blockedFor(reason string) (ips []string) {
-	hasReason := func(b commandBan) bool { return b.Reason == reason }
-	for name, stored := range s.entries.All {
-		if name.Kind != rules.BlockedEntity || stored.Body == nil {
-			continue
-		}
-		src := s.sourcesOf(name)
-		if slices.ContainsFunc(src.activeBans(time.Time{}), hasReason) {
-			ips = append(ips, bannedAddress(name.Kind, src.command))
-		}
-	}
-	return slices.DeleteFunc(ips, func(ip string) bool { return ip == "" })
 }
 
 // endsReason reports whether the change lifts all bans that have its reason, as "ringlimit unban --reason" does.
