@@ -119,7 +119,7 @@ func (r *Report) refuseWithoutNamespace(name string, used UsedLimits) {
 const minSimilarity = 0.5
 
 func ruleNames(set *rules.Set) (names []string) {
-	for rule := range set.Rules() {
+	for rule := range set.SampleRules() {
 		names = append(names, rule.Name)
 	}
 	return names
