@@ -13,7 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Ten million counters are measured by bench/: go run . table.
+// BenchmarkCounterSize in bench/features measures ten million counters.
 
 func BenchmarkDecideTenThousand(b *testing.B) { benchmarkDecide(b, 10_000) }
 func BenchmarkDecideMillion(b *testing.B)     { benchmarkDecide(b, 1_000_000) }

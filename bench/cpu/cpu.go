@@ -2,7 +2,6 @@
 package cpu
 
 import (
-	"runtime/metrics"
 	"syscall"
 	"time"
 
@@ -16,13 +15,6 @@ func Self() time.Duration {
 		return 0 // there is no such error for oneself
 	}
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
-}
-
-// Allocations is how many objects this process has allocated, ever.
-func Allocations() uint64 {
-	sample := []metrics.Sample{{Name: "/gc/heap/allocs:objects"}}
-	metrics.Read(sample)
-	return sample[0].Value.Uint64()
 }
 
 // Memory is what several processes have resident, in bytes.

@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/bench/internal/servers"
+	"github.com/ringlimit/ringlimit/bench/internal/traffic"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/testkit/senders"
 	"github.com/ringlimit/ringlimit/limiter"
 )
 
@@ -32,14 +34,16 @@ func measureRestart(ctx context.Context, cluster *servers.Cluster, size int) err
 	fmt.Printf("%d instances in one process, with %d checks/s each:\n", size, checksPerSecond)
 
 	var checks tally
-	stop := make(chan struct{})
-	var senders sync.WaitGroup
-	for _, rl := range instances {
-		senders.Go(func() { checks.send(ctx, rl, stop) })
-	}
-	err = restartUnderLoad(ctx, cluster, size)
-	close(stop)
-	senders.Wait()
+	sending, stop := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() {
+		senders.Run(sending, size, traffic.Staggered(time.Second/checksPerSecond), func(i int, isDue func() bool) {
+			checks.send(ctx, instances[i], isDue)
+		})
+	})
+	err = restartUnderLoad(ctx, cluster)
+	stop()
+	running.Wait()
 	if err != nil {
 		return err
 	}
@@ -65,8 +69,8 @@ func openInstances(ctx context.Context, n int) (instances []*limiter.Limiter, er
 	return instances, err
 }
 
-func restartUnderLoad(ctx context.Context, cluster *servers.Cluster, size int) error {
-	if err := printConnections(ctx, "before", size); err != nil {
+func restartUnderLoad(ctx context.Context, cluster *servers.Cluster) error {
+	if err := wait.Sleep(ctx, calmTime); err != nil {
 		return err
 	}
 	began := time.Now()
@@ -74,18 +78,5 @@ func restartUnderLoad(ctx context.Context, cluster *servers.Cluster, size int) e
 		return err
 	}
 	fmt.Printf("  rolling restart of %d servers: %.1f s\n", servers.Size, time.Since(began).Seconds())
-	return printConnections(ctx, "after", size)
-}
-
-// printConnections counts the connections after calmTime.
-func printConnections(ctx context.Context, when string, size int) error {
-	if err := wait.Sleep(ctx, calmTime); err != nil {
-		return err
-	}
-	connections, err := mostConnections()
-	if err != nil {
-		return err
-	}
-	fmt.Printf("  connections per instance and server, %s the restart: %.2f (target 2)\n", when, float64(connections)/float64(size))
-	return nil
+	return wait.Sleep(ctx, calmTime)
 }

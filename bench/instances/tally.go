@@ -40,16 +40,10 @@ type tally struct {
 	lost, tooHigh int // counters
 }
 
-// send makes checks through one instance until stop is closed.
-func (t *tally) send(ctx context.Context, rl *limiter.Limiter, stop <-chan struct{}) {
-	const interval = time.Second / checksPerSecond
+// send makes checks through one instance whenever one is due.
+func (t *tally) send(ctx context.Context, rl *limiter.Limiter, isDue func() bool) {
 	policy := declarePolicy(rl)
-	for pause := rand.N(interval); ; pause = interval {
-		select {
-		case <-time.After(pause):
-		case <-stop:
-			return
-		}
+	for isDue() {
 		key, began := rand.N(keys), time.Now()
 		v, err := policy.Allow(ctx, keyName(key))
 		t.add(key, &v, err, time.Since(began))

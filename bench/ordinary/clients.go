@@ -3,11 +3,15 @@ package main
 import (
 	"context"
 	"fmt"
+	"log"
 	"math/rand/v2"
 
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
+
+	pb "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
 	"github.com/ringlimit/ringlimit/client"
-	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -80,17 +84,44 @@ func (s *side) newGoClient() (traffic.Checker, error) {
 	}
 	s.cleanups = append(s.cleanups, c.Close)
 	return func(key string) (traffic.Outcome, error) {
-		v, err := c.Check(context.Background(), limit.Request{Key: key})
+		return traffic.OutcomeOf(c.Check(context.Background(), limit.Request{Key: key}))
+	}, nil
+}
+
+// startUnaryGRPC has all callers share one connection to each node, and sends each check to a random node.
+func startUnaryGRPC(ctx context.Context, s *side, w *workload) error {
+	if err := s.startNodes(ctx, w); err != nil {
+		return err
+	}
+	var nodes []pb.RateLimiterClient
+	for _, n := range s.nodes {
+		conn, err := grpc.NewClient(n.GRPC, grpc.WithTransportCredentials(insecure.NewCredentials()))
+		if err != nil {
+			return err
+		}
+		s.cleanups = append(s.cleanups, func() {
+			if err := conn.Close(); err != nil {
+				log.Print(err)
+			}
+		})
+		nodes = append(nodes, pb.NewRateLimiterClient(conn))
+	}
+	check := func(key string) (traffic.Outcome, error) {
+		ctx, cancel := context.WithTimeout(ctx, traffic.CallTimeout)
+		defer cancel()
+		v, err := nodes[rand.N(len(nodes))].Check(ctx, &pb.CheckRequest{Key: key})
 		switch {
 		case err != nil:
 			return 0, err
-		case v.Source == limit.SourceFallback:
+		case v.GetSource() == pb.Source_SOURCE_FALLBACK:
 			return traffic.FellBack, nil
-		case !v.Allowed:
+		case !v.GetAllowed():
 			return traffic.Denied, nil
-		case !verdicts.ByOwner(v.Source):
-			return 0, fmt.Errorf("no rule applies to the key %s", key)
+		case v.GetSource() != pb.Source_SOURCE_OWNER:
+			return 0, fmt.Errorf("unexpected answer: %v", v)
 		}
 		return traffic.Allowed, nil
-	}, nil
+	}
+	s.addCallers(w, func() traffic.Checker { return check })
+	return nil
 }

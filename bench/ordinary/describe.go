@@ -28,8 +28,8 @@ func programVersions(ctx context.Context, tables []table) (versions []string) {
 // describe says how the figures were measured.
 func (o *options) describe() string {
 	settings := "default settings"
-	if changes := slices.Concat(o.subject.env, o.subject.flags); len(changes) > 0 {
-		settings = "`" + strings.Join(changes, " ") + "`"
+	if len(o.subject.env) > 0 {
+		settings = "`" + strings.Join(o.subject.env, " ") + "`"
 	}
 	transport := "without TLS except for the production rules"
 	if o.tls {

@@ -5,12 +5,10 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/ringlimit/ringlimit/bench/cpu"
-	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
 )
 
@@ -41,7 +39,7 @@ func measure(ctx context.Context, opts *options, dir string, w *workload, sides 
 			if w.saturated() {
 				s.warm(ctx, w, t.Keys)
 			}
-			if err := s.takeTurn(ctx, opts, t); err != nil {
+			if err := s.takeTurn(ctx, t); err != nil {
 				return fmt.Errorf("%s: %w", s.title, err)
 			}
 		}
@@ -76,14 +74,12 @@ func (s *side) warm(ctx context.Context, w *workload, keys traffic.KeyRange) {
 	s.warmUp.Add(traffic.CheckEach(ctx, keys, checkers))
 }
 
-func (s *side) takeTurn(ctx context.Context, opts *options, t traffic.Turn) error {
+func (s *side) takeTurn(ctx context.Context, t traffic.Turn) error {
 	before, err := s.allowedInMetrics(ctx)
 	if err != nil {
 		return err
 	}
-	awaitProfiles := s.startProfiles(ctx, opts.profiles, traffic.LeadIn+t.Slice)
 	sample, tally, err := t.Run(ctx, s.checkers, s.usage)
-	profileErr := awaitProfiles()
 	if err != nil {
 		return err
 	}
@@ -96,7 +92,7 @@ func (s *side) takeTurn(ctx context.Context, opts *options, t traffic.Turn) erro
 	}
 	s.samples = append(s.samples, sample)
 	s.tally.Add(tally)
-	return profileErr
+	return nil
 }
 
 // allowedInMetrics returns the checks that the owners have allowed, if the side hides fallbacks.
@@ -113,9 +109,4 @@ func (s *side) allowedInMetrics(ctx context.Context) (checkCounts, error) {
 		counts.add(metrics)
 	}
 	return counts, nil
-}
-
-// startProfiles profiles the nodes unless dir is empty. The returned function waits for the files.
-func (s *side) startProfiles(ctx context.Context, dir string, length time.Duration) (wait func() error) {
-	return testbed.StartProfiles(ctx, s.nodes, dir, s.name, len(s.samples)+1, length)
 }

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 	"github.com/ringlimit/ringlimit/internal/testkit/promtext"
 )
@@ -15,8 +16,11 @@ const nodeCount = 3
 
 // startNodes starts a cluster of `ringlimit serve` whose only rule is the workload's token bucket.
 func (s *side) startNodes(ctx context.Context, w *workload) error {
-	const text = "tiers:\n  default:\n    - {name: api, algorithm: token_bucket, limit: %d, window: %.0fs}\n"
-	rules, err := s.bed().WriteFile("rules.yaml", fmt.Sprintf(text, w.limit, w.window.Seconds()))
+	rule := fmt.Sprintf("name: api, algorithm: token_bucket, limit: %d, window: %.0fs", w.limit, w.window.Seconds())
+	if w.kind == unreplicated {
+		rule += ", durability: none"
+	}
+	rules, err := s.bed().WriteFile("rules.yaml", "tiers: {default: [{"+rule+"}]}\n")
 	if err != nil {
 		return err
 	}
@@ -47,27 +51,26 @@ func (s *side) startCluster(ctx context.Context, command launch.Command) error {
 		}
 		command = command.With("RINGLIMIT_SECRET_FILE=" + secret)
 	}
-	command.Args = slices.Concat(command.Args, s.version.flags)
+	cluster := testbed.Cluster{Group: &s.group, Command: command}
 	for i := range nodeCount {
-		own, err := s.nodeVariables(fmt.Sprint("node-", i+1))
+		own, err := s.nodeVariables(i)
 		if err != nil {
 			return err
 		}
-		n, err := s.group.StartNode(ctx, command.With(own...).With(s.version.env...), s.nodes...)
-		if err != nil {
+		if err := cluster.Add(ctx, slices.Concat(own, s.version.env)...); err != nil {
 			return err
 		}
-		s.nodes = append(s.nodes, n)
-		s.servers = append(s.servers, n.PID())
+		s.servers = append(s.servers, cluster.Nodes[i].PID())
 	}
-	return launch.Settle(ctx, s.nodes, nodeCount, true)
+	s.nodes = cluster.Nodes
+	return cluster.Settle(ctx)
 }
 
-// nodeVariables returns the environment variables in which the next node differs from the others.
-func (s *side) nodeVariables(name string) ([]string, error) {
-	env := []string{"RINGLIMIT_NAME=" + name}
+// nodeVariables returns the environment variables in which a node differs from the others.
+func (s *side) nodeVariables(node int) ([]string, error) {
+	var env []string
 	if s.dataDirs {
-		env = append(env, "RINGLIMIT_DATA_DIR="+filepath.Join(s.dir, name))
+		env = append(env, "RINGLIMIT_DATA_DIR="+filepath.Join(s.dir, fmt.Sprint("data-", node)))
 	}
 	if s.roundTrip == 0 {
 		return env, nil

@@ -19,7 +19,6 @@ type options struct {
 	rounds   int
 	slice    time.Duration
 	tls      bool
-	profiles string // a directory
 	subject  version
 	baseline version // has no binary unless two versions take turns
 }
@@ -27,7 +26,6 @@ type options struct {
 // A version is a ringlimit program, and the settings in which it differs from the defaults.
 type version struct {
 	binary string
-	flags  []string
 	env    []string
 }
 
@@ -40,13 +38,8 @@ func parseOptions(args []string, usage io.Writer) (*options, error) {
 	flags.IntVar(&o.rounds, "rounds", 5, "the number of turns of each side")
 	flags.DurationVar(&o.slice, "slice", 800*time.Millisecond, "the measured time of a turn")
 	flags.BoolVar(&o.tls, "tls", false, "give the nodes a secret, so that they use TLS with each other")
-	flags.StringVar(&o.profiles, "profile", "", "save CPU profiles of the nodes in this `directory`")
 	flags.Func("binary", "the ringlimit `program` (default: built from this checkout)", program(&o.subject.binary))
 	flags.Func("baseline", "a second ringlimit `program` that takes turns with the first", program(&o.baseline.binary))
-	flags.Func("node-flag", "a `flag` for the nodes, such as --leases; not for the baseline (repeatable)", func(value string) error {
-		o.subject.flags = append(o.subject.flags, value)
-		return nil
-	})
 	flags.Func("node-env", "a `variable` for the nodes, such as GOGC=400; not for the baseline (repeatable)", func(value string) error {
 		if strings.Index(value, "=") < 1 || strings.HasPrefix(value, "-") {
 			return errors.New("must be NAME=value")

@@ -17,10 +17,10 @@ const (
 	monthlyQuota = 1_000_000 // of an account
 )
 
-// productionRules needs the token bucket's limit, window and other fields, and the two quotas.
+// productionRules needs the token bucket's limit and window, and the two quotas.
 const productionRules = `tiers:
   default:
-    - {name: rate, algorithm: token_bucket, limit: %d, window: %.0fs%s}
+    - {name: rate, algorithm: token_bucket, limit: %d, window: %.0fs}
     - {name: daily, algorithm: fixed_window, limit: %d, window: day}
     - {name: monthly, by: [account], algorithm: fixed_window, limit: %d, window: month}
 `
@@ -35,18 +35,10 @@ const productionSettings = `identity:
 // accountOf returns the account of a key. Ten keys share an account.
 func accountOf(key string) string { return key[:len(key)-1] }
 
-func startProduction(ctx context.Context, s *side, w *workload) error {
-	return s.startProductionNodes(ctx, w, "")
-}
-
-func startProductionAsync(ctx context.Context, s *side, w *workload) error {
-	return s.startProductionNodes(ctx, w, ", durability: async")
-}
-
-// startProductionNodes starts nodes with TLS between them, an API token and data directories. The callers send each
+// startProduction starts nodes with TLS between them, an API token and data directories. The callers send each
 // check to /v1/authorize on a random node, as a gateway would.
-func (s *side) startProductionNodes(ctx context.Context, w *workload, rateFields string) error {
-	rules, err := s.bed().WriteFile("rules.yaml", fmt.Sprintf(productionRules, w.limit, w.window.Seconds(), rateFields, dailyQuota, monthlyQuota))
+func startProduction(ctx context.Context, s *side, w *workload) error {
+	rules, err := s.bed().WriteFile("rules.yaml", fmt.Sprintf(productionRules, w.limit, w.window.Seconds(), dailyQuota, monthlyQuota))
 	if err != nil {
 		return err
 	}

@@ -23,6 +23,9 @@ func TestSetups(t *testing.T) {
 	for _, setup := range slices.Concat(steady.rows, gateways.rows) {
 		testSetup(t, &side{setup: setup, version: patient, tls: setup.name == "go"}, direct, true)
 	}
+	for _, setup := range firstWorkload(unreplicated).rows {
+		testSetup(t, &side{setup: setup, version: patient}, unreplicated, true)
+	}
 	for _, setup := range steady.references {
 		testSetup(t, &side{setup: setup}, direct, true)
 	}
@@ -30,9 +33,11 @@ func TestSetups(t *testing.T) {
 		testSetup(t, &side{setup: setup}, behindGateway, false)
 	}
 	quotas := firstWorkload(production)
-	for _, setup := range slices.Concat(quotas.rows, quotas.references) {
+	zones := quotas.rows[0]
+	zones.name += "-zones"
+	for _, setup := range slices.Concat(quotas.rows, []setup{zones}, quotas.references) {
 		s := &side{setup: setup, version: patient}
-		if setup.name == "production-async" || setup.name == "wait" {
+		if setup.name == zones.name || setup.name == "wait" {
 			s.roundTrip = time.Millisecond
 		}
 		testSetup(t, s, production, true)

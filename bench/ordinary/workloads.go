@@ -31,6 +31,7 @@ const (
 	direct        kind = iota // callers send checks to the servers
 	production                // the same, and each check also counts in two quotas
 	manyKeys                  // the same, and every key has a counter in memory
+	unreplicated              // like direct, with durability: none
 	behindGateway             // callers send requests to a gateway
 )
 
@@ -47,32 +48,22 @@ func workloads() []*workload {
 		anyNode = "ringlimit, HTTP to any node"
 		goAPI   = "ringlimit, Go client"
 		plain   = "ringlimit, defaults"
-		async   = "ringlimit, `async` on the limit per second"
 	)
 	return []*workload{{
 		title: "Production rules, 1,000 checks/s", kind: production,
 		limit: 10, window: time.Second, keys: 10_000, callers: 16, rate: 1000,
-		rows: []setup{
-			{name: "production", title: plain, start: startProduction},
-			{name: "production-async", title: async, start: startProductionAsync},
-		},
+		rows:       []setup{{name: "production", title: plain, start: startProduction}},
 		references: redisSetups(),
 	}, {
 		title: "Production rules, 64 callers", kind: production,
 		limit: 10, window: time.Second, keys: 10_000, callers: 64,
-		rows: []setup{
-			{name: "production-saturated", title: plain, start: startProduction},
-			{name: "production-async-saturated", title: async, start: startProductionAsync},
-		},
+		rows:       []setup{{name: "production-saturated", title: plain, start: startProduction}},
 		references: redisSetups(),
 	}, {
 		// Only a Redis with a replica has servers that can be apart.
 		title: "Production rules, 1,000 checks/s, 1 ms between servers", kind: production,
 		limit: 10, window: time.Second, keys: 10_000, callers: 16, rate: 1000, roundTrip: time.Millisecond,
-		rows: []setup{
-			{name: "production-zones", title: plain, start: startProduction},
-			{name: "production-async-zones", title: async, start: startProductionAsync},
-		},
+		rows:       []setup{{name: "production-zones", title: plain, start: startProduction}},
 		references: slices.DeleteFunc(redisSetups(), func(s setup) bool { return s.name != "wait" }),
 	}, {
 		title: "100 per minute, 1,000 checks/s",
@@ -96,6 +87,14 @@ func workloads() []*workload {
 			{name: "go-saturated", title: goAPI, start: startGoClient},
 		},
 		references: redisSetups(),
+	}, {
+		// Without replication, these rows differ only in how the checks reach the nodes.
+		title: "100 per minute with `durability: none`, 64 callers", kind: unreplicated,
+		limit: 100, window: time.Minute, keys: 10_000, callers: 64,
+		rows: []setup{
+			{name: "stream", title: goAPI, start: startGoClient},
+			{name: "unary", title: "ringlimit, unary gRPC to any node", start: startUnaryGRPC},
+		},
 	}, {
 		// A token takes 14 minutes to come back, so no counter expires during the run. Each side needs long to
 		// create its counters, so pipelining is left out: at this rate, few checks would share a pipeline.

@@ -1,3 +1,4 @@
+// Package report has the statistics, the number formats and the tables of the benchmarks.
 package report
 
 import (
@@ -34,14 +35,4 @@ func Number(v float64) string {
 		return fmt.Sprintf("%.2f", v)
 	}
 	return fmt.Sprintf("%.2g", v)
-}
-
-// Duration is a time for people, to three digits.
-func Duration(d time.Duration) string {
-	for unit := time.Nanosecond; unit < time.Second; unit *= 10 {
-		if d < 1000*unit {
-			return d.Round(unit).String()
-		}
-	}
-	return d.Round(10 * time.Millisecond).String()
 }

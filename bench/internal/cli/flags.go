@@ -1,4 +1,4 @@
-// Package cli has the flags and the headings that the benchmarks have in common.
+// Package cli has the start, the flags and the headings that the benchmarks have in common.
 package cli
 
 import (

@@ -2,9 +2,13 @@ package traffic
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 
 	"github.com/dustin/go-humanize"
+
+	"github.com/ringlimit/ringlimit/internal/base/verdicts"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 // A Checker takes one token of a key. It returns an error if it gets no verdict in time.
@@ -19,12 +23,19 @@ const (
 	FellBack                // the owner did not answer within the nodes' timeout
 )
 
-// OutcomeOf is for checkers that return an error if a check falls back.
-func OutcomeOf(allowed bool, err error) (Outcome, error) {
-	if !allowed {
-		return Denied, err
+// OutcomeOf classifies the result of a check through the Go client or a node.
+func OutcomeOf(v limit.Verdict, err error) (Outcome, error) {
+	switch {
+	case err != nil:
+		return 0, err
+	case v.Source == limit.SourceFallback:
+		return FellBack, nil
+	case !v.Allowed:
+		return Denied, nil
+	case !verdicts.ByOwner(v.Source):
+		return 0, errors.New("no rule applies to the key")
 	}
-	return Allowed, err
+	return Allowed, nil
 }
 
 // A Tally counts checks by how they ended. Every check of a workload should be allowed.

@@ -30,10 +30,6 @@ type Turn struct {
 	MaxChecks int64 // ends the turn early; 0 means no limit
 	Evenly    bool  // every key gets a check before any key gets another
 	Bursts    bool  // a key gets five checks in quick succession
-
-	// These are for checks that take less time than making a name or reading the clock.
-	Names     *load.Keys // replaces Keys and Seed in the choice of keys
-	TimeEvery int        // a caller times one in so many checks; 0 means all
 }
 
 // A KeyRange has the numbers of consecutive keys. See [load.Name].
@@ -41,9 +37,6 @@ type KeyRange struct{ First, Count int }
 
 // Key returns the key of the turn's nth check.
 func (t Turn) Key(n int64) string {
-	if t.Names != nil {
-		return t.Names.At(n)
-	}
 	if t.Evenly {
 		const stride = 7919 // a prime, so that the steps reach every key
 		return load.Name(t.Keys.First + int(n*stride%int64(t.Keys.Count)))
@@ -72,7 +65,7 @@ func (t Turn) Run(ctx context.Context, checkers []Checker, read func() (Usage, e
 		}
 	}
 
-	var started, measured atomic.Int64
+	var started atomic.Int64
 	var measuring atomic.Bool
 	tallies := make([]Tally, len(checkers))
 	latencies := make([][]time.Duration, len(checkers))
@@ -80,30 +73,20 @@ func (t Turn) Run(ctx context.Context, checkers []Checker, read func() (Usage, e
 		senders.Run(running, len(checkers), pace, func(i int, isDue func() bool) {
 			check := checkers[i]
 			var tally Tally
-			var checks int64
-			for sent := 0; isDue(); sent++ {
+			for isDue() {
 				n := started.Add(1)
 				if t.MaxChecks > 0 && n > t.MaxChecks {
 					stop()
 					break
 				}
 				key := t.Key(n)
-				timed := sent%max(1, t.TimeEvery) == 0
-				var began time.Time
-				if timed {
-					began = time.Now()
-				}
+				began := time.Now()
 				tally.Count(check(key))
-				if !measuring.Load() {
-					continue
-				}
-				checks++
-				if timed {
+				if measuring.Load() {
 					latencies[i] = append(latencies[i], time.Since(began))
 				}
 			}
 			tallies[i] = tally
-			measured.Add(checks)
 		})
 	})
 
@@ -123,7 +106,7 @@ func (t Turn) Run(ctx context.Context, checkers []Checker, read func() (Usage, e
 		return s, Tally{}, errors.New("no check ended within the slice; " + sum(tallies).String())
 	}
 	slices.Sort(sorted)
-	s.Checks = int(measured.Load())
+	s.Checks = len(sorted)
 	s.P50 = sorted[len(sorted)/2]
 	s.P99 = sorted[len(sorted)*99/100]
 	return s, sum(tallies), nil
@@ -145,6 +128,16 @@ func (t Turn) pace(ctx context.Context, due chan<- bool) {
 		case <-ctx.Done():
 			return
 		}
+	}
+}
+
+// Staggered is like [senders.Every], but each sender starts at a random time, so that they do not all send at once.
+func Staggered(interval time.Duration) senders.Pace {
+	return func(ctx context.Context) func() bool {
+		if err := wait.Sleep(ctx, rand.N(interval)); err != nil {
+			return func() bool { return false }
+		}
+		return senders.Every(interval)(ctx)
 	}
 }
 

@@ -112,14 +112,14 @@ func TestBurstsHaveFiveChecksOfEachKey(t *testing.T) {
 	}
 }
 
-// All checks of the slice count, although only some are timed.
-func TestTurnTimesSomeChecks(t *testing.T) {
+// The checks of the slice count, and those of the lead-in do not.
+func TestTurnCountsTheSlice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		check := func(string) (Outcome, error) {
 			time.Sleep(8 * time.Millisecond)
 			return Allowed, nil
 		}
-		turn := Turn{Names: load.NewKeys(10), Slice: 800 * time.Millisecond, TimeEvery: 8}
+		turn := Turn{Keys: KeyRange{Count: 10}, Slice: 800 * time.Millisecond}
 		s, _, err := turn.Run(t.Context(), []Checker{check, check}, func() (Usage, error) { return Usage{}, nil })
 		if err != nil || s.Checks != 200 || s.P50 != 8*time.Millisecond {
 			t.Errorf("%+v, %v; want 200 checks of 8 ms", s, err)
