@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -9,9 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
-	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/bench/internal/traffic"
+	"github.com/ringlimit/ringlimit/internal/testkit/senders"
 )
 
 const (
@@ -21,27 +21,18 @@ const (
 
 // sendChecks sends every node its checks for measuredTime.
 func (f *fleet) sendChecks(ctx context.Context) error {
-	senders, ctx := errgroup.WithContext(ctx)
-	for node := range f.size {
-		senders.Go(func() error { return sendChecksTo(ctx, node) })
-	}
-	return senders.Wait()
-}
-
-func sendChecksTo(ctx context.Context, node int) error {
-	const interval = time.Second / checksPerSecond
-	if err := wait.Sleep(ctx, rand.N(interval)); err != nil { // so that the nodes do not get their checks at the same moments
-		return err
-	}
-	ticker := time.NewTicker(interval)
-	defer ticker.Stop()
-	for range measuredTime / interval {
-		if err := check(ctx, node); err != nil {
-			return fmt.Errorf("node %d: %w", node, err)
+	sending, stop := context.WithTimeout(ctx, measuredTime)
+	defer stop()
+	errs := make([]error, f.size)
+	senders.Run(sending, f.size, traffic.Staggered(time.Second/checksPerSecond), func(node int, isDue func() bool) {
+		for isDue() {
+			if err := check(ctx, node); err != nil {
+				errs[node] = fmt.Errorf("node %d: %w", node, err)
+				stop()
+			}
 		}
-		<-ticker.C
-	}
-	return nil
+	})
+	return errors.Join(errs...)
 }
 
 func check(ctx context.Context, node int) error {

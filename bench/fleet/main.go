@@ -17,10 +17,9 @@ import (
 	"fmt"
 	"log"
 	"os"
-	"os/signal"
-	"syscall"
 	"time"
 
+	"github.com/ringlimit/ringlimit/bench/internal/cli"
 	"github.com/ringlimit/ringlimit/bench/internal/servers"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
@@ -49,14 +48,10 @@ func main() {
 	if *size < seedNodes || *size > 1000 {
 		log.Fatalf("--nodes: %d is not from 3 to 1000", *size)
 	}
-	if err := run(*binary, *kind, *size, *timeout); err != nil {
-		log.Fatal(err)
-	}
+	cli.Main(func(ctx context.Context) error { return run(ctx, *binary, *kind, *size, *timeout) })
 }
 
-func run(binary, kind string, size int, timeout time.Duration) error {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
+func run(ctx context.Context, binary, kind string, size int, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	f := &fleet{binary: binary, kind: kind, size: size}

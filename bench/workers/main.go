@@ -11,10 +11,8 @@ import (
 	"fmt"
 	"log"
 	"os"
-	"os/signal"
 	"slices"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/ringlimit/ringlimit/bench/internal/cli"
@@ -29,8 +27,6 @@ const stagger = 530 * time.Millisecond
 
 type options struct {
 	sides, scenarios []string
-	duration         time.Duration
-	binary           string
 }
 
 func main() {
@@ -44,39 +40,26 @@ func main() {
 	}
 	flag.Func("sides", fmt.Sprint("the `sides` to measure, separated by commas; default ", opts.sides), cli.Subset(&opts.sides))
 	flag.Func("only", fmt.Sprint("the `scenarios` to run, separated by commas; default ", opts.scenarios), cli.Subset(&opts.scenarios))
-	flag.DurationVar(&opts.duration, "duration", shortestRun, "how long the long scenarios run")
-	flag.StringVar(&opts.binary, "binary", "", "the ringlimit `program`; by default, it is built from the checkout")
 	isWorker := flag.Bool("worker", false, "be a Go worker; the benchmark passes this flag to itself")
 	flag.Parse()
 	if *isWorker {
 		work(flag.Arg(0))
 		return
 	}
-	if opts.duration < shortestRun {
-		log.Fatalf("--duration: %v is too short for a large call; expected at least %v", opts.duration, shortestRun)
-	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := run(ctx, opts)
-	stop()
-	if err != nil {
-		log.Fatal(err)
-	}
+	cli.Main(func(ctx context.Context) error {
+		return cli.InTempDir(func(dir string) error { return run(ctx, opts, dir) })
+	})
 }
 
 // run measures all sides at the same time, and prints the table. If a trial fails, the others go on.
-func run(ctx context.Context, opts options) error {
+func run(ctx context.Context, opts options, dir string) error {
 	machine := cli.DescribeMachine()
 	chosenSides := slices.DeleteFunc(sides(), func(s side) bool { return !slices.Contains(opts.sides, s.name) })
 	chosenScenarios := slices.DeleteFunc(scenarios(), func(s scenario) bool { return !slices.Contains(opts.scenarios, s.name) })
 
-	dir, err := os.MkdirTemp("", "ringlimit-bench-")
-	if err != nil {
-		return err
-	}
-	defer func() { _ = os.RemoveAll(dir) }()
 	bed := testbed.Bed{Dir: dir, Group: new(launch.Group)}
 	defer bed.Group.Kill()
-	stores := &stores{bed: bed, ringlimit: opts.binary}
+	stores := &stores{bed: bed}
 
 	var trials []*trial
 	for _, s := range chosenSides {
@@ -100,10 +83,10 @@ func run(ctx context.Context, opts options) error {
 	next := time.Now()
 	for side := range slices.Chunk(trials, max(len(chosenScenarios), 1)) {
 		start := next
-		running.Go(func() { runSide(ctx, side, start, opts.duration) })
+		running.Go(func() { runSide(ctx, side, start) })
 		next = next.Add(time.Duration(len(side)) * stagger)
 	}
-	handoffErr := stores.handOffUntil(ctx, next.Add(opts.duration))
+	handoffErr := stores.handOffUntil(ctx, next.Add(longRun))
 	running.Wait()
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -114,7 +97,7 @@ func run(ctx context.Context, opts options) error {
 		}
 	}
 
-	fmt.Printf("%s; %v\n\n", machine, opts.duration)
+	fmt.Printf("%s; %v\n\n", machine, longRun)
 	table := tableOf(chosenSides, chosenScenarios, trials)
 	errs := []error{table.Write(os.Stdout)}
 	for _, t := range trials {
@@ -125,14 +108,14 @@ func run(ctx context.Context, opts options) error {
 
 // runSide runs the long trials together, and meanwhile the short trials one after the other. Those make the most calls, and
 // together they would leave a small machine no CPU time to spare.
-func runSide(ctx context.Context, trials []*trial, start time.Time, duration time.Duration) {
+func runSide(ctx context.Context, trials []*trial, start time.Time) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	for _, t := range trials {
 		_ = wait.Sleep(ctx, time.Until(start))
 		start = start.Add(stagger)
 		if t.scenario.length == 0 {
-			running.Go(func() { t.run(ctx, duration) })
+			running.Go(func() { t.run(ctx, longRun) })
 		}
 	}
 	for _, t := range trials {

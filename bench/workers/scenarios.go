@@ -15,8 +15,8 @@ const (
 )
 
 const (
-	// shortestRun has room for a first window that fills the limit, and for a large call with the window that follows it.
-	shortestRun     = 210 * time.Second
+	// longRun has room for a first window that fills the limit, and for a large call with the window that follows it.
+	longRun         = 210 * time.Second
 	handoffInterval = 20 * time.Second
 	batches         = 3 // they are a scenario's first processes
 )

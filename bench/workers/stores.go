@@ -20,10 +20,10 @@ type stores struct {
 	ringlimit string // the program
 
 	redis  string
-	steady *cluster
+	steady *testbed.Cluster
 	// moving has a node that owns nothing, which the workers call, and a single owner. To replace that owner moves every
 	// counter, whereas a rolling restart would move a counter only now and then.
-	moving *cluster
+	moving *testbed.Cluster
 }
 
 func (s *stores) addresses(ctx context.Context, p protocol, hasHandoffs bool) (addresses []string, err error) {
@@ -62,29 +62,25 @@ func (s *stores) startRedis(ctx context.Context) error {
 
 func (s *stores) startSteady(ctx context.Context) ([]launch.Node, error) {
 	if s.steady != nil {
-		return s.steady.nodes, nil
+		return s.steady.Nodes, nil
 	}
 	s.steady = s.newCluster()
-	for range clusterSize {
-		if err := s.steady.add(ctx); err != nil {
-			return nil, err
-		}
-	}
-	return s.steady.nodes, launch.Settle(ctx, s.steady.nodes, clusterSize, true)
+	err := s.steady.Grow(ctx, clusterSize)
+	return s.steady.Nodes, err
 }
 
 func (s *stores) startMoving(ctx context.Context) ([]launch.Node, error) {
 	if s.moving != nil {
-		return s.moving.nodes[1:], nil
+		return s.moving.Nodes[1:], nil
 	}
 	s.moving = s.newCluster()
-	if err := s.moving.add(ctx); err != nil {
+	if err := s.moving.Add(ctx); err != nil {
 		return nil, err
 	}
-	if err := s.moving.add(ctx, "RINGLIMIT_OWNER=false"); err != nil {
+	if err := s.moving.Add(ctx, "RINGLIMIT_OWNER=false"); err != nil {
 		return nil, err
 	}
-	return s.moving.nodes[1:], launch.Settle(ctx, s.moving.nodes, 2, false)
+	return s.moving.Nodes[1:], launch.Settle(ctx, s.moving.Nodes, 2, false)
 }
 
 // handOffUntil replaces the owner of the moving cluster again and again.
@@ -96,47 +92,26 @@ func (s *stores) handOffUntil(ctx context.Context, end time.Time) error {
 		if err := wait.Sleep(ctx, time.Until(next)); err != nil {
 			return err
 		}
-		if err := s.moving.replaceFirst(ctx); err != nil {
+		if err := replaceFirst(ctx, s.moving); err != nil {
 			return fmt.Errorf("replacing the owner: %w", err)
 		}
 	}
 	return nil
 }
 
-type cluster struct {
-	group   *launch.Group
-	command launch.Command
-	nodes   []launch.Node
-	started int
-}
-
-func (s *stores) newCluster() *cluster {
-	return &cluster{group: s.bed.Group, command: launch.Serve(s.ringlimit).With("RINGLIMIT_SECRET=" + rand.Text())}
-}
-
-func (c *cluster) add(ctx context.Context, env ...string) error {
-	c.started++
-	command := c.command.With(fmt.Sprint("RINGLIMIT_NAME=node-", c.started)).With(env...)
-	n, err := c.group.StartNode(ctx, command, c.nodes...)
-	if err != nil {
-		return err
-	}
-	c.nodes = append(c.nodes, n)
-	return nil
+func (s *stores) newCluster() *testbed.Cluster {
+	return &testbed.Cluster{Group: s.bed.Group, Command: launch.Serve(s.ringlimit).With("RINGLIMIT_SECRET=" + rand.Text())}
 }
 
 // replaceFirst starts a node, and then stops the first node gracefully. The new node takes its place in the list.
-func (c *cluster) replaceFirst(ctx context.Context) error {
-	if err := c.add(ctx); err != nil {
+func replaceFirst(ctx context.Context, c *testbed.Cluster) error {
+	if err := c.Grow(ctx, 1); err != nil {
 		return err
 	}
-	if err := launch.Settle(ctx, c.nodes, len(c.nodes), true); err != nil {
-		return err
-	}
-	old := c.nodes[0]
-	last := len(c.nodes) - 1
-	c.nodes[0] = c.nodes[last]
-	c.nodes = c.nodes[:last]
+	old := c.Nodes[0]
+	last := len(c.Nodes) - 1
+	c.Nodes[0] = c.Nodes[last]
+	c.Nodes = c.Nodes[:last]
 	if err := old.Signal(syscall.SIGINT); err != nil {
 		return err
 	}
