@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/dustin/go-humanize"
-	"github.com/goccy/go-yaml/ast"
+	"go.yaml.in/yaml/v4"
 )
 
 // Bounds on a scenario: a run is bounded in count and time by them.
@@ -33,7 +33,7 @@ const defaultPatience = 2 * time.Second
 // compiler turns a file into a Scenario and collects what is wrong with it.
 type compiler struct {
 	name      string
-	root      ast.Node
+	root      *yaml.Node
 	slow      bool // the network can delay
 	loopback  bool // the nodes share this machine's network
 	other     bool // the nodes begin as another program
@@ -54,12 +54,12 @@ type compiler struct {
 
 // wrong reports a problem at a path such as $.steps[3].join.
 func (c *compiler) wrong(path, problem string, args ...any) {
-	p := find(c.root, path).GetToken().Position
+	p := find(c.root, path)
 	field := strings.TrimPrefix(strings.TrimPrefix(path, "$"), ".")
 	c.problems = append(c.problems, fmt.Errorf("%s:%d:%d: %s: %s", c.name, p.Line, p.Column, field, fmt.Sprintf(problem, args...)))
 }
 
-func (c *compiler) line(path string) int { return find(c.root, path).GetToken().Position.Line }
+func (c *compiler) line(path string) int { return find(c.root, path).Line }
 
 func (c *compiler) scenario(f *file) *Scenario {
 	c.slow, c.other = Net(f.Network) == Switched, f.From != ""

@@ -1,13 +1,15 @@
 package scenario
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 
-	"github.com/goccy/go-yaml"
-	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/parser"
+	"go.yaml.in/yaml/v4"
+
+	"github.com/ringlimit/ringlimit/internal/files/yamlfile"
 )
 
 // maxBytes is far above what a scenario needs.
@@ -257,18 +259,18 @@ func Read(name string, data []byte) (*Scenario, error) {
 	if len(data) > maxBytes {
 		return nil, fmt.Errorf("%s: is larger than %d bytes", name, maxBytes)
 	}
-	tree, err := parser.ParseBytes(data, 0)
-	if err != nil {
-		return nil, placed(name, err)
+	doc, err := yamlfile.Load(data, yamlfile.Size{Values: maxBytes, Bytes: maxBytes, Depth: 32})
+	if err := cmp.Or(err, doc.Rest); err != nil {
+		return nil, fmt.Errorf("%s:%w", name, err)
 	}
-	if len(tree.Docs) != 1 || tree.Docs[0].Body == nil {
+	if doc.Root == nil {
 		return nil, fmt.Errorf("%s: must hold one scenario", name)
 	}
 	var f file
-	if err := yaml.NodeToValue(tree.Docs[0].Body, &f, yaml.Strict()); err != nil {
+	if err := doc.Root.Load(&f, yaml.WithKnownFields(), yaml.WithUniqueKeys()); err != nil {
 		return nil, placed(name, err)
 	}
-	c := &compiler{name: name, root: tree.Docs[0].Body}
+	c := &compiler{name: name, root: doc.Root}
 	s := c.scenario(&f)
 	s.Name = title(name)
 	return s, errors.Join(c.problems...)
@@ -282,24 +284,27 @@ func title(name string) string {
 
 // placed puts file and line before what the YAML library says.
 func placed(name string, err error) error {
-	var at yaml.Error
-	if errors.As(err, &at) {
-		p := at.GetToken().Position
-		return fmt.Errorf("%s:%d:%d: %s", name, p.Line, p.Column, at.GetMessage())
+	if at, ok := errors.AsType[*yaml.LoadError](err); ok {
+		return fmt.Errorf("%s:%d:%d: %s", name, at.Mark.Line, at.Mark.Column, at.Message)
 	}
 	return fmt.Errorf("%s: %w", name, err)
 }
 
 // find is the node at a path such as $.steps[3].join, or the nearest one above
 // it, for the error's sake.
-func find(root ast.Node, path string) ast.Node {
-	for path != "$" {
-		if p, err := yaml.PathString(path); err == nil {
-			if n, err := p.FilterNode(root); err == nil && n != nil {
-				return n
+func find(n *yaml.Node, path string) *yaml.Node {
+	for _, name := range strings.FieldsFunc(path, func(c rune) bool { return strings.ContainsRune("$.[]", c) }) {
+		parent := n
+		for i, child := range parent.Content {
+			isItem := parent.Kind == yaml.SequenceNode && strconv.Itoa(i) == name
+			isValue := parent.Kind == yaml.MappingNode && i%2 == 1 && parent.Content[i-1].Value == name
+			if isItem || isValue {
+				n = child
 			}
 		}
-		path = path[:max(1, strings.LastIndexAny(path, ".["))]
+		if n == parent {
+			break
+		}
 	}
-	return root
+	return n
 }

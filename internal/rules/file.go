@@ -48,8 +48,6 @@ func (b *setBuilder) Finish(file *schema.Outline) {
 	b.placeUnused(file)
 }
 
-func (b *setBuilder) Canonical() []byte { return b.set.LimitsJSON() }
-
 // overrideProblem says why an override can have no effect, or returns no problem.
 func (b *setBuilder) overrideProblem(o *schema.Override, tier string) (field, problem string) {
 	m := b.set.misfitOf(o, tier)

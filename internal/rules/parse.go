@@ -12,8 +12,8 @@ import (
 // another gateway's syntax is only a warning here, but [Set.Check] rejects it. A configuration file
 // for Envoy's rate limit service is parsed as by [ParseDomains].
 func Parse(file string, data []byte) (*Set, error) {
-	b, err := schema.ReadFile(file, data, newSetBuilder)
-	if err != nil {
+	b := newSetBuilder()
+	if err := schema.ReadFile(file, data, b); err != nil {
 		return nil, err
 	}
 	return b.set, nil

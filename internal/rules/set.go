@@ -334,7 +334,7 @@ func (s *Set) Warnings() []string {
 	return append(all, s.linkWarnings()...)
 }
 
-// SyntaxWarnings returns the [Set.Warnings] about the places where the rule file is not standard YAML.
+// SyntaxWarnings returns the [Set.Warnings] about the way in which the rule file is written.
 func (s *Set) SyntaxWarnings() []string { return slices.Clone(s.syntaxWarnings) }
 
 // Empty reports whether the Set has no tier, client or domain.

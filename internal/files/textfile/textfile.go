@@ -7,7 +7,6 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"strings"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding/unicode"
@@ -63,10 +62,6 @@ func checkSupported(data []byte) error {
 	}
 	return errUnmarked
 }
-
-// UnixLines ends the lines of a text as Unix does. The parser of YAML counts some lines twice that end
-// as on Windows, and its errors then name the wrong ones.
-func UnixLines(text string) string { return strings.ReplaceAll(text, "\r\n", "\n") }
 
 // InvalidUTF8 returns the place of the first byte that is not UTF-8, by its line and character, both from
 // 1. It returns 0 if there is none.

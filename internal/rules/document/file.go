@@ -1,148 +1,100 @@
 package document
 
 import (
-	"bytes"
 	"errors"
+	"fmt"
 
-	"github.com/ringlimit/ringlimit/internal/files/syntax"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/ringlimit/ringlimit/internal/files/yamlfile"
 )
 
-// File is a rule file that has been surveyed.
+// Limits on the shape of a document. Keys count as values.
+const (
+	maxYAMLDepth     = 32               // of a rule file in YAML
+	maxTreeDepth     = 300              // of JSON and of domains, each of whose levels takes two
+	maxJSONFileDepth = maxTreeDepth + 3 // it leaves room for the levels around the deepest domain
+	MaxEntityValues  = 100_000          // of a tier or client: twice what MaxRules rules with all fields have
+	MaxDomainValues  = 1_500_000
+)
+
+// Section describes a top-level key of a rule file that has many entries.
+type Section struct {
+	Kind       Kind // List or Mapping
+	MaxEntries int
+	MaxValues  int // of one entry
+}
+
+// ErrDomainFile ends the reading of a file of Envoy's rate limit service, before any entry is taken.
+var ErrDomainFile = errors.New("is a configuration file for Envoy's rate limit service")
+
+// A File reads one rule file. It hands the entries of the sections over one at a time and leaves them out of the
+// tree, so a large file is never in memory as a whole.
 type File struct {
-	text    []byte
-	found   *survey
-	mistake error // why the scanner refuses it as YAML
-	JSON    bool
-	Wrapped bool // it is {"etag":…,"body":RULES}, as "ringlimit rules get --output json" writes it
+	Sections map[string]Section
+	Take     func(section string, entry Member) error // an item of a list has no key; an error ends the reading
+	Warn     func(at Position, text string)
 
-	departed bool // Read found a departure from standard YAML
-	standard bool // Read allows no departure
+	Root    *Value // what is left of the tree; nil if the file is empty
+	Wrapped bool   // the file is {"etag":…,"body":RULES}, as "ringlimit rules get --output json" writes it
+
+	entries     map[string]int // by section; nil before the first section
+	otherValues int            // outside of all entries
+	counter     jsontext.Decoder
 }
 
-// maxJSONFileDepth leaves room for the levels around the deepest domain.
-const maxJSONFileDepth = maxTreeDepth + 3
+func isDomainKey(key string) bool { return key == "domain" || key == "descriptors" }
 
-// Survey finds out the format of a rule file in UTF-8, and checks its syntax and its counts without building
-// anything. It returns a File even with an error.
-func Survey(text []byte, sections map[string]Section) (*File, error) {
-	maxDepth := maxYAMLDepth
-	if syntax.LooksLikeJSON(text) {
-		f := &File{text: text, found: newSurvey(sections), JSON: true, Wrapped: isWrapped(text)}
-		err := f.scanJSON(f.found.visit)
-		if err == nil || errors.Is(err, ErrDomainFile) || f.Wrapped {
-			return f, explain(text, err)
-		}
-		if IsOverLimit(err) { // the YAML scanner can tell whether a missing bracket is the cause
-			maxDepth = maxJSONFileDepth
-		}
+// addKey adds a top-level key, whose value has no entries yet.
+func (f *File) addKey(top Member) error {
+	if f.entries == nil && isDomainKey(top.Key) {
+		return ErrDomainFile
 	}
-	f := &File{text: text, found: newSurvey(sections)}
-	f.mistake = surveyDialect().Scan(text, maxDepth, f.found.visit)
-	if f.mistake == nil {
-		f.mistake = f.found.unsupported
+	if _, known := f.Sections[top.Key]; known && f.entries == nil {
+		f.entries = map[string]int{}
 	}
-	return f, explain(text, f.mistake)
+	f.Root.add(top)
+	return f.countOther(top.At, 2)
 }
 
-// HasSection reports whether the survey has seen one of the sections.
-func (f *File) HasSection() bool { return f.found.hasSection }
-
-// Read reads a file that has passed its survey. It returns the tree without the entries that the receiver has
-// taken, or nil if the file is empty. The error is the receiver's.
-func (f *File) Read(entries Receiver) (*Value, []Warning, error) {
-	b := treeBuilder{json: f.JSON, entries: entries}
-	if f.JSON {
-		err := f.scanJSON(b.visit)
-		return b.root, nil, err
-	}
-	if f.standard {
-		err := syntax.ScanYAML(f.text, maxYAMLDepth, b.visit)
-		return b.root, nil, err
-	}
-	var found warnings
-	dialect := fullDialect(func(at Position, text string) {
-		f.departed = true
-		found.add(at, text)
-	})
-	err := dialect.Scan(f.text, maxYAMLDepth, func(e syntax.Event) error {
-		if e.Kind == syntax.Block && isOneLineWithBreak(e.Text) {
-			found.add(e.At, "this text ends with a line break, so it does not match the same text without one; write |- or >- to drop the line break")
-		}
-		return b.visit(e)
-	})
-	return b.root, found, err
+// isSection reports whether the entries of a top-level key are taken.
+func (f *File) isSection(top Member) bool {
+	section, known := f.Sections[top.Key]
+	return known && top.Value.Kind == section.Kind
 }
 
-// isOneLineWithBreak reports whether the text looks like a name or key that got a final line break by accident.
-func isOneLineWithBreak(text []byte) bool {
-	line := bytes.TrimRight(text, "\n")
-	return len(line) < len(text) && bytes.IndexByte(line, '\n') < 0
+// add puts an entry of a top-level key in its place.
+func (f *File) add(top, entry Member) error {
+	if f.isSection(top) {
+		return f.Take(top.Key, entry)
+	}
+	top.Value.add(entry)
+	return nil
 }
 
-// AsStandard returns the same file, to be read as standard YAML. It returns nil if Read found no departure,
-// because the result would be the same.
-func (f *File) AsStandard() *File {
-	if !f.departed {
+// countOther counts values that stay in the tree.
+func (f *File) countOther(at Position, values int) error {
+	f.otherValues += values
+	if f.otherValues > MaxEntityValues {
+		return yamlfile.TooManyValues(at, "", MaxEntityValues)
+	}
+	return nil
+}
+
+// count counts an entry of a top-level key, before its values are built.
+func (f *File) count(top, entry Member, values int) error {
+	if !f.isSection(top) {
+		return f.countOther(entry.At, values)
+	}
+	key, section := top.Key, f.Sections[top.Key]
+	f.entries[key]++
+	switch {
+	case values > section.MaxValues:
+		return yamlfile.TooManyValues(entry.At, key, section.MaxValues)
+	case f.entries[key] <= section.MaxEntries:
 		return nil
+	case section.Kind == List:
+		return &Error{At: entry.At, Field: key, Text: fmt.Sprintf("has more than %d entries", section.MaxEntries)}
 	}
-	return &File{text: f.text, found: f.found, standard: true}
-}
-
-// NearJSON returns the syntax error of a file that was meant as JSON but is valid only as YAML, for example
-// because of a trailing comma. That mistake may be the cause of the file's other problems.
-func (f *File) NearJSON() error {
-	if f.JSON || !syntax.LooksLikeJSON(f.text) {
-		return nil
-	}
-	err := syntax.ScanJSON(f.text, maxTreeDepth, func(syntax.Event) error { return nil })
-	return explain(f.text, err)
-}
-
-func (f *File) scanJSON(visit syntax.Visitor) error {
-	if f.Wrapped {
-		visit = unwrap(visit)
-	}
-	return syntax.ScanJSON(f.text, maxJSONFileDepth, visit)
-}
-
-// isWrapped reports whether the first key of a JSON object is etag or body.
-func isWrapped(text []byte) (wrapped bool) {
-	stop := errors.New("stop")
-	_ = syntax.ScanJSON(text, 1, func(e syntax.Event) error { // the next scan reports errors
-		if e.Kind == syntax.Mapping {
-			return nil
-		}
-		wrapped = string(e.Text) == "etag" || string(e.Text) == "body"
-		return stop
-	})
-	return wrapped
-}
-
-// unwrap returns a visitor that passes on only the body of a wrapped document.
-func unwrap(visit syntax.Visitor) syntax.Visitor {
-	depth, key, hasBody := 0, "", false
-	return func(e syntax.Event) error {
-		if depth == 1 && key == "" && e.Kind != syntax.End {
-			key = string(e.Text)
-			if key != "etag" && (key != "body" || hasBody) {
-				return &Error{At: e.At, Field: Join("", key), Text: "is not expected here; the output of rules get has one etag and one body"}
-			}
-			hasBody = hasBody || key == "body"
-			return nil
-		}
-		switch e.Kind {
-		case syntax.Mapping, syntax.List:
-			depth++
-		case syntax.End:
-			depth--
-		}
-		inBody := key == "body"
-		if depth == 1 {
-			key = ""
-		}
-		if inBody {
-			return visit(e)
-		}
-		return nil
-	}
+	return &Error{At: entry.At, Field: Join(key, entry.Key), Text: fmt.Sprintf("is one too many; at most %d %s are allowed", section.MaxEntries, key)}
 }

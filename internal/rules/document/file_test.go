@@ -6,86 +6,113 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
+
+	"pgregory.net/rapid"
 )
 
 var testSections = map[string]Section{
-	"clients": {MaxEntries: 3, MaxValues: 20},
-	"blocked": {IsList: true, MaxEntries: 3, MaxValues: 20, Example: "[a]"},
+	"clients": {Kind: Mapping, MaxEntries: 3, MaxValues: 20},
+	"blocked": {Kind: List, MaxEntries: 3, MaxValues: 20},
 }
 
-// collector takes the entries of testSections, and records them with their lines.
-type collector []string
-
-func (c *collector) TakeMember(section string, m Member) (taken bool, err error) {
-	if section != "clients" {
-		return false, nil
+// readFile returns the entries of a file with their lines, followed by the rest of its tree.
+func readFile(text string, sections map[string]Section, minBytes int) (taken []string, err error) {
+	f := &File{Sections: sections, Warn: func(Position, string) {}}
+	f.Take = func(_ string, entry Member) error {
+		taken = append(taken, fmt.Sprintf("%d %s=%v", entry.At.Line, entry.Key, entry.Value.Plain()))
+		return nil
 	}
-	*c = append(*c, fmt.Sprintf("%d %s=%v", m.At.Line, m.Key, m.Value.Plain()))
-	return true, nil
-}
-
-func (c *collector) TakeItem(section string, item *Value) (taken bool, err error) {
-	if section != "blocked" {
-		return false, nil
+	if meant, mistake := CheckJSON([]byte(text)); meant && mistake == nil {
+		err = f.ReadJSON([]byte(text))
+	} else {
+		err = f.readPieces([]byte(text), minBytes)
 	}
-	*c = append(*c, fmt.Sprintf("%d %v", item.At.Line, item.Plain()))
-	return true, nil
+	if f.Root != nil {
+		taken = append(taken, fmt.Sprint(f.Root.Plain()))
+	}
+	return taken, err
 }
 
 func TestTakenEntriesAreLeftOutOfTheTree(t *testing.T) {
 	const json = `{"clients": {"a": [1],` + "\n" + `"b": true}, "blocked":` + "\n" + `["x"], "other": {"k": "v"}}`
+	want := []string{"1 a=[1]", "2 b=true", "3 =x", "map[blocked:[] clients:map[] other:map[k:v]]"}
 	for _, text := range []string{json, `{"etag": "1", "body": ` + json + "}", "clients: {a: [1],\n  b: true}\nblocked: [x]\nother:\n  k: v\n"} {
-		f, err := Survey([]byte(text), testSections)
-		if err != nil {
-			t.Fatalf("%s: %v", text, err)
-		}
-		var taken collector
-		root, _, err := f.Read(&taken)
-		if err != nil {
-			t.Fatalf("%s: %v", text, err)
-		}
-		if want := []string{"1 a=[1]", "2 b=true", "3 x"}; !slices.Equal(taken, want) {
-			t.Errorf("%s: the entries are %q, want %q", text, taken, want)
-		}
-		if got, want := fmt.Sprint(root.Plain()), "map[blocked:[] clients:map[] other:map[k:v]]"; got != want {
-			t.Errorf("%s: the tree is %s, want %s", text, got, want)
+		if got, err := readFile(text, testSections, pieceBytes); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s gives %q, %v; want %q", text, got, err, want)
 		}
 	}
 }
 
-func TestSurveyRefusals(t *testing.T) {
-	for _, tt := range []struct {
-		text, want string
-		overLimit  bool
-	}{
-		{"clients: {a: 1, b: 2, c: 3, d: 4}", "1:29 clients.d is one too many", true},
-		{"blocked: [a, b, c, d]", "1:20 blocked has more than 3 entries", true},
-		{"clients: {a: [" + strings.Repeat("1,", 20) + "]}", "1:53 clients has more than 20 keys and values", true},
-		{"blocked: {a: b}", "1:11 blocked is a mapping; it must be a list, like [a]", false},
-		{"clients:\n  a: {b: c,\n" + strings.Repeat("  d: {b: c},\n", 10), "2:6  is not YAML: this { is not closed", false},
-		{"clients: [", "1:10  is not YAML", false},
-		{`{"clients": [`, "1:13  is not JSON", false},
-		{"clients: *a", `1:10  has "*"`, false},
-		{`{"etag": "1", "other": 1}`, "1:15 other is not expected here", false},
+func TestFileRefusals(t *testing.T) {
+	for text, want := range map[string]string{
+		"clients: {a: 1, b: 2, c: 3, d: 4}":                              "1:29 clients.d is one too many",
+		"blocked: [a, b, c, d]":                                          "1:20 blocked has more than 3 entries",
+		`{"blocked": [1, 2, 3, 4]}`:                                      "1:23 blocked has more than 3 entries",
+		"clients: {a: [" + strings.Repeat("1,", 20) + "]}":               "1:11 clients has more than 20 keys and values",
+		"clients:\n  a: {b: c,\n" + strings.Repeat("  d: {b: c},\n", 10): "2:6  is not YAML: this { is not closed",
+		"clients: [":                "1:10  is not YAML",
+		"clients: *a":               "1:10  is not YAML: unknown anchor",
+		`{"etag": "1", "other": 1}`: "1:15 other is not expected here",
 	} {
-		_, err := Survey([]byte(tt.text), testSections)
+		_, err := readFile(text, testSections, 1)
 		if err == nil {
-			t.Fatalf("%s is accepted", tt.text)
+			t.Fatalf("%s is accepted", text)
 		}
 		e := AsError(err)
-		got := fmt.Sprintf("%d:%d %s %s", e.At.Line, e.At.Column, e.Field, e.Text)
-		if !strings.HasPrefix(got, tt.want) || IsOverLimit(err) != tt.overLimit {
-			t.Errorf("%s gives %q, over a limit: %t; want %q, %t", tt.text, got, IsOverLimit(err), tt.want, tt.overLimit)
+		if got := fmt.Sprintf("%d:%d %s %s", e.At.Line, e.At.Column, e.Field, e.Text); !strings.HasPrefix(got, want) {
+			t.Errorf("%s gives %q, want %q", text, got, want)
 		}
 	}
 }
 
-func TestSurveyRecognizesDomainFiles(t *testing.T) {
-	for _, text := range []string{"domain: edge", `{"descriptors": []}`} {
-		if _, err := Survey([]byte(text), testSections); !errors.Is(err, ErrDomainFile) {
+func TestDomainFilesAreRecognized(t *testing.T) {
+	for _, text := range []string{"domain: edge", `{"descriptors": []}`, "usual: &a {}\ndomain: edge"} {
+		if _, err := readFile(text, testSections, 1); !errors.Is(err, ErrDomainFile) {
 			t.Errorf("%s gives %v", text, err)
 		}
 	}
+}
+
+func checkCutsChangeNothing(t interface{ Fatalf(string, ...any) }, text string) {
+	sections := map[string]Section{"clients": {Mapping, 1000, 1000}, "blocked": {List, 1000, 1000}}
+	want, wantErr := readFile(text, sections, len(text)+1)
+	got, err := readFile(text, sections, 1)
+	if (err == nil) != (wantErr == nil) || err == nil && !slices.Equal(got, want) {
+		t.Fatalf("%q in pieces is\n%q, %v; as a whole it is\n%q, %v", text, got, err, want, wantErr)
+	}
+}
+
+var sampleLines = []string{
+	"clients:", "blocked:", "other:", "clients: {", "blocked: [", "", "# c", "  # c", "---", "...",
+	"  a: 1", "  b:", "  - c", "- d", "-", "    e: 2", "  ? f", "  : g", "  h: |+", "    i", "- |", "  j: \"k", "  l\"",
+	"  m: [", "  n,", "  ]", "  o: {p:[q]},", "  }", " r: 3", "  {s: 4}", "- t: 5", "  -u: 6", "  v: 7\r  w: 8", "  x: 9 # \u2028",
+}
+
+func TestLawCutsChangeNothing(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		text := rapid.SampledFrom([]string{"clients:\n", "clients:\n  a: 1\n", "blocked:\n- a\n"}).Draw(t, "start")
+		for range 30 { // most lines would make the text invalid, so they are tried and dropped
+			line := rapid.SampledFrom(sampleLines).Draw(t, "line") + "\n"
+			if rapid.Bool().Draw(t, "two lines") {
+				line += rapid.SampledFrom(sampleLines).Draw(t, "line") + "\n"
+			}
+			checkCutsChangeNothing(t, text+line)
+			if _, err := ParseYAML([]byte(text+line), maxPiece, ignoreWarning); err == nil {
+				text += line
+			}
+		}
+	})
+}
+
+func FuzzCuts(f *testing.F) {
+	f.Add("clients:\n  a: \"b\n  c: d\"\n  e:\n  - f\nblocked:\n- {g:[h]}\n- i\n")
+	f.Add(`{"clients": {"a": [1, "b\n", {"c": null}]}}`)
+	f.Fuzz(func(t *testing.T, text string) {
+		if utf8.ValidString(text) {
+			checkCutsChangeNothing(t, text)
+		}
+	})
 }
 
 func TestSourceFindsEveryLine(t *testing.T) {

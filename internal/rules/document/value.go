@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/files/syntax"
+	"github.com/ringlimit/ringlimit/internal/files/yamlfile"
 )
 
 // Value is a node of a parsed rule file or request body, in YAML or JSON.
@@ -31,7 +31,6 @@ const (
 	List
 	Mapping
 	Fraction // a number that is not written as an integer
-	Other    // for example a block of text
 )
 
 // Member is one key of a mapping, with its value.
@@ -42,7 +41,16 @@ type Member struct {
 }
 
 // Position is a line and a column, counted from 1. The zero Position is unknown.
-type Position = syntax.Position
+type Position = yamlfile.Position
+
+// add appends a member to a mapping, or its value to a list.
+func (v *Value) add(entry Member) {
+	if v.Kind == List {
+		v.Items = append(v.Items, entry.Value)
+	} else {
+		v.Members = append(v.Members, entry)
+	}
+}
 
 // Describe says for an error what the value is.
 func (v *Value) Describe() string {

@@ -1,7 +1,7 @@
 package schema
 
 import (
-	"bytes"
+	"cmp"
 	"errors"
 	"iter"
 	"maps"
@@ -24,130 +24,47 @@ type Builder interface {
 
 	// Finish is called after the last entity, to check the entities against each other.
 	Finish(o *Outline)
-
-	// Canonical returns equal bytes for finished Builders with equal rules.
-	Canonical() []byte
 }
 
-// ReadFile reads a rule file in YAML or JSON, or a configuration file for Envoy's rate limit service. The argument file
-// is the name to use in messages. A file may have to be read in several dialects of YAML, each with a new Builder, so
-// ReadFile returns the Builder that has the file's meaning. The error is an *[Error].
-func ReadFile[B Builder](file string, data []byte, newBuilder func() B) (B, error) {
-	var none B
-	d := &dialects{reader: &reader{file: file}, newBuilder: func() Builder { return newBuilder() }}
-	if !d.load(data, MaxSourceBytes) {
-		return none, d.err()
+// ReadFile gives b the entities of a rule file in YAML or JSON, or of a configuration file for Envoy's rate limit
+// service. The argument file is the name to use in messages. The error is an *[Error].
+func ReadFile(file string, data []byte, b Builder) error {
+	f := newFileReader(&reader{file: file}, b)
+	if !f.load(data, MaxSourceBytes) {
+		return f.err()
 	}
-	b, err := d.chooseAndRead()
-	if err != nil {
-		return none, err
+	text := f.source.Text
+	meantAsJSON, jsonErr := document.CheckJSON(text) // with a mistake such as a trailing comma, it may still be YAML
+	f.json = meantAsJSON && jsonErr == nil
+	doc := &document.File{Sections: sectionShapes(), Take: f.take, Warn: f.warnOfSyntax}
+	read := doc.ReadYAML
+	if f.json {
+		read = doc.ReadJSON
 	}
-	return b.(B), nil
-}
-
-// ReadTree gives b the entities of a rule file that has already been parsed. The error is an *[Error].
-func ReadTree(root *document.Value, b Builder) error {
-	return newFileReader(new(reader), b).finishFile(root)
-}
-
-// dialects reads one file in as many ways as it takes to find its meaning.
-type dialects struct {
-	*reader    // has the problems of the first reading
-	newBuilder func() Builder
-}
-
-// chooseAndRead is the one place that decides which reader a file gets. The scanner reads rule files of every
-// size. The other readers take only Envoy's files, and files that would otherwise lose the meaning that an
-// earlier release gave them.
-func (d *dialects) chooseAndRead() (Builder, error) {
-	doc, err := document.Survey(d.source.Text, sectionShapes())
-	if errors.Is(err, document.ErrDomainFile) {
-		return d.readAsDomain()
-	}
-	d.json = doc.JSON
-	var b Builder
-	if err != nil {
-		d.reportDocument(err)
-	} else {
-		b = d.readFile(doc, d.newBuilder())
-	}
-	if !doc.JSON && !document.IsOverLimit(err) {
-		lenient := d.readLenient(doc)
-		switch {
-		case lenient != nil && (b == nil || !bytes.Equal(b.Canonical(), lenient.Canonical())):
-			b = lenient
-		case b == nil && !doc.HasSection(): // the key "domain" may be behind syntax that only Envoy's files can use
-			b, _ = d.readAsDomain()
-		}
-	}
-	if b == nil {
-		b = d.readStandard(doc)
-	}
-	if b != nil {
-		return b, nil
-	}
-	if mistake := doc.NearJSON(); mistake != nil && err == nil && !d.gaveUp() {
-		d.reportDocument(mistake)
-	}
-	return nil, d.err()
-}
-
-func (d *dialects) readAsDomain() (Builder, error) {
-	b := d.newBuilder()
-	if err := ReadDomainFiles([]DomainFile{{d.file, d.source.Text}}, false, b); err != nil {
-		return nil, err
-	}
-	return b, nil
-}
-
-// readLenient returns the rules as the lenient reader sees them, or nil if it adds nothing. It reports no
-// problems, because the scanner explains them better.
-func (d *dialects) readLenient(doc *document.File) Builder {
-	root, warning := doc.ReadLenient()
-	if root == nil {
-		return nil
-	}
-	f := newFileReader(&reader{file: d.file, source: d.source}, d.newBuilder())
-	f.warnOfSyntax(warning)
-	if f.finishFile(root) != nil {
-		return nil
-	}
-	return f.builder
-}
-
-// readStandard returns the rules of a file that is valid only as standard YAML, or nil. For example, the other
-// readers find the key urn twice in {urn:a: 1, urn:b: 2}.
-func (d *dialects) readStandard(doc *document.File) Builder {
-	standard := doc.AsStandard()
-	if standard == nil {
-		return nil
-	}
-	again := &reader{file: d.file, source: d.source}
-	return again.readFile(standard, d.newBuilder())
-}
-
-// readFile returns b with the rules of a document that has passed its survey, or reports the problems and returns nil.
-func (r *reader) readFile(doc *document.File, b Builder) Builder {
-	f := newFileReader(r, b)
+	err := read(text)
 	f.allowEmpty = doc.Wrapped
-	root, warnings, err := doc.Read(f)
-	if err != nil {
+	switch {
+	case errors.Is(err, document.ErrDomainFile):
+		return ReadDomainFiles([]DomainFile{{file, text}}, false, b)
+	case errors.Is(err, errGaveUp):
+	case err != nil:
+		f.reportDocument(cmp.Or(jsonErr, err))
+	case doc.Root == nil: // more likely a mistake than the wish to limit nothing
+		f.report(document.Position{}, "", "is empty; a rule file looks like %s", fileExample)
+	case f.finishFile(doc.Root) == nil:
 		return nil
+	case jsonErr != nil: // it may be the cause of the other problems
+		f.reportDocument(jsonErr)
 	}
-	if root == nil { // more likely a mistake than the wish to limit nothing
-		r.report(document.Position{}, "", "is empty; a rule file looks like %s", fileExample)
-		return nil
-	}
-	f.warnOfSyntax(warnings...)
-	if f.finishFile(root) != nil {
-		return nil
-	}
-	return b
+	return f.err()
 }
 
-func (f *fileReader) warnOfSyntax(warnings ...document.Warning) {
-	for _, w := range warnings {
-		p := Problem{File: f.file, Line: w.At.Line, Column: w.At.Column, Text: w.Text}
+// maxSyntaxWarnings keeps a generated file, which repeats its mistake in each entry, from flooding the log.
+const maxSyntaxWarnings = 10
+
+func (f *fileReader) warnOfSyntax(at document.Position, text string) {
+	if len(f.syntaxWarnings) < maxSyntaxWarnings {
+		p := Problem{File: f.file, Line: at.Line, Column: at.Column, Text: text}
 		f.syntaxWarnings = append(f.syntaxWarnings, p.String())
 	}
 }

@@ -27,7 +27,7 @@ func TestEveryRuleFieldHasALevel(t *testing.T) {
 func TestEveryEntityFieldHasALevel(t *testing.T) {
 	var fields []string
 	for _, file := range []string{"clients: {a: {tier: t, nonsense: 1}}", "blocked: [{ip: 192.0.2.1, nonsense: 1}]"} {
-		_, err := ReadFile("rules.yaml", []byte(file), newCollector)
+		err := ReadFile("rules.yaml", []byte(file), newCollector())
 		_, rest, _ := strings.Cut(fmt.Sprint(err), "expected one of: ")
 		expected, _, _ := strings.Cut(rest, "\n")
 		fields = append(fields, strings.Split(expected, ", ")...)

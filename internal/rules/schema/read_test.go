@@ -38,14 +38,6 @@ func (c *collector) Finish(file *Outline) {
 	})
 }
 
-func (c *collector) Canonical() []byte {
-	bodies := map[string]string{}
-	for name, e := range c.entities {
-		bodies[name.String()] = string(e.Body())
-	}
-	return Encode(bodies)
-}
-
 const everyKind = `
 tiers:
   free: [{name: a, route_pattern: GET /A, algorithm: token_bucket, limit: 5, window: 1m, costs: {/B: 2}}]
@@ -63,7 +55,8 @@ exempt: [{route: GET /healthz}]
 
 func readEveryKind(t *testing.T) map[EntityName]*Entity {
 	t.Helper()
-	c, err := ReadFile("rules.yaml", []byte(everyKind), newCollector)
+	c := newCollector()
+	err := ReadFile("rules.yaml", []byte(everyKind), c)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -123,7 +116,7 @@ func TestProblemsHaveTheirPlace(t *testing.T) {
 		"tiers: {a: []}\nclients: {192.0.2.1: {tier: a, secret: true}}":             {"clients.(secret).secret: is true, but"},
 		"domain: edge\ndescriptors: [{key: k, rate_limit: {requests_per_unit: 1}}]": {"rate_limit.unit: is missing"},
 	} {
-		_, err := ReadFile("rules.yaml", []byte(file), newCollector)
+		err := ReadFile("rules.yaml", []byte(file), newCollector())
 		bad, ok := errors.AsType[*Error](err)
 		if !ok || len(bad.Problems) != len(want) {
 			t.Errorf("%q: got %v, want %q", file, err, want)

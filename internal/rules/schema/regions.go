@@ -92,9 +92,6 @@ func (r *reader) readAddresses(v *document.Value, path string) (addresses []stri
 		r.report(v.At, path, "has %d addresses; at most %d are allowed, but one DNS name can resolve to many nodes", len(items), maxAddresses)
 	}
 	for _, item := range items {
-		if item.Kind == document.Mapping && len(item.Members) == 1 { // within braces the lenient reader takes host:port for one
-			item = &document.Value{Kind: document.Text, At: item.At, Text: item.Members[0].Key + ":" + item.Members[0].Value.Text}
-		}
 		text, ok := r.text(item, path, "eu.limits.example.com:7705")
 		host, port, _ := net.SplitHostPort(strings.TrimSpace(text))
 		if n, err := strconv.ParseUint(port, 10, 16); ok && (err != nil || n == 0 || host == "" || strings.ContainsAny(host, "/ ")) {

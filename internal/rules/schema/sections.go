@@ -36,7 +36,11 @@ var sections = map[string]section{
 func sectionShapes() map[string]document.Section {
 	shapes := make(map[string]document.Section, len(sections))
 	for key, s := range sections {
-		shapes[key] = document.Section{IsList: s.kind.IsList(), MaxEntries: s.maxEntries, MaxValues: maxValuesOf(s.kind), Example: s.example}
+		shape := document.Section{Kind: document.Mapping, MaxEntries: s.maxEntries, MaxValues: maxValuesOf(s.kind)}
+		if s.kind.IsList() {
+			shape.Kind = document.List
+		}
+		shapes[key] = shape
 	}
 	return shapes
 }
@@ -75,15 +79,26 @@ type uncheckedCustomer struct {
 
 const fileExample = "tiers: {default: [" + ruleExample + "]}"
 
-// errGaveUp ends the scan of a file whose problems have been reported.
+// errGaveUp ends the reading of a file whose problems have been reported.
 var errGaveUp = errors.New("gave up")
 
-// TakeMember reads an entry of tiers, clients or domains.
-func (f *fileReader) TakeMember(sectionKey string, m document.Member) (taken bool, err error) {
-	s, ok := sections[sectionKey]
-	if !ok {
-		return false, nil
+// take reads an entry of a section.
+func (f *fileReader) take(sectionKey string, entry document.Member) error {
+	kind := sections[sectionKey].kind
+	if kind.IsList() {
+		f.takeItem(sectionKey, entry.Value)
+	} else {
+		f.takeMember(sectionKey, entry)
 	}
+	if f.gaveUp() || f.bytes > MaxSourceBytes || f.listRoutes[kind] > MaxListRoutes {
+		return errGaveUp
+	}
+	return nil
+}
+
+// takeMember reads an entry of tiers, clients, accounts or domains.
+func (f *fileReader) takeMember(sectionKey string, m document.Member) {
+	s := sections[sectionKey]
 	ed := &entityDraft{Entity: Entity{Name: EntityName{Kind: s.kind, Name: m.Key}}, at: m.At, path: document.Join(sectionKey, m.Key)}
 	if s.kind == ClientEntity && saysSecret(m.Value) {
 		ed.path = secretPath
@@ -97,10 +112,6 @@ func (f *fileReader) TakeMember(sectionKey string, m document.Member) (taken boo
 		f.keys[s.kind][m.Key] = m.At
 		f.define(ed, m.Value)
 	}
-	if f.gaveUp() || f.bytes > MaxSourceBytes {
-		return true, errGaveUp
-	}
-	return true, nil
 }
 
 // nameLabels say in messages what the key of an entry is.
@@ -143,13 +154,10 @@ func (f *fileReader) rulesOfTier(v *document.Value, path string) []*document.Val
 	return items
 }
 
-// TakeItem reads an entry of blocked or exempt. Of two entries that match the same requests, it keeps the
+// takeItem reads an entry of blocked or exempt. Of two entries that match the same requests, it keeps the
 // one that ends later, because lists that are put together from several sources often overlap.
-func (f *fileReader) TakeItem(sectionKey string, v *document.Value) (taken bool, err error) {
+func (f *fileReader) takeItem(sectionKey string, v *document.Value) {
 	kind := sections[sectionKey].kind
-	if !kind.IsList() {
-		return false, nil
-	}
 	ed := &entityDraft{Entity: Entity{Name: EntityName{Kind: kind}}, at: v.At, path: indexed(sectionKey)(f.listItems[kind])}
 	f.listItems[kind]++
 	if saysSecret(v) {
@@ -170,21 +178,6 @@ func (f *fileReader) TakeItem(sectionKey string, v *document.Value) (taken bool,
 	}
 	if f.listRoutes[kind] > MaxListRoutes {
 		f.report(v.At, ed.path, "is one route too many; at most %d entries can have a route", MaxListRoutes)
-		return true, errGaveUp
-	}
-	if f.gaveUp() || f.bytes > MaxSourceBytes {
-		return true, errGaveUp
-	}
-	return true, nil
-}
-
-// readList reads the entries of blocked or exempt that are still in the file's tree.
-func (f *fileReader) readList(m document.Member) {
-	items, _ := f.items(m.Value, m.Key, sections[m.Key].example)
-	for _, item := range items {
-		if _, err := f.TakeItem(m.Key, item); err != nil {
-			return
-		}
 	}
 }
 
@@ -223,14 +216,9 @@ func (f *fileReader) readSection(m document.Member) {
 		f.reportUnknown(m, "", "expected one of: tiers, clients, accounts, domains, regions, blocked, exempt")
 	case m.Value.Kind == document.Null && m.Key != "tiers":
 	case s.kind.IsList():
-		f.readList(m)
+		f.items(m.Value, m.Key, s.example) // the entries have been taken, unless the value is of the wrong kind
 	case isSection:
-		entries, _ := f.entries(m.Value, m.Key, s.example)
-		for _, e := range entries {
-			if _, err := f.TakeMember(m.Key, e); err != nil {
-				return
-			}
-		}
+		f.entries(m.Value, m.Key, s.example)
 	default:
 		ed := &entityDraft{Entity: Entity{Name: EntityName{Kind: RegionsEntity, Name: RegionList}}, at: m.At, path: m.Key}
 		f.readRegions(ed, m.Value)

@@ -128,7 +128,7 @@ func Variable(setting string) string {
 	return variablePrefix + strings.ToUpper(strings.ReplaceAll(setting, "-", "_"))
 }
 
-// maxSettings is the size of the largest settings file: the YAML parser is slow on deep nesting.
+// maxSettings is the size of the largest settings file.
 const maxSettings = 64 << 10
 
 func (l *loader) fromFile(name string) error {
@@ -143,11 +143,10 @@ func (l *loader) fromFile(name string) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	lines := textfile.UnixLines(string(text))
 	if line, column := textfile.InvalidUTF8(text); line > 0 {
 		return fmt.Errorf("%s:%d:%d: invalid UTF-8; save the file as UTF-8", name, line, column)
 	}
 	// Text that was copied from a web page may have no-break spaces, which YAML does not take
 	// for spaces.
-	return l.fromYAML(name, []byte(strings.ReplaceAll(lines, "\u00a0", " ")))
+	return l.fromYAML(name, []byte(strings.ReplaceAll(string(text), "\u00a0", " ")))
 }

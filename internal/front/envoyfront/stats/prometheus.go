@@ -2,13 +2,15 @@ package stats
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"sync"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/statsd_exporter/pkg/mapper"
+	"go.yaml.in/yaml/v4"
+
+	"github.com/ringlimit/ringlimit/internal/files/yamlfile"
 )
 
 // DefaultMapping gives the names and labels that Envoy's service has in Prometheus.
@@ -29,12 +31,18 @@ mappings:
     labels: {grpc_method: $1}
 `
 
+// MaxMappingBytes is the size of the largest mapping: about a thousand rules.
+const MaxMappingBytes = 256 << 10
+
+// maxMappingSize limits a mapping with its aliases written out.
+var maxMappingSize = yamlfile.Size{Values: MaxMappingBytes, Bytes: 2 * MaxMappingBytes, Depth: 32}
+
 // Collector shows the counters to Prometheus, by a mapping in the format of its statsd_exporter. One that
 // is not mapped keeps its name, with underscores.
 func (s *Stats) Collector(mapping string) (prometheus.Collector, error) {
 	c := &collector{stats: s, series: map[string]*series{}}
-	if err := checkMapping(mapping); err != nil {
-		return nil, err
+	if len(mapping) > MaxMappingBytes {
+		return nil, fmt.Errorf("the mapping has %d bytes; at most %d are allowed", len(mapping), MaxMappingBytes)
 	}
 	mapping, err := withoutTimers(mapping)
 	if err != nil {
@@ -50,7 +58,11 @@ func withoutTimers(mapping string) (string, error) {
 		Defaults map[string]any
 		Mappings []map[string]any
 	}
-	if err := yaml.Unmarshal([]byte(mapping), &file); err != nil {
+	doc, err := yamlfile.Load([]byte(mapping), maxMappingSize)
+	if doc.Root == nil {
+		return "", err
+	}
+	if err := doc.Root.Decode(&file); err != nil {
 		return "", err
 	}
 	for _, fields := range append(file.Mappings, file.Defaults) {
