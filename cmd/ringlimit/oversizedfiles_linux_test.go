@@ -36,7 +36,6 @@ func TestFilesRefuseOversizedInput(t *testing.T) {
 		maxFolderFiles   = 50_000
 		maxFolderDepth   = 16
 		maxSettings      = 64 << 10
-		maxSettingsKeys  = 1000
 		maxSettingsDepth = 32
 		maxSecret        = 4096
 		maxAdminTokens   = 64 << 10
@@ -53,7 +52,7 @@ func TestFilesRefuseOversizedInput(t *testing.T) {
 		{"rules tiers", validate, "at most 1000 tiers", numberedLines("tiers:\n", " t%d: []\n", 10*rules.MaxTiers, "")},
 		{"rules domains", validate, "at most 10000 domains", numberedLines("domains:\n", " d%d: {}\n", 10*rules.MaxDomains, "")},
 		{"rules of a tier", validate, "at most 1000", numberedLines("tiers:\n a:\n", " - {name: r%d, unlimited: true}\n", 10*rules.MaxRules, "")},
-		{"rules values", validate, "more than 100000 keys and values", repeatedText("tiers: {a: [", "1,", 1_000_000, "]}")},
+		{"rules values", validate, "more than 1500000 keys and values", repeatedText("tiers: {a: [", "1,", 1_000_000, "]}")},
 		{"rules nesting", validate, "more than 32 levels", repeatedText("tiers: ", "[", 320, "")},
 
 		{"domain size", validate, "larger than 33554432 bytes", directoryOf(1, sparseFile(2*rules.MaxDomainFileBytes))}, // ten times is over the limit of a directory
@@ -67,8 +66,7 @@ func TestFilesRefuseOversizedInput(t *testing.T) {
 		{"directory entries", validate, "more than 50000 entries", linksToOneFile(maxFolderFiles + 1)},
 
 		{"settings size", settings, "larger than 65536 bytes", sparseFile(10 * maxSettings)},
-		{"settings keys", settings, "more than 1000 keys", repeatedText("", "a: b\n", 10*maxSettingsKeys, "")},
-		{"settings values", settings, "20000 values", repeatedText("join: [", "1,", maxSettings/2-10, "]")}, // as many as fit
+		{"settings values", settings, "20000 keys and values", repeatedText("join: [", "1,", maxSettings/2-10, "]")}, // as many as fit
 		{"settings nesting", settings, "more than 32 levels", repeatedText("join: ", "[", 10*maxSettingsDepth, "")},
 
 		{"secret size", serve + "--secret-file input", "larger than 4096 bytes", sparseFile(10 * maxSecret)},

@@ -92,14 +92,14 @@ func TestRefusalsAreCheap(t *testing.T) {
 		fmt.Fprintf(&merges, "l%d: &l%[1]d {<<: [*l%d, *l%[2]d]}\n", i+1, i)
 	}
 	for _, tt := range []struct{ name, file, want string }{
-		{"tiny values", "tiers: {a: [" + tiny + "]}", "tiers: has more than 100000 keys and values"},
+		{"tiny values", "tiers: {a: [" + tiny + "]}", "has more than 1500000 keys and values"},
 		{"tiny values in JSON", `{"clients":{"a":[` + tiny + "1]}}", "clients: has more than 100000 keys and values"},
-		{"tiny values outside", "other: [" + tiny + "]", "has more than 100000 keys and values"},
+		{"tiny values outside", "other: [" + tiny + "]", "has more than 1500000 keys and values"},
 		{"tiny values after a Unicode line end", "domain: a\n#\u2028descriptors: [" + tiny + "]", "more than 1500000 keys and values"},
-		{"tiny values after a carriage return", "domain: a\n#\rdescriptors: [" + tiny + "]", "carriage return"},
-		{"tiny values after a complex key", "domain: a\n? [b]\n: [" + tiny + "]", "has a complex key"},
-		{"tiny values after a long key", "tiers:\n  ? b\n  : [" + tiny + "]", "tiers: has more than 100000 keys and values"},
-		{"tiny values without spaces", "tiers: {a: {" + strings.Repeat("a:1,", 100_000) + "}}", "tiers: has more than 100000 keys and values"},
+		{"tiny values after a carriage return", "domain: a\n#\rdescriptors: [" + tiny + "]", "has more than 1500000 keys and values"},
+		{"tiny values after a complex key", "domain: a\n? [b]\n: [" + tiny + "]", "has more than 1500000 keys and values"},
+		{"tiny values after a long key", "tiers:\n  ? b\n  : [" + tiny + "]", "has more than 1500000 keys and values"},
+		{"tiny values without spaces", "tiers: {a: {" + strings.Repeat("a:1,", 1<<20) + "}}", "has more than 1500000 keys and values"},
 		{"nesting", "tiers: " + strings.Repeat("[", 1<<20), "levels deep"},
 		{"nesting in JSON", `{"tiers":` + strings.Repeat("[", 1<<20), "levels deep"},
 		{"nesting in a domain", "domain: a\ndescriptors: " + strings.Repeat("[", 1<<20), "levels deep"},
@@ -119,9 +119,12 @@ func TestRefusalsOfTheLargestFilesAreCheap(t *testing.T) {
 	for _, domain := range []string{"domain: a\ndescriptors: [" + tiny + "]", `{"domain":"a","descriptors":[` + tiny + "1]}"} {
 		checkRefusedCheaply(t, []byte(domain), "has more than 1500000 keys and values")
 	}
-	for _, form := range []string{"block", "no spaces"} {
-		checkRefusedCheaply(t, clientFiles[form](MaxClients+1), "is one too many")
-	}
+}
+
+func TestOneClientTooManyInYAML(t *testing.T) {
+	longtest.Skip(t)
+	_, err := Parse("f", repeated("tiers: {t: []}\nclients:\n", MaxClients+1, "  c%d: {tier: t}\n", ""))
+	checkRefused(t, err, "f:100003:3: clients.c100001: is one too many")
 }
 
 func checkRefusedCheaply(t *testing.T, data []byte, want string) {

@@ -86,6 +86,18 @@ descriptors:
 }`,
 }
 
+// leadsTo reports whether a problem is in the broken line or the next. A wrong indentation may only show at the
+// block's next entry, and a missing bracket in JSON at the end of the text. The problem must then name that cause.
+func leadsTo(p Problem, line int, mistake string) bool {
+	switch {
+	case p.Line == line || p.Line == line+1:
+		return true
+	case strings.HasPrefix(mistake, "one space"):
+		return p.Line > line && strings.Contains(p.Text, "check the indentation")
+	}
+	return mistake == "open mapping" && strings.Contains(p.Text, "is not JSON: the text ends too early")
+}
+
 func TestErrorNamesTheBrokenLine(t *testing.T) {
 	for form, file := range wellFormed {
 		parse(t, file)
@@ -97,7 +109,7 @@ func TestErrorNamesTheBrokenLine(t *testing.T) {
 				for _, lineEnd := range []string{"\n", "\r\n"} {
 					_, err := Parse("f", []byte(strings.Join(broken, lineEnd)))
 					bad, refused := errors.AsType[*Error](err)
-					if refused && !slices.ContainsFunc(bad.Problems, func(p Problem) bool { return p.Line == i+1 }) {
+					if refused && !slices.ContainsFunc(bad.Problems, func(p Problem) bool { return leadsTo(p, i+1, name) }) {
 						t.Errorf("%s, %s in line %d: %v", form, name, i+1, err)
 					}
 				}
@@ -110,16 +122,18 @@ func TestErrorNamesTheBrokenLine(t *testing.T) {
 func TestMistakeInLargeFile(t *testing.T) {
 	n := longtest.Size(1100, 30_000)
 	clients := func(format string) string { return strings.ReplaceAll(numbered(n, format), "\n,", "\n") }
-	for name, file := range map[string]string{
-		"block": "tiers: {t: []}\nclients:\n  a: {tier: t\n" + clients("  c%d: {tier: t}\n"),
-		"flow":  "{tiers: {t: []},\n clients: {\n  a: {tier: t,\n" + clients("  c%d: {tier: t},\n") + "}}",
-		"JSON":  "{\"tiers\": {\"t\": []},\n\"clients\": {\n  \"a\": {\"tier\": \"t\",\n" + clients("  \"c%d\": {\"tier\": \"t\"},\n") + "  \"z\": {\"tier\": \"t\"}}}",
+	many := clients("  c%d: {tier: t}\n")
+	for want, file := range map[string]string{
+		"f:3:6: is not YAML: this { is not closed":                "tiers: {t: []}\nclients:\n  a: {tier: t\n" + many,
+		"f:3:13: is not YAML: this quote is not closed":           "tiers: {t: []}\nclients:\n  a: {tier: \"t}\n" + many,
+		fmt.Sprintf("f:%d:6: is not YAML: this { is not", n+3):    "tiers: {t: []}\nclients:\n" + many + "  a: {tier: t\n  b: {}\n",
+		fmt.Sprintf("f:%d:3: clients.c0: appears twice", n+3):     "tiers: {t: []}\nclients:\n" + many + "  c0: {tier: t}\n",
+		fmt.Sprintf("f:%d:1: clients: appears twice", n+3):        "tiers: {t: []}\nclients:\n" + many + "clients:\n  a: {tier: t}\n",
+		"f:1:1: is not YAML: this { is not closed":                "{tiers: {t: []},\n clients: {\n  a: {tier: t,\n" + clients("  c%d: {tier: t},\n") + "}}",
+		"is not JSON: the text ends too early; a closing bracket": "{\"tiers\": {\"t\": []},\n\"clients\": {\n  \"a\": {\"tier\": \"t\",\n" + clients("  \"c%d\": {\"tier\": \"t\"},\n") + "  \"z\": {\"tier\": \"t\"}}}",
 	} {
-		t.Run(name, func(t *testing.T) {
-			_, err := Parse("f", []byte(file))
-			checkRefused(t, err, "f:3:")
-			checkRefused(t, err, "this { is not closed")
-		})
+		_, err := Parse("f", []byte(file))
+		checkRefused(t, err, want)
 	}
 }
 

@@ -31,7 +31,7 @@ func TestSpellingsOfYAML(t *testing.T) {
 		"tiers:\t# all\n  a:\t[]\t\n":                                   tier,
 		"tiers:\n\t\n  a: []\n \t\n\t":                                  tier,
 		"\t# one\ntiers:\n\t# two\n  a: []\n  \t# three\n":              tier,
-		"blocked:\n-\tclient: a\n\t\n- \tclient: b\n\t# c\n":            "blocked: [{client: a}, {client: b}]",
+		"blocked:\n- client:\ta\n\t\n-\t{client: b}\n\t# c\n":           "blocked: [{client: a}, {client: b}]",
 		"tiers:\n  a: [\n  ]\nblocked: [\n{client: a}\n]":               tier + "blocked: [{client: a}]",
 		"tiers:\r  a: [] # free\r":                                      tier,
 		"---\n# none\n---\n" + tier + "...\n---\n":                      tier,

@@ -6,8 +6,8 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"regexp"
 	"slices"
-	"strings"
 
 	"go.yaml.in/yaml/v4"
 	"go.yaml.in/yaml/v4/plugin/loaderlimits"
@@ -29,15 +29,16 @@ func Load(text []byte, most Size) (Document, error) { return LoadPart(text, 0, m
 
 // LoadPart is like [Load], for a text that has linesBefore lines before it in its file.
 func LoadPart(text []byte, linesBefore int, most Size) (Document, error) {
-	if estimateValues(text) > most.Values {
+	if EstimateValues(text) > most.Values {
 		return Document{}, TooManyValues(Position{linesBefore + 1, 1}, "", most.Values)
 	}
+	text = markStart(text)
 	for work := 0; ; work += len(text) {
 		roots, err := parse(text, most.Depth)
 		if err == nil {
 			return newDocument(roots, linesBefore, most)
 		}
-		found := newMistake(text, linesBefore, err)
+		found := findMistake(text, linesBefore, err, most.Depth)
 		if len(roots) > 0 {
 			doc, err := newDocument(roots, linesBefore, most)
 			doc.Rest = found.explain(most.Depth)
@@ -49,6 +50,23 @@ func LoadPart(text []byte, linesBefore int, most Size) (Document, error) {
 		}
 		text = slices.Concat(text[:offset], []byte(" "), text[offset:])
 	}
+}
+
+// leadingBrace matches a text up to the brace that starts its document.
+var leadingBrace = regexp.MustCompile(`^(?:(?:---)?[ \t]*(?:#.*)?\r?\n)*\{`)
+
+// markStart puts --- before a large document in braces. At the start of a line, the brace could start a key, so the
+// library would keep all tokens until the brace is closed. That takes three times the memory of the tree.
+func markStart(text []byte) []byte {
+	const smallBytes = 64 << 10 // such texts keep the columns of their first line
+	if len(text) <= smallBytes {
+		return text
+	}
+	end := len(leadingBrace.Find(text))
+	if end == 0 {
+		return text
+	}
+	return slices.Concat(text[:end-1], []byte("--- "), text[end-1:])
 }
 
 // parse returns the roots of the first two documents that are not empty, or of those before an error.
@@ -89,26 +107,5 @@ func moveDown(n *yaml.Node, lines int) {
 	n.Line += lines
 	for _, child := range n.Content {
 		moveDown(child, lines)
-	}
-}
-
-// SplitTightPairs reads {limit:5} as {limit: 5}, everywhere in n. In standard YAML, it is a key without a value.
-func SplitTightPairs(n *yaml.Node) {
-	for i, child := range n.Content {
-		SplitTightPairs(child)
-		isKey := n.Kind == yaml.MappingNode && n.Style == yaml.FlowStyle && i%2 == 0
-		if !isKey || child.Kind != yaml.ScalarNode || child.Style != 0 || !isLeftOut(n.Content[i+1]) {
-			continue
-		}
-		key, rest, _ := strings.Cut(child.Value, ":")
-		if key == "" || strings.HasPrefix(rest, "/") { // as in a URL
-			continue
-		}
-		roots, err := parse([]byte(rest), 1)
-		if err != nil || len(roots) != 1 || roots[0].Kind != yaml.ScalarNode {
-			continue
-		}
-		roots[0].Line, roots[0].Column = child.Line, child.Column+len(key)+1
-		child.Value, n.Content[i+1] = strings.TrimSpace(key), roots[0]
 	}
 }

@@ -2,9 +2,11 @@ package yamlfile
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -16,29 +18,75 @@ type mistake struct {
 	message       string
 	before, after []byte   // the text on either side of the place where the library gave up
 	at            Position // that place
-	start         Position // of the quote, bracket, key or block that it was reading
+	start         Position // of the quote, bracket or key that it was reading
+	unfinished    bool     // the place is the end of the text
+	tokenOffset   int      // of the token that it could not read; 0 if it could read the token
+}
+
+// Messages of the library.
+const (
+	openQuote    = "found unexpected end of stream"
+	openBrace    = "did not find expected ',' or '}'"
+	strayColon   = "mapping values are not allowed in this context"
+	missingValue = "did not find expected node content"
+)
+
+// findMistake returns the first mistake in a text for which the library has returned err.
+func findMistake(text []byte, linesBefore int, err error, maxDepth int) mistake {
+	m := newMistake(text, linesBefore, err)
+	if _, ok := m.missingSpace(); ok {
+		return m
+	}
+	mistakeIn := func(other []byte) mistake {
+		_, err := parse(other, maxDepth)
+		return newMistake(text, linesBefore, err)
+	}
+	if m.message == missingValue && m.unfinished { // the library names the open bracket only after a value
+		return mistakeIn(slices.Concat(text, []byte("\n x")))
+	}
+	if m.tokenOffset > 0 { // the library reads tokens ahead, so there may be a mistake among those before
+		earlier := mistakeIn(text[:m.tokenOffset])
+		isBeforeCut := len(earlier.before) < m.tokenOffset
+		if earlier.message != "" && (isBeforeCut || m.message == strayColon) {
+			m = earlier
+		}
+	}
+	// A quote that is not closed ends at the next one, and the library fails on the text after that.
+	earlier := mistakeIn(m.before[:bytes.LastIndexByte(m.before, '\n')+1])
+	if earlier.message == openQuote && m.message != openQuote {
+		return earlier
+	}
+	return m
 }
 
 func newMistake(text []byte, linesBefore int, err error) mistake {
 	cause, ok := errors.AsType[*yaml.LoadError](err)
 	if !ok {
-		cause = &yaml.LoadError{Message: err.Error()}
+		return mistake{}
 	}
-	offset := 0
+	offset := offsetOf(text, cause.Mark)
 	if cause.Stage == yaml.ReaderStage { // it counts bytes, and no lines
-		offset = cause.Mark.Index
+		offset = min(cause.Mark.Index, len(text))
 		cause.Mark.Line = bytes.Count(text[:offset], []byte("\n")) + 1
-	} else {
-		for range cause.Mark.Index {
-			_, size := utf8.DecodeRune(text[offset:])
-			offset += size
-		}
 	}
-	return mistake{
-		message: cause.Message, before: text[:offset], after: text[offset:],
+	m := mistake{
+		message: cause.Message, before: text[:offset], after: text[offset:], unfinished: offset == len(text),
 		at:    Position{linesBefore + cause.Mark.Line, max(cause.Mark.Column, 1)},
 		start: Position{linesBefore + cause.ContextMark.Line, cause.ContextMark.Column},
 	}
+	if cause.Stage == yaml.ScannerStage {
+		m.tokenOffset = cmp.Or(offsetOf(text, cause.ContextMark), offset)
+	}
+	return m
+}
+
+// offsetOf converts the index of a mark, which counts characters.
+func offsetOf(text []byte, mark yaml.Mark) (offset int) {
+	for range mark.Index {
+		_, size := utf8.DecodeRune(text[offset:])
+		offset += size
+	}
+	return offset
 }
 
 // tightKey matches a key without a space after its colon, up to a bracket that starts its value or is in its quotes.
@@ -50,7 +98,7 @@ func (m mistake) missingSpace() (offset int, ok bool) {
 	if m.message == "found a comment without preceding whitespace" {
 		return len(m.before), true
 	}
-	if m.message != "did not find expected ',' or '}'" || len(m.after) == 0 {
+	if m.message != openBrace || m.unfinished {
 		return 0, false
 	}
 	const maxPairBytes = 1024
@@ -67,34 +115,32 @@ func (m mistake) explain(maxDepth int) *Error {
 		return TooDeep(m.at, maxDepth)
 	}
 	at, text := m.cause()
-	return &Error{At: at, Text: "is not YAML: " + text, Unfinished: len(m.after) == 0}
+	return &Error{At: at, Text: "is not YAML: " + text, Unfinished: m.unfinished}
 }
 
 // cause returns the place that has to be corrected, which is often before the place where the library gave up.
 func (m mistake) cause() (Position, string) {
-	if at, found := m.search(2, noBreakSpace); found {
+	if at, found := m.findNoBreakSpace(); found {
 		return at, "this is a no-break space (U+00A0), which often comes from a web page; replace it with a normal space"
-	}
-	const maxQuoteLines = 100
-	if at, found := m.search(maxQuoteLines, openQuote); found && m.isAfterQuote() {
-		return at, "this quote is not closed"
 	}
 	if _, ok := m.missingSpace(); ok {
 		return m.at, "a space is missing before this comment, or after the last colon"
 	}
 	switch m.message {
-	case "found unexpected end of stream", "found unexpected document indicator":
+	case openQuote, "found unexpected document indicator":
 		return m.start, "this quote is not closed"
 	case "did not find expected ',' or ']'":
 		return m.start, fmt.Sprintf("this [ is not closed, or a comma or quotes are missing at line %d, column %d", m.at.Line, m.at.Column)
-	case "did not find expected ',' or '}'":
+	case openBrace:
 		return m.start, fmt.Sprintf("this { is not closed, or a comma or quotes are missing at line %d, column %d", m.at.Line, m.at.Column)
 	case "could not find expected ':'":
 		return m.start, "a colon and a space are missing after this key, or its indentation is wrong"
-	case "did not find expected key", "did not find expected '-' indicator":
-		return m.at, fmt.Sprintf("this does not fit into the block that starts in line %d; check the indentation and the quotes", m.start.Line)
-	case "mapping values are not allowed in this context":
+	case "did not find expected key", "did not find expected '-' indicator", "did not find expected <document start>":
+		return m.at, "this does not continue the text before it; check the indentation of the block, and its quotes and brackets"
+	case strayColon:
 		return m.at, "a key cannot end here; check the indentation and the colon of the line before, or put the text in quotes"
+	case "did not find expected comment or line break":
+		return m.at, "the text after | or > must start on the next line"
 	case "found character that cannot start any token", "found a tab character that violates indentation":
 		if bytes.HasPrefix(m.after, []byte("\t")) {
 			return m.at, "this line is indented with a tab; use spaces"
@@ -104,29 +150,15 @@ func (m mistake) cause() (Position, string) {
 	return m.at, fmt.Sprintf("%.200s", m.message)
 }
 
-var (
-	noBreakSpace = regexp.MustCompile(`^[^#"']*?(\x{a0})`)
-	openQuote    = regexp.MustCompile(`^[^#"]*(?:"[^"]*"[^#"]*)*(")[^"]*$`)
-)
-
-// isAfterQuote reports whether the library took the start of a quoted text for the end of an earlier one.
-func (m mistake) isAfterQuote() bool {
-	return bytes.Count(m.before[bytes.LastIndexByte(m.before, '\n')+1:], []byte(`"`))%2 == 1
-}
-
-// search looks at the line of the mistake and those before it, and returns where the pattern's group first matches.
-func (m mistake) search(lines int, pattern *regexp.Regexp) (at Position, found bool) {
-	const maxLineBytes = 1024
+// findNoBreakSpace looks at the line of the mistake and the line before it.
+func (m mistake) findNoBreakSpace() (at Position, found bool) {
 	rest, _, _ := bytes.Cut(m.after, []byte("\n"))
 	text := m.before[:len(m.before)+len(rest)]
-	for back := range lines {
+	for back := range 2 {
 		start := bytes.LastIndexByte(text, '\n') + 1
-		line := text[start:]
-		if len(line) > maxLineBytes {
-			break
-		}
-		if match := pattern.FindSubmatchIndex(line); match != nil {
-			return Position{m.at.Line - back, utf8.RuneCount(line[:match[2]]) + 1}, true
+		before, _, found := bytes.Cut(text[start:], []byte("\u00a0"))
+		if found && !bytes.Contains(before, []byte("#")) {
+			return Position{m.at.Line - back, utf8.RuneCount(before) + 1}, true
 		}
 		text = text[:max(start-1, 0)]
 	}

@@ -9,9 +9,9 @@ import (
 // Size is the size of a document with its aliases written out. Keys count as values.
 type Size struct{ Values, Bytes, Depth int }
 
-// estimateValues tells from its punctuation about how many values a text has. The library needs nearly 200 bytes for
+// EstimateValues tells from its punctuation about how many values a text has. The library needs nearly 200 bytes for
 // each, so a text with too many must not reach it. No text has more than three times the estimate.
-func estimateValues(text []byte) int {
+func EstimateValues(text []byte) int {
 	inBlocks, inBrackets := 0, 0
 	for i, c := range text {
 		endsWord := i+1 == len(text) || text[i+1] <= ' ' || text[i+1] > '~'

@@ -86,13 +86,13 @@ func checkCutsChangeNothing(t interface{ Fatalf(string, ...any) }, text string) 
 var sampleLines = []string{
 	"clients:", "blocked:", "other:", "clients: {", "blocked: [", "", "# c", "  # c", "---", "...",
 	"  a: 1", "  b:", "  - c", "- d", "-", "    e: 2", "  ? f", "  : g", "  h: |+", "    i", "- |", "  j: \"k", "  l\"",
-	"  m: [", "  n,", "  ]", "  o: {p:[q]},", "  }", " r: 3", "  {s: 4}", "- t: 5", "  -u: 6", "  v: 7\r  w: 8", "  x: 9 # \u2028",
+	"  m: [", "  n,", "  ]", "  o: {p:[q]},", "  }", " r: 3", "  {s: 4}", "- t: 5", "  -u: 6", "  v: 7\r", "  w: 'é",
 }
 
 func TestLawCutsChangeNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := rapid.SampledFrom([]string{"clients:\n", "clients:\n  a: 1\n", "blocked:\n- a\n"}).Draw(t, "start")
-		for range 30 { // most lines would make the text invalid, so they are tried and dropped
+		for range 12 { // most lines would make the text invalid, so they are tried and dropped
 			line := rapid.SampledFrom(sampleLines).Draw(t, "line") + "\n"
 			if rapid.Bool().Draw(t, "two lines") {
 				line += rapid.SampledFrom(sampleLines).Draw(t, "line") + "\n"

@@ -174,6 +174,7 @@ func (j *jsonReader) finish(err error, verdict string) error {
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
 		offset = len(bytes.TrimRight(j.text, jsonSpace))
+		err = errors.New("the text ends too early; a closing bracket or quote may be missing")
 	}
 	return &Error{At: j.position(min(offset, len(j.text))), Text: fmt.Sprintf("%s: %.200s", verdict, err)}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"strings"
 
 	"go.yaml.in/yaml/v4"
 
@@ -24,7 +25,10 @@ type pieces struct {
 	sections    map[string]Section
 	text        []byte
 	linesBefore int
-	heading     string // a line that opens the section in which the text starts; empty at the start of the file
+
+	// heading opens the section in which the text starts, with a stand-in for its earlier entries. So the library reads
+	// the text in the same state as in the whole file. It is empty at the start of the file.
+	heading string
 }
 
 // next loads the next piece, which has at least minBytes unless it is the last.
@@ -35,33 +39,52 @@ func (p *pieces) next(minBytes int) (*yaml.Node, error) {
 		if p.heading != "" {
 			piece = slices.Concat([]byte(p.heading), piece)
 		}
-		doc, err := yamlfile.LoadPart(piece, p.linesBefore-min(len(p.heading), 1), maxPiece)
+		if yamlfile.EstimateValues(piece) > maxPiece.Values {
+			tooLarge := yamlfile.TooManyValues(Position{Line: p.linesBefore + 1, Column: 1}, "", maxPiece.Values)
+			tooLarge.Text += " in one entry or pair of brackets; write large sections without brackets, or as JSON"
+			return nil, tooLarge
+		}
+		doc, err := yamlfile.LoadPart(piece, p.linesBefore-strings.Count(p.heading, "\n"), maxPiece)
 		err = cmp.Or(err, doc.Rest)
 		mistake, _ := errors.AsType[*Error](err)
 		if doc.Root != nil && isDomain(doc.Root, p.sections) {
 			return nil, ErrDomainFile
 		}
-		if end == len(p.text) || err != nil && !mistake.Unfinished {
-			p.text = nil
+		if err != nil && (end == len(p.text) || !mistake.Unfinished) {
 			return doc.Root, err
 		}
-		if key, ok := p.openSection(doc.Root, indent); ok && err == nil {
-			p.linesBefore += bytes.Count(p.text[:end], []byte("\n"))
-			p.text, p.heading = p.text[end:], key+":\n"
-			return doc.Root, nil
+		heading := p.headingAfter(doc.Root, indent)
+		if err != nil || end < len(p.text) && heading == "" {
+			minBytes = end
+			continue
 		}
-		minBytes = end
+		if p.heading != "" {
+			section := doc.Root.Content[1]
+			section.Content = section.Content[standIns[kindOf(section)].nodes:]
+		}
+		p.linesBefore += bytes.Count(p.text[:end], []byte("\n"))
+		p.text, p.heading = p.text[end:], heading
+		return doc.Root, nil
 	}
 }
 
-// openSection returns the last key of a piece, if it is a section without brackets whose entries have that indentation.
-func (p *pieces) openSection(root *yaml.Node, indent int) (key string, ok bool) {
-	if root == nil || root.Kind != yaml.MappingNode || root.Style != 0 {
-		return "", false
+var standIns = map[Kind]struct {
+	text  string
+	nodes int
+}{Mapping: {"a: {}", 2}, List: {"- {}", 1}}
+
+// headingAfter returns the heading for the text after a piece. It is empty unless the piece ends in a section without
+// brackets whose entries have that indentation.
+func (p *pieces) headingAfter(root *yaml.Node, indent int) string {
+	if root == nil || root.Kind != yaml.MappingNode || root.Style != 0 || root.Column != 1 {
+		return ""
 	}
 	key, last := root.Content[len(root.Content)-2].Value, root.Content[len(root.Content)-1]
 	section, known := p.sections[key]
-	return key, known && kindOf(last) == section.Kind && last.Style == 0 && last.Column == indent+1
+	if !known || kindOf(last) != section.Kind || last.Style != 0 || last.Column != indent+1 {
+		return ""
+	}
+	return key + ":\n" + strings.Repeat(" ", indent) + standIns[section.Kind].text + "\n"
 }
 
 // findCut returns the offset and indentation of the first line from minBytes on that looks like a further entry of a

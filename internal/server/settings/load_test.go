@@ -235,7 +235,7 @@ func TestIdentityLists(t *testing.T) {
 	}
 	for file, want := range map[string]string{
 		"identity: {trusted_proxies: 'a, b'}": `:1:29: identity.trusted_proxies[0]: "a" is not a network`,
-		"identity: {key: [{a: b, c: d}]}":     ":1:18: identity: ",
+		"identity: {key: [{a: b, c: d}]}":     ":1:17: identity: key: ",
 	} {
 		if _, err := loadAll(t, nil, nil, file); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", file, err, want)

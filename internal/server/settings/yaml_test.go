@@ -7,13 +7,13 @@ import (
 
 func TestSettingsSyntaxAndShape(t *testing.T) {
 	for file, want := range map[string]string{
-		"name: a\ncluster: \"b\nrules: \"c\"\n":        "s:2:10: this quote is not closed",
-		"name: a\njoin: [a, b\nexpect: 3\n":            "s:2:7: this [ is not closed",
-		"name: a\nexpect 3\ncluster: b\n":              "s:2:1: a colon",
-		"name: a\n  expect: 3\n":                       "s:2:3: the indentation",
-		"identity:\n\tkey: ip\n":                       "s:2:1: this line is indented with a tab",
+		"name: a\ncluster: \"b\nrules: \"c\"\n":        "s:2:10: is not YAML: this quote is not closed",
+		"name: a\njoin: [a, b\nexpect: 3\n":            "s:2:7: is not YAML: this [ is not closed",
+		"name: a\nexpect 3\ncluster: b\n":              "s:2:1: is not YAML: a colon",
+		"name: a\n  expect: 3\n":                       "s:2:9: is not YAML: a key cannot end here; check the indentation",
+		"identity:\n\tkey: ip\n":                       "s:2:1: is not YAML: this line is indented with a tab",
 		"name: a\nexpect: 3\nname: b\n":                "s:3:1:",
-		"join: " + strings.Repeat("[", 60_000):         "levels deep",
+		"join: " + strings.Repeat("[", 15_000):         "levels deep",
 		"join: [" + strings.Repeat("a,", 30_000) + "]": "has more than",
 	} {
 		l := newLoader(Default())

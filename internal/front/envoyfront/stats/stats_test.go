@@ -101,7 +101,7 @@ func TestMappingsOverALimitAreRefusedCheaply(t *testing.T) {
 	}
 	for want, mapping := range map[string]string{
 		"at most 262144":       "mappings: [" + strings.Repeat("a,", 5*MaxMappingBytes) + "]",
-		"32 levels":            "mappings: " + strings.Repeat("[", 10*maxMappingLevels) + strings.Repeat("]", 10*maxMappingLevels),
+		"32 levels":            "mappings: " + strings.Repeat("[", 10*maxMappingSize.Depth) + strings.Repeat("]", 10*maxMappingSize.Depth),
 		"nested":               "mappings: &self [*self]",
 		"aliases are expanded": aliases,
 	} {
