@@ -56,7 +56,7 @@ func TestBadInput(t *testing.T) {
 	}{
 		{[]string{"nope"}, "nope: no such scenario; there are begin, by-hand, "},
 		{[]string{"all", "join"}, "all: stands for every scenario"},
-		{[]string{bad}, "bad.yaml:4:5: unknown field \"kil\""},
+		{[]string{bad}, "bad.yaml:4:5: field kil not found"},
 		{[]string{"gone.yaml"}, "gone.yaml"},
 		{[]string{"kill", "--nodes", "2"}, "--nodes: kill needs at least 3, not 2"},
 		{[]string{"kill", "--nodes", "0"}, "--nodes: must be from 1 to 16, is 0"},

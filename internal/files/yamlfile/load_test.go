@@ -20,6 +20,7 @@ func TestRefusals(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		aliases:                                "too large once its aliases are expanded",
+		"// c\n{\"a\": 1}":                     "11:1: is not YAML: a comment starts with #",
 		"a: &a [*a]":                           "11:8: is nested more than 20 levels deep",
 		"[" + strings.Repeat("1,", 1000) + "]": "11:1: has more than 1000 keys and values",
 		"é: ü\r\nb: [é,\r\n":                   "12:4: is not YAML: this [ is not closed",

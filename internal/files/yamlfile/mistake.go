@@ -120,8 +120,8 @@ func (m mistake) explain(maxDepth int) *Error {
 
 // cause returns the place that has to be corrected, which is often before the place where the library gave up.
 func (m mistake) cause() (Position, string) {
-	if at, found := m.findNoBreakSpace(); found {
-		return at, "this is a no-break space (U+00A0), which often comes from a web page; replace it with a normal space"
+	if at, text := m.findForeignText(); text != "" {
+		return at, text
 	}
 	if _, ok := m.missingSpace(); ok {
 		return m.at, "a space is missing before this comment, or after the last colon"
@@ -150,17 +150,24 @@ func (m mistake) cause() (Position, string) {
 	return m.at, fmt.Sprintf("%.200s", m.message)
 }
 
-// findNoBreakSpace looks at the line of the mistake and the line before it.
-func (m mistake) findNoBreakSpace() (at Position, found bool) {
+// findForeignText looks at the line of the mistake and the line before it, for what only seems to be a space or a comment.
+func (m mistake) findForeignText() (at Position, problem string) {
 	rest, _, _ := bytes.Cut(m.after, []byte("\n"))
 	text := m.before[:len(m.before)+len(rest)]
 	for back := range 2 {
 		start := bytes.LastIndexByte(text, '\n') + 1
+		at.Line = m.at.Line - back
 		before, _, found := bytes.Cut(text[start:], []byte("\u00a0"))
 		if found && !bytes.Contains(before, []byte("#")) {
-			return Position{m.at.Line - back, utf8.RuneCount(before) + 1}, true
+			at.Column = utf8.RuneCount(before) + 1
+			return at, "this is a no-break space (U+00A0), which often comes from a web page; replace it with a normal space"
+		}
+		before, _, found = bytes.Cut(text[start:], []byte("//"))
+		if found && len(bytes.TrimSpace(before)) == 0 {
+			at.Column = len(before) + 1
+			return at, "a comment starts with #, not with //"
 		}
 		text = text[:max(start-1, 0)]
 	}
-	return at, false
+	return at, ""
 }
