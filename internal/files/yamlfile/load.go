@@ -1,0 +1,111 @@
+// Package yamlfile loads YAML with go.yaml.in/yaml. It bounds what a file can cost, and words the library's errors
+// for the person who has to correct the file.
+package yamlfile
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"regexp"
+	"slices"
+
+	"go.yaml.in/yaml/v4"
+	"go.yaml.in/yaml/v4/plugin/loaderlimits"
+)
+
+// Document is the first document of a text that is not empty.
+type Document struct {
+	Root *yaml.Node // nil if there is none, and after an error
+	Size Size
+	Rest error // an *[Error] if the text goes on after the document
+}
+
+// maxRepairWork bounds the bytes that are parsed again after repairs.
+const maxRepairWork = 32 << 20
+
+// Load parses a text in UTF-8 that has at most the given size. The aliases of the result are safe to follow.
+// The error is an *[Error].
+func Load(text []byte, most Size) (Document, error) { return LoadPart(text, 0, most) }
+
+// LoadPart is like [Load], for a text that has linesBefore lines before it in its file.
+func LoadPart(text []byte, linesBefore int, most Size) (Document, error) {
+	if EstimateValues(text) > most.Values {
+		return Document{}, TooManyValues(Position{linesBefore + 1, 1}, "", most.Values)
+	}
+	text = markStart(text)
+	for work := 0; ; work += len(text) {
+		roots, err := parse(text, most.Depth)
+		if err == nil {
+			return newDocument(roots, linesBefore, most)
+		}
+		found := findMistake(text, linesBefore, err, most.Depth)
+		if len(roots) > 0 {
+			doc, err := newDocument(roots, linesBefore, most)
+			doc.Rest = found.explain(most.Depth)
+			return doc, err
+		}
+		offset, ok := found.missingSpace()
+		if !ok || work > maxRepairWork {
+			return Document{}, found.explain(most.Depth)
+		}
+		text = slices.Concat(text[:offset], []byte(" "), text[offset:])
+	}
+}
+
+// leadingBrace matches a text up to the brace that starts its document.
+var leadingBrace = regexp.MustCompile(`^(?:(?:---)?[ \t]*(?:#.*)?\r?\n)*\{`)
+
+// markStart puts --- before a large document in braces. At the start of a line, the brace could start a key, so the
+// library would keep all tokens until the brace is closed. That takes three times the memory of the tree.
+func markStart(text []byte) []byte {
+	const smallBytes = 64 << 10 // such texts keep the columns of their first line
+	if len(text) <= smallBytes {
+		return text
+	}
+	end := len(leadingBrace.Find(text))
+	if end == 0 {
+		return text
+	}
+	return slices.Concat(text[:end-1], []byte("--- "), text[end-1:])
+}
+
+// parse returns the roots of the first two documents that are not empty, or of those before an error.
+func parse(text []byte, maxDepth int) (roots []*yaml.Node, err error) {
+	loader, err := yaml.NewLoader(bytes.NewReader(text), yaml.WithPlugin(loaderlimits.New(loaderlimits.DepthValue(maxDepth))))
+	for err == nil && len(roots) < 2 {
+		var doc yaml.Node
+		err = loader.Load(&doc)
+		if err == nil && !isLeftOut(doc.Content[0]) {
+			roots = append(roots, doc.Content[0])
+		}
+	}
+	if errors.Is(err, io.EOF) {
+		return roots, nil
+	}
+	return roots, err
+}
+
+func isLeftOut(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.Style == 0 && n.Value == "" }
+
+func newDocument(roots []*yaml.Node, linesBefore int, most Size) (doc Document, err error) {
+	if len(roots) == 0 {
+		return doc, nil
+	}
+	if len(roots) > 1 {
+		doc.Rest = &Error{At: Position{linesBefore + roots[1].Line, roots[1].Column}, Text: "is a second YAML document; the file must have only one"}
+	}
+	doc.Root = roots[0]
+	moveDown(doc.Root, linesBefore)
+	doc.Size, err = measurer{most: most, anchors: map[*yaml.Node]Size{}}.measure(doc.Root, 0)
+	if err != nil {
+		return Document{}, err
+	}
+	return doc, nil
+}
+
+func moveDown(n *yaml.Node, lines int) {
+	n.Line += lines
+	for _, child := range n.Content {
+		moveDown(child, lines)
+	}
+}

@@ -1,0 +1,111 @@
+package document
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"math"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/ringlimit/ringlimit/internal/files/yamlfile"
+)
+
+// The library returns whole trees, which take 25 times the memory of their text. So a rule file is cut between the
+// entries of its sections. The indentation only suggests a cut: the library has to confirm it.
+const pieceBytes = 2 << 10
+
+// maxPiece bounds what cannot be cut: one entry, or a section in brackets.
+var maxPiece = yamlfile.Size{Values: MaxDomainValues, Bytes: math.MaxInt32, Depth: maxYAMLDepth}
+
+// pieces is the part of a YAML file that has not been loaded yet.
+type pieces struct {
+	sections    map[string]Section
+	text        []byte
+	linesBefore int
+
+	// heading opens the section in which the text starts, with a stand-in for its earlier entries. So the library reads
+	// the text in the same state as in the whole file. It is empty at the start of the file.
+	heading string
+}
+
+// next loads the next piece, which has at least minBytes unless it is the last.
+func (p *pieces) next(minBytes int) (*yaml.Node, error) {
+	for ; ; minBytes *= 2 {
+		end, indent := findCut(p.text, minBytes)
+		piece := p.text[:end]
+		if p.heading != "" {
+			piece = slices.Concat([]byte(p.heading), piece)
+		}
+		if yamlfile.EstimateValues(piece) > maxPiece.Values {
+			tooLarge := yamlfile.TooManyValues(Position{Line: p.linesBefore + 1, Column: 1}, "", maxPiece.Values)
+			tooLarge.Text += " in one entry or pair of brackets; write large sections without brackets, or as JSON"
+			return nil, tooLarge
+		}
+		doc, err := yamlfile.LoadPart(piece, p.linesBefore-strings.Count(p.heading, "\n"), maxPiece)
+		err = cmp.Or(err, doc.Rest)
+		mistake, _ := errors.AsType[*Error](err)
+		if doc.Root != nil && isDomain(doc.Root, p.sections) {
+			return nil, ErrDomainFile
+		}
+		if err != nil && (end == len(p.text) || !mistake.Unfinished) {
+			return doc.Root, err
+		}
+		heading := p.headingAfter(doc.Root, indent)
+		if err != nil || end < len(p.text) && heading == "" {
+			minBytes = end
+			continue
+		}
+		if p.heading != "" {
+			section := doc.Root.Content[1]
+			section.Content = section.Content[standIns[kindOf(section)].nodes:]
+		}
+		p.linesBefore += bytes.Count(p.text[:end], []byte("\n"))
+		p.text, p.heading = p.text[end:], heading
+		return doc.Root, nil
+	}
+}
+
+var standIns = map[Kind]struct {
+	text  string
+	nodes int
+}{Mapping: {"a: {}", 2}, List: {"- {}", 1}}
+
+// headingAfter returns the heading for the text after a piece. It is empty unless the piece ends in a section without
+// brackets whose entries have that indentation.
+func (p *pieces) headingAfter(root *yaml.Node, indent int) string {
+	if root == nil || root.Kind != yaml.MappingNode || root.Style != 0 || root.Column != 1 {
+		return ""
+	}
+	key, last := root.Content[len(root.Content)-2].Value, root.Content[len(root.Content)-1]
+	section, known := p.sections[key]
+	if !known || kindOf(last) != section.Kind || last.Style != 0 || last.Column != indent+1 {
+		return ""
+	}
+	return key + ":\n" + strings.Repeat(" ", indent) + standIns[section.Kind].text + "\n"
+}
+
+// findCut returns the offset and indentation of the first line from minBytes on that looks like a further entry of a
+// section. If there is none, it returns the end of the text.
+func findCut(text []byte, minBytes int) (offset, indent int) {
+	indent, isList := -1, false // of the section's first entry
+	for line := range bytes.Lines(text) {
+		content := bytes.TrimLeft(line, " ")
+		depth := len(line) - len(content)
+		content = bytes.TrimSpace(content)
+		isItem := string(content) == "-" || bytes.HasPrefix(content, []byte("- "))
+		switch {
+		case len(content) == 0 || content[0] == '#':
+		case depth == 0 && !isItem:
+			indent = -1
+		case indent < 0:
+			indent, isList = depth, isItem
+		case depth == indent && isItem == isList && content[0] != ':' && offset >= minBytes:
+			return offset, indent
+		}
+		offset += len(line)
+	}
+	return offset, indent
+}
