@@ -44,6 +44,14 @@ func TestTakenEntriesAreLeftOutOfTheTree(t *testing.T) {
 	}
 }
 
+func TestLargeSectionInBracketsBelowItsKey(t *testing.T) {
+	comment := "# " + strings.Repeat("c", 64<<10)
+	got, err := readFile("blocked:\n  [a,\n   b, "+comment+"\n  ]\n", testSections, pieceBytes)
+	if want := []string{"2 =a", "3 =b", "map[blocked:[]]"}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v; want %q", got, err, want)
+	}
+}
+
 func TestFileRefusals(t *testing.T) {
 	for text, want := range map[string]string{
 		"clients: {a: 1, b: 2, c: 3, d: 4}":                              "1:29 clients.d is one too many",

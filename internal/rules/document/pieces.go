@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -44,7 +45,7 @@ func (p *pieces) next(minBytes int) (*yaml.Node, error) {
 			tooLarge.Text += " in one entry or pair of brackets; write large sections without brackets, or as JSON"
 			return nil, tooLarge
 		}
-		doc, err := yamlfile.LoadPart(piece, p.linesBefore-strings.Count(p.heading, "\n"), maxPiece)
+		doc, err := yamlfile.LoadPart(raiseBrackets(piece), p.linesBefore-strings.Count(p.heading, "\n"), maxPiece)
 		err = cmp.Or(err, doc.Rest)
 		mistake, _ := errors.AsType[*Error](err)
 		if doc.Root != nil && isDomain(doc.Root, p.sections) {
@@ -66,6 +67,19 @@ func (p *pieces) next(minBytes int) (*yaml.Node, error) {
 		p.text, p.heading = p.text[end:], heading
 		return doc.Root, nil
 	}
+}
+
+// bracketBelowKey matches a top-level key whose value opens on the next line, as formatters write long sections.
+var bracketBelowKey = regexp.MustCompile(`(?m)^(\w+:)[ \t]*(\r?\n +)([\[{])`)
+
+// raiseBrackets moves such brackets of a large piece to the line of their key. At the start of a line, a bracket could
+// start a key, so the library would keep all tokens until it is closed. That takes three times the memory of the tree.
+func raiseBrackets(piece []byte) []byte {
+	const smallBytes = 64 << 10 // such pieces keep the places of their brackets
+	if len(piece) <= smallBytes {
+		return piece
+	}
+	return bracketBelowKey.ReplaceAll(piece, []byte("${1} ${3}${2} "))
 }
 
 var standIns = map[Kind]struct {

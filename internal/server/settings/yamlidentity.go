@@ -94,7 +94,10 @@ func identityList(v *document.Value) ([]string, error) {
 		}
 	}
 	list, err := scalars(v)
-	return append([]string{}, list...), err // an empty list is not the default
+	if err != nil {
+		return nil, err
+	}
+	return append([]string{}, list...), nil // an empty list is not the default
 }
 
 // recordPlaces records the place of each part of v, by its path.
