@@ -37,11 +37,7 @@ func ReadFile(file string, data []byte, b Builder) error {
 	meantAsJSON, jsonErr := document.CheckJSON(text) // with a mistake such as a trailing comma, it may still be YAML
 	f.json = meantAsJSON && jsonErr == nil
 	doc := &document.File{Sections: sectionShapes(), Take: f.take, Warn: f.warnOfSyntax}
-	read := doc.ReadYAML
-	if f.json {
-		read = doc.ReadJSON
-	}
-	err := read(text)
+	err := f.readDocument(doc)
 	f.allowEmpty = doc.Wrapped
 	switch {
 	case errors.Is(err, document.ErrDomainFile):
@@ -57,6 +53,27 @@ func ReadFile(file string, data []byte, b Builder) error {
 		f.reportDocument(jsonErr)
 	}
 	return f.err()
+}
+
+// readDocument reads the source. It checks the counts of a large file first, so that a file far over a limit costs
+// little more memory than its text.
+func (f *fileReader) readDocument(doc *document.File) error {
+	read := (*document.File).ReadYAML
+	if f.json {
+		read = (*document.File).ReadJSON
+	}
+	const largeBytes = 16 << 20
+	if len(f.source.Text) > largeBytes {
+		survey := &document.File{
+			Sections: doc.Sections,
+			Take:     func(string, document.Member) error { return nil },
+			Warn:     func(document.Position, string) {},
+		}
+		if err := read(survey, f.source.Text); err != nil {
+			return err
+		}
+	}
+	return read(doc, f.source.Text)
 }
 
 // maxSyntaxWarnings keeps a generated file, which repeats its mistake in each entry, from flooding the log.
