@@ -76,7 +76,7 @@ var bracketBelowKey = regexp.MustCompile(`(?m)^(\w+:)[ \t]*(\r?\n +)([\[{])`)
 // start a key, so the library would keep all tokens until it is closed. That takes three times the memory of the tree.
 func raiseBrackets(piece []byte) []byte {
 	const smallBytes = 64 << 10 // such pieces keep the places of their brackets
-	if len(piece) <= smallBytes {
+	if len(piece) <= smallBytes || !bracketBelowKey.Match(piece) { // ReplaceAll always copies
 		return piece
 	}
 	return bracketBelowKey.ReplaceAll(piece, []byte("${1} ${3}${2} "))
