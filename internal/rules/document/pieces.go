@@ -75,7 +75,7 @@ var bracketBelowKey = regexp.MustCompile(`(?m)^(\w+:)[ \t]*(\r?\n +)([\[{])`)
 // raiseBrackets moves such brackets of a large piece to the line of their key. At the start of a line, a bracket could
 // start a key, so the library would keep all tokens until it is closed. That takes three times the memory of the tree.
 func raiseBrackets(piece []byte) []byte {
-	const smallBytes = 64 << 10 // such pieces keep the places of their brackets
+	const smallBytes = 64 << 10                                    // such pieces keep the places of their brackets
 	if len(piece) <= smallBytes || !bracketBelowKey.Match(piece) { // ReplaceAll always copies
 		return piece
 	}
