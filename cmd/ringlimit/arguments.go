@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/dustin/go-humanize/english"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -49,7 +48,7 @@ func exactArgs(n int) cobra.PositionalArgs {
 		if len(args) == n {
 			return nil
 		}
-		return fmt.Errorf("%s given; want %s%s", english.Plural(len(args), "argument", ""), strings.TrimSuffix(cmd.UseLine(), " [flags]"), hintForBool(cmd.Flags(), args))
+		return fmt.Errorf("%s given; want %s%s", plural(len(args), "argument"), strings.TrimSuffix(cmd.UseLine(), " [flags]"), hintForBool(cmd.Flags(), args))
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/dustin/go-humanize/english"
 	"github.com/spf13/cobra"
 
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
@@ -146,5 +145,5 @@ func (r *ringState) text(w io.Writer) {
 		total += n
 	}
 	fmt.Fprintf(w, "ring %s of %s: %s holds %d of %s, %d incoming, %d outgoing, %d without a replica\n",
-		r.Fingerprint, english.Plural(len(r.Members), "node", ""), r.Node, r.Phases["holding"], english.Plural(total, "partition", ""), r.Incoming, r.Outgoing, r.Unguarded)
+		r.Fingerprint, plural(len(r.Members), "node"), r.Node, r.Phases["holding"], plural(total, "partition"), r.Incoming, r.Outgoing, r.Unguarded)
 }

@@ -7,6 +7,8 @@ import (
 	"io"
 	"strings"
 	"text/tabwriter"
+
+	"github.com/dustin/go-humanize/english"
 )
 
 // format is the format of results.
@@ -64,4 +66,9 @@ func table(w io.Writer, rows [][]string) {
 		fmt.Fprintln(t)
 	}
 	_ = t.Flush() // if w fails, there is no other way to report it
+}
+
+// plural returns a count and its noun. The count has no separators, because scripts read it.
+func plural(count int, noun string) string {
+	return fmt.Sprintf("%d %s", count, english.PluralWord(count, noun, ""))
 }

@@ -7,7 +7,6 @@ import (
 	"os"
 	"time"
 
-	"github.com/dustin/go-humanize/english"
 	"github.com/spf13/cobra"
 
 	"github.com/ringlimit/ringlimit/internal/backup"
@@ -97,7 +96,7 @@ func checkBackup(file *os.File) error {
 }
 
 func printRestoreReport(w io.Writer, r *adminfront.RestoreReport, options adminfront.RestoreOptions) {
-	created, counters := r.Created.Format(time.RFC3339), english.Plural(r.Counters, "counter", "")
+	created, counters := r.Created.Format(time.RFC3339), plural(r.Counters, "counter")
 	if r.DryRun {
 		printItems(w, "would replace", r.Replaced, mostListedItems)
 		printItems(w, "would leave alone", r.Skipped, mostListedItems)
@@ -106,12 +105,12 @@ func printRestoreReport(w io.Writer, r *adminfront.RestoreReport, options adminf
 			fmt.Fprintln(w, printableLine(effect))
 		}
 		fmt.Fprintf(w, "would restore the backup of %s: %s added, %d replaced, %s, %d expired\n",
-			created, english.Plural(r.Added, "item", ""), len(r.Replaced), counters, r.Expired)
+			created, plural(r.Added, "item"), len(r.Replaced), counters, r.Expired)
 	} else {
 		printItems(w, "replaced", r.Replaced, len(r.Replaced))
 		printItems(w, "left alone", r.Skipped, mostListedItems)
 		printBanned(w, "banned", r)
-		fmt.Fprintf(w, "restored the backup of %s: %s, %s, %d expired\n", created, english.Plural(r.RuleChanges, "rule change", ""), counters, r.Expired)
+		fmt.Fprintf(w, "restored the backup of %s: %s, %s, %d expired\n", created, plural(r.RuleChanges, "rule change"), counters, r.Expired)
 	}
 	if len(r.Skipped) > 0 && options.Rules == "" {
 		fmt.Fprintln(w, "this backup was restored before, so later changes are kept; to undo them, add --replace-rules")

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/dustin/go-humanize/english"
 	"github.com/spf13/cobra"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -74,7 +73,7 @@ Exits with 0 if the file is valid, even with warnings, and with 2 otherwise.`,
 }
 
 func (v validation) text(w io.Writer) {
-	fmt.Fprintf(w, "%s: %s, valid\n", v.File, english.Plural(v.Rules, "rule", ""))
+	fmt.Fprintf(w, "%s: %s, valid\n", v.File, plural(v.Rules, "rule"))
 }
 
 func readRules(name string) (*rules.Set, error) {

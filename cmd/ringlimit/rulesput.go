@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dustin/go-humanize/english"
 	"github.com/spf13/cobra"
 
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
@@ -65,7 +64,7 @@ writes one item at a time, so if the node refuses an item, the other changes rem
 				return err
 			}
 			if len(rest) != 1 {
-				return fmt.Errorf("%s given; want %s", english.Plural(len(rest), "file", ""), "ringlimit rules put {TIER | --client ID} FILE")
+				return fmt.Errorf("%s given; want %s", plural(len(rest), "file"), "ringlimit rules put {TIER | --client ID} FILE")
 			}
 			ask, err := change.request(cmd, http.MethodPut, &of)
 			if err != nil {

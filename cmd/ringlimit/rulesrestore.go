@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"time"
 
-	"github.com/dustin/go-humanize/english"
 	"github.com/spf13/cobra"
 
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
@@ -92,7 +91,7 @@ func printRestored(w io.Writer, r apiclient.Restored) {
 	for _, name := range r.Written {
 		fmt.Fprintln(w, wrote, printable(name))
 	}
-	fmt.Fprintf(w, "%s %s, %d unchanged\n", english.Plural(len(r.Written), "item", ""), written, r.Unchanged)
+	fmt.Fprintf(w, "%s %s, %d unchanged\n", plural(len(r.Written), "item"), written, r.Unchanged)
 	if r.Skipped > 0 {
 		fmt.Fprintf(w, "%d skipped: expired, or shorter than an active block\n", r.Skipped)
 	}

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dustin/go-humanize/english"
 	"github.com/spf13/cobra"
 
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -60,7 +59,7 @@ func healthy(c *status.Cluster) bool {
 
 func printStatus(w io.Writer, c *status.Cluster) {
 	if healthy(c) {
-		fmt.Fprintf(w, "healthy: %s\n", english.Plural(len(c.Nodes), "node", ""))
+		fmt.Fprintf(w, "healthy: %s\n", plural(len(c.Nodes), "node"))
 	}
 	for _, p := range c.Problems {
 		fmt.Fprintf(w, "%s: %s\n  %s\n", p.Severity, printable(p.Text), printable(p.Advice))
@@ -122,7 +121,7 @@ func printRegion(w io.Writer, r *status.Region) {
 	if r == nil {
 		return
 	}
-	fmt.Fprintf(w, "\nregion %s borrows quota for %s", printable(r.Name), english.Plural(r.Borrowing, "counter", ""))
+	fmt.Fprintf(w, "\nregion %s borrows quota for %s", printable(r.Name), plural(r.Borrowing, "counter"))
 	if len(r.WaitsFor) > 0 {
 		fmt.Fprint(w, "; the updated region list has not reached: ", printable(strings.Join(r.WaitsFor, ", ")))
 	}

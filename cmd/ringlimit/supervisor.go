@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
-	"github.com/dustin/go-humanize/english"
 
 	"github.com/ringlimit/ringlimit/internal/server"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
@@ -71,6 +70,6 @@ func condition(srv *server.Server) string {
 		return line(err.Error())
 	}
 	n := srv.Node()
-	is := fmt.Sprintf("%s, ring %016x", english.Plural(len(n.Members()), "member", ""), n.RingFingerprint())
+	is := fmt.Sprintf("%s, ring %016x", plural(len(n.Members()), "member"), n.RingFingerprint())
 	return daemon.SdNotifyReady + "\n" + line(strings.Join(append(n.Warnings(), is), "; "))
 }
