@@ -36,6 +36,7 @@ type callerLimit struct {
 	numbers        callerNumbers // of compiled
 	name, timezone string        // copies, because the caller's may be part of a large message
 	used           atomic.Int64  // the time of the last request, to within a second
+	isDropped      atomic.Bool   // it has left inUse, but the cache may still have its variants
 	samples        sampler
 }
 
@@ -57,7 +58,7 @@ func (c *callerLimits) compile(l limit.CallerLimit, key string) (*rules.CallerRu
 	l.Label = ""
 	now := c.cfg.Now()
 	found := c.variants.find(&l)
-	if found == nil {
+	if found == nil || found.of.isDropped.Load() {
 		var err error
 		found, err = c.variantOf(l, now)
 		if err != nil {
@@ -164,6 +165,7 @@ func (c *callerLimits) makeRoom() {
 }
 
 func (c *callerLimits) drop(slot limit.CallerLimit) {
+	c.inUse[slot].isDropped.Store(true)
 	delete(c.inUse, slot)
 	c.byName[slot.Name]--
 	if c.byName[slot.Name] == 0 {

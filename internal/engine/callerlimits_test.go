@@ -135,6 +135,8 @@ func TestCompiledLimitsAreBoundedAndFreed(t *testing.T) {
 	clock += int64(callerLimitIdle / 2)
 	use(-1)
 	expectKept(2)
+	use(1) // it has been dropped, but its variant is still cached
+	expectKept(3)
 }
 
 func TestKnownCallerLimitDoesNotAllocate(t *testing.T) {
