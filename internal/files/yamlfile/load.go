@@ -44,11 +44,11 @@ func LoadPart(text []byte, linesBefore int, most Size) (Document, error) {
 			doc.Rest = found.explain(most.Depth)
 			return doc, err
 		}
-		offset, ok := found.missingSpace()
+		repaired, ok := found.repair(text)
 		if !ok || work > maxRepairWork {
 			return Document{}, found.explain(most.Depth)
 		}
-		text = slices.Concat(text[:offset], []byte(" "), text[offset:])
+		text = repaired
 	}
 }
 

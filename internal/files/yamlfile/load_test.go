@@ -33,6 +33,27 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
+func TestSurrogatePairsAreReadAsInJSON(t *testing.T) {
+	for text, want := range map[string]string{
+		`é: "a\ud83d\ude00b\uD840\uDC0B"`: "a\U0001F600b\U0002000B",
+		`é: '\ud83d\ude00'`:               `\ud83d\ude00`,
+		`é: "\\ud83d\\ude00"`:             `\ud83d\ude00`,
+	} {
+		doc, err := Load([]byte(text), testSize)
+		if err != nil {
+			t.Fatalf("%s gives %v", text, err)
+		}
+		if got := doc.Root.Content[1].Value; got != want {
+			t.Errorf("%s gives %q, want %q", text, got, want)
+		}
+	}
+	for _, text := range []string{`a: "\ud83d"`, `a: "\ude00\ud83d"`, `a: "\ud83d\u0041"`} {
+		if _, err := Load([]byte(text), testSize); err == nil {
+			t.Errorf("%s is accepted", text)
+		}
+	}
+}
+
 func expandedValues(n *yaml.Node) int {
 	if n.Kind == yaml.AliasNode {
 		return expandedValues(n.Alias)

@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+	"unicode/utf16"
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v4"
@@ -29,12 +31,13 @@ const (
 	openBrace    = "did not find expected ',' or '}'"
 	strayColon   = "mapping values are not allowed in this context"
 	missingValue = "did not find expected node content"
+	badEscape    = "found invalid Unicode character escape code"
 )
 
 // findMistake returns the first mistake in a text for which the library has returned err.
 func findMistake(text []byte, linesBefore int, err error, maxDepth int) mistake {
 	m := newMistake(text, linesBefore, err)
-	if _, ok := m.missingSpace(); ok {
+	if _, ok := m.repair(text); ok {
 		return m
 	}
 	mistakeIn := func(other []byte) mistake {
@@ -88,6 +91,27 @@ func offsetOf(text []byte, mark yaml.Mark) (offset int) {
 	}
 	return offset
 }
+
+// repair returns a corrected copy of the text, if the mistake has only one possible meaning.
+func (m mistake) repair(text []byte) (repaired []byte, ok bool) {
+	if offset, ok := m.missingSpace(); ok {
+		return slices.Concat(text[:offset], []byte(" "), text[offset:]), true
+	}
+	if m.message != badEscape || !bytes.HasSuffix(m.before, []byte(`\u`)) {
+		return nil, false
+	}
+	pair := surrogatePair.Find(m.after)
+	if pair == nil {
+		return nil, false
+	}
+	high, _ := strconv.ParseUint(string(pair[:4]), 16, 16)
+	low, _ := strconv.ParseUint(string(pair[6:]), 16, 16)
+	escape := fmt.Appendf(nil, "U%08X", utf16.DecodeRune(rune(high), rune(low)))
+	return slices.Concat(m.before[:len(m.before)-1], escape, m.after[len(pair):]), true
+}
+
+// surrogatePair matches JSON's escape of a character above U+FFFF, such as \ud83d\ude00, after its first \u.
+var surrogatePair = regexp.MustCompile(`^[dD][89abAB][[:xdigit:]]{2}\\u[dD][c-fC-F][[:xdigit:]]{2}`)
 
 // tightKey matches a key without a space after its colon, up to a bracket that starts its value or is in its quotes.
 var tightKey = regexp.MustCompile(`(?:^|[{,])\s*([\w.-]+:)(?:|"[^"]*|'[^']*)[][{}]$`)
