@@ -52,6 +52,18 @@ func TestLargeSectionInBracketsBelowItsKey(t *testing.T) {
 	}
 }
 
+func TestUnicodeSeparatorsDoNotEndALine(t *testing.T) {
+	for _, separator := range []string{"\u0085", "\u2028", "\u2029"} {
+		text := strings.ReplaceAll("blocked:\n- a # not@- b\n# pasted@text\n- \"c@ d\"\n- e\n", "@", separator)
+		want := []string{"2 =a", "4 =c" + separator + " d", "5 =e", "map[blocked:[]]"}
+		for _, minBytes := range []int{1, pieceBytes} {
+			if got, err := readFile(text, testSections, minBytes); err != nil || !slices.Equal(got, want) {
+				t.Errorf("%q gives %q, %v; want %q", text, got, err, want)
+			}
+		}
+	}
+}
+
 func TestFileRefusals(t *testing.T) {
 	for text, want := range map[string]string{
 		"clients: {a: 1, b: 2, c: 3, d: 4}":                              "1:29 clients.d is one too many",

@@ -45,6 +45,7 @@ func (p *pieces) next(minBytes int) (*yaml.Node, error) {
 			tooLarge.Text += " in one entry or pair of brackets; write large sections without brackets, or as JSON"
 			return nil, tooLarge
 		}
+		piece, hidden := hideSeparators(piece)
 		doc, err := yamlfile.LoadPart(raiseBrackets(piece), p.linesBefore-strings.Count(p.heading, "\n"), maxPiece)
 		err = cmp.Or(err, doc.Rest)
 		mistake, _ := errors.AsType[*Error](err)
@@ -58,6 +59,9 @@ func (p *pieces) next(minBytes int) (*yaml.Node, error) {
 		if err != nil || end < len(p.text) && heading == "" {
 			minBytes = end
 			continue
+		}
+		if hidden && doc.Root != nil {
+			restoreSeparators(doc.Root)
 		}
 		if p.heading != "" {
 			section := doc.Root.Content[1]
