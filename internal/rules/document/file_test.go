@@ -64,6 +64,19 @@ func TestUnicodeSeparatorsDoNotEndALine(t *testing.T) {
 	}
 }
 
+func TestIndentedFileIsCut(t *testing.T) {
+	text := []byte("# c\n---\n\n  clients:\n    a: 1\n    b: 2\n  blocked:\n  - c\n  - d\n")
+	rest, count := pieces{sections: testSections, text: text, margin: marginOf(text)}, 0
+	for ; len(rest.text) > 0; count++ {
+		if _, err := rest.next(1); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if count != 3 {
+		t.Errorf("the file has %d pieces, want 3", count)
+	}
+}
+
 func TestFileRefusals(t *testing.T) {
 	for text, want := range map[string]string{
 		"clients: {a: 1, b: 2, c: 3, d: 4}":                              "1:29 clients.d is one too many",
@@ -118,6 +131,8 @@ func TestLawCutsChangeNothing(t *testing.T) {
 				line += rapid.SampledFrom(sampleLines).Draw(t, "line") + "\n"
 			}
 			checkCutsChangeNothing(t, text+line)
+			checkCutsChangeNothing(t, "  "+strings.ReplaceAll(text, "\n", "\n  ")+line)
+			checkCutsChangeNothing(t, "  "+strings.ReplaceAll(text+line, "\n", "\n  "))
 			if _, err := ParseYAML([]byte(text+line), maxPiece, ignoreWarning); err == nil {
 				text += line
 			}

@@ -15,7 +15,7 @@ import (
 func (f *File) ReadYAML(text []byte) error { return f.readPieces(text, pieceBytes) }
 
 func (f *File) readPieces(text []byte, minBytes int) error {
-	rest := pieces{sections: f.Sections, text: text}
+	rest := pieces{sections: f.Sections, text: text, margin: marginOf(text)}
 	for len(rest.text) > 0 {
 		root, err := rest.next(minBytes)
 		if err != nil && root == nil && f.Root == nil && bytes.Contains(text, []byte("domain:")) {

@@ -26,6 +26,7 @@ type pieces struct {
 	sections    map[string]Section
 	text        []byte
 	linesBefore int
+	margin      int // the indentation of the top-level keys
 
 	// heading opens the section in which the text starts, with a stand-in for its earlier entries. So the library reads
 	// the text in the same state as in the whole file. It is empty at the start of the file.
@@ -35,7 +36,7 @@ type pieces struct {
 // next loads the next piece, which has at least minBytes unless it is the last.
 func (p *pieces) next(minBytes int) (*yaml.Node, error) {
 	for ; ; minBytes *= 2 {
-		end, indent := findCut(p.text, minBytes)
+		end, indent := findCut(p.text, p.margin, minBytes)
 		piece := p.text[:end]
 		if p.heading != "" {
 			piece = slices.Concat([]byte(p.heading), piece)
@@ -94,7 +95,7 @@ var standIns = map[Kind]struct {
 // headingAfter returns the heading for the text after a piece. It is empty unless the piece ends in a section without
 // brackets whose entries have that indentation.
 func (p *pieces) headingAfter(root *yaml.Node, indent int) string {
-	if root == nil || root.Kind != yaml.MappingNode || root.Style != 0 || root.Column != 1 {
+	if root == nil || root.Kind != yaml.MappingNode || root.Style != 0 || root.Column != p.margin+1 {
 		return ""
 	}
 	key, last := root.Content[len(root.Content)-2].Value, root.Content[len(root.Content)-1]
@@ -102,12 +103,23 @@ func (p *pieces) headingAfter(root *yaml.Node, indent int) string {
 	if !known || kindOf(last) != section.Kind || last.Style != 0 || last.Column != indent+1 {
 		return ""
 	}
-	return key + ":\n" + strings.Repeat(" ", indent) + standIns[section.Kind].text + "\n"
+	return strings.Repeat(" ", p.margin) + key + ":\n" + strings.Repeat(" ", indent) + standIns[section.Kind].text + "\n"
+}
+
+// marginOf returns the indentation of the first line of a document.
+func marginOf(text []byte) int {
+	for line := range bytes.Lines(text) {
+		content := bytes.TrimSpace(line)
+		if len(content) > 0 && content[0] != '#' && !bytes.HasPrefix(line, []byte("---")) {
+			return len(line) - len(bytes.TrimLeft(line, " "))
+		}
+	}
+	return 0
 }
 
 // findCut returns the offset and indentation of the first line from minBytes on that looks like a further entry of a
 // section. If there is none, it returns the end of the text.
-func findCut(text []byte, minBytes int) (offset, indent int) {
+func findCut(text []byte, margin, minBytes int) (offset, indent int) {
 	indent, isList := -1, false // of the section's first entry
 	for line := range bytes.Lines(text) {
 		content := bytes.TrimLeft(line, " ")
@@ -116,7 +128,7 @@ func findCut(text []byte, minBytes int) (offset, indent int) {
 		isItem := string(content) == "-" || bytes.HasPrefix(content, []byte("- "))
 		switch {
 		case len(content) == 0 || content[0] == '#':
-		case depth == 0 && !isItem:
+		case depth <= margin && !isItem:
 			indent = -1
 		case indent < 0:
 			indent, isList = depth, isItem
