@@ -52,6 +52,31 @@ func TestLargeSectionInBracketsBelowItsKey(t *testing.T) {
 	}
 }
 
+func TestUnicodeSeparatorsDoNotEndALine(t *testing.T) {
+	for _, separator := range []string{"\u0085", "\u2028", "\u2029"} {
+		text := strings.ReplaceAll("blocked:\n- a # not@- b\n# pasted@text\n- \"c@ d\"\n- e\n", "@", separator)
+		want := []string{"2 =a", "4 =c" + separator + " d", "5 =e", "map[blocked:[]]"}
+		for _, minBytes := range []int{1, pieceBytes} {
+			if got, err := readFile(text, testSections, minBytes); err != nil || !slices.Equal(got, want) {
+				t.Errorf("%q gives %q, %v; want %q", text, got, err, want)
+			}
+		}
+	}
+}
+
+func TestIndentedFileIsCut(t *testing.T) {
+	text := []byte("# c\n---\n\n  clients:\n    a: 1\n    b: 2\n  blocked:\n  - c\n  - d\n")
+	rest, count := pieces{sections: testSections, text: text, margin: marginOf(text)}, 0
+	for ; len(rest.text) > 0; count++ {
+		if _, err := rest.next(1); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if count != 3 {
+		t.Errorf("the file has %d pieces, want 3", count)
+	}
+}
+
 func TestFileRefusals(t *testing.T) {
 	for text, want := range map[string]string{
 		"clients: {a: 1, b: 2, c: 3, d: 4}":                              "1:29 clients.d is one too many",
@@ -106,6 +131,8 @@ func TestLawCutsChangeNothing(t *testing.T) {
 				line += rapid.SampledFrom(sampleLines).Draw(t, "line") + "\n"
 			}
 			checkCutsChangeNothing(t, text+line)
+			checkCutsChangeNothing(t, "  "+strings.ReplaceAll(text, "\n", "\n  ")+line)
+			checkCutsChangeNothing(t, "  "+strings.ReplaceAll(text+line, "\n", "\n  "))
 			if _, err := ParseYAML([]byte(text+line), maxPiece, ignoreWarning); err == nil {
 				text += line
 			}
