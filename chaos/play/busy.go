@@ -66,7 +66,8 @@ func (st *stage) stallNodes(ctx context.Context) error {
 	for number := uint64(0); ; number++ {
 		nodes := st.cluster.Nodes()
 		gap, lengths := st.Stalls.round(st.Seed, number, len(nodes))
-		if wait.Sleep(ctx, gap) != nil {
+		isOver := wait.Sleep(ctx, gap) != nil
+		if isOver {
 			return nil
 		}
 		var stalls sync.WaitGroup

@@ -103,7 +103,7 @@ func (c *Client) follow(ctx context.Context, heard func()) error {
 	if err != nil {
 		return err
 	}
-	defer conn.Close()
+	defer func() { _ = conn.Close() }()
 	stream, err := discovery.NewAggregatedDiscoveryServiceClient(conn).StreamAggregatedResources(metadata.NewOutgoingContext(ctx, metadata.New(c.Headers)))
 	if err != nil {
 		return err
