@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// The cache has cacheSets times cacheWays places, which take 6 MiB.
+	// The cache has cacheSets times cacheWays places, which take 8 MiB.
 	cacheSets = 1 << 15
 	cacheWays = 8
 	// usedUpRenewal is how often the record of a used-up counter is saved again, in case several nodes have failed together.
@@ -27,6 +27,8 @@ type cacheSet struct {
 type cachedAlias struct {
 	counter, content uint32 // hashes
 	at, until        int64
+	remembered       uint32 // Aliases.remembered when it was added
+	isBrief          bool
 }
 
 // find returns the set of a counter, and the hashes by which that set knows the use.
@@ -36,14 +38,17 @@ func (c *aliasCache) find(use *AliasUse) (*cacheSet, cachedAlias) {
 	return &c[counter%cacheSets], cachedAlias{counter: uint32(counter >> 32), content: uint32(content)} //nolint:gosec // hashes
 }
 
-// has reports whether the alias has a record that outlasts the counter.
-func (c *aliasCache) has(now int64, use *AliasUse) bool {
+// has reports whether the alias has a record that outlasts the counter, or is brief and still among the recent ones.
+func (c *aliasCache) has(now int64, use *AliasUse, remembered uint32) bool {
 	set, wanted := c.find(use)
 	set.mu.Lock()
 	defer set.mu.Unlock()
 	for _, known := range &set.places {
 		if known.counter == wanted.counter && known.content == wanted.content {
 			isDue := use.UsedUp && now-known.at > int64(usedUpRenewal)
+			if known.isBrief {
+				isDue = !use.isBrief() || remembered-known.remembered >= recentAliases/2
+			}
 			return !isDue && time.Duration(known.until-now) >= use.ResetAfter
 		}
 	}
@@ -51,10 +56,12 @@ func (c *aliasCache) has(now int64, use *AliasUse) bool {
 }
 
 // add replaces what is known about the counter, or else an alias that has ended, or else the oldest one.
-func (c *aliasCache) add(now int64, use *AliasUse, until int64) {
+func (c *aliasCache) add(now int64, use *AliasUse, until int64, remembered uint32) {
 	set, added := c.find(use)
 	added.at = now
 	added.until = until
+	added.remembered = remembered
+	added.isBrief = use.isBrief()
 	set.mu.Lock()
 	defer set.mu.Unlock()
 	place := &set.places[0]

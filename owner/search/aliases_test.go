@@ -42,9 +42,11 @@ func (w *aliasWorld) note(use *AliasUse) {
 	w.aliases.Note(w.now, use, func() string { return use.Client })
 }
 
-func (w *aliasWorld) save() {
-	w.aliases.saveAll(w.t.Context(), AliasTable{IsReady: func() bool { return w.isReady }, DecideEach: w.decideEach})
+func (w *aliasWorld) aliasTable() AliasTable {
+	return AliasTable{Now: func() int64 { return w.now }, IsReady: func() bool { return w.isReady }, DecideEach: w.decideEach}
 }
+
+func (w *aliasWorld) save() { w.aliases.saveAll(w.t.Context(), w.aliasTable()) }
 
 func (w *aliasWorld) decideEach(_ context.Context, calls []owner.Call, answer func(int, *limit.Verdict, error)) {
 	for i, call := range calls {
@@ -74,6 +76,7 @@ func TestARecordOutlastsItsCounter(t *testing.T) {
 		const requests = 100
 		for range requests { // as in a sliding window, each request makes the counter last longer
 			use := w.use("ann", life)
+			use.UsedUp = life <= briefWindow
 			w.note(use)
 			w.save()
 			w.now += int64(life)
@@ -89,6 +92,34 @@ func TestARecordOutlastsItsCounter(t *testing.T) {
 		if found := w.saved(Query{AllAliases: true}); len(found) > 0 {
 			t.Errorf("long after a counter of %v, got %+v", life, found)
 		}
+	}
+}
+
+func TestABriefAliasIsSavedOnlyWhenItMatters(t *testing.T) {
+	w := newAliasWorld(t)
+	ann, bob := w.use("ann", time.Minute), w.use("bob", time.Minute)
+	w.note(ann)
+	w.note(bob)
+	w.save()
+	q := Query{Clients: []string{"ann", "bob"}}
+	if found := w.aliases.Of(w.now, &q); len(found) != 2 || len(w.saves) > 0 {
+		t.Fatalf("the node has %+v, and has saved %q", found, w.saves)
+	}
+
+	ann.UsedUp = true
+	w.note(ann)
+	w.save()
+	if saved := w.saved(q); len(saved) != 1 || saved.Of(ann.Counter).Client != "ann" {
+		t.Errorf("after ann has used up her limit, got %+v", saved)
+	}
+
+	for range recentAliases {
+		w.aliases.remember(&notedAlias{})
+	}
+	w.note(bob) // the node has forgotten him
+	w.aliases.Flush(t.Context(), w.aliasTable())
+	if saved := w.saved(q); saved.Of(bob.Counter).Client != "bob" {
+		t.Errorf("after the node has left, got %+v", saved)
 	}
 }
 

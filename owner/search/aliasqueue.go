@@ -18,9 +18,12 @@ const (
 	notedBytes = 192
 	// maxAliasBytes leaves room for the other parts of a record's name.
 	maxAliasBytes = owner.MaxName - 256
-	// recentAliases is how many saved aliases a node still returns itself. A search could otherwise miss one that is
+	// recentAliases is how many brief or saved aliases a node returns itself. A search could otherwise miss one that is
 	// saved after its owner has been asked, and before this node is.
-	recentAliases = 1024
+	recentAliases = 1 << 15
+	// briefWindow is the longest window whose aliases are brief. Such a counter ends soon, and most clients of a busy
+	// service would need a record for every few requests.
+	briefWindow = time.Minute
 	// lostLife is how long searches report that an alias was lost. It is short, because resets of all clients fail
 	// meanwhile, and the client's next request notes the alias again.
 	lostLife = time.Minute
@@ -38,11 +41,18 @@ type AliasUse struct {
 	Window time.Duration
 }
 
+// isBrief reports whether the alias needs no record unless the node leaves.
+func (use *AliasUse) isBrief() bool {
+	return !use.UsedUp && max(use.ResetAfter, use.Window) <= briefWindow
+}
+
 // Aliases saves the aliases of the requests that a node has received, as records among the cluster's counters. No request
 // waits for that; see [Aliases.Run]. It is safe for concurrent use. The zero value is ready to use, and a nil *Aliases
 // saves nothing.
 type Aliases struct {
 	cache atomic.Pointer[aliasCache] // nil until the first use, because most nodes serve no store
+
+	remembered atomic.Uint32 // counts what has been added to recent; it wraps around
 
 	mu           sync.Mutex
 	unsaved      map[string]*notedAlias // by counter
@@ -55,8 +65,9 @@ type Aliases struct {
 // A notedAlias does not change once it is noted.
 type notedAlias struct {
 	Alias
-	secret bool
-	life   time.Duration
+	secret  bool
+	isBrief bool
+	life    time.Duration
 }
 
 func (n *notedAlias) until() int64 { return n.At + int64(n.life) }
@@ -73,16 +84,47 @@ func (a *Aliases) Note(now int64, use *AliasUse, client func() string) {
 		a.cache.CompareAndSwap(nil, new(aliasCache))
 	}
 	cache := a.cache.Load()
-	if cache.has(now, use) {
+	if cache.has(now, use, a.remembered.Load()) {
 		return
 	}
 	noted := &notedAlias{
-		Alias:  Alias{Counter: slices.Clone(use.Counter), Client: client(), Label: strings.Clone(use.Label), Limit: use.Limit, At: now},
-		secret: use.Secret,
-		life:   recordLife(max(use.ResetAfter, use.Window)),
+		Alias:   Alias{Counter: slices.Clone(use.Counter), Client: client(), Label: strings.Clone(use.Label), Limit: use.Limit, At: now},
+		secret:  use.Secret,
+		isBrief: use.isBrief(),
+		life:    recordLife(max(use.ResetAfter, use.Window)),
 	}
-	if a.enqueue(noted) {
-		cache.add(now, use, noted.until()-int64(recordGrace))
+	if noted.isBrief {
+		a.mu.Lock()
+		a.remember(noted)
+		a.mu.Unlock()
+	} else if !a.enqueue(noted) {
+		return
+	}
+	cache.add(now, use, noted.until()-int64(recordGrace), a.remembered.Load())
+}
+
+// remember adds an alias to the recent ones. The caller holds mu.
+func (a *Aliases) remember(noted *notedAlias) {
+	if len(a.recent) == recentAliases {
+		a.recent[0] = nil
+		a.recent = a.recent[1:]
+	}
+	a.recent = append(a.recent, noted)
+	a.remembered.Add(1)
+}
+
+// enqueueBrief moves the brief aliases whose counters may still exist to the unsaved ones.
+func (a *Aliases) enqueueBrief(now int64) {
+	a.mu.Lock()
+	recent := slices.Clone(a.recent)
+	a.recent = slices.DeleteFunc(a.recent, func(noted *notedAlias) bool { return noted.isBrief })
+	a.mu.Unlock()
+	for _, noted := range recent {
+		if noted.isBrief && noted.until() >= now {
+			lasting := *noted
+			lasting.isBrief = false
+			a.enqueue(&lasting)
+		}
 	}
 }
 
@@ -143,9 +185,8 @@ func (a *Aliases) noteSaved(saved []*notedAlias) {
 	defer a.mu.Unlock()
 	for _, noted := range saved {
 		a.remove(noted)
+		a.remember(noted)
 	}
-	a.recent = append(a.recent, saved...)
-	a.recent = a.recent[max(0, len(a.recent)-recentAliases):]
 }
 
 // dropEnded forgets the unsaved aliases whose counters have ended.

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// recordsPerBatch is how many records are saved at a time.
-	recordsPerBatch = 512
+	// recordsPerBatch is how many records are saved at a time. Checks to the same owner may wait behind them.
+	recordsPerBatch = 128
 	// savePause lets aliases share messages. A message for each would cost more than the check that has noted it.
 	savePause = time.Second
 	// retryPause follows a batch of which little could be saved.
@@ -55,11 +55,14 @@ func (a *Aliases) Run(ctx context.Context, table AliasTable) {
 	}
 }
 
-// Flush tries to save the remaining aliases of a node that leaves, even if ctx has ended.
+// Flush tries to save the remaining and the brief aliases of a node that leaves, even if ctx has ended.
 func (a *Aliases) Flush(ctx context.Context, table AliasTable) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), flushTime)
 	defer cancel()
-	a.saveAll(ctx, table)
+	if a.saveAll(ctx, table) {
+		a.enqueueBrief(table.Now())
+		a.saveAll(ctx, table)
+	}
 }
 
 // saveAll saves batches for as long as they are full and mostly succeed. It returns false if an alias could not be saved.
