@@ -32,13 +32,21 @@ func LoadPart(text []byte, linesBefore int, most Size) (Document, error) {
 	if EstimateValues(text) > most.Values {
 		return Document{}, TooManyValues(Position{linesBefore + 1, 1}, "", most.Values)
 	}
-	text = markStart(text)
+	text, markedLine := markStart(text)
 	for work := 0; ; work += len(text) {
 		roots, err := parse(text, most.Depth)
+		if len(roots) > 0 {
+			unmark(roots[0], markedLine)
+		}
 		if err == nil {
 			return newDocument(roots, linesBefore, most)
 		}
 		found := findMistake(text, linesBefore, err, most.Depth)
+		for _, at := range []*Position{&found.at, &found.start} {
+			if markedLine != 0 && at.Line == linesBefore+markedLine {
+				at.Column -= len(startMark)
+			}
+		}
 		if len(roots) > 0 {
 			doc, err := newDocument(roots, linesBefore, most)
 			doc.Rest = found.explain(most.Depth)
@@ -55,18 +63,33 @@ func LoadPart(text []byte, linesBefore int, most Size) (Document, error) {
 // leadingBrace matches a text up to the brace that starts its document.
 var leadingBrace = regexp.MustCompile(`^(?:(?:---)?[ \t]*(?:#.*)?\r?\n)*\{`)
 
-// markStart puts --- before a large document in braces. At the start of a line, the brace could start a key, so the
-// library would keep all tokens until the brace is closed. That takes three times the memory of the tree.
-func markStart(text []byte) []byte {
-	const smallBytes = 64 << 10 // such texts keep the columns of their first line
+const startMark = "--- "
+
+// markStart puts startMark before a large document in braces, and returns the number of that line, or else 0. At the
+// start of a line, the brace could start a key, so the library would keep all tokens until the brace is closed. That
+// takes three times the memory of the tree.
+func markStart(text []byte) (marked []byte, line int) {
+	const smallBytes = 64 << 10
 	if len(text) <= smallBytes {
-		return text
+		return text, 0
 	}
 	end := len(leadingBrace.Find(text))
 	if end == 0 {
-		return text
+		return text, 0
 	}
-	return slices.Concat(text[:end-1], []byte("--- "), text[end-1:])
+	before := text[:end-1]
+	return slices.Concat(before, []byte(startMark), text[end-1:]), bytes.Count(before, []byte("\n")) + 1
+}
+
+// unmark gives the nodes in the marked line the columns that they have in the file.
+func unmark(n *yaml.Node, markedLine int) {
+	if n.Line != markedLine {
+		return
+	}
+	n.Column -= len(startMark)
+	for _, child := range n.Content {
+		unmark(child, markedLine)
+	}
 }
 
 // parse returns the roots of the first two documents that are not empty, or of those before an error.
