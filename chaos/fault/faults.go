@@ -7,7 +7,7 @@ const ClockVariable = "CHAOS_CLOCK_AHEAD"
 // faults lists the planted faults. Except for the last two, each has a scenario in chaos/convict that must detect it.
 var faults = []Fault{
 	{"merge", []Edit{{ // what is sent to a new owner is not merged
-		File: "owner/transfer/acquire.go",
+		File: "owner/transfer/acquirereply.go",
 		Old:  "c.take(part.Partition, &part.Chunk)\n",
 		New:  "\n",
 	}}},
