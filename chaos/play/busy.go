@@ -9,8 +9,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/ringlimit/ringlimit/internal/base/wait"
 )
 
 const (
@@ -66,9 +64,10 @@ func (st *stage) stallNodes(ctx context.Context) error {
 	for number := uint64(0); ; number++ {
 		nodes := st.cluster.Nodes()
 		gap, lengths := st.Stalls.round(st.Seed, number, len(nodes))
-		isOver := wait.Sleep(ctx, gap) != nil
-		if isOver {
+		select {
+		case <-ctx.Done():
 			return nil
+		case <-time.After(gap):
 		}
 		var stalls sync.WaitGroup
 		errs := make([]error, len(nodes))
