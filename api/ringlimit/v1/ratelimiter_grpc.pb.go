@@ -55,7 +55,7 @@ type RateLimiterClient interface {
 	// breaks, and in that case the refund may have arrived.
 	Refund(ctx context.Context, in *RefundRequest, opts ...grpc.CallOption) (*Verdict, error)
 	// CheckStream carries the checks of many callers. Each message batches the calls that
-	// are waiting, so on two cores a stream handles about ten times as many checks as Check.
+	// are waiting, so on two cores a stream handles about seven times as many checks as Check.
 	// Replies arrive as they are ready, in any order.
 	CheckStream(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[CheckStreamRequest, CheckStreamResponse], error)
 }
@@ -137,7 +137,7 @@ type RateLimiterServer interface {
 	// breaks, and in that case the refund may have arrived.
 	Refund(context.Context, *RefundRequest) (*Verdict, error)
 	// CheckStream carries the checks of many callers. Each message batches the calls that
-	// are waiting, so on two cores a stream handles about ten times as many checks as Check.
+	// are waiting, so on two cores a stream handles about seven times as many checks as Check.
 	// Replies arrive as they are ready, in any order.
 	CheckStream(grpc.BidiStreamingServer[CheckStreamRequest, CheckStreamResponse]) error
 	mustEmbedUnimplementedRateLimiterServer()
