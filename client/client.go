@@ -128,6 +128,7 @@ func New(cfg Config) (*Client, error) {
 	c.wg.Go(c.keepPulse)
 	for _, n := range c.nodes {
 		n.holds = c.holds
+		n.all = c.nodes
 		n.onBacklog = c.watchForFlood
 		c.wg.Go(func() { n.run(c.ctx) })
 	}

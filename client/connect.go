@@ -59,6 +59,17 @@ type dialResult struct {
 	err  error
 }
 
+// dials returns how many connections one attempt may open. While another node answers, no call waits for the attempt,
+// and one is enough. Otherwise a node that is slow after its restart would get maxDials from each of its clients.
+func (n *node) dials() int {
+	for _, other := range n.all {
+		if other != n && other.answers() {
+			return 1
+		}
+	}
+	return maxDials
+}
+
 // connect returns a link to the node's address. A load balancer may send a connection to a dead node, so connect
 // opens further connections while it has no answer, up to the given number. The first connection to succeed or fail
 // decides the result. The link outlasts ctx.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -54,6 +55,38 @@ func TestCallsDoNotWaitForASilentNode(t *testing.T) {
 			})
 		}
 		callers.Wait()
+	})
+}
+
+func TestSlowNodeGetsOneConnectionAtATimeWhileAnotherAnswers(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		n := newNodes(t)
+		n.start("a", perMinute(t, 1000))
+		var open, attempts atomic.Int64
+		dial := func(ctx context.Context, name string) (net.Conn, error) {
+			if name != "slow" {
+				return n.dial(ctx, name)
+			}
+			attempts.Add(1)
+			defer open.Add(-1)
+			if now := open.Add(1); now > 1 {
+				t.Errorf("%d connections at once, want 1", now)
+			}
+			<-ctx.Done()
+			return nil, ctx.Err()
+		}
+		c, err := client.New(client.Config{
+			Addresses:   []string{"passthrough:///slow", "passthrough:///a"},
+			DialOptions: []grpc.DialOption{grpc.WithContextDialer(dial)},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		time.Sleep(10 * time.Second)
+		if got := attempts.Load(); got < 3 {
+			t.Errorf("%d attempts in 10 seconds, want at least 3", got)
+		}
 	})
 }
 

@@ -34,6 +34,7 @@ type node struct {
 	release      func()                  // the Client's
 	holds        *holds                  // the Client's
 	onBacklog    func(*node, int64)      // the Client's watchForFlood
+	all          []*node                 // the Client's nodes, with this one
 	session      atomic.Pointer[session] // of the latest stream; nil: there was none
 	address      string
 	number       atomic.Uint32 // the node's, from its last welcome; 0: it has not said
@@ -150,7 +151,7 @@ func (n *node) attempt(ctx context.Context) (opened bool, err error) {
 	l := n.replacement
 	n.replacement = nil
 	if l == nil {
-		dials := maxDials
+		dials := n.dials()
 		if n.why.Load() == nil { // nothing has failed yet, so a slow connection is probably only slow
 			dials = 1
 		}

@@ -60,7 +60,7 @@ func (w *watcher) run(ctx context.Context) *link {
 		if w.silentTicks < replaceAfter {
 			continue
 		}
-		l, err := w.node.connect(ctx, maxDials)
+		l, err := w.node.connect(ctx, w.node.dials())
 		if err != nil {
 			continue
 		}
