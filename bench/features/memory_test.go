@@ -20,9 +20,10 @@ import (
 // gateway and the owner take together, beyond what they take for the counters alone.
 func BenchmarkHoldSize(b *testing.B) {
 	const customers, holdsEach = 100_000, 10
+	const memory = 2 << 30 // the default has no room for a million holds
 	set := rulestest.MustNew(rules.Tier("default", rules.AtOnce("parallel", 100)))
-	first := startNode(b, "owner", set, node.Config{})
-	gateway := startNode(b, "gateway", set, node.Config{Forwarder: true, Join: []string{first.GossipAddr()}})
+	first := startNode(b, "owner", set, node.Config{Memory: memory})
+	gateway := startNode(b, "gateway", set, node.Config{Memory: memory, Forwarder: true, Join: []string{first.GossipAddr()}})
 	reserveForEach := func(settle bool) {
 		reserve := func(key string) (traffic.Outcome, error) {
 			hold, v, err := gateway.Reserve(context.Background(), limit.Request{Key: key})
