@@ -13,6 +13,7 @@ import { type Refund, Refunds } from "./refunds.js";
 import { isShadow } from "./shadow.js";
 import { Cluster } from "./transport/cluster.js";
 import type { Endpoint } from "./transport/endpoint.js";
+import { Turns } from "./turns.js";
 import type { CheckRequest, Decision, ExplainableRequest, Limit, Loose, ReserveRequest } from "./types.js";
 import type { AccountRequest, Quota, QuotaRequest, ResetRequest, ResetResult, Usage } from "./types.js";
 import { Asker } from "./wait/asker.js";
@@ -35,7 +36,7 @@ export interface ClientOptions {
    * `shop:api`, and with `none` it is called `api`. The variable RINGLIMIT_NAMESPACE replaces this option.
    */
   namespace?: string;
-  /** The deadline for each call, including failover. The default is 1,000. A busy event loop extends it. */
+  /** The deadline for each call, including failover. The default is 1,000. A busy event loop or a burst extends it. */
   timeoutMs?: number | string;
   /** Whether to allow a request if the cluster is down, except during overload. A store has its own option. */
   failOpen?: boolean | string;
@@ -74,6 +75,7 @@ export class Client {
   readonly #checks: Batcher;
   readonly #reserves: Batcher;
   readonly #holdBatches: HoldBatches;
+  readonly #turns = new Map<string, Turns>();
   readonly #timeoutMs: number;
   readonly #failOpen: boolean;
   readonly #onError: (error: Error) => void;
@@ -103,7 +105,7 @@ export class Client {
       decideAfter: (error, request) => this.#decideAfter(error, request),
       report: this.report,
     });
-    this.#refunds = new Refunds(this.#encoder, this.#optionalFields, this.#timeoutMs);
+    this.#refunds = new Refunds(this.#encoder, this.#optionalFields, this.#turnsOf("/v1/refund"));
   }
 
   /** How many requests the `failOpen` of the client or a store has allowed without a decision from the cluster. */
@@ -224,7 +226,7 @@ export class Client {
         return this.#checks.send(this.#encoder.encode(request, extra), this.#deadline(), request);
       });
       const hold = this.#holdOf(wire, ttlSeconds);
-      const refund = this.#refunds.prepare(request, wire, (body) => this.#postRefund(body, wire.answeredBy));
+      const refund = this.#refunds.prepare(request, wire, (body, deadline) => this.#postRefund(body, deadline, wire.answeredBy));
       const byAddressRule = wire.per_address?.includes(wire.rule ?? "");
       const awaitsCost = hold && (wire.limits ?? [wire]).some(({ held = 0 }) => held > 1);
       const { allowed, response } = wire;
@@ -296,7 +298,15 @@ export class Client {
   }
 
   async #post<Body>(path: string, body: string, idempotent: boolean): Promise<Body> {
-    return this.#cluster.post({ path, body, deadline: this.#deadline(), idempotent, tried: [], failures: [] });
+    this.#requireOpen();
+    return this.#turnsOf(path).run((deadline) => this.#cluster.post({ path, body, deadline, idempotent, tried: [], failures: [] }));
+  }
+
+  /** Each path has its own turns, so that a burst of refunds delays no other kind of call. */
+  #turnsOf(path: string): Turns {
+    const turns = this.#turns.get(path) ?? new Turns(this.#cluster.clock, this.#timeoutMs);
+    this.#turns.set(path, turns);
+    return turns;
   }
 
   #holdOf({ hold }: WireDecision, ttlSeconds: number): Hold | undefined {
@@ -304,17 +314,20 @@ export class Client {
   }
 
   /** Goes to the node that has allowed the request, because no other node can refund it during an outage. */
-  #postRefund(body: string, first: Endpoint | undefined): Promise<unknown> {
-    const deadline = this.#cluster.clock.now() + this.#timeoutMs;
+  #postRefund(body: string, deadline: number, first: Endpoint | undefined): Promise<unknown> {
     return this.#cluster.post({ path: "/v1/refund", body, deadline, idempotent: false, first, tried: [], failures: [] });
   }
 
   /** Returns the deadline for a new call, or throws if the client takes no more calls. */
   #deadline(): number {
+    this.#requireOpen();
+    return this.#cluster.clock.now() + this.#timeoutMs;
+  }
+
+  #requireOpen(): void {
     if (this.#closed) {
       throw clientClosed();
     }
-    return this.#cluster.clock.now() + this.#timeoutMs;
   }
 
   #decideAfter(error: unknown, request: Partial<NamedRequest>): Decision {

@@ -2,31 +2,25 @@ import type { Encoder } from "./encoder.js";
 import { RinglimitError } from "./errors.js";
 import type { OptionalFields } from "./optional-fields.js";
 import { performance } from "./real-time.js";
+import type { Turns } from "./turns.js";
 import type { MiddlewareCheck, WireDecision } from "./wire.js";
 
-// Refunds cannot be batched, so a burst of denials would otherwise open a connection for each refund.
-const maxRunning = 8;
-// A refund is dropped if it has waited for this many times the client's timeout.
-const maxQueuedTimeouts = 10;
-
 /** Sends the body of a refund. */
-export type PostRefund = (body: string) => Promise<unknown>;
+export type PostRefund = (body: string, deadline: number) => Promise<unknown>;
 
 /** Undoes a check. Call it at most once. */
 export type Refund = (includesAddressRules: boolean) => Promise<void>;
 
 /** Gives back what the middleware's checks have charged. */
 export class Refunds {
-  readonly #queue: (() => void)[] = [];
-  readonly #maxQueuedMs: number;
   readonly #encoder: Encoder;
   readonly #optionalFields: OptionalFields;
-  #running = 0;
+  readonly #turns: Turns;
 
-  constructor(encoder: Encoder, optionalFields: OptionalFields, timeoutMs: number) {
+  constructor(encoder: Encoder, optionalFields: OptionalFields, turns: Turns) {
     this.#encoder = encoder;
     this.#optionalFields = optionalFields;
-    this.#maxQueuedMs = maxQueuedTimeouts * timeoutMs;
+    this.#turns = turns;
   }
 
   /** Returns a function that undoes a check that has just been decided. */
@@ -47,16 +41,16 @@ export class Refunds {
       if (refundableRules(includesAddressRules).length === 0) {
         return;
       }
-      await this.#inTurn(async () => {
+      await this.#turns.run(async (deadline) => {
         const rules = refundableRules(includesAddressRules); // a window may have ended during the wait
         if (rules.length > 0) {
-          await this.#send(request, rules, post);
+          await this.#send(request, rules, (body) => post(body, deadline));
         }
       });
     };
   }
 
-  async #send(request: MiddlewareCheck, only: string[], post: PostRefund): Promise<void> {
+  async #send(request: MiddlewareCheck, only: string[], post: (body: string) => Promise<unknown>): Promise<void> {
     const { preflight } = request;
     const send = (refund: MiddlewareCheck) =>
       this.#optionalFields.send(refund, (optional) => post(this.#encoder.encode(refund, { only, preflight, ...optional })));
@@ -68,32 +62,6 @@ export class Refunds {
         throw error;
       }
       await send({ ...request, tier: undefined });
-    }
-  }
-
-  async #inTurn(work: () => Promise<void>): Promise<void> {
-    const queuedAt = performance.now();
-    if (this.#running < maxRunning) {
-      this.#running++;
-    } else {
-      await new Promise<void>((resolve) => this.#queue.push(resolve));
-    }
-    try {
-      if (performance.now() - queuedAt > this.#maxQueuedMs) {
-        throw new RinglimitError("timeout", "a refund was dropped because too many refunds are waiting");
-      }
-      await work();
-    } finally {
-      this.#passTurn();
-    }
-  }
-
-  #passTurn(): void {
-    const next = this.#queue.shift();
-    if (next) {
-      next();
-    } else {
-      this.#running--;
     }
   }
 }

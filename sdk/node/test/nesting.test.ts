@@ -14,6 +14,7 @@ import { Encoder } from "../src/encoder.js";
 import { OptionalFields } from "../src/optional-fields.js";
 import { Refunds } from "../src/refunds.js";
 import { TestLimiter } from "../src/testing.js";
+import { Turns } from "../src/turns.js";
 import { dailyRule } from "./support/cluster.js";
 import { get } from "./support/http.js";
 import { eventually, freePort } from "./support/processes.js";
@@ -304,7 +305,7 @@ test("a limit whose window has ended is not refunded", async (t) => {
 });
 
 test("a refund is dropped if its window ends while it waits for its turn", async () => {
-  const refunds = new Refunds(new Encoder(""), new OptionalFields(), 60_000);
+  const refunds = new Refunds(new Encoder(""), new OptionalFields(), new Turns(performance, 60_000));
   const decision = { allowed: true, delay_ms: 0, rule: "outer", per_address: [], nodeTime: 0 };
   const resetAt = (ms: number) => ({ ...decision, reset_at: new Date(ms).toISOString() });
   const slow = Array.from({ length: 8 }, () => refunds.prepare({ key: "slow" }, resetAt(1e9), () => sleep(200))(false));

@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import http from "node:http";
+import type { Socket } from "node:net";
 import { text } from "node:stream/consumers";
 import type { TestContext } from "node:test";
 import { freePort } from "./processes.js";
@@ -14,14 +15,15 @@ export const relay: Behavior = async (response, forward) => {
   response.end(await forward());
 };
 
-/** Starts a proxy in front of a node. The proxy records the path of each POST. `probe` answers the probes. */
+/** Starts a proxy in front of a node. The proxy records the path of each POST, and each connection. `probe` answers the probes. */
 export async function startProxy(
   t: TestContext,
   node: string,
   behavior: Behavior,
   probe: (response: http.ServerResponse) => void = (response) => void response.writeHead(503).end(),
-): Promise<{ address: string; posts: string[] }> {
+): Promise<{ address: string; posts: string[]; sockets: Socket[] }> {
   const posts: string[] = [];
+  const sockets: Socket[] = [];
   const server = http.createServer((request, response) => {
     const path = request.url ?? "";
     if (path === greetingPath) {
@@ -43,8 +45,9 @@ export async function startProxy(
       return answer.text();
     });
   });
+  server.on("connection", (socket) => sockets.push(socket));
   const port = await freePort();
   await once(server.listen(port, "127.0.0.1"), "listening");
   t.after(() => server.close().closeAllConnections());
-  return { address: `127.0.0.1:${port}`, posts };
+  return { address: `127.0.0.1:${port}`, posts, sockets };
 }
