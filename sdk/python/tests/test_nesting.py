@@ -335,7 +335,7 @@ def test_refund_is_dropped_if_its_window_ends_while_it_waits(monkeypatch: pytest
     refund = Refund({"key": "late"}, decision, includes_address_rules=False)
     assert refund
     monkeypatch.setattr(_clock, "unix_time", lambda: 100)
-    assert refund.call([], 60, "") is None
+    assert refund.call([], "") is None
 
 
 def test_served_request_is_not_refunded_if_its_environ_is_used_again(observer: Client, key: str) -> None:

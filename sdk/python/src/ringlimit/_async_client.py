@@ -13,11 +13,12 @@ from ._base_client import BaseClient
 from ._errors import DeniedError, Error, InputError
 from ._exchange import (
     CHECKS,
-    MAX_UNBATCHED_IN_FLIGHT,
     OMITTED,
     RESERVES,
     SETTLES,
+    UNBATCHED_PATHS,
     Batch,
+    Call,
     Entry,
     Exchange,
     Omitted,
@@ -32,6 +33,7 @@ from ._numbers import Number
 from ._queue import Queues
 from ._refunds import Refund
 from ._requests import prepare, without_none
+from ._turns import TaskTurns
 from ._types import Decision, Fields, Json, Limit, Quota, Reset, Usage, parse_reset, parse_usage
 from ._waiter import ACQUIRE, LONGEST_OPEN_SECONDS, Answer, Waiter, waiter_for_check
 from ._waiting import Wait
@@ -53,7 +55,7 @@ class _LoopState:
         self.reserves = AsyncBatcher(RESERVES, self.transport, self.background)
         self.settles = AsyncBatcher(SETTLES, self.transport, self.background)
         self.waiters = AsyncBatcher(ACQUIRE, self.transport, self.background)
-        self.unbatched_turns = asyncio.Semaphore(MAX_UNBATCHED_IN_FLIGHT)
+        self.turns = {path: TaskTurns(monitor.timeout, self.transport.clock.now) for path in UNBATCHED_PATHS}
         self.queues = Queues()
 
 
@@ -85,7 +87,7 @@ class AsyncClient(BaseClient):
 
     async def refund(self, key: Key, **fields: Unpack[Fields]) -> Decision:
         """Give the cost of a request back."""
-        return await self._send(self._decision_call(b"/v1/refund", {"key": key, **fields}))
+        return await self._send_in_turn(self._decision_call(b"/v1/refund", {"key": key, **fields}))
 
     async def reset(self, key: Key | Omitted = OMITTED, *, rule: str | None = None, **fields: Unpack[Fields]) -> Reset:
         """Give a key its whole quota back, for all rules or for the named rule.
@@ -93,18 +95,18 @@ class AsyncClient(BaseClient):
         To reset an account, pass attributes={"account": name} and no key.
         """
         request = {**key_field(key), "rule": rule, **fields}
-        return await self._send(self._counter_call(b"/v1/reset", request, parse_reset))
+        return await self._send_in_turn(self._counter_call(b"/v1/reset", request, parse_reset))
 
     async def usage(self, key: Key | Omitted = OMITTED, **fields: Unpack[Fields]) -> Usage:
         """Report how much of each limit a key has used. For an account, pass attributes={"account": name} alone."""
-        return await self._send(self._counter_call(b"/v1/usage", {**key_field(key), **fields}, parse_usage))
+        return await self._send_in_turn(self._counter_call(b"/v1/usage", {**key_field(key), **fields}, parse_usage))
 
     async def quota(self, key: Key, **fields: Unpack[Fields]) -> Quota:
         """Report how much of the given limit in code a key has used, and count nothing.
 
         It raises an Error if the owner of the counter does not answer, whatever fail_open says.
         """
-        return await self._send(self._quota_call({"key": key, **fields}))
+        return await self._send_in_turn(self._quota_call({"key": key, **fields}))
 
     @asynccontextmanager
     async def reserve(
@@ -174,8 +176,12 @@ class AsyncClient(BaseClient):
         return await Wait(self, self._state().queues, _TaskCaller(self), waiter).until_allowed()
 
     async def _pause(self, checks: Sequence[Json], seconds: float) -> None:
-        async with self._state().unbatched_turns:
-            await self._send(self._pause_call(checks, seconds))
+        await self._send_in_turn(self._pause_call(checks, seconds))
+
+    async def _send_in_turn(self, call: Call[T]) -> T:
+        state = self._state()
+        async with state.turns[call.path].take() as seconds:
+            return await state.transport.send(call, state.transport.clock.now() + seconds + call.open_for)
 
     async def _check(self, request: Json) -> Decision:
         request = self._optional_fields.adapt(request)
@@ -221,19 +227,20 @@ class AsyncClient(BaseClient):
         await self._settle({"hold": hold_id, "cost": 0})
 
     async def _send_refund(self, refund: Refund) -> None:
+        state = self._state()
         try:
-            async with self._state().unbatched_turns:
-                await self._try_refund(refund)
+            async with state.turns[b"/v1/refund"].take() as seconds:
+                await self._try_refund(refund, state.transport.clock.now() + seconds)
         except Error as error:
             self._report(error)
 
-    async def _try_refund(self, refund: Refund) -> None:
-        if call := refund.call(self._nodes.order, self._timeout, self._name_prefix):
+    async def _try_refund(self, refund: Refund, deadline: float) -> None:
+        if call := refund.call(self._nodes.order, self._name_prefix):
             try:
-                await self._send(call)
+                await self._state().transport.send(call, deadline)
             except InputError as error:
                 refund.drop_refused_field(error)
-                await self._try_refund(refund)
+                await self._try_refund(refund, deadline)
 
 
 class AsyncHold(BaseHold):

@@ -6,19 +6,21 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
-from typing import Self, Unpack
+from typing import Self, TypeVar, Unpack
 
 from ._alarm import ThreadAlarm
 from ._base_client import BaseClient
 from ._batcher import Batcher, Releaser
+from ._deadline import Deadline
 from ._errors import DeniedError, Error, InputError, UnavailableError
 from ._exchange import (
     CHECKS,
-    MAX_UNBATCHED_IN_FLIGHT,
     OMITTED,
     RESERVES,
     SETTLES,
+    UNBATCHED_PATHS,
     Batch,
+    Call,
     Entry,
     Omitted,
     encode,
@@ -31,9 +33,12 @@ from ._numbers import Number
 from ._queue import Queues
 from ._refunds import Refund
 from ._requests import prepare, without_none
+from ._turns import ThreadTurns
 from ._types import Decision, Fields, Json, Limit, Quota, Reset, Usage, parse_reset, parse_usage
 from ._waiter import ACQUIRE, LONGEST_OPEN_SECONDS, Answer, Waiter, waiter_for_check
 from ._waiting import Wait, run_blocking
+
+T = TypeVar("T")
 
 
 class Client(BaseClient):
@@ -64,7 +69,7 @@ class Client(BaseClient):
 
     def refund(self, key: Key, **fields: Unpack[Fields]) -> Decision:
         """Give the cost of a request back."""
-        return self._send_blocking(self._decision_call(b"/v1/refund", {"key": key, **fields}))
+        return self._send_in_turn(self._decision_call(b"/v1/refund", {"key": key, **fields}))
 
     def reset(self, key: Key | Omitted = OMITTED, *, rule: str | None = None, **fields: Unpack[Fields]) -> Reset:
         """Give a key its whole quota back, for all rules or for the named rule.
@@ -72,18 +77,18 @@ class Client(BaseClient):
         To reset an account, pass attributes={"account": name} and no key.
         """
         request = {**key_field(key), "rule": rule, **fields}
-        return self._send_blocking(self._counter_call(b"/v1/reset", request, parse_reset))
+        return self._send_in_turn(self._counter_call(b"/v1/reset", request, parse_reset))
 
     def usage(self, key: Key | Omitted = OMITTED, **fields: Unpack[Fields]) -> Usage:
         """Report how much of each limit a key has used. For an account, pass attributes={"account": name} alone."""
-        return self._send_blocking(self._counter_call(b"/v1/usage", {**key_field(key), **fields}, parse_usage))
+        return self._send_in_turn(self._counter_call(b"/v1/usage", {**key_field(key), **fields}, parse_usage))
 
     def quota(self, key: Key, **fields: Unpack[Fields]) -> Quota:
         """Report how much of the given limit in code a key has used, and count nothing.
 
         It raises an Error if the owner of the counter does not answer, whatever fail_open says.
         """
-        return self._send_blocking(self._quota_call({"key": key, **fields}))
+        return self._send_in_turn(self._quota_call({"key": key, **fields}))
 
     @contextmanager
     def reserve(
@@ -138,7 +143,7 @@ class Client(BaseClient):
         self._reserves = Batcher(RESERVES, self._transport, self._releaser)
         self._settles = Batcher(SETTLES, self._transport, self._releaser)
         self._waiters = Batcher(ACQUIRE, self._transport, self._releaser)
-        self._unbatched_turns = threading.Semaphore(MAX_UNBATCHED_IN_FLIGHT)
+        self._turns = {path: ThreadTurns(self._timeout) for path in UNBATCHED_PATHS}
         self._queues = Queues()
 
     def _wait(self, waiter: Waiter) -> Answer:
@@ -146,9 +151,12 @@ class Client(BaseClient):
         return run_blocking(Wait(self, self._queues, _ThreadCaller(self), waiter).until_allowed())
 
     def _pause(self, checks: Sequence[Json], seconds: float) -> None:
+        self._send_in_turn(self._pause_call(checks, seconds))
+
+    def _send_in_turn(self, call: Call[T]) -> T:
         self._notice_fork()
-        with self._unbatched_turns:
-            self._send_blocking(self._pause_call(checks, seconds))
+        with self._turns[call.path].take() as seconds:
+            return self._transport.send(call, Deadline(seconds + call.open_for))
 
     def _reserve(self, request: Json) -> Decision:
         self._notice_fork()
@@ -193,19 +201,20 @@ class Client(BaseClient):
         self._settle({"hold": hold_id, "cost": 0})
 
     def _send_refund(self, refund: Refund) -> None:
+        self._notice_fork()
         try:
-            with self._unbatched_turns:
-                self._try_refund(refund)
+            with self._turns[b"/v1/refund"].take() as seconds:
+                self._try_refund(refund, Deadline(seconds))
         except Error as error:
             self._report(error)
 
-    def _try_refund(self, refund: Refund) -> None:
-        if call := refund.call(self._nodes.order, self._timeout, self._name_prefix):
+    def _try_refund(self, refund: Refund, deadline: Deadline) -> None:
+        if call := refund.call(self._nodes.order, self._name_prefix):
             try:
-                self._send_blocking(call)
+                self._transport.send(call, deadline)
             except InputError as error:
                 refund.drop_refused_field(error)
-                self._try_refund(refund)
+                self._try_refund(refund, deadline)
 
     def _start_threads(self, jobs: list[Callable[[], object]]) -> list[threading.Thread]:
         try:

@@ -18,8 +18,8 @@ T_co = TypeVar("T_co", covariant=True)
 # Calls queue up, and so form a batch, while this many batches for their endpoint are in flight.
 MAX_BATCHES_IN_FLIGHT = 2
 
-# Refunds and pauses cannot be batched, so a burst of denials would otherwise open a connection for each of them.
-MAX_UNBATCHED_IN_FLIGHT = 8
+# The calls for each of these paths have their own turns, so that a burst of refunds delays no other kind of call.
+UNBATCHED_PATHS = (b"/v1/pause", b"/v1/refund", b"/v1/reset", b"/v1/usage")
 
 _MAX_REQUEST_BYTES = 64 << 10
 _MAX_BATCH_ENTRIES = 1000

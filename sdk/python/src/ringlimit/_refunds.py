@@ -3,15 +3,12 @@
 from collections.abc import Sequence
 
 from . import _clock
-from ._errors import InputError, UnavailableError
+from ._errors import InputError
 from ._exchange import Call
 from ._nodes import Node
 from ._optional_fields import OPTIONAL_FIELDS
 from ._requests import prepare
 from ._types import Decision, Json, parse_decision
-
-# A refund is dropped if it has waited for this many times the client's deadline.
-_MAX_QUEUED_DEADLINES = 10
 
 _FIELDS_OF_CHECKS_ONLY = ("response", "ttl_s", "estimate")
 
@@ -27,7 +24,6 @@ class Refund:
             self._kept.update(decision.per_address or ())
         self._request = {name: value for name, value in check.items() if name not in _FIELDS_OF_CHECKS_ONLY}
         self._node_address = decision.node_address
-        self._created_at = _clock.now()
 
     def __bool__(self) -> bool:
         return bool(self._refundable_rules())
@@ -37,7 +33,7 @@ class Refund:
         kept = self._kept | {limit.rule for limit in self._limits if not _is_still_charged(limit)}
         return [name for name in self._names if name not in kept]
 
-    def call(self, nodes: Sequence[Node], timeout: float, name_prefix: str | None) -> Call[Decision] | None:
+    def call(self, nodes: Sequence[Node], name_prefix: str | None) -> Call[Decision] | None:
         """Return None if all windows have ended while the refund waited for its turn.
 
         Prefer the node that has allowed the request, because no other node can refund it during an outage.
@@ -46,8 +42,6 @@ class Refund:
         if not rules:
             return None
         self._request["only"] = rules
-        if _clock.now() - self._created_at > _MAX_QUEUED_DEADLINES * timeout:
-            raise UnavailableError("a refund was dropped because too many refunds are waiting")
         call = Call(b"/v1/refund", prepare(self._request, name_prefix), parse_decision)
         call.preferred = next((node for node in nodes if node.address == self._node_address), None)
         return call
