@@ -6,6 +6,7 @@ package route
 type Group struct {
 	meant    *PatternSet
 	released *PatternSet // the patterns as older versions read them
+	pending  []string    // not yet in released, which only a foreign pattern needs
 }
 
 // NewGroup returns a Group without patterns.
@@ -13,7 +14,7 @@ func NewGroup() *Group { return &Group{meant: NewPatternSet(), released: NewPatt
 
 // Add is like [PatternSet.Add], for a pattern that needs no translation.
 func (g *Group) Add(text, where string) (p Pattern, problem string) {
-	g.release(text)
+	g.pending = append(g.pending, text)
 	return g.meant.Add(text, where)
 }
 
@@ -31,6 +32,10 @@ type Foreign struct {
 // If older versions accept the pattern, its text is kept, because nodes compare bodies byte by
 // byte. If they refuse it, it must not reach them, or they would drop the whole tier.
 func (g *Group) AddForeign(text, where string) Foreign {
+	for _, earlier := range g.pending {
+		g.release(earlier)
+	}
+	g.pending = nil
 	t := Translate(text)
 	f := Foreign{Translation: t, Stored: text}
 	switch {

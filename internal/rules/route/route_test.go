@@ -1,7 +1,9 @@
 package route
 
 import (
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -88,11 +90,23 @@ func TestGroup(t *testing.T) {
 		{"/b", "/:id/a{.format}", "/:id/a{.format}", "", Dropped},
 		{"/b", "/a/{.format}", "/a/{_format}", "/a/{_format}", PathPattern},
 		{"/b", "/a.*", "/a.*", "/a.*", PathPattern},
+		{"/a/{x}", "^/{y}/b$", "^/{y}/b$", "", Dropped},
 	} {
 		g := NewGroup()
 		g.Add(tt.valid, "")
 		if f := g.AddForeign(tt.foreign, ""); f.Stored != tt.stored || f.Pattern.Text != tt.readAs || f.Pattern.Kind != tt.kind {
 			t.Errorf("%s beside %s becomes %+v", tt.foreign, tt.valid, f)
+		}
+	}
+}
+
+func TestSegmentsWithoutSyntaxMatchNoExpression(t *testing.T) {
+	expressions := []*regexp.Regexp{ownSegment, anyRest, anySegment, someSegment, anySuffix, unclear}
+	characters := strings.Split(`a1._-~^$=,/)]}>{[(<:*+?#|\`, "")
+	for _, s := range combinations(characters, append(characters, ""), append(characters, "")) {
+		matches := func(e *regexp.Regexp) bool { return e.MatchString(s) }
+		if !strings.ContainsAny(s, segmentSyntax) && slices.ContainsFunc(expressions, matches) {
+			t.Errorf("%q would not be translated", s)
 		}
 	}
 }

@@ -142,8 +142,8 @@ func unanchor(before, path string) (_, _ string, open bool) {
 	if p, ok := strings.CutSuffix(path, "/?"); ok && p != "" { // with or without a slash
 		path = p
 	}
-	if p := allBelow.ReplaceAllString(path, "$1"); p != path {
-		path, open = cmp.Or(p, "/"), true
+	if strings.Contains(path, "(") && allBelow.MatchString(path) { // the expression is slow
+		path, open = cmp.Or(allBelow.ReplaceAllString(path, "$1"), "/"), true
 	}
 	if open || closed {
 		path = anyEnding.ReplaceAllString(path, "${1}*") // ^/api.* means the same as /api*
@@ -223,6 +223,9 @@ func indexOutside(s, chars string) int {
 	return -1
 }
 
+// segmentSyntax has a character of every segment that one of the expressions below matches.
+const segmentSyntax = `{[(<:*+?#|\`
+
 // How segments look in other syntaxes. The groups are the names of wildcards.
 var (
 	ownSegment  = regexp.MustCompile(`^(\{\w+(\.\.\.)?\}|\{\$\})$`)
@@ -237,6 +240,8 @@ var (
 func (f *Translation) segment(s string, last bool, names *[]string) string {
 	s = strings.ReplaceAll(s, `\.`, ".")
 	switch {
+	case !strings.ContainsAny(s, segmentSyntax):
+		return s
 	case ownSegment.MatchString(s):
 		*names = append(*names, strings.Trim(s, "{.}"))
 		return s
