@@ -32,10 +32,19 @@ func ParseJSON(data []byte, maxValues int) (*Value, error) {
 
 // CheckJSONSize refuses a JSON text with more than maxValues keys and values.
 func CheckJSONSize(data []byte, maxValues int) error {
-	if len(data) > maxValues && countValues(new(jsontext.Decoder), data, maxValues) > maxValues {
+	if mostValues(data) > maxValues && countValues(new(jsontext.Decoder), data, maxValues) > maxValues {
 		return yamlfile.TooManyValues(Position{Line: 1, Column: 1}, "", maxValues)
 	}
 	return nil
+}
+
+// mostValues quickly bounds the keys and values of a JSON text. Each but the first follows a punctuation mark.
+func mostValues(data []byte) int {
+	most := 1
+	for _, mark := range []byte("{[,:") {
+		most += bytes.Count(data, []byte{mark})
+	}
+	return most
 }
 
 // CheckJSON reports whether a text starts as a JSON object does. If so, the error is its first mistake.

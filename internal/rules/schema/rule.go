@@ -40,8 +40,9 @@ const ruleExample = "{name: global, algorithm: token_bucket, limit: 100, window:
 // readRule reads one rule. It reports all of its problems, except those that only follow from
 // others.
 func (r *reader) readRule(n *document.Value, path string) *ruleDraft {
-	d := &ruleDraft{reader: r, path: path, start: n.At, at: map[string]document.Position{}, empty: map[string]document.Position{},
-		Rule: Rule{By: byClientOnly, Jitter: true}}
+	d := &ruleDraft{reader: r, path: path, start: n.At, Rule: Rule{By: byClientOnly, Jitter: true}}
+	d.at = make(map[string]document.Position, len(n.Members))
+	d.empty = map[string]document.Position{}
 	before := r.found
 	entries, ok := r.entries(n, path, ruleExample)
 	if len(entries) > 0 {

@@ -173,11 +173,15 @@ func SameWindows(a, b *algorithm.Rule) bool {
 
 // warnOfRules warns of what is allowed but probably a mistake.
 func (ed *entityDraft) warnOfRules() {
+	rivals := map[contest][]*ruleDraft{}
+	for _, d := range ed.rules {
+		rivals[d.contest()] = append(rivals[d.contest()], d)
+	}
 	for _, d := range ed.rules {
 		d.warnOfSmallCounter()
 		d.warnOfHighCosts()
 		d.warnOfPatterns()
-		for _, other := range ed.rules {
+		for _, other := range rivals[d.contest()] {
 			if why := d.whyWithoutEffect(other); why != "" {
 				d.warn(d.start, d.path, "%s", why)
 				break
@@ -186,13 +190,21 @@ func (ed *entityDraft) warnOfRules() {
 	}
 }
 
-// whyWithoutEffect says why the rule has no effect beside the other one, or returns "".
+// A contest is equal for rules with the same route_pattern and dimension.
+type contest struct {
+	pattern    string
+	hasPattern bool
+	dim        Dimension
+}
+
+func (d *ruleDraft) contest() contest {
+	return contest{d.Pattern.Text, d.RoutePattern != "", d.Dimension}
+}
+
+// whyWithoutEffect says why the rule has no effect beside another one in its contest, or returns "".
 func (d *ruleDraft) whyWithoutEffect(other *ruleDraft) string {
-	samePattern := other.Pattern.Text == d.Pattern.Text && (other.RoutePattern == "") == (d.RoutePattern == "")
-	if other == d || other.Dimension != d.Dimension || !samePattern {
-		return ""
-	}
 	switch {
+	case other == d:
 	case other.Priority > d.Priority && (d.Shadow || !other.Shadow):
 		return "never applies: " + strconv.Quote(other.Name) + " has the same route_pattern and by, and a higher priority"
 	case other.Priority == d.Priority && d.Unlimited && !other.Unlimited && !other.Shadow:
