@@ -15,19 +15,46 @@ import (
 // of a tier that still has clients. The error is an *[Error] that lists every problem by entity and
 // field.
 func (s *Set) With(changes map[EntityName][]byte) (*Set, error) {
-	return withChecked(s, changes, changes)
+	return withChecked(s, changes, changes, (*Set).compile)
 }
 
 // WithSaved is like [Set.With], for entities from a backup. It accepts overrides that have no effect, because a
 // cluster keeps an override when its rule is removed, and the backup of such a cluster must still be restored.
 func WithSaved(s *Set, changes map[EntityName][]byte) (*Set, error) {
-	return withChecked(s, changes, nil)
+	return withChecked(s, changes, nil, (*Set).compile)
+}
+
+// WithTierChange applies a PUT request for a tier. It returns the same as [ParseTierBody] followed by [Set.With], but
+// reads the tier's rules only once.
+func WithTierChange(s *Set, tier string, request, current []byte) (*Set, error) {
+	name := EntityName{Kind: TierEntity, Name: tier}
+	if body := s.editedBody(name, request, current); body != nil {
+		return s.With(map[EntityName][]byte{name: body})
+	}
+	compiled, _ := s.Entity(name)
+	read, err := schema.TierChange{
+		Tier: tier, Request: request, Current: current,
+		IsReadable: compiled != nil && bytes.Equal(compiled, current), IgnoreCase: s.ignoreCase,
+	}.Read()
+	if err != nil {
+		return nil, err
+	}
+	changes := map[EntityName][]byte{name: read.Body()}
+	if len(read.Warnings) > 0 { // they must have the positions of the stored body, as on all other nodes
+		return s.With(changes)
+	}
+	return withChecked(s, changes, changes, func(next *Set, name EntityName, body []byte) (entity, []Problem) {
+		if e, ok := next.editTier(name, body); ok {
+			return e, nil
+		}
+		return compileEntity(read), nil
+	})
 }
 
 // withChecked applies changes. Only the entities in newOverrides are refused for overrides without an effect.
-func withChecked(s *Set, changes, newOverrides map[EntityName][]byte) (*Set, error) {
+func withChecked(s *Set, changes, newOverrides map[EntityName][]byte, compile compiler) (*Set, error) {
 	names := sortedNames(changes)
-	next, problems := s.apply(names, changes)
+	next, problems := s.apply(names, changes, compile)
 	if len(problems) == 0 { // otherwise a tier with problems would also be reported as missing
 		problems = slices.Concat(next.checkTiers(s, names, changes), next.checkNetworks(s, names), next.checkOverrides(s, newOverrides),
 			next.checkSize(s), next.checkListSizes(s))
@@ -44,7 +71,7 @@ func withChecked(s *Set, changes, newOverrides map[EntityName][]byte) (*Set, err
 // explain how patterns in another gateway's syntax are interpreted.
 func (s *Set) WithLenient(changes map[EntityName][]byte) (next *Set, warnings []string) {
 	names := sortedNames(changes)
-	next, problems := s.apply(names, changes)
+	next, problems := s.apply(names, changes, (*Set).compile)
 	for _, p := range problems {
 		p.Text += "; ignored"
 		warnings = append(warnings, p.String())
@@ -61,8 +88,11 @@ func (s *Set) WithLenient(changes map[EntityName][]byte) (next *Set, warnings []
 	return next, append(warnings, next.newLinkWarnings(s, changes)...)
 }
 
+// A compiler compiles the new body of an entity for the Set that is being built.
+type compiler func(next *Set, name EntityName, body []byte) (entity, []Problem)
+
 // apply makes the changes, and leaves out the entities that it cannot read. names are their sortedNames.
-func (s *Set) apply(names []EntityName, changes map[EntityName][]byte) (next *Set, problems []Problem) {
+func (s *Set) apply(names []EntityName, changes map[EntityName][]byte, compile compiler) (next *Set, problems []Problem) {
 	next = s.clone()
 	next.removeRows(changes)
 	// Of several entries for one network the first wins. Removing it searches the others, so it goes last.
@@ -76,7 +106,7 @@ func (s *Set) apply(names []EntityName, changes map[EntityName][]byte) (next *Se
 		switch body := changes[name]; {
 		case body == nil, old.exists() && bytes.Equal(body, old.body()):
 		default:
-			e, bad := next.compile(name, body)
+			e, bad := compile(next, name, body)
 			if len(bad) > 0 {
 				problems = append(problems, bad...)
 				next.remove(name)

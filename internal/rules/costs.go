@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
@@ -15,7 +16,7 @@ type costTable struct {
 	anyRoute algorithm.Weight
 	hasPaths bool     // see selectsPaths
 	key      string   // equal for equal costs
-	patterns []string // as written
+	patterns []string // as written, sorted
 }
 
 // compileCosts returns nil for a rule without costs.
@@ -38,6 +39,7 @@ func compileCosts(costs []schema.RouteCost) *costTable {
 			t.hasPaths = t.hasPaths || selectsPaths(c.Text)
 		}
 	}
+	slices.Sort(t.patterns)
 	t.key = string(schema.Encode(weights))
 	return t
 }

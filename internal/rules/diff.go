@@ -97,9 +97,7 @@ func DiffOf(n EntityName, from, to *Set) []Change {
 	case n.Kind == DomainEntity:
 		return diffEntity(n, flatten(from.Domain(n.Name)), flatten(to.Domain(n.Name)))
 	case n.Kind == TierEntity:
-		if changes, ok := diffEdits(n, a, b); ok {
-			return changes
-		}
+		return diffEntity(n, decodeTier(a), decodeTier(b))
 	}
 	return diffEntity(n, decodeBody(a), decodeBody(b))
 }
@@ -128,8 +126,8 @@ func diffEntity(n EntityName, a, b decodedBody) []Change {
 			changes = append(changes, Change{Entity: n, Rule: name, From: string(a.Rules[i])})
 		}
 	}
-	if was, is := a.order(b), b.order(a); was != is {
-		changes = append(changes, Change{n, "", "order", was, is})
+	if was, is := a.order(b), b.order(a); !slices.Equal(was, is) {
+		changes = append(changes, Change{n, "", "order", string(schema.Encode(was)), string(schema.Encode(is))})
 	}
 	return changes
 }
@@ -183,6 +181,17 @@ func decodeBody(body []byte) decodedBody {
 	return s
 }
 
+// decodeTier is like decodeBody for a tier, which may be large. It reads nothing but the names of the rules.
+func decodeTier(body []byte) decodedBody {
+	all := schema.SplitTier(body)
+	s := decodedBody{Rules: make([]json.RawMessage, len(all)), names: schema.RuleNames(all), at: make(map[string]int, len(all))}
+	for i, rule := range all {
+		s.Rules[i] = rule
+		s.at[s.names[i]] = i
+	}
+	return s
+}
+
 // flatten has a rule for each entry of a domain, named by its path.
 func flatten(d *descriptor.Domain) decodedBody {
 	s := decodedBody{at: map[string]int{}}
@@ -195,15 +204,15 @@ func flatten(d *descriptor.Domain) decodedBody {
 	return s
 }
 
-// order returns the names of the rules that other has too, as JSON.
-func (s *decodedBody) order(other decodedBody) string {
-	common := []string{}
+// order returns the names of the rules that other has too.
+func (s *decodedBody) order(other decodedBody) []string {
+	common := make([]string, 0, len(s.names))
 	for _, name := range s.names {
 		if _, too := other.at[name]; too {
 			common = append(common, name)
 		}
 	}
-	return string(schema.Encode(common))
+	return common
 }
 
 func diffRule(n EntityName, name string, from, to json.RawMessage) (changes []Change) {

@@ -56,7 +56,7 @@ func (s *Set) WithoutSecretClients() *Set {
 	if len(gone) == 0 {
 		return s
 	}
-	next, _ := s.apply(sortedNames(gone), gone)
+	next, _ := s.apply(sortedNames(gone), gone, (*Set).compile)
 	return next
 }
 

@@ -48,7 +48,7 @@ func (s *Set) editTier(name EntityName, body []byte) (entity, bool) {
 		return entity{}, false
 	}
 	edits := ruleEdits(tier.template, body)
-	if edits == nil || !stillFits(tier.template, body) {
+	if edits == nil || !schema.FitsTier(body) {
 		return entity{}, false
 	}
 	tier.limits = slices.Clone(tier.limits)
@@ -64,16 +64,6 @@ func (s *Set) editTier(name EntityName, body []byte) (entity, bool) {
 		}
 	}
 	return tier, true
-}
-
-// stillFits reports whether an edited body is small enough for a tier. Counting its JSON values is slow, but an edit of
-// limits cannot add one without a comma.
-func stillFits(was, is []byte) bool {
-	comma := []byte(",")
-	if bytes.Count(is, comma) > bytes.Count(was, comma) {
-		return schema.FitsTier(is)
-	}
-	return len(is) <= schema.MaxBytes(TierEntity)
 }
 
 // compileEdit compiles the edited rule alone. It returns false if the edit can matter to the tier's other rules.
@@ -99,18 +89,13 @@ func (l *addressLimit) withLimitOf(other *addressLimit) *addressLimit {
 	return &edited
 }
 
-// ParseTierChange returns the same as [ParseTierBody]. If the Set has the tier's current body, and the request gives
-// one rule another limit, it reads only that rule.
-func ParseTierChange(s *Set, tier string, body, current []byte) (canonical []byte, err error) {
-	name := EntityName{Kind: TierEntity, Name: tier}
-	merged := s.mergeRule(name, body, current)
-	if merged == nil {
-		return ParseTierBody(tier, body, current)
-	}
+// editedBody returns the same body as [ParseTierBody], or nil unless the request only gives one rule another limit.
+func (s *Set) editedBody(name EntityName, request, current []byte) []byte {
+	merged := s.mergeRule(name, request, current)
 	if _, ok := s.editTier(name, merged); ok || bytes.Equal(merged, current) {
-		return merged, nil
+		return merged
 	}
-	return ParseTierBody(tier, body, current)
+	return nil
 }
 
 // mergeRule returns current with a single rule in the place of the one that it replaces, or nil.
@@ -151,17 +136,4 @@ func (p *plan) replacedBy(body []byte) (index int, ok bool) {
 		}
 	}
 	return index, found == 1
-}
-
-// diffEdits is DiffOf for two canonical bodies of a tier. It returns false unless a few rules were changed in place.
-func diffEdits(n EntityName, from, to []byte) (changes []Change, ok bool) {
-	edits := ruleEdits(from, to)
-	for _, edit := range edits {
-		was, is := decodeBody(edit.was), decodeBody(edit.is)
-		if !slices.Equal(was.names, is.names) {
-			return nil, false
-		}
-		changes = append(changes, diffEntity(n, was, is)...)
-	}
-	return changes, edits != nil
 }

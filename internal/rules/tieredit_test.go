@@ -18,7 +18,7 @@ func routeRule(i, limit int) string {
 }
 
 // tierOfRoutes returns a Set whose default tier has a rule for each route, followed by more rules.
-func tierOfRoutes(tb testing.TB, routes int, more ...string) *Set {
+func tierOfRoutes(tb rapid.TB, routes int, more ...string) *Set {
 	tb.Helper()
 	var all [][]byte
 	for i := range routes {
@@ -40,11 +40,7 @@ func tierOfRoutes(tb testing.TB, routes int, more ...string) *Set {
 // putRule changes a rule of the default tier as the admin API does.
 func putRule(set *Set, rule string) (*Set, error) {
 	current, _ := set.Entity(editedTier)
-	body, err := ParseTierChange(set, DefaultTier, []byte(rule), current)
-	if err != nil {
-		return nil, err
-	}
-	return set.With(map[EntityName][]byte{editedTier: body})
+	return WithTierChange(set, DefaultTier, []byte(rule), current)
 }
 
 func drawRuleChange(t *rapid.T) string {

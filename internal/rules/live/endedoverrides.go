@@ -69,7 +69,7 @@ func (s *Store) appliedBody(name rules.EntityName) []byte {
 func withoutEnded(name rules.EntityName, body []byte, now time.Time) (rest []byte, lastEnd time.Time, err error) {
 	rest, lastEnd = entrypatch.WithoutEnded(body, now)
 	if rest != nil {
-		rest, err = parse(new(rules.Set), name, rest, nil)
+		rest, err = parse(name, rest)
 	}
 	return rest, lastEnd, err
 }

@@ -22,9 +22,32 @@ func (s *Store) Put(name rules.EntityName, body []byte, p Precondition) (was, is
 	if err := p.check(was); err != nil {
 		return Entry{}, Entry{}, err
 	}
-	canonical, err := parse(s.Rules(), name, body, was.Body)
+	if name.Kind == rules.TierEntity {
+		is, err = s.putTier(name, body, was.Body, p.DryRun)
+	} else {
+		is, err = s.putWhole(name, body, p.DryRun)
+	}
 	if err != nil {
 		return Entry{}, Entry{}, err
+	}
+	return was, is, nil
+}
+
+// putTier writes a tier. A single rule goes into current, the body that the tier has now. s.mu is held.
+func (s *Store) putTier(name rules.EntityName, body, current []byte, dryRun bool) (Entry, error) {
+	set, err := rules.WithTierChange(withoutTables(s.Rules()), name.Name, body, current)
+	if err != nil {
+		return Entry{}, err
+	}
+	canonical, _ := set.Entity(name)
+	return s.writeChecked(name, map[rules.EntityName][]byte{name: canonical}, set, dryRun)
+}
+
+// putWhole replaces an entity that is not a tier. s.mu is held.
+func (s *Store) putWhole(name rules.EntityName, body []byte, dryRun bool) (Entry, error) {
+	canonical, err := parse(name, body)
+	if err != nil {
+		return Entry{}, err
 	}
 	changes := map[rules.EntityName][]byte{}
 	if name.Kind.IsList() {
@@ -32,21 +55,27 @@ func (s *Store) Put(name rules.EntityName, body []byte, p Precondition) (was, is
 	} else {
 		changes[name] = canonical
 	}
-	is, err = s.writeEntity(name, changes, p.DryRun)
-	if err != nil {
-		return Entry{}, Entry{}, err
-	}
-	return was, is, nil
+	return s.writeEntity(name, changes, dryRun)
 }
 
 // writeEntity writes the changes of one entity, unless this is a dry run, and returns the resulting entry. s.mu is held.
 func (s *Store) writeEntity(name rules.EntityName, changes map[rules.EntityName][]byte, dryRun bool) (Entry, error) {
-	if !dryRun {
-		err := s.write(changes)
-		return s.current(name), err
-	}
-	if _, _, err := s.prepareWrite(changes); err != nil {
+	set, err := s.checkedRules(changes)
+	if err != nil {
 		return Entry{}, err
+	}
+	return s.writeChecked(name, changes, set, dryRun)
+}
+
+// writeChecked is the part of writeEntity that follows the checks of package rules. s.mu is held.
+func (s *Store) writeChecked(name rules.EntityName, changes map[rules.EntityName][]byte, set *rules.Set, dryRun bool) (Entry, error) {
+	written, set, err := s.prepareEntries(changes, set)
+	if err != nil {
+		return Entry{}, err
+	}
+	if !dryRun {
+		err := s.commitWrite(written, set)
+		return s.current(name), err
 	}
 	body := changes[name]
 	_, hidesRow := changes[fileRecord(name)]
@@ -56,11 +85,9 @@ func (s *Store) writeEntity(name rules.EntityName, changes map[rules.EntityName]
 	return Entry{Name: name, Version: Version{Count: s.nextCount(), Node: s.node}, Body: body}, nil
 }
 
-// parse reads a body. A single rule goes into what the tier has now.
-func parse(set *rules.Set, name rules.EntityName, body, current []byte) ([]byte, error) {
+// parse reads the body of an entity that is not a tier.
+func parse(name rules.EntityName, body []byte) ([]byte, error) {
 	switch name.Kind {
-	case rules.TierEntity:
-		return rules.ParseTierChange(set, name.Name, body, current)
 	case rules.ClientEntity:
 		return rules.ParseClientBody(name.Name, body)
 	case rules.AccountEntity:
@@ -138,12 +165,17 @@ func (s *Store) commitWrite(written []Entry, set *rules.Set) error {
 
 // prepareWrite checks changes, and returns their entries and the rules that they lead to. s.mu is held.
 func (s *Store) prepareWrite(changes map[rules.EntityName][]byte) ([]Entry, *rules.Set, error) {
-	s.hideDomainValues(changes)
-	set, err := withoutTables(s.Rules()).With(onlyRules(changes))
+	set, err := s.checkedRules(changes)
 	if err != nil {
 		return nil, nil, err
 	}
 	return s.prepareEntries(changes, set)
+}
+
+// checkedRules has package rules check the changes, and returns the rules that they lead to. s.mu is held.
+func (s *Store) checkedRules(changes map[rules.EntityName][]byte) (*rules.Set, error) {
+	s.hideDomainValues(changes)
+	return withoutTables(s.Rules()).With(onlyRules(changes))
 }
 
 // prepareEntries is the part of prepareWrite that follows the checks of package rules. s.mu is held.

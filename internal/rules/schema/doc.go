@@ -7,7 +7,7 @@
 //
 //   - [ReadFile] and [ReadDomainFiles] read files, and hand each [Entity] to a [Builder] as soon as it is checked.
 //   - [ReadBody] reads the stored body of one entity.
-//   - [CanonicalBody] and [CanonicalTier] check the body of a PUT request, and return the body to store.
+//   - [CanonicalBody] and [TierChange.Read] check the body of a PUT request, and return what to store.
 //   - [ReadRule] reads a single [Rule].
 //   - [ReadListRequest], [ReadBlockChange] and [ListEntryFor] read changes to the lists.
 //   - [Downgrade] finds the parts of a body that an older node does not know.

@@ -9,18 +9,37 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 )
 
-// CanonicalTier returns the canonical body of a tier after a PUT request. The request has all rules of the tier, or a
-// single rule that is merged into current, the tier's existing body. The error is an *[Error].
+// A TierChange is a PUT request for a tier.
+type TierChange struct {
+	Tier    string
+	Request []byte // all rules of the tier, or a single rule that is merged into Current
+	Current []byte // the tier's existing body, or nil
+
+	IsReadable bool // Current is known to have no problems
+	IgnoreCase bool // see [ReadBody]
+}
+
+// CanonicalTier returns the canonical body of a tier after a [TierChange]. The error is an *[Error].
 func CanonicalTier(tier string, body, current []byte) (canonical []byte, err error) {
-	name := EntityName{Kind: TierEntity, Name: tier}
+	e, err := TierChange{Tier: tier, Request: body, Current: current}.Read()
+	if err != nil {
+		return nil, err
+	}
+	return e.Body(), nil
+}
+
+// Read returns the tier after the change. Its warnings have the positions of the request. The error is an *[Error].
+func (c TierChange) Read() (*Entity, error) {
+	name := EntityName{Kind: TierEntity, Name: c.Tier}
 	r := &reader{file: Label(name), json: true}
-	v := r.parseBody(name, body)
+	v := r.parseBody(name, c.Request)
 	if len(r.problems) > 0 {
 		return nil, NewError(r.problems)
 	}
-	ed, one := &entityDraft{Entity: Entity{Name: name}}, v.Kind == document.Mapping && v.Member("rules") == nil && len(v.Members) > 0
+	ed := &entityDraft{Entity: Entity{Name: name}, ignoreCase: c.IgnoreCase}
+	one := v.Kind == document.Mapping && v.Member("rules") == nil && len(v.Members) > 0
 	if one {
-		r.readSingleRule(ed, v, current)
+		r.readSingleRule(ed, v, c)
 	} else {
 		r.readEntity(ed, v)
 	}
@@ -34,12 +53,12 @@ func CanonicalTier(tier string, body, current []byte) (canonical []byte, err err
 	if len(problems) > 0 {
 		return nil, NewError(problems)
 	}
-	return ed.Body(), nil
+	return &ed.Entity, nil
 }
 
-// readSingleRule reads a single rule, to be set among the rules of current.
-func (r *reader) readSingleRule(ed *entityDraft, one *document.Value, current []byte) {
-	items, ok := r.rulesOf(ed.Name, current)
+// readSingleRule reads a single rule, to be set among the tier's existing rules.
+func (r *reader) readSingleRule(ed *entityDraft, one *document.Value, c TierChange) {
+	items, ok := r.currentRules(ed.Name, c)
 	if !ok {
 		r.report(one.At, "", "is a single rule, but this version cannot read the tier's existing rules, which a newer version may have written; "+
 			"replace the whole tier with {\"rules\":[…]}, or use a node of the newer version")
@@ -122,15 +141,17 @@ func inherit(v, old *document.Value) {
 	}
 }
 
-// rulesOf returns the rules in a tier's body. ok is false if this version cannot read it.
-func (r *reader) rulesOf(name EntityName, body []byte) (items []*document.Value, ok bool) {
-	if body == nil {
+// currentRules returns the tier's existing rules. ok is false if this version cannot read them.
+func (r *reader) currentRules(name EntityName, c TierChange) (items []*document.Value, ok bool) {
+	if c.Current == nil {
 		return nil, true
 	}
-	if _, problems := ReadBody(name, body, false); len(problems) > 0 {
-		return nil, false
+	if !c.IsReadable {
+		if _, problems := ReadBody(name, c.Current, false); len(problems) > 0 {
+			return nil, false
+		}
 	}
-	return r.parseJSON(body, document.MaxEntityValues).Member("rules").Items, true
+	return r.parseJSON(c.Current, document.MaxEntityValues).Member("rules").Items, true
 }
 
 // samePattern reports whether the rule has the pattern, perhaps in the syntax of another gateway.

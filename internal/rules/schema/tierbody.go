@@ -3,6 +3,7 @@ package schema
 import (
 	"bytes"
 	"slices"
+	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/rules/document"
 )
@@ -10,8 +11,10 @@ import (
 const (
 	tierStart = `{"rules":[`
 	tierEnd   = `]}`
-	// nextRule stands between two rules of a canonical body, and nowhere else: a string would have its quotes escaped.
-	nextRule = `,{"name":"`
+	// ruleStart stands before the name of each rule of a canonical body.
+	ruleStart = `{"name":"`
+	// nextRule stands where two rules of a canonical body meet, and nowhere else: a string would have its quotes escaped.
+	nextRule = `},` + ruleStart
 )
 
 // SplitTier returns the rules in the canonical body of a tier, without reading them. The parts of any other body
@@ -27,9 +30,26 @@ func SplitTier(body []byte) (rules [][]byte) {
 		if end < 0 {
 			return append(rules, rest)
 		}
-		rules = append(rules, rest[:end])
-		rest = rest[end+1:]
+		rules = append(rules, rest[:end+len("}")])
+		rest = rest[end+len("},"):]
 	}
+}
+
+// RuleNames returns the name of each rule that [SplitTier] has found in a canonical body.
+func RuleNames(rules [][]byte) []string {
+	names := make([]string, len(rules))
+	var all strings.Builder // saves an allocation for each name
+	for i, rule := range rules {
+		start := all.Len()
+		for at := len(ruleStart); rule[at] != '"'; at++ {
+			if rule[at] == '\\' { // a name is printable ASCII, so this escapes a quote or a backslash
+				at++
+			}
+			all.WriteByte(rule[at])
+		}
+		names[i] = all.String()[start:]
+	}
+	return names
 }
 
 // JoinTier returns the body of a tier with these rules.
