@@ -27,8 +27,12 @@ func outcomeOf(n *node.Node, earlier *rules.Set, c adminfront.Change, written ru
 	} else {
 		o.ETag = written.ETag
 	}
+	set := n.Rules()
+	if c.DryRun && name.Kind == rules.TierEntity { // compile it once for both descriptions
+		set = withBody(set, name, written.Is)
+	}
 	if c.DryRun || c.Method == http.MethodPatch {
-		for _, change := range changesOf(earlier, n.Rules(), name, written) {
+		for _, change := range changesOf(earlier, set, name, written) {
 			o.Changes = append(o.Changes, change.String())
 		}
 	}
@@ -38,7 +42,7 @@ func outcomeOf(n *node.Node, earlier *rules.Set, c adminfront.Change, written ru
 		o.Effects = report.Effects
 		o.Warnings = report.Warnings
 	case concernsCustomers(name, written):
-		o.Effects, o.Warnings = consequencesOf(earlier, n.Rules(), name, written)
+		o.Effects, o.Warnings = consequencesOf(earlier, set, name, written)
 	}
 	var ban rules.ListEntry
 	if name.Kind == rules.BlockedEntity && json.Unmarshal(written.Is, &ban) == nil {
