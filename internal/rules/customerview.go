@@ -43,20 +43,6 @@ func Customers(set *Set, kind EntityKind) iter.Seq[Customer] {
 	}
 }
 
-// KeysOfAccounts yields the account and the id of each client that names an account, in no particular order.
-func KeysOfAccounts(set *Set) iter.Seq2[string, string] {
-	return func(yield func(account, id string) bool) {
-		if set.index.keysOfAccounts == 0 {
-			return
-		}
-		for id, entry := range set.clients.table.All() {
-			if entry.Account != "" && !yield(entry.Account, id) {
-				return
-			}
-		}
-	}
-}
-
 // CustomerOf returns the client or account with this name. It returns false if the Set has no such entry.
 func CustomerOf(set *Set, name EntityName) (Customer, bool) {
 	all := set.customers(name.Kind)

@@ -15,8 +15,9 @@ type index struct {
 	global shared[globalKey, *algorithm.Rule]
 	terms  termIndex
 
+	accountKeys accountKeys
+
 	hiddenClients     int // how many clients have hidden names
-	keysOfAccounts    int // how many clients name an account
 	countingByAccount int // how many tiers and clients have a rule that counts by account
 
 	sharedRules int                                              // how many rules have `counter`
@@ -47,7 +48,7 @@ func (x *index) add(edit *cowmap.Edit, name EntityName, e entity) {
 		x.hiddenClients += countHidden(name.Name)
 	}
 	if e.hasAccount {
-		x.keysOfAccounts++
+		addMember(edit, &x.accountKeys, groupOfAccount(e.account), name.Name)
 	}
 	if e.countsByAccount() {
 		x.countingByAccount++
@@ -79,7 +80,7 @@ func (x *index) remove(edit *cowmap.Edit, name EntityName, e entity) {
 		x.hiddenClients -= countHidden(name.Name)
 	}
 	if e.hasAccount {
-		x.keysOfAccounts--
+		removeMember(edit, &x.accountKeys, groupOfAccount(e.account), name.Name)
 	}
 	if e.countsByAccount() {
 		x.countingByAccount--
@@ -108,13 +109,13 @@ func (x *index) remove(edit *cowmap.Edit, name EntityName, e entity) {
 	}
 }
 
-func addMember(edit *cowmap.Edit, groups *cowmap.Map[string, cowmap.Map[string, struct{}]], group, id string) {
+func addMember[G comparable](edit *cowmap.Edit, groups *cowmap.Map[G, cowmap.Map[string, struct{}]], group G, id string) {
 	members := groups.Get(group)
 	cowmap.Put(&members, edit, id, struct{}{})
 	cowmap.Put(groups, edit, group, members)
 }
 
-func removeMember(edit *cowmap.Edit, groups *cowmap.Map[string, cowmap.Map[string, struct{}]], group, id string) {
+func removeMember[G comparable](edit *cowmap.Edit, groups *cowmap.Map[G, cowmap.Map[string, struct{}]], group G, id string) {
 	members := groups.Get(group)
 	cowmap.Delete(&members, edit, id)
 	cowmap.Put(groups, edit, group, members)

@@ -213,13 +213,7 @@ func keysOf(set *rules.Set, account string) (keys []status.Subject, count int) {
 	if account == "" {
 		return nil, 0
 	}
-	var names []string
-	for of, name := range rules.KeysOfAccounts(set) {
-		if of == account {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
+	names := slices.Sorted(rules.KeysOfAccount(set, account))
 	for _, name := range names[:min(len(names), maxShownKeys)] {
 		keys = append(keys, status.Subject{Kind: status.KeySubject, Name: name})
 	}

@@ -84,16 +84,11 @@ func (c *change) checkAccounts() {
 }
 
 func (c *change) checkDeletedAccounts() {
-	keys := map[string]int{}
 	for _, name := range c.accounts.deleted {
-		keys[name] = 0
-	}
-	for account := range rules.KeysOfAccounts(c.after) {
-		if _, deleted := keys[account]; deleted {
-			keys[account]++
+		count := 0
+		for range rules.KeysOfAccount(c.after, name) {
+			count++
 		}
-	}
-	for name, count := range keys {
 		if count > 0 {
 			c.warnings.add(subject{EntityName: accountName(name)}, "is deleted, but is still the account of "+english.Plural(count, "key", ""))
 		}
