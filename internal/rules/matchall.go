@@ -66,13 +66,18 @@ func (s *Set) sampleRoutes(req *limit.Request) ([]string, error) {
 		return nil, err
 	}
 	var patterns []string
+	canApply := false
 	for _, e := range s.stepsFor(req, accountOf(req, client), client, tier, defaultTier, new(Matches)) {
 		if e.entity == nil {
 			continue
 		}
 		for _, r := range e.rules {
 			patterns = append(patterns, r.pattern)
+			canApply = canApply || e.hidden&(1<<r.dim) == 0
 		}
+	}
+	if !canApply { // for example, an account as a whole if no rule counts by account
+		patterns = nil
 	}
 	return route.Samples(patterns), nil
 }

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"bytes"
+	"fmt"
 	"net/netip"
 	"slices"
 	"testing"
@@ -72,6 +73,16 @@ func TestMatchAllCoversMatch(t *testing.T) {
 			if !slices.ContainsFunc(all, func(found Winner) bool { return bytes.Equal(found.Counter, w.Counter) }) {
 				t.Errorf("%s: the counter %q is missing", req.Route, w.Counter)
 			}
+		}
+	}
+}
+
+func TestOnlyTheEmptyRouteIsSampledIfNoRuleCanApply(t *testing.T) {
+	const file = "tiers: {default: [{name: r, route_pattern: GET /a, by: [%s], algorithm: fixed_window, limit: 1, window: day}]}"
+	for by, want := range map[string]int{"client": 1, "account": 2} {
+		routes, err := parseAccounts(t, fmt.Sprintf(file, by)).sampleRoutes(new(limit.ForAccount("acme")))
+		if err != nil || len(routes) != want {
+			t.Errorf("by %s: got %q, %v; want %d routes", by, routes, err, want)
 		}
 	}
 }
