@@ -13,6 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/hiding"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 var listKinds = []rules.EntityKind{rules.BlockedEntity, rules.ExemptEntity}
@@ -102,30 +103,43 @@ func (c *Client) addListBodies(bodies map[rules.EntityName][]byte, kind rules.En
 	return nil
 }
 
-// withLists returns set with the node's lists. An entry for the hash of key gets the key itself.
-func (c *Client) withLists(ctx context.Context, set *rules.Set, key string) (*rules.Set, error) {
+// withLists returns set with the node's exemptions, and with the bans that may match the request.
+func (c *Client) withLists(ctx context.Context, set *rules.Set, req *limit.Request) (*rules.Set, error) {
+	blocked, err := c.bansFor(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	exempt, err := c.List(ctx, rules.ExemptEntity)
+	if err != nil {
+		return nil, err
+	}
 	bodies := map[rules.EntityName][]byte{}
-	for _, kind := range listKinds {
-		entries, err := c.List(ctx, kind)
-		if err != nil {
-			return nil, err
-		}
-		candidates := map[rules.ListEntry]bool{} // the hashed entries, as they would be for this key
-		for _, e := range entries {
-			name, body := e.Entity(kind)
-			bodies[name] = body
-			if key != "" && hiding.IsKeyedHash(e.Client) {
-				candidates[rules.ListEntry{IP: e.IP, Client: key, Account: e.Account, Route: e.Route, Secret: true}] = true
-			}
-		}
-		for e := range candidates {
-			if err := c.unhashEntry(ctx, bodies, kind, e); err != nil {
-				return nil, err
-			}
-		}
+	if err := c.addEntries(ctx, bodies, rules.BlockedEntity, blocked, req.Key); err != nil {
+		return nil, err
+	}
+	if err := c.addEntries(ctx, bodies, rules.ExemptEntity, exempt, req.Key); err != nil {
+		return nil, err
 	}
 	set, _ = set.WithLenient(bodies)
 	return set, nil
+}
+
+// addEntries adds the entries of a list to bodies. An entry for the hash of key gets the key itself.
+func (c *Client) addEntries(ctx context.Context, bodies map[rules.EntityName][]byte, kind rules.EntityKind, entries []rules.ListEntry, key string) error {
+	candidates := map[rules.ListEntry]bool{} // the hashed entries, as they would be for this key
+	for _, e := range entries {
+		name, body := e.Entity(kind)
+		bodies[name] = body
+		if key != "" && hiding.IsKeyedHash(e.Client) {
+			candidates[rules.ListEntry{IP: e.IP, Client: key, Account: e.Account, Route: e.Route, Secret: true}] = true
+		}
+	}
+	for e := range candidates {
+		if err := c.unhashEntry(ctx, bodies, kind, e); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // UnhashLists is like unhashClients, for the entries of blocked and exempt.

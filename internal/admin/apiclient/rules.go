@@ -133,7 +133,7 @@ func (c *Client) compile(bodies map[rules.EntityName][]byte) (*rules.Set, error)
 func (c *Client) RulesFor(ctx context.Context, req *limit.Request) (*rules.Set, error) {
 	set, err := c.entitiesFor(ctx, req)
 	if err == nil {
-		set, err = c.withLists(ctx, set, req.Key)
+		set, err = c.withLists(ctx, set, req)
 	}
 	if err != nil {
 		return nil, err
@@ -147,15 +147,23 @@ func (c *Client) RulesFor(ctx context.Context, req *limit.Request) (*rules.Set, 
 	return set, nil
 }
 
-// entitiesFor fetches at most six entities, however many there are, unless the key is an address.
+// entitiesFor fetches at most six entities, however many there are, unless the lookup of an address fails.
 func (c *Client) entitiesFor(ctx context.Context, req *limit.Request) (*rules.Set, error) {
 	bodies := map[rules.EntityName][]byte{}
 	client, err := c.fetch(ctx, rules.EntityName{Kind: rules.ClientEntity, Name: req.Key}, bodies)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := respond.ParseIP("key", strings.TrimPrefix(req.Key, "ip:")); err == nil && len(bodies) == 0 {
-		return c.Rules(ctx) // any client's entry may be for its network
+	addr := strings.TrimPrefix(req.Key, "ip:")
+	if _, err := respond.ParseIP("key", addr); err == nil && addr != "" && len(bodies) == 0 {
+		network, known := c.networkEntry(ctx, addr)
+		if !known {
+			return c.Rules(ctx) // any client's entry may be for its network
+		}
+		client, err = c.fetch(ctx, rules.EntityName{Kind: rules.ClientEntity, Name: network}, bodies)
+		if err != nil {
+			return nil, err
+		}
 	}
 	accountName := cmp.Or(client.Account, req.Attributes[limit.AccountAttribute])
 	account, err := c.fetch(ctx, rules.EntityName{Kind: rules.AccountEntity, Name: accountName}, bodies)

@@ -298,7 +298,7 @@ var layers = map[string]layer{
 		"the real rules and counters, without what needs a network or a clock"},
 	"internal/admin": {[]string{"internal/usage", "internal/rules/entrypatch", "internal/rules/consequence", "internal/backup", "internal/base/address", "internal/base/clientname", "front", "internal/front/adminfront", "front/httpfront", "limit", "membership", "internal/rules", "internal/status", "internal/base/requests", "internal/front/backend", "internal/front/gate", "internal/front/httpapi", "internal/node", "internal/node/backups", "internal/node/rulebook", "internal/rules/live", "internal/rules/hiding", "internal/base/each"},
 		"the command and programs that embed a node have one admin API"},
-	"internal/admin/apiclient": {[]string{"internal/rules/consequence", "internal/status", "internal/front/adminfront", "internal/admin", "internal/files/textfile", "limit", "internal/rules", "internal/front/respond", "internal/rules/hiding"},
+	"internal/admin/apiclient": {[]string{"internal/base/clientname", "internal/base/address", "internal/rules/consequence", "internal/status", "internal/front/adminfront", "internal/admin", "internal/files/textfile", "limit", "internal/rules", "internal/front/respond", "internal/rules/hiding"},
 		"sends requests; it knows no flags and prints nothing"},
 	"admin": {[]string{"internal/observe/meter", "internal/status", "internal/rules", "internal/base/logqueue", root, "internal/front/access", "internal/front/adminfront", "front/httpfront", "internal/admin", "internal/node"},
 		"apart from the root, so that only programs that want them get the dashboard and net/http/pprof"},
