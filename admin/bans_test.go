@@ -83,6 +83,26 @@ func TestTheListOfBansIsBoundedAndLeavesOutPublishedLists(t *testing.T) {
 	}
 }
 
+func TestTheListOfBansFollowsChanges(t *testing.T) {
+	n := startHashing(t)
+	expectCounts := func(total, published int) {
+		t.Helper()
+		list := decoded[adminfront.BanList](t, n.expect(200, "GET", "/v1/bans", ""))
+		if len(list.Bans) != total || list.Total != total || list.Published != published {
+			t.Errorf("got %+v, want %d bans and %d published", list, total, published)
+		}
+	}
+	expectCounts(0, 0)
+	n.expect(201, "PUT", "/v1/blocked/ip=192.0.2.1", `{"reason":"drop"}`)
+	expectCounts(1, 0)
+	n.expect(200, "PATCH", "/v1/blocked", `{"add":["192.0.2.1"],"reason":"drop"}`) // only its source changes
+	expectCounts(0, 1)
+	n.expect(200, "PATCH", "/v1/blocked", `{"remove":["192.0.2.1"],"reason":"drop"}`)
+	expectCounts(1, 0)
+	n.expect(204, "DELETE", "/v1/blocked/ip=192.0.2.1", "")
+	expectCounts(0, 0)
+}
+
 func TestTheBansWithAReason(t *testing.T) {
 	n := startHashing(t)
 	set, err := rules.Parse("rules.yaml", []byte(hashingRules+"blocked: [{account: a}, {account: file, reason: <ü> x}]"))

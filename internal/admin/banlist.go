@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"slices"
 	"time"
+	"weak"
 
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/node"
@@ -17,33 +18,67 @@ func (e *Editor) ListBans(most int) (adminfront.BanList, error) {
 	if err != nil {
 		return adminfront.BanList{}, err
 	}
-	return listBans(n, most, time.Now()), nil
+	order := e.banOrderAt(n, time.Now())
+	list := adminfront.BanList{Total: len(order.names), Published: order.published}
+	for _, name := range order.names[:min(len(order.names), most)] {
+		if block, ok := blockOf(n, blockedName(name)); ok {
+			list.Bans = append(list.Bans, block)
+		}
+	}
+	return list, nil
 }
 
-func listBans(n *node.Node, most int, now time.Time) (list adminfront.BanList) {
+// A banOrder has the active bans in the order of GET /v1/bans. It is immutable.
+type banOrder struct {
+	names     []string // of the entries that are not from a published list
+	published int
+
+	rules weak.Pointer[rules.Set] // that it was made from
+	from  time.Time               // when it was made
+	until time.Time               // when the first of its bans ends; zero if none does
+}
+
+// banOrderAt returns the order of the bans. It visits them only if the rules have changed or a ban has ended since the
+// last call, because the dashboard polls the list.
+func (e *Editor) banOrderAt(n *node.Node, now time.Time) *banOrder {
+	set := n.Rules()
+	order := e.banOrder.Load()
+	if order == nil || !order.isCurrent(set, now) {
+		order = orderBans(n, set, now)
+		e.banOrder.Store(order)
+	}
+	return order
+}
+
+func (o *banOrder) isCurrent(set *rules.Set, now time.Time) bool {
+	hasEnded := !o.until.IsZero() && !now.Before(o.until)
+	return o.rules.Value() == set && !now.Before(o.from) && !hasEnded
+}
+
+func orderBans(n *node.Node, set *rules.Set, now time.Time) *banOrder {
+	order := &banOrder{rules: weak.Make(set), from: now.Round(0)} // bans end by the wall clock, which may be set back
 	lists := publishedLists{node: n, byReason: map[string]bool{}}
 	var customers, others []string
-	for entry := range rules.ListEntries(n.Rules(), rules.BlockedEntity) {
+	for entry := range rules.ListEntries(set, rules.BlockedEntity) {
+		if entry.Expired(now) {
+			continue
+		}
+		if !entry.Until.IsZero() && (order.until.IsZero() || entry.Until.Before(order.until)) {
+			order.until = entry.Until
+		}
 		switch {
-		case entry.Expired(now):
 		case entry.Client != "" || entry.Account != "":
 			customers = append(customers, entry.Name())
 		case lists.have(entry):
-			list.Published++
+			order.published++
 		default:
 			others = append(others, entry.Name())
 		}
 	}
 	slices.Sort(customers)
 	slices.Sort(others)
-	names := slices.Concat(customers, others)
-	list.Total = len(names)
-	for _, name := range names[:min(len(names), most)] {
-		if block, ok := blockOf(n, blockedName(name)); ok {
-			list.Bans = append(list.Bans, block)
-		}
-	}
-	return list
+	order.names = slices.Concat(customers, others)
+	return order
 }
 
 // blockOf describes an entry of blocked. It returns false if the entry has just been deleted.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/dustin/go-humanize/english"
 
@@ -33,6 +34,8 @@ type Editor struct {
 	// turn holds a value until a change has been logged, so that the log has the changes in the right
 	// order. It is a channel because a change waits for the network, and virtual time stops for a mutex.
 	turn chan struct{}
+
+	banOrder atomic.Pointer[banOrder] // the latest one, or nil
 }
 
 // lock waits for the turn, and reports false if abandoned is closed first.
