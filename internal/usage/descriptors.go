@@ -40,12 +40,12 @@ func (v *View) InspectDescriptor(ctx context.Context, domain, text string) (leas
 	for _, c := range counters {
 		c.Mode = algorithm.Peek
 		c.Cost = 1
-		var peeked limit.Verdict
-		if err := v.cfg.Counters.Decide(ctx, &owner.Call{Charge: c}, &peeked); err != nil {
+		peeked := make([]limit.Verdict, 1)
+		if err := v.cfg.Counters.DecideAll(ctx, []owner.Call{{Charge: c}}, peeked); err != nil {
 			return limit.Verdict{}, nil, err
 		}
-		if counter == nil || peeked.Remaining < least.Remaining {
-			least = peeked
+		if counter == nil || peeked[0].Remaining < least.Remaining {
+			least = peeked[0]
 			counter = c.Counter
 		}
 	}

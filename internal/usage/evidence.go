@@ -77,11 +77,11 @@ func omittedRules(set *rules.Set, client *clientState, isSearched bool) (all []s
 		for _, c := range x.Rules {
 			needs := c.Lacks(&req)
 			if needs != "" && !c.Unlimited && (!isSearched || !searchFinds(&req, c.By)) {
-				all = appendNew(all, status.OmittedRule{Name: c.Name, Needs: needs, Shadow: c.Shadow})
+				all = append(all, status.OmittedRule{Name: c.Name, Needs: needs, Shadow: c.Shadow})
 			}
 		}
 	}
-	return all
+	return distinct(all)
 }
 
 // searchFinds reports whether a search for the customer of req finds the counters of a rule that counts by these values.

@@ -3,6 +3,7 @@ package usage
 import (
 	"cmp"
 	"context"
+	"reflect"
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
@@ -27,8 +28,9 @@ func (v *View) isHashing() bool { return v.cfg.Namer != nil && v.cfg.NamerReady(
 // client. The original is still needed: a claimed key does not match the entry of a network.
 func withBackstops(names []limit.Request) []limit.Request {
 	for _, req := range names {
-		if req.IP.IsValid() && !req.Claimed {
-			req.Claimed = true
+		req.Claimed = true
+		isKnown := slices.ContainsFunc(names, func(name limit.Request) bool { return reflect.DeepEqual(name, req) })
+		if req.IP.IsValid() && !isKnown {
 			names = append(names, req)
 		}
 	}
@@ -69,14 +71,18 @@ func (v *View) findClient(ctx context.Context, set *rules.Set, names []limit.Req
 		}
 		incomplete = incomplete || state.incomplete
 		hasCounters = hasCounters || state.hasCounters
-		inCode = append(inCode, slices.DeleteFunc(slices.Clone(state.rows), func(r row) bool { return !r.isInCode() })...)
+		for i := range state.rows {
+			if state.rows[i].isInCode() {
+				inCode = append(inCode, state.rows[i])
+			}
+		}
 		if best == nil || state.evidence().outweighs(best.evidence()) {
 			best = state
 		}
 	}
 	best.incomplete = incomplete
 	best.hasCounters = hasCounters
-	if !best.exempt { // one application may mark the key as a secret while another does not
+	if !best.exempt && len(inCode) > 0 { // one application may mark the key as a secret while another does not
 		best.rows = onePerLimit(append(best.rows, inCode...))
 	}
 	return best, nil
@@ -87,7 +93,7 @@ func (v *View) searchNames(ctx context.Context, set *rules.Set, req limit.Reques
 	if f == nil || req.Limit != nil {
 		return v.namesOf(set, req), nil
 	}
-	if _, err := v.matchAllRoutes(set, &req); err != nil { // an invalid request must not cause a search
+	if _, err := v.matchWith(set.Match, &req); err != nil { // an invalid request must not cause a search
 		return nil, err
 	}
 	names := v.searchClient(ctx, set, req, f)
@@ -96,7 +102,8 @@ func (v *View) searchNames(ctx context.Context, set *rules.Set, req limit.Reques
 
 // readClient reads the limits of req on all routes, and those of the other tiers that its client has used.
 func (v *View) readClient(ctx context.Context, set *rules.Set, req limit.Request, include scope) (*clientState, error) {
-	if _, err := v.matchAllRoutes(set, &req); err != nil {
+	match := oncePerTier(req, v.matchAllRoutes)
+	if _, err := match(set, &req); err != nil {
 		return nil, err
 	}
 	state := &clientState{req: req, plan: planOf(set, &req), listing: set.Listing(&req, v.cfg.Now())}
@@ -109,7 +116,7 @@ func (v *View) readClient(ctx context.Context, set *rules.Set, req limit.Request
 	counters := include.found.bounded(v.countersOf(set, &req, include.found))
 	var found limitSet
 	state.hasCounters = len(counters) > 0
-	state.lastTiers = found.addCounters(set, req, counters, v.matchAllRoutes)
+	state.lastTiers = found.addCounters(set, req, counters, match)
 	state.req = inFirstTier(req, state.lastTiers)
 	found.add(codeLimits(set, counters), "")
 	hidesShadows := !include.shadows && req.Limit == nil // a request may name a dry run
@@ -123,6 +130,7 @@ func (v *View) readClient(ctx context.Context, set *rules.Set, req limit.Request
 	}
 	rows = onePerLimit(rows)
 	used := usedTiers(rows)
+	state.rows = make([]row, 0, len(rows))
 	for _, r := range rows {
 		state.incomplete = state.incomplete || r.isIncomplete()
 		r.namedTier = state.req.Tier
@@ -175,6 +183,11 @@ func (s *clientState) evidence() evidence {
 
 // matchAllRoutes validates req and finds its limits on all routes.
 func (v *View) matchAllRoutes(set *rules.Set, req *limit.Request) ([]rules.Winner, error) {
+	return v.matchWith(set.MatchAll, req)
+}
+
+// matchWith validates req and finds its limits with a method of a Set.
+func (v *View) matchWith(match func(*limit.Request, *rules.Matches) error, req *limit.Request) ([]rules.Winner, error) {
 	if err := cmp.Or(v.cfg.Failed(), requests.ValidateQuery(req)); err != nil {
 		return nil, err
 	}
@@ -182,7 +195,7 @@ func (v *View) matchAllRoutes(set *rules.Set, req *limit.Request) ([]rules.Winne
 		return nil, err
 	}
 	m := v.cfg.NewMatches()
-	err := set.MatchAll(req, &m)
+	err := match(req, &m)
 	return m.Winners, err
 }
 

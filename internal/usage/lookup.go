@@ -1,6 +1,7 @@
 package usage
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sort"
@@ -136,25 +137,24 @@ func (v *View) isHash(key string) bool {
 
 // clientLimits returns the rows of the client that req describes, as an operator sees them.
 func (v *View) clientLimits(set *rules.Set, req limit.Request, rows []row) (limits []status.ClientLimit) {
-	explanations := map[string]*rules.Explanation{} // by tier
+	byTier := map[string]routePatterns{}
 	for _, r := range rows {
-		if explanations[r.Tier] == nil {
+		patterns, known := byTier[r.Tier]
+		if !known {
 			inTier := req
-			if r.Tier != "" {
-				inTier.Tier = r.Tier
-			}
-			x, _ := set.Explain(&inTier) // no error: the request was matched in this tier
-			explanations[r.Tier] = &x
+			inTier.Tier = cmp.Or(r.Tier, req.Tier)
+			patterns = patternsOf(set, &inTier)
+			byTier[r.Tier] = patterns
 		}
-		limits = append(limits, v.clientLimit(&r, explanations[r.Tier]))
+		limits = append(limits, v.clientLimit(&r, patterns.of(&r.winner)))
 	}
 	return limits
 }
 
-func (v *View) clientLimit(r *row, x *rules.Explanation) status.ClientLimit {
+func (v *View) clientLimit(r *row, routePattern string) status.ClientLimit {
 	rule := r.winner.Rule
 	l := status.ClientLimit{
-		Rule: rule.FullName(), Name: r.name(), Origin: r.origin(), Own: rule.Tier == "", RoutePattern: patternOf(&r.winner, x),
+		Rule: rule.FullName(), Name: r.name(), Origin: r.origin(), Own: rule.Tier == "", RoutePattern: routePattern,
 		Shadow: rule.Shadow, Shared: r.Shared, State: r.state(), Limit: r.Limit, Tier: r.Tier, OfAccount: r.winner.OfAccount(),
 		Subject: valuesOf(r.winner.Counter).subject(), Terms: watch.Describe(r.shownRule()),
 	}
@@ -190,16 +190,26 @@ func (v *View) clientLimit(r *row, x *rules.Explanation) status.ClientLimit {
 	return l
 }
 
-// patternOf returns the route_pattern of the winner's rule.
-func patternOf(w *rules.Winner, x *rules.Explanation) string {
+// routePatterns has the route_pattern of each rule that a request can get.
+type routePatterns struct {
+	client string               // the name of the client's entry
+	byRule map[[2]string]string // by the rule's tier or client, and by its name
+}
+
+func patternsOf(set *rules.Set, req *limit.Request) routePatterns {
+	x, _ := set.Explain(req) // no error: the request was matched in this tier
+	patterns := routePatterns{client: x.Client, byRule: make(map[[2]string]string, len(x.Rules))}
+	for _, c := range slices.Backward(x.Rules) { // the first rule with a name wins
+		patterns.byRule[[2]string{c.Of, c.Name}] = c.RoutePattern
+	}
+	return patterns
+}
+
+// of returns the pattern of the winner's rule.
+func (p routePatterns) of(w *rules.Winner) string {
 	of := rules.EntityName{Kind: rules.TierEntity, Name: w.Rule.Tier}
 	if w.Rule.Tier == "" {
-		of = rules.EntityName{Kind: rules.ClientEntity, Name: x.Client}
+		of = rules.EntityName{Kind: rules.ClientEntity, Name: p.client}
 	}
-	for _, c := range x.Rules {
-		if c.Name == w.WrittenName() && c.Of == of.String() {
-			return c.RoutePattern
-		}
-	}
-	return ""
+	return p.byRule[[2]string{of.String(), w.WrittenName()}]
 }

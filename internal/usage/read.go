@@ -12,7 +12,7 @@ import (
 
 // readRows asks the owners for the row of each of the limits.
 func (v *View) readRows(ctx context.Context, limits []tierLimit) ([]row, error) {
-	var calls []owner.Call
+	calls := make([]owner.Call, 0, len(limits))
 	for _, l := range limits {
 		calls = append(calls, v.peekCall(&l.Winner))
 		if block, ok := l.Block(); ok {
@@ -24,7 +24,7 @@ func (v *View) readRows(ctx context.Context, limits []tierLimit) ([]row, error) 
 		return nil, err
 	}
 	now := v.cfg.Now()
-	var rows []row
+	rows := make([]row, 0, len(limits))
 	for _, l := range limits {
 		r := newRow(l.Winner, &verdicts[0], now)
 		r.Tier = l.tier

@@ -3,29 +3,27 @@ package usage
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/preflight"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/owner"
 )
 
 // countersOf returns the counters of the rows, those of their CORS preflights, and the blocks of both.
 func countersOf(rows []row) (counters []algorithm.Charge) {
-	var winners []rules.Winner
+	var winners, preflights []rules.Winner
 	for _, r := range rows {
 		winners = append(winners, r.winner)
 		if r.mayCountPreflightsSeparately() {
 			name := preflight.AppendCounter(nil, r.winner.Counter)
-			winners = append(winners, rules.Winner{Counter: name, Rule: preflight.Rule(r.winner.Rule)})
+			preflights = append(preflights, rules.Winner{Counter: name, Rule: preflight.Rule(r.winner.Rule)})
 		}
 	}
+	winners = append(winners, preflights...)
 	for _, w := range winners {
 		counters = append(counters, algorithm.Charge{Counter: w.Counter, Rule: w.Rule})
 	}
@@ -107,7 +105,7 @@ func (v *View) reset(ctx context.Context, targets resetTargets, author string, f
 	if v.cfg.Cluster != nil {
 		result, err = v.resetEverywhere(ctx, counters, idle, author, fields)
 	} else {
-		err = v.EmptyCounters(ctx, slices.Concat(counters, idle))
+		err = v.emptyCounters(ctx, counters, idle)
 	}
 	if err := cmp.Or(err, targets.missed); err != nil {
 		return limit.ResetResult{}, err
@@ -122,42 +120,18 @@ func describeReset(result *limit.ResetResult, rows []row) {
 	cleared := map[string]bool{}
 	for _, r := range rows {
 		name := r.winner.WrittenName()
-		result.Rules = appendNew(result.Rules, name)
+		result.Rules = append(result.Rules, name)
 		result.Global = result.Global || r.Regional
 		if r.needsReset() && !cleared[string(r.winner.Counter)] {
 			cleared[string(r.winner.Counter)] = true
-			result.Cleared = appendNew(result.Cleared, limit.ClearedLimit{Rule: name, Tier: cmp.Or(r.Tier, r.namedTier)})
+			result.Cleared = append(result.Cleared, limit.ClearedLimit{Rule: name, Tier: cmp.Or(r.Tier, r.namedTier)})
 		}
 	}
+	result.Rules = distinct(result.Rules)
+	result.Cleared = distinct(result.Cleared)
 }
 
 // needsReset reports whether the counter has charges or a block, or may have them.
 func (r *row) needsReset() bool {
 	return r.unanswered || r.total() > r.InUse || !r.BlockedUntil.IsZero()
-}
-
-// EmptyCounters has the owners empty the counters. It stops at the first failure, unless that counter is for
-// CORS preflights. Such a counter rarely exists and usually has another owner, so it must not keep a quota from being reset.
-func (v *View) EmptyCounters(ctx context.Context, counters []algorithm.Charge) error {
-	skipPreflights := false // after one failure, so that a silent owner delays the reset only once
-	for _, c := range counters {
-		_, isPreflight := preflight.CutCounter(c.Counter)
-		if isPreflight && skipPreflights {
-			continue
-		}
-		call := owner.Call{Charge: algorithm.Charge{Counter: c.Counter, Rule: c.Rule, Mode: algorithm.Refund, Cost: limit.MaxCost}}
-		v.useRegionShare(&call)
-		if v.cfg.Counters.Decide(ctx, &call, new(limit.Verdict)) == nil {
-			continue
-		}
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		if isPreflight {
-			skipPreflights = true
-			continue
-		}
-		return front.NewProblem(http.StatusServiceUnavailable, "", "the owner of a counter did not confirm the reset; it is safe to retry")
-	}
-	return nil
 }

@@ -66,7 +66,7 @@ func (v *View) resetInCluster(ctx context.Context, counters, idle []algorithm.Ch
 	if len(all) == 0 {
 		return nil, nil
 	}
-	err = v.EmptyCounters(ctx, slices.Concat(counters, v.receiptsOf(counters), idle))
+	err = v.emptyCounters(ctx, counters, v.receiptsOf(counters), idle)
 	unreached = cluster.Forget(ctx, storedCharges(v.cfg.Rules(), v.cfg.Phase(), all...)) // after an error too: some counters may be empty
 	fields = append(fields, "rules", cluster.ruleLabels(counters))
 	if err != nil {

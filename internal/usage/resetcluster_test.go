@@ -90,10 +90,11 @@ tiers:
 	report, err := w.ResetCustomer(t.Context(), status.ResetRequest{Subject: key("alice")}, "ann")
 	w.must(err)
 	expect(t, "the steps", cluster.steps,
-		"empty used/r of 40", "empty used/r preflights of 40",
-		"empty global/r of 10", "empty global/r preflights of 20", "empty global/r receipt of 10",
-		"empty default/r of 10", "empty default/r preflights of 10",
-		"empty idle/r of 30", "empty idle/r preflights of 30",
+		"empty used/r of 40", "empty global/r of 10",
+		"empty used/r preflights of 40", "empty global/r preflights of 20",
+		"empty global/r receipt of 10",
+		"empty default/r of 10", "empty idle/r of 30",
+		"empty default/r preflights of 10", "empty idle/r preflights of 30",
 		"forget 8", "count, failed: false", "tell the regions of 1")
 	expect(t, "the notes", report.Notes, global,
 		"These nodes did not answer, and may deny the customer for 5 more seconds: b.",
@@ -145,8 +146,8 @@ func TestAResetStartsWithTheOwnersThatAnswer(t *testing.T) {
 	result, err := w.Reset(t.Context(), limit.Request{Key: "alice"}, "")
 	w.must(err)
 	expect(t, "the steps", cluster.steps,
-		"empty default/r of 10", "empty default/r preflights of 10",
-		"empty pro/r of 30", "empty pro/r preflights of 30",
+		"empty default/r of 10", "empty pro/r of 30",
+		"empty default/r preflights of 10", "empty pro/r preflights of 30",
 		"empty gold/r of 20", "empty gold/r preflights of 20",
 		"forget 6", "count, failed: false")
 	expect(t, "the log", takeLines(&cluster.log), `msg="a client was reset" rules="[default/r gold/r pro/r]"`)

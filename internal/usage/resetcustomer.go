@@ -52,7 +52,7 @@ func (v *View) resetValue(ctx context.Context, set *rules.Set, asked *status.Res
 	cleared := clearedRows(targets.active)
 	report := status.ResetReport{DryRun: asked.DryRun, Notes: resetNotes(&result, cleared)}
 	for _, r := range cleared {
-		report.Cleared = append(report.Cleared, v.clientLimit(&r, new(rules.Explanation)))
+		report.Cleared = append(report.Cleared, v.clientLimit(&r, ""))
 	}
 	return report, nil
 }

@@ -77,11 +77,11 @@ func openRules(set *rules.Set, account limit.Request) (names []string) {
 		for _, c := range x.Rules {
 			isAccountRule := slices.Contains(c.By, byAccount) && !slices.Contains(c.By, byClient)
 			if isAccountRule && !c.Unlimited && c.Lacks(&account) != "" {
-				names = appendNew(names, c.Name)
+				names = append(names, c.Name)
 			}
 		}
 	}
-	return names
+	return distinct(names)
 }
 
 // foundNoCounter reports whether err says that a request leads to no counter of the named rule, or only to the
@@ -151,8 +151,11 @@ func (v *View) findKeylessCounters(ctx context.Context, set *rules.Set, req limi
 func (v *View) readResettable(ctx context.Context, set *rules.Set, names []limit.Request, f *findings, searches bool) ([]row, error) {
 	var found limitSet
 	var namedTiers []string
-	for _, req := range names {
-		if _, err := v.matchCounters(set, &req); err != nil {
+	matches := make([]matchFunc, len(names))
+	for i, req := range names {
+		match := oncePerTier(req, v.matchCounters)
+		matches[i] = match
+		if _, err := match(set, &req); err != nil {
 			return nil, err
 		}
 		if err := v.checkNamer(&req); err != nil {
@@ -161,18 +164,18 @@ func (v *View) readResettable(ctx context.Context, set *rules.Set, names []limit
 		counters := v.countersOf(set, &req, f)
 		var tiers []string
 		if searches {
-			tiers = lastTiers(set, req, counters, v.matchCounters)
+			tiers = lastTiers(set, req, counters, match)
 		}
 		if len(tiers) > 0 {
 			namedTiers = append(namedTiers, tiers[0])
 		}
-		found.addTier(set, inFirstTier(req, tiers), counters, "", v.matchCounters)
+		found.addTier(set, inFirstTier(req, tiers), counters, "", match)
 		if req.Tier == "" && req.Route == "" {
 			found.add(slices.DeleteFunc(codeLimits(set, counters), func(w rules.Winner) bool { return !resettable(w.Rule) }), "")
 		}
 	}
-	for _, req := range names {
-		found.addOtherTiers(set, req, v.countersOf(set, &req, f), v.matchCounters)
+	for i, req := range names {
+		found.addOtherTiers(set, req, v.countersOf(set, &req, f), matches[i])
 	}
 	if len(namedTiers) > 0 {
 		found.dropSuperseded()
@@ -216,14 +219,14 @@ func onlyRule(rows []row, rule string) ([]row, error) {
 		if hasName || r.isInCode() && r.countedName() == rule {
 			named = append(named, r)
 		}
-		known = appendNew(known, r.winner.WrittenName())
+		known = append(known, r.winner.WrittenName())
 	}
 	if len(named) > 0 {
 		return named, nil
 	}
 	choice := "it has none"
 	if len(known) > 0 {
-		choice = "its rules are " + strings.Join(known, ", ")
+		choice = "its rules are " + strings.Join(distinct(known), ", ")
 	}
 	return nil, &limit.InputError{Field: "rule", Problem: fmt.Sprintf(
 		"%.64q is not a rule that can be reset for this client; %s; other rules may need another tier, or the ip, route or attributes", rule, choice)}

@@ -202,8 +202,8 @@ func dryRunsLast(a, b row) int {
 // onePerLimit merges the rows of a client's several names. The result shows the counter with the least left, which
 // is the counter that decides. As in a verdict, a per-IP backstop appears only if it denies.
 func onePerLimit(all []row) []row {
-	var rows []row
-	index := map[[3]string]int{}
+	rows := make([]row, 0, len(all))
+	index := make(map[[3]string]int, len(all))
 	for _, r := range withoutSecondCounts(all) {
 		id := [3]string{r.Tier, r.winner.Rule.FullName(), fmt.Sprintf("%q", r.others())}
 		if r.isInCode() { // two limits in code may have the same name

@@ -44,29 +44,35 @@ type storedCounters struct {
 	phase  func() countername.Phase
 }
 
-// Decide makes the call for each stored name.
-func (s storedCounters) Decide(ctx context.Context, call *owner.Call, v *limit.Verdict) error {
-	for _, c := range storedCharges(s.rules(), s.phase(), call.Charge) {
-		stored := *call
-		stored.Charge = c
-		if err := s.owners.Decide(ctx, &stored, v); err != nil {
-			return err
-		}
+// DecideAll makes each call for each stored name. Its verdict is that of the last name.
+func (s storedCounters) DecideAll(ctx context.Context, calls []owner.Call, verdicts []limit.Verdict) error {
+	stored, callOf := s.storedCalls(calls)
+	all := make([]limit.Verdict, len(stored))
+	if err := s.owners.DecideAll(ctx, stored, all); err != nil {
+		return err
+	}
+	for k, i := range callOf {
+		verdicts[i] = all[k]
 	}
 	return nil
 }
 
-// DecideEach answers each peek by the stored name that has the least left.
-func (s storedCounters) DecideEach(ctx context.Context, calls []owner.Call, answer func(int, *limit.Verdict, error)) {
+// storedCalls returns a call for each stored name, and the index of the call that it was made from.
+func (s storedCounters) storedCalls(calls []owner.Call) (stored []owner.Call, callOf []int) {
 	set, phase := s.rules(), s.phase()
-	var stored []owner.Call
-	var callOf []int
+	stored = make([]owner.Call, 0, len(calls))
 	for i, call := range calls {
 		for _, call.Charge = range storedCharges(set, phase, call.Charge) {
 			stored = append(stored, call)
 			callOf = append(callOf, i)
 		}
 	}
+	return stored, callOf
+}
+
+// DecideEach answers each peek by the stored name that has the least left.
+func (s storedCounters) DecideEach(ctx context.Context, calls []owner.Call, answer func(int, *limit.Verdict, error)) {
+	stored, callOf := s.storedCalls(calls)
 	verdicts, errs := make([]limit.Verdict, len(stored)), make([]error, len(stored))
 	s.owners.DecideEach(ctx, stored, func(k int, v *limit.Verdict, err error) {
 		errs[k] = err

@@ -2,6 +2,7 @@ package usage
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
@@ -27,7 +28,8 @@ type limitSet struct {
 
 func (s *limitSet) add(winners []rules.Winner, tier string) {
 	if s.seen == nil {
-		s.seen = map[[2]string]bool{}
+		s.seen = make(map[[2]string]bool, len(winners))
+		s.limits = make([]tierLimit, 0, len(winners))
 	}
 	for _, w := range winners {
 		id := [2]string{w.Rule.FullName(), string(w.Counter)}
@@ -40,6 +42,25 @@ func (s *limitSet) add(winners []rules.Winner, tier string) {
 
 // matchFunc finds the limits of a request.
 type matchFunc func(*rules.Set, *limit.Request) ([]rules.Winner, error)
+
+// oncePerTier returns match with a memory of the limits of req in each tier. It may be called only with the same Set, and
+// with requests that differ from req in the tier, the route, the address or the attributes. Do not change its results.
+func oncePerTier(req limit.Request, match matchFunc) matchFunc {
+	byTier := map[string][]rules.Winner{}
+	return func(set *rules.Set, asked *limit.Request) ([]rules.Winner, error) {
+		if asked.Route != req.Route || asked.IP != req.IP || !maps.Equal(asked.Attributes, req.Attributes) {
+			return match(set, asked)
+		}
+		if winners, known := byTier[asked.Tier]; known {
+			return winners, nil
+		}
+		winners, err := match(set, asked)
+		if err == nil {
+			byTier[asked.Tier] = winners
+		}
+		return winners, err
+	}
+}
 
 // addTier adds the limits of req, and those that charge the counters if req had their values.
 func (s *limitSet) addTier(set *rules.Set, req limit.Request, counters []foundCounter, tier string, match matchFunc) {

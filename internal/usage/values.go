@@ -84,7 +84,7 @@ func (v *View) lookUpValue(ctx context.Context, set *rules.Set, subject status.S
 	}
 	for i := range rows {
 		r := &rows[i]
-		l := v.clientLimit(r, new(rules.Explanation))
+		l := v.clientLimit(r, "")
 		l.Subject = subject
 		found.Limits = append(found.Limits, l)
 		found.ListedAs = appendNew(found.ListedAs, l.ListedAs)

@@ -33,7 +33,7 @@ import (
 
 // Counters asks the owners of counters. The methods are documented at forward.Router.
 type Counters interface {
-	Decide(ctx context.Context, call *owner.Call, v *limit.Verdict) error
+	DecideAll(ctx context.Context, calls []owner.Call, verdicts []limit.Verdict) error
 	DecideEach(ctx context.Context, calls []owner.Call, answer func(i int, v *limit.Verdict, err error))
 }
 
@@ -104,4 +104,14 @@ func appendNew[T comparable](list []T, item T) []T {
 		return list
 	}
 	return append(list, item)
+}
+
+// distinct removes the items that are equal to an earlier one, in place.
+func distinct[T comparable](list []T) []T {
+	seen := make(map[T]bool, len(list))
+	return slices.DeleteFunc(list, func(item T) bool {
+		isRepeated := seen[item]
+		seen[item] = true
+		return isRepeated
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
@@ -45,6 +46,7 @@ type world struct {
 	aliases search.Aliases
 
 	listings int                     // how often the counters were listed or searched
+	refunds  [][]owner.Call          // each batch
 	isLate   func(*owner.Call) bool  // reports whether the owner misses the deadline of a peek; it may be nil
 	fail     func(*owner.Call) error // returns the error of a single call; it may be nil
 }
@@ -123,6 +125,14 @@ func (w *world) must(err error) {
 func (w *world) Set() *rules.Set { return w.set }
 
 func (w *world) DecideAll(_ context.Context, calls []owner.Call, verdicts []limit.Verdict) error {
+	if calls[0].Mode == algorithm.Refund {
+		w.refunds = append(w.refunds, slices.Clone(calls))
+	}
+	for i := 0; w.fail != nil && i < len(calls); i++ {
+		if err := w.fail(&calls[i]); err != nil {
+			return err
+		}
+	}
 	return w.table.DecideAll(w.now.UnixNano(), calls, verdicts)
 }
 
@@ -131,11 +141,6 @@ func (w *world) ViewAll(_ context.Context, calls []owner.Call, verdicts []limit.
 }
 
 func (w *world) Decide(ctx context.Context, call *owner.Call, v *limit.Verdict) error {
-	if w.fail != nil {
-		if err := w.fail(call); err != nil {
-			return err
-		}
-	}
 	verdicts := make([]limit.Verdict, 1)
 	err := w.DecideAll(ctx, []owner.Call{*call}, verdicts)
 	*v = verdicts[0]
