@@ -8,7 +8,7 @@ import (
 )
 
 // accountGroups is the number of groups into which accountKeys divides the accounts.
-const accountGroups = 1024
+const accountGroups = 256
 
 var accountSeed = maphash.MakeSeed()
 
