@@ -226,7 +226,7 @@ export class Client {
         return this.#checks.send(this.#encoder.encode(request, extra), this.#deadline(), request);
       });
       const hold = this.#holdOf(wire, ttlSeconds);
-      const refund = this.#refunds.prepare(request, wire, (body, deadline) => this.#postRefund(body, deadline, wire.answeredBy));
+      const refund = this.#refunds.prepare(request, wire, (body) => this.#postRefund(body, wire.answeredBy));
       const byAddressRule = wire.per_address?.includes(wire.rule ?? "");
       const awaitsCost = hold && (wire.limits ?? [wire]).some(({ held = 0 }) => held > 1);
       const { allowed, response } = wire;
@@ -314,7 +314,8 @@ export class Client {
   }
 
   /** Goes to the node that has allowed the request, because no other node can refund it during an outage. */
-  #postRefund(body: string, deadline: number, first: Endpoint | undefined): Promise<unknown> {
+  #postRefund(body: string, first: Endpoint | undefined): Promise<unknown> {
+    const deadline = this.#cluster.clock.now() + this.#timeoutMs;
     return this.#cluster.post({ path: "/v1/refund", body, deadline, idempotent: false, first, tried: [], failures: [] });
   }
 

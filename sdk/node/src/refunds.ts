@@ -6,7 +6,7 @@ import type { Turns } from "./turns.js";
 import type { MiddlewareCheck, WireDecision } from "./wire.js";
 
 /** Sends the body of a refund. */
-export type PostRefund = (body: string, deadline: number) => Promise<unknown>;
+export type PostRefund = (body: string) => Promise<unknown>;
 
 /** Undoes a check. Call it at most once. */
 export type Refund = (includesAddressRules: boolean) => Promise<void>;
@@ -41,16 +41,17 @@ export class Refunds {
       if (refundableRules(includesAddressRules).length === 0) {
         return;
       }
-      await this.#turns.run(async (deadline) => {
+      // No request waits for the refund, so its timeout starts with its turn, even if the refunds ahead have hung.
+      await this.#turns.run(async () => {
         const rules = refundableRules(includesAddressRules); // a window may have ended during the wait
         if (rules.length > 0) {
-          await this.#send(request, rules, (body) => post(body, deadline));
+          await this.#send(request, rules, post);
         }
       });
     };
   }
 
-  async #send(request: MiddlewareCheck, only: string[], post: (body: string) => Promise<unknown>): Promise<void> {
+  async #send(request: MiddlewareCheck, only: string[], post: PostRefund): Promise<void> {
     const { preflight } = request;
     const send = (refund: MiddlewareCheck) =>
       this.#optionalFields.send(refund, (optional) => post(this.#encoder.encode(refund, { only, preflight, ...optional })));

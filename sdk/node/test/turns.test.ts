@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { after, before, test } from "node:test";
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { Client, type Limit, type RinglimitError } from "../src/index.js";
 import { RinglimitStore } from "../src/stores/express-rate-limit.js";
 import { TestLimiter } from "../src/testing.js";
@@ -82,6 +82,20 @@ test("the calls that wait for a hung node fail as in any outage, without being s
   assert.equal(unsent.length, 100 - posts.length);
   assert.ok(posts.length <= 40, `${posts.length} calls were sent`);
   assert.ok(unsent.every(({ overloaded }) => !overloaded));
+});
+
+test("a middleware's refund gets a whole timeout after the refunds ahead of it have hung", async (t) => {
+  let refunds = 0;
+  const { address } = await startProxy(t, limiter.address, (response, forward) => {
+    const hangs = response.req.url === "/v1/refund" && ++refunds <= 8;
+    return hangs ? undefined : sleep(200).then(() => relay(response, forward));
+  });
+  const client = clientOf(address, 2000);
+  const request = { key: "after a hang", limit };
+  const decisions = await Promise.all(times(12, () => client.decideForMiddleware(request)));
+  const outcomes = await Promise.allSettled(decisions.map(async ({ refund }) => refund?.(false)));
+  assert.equal(outcomes.filter(({ status }) => status === "rejected").length, 8);
+  assert.equal((await limiter.client().quota(request)).used, 8);
 });
 
 /** Runs 9 calls with a timeout of 100, of which the first 8 end at the given time. It returns the last call's deadline. */

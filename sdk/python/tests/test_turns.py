@@ -1,6 +1,7 @@
 """Calls that cannot be batched share a few connections."""
 
 import asyncio
+import itertools
 import threading
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
@@ -12,8 +13,9 @@ from blocking import Connect
 from cluster import wait_until
 from fake_node import Reply, Request, allow_all, fake_node
 
-from ringlimit import AsyncClient, Error, Limit, UnavailableError, _clock
+from ringlimit import AsyncClient, Decision, Error, Limit, UnavailableError, _clock
 from ringlimit._dialing import Dialing
+from ringlimit._refunds import Refund
 from ringlimit._turns import ThreadTurns
 
 LIMIT: Limit = {"name": "b", "algorithm": "fixed_window", "starts": "first_request", "limit": 10_000, "window": "24h"}
@@ -111,6 +113,27 @@ def test_calls_that_wait_for_a_hung_node_fail_as_in_any_outage(monkeypatch: pyte
             resumed.set()
     assert all(isinstance(error, Error) and not error.overloaded for error in errors)
     assert sum(isinstance(error, UnavailableError) for error in errors) >= 60
+
+
+def test_refund_of_a_middleware_gets_a_whole_deadline_after_those_ahead_have_hung(connect: Connect) -> None:
+    resumed = threading.Event()
+    numbers = itertools.count()
+    errors: list[Error] = []
+    decision = Decision(True, rule="outer", per_address=[])
+
+    def answer(_: Request) -> Reply:
+        hangs = next(numbers) < 8
+        resumed.wait(None if hangs else 0.5)
+        return None if hangs else (200, {"allowed": True})
+
+    with fake_node(answer) as (address, _), ThreadPoolExecutor(12) as pool:
+        client = connect([address], deadline=2, on_error=errors.append)
+        refunds = [Refund({"key": "k"}, decision, includes_address_rules=False) for _ in range(12)]
+        try:
+            list(pool.map(client._send_refund, refunds))
+        finally:
+            resumed.set()
+    assert len(errors) == 8
 
 
 def seconds_left_after(monkeypatch: pytest.MonkeyPatch, waited: float, error: Error | None) -> float:

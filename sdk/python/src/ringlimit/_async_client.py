@@ -227,20 +227,20 @@ class AsyncClient(BaseClient):
         await self._settle({"hold": hold_id, "cost": 0})
 
     async def _send_refund(self, refund: Refund) -> None:
-        state = self._state()
+        """No request waits for the refund, so its deadline starts with its turn, even if those ahead have hung."""
         try:
-            async with state.turns[b"/v1/refund"].take() as seconds:
-                await self._try_refund(refund, state.transport.clock.now() + seconds)
+            async with self._state().turns[b"/v1/refund"].take():
+                await self._try_refund(refund)
         except Error as error:
             self._report(error)
 
-    async def _try_refund(self, refund: Refund, deadline: float) -> None:
+    async def _try_refund(self, refund: Refund) -> None:
         if call := refund.call(self._nodes.order, self._name_prefix):
             try:
-                await self._state().transport.send(call, deadline)
+                await self._send(call)
             except InputError as error:
                 refund.drop_refused_field(error)
-                await self._try_refund(refund, deadline)
+                await self._try_refund(refund)
 
 
 class AsyncHold(BaseHold):

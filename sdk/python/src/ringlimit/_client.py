@@ -201,20 +201,21 @@ class Client(BaseClient):
         self._settle({"hold": hold_id, "cost": 0})
 
     def _send_refund(self, refund: Refund) -> None:
+        """No request waits for the refund, so its deadline starts with its turn, even if those ahead have hung."""
         self._notice_fork()
         try:
-            with self._turns[b"/v1/refund"].take() as seconds:
-                self._try_refund(refund, Deadline(seconds))
+            with self._turns[b"/v1/refund"].take():
+                self._try_refund(refund)
         except Error as error:
             self._report(error)
 
-    def _try_refund(self, refund: Refund, deadline: Deadline) -> None:
+    def _try_refund(self, refund: Refund) -> None:
         if call := refund.call(self._nodes.order, self._name_prefix):
             try:
-                self._transport.send(call, deadline)
+                self._send_blocking(call)
             except InputError as error:
                 refund.drop_refused_field(error)
-                self._try_refund(refund, deadline)
+                self._try_refund(refund)
 
     def _start_threads(self, jobs: list[Callable[[], object]]) -> list[threading.Thread]:
         try:
