@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"testing"
 	"time"
 
@@ -101,10 +102,14 @@ func TestAWaiterIsCountedAloneOnlyIfItAsksForThat(t *testing.T) {
 		f.acquire(w)
 		expect(t, "the second waits for the slot", time.Since(began) >= time.Second, true)
 
-		time.AfterFunc(5*time.Second, f.start)
+		var starting sync.WaitGroup
+		defer starting.Wait()
+		starting.Go(func() {
+			time.Sleep(5 * time.Second)
+			f.start()
+		})
 		f.acquire(modelCall())
 		expect(t, "on the server", f.left(), "0+1 700+300 9+0 ")
-		time.Sleep(2 * time.Second) // until start has returned
 	})
 }
 
