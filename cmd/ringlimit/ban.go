@@ -115,10 +115,8 @@ func blockName(e rules.ListEntry) rules.EntityName {
 }
 
 func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rules.ListEntry) error {
-	visitor := lookUpVisitor(cmd.Context(), node, entry)
-	if !strings.Contains(entry.IP, "/") { // a network is banned as it was typed
-		entry.IP = cmp.Or(visitor.ownBan(), entry.IP)
-	}
+	visitor := visitorToBan(cmd.Context(), node, entry)
+	entry.IP = cmp.Or(visitor.ownBan(), entry.IP)
 	c.answerAsTyped(blockName(entry))
 	_, body := entry.Entity(rules.BlockedEntity)
 	if cmd.Flags().Changed("secret") && !entry.Secret { // the entry's own JSON leaves out false

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"net/netip"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
@@ -28,6 +29,23 @@ func lookUpVisitor(ctx context.Context, node *apiclient.Client, entry rules.List
 	return visitor{found}
 }
 
+// visitorToBan is like lookUpVisitor, which reads a counter for every rule, but the result is empty if neither
+// [visitor.ownBan] nor [visitor.refusal] can matter. A network is banned as it was typed. An IPv4 address has no other
+// name, so only Envoy can make a difference.
+func visitorToBan(ctx context.Context, node *apiclient.Client, entry rules.ListEntry) visitor {
+	addr, err := netip.ParseAddr(entry.IP)
+	if err != nil || addr.Is4() && !mayPassEnvoy(ctx, node, entry.IP) {
+		return visitor{}
+	}
+	return lookUpVisitor(ctx, node, entry)
+}
+
+// mayPassEnvoy reports whether Envoy counts an address in such a way that its ban has no effect there.
+func mayPassEnvoy(ctx context.Context, node *apiclient.Client, ip string) bool {
+	found, err := node.SearchDescriptors(ctx, ip)
+	return err == nil && found.Known && found.BanRefusal != ""
+}
+
 // ownBan returns the address or network in the visitor's existing ban, or "". The ban of one IPv6 address is not that
 // of a whole visitor. A node of version 0.8.0 names no ban.
 func (v visitor) ownBan() string {
@@ -41,8 +59,7 @@ func (v visitor) ownBan() string {
 
 // refusal returns why a ban would not keep out a visitor behind Envoy, or "".
 func (v visitor) refusal() string {
-	isNetwork := strings.Contains(v.Subject.Name, "/") // the dashboard may not ban a network, but the command may
-	if v.Subject.Kind != status.DescriptorSubject || isNetwork {
+	if v.Subject.Kind != status.DescriptorSubject {
 		return ""
 	}
 	return v.BanRefusal

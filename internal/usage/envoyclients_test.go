@@ -291,6 +291,10 @@ func TestAnAddressCannotBeBannedIfEnvoySendsOnlyItsNetwork(t *testing.T) {
 		if found.CanBan != canBan || strings.Contains(found.BanRefusal, "192.0.2.0/24") == canBan {
 			t.Errorf("got %+v, want CanBan %t", found, canBan)
 		}
+		alone := w.find(status.Subject{Kind: status.DescriptorSubject, Name: "192.0.2.7"}, limit.Request{})
+		if !alone.Known || alone.BanRefusal != found.BanRefusal { // the command ban asks in this way first
+			t.Errorf("the descriptors alone have %+v", alone)
+		}
 	}
 }
 

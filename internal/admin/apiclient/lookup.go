@@ -17,6 +17,7 @@ import (
 // lookupRequest is the body of POST /v1/lookup.
 type lookupRequest struct {
 	Search     string            `json:"search,omitempty"`
+	Subject    status.Subject    `json:"subject,omitzero"`
 	Key        string            `json:"key,omitempty"`
 	IP         string            `json:"ip,omitempty"`
 	Attributes map[string]string `json:"attributes,omitempty"`
@@ -36,6 +37,11 @@ func (c *Client) lookUp(ctx context.Context, asked lookupRequest) (found status.
 // Search asks the node which client an operator means by a text.
 func (c *Client) Search(ctx context.Context, typed string) (status.Lookup, error) {
 	return c.lookUp(ctx, lookupRequest{Search: typed})
+}
+
+// SearchDescriptors is like [Client.Search], but reads the text only as a value in Envoy's descriptors.
+func (c *Client) SearchDescriptors(ctx context.Context, value string) (status.Lookup, error) {
+	return c.lookUp(ctx, lookupRequest{Subject: status.Subject{Kind: status.DescriptorSubject, Name: value}})
 }
 
 // fewBans is the number of bans that take about as long to download as a lookup, which searches the cluster's counters.
