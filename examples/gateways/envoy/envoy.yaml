@@ -61,12 +61,23 @@ static_resources:
                   typed_per_filter_config:
                     # A flood can stall Envoy until checks time out although the nodes are up. This script
                     # runs before and after each check. If more than 100 of one second's checks are waiting
-                    # or denied, the worker does not fail open for the next 10 seconds.
+                    # or denied, the worker does not fail open for the next 10 seconds. The same applies if Envoy
+                    # is short of file descriptors. A check that ends long after its timeout never fails open.
                     flood_guard:
                       "@type": type.googleapis.com/envoy.extensions.filters.http.lua.v3.LuaPerRoute
                       source_code:
                         inline_string: |
                           local second, held, busy_until = 0, 0, 0
+                          local overdue = 4 -- seconds; keep this 2 above max_interval
+
+                          local function can_open(count)
+                            if count == 0 then return true end
+                            local file = io.open("/dev/null")
+                            if not file then return false end
+                            local enough = can_open(count - 1)
+                            file:close()
+                            return enough
+                          end
 
                           function envoy_on_request(request)
                             local now = os.time()
@@ -80,7 +91,9 @@ static_resources:
                               return
                             end
                             if check.started == second then held = held - 1 end
-                            if check.started < busy_until and request:headers():get("x-envoy-auth-failure-mode-allowed") then
+                            if not request:headers():get("x-envoy-auth-failure-mode-allowed") then return end
+                            if not can_open(16) then busy_until = now + 10 end
+                            if check.started < busy_until or now - check.started >= overdue then
                               request:respond({ [":status"] = "503" }, "")
                             end
                           end
