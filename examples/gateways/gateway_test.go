@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // runReal is off when all tests of the repository run, because these take a minute or two.
@@ -211,6 +213,8 @@ func mark(text, whenGone string) string {
 type running struct {
 	url  string // for clients
 	grpc string // for clients that use HTTP/2 without TLS
+
+	process *launch.Process
 }
 
 // start runs a gateway in front of the application app until the test ends.
@@ -237,6 +241,7 @@ func (g *gateway) start(t *testing.T, l *land, whenGone, app string, nodes ...st
 			`"127.0.0.1", 7700`, lua(nodes[0]), `"127.0.0.1", 7710`, lua(nodes[1]), `"127.0.0.1", 7720`, lua(nodes[2]),
 			"127.0.0.1:7709", inner, "127.0.0.1:7708", net.JoinHostPort(host, "7708"), "127.0.0.1:8080", app, "10.0.0.9", l.proxy,
 			"\tservers {", "admin off\nauto_https off\ndefault_bind "+host+"\nservers {\nprotocols h1 h2c", // Caddy's global options
+			"http://:7708 {\n\tbind 127.0.0.1", "http://:7708 {\n\tbind "+host,
 			"/etc/haproxy/", dir+"/", "/etc/apache2/", dir+"/", "/etc/traefik/", dir+"/",
 		).Replace(strings.NewReplacer(g.edits...).Replace(string(text)))
 		return mark(replaced, whenGone)
@@ -277,7 +282,7 @@ func (g *gateway) start(t *testing.T, l *land, whenGone, app string, nodes ...st
 			if !strings.Contains(g.at, "GRPC") {
 				grpc = web
 			}
-			return running{url: "http://" + web, grpc: grpc}
+			return running{url: "http://" + web, grpc: grpc, process: p}
 		}
 	}
 	t.Fatalf("%s does not listen: %s", g.name, tail(log))
