@@ -10,13 +10,11 @@ http:
     ringlimit:
       failover:
         service: nodes
-        # Traefik cannot tell a hung node from its own overload. If it is so short of CPU that it
-        # takes 5 seconds to read an answer, `open` lets that request pass. `closed` never does.
         fallback: open # RINGLIMIT: open or closed, when no node answers
         errors:
           status: ["502-504"]
     nodes:
-      middlewares: [again]
+      middlewares: [after-timeout, again]
       loadBalancer:
         servers: # RINGLIMIT: the nodes' HTTP addresses
           - url: http://127.0.0.1:7700
@@ -25,13 +23,27 @@ http:
         healthCheck: # skips nodes that are down, joining or leaving
           path: /readyz
           interval: 1s
+          unhealthyInterval: 100ms # so that the nodes recover before `open` does
           timeout: 5s
         serversTransport: quick
+    # Checks also fail while Traefik stalls or has no file descriptors, although the nodes are up. Traefik therefore
+    # always has a request to itself in progress, over a new connection. This service is down after one has failed.
     open:
       loadBalancer:
         servers:
           - url: http://127.0.0.1:7708
+        healthCheck:
+          path: /pulse
+          status: 503
+          interval: 100ms
+          unhealthyInterval: 5s
+          timeout: 2s
+        serversTransport: fresh
     closed:
+      loadBalancer:
+        servers: []
+    pause:
+      middlewares: [short-wait]
       loadBalancer:
         servers: []
 
@@ -107,6 +119,15 @@ http:
       retry:
         attempts: 6 # more than the number of nodes, because Traefik may pick a node twice
         status: ["401", "403", "503"]
+    after-timeout: # if Traefik has stalled, gives the pulse time to fail
+      errors:
+        status: ["504"]
+        service: pause
+    # These two delay the 503 of a service without servers.
+    short-wait:
+      retry: { attempts: 2, initialInterval: 100ms, status: ["503"] }
+    long-wait:
+      retry: { attempts: 2, initialInterval: 400ms, status: ["503"] }
 
   routers:
     app:
@@ -131,8 +152,17 @@ http:
       priority: 1000000000
       entryPoints: [pass]
       service: ping@internal
+    pulse:
+      rule: Path(`/pulse`)
+      priority: 1000000001
+      entryPoints: [pass]
+      middlewares: [long-wait]
+      service: closed
+      observability: { accessLogs: false, metrics: false, tracing: false }
 
   serversTransports:
+    fresh:
+      maxIdleConnsPerHost: -1
     quick:
       # TLS: rootCAs: [/etc/traefik/ringlimit-ca.crt]
       # TLS: serverName: ringlimit.internal
