@@ -1,0 +1,250 @@
+package gateways
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/ringlimit/ringlimit/chaos/cluster"
+)
+
+// A client that is over its limit cannot make a gateway fail open by using up its file descriptors.
+func TestOutOfDescriptors(t *testing.T) {
+	needReal(t)
+	l := newLand(t)
+	gateways := newSieges(t, l, newNodes(t, l), all())
+	var tasks sync.WaitGroup
+	for _, s := range gateways {
+		tasks.Go(func() { s.exhaustDescriptors(t) })
+	}
+	tasks.Wait()
+	for _, s := range gateways {
+		s.refusedAll(t)
+	}
+}
+
+// A gateway that stalls does not take its expired timeouts for an outage, but still recognizes a real one.
+func TestStalledGateway(t *testing.T) {
+	needReal(t)
+	l := newLand(t)
+	n := newNodes(t, l)
+	// After SIGSTOP, nginx expires its timers before it reads the answers. It reads them first after any other stall.
+	gateways := newSieges(t, l, n, slices.DeleteFunc(all(), func(g gateway) bool { return g.name == "nginx" }))
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	var tasks sync.WaitGroup
+
+	// The nodes pause first, so that checks are in progress when the gateways stop.
+	for _, node := range n.all {
+		do(t, node.Pause)
+	}
+	for _, s := range gateways {
+		tasks.Go(func() { s.send(ctx) })
+	}
+	time.Sleep(900 * time.Millisecond) // shorter than every timeout, but long enough for most health checks to begin
+	for _, s := range gateways {
+		s.signal(t, syscall.SIGSTOP)
+	}
+	for _, node := range n.all {
+		do(t, node.Resume)
+	}
+
+	time.Sleep(6 * time.Second)
+	for _, s := range gateways {
+		s.signal(t, syscall.SIGCONT)
+	}
+	time.Sleep(1500 * time.Millisecond)
+	stop()
+	tasks.Wait()
+	for _, s := range gateways {
+		s.refusedAll(t)
+	}
+
+	for _, node := range n.all {
+		do(t, node.Pause)
+	}
+	innocent := l.client(t)
+	for _, s := range gateways {
+		tasks.Go(func() { s.failsOpen(t, innocent) })
+	}
+	tasks.Wait()
+	for _, node := range n.all {
+		do(t, node.Resume)
+	}
+}
+
+// siege is a gateway that fails open, and a client that is over its limit.
+type siege struct {
+	running
+	name        string
+	nodes       *nodes
+	connections []*client    // of that client; each has one open connection
+	reached     atomic.Int64 // the client's requests that the application got
+
+	mu       sync.Mutex
+	statuses map[int]int // 0 stands for no response
+}
+
+// siegeConnections is too few to count as a flood in any gateway.
+const siegeConnections = 24
+
+// newSieges starts those of the gateways that are installed.
+func newSieges(t *testing.T, l *land, n *nodes, which []gateway) (gateways []*siege) {
+	for _, g := range which {
+		if g.missing() != nil {
+			continue // TestClients reports it
+		}
+		// Paused nodes, and nodes on a busy machine, really miss the shortest timeouts.
+		g.edits = append(g.edits, "timeout 250ms", "timeout 3s", "connect 250ms", "connect 3s", "hello 250ms", "hello 3s")
+		g.edits = append(g.edits, " 500ms", " 3s", "TIMEOUT = 0.5", "TIMEOUT = 3")
+		s := &siege{name: g.name, nodes: n, statuses: map[int]int{}}
+		app := l.serve(t, &http.Server{Handler: http.HandlerFunc(s.application)})
+		s.running = g.start(t, l, open, app, n.addresses(&g)...)
+		gateways = append(gateways, s)
+	}
+	for _, s := range gateways {
+		s.warmUp(t, l.client(t))
+		s.connect(t, l.host(t))
+	}
+	return gateways
+}
+
+func (s *siege) application(_ http.ResponseWriter, r *http.Request) {
+	switch r.URL.Path {
+	case "/strict":
+		s.reached.Add(1)
+	case "/load":
+		time.Sleep(150 * time.Millisecond)
+	}
+}
+
+// warmUp leaves the gateway with idle connections to the application. The requests overlap only in the application, so
+// the gateway has few connections to the nodes.
+func (s *siege) warmUp(t *testing.T, c *client) {
+	var requests sync.WaitGroup
+	for range siegeConnections {
+		requests.Go(func() {
+			if _, err := c.do(t.Context(), "GET", s.url+"/load", nil); err != nil {
+				t.Errorf("%s: %v", s.name, err)
+			}
+		})
+		time.Sleep(5 * time.Millisecond)
+	}
+	requests.Wait()
+}
+
+// connect uses up the limit of the client at host, and opens its connections.
+func (s *siege) connect(t *testing.T, host string) {
+	for range siegeConnections {
+		c := clientAt(t, host)
+		s.nodes.awaitDenial(t, c, s.url+"/strict")
+		s.connections = append(s.connections, c)
+	}
+	s.reached.Store(0)
+}
+
+// send sends requests on all of the client's connections until ctx ends.
+func (s *siege) send(ctx context.Context) {
+	var tasks sync.WaitGroup
+	for _, c := range s.connections {
+		tasks.Go(func() {
+			for tick := time.Tick(100 * time.Millisecond); ctx.Err() == nil; <-tick {
+				a, _ := c.do(ctx, "GET", s.url+"/strict", nil) // the gateway may hang up
+				s.mu.Lock()
+				s.statuses[a.status]++
+				s.mu.Unlock()
+			}
+		})
+	}
+	tasks.Wait()
+}
+
+// exhaustDescriptors lowers the gateway's limit, and sends requests while idle connections take all descriptors. It
+// closes a few of them now and then, and in the end all of them.
+func (s *siege) exhaustDescriptors(t *testing.T) {
+	const limit, released = 200, 8
+	if err := unix.Prlimit(s.process.PID(), unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: limit, Max: limit}, nil); err != nil {
+		t.Errorf("%s: %v", s.name, err)
+		return
+	}
+	idle := s.dial(t, limit)
+	time.Sleep(200 * time.Millisecond) // for the gateway to accept them
+
+	ctx, stop := context.WithCancel(t.Context())
+	var tasks sync.WaitGroup
+	tasks.Go(func() { s.send(ctx) })
+	time.Sleep(1500 * time.Millisecond)
+	for range 10 {
+		idle = closeFirst(idle, released)
+		time.Sleep(70 * time.Millisecond)
+		idle = append(idle, s.dial(t, released)...)
+		time.Sleep(100 * time.Millisecond)
+	}
+	closeFirst(idle, len(idle))
+	time.Sleep(1500 * time.Millisecond)
+	stop()
+	tasks.Wait()
+}
+
+// dial opens connections to the gateway.
+func (s *siege) dial(t *testing.T, count int) (opened []net.Conn) {
+	for range count {
+		conn, err := s.connections[0].dial(t.Context(), strings.TrimPrefix(s.url, "http://"))
+		if err != nil {
+			t.Errorf("%s: %v", s.name, err)
+			break
+		}
+		opened = append(opened, conn)
+	}
+	return opened
+}
+
+// closeFirst closes up to count connections, and returns the rest.
+func closeFirst(connections []net.Conn, count int) []net.Conn {
+	count = min(count, len(connections))
+	for _, conn := range connections[:count] {
+		conn.Close()
+	}
+	return connections[count:]
+}
+
+func (s *siege) signal(t *testing.T, signal syscall.Signal) {
+	if err := s.process.Signal(signal); err != nil {
+		t.Errorf("%s: %v", s.name, err)
+	}
+}
+
+// refusedAll checks that the gateway recovers, and that no request has reached the application.
+func (s *siege) refusedAll(t *testing.T) {
+	s.nodes.awaitDenial(t, s.connections[0], s.url+"/strict")
+	t.Logf("%s: statuses %v, %d reached the application", s.name, s.statuses, s.reached.Load())
+	if s.reached.Load() > 0 {
+		t.Errorf("%s: want every request to be refused", s.name)
+	}
+}
+
+// failsOpen waits until a request passes without a check.
+func (s *siege) failsOpen(t *testing.T, c *client) {
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	err := cluster.Await(ctx, func(ctx context.Context) error {
+		a, err := c.do(ctx, "GET", s.url, nil)
+		if err == nil && a.status != 200 {
+			return fmt.Errorf("%v, want 200", a)
+		}
+		return err
+	})
+	if err != nil {
+		t.Errorf("%s does not fail open: %v", s.name, err)
+	}
+}
