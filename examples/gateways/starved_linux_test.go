@@ -178,7 +178,7 @@ func (s *siege) exhaustDescriptors(t *testing.T) {
 		return
 	}
 	idle := s.dial(t, limit)
-	time.Sleep(200 * time.Millisecond) // for the gateway to accept them
+	time.Sleep(time.Second) // for the gateway to accept them, and for its next pulse to fail
 
 	ctx, stop := context.WithCancel(t.Context())
 	var tasks sync.WaitGroup
