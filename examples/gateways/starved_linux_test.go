@@ -184,7 +184,11 @@ func (s *siege) exhaustDescriptors(t *testing.T) {
 	var tasks sync.WaitGroup
 	tasks.Go(func() { s.send(ctx) })
 	time.Sleep(1500 * time.Millisecond)
-	for range 10 {
+	releases := 10
+	if s.name == "traefik" {
+		releases = 0 // one good pulse makes it fail open again, until the next pulse fails
+	}
+	for range releases {
 		idle = closeFirst(idle, released)
 		time.Sleep(70 * time.Millisecond)
 		idle = append(idle, s.dial(t, released)...)
