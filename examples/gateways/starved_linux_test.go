@@ -184,11 +184,7 @@ func (s *siege) exhaustDescriptors(t *testing.T) {
 	var tasks sync.WaitGroup
 	tasks.Go(func() { s.send(ctx) })
 	time.Sleep(1500 * time.Millisecond)
-	releases := 10
-	if s.name == "traefik" {
-		releases = 0 // one good pulse makes it fail open again, until the next pulse fails
-	}
-	for range releases {
+	for range 10 {
 		idle = closeFirst(idle, released)
 		time.Sleep(70 * time.Millisecond)
 		idle = append(idle, s.dial(t, released)...)

@@ -29,6 +29,7 @@ http:
     # Checks also fail while Traefik stalls or has no file descriptors, although the nodes are up. Traefik therefore
     # always has a request to itself in progress, over a new connection. This service is down after one has failed.
     open:
+      middlewares: [reachable]
       loadBalancer:
         servers:
           - url: http://127.0.0.1:7708
@@ -119,6 +120,9 @@ http:
       retry:
         attempts: 6 # more than the number of nodes, because Traefik may pick a node twice
         status: ["401", "403", "503"]
+    reachable: # the pulse can get by with the descriptors that it has just closed, so any failed connection counts too
+      circuitBreaker:
+        expression: NetworkErrorRatio() > 0.0
     after-timeout: # if Traefik has stalled, gives the pulse time to fail
       errors:
         status: ["504"]
