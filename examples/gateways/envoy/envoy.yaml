@@ -68,7 +68,7 @@ static_resources:
                       source_code:
                         inline_string: |
                           local second, held, busy_until = 0, 0, 0
-                          local overdue = 4 -- seconds; keep this 2 above max_interval
+                          local overdue = 4 -- RINGLIMIT: 2 seconds more than max_interval
 
                           local function can_open(count)
                             if count == 0 then return true end
