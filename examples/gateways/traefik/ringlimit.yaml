@@ -120,7 +120,7 @@ http:
       retry:
         attempts: 6 # more than the number of nodes, because Traefik may pick a node twice
         status: ["401", "403", "503"]
-    reachable: # the pulse can get by with the descriptors that it has just closed, so any failed connection counts too
+    reachable: # the pulse can reuse the descriptors that it has just closed, so any failed connection counts too
       circuitBreaker:
         expression: NetworkErrorRatio() > 0.0
     after-timeout: # if Traefik has stalled, gives the pulse time to fail
