@@ -83,6 +83,38 @@ func TestStalledGateway(t *testing.T) {
 	}
 }
 
+// HAProxy logs its clients' requests, but not its pulse.
+func TestPulseIsNotLogged(t *testing.T) {
+	haproxies := slices.DeleteFunc(all(), func(g gateway) bool { return !strings.HasPrefix(g.name, "haproxy") })
+	eachOf(t, haproxies, func(t *testing.T, g *gateway) {
+		l := newLand(t)
+		syslog, err := net.ListenPacket("udp", net.JoinHostPort(l.host(t), "0"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer syslog.Close()
+		g.edits = append(g.edits, "defaults\n", fmt.Sprintf("defaults\nlog %s local0\noption httplog\n", syslog.LocalAddr()))
+		gone := net.JoinHostPort(l.host(t), httpPort)
+		r := g.start(t, l, open, gone, gone, gone, gone)
+		time.Sleep(time.Second) // about ten pulses
+		if _, err := l.client(t).do(t.Context(), "GET", r.url+"/last", nil); err != nil {
+			t.Fatal(err)
+		}
+
+		syslog.SetReadDeadline(time.Now().Add(patience))
+		buf := make([]byte, 2048)
+		for line := ""; !strings.Contains(line, "GET /last"); {
+			n, _, err := syslog.ReadFrom(buf)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if line = string(buf[:n]); strings.Contains(line, "OPTIONS /") {
+				t.Fatalf("the log has a pulse: %s", line)
+			}
+		}
+	})
+}
+
 // siege is a gateway that fails open, and a client that is over its limit.
 type siege struct {
 	running
