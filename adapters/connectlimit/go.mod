@@ -6,7 +6,7 @@ replace github.com/ringlimit/ringlimit => ../..
 
 require (
 	connectrpc.com/connect v1.21.1
-	github.com/ringlimit/ringlimit v0.0.0-20270109164921-0f365ed251f3
+	github.com/ringlimit/ringlimit v0.0.0-20270109202547-9603e665b7ca
 )
 
 require (
