@@ -29,9 +29,9 @@ func lookUpVisitor(ctx context.Context, node *apiclient.Client, entry rules.List
 	return visitor{found}
 }
 
-// visitorToBan is like lookUpVisitor, which reads a counter for every rule, but the result is empty if neither
-// [visitor.ownBan] nor [visitor.refusal] can matter. A network is banned as it was typed. An IPv4 address has no other
-// name, so only Envoy can make a difference.
+// visitorToBan is like lookUpVisitor, but skips the lookup, which reads a counter for every rule, if it cannot affect
+// the ban. A network is always banned as it was typed. For an IPv4 address, the lookup matters only if Envoy would
+// ignore the ban.
 func visitorToBan(ctx context.Context, node *apiclient.Client, entry rules.ListEntry) visitor {
 	addr, err := netip.ParseAddr(entry.IP)
 	if err != nil || addr.Is4() && !mayPassEnvoy(ctx, node, entry.IP) {

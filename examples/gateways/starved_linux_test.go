@@ -22,7 +22,7 @@ import (
 func TestOutOfDescriptors(t *testing.T) {
 	needReal(t)
 	l := newLand(t)
-	gateways := newSieges(t, l, newNodes(t, l), all())
+	gateways := newTrials(t, l, newNodes(t, l), all())
 	var tasks sync.WaitGroup
 	for _, s := range gateways {
 		tasks.Go(func() { s.exhaustDescriptors(t) })
@@ -39,7 +39,7 @@ func TestStalledGateway(t *testing.T) {
 	l := newLand(t)
 	n := newNodes(t, l)
 	// After SIGSTOP, nginx expires its timers before it reads the answers. It reads them first after any other stall.
-	gateways := newSieges(t, l, n, slices.DeleteFunc(all(), func(g gateway) bool { return g.name == "nginx" }))
+	gateways := newTrials(t, l, n, slices.DeleteFunc(all(), func(g gateway) bool { return g.name == "nginx" }))
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	var tasks sync.WaitGroup
@@ -73,9 +73,9 @@ func TestStalledGateway(t *testing.T) {
 	for _, node := range n.all {
 		do(t, node.Pause)
 	}
-	innocent := l.client(t)
+	other := l.client(t)
 	for _, s := range gateways {
-		tasks.Go(func() { s.failsOpen(t, innocent) })
+		tasks.Go(func() { s.failsOpen(t, other) })
 	}
 	tasks.Wait()
 	for _, node := range n.all {
@@ -83,8 +83,8 @@ func TestStalledGateway(t *testing.T) {
 	}
 }
 
-// HAProxy logs its clients' requests, but not its pulse.
-func TestPulseIsNotLogged(t *testing.T) {
+// HAProxy logs its clients' requests, but not its heartbeat.
+func TestHeartbeatIsNotLogged(t *testing.T) {
 	haproxies := slices.DeleteFunc(all(), func(g gateway) bool { return !strings.HasPrefix(g.name, "haproxy") })
 	eachOf(t, haproxies, func(t *testing.T, g *gateway) {
 		l := newLand(t)
@@ -96,7 +96,7 @@ func TestPulseIsNotLogged(t *testing.T) {
 		g.edits = append(g.edits, "defaults\n", fmt.Sprintf("defaults\nlog %s local0\noption httplog\n", syslog.LocalAddr()))
 		gone := net.JoinHostPort(l.host(t), httpPort)
 		r := g.start(t, l, open, gone, gone, gone, gone)
-		time.Sleep(time.Second) // about ten pulses
+		time.Sleep(time.Second) // about ten heartbeats
 		if _, err := l.client(t).do(t.Context(), "GET", r.url+"/last", nil); err != nil {
 			t.Fatal(err)
 		}
@@ -108,30 +108,31 @@ func TestPulseIsNotLogged(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if line = string(buf[:n]); strings.Contains(line, "OPTIONS /") {
-				t.Fatalf("the log has a pulse: %s", line)
+			line = string(buf[:n])
+			if strings.Contains(line, "OPTIONS /") {
+				t.Fatalf("the log has a heartbeat: %s", line)
 			}
 		}
 	})
 }
 
-// siege is a gateway that fails open, and a client that is over its limit.
-type siege struct {
+// A trial has a gateway that fails open, and a client that is over its limit.
+type trial struct {
 	running
 	name        string
 	nodes       *nodes
-	connections []*client    // of that client; each has one open connection
+	connections []*client    // the client's open connections
 	reached     atomic.Int64 // the client's requests that the application got
 
 	mu       sync.Mutex
 	statuses map[int]int // 0 stands for no response
 }
 
-// siegeConnections is too few to count as a flood in any gateway.
-const siegeConnections = 24
+// trialConnections is too few to count as a flood in any gateway.
+const trialConnections = 24
 
-// newSieges starts those of the gateways that are installed.
-func newSieges(t *testing.T, l *land, n *nodes, which []gateway) (gateways []*siege) {
+// newTrials starts those of the gateways that are installed.
+func newTrials(t *testing.T, l *land, n *nodes, which []gateway) (gateways []*trial) {
 	for _, g := range which {
 		if g.missing() != nil {
 			continue // TestClients reports it
@@ -139,7 +140,7 @@ func newSieges(t *testing.T, l *land, n *nodes, which []gateway) (gateways []*si
 		// Paused nodes, and nodes on a busy machine, really miss the shortest timeouts.
 		g.edits = append(g.edits, "timeout 250ms", "timeout 3s", "connect 250ms", "connect 3s", "hello 250ms", "hello 3s")
 		g.edits = append(g.edits, " 500ms", " 3s", "TIMEOUT = 0.5", "TIMEOUT = 3")
-		s := &siege{name: g.name, nodes: n, statuses: map[int]int{}}
+		s := &trial{name: g.name, nodes: n, statuses: map[int]int{}}
 		app := l.serve(t, &http.Server{Handler: http.HandlerFunc(s.application)})
 		s.running = g.start(t, l, open, app, n.addresses(&g)...)
 		gateways = append(gateways, s)
@@ -151,7 +152,7 @@ func newSieges(t *testing.T, l *land, n *nodes, which []gateway) (gateways []*si
 	return gateways
 }
 
-func (s *siege) application(_ http.ResponseWriter, r *http.Request) {
+func (s *trial) application(_ http.ResponseWriter, r *http.Request) {
 	switch r.URL.Path {
 	case "/strict":
 		s.reached.Add(1)
@@ -162,9 +163,9 @@ func (s *siege) application(_ http.ResponseWriter, r *http.Request) {
 
 // warmUp leaves the gateway with idle connections to the application. The requests overlap only in the application, so
 // the gateway has few connections to the nodes.
-func (s *siege) warmUp(t *testing.T, c *client) {
+func (s *trial) warmUp(t *testing.T, c *client) {
 	var requests sync.WaitGroup
-	for range siegeConnections {
+	for range trialConnections {
 		requests.Go(func() {
 			if _, err := c.do(t.Context(), "GET", s.url+"/load", nil); err != nil {
 				t.Errorf("%s: %v", s.name, err)
@@ -176,8 +177,8 @@ func (s *siege) warmUp(t *testing.T, c *client) {
 }
 
 // connect uses up the limit of the client at host, and opens its connections.
-func (s *siege) connect(t *testing.T, host string) {
-	for range siegeConnections {
+func (s *trial) connect(t *testing.T, host string) {
+	for range trialConnections {
 		c := clientAt(t, host)
 		s.nodes.awaitDenial(t, c, s.url+"/strict")
 		s.connections = append(s.connections, c)
@@ -186,7 +187,7 @@ func (s *siege) connect(t *testing.T, host string) {
 }
 
 // send sends requests on all of the client's connections until ctx ends.
-func (s *siege) send(ctx context.Context) {
+func (s *trial) send(ctx context.Context) {
 	var tasks sync.WaitGroup
 	for _, c := range s.connections {
 		tasks.Go(func() {
@@ -203,14 +204,14 @@ func (s *siege) send(ctx context.Context) {
 
 // exhaustDescriptors lowers the gateway's limit, and sends requests while idle connections take all descriptors. It
 // closes a few of them now and then, and in the end all of them.
-func (s *siege) exhaustDescriptors(t *testing.T) {
+func (s *trial) exhaustDescriptors(t *testing.T) {
 	const limit, released = 200, 8
 	if err := unix.Prlimit(s.process.PID(), unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: limit, Max: limit}, nil); err != nil {
 		t.Errorf("%s: %v", s.name, err)
 		return
 	}
 	idle := s.dial(t, limit)
-	time.Sleep(time.Second) // for the gateway to accept them, and for its next pulse to fail
+	time.Sleep(time.Second) // for the gateway to accept them, and for its next heartbeat to fail
 
 	ctx, stop := context.WithCancel(t.Context())
 	var tasks sync.WaitGroup
@@ -229,7 +230,7 @@ func (s *siege) exhaustDescriptors(t *testing.T) {
 }
 
 // dial opens connections to the gateway.
-func (s *siege) dial(t *testing.T, count int) (opened []net.Conn) {
+func (s *trial) dial(t *testing.T, count int) (opened []net.Conn) {
 	for range count {
 		conn, err := s.connections[0].dial(t.Context(), strings.TrimPrefix(s.url, "http://"))
 		if err != nil {
@@ -250,14 +251,14 @@ func closeFirst(connections []net.Conn, count int) []net.Conn {
 	return connections[count:]
 }
 
-func (s *siege) signal(t *testing.T, signal syscall.Signal) {
+func (s *trial) signal(t *testing.T, signal syscall.Signal) {
 	if err := s.process.Signal(signal); err != nil {
 		t.Errorf("%s: %v", s.name, err)
 	}
 }
 
 // refusedAll checks that the gateway recovers, and that no request has reached the application.
-func (s *siege) refusedAll(t *testing.T) {
+func (s *trial) refusedAll(t *testing.T) {
 	s.nodes.awaitDenial(t, s.connections[0], s.url+"/strict")
 	t.Logf("%s: statuses %v, %d reached the application", s.name, s.statuses, s.reached.Load())
 	if s.reached.Load() > 0 {
@@ -266,7 +267,7 @@ func (s *siege) refusedAll(t *testing.T) {
 }
 
 // failsOpen waits until a request passes without a check.
-func (s *siege) failsOpen(t *testing.T, c *client) {
+func (s *trial) failsOpen(t *testing.T, c *client) {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	err := cluster.Await(ctx, func(ctx context.Context) error {

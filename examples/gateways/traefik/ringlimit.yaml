@@ -26,15 +26,15 @@ http:
           unhealthyInterval: 100ms # so that the nodes recover before `open` does
           timeout: 5s
         serversTransport: quick
-    # Checks also fail while Traefik stalls or has no file descriptors, although the nodes are up. Traefik therefore
-    # always has a request to itself in progress, over a new connection. This service is down after one has failed.
+    # Checks also fail if Traefik stalls or runs out of file descriptors while the nodes are up. To notice that, Traefik
+    # keeps sending itself heartbeats over new connections. A failed heartbeat marks this service as down.
     open:
       middlewares: [reachable]
       loadBalancer:
         servers:
           - url: http://127.0.0.1:7708
         healthCheck:
-          path: /pulse
+          path: /heartbeat
           status: 503
           interval: 100ms
           unhealthyInterval: 5s
@@ -120,10 +120,10 @@ http:
       retry:
         attempts: 6 # more than the number of nodes, because Traefik may pick a node twice
         status: ["401", "403", "503"]
-    reachable: # the pulse can reuse the descriptors that it has just closed, so any failed connection counts too
+    reachable: # the heartbeat can reuse the descriptors that it has just closed, so any failed connection counts too
       circuitBreaker:
         expression: NetworkErrorRatio() > 0.0
-    after-timeout: # if Traefik has stalled, gives the pulse time to fail
+    after-timeout: # if Traefik has stalled, gives the heartbeat time to fail
       errors:
         status: ["504"]
         service: pause
@@ -156,8 +156,8 @@ http:
       priority: 1000000000
       entryPoints: [pass]
       service: ping@internal
-    pulse:
-      rule: Path(`/pulse`)
+    heartbeat:
+      rule: Path(`/heartbeat`)
       priority: 1000000001
       entryPoints: [pass]
       middlewares: [long-wait]
