@@ -267,7 +267,7 @@ func TestLawQuotaEventsComeOnceWhenTheyAreTrue(t *testing.T) {
 			case "handoff":
 				entries, _, _ := table.Export(0, now, 0, 10)
 				for i := range entries {
-					entries[i].Rule = entries[i].Rule.ForTransfer()
+					entries[i].Rule = entries[i].Rule.WithoutNominal()
 				}
 				table = holding(cfg)
 				if err := table.Import(0, now, entries); err != nil {

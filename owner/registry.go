@@ -54,19 +54,15 @@ const (
 	mostRulesInUse = maxRuleNumber - 2*unusedRules
 )
 
-// bytesOfRule includes the forms of the rule that are compiled for older nodes.
+// bytesOfRule includes the other forms of the rule that are compiled with it.
 func bytesOfRule(r *algorithm.Rule) int64 {
 	if plain := r.WithoutNominal(); plain != r {
 		return ruleBytes + bytesOfRule(plain)
 	}
-	bytes := int64(ruleBytes)
 	if r.Compatible() != r {
-		bytes *= 2
+		return 2 * ruleBytes
 	}
-	if r.ForTransfer() != r {
-		bytes *= 2
-	}
-	return bytes
+	return ruleBytes
 }
 
 func (g *registry) init(m *memory) {

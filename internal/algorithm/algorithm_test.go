@@ -42,20 +42,6 @@ func TestDurabilityIsEncodedUnlessAuto(t *testing.T) {
 	}
 }
 
-// Nodes that do not know the durability disk are told sync.
-func TestRuleForTransfer(t *testing.T) {
-	spec := limit.Spec{Algorithm: limit.TokenBucket, Limit: 100, Window: time.Minute, Durability: limit.DurabilitySync}
-	sync := mustRule(t, spec)
-	spec.Durability = limit.DurabilityDisk
-	disk := mustRule(t, spec)
-	if got := disk.ForTransfer(); got.ID() != sync.ID() || got.Spec != sync.Spec || got.ID() == disk.ID() {
-		t.Errorf("disk is %+v for them", got)
-	}
-	if got := sync.ForTransfer(); got != sync {
-		t.Errorf("sync is %+v for them", got)
-	}
-}
-
 // No encoded rule is longer than ParseSpec accepts.
 func TestTheLongestSpecFits(t *testing.T) {
 	longest := limit.Spec{

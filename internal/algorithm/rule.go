@@ -31,7 +31,6 @@ type compiledRule struct {
 	capacity  int64
 	strategy  strategy
 	leaseTick time.Duration
-	older     *Rule // see ForTransfer; nil: the rule itself
 	whole     *Rule // see Whole; nil: the rule itself
 
 	compatible     *Rule // see Compatible; nil: the rule itself
@@ -88,15 +87,10 @@ func NewRule(spec limit.Spec) (*Rule, error) {
 		spec.Nominal = limit.Nominal{}
 		c.withoutNominal, _ = NewRule(spec) // no error: Nominal is not validated
 		c.compatible = c.withoutNominal.Compatible()
-		c.older = c.withoutNominal.ForTransfer()
 		return r, nil
 	}
 	if known := compatibleSpec(spec); known != spec {
 		c.compatible, _ = NewRule(known) // no error: the other fields do not depend on those left out
-	}
-	if spec.Durability == limit.DurabilityDisk {
-		spec.Durability = limit.DurabilitySync
-		c.older, _ = NewRule(spec) // no error: what is checked does not depend on it
 	}
 	return r, nil
 }
@@ -135,22 +129,12 @@ func (r *Rule) shareZone(from *Rule) {
 	}
 	r.compiled().strategy.(*fixedWindow).zone = from.compiled().strategy.(*fixedWindow).zone
 	r.compiled().compatible.shareZone(from)
-	r.compiled().older.shareZone(from)
 	r.compiled().withoutNominal.shareZone(from)
-}
-
-// ForTransfer returns the rule under which the peer protocol carries a counter of r. It has [limit.DurabilitySync] in
-// place of [limit.DurabilityDisk], and has nominal numbers only if it is raised.
-func (r *Rule) ForTransfer() *Rule {
-	if r.compiled().older != nil {
-		return r.compiled().older
-	}
-	return r
 }
 
 // Stored returns the rule under which a counter of r is kept, sent and saved. That is r itself, unless it has
 // [limit.DurabilityAsync]. Not waiting is a choice of each call, so such a counter is an ordinary one with
-// [limit.DurabilityAuto], which every version can read. Both rules have the same ID.
+// [limit.DurabilityAuto]. Both rules have the same ID.
 func (r *Rule) Stored() *Rule {
 	if r.Durability != limit.DurabilityAsync {
 		return r

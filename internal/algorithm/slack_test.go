@@ -90,7 +90,6 @@ func TestLawAGlobalRuleHasASlackOfOnePercent(t *testing.T) {
 			"a share that was sent": {sent, own.Limit},
 			"a stored share":        {part.Stored().Spec, own.Limit},
 			"a compatible share":    {part.Compatible().Spec, own.Limit},
-			"a share for old nodes": {part.ForTransfer().Spec, own.Limit},
 		} {
 			if slack := Slack(tt.spec); slack != tt.limit/100 {
 				t.Errorf("%s has a limit of %d and a slack of %d", name, tt.limit, slack)

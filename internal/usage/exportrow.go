@@ -27,7 +27,7 @@ func (v *View) newRowMaker(set *rules.Set) *rowMaker {
 	m := &rowMaker{placer: newPlacer(set), view: v, probes: overdraftProbes{}, envoyRules: map[algorithm.RuleID]*algorithm.Rule{}}
 	for _, name := range set.Domains() {
 		for stored, limiting := range set.Domain(name).StoredRules() {
-			id := stored.ForTransfer().ID() // the form in which rules travel
+			id := stored.WithoutNominal().ID() // the form in which rules travel
 			if _, taken := m.envoyRules[id]; taken {
 				limiting = nil
 			}
@@ -50,7 +50,7 @@ func (m *rowMaker) identify(entry *owner.Entry, now time.Time) (placement, bool)
 	}
 	// The name is only a hash, so the stored rule is all that tells of the descriptor.
 	c := rules.Counted{Winner: rules.Winner{Rule: entry.Rule, Counter: entry.Name}, Tier: status.EnvoyTier, Client: hash}
-	if rule := m.envoyRules[entry.Rule.ForTransfer().ID()]; rule != nil {
+	if rule := m.envoyRules[entry.Rule.ID()]; rule != nil {
 		c.Rule = rule
 		c.Name = strings.TrimPrefix(rule.Tier, descriptor.TierPrefix) + "/" + rule.Name
 	} else if entry.Rule.Limit == limit.MaxLimit {

@@ -26,7 +26,7 @@ func (e *encoder) chunks(chunks []*transfer.Chunk) *peerpb.Chunks {
 		}
 		for i := range k.Entries {
 			entry := k.Entries[i]
-			entry.Rule = entry.Rule.ForTransfer()
+			entry.Rule = entry.Rule.WithoutNominal()
 			if e.withoutMarks {
 				entry.Name = countername.Identity(nil, entry.Name)
 			}

@@ -102,7 +102,7 @@ func (e *encoder) content(out *peerpb.TransferMessage, m transfer.Message) {
 // has carried before. The next check of a counter brings it back under its own rule.
 func (e *encoder) introduce(entries []owner.Entry) {
 	for i := range entries {
-		rule := entries[i].Rule.ForTransfer()
+		rule := entries[i].Rule.WithoutNominal()
 		if rule == e.last {
 			continue
 		}
@@ -120,7 +120,7 @@ func (e *encoder) introduce(entries []owner.Entry) {
 
 // hasCarried reports whether an earlier message has introduced the rule.
 func (e *encoder) hasCarried(rule *algorithm.Rule) bool {
-	_, known := e.rules[rule.ForTransfer().ID()]
+	_, known := e.rules[rule.WithoutNominal().ID()]
 	return known
 }
 

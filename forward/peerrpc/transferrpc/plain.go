@@ -90,7 +90,7 @@ func appendChunks(b []byte, batches []transfer.Batch) []byte {
 	start := len(b)
 	for i := range batches {
 		for _, entry := range batches[i].Chunk.Entries {
-			entry.Rule = entry.Rule.ForTransfer()
+			entry.Rule = entry.Rule.WithoutNominal()
 			b = owner.AppendEntry(b, &entry)
 		}
 	}
