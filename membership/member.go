@@ -48,7 +48,6 @@ type Member struct {
 	Seq   uint64 // the announcement's sequence number, which increases with each new state
 	Owner bool   // false if the node only forwards checks and never owns a counter
 	Peer  string // host:port of its node-to-node gRPC server
-	TLS   bool   // whether that server accepts TLS; nodes of 0.8.0 use TLS only if it is set
 	HTTP  string // host:port of its HTTP server; empty if it has none
 	Names uint8  // its rules.Names setting
 	// Gossip is the node's gossip address (host:port). The node does not announce it; it is the
@@ -71,7 +70,7 @@ type Member struct {
 	// seed yet or does not report it.
 	Seed uint64
 	// Level says which features the node understands. Each release has the level of the one before, or a higher
-	// level. Version 0.3.0 has level 1, and earlier versions have level 0.
+	// level.
 	Level uint8
 	// Zone names the nodes that may fail together with this node, such as an availability zone, a rack or a
 	// host. It is empty if the node has no zone or does not report it.

@@ -169,7 +169,6 @@ func (t *Table) open(p *partition, now int64, c *Call) *account {
 	a := &account{Account: borrow.NewAccount(c.Counter), next: borrow.Never, id: c.ID}
 	a.SetRule(now, c.Rule)
 	p.accounts[c.ID] = a
-	t.noteOutdated(c.Counter) // a region without a share has no counter
 	t.borrowing.accounts.Add(1)
 	return a
 }

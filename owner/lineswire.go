@@ -9,7 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 )
 
-// AppendLines appends the encoding of a counter's lines. They travel beside the counters, so that older releases skip them:
+// AppendLines appends the encoding of a counter's lines. They travel beside the counters:
 //
 //	uvarint  twice the counter's line, plus 1 if it has a branching, which then follows
 //	uvarint  the number of branches, and for each branch:
@@ -47,7 +47,7 @@ func HasLines(encoded []byte) bool { return len(bytes.TrimLeft(encoded, "\x00"))
 
 var errBadLines = errors.New("the lines of a counter are truncated or malformed")
 
-// ReadLines gives each entry its lines, and returns the rest of b. If b is empty, as it is from an older release, the
+// ReadLines gives each entry its lines, and returns the rest of b. If b is empty, as it is in the files of 0.8.0, the
 // entries get no lines.
 func ReadLines(b []byte, entries []Entry) (rest []byte, err error) {
 	if len(b) == 0 {

@@ -18,9 +18,8 @@ const (
 
 // marking is what the marks of all partitions share.
 type marking struct {
-	off       bool // see Config.NoCopies
-	count     atomic.Int64
-	voidUntil atomic.Int64 // see Table.VoidMarks
+	off   bool // see Config.NoCopies
+	count atomic.Int64
 
 	tombstoneBytes atomic.Int64
 }
@@ -159,21 +158,4 @@ func (t *Table) HasMarks(partition int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return len(p.marks) > 0
-}
-
-// VoidMarks tells the table that a version without marks was in the cluster until that time. Such a version
-// drops a counter's mark and goes on charging, and the charges would pass for refunded. So marks whose latest
-// refund is not later lower no copy any more, except those of the holder at its standby.
-func (t *Table) VoidMarks(until int64) {
-	for {
-		before := t.marking.voidUntil.Load()
-		if until <= before || t.marking.voidUntil.CompareAndSwap(before, until) {
-			return
-		}
-	}
-}
-
-// MarksVoidUntil returns the latest time at which a version without marks is known to have run, or 0.
-func (t *Table) MarksVoidUntil(now int64) int64 {
-	return min(now, t.marking.voidUntil.Load())
 }

@@ -490,27 +490,6 @@ func TestMarksAreBounded(t *testing.T) {
 	}
 }
 
-// A version without marks has dropped the mark and gone on charging.
-func TestMarksFromBeforeARollbackAreVoid(t *testing.T) {
-	rule, now := perMinute(t, limit.FixedWindow, 1000), minuteStart
-	stale := newSingle(t, rule, Holding).do(now, 1000, -1000).copy(now)
-	now += int64(time.Second)
-	holder := newSingle(t, rule, Holding).do(now, 900)
-	used := holder.copy(now)
-	afterRollback := func(ph Phase) single {
-		s := newSingle(t, rule, ph)
-		s.VoidMarks(now)
-		return s
-	}
-	afterRollback(Acquiring).merge(now, Copied, stale, used).wantLeft(now, 100, "the mark comes first")
-	afterRollback(Acquiring).merge(now, Copied, used, stale).wantLeft(now, 100, "the mark comes last")
-
-	refunded := holder.do(now, -400).copy(now)
-	afterRollback(Replica).merge(now, Streamed, used, refunded).wantLeft(now, 500, "the standby follows its holder")
-	refunded = holder.do(now+1, -100).copy(now + 1)
-	afterRollback(Acquiring).merge(now+1, Copied, used, refunded).wantLeft(now+1, 600, "a later refund")
-}
-
 func TestMarksMoveToAnotherCluster(t *testing.T) {
 	rule, now := perMinute(t, limit.FixedWindow, 1000), minuteStart
 	drain := func(s single) (d dated) {

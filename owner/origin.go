@@ -92,17 +92,14 @@ func (t *Table) mergeCopy(p *partition, now int64, s *slot, theirs *version, e *
 	if mark := p.mark(s.id, now); mark != theirs.mark {
 		rule := t.rules.at(s.rule.number())
 		ours := version{rule, p.state(s, rule), mark, s.rule&(firsthand|handedOff) != 0 || p.phase == Holding}
-		voidUntil := t.MarksVoidUntil(now)
-		isConcurrent := e.Origin == Concurrent && max(ours.mark.Last, theirs.mark.Last) > voidUntil
-		switch {
-		case isConcurrent:
+		switch e.Origin {
+		case Concurrent:
 			exchangeRefunds(&ours, theirs, ourLines, theirLines, now)
-		case e.Origin == Streamed:
+		case Streamed:
 			ours.catchUp(theirs, now, standbyLag(rule))
-		case theirs.mark.Last > voidUntil:
+			theirs.catchUp(&ours, now, 0)
+		default:
 			ours.catchUp(theirs, now, 0)
-		}
-		if !isConcurrent && ours.mark.Last > voidUntil {
 			theirs.catchUp(&ours, now, 0)
 		}
 		p.keep(s, logOf(s, rule), rule, &ours.state)

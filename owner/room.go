@@ -82,9 +82,6 @@ func (t *Table) insert(p *partition, id ID, name []byte, rule *algorithm.Rule, s
 	s := p.segment(id.Lo)
 	c := slot{id: id, rule: changedLabel(t.rules.acquire(rule)) | spellingLabel(name), name: t.prefixes.store(&s.names, name)}
 	c.setLine(p.lineFor(rule))
-	if c.rule&spellingFlags == 0 {
-		t.noteOutdated(name)
-	}
 	p.write(&c, rule, state, p.logs.allocate(id, shapeOf(state)))
 	s.slots.insert(c)
 	p.used++

@@ -34,7 +34,7 @@ func (s *segment) fits(name int) bool {
 }
 
 // expectedText estimates how many bytes the names of the expected counters take, from a sample of so many names
-// of so many bytes. The announced figure is too high if it comes from version 0.4.0, which stores whole names.
+// of so many bytes.
 func (s *segment) expectedText(sample, bytes int) int {
 	estimate := int64(s.expected) * int64(bytes) / int64(sample)
 	return int(min(int64(s.text), estimate*17/16))

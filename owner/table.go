@@ -64,7 +64,6 @@ type Table struct {
 	withHolds         atomic.Int64 // partitions that TendHolds has to visit
 	claimBytes        atomic.Int64 // the part of memory.held that claims take
 	reportsExpectedAt atomic.Int64 // see Tallies.ExpectReports
-	outdated          atomic.Bool  // see HasOutdated
 
 	borrowing borrowing
 	marking   marking

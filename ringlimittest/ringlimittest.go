@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
@@ -71,7 +70,6 @@ func New(set *rules.Set) *Limiter {
 		Counters: counters{l},
 		Holds:    l.holds,
 		Now:      func() int64 { return l.Now().UnixNano() },
-		Phase:    func() countername.Phase { return countername.Converted },
 	})
 	view := l.engine.ViewConfig()
 	view.Search = counters{l}.search

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -53,7 +52,6 @@ func (n *node) startDesk() *desk {
 	d := &desk{n: n, holder: n.holder}
 	d.engine = engine.New(engine.Config{
 		Rules: new(noRules), Counters: d, Holds: n.holder.registry, Now: n.clock, WaiterID: n.w.rand.Uint64,
-		Phase: func() countername.Phase { return countername.Converted },
 	})
 	n.w.waiting.desks = append(n.w.waiting.desks, d)
 	return d

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"bytes"
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/base/countername"
@@ -9,9 +10,9 @@ import (
 )
 
 // limitsOfOneClient returns a run in which one client has 40 limits in code. For each algorithm there is every
-// combination of two names, two periods, and enforcement or a dry run. The counters have their real names, in the
-// spelling of the given phase.
-func limitsOfOneClient(t *testing.T, seed uint64, phase countername.Phase) Config {
+// combination of two names, two periods, and enforcement or a dry run. The counters have their real names, after
+// the function rename.
+func limitsOfOneClient(t *testing.T, seed uint64, rename func([]byte) []byte) Config {
 	cfg := having(Join, Leave, Crash)(seed)
 	cfg.Keys = 40
 	cfg.counterName = func(key int, spec limit.Spec) string { // each ten keys have all algorithms and periods
@@ -24,8 +25,8 @@ func limitsOfOneClient(t *testing.T, seed uint64, phase countername.Phase) Confi
 		if err := new(rules.Set).Match(&limit.Request{Key: "ann", Limit: &declared}, &matches); err != nil {
 			t.Fatal(err)
 		}
-		matches.Spell(phase, "ann", countername.Readable)
-		return string(matches.Winners[0].Counter)
+		matches.Spell("ann", countername.Readable)
+		return string(rename(matches.Winners[0].Counter))
 	}
 	return cfg
 }
@@ -33,12 +34,12 @@ func limitsOfOneClient(t *testing.T, seed uint64, phase countername.Phase) Confi
 // The oracle judges each limit by its own requests alone. So no dry run, and no limit with another name or period, may
 // change its count.
 func TestLawOtherLimitsChangeNoCount(t *testing.T) {
-	each(t, 3, func(seed uint64) Config { return limitsOfOneClient(t, seed, countername.Converted) })
+	each(t, 3, func(seed uint64) Config { return limitsOfOneClient(t, seed, bytes.Clone) })
 }
 
 func TestNamesWithoutAPeriodBreakTheLaw(t *testing.T) {
 	t.Parallel()
-	if r := Run(limitsOfOneClient(t, 1, countername.LegacyOnly)); len(r.Broken) == 0 {
+	if r := Run(limitsOfOneClient(t, 1, countername.WithoutPeriod)); len(r.Broken) == 0 {
 		t.Error("limits that share a counter passed")
 	}
 }

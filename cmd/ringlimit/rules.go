@@ -29,7 +29,6 @@ type validation struct {
 	Valid    bool     `json:"valid"`
 	Rules    int      `json:"rules"`
 	Warnings []string `json:"warnings"`
-	Notes    []string `json:"notes,omitempty"`
 }
 
 func (c *command) validateRules() *cobra.Command {
@@ -39,7 +38,7 @@ func (c *command) validateRules() *cobra.Command {
 		Short: "Validate a rule file offline",
 		Long: `Validate a rule file without contacting a node. FILE can also be a configuration file of
 Envoy's rate limit service, or a directory of such files. Errors include the file, line and
-field. Notes list the routes that have more limits than they had in version 0.8.0.
+field.
 
 Exits with 0 if the file is valid, even with warnings, and with 2 otherwise.`,
 		Example: "  ringlimit rules validate rules.yaml",
@@ -53,16 +52,12 @@ Exits with 0 if the file is valid, even with warnings, and with 2 otherwise.`,
 				return err
 			}
 			v := validation{File: args[0], Valid: true, Warnings: append([]string{}, rulefile.Warnings(set)...)}
-			v.Notes = set.PrecedenceNotes()
 			for range set.Rules() {
 				v.Rules++
 			}
 			if c.out.format == textFormat {
 				for _, warning := range v.Warnings {
 					fmt.Fprintln(c.stderr, "warning:", warning)
-				}
-				for _, note := range v.Notes {
-					fmt.Fprintln(c.stderr, "note:", note)
 				}
 			}
 			return c.out.print(v, v.text)

@@ -67,7 +67,7 @@ func (c *conn) add(e *batch.Entry, calls []owner.Call, rules bool, to *batch.Inb
 			return forward.ErrRejected
 		}
 		size += r.maxSize()
-		if c.sendsClaim(&calls[i]) {
+		if calls[i].Claim != nil {
 			size += maxClaimBytes
 		}
 	}
@@ -87,7 +87,7 @@ func (c *conn) add(e *batch.Entry, calls []owner.Call, rules bool, to *batch.Inb
 			r.describe(calls, i, rules)
 		}
 		frame := e.Bytes()
-		if c.sendsClaim(&calls[i]) {
+		if calls[i].Claim != nil {
 			frame = appendClaim(frame, calls[i].Claim)
 		}
 		e.Add(to, first+i, appendRecord(frame, &r))

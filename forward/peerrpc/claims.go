@@ -7,7 +7,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/membership/level"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -21,11 +20,6 @@ const (
 	waiterBytes   = 8
 	maxClaimBytes = 1 + waiterBytes + 8 + 3*binary.MaxVarintLen64
 )
-
-// sendsClaim reports whether a call has a claim that the peer can read.
-func (c *conn) sendsClaim(call *owner.Call) bool {
-	return call.Claim != nil && level.Has(c.peer.Level, level.Claims)
-}
 
 func appendClaim(b []byte, claim *owner.Claim) []byte {
 	b = append(b, claimPrefix)

@@ -11,7 +11,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/membership/level"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -40,51 +39,41 @@ func TestLawClaimsRoundTrip(t *testing.T) {
 	})
 }
 
-func TestOnlyAnOwnerWithClaimsGetsThemAndWakes(t *testing.T) {
-	for _, announced := range []uint8{level.Minimum, level.Claims} {
-		bubble.Test(t, func(t *testing.T) {
-			n := newNetwork()
-			serve(t, serverConfig("owner", holding(testPartitions)), n.listen(ownerMember.Peer))
-			woken := make(wakeUps, 2)
-			cfg := poolConfig(n.dial)
-			cfg.Waker = woken
-			pool := NewPool(cfg)
-			defer pool.Close()
-			member := ownerMember
-			member.Level = announced
-			peer := pool.peer(member)
-			ask := func(mode algorithm.Mode, claim *owner.Claim) limit.Verdict {
-				c := callOf(tokens(t, 1), "model", 1)
-				c.Mode = mode
-				c.Claim = claim
-				v, err := check(t.Context(), peer, c, within(time.Second))
-				if err != nil {
-					t.Fatal(err)
-				}
-				return v
+func TestAnOwnerGetsClaimsAndWakes(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		n := newNetwork()
+		serve(t, serverConfig("owner", holding(testPartitions)), n.listen(ownerMember.Peer))
+		woken := make(wakeUps, 2)
+		cfg := poolConfig(n.dial)
+		cfg.Waker = woken
+		pool := NewPool(cfg)
+		defer pool.Close()
+		peer := pool.peer(ownerMember)
+		ask := func(mode algorithm.Mode, claim *owner.Claim) limit.Verdict {
+			c := callOf(tokens(t, 1), "model", 1)
+			c.Mode = mode
+			c.Claim = claim
+			v, err := check(t.Context(), peer, c, within(time.Second))
+			if err != nil {
+				t.Fatal(err)
 			}
+			return v
+		}
 
-			ask(algorithm.Take, nil)
-			ask(algorithm.Peek, &owner.Claim{Waiter: math.MaxUint64, Rank: -1, Lasts: owner.ClaimLife})
-			v := ask(algorithm.Peek, &owner.Claim{Waiter: 2, Lasts: owner.ClaimLife})
-			standing := owner.CutStanding(&v)
-			ask(algorithm.Refund, nil)
-			synctest.Wait()
+		ask(algorithm.Take, nil)
+		ask(algorithm.Peek, &owner.Claim{Waiter: math.MaxUint64, Rank: -1, Lasts: owner.ClaimLife})
+		v := ask(algorithm.Peek, &owner.Claim{Waiter: 2, Lasts: owner.ClaimLife})
+		standing := owner.CutStanding(&v)
+		ask(algorithm.Refund, nil)
+		synctest.Wait()
 
-			if !level.Has(announced, level.Claims) {
-				if standing != (owner.Standing{Wait: time.Minute}) || len(woken) > 0 {
-					t.Errorf("an older owner answers %+v, and wakes %d waiters", standing, len(woken))
-				}
-				return
-			}
-			if standing != (owner.Standing{Wait: 2 * time.Minute, Claims: 2}) {
-				t.Errorf("the second waiter gets %+v", standing)
-			}
-			if len(woken) != 1 || <-woken != math.MaxUint64 {
-				t.Error("the refund does not wake just the first waiter")
-			}
-		})
-	}
+		if standing != (owner.Standing{Wait: 2 * time.Minute, Claims: 2}) {
+			t.Errorf("the second waiter gets %+v", standing)
+		}
+		if len(woken) != 1 || <-woken != math.MaxUint64 {
+			t.Error("the refund does not wake just the first waiter")
+		}
+	})
 }
 
 func TestAWakeUpAfterTheStreamHasEndedIsDropped(t *testing.T) {

@@ -61,7 +61,6 @@ func connect(peer membership.Member, cfg *PoolConfig, turn *turn) *conn {
 		tried:    make(chan struct{}),
 		ran:      make(chan struct{}),
 	}
-	c.transfer.SetLevel(peer.Level)
 	c.endTurn = sync.OnceFunc(func() {
 		turn.end()
 		close(c.tried)

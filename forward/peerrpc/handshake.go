@@ -39,11 +39,11 @@ func hello(ctx context.Context, cfg *PoolConfig, to membership.Member) context.C
 		nodeKey, printable(to.ID), nodeBootKey, to.Boot.String(), tokenKey, cfg.Token(), levelKey, strconv.Itoa(level.Current))
 }
 
-// callerLevel returns the level of the node that has opened a stream. Versions before 0.4.0 do not send it.
+// callerLevel returns the level of the node that has opened a stream, or 0 if that node sends none.
 func callerLevel(md metadata.MD) uint8 {
 	announced, err := strconv.ParseUint(single(md, levelKey), 10, 8)
 	if err != nil {
-		return level.Original
+		return 0
 	}
 	return uint8(announced)
 }
@@ -73,7 +73,7 @@ func identify(ctx context.Context, self membership.NodeID, boot membership.BootI
 	// Gossip turns away outdated nodes. But such a node may hear of this node from a member of the previous
 	// release, and may have the same protocol version.
 	if !level.Has(callerLevel(md), level.Minimum) {
-		return caller{}, status.Errorf(codes.FailedPrecondition, "the caller's version is too old for this node; upgrade it to %s first", level.Release(level.Minimum))
+		return caller{}, status.Errorf(codes.FailedPrecondition, "the caller's version is too old for this node; upgrade it to %s first", level.PreviousRelease)
 	}
 	if to := single(md, nodeKey); to != printable(self) {
 		return caller{}, status.Errorf(codes.FailedPrecondition, "%s: the call is for %s, but this address now belongs to %s", nodeKey, to, printable(self))

@@ -61,7 +61,7 @@ func TestHandshake(t *testing.T) {
 		{"the same version", greeting(), codes.OK, ""},
 		{"the next version", greeting(versionKey, strconv.Itoa(version+1)), codes.OK, ""},
 		{"version 0.1.0", greeting(versionKey, "4"), codes.FailedPrecondition, versionKey},
-		{"version 0.3.0", greeting(levelKey, ""), codes.FailedPrecondition, "upgrade it to 0.8.0 first"},
+		{"version 0.3.0", greeting(levelKey, ""), codes.FailedPrecondition, "upgrade it to 0.9.0 first"},
 		{"a level below the minimum", greeting(levelKey, strconv.Itoa(level.Minimum-1)), codes.FailedPrecondition, "too old"},
 		{"the next level", greeting(levelKey, strconv.Itoa(level.Current+1)), codes.OK, ""},
 		{"a far version", greeting(versionKey, strconv.Itoa(version+2)), codes.FailedPrecondition, versionKey},

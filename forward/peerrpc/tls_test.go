@@ -40,7 +40,6 @@ func TestTLS(t *testing.T) {
 			pool := NewPool(pc)
 			defer pool.Close()
 			m := ownerMember
-			m.TLS = tt.owner != nil
 			peer := pool.peer(m)
 			time.Sleep(time.Second)
 			v, err := check(t.Context(), peer, callOf(rule, "k", 1), within(time.Second))

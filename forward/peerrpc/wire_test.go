@@ -115,7 +115,7 @@ func TestHandshakeOnTheWire(t *testing.T) {
 	if want := (metadata.MD{
 		"ringlimit-peer-version": {"5"}, "ringlimit-from": {`"\u00e9"`}, "ringlimit-boot": {"12c"},
 		"ringlimit-node": {`"owner"`}, "ringlimit-node-boot": {"11"}, "ringlimit-token": {"secret"},
-		"ringlimit-level": {"11"},
+		"ringlimit-level": {"12"},
 	}); !maps.EqualFunc(said, want, func(a, b []string) bool { return reflect.DeepEqual(a, b) }) {
 		t.Errorf("a caller says %v, want %v", said, want)
 	}

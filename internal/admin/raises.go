@@ -81,7 +81,7 @@ func usedLimits(n *node.Node, name string) (used consequence.UsedLimits) {
 		case rule.Raise != nil:
 			used.OfEveryone.Limit = rule.Raise.Limit
 		default:
-			used.OfEveryone.OfStore = !n.HasOlderMembers() // they do not say which limits can be raised
+			used.OfEveryone.OfStore = true
 		}
 	}
 	return used

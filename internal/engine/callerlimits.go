@@ -52,7 +52,7 @@ func newCallerLimits(cfg *Config) *callerLimits {
 // compile is rules.CompileCallerLimit for the limits that this node accepts. It does not allocate if l was used
 // recently.
 func (c *callerLimits) compile(l limit.CallerLimit, key string) (*rules.CallerRule, error) {
-	if err := c.checkAvailable(l.Calendar); err != nil {
+	if err := c.checkAvailable(); err != nil {
 		return nil, err
 	}
 	l.Label = ""
@@ -118,13 +118,9 @@ func (c *callerLimits) needsRounding(l *limit.CallerLimit) bool {
 	return l.Starts == limit.StartsFirstRequest && isValid && c.byName[l.Name] >= exactWindows
 }
 
-func (c *callerLimits) checkAvailable(calendar limit.Calendar) error {
+func (c *callerLimits) checkAvailable() error {
 	if c.cfg.NoCallerLimits {
 		return &limit.InputError{Field: "limit", Problem: "is not accepted, because this node has caller_limits: false; remove it to use the node's rules"}
-	}
-	isWeekOrYear := calendar == limit.CalendarWeek || calendar == limit.CalendarYear
-	if isWeekOrYear && c.cfg.CheckWeeksAndYears != nil {
-		return c.cfg.CheckWeeksAndYears()
 	}
 	return nil
 }

@@ -4,10 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
@@ -50,7 +52,7 @@ func TestCallerLimitsHaveTheirOwnCounters(t *testing.T) {
 
 	_, counter, err := e.Inspect(t.Context(), limit.Request{Key: "k", Limit: loginLimit()})
 	name, _ := rules.DescribeCounter(counter)
-	if err != nil || name.Of.Kind != rules.CallerEntity || name.Rule != "login" || fmt.Sprint(name.Values) != "[k]" {
+	if err != nil || name.Of.Kind != rules.CallerEntity || name.Rule != "login" || !slices.Equal(name.Values, []string{keyname.Hide("k")}) {
 		t.Errorf("the counter is %+v: %v", name, err)
 	}
 }

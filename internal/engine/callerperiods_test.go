@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"errors"
 	"testing"
 
 	"github.com/ringlimit/ringlimit/limit"
@@ -29,19 +28,5 @@ func TestAnEntrysBillingDayAllocatesNothing(t *testing.T) {
 	allocations := testing.AllocsPerRun(10, func() { _ = e.match(e.rules(), &req, &m) })
 	if allocations != 0 || m.Winners[0].Rule.BillingDay != 17 {
 		t.Errorf("%v allocations for %+v", allocations, m.Winners[0].Rule.Spec)
-	}
-}
-
-func TestWeeksAndYearsWaitForTheUpgrade(t *testing.T) {
-	e := newEngine()
-	errOlder := errors.New("a member is too old")
-	for _, refusal := range []error{errOlder, nil, errOlder} {
-		e.cfg.CheckWeeksAndYears = func() error { return refusal }
-		for calendar, isNew := range map[limit.Calendar]bool{limit.CalendarMonth: false, limit.CalendarWeek: true, limit.CalendarYear: true} {
-			_, err := e.Check(t.Context(), limit.Request{Key: "ann", Limit: &limit.CallerLimit{Name: "quota", Limit: 5, Calendar: calendar}})
-			if errors.Is(err, errOlder) != (refusal != nil && isNew) {
-				t.Errorf("a %v, with the refusal %v: %v", calendar, refusal, err)
-			}
-		}
 	}
 }

@@ -90,7 +90,7 @@ func (e *Engine) Inspect(ctx context.Context, req limit.Request) (v limit.Verdic
 	if !countername.HasSpellings(req.Key) { // a hidden name is in the counters' names already
 		readableKey = ""
 	}
-	s.matches.Spell(e.cfg.Phase(), readableKey, countername.Hidden)
+	s.matches.Spell(readableKey, countername.Hidden)
 	if e.askLists(e.rules(), &req, &s.terms, &s.matches, &s.verdict[0]) {
 		return s.verdict[0], nil, nil
 	}

@@ -236,7 +236,6 @@ func (e *Engine) askCounters(ctx context.Context, s *scratch, winners []rules.Wi
 	case len(calls) == 0:
 	case refused:
 		err = e.cfg.Counters.ViewAll(ctx, calls, answers)
-	case e.isDeniedWhileConverting(ctx, terms, calls, answers):
 	default:
 		s.hold, err = e.decideAndHold(ctx, calls, answers)
 	}

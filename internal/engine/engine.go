@@ -20,7 +20,6 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -73,8 +72,6 @@ type Config struct {
 	Namer      *rules.Namer
 	NamerReady func() bool
 
-	// Phase returns under which names the cluster counts. If it is nil, counters have their legacy names.
-	Phase func() countername.Phase
 	// HidesKey reports whether the counter is known to have a hidden key. It may be nil.
 	HidesKey func(counter []byte) bool
 
@@ -92,8 +89,6 @@ type Config struct {
 
 	// NoCallerLimits refuses requests that have their own limit.
 	NoCallerLimits bool
-	// CheckWeeksAndYears returns an error if a member of the cluster does not know those calendar periods. It may be nil.
-	CheckWeeksAndYears func() error
 
 	Metrics Metrics
 	Tracer  trace.Tracer
@@ -128,9 +123,6 @@ func New(cfg Config) *Engine {
 	if cfg.Now == nil {
 		cfg.Now = func() int64 { return time.Now().UnixNano() }
 	}
-	if cfg.Phase == nil {
-		cfg.Phase = func() countername.Phase { return countername.LegacyOnly }
-	}
 	if cfg.HidesKey == nil {
 		cfg.HidesKey = func([]byte) bool { return false }
 	}
@@ -149,23 +141,6 @@ func New(cfg Config) *Engine {
 
 // rules returns the rules that apply now.
 func (e *Engine) rules() *rules.Set {
-	set := e.currentRules()
-	if e.cfg.Phase() == countername.LegacyOnly {
-		return set.WithLegacyQuotas()
-	}
-	return set
-}
-
-// listedRules is like rules, with the names under which lists have the counters.
-func (e *Engine) listedRules() *rules.Set {
-	set := e.currentRules()
-	if e.cfg.Phase().CountsLegacy() {
-		return set.WithLegacyQuotas()
-	}
-	return set
-}
-
-func (e *Engine) currentRules() *rules.Set {
 	set := e.cfg.Rules.Set()
 	if set.HasTemporaryOverrides() {
 		return set.At(e.now())

@@ -95,8 +95,8 @@ func (m *member) lookCall(claim *owner.Claim) owner.Call {
 	return call
 }
 
-// denyDistantTurn denies a turn that is not near, as an owner does for a call with a claim. Owners of 0.8.0 and
-// on_failure know no claims. Turns that running requests hold do not come closer with time, so they are no reason to wait.
+// denyDistantTurn denies a turn that is not near, as an owner does for a call with a claim. on_failure
+// knows no claims. Turns that running requests hold do not come closer with time, so they are no reason to wait.
 func (m *member) denyDistantTurn(v *limit.Verdict) {
 	if delaysRequests(m.Rule) && v.Allowed && v.InUse == 0 && v.Delay > algorithm.NearTurn {
 		*v = lateDenial(v, algorithm.NearTurn)

@@ -1,15 +1,10 @@
 package engine
 
 import (
-	"context"
-	"slices"
-
-	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/owner"
 )
 
 // isCredential reports whether the request's key must not be stored or shown.
@@ -29,7 +24,7 @@ func (e *Engine) spell(set *rules.Set, req *limit.Request, m *rules.Matches) {
 	} else if m.HasHiddenEntry() && !req.Readable { // the counters must not reveal what the rules hide
 		spelling = countername.Secret
 	}
-	m.Spell(e.cfg.Phase(), req.Key, spelling)
+	m.Spell(req.Key, spelling)
 }
 
 // SawCredential reports whether any request has had a credential as its key.
@@ -53,21 +48,4 @@ func (e *Engine) shownCounter(counter []byte, isSecret bool) []byte {
 		counter = countername.Spell(counter, countername.Hidden)
 	}
 	return countername.Unmarked(counter)
-}
-
-// isDeniedWhileConverting peeks at a request's counters while they are copied to their new names, and reports whether
-// the verdicts deny it. Such a request must take nothing, because giving it back could undo a part of a copy.
-func (e *Engine) isDeniedWhileConverting(ctx context.Context, terms *Terms, calls []owner.Call, verdicts []limit.Verdict) bool {
-	if e.cfg.Phase() != countername.Converting || terms.Mode != algorithm.Take || !terms.obeysBlocks() {
-		return false
-	}
-	peeks := slices.Clone(calls)
-	for i := range peeks {
-		viewOnly(&peeks[i].Charge)
-		peeks[i].Mode = algorithm.Peek
-	}
-	if e.cfg.Counters.DecideAll(ctx, peeks, verdicts) != nil {
-		return false
-	}
-	return slices.ContainsFunc(verdicts, func(v limit.Verdict) bool { return !v.Allowed && !v.Rule.Shadow })
 }

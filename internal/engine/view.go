@@ -5,14 +5,13 @@ import "github.com/ringlimit/ringlimit/internal/usage"
 // ViewConfig returns the part of a view's configuration that makes it see the rules and counters that checks see.
 func (e *Engine) ViewConfig() usage.Config {
 	return usage.Config{
-		Rules:       e.listedRules,
+		Rules:       e.rules,
 		NewMatches:  e.newMatches,
 		Counters:    e.cfg.Counters,
 		Now:         e.now,
 		Failed:      e.failed,
 		Namer:       e.cfg.Namer,
 		NamerReady:  e.cfg.NamerReady,
-		Phase:       e.cfg.Phase,
 		RegionShare: e.cfg.RegionShare,
 		Privacy:     e.cfg.Privacy,
 

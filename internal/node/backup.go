@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/backup"
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/node/backups"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -22,7 +21,7 @@ func (n *Node) Backups() *backups.Backups {
 	return &backups.Backups{
 		Settings: backups.Settings{
 			DataDir: n.cfg.DataDir, Names: n.cfg.Names, IgnorePathCase: n.cfg.IgnorePathCase, IPv6Prefix: n.ipv6Prefix(),
-			LegacySpelling: n.legacySpelling(), IsPublic: n.hiding.IsPublic,
+			Rename: n.renamer().Rename,
 		},
 		Rules:    n.rules,
 		Book:     n.Book,
@@ -40,8 +39,6 @@ func (h backupHost) Serving() error            { return h.node.whyNotServing() }
 func (h backupHost) Now() int64                { return h.node.clock.Now() }
 func (h backupHost) Patience() time.Duration   { return h.node.driver.Patience() }
 func (h backupHost) CountRuleChange(err error) { h.node.metrics.RuleChange(err) }
-
-func (h backupHost) CounterPhase() countername.Phase { return h.node.counterPhase() }
 
 // backupCounters implements backups.Counters.
 type backupCounters struct{ node *Node }

@@ -10,7 +10,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/membership/level"
 )
 
 func applyText(t *testing.T, n *Node, format string, args ...any) {
@@ -123,49 +122,6 @@ func inCode(name string) (all []limit.Request) {
 		all = append(all, limit.Request{Key: "ann", Limit: &l}, limit.Request{Key: "ip:192.0.2.1", Limit: &l}, limit.Request{Key: apiKeyPrefix + "ann", Secret: true, Limit: &l})
 	}
 	return all
-}
-
-func TestUpgradeKeepsTheUsageOfLimitsInCode(t *testing.T) {
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		s := newKeySite(t, 3, level.Minimum)
-		defer s.stop()
-		usedUp, idle := inCode("busy"), inCode("idle")
-		s.wantLeft(3, usedUp...)
-		for _, req := range idle {
-			check(t, s.nodes[0], req)
-		}
-		oldBackup := s.backup()
-		wantListed := func() {
-			t.Helper()
-			found, err := s.nodes[0].FindCustomer(t.Context(), status.Subject{Kind: status.KeySubject, Name: "ann"}, limit.Request{})
-			used := int64(0)
-			for _, l := range found.Limits {
-				used += l.Used
-			}
-			if exported := s.exportedClients(); err != nil || used != 4*(3+1) || len(exported) != len(usedUp)+len(idle) {
-				t.Fatalf("in phase %d, a lookup finds %d units (%v), and the export has %q", s.nodes[0].counterPhase(), used, err, exported)
-			}
-		}
-
-		for i := range s.nodes {
-			s.upgrade(i)
-			s.wantLeft(0, usedUp...)
-		}
-		for end := time.Now().Add(2 * conversionDelay); time.Now().Before(end); time.Sleep(700 * time.Millisecond) {
-			s.wantLeft(0, usedUp...)
-			wantListed()
-		}
-		s.wantNoKeyStored()
-		s.wantLeft(2, idle...)
-		s.wantLeft(3, limit.Request{Key: "ann", Limit: &limit.CallerLimit{Name: "busy0", Limit: 3, Window: time.Hour}})
-
-		fresh := newKeySite(t, 1, level.Current)
-		defer fresh.stop()
-		fresh.restore(oldBackup)
-		fresh.wantLeft(0, usedUp...)
-		fresh.wantLeft(2, idle...)
-	})
 }
 
 func TestUsageShowsEachPeriodOfOneName(t *testing.T) {

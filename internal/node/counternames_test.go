@@ -11,37 +11,29 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/membership/level"
 )
 
-const (
-	apiKeyPrefix    = "sk_live_"
-	conversionDelay = 30 * time.Second
-)
+const apiKeyPrefix = "sk_live_"
 
 // keySite is a site with data directories and one log.
 type keySite struct {
 	*site
-	dir   string
-	log   logged
-	level uint8 // of the nodes that start next
+	dir string
+	log logged
 }
 
-// newKeySite starts a cluster. If the level is level.Minimum, it counts as version 0.8.0 does.
-func newKeySite(t *testing.T, size int, announced uint8, changes ...func(i int, cfg *Config)) *keySite {
-	s := &keySite{dir: t.TempDir(), level: announced}
+func newKeySite(t *testing.T, size int, changes ...func(i int, cfg *Config)) *keySite {
+	s := &keySite{dir: t.TempDir()}
 	s.site = newSite(t, "keys", size, rules.PlainNames, backupRules, func(i int, cfg *Config) {
 		cfg.DataDir = filepath.Join(s.dir, fmt.Sprint(i))
 		if err := os.MkdirAll(cfg.DataDir, 0o700); err != nil {
 			t.Fatal(err)
 		}
-		cfg.Level = s.level
 		cfg.Logger, cfg.LogRefusals, cfg.LogClients, cfg.LogQuotas = s.log.logger(), true, true, 80
 		cfg.Join = []string{host(0) + ":7703", host(1) + ":7703"}[:min(size, 2)]
 		for _, change := range changes {
@@ -49,13 +41,6 @@ func newKeySite(t *testing.T, size int, announced uint8, changes ...func(i int, 
 		}
 	})
 	return s
-}
-
-func (s *keySite) upgrade(i int) {
-	stop(s.t, s.nodes[i])
-	s.level = level.Current
-	s.nodes[i] = start(s.t, s.config(i))
-	settle(s.t, s.nodes...)
 }
 
 // apiKeys returns requests with API keys in all tiers that have a long quota or a block.
@@ -110,7 +95,7 @@ func (s *keySite) wantNoKeyStored() {
 func TestNewClusterNeverStoresOrShowsACredential(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
-		s := newKeySite(t, 3, level.Current)
+		s := newKeySite(t, 3)
 		defer s.stop()
 		keys := apiKeys("new")
 		s.wantLeft(3, keys...)
@@ -131,7 +116,7 @@ func TestNewClusterNeverStoresOrShowsACredential(t *testing.T) {
 func TestAKeyHasOneCounterWithAndWithoutSecret(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
-		s := newKeySite(t, 3, level.Current)
+		s := newKeySite(t, 3)
 		defer s.stop()
 		secret := secretKey(apiKeyPrefix + "0123456789")
 		unmarked := limit.Request{Key: secret.Key}
@@ -159,143 +144,5 @@ func TestAKeyHasOneCounterWithAndWithoutSecret(t *testing.T) {
 		time.Sleep(2 * status.Step)
 		s.wantNoKeyShown()
 		s.wantNoKeyStored()
-	})
-}
-
-func TestUpgradeConvertsTheCounters(t *testing.T) {
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		s := newKeySite(t, 3, level.Minimum)
-		defer s.stop()
-		usedUp, ann := apiKeys("busy"), limit.Request{Key: "ann"}
-		idle := slices.DeleteFunc(apiKeys("idle"), func(req limit.Request) bool { return req.Tier == "login" }) // its window is short
-		s.wantLeft(3, usedUp...)
-		for _, req := range append(idle, ann) {
-			check(t, s.nodes[0], req)
-		}
-		oldBackup := s.backup()
-		if !bytes.Contains(oldBackup, []byte(apiKeyPrefix)) {
-			t.Fatal("the cluster does not count under legacy names")
-		}
-
-		s.upgrade(0)
-		s.upgrade(1)
-		time.Sleep(2 * conversionDelay)
-		if phase := s.nodes[0].counterPhase(); phase != countername.LegacyOnly {
-			t.Fatalf("beside an older node, the phase is %d", phase)
-		}
-		s.wantNoKeyShown()
-
-		s.upgrade(2)
-		for end := time.Now().Add(2 * conversionDelay); time.Now().Before(end); time.Sleep(300 * time.Millisecond) {
-			s.wantLeft(0, usedUp...)
-		}
-		s.wantNoKeyShown()
-		s.wantNoKeyStored()
-		s.wantLeft(2, append(idle, ann)...)
-		if exported := s.exportedClients(); !slices.Contains(exported, "ann") || len(exported) != len(usedUp)+len(idle)+1 {
-			t.Errorf("the export has %q", exported)
-		}
-
-		fresh := newKeySite(t, 1, level.Current)
-		defer fresh.stop()
-		fresh.restore(oldBackup)
-		fresh.wantNoKeyStored()
-		fresh.wantLeft(0, usedUp...)
-		fresh.wantLeft(2, idle...)
-	})
-}
-
-// Node 0 leads the conversion, and leaves in the middle of it.
-func TestConversionOutlastsItsLeader(t *testing.T) {
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		s := newKeySite(t, 3, level.Minimum)
-		defer s.stop()
-		keys := apiKeys("old")
-		s.wantLeft(3, keys...)
-		for i := range s.nodes {
-			s.upgrade(i)
-		}
-		for end := time.Now().Add(2 * conversionDelay); s.nodes[1].counterPhase() == countername.LegacyOnly; time.Sleep(100 * time.Millisecond) {
-			if time.Now().After(end) {
-				t.Fatalf("the conversion does not begin:\n%s", &s.log.text)
-			}
-		}
-		leader := s.nodes[0]
-		s.nodes = s.nodes[1:]
-		stop(t, leader)
-		s.wantLeft(0, keys...)
-
-		s.nodes = append(s.nodes, start(t, s.config(0)))
-		time.Sleep(2 * conversionDelay)
-		s.wantLeft(0, keys...)
-		s.wantNoKeyStored()
-	})
-}
-
-func TestOlderNodeJoinsAConvertedCluster(t *testing.T) {
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		s := newKeySite(t, 2, level.Current)
-		defer s.stop()
-		before, during := append(apiKeys("before"), limit.Request{Key: "ann"}), apiKeys("during")
-		s.wantLeft(3, before...)
-
-		s.level = level.Minimum
-		s.nodes = append(s.nodes, start(t, s.config(2)))
-		settle(t, s.nodes...)
-		s.wantLeft(0, before...)
-		s.wantLeft(3, during...)
-		time.Sleep(5 * time.Second)
-
-		s.upgrade(2)
-		time.Sleep(2 * conversionDelay)
-		s.wantLeft(0, slices.Concat(before, during)...)
-		s.wantNoKeyStored()
-	})
-}
-
-func TestRecordedDataIsConvertedWhole(t *testing.T) {
-	t.Parallel()
-	withEachRecording(t, func(t *testing.T, r recording, cfg Config) {
-		r.copyDataTo(t, cfg.DataDir)
-		n := start(t, cfg)
-		defer stop(t, n)
-		time.Sleep(2 * conversionDelay)
-		if n.counterPhase() != countername.Converted || n.table.HasOutdated() {
-			t.Fatalf("the phase is %d, and outdated counters remain: %t", n.counterPhase(), n.table.HasOutdated())
-		}
-		r.expectEverything(t, n)
-	})
-}
-
-// A new instance has begun a cluster of its own, and then finds the instances of the previous release.
-func TestConvertedClusterMeetsAnOlderCluster(t *testing.T) {
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		started := 0
-		s := twoClusters(t, parseRules(t, hashedRules), 1, func(cfg *Config) {
-			if started++; started > 1 {
-				cfg.Level = level.Minimum
-			}
-		})
-		phases := []countername.Phase{s.smaller[0].counterPhase(), s.larger[0].counterPhase()}
-		if !slices.Equal(phases, []countername.Phase{countername.Converted, countername.LegacyOnly}) {
-			t.Fatalf("the phases are %v", phases)
-		}
-		requests := []limit.Request{{Key: "sk_new", Secret: true}, {Key: "ann"}, {Key: "sk_old", Secret: true}}
-		for i, n := range []*Node{s.smaller[0], s.smaller[0], s.larger[0]} {
-			check(t, n, requests[i])
-		}
-		nodes := s.meet(t)
-		defer stop(t, nodes...)
-		for _, req := range requests {
-			for i, n := range nodes {
-				if v := check(t, n, req); v.Remaining != v.Limit-2-int64(i) || v.Source == limit.SourceFallback {
-					t.Errorf("%s gets %+v at %s", req.Key, v, n.Name())
-				}
-			}
-		}
 	})
 }

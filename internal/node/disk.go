@@ -26,6 +26,7 @@ func (n *Node) openDisk() {
 		Partitions: n.params.Partitions,
 		Partition:  n.nobody.Partition, // the same in every ring
 		Place:      n.place,
+		Rename:     n.renamer().Rename,
 		Keep:       n.driver.Keep,
 		Now:        n.clock.Now,
 		Observer:   n.metrics,
@@ -47,7 +48,6 @@ func (n *Node) loadDisk(ctx context.Context) {
 	}
 	if n.disk != nil {
 		n.disk.Load(ctx)
-		n.convertFallback(false)
 		<-n.disk.Started() // Run has its own goroutine; wait until it has started
 	}
 }

@@ -2,9 +2,7 @@ package node
 
 import (
 	"context"
-	"net/http"
 
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/engine"
@@ -28,7 +26,6 @@ func (n *Node) newEngine(cluster *merging.Cluster) *engine.Engine {
 		Keeper:      n.holds.Envoy,
 		Namer:       n.namer,
 		NamerReady:  cluster.HasNamingKey,
-		Phase:       n.counterPhase,
 		HidesKey:    n.hidesKey,
 		RegionShare: n.regions.Part,
 		Open:        &n.openRequests,
@@ -39,21 +36,8 @@ func (n *Node) newEngine(cluster *merging.Cluster) *engine.Engine {
 		Aliases:     &n.aliases,
 		Privacy:     usage.Privacy{Names: n.cfg.Names, Hide: n.showValue, LogClients: n.cfg.LogClients},
 
-		NoCallerLimits:     n.cfg.NoCallerLimits,
-		CheckWeeksAndYears: n.checkWeeksAndYears,
+		NoCallerLimits: n.cfg.NoCallerLimits,
 	})
-}
-
-// HasOlderMembers reports whether any member runs the previous release.
-func (n *Node) HasOlderMembers() bool { return n.older.present.Load() }
-
-// checkWeeksAndYears keeps the counters of those periods out of a cluster in which some members could not read them. The
-// error ends with the upgrade, so callers treat it as an outage, and not as their own mistake.
-func (n *Node) checkWeeksAndYears() error {
-	if !n.older.present.Load() {
-		return nil
-	}
-	return front.NewProblem(http.StatusServiceUnavailable, "", "a node is too old for a limit per week or year; upgrade all nodes first")
 }
 
 // newView connects a view of the usage to a node that has its engine.

@@ -1,9 +1,7 @@
 package node
 
 import (
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -11,7 +9,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
-	"github.com/ringlimit/ringlimit/membership/level"
 )
 
 const domainsWithKeys = `
@@ -62,39 +59,5 @@ func TestNewClusterStoresNoKeyOfADomain(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.wantDescriptorLeft("edge", "sk_paying", 5)
-	})
-}
-
-func TestUpgradeHidesTheKeysOfDomains(t *testing.T) {
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		s := newSite(t, "a", 3, rules.PlainNames, domainsWithKeys, inDirectories(t), asPreviousRelease)
-		defer s.stop()
-		s.editDomain()
-		s.wantDescriptorLeft("edge", "sk_paying", 5)
-		old := s.backup()
-		for i := range s.nodes {
-			stop(t, s.nodes[i])
-			cfg := s.config(i)
-			cfg.Level = level.Current
-			cfg.Join = []string{s.config((i + 1) % 3).Gossip}
-			s.nodes[i] = start(t, cfg)
-			settle(t, s.nodes...)
-		}
-		time.Sleep(3 * conversionDelay)
-		s.wantDescriptorLeft("edge", "sk_paying", 0)
-		s.wantDescriptorLeft("edited", "sk_paying", 7) // the rule file is not applied again
-		s.wantNoKeys()
-		for _, n := range s.nodes {
-			if state, _ := n.RulesFile(); state != live.FileApplied || n.RulesSummary() != s.nodes[0].RulesSummary() {
-				t.Errorf("%s has %v, and its rule file is %s", n.Name(), n.RulesSummary(), state)
-			}
-		}
-		if restored := s.restore(old); len(restored.Changes) > 0 {
-			t.Errorf("the backup from before the upgrade changes %v", restored.Changes)
-		}
-		if strings.Contains(string(s.backup()), "sk_") {
-			t.Error("a new backup has a key")
-		}
 	})
 }

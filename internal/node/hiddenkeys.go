@@ -28,19 +28,11 @@ func (n *Node) ExpectCredentials() {
 	}
 }
 
-// fullSize returns how many members the settings lead one to expect.
-func (c *Config) fullSize() int {
-	if c.Expect != 0 || c.elastic() {
-		return c.Expect
-	}
-	return len(c.Join)
-}
+// countsCredentials reports whether a key of which nothing else is known may be a credential.
+func (n *Node) countsCredentials() bool { return n.cfg.KeysAreCredentials() || n.SawCredential() }
 
-// mayBePart reports whether a cluster that the node begins may be joined by the nodes of an older cluster. That happens
-// to an elastic cluster, and to a node that the others join, and that forgets them when it restarts.
-func (c *Config) mayBePart() bool {
-	if len(c.Join) > 0 {
-		return c.elastic()
-	}
-	return c.DataDir == "" && len(c.Secrets) > 0 && !c.NoPorts
+// hidesKey reports whether this node has a counter, or its replica, under a name that does not show the key.
+func (n *Node) hidesKey(counter []byte) bool {
+	id, partition := n.cluster.Locate(counter)
+	return n.table.HidesKey(partition, id)
 }

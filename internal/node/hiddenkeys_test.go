@@ -14,7 +14,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/membership/level"
 )
 
 const rulesWithKeys = `
@@ -92,8 +91,6 @@ func inDirectories(t *testing.T) func(int, *Config) {
 	return func(i int, cfg *Config) { cfg.DataDir = dirs[i] }
 }
 
-func asPreviousRelease(_ int, cfg *Config) { cfg.Level = level.Minimum }
-
 func TestNewClusterStoresNoKeys(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
@@ -103,51 +100,6 @@ func TestNewClusterStoresNoKeys(t *testing.T) {
 		s.wantEntriesApply()
 		s.wantNoKeys()
 		s.wantLeft(3, limit.Request{Key: keyname.Hide("sk_in_file")}, secretKey(keyname.Hide("sk_raised"))) // a name is no key
-	})
-}
-
-func TestUpgradeHidesTheKeysOfEntries(t *testing.T) {
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		s := newSite(t, "a", 3, rules.PlainNames, rulesWithKeys, inDirectories(t), asPreviousRelease)
-		defer s.stop()
-		s.nameKeys()
-		old := s.backup()
-		for i := range s.nodes {
-			time.Sleep(time.Minute)
-			if !strings.Contains(string(s.nodes[0].LimitsJSON()), "sk_banned") {
-				t.Fatal("the keys are hidden from a node that cannot apply hidden names")
-			}
-			stop(t, s.nodes[i])
-			cfg := s.config(i)
-			cfg.Level = level.Current
-			cfg.Join = []string{s.config((i + 1) % 3).Gossip}
-			s.nodes[i] = start(t, cfg)
-			settle(t, s.nodes...)
-			s.wantEntriesApply()
-		}
-		for range 100 { // until long after the conversion, which must not apply the rule file again
-			time.Sleep(time.Second)
-			s.wantEntriesApply()
-		}
-		s.wantNoKeys()
-		for _, n := range s.nodes {
-			if state, _ := n.RulesFile(); state != live.FileApplied || n.RulesSummary() != s.nodes[0].RulesSummary() {
-				t.Errorf("%s has %v, and its rule file is %s", n.Name(), n.RulesSummary(), state)
-			}
-		}
-		if restored := s.restore(old); len(restored.Changes) > 0 {
-			t.Errorf("the backup from before the upgrade changes %v", restored.Changes)
-		}
-
-		fresh := newSite(t, "b", 1, rules.PlainNames, rulesWithKeys, inDirectories(t))
-		defer fresh.stop()
-		fresh.restore(old)
-		if _, err := fresh.nodes[0].DeleteClient("sk_edited", live.Precondition{}); err != nil { // a restore deletes nothing
-			t.Fatal(err)
-		}
-		fresh.wantEntriesApply()
-		fresh.wantNoKeys()
 	})
 }
 
@@ -165,23 +117,6 @@ func TestHiddenEntriesSurviveTheWayToHashedNames(t *testing.T) {
 			time.Sleep(2 * time.Minute)
 			s.wantEntriesApply()
 			s.wantNoKeys()
-		}
-	})
-}
-
-func TestOlderNodeThatJoinsLateGetsNoEntryThatItWouldIgnore(t *testing.T) {
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		s := newSite(t, "a", 1, rules.PlainNames, rulesWithKeys)
-		defer s.stop()
-		time.Sleep(2 * conversionDelay)
-		cfg := s.config(1)
-		asPreviousRelease(1, &cfg)
-		s.nodes = append(s.nodes, start(t, cfg))
-		settle(t, s.nodes...)
-		_, err := s.nodes[0].PutClient("sk_upgraded", []byte(`{"tier":"paid"}`), live.Precondition{})
-		if err == nil || !strings.Contains(err.Error(), "upgrade that node first") {
-			t.Errorf("the error is %v", err)
 		}
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/node/joining"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 )
@@ -41,6 +42,8 @@ func (h joinHost) LoadDisk(ctx context.Context)        { h.node.loadDisk(ctx) }
 func (h joinHost) List() *bootstrap.List               { return h.node.files.List() }
 func (h joinHost) StayingMembers() []membership.Member { return h.node.stayingMembers() }
 func (h joinHost) BeginsWithout(missing []string)      { h.node.losses.beginWithout(missing) }
+func (h joinHost) AwaitsConversion() bool              { return h.node.awaitsConversion() }
+func (h joinHost) AskForBothNames()                    { h.node.recordCounterNames(live.BothNames) }
 func (h joinHost) ProgressChanged()                    { h.node.sharers.Update() }
 
 func (h joinHost) FetchRules(ctx context.Context) error {
@@ -52,6 +55,10 @@ func (h joinHost) FetchRules(ctx context.Context) error {
 		n.rules.Begin(ctx)
 		n.applyRulesAlone()
 	})
+	if n.awaitsConversion() {
+		return joining.ErrUnconverted
+	}
+	n.recordCounterNames(live.CurrentNames)
 	n.cluster.LearnBirth() // the record comes with the rules
 	n.regions.Meet(ctx)
 	return nil

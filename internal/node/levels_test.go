@@ -121,17 +121,17 @@ func TestBillingDaysWorkBesideAHigherLevel(t *testing.T) {
 	})
 }
 
-// asOutdated makes a node announce the level of 0.7.0, and accept every level from there on, as that version does.
+// asOutdated makes a node announce the level of 0.8.0, and accept every level from there on, as that version does.
 func asOutdated(cfg Config) Config {
 	tune := cfg.TuneGossip
 	cfg.TuneGossip = func(g *gossip.Config) {
 		tune(g)
-		g.Self.Level, g.MinLevel = level.SlidingWindows, level.SlidingWindows
+		g.Self.Level, g.MinLevel = level.Minimum-1, level.Minimum-1
 	}
 	return cfg
 }
 
-const upgradeAdvice = "upgrade through 0.8.0, or stop all nodes"
+const upgradeAdvice = "upgrade through 0.9.0, or stop all nodes"
 
 func expectAdvice(t *testing.T, n *Node, log *logged, outdated string) {
 	t.Helper()

@@ -1,18 +1,15 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/transferrpc"
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/membership"
-	"github.com/ringlimit/ringlimit/membership/level"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/listing"
 )
@@ -29,15 +26,7 @@ func (n *Node) AllUsage(ctx context.Context, filter status.CounterFilter, visit 
 
 // PreviousUsage is like [Node.AllUsage] for the totals of the previous calendar period.
 func (n *Node) PreviousUsage(ctx context.Context, filter status.CounterFilter, visit func(totals []status.Total, done float64) error) error {
-	var missing error
-	if n.older.present.Load() {
-		missing = &status.IncompleteError{Reason: "a node runs a version before " + level.Release(level.PreviousPeriods) + ", which keeps no totals"}
-	}
-	if missing != nil && !filter.Partial {
-		return missing
-	}
-	err := n.export(filter.Partial, func(list usage.Lister) error { return n.ListTotals(ctx, list, filter, visit) })
-	return cmp.Or(err, missing)
+	return n.export(filter.Partial, func(list usage.Lister) error { return n.ListTotals(ctx, list, filter, visit) })
 }
 
 // export calls read with a complete or a partial listing.
@@ -77,11 +66,6 @@ func (n *Node) ownPage(seed owner.Seed, partition int, from owner.Cursor) (owner
 	page, err := n.driver.List(partition, from)
 	if before != seed || n.place.Seed() != seed {
 		return owner.Page{}, n.driver.NotMine()
-	}
-	if n.older.present.Load() { // that member may be the one who asks
-		for i := range page.Entries {
-			page.Entries[i].Name = countername.Identity(nil, page.Entries[i].Name)
-		}
 	}
 	return page, err
 }

@@ -8,7 +8,6 @@ import (
 // membersChanged tells all parts who is in the cluster. Connections are closed last, when the router
 // does not use them any more.
 func (n *Node) membersChanged(v membership.View) {
-	n.older.note(v.Members, n.clock.Now())
 	n.sharers.Update()
 	n.losses.SawMembers(v.Members)
 	n.recorder.Members(n.id(), v) // while the driver still knows whether a missing member was draining
@@ -24,7 +23,11 @@ func (n *Node) membersChanged(v membership.View) {
 
 // publish is called by the driver, under its lock and so in order.
 func (n *Node) publish(all *ring.Ring) {
-	n.cluster.Publish(all)
+	if n.awaitsConversion() {
+		n.cluster.Publish(n.nobody)
+	} else {
+		n.cluster.Publish(all)
+	}
 	n.openRequests.WakeAll()
 	n.planMemory(all)
 }

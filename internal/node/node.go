@@ -90,8 +90,7 @@ type Node struct {
 	history       *history.Log
 	historyKeeper *history.Keeper
 
-	older        olderMembers
-	converter    converter
+	hadOldNames  bool // only announceRules uses it
 	namesWarning logonce.Condition
 	fleetAdvice  logonce.Once
 

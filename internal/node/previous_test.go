@@ -1,7 +1,6 @@
 package node
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -17,7 +16,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/membership/level"
 )
 
 // Virtual time begins with the year 2000.
@@ -193,7 +191,7 @@ func TestThePreviousPeriodEqualsTheLedger(t *testing.T) {
 func TestAPeriodEndsWhileNoNodeRuns(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
-		s := newKeySite(t, 1, level.Current)
+		s := newKeySite(t, 1)
 		check(t, s.nodes[0], limit.Request{Key: "ann", Cost: 2})
 		saved := s.backup()
 		s.stop()
@@ -208,32 +206,6 @@ func TestAPeriodEndsWhileNoNodeRuns(t *testing.T) {
 			if totals := januarysTotals(t, n); !maps.Equal(totals, map[string]int64{"quota " + keyname.Hide("ann"): 2}) {
 				t.Errorf("the totals are %v", totals)
 			}
-		}
-	})
-}
-
-func TestTotalsOutlastTheConversion(t *testing.T) {
-	longtest.Skip(t)
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		time.Sleep(time.Until(endOfJanuary) - 30*time.Second)
-		s := newKeySite(t, 2, level.Minimum)
-		defer s.stop()
-		idle, busy := secretKey(apiKeyPrefix+"idle"), secretKey(apiKeyPrefix+"busy")
-		s.wantLeft(3, idle, busy)
-		s.upgrade(0)
-		err := s.nodes[0].PreviousUsage(t.Context(), status.CounterFilter{}, nil)
-		if _, isIncomplete := errors.AsType[*status.IncompleteError](err); !isIncomplete {
-			t.Errorf("beside an older node, the export ends with %v", err)
-		}
-		s.upgrade(1)
-		time.Sleep(time.Until(endOfJanuary))
-		check(t, s.nodes[0], busy)
-		time.Sleep(2 * conversionDelay)
-		s.wantNoKeyStored()
-		want := map[string]int64{"quota " + keyname.Hide(idle.Key): 3, "quota " + keyname.Hide(busy.Key): 3}
-		if totals := januarysTotals(t, s.nodes[1]); !maps.Equal(totals, want) {
-			t.Errorf("the totals are %v, want %v", totals, want)
 		}
 	})
 }

@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,18 +12,19 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/node/backups"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/membership/level"
 	"github.com/ringlimit/ringlimit/ring"
 )
 
 // A recording is the data that a release has written for the script testdata/released/record. The script shows where
 // the expected counts come from.
 type recording struct {
-	version      string
-	level        uint8
+	name         string
+	minor        int // of the release's version
+	names        rules.Names
 	shortlyAfter time.Time
 	rulesETag    string // as the script prints it
 }
@@ -30,7 +32,7 @@ type recording struct {
 // tiers returns the tiers that have one rule each, with a limit of 30.
 func (r recording) tiers() []string {
 	tiers := []string{"log", "counter", "bucket", "leaky", "fixed", "first"}
-	if level.Has(r.level, level.SlidingWindows) {
+	if r.minor >= 7 {
 		tiers = append(tiers, "window")
 	}
 	return tiers
@@ -38,7 +40,7 @@ func (r recording) tiers() []string {
 
 // raisesForEveryone returns how many such raises the script has made.
 func (r recording) raisesForEveryone() int {
-	if level.Has(r.level, level.RaisesForEveryone) {
+	if r.minor >= 8 {
 		return 1
 	}
 	return 0
@@ -47,20 +49,22 @@ func (r recording) raisesForEveryone() int {
 // withEachRecording calls test with the configuration of a node that has no rules and an empty data directory.
 func withEachRecording(t *testing.T, test func(t *testing.T, r recording, cfg Config)) {
 	for _, r := range []recording{
-		{"0.4.0", level.Accounts, time.Date(2026, 12, 31, 4, 0, 0, 0, time.UTC), `"1258399075-018c384b4aa08baf"`},
-		{"0.5.0", level.ResetMarks, time.Date(2027, 1, 1, 13, 0, 0, 0, time.UTC), `"1263238110-2f0eda15c0421dde"`},
-		{"0.6.0", level.ExactWindows, time.Date(2027, 1, 4, 4, 0, 0, 0, time.UTC), `"1272321346-ba8fe0188b83a6ea"`},
-		{"0.7.0", level.SlidingWindows, time.Date(2027, 1, 4, 19, 0, 0, 0, time.UTC), `"1274461992-3a2a462abe514b10"`},
-		{"0.8.0", level.RaisesForEveryone, time.Date(2027, 1, 6, 6, 0, 0, 0, time.UTC), `"1279546115-4483918459cdbcd3"`},
+		{"0.4.0", 4, rules.PlainNames, time.Date(2026, 12, 31, 4, 0, 0, 0, time.UTC), `"1258399075-018c384b4aa08baf"`},
+		{"0.5.0", 5, rules.PlainNames, time.Date(2027, 1, 1, 13, 0, 0, 0, time.UTC), `"1263238110-2f0eda15c0421dde"`},
+		{"0.6.0", 6, rules.HashedNames, time.Date(2027, 1, 4, 4, 0, 0, 0, time.UTC), `"1272321346-ba8fe0188b83a6ea"`},
+		{"0.7.0", 7, rules.HashedNames, time.Date(2027, 1, 4, 19, 0, 0, 0, time.UTC), `"1274461992-3a2a462abe514b10"`},
+		{"0.8.0", 8, rules.HashedNames, time.Date(2027, 1, 6, 6, 0, 0, 0, time.UTC), `"1279546115-4483918459cdbcd3"`},
+		{"0.8.0-plain", 8, rules.PlainNames, time.Date(2027, 1, 10, 3, 0, 0, 0, time.UTC), `"1292861350-2b2e42837ddfec19"`},
+		{"0.9.0", 9, rules.PlainNames, time.Date(2027, 1, 10, 3, 0, 0, 0, time.UTC), `"1292859512-f6025de5d69adbe5"`},
 	} {
-		t.Run(r.version, func(t *testing.T) {
+		t.Run(r.name, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
 				time.Sleep(time.Until(r.shortlyAfter))
 				cfg := newMemoryWithRing(ring.Defaults()).config(t, 0, new(rules.Set))
 				removeSecret(&cfg)
-				if level.Has(r.level, level.HashedEntries) {
+				cfg.Names = r.names
+				if r.minor >= 6 {
 					cfg.Secrets = [][]byte{[]byte("a secret of the cluster, for the test data")}
-					cfg.Names = rules.HashedNames
 				}
 				cfg.DataDir = t.TempDir()
 				test(t, r, cfg)
@@ -69,7 +73,7 @@ func withEachRecording(t *testing.T, test func(t *testing.T, r recording, cfg Co
 	}
 }
 
-func (r recording) path() string { return filepath.Join("testdata", "released", r.version) }
+func (r recording) path() string { return filepath.Join("testdata", "released", r.name) }
 
 func (r recording) read(t *testing.T, suffix string) []byte {
 	t.Helper()
@@ -112,19 +116,19 @@ func (r recording) expectEverything(t *testing.T, n *Node) {
 			t.Errorf("%s has %d units until %v, want %d until the 17th", key, v.Remaining, renewal, remaining)
 		}
 	}
-	if level.Has(r.level, level.TemporaryOverrides) {
+	if r.minor >= 5 {
 		v := check(t, n, limit.Request{Key: "raised"})
 		if v.Remaining != 45 || v.Rule.Durability != limit.DurabilityAsync {
 			t.Errorf("raised had used 4 of its temporary limit of 50 under an async rule, but gets %+v", v)
 		}
 	}
-	if level.Has(r.level, level.Raises) {
+	if r.minor >= 6 {
 		r.expectAdditionsOf060(t, n)
 	}
-	if level.Has(r.level, level.SlidingWindows) {
+	if r.minor >= 7 {
 		expectAdditionsOf070(t, n)
 	}
-	if level.Has(r.level, level.RaisesForEveryone) {
+	if r.minor >= 8 {
 		expectAdditionsOf080(t, n)
 	}
 	for key, allowed := range map[string]bool{"guesser": false, "mallory": false, "b1001": false, "b7": true, "pardoned": true} {
@@ -138,7 +142,7 @@ func (r recording) expectEverything(t *testing.T, n *Node) {
 // expectAdditionsOf060 fails unless the node has the raises and the kinds of counters that version 0.6.0 has added.
 func (r recording) expectAdditionsOf060(t *testing.T, n *Node) {
 	t.Helper()
-	sms := limit.CallerLimit{Name: "sms", Algorithm: limit.SlidingWindowCounter, Exact: true, Limit: 10, Window: 300 * 24 * time.Hour}
+	sms := limit.CallerLimit{Name: "sms", Algorithm: limit.SlidingWindow, Limit: 10, Window: 300 * 24 * time.Hour}
 	for _, c := range []struct {
 		req       limit.Request
 		remaining int64
@@ -213,10 +217,10 @@ func TestRecordedDataOpensWhole(t *testing.T) {
 		n := start(t, cfg)
 		defer stop(t, n)
 		r.expectEverything(t, n)
-		if level.Has(r.level, level.Raises) {
+		if r.minor >= 6 {
 			r.expectHistory(t, n)
 		}
-		if !level.Has(r.level, level.HashedEntries) && bytes.Contains(n.LimitsJSON(), []byte("mallory")) {
+		if r.names == rules.PlainNames && bytes.Contains(n.LimitsJSON(), []byte("mallory")) {
 			t.Error("the keys in the rules are still readable")
 		}
 		if log.count("level=WARN")+log.count("level=ERROR") > 0 {
@@ -230,10 +234,12 @@ func TestRecordedRulesKeepTheirDigest(t *testing.T) {
 	t.Parallel()
 	withEachRecording(t, func(t *testing.T, r recording, cfg Config) {
 		r.copyDataTo(t, cfg.DataDir)
-		cfg.Level = level.Minimum // so that it does not hide the keys, which it would not beside an older member either
-		n := start(t, cfg)
-		defer stop(t, n)
-		if got := n.RulesETag(); got != r.rulesETag {
+		none := new(rules.Set) // it has no policy that hides keys, so the store stays as it is
+		stored := live.New(live.Config{Node: cfg.Name, Initial: none, Empty: none, Logger: slog.New(slog.DiscardHandler)})
+		if err := stored.Load(cfg.DataDir); err != nil {
+			t.Fatal(err)
+		}
+		if got := stored.ETag(); got != r.rulesETag {
 			t.Errorf("the ETag of the rules is %s, want %s", got, r.rulesETag)
 		}
 	})

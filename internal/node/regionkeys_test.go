@@ -3,16 +3,12 @@ package node
 import (
 	"bytes"
 	"fmt"
-	"slices"
-	"strings"
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/membership/level"
 )
 
 // globalKeyRules has a tier's global quota of 40, and two customers with 60: one has a hidden entry, and one a readable one.
@@ -31,10 +27,8 @@ clients:
 }
 
 // startRegion starts a region of one node.
-func (p *planet) startRegion(region int, dir string, announced uint8) *Node {
+func (p *planet) startRegion(region int) *Node {
 	cfg := p.config(2*region, globalKeyRules(p.t))
-	cfg.DataDir = dir
-	cfg.Level = announced
 	n := start(p.t, cfg)
 	time.Sleep(3 * time.Second)
 	return n
@@ -65,9 +59,9 @@ func TestRegionsLendAndResetUnderHiddenNames(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		p := newPlanet(t)
-		a, b := p.startRegion(0, "", level.Current), p.startRegion(1, "", level.Current)
+		a, b := p.startRegion(0), p.startRegion(1)
 		defer stop(t, a, b)
-		time.Sleep(2 * conversionDelay)
+		time.Sleep(time.Minute)
 		for key, quota := range map[string]int{"sk_live_any": 40, "sk_live_override": 60, "sk_live_own": 60, "alice": 60} {
 			if got := takeSlowly(t, a, key, 100) + takeSlowly(t, b, key, 10); got != quota {
 				t.Errorf("%s gets %d requests, want %d", key, got, quota)
@@ -80,80 +74,6 @@ func TestRegionsLendAndResetUnderHiddenNames(t *testing.T) {
 			}
 		}
 		wantNoKeyInBackups(t, a, b)
-	})
-}
-
-func TestRegionsConvertTogether(t *testing.T) {
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		p := newPlanet(t)
-		dirs := []string{t.TempDir(), t.TempDir()}
-		a, b := p.startRegion(0, dirs[0], level.Minimum), p.startRegion(1, dirs[1], level.Minimum)
-		defer func() { stop(t, a, b) }()
-		if got := takeSlowly(t, a, "sk_live_used_up", 100); got != 40 {
-			t.Fatalf("before the upgrade, %d requests are allowed", got)
-		}
-
-		stop(t, a)
-		a = p.startRegion(0, dirs[0], level.Current)
-		time.Sleep(4 * conversionDelay)
-		namesRegion := func(warning string) bool { return strings.Contains(warning, "the region r1 is not upgraded") }
-		if a.rules.HidesKeys() {
-			t.Error("beside an older region, the rules are converted, so a rollback would lose their entries")
-		}
-		if a.counterPhase() != countername.LegacyOnly || !slices.ContainsFunc(a.Warnings(), namesRegion) {
-			t.Fatalf("beside an older region, the phase is %d, and the warnings are %q", a.counterPhase(), a.Warnings())
-		}
-		if got := takeSlowly(t, a, "sk_live_between", 100); got != 40 {
-			t.Errorf("beside an older region, a customer gets %d requests, want 40", got)
-		}
-
-		stop(t, b)
-		b = p.startRegion(1, dirs[1], level.Current)
-		takeSlowly(t, a, "sk_live_borrowing", 25)
-		takeSlowly(t, a, "sk_live_own", 35)
-		during := 0
-		for range 60 {
-			during += takeSlowly(t, b, "sk_live_during", 1)
-			if a.counterPhase() != countername.Converted { // it is still borrowing when the conversion ends
-				takeSlowly(t, a, "sk_live_busy", 1)
-			}
-			if atA, atB := takeSlowly(t, a, "sk_live_used_up", 5), takeSlowly(t, b, "sk_live_between", 5); atA+atB > 0 {
-				t.Errorf("in the phases %d and %d, used-up customers get %d and %d requests", a.counterPhase(), b.counterPhase(), atA, atB)
-			}
-		}
-		time.Sleep(conversionDelay)
-		wantNoKeyInBackups(t, a, b)
-		if a.table.HasOutdated() || b.table.HasOutdated() {
-			t.Error("a region keeps a counter under its old name")
-		}
-		if a.counterPhase() != countername.Converted || b.counterPhase() != countername.Converted {
-			t.Fatalf("the phases are %d and %d", a.counterPhase(), b.counterPhase())
-		}
-		if got := during + takeSlowly(t, a, "sk_live_during", 50); got != 40 {
-			t.Errorf("a customer who is active during the conversion gets %d requests, want 40", got)
-		}
-		for key, left := range map[string]int{"sk_live_own": 60 - 35, "sk_live_borrowing": 40 - 25} {
-			if got := takeSlowly(t, a, key, 100); got != left {
-				t.Errorf("%s has %d requests left, and gets %d", key, left, got)
-			}
-		}
-	})
-}
-
-// A new region has no counters under the old names, so it must not borrow from a region that has.
-func TestNewRegionKeepsItsShareBesideAnOlderRegion(t *testing.T) {
-	t.Parallel()
-	bubble.Test(t, func(t *testing.T) {
-		p := newPlanet(t)
-		older, newer := p.startRegion(0, "", level.Minimum), p.startRegion(1, "", level.Current)
-		defer stop(t, older, newer)
-		if got := takeSlowly(t, older, "sk_live_any", 60) + takeSlowly(t, newer, "sk_live_any", 60); got > 40 {
-			t.Errorf("the regions allow %d requests of 40", got)
-		}
-		if link := newer.report().Health.Region.Links[0]; link.Up || !strings.Contains(link.Problem, "upgraded") {
-			t.Errorf("the link is %+v", link)
-		}
 	})
 }
 

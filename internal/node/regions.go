@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/region"
 	"github.com/ringlimit/ringlimit/internal/transport/listen"
 	"github.com/ringlimit/ringlimit/limit"
@@ -33,7 +32,6 @@ func (n *Node) newRegions() *region.Regions {
 		Rules:        n.rules,
 		Spread:       n.rulesSpread,
 		Naming:       n.naming,
-		Conversion:   n.conversionForRegions,
 		Table:        n.table,
 		Lend:         n.lendToRegion,
 		Reset: func(ctx context.Context, from string, counters []algorithm.Charge) error {
@@ -91,21 +89,13 @@ func (n *Node) naming() string {
 	if n.namer != nil {
 		hash = n.namer.Hash("")
 	}
-	naming := fmt.Sprint(n.cfg.Names, n.cfg.IgnorePathCase, n.ipv6Prefix(), hash)
-	if n.counterPhase() == countername.Converted {
-		naming += region.ConvertedSuffix
-	}
-	return naming
+	return fmt.Sprint(n.cfg.Names, n.cfg.IgnorePathCase, n.ipv6Prefix(), hash) + region.NamingSuffix
 }
 
 // lendToRegion passes the requests of another region on to the owners of their counters.
 func (n *Node) lendToRegion(ctx context.Context, requests []borrow.Request) []*borrow.Reply {
 	places := map[membership.NodeID][]int{}
-	hasCopies := n.counterPhase() == countername.Converted
 	for i := range requests {
-		if !hasCopies && countername.IsSpelled(requests[i].Counter) { // this counter may still lack the old name's usage
-			continue
-		}
 		if _, id, ok := n.router.Locate(requests[i].Counter); ok {
 			places[id] = append(places[id], i)
 		}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/node/rulebook"
-	"github.com/ringlimit/ringlimit/internal/region"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/membership"
@@ -47,10 +46,6 @@ func (n *Node) newRules() *live.Rules {
 		Initial:         options.Apply(n.cfg.Rules),
 		Empty:           options.Apply(new(rules.Set)),
 		HidesConfigured: n.cfg.hidesConfiguredKeys(),
-		RegionsUpgraded: func() bool { return n.regions.CheckConversion(region.Upgraded) == nil },
-		Alone:           len(n.cfg.Join) == 0,
-		Size:            n.cfg.fullSize(),
-		MayBePart:       n.cfg.mayBePart(),
 		Remembered:      n.remembered(),
 		Birth:           n.cluster.Newborn,
 		Peers:           rulePeers{n},
@@ -98,6 +93,11 @@ func (p rulePeers) Rules(ctx context.Context, from membership.Member, have *live
 }
 
 func (n *Node) announceRules(s membership.RulesSummary) {
+	hasOldNames := n.rules.Store().HasOldNames()
+	if hasOldNames != n.hadOldNames {
+		n.hadOldNames = hasOldNames
+		n.cluster.ShowMembers() // publishes the ring; see awaitsConversion
+	}
 	if err := n.roster.Gossip().Update(func(m *membership.Member) { m.Rules = s }); err != nil {
 		n.cfg.Logger.Debug("cannot announce the rule change to the other members", "error", err)
 	}

@@ -24,12 +24,10 @@ func (n *Node) searchOwn(ctx context.Context, seed owner.Seed, q *search.Query) 
 	return answer
 }
 
-// aliasTable returns the cluster's counters as the place for aliases. A member of an earlier version would not find
-// their records.
+// aliasTable returns the cluster's counters as the place for aliases.
 func (n *Node) aliasTable() search.AliasTable {
 	return search.AliasTable{
 		Now:        n.clock.Now,
-		IsReady:    func() bool { return !n.HasOlderMembers() },
 		DecideEach: n.router.DecideEach,
 	}
 }
@@ -42,7 +40,7 @@ func (n *Node) answerSearch(ctx context.Context, in *peerpb.SearchRequest) *peer
 		Addresses:  textsOf(in.GetAddresses()),
 		Attributes: textsOf(in.GetAttributes()),
 		Networks:   textsOf(in.GetNetworks()),
-		AllAliases: in.GetAllAliases() && len(in.GetNetworks()) == 0, // version 0.8.0 sets it whenever it sends networks
+		AllAliases: in.GetAllAliases(),
 	}
 	answer := n.searchOwn(ctx, owner.Seed(in.GetSeed()), &q)
 	return encodeAnswer(&answer)

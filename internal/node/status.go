@@ -180,9 +180,6 @@ func (n *Node) Warnings() []string {
 	if problem := n.roster.Discovery().Problem(); problem.Text != "" {
 		warnings = append(warnings, watch.DiscoveryWarning+problem.Text)
 	}
-	if problem := n.converter.problem.Load(); problem != nil {
-		warnings = append(warnings, "the stored counters still have readable keys: "+*problem)
-	}
 	if why := n.whyForgets(); why != nil {
 		warnings = append(warnings, forgetsWarning(why))
 	} else if n.tenancy.isOverdue.Load() {

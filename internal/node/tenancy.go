@@ -209,7 +209,6 @@ func (n *Node) inheritDataDir(ctx context.Context) {
 	n.adoptLeftRules()
 	n.disk.Load(ctx)
 	n.table.CountApart(false)
-	n.convertFallback(false)
 	n.historyKeeper.Load()
 	n.tenancy.follows.Store(false)
 	n.historyKeeper.MembersChanged() // it then saves

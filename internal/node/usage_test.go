@@ -125,7 +125,6 @@ func TestLookupShowsBlocksAndOwnRules(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		n := cluster(t, newMemory(), 1, parseRules(t, usageRules))[0]
 		defer stop(t, n)
-		time.Sleep(2 * conversionDelay)
 		found, err := n.Lookup(t.Context(), limit.Request{Key: "alice"})
 		alice, acme := keyname.Hide("alice"), keyname.Hide("acme")
 		if err != nil || found.HiddenName != alice || len(found.Blocks) != 1 || found.Blocks[0] != (status.Block{Client: alice, Route: "POST /a", Entry: "client=" + alice + "&route=POST /a", Source: "rule_file", ETag: found.Blocks[0].ETag, Subject: status.SubjectOf(alice, "", "")}) {

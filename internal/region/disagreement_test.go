@@ -69,7 +69,7 @@ func TestComparingForAMinuteFetchesLittle(t *testing.T) {
 		"other names":      {theirs: oneChanged, hello: func(s *linkState) { s.naming = "other" }},
 	} {
 		var now int64
-		cfg := &Config{Rules: fixedRules{set: own}, Now: func() int64 { return now }, Naming: func() string { return "" }, Conversion: func() Conversion { return Begun }}
+		cfg := &Config{Rules: fixedRules{set: own}, Now: func() int64 { return now }, Naming: func() string { return "" }}
 		l := newLink(cfg, rules.Region{Name: "us"}, new(catalogCache), nil)
 		other := &otherRegion{catalog: newCatalog(test.theirs)}
 		hello := &linkState{client: other, limitsDigest: &other.catalog.digest}

@@ -45,13 +45,12 @@ type link struct {
 
 // linkState is what the latest hello has shown. It is immutable.
 type linkState struct {
-	tried      bool
-	err        error // nil: the link is up, and the rest is known
-	client     peerpb.RegionClient
-	roundTrip  time.Duration
-	naming     string
-	conversion Conversion
-	history    *History // by this node's clock; nil: the region has none yet
+	tried     bool
+	err       error // nil: the link is up, and the rest is known
+	client    peerpb.RegionClient
+	roundTrip time.Duration
+	naming    string
+	history   *History // by this node's clock; nil: the region has none yet
 
 	limitsDigest *uint64 // of the region's global limits; nil: the region sent none
 }
@@ -118,7 +117,6 @@ func (l *link) hello(ctx context.Context) (*linkState, error) {
 	}
 	now := l.cfg.Now()
 	s.roundTrip, s.naming = time.Duration(now-sent), said.GetNaming()
-	s.conversion = Conversion(said.GetConversion())
 	s.limitsDigest = said.LimitsDigest
 	if s.history, err = parseHistory(said.GetHistory()); s.history != nil {
 		s.history = s.history.shifted(now - said.GetNow()) // later than true, which makes parts grow later

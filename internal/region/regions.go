@@ -40,12 +40,10 @@ type Config struct {
 	Spread func() bool
 	// Naming returns a text that is the same in clusters whose counters have the same names.
 	Naming func() string
-	// Conversion returns how far this cluster is.
-	Conversion func() Conversion
-	Table      *owner.Table
-	Lend       leaserpc.Lend // by the owners in this cluster
-	Now        func() int64  // Unix nanoseconds
-	Logger     *slog.Logger
+	Table  *owner.Table
+	Lend   leaserpc.Lend // by the owners in this cluster
+	Now    func() int64  // Unix nanoseconds
+	Logger *slog.Logger
 	// Replicate is owner.Debts.Replicate.
 	Replicate func(*owner.Call)
 	// Reset resets counters of global limits in this cluster, for another region. If it is nil, resets are refused.

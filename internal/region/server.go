@@ -94,6 +94,9 @@ func caller(ctx context.Context) (string, error) {
 	return names[0], nil
 }
 
+// countsUnderCurrentNames is what a region of 0.9.0 must hear from all others before it converts its counters.
+const countsUnderCurrentNames = 2
+
 // Hello also answers a region that is not listed here yet, which has to learn just that.
 func (s server) Hello(ctx context.Context, in *peerpb.HelloRequest) (*peerpb.HelloResponse, error) {
 	from, err := caller(ctx)
@@ -106,7 +109,7 @@ func (s server) Hello(ctx context.Context, in *peerpb.HelloRequest) (*peerpb.Hel
 		return nil, status.Errorf(codes.FailedPrecondition, "this node is configured for the region %s, but its cluster is in the region %s", r.cfg.Name, p.kept.Region)
 	}
 	reply := &peerpb.HelloResponse{History: p.kept.encode(), Now: r.cfg.Now(), Naming: r.cfg.Naming()}
-	reply.Conversion = uint32(r.cfg.Conversion())
+	reply.Conversion = countsUnderCurrentNames
 	r.addLimits(reply, in, from)
 	return reply, nil
 }

@@ -28,7 +28,7 @@ func (r *Regions) Status() *status.Region {
 		case is.err != nil:
 			link.Problem = is.err.Error()
 		case is.naming != r.cfg.Naming():
-			link.Problem = namingProblem(r.cfg.Naming(), is.naming)
+			link.Problem = namingProblem(is.naming)
 		default:
 			link.Up, link.RoundTripMS = true, is.roundTrip.Seconds()*1000
 		}
@@ -89,4 +89,15 @@ func (r *Regions) logWarnings() {
 		}
 	}
 	r.told = warnings
+}
+
+// NamingSuffix ends [Config.Naming]. A region that counts under the names of 0.8.0 sends its naming without it.
+const NamingSuffix = " hidden"
+
+// namingProblem explains why another region's naming differs from this region's.
+func namingProblem(theirs string) string {
+	if !strings.HasSuffix(theirs, NamingSuffix) {
+		return "it still counts under the names of 0.8.0; loans resume when all its nodes are upgraded, and have converted their counters"
+	}
+	return "it names its counters differently: names, ignore_path_case and identity.ipv6_prefix must be the same in all regions, and so must the first secret if names are hashed"
 }

@@ -61,7 +61,6 @@ func (q *search) addWinner(e *entity, r *rule) {
 	q.m.Winners = append(q.m.Winners, Winner{})
 	w := &q.m.Winners[len(q.m.Winners)-1] // in place: copying a Winner costs as much as naming its counter
 	w.Rule = &e.limits[r.index]
-	w.isJoined = r.isJoinedQuota()
 	if r.costs != nil {
 		w.Weight = r.costs.weightOf(q.parsedRoute())
 	}

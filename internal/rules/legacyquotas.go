@@ -6,49 +6,11 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/preflight"
-	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // Releases up to 0.8.0 count a customer's quota separately in each tier. This file translates between their names of
 // counters and the shared names.
-
-// WithLegacyQuotas returns the Set for a cluster that has not begun to convert its counters. Each tier has its own
-// quotas there. Do not derive other Sets from the result.
-func (s *Set) WithLegacyQuotas() *Set {
-	s.legacyOnce.Do(func() { s.legacy = s.compileLegacyQuotas() })
-	return s.legacy
-}
-
-func (s *Set) compileLegacyQuotas() *Set {
-	if !s.sharing {
-		return s
-	}
-	next := s.clone()
-	next.former.tiers, next.former.ofTiers = nil, nil
-	formers := map[EntityName][]FormerCounter{}
-	for name, tier := range s.entities(TierEntity) {
-		formers[name] = s.underTier(s.former.tiers[name.Name], name.Name)
-		if slices.ContainsFunc(tier.rules, (*rule).isSharedQuota) {
-			next.recompileTier(name.Name, func(_ int, d *schema.Rule) { d.PerTier = true })
-		}
-	}
-	next = next.WithFormerCounters(formers)
-	next.withShared = s
-	return next
-}
-
-// SharedName returns the name that a converted cluster has for a counter of this Set. It leaves the key as it is.
-func (s *Set) SharedName(counter []byte) []byte {
-	if s.withShared == nil {
-		return counter
-	}
-	shared := s.withShared.sharedQuotaName(counter)
-	if shared == nil {
-		return counter
-	}
-	return shared
-}
 
 // underTier returns a tier's FormerCounters with legacy names.
 func (s *Set) underTier(list []FormerCounter, tier string) (legacy []FormerCounter) {

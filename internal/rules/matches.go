@@ -25,7 +25,6 @@ type Winner struct {
 	Weight algorithm.Weight
 
 	ofAccount bool
-	isJoined  bool          // see joinedquotas.go
 	byAddress *addressLimit // the address's own limit beside the rule; nil: none
 }
 

@@ -73,10 +73,7 @@ func (m *model) parse(t *rapid.T) *Set {
 
 // winners applies the documented rules: of all rules that could apply, it takes those that no other one
 // replaces. It chooses the enforced rules as if there were no shadow rules; a shadow rule has to win among all.
-func (m *model) winners(req limit.Request) []string { return m.winnersIf(req, mayReplace) }
-
-// winnersIf is winners with another answer to whether a rule o replaces a rule r that it precedes.
-func (m *model) winnersIf(req limit.Request, replaces func(o, r modelRule) bool) (names []string) {
+func (m *model) winners(req limit.Request) (names []string) {
 	own := cmp.Or(req.Tier, m.tierOf[req.Key], "default")
 	var can []modelRule
 	for _, list := range [][]modelRule{m.clients[req.Key], m.tiers[own], m.tiers["default"]} {
@@ -93,7 +90,7 @@ func (m *model) winnersIf(req limit.Request, replaces func(o, r modelRule) bool)
 		if r.Shadow {
 			rivals = can
 		}
-		if !r.Unlimited && !slices.ContainsFunc(rivals, func(o modelRule) bool { return m.precedes(o, r) && replaces(o, r) }) {
+		if !r.Unlimited && !slices.ContainsFunc(rivals, func(o modelRule) bool { return m.precedes(o, r) && mayReplace(o, r) }) {
 			won = append(won, r)
 		}
 	}

@@ -238,9 +238,6 @@ func (n *networks) find(req *limit.Request) (id string, ok bool) {
 // chosen by the caller. It counts only if the request comes from that address, or from no
 // known one: otherwise a client could choose the rules of any network.
 func (n *networks) keyAddress(req *limit.Request) (netip.Addr, bool) {
-	if req.Preflight && req.Key == address.UnknownKey {
-		return req.IP, req.IP.IsValid() // the middleware of 0.8.0 sends this key if a client poses as a proxy
-	}
 	text, byDoor := strings.CutPrefix(req.Key, address.KeyPrefix)
 	if !address.IsPossible(text) {
 		return netip.Addr{}, false

@@ -2,14 +2,10 @@ package rules
 
 import (
 	"fmt"
-	"net/netip"
 	"slices"
 	"strings"
 	"testing"
 
-	"pgregory.net/rapid"
-
-	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -80,59 +76,6 @@ func TestExplainSaysWhyARuleIsNotReplaced(t *testing.T) {
 			t.Errorf("%s: got %+v, %v", route, x.Rules, err)
 		}
 	}
-}
-
-func TestPrecedenceNotes(t *testing.T) {
-	const note = `%s: requests that match %s now also count toward the rule %q of the tier %s, which %q replaced in version 0.8.0`
-	const overlapping = `
-tiers:
-  default: [{name: daily, route_pattern: "/{version}/export", algorithm: fixed_window, limit: 9, window: day}]
-  pro: [{name: reads, route_pattern: "GET /v1/", algorithm: token_bucket, limit: 9, window: 1s}]`
-	const treeRoot = `
-tiers:
-  default:
-    - {name: items, route_pattern: "/a/{x}", algorithm: token_bucket, limit: 9, window: 1s}
-    - {name: daily, route_pattern: "/a/b/", algorithm: fixed_window, limit: 9, window: day}`
-	for file, want := range map[string][]string{
-		treeRoot: {fmt.Sprintf(note, "tier/default", `"/a/{x}" and "/a/b/"`, "daily", "default", "items")},
-		quotasAndRoutes: {
-			fmt.Sprintf(note, "tier/free", `"GET /search"`, "monthly", "free", "search"),
-			fmt.Sprintf(note, "tier/free", `"POST /login"`, "login", "default", "monthly"),
-			fmt.Sprintf(note, "tier/pro", `"POST /login"`, "login", "default", "faster"),
-			fmt.Sprintf(note, "client/more", `"POST /login"`, "login", "default", "larger"),
-			fmt.Sprintf(note, "client/quick", `"POST /login"`, "login", "default", "fastest"),
-		},
-		overlapping: {fmt.Sprintf(note, "tier/pro", `"GET /v1/" and "/{version}/export"`, "daily", "default", "reads")},
-	} {
-		if got := parse(t, file).PrecedenceNotes(); !slices.Equal(got, want) {
-			t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
-		}
-	}
-}
-
-// Every rule that applies to a tier's request although another one precedes it has a note.
-func TestLawNotesMissNoRule(t *testing.T) {
-	longtest.Checks(t, 20)
-	var asked model
-	asked.ask()
-	rapid.Check(t, func(t *rapid.T) {
-		m := drawModel(t, asked)
-		notes := m.parse(t).PrecedenceNotes()
-		for _, route := range append([]string{"job"}, modelPaths...) {
-			req := limit.Request{Key: "c", Tier: "free", Route: route, IP: netip.IPv6Loopback(), Attributes: map[string]string{"x": "1"}}
-			before := m.winnersIf(req, func(_, _ modelRule) bool { return true })
-			for _, winner := range m.winners(req) {
-				path := strings.Split(strings.Fields(winner)[0], "/")
-				want := fmt.Sprintf("the rule %q of the tier %s,", path[2], path[1])
-				isNote := func(note string) bool {
-					return strings.Contains(note, want) && (strings.HasPrefix(note, "tier/free:") || strings.HasPrefix(note, "tier/default:"))
-				}
-				if !slices.Contains(before, winner) && !slices.ContainsFunc(notes, isNote) {
-					t.Fatalf("%s: no note about %s in %q", route, winner, notes)
-				}
-			}
-		}
-	})
 }
 
 // A tier or client can have a third of the limits of a request, but each may have as many quotas again.

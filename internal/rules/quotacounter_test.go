@@ -77,25 +77,23 @@ func TestLawAChangedWindowChargesEachNameOnce(t *testing.T) {
 	windows := []string{`"window":"1h"`, `"window":"day"`, `"window":"month"`, `"window":"month","route_pattern":"/export"`}
 	for _, before := range windows {
 		for _, after := range windows {
-			for _, phase := range []countername.Phase{countername.LegacyOnly, countername.Converting, countername.Converted} {
-				names := func(s *Set) map[string]int {
-					req, m := quotaRequest("free"), Matches{}
-					if err := s.Match(&req, &m); err != nil {
-						t.Fatal(err)
-					}
-					m.Spell(phase, req.Key, countername.Readable)
-					charges := map[string]int{}
-					for _, w := range m.Winners {
-						charges[string(w.Counter)]++
-					}
-					return charges
+			names := func(s *Set) map[string]int {
+				req, m := quotaRequest("free"), Matches{}
+				if err := s.Match(&req, &m); err != nil {
+					t.Fatal(err)
 				}
-				s := changed(t, new(Set), map[EntityName][]byte{tierName("free"): quotaBody(10, before)})
-				next := changedInUse(t, s, tierName("free"), quotaBody(10, after))
-				for name := range names(s) {
-					if n := names(next)[name]; n != 1 || phase == countername.Converted && next.IsOutdated([]byte(name)) {
-						t.Errorf("from %s to %s in phase %d: %q is charged %d times, or is outdated", before, after, phase, name, n)
-					}
+				m.Spell(req.Key, countername.Readable)
+				charges := map[string]int{}
+				for _, w := range m.Winners {
+					charges[string(w.Counter)]++
+				}
+				return charges
+			}
+			s := changed(t, new(Set), map[EntityName][]byte{tierName("free"): quotaBody(10, before)})
+			next := changedInUse(t, s, tierName("free"), quotaBody(10, after))
+			for name := range names(s) {
+				if n := names(next)[name]; n != 1 || next.IsOutdated([]byte(name)) {
+					t.Errorf("from %s to %s: %q is charged %d times, or is outdated", before, after, name, n)
 				}
 			}
 		}
@@ -125,14 +123,6 @@ tiers:
   free: [{name: small, counter: monthly, limit: 5, algorithm: fixed_window, window: month}]
   pro: [{name: monthly, limit: 9, algorithm: fixed_window, window: month}]`)
 	const legacy = "\x03pro\x07monthly\x0cfixed_window\x06client\x00\x03ann"
-	if got := matchAll(t, s.WithLegacyQuotas(), quotaRequest("pro"))[0].Counter; string(got) != legacy {
-		t.Errorf("before the conversion, the counter is %q", got)
-	}
-	m := Matches{Winners: matchAll(t, s, quotaRequest("pro"))}
-	m.Spell(countername.Converting, "ann", countername.Readable)
-	if len(m.Winners) != 2 || string(m.Winners[1].Counter) != legacy {
-		t.Errorf("during the conversion, the limits are %+v", m.Winners)
-	}
 	free := matchAll(t, s, quotaRequest("free"))[0]
 	if got := s.CurrentName([]byte(legacy), &free.Rule.Spec); !bytes.Equal(got, free.Counter) {
 		t.Errorf("the counter is converted to %q, want %q", got, free.Counter)

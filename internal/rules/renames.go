@@ -75,9 +75,7 @@ func (s *Set) Renames() *Renames {
 			continue
 		}
 		r.add(s.underTier(list, name.Name)) // a name that ended before the conversion has stayed as it was
-		if s.withShared == nil {
-			r.add(s.withSharedQuotas(list))
-		}
+		r.add(s.withSharedQuotas(list))
 	}
 	return r
 }

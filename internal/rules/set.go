@@ -59,10 +59,6 @@ type Set struct {
 
 	later atomic.Pointer[Set] // the latest result of At
 
-	legacyOnce sync.Once // guards legacy
-	legacy     *Set
-	withShared *Set // the Set whose result of WithLegacyQuotas this is
-
 	jsonOnce   sync.Once // guards limitsJSON
 	limitsJSON []byte
 

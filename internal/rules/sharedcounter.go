@@ -49,7 +49,7 @@ func sharedCounterOf(d *schema.Rule, of EntityName) *sharedCounter {
 
 // isCustomersQuota reports whether a rule is an enforced quota of a tier, with counters for each client or account.
 func isCustomersQuota(d *schema.Rule, of EntityName) bool {
-	if of.Kind != TierEntity || of.Name == callerCounters || d.Shadow || d.Unlimited || d.PerTier || lengthOf(d.Spec) < quotaWindow {
+	if of.Kind != TierEntity || of.Name == callerCounters || d.Shadow || d.Unlimited || lengthOf(d.Spec) < quotaWindow {
 		return false
 	}
 	return slices.ContainsFunc(d.By, isClient) || schema.IsAccountRule(d.By)

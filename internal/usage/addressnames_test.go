@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -17,7 +16,7 @@ func forEachWayOfCounting(t *testing.T, test func(w *world, request func(key str
 	inCode := &limit.CallerLimit{Name: "once", Algorithm: limit.FixedWindow, Limit: 1, Window: time.Hour}
 	for _, names := range []rules.Names{rules.PlainNames, rules.HashedNames} {
 		for _, l := range []*limit.CallerLimit{nil, inCode} {
-			w := newWorldInPhase(t, countername.Converted, names, oneRequest)
+			w := newWorld(t, names, oneRequest)
 			test(w, func(key string) limit.Request { return limit.Request{Key: key, Secret: true, Limit: l} })
 		}
 	}

@@ -14,7 +14,7 @@ func TestStateAndReasons(t *testing.T) {
 		midnight = " until 2027-01-11T00:00:00Z."
 		twoTiers = `
 tiers:
-  default: [{name: r, algorithm: fixed_window, limit: 9, window: day}]
+  default: [{name: r, algorithm: fixed_window, limit: 9, window: 12h}]
   pro: [{name: r, algorithm: fixed_window, limit: 1, window: day}]
 `
 		oneCounter = `

@@ -36,7 +36,7 @@ func doubtAbout(found *status.Lookup) string {
 	case found.State == status.CustomerUnknown:
 		return "The answer depends on the tier or the account that the requests name."
 	case !found.Known:
-		return "There is no usage, entry or ban under this name. Check the spelling. If the application uses a store older than 0.8.0, upgrade its SDK, or search for the whole key with its prefix, such as rl:alice."
+		return "There is no usage, entry or ban under this name. Check the spelling."
 	case slices.ContainsFunc(found.Limits, isOnlyCounted):
 		return "The application compares the count with a limit of its own, which the cluster does not know."
 	case found.Subject.Kind == status.AddressSubject, usesOnlyCode(found):

@@ -89,7 +89,6 @@ type export struct {
 	filter   status.CounterFilter
 	counters []status.Counter // of the current page
 
-	credentials map[string]bool   // the readable keys of the current page that must not be shown
 	keyedHashes map[string]string // of the current page, by hidden name; see [countername.Linked]
 
 	aliases func() search.AliasesByCounter // it may be nil
@@ -234,9 +233,6 @@ func (x *export) add(at *placement, r *row, now time.Time) {
 		return
 	}
 	c := x.counter(at, r, now)
-	if x.credentials[c.Client] {
-		c.Client = countername.HideKey(c.Client)
-	}
 	if x.filter.Matches(&c) {
 		x.counters = append(x.counters, c)
 	}

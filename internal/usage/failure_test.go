@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -72,7 +73,7 @@ func TestWaitingForAnOwnerEnds(t *testing.T) {
 }
 
 func TestWhichMissingAnswersMatter(t *testing.T) {
-	w := newWorld(t, rules.HashedNames, threeTiers(""))
+	w := newWorld(t, rules.HashedNames, threeRates(""))
 	w.check(limit.Request{Key: "alice", Tier: "pro"})
 	alice := limit.Request{Key: "alice"}
 
@@ -85,7 +86,7 @@ func TestWhichMissingAnswersMatter(t *testing.T) {
 		t.Errorf("without the second name: %+v", r)
 	}
 	w.check(limit.Request{Key: "bob", Secret: true})
-	w.isLate = func(c *owner.Call) bool { return bytes.Contains(c.Counter, []byte("bob")) }
+	w.isLate = func(c *owner.Call) bool { return bytes.Contains(c.Counter, []byte(keyname.Hide("bob"))) }
 	if r := w.report(limit.Request{Key: "bob"}); !r.Incomplete {
 		t.Errorf("without the first name: %+v", r)
 	}

@@ -11,7 +11,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
@@ -73,8 +72,7 @@ func TestLawAllViewsAgreeWithTheNextCheck(t *testing.T) {
 			"algorithm: token_bucket, window: 72h",
 		)}
 		names := oneOf(t, rules.PlainNames, rules.HashedNames, rules.BothNames)
-		phase := oneOf(t, countername.Converted, countername.Converted, countername.LegacyOnly)
-		w, twin := newWorldInPhase(t, phase, names, p.file()), newWorldInPhase(t, phase, names, p.file())
+		w, twin := newWorld(t, names, p.file()), newWorld(t, names, p.file())
 		request := func() limit.Request {
 			return limit.Request{Key: "k", Secret: true, Attributes: model(oneOf(t, "small", "large"))}
 		}

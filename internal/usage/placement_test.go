@@ -20,15 +20,18 @@ tiers:
 `, fields)
 }
 
+// threeRates is like threeTiers with windows that are too short for a quota, so each tier has its own counters.
+func threeRates(fields string) string { return strings.ReplaceAll(threeTiers(fields), "day", "12h") }
+
 // The client alice of the account acme makes a request in the tier gold, and then the rules change.
 func TestTheExportPlacesACounterInTodaysPlan(t *testing.T) {
 	const (
 		keyInPro     = "clients: {alice: {tier: pro}}"
 		accountInPro = "accounts: {acme: {tier: pro}}"
 	)
-	separate, shared := threeTiers(""), threeTiers(", counter: c")
-	teams, sharedTeams := threeTiers(", by: [account]"), threeTiers(", by: [account], counter: c")
-	everyone, sharedEveryone := threeTiers(", by: [everyone]"), threeTiers(", by: [everyone], counter: c")
+	separate, shared := threeRates(""), threeRates(", counter: c")
+	teams, sharedTeams := threeRates(", by: [account]"), threeRates(", by: [account], counter: c")
+	everyone, sharedEveryone := threeRates(", by: [everyone]"), threeRates(", by: [everyone], counter: c")
 	for name, c := range map[string]struct{ before, after, want string }{
 		"an entry without a tier":     {separate, separate + "clients: {alice: {billing_day: 2}}", "gold/r alice 3/20 open"},
 		"a new plan":                  {separate, separate + keyInPro, "gold/r alice 3/20 inactive"},
@@ -61,7 +64,7 @@ func TestTheExportPlacesACounterInTodaysPlan(t *testing.T) {
 }
 
 func TestACounterOfARouteIsNotCalledInactive(t *testing.T) {
-	file := threeTiers(", by: [client, route]")
+	file := threeRates(", by: [client, route]")
 	w := newWorld(t, rules.PlainNames, file+"clients: {alice: {tier: pro}}")
 	w.check(limit.Request{Key: "alice", Tier: "gold", Route: "GET /a"})
 	expect(t, "the export", w.counters(), "gold/r alice map[route:GET /a] 1/20 open")
@@ -71,10 +74,10 @@ func TestALimitOutsideThePlanIsExportedOnceUnderAllItsNames(t *testing.T) {
 	for by, want := range map[string]string{
 		"client": "gold/r alice 3/20 inactive", "account": "gold/r acme 3/20 inactive", "everyone": "gold/r 3/20 open",
 	} {
-		w := newWorld(t, rules.PlainNames, threeTiers(", by: ["+by+"]"))
+		w := newWorld(t, rules.PlainNames, threeRates(", by: ["+by+"]"))
 		req := limit.Request{Key: "alice", Tier: "gold", Attributes: limit.ForAccount("acme").Attributes}
 		w.check(req)
-		renamed := strings.Replace(threeTiers(", by: ["+by+"]"), "limit: 20", "limit: 20, counter: c", 1)
+		renamed := strings.Replace(threeRates(", by: ["+by+"]"), "limit: 20", "limit: 20, counter: c", 1)
 		w.configure(renamed)
 		req.Cost = 2
 		w.check(req)
@@ -86,9 +89,9 @@ func TestALimitOutsideThePlanIsExportedOnceUnderAllItsNames(t *testing.T) {
 func TestTheExportFindsThePlanUnderEachKindOfName(t *testing.T) {
 	const file = `
 tiers:
-  default: [{name: r, by: [everyone], algorithm: fixed_window, limit: 10, window: day}]
-  gold: [{name: r, algorithm: fixed_window, limit: 20, window: day}]
-  pro: [{name: r, algorithm: fixed_window, limit: 30, window: day}]
+  default: [{name: r, by: [everyone], algorithm: fixed_window, limit: 10, window: 12h}]
+  gold: [{name: r, algorithm: fixed_window, limit: 20, window: 12h}]
+  pro: [{name: r, algorithm: fixed_window, limit: 30, window: 12h}]
 clients: {alice: {tier: pro}}
 `
 	w := newWorld(t, rules.HashedNames, file)

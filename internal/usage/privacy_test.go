@@ -13,6 +13,13 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
+// counterOf returns the name of a request's first counter, with its key as it is.
+func (w *world) counterOf(req limit.Request) []byte {
+	var m rules.Matches
+	w.must(w.set.Match(&req, &m))
+	return m.Winners[0].Counter
+}
+
 func TestHowCountersAreListed(t *testing.T) {
 	const file = `
 tiers:
@@ -42,9 +49,7 @@ clients:
 	} {
 		w := newWorld(t, rules.PlainNames, fmt.Sprintf(file, c.by))
 		req := limit.Request{Key: c.key, IP: netip.MustParseAddr("192.0.2.1"), Attributes: map[string]string{"account": "acme", "model": "large"}}
-		_, counter, err := w.engine.Inspect(t.Context(), req)
-		w.must(err)
-		if text, subject := c.privacy.ListedAs(counter); text != c.text || subject != c.subject {
+		if text, subject := c.privacy.ListedAs(w.counterOf(req)); text != c.text || subject != c.subject {
 			t.Errorf("%+v: got %q and %v", c, text, subject)
 		}
 	}
@@ -52,8 +57,7 @@ clients:
 
 func TestPreflightsAreListedApart(t *testing.T) {
 	w := newWorld(t, rules.PlainNames, dailyLimit)
-	_, counter, err := w.engine.Inspect(t.Context(), limit.Request{Key: "alice", Preflight: true})
-	w.must(err)
+	counter := w.counterOf(limit.Request{Key: "alice", Preflight: true})
 	var privacy usage.Privacy
 	if text, subject := privacy.ListedAs(counter); text != "alice (CORS preflights)" || subject != key("alice") {
 		t.Errorf("got %q and %v", text, subject)

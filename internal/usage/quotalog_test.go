@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -21,13 +20,13 @@ import (
 	"github.com/ringlimit/ringlimit/owner/search"
 )
 
-// newQuotaWorld returns a world that names counters as in the given phase, and remembers what stores send.
-func newQuotaWorld(t *testing.T, names rules.Names, phase countername.Phase, file string) *world {
+// newQuotaWorld returns a world that remembers what stores send.
+func newQuotaWorld(t *testing.T, names rules.Names, file string) *world {
 	w := newWorld(t, names, file)
 	aliases := new(search.Aliases)
 	w.engine = engine.New(engine.Config{
 		Rules: w, Counters: w, Now: func() int64 { return w.now.UnixNano() }, Aliases: aliases,
-		Namer: w.namer, NamerReady: w.cfg.NamerReady, Privacy: w.cfg.Privacy, Phase: func() countername.Phase { return phase },
+		Namer: w.namer, NamerReady: w.cfg.NamerReady, Privacy: w.cfg.Privacy,
 	})
 	w.cfg = w.engine.ViewConfig()
 	w.changeView(func(cfg *usage.Config) {
@@ -58,18 +57,16 @@ func expectBothEvents(t *testing.T, w *world, name, whose string, maxUnits int) 
 func TestAQuotaEventNamesItsCustomerButNoCredential(t *testing.T) {
 	const apiKey = "sk_live_0123456789abcdef"
 	for _, names := range []rules.Names{rules.PlainNames, rules.BothNames, rules.HashedNames} {
-		for _, phase := range []countername.Phase{countername.LegacyOnly, countername.Converting, countername.Converted} {
-			w := newQuotaWorld(t, names, phase, threeTiers("")+"clients: {"+apiKey+": {account: acme}}")
-			name := keyname.Hide(apiKey)
-			if w.namer != nil {
-				name = w.namer.Hash(apiKey)
-			}
-			w.check(limit.Request{Key: apiKey, Secret: true, Cost: 10})
-			expectBothEvents(t, w, fmt.Sprint(names, phase), "tier=default rule=r client="+name+" account=acme", 10)
+		w := newQuotaWorld(t, names, threeTiers("")+"clients: {"+apiKey+": {account: acme}}")
+		name := keyname.Hide(apiKey)
+		if w.namer != nil {
+			name = w.namer.Hash(apiKey)
 		}
+		w.check(limit.Request{Key: apiKey, Secret: true, Cost: 10})
+		expectBothEvents(t, w, fmt.Sprint(names), "tier=default rule=r client="+name+" account=acme", 10)
 	}
 
-	w := newQuotaWorld(t, rules.PlainNames, countername.Converted, threeTiers(""))
+	w := newQuotaWorld(t, rules.PlainNames, threeTiers(""))
 	w.check(limit.Request{Key: apiKey})
 	w.check(limit.Request{Key: apiKey, Secret: true, Cost: 9})
 	expectBothEvents(t, w, "a key that is marked late", "tier=default rule=r client="+keyname.Hide(apiKey), 10)
@@ -98,7 +95,7 @@ func TestFieldsOfAQuotaEvent(t *testing.T) {
 			"counter=c tier=gold rule=r client=alice account=acme",
 		},
 	} {
-		w := newQuotaWorld(t, rules.PlainNames, countername.Converted, c.file)
+		w := newQuotaWorld(t, rules.PlainNames, c.file)
 		w.check(limit.Request{
 			Key: "alice", Cost: 10, IP: netip.MustParseAddr("192.0.2.1"), Route: "GET /reset/token",
 			Attributes: map[string]string{"model": "large", "api_key": "sk_1"},
@@ -109,7 +106,7 @@ func TestFieldsOfAQuotaEvent(t *testing.T) {
 
 func TestQuotaEventsFollowAChangeOfPlan(t *testing.T) {
 	file := threeTiers(", counter: r")
-	w := newQuotaWorld(t, rules.PlainNames, countername.Converted, file)
+	w := newQuotaWorld(t, rules.PlainNames, file)
 	w.check(limit.Request{Key: "alice", Cost: 10})
 	expectBothEvents(t, w, "the first plan", "tier=default rule=r client=alice", 10)
 	w.check(limit.Request{Key: "alice", Tier: "gold", Cost: 10})
@@ -126,7 +123,7 @@ func TestQuotaEventsFollowAChangeOfPlan(t *testing.T) {
 }
 
 func TestALimitWithAFormerNameHasEachQuotaEventOnce(t *testing.T) {
-	w := newQuotaWorld(t, rules.PlainNames, countername.Converted, threeTiers(""))
+	w := newQuotaWorld(t, rules.PlainNames, threeTiers(""))
 	w.check(limit.Request{Key: "alice", Tier: "gold", Cost: 2})
 	w.configure(threeTiers(", counter: r"))
 	for _, key := range []string{"alice", "bob"} {
@@ -159,36 +156,34 @@ func TestQuotaEventsOfLimitsInCode(t *testing.T) {
 		{limit.CallerLimit{Name: "nestjs-throttler-block", Label: "api block", Algorithm: limit.FixedWindow, Limit: 1, Window: day}, 1, ""},
 		{limit.CallerLimit{Name: "trial", Algorithm: limit.FixedWindow, Limit: 5, Window: day, Shadow: true}, 1, ""},
 	} {
-		for _, phase := range []countername.Phase{countername.LegacyOnly, countername.Converted} {
-			w := newQuotaWorld(t, rules.PlainNames, phase, dailyLimit)
-			req := limit.Request{Key: "alice", Secret: true, Cost: c.cost, Limit: &c.limit}
-			if c.limit.Label != "" {
-				req.Key = "prefix:alice"
-				req.Client = "alice"
-			}
-			for range 7 {
-				w.check(req)
-			}
-			want := []string{`msg="a quota is nearly used up" ` + c.want + " used=4 limit=5", `msg="a quota is used up" ` + c.want + " used=5 limit=5"}
-			if c.want == "" {
-				want = nil
-			}
-			expect(t, c.limit.Name, w.quotaLines(w.table), want...)
+		w := newQuotaWorld(t, rules.PlainNames, dailyLimit)
+		req := limit.Request{Key: "alice", Secret: true, Cost: c.cost, Limit: &c.limit}
+		if c.limit.Label != "" {
+			req.Key = "prefix:alice"
+			req.Client = "alice"
 		}
+		for range 7 {
+			w.check(req)
+		}
+		want := []string{`msg="a quota is nearly used up" ` + c.want + " used=4 limit=5", `msg="a quota is used up" ` + c.want + " used=5 limit=5"}
+		if c.want == "" {
+			want = nil
+		}
+		expect(t, c.limit.Name, w.quotaLines(w.table), want...)
 	}
 }
 
 func TestDryRunsHaveNoQuotaEvents(t *testing.T) {
 	const trial = "{name: trial, algorithm: fixed_window, limit: 5, window: day, shadow: true}"
 	for _, file := range []string{"tiers: {default: [" + trial + "]}", threeTiers("") + "clients: {alice: {rules: [" + trial + "]}}"} {
-		w := newQuotaWorld(t, rules.PlainNames, countername.Converted, file)
+		w := newQuotaWorld(t, rules.PlainNames, file)
 		w.check(limit.Request{Key: "alice", Cost: 5})
 		expect(t, file, w.quotaLines(w.table))
 	}
 }
 
 func TestAQuotaEventOutlastsItsRule(t *testing.T) {
-	w := newQuotaWorld(t, rules.PlainNames, countername.Converted, threeTiers(", counter: c"))
+	w := newQuotaWorld(t, rules.PlainNames, threeTiers(", counter: c"))
 	w.check(limit.Request{Key: "alice", Cost: 10})
 	w.configure("tiers: {default: [{name: other, unlimited: true}]}")
 	expectBothEvents(t, w, "the log", "counter=c client=alice", 10)
@@ -200,7 +195,7 @@ type eventsFunc func() ([]owner.QuotaEvent, int64)
 func (f eventsFunc) QuotaEvents(int64) ([]owner.QuotaEvent, int64) { return f() }
 
 func TestQuotaEventsBeyondTheBoundAreCounted(t *testing.T) {
-	w := newQuotaWorld(t, rules.PlainNames, countername.Converted, dailyLimit)
+	w := newQuotaWorld(t, rules.PlainNames, dailyLimit)
 	w.check(limit.Request{Key: "alice", Cost: 4})
 	events, _ := w.table.QuotaEvents(w.now.Add(owner.QuotaEventDelay).UnixNano())
 	lines := w.quotaLines(eventsFunc(func() ([]owner.QuotaEvent, int64) { return slices.Repeat(events, 1002), 5 }))
@@ -209,7 +204,7 @@ func TestQuotaEventsBeyondTheBoundAreCounted(t *testing.T) {
 
 func TestQuotaEventsAreLoggedEachSecondUnderTheLatestRules(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		w := newQuotaWorld(t, rules.PlainNames, countername.Converted, dailyLimit)
+		w := newQuotaWorld(t, rules.PlainNames, dailyLimit)
 		w.check(limit.Request{Key: "alice", Cost: 4})
 		events, _ := w.table.QuotaEvents(w.now.Add(owner.QuotaEventDelay).UnixNano())
 		accounts := []string{"first", "second", "last"}

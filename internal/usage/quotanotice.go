@@ -19,7 +19,6 @@ type quotaNotice struct {
 	name      rules.CounterName
 	storedKey string // the key or hidden name as the cluster has it, which may be a credential
 	keyedHash string // see [countername.Linked]
-	mustHide  bool   // nothing says whether the key is a credential
 
 	tier, rule string // empty if they are not known
 	account    string
@@ -32,10 +31,6 @@ type quotaNotice struct {
 func (l *quotaLog) noticeOf(e owner.QuotaEvent) (quotaNotice, bool) {
 	n := quotaNotice{QuotaEvent: e, storedKey: countername.Key(e.Counter), keyedHash: countername.LinkedHash(e.Counter)}
 	listed, ok := l.view.listedName(e.Counter, e.Rule)
-	n.mustHide = l.view.hidesLegacyKey(e.Counter)
-	if n.mustHide {
-		listed = countername.Spell(listed, countername.Hidden)
-	}
 	name, err := rules.DescribeCounter(listed)
 	if !ok || err != nil || name.ByAddress || countername.IsDryRun(listed) || l.view.isSecondName(listed) {
 		return n, false
@@ -53,13 +48,6 @@ func (l *quotaLog) noticeOf(e owner.QuotaEvent) (quotaNotice, bool) {
 	}
 	l.addPlan(&n)
 	return n, true
-}
-
-// hidesLegacyKey is stricter than mayBeCredential, because the owner of a counter need not have seen the request that
-// marked its key, and a log is kept for long.
-func (v *View) hidesLegacyKey(counter []byte) bool {
-	isUnasked := !v.cfg.Privacy.LogClients && v.cfg.Namer == nil && countername.IsLegacy(counter)
-	return isUnasked || v.mayBeCredential(counter)
 }
 
 // isSecondName reports whether a counter is under a key's keyed hash, while the counter under the key has the same events.
@@ -168,9 +156,6 @@ func (n *quotaNotice) fields(privacy *Privacy, aliases search.AliasesByCounter) 
 	add("rule", cmp.Or(alias.Label, n.rule))
 	counted := valuesOf(n.Counter)
 	client := cmp.Or(alias.Client, n.keyedHash, counted.key)
-	if n.mustHide {
-		client = countername.HideKey(client)
-	}
 	if client != "" {
 		shown, _ := privacy.ListedClient(client)
 		add(byClient, shown)

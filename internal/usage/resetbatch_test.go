@@ -5,7 +5,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/preflight"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
@@ -13,7 +12,7 @@ import (
 )
 
 func TestAResetEmptiesCountersInBatches(t *testing.T) {
-	w := newWorldInPhase(t, countername.Converted, rules.PlainNames, ruleForEachRoute(200))
+	w := newWorld(t, rules.PlainNames, ruleForEachRoute(200))
 	w.useRoutes("alice", 200)
 	result, err := w.Reset(t.Context(), limit.Request{Key: "alice"}, "")
 	w.must(err)

@@ -67,7 +67,7 @@ func (v *View) resetInCluster(ctx context.Context, counters, idle []algorithm.Ch
 		return nil, nil
 	}
 	err = v.emptyCounters(ctx, counters, v.receiptsOf(counters), idle)
-	unreached = cluster.Forget(ctx, storedCharges(v.cfg.Rules(), v.cfg.Phase(), all...)) // after an error too: some counters may be empty
+	unreached = cluster.Forget(ctx, storedCharges(all...)) // after an error too: some counters may be empty
 	fields = append(fields, "rules", cluster.ruleLabels(counters))
 	if err != nil {
 		cluster.Logger.Warn("a reset failed", append(fields, "error", err)...)
@@ -82,7 +82,7 @@ func (v *View) resetInCluster(ctx context.Context, counters, idle []algorithm.Ch
 
 // globalCounters returns the counters of global limits under their stored names.
 func (v *View) globalCounters(counters []algorithm.Charge) []algorithm.Charge {
-	stored := storedCharges(v.cfg.Rules(), v.cfg.Phase(), counters...)
+	stored := storedCharges(counters...)
 	return slices.DeleteFunc(stored, func(c algorithm.Charge) bool { return c.Rule.Scope != limit.ScopeGlobal })
 }
 

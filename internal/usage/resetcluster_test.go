@@ -75,10 +75,10 @@ func (w *world) joinCluster() *fakeCluster {
 func TestStepsOfAResetInACluster(t *testing.T) {
 	w := newWorld(t, rules.PlainNames, `
 tiers:
-  default: [{name: r, algorithm: fixed_window, limit: 10, window: day}]
-  global: [{name: r, scope: global, algorithm: fixed_window, limit: 20, window: day}]
-  idle: [{name: r, algorithm: fixed_window, limit: 30, window: day}]
-  used: [{name: r, algorithm: fixed_window, limit: 40, window: day}]
+  default: [{name: r, algorithm: fixed_window, limit: 10, window: 12h}]
+  global: [{name: r, scope: global, algorithm: fixed_window, limit: 20, window: 12h}]
+  idle: [{name: r, algorithm: fixed_window, limit: 30, window: 12h}]
+  used: [{name: r, algorithm: fixed_window, limit: 40, window: 12h}]
 `)
 	cluster := w.joinCluster()
 	cluster.silentNodes = []string{"b"}
@@ -139,7 +139,7 @@ func TestNodesForgetTheirDenialsAfterAFailedReset(t *testing.T) {
 }
 
 func TestAResetStartsWithTheOwnersThatAnswer(t *testing.T) {
-	w := newWorld(t, rules.PlainNames, threeTiers(""))
+	w := newWorld(t, rules.PlainNames, threeRates(""))
 	cluster := w.joinCluster()
 	w.check(limit.Request{Key: "alice", Tier: "pro"})
 	w.isLate = func(call *owner.Call) bool { return call.Rule.Tier == "gold" }
@@ -157,9 +157,9 @@ func TestAResetStartsWithTheOwnersThatAnswer(t *testing.T) {
 }
 
 func TestHistoryOfResets(t *testing.T) {
-	file := "tiers:\n  default:\n    - {name: all, by: [everyone], algorithm: fixed_window, limit: 50, window: day}\n"
+	file := "tiers:\n  default:\n    - {name: all, by: [everyone], algorithm: fixed_window, limit: 50, window: 12h}\n"
 	for i := range 21 {
-		file += fmt.Sprintf("  t%02d: [{name: r, algorithm: fixed_window, limit: 5, window: day}]\n", i)
+		file += fmt.Sprintf("  t%02d: [{name: r, algorithm: fixed_window, limit: 5, window: 12h}]\n", i)
 	}
 	w := newWorld(t, rules.PlainNames, file)
 	reset := func(author, rule string) {

@@ -19,77 +19,32 @@ import (
 // translates between those and the names that the cluster stores; see package countername. It asks only in the spelling
 // Hidden, so a View never changes whether a key is readable.
 
-// storedCharges returns the counters under each name that checks count under. The legacy name comes last.
-func storedCharges(set *rules.Set, phase countername.Phase, counters ...algorithm.Charge) (stored []algorithm.Charge) {
+// storedCharges returns the counters under the names that the cluster stores.
+func storedCharges(counters ...algorithm.Charge) (stored []algorithm.Charge) {
 	for _, c := range counters {
-		converted, legacy := c, c
-		converted.Counter = countername.Spell(set.SharedName(c.Counter), countername.Hidden)
-		legacy.Counter = countername.WithoutPeriod(c.Counter)
-		switch {
-		case phase == countername.Converted:
-			stored = append(stored, converted)
-		case phase == countername.LegacyOnly || bytes.Equal(converted.Counter, legacy.Counter):
-			stored = append(stored, legacy)
-		default:
-			stored = append(stored, converted, legacy)
-		}
+		c.Counter = countername.Spell(c.Counter, countername.Hidden)
+		stored = append(stored, c)
 	}
 	return stored
 }
 
 // storedCounters implements Counters with the names that the cluster stores.
-type storedCounters struct {
-	owners Counters
-	rules  func() *rules.Set
-	phase  func() countername.Phase
-}
+type storedCounters struct{ owners Counters }
 
-// DecideAll makes each call for each stored name. Its verdict is that of the last name.
 func (s storedCounters) DecideAll(ctx context.Context, calls []owner.Call, verdicts []limit.Verdict) error {
-	stored, callOf := s.storedCalls(calls)
-	all := make([]limit.Verdict, len(stored))
-	if err := s.owners.DecideAll(ctx, stored, all); err != nil {
-		return err
-	}
-	for k, i := range callOf {
-		verdicts[i] = all[k]
-	}
-	return nil
+	return s.owners.DecideAll(ctx, storedCalls(calls), verdicts)
 }
 
-// storedCalls returns a call for each stored name, and the index of the call that it was made from.
-func (s storedCounters) storedCalls(calls []owner.Call) (stored []owner.Call, callOf []int) {
-	set, phase := s.rules(), s.phase()
-	stored = make([]owner.Call, 0, len(calls))
-	for i, call := range calls {
-		for _, call.Charge = range storedCharges(set, phase, call.Charge) {
-			stored = append(stored, call)
-			callOf = append(callOf, i)
-		}
-	}
-	return stored, callOf
-}
-
-// DecideEach answers each peek by the stored name that has the least left.
 func (s storedCounters) DecideEach(ctx context.Context, calls []owner.Call, answer func(int, *limit.Verdict, error)) {
-	stored, callOf := s.storedCalls(calls)
-	verdicts, errs := make([]limit.Verdict, len(stored)), make([]error, len(stored))
-	s.owners.DecideEach(ctx, stored, func(k int, v *limit.Verdict, err error) {
-		errs[k] = err
-		if err == nil {
-			verdicts[k] = *v
-		}
-	})
-	for k := 0; k < len(stored); k++ {
-		shown := k
-		if k+1 < len(stored) && callOf[k+1] == callOf[k] {
-			k++
-			if errs[shown] != nil || !isFromOwner(&verdicts[shown]) || verdicts[k].Remaining <= verdicts[shown].Remaining || !isFromOwner(&verdicts[k]) {
-				shown = k
-			}
-		}
-		answer(callOf[k], &verdicts[shown], errs[shown])
+	s.owners.DecideEach(ctx, storedCalls(calls), answer)
+}
+
+func storedCalls(calls []owner.Call) []owner.Call {
+	stored := slices.Clone(calls)
+	for i := range stored {
+		stored[i].Counter = countername.Spell(stored[i].Counter, countername.Hidden)
 	}
+	return stored
 }
 
 // searchStored searches under the query's keys and their hidden names, and returns the results under the keys. It adds
@@ -114,14 +69,11 @@ func (v *View) searchStored(ctx context.Context, f *findings) (search.Result, er
 		return name
 	}
 	result, err := v.cfg.Search(ctx, &q)
-	if v.cfg.Phase().CountsLegacy() { // the View has the quotas under their tiers
-		result.Counters = slices.DeleteFunc(result.Counters, func(f owner.Found) bool { return countername.IsQuota(f.Name) })
-	}
 	for i, found := range result.Counters {
 		if countername.SpellingOf(found.Name) == countername.Readable {
 			f.readable = appendNew(f.readable, countername.Key(found.Name))
 		}
-		result.Counters[i].Name = underKey(countername.WithPeriod(found.Name, &found.Rule.Spec))
+		result.Counters[i].Name = underKey(found.Name)
 	}
 	for i, alias := range result.Aliases {
 		result.Aliases[i].Counter = underKey(alias.Counter)
@@ -162,9 +114,6 @@ func (v *View) showHidden(found *status.Lookup, rows []row, f *findings) {
 // listedName returns the name of a stored counter as exports and quota events describe it. It returns false for a
 // counter whose usage another counter has too.
 func (v *View) listedName(name []byte, rule *algorithm.Rule) ([]byte, bool) {
-	if v.cfg.Phase().CountsLegacy() {
-		return countername.WithPeriod(name, &rule.Spec), !countername.IsConverted(name)
-	}
 	return countername.Unmarked(name), !v.isReplacedSpelling(name) && !v.cfg.Rules().IsOutdated(name)
 }
 
@@ -175,28 +124,20 @@ func (v *View) isReplacedSpelling(name []byte) bool {
 
 // isKept reports whether the export lists a counter that listedName leaves out.
 func (x *export) isKept(e *owner.Entry) bool {
-	return x.keepsOutdated != nil && !x.view.cfg.Phase().CountsLegacy() && !x.view.isReplacedSpelling(e.Name) && x.keepsOutdated(e)
-}
-
-// mayBeCredential reports whether a stored counter has a readable key of which nobody has said that it may be shown.
-func (v *View) mayBeCredential(name []byte) bool {
-	return v.cfg.KeysAreCredentials() && v.cfg.Namer == nil && countername.IsLegacy(name)
+	return x.keepsOutdated != nil && !x.view.isReplacedSpelling(e.Name) && x.keepsOutdated(e)
 }
 
 // listedPage returns a page of stored counters with the results of listedName. It notes what only the stored names
 // tell about the page's clients.
 func (x *export) listedPage(stored *listing.Page) *listing.Page {
 	v := x.view
-	x.credentials, x.keyedHashes = map[string]bool{}, map[string]string{}
+	x.keyedHashes = map[string]string{}
 	page := *stored
 	page.Entries, page.InUse, page.Borrowed = nil, map[int]int64{}, map[int]int64{}
 	for i, e := range stored.Entries {
 		name, ok := v.listedName(e.Name, e.Rule)
 		if !ok && !x.isKept(&stored.Entries[i]) {
 			continue
-		}
-		if v.mayBeCredential(e.Name) {
-			x.credentials[countername.Key(name)] = true
 		}
 		if hash := countername.LinkedHash(e.Name); hash != "" && x.set.Names() == rules.BothNames {
 			x.keyedHashes[countername.Key(name)] = hash

@@ -56,14 +56,14 @@ func TestWhichOtherTiersALookupShows(t *testing.T) {
 }
 
 func TestThePlanOfAnAccountAppliesToItAndItsKeys(t *testing.T) {
-	w := newWorld(t, rules.PlainNames, threeTiers(", by: [account, attribute model]"))
+	w := newWorld(t, rules.PlainNames, threeRates(", by: [account, attribute model]"))
 	w.check(limit.Request{Key: "alice", Tier: "gold", Attributes: map[string]string{"account": "acme", "model": "large"}})
 	expect(t, "without a plan", w.limitsOf(account("acme")), "r map[attribute model:large] 1/20 open")
-	w.configure(threeTiers(", by: [account, attribute model]") + "accounts: {acme: {tier: pro}}")
+	w.configure(threeRates(", by: [account, attribute model]") + "accounts: {acme: {tier: pro}}")
 	w.check(limit.Request{Key: "alice", Tier: "gold", Attributes: map[string]string{"account": "acme", "model": "large"}})
 	expect(t, "with a plan", w.limitsOf(account("acme")), "r map[attribute model:large] 1/30 open")
 
-	w = newWorld(t, rules.PlainNames, threeTiers("")+"accounts: {acme: {tier: pro}}\nclients: {alice: {account: acme}}")
+	w = newWorld(t, rules.PlainNames, threeRates("")+"accounts: {acme: {tier: pro}}\nclients: {alice: {account: acme}}")
 	w.check(limit.Request{Key: "alice", Tier: "gold"})
 	expect(t, "a key of the account", w.limitsOf(key("alice")), "r 0/30 open", "r@gold 1/20 inactive")
 }

@@ -81,9 +81,6 @@ func (b *billing) readPage(page *listing.Page) (totals []status.Total) {
 		}
 		b.applyAlias(&at)
 		total := status.Total{Tier: at.Tier, Rule: at.Name, Client: b.shownClient(&at.Counted), Account: at.Account, By: at.Others, Used: kept.Used, Start: start, End: end}
-		if b.credentials[total.Client] {
-			total.Client = countername.HideKey(total.Client)
-		}
 		if hash, isLinked := b.keyedHashes[at.Client]; isLinked {
 			total.Client = hash
 		}

@@ -8,21 +8,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-func inBothPhases(t *testing.T, test func(*testing.T, countername.Phase)) {
-	t.Run("legacy", func(t *testing.T) { test(t, countername.LegacyOnly) })
-	t.Run("converted", func(t *testing.T) { test(t, countername.Converted) })
-}
-
 // newBillingWorld returns a world whose table keeps totals, as that of a node does.
-func newBillingWorld(t *testing.T, phase countername.Phase, names rules.Names, file string) *world {
-	w := newWorldInPhase(t, phase, names, file)
+func newBillingWorld(t *testing.T, names rules.Names, file string) *world {
+	w := newWorld(t, names, file)
 	w.table.Table = owner.NewTable(owner.Config{Partitions: 4, Now: func() int64 { return w.now.UnixNano() }})
 	for p := range 4 {
 		w.table.SetPhase(p, owner.Holding)
@@ -57,11 +51,7 @@ clients:
 `
 
 func TestTotalsOfThePreviousPeriod(t *testing.T) {
-	inBothPhases(t, testTotalsOfThePreviousPeriod)
-}
-
-func testTotalsOfThePreviousPeriod(t *testing.T, phase countername.Phase) {
-	w := newBillingWorld(t, phase, rules.PlainNames, billedPlans)
+	w := newBillingWorld(t, rules.PlainNames, billedPlans)
 	inCode := limit.CallerLimit{Name: "exports", Limit: 9, Calendar: limit.CalendarMonth}
 	dryRun := inCode
 	dryRun.Shadow = true
@@ -93,43 +83,37 @@ func testTotalsOfThePreviousPeriod(t *testing.T, phase countername.Phase) {
 }
 
 func TestTotalsOfAnUnknownRule(t *testing.T) {
-	inBothPhases(t, func(t *testing.T, phase countername.Phase) {
-		w := newBillingWorld(t, phase, rules.PlainNames, billedPlans)
-		expectRefusal := func(when string, filter status.CounterFilter, want bool) {
-			t.Helper()
-			err := w.ListTotals(t.Context(), w.list, filter, func([]status.Total, float64) error { return nil })
-			if (err != nil) != want || want && !strings.Contains(err.Error(), filter.Rule) {
-				t.Errorf("%s: %+v gives the error %v", when, filter, err)
-			}
+	w := newBillingWorld(t, rules.PlainNames, billedPlans)
+	expectRefusal := func(when string, filter status.CounterFilter, want bool) {
+		t.Helper()
+		err := w.ListTotals(t.Context(), w.list, filter, func([]status.Total, float64) error { return nil })
+		if (err != nil) != want || want && !strings.Contains(err.Error(), filter.Rule) {
+			t.Errorf("%s: %+v gives the error %v", when, filter, err)
 		}
-		expectRefusal("without usage", status.CounterFilter{Rule: "monthly"}, false)
-		w.check(limit.Request{Key: "alice"})
-		expectRefusal("a typo", status.CounterFilter{Rule: "montly"}, true)
-		expectRefusal("counters may be missing", status.CounterFilter{Rule: "montly", Partial: true}, false)
+	}
+	expectRefusal("without usage", status.CounterFilter{Rule: "monthly"}, false)
+	w.check(limit.Request{Key: "alice"})
+	expectRefusal("a typo", status.CounterFilter{Rule: "montly"}, true)
+	expectRefusal("counters may be missing", status.CounterFilter{Rule: "montly", Partial: true}, false)
 
-		w.configure(strings.Replace(billedPlans, "name: monthly", "name: other", 1))
-		expectRefusal("a removed rule", status.CounterFilter{Rule: "monthly", Key: "carol"}, false)
+	w.configure(strings.Replace(billedPlans, "name: monthly", "name: other", 1))
+	expectRefusal("a removed rule", status.CounterFilter{Rule: "monthly", Key: "carol"}, false)
 
-		w.check(limit.Request{Key: "alice", Limit: &limit.CallerLimit{Name: "logins", Limit: 9, Window: time.Hour}})
-		for _, tier := range []string{"", limit.CallerTier} {
-			expectRefusal("a limit in code", status.CounterFilter{Rule: "logins", Tier: tier}, false)
-			expectRefusal("a typo beside a limit in code", status.CounterFilter{Rule: "lgins", Tier: tier}, true)
-		}
-		expectRefusal("a typo in a tier", status.CounterFilter{Rule: "montly", Tier: "default"}, true)
+	w.check(limit.Request{Key: "alice", Limit: &limit.CallerLimit{Name: "logins", Limit: 9, Window: time.Hour}})
+	for _, tier := range []string{"", limit.CallerTier} {
+		expectRefusal("a limit in code", status.CounterFilter{Rule: "logins", Tier: tier}, false)
+		expectRefusal("a typo beside a limit in code", status.CounterFilter{Rule: "lgins", Tier: tier}, true)
+	}
+	expectRefusal("a typo in a tier", status.CounterFilter{Rule: "montly", Tier: "default"}, true)
 
-		w = newBillingWorld(t, phase, rules.PlainNames, "tiers: {default: []}")
-		expectRefusal("without quotas in the rules", status.CounterFilter{Rule: "exports"}, true)
-	})
+	w = newBillingWorld(t, rules.PlainNames, "tiers: {default: []}")
+	expectRefusal("without quotas in the rules", status.CounterFilter{Rule: "exports"}, true)
 }
 
 func TestALimitWithSeveralNamesHasOneTotal(t *testing.T) {
-	inBothPhases(t, testALimitWithSeveralNamesHasOneTotal)
-}
-
-func testALimitWithSeveralNamesHasOneTotal(t *testing.T, phase countername.Phase) {
 	const file = "tiers: {default: [{name: monthly, algorithm: fixed_window, limit: 100, window: month%s}]}"
 	for _, names := range []rules.Names{rules.PlainNames, rules.BothNames, rules.HashedNames} {
-		w := newBillingWorld(t, phase, names, fmt.Sprintf(file, ""))
+		w := newBillingWorld(t, names, fmt.Sprintf(file, ""))
 		w.check(limit.Request{Key: "alice", Cost: 7, Secret: true})
 		w.check(limit.Request{Key: "bob", Cost: 4, Secret: true})
 		w.configure(fmt.Sprintf(file, ", counter: quota"))
@@ -158,7 +142,7 @@ tiers:
   pro: [{name: quota, algorithm: fixed_window, limit: 100, window: month%s}]
 `
 	for _, change := range []string{", always: true", ", counter: other"} {
-		w := newBillingWorld(t, countername.Converted, rules.PlainNames, fmt.Sprintf(file, ""))
+		w := newBillingWorld(t, rules.PlainNames, fmt.Sprintf(file, ""))
 		w.check(limit.Request{Key: "stays", Tier: "pro", Cost: 7})
 		w.configure(fmt.Sprintf(file, change))
 		w.check(limit.Request{Key: "stays", Tier: "pro", Cost: 3})

@@ -22,7 +22,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -49,7 +48,6 @@ type Config struct {
 	Failed      func() error // returns the error that all requests get, or nil
 	Namer       *rules.Namer // nil if clients are counted by their keys
 	NamerReady  func() bool
-	Phase       func() countername.Phase
 	RegionShare func(*algorithm.Rule) *algorithm.Rule // nil if the whole of a global limit applies
 	Privacy     Privacy
 
@@ -80,7 +78,7 @@ type View struct{ cfg Config }
 
 // New returns a View.
 func New(cfg Config) *View {
-	cfg.Counters = storedCounters{cfg.Counters, cfg.Rules, cfg.Phase}
+	cfg.Counters = storedCounters{cfg.Counters}
 	return &View{cfg: cfg}
 }
 

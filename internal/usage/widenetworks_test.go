@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -33,7 +32,7 @@ func TestAVisitorIsFoundUnderTheNetworkThatMiddlewareCounts(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorldInPhase(t, countername.Converted, rules.PlainNames, oneRequest)
+			w := newWorld(t, rules.PlainNames, oneRequest)
 			w.check(c.neighbor)
 			if found := w.searchFor(wideVisitor); found.Known {
 				t.Errorf("the lookup has found the neighbor: %+v", found)

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -52,10 +51,6 @@ type world struct {
 }
 
 func newWorld(t tester, names rules.Names, file string) *world {
-	return newWorldInPhase(t, countername.LegacyOnly, names, file)
-}
-
-func newWorldInPhase(t tester, phase countername.Phase, names rules.Names, file string) *world {
 	w := &world{t: t, now: time.Date(2027, 1, 10, 7, 0, 0, 0, time.UTC), former: map[rules.EntityName][]rules.FormerCounter{}}
 	privacy := usage.Privacy{Names: names}
 	var namerReady func() bool
@@ -70,7 +65,6 @@ func newWorldInPhase(t tester, phase countername.Phase, names rules.Names, file 
 	w.engine = engine.New(engine.Config{
 		Rules: w, Counters: w, Holds: holds, Now: clock, Namer: w.namer, NamerReady: namerReady, Privacy: privacy, Denials: &w.denials,
 		Aliases:     &w.aliases,
-		Phase:       func() countername.Phase { return phase },
 		RegionShare: func(r *algorithm.Rule) *algorithm.Rule { return r.WithPart(r.PartOf(0, 1, 2)) }, // one of two regions
 	})
 	w.cfg = w.engine.ViewConfig()

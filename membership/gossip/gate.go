@@ -128,7 +128,7 @@ func (g *gate) answerToOtherCluster(cluster string) []byte {
 }
 
 // answerToOutdated is what an outdated node writes into its log when it is turned away.
-var answerToOutdated = "upgrade to " + level.Release(level.Minimum) + " first, because the node at this address " + errTooNew.text
+var answerToOutdated = "upgrade to " + level.PreviousRelease + " first, because the node at this address " + errTooNew.text
 
 // readCallersList reads the label and the first message of a stream of this cluster. If the message is a member
 // list, it returns the living members.

@@ -40,7 +40,7 @@ import (
 const (
 	metaFormat  = 1
 	flagOwner   = 1
-	flagTLS     = 2
+	flagTLS     = 2 // always set
 	namesShift  = 2 // of the two bits in flags
 	namesMask   = 3
 	levelShift  = 4 // of the four bits in flags
@@ -60,12 +60,9 @@ func encodeMeta(m membership.Member) ([]byte, error) {
 	if len(m.ID) == 0 || len(m.ID) > maxID {
 		return nil, fmt.Errorf("id: %d bytes, want 1 to %d", len(m.ID), maxID)
 	}
-	b := []byte{metaFormat, byte(m.State), 0}
+	b := []byte{metaFormat, byte(m.State), flagTLS}
 	if m.Owner {
 		b[2] |= flagOwner
-	}
-	if m.TLS {
-		b[2] |= flagTLS
 	}
 	b[2] |= m.Names & namesMask << namesShift
 	b[2] |= m.Level << levelShift
@@ -140,7 +137,6 @@ func decodeMeta(b []byte) (membership.Member, error) {
 	m := membership.Member{
 		State: membership.State(b[1]),
 		Owner: b[2]&flagOwner != 0,
-		TLS:   b[2]&flagTLS != 0,
 		Names: b[2] >> namesShift & namesMask,
 		Level: b[2] >> levelShift,
 		Boot:  membership.BootID(binary.LittleEndian.Uint64(b[3:])),

@@ -26,7 +26,7 @@ func someMember() *rapid.Generator[membership.Member] {
 			ID:    membership.NodeID(id),
 			Boot:  membership.BootID(rapid.Uint64().Draw(t, "boot")),
 			State: membership.State(rapid.IntRange(1, 3).Draw(t, "state")),
-			Owner: rapid.Bool().Draw(t, "owner"), TLS: rapid.Bool().Draw(t, "tls"), Names: rapid.Uint8Max(namesMask).Draw(t, "names"),
+			Owner: rapid.Bool().Draw(t, "owner"), Names: rapid.Uint8Max(namesMask).Draw(t, "names"),
 			Level: rapid.Uint8Max(15).Draw(t, "level"),
 			Peer:  peer, HTTP: http, Zone: zone,
 			Ring: rapid.Uint64().Draw(t, "ring"), Seq: rapid.Uint64().Draw(t, "seq"),

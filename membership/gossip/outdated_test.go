@@ -50,7 +50,7 @@ func (w *world) turnedAway(n *node, i int) {
 		w.t.Errorf("%s has turned away %+v, want %s", n.name(), got, addr(i))
 	}
 	log := n.log.all()
-	if strings.Count(log, "upgrade through 0.8.0, or stop all nodes") != 1 || !strings.Contains(log, fmt.Sprintf("peer=n%d", i)) {
+	if strings.Count(log, "upgrade through 0.9.0, or stop all nodes") != 1 || !strings.Contains(log, fmt.Sprintf("peer=n%d", i)) {
 		w.t.Errorf("%s logged:\n%s", n.name(), log)
 	}
 }

@@ -53,7 +53,7 @@ var (
 	// Later versions send this text to nodes of this version, so it must not change either.
 	errTooNew = &reason{text: "runs a version that is more than one release newer", refused: true}
 
-	errOutdated       = &reason{text: "runs a version before " + level.Release(level.Minimum) + "; " + level.UpgradeAdvice(), refused: true}
+	errOutdated       = &reason{text: "runs a version before " + level.PreviousRelease + "; " + level.UpgradeAdvice, refused: true}
 	errBesideOutdated = &reason{text: "is in a cluster with a node that " + errOutdated.text, refused: true}
 
 	errOtherSecret = &reason{text: "has a different secret", refused: true}

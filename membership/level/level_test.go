@@ -10,29 +10,12 @@ import (
 	"testing"
 )
 
-func TestTableIsComplete(t *testing.T) {
-	if Minimum > Current || Current > Highest || releases[len(releases)-1].level != Current {
-		t.Errorf("Minimum is %d and Current is %d, with the releases %v", Minimum, Current, releases)
-	}
-	for capability, want := range map[uint8]string{Original: "0.1.0", Refunds: "0.3.0", Accounts: "0.4.0", ResetMarks: "0.5.0", ExactWindows: "0.6.0", SlidingWindows: "0.7.0", RaisesForEveryone: "0.8.0", Current + 1: "a later release"} {
-		if got := Release(capability); got != want {
-			t.Errorf("Release(%d) = %q, want %q", capability, got, want)
-		}
-	}
-}
-
 func TestEachReleaseAddsAtMostOneLevel(t *testing.T) {
 	if Current > Minimum+1 {
 		t.Errorf("Current is %d, but all capabilities since the previous release must share level %d", Current, Minimum+1)
 	}
-	for i, r := range releases[1:] {
-		previous := releases[i]
-		if r.version == previous.version {
-			t.Errorf("%s has the levels %d and %d", r.version, previous.level, r.level)
-		}
-		if previous.level >= Accounts && r.level != previous.level+1 {
-			t.Errorf("%s has level %d, want %d", r.version, r.level, previous.level+1)
-		}
+	if Minimum > Current || Current > Highest {
+		t.Errorf("Current is %d, but must be from %d to %d", Current, Minimum, Highest)
 	}
 }
 
@@ -42,8 +25,8 @@ func TestMinimumIsTheLevelOfARelease(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !bytes.Contains(changelog, []byte("\n## ["+Release(Minimum)+"]")) {
-		t.Errorf("Minimum requires %s, which the changelog does not list as a release", Release(Minimum))
+	if !bytes.Contains(changelog, []byte("\n## ["+PreviousRelease+"]")) {
+		t.Errorf("Minimum requires %s, which the changelog does not list as a release", PreviousRelease)
 	}
 }
 

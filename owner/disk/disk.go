@@ -34,6 +34,9 @@ type Config struct {
 	// CopyMemory limits the bytes of handed-off counters that wait for the next round; see [Disk.HandedOff].
 	// It is at most 32 MiB, which is also the default.
 	CopyMemory int64
+	// Rename gives a counter of an earlier release its current name, and reports whether that is another name. It may be nil.
+	Rename func(*owner.Entry) bool
+
 	// Keep takes counters that were read, as they were at that moment of Now. The names in
 	// entries are good until it returns. It is called from several goroutines, also with counters
 	// that were hashed a moment before Place has changed.
@@ -96,8 +99,6 @@ type Disk struct {
 	log      log
 	round    round
 	pass     pass
-
-	voidUntil int64 // what the file voidName says, by the node's clock
 }
 
 // New makes a Disk that does nothing before Load.

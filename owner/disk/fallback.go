@@ -51,6 +51,7 @@ func (d *Disk) fallbackFile() *fallbackFile {
 		place:      d.cfg.Place,
 		now:        d.cfg.Now,
 		wall:       d.wall,
+		rename:     d.cfg.Rename,
 		resetSince: d.cfg.Table.ResetSince,
 	}
 }
@@ -65,6 +66,7 @@ type fallbackFile struct {
 	now   func() int64 // the node's clock
 	wall  func() int64 // the system's clock
 
+	rename     func(*owner.Entry) bool
 	resetSince func(id owner.ID, at int64) bool
 }
 
@@ -101,7 +103,7 @@ func (f *fallbackFile) merge(content []byte, clusters []string) error {
 	if h.Cluster != "" && len(clusters) > 0 && !slices.Contains(clusters, h.Cluster) {
 		return nil
 	}
-	p := parser{place: f.place}
+	p := parser{place: f.place, rename: f.rename}
 	for {
 		body, sum, err := r.block(nil)
 		if errors.Is(err, io.EOF) {

@@ -33,25 +33,6 @@ func (d *Disk) Flush(ctx context.Context) error {
 	}
 }
 
-// Rewrite has the next round write all counters to new files, and delete the present files. Counters that the table has
-// dropped are then gone from the disk too. It returns an error if the data directory has not been read yet.
-func (d *Disk) Rewrite(ctx context.Context) error {
-	select {
-	case d.turn <- struct{}{}:
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-	defer d.free()
-	if !d.loaded || d.closed {
-		return errNotOpen
-	}
-	d.log.end()
-	d.syncer.renew.Store(true)
-	d.syncer.signal()
-	d.pass = pass{first: d.latest.Load() + 1, linger: d.pass.linger}
-	return nil
-}
-
 func (d *Disk) writeChanges(ctx context.Context) error {
 	if !d.loaded || d.closed {
 		return errNotOpen

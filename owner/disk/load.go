@@ -53,6 +53,7 @@ type loader struct {
 	free     chan []byte // buffers of blocks that have been read
 	counters atomic.Int64
 	damaged  atomic.Int64 // blocks and ends of files that were left out
+	oldFiles sync.Map     // the paths of the files that have counters under old names
 }
 
 // raw is a block as it was in the file.
@@ -77,7 +78,6 @@ func (d *Disk) readFiles(ctx context.Context, paths []string, origin owner.Origi
 	began := time.Now()
 	l := &loader{Disk: d, origin: origin, now: d.cfg.Now(), blocks: make(chan raw), free: make(chan []byte, 2*runtime.GOMAXPROCS(0))}
 	l.offset = l.now - d.wall()
-	l.readVoid()
 	var readers sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {
 		readers.Go(l.work)
@@ -97,6 +97,9 @@ func (d *Disk) readFiles(ctx context.Context, paths []string, origin owner.Origi
 	}
 	close(l.blocks)
 	readers.Wait()
+	for path := range l.oldFiles.Range {
+		d.renameInFile(path.(string))
+	}
 	d.readLate = d.readLate || d.isStopping()
 	d.cfg.Observer.DiskDamaged(int(l.damaged.Load()))
 	if l.counters.Load() > 0 {
@@ -138,7 +141,7 @@ func (l *loader) read(ctx context.Context, path string) error {
 }
 
 func (l *loader) work() {
-	p := parser{place: l.cfg.Place, origin: l.origin}
+	p := parser{place: l.cfg.Place, origin: l.origin, rename: l.cfg.Rename}
 	for b := range l.blocks {
 		err := errDamaged
 		if crc32.Checksum(b.body, castagnoli) == b.sum {
@@ -150,6 +153,9 @@ func (l *loader) work() {
 		} else {
 			l.keep(&p)
 		}
+		if p.renamed {
+			l.oldFiles.Store(b.path, true)
+		}
 		select {
 		case l.free <- b.body:
 		default:
@@ -160,9 +166,6 @@ func (l *loader) work() {
 // keep hands on the counters of a block that have not ended since, by partition.
 func (l *loader) keep(block *parser) {
 	at := min(l.now, block.wall+l.offset) // also if the system's clock was set back
-	if block.older {
-		l.cfg.Table.VoidMarks(at)
-	}
 	entries := slices.DeleteFunc(block.entries, func(e owner.Entry) bool {
 		return e.Rule.FreshAt(e.Rule.Receive(e.State, at)) <= l.now && e.Mark.Receive(at).Gone(l.now) && !e.Total(at, l.now).Exists()
 	})
@@ -185,6 +188,7 @@ func (l *loader) keep(block *parser) {
 
 // parser reads blocks, one after the other.
 type parser struct {
+	rename  func(*owner.Entry) bool // may be nil
 	place   *owner.Place
 	origin  owner.Origin
 	specs   map[string]*algorithm.Rule           // that it has read; nil for a rule that this version cannot read
@@ -192,6 +196,7 @@ type parser struct {
 	marks   []byte                               // of the block at hand
 	lines   []byte                               // of the block at hand
 	older   bool                                 // a version without marks wrote it
+	renamed bool                                 // it has a counter under an old name
 	wall    int64
 	entries []owner.Entry
 }
@@ -252,7 +257,7 @@ func (p *parser) learn(specs []byte) error {
 // counters reads counters. It leaves out second copies, and entries whose rule is unknown: counters of a later version,
 // and the fillers with the rule ID 0 that version 0.5.0 wrote in place of second copies.
 func (p *parser) counters(b []byte) error {
-	p.entries = p.entries[:0]
+	p.entries, p.renamed = p.entries[:0], false
 	var last *algorithm.Rule
 	seed := p.place.Seed() // one for all, whatever happens meanwhile: see Config.Keep
 	for len(b) > 0 {
@@ -265,7 +270,7 @@ func (p *parser) counters(b []byte) error {
 		if last == nil || last.ID() != id {
 			last = p.rules[id]
 		}
-		e.ID, e.Rule = seed.ID(e.Name), last
+		e.Rule = last
 		if len(p.entries) > 0 && isCopyOf(&e, &p.entries[len(p.entries)-1]) {
 			e.Rule = nil
 		}
@@ -278,5 +283,12 @@ func (p *parser) counters(b []byte) error {
 	_, err := owner.ReadLines(p.lines, p.entries)
 	err = errors.Join(err, readMarks(p.marks, p.entries))
 	p.entries = slices.DeleteFunc(p.entries, func(e owner.Entry) bool { return e.Rule == nil })
+	for i := range p.entries {
+		e := &p.entries[i]
+		if p.rename != nil && p.rename(e) {
+			p.renamed = true
+		}
+		e.ID = seed.ID(e.Name)
+	}
 	return err
 }

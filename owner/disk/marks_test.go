@@ -84,28 +84,8 @@ func TestRollbackLosesNoCharge(t *testing.T) {
 		t.Fatal("the older version's file is still there")
 	}
 	n = reread(t, n.dir, n.now+int64(time.Second))
-	if got := n.table.MarksVoidUntil(n.now); got != rollback {
-		t.Errorf("marks are void until %d, want %d", got, rollback)
-	}
-}
-
-func TestVoidMarksAreNotedOnDisk(t *testing.T) {
-	n := started(t, t.TempDir(), start)
-	n.table.VoidMarks(n.now)
-	n.step()
-	n.kill()
-	later := start + int64(time.Minute)
-	n = reread(t, n.dir, later)
-	if got := n.table.MarksVoidUntil(later); got != start {
-		t.Errorf("marks are void until %d, want %d", got, start)
-	}
-
-	n.kill()
-	if err := os.WriteFile(filepath.Join(n.dir, folder, voidName), []byte("damaged"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if got := reread(t, n.dir, later).table.MarksVoidUntil(later); got != later {
-		t.Errorf("with a damaged note, marks are void until %d, want %d", got, later)
+	if got := n.left("k", r); got != 100 {
+		t.Errorf("after another restart, %d are left, want 100", got)
 	}
 }
 

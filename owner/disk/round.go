@@ -96,9 +96,6 @@ func (d *Disk) persist(ctx context.Context, upTo int, may func(*algorithm.Rule) 
 	if err == nil {
 		err = d.writeCopies() // last, because a partition may be handed off before writeAll reaches it
 	}
-	if err == nil {
-		err = d.writeVoid() // before the files of an older version are deleted
-	}
 	if err != nil {
 		d.takeBack()
 		if ctx.Err() == nil {

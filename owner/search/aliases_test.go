@@ -21,13 +21,12 @@ type aliasWorld struct {
 	t       *testing.T
 	aliases Aliases
 	now     int64
-	isReady bool
 	isDown  bool
 	saves   [][]byte // the names of the records
 }
 
 func newAliasWorld(t *testing.T) *aliasWorld {
-	return &aliasWorld{testCluster: newTestCluster(t, 8), t: t, now: start, isReady: true}
+	return &aliasWorld{testCluster: newTestCluster(t, 8), t: t, now: start}
 }
 
 // use returns a request for the counter of "login:" and the client, under its legacy name.
@@ -43,7 +42,7 @@ func (w *aliasWorld) note(use *AliasUse) {
 }
 
 func (w *aliasWorld) aliasTable() AliasTable {
-	return AliasTable{Now: func() int64 { return w.now }, IsReady: func() bool { return w.isReady }, DecideEach: w.decideEach}
+	return AliasTable{Now: func() int64 { return w.now }, DecideEach: w.decideEach}
 }
 
 func (w *aliasWorld) save() { w.aliases.saveAll(w.t.Context(), w.aliasTable()) }
@@ -143,9 +142,6 @@ func TestAnAliasWaitsUntilItCanBeSaved(t *testing.T) {
 	hidden := countername.HideKey(use.Client)
 	q := Query{Clients: []string{hidden}}
 	w.aliases.Note(w.now, use, func() string { return hidden })
-	w.isReady = false
-	w.save()
-	w.isReady = true
 	w.isDown = true
 	w.save()
 	if found := w.aliases.Of(w.now, &q); len(found) != 1 || len(w.saves) > 0 {
@@ -153,11 +149,12 @@ func TestAnAliasWaitsUntilItCanBeSaved(t *testing.T) {
 	}
 	w.isDown = false
 	w.save()
-	if len(w.saved(q)) != 1 || !countername.IsOutdated(w.saves[0]) {
+	if len(w.saved(q)) != 1 {
 		t.Fatalf("the node has saved %q", w.saves)
 	}
+	old := bytes.Replace(w.saves[0], []byte(countername.CurrentAlias), []byte(countername.LegacyAlias), 1) // as 0.9.0 saves it before its conversion
 	hide := func(counter []byte) []byte { return countername.Spell(counter, countername.Secret) }
-	converted := countername.ConvertAlias(w.saves[0], hide)
+	converted := countername.ConvertAlias(old, hide)
 	want := recordName(&notedAlias{
 		Alias: Alias{Counter: hide(use.Counter), Client: hidden, Label: use.Label, Limit: use.Limit}, life: recordLife(time.Hour),
 	})

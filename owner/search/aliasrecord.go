@@ -51,9 +51,6 @@ func recordRule(life time.Duration) *algorithm.Rule {
 
 func recordName(a *notedAlias) []byte {
 	name := []byte(countername.CurrentAlias)
-	if a.secret && countername.IsLegacy(a.Counter) {
-		name = []byte(countername.LegacyAlias)
-	}
 	for _, part := range []string{string(countername.Unmarked(a.Counter)), a.Client, a.Label} {
 		name = append(name, rules.CounterPart(part)...)
 	}

@@ -25,8 +25,6 @@ const (
 // An AliasTable is where the records of aliases are saved.
 type AliasTable struct {
 	Now func() int64
-	// IsReady reports whether the cluster may have records.
-	IsReady func() bool
 	// DecideEach is documented at forward.Router.
 	DecideEach func(ctx context.Context, calls []owner.Call, answer func(i int, v *limit.Verdict, err error))
 }
@@ -72,7 +70,7 @@ func (a *Aliases) saveAll(ctx context.Context, table AliasTable) bool {
 		if len(batch) == 0 {
 			return true
 		}
-		if ctx.Err() != nil || !table.IsReady() {
+		if ctx.Err() != nil {
 			return false
 		}
 		saved := saveBatch(ctx, table, batch)

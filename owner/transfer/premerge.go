@@ -42,7 +42,7 @@ func (c *Core) isRoutine(from membership.NodeID, boot membership.BootID, b *Batc
 		return false
 	}
 	pt := &c.parts[b.Partition]
-	hasOnlyCounters := b.Chunk.Counters == 0 && b.Chunk.SinceOlder == 0 && len(b.Chunk.Holds) == 0
+	hasOnlyCounters := b.Chunk.Counters == 0 && len(b.Chunk.Holds) == 0
 	return hasOnlyCounters && pt.phase == owner.Replica && pt.hasNoted(from, boot) && pt.round == nil && !c.unread(b.Partition)
 }
 

@@ -122,5 +122,5 @@ func (c *Core) exportTallied(p int) (_ Chunk, ok bool) {
 	ids := store.Tallied(p)
 	entries, exported := c.exportThese(p, ids)
 	fits := exported == len(ids) && weight(entries) <= c.cfg.Chunk
-	return Chunk{Entries: entries, SinceOlder: c.sinceOlder()}, fits
+	return Chunk{Entries: entries}, fits
 }

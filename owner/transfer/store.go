@@ -56,9 +56,6 @@ type Chunk struct {
 	Holds []owner.Hold
 	// The latest checks that the counters may contain, except those that earlier chunks have brought.
 	Checks []owner.CheckID
-	// SinceOlder is how many nanoseconds ago a version without marks last ran, as far as the sender
-	// knows. It is 0 if the sender knows of none.
-	SinceOlder int64
 }
 
 // setOrigin says where the counters come from. Those that are firsthand stay so.
@@ -73,8 +70,6 @@ func (k *Chunk) setOrigin(from owner.Origin) {
 // markStore is a Store that keeps marks, as an owner.Table does.
 type markStore interface {
 	HasMarks(partition int) bool
-	VoidMarks(until int64)
-	MarksVoidUntil(now int64) int64
 }
 
 // completionStore is a Store that wants to know when a replica has received every counter of its partition.
@@ -127,18 +122,9 @@ func (c *Core) noteSilentMembers() {
 	}
 }
 
-// sinceOlder returns Chunk.SinceOlder.
-func (c *Core) sinceOlder() int64 {
-	store, ok := c.cfg.Store.(markStore)
-	if !ok || store.MarksVoidUntil(c.now) == 0 {
-		return 0
-	}
-	return max(1, c.now-store.MarksVoidUntil(c.now))
-}
-
 func (c *Core) export(p int, from owner.Cursor) Chunk {
 	entries, next, done := c.cfg.Store.Export(p, c.now, from, c.cfg.Chunk)
-	chunk := Chunk{Entries: entries, Next: next, More: !done, SinceOlder: c.sinceOlder()}
+	chunk := Chunk{Entries: entries, Next: next, More: !done}
 	if from == 0 {
 		chunk.Counters, chunk.Names = c.cfg.Store.Size(p)
 	}
@@ -183,9 +169,6 @@ func (c *Core) importChunk(p int, chunk *Chunk) {
 		// Mostly they are those that are here already, in a replica.
 		counters, names := c.cfg.Store.Size(p)
 		c.cfg.Store.Expect(p, chunk.Counters-counters, chunk.Names-names)
-	}
-	if store, ok := c.cfg.Store.(markStore); ok && chunk.SinceOlder > 0 {
-		store.VoidMarks(c.now - chunk.SinceOlder + 1)
 	}
 	if store, ok := c.cfg.Store.(checkStore); ok && len(chunk.Checks) > 0 {
 		store.ImportChecks(p, chunk.Checks)

@@ -51,11 +51,12 @@
 package peerpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -573,7 +574,7 @@ type SearchRequest struct {
 	Accounts      [][]byte               `protobuf:"bytes,3,rep,name=accounts,proto3" json:"accounts,omitempty"`
 	Addresses     [][]byte               `protobuf:"bytes,4,rep,name=addresses,proto3" json:"addresses,omitempty"`
 	Attributes    [][]byte               `protobuf:"bytes,5,rep,name=attributes,proto3" json:"attributes,omitempty"`
-	AllAliases    bool                   `protobuf:"varint,6,opt,name=all_aliases,json=allAliases,proto3" json:"all_aliases,omitempty"` // ignored if there are networks, because version 0.8.0 sets it in every such request
+	AllAliases    bool                   `protobuf:"varint,6,opt,name=all_aliases,json=allAliases,proto3" json:"all_aliases,omitempty"`
 	Networks      [][]byte               `protobuf:"bytes,7,rep,name=networks,proto3" json:"networks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1726,7 +1727,7 @@ type HelloResponse struct {
 	LimitsDigest  *uint64        `protobuf:"fixed64,4,opt,name=limits_digest,json=limitsDigest,proto3,oneof" json:"limits_digest,omitempty"`
 	Buckets       []uint32       `protobuf:"varint,5,rep,packed,name=buckets,proto3" json:"buckets,omitempty"` // up to 16 of the buckets whose digests differ from the request's
 	Limits        []*GlobalLimit `protobuf:"bytes,6,rep,name=limits,proto3" json:"limits,omitempty"`           // all global limits in those buckets; up to 1,024
-	Conversion    uint32         `protobuf:"varint,7,opt,name=conversion,proto3" json:"conversion,omitempty"`  // a region.Conversion
+	Conversion    uint32         `protobuf:"varint,7,opt,name=conversion,proto3" json:"conversion,omitempty"`  // always 2; a region of 0.9.0 converts its counters only when all others send that
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2944,11 +2945,9 @@ func (x *Fallbacks) GetTallied() int64 {
 // Marks keeps earlier copies of counters from undoing refunds. A place is the index of a counter
 // among those of the message.
 type Marks struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	Marks     []*Mark                `protobuf:"bytes,1,rep,name=marks,proto3" json:"marks,omitempty"`
-	Firsthand []uint32               `protobuf:"varint,2,rep,packed,name=firsthand,proto3" json:"firsthand,omitempty"` // the places of counters out of which no refund may be taken
-	// For each chunk, how many nanoseconds ago a version without marks last ran; 0 if none is known.
-	SinceOlder    []int64 `protobuf:"varint,3,rep,packed,name=since_older,json=sinceOlder,proto3" json:"since_older,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Marks         []*Mark                `protobuf:"bytes,1,rep,name=marks,proto3" json:"marks,omitempty"`
+	Firsthand     []uint32               `protobuf:"varint,2,rep,packed,name=firsthand,proto3" json:"firsthand,omitempty"` // the places of counters out of which no refund may be taken
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2993,13 +2992,6 @@ func (x *Marks) GetMarks() []*Mark {
 func (x *Marks) GetFirsthand() []uint32 {
 	if x != nil {
 		return x.Firsthand
-	}
-	return nil
-}
-
-func (x *Marks) GetSinceOlder() []int64 {
-	if x != nil {
-		return x.SinceOlder
 	}
 	return nil
 }
@@ -5523,12 +5515,10 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\aholders\x18\x02 \x03(\x06R\aholders\x12\x18\n" +
 	"\aserials\x18\x03 \x03(\x04R\aserials\x12\x14\n" +
 	"\x05costs\x18\x04 \x03(\x03R\x05costs\x12\x18\n" +
-	"\atallied\x18\x05 \x01(\x03R\atallied\"u\n" +
+	"\atallied\x18\x05 \x01(\x03R\atallied\"Z\n" +
 	"\x05Marks\x12-\n" +
 	"\x05marks\x18\x01 \x03(\v2\x17.ringlimit.peer.v1.MarkR\x05marks\x12\x1c\n" +
-	"\tfirsthand\x18\x02 \x03(\rR\tfirsthand\x12\x1f\n" +
-	"\vsince_older\x18\x03 \x03(\x03R\n" +
-	"sinceOlder\"\xb7\x01\n" +
+	"\tfirsthand\x18\x02 \x03(\rR\tfirsthandJ\x04\b\x03\x10\x04\"\xb7\x01\n" +
 	"\x04Mark\x12\x14\n" +
 	"\x05place\x18\x01 \x01(\rR\x05place\x12\x12\n" +
 	"\x04life\x18\x02 \x01(\x10R\x04life\x12\x1a\n" +

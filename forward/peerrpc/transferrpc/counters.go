@@ -6,8 +6,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/holdrpc"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
-	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
@@ -27,9 +25,6 @@ func (e *encoder) chunks(chunks []*transfer.Chunk) *peerpb.Chunks {
 		for i := range k.Entries {
 			entry := k.Entries[i]
 			entry.Rule = entry.Rule.WithoutNominal()
-			if e.withoutMarks {
-				entry.Name = countername.Identity(nil, entry.Name)
-			}
 			b = owner.AppendEntry(b, &entry)
 			lines = owner.AppendLines(lines, &entry)
 			if entry.Held > 0 {
@@ -109,7 +104,7 @@ type chunks struct {
 // chunks checks that there can be as many counters as n chunks claim.
 func (d *decoder) chunks(from *peerpb.Chunks, n int) chunks {
 	c := chunks{decoder: d, from: from, rest: from.GetCounters(), checks: from.GetChecks()}
-	if !d.fits("chunks", n, maxItems, len(from.GetLengths()), len(from.GetNexts()), len(from.GetMores()), len(from.GetTotalCounters()), len(from.GetTotalNames()), len(from.GetMarks().GetSinceOlder()), len(from.GetCheckCounts())) {
+	if !d.fits("chunks", n, maxItems, len(from.GetLengths()), len(from.GetNexts()), len(from.GetMores()), len(from.GetTotalCounters()), len(from.GetTotalNames()), len(from.GetCheckCounts())) {
 		return c
 	}
 	total := uint64(0)
@@ -161,7 +156,6 @@ func (c *chunks) next(i int, partition uint32) (k transfer.Chunk) {
 	}
 	k.Next, k.More = owner.Cursor(at(c.from.GetNexts(), i)), at(c.from.GetMores(), i)
 	k.Counters, k.Names = int(at(c.from.GetTotalCounters(), i)), int(at(c.from.GetTotalNames(), i))
-	k.SinceOlder = at(c.from.GetMarks().GetSinceOlder(), i)
 	k.Checks = c.nextChecks(at(c.from.GetCheckCounts(), i))
 	return k
 }
@@ -191,10 +185,7 @@ func (d *decoder) counter(b []byte, partition int, e *owner.Entry) (rest []byte,
 		return nil, err
 	}
 	if e.ID = d.known.Place.ID(e.Name); d.known.Partition(e.ID.Hi) != partition {
-		if countername.SpellingOf(e.Name) == countername.Hidden {
-			return nil, errors.New("belongs to another partition")
-		}
-		e.State = algorithm.Shipped{} // version 0.8.0 has read the name from disk and misplaced it, so it counts as unused
+		return nil, errors.New("belongs to another partition")
 	}
 	e.Rule, err = d.rule(rule)
 	return rest, err

@@ -25,8 +25,6 @@ type encoder struct {
 	mustTell bool // the receiver has not been told yet that the earlier rules are forgotten
 	tells    bool // the message at hand tells the receiver
 
-	withoutMarks bool // the receiver knows no marks in the names of counters; see package countername
-
 	counters []byte // of the message at hand
 	lines    []byte // likewise
 	err      error  // found in it

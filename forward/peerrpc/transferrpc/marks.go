@@ -9,7 +9,7 @@ import (
 
 // marksOf collects the marks of a message's counters.
 func marksOf(chunks []*transfer.Chunk) *peerpb.Marks {
-	all := &peerpb.Marks{SinceOlder: column(chunks, func(k **transfer.Chunk) int64 { return (*k).SinceOlder })}
+	all := new(peerpb.Marks)
 	place := uint32(0)
 	for _, k := range chunks {
 		for i := range k.Entries {

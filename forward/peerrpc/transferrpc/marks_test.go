@@ -18,7 +18,7 @@ func markedReply(t *testing.T) *transfer.AcquireReply {
 	firsthand.Origin = owner.Firsthand
 	return &transfer.AcquireReply{Answers: []transfer.Answer{
 		{Partition: 3, Status: transfer.Copied, Chunk: transfer.Chunk{Entries: []owner.Entry{counter(3, "alice", rule)}}},
-		{Partition: 4, Status: transfer.Copied, Chunk: transfer.Chunk{Entries: []owner.Entry{marked, firsthand}, SinceOlder: 9}},
+		{Partition: 4, Status: transfer.Copied, Chunk: transfer.Chunk{Entries: []owner.Entry{marked, firsthand}}},
 	}}
 }
 
@@ -31,7 +31,6 @@ func TestMarksOfNoCounterAreRefused(t *testing.T) {
 	for _, marks := range []*peerpb.Marks{
 		{Marks: []*peerpb.Mark{{Place: 3, Returned: 1}}},
 		{Firsthand: []uint32{3}},
-		{SinceOlder: []int64{1, 2, 3}},
 	} {
 		sent := mustEncode(t, newEncoder(), markedReply(t))
 		sent.GetAcquireReply().Chunks.Marks = marks

@@ -58,7 +58,7 @@ func arePlain(batches []transfer.Batch, e *encoder) bool {
 	for i := range batches {
 		k := &batches[i].Chunk
 		inSnapshot := batches[i].Completes || k.More || k.Next != 0 || k.Counters != 0 || k.Names != 0
-		if inSnapshot || k.SinceOlder != 0 || len(k.Holds) > 0 {
+		if inSnapshot || len(k.Holds) > 0 {
 			return false
 		}
 		for j := range k.Entries {

@@ -77,7 +77,6 @@ func (d drawer) addExtra(m transfer.Message) {
 			func() { b.Chunk.Next = 1 },
 			func() { b.Chunk.Counters = 1 },
 			func() { b.Chunk.Names = 1 },
-			func() { b.Chunk.SinceOlder = 1 },
 		)
 	}
 	for _, e := range entries(m) {
@@ -133,7 +132,7 @@ func TestPlainMessagesKnowAllFields(t *testing.T) {
 	for kind, fields := range map[reflect.Type]int{
 		reflect.TypeFor[transfer.Replicate]():      2,
 		reflect.TypeFor[transfer.Batch]():          5,
-		reflect.TypeFor[transfer.Chunk]():          8,
+		reflect.TypeFor[transfer.Chunk]():          7,
 		reflect.TypeFor[owner.Entry]():             11,
 		reflect.TypeFor[transfer.ReplicateReply](): 1,
 		reflect.TypeFor[transfer.Receipt]():        4,

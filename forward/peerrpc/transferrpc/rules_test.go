@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
@@ -164,19 +163,4 @@ func TestRulesOfALargeMessageAreNotSent(t *testing.T) {
 	}
 	l := mustEncode(t, p, replicate(rule))
 	same(t, mustDecode(t, newDecoder(stranger()), travel(t, l)), replicate(rule))
-}
-
-// A node that does not know a durability would drop counters under it: they travel under one that
-// every version knows.
-func TestCountersTravelUnderAKnownDurability(t *testing.T) {
-	spec := bucket(t, 1).Spec
-	spec.Durability = limit.DurabilityDisk
-	sent := replicate(mustRule(t, spec))
-	got := mustDecode(t, newDecoder(stranger()), travel(t, mustEncode(t, newEncoder(), sent)))
-	if d := entries(got)[0].Rule.Durability; d != limit.DurabilitySync {
-		t.Errorf("it arrives with %v", d)
-	}
-	if d := entries(sent)[0].Rule.Durability; d != limit.DurabilityDisk {
-		t.Errorf("the sender's own has become %v", d)
-	}
 }

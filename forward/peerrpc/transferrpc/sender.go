@@ -13,7 +13,6 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
-	"github.com/ringlimit/ringlimit/membership/level"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
@@ -24,21 +23,11 @@ type Sender struct {
 	// replication, for which replies wait, nor signs of life.
 	handover, other *queue
 	shortcut        shortcutWriter
-	withoutMarks    bool // see encoder
 }
 
 // NewSender makes a Sender that keeps a few messages until its first connection.
 func NewSender(log *slog.Logger) *Sender {
 	return &Sender{log: log, handover: newQueue(), other: newQueue()}
-}
-
-// SetLevel says which level the peer has announced. Call it before any other method.
-func (s *Sender) SetLevel(announced uint8) { s.withoutMarks = !level.Has(announced, level.HiddenKeys) }
-
-func (s *Sender) newEncoder() *encoder {
-	e := newEncoder()
-	e.withoutMarks = s.withoutMarks
-	return e
 }
 
 // Send never blocks. The message may be lost; see queue.
@@ -119,7 +108,7 @@ func (s *Sender) stream(ctx context.Context, cc grpc.ClientConnInterface, q *que
 // send returns when the stream has ended, or the peer goes away and was sent what waited.
 // Its error says that no more messages can be encoded for the stream.
 func (s *Sender) send(stream client, q *queue, r *receiver) error {
-	e := s.newEncoder()
+	e := newEncoder()
 	for {
 		select {
 		case m := <-q.messages:

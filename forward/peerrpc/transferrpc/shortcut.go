@@ -43,7 +43,7 @@ func (s *Sender) UseShortcut(to Shortcut) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.to = to
-	w.encoder = s.newEncoder()
+	w.encoder = newEncoder()
 }
 
 // takesShortcut reports whether m is one of the frequent, small messages, or has to stay ahead of them.
@@ -85,17 +85,15 @@ func (w *shortcutWriter) post(m transfer.Message) bool {
 
 // encode returns the bytes of a message that is small enough for a Shortcut.
 func (w *shortcutWriter) encode(m transfer.Message) ([]byte, error) {
-	if !w.encoder.withoutMarks {
-		encoded, plain := appendPlain(w.encoded[:0], m, w.encoder)
-		if plain && len(encoded) <= maxShortcutMessage {
-			return encoded, nil
-		}
+	encoded, plain := appendPlain(w.encoded[:0], m, w.encoder)
+	if plain && len(encoded) <= maxShortcutMessage {
+		return encoded, nil
 	}
 	message, err := w.encoder.encode(m)
 	if err != nil {
 		return nil, err
 	}
-	encoded, err := proto.MarshalOptions{}.MarshalAppend(w.encoded[:0], message)
+	encoded, err = proto.MarshalOptions{}.MarshalAppend(w.encoded[:0], message)
 	if err != nil || len(encoded) > maxShortcutMessage {
 		w.encoder.forget()
 		return nil, cmp.Or(err, errTooLarge)

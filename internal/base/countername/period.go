@@ -136,11 +136,6 @@ func appendParts(dst, before, part, after []byte) []byte {
 // without a mark, or lacks its period.
 func IsOutdated(name []byte) bool { return lacksPeriod(name) || IsLegacy(name) || IsLegacyAlias(name) }
 
-// IsConverted reports whether only a cluster that has begun the conversion counts under this name.
-func IsConverted(name []byte) bool {
-	return IsSpelled(name) || IsQuota(name) || len(WithoutPeriod(name)) < len(name)
-}
-
 // AppendLegacy appends the legacy name for a name that package rules has made for a rule of the given tier. It returns
 // false if the names are equal.
 func AppendLegacy(dst, name []byte, tier string) (_ []byte, differs bool) {

@@ -52,13 +52,6 @@ func appendUnderTier(dst, name []byte, tier string) (_ []byte, isQuota bool) {
 	return appendParts(dst, afterTier[:len(afterTier)-len(afterRule)], algorithm, after), true
 }
 
-// AppendWithTier appends a name with another tier.
-func AppendWithTier(dst, name []byte, tier string) []byte {
-	rest, _ := preflight.CutCounter(name)
-	_, afterTier := CutPart(rest)
-	return appendParts(dst, name[:len(name)-len(rest)], []byte(tier), afterTier)
-}
-
 // IsQuota reports whether a name is the shared name of a customer's quota.
 func IsQuota(name []byte) bool {
 	var room [128]byte

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/backup"
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/node/rulebook"
@@ -42,10 +41,8 @@ type Settings struct {
 	Names          rules.Names
 	IgnorePathCase bool
 	IPv6Prefix     int
-	// LegacySpelling is the spelling that a counter with a legacy name gets.
-	LegacySpelling countername.Spelling
-	// IsPublic reports whether an operator has marked a key with secret: false.
-	IsPublic func(key string) bool
+	// Rename gives a counter of an earlier release its current name.
+	Rename func(*owner.Entry) bool
 }
 
 // Roster knows the members. The methods are documented in package roster.
@@ -87,8 +84,6 @@ type Host interface {
 	Patience() time.Duration
 	// CountRuleChange counts a change of the rules, or its failure, in the metrics.
 	CountRuleChange(error)
-	// CounterPhase returns under which names the node counts.
-	CounterPhase() countername.Phase
 }
 
 // Take writes the cluster's rules and counters. If counters may be missing, the error is a *status.IncompleteError.
@@ -162,7 +157,6 @@ func (b *Backups) backupHeader(key [16]byte) backup.Header {
 // pageWriter returns a function that writes the pages of a listing to a backup.
 func (b *Backups) pageWriter(w *backup.Writer) func(*listing.Page) error {
 	return func(page *listing.Page) error {
-		b.convertNames(page.Entries, countername.Hidden) // the counter with the new name has the right spelling
 		return w.Counters(backup.Block{At: time.Now(), Entries: slices.DeleteFunc(page.Entries, isUnused)})
 	}
 }

@@ -69,9 +69,6 @@ func (b *Backups) Restore(ctx context.Context, from io.Reader, options RestoreOp
 	if err := b.checkSettings(&upload.Header); err != nil {
 		return Restored{}, err
 	}
-	if err := b.checkCounterNames(upload); err != nil {
-		return Restored{}, err
-	}
 	r := &restore{backups: b, options: options, upload: upload, result: Restored{Created: upload.Created, Partial: upload.Partial}}
 	if options.DryRun {
 		err = r.preview(ctx)

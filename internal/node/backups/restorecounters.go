@@ -42,7 +42,9 @@ func (s counterSender) sendAll(ctx context.Context, upload *backup.Upload) (rest
 	size := 0
 	err = upload.ReadCounters(func(b backup.Block) error {
 		b.Advance(time.Now())
-		s.backups.convertNames(b.Entries, s.backups.Settings.LegacySpelling)
+		for i := range b.Entries {
+			s.backups.Settings.Rename(&b.Entries[i])
+		}
 		restored += len(b.Entries)
 		size += sizeOf(b.Entries)
 		batch.At = b.At

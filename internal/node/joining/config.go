@@ -92,8 +92,12 @@ type Host interface {
 	// StayingMembers returns the other members of this node's cluster that are not stopping.
 	StayingMembers() []membership.Member
 	// FetchRules gets the rules and the identity of the cluster, and meets the other regions.
-	// It fails if the stored rules are damaged and no member has the rules.
+	// It fails if the stored rules are damaged and no member has the rules, and with [ErrUnconverted].
 	FetchRules(context.Context) error
+	// AwaitsConversion reports whether a member of 0.9.0 still counts under the names of 0.8.0.
+	AwaitsConversion() bool
+	// AskForBothNames makes such members count under the current names too, if this node's rules have old names.
+	AskForBothNames()
 	// BeginsWithout is called when the node begins a cluster, with the remembered members that are missing.
 	BeginsWithout(missing []string)
 	// ProgressChanged is called whenever [Joiner.Progress] may have changed.

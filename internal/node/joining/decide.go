@@ -31,6 +31,14 @@ func (j *Joiner) decide(ctx context.Context) (bootstrap.Decision, []bootstrap.No
 	search := j.cfg.Roster.Search()
 	s := j.situation(&search, j.askOthers(ctx))
 	j.searched = search.Complete
+	if s.Tried && !slices.ContainsFunc(s.Others, bootstrap.Node.Owns) {
+		j.cfg.Host.AskForBothNames() // nodes of 0.9.0 may begin the cluster with the counters that this node has renamed
+	}
+	if j.cfg.Host.AwaitsConversion() {
+		j.waitingSince = time.Now()
+		j.setProgress(Progress{KeptOut, ErrUnconverted.Error(), s.Parts()})
+		return bootstrap.Decision{}, s.Others
+	}
 	if reason := j.keptOut(ctx, &search, &s); reason != "" {
 		j.waitingSince = time.Now()
 		j.wasKeptOut.Store(true)

@@ -79,6 +79,8 @@ func (w *world) AdoptSeed(context.Context) {
 func (w *world) LoadDisk(context.Context)                      { w.record("load disk") }
 func (w *world) List() *bootstrap.List                         { return new(w.now().remembered) }
 func (w *world) SameDisk([]bootstrap.Node) []membership.NodeID { return w.now().sameDisk }
+func (w *world) AwaitsConversion() bool                        { return false }
+func (w *world) AskForBothNames()                              {}
 func (w *world) BeginsWithout(missing []string)                { w.record("begin without", missing) }
 
 func (w *world) StayingMembers() []membership.Member {

@@ -167,7 +167,11 @@ func (j *Joiner) join(ctx context.Context) error {
 			if j.cfg.Elastic && len(others) == 0 {
 				j.logIfDNSMayBeStale()
 			}
-			return j.serve(ctx, others)
+			err := j.serve(ctx, others)
+			if !errors.Is(err, ErrUnconverted) {
+				return err
+			}
+			continue // the rules have arrived only now
 		}
 		j.rest(ctx, len(others))
 		if err := j.awaitChange(ctx, decision.Again, joined); err != nil {

@@ -18,9 +18,9 @@ const (
 	unreachedPause = 1100 * time.Millisecond
 )
 
-// watch runs while the node serves. It withdraws the node and returns in two cases. The node has met a
-// larger cluster that places counters differently. Or the others are alive but cannot connect to it, so it
-// has stopped deciding, and its counters have no owner.
+// watch runs while the node serves. It withdraws the node and returns in three cases. The node has met a
+// larger cluster that places counters differently, or nodes that count under old names. Or the others are alive but cannot
+// connect to it, so it has stopped deciding, and its counters have no owner.
 func (j *Joiner) watch(ctx context.Context) {
 	failures := 0
 	for j.awaitNextCheck(ctx, failures) {
@@ -34,6 +34,11 @@ func (j *Joiner) watch(ctx context.Context) {
 			j.cfg.Logger.Warn("found another cluster with the same name and secret, a different counter placement and at least as many nodes; this node is leaving its cluster to join that cluster")
 			j.cfg.Driver.Withdraw()
 			j.setProgress(Progress{State: Acquiring, Reason: "joining another cluster"})
+			return
+		}
+		if j.cfg.Host.AwaitsConversion() {
+			j.cfg.Logger.Warn("found nodes of 0.9.0 that have not converted their counters; this node hands its counters to them, and waits")
+			j.cfg.Driver.StepBack()
 			return
 		}
 		if j.reviewRole(ctx, time.Now()) != nil {

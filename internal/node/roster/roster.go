@@ -53,7 +53,7 @@ func New(cfg Config) *Roster {
 // Identify sets the node's own record.
 func (r *Roster) Identify(self membership.Member) {
 	r.self = self
-	r.self.TLS, r.self.Secrets = true, r.secrets.ids()
+	r.self.Secrets = r.secrets.ids()
 }
 
 // StartGossip opens the gossip port. The Roster uses the parts from now on.

@@ -56,7 +56,7 @@ func (b *Book) DeleteClient(id string, p live.Precondition) (Written, error) {
 	return b.write(p, func() (Written, error) { return b.writeClient(id, b.Rules().EntryOf(id), p, b.deleteHere) })
 }
 
-// writeClient changes the entry of the client with this key. A restore or an older node can leave a client with
+// writeClient changes the entry of the client with this key. A restore or a merge of clusters can leave a client with
 // entries under several names. The change then goes to all, because requests that are not secret use the readable one.
 func (b *Book) writeClient(key string, name rules.EntityName, p live.Precondition, change func(rules.EntityName, live.Precondition) (Written, error)) (Written, error) {
 	written, err := change(name, p)

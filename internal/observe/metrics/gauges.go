@@ -69,8 +69,6 @@ func (n *Node) stateMetrics() []*meter.Metric {
 			func() float64 { return float64(n.Expect) }),
 		gauge("ringlimit_members_owning", "Members that are serving and that own counters, according to this node.",
 			func() float64 { return float64(len(membership.View{Members: n.Members()}.Owners())) }),
-		gauge("ringlimit_members_without_tls", "Members that do not accept TLS from other nodes, because they run an older version without a cluster secret. This node cannot call these members.",
-			func() float64 { return float64(n.withoutTLS()) }),
 		gauge("ringlimit_rules_version", "Version of the latest rule change that this node has seen, or 0 if the rules come only from the rule file.",
 			func() float64 { return float64(n.Rules().Version) }),
 		gauge("ringlimit_partitions_owned", "Ring partitions (groups of counters) that this node currently owns.",
@@ -108,15 +106,6 @@ func (n *Node) stateMetrics() []*meter.Metric {
 			"Counters removed from memory because their usage had returned to zero. The label is always reason=fresh.",
 			[]string{"reason"}, func(s *meter.Scrape) { s.Add(float64(n.Counters().Dropped), "fresh") }),
 	}
-}
-
-func (n *Node) withoutTLS() (count int) {
-	for _, m := range n.Members() {
-		if !m.TLS {
-			count++
-		}
-	}
-	return count
 }
 
 func oneIf(b bool) float64 {

@@ -20,13 +20,8 @@ type ruleActivity struct {
 }
 
 func (a *ruleActivity) add(rule string, r *Report) {
-	counts := r.Rules[rule]
-	a.counts = sum(a.counts, counts)
-	if counts.Denied == 0 && counts.ShadowDenied > 0 { // the previous release has the clients of dry runs in Distinct
-		a.shadowRefused = append(a.shadowRefused, r.Refused.Distinct[rule])
-	} else {
-		a.refused = append(a.refused, r.Refused.Distinct[rule])
-	}
+	a.counts = sum(a.counts, r.Rules[rule])
+	a.refused = append(a.refused, r.Refused.Distinct[rule])
 	a.shadowRefused = append(a.shadowRefused, r.Refused.ShadowDistinct[rule])
 	a.near = append(a.near, r.Near.Distinct[rule])
 	if name, isInCode := strings.CutPrefix(rule, limit.CallerTier+"/"); isInCode {

@@ -58,17 +58,6 @@ func TestABusyDryRunChangesNothingAboutTheEnforcedRuleOfItsName(t *testing.T) {
 	}
 }
 
-func TestADryRunAtThePreviousReleaseDeniesNobody(t *testing.T) {
-	n := newNode()
-	n.decideDryRun("a", false)
-	s := survey(t, n)
-	refused := &s.Answers[0].Report.Refused
-	refused.Distinct, refused.ShadowDistinct = refused.ShadowDistinct, nil
-	if rule := s.Status().Rules[0]; rule.RefusedClients != 0 || rule.ShadowClients != 1 {
-		t.Errorf("%+v", rule)
-	}
-}
-
 func TestRulesThatDenyMostComeFirst(t *testing.T) {
 	n := newNode()
 	n.decide("near", true)

@@ -101,8 +101,7 @@ func (p *Policy) LoggedTexts(texts []string) (logged []string) {
 	return logged
 }
 
-// Stored returns the name under which a new entry has a key. That is the key itself until the cluster is converted,
-// because a member of version 0.8.0 would not apply the entry.
+// Stored returns the name under which a new entry has a key. That is the key itself until the store is converted.
 func (p *Policy) Stored(key string) string {
 	if !p.IsConverted() {
 		return key

@@ -62,6 +62,7 @@ type fileState struct {
 // attempt is the rules to be applied, and the store that they met.
 type attempt struct {
 	file, digest uint64
+	level        uint8 // the lowest of the members, because an upgrade can make the rules acceptable
 }
 
 func newFollower(store *Store, initial *rules.Set, v *votes, log *slog.Logger) *follower {
@@ -209,7 +210,7 @@ func (f *follower) hear(now time.Time, members []membership.Member) {
 func (f *follower) look(now time.Time, self membership.Member) []rules.Change {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	at := attempt{f.rules.file, f.store.Summary().Digest}
+	at := attempt{f.rules.file, f.store.Summary().Digest, f.store.lowestMember().Level}
 	if f.broken || f.rules.none() || at == f.settled {
 		return nil
 	}
@@ -226,10 +227,7 @@ func (f *follower) look(now time.Time, self membership.Member) []rules.Change {
 		f.setState(FileApplied)
 		return nil
 	}
-	objections := f.store.levelObjections(f.rules)
-	if len(objections) == 0 {
-		objections = f.votes.against(now, self)
-	}
+	objections := f.votes.against(now, self)
 	if inForce {
 		f.setState(FileApplied)
 	} else {

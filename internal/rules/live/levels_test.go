@@ -1,7 +1,6 @@
 package live
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -26,12 +25,13 @@ func setWithCounter(t *testing.T) *rules.Set {
 func TestNewFieldIsRefusedBesideAnOldNode(t *testing.T) {
 	store := NewStore("a")
 	store.peers = leveledPeers{}
+	store.newFields = map[string]uint8{"counter": level.Current}
 	put(t, store, tier("free"), limits(5))
 	before := store.Summary()
 	_, _, putErr := store.Put(tier("free"), []byte(withCounter), Precondition{})
 	_, applyErr := store.applyConfigured(newConfigured(setWithCounter(t)), newConfigured(new(rules.Set)))
 	for _, err := range []error{putErr, applyErr} {
-		if err == nil || !strings.Contains(err.Error(), "rules[0].counter: is not supported by node b") {
+		if err == nil || !strings.Contains(err.Error(), "counter: is not supported by node b") {
 			t.Errorf("the error is %v", err)
 		}
 	}
@@ -42,15 +42,17 @@ func TestNewFieldIsRefusedBesideAnOldNode(t *testing.T) {
 
 func TestConfiguredNewFieldWaitsForTheUpgrade(t *testing.T) {
 	playOne(t, func(t *testing.T, r *Rules, other *one, _ *logged) {
+		r.store.mu.Lock()
+		r.store.newFields = map[string]uint8{"counter": level.Current}
+		r.store.mu.Unlock()
 		other.find(membership.NoRuleFile)
 		r.Begin(t.Context())
 		if _, err := r.Configure(setWithCounter(t)); err == nil || !strings.Contains(err.Error(), "node b") {
 			t.Errorf("the error is %v", err)
 		}
 		time.Sleep(5 * time.Minute)
-		state, waitsFor := r.FileState()
-		if state != FileWaiting || fmt.Sprint(waitsFor) != "[b]" || !strings.Contains(shown(r.Set()), `"limit":5,`) {
-			t.Errorf("%s for %q, with\n%s", state, waitsFor, shown(r.Set()))
+		if state, _ := r.FileState(); state == FileApplied || !strings.Contains(shown(r.Set()), `"limit":5,`) {
+			t.Errorf("before the upgrade: %s, with\n%s", state, shown(r.Set()))
 		}
 
 		other.mu.Lock()
@@ -61,22 +63,6 @@ func TestConfiguredNewFieldWaitsForTheUpgrade(t *testing.T) {
 			t.Errorf("after the upgrade: %s, with\n%s", state, shown(r.Set()))
 		}
 	})
-}
-
-func TestClusterWithAnOldNodeBeginsWithoutNewFields(t *testing.T) {
-	store := NewStore("a")
-	store.peers = leveledPeers{}
-	set := setWithCounter(t)
-	if _, err := store.Initialize(set, Birth{}); err != nil {
-		t.Fatal(err)
-	}
-	if is := shown(store.Rules()); strings.Contains(is, "counter") || !strings.Contains(is, `"limit":7,`) {
-		t.Errorf("it began with %s", is)
-	}
-	store.peers = leveledPeers{level: level.Current}
-	if _, err := store.applyConfigured(newConfigured(set), nil); err != nil || shown(store.Rules()) != shown(set) {
-		t.Errorf("after the upgrade it has %s, %v", shown(store.Rules()), err)
-	}
 }
 
 func TestPackedFieldTravelsInWhiteSpace(t *testing.T) {

@@ -2,7 +2,6 @@ package live
 
 import (
 	"encoding/json"
-	"strings"
 	"testing"
 	"time"
 
@@ -53,26 +52,6 @@ func wantBlocks(t *testing.T, s *Store, want string) {
 	t.Helper()
 	if got := string(s.Rules().ListJSON(rules.BlockedEntity)); got != `{"blocked":[`+want+`]}` {
 		t.Errorf("node %s has %s, want %s", s.node, got, want)
-	}
-}
-
-func TestListsWaitForTheUpgrade(t *testing.T) {
-	for _, kind := range []rules.EntityKind{rules.BlockedEntity, rules.ExemptEntity} {
-		store := NewStore("a")
-		name, body := rules.ListEntry{IP: "192.0.2.1"}.Entity(kind)
-		store.peers = leveledPeers{level: 0}
-		_, _, err := store.Put(name, body, Precondition{})
-		if err == nil || !strings.Contains(err.Error(), "node b, which runs a version before 0.3.0") || store.Rules().HasLists() {
-			t.Errorf("beside an old node, the error is %v", err)
-		}
-		store.peers = leveledPeers{level: level.Current}
-		if _, _, err := store.Put(name, body, Precondition{}); err != nil {
-			t.Errorf("after the upgrade, the error is %v", err)
-		}
-		store.peers = leveledPeers{level: 0}
-		if _, _, err := store.Delete(name, Precondition{}); err != nil {
-			t.Errorf("deleting beside an old node: %v", err)
-		}
 	}
 }
 

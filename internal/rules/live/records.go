@@ -62,9 +62,9 @@ func asJSON(v any) []byte {
 func clusterOf(id string) rules.EntityName { return rules.EntityName{Kind: clusterRecord, Name: id} }
 
 // newCluster is the record of a cluster that begins.
-func newCluster(b Birth, converted bool) Entry {
+func newCluster(b Birth) Entry {
 	id := strings.ToLower(rand.Text())
-	return initialEntry(clusterOf(id), b.json(id, converted))
+	return initialEntry(clusterOf(id), b.json(id, true))
 }
 
 // unborn says whether the cluster has yet to get a record with what it is born with. One that an

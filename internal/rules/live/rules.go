@@ -58,14 +58,6 @@ type Config struct {
 	// Prepare is called after other rules have come in force, once at a time and with the
 	// latest ones last.
 	Prepare func(*rules.Set)
-	// RegionsUpgraded reports whether no other region has a node of 0.8.0. It may be nil.
-	RegionsUpgraded func() bool
-	// Size is how many members the cluster has while none is missing, or 0 if that is unknown.
-	Size int
-	// Alone says that the node does not look for other nodes.
-	Alone bool
-	// MayBePart says that a cluster which this node begins may turn out to be a part of an older cluster.
-	MayBePart bool
 	// History gets the changes of the rules. If it is nil, the store keeps a history of its own.
 	History *history.Log
 	Logger  *slog.Logger
@@ -88,10 +80,9 @@ type Rules struct {
 	damage      atomic.Pointer[damage]    // see Damaged
 
 	// spelling is held while the store is converted to hidden names, and while a write is derived from names. It also
-	// guards the following fields; see convertIfDue.
-	spelling     sync.Mutex
-	upgraded     time.Time // all members have known hidden names since then; zero if they do not
-	needsNoDelay bool
+	// guards nextConversion.
+	spelling       sync.Mutex
+	nextConversion time.Time // see retryConversion
 }
 
 // New makes Rules that have none yet; see Load, Begin and Run.
@@ -245,9 +236,13 @@ func (r *Rules) Load(dir string) error {
 	r.beginning.Lock()
 	r.respellConfigured()
 	r.beginning.Unlock()
-	if !r.store.Empty() {
-		r.endProvisional()
+	if r.store.Empty() {
+		return err
 	}
+	r.endProvisional()
+	r.spelling.Lock()
+	defer r.spelling.Unlock()
+	r.convertIfDue(time.Now()) // the node may be stopped before it has a cluster
 	return err
 }
 
@@ -311,9 +306,6 @@ func (r *Rules) beginLate(ctx context.Context) {
 func (r *Rules) initialize() {
 	r.spelling.Lock()
 	defer r.spelling.Unlock()
-	isAlone := r.cfg.Alone && len(r.roster.names()) == 0
-	isNewCluster := r.store.Empty() && len(r.store.Clusters()) == 0
-	r.needsNoDelay = isAlone && !isNewCluster || isNewCluster && !r.cfg.MayBePart
 	r.convertIfDue(time.Now())
 	r.beginning.Lock()
 	defer r.beginning.Unlock()

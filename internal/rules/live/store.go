@@ -6,12 +6,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 	"github.com/ringlimit/ringlimit/internal/rules/listtable"
 	"github.com/ringlimit/ringlimit/internal/rules/replicated"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/status/history"
 	"github.com/ringlimit/ringlimit/membership"
 )
@@ -35,8 +35,9 @@ type Store struct {
 	transferTurn chan struct{} // holds a value during a large transfer; see Collect
 
 	regionHistory atomic.Pointer[[]byte] // the body of regionRecord; checks read it, and must not wait for mu
+	hasOldNames   atomic.Bool            // see HasOldNames
 
-	counterPhase atomic.Pointer[countername.Phase] // see CounterPhase
+	newFields map[string]uint8 // schema.NewFields, except in tests
 
 	mu      sync.Mutex
 	entries *entryMap
@@ -75,6 +76,7 @@ func NewStore(node string) *Store {
 	s.clusterIDs, s.included = map[string]bool{}, map[membership.NodeID]memberDigests{}
 	s.history.log = history.NewLog(false)
 	s.hiding = hiding.NewPolicy(false)
+	s.newFields = schema.NewFields
 	s.deleted = deletedCustomers{keep: keptTombstones}
 	s.transferTurn = make(chan struct{}, 1)
 	s.counterExpiry = map[rules.EntityName]time.Time{}
@@ -124,7 +126,7 @@ func (s *Store) Get(name rules.EntityName) (Entry, bool) {
 // s.mu is held.
 func (s *Store) install(changed []Entry, set *rules.Set) {
 	s.entries.Put(changed, s.noteEntry)
-	s.noteCounterPhase(changed)
+	s.noteCounterNames(changed)
 	s.noteTombstones(changed)
 	s.noteCustomerFingerprints(changed)
 	s.noteHorizons(changed)

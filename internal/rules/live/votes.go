@@ -69,8 +69,7 @@ func (v *votes) hear(now time.Time, members []membership.Member) {
 	maps.DeleteFunc(v.past, func(_ membership.NodeID, p past) bool { return now.Sub(p.until) >= lingering })
 }
 
-// brings says whether there is such a member, and it has a say in which rules are applied. One
-// of an earlier version has: nobody knows which it brings.
+// brings says whether there is such a member, and it has a say in which rules are applied.
 func brings(m membership.Member) bool {
 	return m.ID != "" && m.Rules.File != membership.NoRuleFile && m.Rules.File != membership.BrokenRuleFile
 }
@@ -86,12 +85,12 @@ type objection struct {
 func (v *votes) against(now time.Time, self membership.Member) (all []objection) {
 	for _, m := range v.present {
 		if brings(m) && m.Rules.File != self.Rules.File {
-			all = append(all, objection{m.ID, "has " + others(m.Rules.File)})
+			all = append(all, objection{m.ID, "has different rules"})
 		}
 	}
 	for name, p := range v.past {
 		if p.file != self.Rules.File {
-			all = append(all, objection{name, "had " + others(p.file) + " less than a minute ago"})
+			all = append(all, objection{name, "had different rules less than a minute ago"})
 		}
 	}
 	if len(all) == 0 && !v.complete(now, self) {
@@ -99,13 +98,6 @@ func (v *votes) against(now time.Time, self membership.Member) (all []objection)
 	}
 	sort.Slice(all, func(i, j int) bool { return all[i].by < all[j].by })
 	return all
-}
-
-func others(file uint64) string {
-	if file == 0 {
-		return "a version that does not report its rules"
-	}
-	return "different rules"
 }
 
 // complete says whether this node knows of everybody who may have a say: it has listened for

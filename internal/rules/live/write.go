@@ -223,7 +223,7 @@ func (s *Store) Initialize(set *rules.Set, b Birth) (bool, error) {
 	defer s.mu.Unlock()
 	var initial []Entry
 	if s.unborn(b) {
-		initial = append(initial, newCluster(b, s.beginsConverted()))
+		initial = append(initial, newCluster(b))
 	}
 	began, inForce := s.held == 0, s.Rules()
 	if began {
@@ -231,7 +231,7 @@ func (s *Store) Initialize(set *rules.Set, b Birth) (bool, error) {
 		for name, text := range tableTexts(set) {
 			initial = append(initial, initialEntry(fileRecord(name), text))
 		}
-		set = s.supportedByAll(withoutTables(set))
+		set = withoutTables(set)
 		inForce = set
 		if _, tracked := s.entries.Find(trackedRecord); !tracked {
 			initial = append(initial, initialEntry(trackedRecord, asJSON(true)))

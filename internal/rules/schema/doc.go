@@ -10,10 +10,9 @@
 //   - [CanonicalBody] and [TierChange.Read] check the body of a PUT request, and return what to store.
 //   - [ReadRule] reads a single [Rule].
 //   - [ReadListRequest], [ReadBlockChange] and [ListEntryFor] read changes to the lists.
-//   - [Downgrade] finds the parts of a body that an older node does not know.
 //
-// The table in fields.go describes each field of a rule once: how to read it, the capability that it needs, and
-// whether it is inherited, overridable or allowed in an unlimited rule. Start there to add a field.
+// The table in fields.go describes each field of a rule once: how to read it, and whether it is inherited,
+// overridable or allowed in an unlimited rule. Start there to add a field, and add it to [NewFields].
 //
 // All operations use a reader, which collects every problem instead of stopping at the first. While an entity or
 // rule is being read, it is a draft: the result so far, and the position of each field for messages. Drafts stay

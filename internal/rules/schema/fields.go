@@ -9,7 +9,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/membership/level"
 )
 
 // Rule is a rule that has passed all checks, with its defaults filled in.
@@ -37,8 +36,6 @@ type Rule struct {
 	Dimension Dimension
 	Limit     *algorithm.Rule // compiled from Spec; nil for an unlimited rule
 
-	// PerTier makes a quota count separately in each tier, as it does up to version 0.8.0. No file can set it.
-	PerTier bool
 	// JoinsCounter makes a quota use the counters of the rules that have its name as their Counter. No file can set it.
 	JoinsCounter bool
 }
@@ -51,9 +48,6 @@ type ruleField struct {
 	// write returns the field's value in the canonical body, or nil to leave it out. It must return nil for the
 	// default, so that existing rules keep their bytes. The fields that ruleJSON has need no write function.
 	write func(*Rule) any
-
-	level       uint8            // the capability that a node needs to enforce the field
-	valueLevels map[string]uint8 // the same for values that are newer than the field, by their canonical JSON
 
 	// inherited reports whether a rule without a name keeps the field from the rule that it replaces. It gets the new
 	// rule as the request has it. If inherited is nil, the field returns to its default.
@@ -71,35 +65,34 @@ type ruleField struct {
 var ruleFields = []ruleField{
 	{name: "name", read: (*ruleDraft).setName, inherited: byAnyRule, withUnlimited: true, refusesBlank: true},
 	{name: "route_pattern", read: (*ruleDraft).setPattern, withUnlimited: true, refusesBlank: true},
-	{
-		name: "by", read: (*ruleDraft).setBy, inherited: byAnyRule, withUnlimited: true,
-		valueLevels: map[string]uint8{`["everyone"]`: level.Refunds},
-	},
-	{name: "counter", read: (*ruleDraft).setCounter, level: level.Refunds, inherited: byAnyRule},
+	{name: "by", read: (*ruleDraft).setBy, inherited: byAnyRule, withUnlimited: true},
+	{name: "counter", read: (*ruleDraft).setCounter, inherited: byAnyRule},
 	{name: "algorithm", read: (*ruleDraft).setAlgorithm, refusesBlank: true},
 	{name: "limit", read: (*ruleDraft).setLimit, overridable: true, refusesBlank: true},
-	{
-		name: "window", read: (*ruleDraft).setWindow, overridable: true, refusesBlank: true,
-		valueLevels: map[string]uint8{`"week"`: level.WeeksAndYears, `"year"`: level.WeeksAndYears},
-	},
+	{name: "window", read: (*ruleDraft).setWindow, overridable: true, refusesBlank: true},
 	{name: "timezone", read: (*ruleDraft).setTimezone, overridable: true},
-	{name: "starts", read: (*ruleDraft).setStarts, level: level.Refunds},
+	{name: "starts", read: (*ruleDraft).setStarts},
 	{name: "burst", read: (*ruleDraft).setBurst, overridable: true},
 	{name: "delay", read: (*ruleDraft).setDelay},
 	{name: "count", read: (*ruleDraft).setCount, inherited: allowsCount},
-	{name: "costs", read: (*ruleDraft).setCosts, write: writeCosts, level: level.RouteCosts, inherited: notConcurrency},
+	{name: "costs", read: (*ruleDraft).setCosts, write: writeCosts, inherited: notConcurrency},
 	{name: "estimate", read: (*ruleDraft).setEstimate, inherited: allowsEstimate, overridable: true},
-	{name: "block_for", read: (*ruleDraft).setBlockFor, level: level.Refunds, inherited: notConcurrency},
+	{name: "block_for", read: (*ruleDraft).setBlockFor, inherited: notConcurrency},
 	{name: "on_failure", read: (*ruleDraft).setOnFailure, inherited: byAnyRule, overridable: true},
 	{name: "durability", read: (*ruleDraft).setDurability, inherited: notConcurrency, overridable: true},
 	{name: "scope", read: (*ruleDraft).setScope, inherited: byAnyRule},
 	{name: "on_missing", read: (*ruleDraft).setOnMissing, inherited: byAnyRule},
 	{name: "retry_jitter", read: (*ruleDraft).setRetryJitter, inherited: byAnyRule},
 	{name: "priority", read: (*ruleDraft).setPriority, inherited: byAnyRule, withUnlimited: true},
-	{name: "always", read: (*ruleDraft).setAlways, level: level.Refunds, inherited: byAnyRule},
+	{name: "always", read: (*ruleDraft).setAlways, inherited: byAnyRule},
 	{name: "unlimited", read: (*ruleDraft).setUnlimited, withUnlimited: true},
 	{name: "shadow", read: (*ruleDraft).setShadow},
 }
+
+// NewFields has the fields of rules and entities that the previous release lacks, each with its capability from package
+// level. A node drops a whole tier or client that has a field which it does not know, so a cluster refuses to store such a
+// field until all members know it.
+var NewFields = map[string]uint8{}
 
 func byAnyRule(*Rule) bool        { return true }
 func notConcurrency(r *Rule) bool { return r.Spec.Algorithm != limit.Concurrency }

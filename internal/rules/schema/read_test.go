@@ -72,8 +72,9 @@ func TestTheBodiesOfAFileAreCanonical(t *testing.T) {
 			t.Errorf("%s: %s became %s, %v", name, e.Body(), again, err)
 		}
 	}
-	if got := slices.Sorted(maps.Keys(kinds)); !slices.Equal(got, Kinds()) {
-		t.Errorf("read the kinds %q, want %q", got, Kinds())
+	want := []EntityKind{AccountEntity, BlockedEntity, ClientEntity, DomainEntity, ExemptEntity, RegionsEntity, TierEntity}
+	if got := slices.Sorted(maps.Keys(kinds)); !slices.Equal(got, want) {
+		t.Errorf("read the kinds %q, want %q", got, want)
 	}
 }
 
