@@ -2,6 +2,7 @@ package owner
 
 import (
 	"errors"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"reflect"
@@ -121,41 +122,107 @@ func TestMovedPartitionIsNoLaxer(t *testing.T) {
 func TestImportIsOrderFree(t *testing.T) {
 	rules := rulesFor(t)
 	rapid.Check(t, func(t *rapid.T) {
-		now := start + int64(10*time.Second)
-		var all []Entry
+		var holders []*Table
+		var apart []Entry // each holder sends when it is done, so the copies disagree about the time
+		latest := start
 		for range rapid.IntRange(1, 3).Draw(t, "holders") {
 			tab := holding(Config{Partitions: 1})
 			end := use(t, tab, start, rules, 10)
-			all = append(all, exported(t, tab, 0, end, 100)...)
+			holders = append(holders, tab)
+			apart = append(apart, exported(t, tab, 0, end, 100)...)
+			latest = max(latest, end)
 		}
-		for i := range all {
-			all[i].Origin = Firsthand
+		// Copies that are half a window apart can be taken for different windows; see "Window boundaries" in DESIGN.md.
+		const halfOfShortestWindow = int64(time.Second / 2)
+		if latest-start >= halfOfShortestWindow {
+			apart = slices.DeleteFunc(apart, hasWindowBoundaries)
 		}
-		one, two := NewTable(Config{Partitions: 1}), NewTable(Config{Partitions: 1})
-		one.SetPhase(0, Acquiring)
-		two.SetPhase(0, Holding)
-		imported(t, one, 0, now, all)
-		if len(all) > 0 {
-			order := rapid.Permutation(all).Draw(t, "order")
-			again := rapid.SliceOfN(rapid.SampledFrom(all), 0, 20).Draw(t, "again")
-			for chunk := range slices.Chunk(append(order, again...), rapid.IntRange(1, 40).Draw(t, "chunk")) {
-				imported(t, two, 0, now, chunk)
-			}
+		wantOrderFree(t, start+int64(10*time.Second), apart)
+
+		var together []Entry
+		for _, tab := range holders {
+			together = append(together, exported(t, tab, 0, latest, 100)...)
 		}
-		got, want := shipped(t, two, 0, now), shipped(t, one, 0, now)
-		if !sameCounters(got, want) {
-			t.Fatalf("in another order %+v; want %+v", got, want)
-		}
-		one.SetPhase(0, Holding)
-		for _, e := range all {
-			alone := e.Rule.Peek(e.Rule.Receive(e.State, now), now, 1)
-			if v, _ := answer(one, now, with(on(one, string(e.Name), e.Rule), algorithm.Peek, 1)); v.Remaining > alone.Remaining && want[string(e.Name)].Rule.ID() == e.Rule.ID() {
-				t.Fatalf("%q: merged %+v, alone %+v", e.Name, v, alone)
-			}
-		}
-		check(t, one)
-		check(t, two)
+		wantOrderFree(t, latest, together)
 	})
+}
+
+func hasWindowBoundaries(e Entry) bool {
+	return e.Rule.Algorithm == limit.FixedWindow || e.Rule.Algorithm == limit.SlidingWindowCounter
+}
+
+// wantOrderFree imports the copies in two orders, and compares the results with each other and with each copy.
+func wantOrderFree(t *rapid.T, now int64, all []Entry) {
+	for i := range all {
+		all[i].Origin = Firsthand
+	}
+	one, two := NewTable(Config{Partitions: 1}), NewTable(Config{Partitions: 1})
+	one.SetPhase(0, Acquiring)
+	two.SetPhase(0, Holding)
+	imported(t, one, 0, now, all)
+	if len(all) > 0 {
+		order := rapid.Permutation(all).Draw(t, "order")
+		again := rapid.SliceOfN(rapid.SampledFrom(all), 0, 20).Draw(t, "again")
+		for chunk := range slices.Chunk(append(order, again...), rapid.IntRange(1, 40).Draw(t, "chunk")) {
+			imported(t, two, 0, now, chunk)
+		}
+	}
+	got, want := shipped(t, two, 0, now), shipped(t, one, 0, now)
+	if !sameCounters(withoutMixedEstimates(got, all), withoutMixedEstimates(want, all)) {
+		t.Fatalf("in another order %+v; want %+v", got, want)
+	}
+	one.SetPhase(0, Holding)
+	for _, e := range all {
+		alone := e.Rule.Peek(e.Rule.Receive(e.State, now), now, 1)
+		if v, _ := answer(one, now, with(on(one, string(e.Name), e.Rule), algorithm.Peek, 1)); v.Remaining > alone.Remaining && want[string(e.Name)].Rule.ID() == e.Rule.ID() {
+			t.Fatalf("%q: merged %+v, alone %+v", e.Name, v, alone)
+		}
+	}
+	check(t, one)
+	check(t, two)
+}
+
+// withoutMixedEstimates leaves out the sliding counters that have three copies under two lengths of window. Two copies
+// that are merged first bring the larger count of each window into the new length, which can be more than either has.
+func withoutMixedEstimates(counters map[string]Entry, copies []Entry) map[string]Entry {
+	windows := map[string][]time.Duration{}
+	for _, e := range copies {
+		if e.Rule.Algorithm == limit.SlidingWindowCounter {
+			windows[string(e.Name)] = append(windows[string(e.Name)], e.Rule.Window)
+		}
+	}
+	rest := maps.Clone(counters)
+	for name, lengths := range windows {
+		if len(lengths) >= 3 && slices.Min(lengths) != slices.Max(lengths) {
+			delete(rest, name)
+		}
+	}
+	return rest
+}
+
+// A refund can leave a counter empty. When such a counter was last used must not decide which rule is kept, because a
+// merge changes that time.
+func TestEmptyCopiesKeepTheSameRuleInAnyOrder(t *testing.T) {
+	emptyCopy := func(spec limit.Spec) Entry {
+		tab := holding(Config{Partitions: 1})
+		c := on(tab, "a", mustRule(t, spec))
+		decide(t, tab, start, with(c, algorithm.Take, 1))
+		decide(t, tab, start, with(c, algorithm.Refund, 1))
+		return exported(t, tab, 0, start, 1)[0]
+	}
+	merged := func(copies ...Entry) limit.Spec {
+		tab := holding(Config{Partitions: 1})
+		imported(t, tab, 0, start, copies)
+		return shipped(t, tab, 0, start)["a"].Rule.Spec
+	}
+	a := emptyCopy(per(6, time.Second, limit.SlidingWindowCounter))
+	b := emptyCopy(per(20, 2*time.Second, limit.SlidingWindowCounter))
+	want := merged(a, b)
+	for i, order := range [][]Entry{{b, a}, {a, a, b}, {b, b, a}} {
+		if got := merged(order...); got != want {
+			t.Errorf("order %d keeps the limit %d, want %d", i, got.Limit, want.Limit)
+		}
+	}
 }
 
 // A released partition decides nothing and receives nothing; held again, it goes on as if

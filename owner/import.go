@@ -187,7 +187,8 @@ func outlasts(ra *algorithm.Rule, a algorithm.State, rb *algorithm.Rule, b algor
 	if ra.ID() == rb.ID() {
 		return false
 	}
-	x, y := ra.FreshAt(a), rb.FreshAt(b)
+	// Empty counters are all alike. Their own times would depend on the merges that they have been through.
+	x, y := max(ra.FreshAt(a), now), max(rb.FreshAt(b), now)
 	// An empty counter, such as a tombstone, must not move the other copy's usage into a shorter window.
 	bothUsed := x > now && y > now
 	// A fixed window can express any count, so the copy with the later charges keeps its limit, even a lower one.
