@@ -18,6 +18,8 @@ import (
 var sizes = flag.String("sim.sizes", "12", "comma-separated cluster sizes for TestScale")
 
 const (
+	// settleWithin is how long the cluster may take to settle once it knows of a change.
+	settleWithin = 1 * s
 	// eventWindow is how long messages are counted after an event. Gossip notices a death within it.
 	eventWindow = 5 * s
 	// idleWindow covers one period of the core's slowest periodic messages.
@@ -73,10 +75,30 @@ func testScale(t *testing.T, size int) {
 
 	// The same node comes and goes, so that later events reuse the rings of earlier ones.
 	n := w.holder(0)
-	measureEvent(t, w, "leave", 1*s, n.leave)
-	measureEvent(t, w, "join", 1*s, n.join)
-	// Without checks, a node notices the crash when its heartbeat is refused.
-	measureEvent(t, w, "crash", s, n.stop)
+	measureEvent(t, w, "leave", settleWithin, n.leave)
+	measureEvent(t, w, "join", settleWithin, n.join)
+	measureEvent(t, w, "crash that closes no connection", noticeWithin(size)+settleWithin, n.stop)
+	measureEvent(t, w, "restart", settleWithin, n.join)
+	measureEvent(t, w, "crash", settleWithin, func() { crashAndCloseConnections(w, n) })
+}
+
+// noticeWithin returns how long idle nodes may need to notice a crash that closes no connection. Either a heartbeat is
+// refused, or gossip declares the node dead. The first heartbeat can take a whole cycle, because all nodes used their
+// links to this node at the same time, when it joined.
+func noticeWithin(size int) int64 {
+	heartbeatCycle := int64(size) * s / idleHeartbeats
+	gossip := longest + 2*watchEvery + settleAfter
+	return min(heartbeatCycle, gossip)
+}
+
+// crashAndCloseConnections ends a process whose kernel closes its connections. A real node redials such a peer at once.
+func crashAndCloseConnections(w *world, crashed *node) {
+	crashed.stop()
+	for _, n := range w.nodes {
+		if n.up {
+			n.dial(crashed)
+		}
+	}
 }
 
 // measureEvent causes an event, and checks that the cluster settles within the given time.
