@@ -70,11 +70,12 @@ type holder struct {
 	holders  *hold.Holders
 	reporter
 
-	requests   []*request      // that have no verdict, run, or wait for the answer to their settle
-	busy       map[*node]int64 // until when an owner's answer to a report is waited for
-	leaving    int64           // since when
-	died       int64           // when; 0: it runs
-	superseded bool            // another process has started under its name
+	requests   []*request       // that have no verdict, run, or wait for the answer to their settle
+	busy       map[*node]int64  // until when an owner's answer to a report is waited for
+	reported   map[*holder]bool // the holders whose reports have reached this process
+	leaving    int64            // since when
+	died       int64            // when; 0: it runs
+	superseded bool             // another process has started under its name
 }
 
 // startHolder returns what the core of a new process is to know of its holds.
@@ -82,7 +83,7 @@ func (n *node) startHolder() transfer.Registry {
 	if n.w.holding == nil {
 		return nil
 	}
-	h := &holder{n: n, id: uint64(n.w.boots), holders: hold.NewHolders(n.table), busy: map[*node]int64{}}
+	h := &holder{n: n, id: uint64(n.w.boots), holders: hold.NewHolders(n.table), busy: map[*node]int64{}, reported: map[*holder]bool{}}
 	h.registry = hold.NewRegistry(h.registryConfig())
 	h.reporter = newReporter(n.w.cfg.Partitions, h.registry)
 	n.holder = h
@@ -136,7 +137,9 @@ func (h *holder) life(now int64, id membership.NodeID) transfer.Life {
 // fails at once, as it does when a connection breaks.
 func (h *holder) report(r *hold.Report) {
 	w := h.n.w
-	for _, m := range h.n.living().Members {
+	living := h.n.living()
+	w.holding.skips(h, living)
+	for _, m := range living.Members {
 		to := w.node(m.ID)
 		if to == nil || !m.Owner || w.now < h.busy[to] {
 			continue
@@ -152,6 +155,7 @@ func (h *holder) report(r *hold.Report) {
 func (h *holder) tell(to *node, r *hold.Report) {
 	self := h.n.core.Self()
 	h.carry(h.n, to, func() {
+		to.holder.reported[h] = true
 		differing := to.holder.holders.Receive(to.clock(), self.ID, self.Boot, r)
 		h.carry(to, h.n, func() {
 			if delete(h.busy, to); h.n.holder != h || len(differing) == 0 {
@@ -168,12 +172,19 @@ func (h *holder) tell(to *node, r *hold.Report) {
 	})
 }
 
+// carry takes a message of a report from the holder to an owner, or back.
 func (h *holder) carry(from, to *node, deliver func()) {
 	if from == to {
 		deliver()
 		return
 	}
-	from.w.carry(from, to, datagram, deliver, nil)
+	peer := to
+	if to == h.n {
+		peer = from
+	}
+	if lost := from.w.carry(from, to, datagram, deliver, nil); lost {
+		from.w.holding.misses(h, peer)
+	}
 }
 
 // sortHolds undoes the order of maps, so that a seed replays.

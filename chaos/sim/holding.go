@@ -12,12 +12,13 @@ import (
 type HoldResult struct {
 	Admitted, Refused int
 
-	Running  float64       // requests that ran beyond a concurrency limit
-	Idle     time.Duration // for how long a slot stayed taken after its request had ended
-	Orphaned time.Duration // or after its node had died, or begun to stand still
-	Spent    float64       // true costs of admitted reservations beyond the limit
-	Lost     float64       // the same without the costs that have died with their holders
-	Twice    float64       // what was charged beyond the true costs
+	Running    float64       // requests that ran beyond a concurrency limit
+	Idle       time.Duration // for how long a slot stayed taken after its request had ended, less a round for each missed report
+	Orphaned   time.Duration // or after its node had died, or begun to stand still
+	Unreported time.Duration // the same at an owner that has had no report from that node
+	Spent      float64       // true costs of admitted reservations beyond the limit
+	Lost       float64       // the same without the costs that have died with their holders
+	Twice      float64       // what was charged beyond the true costs
 }
 
 // counter is a key that requests hold, and what the oracle knows of it.
@@ -43,19 +44,18 @@ type holding struct {
 	w        *world
 	counters []*counter
 	requests map[holdID]*request
-	lastLoss int64           // when a process last crashed or began to stand still
-	paused   map[*node]int64 // since when
+	lastLoss int64             // when a process last crashed or began to stand still
+	paused   map[*node]int64   // since when
+	parted   int64             // when links last failed
+	idle     map[*request]bool // those whose slots were ever taken without being used
 }
 
-const (
-	mostUnits  = 40 // of one reservation
-	watchSlots = 50 * ms
-)
+const mostUnits = 40 // of one reservation
 
 // startHolds makes counters, and lets requests come. The limits of reservations give nothing back during a run, so
 // A is the limit. The small ones are used up while faults happen; the large ones show what was charged.
 func (w *world) startHolds() {
-	o := &holding{w: w, requests: map[holdID]*request{}, paused: map[*node]int64{}}
+	o := &holding{w: w, requests: map[holdID]*request{}, paused: map[*node]int64{}, idle: map[*request]bool{}}
 	w.holding = o
 	if w.cfg.Requests == 0 { // the holders only deliver fallback reports, or serve waiters
 		return
@@ -167,39 +167,10 @@ func (o *holding) parts() {
 	if o == nil {
 		return
 	}
+	o.parted = o.w.now
 	for _, k := range o.counters {
 		k.forgotten += k.old.Limit
 	}
-}
-
-// watch looks for slots that are taken where requests are decided, and that nobody uses.
-func (o *holding) watch() {
-	for _, n := range o.w.nodes {
-		for _, k := range o.counters {
-			if k.slots() && n.decides(k.partition) {
-				for _, h := range n.table.HoldsOf(k.partition, n.clock(), k.id) {
-					o.taken(o.requests[holdID{h.Holder, h.Serial}])
-				}
-			}
-		}
-	}
-}
-
-func (o *holding) taken(r *request) {
-	now, unused, worst := o.w.now, r.ended, &o.Idle
-	if r.by.died != 0 {
-		unused, worst = r.by.died, &o.Orphaned
-	} else if r.by.n.paused {
-		unused, worst = o.paused[r.by.n], &o.Orphaned
-	}
-	if unused == 0 {
-		return
-	}
-	if now-r.idleSeen > 2*watchSlots { // it was free in between, or nobody decided
-		r.idleSince = now - watchSlots
-	}
-	r.idleSeen = now
-	*worst = max(*worst, time.Duration(now-max(unused, r.idleSince)))
 }
 
 // verdict: when all is over nothing is held, and the true costs are charged, once.

@@ -26,8 +26,8 @@ var (
 )
 
 // carry takes a message from one node to another. refused is called when no
-// process listens there.
-func (w *world) carry(from, to *node, t quality, deliver, refused func()) {
+// process listens there. It reports whether the message is lost by chance.
+func (w *world) carry(from, to *node, t quality, deliver, refused func()) (lost bool) {
 	if w.calm() {
 		t = quality{}
 	}
@@ -35,10 +35,12 @@ func (w *world) carry(from, to *node, t quality, deliver, refused func()) {
 	if w.chance(t.double) {
 		copies = 2
 	}
+	lost = true
 	for range copies {
 		if w.chance(t.lose) {
 			continue
 		}
+		lost = false
 		delay := w.between(200_000, max(w.cfg.Delay, 1*ms))
 		if w.chance(t.hold) {
 			delay += w.between(0, 20*ms)
@@ -46,6 +48,7 @@ func (w *world) carry(from, to *node, t quality, deliver, refused func()) {
 		delay += max(0, w.heldUntil[link{from, to}]-w.now)
 		w.after(delay, func() { w.arrive(from, to, deliver, refused) })
 	}
+	return lost
 }
 
 func (w *world) arrive(from, to *node, deliver, refused func()) {

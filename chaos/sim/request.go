@@ -24,10 +24,9 @@ type request struct {
 	units   int64 // that it asks for, and then holds
 	cost    int64 // its true one, once it is admitted
 
-	ended     int64 // when; 0: not yet
-	charged   int64 // when an owner first took its settle
-	idleSince int64 // see holding.watch
-	idleSeen  int64
+	ended   int64 // when; 0: not yet
+	charged int64 // when an owner first took its settle
+	idle    idleSlot
 }
 
 type stage uint8
