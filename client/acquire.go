@@ -22,6 +22,9 @@ const (
 	pauseMethod   = "/ringlimit.v1.Waiting/Pause"
 )
 
+// errCannotWait is the error of a node that lacks the service Waiting.
+var errCannotWait = &NodeError{codes.Unimplemented, "in Envoy mode, waiting needs a token or a client certificate"}
+
 // acquirer implements wait.Acquirer.
 type acquirer struct{ *Client }
 

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 // callAnyNode sends one call to any node, outside the streams, and returns the response.
@@ -60,7 +61,7 @@ func anyNodeError(st *status.Status) error {
 	switch st.Code() {
 	case codes.InvalidArgument:
 		field, problem, _ := strings.Cut(st.Message(), ": ")
-		return inputError(field, problem)
+		return &limit.InputError{Field: field, Problem: problem}
 	case codes.DeadlineExceeded:
 		return ErrTimeout
 	case codes.Canceled: // by Close

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
@@ -233,6 +234,21 @@ func (c *Client) nobody() error {
 		return busyError{err}
 	}
 	return c.markIfRefused(err)
+}
+
+// outdatedError returns the error of a call that no node could take because the nodes are too old, and otherwise nil. It is
+// not an outage, so that nobody allows the request instead. But if the client has used a newer node, that node's absence is one.
+func (c *Client) outdatedError() error {
+	var err error
+	for _, n := range c.nodes {
+		switch {
+		case n.outdated.Load():
+			err = &NodeError{codes.Unimplemented, n.address + " " + errOutdated.Error()}
+		case n.hasConnected.Load():
+			return nil
+		}
+	}
+	return err
 }
 
 // markIfRefused marks the error of a call that found no connection, if a node has refused the client's credentials.

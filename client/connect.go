@@ -120,9 +120,9 @@ func (n *node) openLink(ctx context.Context) (*link, error) {
 		return nil, err
 	}
 	l := &link{cc: cc, stream: s}
-	if err := l.checkRelease(ctx); err != nil {
+	if len(s.Header.Get(wire.ProtocolHeader)) == 0 {
 		l.close()
-		return nil, err
+		return nil, errOutdated
 	}
 	return l, nil
 }

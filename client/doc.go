@@ -17,6 +17,6 @@
 // But an address may belong to a load balancer, so when the last connected node shuts down, calls first wait about
 // a second for another node to answer there.
 //
-// The client uses no node older than release 0.8.0. If it finds such a node and can reach no other, calls fail with
+// The client uses no node older than release 0.9.0. If it finds such a node and can reach no other, calls fail with
 // a [NodeError] whose code is Unimplemented.
 package client

@@ -51,6 +51,10 @@ var errNotResumed error = &failure{text: "no node could keep the hold"}
 // errNotSent means that the node is gone and that another one may be asked.
 var errNotSent = errors.New("not sent")
 
+// errOutdated means that a node's stream lacks wire.ProtocolHeader. Such a node would ignore the fields that it does
+// not know, and so count differently.
+var errOutdated = errors.New("runs a release before 0.9.0; upgrade the nodes before their clients")
+
 // failure is one that another moment, or another node, may not have.
 type failure struct {
 	text string
@@ -119,7 +123,7 @@ func errorOf(e *wire.Error) error {
 	case e == nil:
 		return nil
 	case e.Code == codes.InvalidArgument:
-		return inputError(e.Field, strings.TrimPrefix(e.Message, e.Field+": "))
+		return &limit.InputError{Field: e.Field, Problem: strings.TrimPrefix(e.Message, e.Field+": ")}
 	case e.Code == codes.DeadlineExceeded:
 		return ErrTimeout
 	}

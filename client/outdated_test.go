@@ -12,39 +12,28 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
-	"google.golang.org/grpc/status"
 	"google.golang.org/grpc/test/bufconn"
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/client"
-	"github.com/ringlimit/ringlimit/internal/base/keytext"
-	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
+	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// releasedNode validates checks as release 0.7.0 does, or as 0.8.0 does once it is upgraded. It allows every call on a stream.
+// releasedNode announces no protocol until it is upgraded. It allows every call on a stream.
 type releasedNode struct {
 	ringlimitv1.UnimplementedRateLimiterServer
 	upgraded atomic.Bool
-	checks   atomic.Int64 // outside streams
-	calls    atomic.Int64 // on streams
-}
-
-func (n *releasedNode) Check(_ context.Context, m *ringlimitv1.CheckRequest) (*ringlimitv1.Verdict, error) {
-	n.checks.Add(1)
-	req := limit.Request{Key: m.Key, Route: m.Route}
-	if n.upgraded.Load() {
-		keytext.FitRequest(&req)
-	}
-	if err := requests.Validate(&req); err != nil {
-		return nil, status.Error(codes.InvalidArgument, err.Error())
-	}
-	return nil, status.Error(codes.Internal, "the check would have been counted")
+	calls    atomic.Int64
 }
 
 func (n *releasedNode) CheckStream(s grpc.BidiStreamingServer[ringlimitv1.CheckStreamRequest, ringlimitv1.CheckStreamResponse]) error {
-	err := s.SendHeader(metadata.MD{})
+	header := metadata.MD{}
+	if n.upgraded.Load() {
+		header.Set(wire.ProtocolHeader, "1")
+	}
+	err := s.SendHeader(header)
 	for taken := uint64(1); err == nil; taken++ {
 		var m *ringlimitv1.CheckStreamRequest
 		m, err = s.Recv()
@@ -100,7 +89,7 @@ func TestEveryCallToAnOutdatedNodeSaysToUpgradeIt(t *testing.T) {
 		_, errs["Usage"] = c.Usage(ctx, dryRun)
 		for method, err := range errs {
 			refusal, ok := errors.AsType[*client.NodeError](err)
-			if !ok || refusal.Code != codes.Unimplemented || !strings.Contains(err.Error(), "old runs a release before 0.8.0; upgrade the nodes") {
+			if !ok || refusal.Code != codes.Unimplemented || !strings.Contains(err.Error(), "old runs a release before 0.9.0; upgrade the nodes") {
 				t.Errorf("%s: %v", method, err)
 			}
 		}
@@ -110,9 +99,8 @@ func TestEveryCallToAnOutdatedNodeSaysToUpgradeIt(t *testing.T) {
 
 		node.upgraded.Store(true)
 		time.Sleep(2 * time.Second)
-		checks := node.checks.Load()
-		if v, err := c.Check(ctx, key(1)); err != nil || !v.Allowed || node.checks.Load() != checks {
-			t.Errorf("after the upgrade: %+v, %v, and %d further calls", v, err, node.checks.Load()-checks)
+		if v, err := c.Check(ctx, key(1)); err != nil || !v.Allowed {
+			t.Errorf("after the upgrade: %+v, %v", v, err)
 		}
 	})
 }

@@ -135,7 +135,7 @@ func TestWaitFailsFastIfAskedTo(t *testing.T) {
 	})
 }
 
-func TestANodeThatCannotWaitSaysToUpgradeIt(t *testing.T) {
+func TestANodeThatCannotWaitSaysWhy(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		n := newNodes(t)
 		n.startUsher("a", 0, grpcfront.Config{OmitsWaiting: true})
@@ -144,7 +144,7 @@ func TestANodeThatCannotWaitSaysToUpgradeIt(t *testing.T) {
 		pauseErr := backend.Probe(c).Acquirer.Pause(t.Context(), []limit.Request{key(1)}, time.Second)
 		for _, err := range []error{waitErr, pauseErr} {
 			refusal, ok := errors.AsType[*client.NodeError](err)
-			if !ok || refusal.Code != codes.Unimplemented || !strings.Contains(err.Error(), "upgrade the servers first") {
+			if !ok || refusal.Code != codes.Unimplemented || !strings.Contains(err.Error(), "waiting needs a token") {
 				t.Error(err)
 			}
 		}

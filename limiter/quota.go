@@ -24,8 +24,8 @@ func (p *Policy) Quota(ctx context.Context, key string) (limit.Quota, error) {
 	if err != nil {
 		return limit.Quota{}, err
 	}
-	if usage.Incomplete || len(usage.Limits) == 0 { // a node of 0.8.0 does not always fail in these cases
-		return limit.Quota{}, fmt.Errorf("limiter: the limit %q: the server has not reported the whole usage", p.limit.Name)
+	if len(usage.Limits) == 0 { // a program's own checker may report none
+		return limit.Quota{}, fmt.Errorf("limiter: the limit %q: no usage was reported", p.limit.Name)
 	}
 	own := usage.Limits[0]
 	return limit.Quota{Used: own.Used + own.Over, Limit: own.Limit, Remaining: own.Remaining, ResetAt: own.ResetAt}, nil

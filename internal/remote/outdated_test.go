@@ -7,20 +7,15 @@ import (
 	"testing"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
-	"google.golang.org/grpc/status"
 	"google.golang.org/grpc/test/bufconn"
 
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// serveOutdated accepts a stream, and refuses the key of any other call, as release 0.7.0 refuses a long key.
+// serveOutdated accepts a stream, but announces no protocol.
 func serveOutdated(_ any, call grpc.ServerStream) error {
-	if method, _ := grpc.MethodFromServerStream(call); !strings.HasSuffix(method, "/CheckStream") {
-		return status.Error(codes.InvalidArgument, "key: is 513 bytes long; at most 512 are allowed")
-	}
 	err := call.SendHeader(metadata.MD{})
 	<-call.Context().Done()
 	return err

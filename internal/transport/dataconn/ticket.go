@@ -47,7 +47,7 @@ func (a *Acceptor) ticketOf(ctx context.Context) (t ticket, asked bool) {
 // offer puts into a stream's header that it may have a data connection.
 func offer(header metadata.MD) { header.Set(key, version) }
 
-// offered says whether the header does so. That of a server of an earlier version does not.
+// offered says whether the header does so.
 func offered(header metadata.MD) bool { return single(header) == version }
 
 // single is what stands under key, if it stands there once and is no longer than a ticket.

@@ -10,7 +10,7 @@ type Error struct {
 }
 
 // OverloadedMessage, together with the code Unavailable, marks a check that a node has shed. It is part of
-// the protocol, and must not change: nodes have sent this text since 0.3.0.
+// the protocol, and must not change.
 const OverloadedMessage = "the node is overloaded; the check was not counted"
 
 func (e *Error) Error() string { return e.Message }

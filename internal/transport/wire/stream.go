@@ -19,8 +19,8 @@ const (
 // digits.
 const NodeHeader = "ringlimit-node"
 
-// ProtocolHeader is the field of a stream's header that has the version of the protocol, which is 1. It spares
-// a client the call that tells a node of 0.8.0 from an older node. Neither of those sends the field.
+// ProtocolHeader is the field of a stream's header that has the version of the protocol, which is 1. A client
+// refuses a node that does not send it.
 const ProtocolHeader = "ringlimit-protocol"
 
 // Call is one call on a stream: a check, unless it says otherwise.
