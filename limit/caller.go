@@ -23,9 +23,6 @@ type CallerLimit struct {
 	Estimate   int64
 	OnFailure  OnFailure
 	Durability Durability
-	// Exact turns a SlidingWindowCounter into a [SlidingWindow]. Clients of 0.8.0 name that algorithm in this way.
-	// Exact has no effect on other algorithms.
-	Exact bool
 	// Shadow makes the limit count and report requests without denying or delaying any (a dry run). It has counters of
 	// its own, so enforcement starts at zero.
 	Shadow bool

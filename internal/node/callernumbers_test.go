@@ -20,7 +20,7 @@ var numberedLimits = []limit.CallerLimit{
 	{Algorithm: limit.TokenBucket, Window: 50 * 365 * 24 * time.Hour},
 	{Algorithm: limit.LeakyBucket, Window: 50 * 365 * 24 * time.Hour},
 	{Algorithm: limit.SlidingWindowLog, Window: 30 * 24 * time.Hour, Durability: limit.DurabilitySync},
-	{Algorithm: limit.SlidingWindowCounter, Window: 365 * 24 * time.Hour, Exact: true},
+	{Algorithm: limit.SlidingWindow, Window: 365 * 24 * time.Hour},
 }
 
 // numberedCustomer returns a request of the i-th customer, whose limit is 2+i.

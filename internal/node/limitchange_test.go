@@ -28,7 +28,7 @@ func TestALimitThatBecomesExactKeepsItsUsageThroughAFailover(t *testing.T) {
 			}
 		}
 		sendAll(limit.SlidingWindowCounter, true, 2)
-		sms.Exact = true
+		sms.Algorithm = limit.SlidingWindow
 		sendAll(limit.SlidingWindow, true, 1)
 		time.Sleep(2 * time.Second) // until there are replicas
 
@@ -62,7 +62,10 @@ func TestAFailoverDeniesNobodyAfterALimitHasChangedItsAlgorithm(t *testing.T) {
 						_ = nodes[2].close(t.Context())
 					}
 					time.Sleep(10 * time.Second)
-					sms := limit.CallerLimit{Name: "sms", Algorithm: limit.SlidingWindowCounter, Exact: isWindowAt(round), Limit: 10, Window: time.Minute}
+					sms := limit.CallerLimit{Name: "sms", Algorithm: limit.SlidingWindowCounter, Limit: 10, Window: time.Minute}
+					if isWindowAt(round) {
+						sms.Algorithm = limit.SlidingWindow
+					}
 					for user := range 12 {
 						if v := check(t, nodes[0], limit.Request{Key: fmt.Sprint(user), Limit: &sms}); !v.Allowed {
 							t.Errorf("round %d, user %d: %+v", round, user, v)

@@ -34,7 +34,7 @@ tiers:
 // Every node has denied the customer, so that those which do not own the counter remember the denial.
 func TestARaiseServesADeniedCustomerAndKeepsTheUsage(t *testing.T) {
 	t.Parallel()
-	inCode := limit.CallerLimit{Name: "quota", Algorithm: limit.SlidingWindowCounter, Exact: true, Limit: 3, Window: 720 * time.Hour}
+	inCode := limit.CallerLimit{Name: "quota", Algorithm: limit.SlidingWindow, Limit: 3, Window: 720 * time.Hour}
 	holds := new(limit.Holds)
 	requests := []limit.Request{secretKey("a"), {Key: "a", Tier: "bucket"}, {Key: "a", Limit: &inCode}, {Key: "a", Tier: "slots", Holds: holds}}
 	bubble.Test(t, func(t *testing.T) {
@@ -151,7 +151,7 @@ func TestALookupNeedsNoRequestToSeeThatARaiseHasEnded(t *testing.T) {
 		limits := map[string]int64{}
 		for key, l := range map[string]limit.CallerLimit{
 			"window": {Algorithm: limit.FixedWindow, Limit: 2},
-			"exact":  {Algorithm: limit.SlidingWindowCounter, Limit: 2, Exact: true},
+			"exact":  {Algorithm: limit.SlidingWindow, Limit: 2},
 			"bucket": {Algorithm: limit.TokenBucket, Limit: 1, Burst: 2},
 			"zero":   {Algorithm: limit.FixedWindow},
 		} {

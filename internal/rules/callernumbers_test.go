@@ -23,7 +23,7 @@ func TestWithNumbersEqualsCompiling(t *testing.T) {
 		{Algorithm: limit.FixedWindow, Window: time.Hour, Starts: limit.StartsFirstRequest, Durability: limit.DurabilityDisk},
 		{Algorithm: limit.SlidingWindowLog, Window: time.Hour},
 		{Algorithm: limit.SlidingWindowCounter, Window: time.Hour},
-		{Algorithm: limit.SlidingWindowCounter, Window: time.Hour, Exact: true},
+		{Algorithm: limit.SlidingWindow, Window: time.Hour},
 		{Algorithm: limit.Concurrency},
 	} {
 		l.Name = "credits"

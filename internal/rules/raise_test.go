@@ -176,9 +176,9 @@ func TestARaiseLiftsTheBackstopOfItsKey(t *testing.T) {
 
 // A raise never lowers a number, keeps the usage, and serves a customer who has used up the lower limit.
 func TestLawARaiseOnlyRaises(t *testing.T) {
-	algorithms := []limit.Algorithm{limit.TokenBucket, limit.LeakyBucket, limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter}
+	algorithms := []limit.Algorithm{limit.TokenBucket, limit.LeakyBucket, limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindow}
 	rapid.Check(t, func(t *rapid.T) {
-		own := limit.CallerLimit{Name: "sms", Window: time.Hour, Exact: true}
+		own := limit.CallerLimit{Name: "sms", Window: time.Hour}
 		own.Algorithm = rapid.SampledFrom(algorithms).Draw(t, "algorithm")
 		own.Limit = rapid.Int64Range(0, 40).Draw(t, "limit")
 		if own.Limit > 0 && (own.Algorithm == limit.TokenBucket || own.Algorithm == limit.LeakyBucket) {
@@ -210,7 +210,7 @@ func TestLawARaiseOnlyRaises(t *testing.T) {
 
 // A customer who stays within the lower limit is never denied, during the raise or after it.
 func TestARaiseOfAnExactLimitDeniesNothingNew(t *testing.T) {
-	own := limit.CallerLimit{Name: "sms", Algorithm: limit.SlidingWindowCounter, Exact: true, Limit: algorithm.MaxExact, Window: time.Hour}
+	own := limit.CallerLimit{Name: "sms", Algorithm: limit.SlidingWindow, Limit: algorithm.MaxExact, Window: time.Hour}
 	req := limit.Request{Key: "a", Limit: &own}
 	base := winnersOf(t, new(Set), req)[0].Rule
 	raised := winnersOf(t, withRaise(t, new(Set), "client=a&rule=sms", `"limit":21`), req)[0].Rule
@@ -331,7 +331,7 @@ func TestMatchWithRaisesDoesNotAllocate(t *testing.T) {
 	for _, entry := range []string{"client=" + long + "&rule=monthly", "account=acme&rule=team", "ip=2001:db8::1&rule=login", "client=a&rule=sms", "everyone&rule=sms"} {
 		set = withRaise(t, set, entry, `"limit":50`)
 	}
-	sms := limit.CallerLimit{Name: "sms", Algorithm: limit.SlidingWindowCounter, Exact: true, Limit: 3, Window: time.Hour}
+	sms := limit.CallerLimit{Name: "sms", Algorithm: limit.SlidingWindow, Limit: 3, Window: time.Hour}
 	compiled, _ := CompileCallerLimit(sms)
 	m := Matches{CompileLimit: func(limit.CallerLimit, string) (*CallerRule, error) { return compiled, nil }}
 	requests := []limit.Request{{Key: long, IP: netip.MustParseAddr("2001:db8::")}, {Key: "member"}, {Key: "other"}, {Key: "a", Limit: &sms}}

@@ -53,8 +53,6 @@ func NamesNetwork(r *limit.Request) bool {
 // a Calendar or begins with the first request.
 func EffectiveAlgorithm(l *limit.CallerLimit) limit.Algorithm {
 	switch {
-	case l.Algorithm == limit.SlidingWindowCounter && l.Exact:
-		return limit.SlidingWindow
 	case l.Algorithm != 0:
 		return l.Algorithm
 	case l.Calendar != 0 || l.Starts == limit.StartsFirstRequest:

@@ -27,8 +27,7 @@ const (
 	lBillingDay = n16
 )
 
-// billingMonth is the calendar of a monthly limit that has a billing day. A node of 0.8.0 ignores the field with the
-// day, but refuses this name, so it cannot count in the wrong month.
+// billingMonth is the calendar of a monthly limit that has a billing day.
 const billingMonth = "billing_month"
 
 func calendarName(l *limit.CallerLimit) string {
@@ -59,7 +58,6 @@ func appendLimit(b []byte, l *limit.CallerLimit) []byte {
 	b = appendNumber(b, lEstimate, uint64(l.Estimate))
 	b = appendString(b, lOnFailure, l.OnFailure.String())
 	b = appendString(b, lDurability, l.Durability.String())
-	b = appendBool(b, lExact, l.Exact)
 	b = appendNumber(b, lNominal, uint64(l.NominalLimit))
 	b = appendBool(b, lShadow, l.Shadow)
 	b = appendNumber(b, lBillingDay, uint64(l.BillingDay))
@@ -79,6 +77,7 @@ func maxLimitSize(l *limit.CallerLimit) int {
 type limitField struct {
 	value    limit.CallerLimit // incomplete until parse
 	hasLimit bool
+	exact    bool
 	window   merged
 	key      string
 
@@ -126,7 +125,7 @@ func (l *limitField) set(f field) (err error) {
 	case lNominal | kindVarint:
 		l.value.NominalLimit = int64(f.number)
 	case lExact | kindVarint:
-		l.value.Exact = f.number != 0
+		l.exact = f.number != 0
 	case lShadow | kindVarint:
 		l.value.Shadow = f.number != 0
 	case lBillingDay | kindVarint:
@@ -165,6 +164,9 @@ func (l *limitField) parse() error {
 	}
 	if l.algorithm == "" && l.starts != "" {
 		v.Algorithm = limit.FixedWindow // a CallerLimit does not show that "clock" was given
+	}
+	if l.exact && v.Algorithm == limit.SlidingWindowCounter {
+		v.Algorithm = limit.SlidingWindow
 	}
 	if !l.hasLimit {
 		return &limit.InputError{Field: "limit.limit", Problem: "is missing; it must be the number of units to allow"}

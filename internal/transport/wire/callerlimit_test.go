@@ -89,7 +89,7 @@ func modelLimit(m *ringlimitv1.CallerLimit) (_ *limit.CallerLimit, valid bool) {
 	}
 	l := &limit.CallerLimit{
 		Name: m.Name, Limit: m.GetLimit(), Window: m.Window.AsDuration(), Timezone: m.Timezone, Burst: m.Burst, Estimate: m.Estimate,
-		Exact: m.Exact, NominalLimit: m.NominalLimit, Shadow: m.Shadow, BillingDay: m.BillingDay,
+		NominalLimit: m.NominalLimit, Shadow: m.Shadow, BillingDay: m.BillingDay,
 	}
 	calendar := m.Calendar
 	switch {
@@ -111,7 +111,30 @@ func modelLimit(m *ringlimitv1.CallerLimit) (_ *limit.CallerLimit, valid bool) {
 	l.OnFailure, err = limit.ParseOnFailure(cmp.Or(m.OnFailure, "local"))
 	err = errors.Join(err, parse(&l.Algorithm, m.Algorithm), parse(&l.Calendar, calendar),
 		parse(&l.Starts, m.Starts), parse(&l.Durability, m.Durability))
+	if m.Exact && l.Algorithm == limit.SlidingWindowCounter {
+		l.Algorithm = limit.SlidingWindow
+	}
 	return l, err == nil && m.Limit != nil
+}
+
+func TestAnExactCounterIsASlidingWindow(t *testing.T) {
+	for sent, want := range map[limit.Algorithm]limit.Algorithm{
+		limit.SlidingWindowCounter: limit.SlidingWindow,
+		limit.FixedWindow:          limit.FixedWindow,
+	} {
+		l := &ringlimitv1.CallerLimit{Name: "sms", Algorithm: sent.String(), Limit: proto.Int64(5), Exact: true}
+		message, err := proto.Marshal(&ringlimitv1.CheckRequest{Key: "ann", Limit: l})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got Check
+		if err := ReadCheck(string(message), &got); err != nil {
+			t.Fatal(err)
+		}
+		if got.Limit.Algorithm != want {
+			t.Errorf("%v: got %v, want %v", sent, got.Limit.Algorithm, want)
+		}
+	}
 }
 
 func sameLimit(t *testing.T, got, want *limit.CallerLimit) {
