@@ -43,7 +43,7 @@ func parseAdminTokens(data []byte) ([]access.AdminToken, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The only word of a file is a token even if it starts with #, as in version 0.1.0.
+	// The only word of a file is a token even if it starts with #.
 	hasComments := len(bytes.Fields(text)) > 1
 	var tokens []access.AdminToken
 	number := 0

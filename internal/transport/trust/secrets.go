@@ -72,15 +72,11 @@ func (s *Secrets) Use(members [][]ID) (changed bool) {
 	return true
 }
 
-// Choose returns the first of the accepted secrets that every member accepts, or nil if there is
-// none. A member of a version that does not tell what it accepts has no IDs: it has one secret,
-// which is the last that the others have.
+// Choose returns the first of the accepted secrets that every member accepts, or nil if there is none.
 func Choose(accepted []*Secret, members [][]ID) *Secret {
-	for i, s := range accepted {
-		last := i == len(accepted)-1
-		if !slices.ContainsFunc(members, func(ids []ID) bool {
-			return !slices.Contains(ids, s.ID) && !(len(ids) == 0 && last)
-		}) {
+	for _, s := range accepted {
+		refuses := func(ids []ID) bool { return !slices.Contains(ids, s.ID) }
+		if !slices.ContainsFunc(members, refuses) {
 			return s
 		}
 	}

@@ -119,7 +119,6 @@ func TestRotation(t *testing.T) {
 		used    *Secret
 	}{
 		{[][]ID{both, old, old}, s[1]},
-		{[][]ID{both, both, nil}, s[1]}, // one of an older version
 		{[][]ID{both, both, both}, s[0]},
 		{[][]ID{both, both, old}, s[1]}, // one has come back with its old file
 		{[][]ID{both, both, both}, s[0]},

@@ -99,13 +99,12 @@ func (f *Finder) note(ctx context.Context, address string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	serves := reply.state == stateServing || reply.state == ""
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.seen == nil {
 		f.seen = map[string]sighting{}
 	}
-	f.seen[reply.host] = sighting{serves, time.Now()}
+	f.seen[reply.host] = sighting{reply.serves, time.Now()}
 	return reply.host, nil
 }
 

@@ -11,7 +11,6 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/test/bufconn"
-	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
@@ -39,14 +38,6 @@ func current(serves bool) func(*grpc.Server) {
 	return func(s *grpc.Server) { Register(s, func() (string, bool, error) { return podHost, serves, nil }) }
 }
 
-// released answers as version 0.2.0 does.
-func released(s *grpc.Server) {
-	answer := func(any, context.Context, func(any) error, grpc.UnaryServerInterceptor) (any, error) {
-		return wrapperspb.String(podHost), nil
-	}
-	s.RegisterService(&grpc.ServiceDesc{ServiceName: service, Methods: []grpc.MethodDesc{{MethodName: method, Handler: answer}}}, nil)
-}
-
 func TestFinderTellsWhoServes(t *testing.T) {
 	for name, c := range map[string]struct {
 		register      func(*grpc.Server)
@@ -54,7 +45,6 @@ func TestFinderTellsWhoServes(t *testing.T) {
 	}{
 		"serving":         {register: current(true), found: true, serves: true},
 		"waiting":         {register: current(false), found: true},
-		"0.2.0":           {register: released, found: true, serves: true},
 		"Envoy's service": {register: func(*grpc.Server) {}},
 	} {
 		bubble.Test(t, func(t *testing.T) {

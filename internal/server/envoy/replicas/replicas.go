@@ -7,7 +7,7 @@ package replicas
 import (
 	"context"
 	"crypto/tls"
-	"strings"
+	"slices"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
@@ -21,7 +21,7 @@ import (
 
 const service, method = "ringlimit.internal.Replica", "GossipHost"
 
-// The header stateKey of an answer says whether the replica serves. Versions up to 0.2.0 do not send it.
+// The header stateKey of an answer says whether the replica serves.
 const (
 	stateKey     = "ringlimit-state"
 	stateServing = "serving"
@@ -49,8 +49,8 @@ func Register(server grpc.ServiceRegistrar, describe func() (host string, serves
 
 // reply is what a replica says about itself.
 type reply struct {
-	host  string
-	state string // empty: the replica does not say
+	host   string
+	serves bool
 }
 
 func (f *Finder) ask(ctx context.Context, address string) (reply, error) {
@@ -70,5 +70,5 @@ func (f *Finder) ask(ctx context.Context, address string) (reply, error) {
 	var host wrapperspb.StringValue
 	var header metadata.MD
 	err = conn.Invoke(ctx, "/"+service+"/"+method, new(emptypb.Empty), &host, grpc.Header(&header))
-	return reply{host.Value, strings.Join(header.Get(stateKey), "")}, err
+	return reply{host.Value, slices.Contains(header.Get(stateKey), stateServing)}, err
 }
