@@ -21,6 +21,8 @@ import (
 
 // checkRequest is the body of POST /v1/check.
 type checkRequest struct {
+	Readable bool `json:"readable"` // always sent, so that a node that is too old refuses the request
+
 	Key   string `json:"key"`
 	Route string `json:"route,omitempty"`
 	Tier  string `json:"tier,omitempty"`

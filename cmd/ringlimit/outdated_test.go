@@ -8,20 +8,23 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
-
-	"github.com/ringlimit/ringlimit/limit"
 )
 
-// outdatedNode refuses long keys, as release 0.7.0 does. It passes the other requests to next.
-func outdatedNode(t *testing.T, next http.HandlerFunc) string {
+// outdatedNode refuses the field readable, the parameter previous and the list of bans. It accepts any other request.
+func outdatedNode(t *testing.T) string {
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		asked := struct{ Key string }{strings.TrimPrefix(r.URL.Path, "/v1/keys/")}
+		var asked struct{ Readable *bool }
 		json.NewDecoder(r.Body).Decode(&asked)
-		if len(asked.Key) > limit.MaxKeyBytes {
-			http.Error(w, `{"detail":"key: is 513 bytes long; at most 512 are allowed","field":"key"}`, http.StatusBadRequest)
-			return
+		switch {
+		case asked.Readable != nil:
+			http.Error(w, `{"detail":"readable: unknown field","field":"readable"}`, http.StatusBadRequest)
+		case r.URL.Query().Has("previous"):
+			http.Error(w, `{"detail":"previous: unknown parameter; expected one of: tier","field":"previous"}`, http.StatusBadRequest)
+		case r.URL.Path == "/v1/blocked":
+			http.Error(w, `{"detail":"no such path"}`, http.StatusNotFound)
+		default:
+			io.WriteString(w, "{}")
 		}
-		next(w, r)
 	}))
 	t.Cleanup(node.Close)
 	return node.URL
@@ -34,23 +37,21 @@ func runAt(t *testing.T, line, address string) (code int, stderr string) {
 	return code, written.String()
 }
 
-func TestCommandsSendNothingToAnOutdatedNode(t *testing.T) {
-	node := outdatedNode(t, func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the node got %s %s", r.Method, r.URL) })
+func TestCommandsSayToUpgradeAnOutdatedNode(t *testing.T) {
+	node := outdatedNode(t)
 	for _, line := range []string{
 		"check a --server", "usage a --server", "reset a --server",
-		"usage a --admin", "usage --all --admin", "reset a --admin", "locate a --admin", "top --admin",
-		"ban a --admin", "unban a --admin", "bans --admin", "raise a --rule r --end --admin",
-		"rules history --admin", "rules delete free --admin",
+		"usage a --admin", "reset a --admin", "usage --all --previous --admin", "bans --admin",
 	} {
 		code, stderr := runAt(t, line, node)
-		if code != exitError || !strings.Contains(stderr, node+" runs a release before 0.8.0; upgrade the nodes") {
+		if code != exitError || !strings.Contains(stderr, "upgrade the nodes") {
 			t.Errorf("%s: exit code %d, %s", line, code, stderr)
 		}
 	}
 }
 
 func TestTheCommandsOfAnUpgradeAcceptAnOutdatedNode(t *testing.T) {
-	node := outdatedNode(t, func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "{}") })
+	node := outdatedNode(t)
 	for _, line := range []string{"members --admin", "status --admin", "rules get --admin"} {
 		if code, stderr := runAt(t, line, node); code != exitOK {
 			t.Errorf("%s: exit code %d, %s", line, code, stderr)

@@ -17,6 +17,7 @@ import (
 
 // resetRequest is the body of POST /v1/reset.
 type resetRequest struct {
+	Readable   bool              `json:"readable"` // as in checkRequest
 	Key        string            `json:"key,omitempty"`
 	Route      string            `json:"route,omitempty"`
 	Tier       string            `json:"tier,omitempty"`

@@ -47,7 +47,7 @@ func mayPassEnvoy(ctx context.Context, node *apiclient.Client, ip string) bool {
 }
 
 // ownBan returns the address or network in the visitor's existing ban, or "". The ban of one IPv6 address is not that
-// of a whole visitor. A node of version 0.8.0 names no ban.
+// of a whole visitor.
 func (v visitor) ownBan() string {
 	for _, b := range v.Blocks {
 		if b.Entry == v.BanEntry && !strings.HasSuffix(b.IP, hostSuffix) {

@@ -102,9 +102,6 @@ func filterQuery(filter status.CounterFilter) url.Values {
 // openStream sends a request whose response may take any time. The caller closes the body.
 func (c *Client) openStream(ctx context.Context, asked Request) (*http.Response, error) {
 	req, err := c.newRequest(ctx, asked)
-	if err == nil {
-		err = c.checkRelease(req)
-	}
 	if err != nil {
 		return nil, err
 	}

@@ -36,8 +36,7 @@ type Client struct {
 	Token     string // sent as a bearer token, unless it is empty
 	TokenFlag string // the flag that an error suggests when the node wants a token
 
-	http     *http.Client
-	isRecent bool // see checkRelease
+	http *http.Client
 
 	// These are learned from the headers of responses.
 	ignorePathCase bool // the node ignores the letter case of paths
@@ -113,9 +112,6 @@ func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 		ask.Path = adminfront.DryRunPrefix + strings.TrimPrefix(ask.Path, "/v1/")
 	}
 	req, err := c.newRequest(ctx, ask)
-	if err == nil {
-		err = c.checkRelease(req)
-	}
 	if err != nil {
 		return Response{}, err
 	}
@@ -263,8 +259,10 @@ func (c *Client) refusal(resp *http.Response, body []byte) error {
 		return fmt.Errorf("%s responded with %s; is it a ringlimit node?", c.Base, resp.Status)
 	case resp.StatusCode == http.StatusUnauthorized:
 		return fmt.Errorf("%s %w; pass the token file with %s", c.Base, errNeedsToken, c.TokenFlag)
+	case problem.Field == "readable", strings.Contains(problem.Detail, ": unknown parameter;"): // commands send only valid ones
+		return fmt.Errorf("%s is too old for this command; upgrade the nodes first, or use the ringlimit command of their release", c.Base)
 	case resp.StatusCode == http.StatusNotFound && slices.Contains(unknownPathDetails, problem.Detail):
-		return fmt.Errorf("%s does not support this command; check the port", c.Base)
+		return fmt.Errorf("%s does not support this command; check the port, or upgrade the nodes", c.Base)
 	}
 	problem.Status = resp.StatusCode
 	return problem

@@ -43,9 +43,6 @@ func (c *Client) UploadBackup(ctx context.Context, backup io.Reader, options adm
 // transferBackup sends a request without holding either body in memory, and returns the body of a successful response.
 func (c *Client) transferBackup(ctx context.Context, method, path string, backup io.Reader) (io.ReadCloser, error) {
 	req, err := http.NewRequestWithContext(ctx, method, c.Base+path, backup)
-	if err == nil {
-		err = c.checkRelease(req)
-	}
 	if err != nil {
 		return nil, err
 	}

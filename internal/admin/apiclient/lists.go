@@ -29,7 +29,7 @@ func (c *Client) List(ctx context.Context, kind rules.EntityKind) ([]rules.ListE
 	return c.list(ctx, kind, "")
 }
 
-// BlockedFor returns the entries that a command has banned for a reason. A node of 0.8.0 returns all entries of blocked.
+// BlockedFor returns the entries that a command has banned for a reason.
 func (c *Client) BlockedFor(ctx context.Context, reason string) ([]rules.ListEntry, error) {
 	return c.list(ctx, rules.BlockedEntity, "?reason="+url.QueryEscape(reason))
 }

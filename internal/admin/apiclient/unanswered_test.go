@@ -10,7 +10,6 @@ import (
 func TestAnUnansweredChangeMayHaveBeenMade(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
 	c := New(server.URL, nil)
-	c.isRecent = true
 	expect := func(method, want string) {
 		t.Helper()
 		if _, err := c.Send(t.Context(), Request{Method: method, Path: "/v1/limits/pro"}); err == nil || !strings.Contains(err.Error(), want) {

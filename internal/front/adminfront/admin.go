@@ -73,11 +73,10 @@ type Member struct {
 	RulesDigest  string `json:"rules_digest"`
 	// Version is the version of ringlimit that the node runs. RulesFile is equal for nodes that
 	// were started with the same rules: a sum, none, or broken for a file that cannot be read.
-	// Both are empty for a node that is too old to say.
 	Version   string `json:"version"`
 	RulesFile string `json:"rules_file"`
 	// Secrets identifies the secrets of the cluster that the node accepts, the latest first. It is empty
-	// for a node that has none, or is too old to say.
+	// for a node that has none.
 	Secrets SecretIDs `json:"secrets"`
 	// Zone is the node's availability zone, rack or host. It is empty if the node has no zone.
 	Zone string `json:"zone,omitempty"`

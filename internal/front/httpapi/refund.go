@@ -68,8 +68,7 @@ func (d *decoder) only() ([]string, error) {
 }
 
 // appendRuleKinds adds the fields "per_address" and "delayed" to the decision at the end of b. They tell middleware in
-// another process which limits keep counting if an inner middleware denies the request. The first field is added
-// even if it is empty, so that middleware can recognize a node that does not know it.
+// another process which limits keep counting if an inner middleware denies the request.
 func appendRuleKinds(b []byte, v *limit.Verdict) []byte {
 	limits := v.Limits()
 	if limits == nil {
