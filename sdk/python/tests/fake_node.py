@@ -40,7 +40,7 @@ def refuse(field: str, words: str = "unknown field") -> Callable[[Request], Repl
     allowed = {"allowed": True, "rule": "daily", "response": {"headers": {}}}
 
     def answer(request: Request) -> Reply:
-        is_refused = f'"{field.removeprefix("limit.")}":' in json.dumps(request)
+        is_refused = f'"{field}":' in json.dumps(request)
         if "checks" in request:
             return 200, {"verdicts": [{"error": refusal} if is_refused else allowed for _ in request["checks"]]}
         return (400, refusal) if is_refused else (200, allowed)

@@ -168,24 +168,12 @@ def is_allowed(user: str, throttle: type) -> bool:
 
 def check_node_that_is_too_old_is_reported() -> None:
     with (
-        fake_node(refuse("limit.shadow")) as (address, _),
+        fake_node(refuse("readable")) as (address, _),
         override_settings(RINGLIMIT={"addresses": address, "deadline": 60, "fail_open": True}),
         TestCase().assertLogs("ringlimit") as logs,
     ):
         assert statuses(1, "olga", UserRateThrottle) == [200]
     assert "upgrade the servers before their clients" in logs.output[0]
-
-
-def check_usage_from_version_040_counts() -> None:
-    earlier = ringlimit.Limit(name="drf-5-per-86400000ms", algorithm="sliding_window_log", limit=5, window="86400000ms")
-    with ringlimit.Client(sys.argv[1], deadline=60) as client:
-        for user, base in (("dora", UserRateThrottle), ("dirk", LoggingThrottle)):
-            assert client.check(f":1:throttle_user_{user}", cost=3, limit=earlier, secret=True)
-            throttle = with_rate(base, "5/day")
-            assert statuses(3, user, throttle) == [200, 200, 429]
-            assert 86000 < int(get(request_of(user), throttle)["Retry-After"]) <= 86400
-            throttle().cache.delete(f"throttle_user_{user}")
-            assert statuses(6, user, throttle).count(200) == 5
 
 
 @mock.patch.dict(os.environ, RINGLIMIT_NAMESPACE="")

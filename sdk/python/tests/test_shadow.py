@@ -92,7 +92,7 @@ def failing_node(request: pytest.FixtureRequest) -> Iterator[str]:
     problems = {
         "overloaded": (503, OVERLOADED),
         "unauthorized": (401, {"status": 401}),
-        "too old": (400, {"status": 400, "field": "limit.shadow", "detail": "limit.shadow: unknown field"}),
+        "too old": (400, {"status": 400, "field": "readable", "detail": "readable: unknown field"}),
     }
     if request.param == "down":
         yield free_address()

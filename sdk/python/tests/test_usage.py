@@ -1,7 +1,4 @@
-import pytest
-
-from ringlimit import UnavailableError
-from ringlimit._types import parse_quota, parse_usage
+from ringlimit._types import parse_usage
 
 
 def test_usage_above_the_limit_and_an_unknown_plan() -> None:
@@ -10,11 +7,3 @@ def test_usage_above_the_limit_and_an_unknown_plan() -> None:
     assert [limit.over for limit in usage.limits] == [5, 0]
     assert usage.plan_unknown
     assert not parse_usage({"limits": []}).plan_unknown
-
-
-def test_a_quota_is_never_made_of_a_part_of_the_usage() -> None:
-    row = {"rule": "monthly", "limit": 2, "used": 2, "remaining": 0, "reset_at": "2027-02-01T00:00:00.000Z"}
-    with pytest.raises(UnavailableError):
-        parse_quota({"limits": [row], "incomplete": True})
-    with pytest.raises(UnavailableError):
-        parse_quota({"limits": [], "exempt": True})

@@ -184,12 +184,9 @@ class AsyncClient(BaseClient):
             return await state.transport.send(call, state.transport.clock.now() + seconds + call.open_for)
 
     async def _check(self, request: Json) -> Decision:
-        request = self._optional_fields.adapt(request)
         try:
             return await self._state().checks.send(prepare(request, self._name_prefix))
         except Error as error:
-            if self._optional_fields.note_refusal(request, error):
-                return await self._check(request)
             return self._failed(request, error)
 
     async def _send(self, exchange: Exchange[T]) -> T:
@@ -239,7 +236,7 @@ class AsyncClient(BaseClient):
             try:
                 await self._send(call)
             except InputError as error:
-                refund.drop_refused_field(error)
+                refund.drop_unknown_tier(error)
                 await self._try_refund(refund)
 
 

@@ -19,7 +19,6 @@ from ._monitor import Monitor
 from ._namespace import read_prefix
 from ._nodes import Nodes
 from ._numbers import to_cost, to_number
-from ._optional_fields import OptionalFields
 from ._options import check_function, to_flag, to_list, to_seconds, to_tls, to_token
 from ._requests import prepare
 from ._settle_retries import SettleRetries
@@ -76,7 +75,6 @@ class BaseClient:
         self._on_error = on_error
         self._next_log_time = -math.inf
         self._unlogged_errors = 0
-        self._optional_fields = OptionalFields()
         self._pid = os.getpid()
         self._fork_locks: dict[int, threading.Lock] = {}
         self._init_connections()

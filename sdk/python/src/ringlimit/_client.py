@@ -177,12 +177,9 @@ class Client(BaseClient):
 
     def _check(self, request: Json) -> Decision:
         self._notice_fork()
-        request = self._optional_fields.adapt(request)
         try:
             return self._checks.send(prepare(request, self._name_prefix))
         except Error as error:
-            if self._optional_fields.note_refusal(request, error):
-                return self._check(request)
             return self._failed(request, error)
 
     def _begin(self, decision: Decision, ttl: int) -> "Hold":
@@ -214,7 +211,7 @@ class Client(BaseClient):
             try:
                 self._send_blocking(call)
             except InputError as error:
-                refund.drop_refused_field(error)
+                refund.drop_unknown_tier(error)
                 self._try_refund(refund)
 
     def _start_threads(self, jobs: list[Callable[[], object]]) -> list[threading.Thread]:

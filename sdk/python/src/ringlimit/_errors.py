@@ -6,8 +6,7 @@ from typing import TYPE_CHECKING, Any
 if TYPE_CHECKING:
     from ._types import Decision
 
-# A node that is as new as this package knows these fields. Any other unknown field is the application's mistake.
-_NEWER_FIELDS = ("claimed", "client", "limit", "limit.billing_day", "limit.shadow", "only", "preflight", "response")
+# The words with which a node refuses a field that it does not know.
 _UNKNOWN_FIELD = re.compile("unknown field|not a field")
 
 # The words with which the admin port refuses a call.
@@ -88,8 +87,8 @@ def problem_error(problem: dict[str, Any]) -> Error:
     status = problem["status"]
     detail = problem.get("detail", "")
     field = problem.get("field", "")
-    has_newer_field = status == 400 and field in _NEWER_FIELDS and _UNKNOWN_FIELD.search(detail)
-    if has_newer_field or (status == 404 and detail == _UNKNOWN_PATH):
+    refuses_readable = status == 400 and field == "readable" and _UNKNOWN_FIELD.search(detail)
+    if refuses_readable or (status == 404 and detail == _UNKNOWN_PATH):
         return WrongNodeError("the node is too old; upgrade the servers before their clients")
     if status in (400, 413):
         return InputError(detail, field)

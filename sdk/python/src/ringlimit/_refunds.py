@@ -6,7 +6,6 @@ from . import _clock
 from ._errors import InputError
 from ._exchange import Call
 from ._nodes import Node
-from ._optional_fields import OPTIONAL_FIELDS
 from ._requests import prepare
 from ._types import Decision, Json, parse_decision
 
@@ -46,9 +45,9 @@ class Refund:
         call.preferred = next((node for node in nodes if node.address == self._node_address), None)
         return call
 
-    def drop_refused_field(self, error: InputError) -> None:
-        """Drop a field that did not stop the check: an unknown tier, or an optional field. Raise any other error."""
-        if error.field not in ("tier", *OPTIONAL_FIELDS) or not self._request.pop(error.field, None):
+    def drop_unknown_tier(self, error: InputError) -> None:
+        """An unknown tier did not stop the check, but a refund is refused for it. Raise any other error."""
+        if error.field != "tier" or not self._request.pop("tier", None):
             raise error
 
 

@@ -7,7 +7,7 @@ from typing import NamedTuple, TypeVar
 from . import _clock
 from ._client import Client
 from ._denials import Denials
-from ._errors import Error, InputError, UnavailableError
+from ._errors import Error, UnavailableError
 from ._options import Durability
 from ._store_fields import CLOSED_LIMIT, StoreFields
 from ._types import Decision, Json, Limit
@@ -17,11 +17,6 @@ T = TypeVar("T")
 
 _MAX_LOG_LIMIT = 1_000_000
 _MAX_REQUESTS = 10**15
-
-# During a rolling deploy, processes of version 0.4.0 may go on counting for this long after this process has started.
-_DEPLOY_SECONDS = 3600
-# A shorter window is over before a deploy is.
-_MIN_EARLIER_WINDOW_SECONDS = 60
 
 
 class Rate(NamedTuple):
@@ -51,7 +46,6 @@ class _Usage(NamedTuple):
     requests: int = 0
     newest: float = 0
     oldest: float = 0
-    is_exact: bool = True
 
     def ages(self) -> list[float]:
         """Nodes do not report the other ages, so spread them evenly."""
@@ -66,18 +60,13 @@ class Cluster:
     def __init__(self, client: Client, durability: Durability | None) -> None:
         self.client = client
         self.durability = durability
-        self.started = _clock.now()
         self.denials = Denials()
         self.store_fields = StoreFields()
         self.used_up = UsedUpKeys()
-        self.without_earlier_usage = UsedUpKeys()
 
 
 class RequestLog:
-    """The limit's name does not depend on the rate, so the nodes keep the log when the rate changes.
-
-    Version 0.4.0 kept a log for each rate. The requests in that earlier log count too, until they expire.
-    """
+    """The limit's name does not depend on the rate, so the nodes keep the log when the rate changes."""
 
     def __init__(self, cluster: Cluster, name: str, key: str, rate: Rate, names: Names) -> None:
         self._cluster = cluster
@@ -104,8 +93,7 @@ class RequestLog:
         return decision
 
     def _take_from_nodes(self, count: int) -> Decision:
-        earlier = self._earlier_usage()
-        room = max(self._rate.requests - earlier.requests, 0)
+        room = self._rate.requests
         decision = self._decide(self._log(min(room, _MAX_LOG_LIMIT)), count, peek=False)
         if room > _MAX_LOG_LIMIT and not decision.allowed:  # nodes refuse a longer log, so estimate the rest
             rest = self._log(room - _MAX_LOG_LIMIT)
@@ -113,9 +101,7 @@ class RequestLog:
             decision = self._decide(rest, count, peek=False)
         if decision.allowed or decision.remaining is None:
             return decision
-        if earlier.requests:
-            decision.retry_after = self._rate.seconds - earlier.oldest
-        elif decision.retry_after is None:  # the rate is 0
+        if decision.retry_after is None:  # the rate is 0
             decision.retry_after = self._rate.seconds
         self._cluster.used_up.add(self._key_and_rate, _clock.now() + decision.retry_after)
         return decision
@@ -158,8 +144,6 @@ class RequestLog:
         limits = [self._longest_log()]
         if self._rate.requests > _MAX_LOG_LIMIT:
             limits.append({**self._longest_log(), "algorithm": "sliding_window_counter"})
-        if self._earlier_usage().requests:
-            limits.append(self._earlier_log())
         try:
             for limit in limits:
                 self._call(self._client.reset, limit)
@@ -170,19 +154,17 @@ class RequestLog:
 
     def ages(self) -> list[float]:
         """Return the age of each request in seconds, the newest first."""
-        return self._usage(self._longest_log()).ages() + self._earlier_usage().ages()
+        return self._usage(self._longest_log()).ages()
 
     def _usage(self, limit: Limit) -> _Usage:
         decision = self._decide(limit, 1, peek=True)
         if decision.error:
-            return _Usage(is_exact=False)
-        if decision.reason == "blocked" or decision.limit is None or decision.remaining is None:  # banned or exempt
-            return _Usage(0 if decision.allowed else self._rate.requests, is_exact=False)
-        requests = decision.limit - decision.remaining
-        if decision.source == "fallback":
-            return _Usage(requests, is_exact=False)
-        if requests == 0:
             return _Usage()
+        if decision.reason == "blocked" or decision.limit is None or decision.remaining is None:  # banned or exempt
+            return _Usage(0 if decision.allowed else self._rate.requests)
+        requests = decision.limit - decision.remaining
+        if decision.source == "fallback" or requests == 0:
+            return _Usage(requests)
         newest = self._age(limit, decision.limit)
         oldest = newest if requests == 1 else self._age(limit, decision.remaining + 1)
         return _Usage(requests, newest, max(oldest, newest))
@@ -191,23 +173,6 @@ class RequestLog:
         """Return the age of the entry that must expire before a request with this cost is allowed."""
         wait = self._decide(limit, cost, peek=True).retry_after
         return max(self._rate.seconds - wait, 0) if wait else 0
-
-    def _earlier_usage(self) -> _Usage:
-        now = _clock.now()
-        known_empty = self._cluster.without_earlier_usage
-        if self._rate.requests == 0 or self._rate.seconds < _MIN_EARLIER_WINDOW_SECONDS:
-            return _Usage()
-        if now > self._cluster.started + _DEPLOY_SECONDS + self._rate.seconds:
-            return _Usage()
-        if known_empty.time_left(self._key_and_rate, now):
-            return _Usage()
-        try:
-            usage = self._usage(self._earlier_log())
-        except InputError:  # the node has no room for another limit
-            usage = _Usage()
-        if usage.requests == 0 and usage.is_exact:
-            known_empty.add(self._key_and_rate, math.inf)
-        return usage
 
     def _decide(self, limit: Limit, cost: int, *, peek: bool) -> Decision:
         if self.failure is not None:
@@ -240,12 +205,3 @@ class RequestLog:
     def _longest_log(self) -> Limit:
         """The default durability may lose a share of the limit in a crash, which here would be the whole log."""
         return {**self._log(_MAX_LOG_LIMIT), "durability": self._cluster.durability or "sync"}
-
-    def _earlier_log(self) -> Limit:
-        requests = self._rate.requests
-        return Limit(
-            name=f"drf-{requests}-per-{self._rate.window}",
-            algorithm="sliding_window_log" if requests <= _MAX_LOG_LIMIT else "sliding_window_counter",
-            limit=requests,
-            window=self._rate.window,
-        )

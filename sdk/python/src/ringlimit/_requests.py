@@ -19,7 +19,8 @@ class PreparedLimit(dict[str, Any]):
 
 def prepare(arguments: Mapping[str, Any], name_prefix: str | None) -> Json:
     """Return a new request, or raise InputError. Mistakes that this function does not know are left to the node."""
-    request = dict(arguments)
+    # A node that is too old refuses the field readable. Without it, such a node would count differently.
+    request = {"readable": False, **arguments}
     if "key" in request:
         request["key"] = to_key(request["key"])
     if request.get("cost") is not None:
@@ -52,14 +53,14 @@ def _attribute(value: object) -> object:
 
 
 def prepare_limit(given: Mapping[str, Any], name_prefix: str | None) -> PreparedLimit:
-    """A limit always begins with shadow, so that a node older than 0.8.0 refuses it instead of counting differently."""
-    limit = PreparedLimit({"shadow": False, **given})
+    limit = PreparedLimit(given)
     if "namespace" in limit:
         own = own_prefix(limit.pop("namespace"))
         name_prefix = name_prefix if own is None else own
     if name_prefix is None:
         raise InputError(MISSING_NAMESPACE, "limit")
-    limit["shadow"] = _to_shadow(limit["shadow"])
+    if "shadow" in limit:
+        limit["shadow"] = _to_shadow(limit["shadow"])
     _fit_numbers(limit)
     _add_namespace(limit, name_prefix)
     return limit
@@ -81,19 +82,15 @@ def _fit_numbers(limit: Json) -> None:
         limit["estimate"] = _to_estimate("limit.estimate", limit["estimate"])
     if limit.get("window_s") is not None:
         _fit_window(limit)
-    if "billing_day" in limit:
-        _fit_billing_day(limit)
+    if limit.get("billing_day") is not None:
+        limit["billing_day"] = _to_billing_day(limit["billing_day"])
 
 
-def _fit_billing_day(limit: Json) -> None:
-    """A day that is None is left out, because a node of 0.8.0 refuses the field."""
-    given = limit.pop("billing_day")
-    if given is None:
-        return
+def _to_billing_day(given: object) -> int:
     day = to_number("limit.billing_day", given)
     if day not in range(1, 32):
         raise InputError(f"limit.billing_day: is {given!r:.40}; it must be from 1 to 31", "limit.billing_day")
-    limit["billing_day"] = int(day)
+    return int(day)
 
 
 def _fit_window(limit: Json) -> None:

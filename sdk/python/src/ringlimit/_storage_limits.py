@@ -62,7 +62,7 @@ def _counter(rate: Rate, expiry: int | None) -> Limit:
 def _counter_name(rate: Rate, window: int) -> str:
     """Windows that vary share a name, because nodes restrict the number of names.
 
-    The few usual windows have the names that earlier versions use, so that an upgrade keeps their counts.
+    The few usual windows have names of their own, which must not change, because stored counts have them.
     """
     days, rest = divmod(window, _DAY)
     is_usual = window > 0 and (_DAY % window == 0 or (rest == 0 and (days <= 31 or days == 360)))

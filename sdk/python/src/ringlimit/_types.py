@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, Literal, Required, TypedDict
 
-from ._errors import Error, UnavailableError
+from ._errors import Error
 from ._keys import Key
 from ._numbers import Number
 
@@ -186,8 +186,6 @@ def parse_usage(body: Json) -> Usage:
 
 
 def parse_quota(body: Json) -> Quota:
-    if not body["limits"] or body.get("incomplete"):  # a node of 0.8.0 does not always fail in these cases
-        raise UnavailableError("the node has not reported the whole usage")
     own = body["limits"][0]
     used = own["used"] + own.get("over", 0)
     return Quota(used, own["limit"], own["remaining"], datetime.fromisoformat(own["reset_at"]))
