@@ -14,13 +14,19 @@ const (
 	watchSlots = 50 * ms
 	// reportRound is the longest time between two reports of a holder.
 	reportRound = time.Second + hold.TendEvery
+
+	// These are as in internal/hold.
+	goneAfter  = 300 * time.Millisecond
+	deafAfter  = 5 * time.Second
+	beatsCount = 4 * time.Second
 )
 
 // idleSlot is what the oracle knows of a slot that is taken although nobody uses it.
 type idleSlot struct {
 	since, seen int64
 	owner       *node
-	missed      int // reports that could not free the slot
+	missed      int           // reports that could not free the slot
+	repeated    time.Duration // how long earlier owners may have waited for a silent holder
 }
 
 // watch looks for slots that are taken where requests are decided, and that nobody uses.
@@ -54,7 +60,16 @@ func (o *holding) orphaned(owner *node, r *request, since int64) {
 	if !owner.holder.reported[r.by] {
 		worst = &o.Unreported
 	}
-	*worst = max(*worst, o.unusedFor(owner, r, since))
+	unused := o.unusedFor(owner, r, since)
+	*worst = max(*worst, unused-r.idle.repeated)
+}
+
+// waitForSilence returns how long an owner waits for a holder that is gone.
+func waitForSilence(owner *node, by *holder) time.Duration {
+	if owner.holder.reported[by] {
+		return goneAfter + hold.TendEvery
+	}
+	return deafAfter + hold.TendEvery
 }
 
 // unusedFor notes that a slot is still taken, and returns for how long it has been taken without a break or a use.
@@ -64,9 +79,10 @@ func (o *holding) unusedFor(owner *node, r *request, unusedSince int64) time.Dur
 		r.idle = idleSlot{since: now - watchSlots, owner: owner}
 		o.idle[r] = true
 	}
-	if r.idle.owner != owner { // a report may have come during the handoff
-		r.idle.owner = owner
+	if r.idle.owner != owner { // a report may have come during the handoff, and the new owner begins its own wait
 		r.idle.missed++
+		r.idle.repeated += waitForSilence(r.idle.owner, r.by)
+		r.idle.owner = owner
 	}
 	r.idle.seen = now
 	return time.Duration(now - max(unusedSince, r.idle.since))
