@@ -6,7 +6,6 @@ import { Group } from "./group.js";
 import { DeniedError, Hold, type Reservation, ttlSecondsOf } from "./hold.js";
 import { HoldBatches } from "./hold-batches.js";
 import { namespacePrefix } from "./namespace.js";
-import { OptionalFields } from "./optional-fields.js";
 import { booleanOption, functionOption, isUnset, listOption, numberOption, parseBoolean } from "./options.js";
 import { sleep } from "./real-time.js";
 import { type Refund, Refunds } from "./refunds.js";
@@ -68,7 +67,6 @@ const maxTimeoutMs = 2 ** 31 - 1; // the longest timer
 
 /** A client for a ringlimit cluster. It batches concurrent checks, so share one client across your program. */
 export class Client {
-  readonly #optionalFields = new OptionalFields();
   readonly #encoder: Encoder;
   readonly #refunds: Refunds;
   readonly #cluster: Cluster;
@@ -105,7 +103,7 @@ export class Client {
       decideAfter: (error, request) => this.#decideAfter(error, request),
       report: this.report,
     });
-    this.#refunds = new Refunds(this.#encoder, this.#optionalFields, this.#turnsOf("/v1/refund"));
+    this.#refunds = new Refunds(this.#encoder, this.#turnsOf("/v1/refund"));
   }
 
   /** How many requests the `failOpen` of the client or a store has allowed without a decision from the cluster. */
@@ -221,10 +219,8 @@ export class Client {
     try {
       const ttlSeconds = ttlSecondsOf(request.ttlSeconds);
       const { estimate, preflight } = request;
-      const wire = await this.#optionalFields.send(request, (optional) => {
-        const extra = { response: true, ttl_s: ttlSeconds, estimate, preflight, ...optional };
-        return this.#checks.send(this.#encoder.encode(request, extra), this.#deadline(), request);
-      });
+      const json = this.#encoder.encode(request, { response: true, ttl_s: ttlSeconds, estimate, preflight });
+      const wire = await this.#checks.send(json, this.#deadline(), request);
       const hold = this.#holdOf(wire, ttlSeconds);
       const refund = this.#refunds.prepare(request, wire, (body) => this.#postRefund(body, wire.answeredBy));
       const byAddressRule = wire.per_address?.includes(wire.rule ?? "");

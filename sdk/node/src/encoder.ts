@@ -5,13 +5,11 @@ import { directKey } from "./key.js";
 import { missingNamespace, ownPrefix } from "./namespace.js";
 import { booleanOption, numberOption } from "./options.js";
 import type { Amount, Loose } from "./types.js";
-import { type LabeledLimit, type NamedRequest, ownKey } from "./wire.js";
+import { type LabeledLimit, type MiddlewareCheck, type NamedRequest, ownKey, readable, unverifiedIp } from "./wire.js";
 
 interface ExtraFields {
   response?: boolean;
   preflight?: boolean;
-  unverified_ip?: boolean;
-  readable?: boolean;
   literal?: boolean;
   peek?: boolean;
   explain?: boolean;
@@ -41,14 +39,16 @@ export class Encoder {
   }
 
   /** Encodes a request. It refuses input for which a node would reject the whole batch. */
-  encode(request: Partial<NamedRequest>, extra?: ExtraFields): string {
-    let json = "";
+  encode(request: Partial<NamedRequest> & MiddlewareCheck, extra?: ExtraFields): string {
+    // A node that is too old refuses this field. Without it, such a node would count differently.
+    let json = request[readable] ? '"readable":true' : '"readable":false';
     json = appendField(json, "key", directKey(request.key));
     json = appendField(json, "client", request[ownKey]);
     json = appendField(json, "route", request.route);
     json = appendField(json, "cost", isGiven(request.cost) ? costOf("cost", request.cost) : undefined);
     json = appendField(json, "tier", request.tier);
     json = appendField(json, "ip", request.ip);
+    json = appendField(json, "unverified_ip", request[unverifiedIp]);
     json = appendField(json, "attributes", request.attributes && attributesAsText(request.attributes));
     json = appendField(json, "secret", request.secret);
     json = appendField(json, "claimed", request.claimed);
@@ -91,11 +91,10 @@ export class Encoder {
     return json;
   }
 
-  /** A limit always begins with `shadow`, so that a node older than 0.8.0 refuses it instead of counting differently. */
   #wireLimitOf({ namespace, shadow, onFailure, nominalLimit, billingDay, ...fields }: Loose<LabeledLimit>): object {
     return {
-      shadow: booleanOption("limit.shadow", shadow) ?? false,
       ...fields,
+      shadow: booleanOption("limit.shadow", shadow),
       name: this.fullName(fields.name, namespace),
       label: this.fullName(fields.label, namespace),
       limit: allowanceOf("limit.limit", fields.limit),
@@ -125,7 +124,7 @@ function appendField(json: string, name: string, value: unknown): string {
 }
 
 function appendEncoded(json: string, name: string, encoded: string): string {
-  return json === "" ? `"${name}":${encoded}` : `${json},"${name}":${encoded}`;
+  return `${json},"${name}":${encoded}`;
 }
 
 function encodeValue(name: string, value: unknown): string {

@@ -13,12 +13,6 @@ export type ErrorCode = "invalid" | "unavailable" | "lost" | "timeout" | "reject
 /** How long a client should wait after its request was refused because of overload. */
 export const overloadRetryMs = 1000;
 
-// A node that is as new as this package knows these fields. Any other unknown field is the application's mistake.
-const newerFields = ["claimed", "client", "limit", "limit.billing_day", "limit.shadow", "only", "preflight", "response"];
-const unknownField = /unknown field|not a field/;
-
-export const tooOld = "the node is too old; upgrade the servers before their clients";
-
 interface Details {
   mayHaveCounted?: boolean;
   overloaded?: boolean;
@@ -70,8 +64,8 @@ export function clientClosed(): RinglimitError {
 
 export function errorOfProblem({ status, detail, field, overloaded }: Problem): RinglimitError {
   const message = detail ?? `the node returned status ${status}`;
-  if (status === 400 && newerFields.includes(field ?? "") && unknownField.test(message)) {
-    return new RinglimitError("unavailable", tooOld);
+  if (status === 400 && field === "readable") {
+    return new RinglimitError("unavailable", "the node is too old; upgrade the servers before their clients");
   }
   if (status === 400 || status === 413) {
     return new RinglimitError("invalid", message, { status, field });
@@ -80,11 +74,6 @@ export function errorOfProblem({ status, detail, field, overloaded }: Problem): 
     return new RinglimitError("unavailable", message, { status, overloaded });
   }
   return new RinglimitError("rejected", message, { status, field, mayHaveCounted: status === 424 || status >= 500 });
-}
-
-/** Returns the error unchanged. You do not need it, because a RinglimitError has no status that a framework would send. */
-export function withoutStatus(error: unknown): unknown {
-  return error;
 }
 
 export function isOverload(error: unknown): boolean {

@@ -1,6 +1,5 @@
 import type { Encoder } from "./encoder.js";
 import { RinglimitError } from "./errors.js";
-import type { OptionalFields } from "./optional-fields.js";
 import { performance } from "./real-time.js";
 import type { Turns } from "./turns.js";
 import type { MiddlewareCheck, WireDecision } from "./wire.js";
@@ -14,12 +13,10 @@ export type Refund = (includesAddressRules: boolean) => Promise<void>;
 /** Gives back what the middleware's checks have charged. */
 export class Refunds {
   readonly #encoder: Encoder;
-  readonly #optionalFields: OptionalFields;
   readonly #turns: Turns;
 
-  constructor(encoder: Encoder, optionalFields: OptionalFields, turns: Turns) {
+  constructor(encoder: Encoder, turns: Turns) {
     this.#encoder = encoder;
-    this.#optionalFields = optionalFields;
     this.#turns = turns;
   }
 
@@ -53,8 +50,7 @@ export class Refunds {
 
   async #send(request: MiddlewareCheck, only: string[], post: PostRefund): Promise<void> {
     const { preflight } = request;
-    const send = (refund: MiddlewareCheck) =>
-      this.#optionalFields.send(refund, (optional) => post(this.#encoder.encode(refund, { only, preflight, ...optional })));
+    const send = (refund: MiddlewareCheck) => post(this.#encoder.encode(refund, { only, preflight }));
     try {
       await send(request);
     } catch (error) {

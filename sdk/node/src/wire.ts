@@ -111,7 +111,6 @@ export interface WireUsage {
   blocked_until?: string;
   exempt?: boolean;
   plan_unknown?: boolean;
-  incomplete?: boolean;
 }
 
 export interface WireReset {
@@ -172,9 +171,8 @@ function decodeLimitUsage(wire: WireLimitUsage): LimitUsage {
 
 export function decodeQuota(wire: WireUsage): Quota {
   const own = wire.limits?.[0];
-  // A node of 0.8.0 does not always fail in these cases.
-  if (own?.reset_at === undefined || wire.incomplete) {
-    throw new RinglimitError("unavailable", "the node has not reported the whole usage");
+  if (own?.reset_at === undefined) {
+    throw new RinglimitError("unavailable", "the node has not reported the usage");
   }
   return { used: own.used + (own.over ?? 0), limit: own.limit, remaining: own.remaining, resetAt: new Date(own.reset_at) };
 }

@@ -321,7 +321,7 @@ test("an invalid cost does not matter once the hold is settled", async () => {
 
 for (const [cause, status, body] of [
   ["does not know the token", 401, '{"status":401,"detail":"the token is unknown"}'],
-  ["is too old", 200, '{"verdicts":[{"error":{"status":400,"detail":"claimed: is not a field here","field":"claimed"}}]}'],
+  ["is too old", 200, '{"verdicts":[{"error":{"status":400,"detail":"readable: unknown field","field":"readable"}}]}'],
 ] as const) {
   test(`a check goes to another node if a node ${cause}`, async (t) => {
     const refusing = await startProxy(t, "", (response) => void response.writeHead(status).end(body));

@@ -267,7 +267,7 @@ for (const [index, [name, serve]] of Object.entries(frameworks).entries()) {
   });
 
   test(`${name}: a node that is too old is a failure of that node`, async (t) => {
-    const body = '{"verdicts":[{"error":{"status":400,"detail":"response: is not a field here","field":"response"}}]}';
+    const body = '{"verdicts":[{"error":{"status":400,"detail":"readable: unknown field","field":"readable"}}]}';
     const old = await startProxy(t, "", (response) => void response.end(body));
     const mixed = await start(t, {}, cluster.client({ addresses: [old.address, cluster.addresses[0] ?? ""] }));
     assert.deepEqual([(await get(mixed, "/never")).status, (await get(mixed, "/never")).status], [429, 429]);

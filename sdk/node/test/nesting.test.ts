@@ -11,7 +11,6 @@ import { ringlimit as forExpress } from "../src/middleware/express.js";
 import { ringlimit as forFastify } from "../src/middleware/fastify.js";
 import { ringlimit as forHttp, type MiddlewareOptions, type RequestFields } from "../src/middleware/http.js";
 import { Encoder } from "../src/encoder.js";
-import { OptionalFields } from "../src/optional-fields.js";
 import { Refunds } from "../src/refunds.js";
 import { TestLimiter } from "../src/testing.js";
 import { Turns } from "../src/turns.js";
@@ -305,7 +304,7 @@ test("a limit whose window has ended is not refunded", async (t) => {
 });
 
 test("a refund is dropped if its window ends while it waits for its turn", async () => {
-  const refunds = new Refunds(new Encoder(""), new OptionalFields(), new Turns(performance, 60_000));
+  const refunds = new Refunds(new Encoder(""), new Turns(performance, 60_000));
   const decision = { allowed: true, delay_ms: 0, rule: "outer", per_address: [], nodeTime: 0 };
   const resetAt = (ms: number) => ({ ...decision, reset_at: new Date(ms).toISOString() });
   const slow = Array.from({ length: 8 }, () => refunds.prepare({ key: "slow" }, resetAt(1e9), () => sleep(200))(false));

@@ -15,16 +15,15 @@ const upgrade = /upgrade the servers before their clients/;
 const limit = { name: "api", limit: 2, window: "1h" };
 const proxies = { trustedProxies: "127.0.0.1" };
 
-/** Returns a client whose node refuses the fields as unknown, and allows every request without them. */
-async function connect(t: TestContext, unknown: string | string[], options: Partial<ClientOptions> = {}) {
+/** Returns a client whose node refuses the field as unknown, and allows every request without it. */
+async function connect(t: TestContext, field: string, options: Partial<ClientOptions> = {}) {
   const allowed = { allowed: true, rule: "api", response: { headers: {} } };
   const bodies: string[] = [];
   const { address } = await startProxy(t, "", async (response) => {
     const body = await text(response.req);
     bodies.push(body);
-    const field = [unknown].flat().find((name) => body.includes(`"${name.replace("limit.", "")}":`));
-    const isRefused = field !== undefined;
-    const refusal = { status: 400, field, detail: `${String(field)}: unknown field; expected one of: name` };
+    const isRefused = body.includes(`"${field}":`);
+    const refusal = { status: 400, field, detail: `${field}: unknown field; expected one of: key` };
     if (response.req.url === "/v1/checks") {
       const { checks } = JSON.parse(body) as { checks: unknown[] };
       response.end(JSON.stringify({ verdicts: checks.map(() => (isRefused ? { error: refusal } : allowed)) }));
@@ -39,15 +38,16 @@ async function connect(t: TestContext, unknown: string | string[], options: Part
   return { client, errors, bodies };
 }
 
-test("every call with a limit in code says to upgrade", async (t) => {
-  const { client } = await connect(t, "limit.shadow");
-  const request = { key: "ann", limit };
-  for (const { allowed, error } of [await client.check(request), await client.peek(request), await client.reserve(request)]) {
-    assert.equal(allowed, false);
-    assert.match(String(error), upgrade);
-  }
-  for (const method of ["refund", "reset", "usage"] as const) {
-    await assert.rejects(client[method](request), { code: "unavailable", message: upgrade, mayHaveCounted: false });
+test("every call says to upgrade", async (t) => {
+  const { client } = await connect(t, "readable");
+  for (const request of [{ key: "ann" }, { key: "ann", limit }]) {
+    for (const { allowed, error } of [await client.check(request), await client.peek(request), await client.reserve(request)]) {
+      assert.equal(allowed, false);
+      assert.match(String(error), upgrade);
+    }
+    for (const method of ["refund", "reset", "usage"] as const) {
+      await assert.rejects(client[method](request), { code: "unavailable", message: upgrade, mayHaveCounted: false });
+    }
   }
 });
 
@@ -60,7 +60,7 @@ test("a caller does not wait for a node that has no line", async (t) => {
 });
 
 test("a request that is allowed without a decision is reported", async (t) => {
-  const { client, errors } = await connect(t, "limit.shadow", { failOpen: true });
+  const { client, errors } = await connect(t, "readable", { failOpen: true });
   const options = { storeClient: client, keyPrefix: "api", points: 2, duration: 60 };
   const calls = [
     () => client.check({ key: "ann", limit }),
@@ -76,75 +76,33 @@ test("a request that is allowed without a decision is reported", async (t) => {
 });
 
 test("a store throws the error", async (t) => {
-  for (const field of ["client", "limit.shadow"]) {
-    const { client } = await connect(t, field);
-    await assert.rejects(new RateLimiterRinglimit({ storeClient: client, points: 2, duration: 60 }).consume("ann"), upgrade);
-  }
+  const { client } = await connect(t, "readable");
+  await assert.rejects(new RateLimiterRinglimit({ storeClient: client, points: 2, duration: 60 }).consume("ann"), upgrade);
 });
 
 test("the middleware does not blame the visitor for a refused preflight", async (t) => {
-  const { client, errors } = await connect(t, "preflight");
+  const { client, errors } = await connect(t, "readable");
   const app = await serve(t, ringlimit(client, proxies));
   const headers = { Origin: "https://app.test", "Access-Control-Request-Method": "GET" };
   assert.equal((await fetch(`http://${app}/`, { method: "OPTIONS", headers })).status, 503);
   assert.match(String(errors), upgrade);
 });
 
-test("a node that cannot tell which rules to refund gives nothing back", async (t) => {
-  const { client } = await connect(t, "only");
-  const { refund } = await client.decideForMiddleware({ key: "ann" });
-  assert.ok(refund);
-  await assert.rejects(refund(false), upgrade);
-});
-
-const isMarked = (body: string) => body.includes('"unverified_ip":true');
-
-test("a node that refuses unverified_ip gets the check again, and later checks, without the field", async (t) => {
-  const { client, errors, bodies } = await connect(t, "unverified_ip");
-  const app = await serve(t, ringlimit(client));
-  for (let i = 0; i < 2; i++) {
-    assert.equal((await fetch(`http://${app}/`, { headers: { "X-Forwarded-For": "198.51.100.7" } })).status, 200);
-  }
-  assert.deepEqual([bodies.map(isMarked), errors], [[true, false, false], []]);
-});
-
-test("a node that knows unverified_ip gets it with the check and with the refund", async (t) => {
-  const { client, bodies } = await connect(t, "another");
-  const { refund } = await client.decideForMiddleware({ key: "ann", ip: "198.51.100.7", [unverifiedIp]: true });
-  await refund?.(false);
-  assert.deepEqual(bodies.map(isMarked), [true, true]);
-});
-
 const marksOf = (body: string) => ["secret", "readable", "unverified_ip"].filter((name) => body.includes(`"${name}":true`)).join(" ");
 
-for (const [unknown, want] of [
-  [[], ["secret readable unverified_ip", "secret readable unverified_ip"]],
-  [["readable"], ["secret readable unverified_ip", "secret unverified_ip", "secret unverified_ip"]],
-  [["readable", "unverified_ip"], ["secret readable unverified_ip", "secret unverified_ip", "secret", "secret"]],
-] as const) {
-  test(`a user name stays a secret for a node that refuses [${unknown.join(", ")}]`, async (t) => {
-    const { client, errors, bodies } = await connect(t, [...unknown]);
-    const app = await serve(t, ringlimit(client, { keyHeader: "X-Auth-User" }));
-    const headers = { "X-Auth-User": "ann", "X-Forwarded-For": "198.51.100.7" };
-    for (let i = 0; i < 2; i++) {
-      assert.equal((await fetch(`http://${app}/`, { headers })).status, 200);
-    }
-    assert.deepEqual([bodies.map(marksOf), errors], [want, []]);
-  });
-}
+test("the middleware marks a user name and a forwarded address", async (t) => {
+  const { client, errors, bodies } = await connect(t, "another");
+  const app = await serve(t, ringlimit(client, { keyHeader: "X-Auth-User" }));
+  const headers = { "X-Auth-User": "ann", "X-Forwarded-For": "198.51.100.7" };
+  assert.equal((await fetch(`http://${app}/`, { headers })).status, 200);
+  assert.deepEqual([bodies.map(marksOf), errors], [["secret readable unverified_ip"], []]);
+});
 
-test("a refund has readable unless the node refuses it", async (t) => {
-  for (const [unknown, want] of [
-    ["another", "secret readable"],
-    ["readable", "secret"],
-  ] as const) {
-    const { client, bodies } = await connect(t, unknown);
-    const { refund } = await client.decideForMiddleware({ key: "ann", secret: true, [readable]: true });
-    assert.ok(refund);
-    bodies.length = 0;
-    await refund(false);
-    assert.deepEqual(bodies.map(marksOf), [want]);
-  }
+test("a refund has the marks of its check", async (t) => {
+  const { client, bodies } = await connect(t, "another");
+  const { refund } = await client.decideForMiddleware({ key: "ann", ip: "198.51.100.7", secret: true, [readable]: true, [unverifiedIp]: true });
+  await refund?.(false);
+  assert.deepEqual(bodies.map(marksOf), ["secret readable unverified_ip", "secret readable unverified_ip"]);
 });
 
 test("a misspelled field is invalid, and does not fail open", async (t) => {

@@ -8,8 +8,6 @@ test("usage has the units above the limit, and says if the plan is unknown", () 
   assert.deepEqual([usage.limits[0]?.over, usage.planUnknown], [5, true]);
 });
 
-test("a quota is never made of a part of the usage", () => {
-  const row = { rule: "monthly", limit: 2, used: 2, remaining: 0, reset_at: "2027-02-01T00:00:00.000Z" };
-  assert.throws(() => decodeQuota({ limits: [row], incomplete: true }), { code: "unavailable" });
+test("a response without a limit is no quota", () => {
   assert.throws(() => decodeQuota({ limits: [], exempt: true }), { code: "unavailable" });
 });

@@ -1,4 +1,4 @@
-import { type ErrorCode, errorOfProblem, invalid, isUnknownPath, type Problem, RinglimitError, tooOld } from "../errors.js";
+import { type ErrorCode, errorOfProblem, invalid, isUnknownPath, type Problem, RinglimitError } from "../errors.js";
 import { performance } from "../real-time.js";
 import type { Timed } from "../wire.js";
 import { LoopClock } from "./clock.js";
@@ -8,9 +8,6 @@ import { Liveness } from "./liveness.js";
 import { nodeTimeOf } from "./node-time.js";
 import { Owners } from "./owners.js";
 import type { Response } from "./response.js";
-
-// Version 0.8.0 lacks these paths.
-const newerPaths = ["/v1/acquire", "/v1/pause", "/v1/reserves", "/v1/settles"];
 
 export interface Call {
   path: string;
@@ -90,12 +87,12 @@ export class Cluster {
         if (response.overloaded) {
           this.noteOverload(call);
         }
-        const body = bodyOf(response, call.path) as Body & Timed;
+        const body = bodyOf(response) as Body & Timed;
         body.nodeTime = nodeTimeOf(response.date, Date.now(), performance.now() - startedAt);
         return body;
       } catch (error) {
         call.signal?.throwIfAborted();
-        if (error instanceof RinglimitError && (error.nodeStatus === 401 || isUnknownPath(error))) {
+        if (error instanceof RinglimitError && error.nodeStatus === 401) {
           refusal = error; // another node may know the token, for example while tokens are rotated
           failures.push(`${endpoint.address}: ${error.message}`);
           continue;
@@ -105,6 +102,9 @@ export class Cluster {
         }
         this.#noteFailure(call, endpoint, error, performance.now() - startedAt - openMs);
         failures.push(`${endpoint.address}: ${error.message}`);
+        if (isUnknownPath(error)) {
+          refusal = new RinglimitError("unavailable", failures.join("; "), { status: 404 }); // waiting would not help
+        }
         mayHaveCounted ||= error.mayHaveCounted;
         if (mayHaveCounted && !call.idempotent) {
           throw this.#errorOf(call, error.code, failures, mayHaveCounted);
@@ -205,7 +205,7 @@ function isBetter(a: Endpoint, b: Endpoint): boolean {
   return a.healthy === b.healthy ? a.running < b.running : a.healthy;
 }
 
-function bodyOf({ status, body, overloaded }: Response, path: string): unknown {
+function bodyOf({ status, body, overloaded }: Response): unknown {
   const json = parseObject(body);
   if (status === 200 && json) {
     return json;
@@ -215,11 +215,9 @@ function bodyOf({ status, body, overloaded }: Response, path: string): unknown {
   }
   const problem = json as Partial<Problem> | undefined;
   if (problem?.status === status) {
-    if (status === 404 && !problem.field && newerPaths.includes(path)) {
-      throw new RinglimitError("unavailable", `${tooOld}, and check that this is the node's HTTP port`, { status });
-    }
     if (status === 404 && !problem.field) {
-      throw new RinglimitError("unavailable", "the path does not exist; check that this is the node's HTTP port");
+      const advice = "check that this is the node's HTTP port, and upgrade the servers before their clients";
+      throw new RinglimitError("unavailable", `the path does not exist; ${advice}`, { status });
     }
     throw errorOfProblem({ ...problem, status });
   }
