@@ -1,7 +1,7 @@
 about: >-
-  A node of this version tries to join a cluster of version 0.7.0. It waits and says what to do, and no client notices.
-  Then all nodes are stopped, and this version starts from the counters that 0.7.0 has written.
-from: 1a16a003
+  A node of this version tries to join a cluster of version 0.8.0. It waits and says what to do, and no client notices.
+  Then all nodes are stopped, and this version starts from the counters that 0.8.0 has written.
+from: d9c3094b
 serve: [--deadline=500ms]
 nodes: 3
 needs: 2
@@ -17,8 +17,8 @@ steps:
   - fill: 60s
   - load: {steady: 300, bursty: 100}
   - join: {count: 1, ready: false}
-  - await: {nodes: 3, in: readyz, text: "upgrade through 0.8.0, or stop all nodes", within: 20s}
-  - await: {nodes: 3, in: log, text: "upgrade through 0.8.0, or stop all nodes", within: 5s}
+  - await: {nodes: 3, in: readyz, text: "upgrade through 0.9.0, or stop all nodes", within: 20s}
+  - await: {nodes: 3, in: log, text: "upgrade through 0.9.0, or stop all nodes", within: 5s}
   - wait: 5s
   - await: {nodes: 3, in: readyz, text: "503 ", within: 1s}
   - load: {}

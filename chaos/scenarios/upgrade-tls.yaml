@@ -1,7 +1,7 @@
 about: >-
-  Under load a cluster of version 0.8.0 is upgraded, requires TLS, and goes
+  Under load a cluster of version 0.9.0 is upgraded, requires TLS, and goes
   over to certificates of its own.
-from: d9c3094b
+from: 4048125e
 serve: [--deadline=500ms]
 nodes: 3
 needs: 2
@@ -12,7 +12,6 @@ steps:
   - fill: 60s
   - load: {steady: 300, bursty: 100}
   - restart: {nodes: all, settle: 20s}
-  - await: {nodes: all, in: metrics, text: ringlimit_members_without_tls 0, within: 10s}
   - setup: {nodes: all, serve: [--peer-tls=require], certificate: {of: ours}}
   - restart: {nodes: all, settle: 20s}
   - setup: {nodes: all, certificate: {of: ours, for: 30m}}

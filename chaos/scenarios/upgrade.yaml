@@ -1,8 +1,8 @@
 about: >-
-  Two of three nodes of version 0.8.0 are replaced by this version, one after the other, under load, and back.
+  Two of three nodes of version 0.9.0 are replaced by this version, one after the other, under load, and back.
   Then all are stopped, and each version starts from the counters that the other has written.
-  At last all nodes are upgraded, and convert their counters under load.
-from: d9c3094b
+  At last all nodes are upgraded under load.
+from: 4048125e
 serve: [--deadline=500ms]
 nodes: 3
 needs: 2
@@ -42,7 +42,7 @@ steps:
   - fill: 60s
   - load: {steady: 300, bursty: 100}
   - restart: {nodes: all, settle: 20s, back: false}
-  - wait: 45s
+  - wait: 2s
   - load: {}
   - fill: 60s
 bounds: {extra: 0, unanswered: 0, exit: 30s, ready: 15s}

@@ -30,11 +30,10 @@ func TestUpgradeScripts(t *testing.T) {
 	if *released == "" {
 		t.Skip("needs -released; .ci/run upgrade builds the previous release and runs this test")
 	}
-	// Nodes of 0.8.0 use TLS with each other only if they have a secret.
-	runScripts(t, "testdata/script/upgrade", "CLUSTER_SECRET=3f9c1b7e5a2d48c6b0e7f1a94d6c2e85")
+	runScripts(t, "testdata/script/upgrade")
 }
 
-func runScripts(t *testing.T, dir string, variables ...string) {
+func runScripts(t *testing.T, dir string) {
 	t.Parallel()
 	examples, err := filepath.Abs("../../examples")
 	if err != nil {
@@ -44,7 +43,6 @@ func runScripts(t *testing.T, dir string, variables ...string) {
 		Dir:                dir,
 		RequireUniqueNames: true,
 		Setup: func(env *testscript.Env) error {
-			env.Vars = append(env.Vars, variables...)
 			env.Setenv("EXAMPLES", examples)
 			env.Values[processes{}] = map[string]*background{}
 			return nil

@@ -76,9 +76,6 @@ func start(ts *testscript.TestScript, _ bool, args []string) {
 // balancer that would have to notice its stop.
 func environ(ts *testscript.TestScript) []string {
 	env := []string{"RINGLIMIT_SHUTDOWN_DELAY=1s", "PATH=" + ts.Getenv("PATH"), "HOME=" + ts.Getenv("HOME"), "GOCOVERDIR=" + ts.Getenv("GOCOVERDIR")}
-	if secret := ts.Getenv("CLUSTER_SECRET"); secret != "" {
-		env = append(env, "RINGLIMIT_SECRET="+secret)
-	}
 	for _, name := range strings.Fields(ts.Getenv("PASS")) {
 		env = append(env, name+"="+ts.Getenv(name))
 	}

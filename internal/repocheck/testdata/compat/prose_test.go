@@ -23,6 +23,7 @@ import (
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/limiter"
+	"github.com/ringlimit/ringlimit/promlimit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
 	"github.com/ringlimit/ringlimit/rules"
 )
@@ -71,7 +72,7 @@ func _(ctx context.Context, rl *limiter.Limiter) (err error) {
 	err = policy.Reset(ctx, "alice")
 	hold, err = policy.AcquireN(ctx, "alice", 2)
 	hold.Settle(1)
-	prometheus.MustRegister(rl.Metrics())
+	prometheus.MustRegister(promlimit.Collector(rl.Metrics()))
 	unary, stream := grpclimit.Interceptors(rl.Rules())
 	grpc.NewServer(grpc.UnaryInterceptor(unary), grpc.StreamInterceptor(stream))
 	var _ httpfront.Config = policy.Config()
