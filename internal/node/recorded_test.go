@@ -129,7 +129,7 @@ func (r recording) expectEverything(t *testing.T, n *Node) {
 		expectAdditionsOf070(t, n)
 	}
 	if r.minor >= 8 {
-		expectAdditionsOf080(t, n)
+		r.expectAdditionsOf080(t, n)
 	}
 	for key, allowed := range map[string]bool{"guesser": false, "mallory": false, "b1001": false, "b7": true, "pardoned": true} {
 		v := check(t, n, limit.Request{Key: key, Tier: "login"})
@@ -185,7 +185,7 @@ func expectAdditionsOf070(t *testing.T, n *Node) {
 }
 
 // expectAdditionsOf080 fails unless the node has the raise for everyone, and the counter of a shadow limit in code.
-func expectAdditionsOf080(t *testing.T, n *Node) {
+func (r recording) expectAdditionsOf080(t *testing.T, n *Node) {
 	t.Helper()
 	const window = 300 * 24 * time.Hour
 	shop := limit.CallerLimit{Name: "shop:ip", Algorithm: limit.SlidingWindow, Limit: 3, Window: window}
@@ -193,6 +193,7 @@ func expectAdditionsOf080(t *testing.T, n *Node) {
 		t.Errorf("shopper had used 5 of a limit that is raised to 9, but gets %+v", v)
 	}
 	trial := limit.CallerLimit{Name: "trial", Algorithm: limit.SlidingWindow, Limit: 10, Window: window}
+	trial.Shadow = r.minor >= 9 // before, a dry run had the counter of the enforced limit
 	if v := check(t, n, limit.Request{Key: "tried", Limit: &trial}); v.Remaining != 5 {
 		t.Errorf("tried had used 4 of 10 in a dry run, but gets %+v", v)
 	}

@@ -81,7 +81,7 @@ func TestWhichMissingAnswersMatter(t *testing.T) {
 	if r := w.report(alice); !r.Incomplete || len(r.Limits) != 1 || len(r.OtherTiers) != 1 {
 		t.Errorf("without an unused tier: %+v", r)
 	}
-	w.isLate = func(c *owner.Call) bool { return bytes.Contains(c.Counter, []byte(rules.HashedPrefix)) }
+	w.isLate = func(c *owner.Call) bool { return bytes.Contains(c.Counter, []byte(w.namer.Hash("alice"))) }
 	if r := w.report(alice); !r.Incomplete {
 		t.Errorf("without the second name: %+v", r)
 	}
