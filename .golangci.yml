@@ -1,9 +1,14 @@
-# Settings for golangci-lint v2. `.ci/run lint` applies them to the lines that changed since 0.2.0.
+# Settings for golangci-lint v2. `.ci/run lint` applies govet, staticcheck and unused to all code, and the other linters
+# to the lines that changed since 0.2.0.
 version: "2"
+
+run:
+  relative-path-mode: cfg # the lint step compares the paths with those of git
 
 issues: # show every finding
   max-issues-per-linter: 0
   max-same-issues: 0
+  uniq-by-line: false
 
 linters:
   default: standard # errcheck, govet, ineffassign, staticcheck, unused
@@ -43,9 +48,13 @@ linters:
     nolintlint:
       require-explanation: true
       require-specific: true
+    staticcheck: # the checks of the staticcheck command
+      checks: [all, -QF*, -SA9003, -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, -ST1023]
   exclusions:
-    generated: strict
+    generated: disable # govet, staticcheck and unused also check generated code
     rules:
+      - path: \.pb\.go$
+        linters: [copyloopvar, errcheck, errorlint, forbidigo, gochecknoinits, ineffassign, misspell, nilerr, unconvert]
       - path: ^(cmd/|limiter/open\.go)
         linters: [forbidigo]
         text: only cmd reads the environment

@@ -12,7 +12,7 @@ test: ## Run the tests of the main module
 	go test ./...
 
 lint: ## Check the formatting and run the linters
-	.ci/run --keep-going format scripts vet staticcheck lint
+	.ci/run --keep-going format scripts lint
 
 generate: ## Regenerate the protobuf code, the Kubernetes manifest and the reference pages
 	.ci/generate

@@ -11,7 +11,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 export STATE_DIRECTORY=/dev/null
 
 # Half of a run on a new machine is compiling. With the settings of a release, all steps but the race
-# detector share the compiled code, and nobody debugs these programs. go test need not run vet, which has a step.
+# detector share the compiled code, and nobody debugs these programs. go test need not run vet, because the lint step does.
 export GOFLAGS="${GOFLAGS:-} -vet=off -trimpath -gcflags=all=-dwarf=false -ldflags=-w" CGO_ENABLED=0 GOTOOLCHAIN=${GOTOOLCHAIN:-auto}
 
 # The compiler, the linker and vet save a fifth of their time if they collect no garbage. Tests are not affected.

@@ -6,10 +6,9 @@
 readonly cache=${CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/ringlimit-ci}
 
 need_actionlint() { conda_tool actionlint actionlint 1.7.12; }
-need_golangci_lint() { conda_tool golangci-lint golangci-lint 2.12.2; }
+need_golangci_lint() { go_tool github.com/golangci/golangci-lint/v2/cmd/golangci-lint v2.16.0; }
 need_helm() { conda_tool helm kubernetes-helm 4.2.0; }
 need_shellcheck() { conda_tool shellcheck shellcheck 0.11.0; }
-need_staticcheck() { go_tool honnef.co/go/tools/cmd/staticcheck v0.8.2; }
 need_traefik() { conda_tool traefik traefik 3.7.1; }
 
 need_buf() {
@@ -120,7 +119,6 @@ have() { type "$@" >/dev/null 2>&1; }
 need_background_tools() {
   need_spin
   need_unzip
-  need_golangci_lint
 }
 
 only_in_foreground() {
