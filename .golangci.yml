@@ -3,6 +3,7 @@
 version: "2"
 
 run:
+  allow-parallel-runners: true # for example in two checkouts
   relative-path-mode: cfg # the lint step compares the paths with those of git
 
 issues: # show every finding
