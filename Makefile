@@ -18,5 +18,5 @@ generate: ## Regenerate the protobuf code, the Kubernetes manifest and the refer
 	.ci/generate
 	go test ./cmd/ringlimit ./internal/server/envoy -run TestManualPage -update
 
-ci: ## Run every check that a change has to pass
+ci: ## Run the checks that every change has to pass
 	.ci/run

@@ -76,6 +76,13 @@ build_release() {
   quickly go build -C "$work/released-source" -o "$work/released" ./cmd/ringlimit
 }
 
+# build_node_package compiles the package in sdk/node and its tests to sdk/node/build.
+build_node_package() (
+  cd sdk/node
+  npm ls >/dev/null 2>&1 || npm ci --prefer-offline --no-audit --no-fund --ignore-scripts
+  node_modules/.bin/tsc -p tsconfig.emit.json
+)
+
 # source_files [PATTERN...] lists the files in the work tree that git does not ignore.
 source_files() {
   local file
@@ -146,6 +153,8 @@ with_packages() {
 # play SCENARIO... runs chaos scenarios on real processes; see docs/internals/chaos.md. It prints only the verdicts,
 # unless a scenario fails.
 play() {
+  # Steps that run at the same time must not write this program together. chaos/run then finds it up to date.
+  flock "$results/chaos.lock" go build -o bin/chaos ./chaos || return
   if ! chaos/run "$@" >"$work/report" 2>"$work/chaos.log"; then
     cat "$work/report"
     tail -n 20 "$work/chaos.log"

@@ -1,6 +1,15 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # the steps use these variables, and lib.sh sets $work
-# Which tests the race step runs. The long step reads this file too, so that it does not repeat them.
+# Which tests run with the race detector. The steps race-short, race and race-virtual divide them, so that each test runs
+# once. The long step reads this file too, so that it does not repeat them.
 module=$(go list -m)
+
+# The step race-short has the packages in which concurrent requests meet, and these tests of whole clusters.
+readonly short_packages=(client forward internal/engine internal/transport/{batch,dataconn,fastpath} owner/driver)
+readonly short_node_tests=(
+  TestCheckAllWhileNodesRestart
+  TestCrash
+  TestWritesAtOnceConverge
+)
 
 # The arithmetic of key exchanges and signatures shares no memory. Without the detector, a TLS handshake takes a third
 # of the time.
@@ -10,7 +19,7 @@ for arithmetic in edwards25519 mlkem nistec sha3; do
 done
 
 # The detector makes the tests of internal/node about eight times slower, and all of them would take over 20 minutes.
-# So the step skips the following tests. A test named beside one of them runs similar code. All other tests run, even
+# So the steps skip the following tests. A test named beside one of them runs similar code. All other tests run, even
 # those that call longtest.Skip.
 readonly too_long=(
   TestAnyNodeMayReturnLateAfterAllStop
@@ -55,7 +64,7 @@ readonly sequential=(
 )
 
 # These packages run only in their callers' goroutines, and so do most of their tests. There the detector has nothing
-# to find, so the step runs only the tests that concurrent_tests prints.
+# to find, so the race step runs only the tests that concurrent_tests prints.
 readonly passive=(internal/hold owner owner/transfer ring internal/rules)
 
 readonly starts_goroutine='(^[[:space:]]*|[{;] )go [[:alnum:]_.]*[[(]|[.]Go[(]|AfterFunc[(]|Parallel[(]|exec[.]Command'
@@ -106,7 +115,7 @@ concurrent_packages() {
   done
 }
 
-# race_packages prints the packages that the race step runs whole. The packages doctest and typecheck only look
+# race_packages prints the packages that run whole with the detector. The packages doctest and typecheck only look
 # concurrent, because they run the go command.
 race_packages() {
   local left_out="internal/repocheck/doctest internal/repocheck/typecheck $simulations ${passive[*]}"
@@ -116,13 +125,27 @@ race_packages() {
 # any_of NAME... prints a regular expression that matches exactly these names.
 any_of() (IFS='|' && echo "^($*)\$")
 
-# The detector needs cgo. Programs that the tests build do not, so they reuse what the other steps compiled.
-race_test() { go test "${race_flags[@]}" -exec 'env CGO_ENABLED=0' "$@"; }
+# The detector needs cgo. Programs that the tests build do not, so they reuse what the other steps compiled. By default,
+# a program with the detector sleeps for a second before it exits, and the command's tests start hundreds.
+race_test() { CGO_ENABLED=1 GORACE=atexit_sleep_ms=10 go test "${race_flags[@]}" -exec 'env CGO_ENABLED=0' "$@"; }
 
-# virtual_node_tests prints the tests of internal/node that call package bubble themselves, and so run in virtual time.
+# virtual_node_tests prints the tests for the step race-virtual: those of internal/node that run in virtual time, except
+# short_node_tests. Such a test calls bubble.Test, either itself or through helpers that take t as their first argument.
 virtual_node_tests() {
   awk '
-    /^[a-z]/ { test = "" }
-    /^func Test/ { test = $2; sub(/\(.*/, "", test) }
-    test != "" && /^\t+bubble\.Test\(/ { print test }' internal/node/*_test.go | sort -u
+    /^[a-z]/ { name = "" }
+    /^func [[:alpha:]]/ { name = $2; sub(/[[(].*/, "", name) }
+    name != "" { body[name] = body[name] $0 }
+    END {
+      virtual["bubble.Test"]
+      do {
+        found = 0
+        for (caller in body) if (!(caller in virtual) && calls_virtual(caller)) { virtual[caller]; found = 1 }
+      } while (found)
+      for (name in virtual) if (name ~ /^Test/) print name
+    }
+    function calls_virtual(caller, callee) {
+      for (callee in virtual) if (index(body[caller], "\t" callee "(t,")) return 1
+      return 0
+    }' internal/node/*_test.go | grep -vE "$(any_of "${short_node_tests[@]}")" | sort
 }

@@ -5,6 +5,7 @@ declare steps_directory
 declare -a all
 
 keep_going=false
+every_step=false
 chosen=() # the steps that the arguments name
 
 CI_RESULTS=$(mktemp -d)
@@ -23,7 +24,7 @@ list() {
   done
 }
 
-# read_arguments SCRIPT ARGUMENT... sets keep_going and chosen. The comment at the top of SCRIPT is the help text.
+# read_arguments SCRIPT ARGUMENT... sets keep_going, every_step and chosen. The first comment in SCRIPT is its help.
 read_arguments() {
   local script=$1 file argument
   shift
@@ -34,6 +35,7 @@ read_arguments() {
     case $argument in
     --list) list && exit ;;
     --help | -h) sed -n '2,/^set /s/^# \{0,1\}//p' "$script" && exit ;;
+    --all) every_step=true ;;
     --keep-going) keep_going=true ;;
     -*) refuse "unknown flag $argument; see $script --help" ;;
     *)
@@ -42,6 +44,7 @@ read_arguments() {
       ;;
     esac
   done
+  if $every_step && [ ${#chosen[@]} != 0 ]; then refuse "give either --all or the names of steps"; fi
 }
 
 # run_steps NAME... records the elapsed time and the CPU time of each step, and its name if it fails.

@@ -115,8 +115,9 @@ need_python_tools() {
 
 have() { type "$@" >/dev/null 2>&1; }
 
-# need_background_tools installs what the background steps of .ci/run get from apt and micromamba.
+# need_background_tools installs what the background steps of .ci/run --all get from apt and micromamba.
 need_background_tools() {
+  need_c_compiler
   need_spin
   need_unzip
 }
