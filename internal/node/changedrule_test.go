@@ -109,21 +109,6 @@ func TestEnforcementOfADryRunStartsAtZero(t *testing.T) {
 	})
 }
 
-// inCode returns a request for each kind of key and of period. Each has a limit of 3.
-func inCode(name string) (all []limit.Request) {
-	limits := []limit.CallerLimit{
-		{Window: 24 * time.Hour},
-		{Algorithm: limit.TokenBucket, Window: 300 * time.Hour},
-		{Calendar: limit.CalendarMonth},
-		{Starts: limit.StartsFirstRequest, Window: time.Hour},
-	}
-	for i, l := range limits {
-		l.Name, l.Limit = fmt.Sprint(name, i), 3
-		all = append(all, limit.Request{Key: "ann", Limit: &l}, limit.Request{Key: "ip:192.0.2.1", Limit: &l}, limit.Request{Key: apiKeyPrefix + "ann", Secret: true, Limit: &l})
-	}
-	return all
-}
-
 func TestUsageShowsEachPeriodOfOneName(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {

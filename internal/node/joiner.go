@@ -58,7 +58,9 @@ func (h joinHost) FetchRules(ctx context.Context) error {
 	if n.awaitsConversion() {
 		return joining.ErrUnconverted
 	}
-	n.recordCounterNames(live.CurrentNames)
+	if !n.namesLackUsage() {
+		n.recordCounterNames(live.CurrentNames)
+	}
 	n.cluster.LearnBirth() // the record comes with the rules
 	n.regions.Meet(ctx)
 	return nil

@@ -23,7 +23,7 @@ func (n *Node) membersChanged(v membership.View) {
 
 // publish is called by the driver, under its lock and so in order.
 func (n *Node) publish(all *ring.Ring) {
-	if n.awaitsConversion() {
+	if n.namesLackUsage() {
 		n.cluster.Publish(n.nobody)
 	} else {
 		n.cluster.Publish(all)

@@ -23,11 +23,21 @@ func (n *Node) renamer() *oldnames.Renamer {
 	return r
 }
 
-// awaitsConversion reports whether a member counts under old names. This node must then neither own counters nor send
-// checks to their owners, because the current names lack that member's usage.
-func (n *Node) awaitsConversion() bool {
-	convertsLive := func(m membership.Member) bool { return !level.Has(m.Level, level.RenamesOnLoad) }
+// convertsLive reports whether a member is an owner that converts a running cluster, as 0.9.0 does.
+func convertsLive(m membership.Member) bool {
+	return m.Owner && !level.Has(m.Level, level.RenamesOnLoad)
+}
+
+// namesLackUsage reports whether an owner may have usage under old names only. This node must then send no check to an owner.
+func (n *Node) namesLackUsage() bool {
 	return n.rules.Store().HasOldNames() && slices.ContainsFunc(n.others(), convertsLive)
+}
+
+// awaitsConversion reports whether such an owner serves or drains. This node must then own no counters. It must not wait any
+// sooner, because the others may be waiting for this node to begin the cluster.
+func (n *Node) awaitsConversion() bool {
+	serves := func(m membership.Member) bool { return convertsLive(m) && m.State != membership.Joining }
+	return n.rules.Store().HasOldNames() && slices.ContainsFunc(n.others(), serves)
 }
 
 // recordCounterNames tells the members of 0.9.0, including those that join later, under which names they must count.

@@ -220,6 +220,30 @@ func TestANodeWaitsForTheConversion(t *testing.T) {
 	}
 }
 
+// The others wait for the node that has started first.
+func TestANodeBeginsAClusterThatItMustLeaveToOthers(t *testing.T) {
+	t.Parallel()
+	bubble.Test(t, func(t *testing.T) {
+		configs := lasting(t, newMemory(), 2, parseRules(t, monthlyRules))
+		configs[1].Level = level.Minimum
+		nodes := startAll(t, configs...)
+		settle(t, nodes...)
+		usedUp := limit.Request{Key: "used up"}
+		denyEverywhere(t, nodes, usedUp)
+		beginConversion(t, nodes[1])
+		time.Sleep(5 * time.Second)
+		stopAll(t, nodes...)
+
+		first := start(t, configs[0])
+		old := start(t, configs[1])
+		defer stop(t, first, old)
+		awaitServing(t, old, 5*time.Second)
+		if check(t, old, usedUp).Allowed {
+			t.Error("a client that was used up is allowed")
+		}
+	})
+}
+
 // Nodes of 0.9.0 that begin the cluster get this node's counters under their current names.
 func TestAColdStartAsksForBothNames(t *testing.T) {
 	t.Parallel()

@@ -96,7 +96,7 @@ func (n *Node) announceRules(s membership.RulesSummary) {
 	hasOldNames := n.rules.Store().HasOldNames()
 	if hasOldNames != n.hadOldNames {
 		n.hadOldNames = hasOldNames
-		n.cluster.ShowMembers() // publishes the ring; see awaitsConversion
+		n.cluster.ShowMembers() // publishes the ring; see namesLackUsage
 	}
 	if err := n.roster.Gossip().Update(func(m *membership.Member) { m.Rules = s }); err != nil {
 		n.cfg.Logger.Debug("cannot announce the rule change to the other members", "error", err)

@@ -94,7 +94,7 @@ type Host interface {
 	// FetchRules gets the rules and the identity of the cluster, and meets the other regions.
 	// It fails if the stored rules are damaged and no member has the rules, and with [ErrUnconverted].
 	FetchRules(context.Context) error
-	// AwaitsConversion reports whether a member of 0.9.0 still counts under the names of 0.8.0.
+	// AwaitsConversion reports whether a node of 0.9.0 serves, and still counts under the names of 0.8.0.
 	AwaitsConversion() bool
 	// AskForBothNames makes such members count under the current names too, if this node's rules have old names.
 	AskForBothNames()
