@@ -194,7 +194,11 @@ func (r recording) expectAdditionsOf080(t *testing.T, n *Node) {
 	}
 	trial := limit.CallerLimit{Name: "trial", Algorithm: limit.SlidingWindow, Limit: 10, Window: window}
 	trial.Shadow = r.minor >= 9 // before, a dry run had the counter of the enforced limit
-	if v := check(t, n, limit.Request{Key: "tried", Limit: &trial}); v.Limits()[0].Remaining != 5 {
+	v := check(t, n, limit.Request{Key: "tried", Limit: &trial})
+	if trial.Shadow {
+		v = v.Limits()[0]
+	}
+	if v.Remaining != 5 {
 		t.Errorf("tried had used 4 of 10 in a dry run, but gets %+v", v)
 	}
 }
