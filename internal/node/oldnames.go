@@ -14,10 +14,10 @@ import (
 // This node renames the counters of 0.8.0 when it reads them. Nodes of 0.9.0 go on counting under the old names until
 // they have converted their cluster. docs/internals/keys.md explains how the two releases meet.
 
-// renamer returns what gives stored counters their current names.
-func (n *Node) renamer() *oldnames.Renamer {
+// renamer returns what gives stored counters their current names. Their old names do not say whether a key is a credential.
+func (n *Node) renamer(mayBeCredentials bool) *oldnames.Renamer {
 	r := &oldnames.Renamer{Rules: n.Rules, Spelling: countername.Readable, IsPublic: n.hiding.IsPublic}
-	if n.cfg.hidesConfiguredKeys() && n.cfg.Names != rules.HashedNames {
+	if mayBeCredentials && n.cfg.Names != rules.HashedNames {
 		r.Spelling = countername.Hidden
 	}
 	return r

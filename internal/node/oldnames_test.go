@@ -52,6 +52,10 @@ func TestRecordedKeysAreHiddenWhenTheyAreRead(t *testing.T) {
 		if filesWithKeys(t, cfg.DataDir) == nil {
 			t.Fatal("the recording has no readable key")
 		}
+		truncated := `ringlimit-counters/1 {"node":"node-0","boot":"1"}` + "\n\xff\x00\x00\x00 and the beginning of a block with sk_live_1"
+		if err := os.WriteFile(filepath.Join(cfg.DataDir, "counters", "9.log"), []byte(truncated), 0o600); err != nil {
+			t.Fatal(err)
+		}
 		waiting := cfg
 		waiting.Expect, waiting.JoinTimeout = 2, time.Millisecond
 		n := start(t, waiting)
@@ -168,7 +172,7 @@ func beginConversion(t *testing.T, n *Node) {
 	t.Helper()
 	record := live.Entry{
 		Name:    rules.EntityName{Kind: "counternames", Name: n.rules.Clusters()[0]},
-		Version: live.Version{Count: 1, Node: string(n.Name())},
+		Version: live.Version{Count: 1, Node: n.Name()},
 		Body:    []byte(live.BothNames),
 	}
 	if _, _, err := n.rules.Store().Merge([]live.Entry{record}); err != nil {

@@ -53,7 +53,7 @@ type loader struct {
 	free     chan []byte // buffers of blocks that have been read
 	counters atomic.Int64
 	damaged  atomic.Int64 // blocks and ends of files that were left out
-	oldFiles sync.Map     // the paths of the files that have counters under old names
+	renamed  atomic.Bool  // a counter had an old name
 }
 
 // raw is a block as it was in the file.
@@ -97,8 +97,10 @@ func (d *Disk) readFiles(ctx context.Context, paths []string, origin owner.Origi
 	}
 	close(l.blocks)
 	readers.Wait()
-	for path := range l.oldFiles.Range {
-		d.renameInFile(path.(string))
+	if l.renamed.Load() {
+		for _, path := range paths { // the damaged parts of the other files may have old names too
+			d.renameInFile(path)
+		}
 	}
 	d.readLate = d.readLate || d.isStopping()
 	d.cfg.Observer.DiskDamaged(int(l.damaged.Load()))
@@ -154,7 +156,7 @@ func (l *loader) work() {
 			l.keep(&p)
 		}
 		if p.renamed {
-			l.oldFiles.Store(b.path, true)
+			l.renamed.Store(true)
 		}
 		select {
 		case l.free <- b.body:

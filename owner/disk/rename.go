@@ -3,6 +3,7 @@ package disk
 import (
 	"bufio"
 	"bytes"
+	"errors"
 	"hash/crc32"
 	"io"
 	"os"
@@ -17,7 +18,8 @@ func (d *Disk) renameInFile(path string) {
 	if err == nil {
 		err = wholefile.Rewrite(path, func(file io.Writer) error { return d.writeRenamed(file, content) })
 	}
-	if err != nil {
+	isGoneOrEmpty := errors.Is(err, os.ErrNotExist) || errors.Is(err, errCutShort)
+	if err != nil && !isGoneOrEmpty {
 		d.cfg.Logger.Warn("cannot rewrite a counter file of an earlier release; it may have readable keys until it is replaced", "file", path, "error", err)
 	}
 }
