@@ -104,7 +104,7 @@ func (c *Call) SetPreview(on bool) {
 // IsReport says whether the call is a fallback report, which its node repeats until an owner answers. A Settle with
 // an Age has the cost of requests that on_failure allowed so long ago. A Refund with a Hold has the cost of requests
 // that were counted and then denied. The kind of that Hold is Guess if the charge may not have reached the replica.
-// The kind of a Settle's Hold is Guess if no owner can have counted its requests, which version 0.8.0 does not promise.
+// The kind of a Settle's Hold is Guess if no owner can have counted its requests.
 func (c *Call) IsReport() bool { return c.Kind().IsReport() }
 
 // Result is the answer to a call of a frame: a verdict, or ErrNotHolder or

@@ -100,7 +100,7 @@ func (p *partition) continuesLine(s *slot) bool {
 }
 
 // reportLine returns the line of a fallback report. It belongs to the sender, so a report that reaches two holders is in
-// one line. A report from version 0.8.0 has no line, because an owner may have counted its requests without answering.
+// one line. A report has no line if an owner may have counted its requests without answering.
 func reportLine(report algorithm.HoldRef) Line {
 	if report.Kind != algorithm.Guess {
 		return noLine

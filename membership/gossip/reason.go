@@ -45,7 +45,7 @@ var (
 	errReused       = &reason{text: "another node has this address now", nobody: true}
 	errOtherService = &reason{text: "belongs to another service", nobody: true}
 	errSilence      = &reason{text: "no answer"}
-	errHungUp       = &reason{text: "it closed the connection without an answer; it may be an older node with a different cluster name"}
+	errHungUp       = &reason{text: "it closed the connection without an answer"}
 
 	// Nodes send this text to each other and recognize it, so it must not change.
 	errOtherCluster = &reason{text: "has another cluster name", refused: true}
@@ -97,7 +97,7 @@ func explainLookup(err error) error {
 
 // memberlistErrors are the ends of errors of memberlist, which come only as text, and what they
 // mean. A node with another secret sends a cipher that we cannot read. For one with another cluster
-// name, see gate; older nodes only close the connection, as do others.
+// name, see gate.
 var memberlistErrors = []struct {
 	end    string
 	reason *reason

@@ -235,7 +235,7 @@ func (f *follower) look(now time.Time, self membership.Member) []rules.Change {
 	}
 	if len(objections) > 0 {
 		f.agreed = time.Time{}
-		if !inForce && f.store.tracks() && objections[0].by != self.ID { // else an older node may apply them any moment
+		if !inForce && f.store.tracks() && objections[0].by != self.ID {
 			f.tellWaiting(now, listed(objections))
 		}
 		return nil
