@@ -121,6 +121,23 @@ func (c *upgradedCluster) whileDenied(skip int, step func()) {
 	step()
 }
 
+// awaitLoggedDenials waits until each node has logged a denied client, which it does only at intervals.
+func (c *upgradedCluster) awaitLoggedDenials() {
+	ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Minute)
+	defer cancel()
+	err := launch.Await(ctx, func(context.Context) error {
+		for i, process := range c.processes {
+			if !strings.Contains(process.Stderr.String(), "client=") {
+				return fmt.Errorf("node %d has logged no client", i)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		c.t.Error(err)
+	}
+}
+
 // filesWithKeys returns the files of the data directories that contain an API key.
 func (c *upgradedCluster) filesWithKeys() (paths []string) {
 	_ = filepath.WalkDir(filepath.Join(c.dir, "data"), func(path string, _ fs.DirEntry, _ error) error { // nodes delete files meanwhile
@@ -168,6 +185,7 @@ func TestUpgradeUnderLoad(t *testing.T) {
 			c.awaitServing()
 		})
 	}
+	c.whileDenied(-1, c.awaitLoggedDenials)
 
 	if bytes.Contains(c.backup(), []byte(apiKeyPrefix)) {
 		t.Error("a new backup has a key")
