@@ -102,7 +102,7 @@ func (n *Node) whyNotServing() error {
 		return errors.New("draining")
 	case is.State == joining.Serving:
 		return n.faults.Serving()
-	case is.State == joining.KeptOut:
+	case n.joiner.IsKeptOut():
 		return keptOutError(is.Reason)
 	case is.State == joining.Sharing:
 		return fmt.Errorf("sharing: 1/%d of each limit until members are found: %s", n.sharers.Count(), is.Reason)

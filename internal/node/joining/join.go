@@ -32,6 +32,7 @@ type Joiner struct {
 	hasServed  atomic.Bool
 	spare      atomic.Bool // see IsSpare
 	wasKeptOut atomic.Bool
+	isKeptOut  atomic.Bool   // see IsKeptOut
 	forceBegin atomic.Bool   // begin with the nodes that are here
 	changed    chan struct{} // signals that the next decision may differ
 	result     chan error    // Await receives the result of the first attempt
@@ -73,6 +74,10 @@ func (j *Joiner) Progress() Progress { return *j.progress.Load() }
 
 // HasServed reports whether the node has ever served.
 func (j *Joiner) HasServed() bool { return j.hasServed.Load() }
+
+// IsKeptOut reports whether the node is kept out, or was and is still on its way in. A rollout must not stop the running
+// nodes yet, because this node could not take their counters.
+func (j *Joiner) IsKeptOut() bool { return j.isKeptOut.Load() }
 
 // IsSpare reports whether the node owns nothing because it would shrink the cluster, or is a second process.
 func (j *Joiner) IsSpare() bool { return j.spare.Load() }

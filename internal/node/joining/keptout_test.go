@@ -83,6 +83,22 @@ func TestAStaleAnswerKeepsAnElasticNodeOut(t *testing.T) {
 	})
 }
 
+func TestANodeStaysKeptOutUntilItServes(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		w := start(elastic, firstFails(errNoAnswer))
+		defer w.stop()
+		w.detach()
+		w.apply(firstFails(gossip.ErrUntried)) // DNS has a new answer
+		if is := w.joiner.Progress(); is.State != Looking || !w.joiner.IsKeptOut() {
+			t.Errorf("while it tries the new addresses, the node is %v, and kept out: %t", is, w.joiner.IsKeptOut())
+		}
+		w.apply(members(serving("a")))
+		if is := w.joiner.Progress(); is.State != Serving || w.joiner.IsKeptOut() {
+			t.Errorf("beside a running instance, the node is %v, and kept out: %t", is, w.joiner.IsKeptOut())
+		}
+	})
+}
+
 func TestOnlyAnElasticNodeThatWasKeptOutAndNeverServedYields(t *testing.T) {
 	for _, settings := range []Settings{elastic, expects(1)} {
 		bubble.Test(t, func(t *testing.T) {

@@ -107,6 +107,10 @@ func Causes(errs map[string]error) string {
 
 // setProgress records how far the node is. It logs changes once Await has returned without serving.
 func (j *Joiner) setProgress(to Progress) {
+	isOnItsWay := to.State == Looking || to.State == Gathering || to.State == Acquiring
+	if !isOnItsWay {
+		j.isKeptOut.Store(to.State == KeptOut)
+	}
 	from := j.progress.Swap(&to)
 	j.cfg.Host.ProgressChanged()
 	select {
