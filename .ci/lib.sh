@@ -153,8 +153,6 @@ with_packages() {
 # play SCENARIO... runs chaos scenarios on real processes; see docs/internals/chaos.md. It prints only the verdicts,
 # unless a scenario fails.
 play() {
-  # Steps that run at the same time must not write this program together. chaos/run then finds it up to date.
-  flock "$results/chaos.lock" go build -o bin/chaos ./chaos || return
   if ! chaos/run "$@" >"$work/report" 2>"$work/chaos.log"; then
     cat "$work/report"
     tail -n 20 "$work/chaos.log"
