@@ -14,6 +14,9 @@ func putRules(n *Node, set *rules.Set) error {
 	_, err := n.CommitRules(nil, func() error {
 		for _, kind := range []rules.EntityKind{rules.RegionsEntity, rules.TierEntity, rules.AccountEntity, rules.ClientEntity, rules.DomainEntity} {
 			for name, body := range set.Entities() {
+				if name.Kind == rules.ClientEntity {
+					name = n.Rules().EntryOf(name.Name) // it may have a hidden name
+				}
 				active, _ := n.Rules().Entity(name)
 				if name.Kind != kind || bytes.Equal(active, body) {
 					continue
