@@ -2,7 +2,7 @@ package owner
 
 import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/internal/counter"
 )
 
 // A label holds the registry's number for a slot's rule, and some flags. A decision writes to the slot

@@ -4,7 +4,7 @@ import (
 	"bytes"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/internal/counter"
 )
 
 // A counter of a calendar period keeps the total of its previous period, so that it can be billed. An idle counter

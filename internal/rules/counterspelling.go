@@ -3,7 +3,7 @@ package rules
 import (
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/internal/counter"
 )
 
 // Spell gives the winners of a request with this key the names that the cluster stores; see package countername.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/countername"
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
+	"github.com/ringlimit/ringlimit/internal/counter"
 )
 
 // A counter keeps the total of a period until the next period ends. So the export of the totals has to know

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/base/countername"
+	"github.com/ringlimit/ringlimit/internal/counter"
 )
 
 // ErrAliasesLost means that a store may have counters that cannot be found by their clients.
