@@ -167,9 +167,9 @@ type ID struct{ Hi, Lo uint64 }
 // all fall on one node: the hash itself is public.
 type Seed uint64
 
-// ID names the counter. All spellings of a name have the same ID; see package countername.
-func (s Seed) ID(counter []byte) ID {
+// ID names the counter. All spellings of a name have the same ID; see package counter.
+func (s Seed) ID(name counter.Name) ID {
 	var room [192]byte
-	h := xxh3.Hash128Seed(countername.Identity(room[:0], counter), uint64(s))
+	h := xxh3.Hash128Seed(name.Identity(room[:0]), uint64(s))
 	return ID{h.Hi, h.Lo}
 }

@@ -27,8 +27,8 @@ const (
 	maxRuleNumber = 1<<lineShift - 1
 )
 
-func (l label) spelling() countername.Spelling {
-	return countername.Spelling(l & spellingFlags >> spellingShift)
+func (l label) spelling() counter.Spelling {
+	return counter.Spelling(l & spellingFlags >> spellingShift)
 }
 
 // number is the registry's number of the rule; 0 is no rule.

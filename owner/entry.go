@@ -5,12 +5,13 @@ import (
 	"errors"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/counter"
 )
 
 // Entry is a counter on its way to another node, or to a disk.
 type Entry struct {
 	ID    ID              // follows from the name; it does not travel
-	Name  []byte          // read-only: an exported name shares its memory with other names
+	Name  counter.Name    // read-only: an exported name shares its memory with other names
 	Rule  *algorithm.Rule // that it was counted under
 	State algorithm.Shipped
 	// Held is how much of what State has as used is lent, and may be spent later. AppendEntry leaves it out.

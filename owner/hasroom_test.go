@@ -29,7 +29,7 @@ func TestRecordsOfAliasesLeaveRoomForCounters(t *testing.T) {
 	var v limit.Verdict
 	var err error
 	for i := 0; err == nil; i++ {
-		record := on(tab, countername.CurrentAlias+key(i), rule)
+		record := on(tab, counter.CurrentAlias+key(i), rule)
 		err = tab.Decide(start, record, &v)
 	}
 	if refused := tab.refused.Load(); refused != 0 {

@@ -21,7 +21,7 @@ const (
 )
 
 // prefixes stores the common beginnings of a table's counter names once. A prefix reaches to the name's first
-// zero byte, which package rules puts after the tier, the rule, the algorithm and the labels. The zero that begins the
+// zero byte, which package counter puts after the tier, the rule, the algorithm and the labels. The zero that begins the
 // tier of a limit in code, or of a shared counter, does not count. For a name with a hidden key, see packedname.go.
 //
 // The stored form of a name is the number of its prefix as a uvarint, followed by the rest of the name. Number 0

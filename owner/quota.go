@@ -26,7 +26,7 @@ type Threshold struct {
 // which for a store are not those of the Rule.
 type QuotaEvent struct {
 	Threshold
-	Counter []byte
+	Counter counter.Name
 	Rule    *algorithm.Rule // only its Spec is reliable
 	Used    int64
 }
@@ -39,11 +39,11 @@ type quota struct {
 }
 
 // quotaOf requires a rule that the table watches.
-func quotaOf(rule *algorithm.Rule, counter []byte) quota {
+func quotaOf(rule *algorithm.Rule, name counter.Name) quota {
 	if algorithm.OnlyCounts(rule.Spec) {
 		return quota{rule: rule, limit: rule.Nominal.Limit, unit: 1}
 	}
-	unit := countername.UnitsPerRequestOf(counter, &rule.Spec)
+	unit := name.UnitsPerRequest(&rule.Spec)
 	return quota{rule: rule, limit: rule.Capacity() / unit, unit: unit}
 }
 

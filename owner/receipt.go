@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -11,15 +12,12 @@ import (
 // might not last, because some failures undo a refund, and the next owner would then pay again. A
 // receipt is an ordinary counter in the same partition, so it moves, is replicated and is stored with its counter.
 
-// receiptPrefix begins the name of a receipt. No rule names a counter like this: it stands for a client without an id.
-const receiptPrefix = "\x00\x00receipt"
-
 // receiptOf returns a call that names the receipt of an account's counter.
 func (t *Table) receiptOf(a *account) *Call {
 	if a.receipt != nil {
 		return a.receipt
 	}
-	name := binary.BigEndian.AppendUint64([]byte(receiptPrefix), a.id.Hi)
+	name := binary.BigEndian.AppendUint64([]byte(counter.ReceiptPrefix), a.id.Hi)
 	name = binary.BigEndian.AppendUint64(name, a.id.Lo)
 	partitions := uint64(len(t.partitions))
 	c := &Call{ID: ID{a.id.Hi, ^a.id.Lo}, Partition: int(a.id.Hi % partitions), Charge: algorithm.Charge{Counter: name}}

@@ -15,7 +15,7 @@ const (
 
 // create makes a counter. It reports false when the memory is used up.
 func (t *Table) create(p *partition, now int64, c *Call, state *algorithm.State) bool {
-	if countername.IsAlias(c.Counter) && t.memory.tight() { // the remaining room is for counters that limit someone
+	if counter.Name(c.Counter).IsAlias() && t.memory.tight() { // the remaining room is for counters that limit someone
 		return false
 	}
 	if !t.roomNow(p, now, c, state) {

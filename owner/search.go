@@ -5,11 +5,12 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/counter"
 )
 
 // A Found is a counter that a search has found.
 type Found struct {
-	Name []byte // read-only
+	Name counter.Name // read-only
 	// Rule is the rule of the counter's latest charge, or of a later denial. Only its Spec is reliable.
 	Rule *algorithm.Rule
 	// Used reports whether the counter has charges or holds. Otherwise it only remembers a refund or a reset.

@@ -6,28 +6,29 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// A counter's name has several spellings with the same ID; see package countername. The table keeps the greatest
+// A counter's name has several spellings with the same ID; see package counter. The table keeps the greatest
 // spelling that it has seen. A slot's label has the spelling, so that a check need not read the name.
 
 // spellingLabel returns the flags for a name.
-func spellingLabel(name []byte) label { return label(countername.SpellingOf(name)) << spellingShift }
+func spellingLabel(name counter.Name) label { return label(name.Spelling()) << spellingShift }
 
 // respellFor keeps the spelling of a decided call, if that is greater than the counter's. Only a charge makes a key
 // readable, so that a look at a hidden counter or a refund does not reveal its key.
 func (t *Table) respellFor(p *partition, has label, c *Call, v *limit.Verdict) {
+	name := counter.Name(c.Counter)
 	switch has.spelling() {
-	case countername.Linked:
-	case countername.Secret:
-		if countername.MayBeLinked(c.Counter) {
-			t.respell(p, has, c.ID, c.Counter)
+	case counter.Linked:
+	case counter.Secret:
+		if name.MayBeLinked() {
+			t.respell(p, has, c.ID, name)
 		}
-	case countername.Readable:
-		if countername.MayBeSecret(c.Counter) {
-			t.respell(p, has, c.ID, c.Counter)
+	case counter.Readable:
+		if name.MayBeSecret() {
+			t.respell(p, has, c.ID, name)
 		}
-	case countername.Hidden:
-		if c.Mode == algorithm.Take && v.Allowed || countername.MayBeSecret(c.Counter) {
-			t.respell(p, has, c.ID, c.Counter)
+	case counter.Hidden:
+		if c.Mode == algorithm.Take && v.Allowed || name.MayBeSecret() {
+			t.respell(p, has, c.ID, name)
 		}
 	}
 }
@@ -61,5 +62,5 @@ func (t *Table) HidesKey(partition int, id ID) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	at, found := p.find(id)
-	return found && at.slot().rule.spelling() != countername.Readable
+	return found && at.slot().rule.spelling() != counter.Readable
 }

@@ -1,8 +1,6 @@
 package owner
 
 import (
-	"bytes"
-
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/counter"
 )
@@ -69,15 +67,14 @@ func (t *Table) sweepTotal(p *partition, at place, now int64) (isKept bool) {
 
 // mayBeBilled reports whether a counter may be that of a paying customer. Dry runs and IP addresses are not, and
 // anybody can create such counters, so their totals make way for new counters when memory is short.
-func mayBeBilled(name []byte) bool {
-	if countername.IsDryRun(name) {
+func mayBeBilled(name counter.Name) bool {
+	if name.IsDryRun() {
 		return false
 	}
-	if key := countername.Key(name); key != "" {
-		return !countername.IsAddress(key)
+	if key := name.Key(); key != "" {
+		return !counter.IsAddress(key)
 	}
-	isByAddress := bytes.Contains(name, []byte("\x02ip")) || bytes.Contains(name, []byte("\x07address"))
-	return !isByAddress || bytes.Contains(name, []byte("\x07account"))
+	return !name.MayBeOfAddress()
 }
 
 // chargeEnded adds a cost from an earlier time to the total of its period. It returns false if that period is still

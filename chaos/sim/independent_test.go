@@ -1,10 +1,10 @@
 package sim
 
 import (
-	"bytes"
+	"slices"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/counter"
+	countername "github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -12,7 +12,7 @@ import (
 // limitsOfOneClient returns a run in which one client has 40 limits in code. For each algorithm there is every
 // combination of two names, two periods, and enforcement or a dry run. The counters have their real names, after
 // the function rename.
-func limitsOfOneClient(t *testing.T, seed uint64, rename func([]byte) []byte) Config {
+func limitsOfOneClient(t *testing.T, seed uint64, rename func(countername.Name) countername.Name) Config {
 	cfg := having(Join, Leave, Crash)(seed)
 	cfg.Keys = 40
 	cfg.counterName = func(key int, spec limit.Spec) string { // each ten keys have all algorithms and periods
@@ -34,12 +34,12 @@ func limitsOfOneClient(t *testing.T, seed uint64, rename func([]byte) []byte) Co
 // The oracle judges each limit by its own requests alone. So no dry run, and no limit with another name or period, may
 // change its count.
 func TestLawOtherLimitsChangeNoCount(t *testing.T) {
-	each(t, 3, func(seed uint64) Config { return limitsOfOneClient(t, seed, bytes.Clone) })
+	each(t, 3, func(seed uint64) Config { return limitsOfOneClient(t, seed, slices.Clone) })
 }
 
 func TestNamesWithoutAPeriodBreakTheLaw(t *testing.T) {
 	t.Parallel()
-	if r := Run(limitsOfOneClient(t, 1, countername.WithoutPeriod)); len(r.Broken) == 0 {
+	if r := Run(limitsOfOneClient(t, 1, countername.Name.WithoutPeriod)); len(r.Broken) == 0 {
 		t.Error("limits that share a counter passed")
 	}
 }

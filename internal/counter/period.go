@@ -1,20 +1,14 @@
-package countername
+package counter
 
 import (
 	"bytes"
-	"encoding/binary"
-	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/preflight"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // The algorithm in the name of a limit in code is followed by the limit's period, so that two limits with one name count
-// apart. A legacy name lacks the period.
-
-// CallerTier takes the place of the tier in the names of limits in code. No tier can have this name.
-const CallerTier = "\x00caller"
+// apart.
 
 // DryRun ends the algorithm in the name of a dry run's counter. Such a counter has no legacy name without its period.
 const DryRun = suffixMark + "dry_run"
@@ -43,105 +37,46 @@ func isStoresHistory(limitName string) bool {
 	return name == "nestjs-throttler" || name == "throttle" || strings.HasPrefix(name, "throttle-")
 }
 
-// CutSuffix splits the algorithm in a name from its period and [DryRun].
-func CutSuffix[T string | []byte](part T) (algorithm, suffix T) {
-	for i := range len(part) {
-		if part[i] == suffixMark[0] {
-			return part[:i], part[i:]
-		}
-	}
-	return part, part[len(part):]
+// cutSuffix splits the algorithm in a name from its period and [DryRun].
+func cutSuffix(part []byte) (algorithm, suffix []byte) {
+	algorithm, _, _ = bytes.Cut(part, []byte(suffixMark))
+	return algorithm, part[len(algorithm):]
 }
 
-// IsDryRun reports whether a name is that of a dry run.
-func IsDryRun(name []byte) bool {
-	rest, _ := preflight.CutCounter(name)
-	tier, rest := CutPart(rest)
-	if len(tier) == 0 {
-		_, rest = CutPart(rest) // the client that has the rule
+// QuotaSuffix returns what follows the algorithm in the name of a customer's quota. Quotas with different suffixes can
+// apply to one request, or count different requests, so they must not share a counter.
+func QuotaSuffix(spec *limit.Spec, always bool, routePattern string) string {
+	suffix := Period("", spec)
+	if spec.Starts == limit.StartsFirstRequest { // its period lacks the length
+		suffix += suffixMark + spec.Window.String()
 	}
-	_, rest = CutPart(rest) // the rule
-	part, _ := CutPart(rest)
-	return bytes.HasSuffix(part, []byte(DryRun))
+	if spec.Algorithm == limit.SlidingWindowCounter { // a name has the same algorithm for sliding_window
+		suffix += suffixMark + "estimated"
+	}
+	if always {
+		suffix += suffixMark + "always"
+	}
+	if routePattern != "" {
+		suffix += suffixMark + routePattern
+	}
+	return suffix
 }
 
-// ClientPart returns the part of a name that a client's counters of one limit in code have in common, whatever their
+// IsQuota reports whether the counter is a customer's quota, which has one counter in all tiers.
+func (p *Parts) IsQuota() bool {
+	_, suffix := cutSuffix(p.algorithm)
+	return p.IsShared() && len(suffix) > 0
+}
+
+// IsDryRun reports whether n is the counter of a dry run.
+func (n Name) IsDryRun() bool { return bytes.HasSuffix(n.Cut().algorithm, []byte(DryRun)) }
+
+// ClientPart returns the part of n that a client's counters of one limit in code have in common, whatever their
 // periods are, and whether or not they are dry runs. It returns any other name as it is.
-func ClientPart(name []byte) []byte {
-	_, part, after := cutCallersAlgorithm(name)
-	if part == nil {
-		return name
+func (n Name) ClientPart() []byte {
+	p := n.Cut()
+	if !p.InCode() || p.algorithm == nil {
+		return n
 	}
-	return after
-}
-
-// cutCallersAlgorithm splits the name of a limit in code around its algorithm. The part is nil for any other name.
-func cutCallersAlgorithm(name []byte) (before, part, after []byte) {
-	rest, _ := preflight.CutCounter(name)
-	tier, rest := CutPart(rest)
-	if string(tier) != CallerTier {
-		return nil, nil, nil
-	}
-	_, rest = CutPart(rest) // the limit's name
-	part, after = CutPart(rest)
-	return name[:len(name)-len(rest)], part, after
-}
-
-func lacksPeriod(name []byte) bool {
-	_, part, _ := cutCallersAlgorithm(name)
-	algorithm, suffix := CutSuffix(part)
-	return len(algorithm) > 0 && len(suffix) == 0 && string(algorithm) != limit.Concurrency.String()
-}
-
-// WithPeriod adds the period of a counter's rule to a name that lacks it. It returns any other name as it is.
-func WithPeriod(name []byte, spec *limit.Spec) []byte {
-	if !lacksPeriod(name) {
-		return name
-	}
-	before, algorithm, after := cutCallersAlgorithm(name)
-	rest, _ := preflight.CutCounter(name)
-	_, rest = CutPart(rest) // the tier
-	limitName, _ := CutPart(rest)
-	period := Period(string(limitName), spec)
-	return appendParts(nil, before, slices.Concat(algorithm, []byte(period)), after)
-}
-
-// WithoutPeriod reverses [WithPeriod].
-func WithoutPeriod(name []byte) []byte {
-	legacy, hadPeriod := appendWithoutPeriod(nil, name)
-	if !hadPeriod {
-		return name
-	}
-	return legacy
-}
-
-// appendWithoutPeriod appends the result of [WithoutPeriod], unless that is the name itself.
-func appendWithoutPeriod(dst, name []byte) (_ []byte, hadPeriod bool) {
-	before, part, after := cutCallersAlgorithm(name)
-	algorithm, suffix := CutSuffix(part)
-	if len(suffix) == 0 || bytes.HasSuffix(suffix, []byte(DryRun)) {
-		return dst, false
-	}
-	return appendParts(dst, before, algorithm, after), true
-}
-
-func appendParts(dst, before, part, after []byte) []byte {
-	dst = append(dst, before...)
-	dst = binary.AppendUvarint(dst, uint64(len(part)))
-	dst = append(dst, part...)
-	return append(dst, after...)
-}
-
-// IsOutdated reports whether a converted cluster counts under another name, because this name has a readable key
-// without a mark, or lacks its period.
-func IsOutdated(name []byte) bool { return lacksPeriod(name) || IsLegacy(name) || IsLegacyAlias(name) }
-
-// AppendLegacy appends the legacy name for a name that package rules has made for a rule of the given tier. It returns
-// false if the names are equal.
-func AppendLegacy(dst, name []byte, tier string) (_ []byte, differs bool) {
-	dst, differs = appendUnderTier(dst, name, tier)
-	if differs {
-		return dst, true
-	}
-	return appendWithoutPeriod(dst, name)
+	return p.labels
 }

@@ -1,4 +1,4 @@
-package countername
+package counter
 
 import (
 	"bytes"
@@ -8,10 +8,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/internal/base/keyname"
-	"github.com/ringlimit/ringlimit/internal/base/preflight"
 )
 
-func nameOf(parts ...string) (name []byte) {
+func nameOf(parts ...string) (name Name) {
 	for _, part := range parts {
 		name = append(binary.AppendUvarint(name, uint64(len(part))), part...)
 	}
@@ -19,11 +18,11 @@ func nameOf(parts ...string) (name []byte) {
 }
 
 // legacyNames returns each kind of name that has a key.
-func legacyNames(key string) [][]byte {
+func legacyNames(key string) []Name {
 	ofTier := nameOf("free", "quota", "fixed_window", "client", "", key)
-	return [][]byte{
+	return []Name{
 		ofTier,
-		preflight.AppendCounter(nil, ofTier),
+		ofTier.AppendPreflight(nil),
 		nameOf("free", "quota", "fixed_window", "client", "", key, "block"),
 		nameOf("free", "quota", "fixed_window", "ip", "client", "route", "", "\xff\xfe\x00\x01", key, "/"),
 		nameOf("\x00caller", "login", "token_bucket", "client", "", key),
@@ -32,20 +31,25 @@ func legacyNames(key string) [][]byte {
 	}
 }
 
+func isLegacy(name Name) bool {
+	key := findKey(name)
+	return key.isLegacy()
+}
+
 func TestLawAllSpellingsHaveOneIdentity(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		key := rapid.StringMatching(`sk_\w{8,200}`).Draw(t, "key")
 		for i, legacy := range legacyNames(key) {
-			if !IsLegacy(legacy) || !bytes.Equal(Identity(nil, legacy), legacy) {
+			if !isLegacy(legacy) || !bytes.Equal(legacy.Identity(nil), legacy) {
 				t.Fatalf("%q is not left as a legacy name", legacy)
 			}
 			want := legacyNames(keyname.Hide(key))[i]
 			for _, s := range []Spelling{Hidden, Readable, Secret} {
-				name := Spell(legacy, s)
-				if got := Identity(nil, name); !bytes.Equal(got, want) {
+				name := legacy.Spell(s)
+				if got := name.Identity(nil); !bytes.Equal(got, want) {
 					t.Errorf("%q has the identity %q, want %q", name, got, want)
 				}
-				if SpellingOf(name) != s || IsLegacy(name) || !Same(Unmarked(name), legacy) {
+				if name.Spelling() != s || isLegacy(name) || !name.Unmarked().Same(legacy) {
 					t.Errorf("%q is not %q in the spelling %d", name, legacy, s)
 				}
 				if bytes.Contains(name, []byte(key)) != (s == Readable) {
@@ -60,14 +64,14 @@ func TestLawAllSpellingsHaveOneIdentity(t *testing.T) {
 func TestSpellingsNeverChange(t *testing.T) {
 	const prefix = "\x04free\x05quota\x0cfixed_window\x06client\x00"
 	for s, want := range []string{Hidden: "\x11~ldQnpb6ueyAyFjeD", Readable: "\x06\xffalice", Secret: "\x12\xfe~ldQnpb6ueyAyFjeD"} {
-		if got := Spell(legacyNames("alice")[0], Spelling(s)); string(got) != prefix+want {
+		if got := legacyNames("alice")[0].Spell(Spelling(s)); string(got) != prefix+want {
 			t.Errorf("the spelling %d is %q", s, got)
 		}
 	}
 }
 
 func TestNamesWithoutAKeyToHideStay(t *testing.T) {
-	names := [][]byte{
+	names := []Name{
 		nameOf("free", "quota", "fixed_window", "ip", "", "\xff\x01\x02\x03"),
 		nameOf("free", "quota", "fixed_window", "account", "", "acme"),
 		[]byte("\x00\x00\x05\xffhash of a descriptor"),
@@ -76,7 +80,7 @@ func TestNamesWithoutAKeyToHideStay(t *testing.T) {
 		names = append(names, legacyNames(key)...)
 	}
 	for _, name := range names {
-		if IsLegacy(name) || !bytes.Equal(Spell(name, Secret), name) || !bytes.Equal(Identity(nil, name), name) {
+		if isLegacy(name) || !bytes.Equal(name.Spell(Secret), name) || !bytes.Equal(name.Identity(nil), name) {
 			t.Errorf("%q has another spelling", name)
 		}
 	}
@@ -85,8 +89,8 @@ func TestNamesWithoutAKeyToHideStay(t *testing.T) {
 func TestAHiddenNameIsNoKey(t *testing.T) {
 	victim := legacyNames(keyname.Hide("alice"))[0]
 	for _, s := range []Spelling{Hidden, Readable, Secret} {
-		name, ok := AppendForKey(nil, victim, keyname.Hide("alice"), s, nil)
-		if !ok || bytes.Equal(Identity(nil, name), victim) {
+		name, ok := victim.AppendForKey(nil, keyname.Hide("alice"), s, nil)
+		if !ok || bytes.Equal(name.Identity(nil), victim) {
 			t.Errorf("the spelling %d leads to the counter %q", s, name)
 		}
 	}
@@ -96,11 +100,11 @@ func TestALinkedNameLeadsToTheKeyedHash(t *testing.T) {
 	const keyedHash = "~0123456789abcdefghijkl"
 	for _, key := range []string{"alice", "a_key_that_is_long_enough_for_a_hint"} {
 		for _, legacy := range legacyNames(key) {
-			name, _ := AppendForKey(nil, legacy, key, Linked, []byte(keyedHash))
-			if SpellingOf(name) != Linked || LinkedHash(name) != keyedHash || !MayBeLinked(name) {
+			name, _ := legacy.AppendForKey(nil, key, Linked, []byte(keyedHash))
+			if name.Spelling() != Linked || name.LinkedHash() != keyedHash || !name.MayBeLinked() {
 				t.Errorf("%q is not linked to %s", name, keyedHash)
 			}
-			if !bytes.Equal(Identity(nil, name), Spell(legacy, Hidden)) || Key(name) != keyname.Hide(key) {
+			if !bytes.Equal(name.Identity(nil), legacy.Spell(Hidden)) || name.Key() != keyname.Hide(key) {
 				t.Errorf("%q is not the counter %q", name, legacy)
 			}
 		}

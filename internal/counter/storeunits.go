@@ -1,4 +1,4 @@
-package countername
+package counter
 
 import (
 	"strconv"
@@ -30,15 +30,14 @@ func UnitsPerRequest(limitName string, spec *limit.Spec) int64 {
 	return units
 }
 
-// UnitsPerRequestOf is [UnitsPerRequest] for the name of any counter.
-func UnitsPerRequestOf(name []byte, spec *limit.Spec) int64 {
+// UnitsPerRequest is the function of that name for any counter.
+func (n Name) UnitsPerRequest(spec *limit.Spec) int64 {
 	if spec.Algorithm != limit.SlidingWindowCounter {
 		return 1
 	}
-	tier, rest := CutPart(name)
-	if string(tier) != CallerTier {
+	p := n.Cut()
+	if !p.InCode() || p.Preflight {
 		return 1
 	}
-	limitName, _ := CutPart(rest)
-	return UnitsPerRequest(view(limitName), spec)
+	return UnitsPerRequest(view(p.Rule), spec)
 }

@@ -51,8 +51,8 @@ func TestCallerLimitsHaveTheirOwnCounters(t *testing.T) {
 	expect(limit.Request{Key: "k", Limit: bucket}, 4)
 
 	_, counter, err := e.Inspect(t.Context(), limit.Request{Key: "k", Limit: loginLimit()})
-	name, _ := rules.DescribeCounter(counter)
-	if err != nil || name.Of.Kind != rules.CallerEntity || name.Rule != "login" || !slices.Equal(name.Values, []string{keyname.Hide("k")}) {
+	name, _ := counter.Parse()
+	if err != nil || !name.InCode() || string(name.Rule) != "login" || !slices.Equal(name.List(), []string{keyname.Hide("k")}) {
 		t.Errorf("the counter is %+v: %v", name, err)
 	}
 }

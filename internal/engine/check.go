@@ -76,7 +76,7 @@ func (e *Engine) explain(set *rules.Set, req *limit.Request) ([]byte, error) {
 // Inspect is a peek that metrics do not count. It also returns the name of the counter whose limit
 // binds, or nil if there is no such counter. Unlike a check, it accepts a client's hashed name as the key, and
 // an account without a key.
-func (e *Engine) Inspect(ctx context.Context, req limit.Request) (v limit.Verdict, counter []byte, err error) {
+func (e *Engine) Inspect(ctx context.Context, req limit.Request) (v limit.Verdict, binding counter.Name, err error) {
 	keytext.FitRequest(&req)
 	if err := cmp.Or(e.failed(), requests.ValidateQuery(&req)); err != nil {
 		return v, nil, err
@@ -87,10 +87,10 @@ func (e *Engine) Inspect(ctx context.Context, req limit.Request) (v limit.Verdic
 		return v, nil, err
 	}
 	readableKey := req.Key
-	if !countername.HasSpellings(req.Key) { // a hidden name is in the counters' names already
+	if !counter.HasSpellings(req.Key) { // a hidden name is in the counters' names already
 		readableKey = ""
 	}
-	s.matches.Spell(readableKey, countername.Hidden)
+	s.matches.Spell(readableKey, counter.Hidden)
 	if e.askLists(e.rules(), &req, &s.terms, &s.matches, &s.verdict[0]) {
 		return s.verdict[0], nil, nil
 	}
@@ -99,10 +99,10 @@ func (e *Engine) Inspect(ctx context.Context, req limit.Request) (v limit.Verdic
 	}
 	for _, w := range s.matches.Winners {
 		if w.Rule == algorithm.RuleOf(s.verdict[0].Rule) && w.Missing == "" && !w.Former {
-			counter = append(counter[:0], w.Counter...)
+			binding = append(binding[:0], w.Counter...)
 		}
 	}
-	return s.verdict[0], counter, nil
+	return s.verdict[0], binding, nil
 }
 
 // EachLimits calls each for every request, in order, with the rules that apply to the request, the most

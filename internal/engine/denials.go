@@ -7,7 +7,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/keyname"
-	"github.com/ringlimit/ringlimit/internal/base/preflight"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/usage"
@@ -27,15 +27,15 @@ func (e *Engine) noteDenial(req *limit.Request, winners []rules.Winner, v *limit
 
 // noteDenyingCounter is noteDenial for a known counter. A lookup needs no help to find a counter that is named after
 // the key, or after the address in the key.
-func (e *Engine) noteDenyingCounter(req *limit.Request, counter []byte, v *limit.Verdict) {
+func (e *Engine) noteDenyingCounter(req *limit.Request, name counter.Name, v *limit.Verdict) {
 	isOwnAddress := v.Rule.PerAddress && strings.HasPrefix(req.Key, address.KeyPrefix)
-	_, isForPreflights := preflight.CutCounter(counter) // lookups do not show such counters
-	if req.Peek || isOwnAddress || isForPreflights || !rules.IsGroupCounter(counter) {
+	_, isForPreflights := name.CutPreflight() // lookups do not show such counters
+	if req.Peek || isOwnAddress || isForPreflights || !name.MayBeOfGroup() {
 		return
 	}
-	e.cfg.Denials.Note(e.cfg.Now(), req.Key, counter, v.RetryAfter, func() search.Denial {
+	e.cfg.Denials.Note(e.cfg.Now(), req.Key, name, v.RetryAfter, func() search.Denial {
 		// An account from the key's entry must not be remembered, because the entry may change.
-		if c, _ := rules.ParseCounter(counter); c.Account != "" && c.Account != req.Attributes[limit.AccountAttribute] {
+		if c, _ := rules.ParseCounter(name); c.Account != "" && c.Account != req.Attributes[limit.AccountAttribute] {
 			return search.Denial{}
 		}
 		return search.Denial{Clients: []string{strings.Clone(e.shownName(req))}}

@@ -73,7 +73,7 @@ func (a *Attempt) lookCalls(claim *owner.Claim) (calls []owner.Call, questions [
 		if !a.skipsCounter() {
 			ask(i, ofCounter, m.lookCall(a.claimOf(m, claim)))
 		}
-		ask(i, ofPause, peek(m.Pause(), a.engine.pauseRule))
+		ask(i, ofPause, peek(m.Counter.Pause(), a.engine.pauseRule))
 		if block, ok := m.Block(); ok {
 			ask(i, ofBlock, peek(block.Counter, block.Rule))
 		}

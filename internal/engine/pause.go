@@ -45,7 +45,7 @@ func (e *Engine) Pause(ctx context.Context, checks []limit.Request, d time.Durat
 		if m.Rule.Shadow {
 			continue
 		}
-		charge := e.cfg.Holds.Charge(m.Pause(), e.pauseRule, 1, chargedAt)
+		charge := e.cfg.Holds.Charge(m.Counter.Pause(), e.pauseRule, 1, chargedAt)
 		if charge == nil {
 			return hold.ErrTooMany
 		}

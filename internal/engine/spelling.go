@@ -12,17 +12,17 @@ func isCredential(req *limit.Request) bool { return req.Secret && !req.Readable 
 
 // spell gives the counters of a request the names that the cluster stores.
 func (e *Engine) spell(set *rules.Set, req *limit.Request, m *rules.Matches) {
-	spelling := countername.Readable
+	spelling := counter.Readable
 	if isCredential(req) {
-		spelling = countername.Secret
+		spelling = counter.Secret
 		if set.Names() == rules.BothNames {
-			spelling = countername.Linked
+			spelling = counter.Linked
 		}
 		if !e.sawCredential.Load() { // a store would take the cache line from the other CPUs
 			e.sawCredential.Store(true)
 		}
 	} else if m.HasHiddenEntry() && !req.Readable { // the counters must not reveal what the rules hide
-		spelling = countername.Secret
+		spelling = counter.Secret
 	}
 	m.Spell(req.Key, spelling)
 }
@@ -32,7 +32,7 @@ func (e *Engine) SawCredential() bool { return e.sawCredential.Load() }
 
 // shownName returns the name under which lists show a request's client.
 func (e *Engine) shownName(req *limit.Request) string {
-	if e.cfg.Namer == nil && isCredential(req) && !countername.IsAddress(req.Key) {
+	if e.cfg.Namer == nil && isCredential(req) && !counter.IsAddress(req.Key) {
 		return keyname.Hide(req.Key)
 	}
 	return e.cfg.Namer.Name(req)
@@ -40,12 +40,12 @@ func (e *Engine) shownName(req *limit.Request) string {
 
 // shownCounter returns the name of a counter without marks, and without its key if that is or may be a credential.
 // A node that hashes names shows every key as a hash, so it gets legacy names as they are.
-func (e *Engine) shownCounter(counter []byte, isSecret bool) []byte {
+func (e *Engine) shownCounter(name counter.Name, isSecret bool) []byte {
 	switch {
-	case countername.SpellingOf(counter) == countername.Readable && e.cfg.HidesKey(counter):
-		return countername.Identity(nil, counter)
+	case name.Spelling() == counter.Readable && e.cfg.HidesKey(name):
+		return name.Identity(nil)
 	case isSecret && e.cfg.Namer == nil:
-		counter = countername.Spell(counter, countername.Hidden)
+		name = name.Spell(counter.Hidden)
 	}
-	return countername.Unmarked(counter)
+	return name.Unmarked()
 }

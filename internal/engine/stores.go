@@ -48,7 +48,7 @@ func (s *shownVerdict) set(v *limit.Verdict, sent *limit.CallerLimit) {
 	s.rule = *algorithm.RuleOf(v.Rule)
 	s.rule.Name = cmp.Or(sent.Label, v.Rule.Name)
 	s.Rule = s.rule.Public()
-	if units := countername.UnitsPerRequest(sent.Name, &v.Rule.Spec); units > 1 {
+	if units := counter.UnitsPerRequest(sent.Name, &v.Rule.Spec); units > 1 {
 		s.Limit /= units
 		s.Remaining /= units
 	}
@@ -98,20 +98,20 @@ func (e *Engine) recordStore(req *limit.Request, counter []byte, v *limit.Verdic
 }
 
 // noteAlias lets lookups and exports find a counter's client, label and limit.
-func (e *Engine) noteAlias(req *limit.Request, counter []byte, v *limit.Verdict) {
+func (e *Engine) noteAlias(req *limit.Request, name counter.Name, v *limit.Verdict) {
 	if req.Client == "" && req.Limit.Label == "" || e.nameUnknown(req) {
 		return
 	}
 	use := search.AliasUse{
-		Counter: counter, Client: req.Client, Label: req.Limit.Label, Limit: req.Limit.NominalLimit,
+		Counter: name, Client: req.Client, Label: req.Limit.Label, Limit: req.Limit.NominalLimit,
 		UsedUp: v.Remaining == 0, ResetAfter: v.ResetAfter, Secret: isCredential(req),
 	}
 	if v.Rule.Algorithm != limit.TokenBucket { // a store's timer is a bucket with a window of years
 		use.Window = v.Rule.Window
 	}
 	e.cfg.Aliases.Note(e.cfg.Now(), &use, func() string {
-		if !use.Secret && countername.SpellingOf(counter) == countername.Secret { // the rules hide this key
-			return countername.HideKey(e.clientName(req))
+		if !use.Secret && name.Spelling() == counter.Secret { // the rules hide this key
+			return counter.HideKey(e.clientName(req))
 		}
 		return e.clientName(req)
 	})

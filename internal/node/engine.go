@@ -79,15 +79,15 @@ type Location struct {
 // Locate finds the owner of req's counter and asks it what is left.
 func (n *Node) Locate(ctx context.Context, req limit.Request) (Location, error) {
 	keytext.FitRequest(&req)
-	v, counter, err := n.Inspect(ctx, req)
+	v, binding, err := n.Inspect(ctx, req)
 	if err != nil {
 		return Location{}, err
 	}
 	name := n.namer.Name(&req)
-	if n.namer == nil && (req.Secret || countername.IsSpelled(counter) && n.hidesKey(counter)) {
-		name = countername.HideKey(name)
+	if n.namer == nil && (req.Secret || binding.IsSpelled() && n.hidesKey(binding)) {
+		name = counter.HideKey(name)
 	}
-	return n.locationOf(ctx, name, counter, v), nil
+	return n.locationOf(ctx, name, binding, v), nil
 }
 
 // LocateDescriptor is Locate for one of Envoy's descriptors.

@@ -62,8 +62,8 @@ func step(used int64, c charge, a answer) uint32 {
 	return 0
 }
 
-// counter is which one was charged, and whether its clients give back as well.
-type counter struct {
+// chargedCounter is which one was charged, and whether its clients give back as well.
+type chargedCounter struct {
 	tier, key string
 	givesBack bool
 }
@@ -73,10 +73,10 @@ type chargeLog struct {
 	clock atomic.Int64 // orders calls and returns: a bubble's clock stands still meanwhile
 
 	mu   sync.Mutex
-	asks map[counter][]porcupine.Operation
+	asks map[chargedCounter][]porcupine.Operation
 }
 
-func (h *chargeLog) record(client int, at counter, c charge, ask func() answer) answer {
+func (h *chargeLog) record(client int, at chargedCounter, c charge, ask func() answer) answer {
 	op := porcupine.Operation{ClientId: client, Input: c, Call: h.clock.Add(1)}
 	a := ask()
 	h.note(at, op, a)
@@ -84,7 +84,7 @@ func (h *chargeLog) record(client int, at counter, c charge, ask func() answer) 
 }
 
 // note ends an operation.
-func (h *chargeLog) note(at counter, op porcupine.Operation, a answer) {
+func (h *chargeLog) note(at chargedCounter, op porcupine.Operation, a answer) {
 	op.Output, op.Return = a, h.clock.Add(1)
 	if !a.decided {
 		op.Return = math.MaxInt64 // it may be counted whenever it arrives
@@ -163,12 +163,12 @@ func TestOneCounter(t *testing.T) {
 			{charge{cost: 1}, took(8), 60}}, ok},
 		"undecided, counted twice": {[]ask{{charge{cost: 9}, answer{}, 0}, {charge{cost: 1}, took(1), 20}}, illegal},
 	} {
-		h := chargeLog{asks: map[counter][]porcupine.Operation{}}
+		h := chargeLog{asks: map[chargedCounter][]porcupine.Operation{}}
 		for _, ask := range test.asks {
 			h.clock.Store(ask.called)
-			h.record(0, counter{}, ask.c, func() answer { h.clock.Add(9); return ask.a })
+			h.record(0, chargedCounter{}, ask.c, func() answer { h.clock.Add(9); return ask.a })
 		}
-		if got := porcupine.CheckOperationsTimeout(oneCounter(), h.asks[counter{}], 0); got != test.want {
+		if got := porcupine.CheckOperationsTimeout(oneCounter(), h.asks[chargedCounter{}], 0); got != test.want {
 			t.Errorf("%s: %s", name, got)
 		}
 	}

@@ -90,14 +90,14 @@ func (e *entrances) leave(t *testing.T, i int) {
 // those a node remembers no denial, which would lawfully outlive a refund
 // elsewhere.
 func (h *chargeLog) client(ctx context.Context, id int, gateways *entrances, givesBack bool) {
-	held := map[counter]int{}
+	held := map[chargedCounter]int{}
 	name, cost := "kept", int64(1)
 	if givesBack {
 		name, cost = "lent", 2
 	}
 	for began := time.Now(); ctx.Err() == nil; {
 		key := fmt.Sprint(name, "-", rand.IntN(1+int(time.Since(began)/time.Second)))
-		at := counter{frozenTiers[rand.IntN(len(frozenTiers))], key, givesBack}
+		at := chargedCounter{frozenTiers[rand.IntN(len(frozenTiers))], key, givesBack}
 		c := charge{refund: held[at] > 0 && rand.IntN(2) == 0, cost: cost}
 		gateways.use(func(n *Node) {
 			a := h.record(id, at, c, func() answer { return ask(n, at, c) })
@@ -116,11 +116,11 @@ func (h *chargeLog) client(ctx context.Context, id int, gateways *entrances, giv
 // and gives nothing back.
 func (h *chargeLog) batches(ctx context.Context, id int, gateways *entrances) {
 	for began := time.Now(); ctx.Err() == nil; {
-		asked := make([]counter, 1+rand.IntN(8))
+		asked := make([]chargedCounter, 1+rand.IntN(8))
 		reqs := make([]limit.Request, len(asked))
 		for i := range asked {
 			key := fmt.Sprint("kept-", rand.IntN(1+int(time.Since(began)/time.Second)))
-			asked[i] = counter{frozenTiers[rand.IntN(len(frozenTiers))], key, false}
+			asked[i] = chargedCounter{frozenTiers[rand.IntN(len(frozenTiers))], key, false}
 			reqs[i] = limit.Request{Key: key, Tier: asked[i].tier}
 		}
 		gateways.use(func(n *Node) {
@@ -137,7 +137,7 @@ func (h *chargeLog) batches(ctx context.Context, id int, gateways *entrances) {
 	}
 }
 
-func ask(n *Node, at counter, c charge) answer {
+func ask(n *Node, at chargedCounter, c charge) answer {
 	call := n.Check
 	if c.refund {
 		call = n.Refund
@@ -160,7 +160,7 @@ func TestLinearizable(t *testing.T) {
 				longtest.Skip(t)
 			}
 			t.Parallel()
-			h := chargeLog{asks: map[counter][]porcupine.Operation{}}
+			h := chargeLog{asks: map[chargedCounter][]porcupine.Operation{}}
 			bubble.Test(t, func(t *testing.T) { h.write(t, params, moves) })
 			h.judge(t) // outside, where its time limit is real
 			h.demand(t)

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -44,8 +43,8 @@ func TestListingHasEachCounterOnceWhileMembersChange(t *testing.T) {
 		pages, moves, seen := 0, 0, map[string]int{}
 		err := asked.ListCounters(t.Context(), func(page *listing.Page) error {
 			for _, e := range page.Entries {
-				name, _ := rules.DescribeCounter(e.Name)
-				seen[name.Values[0]]++
+				name, _ := e.Name.Parse()
+				seen[name.List()[0]]++
 			}
 			partition := min(int(page.Done*4), 3)
 			before := asked.Partitions()[partition].Owner

@@ -16,9 +16,9 @@ import (
 
 // renamer returns what gives stored counters their current names. Their old names do not say whether a key is a credential.
 func (n *Node) renamer(mayBeCredentials bool) *oldnames.Renamer {
-	r := &oldnames.Renamer{Rules: n.Rules, Spelling: countername.Readable, IsPublic: n.hiding.IsPublic}
+	r := &oldnames.Renamer{Rules: n.Rules, Spelling: counter.Readable, IsPublic: n.hiding.IsPublic}
 	if mayBeCredentials && n.cfg.Names != rules.HashedNames {
-		r.Spelling = countername.Hidden
+		r.Spelling = counter.Hidden
 	}
 	return r
 }

@@ -45,7 +45,7 @@ func januarysTotals(t *testing.T, n *Node) map[string]int64 {
 			if !total.End.Equal(endOfJanuary) || !total.Start.Equal(endOfJanuary.AddDate(0, -1, 0)) {
 				t.Errorf("not January: %+v", total)
 			}
-			exported[total.Rule+" "+countername.HideKey(total.Client)+total.Account] += total.Used
+			exported[total.Rule+" "+counter.HideKey(total.Client)+total.Account] += total.Used
 		}
 		return nil
 	})

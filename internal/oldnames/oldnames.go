@@ -13,7 +13,7 @@ type Renamer struct {
 	// Rules returns the rules that say which counters are quotas.
 	Rules func() *rules.Set
 	// Spelling is for a key that may be a credential, because an old name does not say whether it is.
-	Spelling countername.Spelling
+	Spelling counter.Spelling
 	// IsPublic reports whether an operator has marked a key with secret: false.
 	IsPublic func(key string) bool
 }
@@ -24,8 +24,8 @@ func (r *Renamer) Rename(e *owner.Entry) bool {
 	switch {
 	case !set.IsOutdated(e.Name):
 		return false
-	case countername.IsLegacyAlias(e.Name): // its prefix says that the key is a credential
-		e.Name = countername.ConvertAlias(e.Name, func(name []byte) []byte { return r.spell(name, countername.Hidden) })
+	case e.Name.IsLegacyAlias():
+		e.Name = e.Name.ConvertAlias(func(name counter.Name) counter.Name { return r.spell(name, counter.Hidden) })
 	default:
 		e.Name = r.spell(set.CurrentName(e.Name, &e.Rule.Spec), r.Spelling)
 	}
@@ -33,9 +33,9 @@ func (r *Renamer) Rename(e *owner.Entry) bool {
 	return true
 }
 
-func (r *Renamer) spell(name []byte, spelling countername.Spelling) []byte {
-	if r.IsPublic(countername.Key(name)) {
-		spelling = countername.Readable
+func (r *Renamer) spell(name counter.Name, spelling counter.Spelling) counter.Name {
+	if r.IsPublic(name.Key()) {
+		spelling = counter.Readable
 	}
-	return countername.Spell(name, spelling)
+	return name.Spell(spelling)
 }

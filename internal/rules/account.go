@@ -128,11 +128,3 @@ func (s *Set) searchWithAccount(q *search, client, tier, defaultTier *entity) er
 	}
 	return nil
 }
-
-// accountOfCounter returns the account that a counter of an account rule belongs to. It returns "" for any other counter.
-func accountOfCounter(counter []byte) string {
-	if clientOfCounter(counter) != "" {
-		return ""
-	}
-	return valueInCounter(counter, schema.ByAccount)
-}

@@ -60,7 +60,7 @@ func limitsOfRequest(set *Set, req limit.Request) string {
 	var all []string
 	for _, w := range m.Winners {
 		text := fmt.Sprintf("%s=%d", w.Rule.FullName(), w.Rule.Limit)
-		if name, _ := DescribeCounter(w.Counter); w.OfAccount() {
+		if name, _ := describeCounter(w.Counter); w.OfAccount() {
 			text += fmt.Sprintf("@%d %s", w.Rule.BillingDay, name.Account)
 		}
 		all = append(all, text)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -16,10 +17,9 @@ import (
 // the limit is generous, and losing its counter does little harm: it is not replicated, and
 // requests pass while its owner cannot be reached.
 type addressLimit struct {
-	rule          algorithm.Rule
-	counterPrefix string            // start of its counters' names, up to the values
-	ruleBy        []schema.Property // of the rule beside it
-	valuesAt      int               // offset of the values in the names of that rule's counters
+	rule         algorithm.Rule
+	stem         string // of its counters
+	onlyByClient bool   // as the rule beside it
 }
 
 const (
@@ -31,7 +31,7 @@ const (
 
 // addressProperty takes the client's place in the counters' names. No rule can count by
 // its label, so no rule has counters with these names.
-var addressProperty = schema.Property{Kind: schema.ByIP, Label: "address"}
+var addressProperty = schema.Property{Kind: schema.ByIP, Label: counter.ByBackstop}
 
 // addressLimitsOf returns the limit beside each rule of a tier, nil for a rule without one;
 // and nil if no rule has one.
@@ -85,39 +85,19 @@ func addressLimitOf(d *schema.Rule, of EntityName) *addressLimit {
 	rule.PerRequest, rule.Estimate = d.PerRequest, d.Estimate
 	by := slices.Clone(d.By)
 	by[slices.IndexFunc(by, isClient)] = addressProperty
-	valuesAt := len(appendNameParts(appendPart(nil, of.Name), d.Name, d.Spec.Algorithm, nameSuffix(of, d, &d.Spec), d.By))
-	shared := sharedCounterOf(d, of)
-	if shared != nil {
-		valuesAt = len(shared.prefix)
-	}
-	return &addressLimit{
-		rule:          *rule,
-		counterPrefix: string(appendNameParts(appendPart(nil, of.Name), d.Name, spec.Algorithm, nameSuffix(of, d, &spec), by)),
-		ruleBy:        d.By,
-		valuesAt:      valuesAt,
-	}
+	rulePart := rulePartOf(d.Name, spec.Algorithm, nameSuffix(of, d, &spec), by)
+	return &addressLimit{rule: *rule, stem: counter.Stem(of.Name, rulePart), onlyByClient: len(by) == 1}
 }
 
 func isClient(d schema.Property) bool { return d.Kind == schema.ByClient }
 
-// appendCounter appends the name of the address's counter. It has the values of the rule's
-// counter beside it, with the address in the client's place.
-func (l *addressLimit) appendCounter(dst, beside []byte, addr netip.Addr) []byte {
-	dst = append(dst, l.counterPrefix...)
-	if len(l.ruleBy) == 1 {
-		return appendAddr(dst, addr)
+// appendCounter appends the name of the address's counter beside a counter of the rule.
+func (l *addressLimit) appendCounter(dst []byte, beside counter.Name, addr netip.Addr) []byte {
+	dst = append(dst, l.stem...)
+	if l.onlyByClient { // saves reading the name in most checks
+		return counter.AppendAddr(dst, addr)
 	}
-	rest := beside[l.valuesAt:]
-	for _, d := range l.ruleBy {
-		_, behind, _ := cutPart(rest)
-		if d.Kind == schema.ByClient {
-			dst = appendAddr(dst, addr)
-		} else {
-			dst = append(dst, rest[:len(rest)-len(behind)]...)
-		}
-		rest = behind
-	}
-	return dst
+	return beside.AppendBackstopValues(dst, addr)
 }
 
 // AddressLimits returns the per-IP backstop limits that accompany the rules of tiers, for clients that

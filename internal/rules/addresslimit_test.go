@@ -98,11 +98,11 @@ func TestCounterOfAnAddress(t *testing.T) {
 	if string(found[0].Counter) == string(byIP.Counter) {
 		t.Errorf("%q counts for two rules", byIP.Counter)
 	}
-	c, err := DescribeCounter(found[0].Counter)
+	c, err := describeCounter(found[0].Counter)
 	if err != nil || !c.ByAddress || c.Of != tierName("default") || c.Rule != "a" || len(c.Values) != 1 || c.Values[0] != "192.0.2.1" {
 		t.Errorf("%+v, %v", c, err)
 	}
-	if c, err := DescribeCounter(byIP.Counter); err != nil || c.ByAddress {
+	if c, err := describeCounter(byIP.Counter); err != nil || c.ByAddress {
 		t.Errorf("%+v, %v", c, err)
 	}
 }
@@ -143,7 +143,7 @@ func TestCounterOfAnAddressBesideOthers(t *testing.T) {
 		}
 		return string(found[0].Counter)
 	}
-	c, err := DescribeCounter([]byte(counter("k", "GET /a")))
+	c, err := describeCounter([]byte(counter("k", "GET /a")))
 	if err != nil || !c.ByAddress || strings.Join(c.Values, " ") != "192.0.2.1 GET /a 192.0.2.1 y" {
 		t.Errorf("%+v, %v", c, err)
 	}

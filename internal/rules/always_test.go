@@ -90,7 +90,7 @@ func TestEveryoneSharesOneCounter(t *testing.T) {
 	if len(a) != 1 || len(b) != 2 || !bytes.Equal(a[0].Counter, b[1].Counter) {
 		t.Fatalf("got %v and %v", a, b)
 	}
-	if name, err := DescribeCounter(a[0].Counter); err != nil || name.Values[0] != "everyone" {
+	if name, err := describeCounter(a[0].Counter); err != nil || name.Values[0] != "everyone" {
 		t.Errorf("got %v, %v", name, err)
 	}
 }

@@ -167,7 +167,7 @@ func TestClientsShare(t *testing.T) {
 			t.Errorf("%s and %s share a counter", id, other)
 		}
 		counters[string(w[0].Counter)] = id
-		if d, err := DescribeCounter(w[0].Counter); err != nil || d.Of != clientName(id) {
+		if d, err := describeCounter(w[0].Counter); err != nil || d.Of != clientName(id) {
 			t.Errorf("the counter of %s is of %v, %v", id, d.Of, err)
 		}
 		if x, err := s.Explain(&limit.Request{Key: id}); err != nil || x.Client != id || x.Rules[0].Of != "client/"+id {

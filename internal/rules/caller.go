@@ -14,11 +14,6 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// CallerEntity is the Kind in the [CounterName] of a limit that a caller has named. No Set has such an entity.
-const CallerEntity EntityKind = "caller"
-
-const callerCounters = countername.CallerTier
-
 // CallerRule is a compiled [limit.CallerLimit]. It is immutable.
 type CallerRule struct {
 	tier entity // has this one rule, but not its backstop
@@ -41,13 +36,13 @@ func CompileCallerLimit(l limit.CallerLimit) (*CallerRule, error) {
 	if err := checkCallerBillingDay(&l); err != nil {
 		return nil, err
 	}
-	tier := &schema.Entity{Name: EntityName{Kind: TierEntity, Name: callerCounters}, Rules: []*schema.Rule{checked}}
+	tier := &schema.Entity{Name: EntityName{Kind: TierEntity, Name: counter.CallerTier}, Rules: []*schema.Rule{checked}}
 	compiled := compileEntity(tier)
 	whole := compiled.origin
 	for _, backstop := range whole.byAddress {
 		markAsCallers(&backstop.rule)
 	}
-	compiled.origin = &origin{counterPrefixes: whole.counterPrefixes}
+	compiled.origin = &origin{stems: whole.stems}
 	c := newCallerRule(compiled, &l)
 	c.withBackstop.Store(whole)
 	return c, nil
@@ -186,7 +181,7 @@ func explainCaller(req *limit.Request) (Explanation, error) {
 		return Explanation{}, err
 	}
 	c := Consideration{
-		Level: string(CallerEntity), Of: string(CallerEntity), Name: req.Limit.Name, By: []string{"client"},
+		Level: "caller", Of: "caller", Name: req.Limit.Name, By: []string{"client"},
 		Applies: true, Outcome: "applies in place of the rules",
 	}
 	if req.Preflight {

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -26,7 +27,7 @@ func (c *CallerRule) WithNumbers(l limit.CallerLimit) (*CallerRule, error) {
 	}
 
 	tier := c.tier
-	tier.limits = []algorithm.Rule{limitOf(&d, EntityName{Kind: TierEntity, Name: callerCounters})}
+	tier.limits = []algorithm.Rule{limitOf(&d, EntityName{Kind: TierEntity, Name: counter.CallerTier})}
 	return newCallerRule(tier, &l), nil
 }
 
@@ -47,8 +48,8 @@ func (c *CallerRule) claimedOrigin() *origin {
 		return known
 	}
 	d := c.asRead()
-	whole := &origin{counterPrefixes: c.tier.counterPrefixes}
-	backstop := addressLimitOf(&d, EntityName{Kind: TierEntity, Name: callerCounters})
+	whole := &origin{stems: c.tier.stems}
+	backstop := addressLimitOf(&d, EntityName{Kind: TierEntity, Name: counter.CallerTier})
 	if backstop != nil {
 		backstop.rule.Name += addressSuffix
 		markAsCallers(&backstop.rule)

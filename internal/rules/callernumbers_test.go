@@ -51,5 +51,5 @@ func TestWithNumbersEqualsCompiling(t *testing.T) {
 
 // searchedParts returns what matching a request reads of a CallerRule.
 func searchedParts(c *CallerRule) []any {
-	return []any{c.tier.plan, c.tier.limits, c.tier.tier, c.tier.counterPrefixes, c.claimedOrigin().byAddress}
+	return []any{c.tier.plan, c.tier.limits, c.tier.tier, c.tier.stems, c.claimedOrigin().byAddress}
 }

@@ -6,6 +6,7 @@ import (
 	"unique"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
@@ -29,7 +30,7 @@ type entity struct {
 type origin struct {
 	template        []byte             // the canonical body, but with an empty account; see entity.body
 	secret          bool               // for a client: to be kept under a hash; see HashingNames
-	counterPrefixes []string           // for a tier: start of each rule's counter names, up to the values
+	stems           []string           // for a tier: of each rule's counters
 	byAddress       []*addressLimit    // for a tier: the limit beside each rule; nil if there are none
 	domain          *descriptor.Domain // nil for a tier or client
 	regions         []Region           // of their list
@@ -120,11 +121,12 @@ type rule struct {
 
 	dimension schema.Dimension
 	by        []schema.Property
-	nameParts string // the part of its counter names that appendNameParts makes
+	rulePart  string // see counter.RulePart
+	ownStem   string // of its counters, if it is a client's own rule
 	pattern   string // as written; empty: none
 	name      string
-	shared    *sharedCounter // nil: its counters are its own
-	costs     *costTable     // nil: it has no `costs`
+	shared    *counter.Shared // nil: its counters are its own
+	costs     *costTable      // nil: it has no `costs`
 }
 
 // newRule returns memory for the plan's next rule.
@@ -139,14 +141,14 @@ func (p *plan) newRule() *rule {
 func (p *plan) key() []byte {
 	key := []byte{flags(p.client, p.hasTerms, p.hasAccount)}
 	for _, r := range p.rules {
-		key = appendPart(key, r.nameParts)
-		key = appendPart(key, r.pattern)
-		key = appendPart(key, r.sharedPrefix())
+		key = counter.AppendPart(key, r.rulePart)
+		key = counter.AppendPart(key, r.pattern)
+		key = counter.AppendPart(key, r.sharedStem())
 		if r.shared != nil {
-			key = appendPart(key, r.shared.quotaPrefix)
-			key = append(key, flags(r.shared.isQuota))
+			key = counter.AppendPart(key, r.shared.QuotaStem)
+			key = append(key, flags(r.shared.IsQuota))
 		}
-		key = appendPart(key, r.costsKey())
+		key = counter.AppendPart(key, r.costsKey())
 		key = binary.AppendVarint(key, int64(r.priority))
 		key = append(key, r.level, r.flags())
 	}
@@ -191,7 +193,7 @@ func compileEntity(ed *schema.Entity) entity {
 		tier = ed.Name.Name
 	}
 	e := entity{plan: compilePlan(ed), limits: make([]algorithm.Rule, len(ed.Rules)), tier: unique.Make(tier), origin: &origin{template: ed.Template, secret: ed.Secret}}
-	e.counterPrefixes, e.byAddress = counterPrefixes(ed.Name, e.rules), addressLimitsOf(ed)
+	e.stems, e.byAddress = stemsOf(ed.Name, e.rules), addressLimitsOf(ed)
 	e.terms = compileTerms(ed)
 	e.account = ed.Account
 	for i, d := range ed.Rules {
@@ -217,6 +219,9 @@ func compilePlan(ed *schema.Entity) *plan {
 		c := p.newRule()
 		*c = compileRule(d, ed.Name)
 		c.costs = compileCosts(d.Costs)
+		if p.client {
+			c.ownStem = c.stemIn("")
+		}
 		c.index, c.patternID = int32(i), numberOf(texts, d.Pattern.ToLower().Text)
 		c.dim, c.level = uint8(numberOf(dimensions, d.Dimension)), levelOf(ed.Name, d.RoutePattern)
 		c.guardsRoute = isDefaultTier(ed.Name) && !c.coversAllRoutes() && !c.unlimited
@@ -306,7 +311,7 @@ func compileRule(d *schema.Rule, of EntityName) rule {
 		name: d.Name, pattern: d.RoutePattern, by: d.By, priority: d.Priority,
 		shadow: d.Shadow, denyMissing: d.DenyMissing, unlimited: d.Unlimited, always: d.Always,
 		onlyByClient: len(d.By) == 1 && d.By[0].Kind == schema.ByClient,
-		nameParts:    string(appendNameParts(nil, d.Name, d.Spec.Algorithm, nameSuffix(of, d, &d.Spec), d.By)),
+		rulePart:     rulePartOf(d.Name, d.Spec.Algorithm, nameSuffix(of, d, &d.Spec), d.By),
 		shared:       sharedCounterOf(d, of),
 		ofAccount:    schema.IsAccountRule(d.By),
 		dimension:    d.Dimension,

@@ -10,7 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -80,7 +80,7 @@ func TestCountersAreDistinct(t *testing.T) {
 func TestDescribeCounter(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := drawTuple(t)
-		d, err := DescribeCounter([]byte(c.counter(t)))
+		d, err := describeCounter([]byte(c.counter(t)))
 		if err != nil || d.Of != (EntityName{Kind: TierEntity, Name: c.tier}) || d.Rule != c.rule || !slices.Equal(d.Values, c.values) {
 			t.Fatalf("%+v is described as %+v, %v", c, d, err)
 		}
@@ -106,7 +106,7 @@ func TestOneAddressOneCounter(t *testing.T) {
 		t.Error("two addresses share a counter")
 	}
 	for _, ip := range []string{"192.0.2.1", "2001:db8::1"} {
-		if d, err := DescribeCounter([]byte(counter(ip))); err != nil || !slices.Equal(d.Values, []string{ip}) {
+		if d, err := describeCounter([]byte(counter(ip))); err != nil || !slices.Equal(d.Values, []string{ip}) {
 			t.Errorf("%s is described as %+v, %v", ip, d, err)
 		}
 	}
@@ -174,7 +174,7 @@ tiers:
 		{"charge.create", "charge.create"},
 	}
 	for _, tt := range tests {
-		d, err := DescribeCounter(match(t, s, limit.Request{Route: tt.route}).Counter)
+		d, err := describeCounter(match(t, s, limit.Request{Route: tt.route}).Counter)
 		if err != nil || !slices.Equal(d.Values, []string{tt.want}) {
 			t.Errorf("route %q counts as %+v, %v; want %q", tt.route, d, err, tt.want)
 		}
@@ -182,9 +182,9 @@ tiers:
 }
 
 func TestDescribeRefuses(t *testing.T) {
-	good := appendNameParts(appendPart([]byte(nil), "t"), "r", limit.TokenBucket, "", []schema.Property{{Kind: schema.ByIP, Label: "ip"}})
-	good = appendPart(good, "\xc0\x00\x02\x01")
-	if _, err := DescribeCounter(good); err != nil {
+	good := []byte(counter.Stem("t", counter.RulePart("r", limit.TokenBucket, "", []string{"ip"})))
+	good = counter.AppendPart(good, "\xc0\x00\x02\x01")
+	if _, err := describeCounter(good); err != nil {
 		t.Fatal(err)
 	}
 	bad := map[string][]byte{
@@ -194,17 +194,17 @@ func TestDescribeRefuses(t *testing.T) {
 		"trailing data":     append(slices.Clone(good), 0),
 		"a long length":     append([]byte{0x81, 0x00}, good[1:]...),
 		"an absurd length":  {0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x01},
-		"another algorithm": appendPart(appendPart(appendPart(appendPart(nil, "t"), "r"), "magic"), ""),
-		"no dimensions":     appendPart(appendPart(appendPart(appendPart(nil, "t"), "r"), "token_bucket"), ""),
-		"another dimension": appendPart(appendPart(appendPart(appendPart(nil, "t"), "r"), "token_bucket"), "colour"),
+		"another algorithm": counter.AppendPart(counter.AppendPart(counter.AppendPart(counter.AppendPart(nil, "t"), "r"), "magic"), ""),
+		"no dimensions":     counter.AppendPart(counter.AppendPart(counter.AppendPart(counter.AppendPart(nil, "t"), "r"), "token_bucket"), ""),
+		"another dimension": counter.AppendPart(counter.AppendPart(counter.AppendPart(counter.AppendPart(nil, "t"), "r"), "token_bucket"), "colour"),
 	}
 	for what, name := range bad {
-		if _, err := DescribeCounter(name); err == nil {
+		if _, err := describeCounter(name); err == nil {
 			t.Errorf("%s: %q is described", what, name)
 		}
 	}
 	for n := range good {
-		if _, err := DescribeCounter(good[:n]); err == nil {
+		if _, err := describeCounter(good[:n]); err == nil {
 			t.Errorf("%q, cut short, is described", good[:n])
 		}
 	}

@@ -15,44 +15,33 @@ import (
 // name, so it does not find a client's own rule if only the address of a request connects the client with its entry.
 // Nor does it find a rule that shares its counters, because the name does not tell which of several rules applies.
 // idsByHash is a result of [Set.IDsByHash], which may come from an earlier Set.
-func (s *Set) GlobalRuleOf(counter []byte, idsByHash map[string]string) *algorithm.Rule {
-	counter = countername.Unmarked(counter)
-	of, rest, ok := cutEntity(counter)
-	if !ok {
-		return nil
+func (s *Set) GlobalRuleOf(name counter.Name, idsByHash map[string]string) *algorithm.Rule {
+	name = name.Unmarked()
+	p := name.Cut()
+	if p.IsShared() {
+		return s.onlyGlobalQuota(name, idsByHash)
 	}
-	if of.Name == sharedTier && of.Kind == TierEntity {
-		return s.onlyGlobalQuota(counter, idsByHash)
-	}
-	if of.Kind == ClientEntity {
-		entry := s.clientEntry(&limit.Request{Key: of.Name}, nil)
-		if entry == "" {
-			entry = idsByHash[of.Name]
-		}
-		of.Name = entry
-	}
-	e := s.get(of)
+	e := s.entityOfRule(&p, idsByHash)
 	if !e.exists() {
 		return nil
 	}
 	for i, r := range e.rules {
-		n := len(r.nameParts)
-		if e.limits[i].Scope == limit.ScopeGlobal && r.counterName() == "" && len(rest) >= n && string(rest[:n]) == r.nameParts {
-			return s.versionFor(counter, &e.limits[i], idsByHash)
+		if e.limits[i].Scope == limit.ScopeGlobal && r.counterName() == "" && r.rulePart == string(p.RulePart()) {
+			return s.versionFor(name, &e.limits[i], idsByHash)
 		}
 	}
 	return nil
 }
 
 // onlyGlobalQuota returns the global rule of a customer's quota, if only one tier has that quota.
-func (s *Set) onlyGlobalQuota(counter []byte, idsByHash map[string]string) *algorithm.Rule {
+func (s *Set) onlyGlobalQuota(name counter.Name, idsByHash map[string]string) *algorithm.Rule {
 	var only *algorithm.Rule
 	for _, tier := range s.tiers {
 		for shared, r := range tier.sharedRules {
-			if !shared.isQuota || !bytes.HasPrefix(counter, []byte(shared.prefix)) {
+			if !shared.IsQuota || !bytes.HasPrefix(name, []byte(shared.Stem)) {
 				continue
 			}
-			if only != nil || shared.isJoined {
+			if only != nil || shared.IsJoined {
 				return nil
 			}
 			only = r
@@ -61,17 +50,17 @@ func (s *Set) onlyGlobalQuota(counter []byte, idsByHash map[string]string) *algo
 	if only == nil || only.Scope != limit.ScopeGlobal {
 		return nil
 	}
-	return s.versionFor(counter, only, idsByHash)
+	return s.versionFor(name, only, idsByHash)
 }
 
 // GlobalRuleWithID returns the rule with scope: global that has this ID and may charge this counter, or nil.
 // idsByHash is as for [Set.GlobalRuleOf].
-func (s *Set) GlobalRuleWithID(counter []byte, id algorithm.RuleID, idsByHash map[string]string) *algorithm.Rule {
-	counter = countername.Unmarked(counter)
-	if rule := s.globalRuleNamedIn(counter, id, idsByHash); rule != nil {
+func (s *Set) GlobalRuleWithID(name counter.Name, id algorithm.RuleID, idsByHash map[string]string) *algorithm.Rule {
+	name = name.Unmarked()
+	if rule := s.globalRuleNamedIn(name, id, idsByHash); rule != nil {
 		return rule
 	}
-	for renamed := range s.former.newNames(counter) {
+	for renamed := range s.former.newNames(name) {
 		if rule := s.globalRuleNamedIn(renamed, id, idsByHash); rule != nil {
 			return rule
 		}
@@ -80,27 +69,28 @@ func (s *Set) GlobalRuleWithID(counter []byte, id algorithm.RuleID, idsByHash ma
 }
 
 // globalRuleNamedIn is GlobalRuleWithID for a counter that is named after an existing rule or `counter`.
-func (s *Set) globalRuleNamedIn(counter []byte, id algorithm.RuleID, idsByHash map[string]string) *algorithm.Rule {
-	name, err := DescribeCounter(counter)
-	if err != nil || name.ByAddress {
+func (s *Set) globalRuleNamedIn(name counter.Name, id algorithm.RuleID, idsByHash map[string]string) *algorithm.Rule {
+	p, ok := name.Parse()
+	if !ok || p.Has(counter.ByBackstop) {
 		return nil
 	}
-	if version := s.globalVersionOf(counter, name.Rule, id, idsByHash); version != nil {
+	rule := string(p.Rule)
+	if version := s.globalVersionOf(name, rule, id, idsByHash); version != nil {
 		return version
 	}
-	if name.Shared {
-		return s.GlobalRule(sharedTier, name.Rule, id)
-	}
-	if own := s.GlobalRule(ruleTier(name.Of), name.Rule, id); own != nil {
+	if own := s.GlobalRule(string(p.Tier), rule, id); own != nil {
 		return own
 	}
-	e := s.get(name.Of)
+	e := s.tiers[string(p.Tier)]
+	if p.IsOwn {
+		e = s.clients.get(string(p.Owner))
+	}
 	if !e.exists() {
 		return nil
 	}
 	for shared, r := range e.sharedRules {
-		if r.Name == name.Rule { // the counter is a former one, which other tiers charge too
-			return s.GlobalRule(sharedTier, shared.name, id)
+		if r.Name == rule { // the counter is a former one, which other tiers charge too
+			return s.GlobalRule(counter.SharedTier, shared.Name, id)
 		}
 	}
 	return nil
@@ -110,19 +100,19 @@ func (s *Set) globalRuleNamedIn(counter []byte, id algorithm.RuleID, idsByHash m
 // under the rule with this ID, or nil. earlier has Sets that s has replaced. They tell which of several
 // rules with the same `counter` had the ID. If several rules may have had it, the result is the rule that
 // still has it, or else the highest limit. idsByHash is as for [Set.GlobalRuleOf].
-func (s *Set) GlobalRuleAfter(earlier []*Set, counter []byte, id algorithm.RuleID, idsByHash map[string]string) *algorithm.Rule {
-	counter = countername.Unmarked(counter)
-	unchanged := s.GlobalRuleWithID(counter, id, idsByHash)
-	entry := s.entryOfCounter(counter, idsByHash)
+func (s *Set) GlobalRuleAfter(earlier []*Set, name counter.Name, id algorithm.RuleID, idsByHash map[string]string) *algorithm.Rule {
+	name = name.Unmarked()
+	unchanged := s.GlobalRuleWithID(name, id, idsByHash)
+	entry := s.entryOfCounter(name, idsByHash)
 	if unchanged != nil && !entry.exists() {
 		return unchanged
 	}
-	name := s.sharedNameOf(counter, idsByHash)
-	if name == "" {
+	shared := s.sharedNameOf(name, idsByHash)
+	if shared == "" {
 		return unchanged
 	}
-	all := s.rulesSharing(name, entry)
-	if quotas := s.globalQuotasAmong(all, counter); len(quotas) > 0 {
+	all := s.rulesSharing(shared, entry)
+	if quotas := s.globalQuotasAmong(all, name); len(quotas) > 0 {
 		all = quotas
 	}
 	for _, candidates := range [][]*algorithm.Rule{rulesForEntry(all, entry), all} {
@@ -131,7 +121,7 @@ func (s *Set) GlobalRuleAfter(earlier []*Set, counter []byte, id algorithm.RuleI
 		}
 		var changed []*algorithm.Rule
 		for _, r := range candidates {
-			hadID := func(old *Set) bool { return old.hasRuleWithID(r, id, old.entryOfCounter(counter, idsByHash)) }
+			hadID := func(old *Set) bool { return old.hasRuleWithID(r, id, old.entryOfCounter(name, idsByHash)) }
 			if slices.ContainsFunc(earlier, hadID) {
 				changed = append(changed, r)
 			}
@@ -143,7 +133,7 @@ func (s *Set) GlobalRuleAfter(earlier []*Set, counter []byte, id algorithm.RuleI
 	if unchanged != nil {
 		return unchanged
 	}
-	if clientOfCounter(counter) == "" && s.clientsShareCounters() { // any client's own rule may have charged it
+	if p := name.Cut(); p.Value(counter.ByClient) == "" && s.clientsShareCounters() { // any client's own rule may have charged it
 		return nil
 	}
 	return highestGlobal(all)
@@ -161,12 +151,20 @@ func (s *Set) AsEarlier() *Set {
 }
 
 // entryOfCounter returns the entry of the client or account that a counter counts, or the zero entity.
-func (s *Set) entryOfCounter(counter []byte, idsByHash map[string]string) entity {
-	client := clientOfCounter(counter)
-	if client == "" {
-		return s.accounts.get(accountOfCounter(counter))
+func (s *Set) entryOfCounter(name counter.Name, idsByHash map[string]string) entity {
+	p := name.Cut()
+	if client := p.Value(counter.ByClient); client != "" {
+		return s.clientNamed(client, idsByHash)
 	}
-	return s.clientNamed(client, idsByHash)
+	return s.accounts.get(p.Value(counter.ByAccount))
+}
+
+// entityOfRule returns the tier or client whose rule a counter is named after, or the zero entity.
+func (s *Set) entityOfRule(p *counter.Parts, idsByHash map[string]string) entity {
+	if p.IsOwn {
+		return s.clientNamed(string(p.Owner), idsByHash)
+	}
+	return s.tiers[string(p.Tier)]
 }
 
 // rulesSharing returns the rules with this `counter` of a client's entry, and the client's versions of such
@@ -174,7 +172,7 @@ func (s *Set) entryOfCounter(counter []byte, idsByHash map[string]string) entity
 func (s *Set) rulesSharing(name string, entry entity) (sharing []*algorithm.Rule) {
 	for _, tier := range s.tierNames {
 		for shared, r := range s.tiers[tier].sharedRules {
-			if shared.name != name {
+			if shared.Name != name {
 				continue
 			}
 			if entry.exists() && entry.hasTerms {
@@ -187,7 +185,7 @@ func (s *Set) rulesSharing(name string, entry entity) (sharing []*algorithm.Rule
 		return sharing
 	}
 	for shared, r := range entry.sharedRules {
-		if shared.name == name {
+		if shared.Name == name {
 			sharing = append(sharing, r)
 		}
 	}
@@ -196,8 +194,8 @@ func (s *Set) rulesSharing(name string, entry entity) (sharing []*algorithm.Rule
 
 // globalQuotasAmong returns the global rules that charge a counter as a customer's quota. Other tiers may have unrelated
 // rules with the same name.
-func (s *Set) globalQuotasAmong(all []*algorithm.Rule, counter []byte) []*algorithm.Rule {
-	if !countername.IsQuota(counter) {
+func (s *Set) globalQuotasAmong(all []*algorithm.Rule, name counter.Name) []*algorithm.Rule {
+	if p := name.Cut(); !p.IsQuota() {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(r *algorithm.Rule) bool {
@@ -205,7 +203,7 @@ func (s *Set) globalQuotasAmong(all []*algorithm.Rule, counter []byte) []*algori
 		if r.Scope != limit.ScopeGlobal || !tier.exists() {
 			return true
 		}
-		return !bytes.HasPrefix(counter, []byte(tier.ruleNamed(r.Name).sharedPrefix()))
+		return !bytes.HasPrefix(name, []byte(tier.ruleNamed(r.Name).sharedStem()))
 	})
 }
 
@@ -266,50 +264,45 @@ func (s *Set) clientsShareCounters() bool {
 }
 
 // sharedNameOf returns the `counter` under which rules charge a counter, or "".
-func (s *Set) sharedNameOf(counter []byte, idsByHash map[string]string) string {
-	name, err := DescribeCounter(counter)
-	if err != nil || name.ByAddress {
+func (s *Set) sharedNameOf(name counter.Name, idsByHash map[string]string) string {
+	p, ok := name.Parse()
+	if !ok || p.Has(counter.ByBackstop) {
 		return ""
 	}
-	if name.Shared {
-		return s.currentSharedName(counter, idsByHash)
+	if p.IsShared() {
+		return s.currentSharedName(name, idsByHash)
 	}
-	e := s.get(name.Of)
-	if name.Of.Kind == ClientEntity {
-		e = s.clientNamed(name.Of.Name, idsByHash)
-	}
+	e := s.entityOfRule(&p, idsByHash)
 	if !e.exists() {
 		return ""
 	}
-	_, rest, _ := cutEntity(counter)
 	for _, r := range e.rules {
-		if r.shared != nil && strings.HasPrefix(string(rest), r.nameParts) {
-			return r.shared.name
+		if r.shared != nil && r.rulePart == string(p.RulePart()) {
+			return r.shared.Name
 		}
 	}
 	return ""
 }
 
 // currentSharedName is sharedNameOf for the name of a shared counter, which may be a former name.
-func (s *Set) currentSharedName(counter []byte, idsByHash map[string]string) string {
-	names := slices.AppendSeq([][]byte{counter}, s.former.newNames(counter))
-	for _, name := range names {
-		isShared := s.clientNamed(clientOfCounter(name), idsByHash).sharesCounter(name)
+func (s *Set) currentSharedName(given counter.Name, idsByHash map[string]string) string {
+	for _, name := range slices.AppendSeq([]counter.Name{given}, s.former.newNames(given)) {
+		p := name.Cut()
+		isShared := s.clientNamed(p.Value(counter.ByClient), idsByHash).sharesCounter(name)
 		for _, tier := range s.tiers {
 			isShared = isShared || tier.sharesCounter(name)
 		}
 		if isShared {
-			described, _ := DescribeCounter(name) // no error: a rule makes this name
-			return described.Rule
+			return string(p.Rule)
 		}
 	}
 	return ""
 }
 
 // sharesCounter reports whether a counter is named after the `counter` of one of the entity's rules.
-func (e entity) sharesCounter(counter []byte) bool {
+func (e entity) sharesCounter(name counter.Name) bool {
 	return e.exists() && slices.ContainsFunc(e.rules, func(r *rule) bool {
-		return r.shared != nil && strings.HasPrefix(string(counter), r.shared.prefix)
+		return r.shared != nil && strings.HasPrefix(string(name), r.shared.Stem)
 	})
 }
 

@@ -23,9 +23,9 @@ func (s *Set) counterTraps(only string) (warnings []string) {
 				continue
 			}
 			use := counterUse{tier, r}
-			first, seen := firstUses[r.shared.name]
+			first, seen := firstUses[r.shared.Name]
 			if !seen {
-				firstUses[r.shared.name] = use
+				firstUses[r.shared.Name] = use
 				continue
 			}
 			involved := only == "" || only == name.Name || only == first.tier.tierName()
@@ -42,7 +42,7 @@ func (s *Set) counterTraps(only string) (warnings []string) {
 func (u counterUse) mismatch(other counterUse) string {
 	a, b := &u.tier.limits[u.rule.index], &other.tier.limits[other.rule.index]
 	switch {
-	case u.rule.shared.prefix != other.rule.shared.prefix:
+	case u.rule.shared.Stem != other.rule.shared.Stem:
 		return "another algorithm or by, so they count separately; give them the same algorithm, and the same by in the same order"
 	case lengthOf(a.Spec) != lengthOf(b.Spec):
 		return "another window, so the shorter window erases the usage of the longer one; give them the same window, or different counters"

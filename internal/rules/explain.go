@@ -230,12 +230,8 @@ func (x *explainer) consideration(e *entity, r *rule) Consideration {
 	if e.client {
 		of = EntityName{Kind: ClientEntity, Name: x.Client}
 	}
-	c := Consideration{
+	return Consideration{
 		Level: e.levelNames()[r.level], Of: of.String(), Name: r.name, RoutePattern: r.pattern,
-		Priority: r.priority, Unlimited: r.unlimited, Shadow: r.shadow,
+		Priority: r.priority, Unlimited: r.unlimited, Shadow: r.shadow, By: labelsOf(r.by),
 	}
-	for _, d := range r.by {
-		c.By = append(c.By, d.Label)
-	}
-	return c
 }

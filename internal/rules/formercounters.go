@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -19,16 +20,13 @@ import (
 // under a new name is charged under the former name too, whichever tier it is in. So nobody gets a
 // fresh quota, and no counter has to move.
 type FormerCounter struct {
-	// From and To are the beginnings of the former and the new names. Only this package can read them.
+	// From and To are the stems of the former and the new names; see [counter.Stem].
 	From  []byte    `json:"from"`
 	To    []byte    `json:"to"`
 	Until time.Time `json:"until"`
 	// Since is when checks began to charge both names. It is zero if that is unknown.
 	Since time.Time `json:"since,omitzero"`
 }
-
-// ownPrefix begins From and To in the place of a client's name. One entry may count many clients.
-const ownPrefix = "\x00"
 
 // formerCounters holds the FormerCounters of a Set.
 type formerCounters struct {
@@ -49,24 +47,22 @@ func (f *formerCounters) of(name EntityName) []FormerCounter {
 }
 
 // hasFormerName reports whether a tier's counter is charged as the former name of another counter.
-func (f *formerCounters) hasFormerName(counter []byte) bool {
-	return slices.ContainsFunc(f.ofTiers, func(c FormerCounter) bool { return bytes.HasPrefix(counter, c.From) })
+func (f *formerCounters) hasFormerName(name counter.Name) bool {
+	return slices.ContainsFunc(f.ofTiers, func(c FormerCounter) bool { return bytes.HasPrefix(name, c.From) })
 }
 
 // newNames yields the names that have replaced a counter's name. It visits every client that has
 // FormerCounters, because a name does not always lead to the client's entry.
-func (f *formerCounters) newNames(counter []byte) iter.Seq[[]byte] {
-	return func(yield func([]byte) bool) {
-		client := cmp.Or(clientOfCounter(counter), "any") // the clients' own rules are found by name and ID alone
-		former := counter
-		if of, rest, _ := cutEntity(counter); of.Kind == ClientEntity {
-			client = of.Name
-			former = append([]byte(ownPrefix), rest...)
+func (f *formerCounters) newNames(name counter.Name) iter.Seq[counter.Name] {
+	return func(yield func(counter.Name) bool) {
+		if !f.any() {
+			return
 		}
+		stem, client, values := name.Split()
+		client = cmp.Or(client, "any") // the clients' own rules are found by name and ID alone
 		visit := func(list []FormerCounter) bool {
 			for _, c := range list {
-				values, found := bytes.CutPrefix(former, c.From)
-				if found && !yield(slices.Concat(prefixFor(client, c.To), values)) {
+				if string(c.From) == stem && !yield(append(counter.AppendStem(nil, c.To, client), values...)) {
 					return false
 				}
 			}
@@ -81,15 +77,6 @@ func (f *formerCounters) newNames(counter []byte) iter.Seq[[]byte] {
 			}
 		}
 	}
-}
-
-// prefixFor returns the From or To of a FormerCounter as the names of a client's counters have it.
-func prefixFor(client string, prefix []byte) []byte {
-	parts, own := bytes.CutPrefix(prefix, []byte(ownPrefix))
-	if !own {
-		return prefix
-	}
-	return append(appendPart([]byte{0}, client), parts...)
 }
 
 // WithFormerCounters returns a copy of the Set in which some tiers and clients have other
@@ -130,11 +117,11 @@ func (s *Set) FormerCountersAfter(name EntityName, next *Set, now time.Time) (li
 	ofTiers := slices.Clone(s.former.ofTiers)
 	var moved []FormerCounter
 	for i, r := range is.rules {
-		k := slices.IndexFunc(was.rules, func(old *rule) bool { return old.nameParts == r.nameParts })
+		k := slices.IndexFunc(was.rules, func(old *rule) bool { return old.rulePart == r.rulePart })
 		if k < 0 || r.unlimited {
 			continue
 		}
-		from, to := was.prefixOf(k), is.prefixOf(i)
+		from, to := was.stemOf(was.rules[k]), is.stemOf(r)
 		before, after := &was.limits[k], &is.limits[i]
 		lastsLonger := len(earlier)+len(ofTiers) > 0 && (lifetime(after) > lifetime(before) || after.MovesWindow(before))
 		if from == to && !lastsLonger {
@@ -157,11 +144,11 @@ func (s *Set) FormerCountersAfter(name EntityName, next *Set, now time.Time) (li
 	return withHistory(afterMoves(earlier, ofTiers, moved), s.former.history.Get(name), now), true
 }
 
-// prolong keeps the former counters that lead to prefix at least until the given time. It reports whether
+// prolong keeps the former counters that lead to a stem at least until the given time. It reports whether
 // that changed the list.
-func prolong(list []FormerCounter, prefix string, until time.Time) (changed bool) {
+func prolong(list []FormerCounter, stem string, until time.Time) (changed bool) {
 	for i := range list {
-		if string(list[i].To) == prefix && list[i].Until.Before(until) {
+		if string(list[i].To) == stem && list[i].Until.Before(until) {
 			list[i].Until = until
 			changed = true
 		}
@@ -178,7 +165,7 @@ func prolong(list []FormerCounter, prefix string, until time.Time) (changed bool
 func afterMoves(earlier, ofTiers, moved []FormerCounter) (list []FormerCounter) {
 	for _, f := range earlier {
 		left := slices.ContainsFunc(moved, func(m FormerCounter) bool { return bytes.Equal(m.From, f.To) })
-		if !left || isSharedPrefix(f.To) {
+		if !left || isSharedStem(f.To) {
 			list = append(list, f)
 		}
 	}
@@ -208,20 +195,10 @@ func addOrProlong(list []FormerCounter, f FormerCounter) []FormerCounter {
 	return list
 }
 
-// isSharedPrefix reports whether the From or To of a FormerCounter belongs to a `counter`.
-func isSharedPrefix(prefix []byte) bool {
-	return bytes.HasPrefix(prefix, appendPart(nil, sharedTier))
-}
-
-// prefixOf returns how the names of a rule's counters begin, as a FormerCounter has it.
-func (e entity) prefixOf(i int) string {
-	switch r := e.rules[i]; {
-	case r.shared != nil:
-		return r.shared.prefix
-	case e.client:
-		return ownPrefix + r.nameParts
-	}
-	return e.counterPrefixes[i]
+// isSharedStem reports whether the From or To of a FormerCounter belongs to a `counter`.
+func isSharedStem(stem counter.Name) bool {
+	p := stem.Cut()
+	return p.IsShared()
 }
 
 // spreadTime allows for nodes that get a change late, and for clocks that differ.
@@ -287,26 +264,17 @@ func (q *search) addFormer(n int, list []FormerCounter) {
 	for i := range list {
 		for k := 0; k < n && len(m.Winners) < limit.MaxLimits; k++ {
 			start := len(m.counterNames)
-			m.counterNames = q.appendFormerPrefix(m.counterNames, list[i].To)
+			m.counterNames = appendStem(q, m.counterNames, list[i].To)
 			values, found := bytes.CutPrefix(m.Winners[k].Counter, m.counterNames[start:])
 			m.counterNames = m.counterNames[:start]
 			if !found {
 				continue
 			}
-			m.counterNames = append(q.appendFormerPrefix(m.counterNames, list[i].From), values...)
+			m.counterNames = append(appendStem(q, m.counterNames, list[i].From), values...)
 			counter := slices.Clip(m.counterNames[start:])
 			if indexOfCounter(m.Winners, counter) < 0 {
 				m.Winners = append(m.Winners, Winner{Rule: m.Winners[k].Rule, Counter: counter, Hashed: true, Former: true, Weight: m.Winners[k].Weight, ofAccount: m.Winners[k].ofAccount})
 			}
 		}
 	}
-}
-
-// appendFormerPrefix appends the From or To of a FormerCounter for the request's client.
-func (q *search) appendFormerPrefix(dst, prefix []byte) []byte {
-	parts, own := bytes.CutPrefix(prefix, []byte(ownPrefix))
-	if own {
-		dst = q.appendClient(append(dst, 0))
-	}
-	return append(dst, parts...)
 }

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"encoding/binary"
 	"errors"
 	"net/netip"
 	"os"
@@ -8,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -106,7 +107,7 @@ func FuzzMatch(f *testing.F) {
 			if w.Missing != "" {
 				continue
 			}
-			if d, err := DescribeCounter(w.Counter); err != nil || d.Of.Name+"/"+d.Rule != ruleName(w) {
+			if d, err := describeCounter(w.Counter); err != nil || d.Of.Name+"/"+d.Rule != ruleName(w) {
 				t.Fatalf("%q is described as %+v, %v", w.Counter, d, err)
 			}
 		}
@@ -115,20 +116,20 @@ func FuzzMatch(f *testing.F) {
 
 // FuzzDescribeCounter checks that only names that Match can write are accepted, byte for byte.
 func FuzzDescribeCounter(f *testing.F) {
-	f.Add(appendPart(appendNameParts(appendPart([]byte(nil), "free"), "charges", limit.TokenBucket, "", []schema.Property{{Kind: schema.ByClient, Label: "client"}}), "cust_42"))
-	f.Add(appendPart(appendNameParts(appendPart([]byte(nil), "free"), "x", limit.FixedWindow, "", []schema.Property{{Kind: schema.ByIP, Label: "ip"}}), "\xc0\x00\x02\x01"))
+	f.Add(counter.AppendPart([]byte(counter.Stem("free", counter.RulePart("charges", limit.TokenBucket, "", []string{"client"}))), "cust_42"))
+	f.Add(counter.AppendPart([]byte(counter.Stem("free", counter.RulePart("x", limit.FixedWindow, "", []string{"ip"}))), "\xc0\x00\x02\x01"))
 	f.Add([]byte{0xff, 0xff, 0xff, 0xff, 0x0f})
 	f.Fuzz(func(t *testing.T, name []byte) {
-		if _, err := DescribeCounter(name); err != nil {
+		if _, err := describeCounter(name); err != nil {
 			return
 		}
 		var again []byte
 		for rest := name; len(rest) > 0; {
-			part, after, ok := cutPart(rest)
-			if !ok {
+			n, size := binary.Uvarint(rest)
+			if size <= 0 || n > uint64(len(rest)-size) {
 				t.Fatalf("%q has a part that cannot be read", name)
 			}
-			again, rest = appendPart(again, part), after
+			again, rest = counter.AppendPart(again, rest[size:][:n]), rest[size:][n:]
 		}
 		if string(again) != string(name) {
 			t.Fatalf("%q is written %q", name, again)

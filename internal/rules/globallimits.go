@@ -6,6 +6,7 @@ import (
 	"iter"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -22,9 +23,9 @@ type GlobalLimit struct {
 
 func newGlobalLimit(of EntityName, rule *algorithm.Rule) GlobalLimit {
 	text := make([]byte, 0, 128)
-	text = appendPart(text, string(of.Kind))
-	text = appendPart(text, of.Name)
-	text = appendPart(text, rule.Name)
+	text = counter.AppendPart(text, string(of.Kind))
+	text = counter.AppendPart(text, of.Name)
+	text = counter.AppendPart(text, rule.Name)
 	key := shortHash(text) >> 1
 	if of.Kind == ClientEntity {
 		key |= 1 << 63

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -53,10 +54,10 @@ func (x *index) add(edit *cowmap.Edit, name EntityName, e entity) {
 	if e.countsByAccount() {
 		x.countingByAccount++
 	}
-	for counter, r := range e.sharedRules {
+	for shared, r := range e.sharedRules {
 		x.sharedRules++
 		if r.Scope == limit.ScopeGlobal {
-			acquire(&x.global, edit, globalKey{sharedTier, counter.name, r.ID()}, r)
+			acquire(&x.global, edit, globalKey{counter.SharedTier, shared.Name, r.ID()}, r)
 		}
 	}
 	for r, denyMissing := range e.counting {
@@ -85,10 +86,10 @@ func (x *index) remove(edit *cowmap.Edit, name EntityName, e entity) {
 	if e.countsByAccount() {
 		x.countingByAccount--
 	}
-	for counter, r := range e.sharedRules {
+	for shared, r := range e.sharedRules {
 		x.sharedRules--
 		if r.Scope == limit.ScopeGlobal {
-			release(&x.global, edit, globalKey{sharedTier, counter.name, r.ID()})
+			release(&x.global, edit, globalKey{counter.SharedTier, shared.Name, r.ID()})
 		}
 	}
 	for r, denyMissing := range e.counting {

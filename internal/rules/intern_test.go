@@ -88,7 +88,7 @@ func TestSharedPlansKeepLimitsApart(t *testing.T) {
 				t.Fatalf("%v has the limits %s", of, ruleNames(won))
 			}
 			for k, w := range won {
-				d, err := DescribeCounter(w.Counter)
+				d, err := describeCounter(w.Counter)
 				if w.Rule.Limit != int64(10+i) || w.Rule.Name != "st"[k:k+1] || err != nil || d.Of != of || d.Rule != w.Rule.Name {
 					t.Errorf("%v has the limit %s %d of %+v, %v", of, w.Rule.Name, w.Rule.Limit, d, err)
 				}

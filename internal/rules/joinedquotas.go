@@ -13,7 +13,7 @@ import (
 // joinQuotas compiles the tiers again whose quotas have to join or leave a `counter`. Call it after tiers have changed.
 func (s *Set) joinQuotas() {
 	joinable := s.joinableQuotas()
-	joins := func(r *rule) bool { return r.isSharedQuota() && joinable[r.shared.quotaPrefix] }
+	joins := func(r *rule) bool { return r.isSharedQuota() && joinable[r.shared.QuotaStem] }
 	for _, name := range s.Tiers() {
 		tier := s.tiers[name]
 		if !slices.ContainsFunc(tier.rules, func(r *rule) bool { return r.isJoinedQuota() != joins(r) }) {
@@ -23,10 +23,10 @@ func (s *Set) joinQuotas() {
 	}
 }
 
-// joinableQuotas returns the quotaPrefix of each quota that has a `counter`. It leaves out a `counter` if one tier has
+// joinableQuotas returns the QuotaStem of each quota that has a `counter`. It leaves out a `counter` if one tier has
 // both it and a quota of that name, because those are two limits.
 func (s *Set) joinableQuotas() map[string]bool {
-	counters := map[string]string{} // by quotaPrefix
+	counters := map[string]string{} // by QuotaStem
 	ambiguous := map[string]bool{}
 	for _, tier := range s.tiers {
 		for _, r := range tier.rules {
@@ -34,15 +34,15 @@ func (s *Set) joinableQuotas() map[string]bool {
 			if counter == "" {
 				continue
 			}
-			counters[r.shared.quotaPrefix] = counter
+			counters[r.shared.QuotaStem] = counter
 			if slices.ContainsFunc(tier.rules, func(other *rule) bool { return other.isSharedQuota() && other.name == counter }) {
 				ambiguous[counter] = true
 			}
 		}
 	}
 	joinable := map[string]bool{}
-	for prefix, counter := range counters {
-		joinable[prefix] = !ambiguous[counter]
+	for stem, counter := range counters {
+		joinable[stem] = !ambiguous[counter]
 	}
 	return joinable
 }

@@ -2,9 +2,7 @@ package rules
 
 import (
 	"bytes"
-	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/base/preflight"
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -14,15 +12,8 @@ import (
 
 // underTier returns a tier's FormerCounters with legacy names.
 func (s *Set) underTier(list []FormerCounter, tier string) (legacy []FormerCounter) {
-	rename := func(prefix []byte) []byte {
-		renamed, differs := countername.AppendLegacy(nil, prefix, tier)
-		if !differs {
-			return prefix
-		}
-		return renamed
-	}
 	for _, f := range list {
-		f.From, f.To = rename(f.From), rename(s.unjoined(f.To, tier))
+		f.From, f.To = counter.Name(f.From).Legacy(tier), s.unjoined(f.To, tier).Legacy(tier)
 		if !bytes.Equal(f.From, f.To) {
 			legacy = append(legacy, f)
 		}
@@ -30,19 +21,19 @@ func (s *Set) underTier(list []FormerCounter, tier string) (legacy []FormerCount
 	return legacy
 }
 
-// unjoined returns the prefix that a tier's quota would have if it had not joined a `counter`. It returns any other
-// prefix as it is.
-func (s *Set) unjoined(prefix []byte, tierName string) []byte {
+// unjoined returns the stem that a tier's quota would have if it had not joined a `counter`. It returns any other
+// stem as it is.
+func (s *Set) unjoined(stem counter.Name, tierName string) counter.Name {
 	tier := s.tiers[tierName]
 	if !tier.exists() {
-		return prefix
+		return stem
 	}
 	for _, r := range tier.rules {
-		if r.isJoinedQuota() && r.shared.prefix == string(prefix) {
-			return []byte(r.shared.quotaPrefix)
+		if r.isJoinedQuota() && r.shared.Stem == string(stem) {
+			return []byte(r.shared.QuotaStem)
 		}
 	}
-	return prefix
+	return stem
 }
 
 // withSharedQuotas returns FormerCounters that lead to a quota's shared name instead of its legacy name.
@@ -59,45 +50,43 @@ func (s *Set) withSharedQuotas(list []FormerCounter) (current []FormerCounter) {
 
 // CurrentName returns the name that the rules make for a counter that may have a legacy name, and that was counted
 // under the given limit. It leaves the key as it is.
-func (s *Set) CurrentName(counter []byte, spec *limit.Spec) []byte {
-	shared := s.sharedQuotaName(counter)
+func (s *Set) CurrentName(name counter.Name, spec *limit.Spec) counter.Name {
+	shared := s.sharedQuotaName(name)
 	if shared != nil {
 		return shared
 	}
-	return countername.WithPeriod(counter, spec)
+	return name.WithPeriod(spec)
 }
 
 // IsOutdated reports whether a converted cluster counts under another name than this stored one.
-func (s *Set) IsOutdated(counter []byte) bool {
-	return countername.IsOutdated(counter) || s.sharedQuotaName(counter) != nil
+func (s *Set) IsOutdated(name counter.Name) bool {
+	return name.IsOutdated() || s.sharedQuotaName(name) != nil
 }
 
 // sharedQuotaName returns the name of a customer's quota for its legacy name. It returns nil for any other name, and for
 // a name that checks still charge as a [FormerCounter].
-func (s *Set) sharedQuotaName(counter []byte) []byte {
-	name, _ := preflight.CutCounter(counter)
-	tierName, rest, _ := cutPart(name)
-	tier := s.tiers[tierName]
-	if !tier.exists() || s.former.hasFormerName(name) {
+func (s *Set) sharedQuotaName(name counter.Name) counter.Name {
+	ordinary, _ := name.CutPreflight()
+	p := name.Cut()
+	tier := s.tiers[string(p.Tier)]
+	if !tier.exists() || s.former.hasFormerName(ordinary) {
 		return nil
 	}
 	for _, r := range tier.rules {
-		values, found := bytes.CutPrefix(rest, []byte(r.nameParts))
-		if !found || r.shared == nil {
+		if r.shared == nil || r.rulePart != string(p.RulePart()) {
 			continue
 		}
-		marker := counter[:len(counter)-len(name)]
-		if r.isSharedQuota() {
-			return slices.Concat(marker, []byte(r.shared.prefix), values)
+		if r.shared.IsQuota {
+			return name.WithStem(r.shared.Stem)
 		}
-		for _, f := range s.former.tiers[tierName] { // the rule may have got its `counter` during the upgrade
-			legacy, isQuota := countername.AppendLegacy(nil, f.From, tierName)
-			if isQuota && bytes.HasPrefix(name, legacy) {
-				return slices.Concat(marker, f.From, values)
+		for _, f := range s.former.tiers[tier.tierName()] { // the rule may have got its `counter` during the upgrade
+			legacy := counter.Name(f.From).Legacy(tier.tierName())
+			if !bytes.Equal(legacy, f.From) && bytes.HasPrefix(ordinary, legacy) {
+				return name.WithStem(string(f.From))
 			}
 		}
-		if r.shared.name == r.name && r.shared.quotaPrefix != "" { // a joined quota gets its `counter` without a former name
-			return slices.Concat(marker, []byte(r.shared.prefix), values)
+		if r.shared.Name == r.name && r.shared.QuotaStem != "" { // a joined quota gets its `counter` without a former name
+			return name.WithStem(r.shared.Stem)
 		}
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -54,8 +55,8 @@ func (s *Set) hasOneLimitPerKey() bool {
 
 // matchDefault makes the default tier's only rule the only winner.
 func (s *Set) matchDefault(key string, m *Matches) {
-	m.counterNames = append(m.counterNames[:0], s.defaultTier.counterPrefixes[0]...)
-	m.counterNames = appendPart(m.counterNames, key)
+	m.counterNames = append(m.counterNames[:0], s.defaultTier.stems[0]...)
+	m.counterNames = counter.AppendPart(m.counterNames, key)
 	m.Winners = append(m.Winners[:0], Winner{})
 	m.Winners[0].Rule = &s.defaultTier.limits[0]
 	m.Winners[0].Counter = slices.Clip(m.counterNames)

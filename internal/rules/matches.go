@@ -1,7 +1,10 @@
 package rules
 
 import (
+	"slices"
+
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -14,7 +17,7 @@ type Winner struct {
 	// so the request must be denied.
 	Missing string
 	// Counter is the counter's name. It is nil if a property is missing.
-	Counter []byte
+	Counter counter.Name
 	// Hashed reports whether an earlier Winner is the same limit under another name of the same
 	// client.
 	Hashed bool
@@ -26,6 +29,15 @@ type Winner struct {
 
 	ofAccount bool
 	byAddress *addressLimit // the address's own limit beside the rule; nil: none
+}
+
+// Block returns the counter that records whether the winner's rule has blocked the client. It returns
+// false if the rule has no block_for, or if the winner has no counter.
+func (w *Winner) Block() (Winner, bool) {
+	if w.Rule.Block() == nil || w.Counter == nil {
+		return Winner{}, false
+	}
+	return Winner{Rule: w.Rule.Block(), Counter: w.Counter.Block()}, true
 }
 
 // Matches holds the limits that apply to a request. The zero value is ready to use. Reuse a Matches to
@@ -83,5 +95,17 @@ func (m *Matches) Forget() {
 	}
 	if m.withEntry != nil {
 		m.withEntry.Forget()
+	}
+}
+
+// Spell gives the winners of a request with this key the names that the cluster stores.
+func (m *Matches) Spell(key string, spelling counter.Spelling) {
+	for i := range m.Winners {
+		w := &m.Winners[i]
+		names, hasKey := w.Counter.AppendForKey(m.counterNames, key, spelling, m.hashed)
+		if hasKey {
+			w.Counter = slices.Clip(names[len(m.counterNames):])
+			m.counterNames = names
+		}
 	}
 }

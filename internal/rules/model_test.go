@@ -279,7 +279,7 @@ func matchedNames(t failer, key string, winners []Winner) (names []string) {
 			of = "client/" + key
 		}
 		if w.Missing == "" {
-			d, err := DescribeCounter(w.Counter)
+			d, err := describeCounter(w.Counter)
 			isQuota := w.Rule.Tier != "" && lengthOf(w.Rule.Spec) >= quotaWindow
 			if err != nil || d.Of.String() != of && !(d.Shared && isQuota) || d.Rule != w.Rule.Name {
 				t.Fatalf("the counter of %s/%s is %+v, %v", of, w.Rule.Name, d, err)

@@ -7,8 +7,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/address"
-	"github.com/ringlimit/ringlimit/internal/base/preflight"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -129,12 +130,21 @@ func (w *Winner) preflightCounting(anonymous bool) preflightCounting {
 	if w.Rule.Quiet { // a per-IP backstop
 		return countingOfSpec(w.Rule.Spec, []schema.Property{addressProperty}, false, anonymous)
 	}
-	of, by := w.countsBy()
-	counting := countingOfSpec(w.Rule.Spec, by, of.Kind == ClientEntity, anonymous)
+	name := w.Counter.Cut()
+	counting := countingOfSpec(w.Rule.Spec, propertiesOf(&name), name.IsOwn, anonymous)
 	if counting == countedSeparately && (w.Hashed || w.Former) {
 		return notCounted // one name is enough to bound preflights
 	}
 	return counting
+}
+
+// propertiesOf returns what a rule's counter counts by.
+func propertiesOf(name *counter.Parts) (by []schema.Property) {
+	for label := range name.Labels {
+		p, _ := schema.ParseProperty(string(label)) // no problem: the rule was compiled
+		by = append(by, p)
+	}
+	return by
 }
 
 // keepForPreflight replaces the winners of an ordinary request with those of a preflight.
@@ -147,9 +157,9 @@ func (m *Matches) keepForPreflight(anonymous bool) {
 		}
 		if counting == countedSeparately {
 			start := len(m.counterNames)
-			m.counterNames = preflight.AppendCounter(m.counterNames, w.Counter)
+			m.counterNames = w.Counter.AppendPreflight(m.counterNames)
 			w.Counter = slices.Clip(m.counterNames[start:])
-			w.Rule = preflight.Rule(w.Rule)
+			w.Rule = PreflightRule(w.Rule)
 		}
 		kept = append(kept, w)
 	}
@@ -160,8 +170,8 @@ func (m *Matches) keepForPreflight(anonymous bool) {
 func (m *Matches) addPreflightBackstop(addressKey string) {
 	backstop := preflightBackstop()
 	start := len(m.counterNames)
-	m.counterNames = append(m.counterNames, backstop.tier.counterPrefixes[0]...)
-	m.counterNames = appendPart(m.counterNames, addressKey)
+	m.counterNames = append(m.counterNames, backstop.tier.stems[0]...)
+	m.counterNames = counter.AppendPart(m.counterNames, addressKey)
 	m.Winners = append(m.Winners, Winner{Rule: backstop.Rule(), Counter: slices.Clip(m.counterNames[start:])})
 }
 
@@ -185,4 +195,16 @@ func (p preflightCounting) explain(c *Consideration) {
 		c.Outcome += "; CORS preflights have a separate counter"
 	case countedAsUsual:
 	}
+}
+
+// PreflightRule returns the rule for the preflights of r. Each region counts preflights on its own, because other regions
+// could not find the rule by the counter's name.
+func PreflightRule(r *algorithm.Rule) *algorithm.Rule {
+	if r.Scope != limit.ScopeGlobal {
+		return r
+	}
+	spec := r.Spec
+	spec.Scope = limit.ScopeRegion
+	regional, _ := r.WithSpec(spec) // cannot fail: a region accepts every global rule
+	return regional
 }

@@ -29,7 +29,7 @@ clients:
 		if c, ok := rules.ParseCounter(w.Counter); ok {
 			t.Errorf("%q parses as %+v", w.Counter, c)
 		}
-		if name, err := rules.DescribeCounter(w.Counter); err == nil {
+		if name, ok := w.Counter.Parse(); ok {
 			t.Errorf("%q is described as %+v", w.Counter, name)
 		}
 		if w.Rule.Scope != limit.ScopeRegion || w.Rule.Limit != 3 {

@@ -63,7 +63,8 @@ func TestLawALegacyNameLeadsToTheCurrentName(t *testing.T) {
 	for _, variant := range quotaVariants {
 		s := changed(t, new(Set), map[EntityName][]byte{tierName("free"): quotaBody(10, variant.fields)})
 		w := matchAll(t, s, quotaRequest("free"))[0]
-		legacy, differs := countername.AppendLegacy(nil, w.Counter, "free")
+		legacy := w.Counter.Legacy("free")
+		differs := !bytes.Equal(legacy, w.Counter)
 		if differs != variant.customers {
 			t.Errorf("%s: the legacy name of %q is %q", variant.fields, w.Counter, legacy)
 		}
@@ -82,7 +83,7 @@ func TestLawAChangedWindowChargesEachNameOnce(t *testing.T) {
 				if err := s.Match(&req, &m); err != nil {
 					t.Fatal(err)
 				}
-				m.Spell(req.Key, countername.Readable)
+				m.Spell(req.Key, counter.Readable)
 				charges := map[string]int{}
 				for _, w := range m.Winners {
 					charges[string(w.Counter)]++

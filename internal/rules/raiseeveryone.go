@@ -24,18 +24,17 @@ func backstopRaise(r Raise) *raise {
 
 // raiseForEveryone returns the rule of a counter with the raise for everyone, if the counter has one that has not ended.
 // apply applies the raise. The Set must have raises.
-func (s *Set) raiseForEveryone(counter []byte, rule *algorithm.Rule, apply func(*raise, *algorithm.Rule) *algorithm.Rule) *algorithm.Rule {
-	tier, rest := countername.CutPart(counter)
-	name, _ := countername.CutPart(rest)
-	if string(tier) != callerCounters {
+func (s *Set) raiseForEveryone(name counter.Name, rule *algorithm.Rule, apply func(*raise, *algorithm.Rule) *algorithm.Rule) *algorithm.Rule {
+	p := name.Cut()
+	if !p.InCode() {
 		return rule
 	}
-	found := s.raises.forEveryone.Get(string(name))
+	found := s.raises.forEveryone.Get(string(p.Rule))
 	if len(found) == 0 || found[0].Expired(s.endings.passed) {
 		return rule
 	}
 	r := found[0]
-	if isBackstop := headOf(counter).subjects == 0; isBackstop {
+	if isBackstop := subjectsOf(&p) == 0; isBackstop {
 		return apply(r.backstop, rule)
 	}
 	return apply(r, rule)

@@ -8,7 +8,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/counter"
-	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -24,37 +23,24 @@ const (
 	ofIP
 )
 
-// counterHead is what a raise needs to know from the name of a counter.
-type counterHead struct {
-	rule     []byte // the name of the rule, or of its `counter`
-	subjects subjects
-}
-
-// headOf reads the name of a counter without allocating.
-func headOf(counter []byte) (head counterHead) {
-	tier, rest := countername.CutPart(counter)
-	if len(tier) == 0 { // a client's own rule
-		var client []byte
-		if client, rest = countername.CutPart(rest); len(client) == 0 {
-			return head
-		}
-		head.subjects = ofClient
+// subjectsOf returns the kinds of customers that the name of a counter has.
+func subjectsOf(name *counter.Parts) (has subjects) {
+	if len(name.Owner) > 0 {
+		has = ofClient
 	}
-	head.rule, rest = countername.CutPart(rest)
-	_, rest = countername.CutPart(rest) // the algorithm
-	for label, rest := countername.CutPart(rest); len(label) > 0; label, rest = countername.CutPart(rest) {
+	for label := range name.Labels {
 		switch string(label) {
-		case "client":
-			head.subjects |= ofClient
-		case "account":
-			head.subjects |= ofAccount
-		case "ip":
-			head.subjects |= ofIP
-		case addressProperty.Label: // a backstop is shared by all keys of an address
-			return counterHead{}
+		case counter.ByClient:
+			has |= ofClient
+		case counter.ByAccount:
+			has |= ofAccount
+		case counter.ByIP:
+			has |= ofIP
+		case counter.ByBackstop: // it is shared by all keys of an address
+			return 0
 		}
 	}
-	return head
+	return has
 }
 
 // customerRaises has the raises of the customers of one request or counter.
@@ -132,12 +118,13 @@ func (s *Set) applyRaises(q *search, hashed []byte) {
 }
 
 // raise returns the rule with all raises that apply to the counter and have not ended. apply applies one of them.
-func (s *Set) raise(found *customerRaises, counter []byte, rule *algorithm.Rule, apply func(*raise, *algorithm.Rule) *algorithm.Rule) *algorithm.Rule {
-	head := headOf(counter)
+func (s *Set) raise(found *customerRaises, name counter.Name, rule *algorithm.Rule, apply func(*raise, *algorithm.Rule) *algorithm.Rule) *algorithm.Rule {
+	p := name.Cut()
+	has := subjectsOf(&p)
 	applyAll := func(list []*raise, subject subjects) {
 		for _, r := range list {
-			isNamed := r.Rule == rule.Name || r.Rule == string(head.rule)
-			if isNamed && head.subjects&subject != 0 && !r.Expired(s.endings.passed) {
+			isNamed := r.Rule == rule.Name || r.Rule == string(p.Rule)
+			if isNamed && has&subject != 0 && !r.Expired(s.endings.passed) {
 				rule = apply(r, rule)
 			}
 		}
@@ -152,38 +139,35 @@ func (s *Set) raise(found *customerRaises, counter []byte, rule *algorithm.Rule,
 }
 
 // raisesOfCounter finds the raises of the customers that a counter's name has. keysByHash may be nil.
-func (s *Set) raisesOfCounter(counter []byte, keysByHash map[string]string) customerRaises {
-	client := clientOfCounter(counter)
-	if of, _, _ := cutEntity(counter); of.Kind == ClientEntity {
-		client = of.Name
+func (s *Set) raisesOfCounter(name counter.Name, keysByHash map[string]string) customerRaises {
+	p := name.Cut()
+	v := p.Values()
+	ip, _ := netip.ParseAddr(v.Others[counter.ByIP])
+	if key, known := keysByHash[v.Client]; known {
+		return s.raisesFor(key, []byte(v.Client), v.Account, ip, new(Matches))
 	}
-	ip, _ := netip.AddrFromSlice([]byte(valueInCounter(counter, schema.ByIP)))
-	account := valueInCounter(counter, schema.ByAccount)
-	if key, known := keysByHash[client]; known {
-		return s.raisesFor(key, []byte(client), account, ip, new(Matches))
-	}
-	return s.raisesFor(client, nil, account, ip, new(Matches))
+	return s.raisesFor(v.Client, nil, v.Account, ip, new(Matches))
 }
 
 // RaisedRule returns a rule with the raises that apply to a counter. It returns the rule itself if no
 // raise is higher.
-func (s *Set) RaisedRule(counter []byte, rule *algorithm.Rule) *algorithm.Rule {
+func (s *Set) RaisedRule(name counter.Name, rule *algorithm.Rule) *algorithm.Rule {
 	if s.raises == nil {
 		return rule
 	}
-	found := s.raisesOfCounter(counter, nil)
-	rule = s.raise(&found, counter, rule, (*raise).compile) // the rule may be a copy, which must not fill the cache
-	return s.raiseForEveryone(counter, rule, (*raise).compile)
+	found := s.raisesOfCounter(name, nil)
+	rule = s.raise(&found, name, rule, (*raise).compile) // the rule may be a copy, which must not fill the cache
+	return s.raiseForEveryone(name, rule, (*raise).compile)
 }
 
 // raisedVersion is RaisedRule for a rule of the Set, or a customer's version of one. It returns the same pointer as
 // Match does.
-func (s *Set) raisedVersion(counter []byte, rule *algorithm.Rule, keysByHash map[string]string) *algorithm.Rule {
+func (s *Set) raisedVersion(name counter.Name, rule *algorithm.Rule, keysByHash map[string]string) *algorithm.Rule {
 	if s.raises == nil {
 		return rule
 	}
-	found := s.raisesOfCounter(counter, keysByHash)
-	return s.raise(&found, counter, rule, (*raise).versionOf)
+	found := s.raisesOfCounter(name, keysByHash)
+	return s.raise(&found, name, rule, (*raise).versionOf)
 }
 
 // RaisedDescriptorRule returns the rule of an Envoy descriptor with the raises of one of its values. It returns the
@@ -217,20 +201,19 @@ func (s *Set) RaisesOf(req *limit.Request) (all []Raise) {
 
 // RaiseOfCounter returns a Raise with the customer and the rule by which a counter's limit can be raised. It returns
 // false if the counter belongs to no single key, account or address.
-func RaiseOfCounter(counter []byte) (Raise, bool) {
-	head := headOf(counter)
-	r := Raise{Rule: string(head.rule)}
-	switch of, _, _ := cutEntity(counter); {
-	case head.subjects == 0:
+func RaiseOfCounter(name counter.Name) (Raise, bool) {
+	p := name.Cut()
+	v := p.Values()
+	r := Raise{Rule: string(p.Rule)}
+	switch has := subjectsOf(&p); {
+	case has == 0:
 		return Raise{}, false
-	case of.Kind == ClientEntity:
-		r.Client = of.Name
-	case head.subjects&ofClient != 0:
-		r.Client = clientOfCounter(counter)
-	case head.subjects&ofAccount != 0:
-		r.Account = valueInCounter(counter, schema.ByAccount)
+	case has&ofClient != 0:
+		r.Client = v.Client
+	case has&ofAccount != 0:
+		r.Account = v.Account
 	default:
-		r.IP, _ = addrText(valueInCounter(counter, schema.ByIP))
+		r.IP = v.Others[counter.ByIP]
 	}
 	return r, true
 }

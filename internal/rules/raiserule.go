@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
@@ -165,10 +166,7 @@ func (s *Set) planOf(r *raise) (customer entity, tier string) {
 
 // appliesTo reports whether the counters of a rule can have the raise's customer in their names.
 func (r *raise) appliesTo(e entity, rule *rule) bool {
-	prefix := e.prefixOf(int(rule.index))
-	if e.client && rule.shared == nil {
-		prefix = string(appendPart([]byte{0}, "any client")) + rule.nameParts
-	}
-	counted := headOf([]byte(prefix)).subjects
+	name := counter.Name(counter.AppendStem(nil, e.stemOf(rule), "any client")).Cut()
+	counted := subjectsOf(&name)
 	return counted&r.subject != 0 || r.subject == ofIP && counted&ofClient != 0
 }

@@ -235,7 +235,7 @@ func limitsOf(t failer, s *Set, path string) map[string]string {
 		if _, twice := limits[w.Rule.Name]; twice {
 			t.Fatalf("%s meets %s twice", path, w.Rule.Name)
 		}
-		counter, err := DescribeCounter(w.Counter)
+		counter, err := describeCounter(w.Counter)
 		if err != nil {
 			t.Fatalf("%v", err)
 		}

@@ -63,12 +63,12 @@ func withHistory(list, history []FormerCounter, now time.Time) []FormerCounter {
 
 // Renames says which names of counters have been charged together, and when.
 type Renames struct {
-	byPrefix map[string][]FormerCounter // each is under its From and under its To
+	byStem map[string][]FormerCounter // each is under its From and under its To
 }
 
 // Renames returns the Set's FormerCounters, including those that have ended.
 func (s *Set) Renames() *Renames {
-	r := &Renames{byPrefix: map[string][]FormerCounter{}}
+	r := &Renames{byStem: map[string][]FormerCounter{}}
 	for name, list := range s.former.history.All() {
 		if name.Kind != TierEntity {
 			r.add(list)
@@ -91,11 +91,11 @@ func (r *Renames) add(list []FormerCounter) {
 }
 
 // addUnder joins equal renames whose times overlap, because the entries of many clients may have had the same edit.
-func (r *Renames) addUnder(prefix string, f FormerCounter) {
-	list := r.byPrefix[prefix]
+func (r *Renames) addUnder(stem string, f FormerCounter) {
+	list := r.byStem[stem]
 	i := slices.IndexFunc(list, func(other FormerCounter) bool { return f.hasNamesOf(other) && f.overlaps(other.Since, other.Until) })
 	if i < 0 {
-		r.byPrefix[prefix] = append(list, f)
+		r.byStem[stem] = append(list, f)
 		return
 	}
 	if f.Since.Before(list[i].Since) {
@@ -108,11 +108,11 @@ func (r *Renames) addUnder(prefix string, f FormerCounter) {
 
 // Kinship says how the name of a counter was related to other names in one period.
 type Kinship struct {
-	// Prefix is the name without its client and its values.
-	Prefix string
-	// Family is the same for all prefixes that renames connect.
+	// Stem is the name without its client and its values.
+	Stem string
+	// Family is the same for all stems that renames connect.
 	Family string
-	// IsRenamed reports that the family has other prefixes.
+	// IsRenamed reports that the family has other stems.
 	IsRenamed bool
 	// IsFormer reports that the counter was charged along with a name that has replaced it.
 	IsFormer bool
@@ -122,74 +122,61 @@ type Kinship struct {
 }
 
 // Kinship returns the Kinship of a counter in the period between two times.
-func (r *Renames) Kinship(counter []byte, start, end time.Time) Kinship {
-	prefix, _, _ := cutRenamed(counter)
-	isFormer := func(prefix []byte) bool {
-		return slices.ContainsFunc(r.byPrefix[string(prefix)], func(f FormerCounter) bool {
-			return bytes.Equal(f.From, prefix) && f.overlaps(start, end)
+func (r *Renames) Kinship(name counter.Name, start, end time.Time) Kinship {
+	stem, _, _ := name.Split()
+	isFormer := func(stem []byte) bool {
+		return slices.ContainsFunc(r.byStem[string(stem)], func(f FormerCounter) bool {
+			return bytes.Equal(f.From, stem) && f.overlaps(start, end)
 		})
 	}
-	family := r.connected(prefix, func(f FormerCounter) bool { return f.overlaps(start, end) })
-	line := r.connected(prefix, func(f FormerCounter) bool { return f.overlaps(start, end) && isFormer(f.To) })
-	return Kinship{Prefix: prefix, Family: slices.Min(family), IsRenamed: len(family) > 1, IsFormer: isFormer([]byte(prefix)), Line: slices.Min(line)}
+	family := r.connected(stem, func(f FormerCounter) bool { return f.overlaps(start, end) })
+	line := r.connected(stem, func(f FormerCounter) bool { return f.overlaps(start, end) && isFormer(f.To) })
+	return Kinship{Stem: stem, Family: slices.Min(family), IsRenamed: len(family) > 1, IsFormer: isFormer([]byte(stem)), Line: slices.Min(line)}
 }
 
-// connected returns a prefix and all others that the selected renames connect with it, in either direction.
-func (r *Renames) connected(prefix string, selects func(FormerCounter) bool) []string {
-	prefixes := []string{prefix}
-	for i := 0; i < len(prefixes); i++ {
-		for _, f := range r.byPrefix[prefixes[i]] {
+// connected returns a stem and all others that the selected renames connect with it, in either direction.
+func (r *Renames) connected(stem string, selects func(FormerCounter) bool) []string {
+	stems := []string{stem}
+	for i := 0; i < len(stems); i++ {
+		for _, f := range r.byStem[stems[i]] {
 			if selects(f) {
-				prefixes = appendPrefix(appendPrefix(prefixes, f.From), f.To)
+				stems = appendStem(appendStem(stems, f.From), f.To)
 			}
 		}
 	}
-	return prefixes
+	return stems
 }
 
 // RuleOfName returns the rule that a counter is named after, or "" if it is named after a `counter`.
-func RuleOfName(counter []byte) string {
-	parts, ok := cutCounter(counter)
-	if !ok || isSharedPrefix(counter) && !countername.IsQuota(counter) {
+func RuleOfName(name counter.Name) string {
+	p, _ := name.Main().Parse()
+	if p.IsShared() && !p.IsQuota() {
 		return ""
 	}
-	return parts.rule
+	return string(p.Rule)
 }
 
 // LaterNames returns the names that have replaced a counter's name since the given time, and those that have replaced
 // them in turn. The direct successors come first.
-func (r *Renames) LaterNames(counter []byte, since time.Time) (names [][]byte) {
-	prefix, client, values := cutRenamed(counter)
-	prefixes := []string{prefix}
-	for i := 0; i < len(prefixes); i++ {
-		for _, f := range r.byPrefix[prefixes[i]] {
-			if string(f.From) == prefixes[i] && since.Before(f.Until.Add(spreadTime)) {
-				prefixes = appendPrefix(prefixes, f.To)
+func (r *Renames) LaterNames(name counter.Name, since time.Time) (names [][]byte) {
+	stem, client, values := name.Split()
+	stems := []string{stem}
+	for i := 0; i < len(stems); i++ {
+		for _, f := range r.byStem[stems[i]] {
+			if string(f.From) == stems[i] && since.Before(f.Until.Add(spreadTime)) {
+				stems = appendStem(stems, f.To)
 			}
 		}
 	}
-	for _, later := range prefixes[1:] {
-		names = append(names, slices.Concat(prefixFor(client, []byte(later)), values))
+	for _, later := range stems[1:] {
+		names = append(names, append(counter.AppendStem(nil, later, client), values...))
 	}
 	return names
 }
 
-// cutRenamed splits the name of a counter. The prefix is as a FormerCounter has it.
-func cutRenamed(counter []byte) (prefix, client string, values []byte) {
-	parts, ok := cutCounter(counter)
-	if !ok {
-		return string(counter), "", nil
+func appendStem(stems []string, stem []byte) []string {
+	if slices.Contains(stems, string(stem)) {
+		return stems
 	}
-	values = counter[len(parts.prefix):]
-	if parts.of.Kind == ClientEntity {
-		return ownPrefix + string(parts.nameParts), parts.of.Name, values
-	}
-	return string(parts.prefix), clientOfCounter(counter), values
-}
-
-func appendPrefix(prefixes []string, prefix []byte) []string {
-	if slices.Contains(prefixes, string(prefix)) {
-		return prefixes
-	}
-	return append(prefixes, string(prefix))
+	return append(stems, string(stem))
 }

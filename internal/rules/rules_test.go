@@ -2,9 +2,11 @@ package rules
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -99,4 +101,26 @@ func ruleNames(winners []Winner) string {
 		names = append(names, ruleName(w))
 	}
 	return strings.Join(names, " ")
+}
+
+// described is the name of a counter, in the terms of the rules.
+type described struct {
+	Of                EntityName // zero if the counter is shared
+	Rule, Account     string
+	Values            []string
+	ByAddress, Shared bool
+}
+
+func describeCounter(name counter.Name) (described, error) {
+	p, ok := name.Parse()
+	if !ok {
+		return described{}, errors.New("not the name of a counter")
+	}
+	d := described{Rule: string(p.Rule), Account: p.Value(counter.ByAccount), Values: p.List(), ByAddress: p.Has(counter.ByBackstop), Shared: p.IsShared()}
+	if p.IsOwn {
+		d.Of = clientName(string(p.Owner))
+	} else if !d.Shared {
+		d.Of = tierName(string(p.Tier))
+	}
+	return d, nil
 }

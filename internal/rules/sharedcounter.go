@@ -10,69 +10,52 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
-// A rule with `counter: NAME` has sharedTier in place of its tier or client in the names of its
-// counters, and NAME in place of its own name. A customer's quota in a tier is shared under its own name, so that its
-// usage survives a change of plan.
-const sharedTier = countername.SharedTier
-
-// sharedCounter is a counter that rules of several tiers or clients can charge.
-type sharedCounter struct {
-	name     string
-	prefix   string // start of the counters' names, up to the values
-	isQuota  bool   // the rule has no `counter`
-	isJoined bool   // but it uses that of another tier; see joinedquotas.go
-
-	// quotaPrefix is the prefix of a customer's quota that has this name, and has joined no `counter`. It is empty if
-	// the rule is no customer's quota.
-	quotaPrefix string
-}
-
 // sharedCounterOf returns nil for a rule whose counters are its own.
-func sharedCounterOf(d *schema.Rule, of EntityName) *sharedCounter {
+func sharedCounterOf(d *schema.Rule, of EntityName) *counter.Shared {
 	isQuota := isCustomersQuota(d, of)
 	if d.Counter == "" && !isQuota {
 		return nil
 	}
-	shared := sharedCounter{name: cmp.Or(d.Counter, d.Name), isQuota: d.Counter == "", isJoined: d.JoinsCounter}
-	prefixWith := func(suffix string) string {
-		return string(appendNameParts(appendPart(nil, sharedTier), shared.name, d.Spec.Algorithm, suffix, d.By))
+	shared := counter.Shared{Name: cmp.Or(d.Counter, d.Name), IsQuota: d.Counter == "", IsJoined: d.JoinsCounter}
+	stemWith := func(suffix string) string {
+		return counter.Stem(counter.SharedTier, rulePartOf(shared.Name, d.Spec.Algorithm, suffix, d.By))
 	}
 	if isQuota {
-		shared.quotaPrefix = prefixWith(countername.QuotaSuffix(&d.Spec, d.Always, d.RoutePattern))
+		shared.QuotaStem = stemWith(counter.QuotaSuffix(&d.Spec, d.Always, d.RoutePattern))
 	}
-	shared.prefix = shared.quotaPrefix
+	shared.Stem = shared.QuotaStem
 	if d.Counter != "" || d.JoinsCounter {
-		shared.prefix = prefixWith("")
+		shared.Stem = stemWith("")
 	}
 	return &shared
 }
 
 // isCustomersQuota reports whether a rule is an enforced quota of a tier, with counters for each client or account.
 func isCustomersQuota(d *schema.Rule, of EntityName) bool {
-	if of.Kind != TierEntity || of.Name == callerCounters || d.Shadow || d.Unlimited || lengthOf(d.Spec) < quotaWindow {
+	if of.Kind != TierEntity || of.Name == counter.CallerTier || d.Shadow || d.Unlimited || lengthOf(d.Spec) < quotaWindow {
 		return false
 	}
 	return slices.ContainsFunc(d.By, isClient) || schema.IsAccountRule(d.By)
 }
 
-func (r *rule) isSharedQuota() bool { return r.shared != nil && r.shared.isQuota }
+func (r *rule) isSharedQuota() bool { return r.shared != nil && r.shared.IsQuota }
 
-func (r *rule) isJoinedQuota() bool { return r.shared != nil && r.shared.isJoined }
+func (r *rule) isJoinedQuota() bool { return r.shared != nil && r.shared.IsJoined }
 
 // counterName returns the rule's `counter`, or "".
 func (r *rule) counterName() string {
-	if r.shared == nil || r.shared.isQuota {
+	if r.shared == nil || r.shared.IsQuota {
 		return ""
 	}
-	return r.shared.name
+	return r.shared.Name
 }
 
-// sharedPrefix returns how the names of the rule's counters begin if they are shared, or "".
-func (r *rule) sharedPrefix() string {
+// sharedStem returns the stem of the rule's counters if they are shared, or "".
+func (r *rule) sharedStem() string {
 	if r.shared == nil {
 		return ""
 	}
-	return r.shared.prefix
+	return r.shared.Stem
 }
 
 // partnerOf returns another rule of the entity that has the same `counter` as r, or nil.
@@ -81,7 +64,7 @@ func (e entity) partnerOf(r *rule) *rule {
 		return nil
 	}
 	for _, other := range e.rules {
-		if other != r && other.counterName() == r.shared.name {
+		if other != r && other.counterName() == r.shared.Name {
 			return other
 		}
 	}
@@ -123,7 +106,7 @@ func indexOfCounter(winners []Winner, counter []byte) int {
 }
 
 // sharedRules yields the entity's rules whose counters are shared.
-func (e entity) sharedRules(yield func(*sharedCounter, *algorithm.Rule) bool) {
+func (e entity) sharedRules(yield func(*counter.Shared, *algorithm.Rule) bool) {
 	for i, r := range e.rules {
 		if r.shared != nil && !yield(r.shared, &e.limits[i]) {
 			return

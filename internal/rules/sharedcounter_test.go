@@ -37,7 +37,7 @@ func expectCounters(t *testing.T, s *Set, req limit.Request, want string) {
 	t.Helper()
 	var names []string
 	for _, w := range matchAll(t, s, req) {
-		c, err := DescribeCounter(w.Counter)
+		c, err := describeCounter(w.Counter)
 		if err != nil || c.Shared != (c.Of == EntityName{}) {
 			t.Fatalf("%q is %+v, %v", w.Counter, c, err)
 		}

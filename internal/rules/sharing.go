@@ -1,10 +1,9 @@
 package rules
 
 import (
-	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/internal/counter"
 )
 
 // Sharing says which clients use a counter together.
@@ -21,17 +20,17 @@ const (
 )
 
 // Sharing returns which clients use the Winner's counter together.
-func (w *Winner) Sharing() Sharing {
-	of, by := w.countsBy()
-	if by == nil || of.Kind == ClientEntity {
+func (w *Winner) Sharing() (sharing Sharing) {
+	name := w.Counter.Cut()
+	if name.IsOwn {
 		return NotShared
 	}
-	sharing := SharedByRoute
-	for _, p := range by {
-		switch p.Kind {
-		case schema.ByEveryone:
+	for label := range name.Labels {
+		switch string(label) {
+		case counter.ByEveryone:
 			sharing = SharedByEveryone
-		case schema.ByRoute:
+		case counter.ByRoute:
+			sharing = max(sharing, SharedByRoute)
 		default:
 			return NotShared
 		}
@@ -42,21 +41,8 @@ func (w *Winner) Sharing() Sharing {
 // IsPersonal reports whether the Winner's counter belongs to one client or one IP address, and not to a
 // group such as an organization.
 func (w *Winner) IsPersonal() bool {
-	of, by := w.countsBy()
-	return of.Kind == ClientEntity || slices.ContainsFunc(by, func(p schema.Property) bool { return p.Kind == schema.ByClient || p.Kind == schema.ByIP })
-}
-
-// countsBy returns the tier or client of the Winner's counter, and its properties. There are none if the name
-// cannot be parsed.
-func (w *Winner) countsBy() (EntityName, []schema.Property) {
-	of, rest, _ := cutEntity(w.Counter)
-	_, rest, _ = cutPart(rest) // the rule
-	_, rest, _ = cutPart(rest) // the algorithm
-	by, _, ok := cutLabels(rest)
-	if !ok {
-		return of, nil
-	}
-	return of, by
+	name := w.Counter.Cut()
+	return !name.Preflight && (name.IsOwn || name.Has(counter.ByClient) || name.Has(counter.ByIP) || name.Has(counter.ByBackstop))
 }
 
 // WrittenName returns the name that the Winner's rule has in the rule file. For a per-IP backstop, it

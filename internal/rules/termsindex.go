@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/rules/timeline"
 	"github.com/ringlimit/ringlimit/limit"
@@ -40,7 +41,7 @@ func termsOf(client EntityName, e entity) iter.Seq[term] {
 			label = "account terms"
 		}
 		newTerm := func(rule string, value []byte, until time.Time) term {
-			text := appendPart(appendPart(appendPart(nil, label), client.Name), rule)
+			text := counter.AppendPart(counter.AppendPart(counter.AppendPart(nil, label), client.Name), rule)
 			key := shortHash(text)>>1 | 1<<63
 			hashes := GlobalLimit{Of: client, Key: key, Digest: shortHash(append(text, value...))}
 			return term{termKind{e.tierName(), rule, e.terms.ofAccount}, until, hashes}

@@ -52,7 +52,7 @@ func (s *Set) editTier(name EntityName, body []byte) (entity, bool) {
 		return entity{}, false
 	}
 	tier.limits = slices.Clone(tier.limits)
-	tier.origin = &origin{template: slices.Clone(body), counterPrefixes: tier.counterPrefixes, byAddress: slices.Clone(tier.byAddress)}
+	tier.origin = &origin{template: slices.Clone(body), stems: tier.stems, byAddress: slices.Clone(tier.byAddress)}
 	for _, edit := range edits {
 		alone, ok := s.compileEdit(name, edit)
 		if !ok {

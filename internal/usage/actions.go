@@ -3,6 +3,7 @@ package usage
 import (
 	"cmp"
 
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -65,6 +66,6 @@ func raiseOf(r *row) *status.RaiseTarget {
 	if !ok {
 		return nil
 	}
-	counted := values{key: raise.Client, account: raise.Account, others: map[string]string{byIP: raise.IP}}
-	return &status.RaiseTarget{Subject: counted.subject(), Rule: raise.Rule}
+	counted := counter.Values{Client: raise.Client, Account: raise.Account, Others: map[string]string{counter.ByIP: raise.IP}}
+	return &status.RaiseTarget{Subject: subjectOfValues(counted), Rule: raise.Rule}
 }

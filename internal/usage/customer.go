@@ -9,6 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -158,7 +159,7 @@ func (v *View) requestOf(set *rules.Set, subject status.Subject, req limit.Reque
 	}
 	v.reader(set).DefaultIP(&req)
 	if v.isHash(req.Key) { // the client's entry may have the plain key
-		named := set.CounterReader().Request(&rules.Counted{Client: req.Key})
+		named := set.CounterReader().Request(&rules.Counted{Values: counter.Values{Client: req.Key}})
 		req.Key = named.Key
 		req.Secret = named.Secret
 	}
@@ -235,7 +236,7 @@ func ownDenials(set *rules.Set, found *status.Lookup, denied []status.Client) []
 		case c.Subject.Kind == status.AccountSubject:
 			return c.Subject.Name != found.Account
 		case c.Subject.Kind == status.KeySubject && isAccount:
-			req := reader.Request(&rules.Counted{Client: c.Subject.Name})
+			req := reader.Request(&rules.Counted{Values: counter.Values{Client: c.Subject.Name}})
 			return set.AccountOf(&req) != found.Account
 		case c.Subject.Name != "":
 			return isAccount || !slices.Contains(found.ListedAs, c.Subject.Name)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
@@ -61,7 +62,7 @@ func (v *View) nextRequest(set *rules.Set, client *clientState) (f forecast) {
 		denied := slices.ContainsFunc(client.rows, func(r row) bool { return r.isInCode() && r.denies() })
 		for _, w := range m.Winners {
 			denied = denied || slices.ContainsFunc(client.rows, func(r row) bool { return r.isOf(&w) && r.denies() })
-			if w.Missing == byAccount && !w.Rule.Shadow {
+			if w.Missing == counter.ByAccount && !w.Rule.Shadow {
 				f.missing = appendNew(f.missing, missingReason(&w))
 			}
 		}
@@ -129,7 +130,7 @@ func limitText(r *row, l *status.ClientLimit) string {
 // describeValues returns texts like `model "large"` for the other values of a counter.
 func describeValues(others map[string]string) (texts []string) {
 	for _, label := range slices.Sorted(maps.Keys(others)) {
-		texts = append(texts, fmt.Sprintf("%s %q", strings.TrimPrefix(label, byAttribute), others[label]))
+		texts = append(texts, fmt.Sprintf("%s %q", strings.TrimPrefix(label, counter.ByAttribute), others[label]))
 	}
 	return texts
 }

@@ -276,7 +276,7 @@ func TestTheHiddenNameInABanFindsADeniedDescriptor(t *testing.T) {
 	}
 	w.must(w.resetTyped(typed("ann")))
 	w.answer(w.edgeCall("user=ann"))
-	found := w.find(key(countername.HideKey("ann")), limit.Request{})
+	found := w.find(key(counter.HideKey("ann")), limit.Request{})
 	if !found.Known || len(found.Limits) != 1 || found.Limits[0].Used != 1 {
 		t.Errorf("got %+v", found)
 	}

@@ -113,7 +113,7 @@ func (v *View) plainValues(name *envoyName) map[string]string {
 func (f *findings) deniedValue(name string) string {
 	for _, d := range f.denials {
 		for _, p := range revealedPairs(d.Descriptor, nil) {
-			if countername.HideKey(p.Value) == name {
+			if counter.HideKey(p.Value) == name {
 				return p.Value
 			}
 		}

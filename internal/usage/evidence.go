@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -43,7 +44,7 @@ func doubtAbout(found *status.Lookup) string {
 		return ""
 	}
 	for _, rule := range found.Omitted {
-		isOfGroup := rule.Needs == byAccount || strings.HasPrefix(rule.Needs, byAttribute)
+		isOfGroup := rule.Needs == counter.ByAccount || strings.HasPrefix(rule.Needs, counter.ByAttribute)
 		if isOfGroup && !rule.Shadow {
 			return fmt.Sprintf("The customer's own limits allow requests, but the rule %q counts by %s, which only the requests tell. Look that value up too.",
 				rule.Name, rule.Needs)
@@ -87,10 +88,10 @@ func omittedRules(set *rules.Set, client *clientState, isSearched bool) (all []s
 // searchFinds reports whether a search for the customer of req finds the counters of a rule that counts by these values.
 func searchFinds(req *limit.Request, by []string) bool {
 	switch {
-	case slices.Contains(by, byClient):
+	case slices.Contains(by, counter.ByClient):
 		return true
-	case slices.Contains(by, byAccount):
+	case slices.Contains(by, counter.ByAccount):
 		return req.Attributes[limit.AccountAttribute] != ""
 	}
-	return slices.Contains(by, byIP) && isForAddress(req)
+	return slices.Contains(by, counter.ByIP) && isForAddress(req)
 }

@@ -89,7 +89,7 @@ type export struct {
 	filter   status.CounterFilter
 	counters []status.Counter // of the current page
 
-	keyedHashes map[string]string // of the current page, by hidden name; see [countername.Linked]
+	keyedHashes map[string]string // of the current page, by hidden name; see [counter.Linked]
 
 	aliases func() search.AliasesByCounter // it may be nil
 
@@ -169,7 +169,7 @@ func (x *export) applyAlias(at *placement) {
 	if at.Tier != limit.CallerTier || x.aliases == nil {
 		return
 	}
-	alias := x.aliases().Of(countername.Spell(at.Counter, countername.Hidden))
+	alias := x.aliases().Of(at.Counter.Spell(counter.Hidden))
 	if alias.Counter == nil {
 		return
 	}
@@ -187,8 +187,8 @@ func (x *export) applyAlias(at *placement) {
 func (x *export) markListed(counter []byte) { x.listed[x.hashOf(counter)] = struct{}{} }
 
 // hashOf returns the same for a key's counter and for that of its hidden name.
-func (x *export) hashOf(counter []byte) uint64 {
-	return maphash.Bytes(x.seed, countername.Spell(counter, countername.Hidden))
+func (x *export) hashOf(name counter.Name) uint64 {
+	return maphash.Bytes(x.seed, name.Spell(counter.Hidden))
 }
 
 func (x *export) isListed(counter []byte) bool {

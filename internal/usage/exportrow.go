@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -40,7 +41,7 @@ func (v *View) newRowMaker(set *rules.Set) *rowMaker {
 // identify says what a counter counts. It returns false for a block, and for a counter that limits nobody.
 func (m *rowMaker) identify(entry *owner.Entry, now time.Time) (placement, bool) {
 	entry.Rule = entry.Rule.WithoutNominal() // as in the pages of other nodes, so that every node lists the same
-	hash, isEnvoys := descriptor.CounterHash(entry.Name)
+	hash, isEnvoys := entry.Name.Hash()
 	if !isEnvoys {
 		c, ok := m.reader.Read(entry.Name, entry.Rule)
 		if !ok || c.IsBlock {
@@ -49,7 +50,7 @@ func (m *rowMaker) identify(entry *owner.Entry, now time.Time) (placement, bool)
 		return m.place(&c, entry.Rule), true
 	}
 	// The name is only a hash, so the stored rule is all that tells of the descriptor.
-	c := rules.Counted{Winner: rules.Winner{Rule: entry.Rule, Counter: entry.Name}, Tier: status.EnvoyTier, Client: hash}
+	c := rules.Counted{Winner: rules.Winner{Rule: entry.Rule, Counter: entry.Name}, Tier: status.EnvoyTier, Values: counter.Values{Client: hash}}
 	if rule := m.envoyRules[entry.Rule.ID()]; rule != nil {
 		c.Rule = rule
 		c.Name = strings.TrimPrefix(rule.Tier, descriptor.TierPrefix) + "/" + rule.Name

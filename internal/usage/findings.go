@@ -149,7 +149,7 @@ func (v *View) countersOf(set *rules.Set, req *limit.Request, f *findings) (own 
 		case c.Account != "":
 			belongs = c.Account == account
 		default:
-			belongs = isForAddress(req) && c.Others[byIP] != "" || hasValues(req, c.Others)
+			belongs = isForAddress(req) && c.Others[counter.ByIP] != "" || hasValues(req, c.Others)
 		}
 		if belongs && agrees(req, c.Others) && !c.isNeighborOf(req) {
 			own = append(own, c)
@@ -191,7 +191,7 @@ func (v *View) withDeniedValues(ctx context.Context, set *rules.Set, names []lim
 		}
 		for i := range names {
 			if completeFrom(set, &names[i], &c) {
-				q.Add(new(search.QueryFor(&c)))
+				q.Add(new(search.QueryFor(c.Values)))
 			}
 		}
 	}
@@ -278,7 +278,7 @@ func codeLimits(set *rules.Set, counters []foundCounter) (limits []rules.Winner)
 		}
 		rule.Tier = limit.CallerTier
 		rule.Name = c.Name
-		rule.Shadow = countername.IsDryRun(c.Counter)
+		rule.Shadow = c.Counter.IsDryRun()
 		rule = set.RaisedRule(c.Counter, rule)
 		limits = append(limits, rules.Winner{Rule: withAlias(rule, &c.alias), Counter: c.Counter})
 	}

@@ -121,7 +121,7 @@ func (v *View) listedNames(names []limit.Request) []string {
 		listed = appendNew(listed, v.cfg.Privacy.Show(req.Key))
 		listed = appendNew(listed, v.cfg.Namer.Name(&req))
 		if v.cfg.Privacy.Names != rules.HashedNames {
-			listed = appendNew(listed, countername.HideKey(req.Key))
+			listed = appendNew(listed, counter.HideKey(req.Key))
 		}
 		if req.IP.IsValid() {
 			listed = appendNew(listed, req.IP.String())
@@ -156,7 +156,7 @@ func (v *View) clientLimit(r *row, routePattern string) status.ClientLimit {
 	l := status.ClientLimit{
 		Rule: rule.FullName(), Name: r.name(), Origin: r.origin(), Own: rule.Tier == "", RoutePattern: routePattern,
 		Shadow: rule.Shadow, Shared: r.Shared, State: r.state(), Limit: r.Limit, Tier: r.Tier, OfAccount: r.winner.OfAccount(),
-		Subject: valuesOf(r.winner.Counter).subject(), Terms: watch.Describe(r.shownRule()),
+		Subject: subjectOfValues(r.winner.Counter.Values()), Terms: watch.Describe(r.shownRule()),
 	}
 	if r.isBlockTimer() {
 		l.Terms = "a block that the application has set"
@@ -170,7 +170,7 @@ func (v *View) clientLimit(r *row, routePattern string) status.ClientLimit {
 	}
 	others := r.others()
 	if l.RoutePattern != "" {
-		delete(others, byRoute)
+		delete(others, counter.ByRoute)
 	}
 	if len(others) > 0 {
 		l.By = &others

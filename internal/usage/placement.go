@@ -102,7 +102,7 @@ func (p *placer) requestOf(c *rules.Counted) limit.Request {
 // namesOfLimit returns the winners of the limit that charges c. The result is empty if req gets no such limit on any
 // route, and ok is false if that is not certain.
 func (p *placer) namesOfLimit(req limit.Request, c *rules.Counted) (names []rules.Winner, ok bool) {
-	ok = c.Others[byRoute] == "" // a route in its canonical form need not lead to the same counter again
+	ok = c.Others[counter.ByRoute] == "" // a route in its canonical form need not lead to the same counter again
 	for _, variant := range routeVariants(req, c.Others) {
 		for _, match := range []func(*limit.Request, *rules.Matches) error{p.set.Match, p.set.MatchAll} {
 			if match(&variant, &p.matches) != nil {
@@ -130,7 +130,7 @@ func (p *placer) namesInLastTier(req limit.Request, c *rules.Counted, stored *al
 	}
 	differs := func(names []rules.Winner) bool { return names[0].Rule.Tier != best[0].Rule.Tier }
 	for _, w := range best {
-		named := rules.Counted{Winner: w, Others: c.Others}
+		named := rules.Counted{Winner: w, Values: counter.Values{Others: c.Others}}
 		guessed = guessed || slices.ContainsFunc(p.namesInEachTier(req, named), differs)
 	}
 	return best, guessed && c.Sharing() == rules.NotShared
@@ -170,7 +170,7 @@ func (p *placer) namesOutsidePlan(req limit.Request, c *rules.Counted) (names []
 // to both the old plan and the new plan, and has all the usage of the old plan then.
 func (p *placer) firstInPlan(req limit.Request, counters []rules.Winner, others map[string]string) []rules.Winner {
 	for _, w := range counters[1:] {
-		names, _ := p.namesOfLimit(req, &rules.Counted{Winner: w, Others: others})
+		names, _ := p.namesOfLimit(req, &rules.Counted{Winner: w, Values: counter.Values{Others: others}})
 		if names != nil {
 			return names
 		}
@@ -179,8 +179,8 @@ func (p *placer) firstInPlan(req limit.Request, counters []rules.Winner, others 
 }
 
 // sameLimit returns copies of the winners that have the same rule as the winner with the given counter.
-func sameLimit(winners []rules.Winner, counter []byte) (names []rules.Winner) {
-	i := slices.IndexFunc(winners, func(w rules.Winner) bool { return countername.Same(w.Counter, counter) })
+func sameLimit(winners []rules.Winner, name counter.Name) (names []rules.Winner) {
+	i := slices.IndexFunc(winners, func(w rules.Winner) bool { return w.Counter.Same(name) })
 	if i < 0 {
 		return nil
 	}

@@ -40,7 +40,7 @@ func (p *plan) markPlan(rows []row) {
 		r := &rows[i]
 		known := p.hasTier(r.winner.OfAccount())
 		// An address has no plan, and an account with a tier has no limits in other tiers.
-		r.inactive = known && r.Tier != "" && valuesOf(r.winner.Counter).key != ""
+		r.inactive = known && r.Tier != "" && r.winner.Counter.Values().Client != ""
 		r.planUnknown = !known && contested[string(r.winner.Counter)] && r.isUsed() && !r.Shared
 	}
 }

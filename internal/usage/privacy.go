@@ -7,7 +7,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/keyname"
-	"github.com/ringlimit/ringlimit/internal/base/preflight"
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
@@ -36,14 +35,14 @@ func (p *Privacy) Show(value string) string {
 // ShowDescriptor is Show for a value in a descriptor of Envoy.
 func (p *Privacy) ShowDescriptor(pair descriptor.Pair) string {
 	if pair.IsCredential() && p.Names == rules.PlainNames {
-		return countername.HideKey(pair.Value)
+		return counter.HideKey(pair.Value)
 	}
 	return p.Show(pair.Value)
 }
 
 // NamesOfValue returns the results that ShowDescriptor may have for a value.
 func (p *Privacy) NamesOfValue(value string) []string {
-	return appendNew([]string{p.Show(value)}, countername.HideKey(value))
+	return appendNew([]string{p.Show(value)}, counter.HideKey(value))
 }
 
 // showCounted is Show for a value in the name of a counter, where a secret key may already be hashed.
@@ -55,23 +54,24 @@ func (p *Privacy) showCounted(value string) string {
 }
 
 // ListedAs returns how the lists of denied clients name a counter, and the customer that the counter belongs to.
-func (p *Privacy) ListedAs(counter []byte) (text string, subject status.Subject) {
-	if ordinary, found := preflight.CutCounter(counter); found {
+func (p *Privacy) ListedAs(name counter.Name) (text string, subject status.Subject) {
+	if ordinary, found := name.CutPreflight(); found {
 		text, subject = p.ListedAs(ordinary)
 		return Clip(text + " (CORS preflights)"), subject
 	}
-	name, _ := rules.DescribeCounter(counter) // cannot fail: the rules have just made the name
-	if name.Of.Kind == rules.ClientEntity && !slices.Contains(name.Values, name.Of.Name) {
-		name.Values = slices.Insert(name.Values, 0, name.Of.Name)
+	parts, _ := name.Parse() // cannot fail: the rules have just made the name
+	values := parts.List()
+	if parts.IsOwn && !slices.Contains(values, string(parts.Owner)) {
+		values = slices.Insert(values, 0, string(parts.Owner))
 	}
-	for i, value := range name.Values {
-		name.Values[i] = p.showCounted(value)
+	for i, value := range values {
+		values[i] = p.showCounted(value)
 	}
-	subject = valuesOf(counter).subject()
+	subject = subjectOfValues(parts.Values())
 	if subject.Kind == status.KeySubject {
 		subject = p.ListedKey(subject.Name, p.showCounted(subject.Name))
 	}
-	return Clip(strings.Join(name.Values, ", ")), subject
+	return Clip(strings.Join(values, ", ")), subject
 }
 
 // ListedKey returns the subject of a key that is listed as the given text. The subject has no name if a lookup could

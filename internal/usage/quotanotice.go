@@ -16,9 +16,9 @@ import (
 // A quotaNotice is a quota event with the names of its limit and its customer. Its Counter is the listed name.
 type quotaNotice struct {
 	owner.QuotaEvent
-	name      rules.CounterName
+	name      counter.Parts
 	storedKey string // the key or hidden name as the cluster has it, which may be a credential
-	keyedHash string // see [countername.Linked]
+	keyedHash string // see [counter.Linked]
 
 	tier, rule string // empty if they are not known
 	account    string
@@ -29,30 +29,29 @@ type quotaNotice struct {
 // noticeOf returns false for a counter that is no customer's quota, such as a dry run, a block, a per-IP backstop or
 // one of Envoy's.
 func (l *quotaLog) noticeOf(e owner.QuotaEvent) (quotaNotice, bool) {
-	n := quotaNotice{QuotaEvent: e, storedKey: countername.Key(e.Counter), keyedHash: countername.LinkedHash(e.Counter)}
+	n := quotaNotice{QuotaEvent: e, storedKey: e.Counter.Key(), keyedHash: e.Counter.LinkedHash()}
 	listed, ok := l.view.listedName(e.Counter, e.Rule)
-	name, err := rules.DescribeCounter(listed)
-	if !ok || err != nil || name.ByAddress || countername.IsDryRun(listed) || l.view.isSecondName(listed) {
+	name, isOfRule := listed.Parse()
+	if !ok || !isOfRule || name.Has(counter.ByBackstop) || listed.IsDryRun() || l.view.isSecondName(listed) {
 		return n, false
 	}
 	n.Counter = listed
 	n.name = name
-	if !name.Shared {
-		n.rule = name.Rule
+	if name.InCode() {
+		n.rule = string(name.Rule)
+		return n, search.PartOfStore(n.rule, e.Rule.Algorithm) == search.WholeLimit
 	}
-	if name.Of.Kind == rules.TierEntity {
-		n.tier = name.Of.Name
-	}
-	if name.Of.Kind == rules.CallerEntity {
-		return n, search.PartOfStore(name.Rule, e.Rule.Algorithm) == search.WholeLimit
+	if !name.IsShared() {
+		n.tier = string(name.Tier)
+		n.rule = string(name.Rule)
 	}
 	l.addPlan(&n)
 	return n, true
 }
 
 // isSecondName reports whether a counter is under a key's keyed hash, while the counter under the key has the same events.
-func (v *View) isSecondName(counter []byte) bool {
-	key := countername.Key(counter)
+func (v *View) isSecondName(name counter.Name) bool {
+	key := name.Key()
 	return v.cfg.Privacy.Names == rules.BothNames && strings.HasPrefix(key, rules.HashedPrefix) && !keyname.IsHidden(key)
 }
 
@@ -68,7 +67,7 @@ func (l *quotaLog) addPlan(n *quotaNotice) {
 	at := l.placer.place(&c, n.Rule)
 	n.account = at.account
 	n.names = slices.DeleteFunc(at.names, func(w rules.Winner) bool { return l.view.isSecondName(w.Counter) })
-	if !n.name.Shared && len(n.names) < 2 {
+	if !n.name.IsShared() && len(n.names) < 2 {
 		return
 	}
 
@@ -95,7 +94,7 @@ func (l *quotaLog) addPlan(n *quotaNotice) {
 	switch {
 	case len(ruleNames) == 1:
 		n.rule = ruleNames[0]
-	case at.Name == n.name.Rule:
+	case at.Name == string(n.name.Rule):
 		n.rule = at.Name
 	}
 }
@@ -103,7 +102,7 @@ func (l *quotaLog) addPlan(n *quotaNotice) {
 // isOutrun reports whether the limit has a fuller counter under another name. The fullest counter decides, so only its
 // events are true. Among equals, the first has the events.
 func (v *View) isOutrun(ctx context.Context, n *quotaNotice) bool {
-	own := slices.IndexFunc(n.names, func(w rules.Winner) bool { return countername.Same(w.Counter, n.Counter) })
+	own := slices.IndexFunc(n.names, func(w rules.Winner) bool { return w.Counter.Same(n.Counter) })
 	if own < 0 || len(n.names) < 2 {
 		return false
 	}
@@ -128,7 +127,7 @@ func (v *View) isOutrun(ctx context.Context, n *quotaNotice) bool {
 func (v *View) aliasesOf(ctx context.Context, notices []quotaNotice) search.AliasesByCounter {
 	var q search.Query
 	for i := range notices {
-		if notices[i].name.Of.Kind == rules.CallerEntity {
+		if notices[i].name.InCode() {
 			q.Networks = append(q.Networks, notices[i].storedKey)
 		}
 	}
@@ -148,27 +147,28 @@ func (n *quotaNotice) fields(privacy *Privacy, aliases search.AliasesByCounter) 
 			fields = append(fields, field, value)
 		}
 	}
-	alias := aliases.Of(countername.Spell(n.Counter, countername.Hidden))
-	if n.name.Shared && n.name.Rule != n.rule {
-		add("counter", n.name.Rule)
+	alias := aliases.Of(n.Counter.Spell(counter.Hidden))
+	if n.name.IsShared() && string(n.name.Rule) != n.rule {
+		add("counter", string(n.name.Rule))
 	}
 	add("tier", n.tier)
 	add("rule", cmp.Or(alias.Label, n.rule))
-	counted := valuesOf(n.Counter)
-	client := cmp.Or(alias.Client, n.keyedHash, counted.key)
+	counted := n.name.Values()
+	client := cmp.Or(alias.Client, n.keyedHash, counted.Client)
 	if client != "" {
 		shown, _ := privacy.ListedClient(client)
-		add(byClient, shown)
+		add(counter.ByClient, shown)
 	}
-	add(byAccount, cmp.Or(counted.account, n.account))
-	for _, label := range rules.CounterLabels(n.Counter) {
-		value, isOther := counted.others[label]
+	add(counter.ByAccount, cmp.Or(counted.Account, n.account))
+	for part := range n.name.Labels {
+		label := string(part)
+		value, isOther := counted.Others[label]
 		switch {
 		case !isOther:
-		case label == byRoute && !privacy.LogClients: // a path may contain a token
-			add("hidden", byRoute)
-		case keyname.IsCredentialHeader(strings.TrimPrefix(label, byAttribute)):
-			add(strings.ReplaceAll(label, " ", "_"), countername.HideKey(value))
+		case label == counter.ByRoute && !privacy.LogClients: // a path may contain a token
+			add("hidden", counter.ByRoute)
+		case keyname.IsCredentialHeader(strings.TrimPrefix(label, counter.ByAttribute)):
+			add(strings.ReplaceAll(label, " ", "_"), counter.HideKey(value))
 		default:
 			add(strings.ReplaceAll(label, " ", "_"), value)
 		}

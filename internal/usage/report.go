@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/search"
@@ -112,11 +113,11 @@ func (r *row) forOperator(asked *limit.Request, client *clientState) limit.Limit
 // isGiven reports whether the request itself leads to a value of a counter.
 func isGiven(req *limit.Request, label, value string) bool {
 	switch label {
-	case byIP, byBackstop:
+	case counter.ByIP, counter.ByBackstop:
 		return req.IP.IsValid()
-	case byRoute:
+	case counter.ByRoute:
 		return req.Route != ""
 	}
-	name, isAttribute := strings.CutPrefix(label, byAttribute)
+	name, isAttribute := strings.CutPrefix(label, counter.ByAttribute)
 	return isAttribute && req.Attributes[name] == value
 }

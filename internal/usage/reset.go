@@ -7,7 +7,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
-	"github.com/ringlimit/ringlimit/internal/base/preflight"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
@@ -19,8 +18,8 @@ func countersOf(rows []row) (counters []algorithm.Charge) {
 	for _, r := range rows {
 		winners = append(winners, r.winner)
 		if r.mayCountPreflightsSeparately() {
-			name := preflight.AppendCounter(nil, r.winner.Counter)
-			preflights = append(preflights, rules.Winner{Counter: name, Rule: preflight.Rule(r.winner.Rule)})
+			name := r.winner.Counter.AppendPreflight(nil)
+			preflights = append(preflights, rules.Winner{Counter: name, Rule: rules.PreflightRule(r.winner.Rule)})
 		}
 	}
 	winners = append(winners, preflights...)

@@ -6,7 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/preflight"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -70,6 +70,6 @@ func mayShareBatch(a, b *algorithm.Charge) bool {
 }
 
 func isForPreflights(c *algorithm.Charge) bool {
-	_, found := preflight.CutCounter(c.Counter)
+	_, found := counter.Name(c.Counter).CutPreflight()
 	return found
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/base/preflight"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -74,7 +74,7 @@ func kindOfCounter(call *owner.Call) string {
 	if call.Rule.IsBlock() {
 		kind = "blocks"
 	}
-	if _, found := preflight.CutCounter(call.Counter); found {
+	if _, found := counter.Name(call.Counter).CutPreflight(); found {
 		return "preflight " + kind
 	}
 	return kind

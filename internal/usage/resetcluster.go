@@ -109,7 +109,7 @@ func (c *Cluster) ruleLabels(counters []algorithm.Charge) []string {
 // loggedSubject returns the log fields that say whose counters a reset empties.
 func (v *View) loggedSubject(req *limit.Request, targets *resetTargets) []any {
 	if targets.hidesKey && v.cfg.Namer == nil && v.cfg.Privacy.LogClients {
-		return []any{"client", countername.HideKey(req.Key)}
+		return []any{"client", counter.HideKey(req.Key)}
 	}
 	if !requests.IsForAccount(req) {
 		return v.loggedClient(req.Key, req.Secret)

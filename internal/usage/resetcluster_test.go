@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/preflight"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -47,7 +47,7 @@ func (w *world) joinCluster() *fakeCluster {
 		if bytes.HasPrefix(call.Counter, []byte("receipt")) {
 			step += " receipt"
 		}
-		if _, found := preflight.CutCounter(call.Counter); found {
+		if _, found := counter.Name(call.Counter).CutPreflight(); found {
 			step += " preflights"
 		}
 		c.steps = append(c.steps, fmt.Sprint(step, " of ", call.Rule.Capacity()))

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -67,10 +68,10 @@ func (v *View) resetOrPreview(ctx context.Context, targets resetTargets, dryRun 
 
 // resetRequest returns the request that describes the counters to reset.
 func (v *View) resetRequest(set *rules.Set, asked *status.ResetRequest) (limit.Request, error) {
-	req := withValues(limit.Request{Tier: asked.Tier, Route: asked.By[byRoute]}, asked.By)
+	req := withValues(limit.Request{Tier: asked.Tier, Route: asked.By[counter.ByRoute]}, asked.By)
 	for label := range asked.By {
-		isValidIP := (label == byIP || label == byBackstop) && withValues(limit.Request{}, asked.By).IP.IsValid()
-		if !isValidIP && label != byRoute && !strings.HasPrefix(label, byAttribute) { // ignoring it would reset more than was meant
+		isValidIP := (label == counter.ByIP || label == counter.ByBackstop) && withValues(limit.Request{}, asked.By).IP.IsValid()
+		if !isValidIP && label != counter.ByRoute && !strings.HasPrefix(label, counter.ByAttribute) { // ignoring it would reset more than was meant
 			return req, &limit.InputError{Field: "by", Problem: fmt.Sprintf("has an invalid entry %.64q; copy the field from a limit of the lookup", label)}
 		}
 	}

@@ -30,8 +30,8 @@ func (v *View) noteReset(author string, targets *resetTargets) {
 			break
 		}
 		if targets.hidesKey && v.cfg.Namer == nil {
-			r.winner.Counter = countername.Spell(r.winner.Counter, countername.Hidden)
-			r.client = countername.HideKey(r.client)
+			r.winner.Counter = r.winner.Counter.Spell(counter.Hidden)
+			r.client = counter.HideKey(r.client)
 		}
 		client, subject := v.cfg.Privacy.inHistory(&r)
 		name := r.winner.WrittenName()

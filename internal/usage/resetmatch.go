@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/listing"
@@ -75,7 +76,7 @@ func openRules(set *rules.Set, account limit.Request) (names []string) {
 	for _, account.Tier = range tiers {
 		x, _ := set.Explain(&account) // the callers refuse an invalid request when they match it
 		for _, c := range x.Rules {
-			isAccountRule := slices.Contains(c.By, byAccount) && !slices.Contains(c.By, byClient)
+			isAccountRule := slices.Contains(c.By, counter.ByAccount) && !slices.Contains(c.By, counter.ByClient)
 			if isAccountRule && !c.Unlimited && c.Lacks(&account) != "" {
 				names = append(names, c.Name)
 			}

@@ -19,13 +19,13 @@ func (t resetTargets) withoutPlainKey(set *rules.Set, key string) resetTargets {
 	if set.Names() != rules.HashedNames || set.StoredKey(key) == key {
 		return t
 	}
-	isPlain := func(r row) bool { return valuesOf(r.winner.Counter).key == key }
+	isPlain := func(r row) bool { return r.winner.Counter.Values().Client == key }
 	if slices.ContainsFunc(t.active, func(r row) bool { return isPlain(r) && !r.unanswered && r.isUsed() }) {
 		return t
 	}
 	// A client that is counted by its hash sends its key as a secret, so it has no usage under the key itself.
 	isCountedByHash := slices.ContainsFunc(t.active, func(r row) bool {
-		return valuesOf(r.winner.Counter).key == set.StoredKey(key) && !r.unanswered && r.isUsed()
+		return r.winner.Counter.Values().Client == set.StoredKey(key) && !r.unanswered && r.isUsed()
 	})
 	if !isCountedByHash && slices.ContainsFunc(t.active, func(r row) bool { return isPlain(r) && r.unanswered }) {
 		t.missed = cmp.Or(t.missed, error(errPlainCounterUnanswered))

@@ -126,7 +126,7 @@ func (r *row) others() map[string]string {
 	if r.envoy != nil {
 		return map[string]string{byDescriptor: r.envoy.text}
 	}
-	return valuesOf(r.winner.Counter).others
+	return r.winner.Counter.Values().Others
 }
 
 // origin returns one of the origins in package status.
@@ -208,7 +208,7 @@ func onePerLimit(all []row) []row {
 		id := [3]string{r.Tier, r.winner.Rule.FullName(), fmt.Sprintf("%q", r.others())}
 		if r.isInCode() { // two limits in code may have the same name
 			rule := r.winner.Rule
-			id[2] = fmt.Sprint(rule.Algorithm, countername.Period(r.countedName(), &rule.Spec), rule.Shadow)
+			id[2] = fmt.Sprint(rule.Algorithm, counter.Period(r.countedName(), &rule.Spec), rule.Shadow)
 			if name := r.countedName(); name != r.winner.Rule.Name { // or the same label
 				id[2] += fmt.Sprint(" ", r.Limit, " ", name)
 			}

@@ -16,13 +16,13 @@ import (
 )
 
 // A View works with the names of counters as package rules makes them, for a key or for its hidden name. This file
-// translates between those and the names that the cluster stores; see package countername. It asks only in the spelling
+// translates between those and the names that the cluster stores; see package counter. It asks only in the spelling
 // Hidden, so a View never changes whether a key is readable.
 
 // storedCharges returns the counters under the names that the cluster stores.
 func storedCharges(counters ...algorithm.Charge) (stored []algorithm.Charge) {
 	for _, c := range counters {
-		c.Counter = countername.Spell(c.Counter, countername.Hidden)
+		c.Counter = counter.Name(c.Counter).Spell(counter.Hidden)
 		stored = append(stored, c)
 	}
 	return stored
@@ -42,7 +42,7 @@ func (s storedCounters) DecideEach(ctx context.Context, calls []owner.Call, answ
 func storedCalls(calls []owner.Call) []owner.Call {
 	stored := slices.Clone(calls)
 	for i := range stored {
-		stored[i].Counter = countername.Spell(stored[i].Counter, countername.Hidden)
+		stored[i].Counter = counter.Name(stored[i].Counter).Spell(counter.Hidden)
 	}
 	return stored
 }
@@ -54,24 +54,24 @@ func (v *View) searchStored(ctx context.Context, f *findings) (search.Result, er
 	q.Clients = slices.Clone(q.Clients)
 	keys := map[string]string{} // by hidden name
 	for _, key := range f.asked.Clients {
-		if countername.HasSpellings(key) {
-			hidden := countername.HideKey(key)
+		if counter.HasSpellings(key) {
+			hidden := counter.HideKey(key)
 			q.Clients = appendNew(q.Clients, hidden) // a query for descriptors has it already
 			keys[hidden] = key
 		}
 	}
-	underKey := func(name []byte) []byte {
-		name = countername.Unmarked(name)
-		if key, known := keys[countername.Key(name)]; known {
+	underKey := func(name counter.Name) counter.Name {
+		name = name.Unmarked()
+		if key, known := keys[name.Key()]; known {
 			f.hidden = appendNew(f.hidden, key)
-			return countername.WithKey(name, key)
+			return name.WithKey(key)
 		}
 		return name
 	}
 	result, err := v.cfg.Search(ctx, &q)
 	for i, found := range result.Counters {
-		if countername.SpellingOf(found.Name) == countername.Readable {
-			f.readable = appendNew(f.readable, countername.Key(found.Name))
+		if found.Name.Spelling() == counter.Readable {
+			f.readable = appendNew(f.readable, found.Name.Key())
 		}
 		result.Counters[i].Name = underKey(found.Name)
 	}
@@ -88,7 +88,7 @@ func (v *View) searchStored(ctx context.Context, f *findings) (search.Result, er
 // hidesKey reports whether a log must not show the key of an operator's request. The findings may be nil.
 func (v *View) hidesKey(req *limit.Request, f *findings) bool {
 	switch {
-	case !countername.HasSpellings(req.Key):
+	case !counter.HasSpellings(req.Key):
 		return false
 	case req.Secret && !req.Readable || f != nil && slices.Contains(f.hidden, req.Key):
 		return true
@@ -100,26 +100,26 @@ func (v *View) hidesKey(req *limit.Request, f *findings) bool {
 // those of the lookup's limits.
 func (v *View) showHidden(found *status.Lookup, rows []row, f *findings) {
 	for i := range rows {
-		counter := rows[i].winner.Counter
-		client := f.clientOf(counter)
+		name := rows[i].winner.Counter
+		client := f.clientOf(name)
 		switch {
 		case slices.Contains(f.hidden, client):
-			found.Limits[i].ListedAs, _ = v.cfg.Privacy.ListedClient(countername.HideKey(client))
-		case client == "" && slices.Contains(f.hidden, countername.Key(counter)):
-			found.Limits[i].ListedAs, _ = v.cfg.Privacy.ListedAs(countername.Spell(counter, countername.Hidden))
+			found.Limits[i].ListedAs, _ = v.cfg.Privacy.ListedClient(counter.HideKey(client))
+		case client == "" && slices.Contains(f.hidden, name.Key()):
+			found.Limits[i].ListedAs, _ = v.cfg.Privacy.ListedAs(name.Spell(counter.Hidden))
 		}
 	}
 }
 
 // listedName returns the name of a stored counter as exports and quota events describe it. It returns false for a
 // counter whose usage another counter has too.
-func (v *View) listedName(name []byte, rule *algorithm.Rule) ([]byte, bool) {
-	return countername.Unmarked(name), !v.isReplacedSpelling(name) && !v.cfg.Rules().IsOutdated(name)
+func (v *View) listedName(name counter.Name, rule *algorithm.Rule) (counter.Name, bool) {
+	return name.Unmarked(), !v.isReplacedSpelling(name) && !v.cfg.Rules().IsOutdated(name)
 }
 
 // isReplacedSpelling reports whether a converted cluster spells a stored name differently, whatever the rules are.
-func (v *View) isReplacedSpelling(name []byte) bool {
-	return countername.IsOutdated(name) || v.cfg.Privacy.Names == rules.HashedNames && countername.SpellingOf(name) == countername.Linked
+func (v *View) isReplacedSpelling(name counter.Name) bool {
+	return name.IsOutdated() || v.cfg.Privacy.Names == rules.HashedNames && name.Spelling() == counter.Linked
 }
 
 // isKept reports whether the export lists a counter that listedName leaves out.
@@ -139,8 +139,8 @@ func (x *export) listedPage(stored *listing.Page) *listing.Page {
 		if !ok && !x.isKept(&stored.Entries[i]) {
 			continue
 		}
-		if hash := countername.LinkedHash(e.Name); hash != "" && x.set.Names() == rules.BothNames {
-			x.keyedHashes[countername.Key(name)] = hash
+		if hash := e.Name.LinkedHash(); hash != "" && x.set.Names() == rules.BothNames {
+			x.keyedHashes[name.Key()] = hash
 		}
 		if n := stored.InUse[i]; n != 0 {
 			page.InUse[len(page.Entries)] = n
@@ -160,7 +160,7 @@ func (at *placement) addKeyedHash(hash string) {
 		at.names = []rules.Winner{at.Winner}
 	}
 	for _, w := range at.names {
-		w.Counter = countername.WithKey(w.Counter, hash)
+		w.Counter = w.Counter.WithKey(hash)
 		if !slices.ContainsFunc(at.names, func(has rules.Winner) bool { return bytes.Equal(has.Counter, w.Counter) }) {
 			at.names = append(at.names, w)
 		}
@@ -171,7 +171,7 @@ func (at *placement) addKeyedHash(hash string) {
 // withHiddenCounters returns each alias under the spelling Hidden of its counter.
 func withHiddenCounters(stored search.AliasesByCounter) (aliases search.AliasesByCounter) {
 	for _, alias := range stored {
-		alias.Counter = countername.Spell(countername.Unmarked(alias.Counter), countername.Hidden)
+		alias.Counter = alias.Counter.Unmarked().Spell(counter.Hidden)
 		aliases.Add([]search.Alias{alias})
 	}
 	return aliases

@@ -3,7 +3,6 @@ package usage
 import (
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/owner/search"
 )
@@ -27,9 +26,9 @@ func (r *row) showTimerAsBlock() {
 	}
 }
 
-// unitsPerRequest returns what one request costs under a limit; see [countername.UnitsPerRequest].
+// unitsPerRequest returns what one request costs under a limit; see [counter.UnitsPerRequest].
 func unitsPerRequest(w *rules.Winner) int64 {
-	return countername.UnitsPerRequestOf(w.Counter, &w.Rule.Spec)
+	return w.Counter.UnitsPerRequest(&w.Rule.Spec)
 }
 
 // showWholeRequests converts the figures of a counter that counts parts of requests.

@@ -10,62 +10,19 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Names of values in the field `by` of a rule.
-const (
-	byClient    = "client"
-	byAccount   = "account"
-	byIP        = "ip"
-	byRoute     = "route"
-	byEveryone  = "everyone"
-	byBackstop  = "address" // the IP address of a per-IP backstop
-	byAttribute = "attribute "
-)
-
-// values are what a counter counts by.
-type values struct {
-	key     string // or its hash
-	account string
-	others  map[string]string // by their names in `by`
-}
-
-// valuesOf returns the values in a counter's name. There are none if it is not the name of a rule's counter.
-func valuesOf(counter []byte) (found values) {
-	name, err := rules.DescribeCounter(counter)
-	if err != nil {
-		return values{}
-	}
-	if name.Of.Kind == rules.ClientEntity {
-		found.key = name.Of.Name
-	}
-	for i, label := range rules.CounterLabels(counter) {
-		switch value := name.Values[i]; {
-		case label == byClient:
-			found.key = value
-		case label == byAccount:
-			found.account = value
-		case label == byEveryone:
-		case found.others == nil:
-			found.others = map[string]string{label: value}
-		default:
-			found.others[label] = value
-		}
-	}
-	return found
-}
-
-// subject returns the customer that the values belong to, or the zero Subject.
-func (c values) subject() status.Subject {
-	ip := cmp.Or(c.others[byIP], c.others[byBackstop])
+// subjectOfValues returns the customer that the values belong to, or the zero Subject.
+func subjectOfValues(c counter.Values) status.Subject {
+	ip := cmp.Or(c.Others[counter.ByIP], c.Others[counter.ByBackstop])
 	switch {
-	case c.key != "":
-		return subjectOfKey(c.key)
-	case c.account != "":
-		return status.Subject{Kind: status.AccountSubject, Name: c.account}
+	case c.Client != "":
+		return subjectOfKey(c.Client)
+	case c.Account != "":
+		return status.Subject{Kind: status.AccountSubject, Name: c.Account}
 	case ip != "":
 		return status.Subject{Kind: status.AddressSubject, Name: ip}
 	}
@@ -102,7 +59,7 @@ func isNetwork(name string) bool {
 
 // subjectOf returns the customer that a request describes.
 func subjectOf(req *limit.Request) status.Subject {
-	return values{key: req.Key, account: req.Attributes[limit.AccountAttribute]}.subject()
+	return subjectOfValues(counter.Values{Client: req.Key, Account: req.Attributes[limit.AccountAttribute]})
 }
 
 // RequestFor returns a copy of req that describes the subject. The error is a *[limit.InputError].
@@ -141,10 +98,10 @@ func withAttribute(req limit.Request, name, value string) limit.Request {
 // ignores a route, because that may be a rule's pattern; see [routeVariants].
 func withValues(req limit.Request, others map[string]string) limit.Request {
 	for label, value := range others {
-		if name, ok := strings.CutPrefix(label, byAttribute); ok {
+		if name, ok := strings.CutPrefix(label, counter.ByAttribute); ok {
 			req = withAttribute(req, name, value)
 		}
-		if ip, err := netip.ParseAddr(value); err == nil && (label == byIP || label == byBackstop) {
+		if ip, err := netip.ParseAddr(value); err == nil && (label == counter.ByIP || label == counter.ByBackstop) {
 			req.IP = ip
 		}
 	}
@@ -154,7 +111,7 @@ func withValues(req limit.Request, others map[string]string) limit.Request {
 // routeVariants returns the requests that lead to a counter with the given values, one of which may be a route.
 func routeVariants(req limit.Request, others map[string]string) []limit.Request {
 	all := []limit.Request{withValues(req, others)}
-	if route := others[byRoute]; route != "" && req.Route == "" {
+	if route := others[counter.ByRoute]; route != "" && req.Route == "" {
 		all = append(all, all[0])
 		all[1].Route = route
 	}

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -191,10 +190,10 @@ func (b *billing) hashOfFamily(kin *rules.Kinship, t *status.Total) uint64 {
 // hashOfLimit is the same for the totals that one limit has under a key and under its hash.
 func (b *billing) hashOfLimit(at *placement, kin *rules.Kinship, t *status.Total) uint64 {
 	name := at.Counter
-	if countername.Key(name) != "" {
-		name = countername.WithKey(name, t.Client)
+	if name.Key() != "" {
+		name = name.WithKey(t.Client)
 	}
-	return maphash.Bytes(b.seed, fmt.Appendf(nil, "%q %s", kin.Prefix, name))
+	return maphash.Bytes(b.seed, fmt.Appendf(nil, "%q %s", kin.Stem, name))
 }
 
 // heldBack returns the totals that readPage has not returned. A counter that no rule charges is left out if it may be

@@ -40,7 +40,7 @@ func (v *View) selectedCustomer(set *rules.Set, filter *status.CounterFilter) *s
 		if name.Key == "" {
 			continue
 		}
-		c.clients = append(c.clients, name.Key, countername.HideKey(name.Key))
+		c.clients = append(c.clients, name.Key, counter.HideKey(name.Key))
 		if v.isHashing() {
 			c.clients = append(c.clients, v.cfg.Namer.Hash(name.Key))
 		}
@@ -56,5 +56,5 @@ func (c *selectedCustomer) owns(t *status.Total) bool {
 	case t.Account != "":
 		return slices.Contains(c.accounts, t.Account)
 	}
-	return t.Client == "" && c.address != "" && t.By[byIP] == c.address
+	return t.Client == "" && c.address != "" && t.By[counter.ByIP] == c.address
 }

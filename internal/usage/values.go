@@ -8,6 +8,7 @@ import (
 	"sort"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -45,7 +46,7 @@ func (v *View) attributeRows(ctx context.Context, set *rules.Set, text string, f
 	}
 	v.search(ctx, f, &search.Query{Attributes: []string{value}})
 	counters := slices.DeleteFunc(slices.Clone(f.counters), func(c foundCounter) bool {
-		return c.Client != "" || c.Account != "" || value == "" || c.Others[byAttribute+name] != value
+		return c.Client != "" || c.Account != "" || value == "" || c.Others[counter.ByAttribute+name] != value
 	})
 	req := withAttribute(limit.Request{Key: absentKey}, name, value)
 	var found limitSet
@@ -62,7 +63,7 @@ func (v *View) attributeRows(ctx context.Context, set *rules.Set, text string, f
 func (f *findings) attributesWith(value string) (subjects []status.Subject) {
 	for _, c := range f.counters {
 		for label, counted := range c.Others {
-			name, isAttribute := strings.CutPrefix(label, byAttribute)
+			name, isAttribute := strings.CutPrefix(label, counter.ByAttribute)
 			if isAttribute && counted == value && c.Client == "" && c.Account == "" {
 				subjects = appendNew(subjects, status.Subject{Kind: status.AttributeSubject, Name: name + "=" + value})
 			}
@@ -119,7 +120,7 @@ func (v *View) lookUpValue(ctx context.Context, set *rules.Set, subject status.S
 // deniesAll reports whether a row that denies some requests of a value is known to deny all of them.
 func deniesAll(r *row, rows []row) bool {
 	if r.envoy == nil {
-		return r.Tier == "" && len(valuesOf(r.winner.Counter).others) == 1
+		return r.Tier == "" && len(r.winner.Counter.Values().Others) == 1
 	}
 	isAlternative := func(other row) bool { return other.envoy.isAlternativeTo(r.envoy) && !other.denies() }
 	return !r.envoy.isQuota && !slices.ContainsFunc(rows, isAlternative)

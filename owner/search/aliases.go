@@ -14,10 +14,10 @@ var ErrAliasesLost = errors.New("a node had no room to record the clients of som
 // An Alias is what a store knows about a counter, but the counter's name does not tell. That name must stay as earlier
 // versions of the store have made it.
 type Alias struct {
-	Counter []byte // empty if the alias stands for all that a node has lost
-	Client  string // the client's own key or address, or its hash; it may be empty
-	Label   string // the name of the limit for people; it may be empty
-	Limit   int64  // the limit that the store's library applies, or 0
+	Counter counter.Name // empty if the alias stands for all that a node has lost
+	Client  string       // the client's own key or address, or its hash; it may be empty
+	Label   string       // the name of the limit for people; it may be empty
+	Limit   int64        // the limit that the store's library applies, or 0
 	// At is when the alias was noted or saved, in Unix nanoseconds.
 	At int64
 }
@@ -34,7 +34,7 @@ func (q *Query) aliasSelector() func(*Alias) bool {
 		if len(a.Counter) == 0 {
 			return len(clients) > 0
 		}
-		return q.AllAliases || clients[a.Client] || clients[countername.Key(a.Counter)]
+		return q.AllAliases || clients[a.Client] || clients[a.Counter.Key()]
 	}
 }
 
@@ -47,7 +47,7 @@ func (m *AliasesByCounter) Add(aliases []Alias) {
 		if *m == nil {
 			*m = AliasesByCounter{}
 		}
-		name := string(countername.WithoutPeriod(a.Counter))
+		name := string(a.Counter.WithoutPeriod())
 		known, ok := (*m)[name]
 		if !ok || a.At > known.At {
 			(*m)[name] = a
@@ -57,8 +57,8 @@ func (m *AliasesByCounter) Add(aliases []Alias) {
 
 // Of returns the alias of a counter, or the zero Alias. It ignores the period, which a legacy name lacks, and which stores
 // have in the names of their limits anyway.
-func (m AliasesByCounter) Of(counter []byte) Alias {
-	return m[string(countername.WithoutPeriod(counter))]
+func (m AliasesByCounter) Of(name counter.Name) Alias {
+	return m[string(name.WithoutPeriod())]
 }
 
 // Check returns ErrAliasesLost if aliases may be missing.

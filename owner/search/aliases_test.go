@@ -139,7 +139,7 @@ func TestAnAliasWaitsUntilItCanBeSaved(t *testing.T) {
 	w := newAliasWorld(t)
 	use := w.use("sk_live", time.Hour)
 	use.Secret = true
-	hidden := countername.HideKey(use.Client)
+	hidden := counter.HideKey(use.Client)
 	q := Query{Clients: []string{hidden}}
 	w.aliases.Note(w.now, use, func() string { return hidden })
 	w.isDown = true
@@ -152,13 +152,13 @@ func TestAnAliasWaitsUntilItCanBeSaved(t *testing.T) {
 	if len(w.saved(q)) != 1 {
 		t.Fatalf("the node has saved %q", w.saves)
 	}
-	old := bytes.Replace(w.saves[0], []byte(countername.CurrentAlias), []byte(countername.LegacyAlias), 1) // as 0.9.0 saves it before its conversion
-	hide := func(counter []byte) []byte { return countername.Spell(counter, countername.Secret) }
-	converted := countername.ConvertAlias(old, hide)
+	old := bytes.Replace(w.saves[0], []byte(counter.CurrentAlias), []byte(counter.LegacyAlias), 1) // as 0.9.0 saves it before its conversion
+	hide := func(name counter.Name) counter.Name { return name.Spell(counter.Secret) }
+	converted := counter.Name(old).ConvertAlias(hide)
 	want := recordName(&notedAlias{
 		Alias: Alias{Counter: hide(use.Counter), Client: hidden, Label: use.Label, Limit: use.Limit}, life: recordLife(time.Hour),
 	})
-	if !bytes.Equal(converted, want) || bytes.Contains(converted, []byte("sk_live")) || countername.IsOutdated(converted) {
+	if !bytes.Equal(converted, want) || bytes.Contains(converted, []byte("sk_live")) || converted.IsOutdated() {
 		t.Errorf("the conversion makes %q, want %q", converted, want)
 	}
 	if _, isCounter := rules.ParseCounter(converted); isCounter {
@@ -204,12 +204,12 @@ func TestAllAliasesNeedNotFitIntoAMessage(t *testing.T) {
 
 func FuzzRecord(f *testing.F) {
 	f.Add([]byte("counter"), "ann", "login", int64(3))
-	f.Fuzz(func(t *testing.T, counter []byte, client, label string, nominal int64) {
+	f.Fuzz(func(t *testing.T, counted []byte, client, label string, nominal int64) {
 		rule := recordRule(time.Minute)
-		aliasIn(&owner.Found{Name: append([]byte(countername.CurrentAlias), counter...), Rule: rule})
-		name := recordName(&notedAlias{Alias: Alias{Counter: counter, Client: client, Label: label, Limit: nominal}, life: time.Minute})
+		aliasIn(&owner.Found{Name: append([]byte(counter.CurrentAlias), counted...), Rule: rule})
+		name := recordName(&notedAlias{Alias: Alias{Counter: counted, Client: client, Label: label, Limit: nominal}, life: time.Minute})
 		got, ok := aliasIn(&owner.Found{Name: name, Rule: rule})
-		if !ok || !bytes.Equal(got.Counter, countername.Unmarked(counter)) || got.Client != client || got.Label != label || got.Limit != nominal {
+		if !ok || !bytes.Equal(got.Counter, counter.Name(counted).Unmarked()) || got.Client != client || got.Label != label || got.Limit != nominal {
 			t.Errorf("got %+v, %v", got, ok)
 		}
 	})

@@ -1,28 +1,19 @@
 package search
 
 import (
-	"bytes"
-	"encoding/binary"
 	"math/bits"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/counter"
-	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
 // A record is an ordinary counter whose name is an alias, so it moves, is replicated and is stored like any other. It
-// has a sliding window that never fills up, and so lasts for one window after its latest charge. Its name is:
-//
-//	countername.CurrentAlias or countername.LegacyAlias
-//	the counter's name, the client and the label, each after its length as a uvarint
-//	the limit, and the window in seconds, as varints
+// has a sliding window that never fills up, and so lasts for one window after its latest charge. See [counter.Alias].
 
 const (
-	// lostPrefix begins the record of an alias without a counter.
-	lostPrefix = countername.CurrentAlias + "\x00"
 	// recordGrace is how long a record outlasts its counter at least.
 	recordGrace = 10 * time.Second
 	// maxNetworkTexts is for how many networks a scan looks. For more, it is faster to read all records.
@@ -50,47 +41,29 @@ func recordRule(life time.Duration) *algorithm.Rule {
 }
 
 func recordName(a *notedAlias) []byte {
-	name := []byte(countername.CurrentAlias)
-	for _, part := range []string{string(countername.Unmarked(a.Counter)), a.Client, a.Label} {
-		name = append(name, rules.CounterPart(part)...)
-	}
-	name = binary.AppendVarint(name, a.Limit)
-	return binary.AppendVarint(name, int64(a.life/time.Second))
+	return counter.Alias{Counter: a.Counter, Client: a.Client, Label: a.Label, Limit: a.Limit, Seconds: int64(a.life / time.Second)}.Name()
 }
 
 // aliasIn returns the alias in a record. It returns false for any other counter.
 func aliasIn(record *owner.Found) (Alias, bool) {
-	rest, isRecord := bytes.CutPrefix(record.Name, []byte(countername.CurrentAlias))
-	if !isRecord {
-		rest, isRecord = bytes.CutPrefix(record.Name, []byte(countername.LegacyAlias))
-	}
-	if !isRecord {
+	a, ok := record.Name.Alias()
+	if !ok {
 		return Alias{}, false
 	}
-	var parts [3][]byte
-	for i := range parts {
-		length, size := binary.Uvarint(rest)
-		if size <= 0 || length > uint64(len(rest)-size) {
-			return Alias{}, false
-		}
-		parts[i] = rest[size:][:length:length]
-		rest = rest[size:][length:]
-	}
-	nominal, size := binary.Varint(rest)
 	savedAt := record.FreshAt - int64(record.Rule.Window)
-	return Alias{Counter: parts[0], Client: string(parts[1]), Label: string(parts[2]), Limit: nominal, At: savedAt}, size > 0
+	return Alias{Counter: a.Counter, Client: a.Client, Label: a.Label, Limit: a.Limit, At: savedAt}, true
 }
 
 // recordTexts returns the texts of the selected records that the texts for the query's clients do not find.
 func (q *Query) recordTexts() (texts [][]byte) {
 	if q.AllAliases || len(q.Networks) > maxNetworkTexts {
-		return [][]byte{[]byte(countername.AnyAlias)}
+		return [][]byte{[]byte(counter.AnyAlias)}
 	}
 	for _, network := range q.Networks {
-		texts = append(texts, rules.CounterPart(network))
+		texts = append(texts, counter.AppendPart(nil, network))
 	}
 	if len(q.Clients)+len(q.Networks) > 0 {
-		texts = append(texts, []byte(lostPrefix))
+		texts = append(texts, []byte(counter.LostAlias))
 	}
 	return texts
 }

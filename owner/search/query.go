@@ -8,7 +8,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/counter"
-	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 // A Query selects counters by the customers that they belong to. A counter belongs to its client. If it has none, it
@@ -43,7 +42,7 @@ func (q *Query) Add(other *Query) (grown bool) {
 }
 
 // QueryFor returns a query that selects a counter.
-func QueryFor(c *rules.Counted) (q Query) {
+func QueryFor(c counter.Values) (q Query) {
 	switch {
 	case c.Client != "":
 		return Query{Clients: []string{c.Client}}
@@ -52,9 +51,9 @@ func QueryFor(c *rules.Counted) (q Query) {
 	}
 	for label, value := range c.Others {
 		switch {
-		case label == "ip" || label == "address":
+		case label == counter.ByIP || label == counter.ByBackstop:
 			q.Addresses = append(q.Addresses, value)
-		case strings.HasPrefix(label, "attribute "):
+		case strings.HasPrefix(label, counter.ByAttribute):
 			q.Attributes = append(q.Attributes, value)
 		}
 	}
@@ -62,12 +61,8 @@ func QueryFor(c *rules.Counted) (q Query) {
 }
 
 // Selects reports whether the counter with this name belongs to a customer of the query.
-func (q *Query) Selects(name []byte) bool {
-	c, ok := rules.ParseCounter(countername.Unmarked(name))
-	if !ok {
-		return false
-	}
-	owners := QueryFor(&c)
+func (q *Query) Selects(name counter.Name) bool {
+	owners := QueryFor(name.Unmarked().Main().Values())
 	return overlap(q.Clients, owners.Clients) || overlap(q.Accounts, owners.Accounts) ||
 		overlap(q.Addresses, owners.Addresses) || overlap(q.Attributes, owners.Attributes)
 }
@@ -90,9 +85,9 @@ func (q *Query) texts() (texts [][]byte) {
 			texts = append(texts, []byte(value)) // with or without a mark
 			continue
 		}
-		texts = append(texts, rules.CounterPart(value))
-		if slices.Contains(q.Clients, value) && countername.HasSpellings(value) {
-			texts = append(texts, countername.ReadablePart(value))
+		texts = append(texts, counter.AppendPart(nil, value))
+		if slices.Contains(q.Clients, value) && counter.HasSpellings(value) {
+			texts = append(texts, counter.ReadablePart(value))
 		}
 	}
 	return append(texts, q.recordTexts()...)

@@ -63,9 +63,9 @@ func (h *hitters) draw() int64 {
 	return int64(skip) + 1
 }
 
-func (h *hitters) note(now time.Time, weight int64, counter []byte, v *limit.Verdict, name func() (string, status.Subject)) {
+func (h *hitters) note(now time.Time, weight int64, counted counter.Name, v *limit.Verdict, name func() (string, status.Subject)) {
 	var room [192]byte
-	identity := countername.Identity(room[:0], counter)
+	identity := counted.Identity(room[:0])
 	id := int64(xxhash.Sum64(identity))
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -81,7 +81,7 @@ func (h *hitters) note(now time.Time, weight int64, counter []byte, v *limit.Ver
 			c.Client, c.Subject = name()
 		}
 		s.add(id, c)
-		s.countDistinct(int64(xxhash.Sum64(countername.ClientPart(identity))), algorithm.RuleOf(v.Rule))
+		s.countDistinct(int64(xxhash.Sum64(identity.ClientPart())), algorithm.RuleOf(v.Rule))
 	}
 	c.Last, c.Limit, c.Remaining, c.Shadow = now, v.Limit, v.Remaining, v.Rule.Shadow
 	c.Reason = v.Reason.String()

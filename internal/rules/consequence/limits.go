@@ -95,9 +95,9 @@ func sharesUsage(a, b rules.Winner) bool {
 	if a.Rule.Tier != b.Rule.Tier || a.Rule.Name != b.Rule.Name || a.Rule.Algorithm != b.Rule.Algorithm {
 		return false
 	}
-	first, _ := rules.DescribeCounter(a.Counter) // no error: the rules have made the names
-	second, _ := rules.DescribeCounter(b.Counter)
-	return (first.Shared || second.Shared) && slices.Equal(first.Values, second.Values)
+	first, _ := a.Counter.Parse() // no error: the rules have made the names
+	second, _ := b.Counter.Parse()
+	return (first.IsShared() || second.IsShared()) && slices.Equal(first.List(), second.List())
 }
 
 // quotaChanges says what becomes of the quotas that do not continue as they are.

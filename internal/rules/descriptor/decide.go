@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -213,7 +214,9 @@ func (q *decision) take() (more bool) {
 }
 
 func (q *decision) clashes(s *Status, rule *algorithm.Rule) bool {
-	return slices.ContainsFunc(q.charges, func(c algorithm.Charge) bool { return c.Rule.ID() != rule.ID() && counterName(c.Counter) == s.counter })
+	return slices.ContainsFunc(q.charges, func(c algorithm.Charge) bool {
+		return c.Rule.ID() != rule.ID() && counter.Digest(c.Counter) == s.counter
+	})
 }
 
 // triedBefore is what earlier descriptors of the step would have taken from the counter of the k-th.

@@ -1,7 +1,6 @@
 package descriptor
 
 import (
-	"crypto/sha256"
 	"encoding/binary"
 	"iter"
 	"maps"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/each"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -197,32 +197,21 @@ func matches(pattern, text string) bool {
 	return false
 }
 
-// counterName is two zeros, with which no counter of a tier or client begins, and a hash. Values are
-// often API keys, which are not to reach other nodes and disks. And they may have any length: Envoy
-// would let a client pass whose header we refused as too long.
-type counterName [2 + 16]byte
-
 // nameCounter leaves the number of requests out, so that a counter goes on when that changes. entry is
 // nil for an override.
-func nameCounter(domain string, pairs []Pair, entry *Entry, spec *limit.Spec) (name counterName) {
+func nameCounter(domain string, pairs []Pair, entry *Entry, spec *limit.Spec) counter.Digest {
 	algorithm := spec.Algorithm
 	if algorithm == limit.SlidingWindow { // as in the names of other counters
 		algorithm = limit.SlidingWindowCounter
 	}
 	var room [256]byte
 	text := binary.AppendVarint(append(room[:0], byte(algorithm), byte(spec.Calendar)), int64(spec.Window))
-	text = appendPart(text, domain)
+	text = counter.AppendPart(text, domain)
 	for i, p := range pairs {
 		if entry != nil && entry.trail[i].ShareThreshold {
 			p = entry.trail[i].Pair
 		}
-		text = appendPart(appendPart(text, p.Key), p.Value)
+		text = counter.AppendPart(counter.AppendPart(text, p.Key), p.Value)
 	}
-	sum := sha256.Sum256(text)
-	copy(name[2:], sum[:])
-	return name
-}
-
-func appendPart(dst []byte, part string) []byte {
-	return append(binary.AppendUvarint(dst, uint64(len(part))), part...)
+	return counter.DigestOf(text)
 }

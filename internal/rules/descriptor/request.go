@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/keyname"
+	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -87,7 +88,7 @@ type Status struct {
 	Exhausted bool // a quota in its group is used up; see Request.QuotaGroups
 	Replaced  bool // it matched a limit that another limit of the request replaces
 
-	counter counterName
+	counter counter.Digest
 	asked   bool
 	group   int // the index of its quota group, if Quota is set
 }
