@@ -7,7 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/counter"
-	"github.com/ringlimit/ringlimit/internal/rules/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/customertable"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
@@ -42,7 +42,7 @@ type origin struct {
 func (e entity) exists() bool { return e.plan != nil }
 
 // body returns the canonical JSON. Do not change it.
-func (e entity) body() []byte { return customer.WithAccount(e.template, e.account) }
+func (e entity) body() []byte { return customertable.WithAccount(e.template, e.account) }
 
 func (e entity) tierName() string { return e.tier.Value() }
 

@@ -5,17 +5,17 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
-	"github.com/ringlimit/ringlimit/internal/rules/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/customertable"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // customers holds the clients or the accounts of a Set, and returns them as entities.
 type customers struct {
-	table  customer.Table[entity] // the entities of its profiles have no account
-	passed time.Time              // see endings
+	table  customertable.Table[entity] // the entities of its profiles have no account
+	passed time.Time                   // see endings
 }
 
-type customerEntry = customer.Entry[entity]
+type customerEntry = customertable.Entry[entity]
 
 // load sets e to the entity of an entry.
 func (c *customers) load(e *entity, entry *customerEntry) {
@@ -70,7 +70,7 @@ func (c *customers) compiled(body []byte) (e entity, ok bool) {
 	if len(body) > schema.MaxBodyBytes {
 		return entity{}, false
 	}
-	template, account, ok := customer.CutAccount(body)
+	template, account, ok := customertable.CutAccount(body)
 	if !ok || account != "" && schema.NameProblem(EntityName{Kind: AccountEntity, Name: account}) != "" {
 		return entity{}, false
 	}
@@ -86,20 +86,22 @@ func (c *customers) compiled(body []byte) (e entity, ok bool) {
 // put adds or replaces a customer. It returns the entity as it is stored, which may share its rules with others.
 func (c *customers) put(edit *cowmap.Edit, name string, e entity) (stored entity) {
 	entry := customerEntry{Profile: c.profileOf(e), Account: e.account}
-	customer.Put(&c.table, edit, name, entry)
+	customertable.Put(&c.table, edit, name, entry)
 	c.load(&stored, &entry)
 	return stored
 }
 
-func (c *customers) profileOf(e entity) *customer.Profile[entity] {
+func (c *customers) profileOf(e entity) *customertable.Profile[entity] {
 	e.account = ""
 	if len(e.warnings) > 0 { // they name their customer
-		return &customer.Profile[entity]{Rules: e, Tier: e.tierName()}
+		return &customertable.Profile[entity]{Rules: e, Tier: e.tierName()}
 	}
 	if shared := c.table.Shared(string(e.template)); shared != nil {
 		return shared
 	}
-	return &customer.Profile[entity]{Rules: e, Tier: e.tierName(), Key: string(e.template)}
+	return &customertable.Profile[entity]{Rules: e, Tier: e.tierName(), Key: string(e.template)}
 }
 
-func (c *customers) remove(edit *cowmap.Edit, name string) { customer.Delete(&c.table, edit, name) }
+func (c *customers) remove(edit *cowmap.Edit, name string) {
+	customertable.Delete(&c.table, edit, name)
+}

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/rules/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/customertable"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
@@ -69,7 +69,7 @@ func Changed(from, to *Set) iter.Seq[EntityName] {
 			}
 		}
 		for _, kind := range customerKinds {
-			for id := range customer.Changed(&from.customers(kind).table, &to.customers(kind).table) {
+			for id := range customertable.Changed(&from.customers(kind).table, &to.customers(kind).table) {
 				if !yield(EntityName{Kind: kind, Name: id}) {
 					return
 				}

@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/ringlimit/ringlimit/internal/rules/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/customertable"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -19,8 +19,8 @@ func searched(s *Set) *Set {
 		p := *e.plan
 		p.single, e.plan = false, &p
 		if name.Kind == ClientEntity {
-			own := &customer.Profile[entity]{Rules: e, Tier: e.tierName()}
-			customer.Put(&c.clients.table, c.edit, name.Name, customerEntry{Profile: own})
+			own := &customertable.Profile[entity]{Rules: e, Tier: e.tierName()}
+			customertable.Put(&c.clients.table, c.edit, name.Name, customerEntry{Profile: own})
 		} else {
 			c.tiers[name.Name] = e
 		}

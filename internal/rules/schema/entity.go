@@ -1,7 +1,7 @@
 package schema
 
 import (
-	"github.com/ringlimit/ringlimit/internal/rules/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/customertable"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
@@ -32,7 +32,7 @@ type Entity struct {
 }
 
 // Body returns the canonical JSON. Do not change it.
-func (e *Entity) Body() []byte { return customer.WithAccount(e.Template, e.Account) }
+func (e *Entity) Body() []byte { return customertable.WithAccount(e.Template, e.Account) }
 
 // foreignProblems returns the problems that refuse a new entity, although a stored one may have them.
 func (e *Entity) foreignProblems() (problems []Problem) {

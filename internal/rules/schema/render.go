@@ -64,7 +64,7 @@ type accountJSON struct {
 	Overrides  map[string]OverrideJSON `json:"overrides,omitempty"`
 }
 
-// render returns the canonical body. The account of a client is left empty; see [customer.WithAccount].
+// render returns the canonical body. The account of a client is left empty; see [customertable.WithAccount].
 func (ed *entityDraft) render() []byte {
 	switch ed.Name.Kind {
 	case DomainEntity:

@@ -1,10 +1,10 @@
-// Package customer stores the clients or the accounts of a set of rules.
+// Package customertable stores the clients or the accounts of a set of rules.
 //
 // Most customers differ only in their names, and most keys only in the account that they belong to. So a customer
 // is stored as a name, an account and a pointer to a [Profile], which has everything else and is shared.
 //
 // As in package cowmap, and for the same reason, the operations that change a Table are functions.
-package customer
+package customertable
 
 import (
 	"iter"
