@@ -15,6 +15,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/blocklist"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 )
 
 // readBlockFile returns the clients in a published list or a CSV file. The file "-" is stdin.
@@ -68,7 +69,7 @@ func (c *command) blockFile(cmd *cobra.Command, admin *adminFlags, file string, 
 	if err != nil {
 		return err
 	}
-	lockouts := rules.Lockouts(list.Networks, slices.Values(exempt), time.Now())
+	lockouts := lists.Lockouts(list.Networks, slices.Values(exempt), time.Now())
 	c.warnOfLockouts(lockouts, force)
 	if force {
 		lockouts = nil
@@ -95,7 +96,7 @@ func (c *command) blockFile(cmd *cobra.Command, admin *adminFlags, file string, 
 // isExport reports whether a file is a CSV export, and not a published list.
 func isExport(list blocklist.List) bool { return list.Header != "" || len(list.Keys) > 0 }
 
-func withoutLockouts(networks []string, lockouts []rules.Lockout) []string {
+func withoutLockouts(networks []string, lockouts []lists.Lockout) []string {
 	skipped := map[string]bool{}
 	for _, l := range lockouts {
 		skipped[l.Network] = true
@@ -106,7 +107,7 @@ func withoutLockouts(networks []string, lockouts []rules.Lockout) []string {
 // maxShownLockouts is how many networks of a list get a warning of their own.
 const maxShownLockouts = 20
 
-func (c *command) warnOfLockouts(lockouts []rules.Lockout, force bool) {
+func (c *command) warnOfLockouts(lockouts []lists.Lockout, force bool) {
 	action := "skipping"
 	if force {
 		action = "banning"
@@ -167,10 +168,10 @@ func (c *command) unblockMany(cmd *cobra.Command, admin *adminFlags, args []stri
 
 // changedBlocks is the result of a change of many blocks with --output json.
 type changedBlocks struct {
-	rules.BlockCounts
+	lists.BlockCounts
 	DryRun   bool                `json:"dry_run,omitempty"`
-	Examples rules.BlockExamples `json:"examples,omitzero"`
-	Skipped  []rules.Lockout     `json:"skipped,omitempty"`
+	Examples lists.BlockExamples `json:"examples,omitzero"`
+	Skipped  []lists.Lockout     `json:"skipped,omitempty"`
 	adminfront.Confirmation
 }
 

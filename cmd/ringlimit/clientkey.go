@@ -4,7 +4,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -19,7 +19,7 @@ func bindLiteralKey(f *pflag.FlagSet, literal *bool) {
 // The address is complete, because only the node knows how to cut it.
 func addressInKey(key string, literal bool) string {
 	req := limit.Request{Key: key, Literal: literal}
-	for _, bits := range []int{128, rules.DefaultIPv6Prefix} { // a single address, or a client's network
+	for _, bits := range []int{128, customer.DefaultIPv6Prefix} { // a single address, or a client's network
 		reader := clientname.Reader{IPv6Prefix: bits}
 		if addr, ok := reader.Address(&req); ok {
 			return addr.String()

@@ -14,6 +14,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
@@ -86,7 +87,7 @@ uses no quota.`,
 	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the client's assigned tier, or else the tier "default")`)
 	f.StringVar(&ip, "ip", "", "IP address of the client")
 	f.StringToStringVar(&req.Attributes, "attribute", nil, "attribute of the request, as name=value (repeatable)")
-	f.IntVar(&bits, "ipv6-prefix", rules.DefaultIPv6Prefix, "length of the IPv6 prefix that identifies a client, like the identity.ipv6_prefix setting; used only with --rules")
+	f.IntVar(&bits, "ipv6-prefix", customer.DefaultIPv6Prefix, "length of the IPv6 prefix that identifies a client, like the identity.ipv6_prefix setting; used only with --rules")
 	f.StringVar(&file, "rules", "", "use this rule file instead of a node's active rules")
 	f.BoolVar(&ignorePathCase, "ignore-path-case", false, "match paths case-insensitively; automatic if you query a node that has ignore_path_case turned on")
 	admin.bind(f, c.env)

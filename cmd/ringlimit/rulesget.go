@@ -52,7 +52,7 @@ func (t *target) take(cmd *cobra.Command, args []string) (rest []string, err err
 		if t.blocked == "" && t.exempt == "" {
 			return nil, errors.New("the entry's name is empty; give a name such as ip=192.0.2.0/24")
 		}
-		_, err := new(rules.Set).FindListEntry(t.name())
+		_, err := new(rules.Set).Lists().Find(t.name())
 		return args, err
 	}
 	if len(args) == 0 {

@@ -143,7 +143,7 @@ func (c *command) readBody(file string, n rules.EntityName) (name string, body [
 		fmt.Fprintln(c.stderr, "warning:", warning)
 	}
 	if n.Kind.IsList() {
-		n, _ = set.FindListEntry(n) // target.take has checked the name
+		n, _ = set.Lists().Find(n) // target.take has checked the name
 	}
 	if _, ok := set.Entity(n); !ok {
 		return file, nil, fmt.Errorf("%s: has no %s %q", file, n.Kind, n.Name)

@@ -152,7 +152,7 @@ func logNoRules(srv *server.Server, callerLimits bool) {
 		return
 	}
 	message := "there are no rules: every request is allowed"
-	if srv.Node().Rules().HasBlocks() {
+	if srv.Node().Rules().Lists().HasBans() {
 		message += " unless it is blocked"
 	}
 	srv.Log().Warn(message)

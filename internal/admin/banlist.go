@@ -9,6 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
@@ -57,9 +58,9 @@ func (o *banOrder) isCurrent(set *rules.Set, now time.Time) bool {
 
 func orderBans(n *node.Node, set *rules.Set, now time.Time) *banOrder {
 	order := &banOrder{rules: weak.Make(set), from: now.Round(0)} // bans end by the wall clock, which may be set back
-	lists := publishedLists{node: n, byReason: map[string]bool{}}
+	published := publishedLists{node: n, byReason: map[string]bool{}}
 	var customers, others []string
-	for entry := range rules.ListEntries(set, rules.BlockedEntity) {
+	for entry := range set.Lists().All(rules.BlockedEntity) {
 		if entry.Expired(now) {
 			continue
 		}
@@ -69,7 +70,7 @@ func orderBans(n *node.Node, set *rules.Set, now time.Time) *banOrder {
 		switch {
 		case entry.Client != "" || entry.Account != "":
 			customers = append(customers, entry.Name())
-		case lists.have(entry):
+		case published.have(entry):
 			order.published++
 		default:
 			others = append(others, entry.Name())
@@ -110,8 +111,8 @@ func (p publishedLists) have(entry rules.ListEntry) bool {
 	}
 	isList, known := p.byReason[entry.Reason]
 	if !known {
-		isList = slices.ContainsFunc(p.node.Bans(blockedName(entry.Name())), func(ban rules.Ban) bool {
-			return ban.Source == rules.ListBan && ban.Reason == entry.Reason
+		isList = slices.ContainsFunc(p.node.Bans(blockedName(entry.Name())), func(ban lists.Ban) bool {
+			return ban.Source == lists.ListBan && ban.Reason == entry.Reason
 		})
 		p.byReason[entry.Reason] = isList
 	}

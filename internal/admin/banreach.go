@@ -25,7 +25,7 @@ type banReach struct {
 }
 
 func reachOf(n *node.Node, ban rules.ListEntry) (reach banReach) {
-	banned := n.Rules().NetworkOfBan(ban.IP)
+	banned := n.Rules().Lists().NetworkOfBan(ban.IP)
 	if !banned.Addr().Is6() || ban.Client != "" || ban.Account != "" || ban.Route != "" {
 		return reach
 	}

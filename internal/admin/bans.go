@@ -12,6 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -52,11 +53,11 @@ func (e *Editor) PreviewBan(asked adminfront.BanRequest) (adminfront.BanPreview,
 func previewBan(n *node.Node, asked adminfront.BanRequest, now time.Time) (adminfront.BanPreview, error) {
 	body, _ := json.Marshal(map[string]string{"until": asked.Until}) // strings only
 	name := blockedName(asked.Entry)
-	entry, err := n.Rules().PlaceListEntry(name, body)
+	entry, err := n.Rules().Lists().Place(name, body)
 	if err != nil {
 		return adminfront.BanPreview{}, err
 	}
-	typed, _ := new(rules.Set).PlaceListEntry(name, body) // the same entry, but with the key in place of its hash
+	typed, _ := new(rules.Set).Lists().Place(name, body) // the same entry, but with the key in place of its hash
 	p := &banPreview{node: n, entry: entry, key: typed.Client, now: now}
 	p.Bans = bansOf(n, entry.Name())
 	for _, wider := range entriesAround(n.Rules(), entry, p.key, now) {
@@ -93,8 +94,8 @@ func entriesAround(set *rules.Set, entry rules.ListEntry, key string, now time.T
 	if entry.Account != "" {
 		req.Attributes = map[string]string{"account": entry.Account}
 	}
-	return slices.DeleteFunc(set.BlocksOf(&req, now), func(other rules.ListEntry) bool {
-		around := set.NetworkOfBan(other.IP)
+	return slices.DeleteFunc(set.Lists().BansOf(&req, now), func(other rules.ListEntry) bool {
+		around := set.Lists().NetworkOfBan(other.IP)
 		isNarrower := around.Bits() > network.Bits() || other.Route != "" && other.Route != entry.Route
 		return isNarrower || other.Name() == entry.Name()
 	})
@@ -116,7 +117,7 @@ func (p *banPreview) say(format string, args ...any) {
 func (p *banPreview) subject() string {
 	switch p.entry.Name() {
 	case rules.ListEntry{IP: p.entry.IP}.Name():
-		return address.NetworkText(p.node.Rules().NetworkOfBan(p.entry.IP))
+		return address.NetworkText(p.node.Rules().Lists().NetworkOfBan(p.entry.IP))
 	case rules.ListEntry{Client: p.entry.Client}.Name():
 		return fmt.Sprintf("the client %q", p.key)
 	case rules.ListEntry{Account: p.entry.Account}.Name():
@@ -195,7 +196,7 @@ func endOr(until time.Time, never string) string {
 // whyStillListed explains why a deletion has left an entry of blocked or exempt alone.
 func whyStillListed(n *node.Node, e adminfront.Entity) string {
 	for _, ban := range n.Bans(nameOf(e)) {
-		if ban.Source == rules.ListBan {
+		if ban.Source == lists.ListBan {
 			return fmt.Sprintf("the entry has no manual ban, but the published list %q has it; "+
 				"to end that ban, send PATCH /v1/blocked with remove and this reason", ban.Reason)
 		}

@@ -7,14 +7,15 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
 // ChangedBlocks is the body of the response to PATCH /v1/blocked.
 type ChangedBlocks struct {
-	rules.BlockCounts
+	lists.BlockCounts
 	DryRun   bool                `json:"dry_run,omitempty"`
-	Examples rules.BlockExamples `json:"examples,omitzero"` // only in a dry run
+	Examples lists.BlockExamples `json:"examples,omitzero"` // only in a dry run
 	Warnings []string            `json:"warnings,omitempty"`
 }
 
@@ -48,7 +49,7 @@ func (e *Editor) ChangeBlocks(w adminfront.Write, body []byte) (adminfront.Docum
 // maxNamedLockouts is how many networks the warnings about one change name.
 const maxNamedLockouts = 20
 
-func describeLockouts(lockouts []rules.Lockout) (warnings []string) {
+func describeLockouts(lockouts []lists.Lockout) (warnings []string) {
 	for _, l := range lockouts[:min(len(lockouts), maxNamedLockouts)] {
 		warnings = append(warnings, l.String())
 	}
@@ -59,5 +60,5 @@ func describeLockouts(lockouts []rules.Lockout) (warnings []string) {
 }
 
 func lockoutWarnings(set *rules.Set, networks []string, now time.Time) []string {
-	return describeLockouts(rules.Lockouts(networks, rules.ListEntries(set, rules.ExemptEntity), now))
+	return describeLockouts(lists.Lockouts(networks, set.Lists().All(rules.ExemptEntity), now))
 }

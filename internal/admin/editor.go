@@ -116,7 +116,7 @@ func (e *Editor) Change(c adminfront.Change) (adminfront.Outcome, error) {
 	}
 	outcome := outcomeOf(n, earlier, c, written, findUsed)
 	if !c.DryRun {
-		consequence.LogWarnings(e.log, c.Author.String(), n.Rules().Hiding().LoggedTexts(outcome.Warnings))
+		consequence.LogWarnings(e.log, c.Author.String(), n.Rules().Keys().Hiding.LoggedTexts(outcome.Warnings))
 	}
 	return outcome, nil
 }
@@ -149,7 +149,7 @@ func (e *Editor) StoredKey(key string) string {
 	if err != nil {
 		return "(hidden)"
 	}
-	return n.Rules().LoggedKey(key)
+	return n.Rules().Keys().Logged(key)
 }
 
 // Confirm implements adminfront.Rules.
@@ -186,7 +186,7 @@ func (e *Editor) Apply(set *rules.Set, by string) error {
 	rules.LogChanges(e.audit, by, n.Rules().ForLog(changes))
 	if len(changes) > 0 && n.Rules().Empty() {
 		message := "no rules are left: every request is allowed"
-		if n.Rules().HasBlocks() {
+		if n.Rules().Lists().HasBans() {
 			message += " unless it is blocked"
 		}
 		e.log.Warn(message, "by", by)
@@ -286,7 +286,7 @@ func (e *Editor) problemOf(n *node.Node, of adminfront.Entity, err error) error 
 	case errors.Is(err, node.ErrLeft):
 		return front.NewProblem(http.StatusServiceUnavailable, "", "the node is leaving its cluster; try another node")
 	}
-	e.log.Error("a rule change could not be saved, so it was not applied", "entity", of.ForLog(n.Rules().LoggedKey), "error", err)
+	e.log.Error("a rule change could not be saved, so it was not applied", "entity", of.ForLog(n.Rules().Keys().Logged), "error", err)
 	return front.NewProblem(http.StatusInternalServerError, "", "the change could not be saved to disk, so it was not applied; see the node's log")
 }
 
@@ -341,7 +341,7 @@ func (e *Editor) logWrite(earlier, set *rules.Set, w adminfront.Write, written r
 	name := rules.EntityName{Kind: rules.EntityKind(w.Entity.Kind), Name: written.Name}
 	changes := changesOf(earlier, set, name, written)
 	if len(changes) == 0 {
-		logged, _ := hiding.Entity(name, nil, set.Hiding().Logged)
+		logged, _ := hiding.Entity(name, nil, set.Keys().Hiding.Logged)
 		e.audit.Info("rules written without changes", "by", by, "entity", logged.String(), "etag", written.ETag)
 	}
 	rules.LogChanges(e.audit, by, set.ForLog(changes))

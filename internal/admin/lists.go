@@ -17,10 +17,10 @@ func listDocument(n *node.Node, of adminfront.Entity) (adminfront.Document, bool
 	name := nameOf(of)
 	if of.Name == "" {
 		tag := n.RulesETag() // first; see Editor.All
-		return adminfront.Document{ETag: tag, Body: n.Rules().ListJSON(name.Kind)}, true
+		return adminfront.Document{ETag: tag, Body: n.Rules().Lists().JSON(name.Kind)}, true
 	}
 	body, etag, ok := n.ListEntry(name)
-	stored, _ := n.Rules().FindListEntry(name) // ok is false for an invalid name
+	stored, _ := n.Rules().Lists().Find(name) // ok is false for an invalid name
 	return adminfront.Document{Body: body, ETag: etag, Name: stored.Name}, ok
 }
 

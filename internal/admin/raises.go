@@ -44,7 +44,7 @@ func checkRaise(n *node.Node, c adminfront.Change, findUsed func() consequence.U
 	if c.Entity.Kind != adminfront.Raise || c.Method != http.MethodPut {
 		return nil
 	}
-	raise, invalid := n.Rules().PlaceRaise(c.Entity.Name, c.Body)
+	raise, invalid := n.Rules().Raises().Place(c.Entity.Name, c.Body)
 	if invalid != nil {
 		return nil //nolint:nilerr // the write reports it, with the right status
 	}
@@ -62,7 +62,7 @@ const raiseLookupTime = 2 * time.Second
 func usedLimits(n *node.Node, name string) (used consequence.UsedLimits) {
 	ctx, cancel := context.WithTimeout(context.Background(), raiseLookupTime)
 	defer cancel()
-	raise, _ := n.Rules().FindRaise(name)
+	raise, _ := n.Rules().Raises().Find(name)
 	raise.Client = hiding.KeyOf(rules.EntityName{Kind: rules.RaiseEntity, Name: name}, nil) // a lookup finds more by the key than by its hash
 	if raise.IP != "" {                                                                     // the stored address is cut to its network, and would not find a key with the whole address
 		raise.IP = typedAddress(name)
@@ -130,7 +130,7 @@ func raisedKeys(set *rules.Set, subject status.Subject) []string {
 		keys = address.Spellings(addr)
 	}
 	for _, key := range keys {
-		keys = append(keys, set.Aliases(key)...)
+		keys = append(keys, set.Keys().Aliases(key)...)
 	}
 	return keys
 }

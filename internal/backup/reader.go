@@ -5,6 +5,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/rules/packed"
@@ -74,7 +75,7 @@ func readHeader(r *frameReader) (h Header, err error) {
 	if kind != headerFrame || json.Unmarshal(content, &h) != nil || h.ID == "" || len(h.ID) > maxID {
 		return h, damaged("its header is invalid")
 	}
-	names, err := rules.ParseNames(h.Names)
+	names, err := customer.ParseNames(h.Names)
 	if err != nil || (names == rules.PlainNames) != (h.Naming == nil) {
 		return h, damaged("its header is invalid")
 	}

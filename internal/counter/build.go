@@ -100,8 +100,9 @@ func (n Name) AppendBackstopValues(dst []byte, addr netip.Addr) []byte {
 type Shared struct {
 	Name     string
 	Stem     string
-	IsQuota  bool // the rule has no `counter`
-	IsJoined bool // but it uses that of another tier
+	RulePart string // that the rule would have without sharing
+	IsQuota  bool   // the rule has no `counter`
+	IsJoined bool   // but it uses that of another tier
 
 	// QuotaStem is the stem of a customer's quota that has this Name, and has joined no `counter`. It is empty if the
 	// rule is no customer's quota.

@@ -1,4 +1,4 @@
-package rules
+package customer
 
 import (
 	"encoding/json"
@@ -8,63 +8,76 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
-// StoredKey returns the name under which a change through the admin API may store or log a client's key. With
-// [HashedNames], that is the hash of the key, because nothing tells whether a key without usage is a secret. An IP
-// address, a network and a hash are returned as they are, and so is every key with another [Names] setting.
-func (s *Set) StoredKey(key string) string {
-	_, isAddress := address.ParsePrefix(address.CutKeyPrefix(key))
-	if s.Names() != HashedNames || key == "" || isAddress || strings.HasPrefix(key, HashedPrefix) {
-		return key
-	}
-	return s.namer.Hash(key)
+// Keys says under which names a node stores and logs keys. The zero value keeps them as they are.
+type Keys struct {
+	Namer  *Namer // nil with PlainNames
+	Hiding *hiding.Policy
 }
 
-// entryKey returns the name under which a new entry has a key.
-func (s *Set) entryKey(key string) string { return s.hiding.Stored(s.StoredKey(key)) }
+// Names returns the setting with which clients are counted.
+func (k Keys) Names() Names {
+	if k.Namer == nil {
+		return PlainNames
+	}
+	return k.Namer.names
+}
 
-// LoggedKey returns the name that stands for a key in a log, if nothing tells whether the key is a credential.
-func (s *Set) LoggedKey(key string) string { return s.hiding.Logged(s.StoredKey(key)) }
+// Hashed returns the hashed name of a request's client, or nil if it has none. It is valid until names hashes another key.
+func (k Keys) Hashed(req *limit.Request, names *KeyNames) []byte {
+	if k.Namer == nil || !req.Secret {
+		return nil
+	}
+	return names.Hashed(k.Namer, req.Key)
+}
 
-// secretName returns the name of an entry that says secret: true.
-func (s *Set) secretName(key string) string {
-	if s.namer != nil {
-		return s.namer.Hash(key)
+// Stored returns the name under which a change through the admin API may store or log a client's key. With
+// [HashedNames], that is the hash of the key, because nothing tells whether a key without usage is a secret. An IP
+// address, a network and a hash are returned as they are, and so is every key with another [Names] setting.
+func (k Keys) Stored(key string) string {
+	_, isAddress := address.ParsePrefix(address.CutKeyPrefix(key))
+	if k.Names() != HashedNames || key == "" || isAddress || strings.HasPrefix(key, HashedPrefix) {
+		return key
+	}
+	return k.Namer.Hash(key)
+}
+
+// InEntry returns the name under which a new entry has a key.
+func (k Keys) InEntry(key string) string { return k.Hiding.Stored(k.Stored(key)) }
+
+// Logged returns the name that stands for a key in a log, if nothing tells whether the key is a credential.
+func (k Keys) Logged(key string) string { return k.Hiding.Logged(k.Stored(key)) }
+
+// Secret returns the name of an entry that says secret: true.
+func (k Keys) Secret(key string) string {
+	if k.Namer != nil {
+		return k.Namer.Hash(key)
 	}
 	return hiding.Key(key)
 }
 
 // Aliases returns the names besides the key itself under which entries may have a key, in their order of precedence.
-func (s *Set) Aliases(key string) []string {
+func (k Keys) Aliases(key string) []string {
 	switch {
 	case key == "":
 		return nil
-	case s.namer != nil:
-		return []string{s.namer.Hash(key), keyname.Hide(key)}
+	case k.Namer != nil:
+		return []string{k.Namer.Hash(key), keyname.Hide(key)}
 	}
 	return []string{keyname.Hide(key)}
 }
 
-// keyOfNewEntry is entryKey for a new entry with the given body, which may say "secret": false to keep its key
-// readable. The name of an account stays readable too: it is no secret, and the caller gets a warning about it.
-func (s *Set) keyOfNewEntry(key string, body []byte) string {
+// InNewEntry is InEntry for a new entry with the given body, which may say "secret": false to keep its key readable.
+func (k Keys) InNewEntry(key string, body []byte) string {
 	var entry struct {
 		Secret *bool `json:"secret"`
 	}
 	isReadable := json.Unmarshal(body, &entry) == nil && entry.Secret != nil && !*entry.Secret
-	isInvalid := schema.NameProblem(EntityName{Kind: ClientEntity, Name: key}) != "" // the write has to refuse it
-	if isReadable || isInvalid || s.get(EntityName{Kind: AccountEntity, Name: key}).exists() {
+	isInvalid := schema.NameProblem(schema.EntityName{Kind: schema.ClientEntity, Name: key}) != "" // the write has to refuse it
+	if isReadable || isInvalid {
 		return key
 	}
-	return s.entryKey(key)
-}
-
-// hashedNameBytes is the length of a hashed name.
-const hashedNameBytes = len(HashedPrefix) + (hashBytes*8+5)/6
-
-// mayHaveHashedEntry reports whether to look for a client's entry under the hash of a key that the request does not
-// mark as a secret. Such an entry applies too, because [Set.StoredKey] cannot tell the two kinds of key apart.
-func (s *Set) mayHaveHashedEntry(key string) bool {
-	return s.namer != nil && s.clients.table.Len() > 0 && key != "" && !strings.HasPrefix(key, HashedPrefix)
+	return k.InEntry(key)
 }

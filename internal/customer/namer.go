@@ -1,16 +1,19 @@
-package rules
+// Package customer knows the names by which limits, bans and raises find a customer: its key, the hidden and hashed
+// names of that key, and its IP address.
+package customer
 
 import (
-	"bytes"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
 	"hash"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 
+	"github.com/ringlimit/ringlimit/internal/base/each"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -46,12 +49,12 @@ const HashedPrefix = "~"
 // Namer hashes the keys of clients. It is safe for concurrent use.
 type Namer struct {
 	names  Names
-	by     atomic.Pointer[keyed]
-	former atomic.Pointer[[]*keyed] // see SetFormerKeys
+	by     atomic.Pointer[HashKey]
+	former atomic.Pointer[[]*HashKey] // see SetFormerKeys
 }
 
-// keyed is a key, ready for use.
-type keyed struct {
+// HashKey is the key of a Namer, ready for use.
+type HashKey struct {
 	key  [16]byte
 	macs sync.Pool // of *mac
 }
@@ -66,12 +69,12 @@ type mac struct {
 // and must keep it for as long as counters exist.
 func NewNamer(names Names, key [16]byte) *Namer {
 	n := &Namer{names: names}
-	n.by.Store(newKeyed(key))
+	n.by.Store(newHashKey(key))
 	return n
 }
 
-func newKeyed(key [16]byte) *keyed {
-	return &keyed{key, sync.Pool{New: func() any { return &mac{Hash: hmac.New(sha256.New, key[:])} }}}
+func newHashKey(key [16]byte) *HashKey {
+	return &HashKey{key, sync.Pool{New: func() any { return &mac{Hash: hmac.New(sha256.New, key[:])} }}}
 }
 
 // SetKey replaces the key and reports whether it changed. If it changed, Sets must be rebuilt, because
@@ -80,7 +83,7 @@ func (n *Namer) SetKey(key [16]byte) bool {
 	if n.by.Load().key == key {
 		return false
 	}
-	n.by.Store(newKeyed(key))
+	n.by.Store(newHashKey(key))
 	return true
 }
 
@@ -88,12 +91,13 @@ func (n *Namer) SetKey(key [16]byte) bool {
 // probability that is beyond any number of clients.
 const hashBytes = 16
 
-// appendHash appends the hashed name of the client with this key.
-func (n *Namer) appendHash(dst []byte, key string) []byte {
-	return n.by.Load().appendHash(dst, key)
+// AppendHash appends the hashed name of the client with this key.
+func (n *Namer) AppendHash(dst []byte, key string) []byte {
+	return n.by.Load().AppendHash(dst, key)
 }
 
-func (k *keyed) appendHash(dst []byte, key string) []byte {
+// AppendHash is [Namer.AppendHash] with this hash key.
+func (k *HashKey) AppendHash(dst []byte, key string) []byte {
 	m := k.macs.Get().(*mac)
 	m.Reset()
 	m.key = append(m.key[:0], key...)
@@ -115,7 +119,7 @@ func (n *Namer) Name(req *limit.Request) string {
 }
 
 // Hash returns the hashed name of the client with this key.
-func (n *Namer) Hash(key string) string { return string(n.appendHash(nil, key)) }
+func (n *Namer) Hash(key string) string { return string(n.AppendHash(nil, key)) }
 
 // Check returns an error if the request's key looks like a hashed name. A nil Namer accepts all keys.
 func (n *Namer) Check(req *limit.Request) error {
@@ -125,21 +129,23 @@ func (n *Namer) Check(req *limit.Request) error {
 	return nil
 }
 
-// hashed returns the hashed name of the request's client, or nil if it has none.
-func (s *Set) hashed(req *limit.Request) []byte {
-	if s.namer == nil || !req.Secret {
-		return nil
+// SetFormerKeys sets the hash keys of clusters that have merged into this cluster and still have
+// counters. A hash cannot be converted to another key, so a client is also counted under its hash with
+// each of these keys. SetFormerKeys must not be called concurrently with itself.
+func (n *Namer) SetFormerKeys(keys [][16]byte) {
+	same := func(has *HashKey, key [16]byte) bool { return has.key == key }
+	if slices.EqualFunc(n.FormerKeys(), keys, same) {
+		return
 	}
-	return s.namer.appendHash(nil, req.Key)
+	former := each.Map(keys, newHashKey)
+	n.former.Store(&former)
 }
 
-// addRenamed adds the limits of m.renamed whose counters have another name, up to the most limits
-// that one request may have.
-func (m *Matches) addRenamed() {
-	for i, w := range m.renamed.Winners {
-		if len(m.Winners) < limit.MaxLimits && !bytes.Equal(w.Counter, m.Winners[i].Counter) {
-			w.Hashed = true
-			m.Winners = append(m.Winners, w)
-		}
+// FormerKeys returns the keys of [Namer.SetFormerKeys].
+func (n *Namer) FormerKeys() []*HashKey {
+	former := n.former.Load()
+	if former == nil {
+		return nil
 	}
+	return *former
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -29,7 +30,7 @@ func (e *Engine) CheckDescriptors(ctx context.Context, req *descriptor.Request) 
 	s := e.scratch.Get().(*scratch)
 	defer e.release(s)
 	set := e.rules()
-	if set.HasBans() {
+	if set.Lists().HasBans() {
 		resp, banned := e.denyBanned(set, req, s)
 		if banned {
 			return resp, nil
@@ -40,9 +41,9 @@ func (e *Engine) CheckDescriptors(ctx context.Context, req *descriptor.Request) 
 		s.hop.label = e.cfg.Metrics.RuleLabel
 	}
 	counters := &descriptorCounters{engine: e, scratch: s}
-	if set.HasRaises() {
+	if set.Raises().Any() {
 		withRaises := *req
-		withRaises.Raise = set.RaisedDescriptorRule
+		withRaises.Raise = set.Raises().OfDescriptor
 		req = &withRaises
 	}
 	resp, err := set.Domain(req.Domain).Decide(ctx, counters, req)
@@ -72,7 +73,7 @@ func (e *Engine) denyBanned(set *rules.Set, req *descriptor.Request, s *scratch)
 		return descriptor.Response{}, false
 	}
 	now := e.now()
-	ban, banned := set.DescriptorBan(req, now, &s.matches)
+	ban, banned := set.Lists().DescriptorBan(set.Domain(req.Domain), req, now, s.matches.Buffers())
 	if !banned {
 		return descriptor.Response{}, false
 	}
@@ -85,7 +86,7 @@ func (e *Engine) denyBanned(set *rules.Set, req *descriptor.Request, s *scratch)
 }
 
 // observeBan writes the verdict of a ban to s, and passes it to the metrics and the recorder.
-func (e *Engine) observeBan(ban rules.DescriptorBan, now time.Time, s *scratch) {
+func (e *Engine) observeBan(ban lists.DescriptorBan, now time.Time, s *scratch) {
 	v := &s.verdict[0]
 	*v = ban.Verdict(now)
 	e.cfg.Metrics.Decided(v, s.stripe)

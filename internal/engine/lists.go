@@ -7,15 +7,16 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // Listing reports whether a request is blocked or exempt now, and by which entry. The request needs no key.
-func (e *Engine) Listing(req limit.Request) rules.Listing {
+func (e *Engine) Listing(req limit.Request) lists.Listing {
 	keytext.FitRequest(&req)
-	return e.cfg.Rules.Set().Listing(&req, e.now())
+	return e.cfg.Rules.Set().Lists().Listing(&req, e.now())
 }
 
 // CheckLists answers a request that is blocked or exempt, and reports whether it is. The request needs no key.
@@ -58,13 +59,13 @@ func (b *batch) askLists(req *limit.Request) bool {
 func (e *Engine) askLists(set *rules.Set, req *limit.Request, terms *Terms, m *rules.Matches, v *limit.Verdict) bool {
 	now := e.now()
 	if !terms.obeysBlocks() {
-		exempt := set.IsExempt(req, now, m)
+		exempt := set.Lists().IsExempt(req, now, m.Buffers())
 		if exempt {
 			*v = limit.Verdict{Allowed: true}
 		}
 		return exempt
 	}
-	listing := set.MatchLists(req, now, m)
+	listing := set.Lists().Match(req, now, m.Buffers())
 	if listing.Kind == "" {
 		return false
 	}

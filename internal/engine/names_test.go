@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -60,7 +61,7 @@ tiers:
 	e.cfg.Rules.(*local).set = set
 	log := scopeLog{e.cfg.Counters, map[bool]int{}}
 	e.cfg.Counters = log
-	e.cfg.Namer = rules.NewNamer(rules.HashedNames, [16]byte{})
+	e.cfg.Namer = customer.NewNamer(rules.HashedNames, [16]byte{})
 	e.cfg.NamerReady = func() bool { return false }
 
 	for _, tier := range []string{"one", "two", "blocking", "queue", "slots"} {

@@ -105,7 +105,7 @@ func (e *Engine) RecallDescriptors(req *descriptor.Request, shed bool) (descript
 	s := e.scratch.Get().(*scratch)
 	defer e.release(s)
 	set := e.cfg.Rules.Set()
-	if set.HasBans() {
+	if set.Lists().HasBans() {
 		resp, banned := e.denyBanned(set, req, s)
 		if banned {
 			return resp, true

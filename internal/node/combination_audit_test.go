@@ -9,7 +9,7 @@ import (
 
 // audit compares the customer's counters with its ledger when the fleet is quiet. The customer must then be able to
 // use what is left, and no more.
-func (c *customer) audit() {
+func (c *testCustomer) audit() {
 	left := c.compareCounters()
 	if c.demand == idleDemand || c.demand == greedyDemand && c.pair.hasBothDemands() || c.complained {
 		return
@@ -25,7 +25,7 @@ func (c *customer) audit() {
 }
 
 // catchUp uses a pair's features with a new key. The other customers may have had too little left to do so.
-func (c *customer) catchUp() {
+func (c *testCustomer) catchUp() {
 	for try := 0; c.pair.leases && !c.pair.has("a lease") && try < 10; try++ {
 		c.rush()
 		time.Sleep(2 * algorithm.LongestLease)
@@ -34,7 +34,7 @@ func (c *customer) catchUp() {
 }
 
 // compareCounters checks what each counter has left, and returns the least of these amounts.
-func (c *customer) compareCounters() int64 {
+func (c *testCustomer) compareCounters() int64 {
 	var awayAtFirst, away decision
 	if c.pair.global {
 		awayAtFirst = c.peek(c.otherRegion()) // first, because it must know of a debt without any request at home
@@ -74,7 +74,7 @@ func (c *customer) compareCounters() int64 {
 }
 
 // overdrawn returns by how much calls have cost more than they held. A region may charge that beyond its share.
-func (c *customer) overdrawn() int64 {
+func (c *testCustomer) overdrawn() int64 {
 	var sum int64
 	for _, e := range c.entries {
 		if e.held > 0 {
@@ -84,14 +84,14 @@ func (c *customer) overdrawn() int64 {
 	return sum
 }
 
-func (c *customer) otherRegion() []int {
+func (c *testCustomer) otherRegion() []int {
 	if slices.Contains(c.hosts, farHost) {
 		return nearOwners
 	}
 	return []int{farHost}
 }
 
-func (c *customer) peek(hosts []int) decision {
+func (c *testCustomer) peek(hosts []int) decision {
 	d, err := c.api.peek(c.pick(hosts))
 	if err != nil {
 		c.errorf("peek: %v", err)
@@ -100,7 +100,7 @@ func (c *customer) peek(hosts []int) decision {
 }
 
 // expectNewClient checks that a key without a counter gets one.
-func (c *customer) expectNewClient() {
+func (c *testCustomer) expectNewClient() {
 	d, err := c.apiFor("new").check(c.pick(c.hosts), 1)
 	if err != nil || !d.allowed {
 		c.errorf("a new client is denied: %v, %+v", err, d.limits)
@@ -108,7 +108,7 @@ func (c *customer) expectNewClient() {
 }
 
 // spend makes a call that costs all that it asks for, and reports whether it was admitted.
-func (c *customer) spend(units int64) bool {
+func (c *testCustomer) spend(units int64) bool {
 	e := c.ask(c.pick(c.hosts), units, units, c.pair.reserves())
 	if e.running {
 		c.end(e)
@@ -118,7 +118,7 @@ func (c *customer) spend(units int64) bool {
 }
 
 // useUp spends what is left, and then asks for more.
-func (c *customer) useUp(left int64) {
+func (c *testCustomer) useUp(left int64) {
 	if left > 0 && c.pair.refunds {
 		c.spend(1)
 		c.refund(c.pick(c.hosts), 1)
@@ -133,7 +133,7 @@ func (c *customer) useUp(left int64) {
 
 // useUpGlobal spends most of what both regions have left in the customer's region. A denied request is repeated
 // after a beat, by which time the region must have borrowed.
-func (c *customer) useUpGlobal(left int64) {
+func (c *testCustomer) useUpGlobal(left int64) {
 	quota := c.fleet.largestQuota.Load()
 	lender := c.peek(c.otherRegion()).limits["first"].Remaining
 	for denials := 0; left > quota/8; {

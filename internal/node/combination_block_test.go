@@ -17,14 +17,14 @@ func (p *featurePair) blockingFields() string {
 		"durability: " + p.durability
 }
 
-func (c *customer) loginRequest() limit.Request {
+func (c *testCustomer) loginRequest() limit.Request {
 	req := c.logins.request(1)
 	req.Attributes["login"] = c.logins.key
 	return req
 }
 
 // attempt checks a second key of the customer, under the pair's rules and the blocking rule.
-func (c *customer) attempt() limit.Verdict {
+func (c *testCustomer) attempt() limit.Verdict {
 	v, err := c.fleet.answering(c.hosts...)[0].Check(c.logins.ctx, c.loginRequest())
 	if err != nil {
 		c.fleet.t.Errorf("%s: %v", c.pair.name, err)
@@ -33,7 +33,7 @@ func (c *customer) attempt() limit.Verdict {
 }
 
 // getBlocked starts a block before the event. A pair with resets lifts it again.
-func (c *customer) getBlocked() {
+func (c *testCustomer) getBlocked() {
 	if !c.pair.blocks {
 		return
 	}
@@ -56,7 +56,7 @@ func (c *customer) getBlocked() {
 
 // expectBlocked checks that the block has outlasted the event, and has not started again. A lifted block
 // must not return.
-func (c *customer) expectBlocked() {
+func (c *testCustomer) expectBlocked() {
 	if !c.pair.blocks {
 		return
 	}

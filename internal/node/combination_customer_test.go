@@ -45,8 +45,8 @@ func (p *featurePair) chooseDemands() []demand {
 	return []demand{both[p.random.IntN(2)]}
 }
 
-// A customer sends the requests of one key, one at a time, and judges each answer by its ledger.
-type customer struct {
+// A testCustomer sends the requests of one key, one at a time, and judges each answer by its ledger.
+type testCustomer struct {
 	ledger
 	demand demand
 	api    customerAPI
@@ -59,8 +59,8 @@ type customer struct {
 	complained bool
 }
 
-func newCustomer(f *fleet, p *featurePair, d demand) *customer {
-	c := &customer{
+func newCustomer(f *fleet, p *featurePair, d demand) *testCustomer {
+	c := &testCustomer{
 		ledger: ledger{fleet: f, pair: p},
 		demand: d,
 		random: rand.New(rand.NewPCG(p.random.Uint64(), 0)),
@@ -77,7 +77,7 @@ func newCustomer(f *fleet, p *featurePair, d demand) *customer {
 	return c
 }
 
-func (c *customer) apiFor(key string) customerAPI {
+func (c *testCustomer) apiFor(key string) customerAPI {
 	if c.pair.envoy {
 		return envoyAPI{c.fleet.t.Context(), c.pair, key}
 	}
@@ -85,7 +85,7 @@ func (c *customer) apiFor(key string) customerAPI {
 }
 
 // errorf reports the customer's first failure. Later failures usually follow from it.
-func (c *customer) errorf(format string, args ...any) {
+func (c *testCustomer) errorf(format string, args ...any) {
 	if c.complained {
 		return
 	}
@@ -95,7 +95,7 @@ func (c *customer) errorf(format string, args ...any) {
 }
 
 // pick returns any node on the hosts that takes requests, or nil.
-func (c *customer) pick(hosts []int) *fleetMember {
+func (c *testCustomer) pick(hosts []int) *fleetMember {
 	all := c.fleet.answering(hosts...)
 	if len(all) == 0 {
 		return nil
@@ -105,7 +105,7 @@ func (c *customer) pick(hosts []int) *fleetMember {
 
 // run sends traffic until the event is over and all calls have ended. In each turn it begins calls before it ends
 // others, so that a settle has a beat to arrive.
-func (c *customer) run() {
+func (c *testCustomer) run() {
 	calls := 0
 	for turn := 0; !c.fleet.closing.Load(); turn++ {
 		if c.pair.leases && c.demand != idleDemand && (turn == 0 || c.random.IntN(3) == 0) {
@@ -139,7 +139,7 @@ func (c *customer) run() {
 }
 
 // rush sends small checks so fast that a node asks for a lease. It uses a node that does not own the first counter.
-func (c *customer) rush() {
+func (c *testCustomer) rush() {
 	const checks = 12
 	m := c.pick(c.hosts)
 	for sent, tries := 0, 0; sent < checks && m.answers() && tries < 20; {
@@ -158,7 +158,7 @@ func (c *customer) rush() {
 }
 
 // call begins a call that will turn out to have that cost.
-func (c *customer) call(cost int64) {
+func (c *testCustomer) call(cost int64) {
 	m := c.pick(c.hosts)
 	if m == nil {
 		return
@@ -175,7 +175,7 @@ func (c *customer) call(cost int64) {
 }
 
 // ask requests units for a call with the given true cost, judges the answer, and enters it in the ledger.
-func (c *customer) ask(m *fleetMember, units, cost int64, reserves bool) *ledgerEntry {
+func (c *testCustomer) ask(m *fleetMember, units, cost int64, reserves bool) *ledgerEntry {
 	e := &ledgerEntry{began: time.Now(), holder: m}
 	fits := c.surelyFits(units)
 	quota := c.fleet.largestQuota.Load()
@@ -211,7 +211,7 @@ func (c *customer) ask(m *fleetMember, units, cost int64, reserves bool) *ledger
 
 // wantsID reports whether the next hold is settled by its id. If the pair has both kinds of holds, or only slots,
 // the customer alternates.
-func (c *customer) wantsID() bool {
+func (c *testCustomer) wantsID() bool {
 	if c.pair.idHolds == c.pair.goHolds {
 		c.lastHadID = !c.lastHadID
 		return c.lastHadID
@@ -220,7 +220,7 @@ func (c *customer) wantsID() bool {
 }
 
 // enterUnanswered enters a request whose answer was lost. An owner may have counted it.
-func (c *customer) enterUnanswered(e *ledgerEntry, units int64, holdsCost bool, err error) {
+func (c *testCustomer) enterUnanswered(e *ledgerEntry, units int64, holdsCost bool, err error) {
 	if !c.failing() && !e.holder.left.Load() && !c.fleet.restarting() {
 		c.errorf("no owner decided, although no node has failed: %v, %+v", err, e.limits)
 	}
@@ -234,7 +234,7 @@ func (c *customer) enterUnanswered(e *ledgerEntry, units int64, holdsCost bool, 
 }
 
 // surelyFits reports whether a perfect counter has room for a request.
-func (c *customer) surelyFits(units int64) bool {
+func (c *testCustomer) surelyFits(units int64) bool {
 	for i := range c.pair.algorithms {
 		quota := quotaOf(i, c.fleet.smallestQuota.Load())
 		if c.pair.global {
@@ -247,13 +247,13 @@ func (c *customer) surelyFits(units int64) bool {
 	return !c.pair.concurrency || c.slots().most < pairSlots
 }
 
-func (c *customer) judgeDenial(e *ledgerEntry, fits bool) {
+func (c *testCustomer) judgeDenial(e *ledgerEntry, fits bool) {
 	if fits && !c.failing() && !e.from(limit.SourceDenyCache) && !c.fleet.restarting() {
 		c.errorf("denied below the limit: %s, %+v", e.what, e.limits)
 	}
 }
 
-func (c *customer) judgeAdmission(e *ledgerEntry, units int64, holdsCost bool, quota int64) {
+func (c *testCustomer) judgeAdmission(e *ledgerEntry, units int64, holdsCost bool, quota int64) {
 	sides := int64(1)
 	if c.split() {
 		sides = 2
@@ -280,7 +280,7 @@ func (c *customer) judgeAdmission(e *ledgerEntry, units int64, holdsCost bool, q
 }
 
 // served returns the units that both sides of a partition have surely charged to the rule costRules[i].
-func (c *customer) served(i int) int64 {
+func (c *testCustomer) served(i int) int64 {
 	sum := -c.mayForget(i)
 	for _, e := range c.entries {
 		if !e.running && (!c.pair.windowEnds(i) || !c.fromLastWindow(e) && !e.early || e.counts.least < 0) {
@@ -290,7 +290,7 @@ func (c *customer) served(i int) int64 {
 	return sum
 }
 
-func (c *customer) enterAdmission(e *ledgerEntry, cost int64, holdsCost bool) {
+func (c *testCustomer) enterAdmission(e *ledgerEntry, cost int64, holdsCost bool) {
 	e.cost = cost
 	e.counts = exactly(cost)
 	e.running = e.hold != nil || e.id != ""
@@ -322,7 +322,7 @@ func (c *customer) enterAdmission(e *ledgerEntry, cost int64, holdsCost bool) {
 }
 
 // endCalls settles the calls that are over by that time.
-func (c *customer) endCalls(now time.Time) {
+func (c *testCustomer) endCalls(now time.Time) {
 	for _, e := range c.entries {
 		if e.running && !e.endsAt.After(now) {
 			c.end(e)
@@ -331,7 +331,7 @@ func (c *customer) endCalls(now time.Time) {
 }
 
 // end settles a call. If that fails, the call keeps running, and the next turn tries again.
-func (c *customer) end(e *ledgerEntry) {
+func (c *testCustomer) end(e *ledgerEntry) {
 	if e.id == "" {
 		if !e.holder.frozen.Load() || c.fleet.closing.Load() {
 			e.hold.Settle(e.cost)
@@ -358,7 +358,7 @@ func (c *customer) end(e *ledgerEntry) {
 }
 
 // settlingHosts returns the hosts of the customer's region. A hold's id works at any of them.
-func (c *customer) settlingHosts() []int {
+func (c *testCustomer) settlingHosts() []int {
 	if c.hosts[0] == farHost {
 		return c.hosts
 	}
@@ -366,7 +366,7 @@ func (c *customer) settlingHosts() []int {
 }
 
 // enterSettled replaces the units that a call held with its true cost.
-func (c *customer) enterSettled(e *ledgerEntry, at *fleetMember, confirmed bool) {
+func (c *testCustomer) enterSettled(e *ledgerEntry, at *fleetMember, confirmed bool) {
 	e.running = false
 	e.unsure = e.id != "" && !confirmed && c.failing()
 	e.what += fmt.Sprintf("; ended at %v", time.Since(c.fleet.start))
@@ -394,12 +394,12 @@ func (c *customer) enterSettled(e *ledgerEntry, at *fleetMember, confirmed bool)
 }
 
 // mayFail reports whether the event hits any of the nodes.
-func (c *customer) mayFail(nodes ...*fleetMember) bool {
+func (c *testCustomer) mayFail(nodes ...*fleetMember) bool {
 	return c.fleet.event.stopsAll || slices.Contains(nodes, c.fleet.member(c.fleet.victim))
 }
 
 // settleUnsureHolds settles again the holds that no node could reach. They would otherwise last until they expire.
-func (c *customer) settleUnsureHolds() {
+func (c *testCustomer) settleUnsureHolds() {
 	for _, e := range c.entries {
 		if e.unsure && e.id != "" {
 			c.settleAgain(e)
@@ -410,7 +410,7 @@ func (c *customer) settleUnsureHolds() {
 
 // settleAgain repeats a settle for as long as the error says to try again. Just after a partition has healed, two nodes
 // may not have reconnected yet.
-func (c *customer) settleAgain(e *ledgerEntry) {
+func (c *testCustomer) settleAgain(e *ledgerEntry) {
 	for range 5 {
 		m := c.pick(c.settlingHosts())
 		c.fleet.awaitContact(m, e.holder)
@@ -424,7 +424,7 @@ func (c *customer) settleAgain(e *ledgerEntry) {
 }
 
 // refundEndedCalls gives back half the cost of some calls.
-func (c *customer) refundEndedCalls() {
+func (c *testCustomer) refundEndedCalls() {
 	var waiting []*ledgerEntry
 	for _, call := range c.refundable {
 		m := c.pick(c.hosts)
@@ -438,7 +438,7 @@ func (c *customer) refundEndedCalls() {
 	c.refundable = waiting
 }
 
-func (c *customer) refund(m *fleetMember, units int64) {
+func (c *testCustomer) refund(m *fleetMember, units int64) {
 	e := c.add(&ledgerEntry{began: time.Now(), counts: exactly(-units)})
 	err := c.api.refund(m, units)
 	e.what = fmt.Sprintf("%s refunded: %v", m.Name(), err)

@@ -9,7 +9,7 @@ exempt: [{route: free}]`
 
 // askListed sends a blocked and an exempt request with the customer's key. They are not in its ledger, so the
 // audit fails if they are counted.
-func (c *customer) askListed() {
+func (c *testCustomer) askListed() {
 	m := c.pick(c.hosts)
 	if m == nil {
 		return

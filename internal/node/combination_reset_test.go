@@ -39,7 +39,7 @@ func (a envoyAPI) reset(m *fleetMember) (limit.ResetResult, error) {
 }
 
 // reset resets the customer before the event, which must not bring the earlier charges back.
-func (c *customer) reset() {
+func (c *testCustomer) reset() {
 	m := c.pick(c.hosts)
 	if m == nil || c.fleet.begun.Load() {
 		return

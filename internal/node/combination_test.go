@@ -119,7 +119,7 @@ func runCombinations(t *testing.T, event clusterEvent, random *rand.Rand) {
 
 	f := startFleet(t, event, pairs, random)
 	defer f.stop()
-	var customers []*customer
+	var customers []*testCustomer
 	for _, p := range pairs {
 		for _, d := range p.demands {
 			customers = append(customers, newCustomer(f, p, d))

@@ -8,7 +8,7 @@ import (
 
 // peekAndCompareUsage returns a peek for the audit, and checks that a report of usage agrees with it. Every
 // pair does this, so usage needs no row of its own. Envoy's descriptors have no usage.
-func (c *customer) peekAndCompareUsage() decision {
+func (c *testCustomer) peekAndCompareUsage() decision {
 	api, ok := c.api.(nodeAPI)
 	if !ok {
 		return c.peek(c.hosts)

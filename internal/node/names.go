@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/membership"
 )
@@ -12,7 +13,7 @@ func (n *Node) newNamer() *rules.Namer {
 	if n.cfg.Names == rules.PlainNames {
 		return nil
 	}
-	return rules.NewNamer(n.cfg.Names, n.cluster.Newborn().NamingKey)
+	return customer.NewNamer(n.cfg.Names, n.cluster.Newborn().NamingKey)
 }
 
 // warningOfNames says that other members count clients by no name that this node counts them by; "":

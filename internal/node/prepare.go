@@ -62,7 +62,7 @@ func (p *preparer) learn(set *rules.Set, added []*algorithm.Rule) {
 // Set does not list, so with those the metrics drop all.
 func (p *preparer) forget(old []*algorithm.Rule) {
 	p.forgotten += len(old)
-	if p.forgotten < maxForgotten && !p.set.HasGlobalRules() && !p.set.HasOverrides() && !p.set.HasRaises() && len(p.set.Domains()) == 0 {
+	if p.forgotten < maxForgotten && !p.set.HasGlobalRules() && !p.set.HasOverrides() && !p.set.Raises().Any() && len(p.set.Domains()) == 0 {
 		p.node.metrics.ForgetRules(old)
 		return
 	}

@@ -62,7 +62,7 @@ func TestARaiseServesADeniedCustomerAndKeepsTheUsage(t *testing.T) {
 		wantAllowed("after its end", 2, 0)
 		holds.Hold().Settle(0)
 		time.Sleep(11 * time.Second)
-		if s.nodes[0].Rules().HasRaises() || s.nodes[1].Rules().HasRaises() {
+		if s.nodes[0].Rules().Raises().Any() || s.nodes[1].Rules().Raises().Any() {
 			t.Error("the raise was not deleted")
 		}
 	})

@@ -292,7 +292,7 @@ func TestRestoreIntoAClusterThatHashesNames(t *testing.T) {
 		target.wantLeft(0, denied...)
 		target.wantLeft(7, secretKey("sk_file"))
 		for _, n := range target.nodes {
-			if state, _ := n.RulesFile(); state != live.FileApplied || n.Rules().ListLen(rules.BlockedEntity) != 2 {
+			if state, _ := n.RulesFile(); state != live.FileApplied || n.Rules().Lists().Len(rules.BlockedEntity) != 2 {
 				t.Errorf("the rule file is %s on %s, with the rules %s", state, n.Name(), n.LimitsJSON())
 			}
 		}
@@ -359,7 +359,7 @@ func TestRestoreKeepsLongerBansAndFormerCounters(t *testing.T) {
 		defer target.stop()
 		target.ban("longer", `{}`)
 		target.restore(file)
-		if got := string(target.nodes[0].Rules().ListJSON(rules.BlockedEntity)); strings.Contains(got, "until") {
+		if got := string(target.nodes[0].Rules().Lists().JSON(rules.BlockedEntity)); strings.Contains(got, "until") {
 			t.Errorf("the bans are %s", got)
 		}
 		target.wantLeft(0, limit.Request{Key: "alice"}, limit.Request{Key: "longer"})

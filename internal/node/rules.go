@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -105,7 +106,7 @@ func (n *Node) announceRules(s membership.RulesSummary) {
 
 func (n *Node) ipv6Prefix() int {
 	if n.cfg.Identity == nil {
-		return rules.DefaultIPv6Prefix
+		return customer.DefaultIPv6Prefix
 	}
 	return (*gate.Identity)(n.cfg.Identity).IPv6Prefix()
 }

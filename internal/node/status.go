@@ -46,7 +46,7 @@ func (n *Node) Status(ctx context.Context) status.Cluster {
 	sample, _ := sampleOf(n.Rules())
 	survey := watch.Survey{
 		Cluster: n.cfg.Cluster, Node: n.Name(), Time: time.Now(), Expect: n.cfg.Expect,
-		Rules: sample, HasBlocks: n.Rules().HasBlocks(), LimitsInCode: n.cfg.LimitsInCode, Answers: answers,
+		Rules: sample, HasBlocks: n.Rules().Lists().HasBans(), LimitsInCode: n.cfg.LimitsInCode, Answers: answers,
 		Instance: n.cfg.Instance != nil,
 	}
 	cluster := survey.Status()
@@ -64,7 +64,7 @@ func nameRaises(listed []status.Rule, set *rules.Set) {
 			continue
 		}
 		name := strings.TrimPrefix(r.Rule, limit.CallerTier+"/")
-		_, isRule := set.LimitsRaisedBy(rules.Raise{Rule: name})
+		_, isRule := set.Raises().LimitsRaisedBy(rules.Raise{Rule: name})
 		if isRule {
 			name = r.Rule
 		}

@@ -22,12 +22,12 @@ type Renamer struct {
 func (r *Renamer) Rename(e *owner.Entry) bool {
 	set := r.Rules()
 	switch {
-	case !set.IsOutdated(e.Name):
+	case !set.Renames().IsOutdated(e.Name):
 		return false
 	case e.Name.IsLegacyAlias():
 		e.Name = e.Name.ConvertAlias(func(name counter.Name) counter.Name { return r.spell(name, counter.Hidden) })
 	default:
-		e.Name = r.spell(set.CurrentName(e.Name, &e.Rule.Spec), r.Spelling)
+		e.Name = r.spell(set.Renames().CurrentName(e.Name, &e.Rule.Spec), r.Spelling)
 	}
 	e.Line, e.Branching = 0, nil // the counter with the new name may have the same requests in other lines
 	return true

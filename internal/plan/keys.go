@@ -42,7 +42,7 @@ func (f keyFinder) findClientsOf(set *rules.Set) {
 	for name := range set.Entities() {
 		if name.Kind == rules.ClientEntity {
 			f.find(name.Name)
-		} else if entry, ok := set.ListEntry(name); ok {
+		} else if entry, ok := set.Lists().Entry(name); ok {
 			f.find(entry.Client)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/duration"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -85,7 +86,7 @@ func (t *tally) indexOf(rule *algorithm.Rule) int {
 		return i
 	}
 	name := rule.FullName()
-	if rules.IsBlockedRule(rule) {
+	if lists.IsBlockedRule(rule) {
 		name = rule.Name
 	} else if rule.Tier == "" {
 		name = "clients/" + rule.Name
@@ -102,7 +103,7 @@ func (t *tally) indexOf(rule *algorithm.Rule) int {
 
 // describe says what a rule admits.
 func describe(r *algorithm.Rule) string {
-	if rules.IsBlockedRule(r) {
+	if lists.IsBlockedRule(r) {
 		return "always denied"
 	}
 	if r.Algorithm == limit.Concurrency {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
 	"github.com/ringlimit/ringlimit/internal/plan/spool"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -104,7 +105,7 @@ func network(addr netip.Addr) netip.Addr {
 	if !addr.Is6() {
 		return addr
 	}
-	return netip.PrefixFrom(addr, rules.DefaultIPv6Prefix).Masked().Addr()
+	return netip.PrefixFrom(addr, customer.DefaultIPv6Prefix).Masked().Addr()
 }
 
 func addressKey(network netip.Addr) string {

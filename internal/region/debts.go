@@ -16,9 +16,9 @@ func (r *Regions) shareOf(now int64, counter []byte, counted *algorithm.Rule) (s
 	if p.history == nil {
 		return nil, 0
 	}
-	whole := p.set.GlobalRuleOf(counter, *r.idsByHash.Load())
+	whole := p.set.GlobalRules(*r.idsByHash.Load()).Of(counter)
 	if whole == nil && counted.Scope == limit.ScopeGlobal {
-		whole = p.set.GlobalRuleAfter(p.earlier, counter, counted.WholeID(), *r.idsByHash.Load())
+		whole = p.set.GlobalRules(*r.idsByHash.Load()).After(p.earlier, counter, counted.WholeID())
 	}
 	if whole == nil {
 		return nil, 0

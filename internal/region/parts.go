@@ -105,7 +105,7 @@ func (r *Regions) Part(whole *algorithm.Rule) *algorithm.Rule {
 // rules, and bring none: what they say cannot make this region's part larger, or touch another limit.
 func (r *Regions) PartFor(counter []byte, whole algorithm.RuleID) *algorithm.Rule {
 	p := r.current()
-	rule := p.set.GlobalRuleWithID(counter, whole, *r.idsByHash.Load())
+	rule := p.set.GlobalRules(*r.idsByHash.Load()).WithID(counter, whole)
 	if rule == nil || p.history == nil {
 		return nil
 	}

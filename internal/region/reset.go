@@ -78,7 +78,7 @@ func (s server) ResetCounters(ctx context.Context, in *peerpb.ResetCountersReque
 	}
 	var counters []algorithm.Charge
 	for _, c := range in.GetCounters() {
-		rule := p.set.GlobalRuleWithID(c.GetName(), algorithm.RuleID(c.GetRule()), *r.idsByHash.Load())
+		rule := p.set.GlobalRules(*r.idsByHash.Load()).WithID(c.GetName(), algorithm.RuleID(c.GetRule()))
 		if rule == nil {
 			return nil, status.Error(codes.FailedPrecondition, "this region does not have the same global rule")
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -18,7 +19,8 @@ func (p *plan) countsByAccount() bool {
 // AccountOf returns the request's account: the one in its client's entry, or else the one in its attributes. It
 // returns "" if there is none.
 func (s *Set) AccountOf(req *limit.Request) string {
-	return accountOfEntry(req, s.findClient(req, s.hashed(req), new(hiddenName)))
+	var names customer.KeyNames
+	return s.dir.AccountOf(*req, s.dir.keys.Hashed(req, &names), &names)
 }
 
 // accountOfEntry is like accountOf, for a result of findClient.
@@ -77,12 +79,12 @@ func (s *Set) stepsFor(req *limit.Request, account string, client, tier, default
 // tierOfAccount returns the tier of an account's entry, or else the tier that the request names. It copies the
 // tier to own. It returns nil for the default tier.
 func (s *Set) tierOfAccount(req *limit.Request, account string, own *entity) *entity {
-	if entry := s.accounts.table.Find(account); entry != nil && entry.Tier != "" {
-		*own = s.tiersByHandle[entry.Rules.tier]
+	if entry := s.dir.accounts.table.Find(account); entry != nil && entry.Tier != "" {
+		*own = s.tiers.byHandle[entry.Rules.tier]
 	} else {
-		*own = s.tiers[req.Tier]
+		*own = s.tiers.byName[req.Tier]
 	}
-	if !own.exists() || own.origin == s.defaultTier.origin {
+	if !own.exists() || own.origin == s.tiers.defaultTier.origin {
 		return nil
 	}
 	return own
@@ -123,8 +125,8 @@ func (s *Set) searchWithAccount(q *search, client, tier, defaultTier *entity) er
 			return err
 		}
 	}
-	if t := s.accounts.termsOf(q.account); t != nil {
-		s.applyTerms(t, q.m.Winners)
+	if t := s.dir.accounts.termsOf(q.account); t != nil {
+		s.tiers.applyTerms(t, q.m.Winners)
 	}
 	return nil
 }

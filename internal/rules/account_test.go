@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -70,7 +71,7 @@ func limitsOfRequest(set *Set, req limit.Request) string {
 }
 
 func TestLimitsOfAccounts(t *testing.T) {
-	set := parseAccounts(t, accountsFile).HashingNames(NewNamer(HashedNames, [16]byte{1}))
+	set := parseAccounts(t, accountsFile).HashingNames(customer.NewNamer(HashedNames, [16]byte{1}))
 	const acme = "pro/monthly=40@17 acme"
 	for name, c := range map[string]struct {
 		req  limit.Request
@@ -184,11 +185,11 @@ func TestOtherRegionsFindTheVersionOfAnAccount(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := m.Winners[0]
-	if set.GlobalRuleAfter(nil, w.Counter, w.Rule.ID(), nil) != w.Rule || set.GlobalRuleWithID(w.Counter, w.Rule.ID(), nil) != w.Rule {
+	if set.GlobalRules(nil).After(nil, w.Counter, w.Rule.ID()) != w.Rule || set.GlobalRules(nil).WithID(w.Counter, w.Rule.ID()) != w.Rule {
 		t.Error("the counter does not lead to the account's rule")
 	}
 	later := set.At(overrideEnd)
-	if r := later.GlobalRuleAfter([]*Set{set}, w.Counter, w.Rule.ID(), nil); r.Limit != 20 || r.BillingDay != 17 {
+	if r := later.GlobalRules(nil).After([]*Set{set}, w.Counter, w.Rule.ID()); r.Limit != 20 || r.BillingDay != 17 {
 		t.Errorf("after the override, the counter leads to %+v", r.Spec)
 	}
 	var sum uint64
@@ -241,7 +242,7 @@ func TestLawOverridesEnd(t *testing.T) {
 func TestListsMatchAccounts(t *testing.T) {
 	set := parseAccounts(t, accountsFile+`
 blocked: [{account: acme}, {ip: 192.0.2.1, account: third}, {client: key3, account: other}]
-exempt: [{account: other}]`).HashingNames(NewNamer(HashedNames, [16]byte{1}))
+exempt: [{account: other}]`).HashingNames(customer.NewNamer(HashedNames, [16]byte{1}))
 	for i, c := range []struct {
 		req  limit.Request
 		want EntityKind
@@ -256,10 +257,10 @@ exempt: [{account: other}]`).HashingNames(NewNamer(HashedNames, [16]byte{1}))
 		{keyIn("ip:192.0.2.1", "third", ""), BlockedEntity},
 		{keyIn("acme", "", ""), ""},
 	} {
-		if got := set.Listing(&c.req, overrideEnd).Kind; got != c.want {
+		if got := set.Lists().Listing(&c.req, overrideEnd).Kind; got != c.want {
 			t.Errorf("case %d: got %q, want %q", i, got, c.want)
 		}
-		if blocks := set.BlocksOf(&c.req, overrideEnd); (len(blocks) > 0) != (c.want == BlockedEntity) {
+		if blocks := set.Lists().BansOf(&c.req, overrideEnd); (len(blocks) > 0) != (c.want == BlockedEntity) {
 			t.Errorf("case %d: BlocksOf returns %v", i, blocks)
 		}
 	}

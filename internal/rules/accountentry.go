@@ -8,20 +8,20 @@ import (
 )
 
 // AccountsOf yields the names of the accounts in the tier, in no particular order. It may visit every account.
-func (s *Set) AccountsOf(tier string) iter.Seq[string] { return s.accounts.inTier(tier) }
+func (s *Set) AccountsOf(tier string) iter.Seq[string] { return s.dir.accounts.inTier(tier) }
 
 // Accounts returns the number of accounts whose entries name the tier.
 func (s *Set) Accounts(tier string) int {
 	if tier == "" {
 		return 0
 	}
-	return s.accounts.table.InTier(tier)
+	return s.dir.accounts.table.InTier(tier)
 }
 
 // accountWarnings warns of an account whose tier does not exist, which two concurrent changes can cause.
 func (s *Set) accountWarnings(name string) []string {
-	e := s.accounts.get(name)
-	if !e.exists() || e.tierName() == "" || s.tiers[e.tierName()].exists() {
+	e := s.dir.accounts.get(name)
+	if !e.exists() || e.tierName() == "" || s.tiers.byName[e.tierName()].exists() {
 		return nil
 	}
 	label := schema.Label(EntityName{Kind: AccountEntity, Name: name})
@@ -34,8 +34,8 @@ func (s *Set) skippedAccountRule(client entity) []string {
 	if !client.hasAccount || client.tierName() == DefaultTier {
 		return nil
 	}
-	tier := s.tiers[client.tierName()]
-	account := s.accounts.get(client.account)
+	tier := s.tiers.byName[client.tierName()]
+	account := s.dir.accounts.get(client.account)
 	if !tier.exists() || tier.accountDims == 0 || account.exists() && account.tierName() != "" {
 		return nil
 	}

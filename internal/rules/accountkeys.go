@@ -25,7 +25,7 @@ func KeysOfAccount(set *Set, account string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		group := set.index.accountKeys.Get(groupOfAccount(account))
 		for id := range group.Keys() {
-			if set.clients.table.Find(id).Account == account && !yield(id) {
+			if set.dir.clients.table.Find(id).Account == account && !yield(id) {
 				return
 			}
 		}

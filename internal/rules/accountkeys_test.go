@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/ringlimit/ringlimit/internal/customer"
 )
 
 func expectKeys(t *testing.T, set *Set, account string, want ...string) {
@@ -28,7 +30,7 @@ func TestKeysOfAnAccountFollowChanges(t *testing.T) {
 	expectKeys(t, after, "solo", "key1")
 	expectKeys(t, after, "")
 
-	namer := NewNamer(HashedNames, [16]byte{1})
+	namer := customer.NewNamer(HashedNames, [16]byte{1})
 	expectKeys(t, after.HashingNames(namer), "acme", "key5", namer.Hash("key4"))
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/counter"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -22,12 +23,8 @@ type addressLimit struct {
 	onlyByClient bool   // as the rule beside it
 }
 
-const (
-	// addressFactor is how many clients at their limit may share one address.
-	addressFactor = 10
-	// addressSuffix is appended to the rule's name to name the limit.
-	addressSuffix = "-by-address"
-)
+// addressSuffix is appended to the rule's name to name the limit.
+const addressSuffix = "-by-address"
 
 // addressProperty takes the client's place in the counters' names. No rule can count by
 // its label, so no rule has counters with these names.
@@ -69,9 +66,9 @@ func addressLimitOf(d *schema.Rule, of EntityName) *addressLimit {
 	}
 	spec := limit.Spec{
 		Algorithm:  limit.TokenBucket,
-		Limit:      addressFactor * d.Spec.Limit,
+		Limit:      customer.PerAddress * d.Spec.Limit,
 		Window:     lengthOf(d.Spec),
-		Burst:      addressFactor * max(d.Spec.Limit, d.Limit.Capacity()),
+		Burst:      customer.PerAddress * max(d.Spec.Limit, d.Limit.Capacity()),
 		Durability: limit.DurabilityNone,
 	}
 	if d.Spec.Algorithm == limit.Concurrency {

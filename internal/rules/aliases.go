@@ -1,6 +1,9 @@
 package rules
 
-import "github.com/ringlimit/ringlimit/internal/rules/schema"
+import (
+	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
+)
 
 // The types of the rule language that this package's functions take and return.
 type (
@@ -10,7 +13,22 @@ type (
 	Error       = schema.Error
 	ListEntry   = schema.ListEntry
 	Problem     = schema.Problem
+	Raise       = schema.Raise
 	Region      = schema.Region
+)
+
+// The names of clients; see package customer.
+type (
+	Namer = customer.Namer
+	Names = customer.Names
+)
+
+// The values of Names, and the start of a hashed name.
+const (
+	PlainNames   = customer.PlainNames
+	BothNames    = customer.BothNames
+	HashedNames  = customer.HashedNames
+	HashedPrefix = customer.HashedPrefix
 )
 
 // The values of an EntityName.
@@ -22,6 +40,7 @@ const (
 	RegionsEntity = schema.RegionsEntity
 	BlockedEntity = schema.BlockedEntity
 	ExemptEntity  = schema.ExemptEntity
+	RaiseEntity   = schema.RaiseEntity
 	RegionList    = schema.RegionList
 	DigestPrefix  = schema.DigestPrefix
 )
@@ -39,6 +58,7 @@ const (
 	MaxSourceBytes     = schema.MaxSourceBytes
 	MaxDomainFileBytes = schema.MaxDomainFileBytes
 	MaxRegions         = schema.MaxRegions
+	MaxRaises          = schema.MaxRaises
 	MaxWeight          = schema.MaxWeight
 	MaxListEntries     = schema.MaxListEntries
 )

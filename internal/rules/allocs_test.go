@@ -5,12 +5,13 @@ package rules
 import (
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // The race detector has pools forget some of what they are given.
 func TestHashedNamesAllocateNothing(t *testing.T) {
-	s := parse(t, secretClients).HashingNames(NewNamer(HashedNames, namingKey))
+	s := parse(t, secretClients).HashingNames(customer.NewNamer(HashedNames, namingKey))
 	for _, key := range []string{"sk_live_1", "cust_42", "nobody"} {
 		for _, secret := range []bool{true, false} {
 			req, m := limit.Request{Key: key, Secret: secret}, new(Matches)

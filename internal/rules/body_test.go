@@ -78,7 +78,7 @@ tiers:
 		if ruleOf(s, tt.name) == "" {
 			others++
 		}
-		if got := len(next.tiers["free"].rules); got != others {
+		if got := len(next.tiers.byName["free"].rules); got != others {
 			t.Errorf("%q: %d rules, want %d", tt.bodies, got, others)
 		}
 	}

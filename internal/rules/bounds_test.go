@@ -126,7 +126,7 @@ func TestManyClientsInAFile(t *testing.T) {
 func TestManyClients(t *testing.T) {
 	s := parse(t, `{"tiers":{"t":[]},"clients":{"c0":{"rules":[]}}}`)
 	for i := range MaxClients {
-		s.put(clientName(fmt.Sprintf("c%d", i)), s.clients.get("c0"))
+		s.put(clientName(fmt.Sprintf("c%d", i)), s.dir.clients.get("c0"))
 	}
 	_, err := s.With(map[EntityName][]byte{clientName("one-more"): []byte(`{"tier":"t"}`)})
 	checkRefused(t, err, "clients:1:1: would be 100001; at most 100000 are allowed")
@@ -157,7 +157,7 @@ func TestClientsShare(t *testing.T) {
 	const body = `{"rules":[{"name":"own",` + countTen + `}]}`
 	s := changed(t, new(Set), map[EntityName][]byte{clientName("a"): []byte(body), clientName("b"): []byte(body)})
 	s = changed(t, s, map[EntityName][]byte{clientName("c"): []byte(body)})
-	if s.clients.get("a").origin != s.clients.get("b").origin || s.clients.get("a").origin != s.clients.get("c").origin {
+	if s.dir.clients.get("a").origin != s.dir.clients.get("b").origin || s.dir.clients.get("a").origin != s.dir.clients.get("c").origin {
 		t.Error("equal rules are compiled for each client")
 	}
 	counters := map[string]string{}

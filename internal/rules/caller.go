@@ -10,6 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/counter"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -126,7 +127,7 @@ func (s *Set) matchCaller(req *limit.Request, m *Matches) error {
 	own := req.Limit
 	if s.takesBillingDay(own) {
 		withDay := *own
-		withDay.BillingDay = int64(s.billingDayOfKey(req, m))
+		withDay.BillingDay = int64(s.dir.billingDayOfKey(req, &m.names))
 		own = &withDay
 	}
 	c, err := compile(*own, req.Key)
@@ -134,14 +135,14 @@ func (s *Set) matchCaller(req *limit.Request, m *Matches) error {
 		return err
 	}
 	var only Set // a composite literal would be built elsewhere and copied
-	only.defaultTier = c.tier
-	only.namer = s.namer
+	only.tiers.defaultTier = c.tier
+	only.dir.keys = s.dir.keys
 	only.raises = s.raises
 	only.endings = s.endings
 	plain := withoutLimit(req)
-	plain.Claimed = req.Claimed && (isAnonymous(req) || ClientEntryOf(s, req) == "") // a listed key is not fake
+	plain.Claimed = req.Claimed && (customer.IsAnonymous(req) || ClientEntryOf(s, req) == "") // a listed key is not fake
 	if plain.Claimed {
-		only.defaultTier.origin = c.claimedOrigin()
+		only.tiers.defaultTier.origin = c.claimedOrigin()
 	}
 	if err := only.matchRules(&plain, m); err != nil {
 		return err
@@ -149,7 +150,7 @@ func (s *Set) matchCaller(req *limit.Request, m *Matches) error {
 	if s.raises != nil {
 		for i := range m.Winners {
 			w := &m.Winners[i]
-			w.Rule = s.raiseForEveryone(w.Counter, w.Rule, (*raise).versionOf)
+			w.Rule = s.raisesToApply().ForEveryone(w.Counter, w.Rule)
 		}
 	}
 	if window := req.Limit.Window; window < c.Rule().Length { // CompileLimit has rounded it up
@@ -186,7 +187,7 @@ func explainCaller(req *limit.Request) (Explanation, error) {
 	}
 	if req.Preflight {
 		concurrency := req.Limit.Algorithm == limit.Concurrency
-		countingOf(compiled.tier.rules[0].by, false, concurrency, isAnonymous(req)).explain(&c)
+		countingOf(compiled.tier.rules[0].by, false, concurrency, customer.IsAnonymous(req)).explain(&c)
 	}
 	return Explanation{Tier: limit.CallerTier, Rules: []Consideration{c}}, nil
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -23,20 +24,15 @@ func (s *Set) takesBillingDay(l *limit.CallerLimit) bool {
 	return l.Calendar == limit.CalendarMonth && l.BillingDay == 0 && s.hasOverrides
 }
 
-// billingDayOfKey returns the billing day that the rules have for a request's key, or 0. It uses the buffers of m.
+// billingDayOfKey returns the billing day that the rules have for a request's key, or 0.
 //
 // A limit in code counts by key. So an account's day applies only if the request says that the key is that account.
 // An equal name is not enough, because user 42 may have nothing to do with account 42.
-func (s *Set) billingDayOfKey(req *limit.Request, m *Matches) uint8 {
-	var hashed []byte
-	if req.Secret && s.namer != nil {
-		m.hashed = s.namer.appendHash(m.hashed[:0], req.Key)
-		hashed = m.hashed
-	}
-	m.hidden.hasEntry = false
-	client := s.findClient(req, hashed, &m.hidden)
+func (d *directory) billingDayOfKey(req *limit.Request, names *customer.KeyNames) uint8 {
+	names.HasHiddenEntry = false
+	client, _ := d.findClient(req, d.keys.Hashed(req, names), names)
 	if accountOfEntry(req, client) == req.Key {
-		account := s.accounts.termsOf(req.Key)
+		account := d.accounts.termsOf(req.Key)
 		if account != nil && account.billingDay != 0 {
 			return account.billingDay
 		}

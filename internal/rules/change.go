@@ -3,7 +3,6 @@ package rules
 import (
 	"bytes"
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -28,7 +27,7 @@ func WithSaved(s *Set, changes map[EntityName][]byte) (*Set, error) {
 // reads the tier's rules only once.
 func WithTierChange(s *Set, tier string, request, current []byte) (*Set, error) {
 	name := EntityName{Kind: TierEntity, Name: tier}
-	if body := s.editedBody(name, request, current); body != nil {
+	if body := s.editor(name).editedBody(request, current); body != nil {
 		return s.With(map[EntityName][]byte{name: body})
 	}
 	compiled, _ := s.Entity(name)
@@ -44,7 +43,7 @@ func WithTierChange(s *Set, tier string, request, current []byte) (*Set, error) 
 		return s.With(changes)
 	}
 	return withChecked(s, changes, changes, func(next *Set, name EntityName, body []byte) (entity, []Problem) {
-		if e, ok := next.editTier(name, body); ok {
+		if e, ok := next.editor(name).editTier(body); ok {
 			return e, nil
 		}
 		return compileEntity(read), nil
@@ -56,8 +55,8 @@ func withChecked(s *Set, changes, newOverrides map[EntityName][]byte, compile co
 	names := sortedNames(changes)
 	next, problems := s.apply(names, changes, compile)
 	if len(problems) == 0 { // otherwise a tier with problems would also be reported as missing
-		problems = slices.Concat(next.checkTiers(s, names, changes), next.checkNetworks(s, names), next.checkOverrides(s, newOverrides),
-			next.checkSize(s), next.checkListSizes(s))
+		c := change{before: s, after: next, names: names, bodies: changes}
+		problems = slices.Concat(c.checkTiers(), c.checkNetworks(), c.checkOverrides(newOverrides), c.checkSize(), next.lists.SizeProblems(&s.lists))
 	}
 	if len(problems) > 0 {
 		return nil, schema.NewError(problems)
@@ -84,8 +83,8 @@ func (s *Set) WithLenient(changes map[EntityName][]byte) (next *Set, warnings []
 			}
 		}
 	}
-	warnings = append(warnings, next.newOverrideWarnings(s, changes)...)
-	return next, append(warnings, next.newLinkWarnings(s, changes)...)
+	c := change{before: s, after: next, names: names, bodies: changes}
+	return next, slices.Concat(warnings, c.newOverrideWarnings(), c.newLinkWarnings())
 }
 
 // A compiler compiles the new body of an entity for the Set that is being built.
@@ -94,7 +93,7 @@ type compiler func(next *Set, name EntityName, body []byte) (entity, []Problem)
 // apply makes the changes, and leaves out the entities that it cannot read. names are their sortedNames.
 func (s *Set) apply(names []EntityName, changes map[EntityName][]byte, compile compiler) (next *Set, problems []Problem) {
 	next = s.clone()
-	next.removeRows(changes)
+	next.editLists().RemoveRows(changes)
 	// Of several entries for one network the first wins. Removing it searches the others, so it goes last.
 	for _, name := range slices.Backward(names) {
 		if changes[name] == nil {
@@ -125,12 +124,12 @@ func (s *Set) apply(names []EntityName, changes map[EntityName][]byte, compile c
 // compile compiles a body, unless a customer has the same rules, or a tier has nearly the same.
 func (s *Set) compile(name EntityName, body []byte) (entity, []Problem) {
 	if name.Kind.IsCustomer() && schema.NameProblem(name) == "" {
-		if e, ok := s.customers(name.Kind).compiled(body); ok {
+		if e, ok := s.dir.customers(name.Kind).compiled(body); ok {
 			return e, nil
 		}
 	}
 	if name.Kind == TierEntity {
-		if e, ok := s.editTier(name, body); ok {
+		if e, ok := s.editor(name).editTier(body); ok {
 			return e, nil
 		}
 	}
@@ -146,72 +145,4 @@ func sortedNames(changes map[EntityName][]byte) []EntityName {
 		return cmp.Compare(a.Name, b.Name)
 	})
 	return names
-}
-
-// checkNetworks refuses a new entry for a network if it would have no effect, or would
-// take the effect from another one.
-func (s *Set) checkNetworks(before *Set, names []EntityName) (problems []Problem) {
-	for _, name := range names {
-		if name.Kind != ClientEntity || !s.get(name).exists() || before.get(name).exists() {
-			continue
-		}
-		entry, unused := s.networks.unused(name.Name)
-		if unused {
-			problems = append(problems, entry.Problem)
-			continue
-		}
-		for _, id := range s.networks.displaced(&before.networks, name.Name) {
-			loser, _ := s.networks.unused(id)
-			if loser.winner == name.Name && before.clients.has(id) {
-				problems = append(problems, newUnusedEntry(name.Name, id, loser.network).Problem)
-			}
-		}
-	}
-	return problems
-}
-
-// checkTiers refuses changes that leave a client without its tier, unless the tier was
-// missing before.
-func (s *Set) checkTiers(before *Set, names []EntityName, changes map[EntityName][]byte) (problems []Problem) {
-	var deleted []string
-	for _, name := range names {
-		if name.Kind == TierEntity && !s.get(name).exists() && before.get(name).exists() {
-			deleted = append(deleted, name.Name)
-		}
-	}
-	clients, accounts := s.clients.table.NamesByTier(deleted), s.accounts.table.NamesByTier(deleted)
-	for _, name := range names {
-		e := s.get(name)
-		switch {
-		case name.Kind.IsCustomer() && e.exists() && e.tierName() != "" && !s.tiers[e.tierName()].exists():
-			problems = append(problems, Problem{File: schema.Label(name), Line: 1, Column: 1, Field: "tier",
-				Text: fmt.Sprintf("%q is unknown; %s", e.tierName(), s.tierList)})
-		case name.Kind == TierEntity:
-			problems = append(problems, leftInTier(name, ClientEntity, clients[name.Name], changes)...)
-			problems = append(problems, leftInTier(name, AccountEntity, accounts[name.Name], changes)...)
-		}
-	}
-	return problems
-}
-
-// leftInTier returns a problem if a deleted tier has members that the changes leave alone. It overwrites members.
-func leftInTier(tier EntityName, kind EntityKind, members []string, changes map[EntityName][]byte) []Problem {
-	left := slices.DeleteFunc(members, func(name string) bool { return changes[EntityName{Kind: kind, Name: name}] != nil })
-	if len(left) == 0 {
-		return nil
-	}
-	text := fmt.Sprintf("is the tier of %.64q and %d more %ss; move them to another tier first", slices.Min(left), len(left)-1, kind)
-	return []Problem{{File: schema.Label(tier), Line: 1, Column: 1, Text: text}}
-}
-
-// checkSize refuses changes that make the Set too large. A Set that is too large already, which
-// merging the two sides of a network partition may cause, can still be changed and made smaller.
-func (s *Set) checkSize(before *Set) (problems []Problem) {
-	for kind, most := range map[EntityKind]int{TierEntity: MaxTiers, ClientEntity: MaxClients, AccountEntity: MaxAccounts, DomainEntity: MaxDomains} {
-		n := s.count(kind)
-		if n > max(most, before.count(kind)) {
-			problems = append(problems, Problem{File: string(kind) + "s", Line: 1, Column: 1, Text: fmt.Sprintf("would be %d; at most %d are allowed", n, most)})
-		}
-	}
-	return problems
 }

@@ -32,7 +32,7 @@ func TestWith(t *testing.T) {
 		clientName("c/1\x00"): []byte(`{"tier":"free"}`),
 	})
 	b := changed(t, a, map[EntityName][]byte{clientName("d"): []byte(`{"rules":[{"name":"own","unlimited":true}]}`)})
-	if a.tiers["free"].origin != b.tiers["free"].origin {
+	if a.tiers.byName["free"].origin != b.tiers.byName["free"].origin {
 		t.Error("a tier that did not change was compiled again")
 	}
 	if _, ok := a.Entity(clientName("d")); ok {
@@ -127,8 +127,8 @@ func TestTooManyTiersCanBeMadeFewer(t *testing.T) {
 		merged[tierName("t"+strconv.Itoa(i))] = []byte(`{"rules":[]}`)
 	}
 	s, warnings := new(Set).WithLenient(merged)
-	if len(s.tiers) != MaxTiers+2 {
-		t.Fatal(len(s.tiers), warnings)
+	if len(s.tiers.byName) != MaxTiers+2 {
+		t.Fatal(len(s.tiers.byName), warnings)
 	}
 	if _, err := s.With(map[EntityName][]byte{tierName("t0"): []byte(`{"rules":[{"name":"x",` + countTen + `}]}`)}); err != nil {
 		t.Errorf("changing one: %v", err)
@@ -210,8 +210,8 @@ tiers:
 		if err != nil || strings.Contains(string(client), `"tier"`) {
 			return
 		}
-		_, isNetwork := s.networks.parse(name)
-		_, unused := s.networks.unused(name)
+		_, isNetwork := s.dir.networks.parse(name)
+		_, unused := s.dir.networks.unused(name)
 		if unused && !isNetwork { // ParseClientBody accepts this id, but the Set must refuse it
 			if _, err := s.With(map[EntityName][]byte{clientName(name): client}); err == nil {
 				t.Fatalf("the client %q is accepted, but applies to no request", name)

@@ -9,6 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules/customertable"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
@@ -34,7 +35,7 @@ type origin struct {
 	byAddress       []*addressLimit    // for a tier: the limit beside each rule; nil if there are none
 	domain          *descriptor.Domain // nil for a tier or client
 	regions         []Region           // of their list
-	listed          *listEntry         // of an entry of blocked or exempt
+	listed          *lists.Entry       // of an entry of blocked or exempt
 	warnings        []string
 	foreignPatterns []schema.ForeignPattern // route patterns in the syntax of another gateway
 }
@@ -77,7 +78,8 @@ type plan struct {
 	hasTerms   bool // entity.terms is set
 	hasAccount bool // entity.account is set
 
-	accountDims dimensionMask // of the account rules
+	accountDims dimensionMask     // of the account rules
+	shared      []*counter.Shared // of the rules that have one
 }
 
 // inlineRule holds a plan's first rule inside the plan. Most clients have only one,
@@ -186,7 +188,7 @@ func compileEntity(ed *schema.Entity) entity {
 	case RegionsEntity:
 		return entity{plan: new(plan), origin: &origin{template: ed.Template, regions: ed.Regions}}
 	case BlockedEntity, ExemptEntity:
-		return compileListEntry(ed)
+		return listedEntity(lists.Compile(ed))
 	}
 	tier := ed.Tier
 	if ed.Name.Kind == TierEntity {
@@ -227,6 +229,9 @@ func compilePlan(ed *schema.Entity) *plan {
 		c.guardsRoute = isDefaultTier(ed.Name) && !c.coversAllRoutes() && !c.unlimited
 		p.levels[c.level].addByPattern(c, d.Pattern)
 		p.rules = append(p.rules, c)
+		if c.shared != nil {
+			p.shared = append(p.shared, c.shared)
+		}
 		if c.ofAccount {
 			p.accountDims |= 1 << c.dim
 		}
@@ -307,12 +312,13 @@ func (r *rule) effect() route.Effect {
 
 // compileRule returns the rule without its place in the plan.
 func compileRule(d *schema.Rule, of EntityName) rule {
+	rulePart := rulePartOf(d.Name, d.Spec.Algorithm, nameSuffix(of, d, &d.Spec), d.By)
 	return rule{
 		name: d.Name, pattern: d.RoutePattern, by: d.By, priority: d.Priority,
 		shadow: d.Shadow, denyMissing: d.DenyMissing, unlimited: d.Unlimited, always: d.Always,
 		onlyByClient: len(d.By) == 1 && d.By[0].Kind == schema.ByClient,
-		rulePart:     rulePartOf(d.Name, d.Spec.Algorithm, nameSuffix(of, d, &d.Spec), d.By),
-		shared:       sharedCounterOf(d, of),
+		rulePart:     rulePart,
+		shared:       sharedCounterOf(d, of, rulePart),
 		ofAccount:    schema.IsAccountRule(d.By),
 		dimension:    d.Dimension,
 		quota:        lengthOf(d.Spec) >= quotaWindow,

@@ -111,8 +111,8 @@ func indexesOf(s *Set) string {
 	}
 	slices.Sort(sample)
 	for _, key := range []string{"ip:192.0.2.1", "ip:192.0.2.7", "ip:10.1.1.1"} {
-		entries = append(entries, s.clientEntry(&limit.Request{Key: key}, nil))
+		entries = append(entries, s.dir.clientEntry(&limit.Request{Key: key}, nil))
 	}
-	return fmt.Sprint(sample, entries, s.linkWarnings(), s.networks.lengths, s.Clients(""), slices.Sorted(s.ClientsOf("pro")),
+	return fmt.Sprint(sample, entries, s.linkWarnings(), s.dir.networks.lengths, s.Clients(""), slices.Sorted(s.ClientsOf("pro")),
 		s.index.global.Len(), sharedProfiles(s), s.plans.byKey.Len())
 }

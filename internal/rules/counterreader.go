@@ -2,7 +2,6 @@ package rules
 
 import (
 	"cmp"
-	"iter"
 	"net/netip"
 	"slices"
 	"strings"
@@ -16,31 +15,30 @@ import (
 // A CounterReader works back from the names of counters to their clients and their current limits. It is not
 // safe for concurrent use.
 type CounterReader struct {
-	set        *Set
-	keysByHash map[string]string            // of the clients that the rules name
-	sharers    map[string][]*algorithm.Rule // the tiers' rules with `counter`, by the stem of their counters
-	contested  map[string]bool              // the stems whose rules differ between tiers
+	counterRules
+	sharers   map[string][]*algorithm.Rule // the tiers' rules with `counter`, by the stem of their counters
+	contested map[string]bool              // the stems whose rules differ between tiers
 }
 
 // CounterReader returns a reader for the Set. It visits every raise, and every client or ban if any has a readable key.
 func (s *Set) CounterReader() *CounterReader {
-	r := &CounterReader{set: s, keysByHash: map[string]string{}, sharers: map[string][]*algorithm.Rule{}, contested: map[string]bool{}}
-	for _, tier := range s.tierNames {
-		for shared, rule := range s.tiers[tier].sharedRules {
+	r := &CounterReader{counterRules: counterRules{s, map[string]string{}}, sharers: map[string][]*algorithm.Rule{}, contested: map[string]bool{}}
+	for _, tier := range s.tiers.names {
+		for shared, rule := range s.tiers.byName[tier].sharedRules {
 			differs := func(other *algorithm.Rule) bool { return other.Tier != rule.Tier && other.ID() != rule.ID() }
 			r.contested[shared.Stem] = r.contested[shared.Stem] || slices.ContainsFunc(r.sharers[shared.Stem], differs)
 			r.sharers[shared.Stem] = append(r.sharers[shared.Stem], rule)
 		}
 	}
-	for id := range s.readableClients {
+	for id := range s.dir.readableClients {
 		r.learnKey(id)
 	}
-	if s.blocked.hasReadableKeys() {
-		for entry := range s.blocked.all {
+	if s.lists.HasReadableBans() {
+		for entry := range s.lists.All(BlockedEntity) {
 			r.learnKey(entry.Client)
 		}
 	}
-	for _, raise := range s.raises.all {
+	for _, raise := range s.raises.All() {
 		r.learnKey(raise.Client)
 	}
 	return r
@@ -53,8 +51,8 @@ func (r *CounterReader) learnKey(key string) {
 	if hidden := counter.HideKey(key); hidden != key {
 		r.keysByHash[hidden] = key
 	}
-	if r.set.namer != nil {
-		r.keysByHash[r.set.namer.Hash(key)] = key
+	if r.set.dir.keys.Namer != nil {
+		r.keysByHash[r.set.dir.keys.Namer.Hash(key)] = key
 	}
 }
 
@@ -95,7 +93,7 @@ func (r *CounterReader) Read(name counter.Name, stored *algorithm.Rule) (Counted
 		return Counted{}, false
 	}
 	if c.Tier == limit.CallerTier {
-		c.Rule = r.set.RaisedRule(c.Counter, stored)
+		c.Rule = r.set.Raises().OfCounter(c.Counter, stored)
 		if name.IsDryRun() { // a stored rule does not tell
 			dryRun := *c.Rule
 			dryRun.Shadow = true
@@ -111,7 +109,7 @@ func (r *CounterReader) Read(name counter.Name, stored *algorithm.Rule) (Counted
 	}
 	// The name does not lead to the entry of a network if only the address of its requests matches that.
 	c.Rule = stored
-	return c, !c.IsBlock && name.Cut().IsOwn && len(r.set.networks.lengths) > 0
+	return c, !c.IsBlock && name.Cut().IsOwn && len(r.set.dir.networks.lengths) > 0
 }
 
 // IsBackstop reports whether the counter is that of a per-IP backstop.
@@ -123,7 +121,7 @@ func (r *CounterReader) currentRule(name counter.Name, stored *algorithm.Rule) *
 	if rule := r.namedRule(name, stored); rule != nil {
 		return rule
 	}
-	for renamed := range r.set.former.newNames(name) {
+	for renamed := range r.set.former.NewNames(name) {
 		if rule := r.namedRule(renamed, stored); rule != nil {
 			return rule
 		}
@@ -137,13 +135,13 @@ func (r *CounterReader) namedRule(name counter.Name, stored *algorithm.Rule) *al
 	if p.IsShared() {
 		return r.sharingRule(name, stored)
 	}
-	e := r.set.entityOfRule(&p, r.keysByHash)
+	e := r.entityOfRule(&p)
 	if !e.exists() {
 		return nil
 	}
 	for i, rule := range e.rules {
 		if rule.rulePart == string(p.RulePart()) && !rule.unlimited {
-			return r.set.raisedVersion(name, r.set.versionFor(name, &e.limits[i], r.keysByHash), r.keysByHash)
+			return r.set.Raises().VersionOf(name, r.versionFor(name, &e.limits[i]), r.keysByHash)
 		}
 	}
 	for _, backstop := range e.byAddress {
@@ -158,7 +156,7 @@ func (r *CounterReader) namedRule(name counter.Name, stored *algorithm.Rule) *al
 // tell which of them applies. Unless the client's entry does, it is the one most like the rule of the last charge.
 func (r *CounterReader) sharingRule(name counter.Name, stored *algorithm.Rule) *algorithm.Rule {
 	stem := string(name.Stem())
-	entry := r.set.entryOfCounter(name, r.keysByHash)
+	entry := r.set.dir.entryOfCounter(name, r.keysByHash)
 	var candidates []*algorithm.Rule
 	if entry.exists() {
 		for shared, own := range entry.sharedRules {
@@ -169,14 +167,14 @@ func (r *CounterReader) sharingRule(name counter.Name, stored *algorithm.Rule) *
 	}
 	if candidates == nil {
 		for _, base := range rulesOfEntrysTier(r.sharers[stem], entry) {
-			candidates = append(candidates, r.set.versionFor(name, base, r.keysByHash))
+			candidates = append(candidates, r.versionFor(name, base))
 		}
 	}
 	if candidates == nil {
 		return nil
 	}
 	for i, rule := range candidates {
-		candidates[i] = r.set.raisedVersion(name, rule, r.keysByHash)
+		candidates[i] = r.set.Raises().VersionOf(name, rule, r.keysByHash)
 	}
 	distance := func(rule *algorithm.Rule) int64 { return max(rule.Limit-stored.Limit, stored.Limit-rule.Limit) }
 	return slices.MinFunc(candidates, func(a, b *algorithm.Rule) int { return cmp.Compare(distance(a), distance(b)) })
@@ -211,12 +209,4 @@ func (r *CounterReader) Request(c *Counted) limit.Request {
 		req.Attributes = map[string]string{limit.AccountAttribute: c.Account}
 	}
 	return req
-}
-
-// HasFormerNames reports whether checks also charge counters under names that they had before; see [FormerCounter].
-func (r *CounterReader) HasFormerNames() bool { return r.set.former.any() }
-
-// NewNames yields the names that have replaced the name of a counter. It yields nothing for a current name.
-func (r *CounterReader) NewNames(name counter.Name) iter.Seq[counter.Name] {
-	return r.set.former.newNames(name)
 }

@@ -26,13 +26,13 @@ func TestGlobalRuleOfFindsTheRuleOfACounter(t *testing.T) {
 			if want.Scope != limit.ScopeGlobal {
 				want = nil
 			}
-			if got := set.GlobalRuleOf(w.Counter, nil); got != want {
+			if got := set.GlobalRules(nil).Of(w.Counter); got != want {
 				t.Errorf("%q: found %+v, want %+v", w.Counter, got, want)
 			}
 		}
 	}
 	for _, name := range []string{"", "\x00\x00receipt", "\x04gone\x05quota", "\x07default"} {
-		if got := set.GlobalRuleOf([]byte(name), nil); got != nil {
+		if got := set.GlobalRules(nil).Of([]byte(name)); got != nil {
 			t.Errorf("%q: found %+v", name, got)
 		}
 	}

@@ -15,9 +15,10 @@ type counterUse struct {
 // counterTraps warns of tiers whose rules have the same `counter` but cannot keep usage across a change
 // of tier. It compares each rule with the first one that has its counter. If only is not empty, it
 // returns just the warnings that involve that tier.
-func (s *Set) counterTraps(only string) (warnings []string) {
+func (ts *tiers) counterTraps(only string) (warnings []string) {
 	firstUses := map[string]counterUse{}
-	for name, tier := range s.entities(TierEntity) {
+	for _, name := range ts.names {
+		tier := ts.byName[name]
 		for _, r := range tier.rules {
 			if r.counterName() == "" {
 				continue
@@ -28,10 +29,10 @@ func (s *Set) counterTraps(only string) (warnings []string) {
 				firstUses[r.shared.Name] = use
 				continue
 			}
-			involved := only == "" || only == name.Name || only == first.tier.tierName()
+			involved := only == "" || only == name || only == first.tier.tierName()
 			if text := use.mismatch(first); involved && text != "" {
 				warnings = append(warnings, fmt.Sprintf("%s: the rule %q has the same counter as the rule %q of the tier %s, but %s",
-					schema.Label(name), r.name, first.rule.name, first.tier.tierName(), text))
+					schema.Label(EntityName{Kind: TierEntity, Name: name}), r.name, first.rule.name, first.tier.tierName(), text))
 			}
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -34,7 +35,7 @@ type CustomerOverride struct {
 // Customers yields the clients or the accounts of a Set, in no particular order.
 func Customers(set *Set, kind EntityKind) iter.Seq[Customer] {
 	return func(yield func(Customer) bool) {
-		all := set.customers(kind)
+		all := set.dir.customers(kind)
 		for name, entry := range all.table.All() {
 			if !yield(all.describe(name, &entry)) {
 				return
@@ -45,7 +46,7 @@ func Customers(set *Set, kind EntityKind) iter.Seq[Customer] {
 
 // CustomerOf returns the client or account with this name. It returns false if the Set has no such entry.
 func CustomerOf(set *Set, name EntityName) (Customer, bool) {
-	all := set.customers(name.Kind)
+	all := set.dir.customers(name.Kind)
 	entry := all.table.Find(name.Name)
 	if entry == nil || !name.Kind.IsCustomer() {
 		return Customer{}, false
@@ -54,7 +55,9 @@ func CustomerOf(set *Set, name EntityName) (Customer, bool) {
 }
 
 // ClientEntryOf returns the name of the client's entry that applies to a request, or "" if there is none.
-func ClientEntryOf(set *Set, req *limit.Request) string { return set.clientEntry(req, set.hashed(req)) }
+func ClientEntryOf(set *Set, req *limit.Request) string {
+	return set.dir.clientEntry(req, set.dir.keys.Hashed(req, new(customer.KeyNames)))
+}
 
 func (c *customers) describe(name string, entry *customerEntry) Customer {
 	described := Customer{Name: name, Tier: entry.Tier, Account: entry.Account, Secret: entry.Rules.secret, Profile: entry.Key}

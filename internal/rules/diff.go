@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/rules/customertable"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
@@ -69,14 +70,14 @@ func Changed(from, to *Set) iter.Seq[EntityName] {
 			}
 		}
 		for _, kind := range customerKinds {
-			for id := range customertable.Changed(&from.customers(kind).table, &to.customers(kind).table) {
+			for id := range customertable.Changed(&from.dir.customers(kind).table, &to.dir.customers(kind).table) {
 				if !yield(EntityName{Kind: kind, Name: id}) {
 					return
 				}
 			}
 		}
-		for _, kind := range listKinds {
-			for name := range to.list(kind).changedSince(from.list(kind)) {
+		for _, kind := range lists.Kinds {
+			for name := range to.lists.ChangedSince(&from.lists, kind) {
 				if !yield(EntityName{Kind: kind, Name: name}) {
 					return
 				}

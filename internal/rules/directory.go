@@ -1,93 +1,118 @@
 package rules
 
-import "github.com/ringlimit/ringlimit/limit"
+import (
+	"strings"
 
-// lookup returns the entities whose rules a request is searched in; nil for each that
-// does not exist. It copies the client and the tier to m. The client's entry may have the
-// hashed name, if there is one.
-func (s *Set) lookup(req *limit.Request, hashed []byte, m *Matches) (client, tier, defaultTier *entity, err error) {
-	own := &m.entities
-	if s.defaultTier.exists() {
-		defaultTier = &s.defaultTier
-	}
-	var found *customerEntry
-	m.hidden.hasEntry = false
-	if s.namer == nil && len(s.networks.lengths) == 0 && s.index.hiddenClients == 0 { // saves a call in most checks
-		found = s.clients.table.Find(req.Key)
-	} else {
-		found = s.findClient(req, hashed, &m.hidden)
-	}
-	if found != nil {
-		client = &own[0]
-		s.clients.load(client, found)
-	}
-	var e entity
-	switch {
-	case req.Tier != "":
-		if e = s.tiers[req.Tier]; !e.exists() {
-			return nil, nil, nil, s.unknownTier(req.Tier)
-		}
-	case client != nil:
-		e = s.tiersByHandle[client.tier] // no tier is called ""
-	default:
-		return nil, nil, defaultTier, nil
-	}
-	if e.exists() && e.origin != s.defaultTier.origin {
-		own[1] = e
-		tier = &own[1]
-	}
-	return client, tier, defaultTier, nil
+	"github.com/ringlimit/ringlimit/internal/counter"
+	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// directory holds the clients and the accounts of a Set, and finds the entry of a request, a key or a counter.
+type directory struct {
+	clients, accounts customers
+	networks          networks // finds clients by address
+	keys              customer.Keys
+	hiddenClients     int // how many clients have hidden names
 }
 
-// findClient returns the entry of the request's client, or nil. hashed is the hash of a secret key, and nil for any
-// other key.
-func (s *Set) findClient(req *limit.Request, hashed []byte, hidden *hiddenName) (found *customerEntry) {
-	if s.choosesAddressEntry(req) {
-		return nil
+// findClient returns the entry of the request's client, or nil. If the entry is under another name of the key, it also
+// returns that name. hashed is the hash of a secret key, and nil for any other key.
+func (d *directory) findClient(req *limit.Request, hashed []byte, names *customer.KeyNames) (found *customerEntry, alias []byte) {
+	if d.choosesAddressEntry(req) {
+		return nil, nil
 	}
+	table := &d.clients.table
 	if hashed != nil { // it comes first: the entry is meant for those who say that the key is a secret
-		found = s.clients.table.Find(string(hashed))
+		if found = table.Find(string(hashed)); found != nil {
+			return found, hashed
+		}
 	}
-	if found == nil && s.index.hiddenClients > 0 {
-		found = s.clients.table.Find(string(hidden.of(req.Key)))
-		hidden.hasEntry = found != nil
+	if d.hiddenClients > 0 {
+		alias = names.Hidden(req.Key)
+		found = table.Find(string(alias))
+		names.HasHiddenEntry = found != nil
+		if found != nil {
+			return found, alias
+		}
 	}
-	if found == nil {
-		found = s.clients.table.Find(hidden.ownKey(req))
+	if found = table.Find(names.Own(req)); found != nil {
+		return found, nil
 	}
-	if found == nil && hashed == nil && s.mayHaveHashedEntry(req.Key) {
-		var buffer [hashedNameBytes]byte
-		found = s.clients.table.Find(string(s.namer.appendHash(buffer[:0], req.Key)))
+	if hashed == nil && d.mayHaveHashedEntry(req.Key) {
+		alias = names.Hashed(d.keys.Namer, req.Key)
+		if found = table.Find(string(alias)); found != nil {
+			return found, alias
+		}
 	}
-	if found == nil && len(s.networks.lengths) > 0 {
-		id, _ := s.networks.find(req)
-		found = s.clients.table.Find(id)
+	if id, inNetwork := d.networks.find(req); inNetwork {
+		found = table.Find(id)
 	}
-	return found
+	return found, nil
+}
+
+// mayHaveHashedEntry reports whether to look for a client's entry under the hash of a key that the request does not
+// mark as a secret. Such an entry applies too, because [customer.Keys.Stored] cannot tell the two kinds of key apart.
+func (d *directory) mayHaveHashedEntry(key string) bool {
+	return d.keys.Namer != nil && d.clients.table.Len() > 0 && key != "" && !strings.HasPrefix(key, HashedPrefix)
 }
 
 // clientEntry returns the id of the entry that findClient finds, or "".
-func (s *Set) clientEntry(req *limit.Request, hashed []byte) string {
-	if s.choosesAddressEntry(req) {
-		return ""
-	}
-	if hashed != nil && s.clients.has(string(hashed)) {
-		return string(hashed)
-	}
-	var hidden hiddenName
-	if s.index.hiddenClients > 0 {
-		if id := hidden.of(req.Key); s.clients.has(string(id)) {
-			return string(id)
-		}
-	}
-	if s.clients.has(hidden.ownKey(req)) {
+func (d *directory) clientEntry(req *limit.Request, hashed []byte) string {
+	var names customer.KeyNames
+	found, alias := d.findClient(req, hashed, &names)
+	switch {
+	case found == nil || alias != nil:
+		return string(alias)
+	case d.clients.has(names.Own(req)):
 		return req.Key
 	}
-	if hashed == nil && s.mayHaveHashedEntry(req.Key) {
-		if id := s.namer.Hash(req.Key); s.clients.has(id) {
-			return id
+	id, _ := d.networks.find(req)
+	return id
+}
+
+// AccountOf returns the account in the entry of the request's client, or else the one in its attributes, or "".
+func (d *directory) AccountOf(req limit.Request, hashed []byte, names *customer.KeyNames) string {
+	client, _ := d.findClient(&req, hashed, names)
+	return accountOfEntry(&req, client)
+}
+
+// IsAccount reports whether an account has an entry.
+func (d *directory) IsAccount(name string) bool { return d.accounts.has(name) }
+
+// clientNamed returns the entry of a client as a counter names it.
+func (d *directory) clientNamed(name string, idsByHash map[string]string) entity {
+	entry := d.clientEntry(&limit.Request{Key: name}, nil)
+	if entry == "" {
+		entry = idsByHash[name]
+	}
+	return d.clients.get(entry)
+}
+
+// entryOfCounter returns the entry of the client or account that a counter counts, or the zero entity.
+func (d *directory) entryOfCounter(name counter.Name, idsByHash map[string]string) entity {
+	p := name.Cut()
+	if client := p.Value(counter.ByClient); client != "" {
+		return d.clientNamed(client, idsByHash)
+	}
+	return d.accounts.get(p.Value(counter.ByAccount))
+}
+
+// customers returns the clients or the accounts.
+func (d *directory) customers(kind EntityKind) *customers {
+	if kind == AccountEntity {
+		return &d.accounts
+	}
+	return &d.clients
+}
+
+// allCustomers yields the clients and the accounts, in no particular order.
+func (d *directory) allCustomers(yield func(EntityName, entity) bool) {
+	for _, kind := range customerKinds {
+		for name, e := range d.customers(kind).all {
+			if !yield(EntityName{Kind: kind, Name: name}, e) {
+				return
+			}
 		}
 	}
-	id, _ := s.networks.find(req)
-	return id
 }

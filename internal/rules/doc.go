@@ -7,6 +7,9 @@
 // rate limit service. A Set stores those domains alongside its tiers and clients, and package
 // descriptor matches requests against them.
 //
+// A Set also holds the lists blocked and exempt, the raises, and the former names of counters. Each has its own
+// package; see [Set.Lists], [Set.Raises] and [Set.Renames].
+//
 // The rule language itself is read and checked by an internal package, schema. Some types here, such as
 // [EntityName] and [Problem], are aliases of its types.
 //

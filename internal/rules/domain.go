@@ -21,24 +21,24 @@ func (s *Set) Domains() []string { return slices.Sorted(maps.Keys(s.domains)) }
 // ValueHasher returns the Hasher for descriptor values in metrics and logs. It returns nil unless the
 // set belongs to a node that hashes names.
 func (s *Set) ValueHasher() descriptor.Hasher {
-	if s.namer == nil {
+	if s.dir.keys.Namer == nil {
 		return nil
 	}
-	return s.namer
+	return s.dir.keys.Namer
 }
 
 // ForLog prepares changes for logging. It hides the keys that the node hides. If the node hashes names, ForLog also
 // removes the details of changes to domains, because they contain descriptor values.
 func (s *Set) ForLog(changes []Change) []Change {
-	if s.namer == nil && !s.hiding.Hides() {
+	if s.dir.keys.Namer == nil && !s.dir.keys.Hiding.Hides() {
 		return changes
 	}
 	logged := slices.Clone(changes)
 	for i, c := range logged {
-		if c.Entity.Kind == DomainEntity && s.namer != nil {
+		if c.Entity.Kind == DomainEntity && s.dir.keys.Namer != nil {
 			logged[i] = Change{Entity: c.Entity, Field: c.Field, From: "(hidden)", To: "(hidden)"}
 		} else {
-			logged[i] = c.withHiddenKey(s.hiding.Logged)
+			logged[i] = c.withHiddenKey(s.dir.keys.Hiding.Logged)
 		}
 	}
 	return logged

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -44,7 +45,7 @@ func (s *Set) Explain(req *limit.Request) (Explanation, error) {
 	if req.Limit != nil {
 		return explainCaller(req)
 	}
-	hashed := s.hashed(req)
+	hashed := s.dir.keys.Hashed(req, new(customer.KeyNames))
 	client, tier, defaultTier, err := s.lookup(req, hashed, new(Matches))
 	if err != nil {
 		return Explanation{}, err
@@ -62,7 +63,7 @@ func (s *Set) Explain(req *limit.Request) (Explanation, error) {
 			}
 		}
 	}
-	if hasUnverifiedKey(req) {
+	if customer.HasUnverifiedKey(req) {
 		return s.explainUnverifiedEntry(req, x)
 	}
 	return x, nil
@@ -79,7 +80,7 @@ func (s *Set) explain(q *search, entities *steps) Explanation {
 		case e.entity == nil:
 			continue
 		case e.client:
-			x.Client = s.clientEntry(q.req, q.name)
+			x.Client = s.dir.clientEntry(q.req, q.name)
 			x.terms = e.terms
 		case k != accountTierStep && e.tierName() != DefaultTier:
 			x.Tier = e.tierName()
@@ -111,7 +112,7 @@ func (x *explainer) addAccount(s *Set) {
 	if tier := s.tierOfAccount(x.q.req, x.Account, new(entity)); tier != nil {
 		x.AccountTier = tier.tierName()
 	}
-	x.accountTerms = s.accounts.termsOf(x.Account)
+	x.accountTerms = s.dir.accounts.termsOf(x.Account)
 }
 
 func (x *explainer) level(e *entity, i int) {

@@ -34,13 +34,13 @@ func (b *setBuilder) Add(ed schema.Entity) (size int, problem string) {
 	return len(stored), packedProblem(name, body, stored)
 }
 
-// Listed does not find rows, which addRows merges.
-func (b *setBuilder) Listed(name EntityName) (ListEntry, bool) { return b.set.ListEntry(name) }
+// Listed does not find rows, which AddRows merges.
+func (b *setBuilder) Listed(name EntityName) (ListEntry, bool) { return b.set.lists.Entry(name) }
 
 func (b *setBuilder) Finish(file *schema.Outline) {
 	b.set.syntaxWarnings = file.SyntaxWarnings
 	for kind, rows := range b.listRows {
-		b.set.addRows(kind, rows)
+		b.set.editLists().AddRows(kind, rows)
 	}
 	b.set.joinQuotas()
 	b.set.link()
@@ -50,7 +50,7 @@ func (b *setBuilder) Finish(file *schema.Outline) {
 
 // overrideProblem says why an override can have no effect, or returns no problem.
 func (b *setBuilder) overrideProblem(o *schema.Override, tier string) (field, problem string) {
-	m := b.set.misfitOf(o, tier)
+	m := b.set.tiers.misfitOf(o, tier)
 	if m == nil || m.harmless {
 		return "", ""
 	}
@@ -61,9 +61,9 @@ func (b *setBuilder) overrideProblem(o *schema.Override, tier string) (field, pr
 func (b *setBuilder) placeUnused(file *schema.Outline) {
 	placed := map[string]Problem{}
 	for id := range file.Clients() {
-		if entry, unused := b.set.networks.unused(id); unused {
-			placed[id] = file.ClientProblem(id, b.set.clients.get(id).secret, entry.Text)
+		if entry, unused := b.set.dir.networks.unused(id); unused {
+			placed[id] = file.ClientProblem(id, b.set.dir.clients.get(id).secret, entry.Text)
 		}
 	}
-	b.set.networks.placed = placed
+	b.set.dir.networks.placed = placed
 }

@@ -31,8 +31,8 @@ exempt: [{client: friend, route: "/Login{.format}"}]
 	} {
 		route := "POST " + test.path
 		winners := matchAll(t, s, limit.Request{Key: "k", Route: route})
-		blocked := s.Listing(&limit.Request{Key: "banned", Route: route}, time.Time{}).Kind == BlockedEntity
-		exempt := s.Listing(&limit.Request{Key: "friend", Route: route}, time.Time{}).Kind == ExemptEntity
+		blocked := s.Lists().Listing(&limit.Request{Key: "banned", Route: route}, time.Time{}).Kind == BlockedEntity
+		exempt := s.Lists().Listing(&limit.Request{Key: "friend", Route: route}, time.Time{}).Kind == ExemptEntity
 		if (len(winners) == 1) != test.limited || blocked != test.limited || exempt != test.exempt {
 			t.Errorf("%+v: got %d limits, blocked %t, exempt %t", test, len(winners), blocked, exempt)
 		}

@@ -47,12 +47,12 @@ func (s *Set) GlobalDigest() uint64 { return s.index.globalDigest + s.termsDiges
 // hashes are then those of the override or the day.
 func (s *Set) GlobalLimits() iter.Seq[GlobalLimit] {
 	return func(yield func(GlobalLimit) bool) {
-		for name, e := range s.tiers {
+		for name, e := range s.tiers.byName {
 			if !e.globalLimits(EntityName{Kind: TierEntity, Name: name}, yield) {
 				return
 			}
 		}
-		for id, e := range s.clients.all {
+		for id, e := range s.dir.clients.all {
 			if !e.globalLimits(EntityName{Kind: ClientEntity, Name: id}, yield) {
 				return
 			}

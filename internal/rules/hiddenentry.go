@@ -12,20 +12,20 @@ import (
 //
 // If id is a hash, HiddenEntry may hash every readable id.
 func HiddenEntry(set *Set, id string) (hidden string, same bool) {
-	if network, ok := set.networks.parse(id); ok {
-		return set.networks.around(network)
+	if network, ok := set.dir.networks.parse(id); ok {
+		return set.dir.networks.around(network)
 	}
-	hidden = set.clientBehind(id)
+	hidden = set.dir.clientBehind(id)
 	return hidden, hidden != ""
 }
 
 // clientBehind returns the readable id of the client that has this hashed or hidden name, or "".
-func (s *Set) clientBehind(name string) string {
+func (d *directory) clientBehind(name string) string {
 	if !strings.HasPrefix(name, HashedPrefix) {
 		return ""
 	}
-	for id := range s.readableClients {
-		if slices.Contains(s.Aliases(id), name) {
+	for id := range d.readableClients {
+		if slices.Contains(d.keys.Aliases(id), name) {
 			return id
 		}
 	}
@@ -33,11 +33,11 @@ func (s *Set) clientBehind(name string) string {
 }
 
 // readableClients yields the ids that are neither hashed nor hidden. By default there are none, and it visits no client.
-func (s *Set) readableClients(yield func(string) bool) {
-	if s.index.hiddenClients == s.clients.table.Len() {
+func (d *directory) readableClients(yield func(string) bool) {
+	if d.hiddenClients == d.clients.table.Len() {
 		return
 	}
-	for id := range s.clients.table.Names() {
+	for id := range d.clients.table.Names() {
 		if !strings.HasPrefix(id, HashedPrefix) && !yield(id) {
 			return
 		}

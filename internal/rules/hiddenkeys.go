@@ -2,11 +2,8 @@ package rules
 
 import (
 	"bytes"
-	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules/hiding"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 // An entry may have the hidden name of a key in the place of the key; see package hiding. Every Set applies such an
@@ -21,12 +18,9 @@ func (s *Set) WithHiding(policy *hiding.Policy) *Set {
 		next = s.clone()
 		next.link()
 	}
-	next.hiding = policy
+	next.dir.keys.Hiding = policy
 	return next
 }
-
-// Hiding returns the policy of [Set.WithHiding], or nil.
-func (s *Set) Hiding() *hiding.Policy { return s.hiding }
 
 // HidingKeys returns the Set of a rule file with hidden names in the place of all keys that are not public.
 func (s *Set) HidingKeys() *Set {
@@ -51,13 +45,13 @@ func (s *Set) HidingDomainValues() *Set {
 
 // IsPublic reports whether a key of a rule file is no credential, because an entry says secret: false, or because it is
 // the name of an account.
-func (s *Set) IsPublic(key string) bool { return s.publicKeys[key] || s.accounts.has(key) }
+func (s *Set) IsPublic(key string) bool { return s.publicKeys[key] || s.dir.accounts.has(key) }
 
 // withHiddenKeys gives the chosen entries hidden names. It returns s if that changes nothing.
 func (s *Set) withHiddenKeys(isChosen func(key string, secret bool) bool) *Set {
 	next := s.clone()
 	changed := false
-	for id, e := range s.clients.all {
+	for id, e := range s.dir.clients.all {
 		if !isChosen(id, e.secret) || !e.secret && !hiding.IsReadable(id) {
 			continue
 		}
@@ -70,7 +64,7 @@ func (s *Set) withHiddenKeys(isChosen func(key string, secret bool) bool) *Set {
 		next.put(hidden, e)
 		changed = true
 	}
-	changedLists := next.rewriteLists(func(e ListEntry) ListEntry {
+	changedLists := next.editLists().Rewrite(func(e ListEntry) ListEntry {
 		if e.Client != "" && isChosen(e.Client, e.Secret) {
 			e.Client = hiding.Key(e.Client)
 			e.Secret = false
@@ -82,49 +76,6 @@ func (s *Set) withHiddenKeys(isChosen func(key string, secret bool) bool) *Set {
 	}
 	next.link()
 	return next
-}
-
-// hiddenName remembers the hidden name of the latest key, because one check may need it several times.
-type hiddenName struct {
-	key             [64]byte // the name of a longer key is not remembered
-	name            [24]byte
-	keyLen, nameLen int
-	distrustsKeys   bool // see [Matches.DistrustKeys]
-	hasEntry        bool // see [Matches.HasHiddenEntry]
-}
-
-// of returns the hidden name of a key. The result is valid until the next call.
-func (h *hiddenName) of(key string) []byte {
-	if h.nameLen == 0 || h.keyLen > len(h.key) || string(h.key[:h.keyLen]) != key {
-		copy(h.key[:], key)
-		h.keyLen = len(key)
-		h.nameLen = len(keyname.Append(h.name[:0], key))
-	}
-	return h.name[:h.nameLen]
-}
-
-// DistrustKeys says that m is for checks, whose keys visitors may choose. Without it, a request that is neither secret
-// nor claimed may have a hidden name in the place of its key, as the lookups of operators do.
-func (m *Matches) DistrustKeys() { m.hidden.distrustsKeys = true }
-
-// HasHiddenEntry reports whether the client of the latest match has its entry under its hidden name.
-func (m *Matches) HasHiddenEntry() bool { return m.hidden.hasEntry }
-
-// ownKey returns the name under which a request finds readable entries. Hidden names are no secret, so a visitor who
-// sends one as a key must not get the entries of its customer. The result is then "".
-func (h *hiddenName) ownKey(req *limit.Request) string {
-	if strings.HasPrefix(req.Key, HashedPrefix) && (h.distrustsKeys || req.Secret || req.Claimed) && keyname.IsHidden(req.Key) {
-		return ""
-	}
-	return req.Key
-}
-
-// countHidden returns 1 for a hidden name, and otherwise 0.
-func countHidden(name string) int {
-	if keyname.IsHidden(name) {
-		return 1
-	}
-	return 0
 }
 
 // withHiddenKey replaces the key of a change's entity, if it has one.

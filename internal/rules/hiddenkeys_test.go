@@ -53,7 +53,7 @@ func treatment(t *testing.T, set *Set, req limit.Request) string {
 	if err := set.Match(&req, &m); err != nil {
 		t.Fatal(err)
 	}
-	return fmt.Sprint(set.Listing(&req, time.Now()).Kind, m.Winners[0].Rule.Limit, set.AccountOf(&req))
+	return fmt.Sprint(set.Lists().Listing(&req, time.Now()).Kind, m.Winners[0].Rule.Limit, set.AccountOf(&req))
 }
 
 func TestHiddenEntriesApplyLikeReadableOnes(t *testing.T) {
@@ -91,7 +91,7 @@ func TestHiddenEntriesCostNoAllocation(t *testing.T) {
 	req, now := limit.Request{Key: "sk_raised", Secret: true}, time.Now()
 	var m Matches
 	allocations := testing.AllocsPerRun(100, func() {
-		hidden.MatchLists(&req, now, &m)
+		hidden.Lists().Match(&req, now, m.Buffers())
 		_ = hidden.Match(&req, &m)
 	})
 	if allocations > 0 {
@@ -107,7 +107,7 @@ func BenchmarkHiddenEntries(b *testing.B) {
 			now := time.Now()
 			var m Matches
 			for i := 0; b.Loop(); i++ {
-				set.MatchLists(&requests[i%2], now, &m)
+				set.Lists().Match(&requests[i%2], now, m.Buffers())
 				_ = set.Match(&requests[i%2], &m)
 			}
 		})

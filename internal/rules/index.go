@@ -18,7 +18,6 @@ type index struct {
 
 	accountKeys accountKeys
 
-	hiddenClients     int // how many clients have hidden names
 	countingByAccount int // how many tiers and clients have a rule that counts by account
 
 	sharedRules int                                              // how many rules have `counter`
@@ -45,9 +44,6 @@ type globalKey struct {
 
 func (x *index) add(edit *cowmap.Edit, name EntityName, e entity) {
 	x.terms.add(edit, name, e)
-	if name.Kind == ClientEntity {
-		x.hiddenClients += countHidden(name.Name)
-	}
 	if e.hasAccount {
 		addMember(edit, &x.accountKeys, groupOfAccount(e.account), name.Name)
 	}
@@ -77,9 +73,6 @@ func (x *index) add(edit *cowmap.Edit, name EntityName, e entity) {
 
 func (x *index) remove(edit *cowmap.Edit, name EntityName, e entity) {
 	x.terms.remove(edit, name, e)
-	if name.Kind == ClientEntity {
-		x.hiddenClients -= countHidden(name.Name)
-	}
 	if e.hasAccount {
 		removeMember(edit, &x.accountKeys, groupOfAccount(e.account), name.Name)
 	}
@@ -126,15 +119,10 @@ func removeMember[G comparable](edit *cowmap.Edit, groups *cowmap.Map[G, cowmap.
 }
 
 // Clients returns the number of clients in the tier.
-func (s *Set) Clients(tier string) int { return s.clients.table.InTier(tier) }
+func (s *Set) Clients(tier string) int { return s.dir.clients.table.InTier(tier) }
 
 // ClientsOf yields the ids of the clients in the tier, in no particular order. It may visit every client.
-func (s *Set) ClientsOf(tier string) iter.Seq[string] { return s.clients.inTier(tier) }
-
-// GlobalRule returns the rule with scope: global that has this Tier, Name and ID, or nil.
-func (s *Set) GlobalRule(tier, name string, id algorithm.RuleID) *algorithm.Rule {
-	return s.index.global.Get(globalKey{tier, name, id}).value
-}
+func (s *Set) ClientsOf(tier string) iter.Seq[string] { return s.dir.clients.inTier(tier) }
 
 // HasGlobalRules reports whether any rule has scope: global.
 func (s *Set) HasGlobalRules() bool { return s.index.global.Len() > 0 }

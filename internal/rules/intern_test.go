@@ -50,7 +50,7 @@ func TestPlansAreShared(t *testing.T) {
 func TestPlansOfTheDefaultTier(t *testing.T) {
 	body := []byte(`{"rules":[{"name":"r",` + countTen + `}]}`)
 	s := changed(t, new(Set), map[EntityName][]byte{tierName(DefaultTier): body, tierName("free"): body, clientName("c"): body})
-	if a, b, c := s.defaultTier.plan, s.tiers["free"].plan, s.clients.get("c").plan; a == b || b == c || a == c {
+	if a, b, c := s.tiers.defaultTier.plan, s.tiers.byName["free"].plan, s.dir.clients.get("c").plan; a == b || b == c || a == c {
 		t.Error("different levels have one plan")
 	}
 }
@@ -59,7 +59,7 @@ func TestPlansOfTheDefaultTier(t *testing.T) {
 func TestPlanOfTwoTiers(t *testing.T) {
 	body := []byte(`{"rules":[{"name":"r","route_pattern":"*",` + countTen + `}]}`)
 	s := changed(t, new(Set), map[EntityName][]byte{tierName(DefaultTier): body, tierName("free"): body})
-	if s.defaultTier.plan != s.tiers["free"].plan {
+	if s.tiers.defaultTier.plan != s.tiers.byName["free"].plan {
 		t.Error("equal rules of one level have two plans")
 	}
 	if got := ruleName(match(t, s, limit.Request{Tier: "free"})); got != "free/r" {
@@ -97,7 +97,7 @@ func TestSharedPlansKeepLimitsApart(t *testing.T) {
 	}
 }
 
-func sharedProfiles(s *Set) int { return len(slices.Collect(s.clients.table.SharedKeys())) }
+func sharedProfiles(s *Set) int { return len(slices.Collect(s.dir.clients.table.SharedKeys())) }
 
 // Bodies and plans that no entity uses any more do not pile up.
 func TestWhatIsSharedIsForgotten(t *testing.T) {
@@ -136,7 +136,7 @@ func TestWhatIsSharedIsBoundedInBytes(t *testing.T) {
 			bytes += len(body)
 		}
 		kept := 0
-		for key := range s.clients.table.SharedKeys() {
+		for key := range s.dir.clients.table.SharedKeys() {
 			kept += len(key)
 		}
 		for key := range s.plans.byKey.Keys() {

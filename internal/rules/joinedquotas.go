@@ -12,10 +12,10 @@ import (
 
 // joinQuotas compiles the tiers again whose quotas have to join or leave a `counter`. Call it after tiers have changed.
 func (s *Set) joinQuotas() {
-	joinable := s.joinableQuotas()
+	joinable := s.tiers.joinableQuotas()
 	joins := func(r *rule) bool { return r.isSharedQuota() && joinable[r.shared.QuotaStem] }
 	for _, name := range s.Tiers() {
-		tier := s.tiers[name]
+		tier := s.tiers.byName[name]
 		if !slices.ContainsFunc(tier.rules, func(r *rule) bool { return r.isJoinedQuota() != joins(r) }) {
 			continue
 		}
@@ -25,10 +25,10 @@ func (s *Set) joinQuotas() {
 
 // joinableQuotas returns the QuotaStem of each quota that has a `counter`. It leaves out a `counter` if one tier has
 // both it and a quota of that name, because those are two limits.
-func (s *Set) joinableQuotas() map[string]bool {
+func (ts *tiers) joinableQuotas() map[string]bool {
 	counters := map[string]string{} // by QuotaStem
 	ambiguous := map[string]bool{}
-	for _, tier := range s.tiers {
+	for _, tier := range ts.byName {
 		for _, r := range tier.rules {
 			counter := r.counterName()
 			if counter == "" {
@@ -50,7 +50,7 @@ func (s *Set) joinableQuotas() map[string]bool {
 // recompileTier replaces a tier with one that differs only in the names of its counters.
 func (s *Set) recompileTier(tierName string, edit func(i int, d *schema.Rule)) {
 	name := EntityName{Kind: TierEntity, Name: tierName}
-	tier := s.tiers[tierName]
+	tier := s.tiers.byName[tierName]
 	read, _ := schema.ReadBody(name, tier.body(), s.ignoreCase) // no problems: it was compiled before
 	for i, d := range read.Rules {
 		edit(i, d)

@@ -5,27 +5,27 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // linkWarnings returns the sorted warnings about entities that do not fit together.
 func (s *Set) linkWarnings() (warnings []string) {
-	for name := range s.tiers {
+	for name := range s.tiers.byName {
 		warnings = append(warnings, s.tierWarnings(name)...)
 	}
-	for id := range s.clients.table.Names() {
+	for id := range s.dir.clients.table.Names() {
 		warnings = append(warnings, s.clientWarnings(id)...)
 	}
-	for name := range s.accounts.table.Names() {
+	for name := range s.dir.accounts.table.Names() {
 		warnings = append(warnings, s.accountWarnings(name)...)
 	}
 	slices.Sort(warnings)
 	return warnings
 }
 
-// newLinkWarnings returns the linkWarnings that the changes have brought. It visits only the entities
-// that the changes can affect.
-func (s *Set) newLinkWarnings(before *Set, changes map[EntityName][]byte) (warnings []string) {
+// newLinkWarnings returns the linkWarnings that the changes have brought.
+func (c *change) newLinkWarnings() (warnings []string) {
 	compare := func(was, is []string) {
 		for _, w := range is {
 			if !slices.Contains(was, w) {
@@ -33,24 +33,24 @@ func (s *Set) newLinkWarnings(before *Set, changes map[EntityName][]byte) (warni
 			}
 		}
 	}
-	_, regionsChanged := changes[EntityName{Kind: RegionsEntity, Name: RegionList}]
-	for name := range s.tiers {
-		_, changed := changes[EntityName{Kind: TierEntity, Name: name}]
+	_, regionsChanged := c.bodies[EntityName{Kind: RegionsEntity, Name: RegionList}]
+	for name := range c.after.tiers.byName {
+		_, changed := c.bodies[EntityName{Kind: TierEntity, Name: name}]
 		if changed || regionsChanged {
-			compare(before.tierWarnings(name), s.tierWarnings(name))
+			compare(c.before.tierWarnings(name), c.after.tierWarnings(name))
 		}
 	}
-	for _, name := range s.affectedAccounts(changes) {
-		compare(before.accountWarnings(name), s.accountWarnings(name))
+	for _, name := range c.affectedAccounts() {
+		compare(c.before.accountWarnings(name), c.after.accountWarnings(name))
 	}
-	affected := s.clients.table.Names()
+	affected := c.after.dir.clients.table.Names()
 	if !regionsChanged {
-		affected = slices.Values(s.affectedClients(before, changes))
+		affected = slices.Values(c.affectedClients())
 	}
 	for id := range affected {
-		is := s.clientWarnings(id)
+		is := c.after.clientWarnings(id)
 		if len(is) > 0 {
-			compare(before.clientWarnings(id), is)
+			compare(c.before.clientWarnings(id), is)
 		}
 	}
 	slices.Sort(warnings)
@@ -58,21 +58,21 @@ func (s *Set) newLinkWarnings(before *Set, changes map[EntityName][]byte) (warni
 }
 
 // affectedClients returns the clients that may have new warnings after changes of tiers and clients.
-func (s *Set) affectedClients(before *Set, changes map[EntityName][]byte) (ids []string) {
-	for name := range changes {
+func (c *change) affectedClients() (ids []string) {
+	for name := range c.bodies {
 		if name.Kind == ClientEntity {
 			ids = append(ids, name.Name)
-			ids = append(ids, s.networks.displaced(&before.networks, name.Name)...)
+			ids = append(ids, c.after.dir.networks.displaced(&c.before.dir.networks, name.Name)...)
 		}
 	}
 	var tiers []string
-	for tier := range s.clients.table.Tiers() {
-		state := s.stateOf(tier)
-		if tier != "" && state != tierLimits && state != before.stateOf(tier) {
+	for tier := range c.after.dir.clients.table.Tiers() {
+		state := c.after.tiers.stateOf(tier)
+		if tier != "" && state != tierLimits && state != c.before.tiers.stateOf(tier) {
 			tiers = append(tiers, tier)
 		}
 	}
-	for _, members := range s.clients.table.NamesByTier(tiers) {
+	for _, members := range c.after.dir.clients.table.NamesByTier(tiers) {
 		ids = append(ids, members...)
 	}
 	slices.Sort(ids)
@@ -80,16 +80,16 @@ func (s *Set) affectedClients(before *Set, changes map[EntityName][]byte) (ids [
 }
 
 // affectedAccounts returns the accounts that have changed, or whose tier was deleted.
-func (s *Set) affectedAccounts(changes map[EntityName][]byte) (names []string) {
+func (c *change) affectedAccounts() (names []string) {
 	var deleted []string
-	for name := range changes {
+	for name := range c.bodies {
 		if name.Kind == AccountEntity {
 			names = append(names, name.Name)
-		} else if name.Kind == TierEntity && !s.get(name).exists() {
+		} else if name.Kind == TierEntity && !c.after.get(name).exists() {
 			deleted = append(deleted, name.Name)
 		}
 	}
-	for _, members := range s.accounts.table.NamesByTier(deleted) {
+	for _, members := range c.after.dir.accounts.table.NamesByTier(deleted) {
 		names = append(names, members...)
 	}
 	slices.Sort(names)
@@ -105,12 +105,12 @@ const (
 	tierMissing                  // it does not exist
 )
 
-func (s *Set) stateOf(name string) tierState {
-	tier := s.tiers[name]
+func (ts *tiers) stateOf(name string) tierState {
+	tier := ts.byName[name]
 	switch {
 	case !tier.exists():
 		return tierMissing
-	case len(tier.rules) > 0 || s.defaultTier.exists() && len(s.defaultTier.rules) > 0:
+	case len(tier.rules) > 0 || ts.defaultTier.exists() && len(ts.defaultTier.rules) > 0:
 		return tierLimits
 	}
 	return tierEmpty
@@ -119,7 +119,7 @@ func (s *Set) stateOf(name string) tierState {
 // tierWarnings warns of global rules without fitting regions, and of a name that is easily
 // confused with "default".
 func (s *Set) tierWarnings(name string) []string {
-	at, e := EntityName{Kind: TierEntity, Name: name}, s.tiers[name]
+	at, e := EntityName{Kind: TierEntity, Name: name}, s.tiers.byName[name]
 	if !e.exists() {
 		return nil
 	}
@@ -133,13 +133,13 @@ func (s *Set) tierWarnings(name string) []string {
 // clientWarnings warns of global rules without fitting regions, of an entry that applies to no
 // request, and of a tier that does not exist or limits nothing.
 func (s *Set) clientWarnings(id string) []string {
-	at, e := EntityName{Kind: ClientEntity, Name: id}, s.clients.get(id)
+	at, e := EntityName{Kind: ClientEntity, Name: id}, s.dir.clients.get(id)
 	if !e.exists() {
 		return nil
 	}
 	warnings := s.scopeWarnings(at, e)
 	warnings = append(warnings, banWarnings(at, e)...)
-	entry, unused := s.networks.unused(id)
+	entry, unused := s.dir.networks.unused(id)
 	if unused {
 		warnings = append(warnings, entry.warning())
 	}
@@ -149,7 +149,7 @@ func (s *Set) clientWarnings(id string) []string {
 	if e.secret {
 		at.Name = schema.HiddenKey
 	}
-	state := s.stateOf(e.tierName())
+	state := s.tiers.stateOf(e.tierName())
 	switch {
 	case state == tierMissing:
 		warnings = append(warnings, fmt.Sprintf("%s: tier: %q does not exist; the tier %s applies", schema.Label(at), e.tierName(), DefaultTier))
@@ -157,4 +157,20 @@ func (s *Set) clientWarnings(id string) []string {
 		warnings = append(warnings, fmt.Sprintf("%s: tier: %q has no rules, and neither does the tier %s: nothing limits the client", schema.Label(at), e.tierName(), DefaultTier))
 	}
 	return warnings
+}
+
+// banWarnings warns of an entry for a network that has a limit of 0.
+func banWarnings(name EntityName, e entity) []string {
+	for r := range e.counting {
+		if r.Limit != 0 || r.Shadow {
+			continue
+		}
+		network, ok := address.ParsePrefix(address.CutKeyPrefix(name.Name))
+		if !ok || !address.IsPossible(address.CutKeyPrefix(name.Name)) {
+			return nil
+		}
+		return []string{fmt.Sprintf("%s: %q has limit: 0, but a client at that address avoids it by sending any key; "+
+			"to ban the address, write blocked: [{ip: %[3]q}] instead, or run ringlimit ban %[3]s", schema.Label(name), r.Name, address.NetworkText(network))}
+	}
+	return nil
 }

@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	ipaddress "github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -69,7 +71,7 @@ func TestListing(t *testing.T) {
 		{limit.Request{Key: "batch", IP: ip("198.51.100.1")}, ""},
 		{limit.Request{Key: "batch", Route: "jobs.run"}, ""},
 	} {
-		if got := set.Listing(&c.req, listNow); got.Kind != c.want {
+		if got := set.Lists().Listing(&c.req, listNow); got.Kind != c.want {
 			t.Errorf("%+v: got %+v, want %q", c.req, got, c.want)
 		}
 	}
@@ -87,12 +89,12 @@ func TestListedRoutesAndPathTricks(t *testing.T) {
 		},
 	} {
 		for _, route := range routes {
-			if got := set.Listing(&limit.Request{Key: "a", Route: route}, listNow); got.Kind != want {
+			if got := set.Lists().Listing(&limit.Request{Key: "a", Route: route}, listNow); got.Kind != want {
 				t.Errorf("%q: got %+v, want %q", route, got, want)
 			}
 		}
 	}
-	if got := set.IgnoringPathCase().Listing(&limit.Request{Route: "GET /HEALTHZ"}, listNow); got.Kind != ExemptEntity {
+	if got := set.IgnoringPathCase().Lists().Listing(&limit.Request{Route: "GET /HEALTHZ"}, listNow); got.Kind != ExemptEntity {
 		t.Errorf("ignoring case: got %+v", got)
 	}
 }
@@ -100,7 +102,7 @@ func TestListedRoutesAndPathTricks(t *testing.T) {
 func TestListsFollowTheIPv6Prefix(t *testing.T) {
 	narrow := parseLists(t, listFile).WithIPv6Prefix(128)
 	for addr, want := range map[string]EntityKind{"2001:db8::1": BlockedEntity, "2001:db8::2": ""} {
-		if got := narrow.Listing(&limit.Request{IP: netip.MustParseAddr(addr)}, listNow); got.Kind != want {
+		if got := narrow.Lists().Listing(&limit.Request{IP: netip.MustParseAddr(addr)}, listNow); got.Kind != want {
 			t.Errorf("%s: got %+v, want %q", addr, got, want)
 		}
 	}
@@ -133,19 +135,20 @@ func TestLawListsEqualAScan(t *testing.T) {
 		sets = append(sets, next)
 	}
 	for _, set := range sets {
-		networks := map[*listEntry]netip.Prefix{}
-		for _, e := range set.blocked.entries.All() {
-			networks[e] = set.networks.listedNetworks(BlockedEntity, e.IP)[0]
+		all := slices.Collect(set.lists.All(BlockedEntity))
+		networks := map[ListEntry]netip.Prefix{}
+		for _, e := range all {
+			networks[e] = set.Lists().NetworkOfBan(e.IP)
 		}
 		for range 200 {
 			req := limit.Request{Key: "a", IP: address()}
 			var want time.Time
-			for _, l := range set.blocked.entries.All() {
+			for _, l := range all {
 				if networks[l].Contains(req.IP) && l.Client != "b" && l.Until.After(listNow) && l.Until.After(want) {
 					want = l.Until
 				}
 			}
-			if got := set.Listing(&req, listNow); !got.Entry.Until.Equal(want) {
+			if got := set.Lists().Listing(&req, listNow); !got.Entry.Until.Equal(want) {
 				t.Fatalf("%v: got %+v, want a block until %v", req.IP, got, want)
 			}
 		}
@@ -154,7 +157,7 @@ func TestLawListsEqualAScan(t *testing.T) {
 
 func TestVerdictOfABlock(t *testing.T) {
 	for until, want := range map[time.Time]time.Duration{{}: 0, listNow.Add(time.Hour): time.Hour, listNow.AddDate(7000, 0, 0): limit.MaxWindow} {
-		l := parseList(t, BlockedEntity, ListEntry{Client: "a", Until: until}).Listing(&limit.Request{Key: "a"}, listNow)
+		l := parseList(t, BlockedEntity, ListEntry{Client: "a", Until: until}).Lists().Listing(&limit.Request{Key: "a"}, listNow)
 		if v := l.Verdict(listNow); v.Allowed || v.Reason != limit.Blocked || v.RetryAfter != want || v.Rule.Name != "blocked" {
 			t.Errorf("until %v: got %+v", until, v)
 		}
@@ -173,7 +176,7 @@ func TestListsSurviveJSON(t *testing.T) {
 
 func TestRepeatedEntryKeepsTheLaterEnd(t *testing.T) {
 	set := parseLists(t, "blocked: [{ip: 192.0.2.1}, {ip: 192.0.2.1/32, until: '2020-01-01T00:00:00Z'}]")
-	if got, want := string(set.ListJSON(BlockedEntity)), `{"blocked":[{"ip":"192.0.2.1"}]}`; got != want {
+	if got, want := string(set.Lists().JSON(BlockedEntity)), `{"blocked":[{"ip":"192.0.2.1"}]}`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
@@ -200,16 +203,16 @@ func TestBadListEntries(t *testing.T) {
 
 func TestSecretListEntries(t *testing.T) {
 	file := parseList(t, BlockedEntity, ListEntry{Client: "sk_1", Secret: true}, ListEntry{Client: "plain"})
-	set := file.HashingNames(NewNamer(HashedNames, [16]byte{1}))
+	set := file.HashingNames(customer.NewNamer(HashedNames, [16]byte{1}))
 	if shown := string(set.LimitsJSON()) + string(file.WithoutSecretClients().LimitsJSON()); strings.Contains(shown, "sk_1") {
 		t.Errorf("the key is shown: %s", shown)
 	}
 	for _, key := range []string{"sk_1", "plain"} {
-		if got := set.Listing(&limit.Request{Key: key, Secret: true}, listNow); got.Kind != BlockedEntity {
+		if got := set.Lists().Listing(&limit.Request{Key: key, Secret: true}, listNow); got.Kind != BlockedEntity {
 			t.Errorf("%s: got %+v", key, got)
 		}
-		name, err := set.FindListEntry(EntityName{Kind: BlockedEntity, Name: "client=" + key})
-		if _, found := set.ListEntry(name); err != nil || !found {
+		name, err := set.Lists().Find(EntityName{Kind: BlockedEntity, Name: "client=" + key})
+		if _, found := set.Lists().Entry(name); err != nil || !found {
 			t.Errorf("%s is not found as %v: %v", key, name, err)
 		}
 	}
@@ -238,7 +241,7 @@ func TestMatchListsDoesNotAllocate(t *testing.T) {
 	for addr, want := range map[string]EntityKind{"1.0.0.1": BlockedEntity, "222.0.0.1": ExemptEntity} {
 		req := limit.Request{Key: "a", IP: netip.MustParseAddr(addr), Route: "GET /healthz"}
 		allocations := testing.AllocsPerRun(10, func() {
-			if set.MatchLists(&req, listNow, &m).Kind != want {
+			if set.Lists().Match(&req, listNow, m.Buffers()).Kind != want {
 				t.Errorf("%s is not %s", addr, want)
 			}
 		})
@@ -256,7 +259,7 @@ func BenchmarkLists(b *testing.B) {
 			req := limit.Request{Key: "alice", Route: "GET /v1/charges"}
 			for i := uint32(0); b.Loop(); i += 2654435761 {
 				req.IP = netip.AddrFrom4([4]byte{byte(i >> 24), byte(i >> 16), byte(i >> 8), byte(i)})
-				set.MatchLists(&req, listNow, &m)
+				set.Lists().Match(&req, listNow, m.Buffers())
 			}
 		})
 		b.Run(fmt.Sprint("block/networks=", n), func(b *testing.B) {
@@ -273,7 +276,7 @@ func BenchmarkLists(b *testing.B) {
 func TestBlocksOfFollowsTheIPv6Prefix(t *testing.T) {
 	set := parseList(t, BlockedEntity, ListEntry{IP: "2001:db8::1"})
 	for _, req := range []limit.Request{{IP: netip.MustParseAddr("2001:db8::2")}, {Key: "ip:2001:db8::"}} {
-		if blocks := set.BlocksOf(&req, listNow); len(blocks) != 1 {
+		if blocks := set.Lists().BansOf(&req, listNow); len(blocks) != 1 {
 			t.Errorf("%+v: got %v", req, blocks)
 		}
 	}

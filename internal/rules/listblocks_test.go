@@ -50,15 +50,15 @@ func TestLawBlocksOfEqualsAScan(t *testing.T) {
 		req := limit.Request{Key: optional(t, "ann", "bob"), Attributes: map[string]string{limit.AccountAttribute: account}}
 		req.IP, _ = netip.ParseAddr(optional(t, addresses...))
 		var want []ListEntry
-		for e := range set.blocked.all {
-			inNetwork := e.IP == "" || set.NetworkOfBan(e.IP).Contains(req.IP)
+		for e := range set.lists.All(BlockedEntity) {
+			inNetwork := e.IP == "" || set.Lists().NetworkOfBan(e.IP).Contains(req.IP)
 			isKey := slices.Contains([]string{"", req.Key, keyname.Hide(req.Key)}, e.Client)
 			if inNetwork && isKey && (e.Account == "" || e.Account == account) {
 				want = append(want, e)
 			}
 		}
 		slices.SortFunc(want, func(a, b ListEntry) int { return strings.Compare(a.Name(), b.Name()) })
-		if got := set.BlocksOf(&req, listNow); !slices.Equal(got, want) {
+		if got := set.Lists().BansOf(&req, listNow); !slices.Equal(got, want) {
 			t.Fatalf("got %v, want %v", got, want)
 		}
 	})
@@ -72,7 +72,7 @@ func TestBlocksOfVisitsNoOtherBan(t *testing.T) {
 		}
 		set := setWithBans(entries[:bans], entries[bans:])
 		req := limit.Request{Key: "ann", IP: netip.MustParseAddr("10.0.0.1")}
-		return testing.AllocsPerRun(5, func() { set.BlocksOf(&req, listNow) })
+		return testing.AllocsPerRun(5, func() { set.Lists().BansOf(&req, listNow) })
 	}
 	if few, many := allocations(10), allocations(200); many > few+10 {
 		t.Errorf("a search takes %v allocations among few bans, and %v among many", few, many)

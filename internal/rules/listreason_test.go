@@ -10,7 +10,7 @@ func TestReasonSurvivesADuplicateInTheFile(t *testing.T) {
 	const withReason, endless = "{ip: 192.0.2.1, until: 2099-01-01, reason: spam}", "{ip: 192.0.2.1}"
 	for _, entries := range []string{withReason + ", " + endless, endless + ", " + withReason} {
 		set := parse(t, "tiers: {default: []}\nblocked: ["+entries+"]")
-		if got := string(set.ListJSON(BlockedEntity)); got != `{"blocked":[{"ip":"192.0.2.1","reason":"spam"}]}` {
+		if got := string(set.Lists().JSON(BlockedEntity)); got != `{"blocked":[{"ip":"192.0.2.1","reason":"spam"}]}` {
 			t.Errorf("%s becomes %s", entries, got)
 		}
 	}

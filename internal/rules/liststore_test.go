@@ -52,10 +52,10 @@ func TestLawBansMatchTheNetworkOfAStoresClient(t *testing.T) {
 		set, _ := new(Set).WithLenient(changes)
 		set = set.WithListTable(BlockedEntity, listtable.New(rows))
 		req := limit.Request{Key: "rl:" + client.String(), Client: client.String(), Route: "GET /"}
-		if got := set.Listing(&req, now); (got.Kind == BlockedEntity) != (want > 0) {
+		if got := set.Lists().Listing(&req, now); (got.Kind == BlockedEntity) != (want > 0) {
 			t.Errorf("got %+v, but %d bans match", got, want)
 		}
-		if got := set.BlocksOf(&req, now); len(got) != wantListed {
+		if got := set.Lists().BansOf(&req, now); len(got) != wantListed {
 			t.Errorf("got %v, want %d bans", got, wantListed)
 		}
 	})
@@ -67,7 +67,7 @@ func TestANetworkWithoutBansAllocatesNoMoreThanAKey(t *testing.T) {
 	var m Matches
 	allocations := func(client string) float64 {
 		req := limit.Request{Key: "rl", Client: client}
-		return testing.AllocsPerRun(10, func() { set.MatchLists(&req, time.Time{}, &m) })
+		return testing.AllocsPerRun(10, func() { set.Lists().Match(&req, time.Time{}, m.Buffers()) })
 	}
 	got, want := allocations("2001:db8:0:100::/56"), allocations("alice")
 	if got > want {
@@ -79,7 +79,7 @@ func TestTheFirstAddressOfASubnetStandsForTheSubnet(t *testing.T) {
 	name, body := ListEntry{IP: "2001:db8:0:105::7"}.Entity(BlockedEntity)
 	set, _ := new(Set).WithIPv6Prefix(128).WithLenient(map[EntityName][]byte{name: body})
 	for client, want := range map[string]EntityKind{"2001:db8:0:105::": BlockedEntity, "2001:db8:0:105::8": "", "2001:db8:0:106::": ""} {
-		if got := set.Listing(&limit.Request{Key: "rl", Client: client}, time.Time{}); got.Kind != want {
+		if got := set.Lists().Listing(&limit.Request{Key: "rl", Client: client}, time.Time{}); got.Kind != want {
 			t.Errorf("%s: got %+v", client, got)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/requests"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -29,10 +30,10 @@ func TestLawTableEqualsSeparateEntries(t *testing.T) {
 	}
 	table := parseList(t, BlockedEntity, entries...)
 	separate, err := new(Set).With(maps.Collect(table.Entities()))
-	if err != nil || table.ListTable(BlockedEntity) == nil {
+	if err != nil || table.Lists().Table(BlockedEntity) == nil {
 		t.Fatal("there is no table, or", err)
 	}
-	namer := NewNamer(HashedNames, [16]byte{1})
+	namer := customer.NewNamer(HashedNames, [16]byte{1})
 	for name, derive := range map[string]func(*Set) *Set{
 		"any case":   (*Set).IgnoringPathCase,
 		"wide":       (*Set).WithWideHosts,
@@ -46,7 +47,7 @@ func TestLawTableEqualsSeparateEntries(t *testing.T) {
 		}
 		for range 300 {
 			req := limit.Request{Key: key(), IP: netip.MustParseAddr(ip()), Secret: true}
-			if got, want := a.Listing(&req, listNow), b.Listing(&req, listNow); !got.Entry.Until.Equal(want.Entry.Until) {
+			if got, want := a.Lists().Listing(&req, listNow), b.Lists().Listing(&req, listNow); !got.Entry.Until.Equal(want.Entry.Until) {
 				t.Fatalf("%s: %+v: got %+v, want %+v", name, req, got, want)
 			}
 		}
@@ -60,7 +61,7 @@ func TestExplicitIPv6PrefixIsExact(t *testing.T) {
 		for addr, want := range map[string]EntityKind{"2001:db8::10": "blocked,exempt", "2001:db8::999": ",", "2001:db8::": "blocked,"} {
 			req := limit.Request{Key: "ip:2001:db8::", IP: netip.MustParseAddr(addr)}
 			requests.MaskIP(&req, prefix)
-			if got := blocked.Listing(&req, listNow).Kind + "," + exempt.Listing(&req, listNow).Kind; got != want {
+			if got := blocked.Lists().Listing(&req, listNow).Kind + "," + exempt.Lists().Listing(&req, listNow).Kind; got != want {
 				t.Errorf("%s in %s: got %q, want %q", addr, ip, got, want)
 			}
 		}

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 )
 
 func TestLockoutsRespectOnlyExemptionsOfNetworks(t *testing.T) {
@@ -18,11 +20,11 @@ func TestLockoutsRespectOnlyExemptionsOfNetworks(t *testing.T) {
 		{Client: "monitoring"},
 	}
 	networks := []string{"2001:db8::2/128", "2001:db8:1::2", "203.0.113.0/24", "192.0.2.0/24"}
-	want := []Lockout{
-		{"2001:db8::2/128", "overlaps the exempt network 2001:db8::/64"},
-		{"203.0.113.0/24", "overlaps the exempt network 203.0.113.7/32"},
+	want := []lists.Lockout{
+		{Network: "2001:db8::2/128", Why: "overlaps the exempt network 2001:db8::/64"},
+		{Network: "203.0.113.0/24", Why: "overlaps the exempt network 203.0.113.7/32"},
 	}
-	if got := Lockouts(networks, slices.Values(exempt), now); !slices.Equal(got, want) {
+	if got := lists.Lockouts(networks, slices.Values(exempt), now); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -31,7 +31,7 @@ func (s *Set) ClientsWithRule(name string, most int) (ids []string, count int) {
 }
 
 // Tiers returns the sorted names of the tiers.
-func (s *Set) Tiers() []string { return slices.Sorted(maps.Keys(s.tiers)) }
+func (s *Set) Tiers() []string { return slices.Sorted(maps.Keys(s.tiers.byName)) }
 
 // IPv6Prefix returns how many bits of an IPv6 address identify a client; see [Set.WithIPv6Prefix].
-func (s *Set) IPv6Prefix() int { return s.networks.ipv6Prefix() }
+func (s *Set) IPv6Prefix() int { return s.dir.networks.prefix.Bits() }

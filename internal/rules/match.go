@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/counter"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -46,8 +47,8 @@ func (s *Set) Match(req *limit.Request, m *Matches) error {
 // hasOneLimitPerKey reports whether every request without a tier gets the same single limit, counted
 // by its key. Such requests need no search.
 func (s *Set) hasOneLimitPerKey() bool {
-	p := s.defaultTier.plan
-	if p == nil || !p.single || s.former.any() || s.clients.table.Len() > 0 || s.raises != nil {
+	p := s.tiers.defaultTier.plan
+	if p == nil || !p.single || s.former.Any() || s.dir.clients.table.Len() > 0 || s.raises != nil {
 		return false
 	}
 	return p.rules[0].onlyByClient && !p.rules[0].unlimited && p.rules[0].costs == nil
@@ -55,19 +56,19 @@ func (s *Set) hasOneLimitPerKey() bool {
 
 // matchDefault makes the default tier's only rule the only winner.
 func (s *Set) matchDefault(key string, m *Matches) {
-	m.counterNames = append(m.counterNames[:0], s.defaultTier.stems[0]...)
+	m.counterNames = append(m.counterNames[:0], s.tiers.defaultTier.stems[0]...)
 	m.counterNames = counter.AppendPart(m.counterNames, key)
 	m.Winners = append(m.Winners[:0], Winner{})
-	m.Winners[0].Rule = &s.defaultTier.limits[0]
+	m.Winners[0].Rule = &s.tiers.defaultTier.limits[0]
 	m.Winners[0].Counter = slices.Clip(m.counterNames)
 }
 
 // matchRules is Match for a request without its own limit.
 func (s *Set) matchRules(req *limit.Request, m *Matches) error {
-	if !req.Secret || s.namer == nil {
+	if !req.Secret || s.dir.keys.Namer == nil {
 		return s.match(req, m, nil, nil)
 	}
-	m.hashed = s.namer.appendHash(m.hashed[:0], req.Key)
+	m.hashed = s.dir.keys.Namer.AppendHash(m.hashed[:0], req.Key)
 	if err := s.matchHashed(req, m); err != nil {
 		return err
 	}
@@ -76,7 +77,7 @@ func (s *Set) matchRules(req *limit.Request, m *Matches) error {
 
 // matchHashed is Match for a client whose hashed name is m.hashed.
 func (s *Set) matchHashed(req *limit.Request, m *Matches) error {
-	if s.namer.names == HashedNames {
+	if s.Names() == HashedNames {
 		return s.match(req, m, m.hashed, m.hashed)
 	}
 	if err := s.match(req, m, m.hashed, nil); err != nil {
@@ -128,19 +129,57 @@ func (s *Set) match(req *limit.Request, m *Matches, hashed, name []byte) error {
 		return &limit.InputError{Field: "key", Problem: fmt.Sprintf("has %d limits for this request; at most %d are allowed", n, limit.MaxLimits)}
 	}
 	if client != nil && client.hasTerms {
-		s.applyTerms(client.terms, m.Winners)
+		s.tiers.applyTerms(client.terms, m.Winners)
 	}
 	if s.raises != nil {
-		s.applyRaises(&q, hashed)
+		q.applyRaises(s.raisesToApply(), hashed)
 	}
 	if s.sharing {
-		s.shareCounters(&q, hashed)
+		m.chargeOnce()
+		q.addFormerCounters(s, hashed)
 	}
-	if req.Claimed && req.IP.IsValid() && (client == nil || isAnonymous(req)) { // a listed key is not fake
+	if req.Claimed && req.IP.IsValid() && (client == nil || customer.IsAnonymous(req)) { // a listed key is not fake
 		m.addAddressLimits(req.IP)
 	}
-	if req.UnverifiedIP && s.choosesAddressEntry(req) {
+	if req.UnverifiedIP && s.dir.choosesAddressEntry(req) {
 		return s.addUnverifiedEntry(req, m, hashed, name)
 	}
 	return nil
+}
+
+// lookup returns the entities whose rules a request is searched in; nil for each that
+// does not exist. It copies the client and the tier to m. The client's entry may have the
+// hashed name, if there is one.
+func (s *Set) lookup(req *limit.Request, hashed []byte, m *Matches) (client, tier, defaultTier *entity, err error) {
+	own := &m.entities
+	if s.tiers.defaultTier.exists() {
+		defaultTier = &s.tiers.defaultTier
+	}
+	var found *customerEntry
+	m.names.HasHiddenEntry = false
+	if s.dir.keys.Namer == nil && len(s.dir.networks.lengths) == 0 && s.dir.hiddenClients == 0 { // saves a call in most checks
+		found = s.dir.clients.table.Find(req.Key)
+	} else {
+		found, _ = s.dir.findClient(req, hashed, &m.names)
+	}
+	if found != nil {
+		client = &own[0]
+		s.dir.clients.load(client, found)
+	}
+	var e entity
+	switch {
+	case req.Tier != "":
+		if e = s.tiers.byName[req.Tier]; !e.exists() {
+			return nil, nil, nil, s.tiers.unknownTier(req.Tier)
+		}
+	case client != nil:
+		e = s.tiers.byHandle[client.tier] // no tier is called ""
+	default:
+		return nil, nil, defaultTier, nil
+	}
+	if e.exists() && e.origin != s.tiers.defaultTier.origin {
+		own[1] = e
+		tier = &own[1]
+	}
+	return client, tier, defaultTier, nil
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -64,8 +65,8 @@ tiers:
 // Whatever a check counts on some route, MatchAll finds without that route.
 func TestMatchAllCoversMatch(t *testing.T) {
 	s := parse(t, levels)
-	s.namer = NewNamer(BothNames, [16]byte{1})
-	s.namer.SetFormerKeys([][16]byte{{2}})
+	s.dir.keys.Namer = customer.NewNamer(BothNames, [16]byte{1})
+	s.dir.keys.Namer.SetFormerKeys([][16]byte{{2}})
 	req := limit.Request{Key: "k", Tier: "free", Secret: true, Claimed: true, IP: netip.MustParseAddr("192.0.2.1")}
 	all := matchEveryRoute(t, s, req)
 	for _, req.Route = range []string{"", "POST /v1/charges", "HEAD /v1/users/7", "GET /v1/users/me", "GET /v2", "PUT /v3/a/b", "charge.create", "/shop.v1.Orders/Create"} {

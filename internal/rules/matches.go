@@ -5,6 +5,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/counter"
+	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -22,7 +24,7 @@ type Winner struct {
 	// client.
 	Hashed bool
 	// Former reports whether that other name dates from before two clusters merged, or before the
-	// rule's `counter` changed; see [Namer.SetFormerKeys] and [FormerCounter].
+	// rule's `counter` changed; see [customer.Namer.SetFormerKeys] and [renames.Former].
 	Former bool
 	// Weight is the cost of the request's route under the rule's `costs`.
 	Weight algorithm.Weight
@@ -50,19 +52,18 @@ type Matches struct {
 	// cache the results, refuse limits, and round up a window that starts at the first request.
 	CompileLimit func(l limit.CallerLimit, key string) (*CallerRule, error)
 
-	counterNames []byte      // buffer for the winners' counter names
-	hashed       []byte      // the hashed name of a client whose key is a secret
-	hidden       hiddenName  // by which the client's entries are found
-	raisedKey    []byte      // the hash of another key, by which its raises are found
-	renamed      *Matches    // the same limits under that name, if the client is counted by both; else nil
-	former       *Matches    // room for the same limits under a former name
-	withEntry    *Matches    // room for the limits of an unverified address's entry
-	entities     [2]entity   // copies of the client and the tier
-	accountTier  entity      // a copy of the account's tier
-	route        route.Route // the parsed route, if a rule needed it
-	candidates   []*rule     // the rules that could apply, in the order of their precedence
-	chosen       []*rule     // those of one level that do apply
-	sampling     bool        // the route is a sample of MatchAll, not the request's own
+	counterNames []byte            // buffer for the winners' counter names
+	hashed       []byte            // the hashed name of a client whose key is a secret
+	names        customer.KeyNames // by which the client's entries are found
+	renamed      *Matches          // the same limits under that name, if the client is counted by both; else nil
+	former       *Matches          // room for the same limits under a former name
+	withEntry    *Matches          // room for the limits of an unverified address's entry
+	entities     [2]entity         // copies of the client and the tier
+	accountTier  entity            // a copy of the account's tier
+	route        route.Route       // the parsed route, if a rule needed it
+	candidates   []*rule           // the rules that could apply, in the order of their precedence
+	chosen       []*rule           // those of one level that do apply
+	sampling     bool              // the route is a sample of MatchAll, not the request's own
 }
 
 // Forget drops all references to rules and to the request, and keeps the buffers. Otherwise
@@ -109,3 +110,12 @@ func (m *Matches) Spell(key string, spelling counter.Spelling) {
 		}
 	}
 }
+
+// DistrustKeys says that m is for checks; see [customer.KeyNames].
+func (m *Matches) DistrustKeys() { m.names.DistrustsKeys = true }
+
+// HasHiddenEntry reports whether the client of the latest match has its entry under its hidden name.
+func (m *Matches) HasHiddenEntry() bool { return m.names.HasHiddenEntry }
+
+// Buffers lends the memory of m to a search in the lists, which leaves the Winners alone.
+func (m *Matches) Buffers() lists.Buffers { return lists.Buffers{Names: &m.names, Route: &m.route} }

@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -23,11 +24,11 @@ func TestHashedNames(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := drawModel(t, asked)
 		plain := m.parse(t)
-		hashed, both := plain.HashingNames(NewNamer(HashedNames, namingKey)), plain.HashingNames(NewNamer(BothNames, namingKey))
+		hashed, both := plain.HashingNames(customer.NewNamer(HashedNames, namingKey)), plain.HashingNames(customer.NewNamer(BothNames, namingKey))
 		renamed := *m
 		renamed.clients, renamed.tierOf = map[string][]modelRule{}, map[string]string{}
 		for id, rules := range m.clients {
-			name := hashed.namer.Name(&limit.Request{Key: id, Secret: true})
+			name := hashed.dir.keys.Namer.Name(&limit.Request{Key: id, Secret: true})
 			renamed.clients[name], renamed.tierOf[name] = rules, m.tierOf[id]
 		}
 		byHash := renamed.parse(t)
@@ -36,10 +37,10 @@ func TestHashedNames(t *testing.T) {
 			req.Claimed = rapid.Bool().Draw(t, "claimed")
 			named := req
 			req.Secret = true
-			named.Key = hashed.namer.Name(&req)
+			named.Key = hashed.dir.keys.Namer.Name(&req)
 			a, b := matchAll(t, plain, req), matchAll(t, byHash, named)
 			sameWinners(t, matchAll(t, hashed, req), b)
-			sameWinners(t, matchAll(t, byHash.HashingNames(hashed.namer), req), b) // the entry itself has the hash
+			sameWinners(t, matchAll(t, byHash.HashingNames(hashed.dir.keys.Namer), req), b) // the entry itself has the hash
 			want := a
 			for i, w := range b {
 				if !bytes.Equal(w.Counter, a[i].Counter) {
@@ -67,7 +68,7 @@ func sameWinners(t failer, got, want []Winner) {
 }
 
 func TestNamer(t *testing.T) {
-	n, other := NewNamer(HashedNames, namingKey), NewNamer(HashedNames, [16]byte{1, 2, 4})
+	n, other := customer.NewNamer(HashedNames, namingKey), customer.NewNamer(HashedNames, [16]byte{1, 2, 4})
 	secret := limit.Request{Key: "sk_live_1", Secret: true}
 	name := n.Name(&secret)
 	if !strings.HasPrefix(name, HashedPrefix) || len(name) != 23 || strings.Contains(name, "live") || name != n.Name(&secret) || name == other.Name(&secret) {
@@ -87,11 +88,11 @@ func TestNamer(t *testing.T) {
 
 func TestParseNames(t *testing.T) {
 	for _, n := range []Names{PlainNames, BothNames, HashedNames} {
-		if got, err := ParseNames(" " + strings.ToUpper(n.String())); got != n || err != nil {
+		if got, err := customer.ParseNames(" " + strings.ToUpper(n.String())); got != n || err != nil {
 			t.Errorf("%v: %v, %v", n, got, err)
 		}
 	}
-	if _, err := ParseNames("hash"); err == nil {
+	if _, err := customer.ParseNames("hash"); err == nil {
 		t.Error("hash is taken")
 	}
 }

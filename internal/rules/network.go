@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -10,19 +9,16 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
-
-// DefaultIPv6Prefix is the length of the IPv6 prefix that counts as one client, unless
-// [Set.WithIPv6Prefix] changes it.
-const DefaultIPv6Prefix = 64
 
 // networks finds clients whose id is an address or a network. Keys contain only a prefix of
 // an IPv6 address, so an entry for a longer prefix applies to all addresses that share the
 // prefix in the key.
 type networks struct {
-	ipv6Bits int // length of the IPv6 prefix in a key; 0: DefaultIPv6Prefix
+	prefix   customer.IPv6Prefix
 	entries  cowmap.Map[netip.Prefix, networkEntries]
 	lengths  []int                 // of the prefixes in entries, the longest first
 	byLength shared[int, struct{}] // counts those prefixes
@@ -66,20 +62,18 @@ func (e unusedEntry) warning() string {
 // WithIPv6Prefix returns a copy of the Set for requests whose keys contain an IPv6 prefix of the given
 // length, from 1 to 128.
 func (s *Set) WithIPv6Prefix(bits int) *Set {
-	if bits == s.networks.ipv6Prefix() {
+	if bits == s.dir.networks.prefix.Bits() {
 		return s
 	}
 	next := s.clone()
-	next.networks = networks{ipv6Bits: bits}
-	for id := range s.clients.table.Names() {
-		next.networks.add(next.edit, id)
+	next.dir.networks = networks{prefix: customer.IPv6Prefix(bits)}
+	for id := range s.dir.clients.table.Names() {
+		next.dir.networks.add(next.edit, id)
 	}
-	next.reindexLists()
+	next.editLists().Reindex()
 	next.link()
 	return next
 }
-
-func (n *networks) ipv6Prefix() int { return cmp.Or(n.ipv6Bits, DefaultIPv6Prefix) }
 
 // precedes decides between two entries for one network. The first by name wins, so that all nodes
 // agree. But ids that are spelled like the keys of requests come first, because a search finds those
@@ -203,15 +197,7 @@ func (n *networks) parse(id string) (netip.Prefix, bool) {
 		return netip.Prefix{}, false
 	}
 	p, ok := address.ParsePrefix(text)
-	return n.widen(p), ok
-}
-
-// widen shortens an IPv6 prefix that is longer than the prefix in a key.
-func (n *networks) widen(p netip.Prefix) netip.Prefix {
-	if p.Addr().Is6() {
-		p, _ = p.Addr().Prefix(min(p.Bits(), n.ipv6Prefix()))
-	}
-	return p
+	return n.prefix.Widen(p), ok
 }
 
 // find returns the entry for the address in a request's key, the smallest network first.
@@ -219,7 +205,7 @@ func (n *networks) find(req *limit.Request) (id string, ok bool) {
 	if len(n.lengths) == 0 {
 		return "", false
 	}
-	addr, ok := n.keyAddress(req)
+	addr, ok := n.prefix.KeyAddress(req)
 	for _, length := range n.lengths {
 		if !ok || length > addr.BitLen() {
 			continue
@@ -231,32 +217,6 @@ func (n *networks) find(req *limit.Request) (id string, ok bool) {
 		}
 	}
 	return "", false
-}
-
-// keyAddress returns the address in a request's key. The HTTP and gRPC servers make keys
-// with the prefix "ip:" themselves and accept none from clients. An address without it was
-// chosen by the caller. It counts only if the request comes from that address, or from no
-// known one: otherwise a client could choose the rules of any network.
-func (n *networks) keyAddress(req *limit.Request) (netip.Addr, bool) {
-	text, byDoor := strings.CutPrefix(req.Key, address.KeyPrefix)
-	if !address.IsPossible(text) {
-		return netip.Addr{}, false
-	}
-	addr, ok := address.Parse(text)
-	if ok && !byDoor && (req.Claimed || req.IP.IsValid() && n.keyPart(req.IP) != n.keyPart(addr)) {
-		return netip.Addr{}, false
-	}
-	return addr, ok
-}
-
-// keyPart returns the part of an address that a key contains.
-func (n *networks) keyPart(addr netip.Addr) netip.Addr {
-	addr = address.Normal(addr)
-	if !addr.Is6() {
-		return addr
-	}
-	p, _ := addr.Prefix(n.ipv6Prefix())
-	return p.Addr()
 }
 
 // inQuotes reports whether the id has quotes that the parser did not remove: typographic
@@ -272,7 +232,7 @@ func inQuotes(id string) bool {
 // no names.
 func (s *Set) unusedProblems(names []EntityName) (problems []Problem) {
 	for name := range s.entities(ClientEntity) {
-		entry, unused := s.networks.unused(name.Name)
+		entry, unused := s.dir.networks.unused(name.Name)
 		if unused && (len(names) == 0 || slices.Contains(names, name)) {
 			problems = append(problems, entry.Problem)
 		}

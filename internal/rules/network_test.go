@@ -196,7 +196,7 @@ func TestLawMostSpecificNetwork(t *testing.T) {
 				client = p.Addr()
 			}
 			req := limit.Request{Key: "ip:" + client.String(), IP: client}
-			got, best := s.clientEntry(&req, nil), -1
+			got, best := s.dir.clientEntry(&req, nil), -1
 			for id, p := range entries {
 				if length := commonBits(p, client, bits); length >= 0 && id != got {
 					best = max(best, length)
@@ -267,7 +267,7 @@ func FuzzNetwork(f *testing.F) {
 			return
 		}
 		s := changed(t, new(Set), map[EntityName][]byte{clientName(id): []byte(`{"rules":[]}`)})
-		if got := s.clientEntry(&limit.Request{Key: "ip:" + p.Addr().String()}, nil); got != id {
+		if got := s.dir.clientEntry(&limit.Request{Key: "ip:" + p.Addr().String()}, nil); got != id {
 			t.Fatalf("%v comes under %q, not under %q", p.Addr(), got, id)
 		}
 	})

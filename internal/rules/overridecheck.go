@@ -21,10 +21,10 @@ type misfit struct {
 }
 
 // misfitOf returns nil if the override fits a rule that applies to a client of the tier.
-func (s *Set) misfitOf(o *schema.Override, tier string) *misfit {
+func (ts *tiers) misfitOf(o *schema.Override, tier string) *misfit {
 	var first *misfit
 	firstIsOwn := false
-	for e, own := range s.tiersFor(tier) {
+	for e, own := range ts.tiersFor(tier) {
 		if firstIsOwn && !own { // the override is meant for that rule
 			break
 		}
@@ -39,7 +39,7 @@ func (s *Set) misfitOf(o *schema.Override, tier string) *misfit {
 		case m == nil && o.OfAccount: // its requests cannot name another tier
 		case m == nil:
 			return &misfit{harmless: true, text: fmt.Sprintf("the tier %s has no such rule, so the override applies only to requests that name a tier such as %s; %s",
-				tier, e.tierName(), s.overridableRules(tier, o.OfAccount))}
+				tier, e.tierName(), ts.overridableRules(tier, o.OfAccount))}
 		case first == nil:
 			first = m
 			firstIsOwn = own
@@ -49,9 +49,9 @@ func (s *Set) misfitOf(o *schema.Override, tier string) *misfit {
 	case first != nil:
 		return first
 	case tier == "":
-		return &misfit{text: "no tier has a rule with this name; " + s.overridableRules(tier, o.OfAccount)}
+		return &misfit{text: "no tier has a rule with this name; " + ts.overridableRules(tier, o.OfAccount)}
 	}
-	return &misfit{text: "the tier " + tier + " has no rule with this name; " + s.overridableRules(tier, o.OfAccount)}
+	return &misfit{text: "the tier " + tier + " has no rule with this name; " + ts.overridableRules(tier, o.OfAccount)}
 }
 
 func misfitWith(o *schema.Override, tier entity, r *rule) *misfit {
@@ -76,10 +76,10 @@ func misfitWith(o *schema.Override, tier entity, r *rule) *misfit {
 const maxListedRules = 10
 
 // overridableRules says for a message which rules a client or account of the tier can override.
-func (s *Set) overridableRules(tier string, ofAccount bool) string {
+func (ts *tiers) overridableRules(tier string, ofAccount bool) string {
 	var names []string
 	for _, name := range []string{tier, DefaultTier} {
-		e := s.tiers[name]
+		e := ts.byName[name]
 		if !e.exists() {
 			continue
 		}
@@ -97,18 +97,18 @@ func (s *Set) overridableRules(tier string, ofAccount bool) string {
 
 // checkOverrides refuses changed clients with overrides that can have no effect. It lets a tier drop a
 // rule that clients override; that is only worth a warning.
-func (s *Set) checkOverrides(before *Set, changes map[EntityName][]byte) (problems []Problem) {
+func (c *change) checkOverrides(changes map[EntityName][]byte) (problems []Problem) {
 	for name := range changes {
-		e := s.get(name)
+		e := c.after.get(name)
 		if !e.exists() || !e.hasTerms {
 			continue
 		}
-		old, _ := before.Entity(name)
-		if bytes.Equal(old, e.body()) || e.tierName() != "" && !s.tiers[e.tierName()].exists() {
+		old, _ := c.before.Entity(name)
+		if bytes.Equal(old, e.body()) || e.tierName() != "" && !c.after.tiers.byName[e.tierName()].exists() {
 			continue
 		}
 		for o := range e.terms.activeOverrides {
-			if m := s.misfitOf(o, e.tierName()); m != nil && !m.harmless && !wasIdle(before, name, o) {
+			if m := c.after.tiers.misfitOf(o, e.tierName()); m != nil && !m.harmless && !wasIdle(c.before, name, o) {
 				problems = append(problems, Problem{File: schema.Label(name), Line: 1, Column: 1, Field: o.Path("", m.field), Text: m.text})
 			}
 		}
@@ -125,19 +125,19 @@ func wasIdle(before *Set, name EntityName, o *schema.Override) bool {
 	}
 	for old := range e.terms.activeOverrides {
 		if old.Name == o.Name && bytes.Equal(schema.Encode(old.OverrideJSON), schema.Encode(o.OverrideJSON)) {
-			return before.misfitOf(old, e.tierName()) != nil
+			return before.tiers.misfitOf(old, e.tierName()) != nil
 		}
 	}
 	return false
 }
 
 // idleOverrides describes the overrides of a client that have no effect in its tier.
-func (s *Set) idleOverrides(client entity) (texts []string) {
+func (ts *tiers) idleOverrides(client entity) (texts []string) {
 	if !client.hasTerms {
 		return nil
 	}
 	for o := range client.terms.activeOverrides {
-		if m := s.misfitOf(o, client.tierName()); m != nil {
+		if m := ts.misfitOf(o, client.tierName()); m != nil {
 			texts = append(texts, o.Path("", m.field)+": is ignored: "+m.text)
 		}
 	}
@@ -146,12 +146,12 @@ func (s *Set) idleOverrides(client entity) (texts []string) {
 
 // newOverrideWarnings returns warnings about the overrides that changes of tiers have left without
 // effect. It visits the clients only if an overridden rule has gone or has become another kind of rule.
-func (s *Set) newOverrideWarnings(before *Set, changes map[EntityName][]byte) []string {
-	for name := range changes {
-		if name.Kind == TierEntity && s.reshapesOverriddenRule(before.get(name), s.get(name)) {
-			return s.customerWarnings(func(client entity) []string {
-				idle := s.idleOverrides(client)
-				if len(idle) > 0 && slices.Equal(idle, before.idleOverrides(client)) {
+func (c *change) newOverrideWarnings() []string {
+	for name := range c.bodies {
+		if name.Kind == TierEntity && c.reshapesOverriddenRule(c.before.get(name), c.after.get(name)) {
+			return c.after.dir.customerWarnings(func(client entity) []string {
+				idle := c.after.tiers.idleOverrides(client)
+				if len(idle) > 0 && slices.Equal(idle, c.before.tiers.idleOverrides(client)) {
 					return nil
 				}
 				return idle
@@ -161,8 +161,8 @@ func (s *Set) newOverrideWarnings(before *Set, changes map[EntityName][]byte) []
 	return nil
 }
 
-func (s *Set) reshapesOverriddenRule(was, is entity) bool {
-	for kind := range s.index.terms.remaining(s.endings.passed) {
+func (c *change) reshapesOverriddenRule(was, is entity) bool {
+	for kind := range c.after.index.terms.remaining(c.after.endings.passed) {
 		old, now := was.ruleNamed(kind.rule), is.ruleNamed(kind.rule)
 		if old == nil {
 			continue

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -57,15 +58,7 @@ func applyOverride(o *schema.Override, base *algorithm.Rule) (*algorithm.Rule, e
 		changed.OnFailure = o.FailureMode
 	}
 	changed.Estimate = cmp.Or(o.Estimate, base.Estimate)
-	return changed, copyBlockFor(changed, base)
-}
-
-// copyBlockFor gives a client's version of a rule the block_for of the rule.
-func copyBlockFor(version, base *algorithm.Rule) error {
-	if base.Block() == nil {
-		return nil
-	}
-	return version.SetBlockFor(base.Block().Window)
+	return changed, customer.CopyBlockFor(changed, base)
 }
 
 // checkOverride refuses the fields that have no meaning for the rule and that a Spec would not notice.
@@ -90,7 +83,7 @@ func onBillingDay(r *algorithm.Rule, day uint8) *algorithm.Rule {
 	}
 	spec := r.Spec
 	spec.BillingDay = day
-	moved, _ := r.WithSpec(spec) // no error: any month may start on any day
-	_ = copyBlockFor(moved, r)   // no error: it does not depend on the day
+	moved, _ := r.WithSpec(spec)        // no error: any month may start on any day
+	_ = customer.CopyBlockFor(moved, r) // no error: it does not depend on the day
 	return moved
 }

@@ -112,7 +112,7 @@ func TestBansMatchInAnyCaseAndExemptionsAsWritten(t *testing.T) {
 		"/getStatus/A": ExemptEntity,
 		"/getstatus/a": "",
 	} {
-		if got := s.Listing(&limit.Request{Route: route}, time.Time{}).Kind; got != want {
+		if got := s.Lists().Listing(&limit.Request{Route: route}, time.Time{}).Kind; got != want {
 			t.Errorf("%s is %q, want %q", route, got, want)
 		}
 	}

@@ -1,15 +1,14 @@
 package rules
 
 import (
-	"net/netip"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/counter"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -50,7 +49,7 @@ func (s *Set) matchPreflight(req *limit.Request, m *Matches) error {
 		return err
 	}
 	isLimited := slices.ContainsFunc(m.Winners, isEnforced)
-	m.keepForPreflight(isAnonymous(req))
+	m.keepForPreflight(customer.IsAnonymous(req))
 	needsBackstop := isLimited && !slices.ContainsFunc(m.Winners, limitsAddress)
 	isCounted := slices.ContainsFunc(m.Winners, isEnforced)
 	if needsBackstop && usesAddressLimit(req, isCounted) && len(m.Winners) < limit.MaxLimits {
@@ -67,19 +66,7 @@ func limitsAddress(w Winner) bool { return isEnforced(w) && (w.Rule.PerAddress |
 // usesAddressLimit reports whether a preflight may count toward the built-in limit of its IP address. If the backstop is
 // off, a preflight with a key skips that limit, provided that another rule counts it.
 func usesAddressLimit(req *limit.Request, isCounted bool) bool {
-	return req.IP.IsValid() && (req.Claimed || req.Key == "" || isAnonymous(req) || !isCounted)
-}
-
-// isAnonymous reports whether the request's key only stands for the IP address that the request came from.
-func isAnonymous(req *limit.Request) bool {
-	if rest, found := strings.CutPrefix(req.Key, address.KeyPrefix); found {
-		return !strings.HasPrefix(rest, address.KeyPrefix) // the middleware doubles the prefix in a program's key
-	}
-	if !address.IsPossible(req.Key) {
-		return false // avoids the cost of a parser's error
-	}
-	addr, err := netip.ParseAddr(req.Key) // from a header such as X-Real-IP
-	return err == nil && (addr == req.IP || addr == req.FullIP)
+	return req.IP.IsValid() && (req.Claimed || req.Key == "" || customer.IsAnonymous(req) || !isCounted)
 }
 
 // preflightCounting says how a rule counts a preflight.
@@ -179,7 +166,7 @@ func (m *Matches) addPreflightBackstop(addressKey string) {
 func (x *explainer) explainPreflight(c *Consideration, e *entity, r *rule) {
 	counting := notCounted
 	if x.q.firstMissing(r) == "" && !r.unlimited {
-		counting = countingOfSpec(e.limits[r.index].Spec, r.by, e.client && r.shared == nil, isAnonymous(x.q.req))
+		counting = countingOfSpec(e.limits[r.index].Spec, r.by, e.client && r.shared == nil, customer.IsAnonymous(x.q.req))
 	}
 	counting.explain(c)
 }

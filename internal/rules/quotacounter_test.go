@@ -68,7 +68,7 @@ func TestLawALegacyNameLeadsToTheCurrentName(t *testing.T) {
 		if differs != variant.customers {
 			t.Errorf("%s: the legacy name of %q is %q", variant.fields, w.Counter, legacy)
 		}
-		if differs && (!s.IsOutdated(legacy) || !bytes.Equal(s.CurrentName(legacy, &w.Rule.Spec), w.Counter)) {
+		if differs && (!s.Renames().IsOutdated(legacy) || !bytes.Equal(s.Renames().CurrentName(legacy, &w.Rule.Spec), w.Counter)) {
 			t.Errorf("%s: %q does not lead to %q", variant.fields, legacy, w.Counter)
 		}
 	}
@@ -93,7 +93,7 @@ func TestLawAChangedWindowChargesEachNameOnce(t *testing.T) {
 			s := changed(t, new(Set), map[EntityName][]byte{tierName("free"): quotaBody(10, before)})
 			next := changedInUse(t, s, tierName("free"), quotaBody(10, after))
 			for name := range names(s) {
-				if n := names(next)[name]; n != 1 || next.IsOutdated([]byte(name)) {
+				if n := names(next)[name]; n != 1 || next.Renames().IsOutdated([]byte(name)) {
 					t.Errorf("from %s to %s: %q is charged %d times, or is outdated", before, after, name, n)
 				}
 			}
@@ -125,11 +125,11 @@ tiers:
   pro: [{name: monthly, limit: 9, algorithm: fixed_window, window: month}]`)
 	const legacy = "\x03pro\x07monthly\x0cfixed_window\x06client\x00\x03ann"
 	free := matchAll(t, s, quotaRequest("free"))[0]
-	if got := s.CurrentName([]byte(legacy), &free.Rule.Spec); !bytes.Equal(got, free.Counter) {
+	if got := s.Renames().CurrentName([]byte(legacy), &free.Rule.Spec); !bytes.Equal(got, free.Counter) {
 		t.Errorf("the counter is converted to %q, want %q", got, free.Counter)
 	}
 	s = changedInUse(t, s, tierName("pro"), []byte(`{"rules":[{"name":"monthly","counter":"monthly","algorithm":"fixed_window","limit":9,"window":"month"}]}`))
-	if got := s.CurrentName([]byte(legacy), &free.Rule.Spec); !bytes.Equal(got, free.Counter) {
+	if got := s.Renames().CurrentName([]byte(legacy), &free.Rule.Spec); !bytes.Equal(got, free.Counter) {
 		t.Errorf("after the rule has got the counter, it is converted to %q, want %q", got, free.Counter)
 	}
 }

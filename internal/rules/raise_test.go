@@ -10,7 +10,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/rules/raises"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -43,7 +45,7 @@ func parseRaised(t testing.TB, text string) *Set {
 // withRaise adds a raise that lasts until raiseEnd. numbers has the fields limit and burst.
 func withRaise(t rapid.TB, set *Set, entry, numbers string) *Set {
 	t.Helper()
-	r, err := set.PlaceRaise(entry, fmt.Appendf(nil, `{%s,"until":%q}`, numbers, raiseEnd.Format(time.RFC3339)))
+	r, err := set.Raises().Place(entry, fmt.Appendf(nil, `{%s,"until":%q}`, numbers, raiseEnd.Format(time.RFC3339)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +74,7 @@ func changedByRaise(t *testing.T, before, after *Set, req limit.Request) string 
 		if w.Rule.ID() != was[i].Rule.ID() {
 			changed = append(changed, fmt.Sprint(w.Rule.Name, " ", w.Rule.Limit))
 		}
-		if byCounter := after.RaisedRule(w.Counter, was[i].Rule); byCounter.ID() != w.Rule.ID() {
+		if byCounter := after.Raises().OfCounter(w.Counter, was[i].Rule); byCounter.ID() != w.Rule.ID() {
 			t.Errorf("by its counter, %s has the limit %d instead of %d", w.Rule.Name, byCounter.Limit, w.Rule.Limit)
 		}
 	}
@@ -141,11 +143,11 @@ func TestRaiseOfCounterNamesARaiseThatApplies(t *testing.T) {
 	for _, key := range []string{"member", "own"} {
 		req := limit.Request{Key: key, IP: netip.MustParseAddr("192.0.2.1"), Claimed: true}
 		for _, w := range winnersOf(t, set, req) {
-			r, ok := RaiseOfCounter(w.Counter)
+			r, ok := raises.TargetOf(w.Counter)
 			if want := w.Rule.Name != "all" && !w.Rule.Quiet; ok != want {
 				t.Errorf("%s: can be raised is %v", w.Rule.Name, ok)
 			}
-			if ok && withRaise(t, set, r.Name(), `"limit":50`).RaisedRule(w.Counter, w.Rule).Limit != 50 {
+			if ok && withRaise(t, set, r.Name(), `"limit":50`).Raises().OfCounter(w.Counter, w.Rule).Limit != 50 {
 				t.Errorf("%s does not raise %s", r.Name(), w.Rule.Name)
 			}
 		}
@@ -242,7 +244,7 @@ func TestTheBurstOfARaise(t *testing.T) {
 
 func TestRaisesWithHashedNames(t *testing.T) {
 	for _, names := range []Names{BothNames, HashedNames} {
-		namer := NewNamer(names, [16]byte{1})
+		namer := customer.NewNamer(names, [16]byte{1})
 		set := parseRaised(t, raisedPlans).HashingNames(namer)
 		for _, client := range []string{"sk_live", namer.Hash("sk_live")} {
 			raised := withRaise(t, set, "client="+client+"&rule=free", `"limit":50`)
@@ -253,8 +255,8 @@ func TestRaisesWithHashedNames(t *testing.T) {
 					}
 				}
 			}
-			found, _ := raised.FindRaise("client=sk_live&rule=free")
-			if _, exists := raised.Raise(found.Name()); !exists || names == HashedNames && found.Client == "sk_live" {
+			found, _ := raised.Raises().Find("client=sk_live&rule=free")
+			if _, exists := raised.Raises().Get(found.Name()); !exists || names == HashedNames && found.Client == "sk_live" {
 				t.Errorf("names %v: the raise of %s is found as %s", names, client, found.Name())
 			}
 		}
@@ -271,7 +273,7 @@ descriptors:
 	set = withRaise(t, set, "client=free&rule=plan_free.user", `"limit":90`)
 	for user, want := range map[string]uint32{"ann": 50, "bob": 10} {
 		pairs := []descriptor.Pair{{Key: "plan", Value: "free"}, {Key: "user", Value: user}}
-		req := descriptor.Request{Domain: "web", Descriptors: []descriptor.Descriptor{{Pairs: pairs}}, Raise: set.RaisedDescriptorRule}
+		req := descriptor.Request{Domain: "web", Descriptors: []descriptor.Descriptor{{Pairs: pairs}}, Raise: set.Raises().OfDescriptor}
 		statuses, err := set.Domain("web").Match(&req)
 		if err != nil || statuses[0].Limit.Told().Requests != want || statuses[0].Limit.Rule.Limit != int64(want) {
 			t.Errorf("%s: %+v, %v", user, statuses[0].Limit, err)
@@ -299,7 +301,7 @@ func TestInvalidRaises(t *testing.T) {
 		{"client=a&rule=r", `{"limit":0,"until":"2030-01-01"}`, "limit: is 0"},
 		{"client=a&rule=r", `{"limit":5,"until":"2030-01-01","author":"ann"}`, "author: unknown field"},
 	} {
-		if _, err := new(Set).PlaceRaise(test[0], []byte(test[1])); err == nil || !strings.Contains(err.Error(), test[2]) {
+		if _, err := new(Set).Raises().Place(test[0], []byte(test[1])); err == nil || !strings.Contains(err.Error(), test[2]) {
 			t.Errorf("%s %s: the error is %v", test[0], test[1], err)
 		}
 	}
@@ -311,14 +313,14 @@ func FuzzRaise(f *testing.F) {
 		f.Add(name, `{"limit":5,"burst":7,"until":"2030-01-01","reason":"x"}`)
 	}
 	f.Fuzz(func(t *testing.T, name, body string) {
-		r, err := new(Set).PlaceRaise(name, []byte(body))
+		r, err := new(Set).Raises().Place(name, []byte(body))
 		if err != nil {
 			return
 		}
 		entity, stored := r.Entity()
 		set := new(Set).WithRaises(map[EntityName][]byte{entity: stored})
-		found, err := set.FindRaise(r.Name())
-		kept, _ := set.Raise(entity.Name)
+		found, err := set.Raises().Find(r.Name())
+		kept, _ := set.Raises().Get(entity.Name)
 		if err != nil || found.Name() != r.Name() || kept.Name() != r.Name() || !kept.Until.Equal(r.Until) || len(entity.Name) > 512 {
 			t.Errorf("%+v is found as %+v and kept as %+v, error %v", r, found, kept, err)
 		}
@@ -347,7 +349,7 @@ func TestNoRaiseMakesARuleOneThatOnlyCounts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	raised := newRaise(Raise{Client: "a", Rule: "r", Limit: limit.MaxLimit}).compile(base)
+	raised := raises.Apply(Raise{Client: "a", Rule: "r", Limit: limit.MaxLimit}, base).Raised
 	if raised.Limit != limit.MaxLimit-1 || algorithm.OnlyCounts(raised.Spec) {
 		t.Errorf("got %+v", raised.Spec)
 	}

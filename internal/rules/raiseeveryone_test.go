@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -27,7 +28,7 @@ func TestLawARequestGetsTheHighestOfItsLimitAndItsRaises(t *testing.T) {
 		ofAll, ofAnn := numbers.Draw(t, "everyone"), numbers.Draw(t, "ann")
 		set := new(Set)
 		if names := rapid.SampledFrom([]Names{PlainNames, BothNames, HashedNames}).Draw(t, "names"); names != PlainNames {
-			set = set.HashingNames(NewNamer(names, [16]byte{1}))
+			set = set.HashingNames(customer.NewNamer(names, [16]byte{1}))
 		}
 		raised := withRaise(t, set, "everyone&rule=shop:ip", fmt.Sprint(`"limit":`, ofAll))
 		raised = withRaise(t, raised, "client=ann&rule=shop:ip", fmt.Sprint(`"limit":`, ofAnn))
@@ -46,7 +47,7 @@ func TestLawARequestGetsTheHighestOfItsLimitAndItsRaises(t *testing.T) {
 func TestARuleCannotBeRaisedForEveryone(t *testing.T) {
 	set := parseRaised(t, raisedPlans)
 	for _, rule := range []string{"free", "default/free", "monthly", "all"} {
-		_, err := set.PlaceRaise("everyone&rule="+rule, []byte(`{"limit":5,"until":"2030-01-01"}`))
+		_, err := set.Raises().Place("everyone&rule="+rule, []byte(`{"limit":5,"until":"2030-01-01"}`))
 		if err == nil || !strings.Contains(err.Error(), "change the rule's limit") {
 			t.Errorf("%s: the error is %v", rule, err)
 		}

@@ -26,7 +26,7 @@ clients:
 		"(caller)/default/monthly": "default/monthly",
 		"(caller)/":                "(caller)/",
 	} {
-		if got, err := set.FindRaise("client=a&rule=" + rule); err != nil || got.Rule != want {
+		if got, err := set.Raises().Find("client=a&rule=" + rule); err != nil || got.Rule != want {
 			t.Errorf("%s: got %q, %v; want %q", rule, got.Rule, err, want)
 		}
 	}

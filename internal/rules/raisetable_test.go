@@ -29,13 +29,13 @@ func setWithRaises(count int) *Set {
 // addRaise does the work of the rules for a new raise.
 func addRaise(set *Set, r Raise) {
 	name, body := r.Entity()
-	set.WithRaises(map[EntityName][]byte{name: body}).LimitsRaisedBy(r)
+	set.WithRaises(map[EntityName][]byte{name: body}).Raises().LimitsRaisedBy(r)
 }
 
 func TestChangingRaisesEqualsAddingThemAtOnce(t *testing.T) {
 	observe := func(s *Set) []any {
 		now := raiseEnd.Add(time.Hour)
-		return []any{maps.Collect(s.Raises()), s.HasRaises(), s.RaisesOf(&limit.Request{Key: "ann"}), s.ActiveRaises(now), s.periodAround(now)}
+		return []any{maps.Collect(s.Raises().All()), s.Raises().Any(), s.Raises().OfRequest(&limit.Request{Key: "ann"}, ""), s.Raises().Ends().Remaining(now).Count, s.periodAround(now)}
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		set, bodies := new(Set), map[EntityName][]byte{}
@@ -81,11 +81,11 @@ func TestAHiddenRaiseFindsItsEntryWithoutHashingTheOthers(t *testing.T) {
 		typed := raiseOfCustomer(n)
 		stored := typed
 		stored.Client = keyname.Hide(typed.Client)
-		if _, tier := set.planOf(newRaise(stored)); tier != wantTier {
+		if _, tier := (raiseTargets{set}).planOf(stored); tier != wantTier {
 			t.Errorf("by its hidden name, customer %d has the tier %q", n, tier)
 		}
 		var tier string
-		allocations := testing.AllocsPerRun(5, func() { _, tier = set.planOf(newRaise(set.WithTypedKey(stored, typed.Name()))) })
+		allocations := testing.AllocsPerRun(5, func() { _, tier = (raiseTargets{set}).planOf(set.Raises().WithTypedKey(stored, typed.Name())) })
 		if tier != wantTier || allocations > 20 {
 			t.Errorf("customer %d has the tier %q, after %v allocations", n, tier, allocations)
 		}

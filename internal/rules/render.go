@@ -23,8 +23,8 @@ func (s *Set) LimitsJSON() []byte {
 			Blocked  []json.RawMessage          `json:"blocked,omitempty"`
 			Exempt   []json.RawMessage          `json:"exempt,omitempty"`
 		}{
-			bodies(maps.All(s.tiers)), bodies(s.accounts.all), bodies(s.clients.all), bodies(maps.All(s.domains)),
-			bodies(maps.All(s.regions))[RegionList], s.listBodies(BlockedEntity), s.listBodies(ExemptEntity),
+			bodies(maps.All(s.tiers.byName)), bodies(s.dir.accounts.all), bodies(s.dir.clients.all), bodies(maps.All(s.domains)),
+			bodies(maps.All(s.regions))[RegionList], s.lists.Bodies(BlockedEntity), s.lists.Bodies(ExemptEntity),
 		}
 		s.limitsJSON = schema.Encode(all)
 	})

@@ -5,8 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/ringlimit/ringlimit/internal/counter"
+	"github.com/ringlimit/ringlimit/internal/rules/listtable"
+	"github.com/ringlimit/ringlimit/internal/rules/renames"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -123,4 +127,24 @@ func describeCounter(name counter.Name) (described, error) {
 		d.Of = tierName(string(p.Tier))
 	}
 	return d, nil
+}
+
+// The sizes at which packages lists and renames change their ways.
+const (
+	fewChanges        = 1_000
+	maxShortList      = 1_000
+	publishedListSize = 100
+	spreadTime        = time.Minute
+)
+
+func rowOf(e ListEntry) listtable.Row {
+	return listtable.Row{Name: schema.ListEntryName("", e).Name, Until: e.Until, Secret: e.Secret}
+}
+
+// WithFormerCounters is like WithCounterHistory, but keeps no history.
+func (s *Set) WithFormerCounters(changes map[EntityName][]renames.Former) *Set {
+	next := s.clone()
+	next.former = s.Renames().With(changes)
+	next.link()
+	return next
 }

@@ -46,7 +46,7 @@ func benchScale(b *testing.B, small, large *Set, route string, keys []string) {
 		few[i] = fmt.Sprintf("cust_%d", i%10)
 	}
 	plain := map[string]*[8]int{}
-	for id := range large.clients.table.Names() {
+	for id := range large.dir.clients.table.Names() {
 		plain[id] = new([8]int)
 	}
 	checkScale(b, small, route, few)
@@ -233,7 +233,7 @@ func (v variety) suffix(n int) string {
 func BenchmarkWith(b *testing.B) {
 	s := scaleSet(b, 100, 10_000, ownLimits)
 	plain := map[string]*[8]int{}
-	for id := range s.clients.table.Names() {
+	for id := range s.dir.clients.table.Names() {
 		plain[id] = nil
 	}
 	var took, floor time.Duration

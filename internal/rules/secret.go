@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
@@ -12,12 +14,12 @@ import (
 // the same way. An entry with secret: true gets the hash as its id, so the rules do not reveal the
 // key.
 func (s *Set) HashingNames(namer *Namer) *Set {
-	if namer == s.namer {
+	if namer == s.dir.keys.Namer {
 		return s
 	}
 	next := s.clone()
-	next.namer = namer
-	for id, e := range s.clients.all {
+	next.dir.keys.Namer = namer
+	for id, e := range s.dir.clients.all {
 		if e.secret && namer != nil {
 			hashed := EntityName{Kind: ClientEntity, Name: namer.Hash(id)}
 			body, _ := cutSecret(e.body())
@@ -27,32 +29,46 @@ func (s *Set) HashingNames(namer *Namer) *Set {
 		}
 	}
 	if namer != nil {
-		next.hashListedKeys()
+		next.editLists().Rewrite(func(e ListEntry) ListEntry {
+			if e.Secret {
+				return next.Lists().Hashed(e)
+			}
+			return e
+		})
 	}
 	next.link()
 	return next
 }
 
-// Names returns the Names setting with which the Set counts clients.
-func (s *Set) Names() Names {
-	if s.namer == nil {
-		return PlainNames
-	}
-	return s.namer.names
-}
+// Keys returns how the Set names keys; see [Set.HashingNames] and [Set.WithHiding].
+func (s *Set) Keys() customer.Keys { return s.dir.keys }
 
-// WithoutSecretClients returns a copy of the Set without the clients that have secret: true. The copy
-// is safe to show to anyone.
-func (s *Set) WithoutSecretClients() *Set {
+// Names returns the Names setting with which the Set counts clients.
+func (s *Set) Names() Names { return s.dir.keys.Names() }
+
+// secrets returns the deletion of each client, and of each entry of a list, that has secret: true.
+func (s *Set) secrets() map[EntityName][]byte {
 	gone := map[EntityName][]byte{}
 	for _, id := range s.SecretClients() {
 		gone[EntityName{Kind: ClientEntity, Name: id}] = nil
 	}
-	for _, kind := range listKinds {
-		for _, e := range s.SecretListEntries(kind) {
-			gone[schema.ListEntryName(kind, e)] = nil
+	for _, kind := range lists.Kinds {
+		for e := range s.lists.All(kind) {
+			if e.Secret {
+				gone[schema.ListEntryName(kind, e)] = nil
+			}
 		}
 	}
+	return gone
+}
+
+// HasSecrets reports whether any client, or any entry of blocked or exempt, has secret: true.
+func (s *Set) HasSecrets() bool { return len(s.secrets()) > 0 }
+
+// WithoutSecretClients returns a copy of the Set without the entries that have secret: true. The copy
+// is safe to show to anyone.
+func (s *Set) WithoutSecretClients() *Set {
+	gone := s.secrets()
 	if len(gone) == 0 {
 		return s
 	}
@@ -64,7 +80,7 @@ func (s *Set) WithoutSecretClients() *Set {
 // have no such clients, because their ids have been replaced with hashes.
 func (s *Set) SecretClients() []string {
 	var ids []string
-	for id, e := range s.clients.all {
+	for id, e := range s.dir.clients.all {
 		if e.secret {
 			ids = append(ids, id)
 		}
@@ -73,15 +89,13 @@ func (s *Set) SecretClients() []string {
 	return ids
 }
 
-func errSecret(text string) error {
-	return schema.NewError([]Problem{{File: "clients", Line: 1, Column: 1, Field: "secret", Text: text}})
-}
-
 // EntryOf returns the name of the entry for the client with this key. It uses an alias of the key, or
 // the key itself if no alias has an entry.
-func (s *Set) EntryOf(key string) EntityName {
-	for _, alias := range s.Aliases(key) {
-		if s.clients.has(alias) {
+func (s *Set) EntryOf(key string) EntityName { return s.dir.entryOf(key) }
+
+func (d *directory) entryOf(key string) EntityName {
+	for _, alias := range d.keys.Aliases(key) {
+		if d.clients.has(alias) {
 			return EntityName{Kind: ClientEntity, Name: alias}
 		}
 	}
@@ -95,24 +109,26 @@ func (s *Set) EntryOf(key string) EntityName {
 func (s *Set) PlaceClient(key string, body []byte) (EntityName, []byte, error) {
 	canonical, err := ParseClientBody(key, body)
 	if err != nil {
-		return s.placeOf(key, body), body, nil //nolint:nilerr // the write reports what is wrong with the body
+		return s.dir.placeOf(key, body), body, nil //nolint:nilerr // the write reports what is wrong with the body
 	}
 	canonical, secret := cutSecret(canonical)
 	switch {
 	case !secret, s.EntryOf(key).Name != key:
-		return s.placeOf(key, body), canonical, nil
-	case s.clients.has(key) && s.secretName(key) != key:
-		return EntityName{}, nil, errSecret("cannot be set because the client already has an entry that is not secret; delete that entry first")
+		return s.dir.placeOf(key, body), canonical, nil
+	case s.dir.clients.has(key) && s.dir.keys.Secret(key) != key:
+		const text = "cannot be set because the client already has an entry that is not secret; delete that entry first"
+		return EntityName{}, nil, schema.NewError([]Problem{{File: "clients", Line: 1, Column: 1, Field: "secret", Text: text}})
 	}
-	return EntityName{Kind: ClientEntity, Name: s.secretName(key)}, canonical, nil
+	return EntityName{Kind: ClientEntity, Name: s.dir.keys.Secret(key)}, canonical, nil
 }
 
 // placeOf returns the name of a client's entry, or the name of a new entry with the given body.
-func (s *Set) placeOf(key string, body []byte) EntityName {
-	name := s.EntryOf(key)
-	_, isMistake := s.networks.unused(key) // the write refuses it, but would not refuse its hash
-	if !s.clients.has(name.Name) && !isMistake {
-		name.Name = s.keyOfNewEntry(key, body)
+func (d *directory) placeOf(key string, body []byte) EntityName {
+	name := d.entryOf(key)
+	_, isMistake := d.networks.unused(key) // the write refuses it, but would not refuse its hash
+	isAccount := d.accounts.has(key)       // its name is no secret, and the caller gets a warning
+	if !d.clients.has(name.Name) && !isMistake && !isAccount {
+		name.Name = d.keys.InNewEntry(key, body)
 	}
 	return name
 }

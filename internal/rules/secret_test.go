@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/base/keyname"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -23,14 +24,14 @@ clients:
 // The entry of a client whose key is a secret applies to it, and does not show the key.
 func TestSecretClients(t *testing.T) {
 	file := parse(t, secretClients)
-	s := file.HashingNames(NewNamer(HashedNames, namingKey)).IgnoringPathCase()
+	s := file.HashingNames(customer.NewNamer(HashedNames, namingKey)).IgnoringPathCase()
 	for key, want := range map[string]int64{"sk_live_1": 99, "cust_42": 42, "sk_live_3": 10} {
 		if w := match(t, s, limit.Request{Key: key, Secret: true}); w.Rule.Limit != want {
 			t.Errorf("%s: a limit of %d, want %d", key, w.Rule.Limit, want)
 		}
 	}
 	x, err := s.Explain(&limit.Request{Key: "sk_live_2", Secret: true})
-	if err != nil || x.Tier != "gold" || x.Client != s.namer.Hash("sk_live_2") {
+	if err != nil || x.Tier != "gold" || x.Client != s.dir.keys.Namer.Hash("sk_live_2") {
 		t.Errorf("explained as %+v, %v", x, err)
 	}
 	if all := string(s.LimitsJSON()); strings.Contains(all, "sk_live") || strings.Contains(all, "secret") || !strings.Contains(all, "cust_42") {
@@ -61,12 +62,12 @@ func TestProblemsHideSecretKeys(t *testing.T) {
 
 // An entry that all can read does not take the place of one that is meant for a secret key.
 func TestHashedEntryComesFirst(t *testing.T) {
-	s := parse(t, secretClients).HashingNames(NewNamer(HashedNames, namingKey))
+	s := parse(t, secretClients).HashingNames(customer.NewNamer(HashedNames, namingKey))
 	s, err := s.With(map[EntityName][]byte{{Kind: ClientEntity, Name: "sk_live_1"}: []byte(`{"rules":[{"name":"old","algorithm":"token_bucket","limit":5,"window":"60s"}]}`)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if at := s.EntryOf("sk_live_1"); at.Name != s.namer.Hash("sk_live_1") {
+	if at := s.EntryOf("sk_live_1"); at.Name != s.dir.keys.Namer.Hash("sk_live_1") {
 		t.Errorf("the entry that applies is taken to be %s", at)
 	}
 	for secret, want := range map[bool]int64{true: 99, false: 5} {
@@ -78,8 +79,8 @@ func TestHashedEntryComesFirst(t *testing.T) {
 
 // A client's entry is found by its key, wherever it is kept, and stays there.
 func TestPlaceClient(t *testing.T) {
-	hashing := parse(t, secretClients).HashingNames(NewNamer(BothNames, namingKey))
-	one, three := hashing.namer.Hash("sk_live_1"), hashing.namer.Hash("sk_live_3")
+	hashing := parse(t, secretClients).HashingNames(customer.NewNamer(BothNames, namingKey))
+	one, three := hashing.dir.keys.Namer.Hash("sk_live_1"), hashing.dir.keys.Namer.Hash("sk_live_3")
 	const secret, open = `{"secret":true,"tier":"gold"}`, `{"tier":"gold"}`
 	for _, tt := range []struct{ key, body, name string }{
 		{"sk_live_3", secret, three},

@@ -1,20 +1,18 @@
 package rules
 
 import (
-	"cmp"
-	"fmt"
 	"iter"
 	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
-	"unique"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
-	"github.com/ringlimit/ringlimit/internal/rules/hiding"
-	"github.com/ringlimit/ringlimit/internal/rules/schema"
-	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
+	"github.com/ringlimit/ringlimit/internal/rules/raises"
+	"github.com/ringlimit/ringlimit/internal/rules/renames"
 )
 
 // DefaultTier is the tier of a request if neither the request nor its client's entry names a tier. For
@@ -27,32 +25,24 @@ const DefaultTier = "default"
 // A changed Set shares its clients with the original, so the cost of a change does not depend on
 // how many clients there are.
 type Set struct {
-	tiers         map[string]entity
-	clients       customers
-	domains       map[string]entity
-	regions       map[string]entity                // one at most
-	tiersByHandle map[unique.Handle[string]]entity // the tiers, by entity.tier of their clients
-	defaultTier   entity                           // the default tier; the zero entity if there is none
-	tierList      string                           // for errors: says which tiers there are
-	tierNames     []string                         // sorted
-	networks      networks                         // finds the entries of clients by address
-	ignoreCase    bool                             // see IgnoringPathCase
-	sharing       bool                             // there are rules with `counter`, or former counters
-	namer         *Namer                           // see HashingNames
-	hiding        *hiding.Policy                   // see WithHiding
-	hasLists      bool                             // blocked or exempt has entries
-	usesAccounts  bool                             // there are accounts, or rules that count by account
-	hasOverrides  bool                             // see HasOverrides
-	accounts      customers
-	endings       endings
-	raises        *raiseTable // nil if there are none
-	plans         planTable
-	index         index
-	former        formerCounters
-	termsDigest   uint64       // see globalTermsDigest
-	edit          *cowmap.Edit // for the changes between clone and link
+	tiers   tiers
+	dir     directory
+	domains map[string]entity
+	regions map[string]entity // one at most
+	lists   lists.Entries
+	raises  *raises.Table
+	former  renames.Table
 
-	blocked, exempt list
+	ignoreCase   bool // see IgnoringPathCase
+	sharing      bool // there are rules with `counter`, or former counters
+	hasLists     bool // blocked or exempt has entries
+	usesAccounts bool // there are accounts, or rules that count by account
+	hasOverrides bool // see HasOverrides
+	endings      endings
+	plans        planTable
+	index        index
+	termsDigest  uint64       // see globalTermsDigest
+	edit         *cowmap.Edit // for the changes between clone and link
 
 	syntaxWarnings []string        // about the file that the rules were parsed from
 	publicKeys     map[string]bool // the keys for which that file says secret: false
@@ -72,17 +62,12 @@ type Set struct {
 // clone returns a Set of the same entities, to be changed and then linked.
 func (s *Set) clone() *Set {
 	next := &Set{
-		tiers: cloneMap(s.tiers), clients: s.clients, domains: cloneMap(s.domains), regions: cloneMap(s.regions),
-		networks: s.networks, ignoreCase: s.ignoreCase, namer: s.namer,
-		plans: s.plans, index: s.index, edit: new(cowmap.Edit),
-		blocked: s.blocked, exempt: s.exempt, accounts: s.accounts, endings: s.endings,
+		dir: s.dir, domains: cloneMap(s.domains), regions: cloneMap(s.regions), lists: s.lists, raises: s.raises, former: s.former,
+		ignoreCase: s.ignoreCase, endings: s.endings, plans: s.plans, index: s.index, edit: new(cowmap.Edit),
+		syntaxWarnings: s.syntaxWarnings, publicKeys: s.publicKeys,
 	}
-	next.networks.placed = nil
-	next.former = s.former
-	next.raises = s.raises
-	next.syntaxWarnings = s.syntaxWarnings
-	next.publicKeys = s.publicKeys
-	next.hiding = s.hiding
+	next.tiers.byName = cloneMap(s.tiers.byName)
+	next.dir.networks.placed = nil
 	return next
 }
 
@@ -100,10 +85,11 @@ func (s *Set) IgnoringPathCase() *Set {
 		return s
 	}
 	next := new(Set).clone() // shared entities are compiled for one case only
-	next.ignoreCase, next.namer, next.networks.ipv6Bits = true, s.namer, s.networks.ipv6Bits
+	next.ignoreCase = true
+	next.dir.keys = s.dir.keys
+	next.dir.networks.prefix = s.dir.networks.prefix
 	next.syntaxWarnings = s.syntaxWarnings
 	next.publicKeys = s.publicKeys
-	next.hiding = s.hiding
 	next.raises = s.raises
 	for name, e := range s.WithListTablesOf(new(Set)).entities() {
 		again, _ := compileBody(name, e.body(), true) // no problems: it was compiled before
@@ -118,7 +104,7 @@ func (s *Set) IgnoringPathCase() *Set {
 // put adds or replaces an entity.
 func (s *Set) put(name EntityName, e entity) {
 	if name.Kind.IsList() {
-		s.putListed(name, e.listed)
+		s.editLists().Put(name, e.listed)
 		return
 	}
 	old := s.get(name)
@@ -131,20 +117,21 @@ func (s *Set) put(name EntityName, e entity) {
 		e.plan = s.plans.acquire(s.edit, e.plan)
 	}
 	if name.Kind.IsCustomer() {
-		e = s.customers(name.Kind).put(s.edit, name.Name, e)
+		e = s.dir.customers(name.Kind).put(s.edit, name.Name, e)
 	} else {
 		s.of(name.Kind)[name.Name] = e
 	}
 	s.index.add(s.edit, name, e)
 	if name.Kind == ClientEntity && !old.exists() {
-		s.networks.add(s.edit, name.Name)
+		s.dir.networks.add(s.edit, name.Name)
+		s.dir.hiddenClients += customer.CountHidden(name.Name)
 	}
 }
 
 // remove deletes an entity if it exists.
 func (s *Set) remove(name EntityName) {
 	if name.Kind.IsList() {
-		s.removeListed(name)
+		s.editLists().Remove(name)
 		return
 	}
 	old := s.get(name)
@@ -156,9 +143,10 @@ func (s *Set) remove(name EntityName) {
 		delete(s.of(name.Kind), name.Name)
 		return
 	}
-	s.customers(name.Kind).remove(s.edit, name.Name)
+	s.dir.customers(name.Kind).remove(s.edit, name.Name)
 	if name.Kind == ClientEntity {
-		s.networks.remove(s.edit, name.Name)
+		s.dir.networks.remove(s.edit, name.Name)
+		s.dir.hiddenClients -= customer.CountHidden(name.Name)
 	}
 }
 
@@ -171,10 +159,10 @@ func (s *Set) release(name EntityName, e entity) {
 func (s *Set) get(name EntityName) entity {
 	switch {
 	case name.Kind.IsCustomer():
-		return s.customers(name.Kind).get(name.Name)
+		return s.dir.customers(name.Kind).get(name.Name)
 	case name.Kind.IsList():
-		if e, ok := s.list(name.Kind).find(name.Name); ok {
-			return e.entity()
+		if e, ok := s.lists.Entry(name); ok {
+			return listedEntity(&lists.Entry{ListEntry: e})
 		}
 		return entity{}
 	}
@@ -185,9 +173,9 @@ func (s *Set) get(name EntityName) entity {
 func (s *Set) count(kind EntityKind) int {
 	switch {
 	case kind.IsCustomer():
-		return s.customers(kind).table.Len()
+		return s.dir.customers(kind).table.Len()
 	case kind.IsList():
-		return s.list(kind).len()
+		return s.lists.Len(kind)
 	}
 	return len(s.of(kind))
 }
@@ -196,19 +184,11 @@ func (s *Set) count(kind EntityKind) int {
 func (s *Set) entityNames(kind EntityKind) iter.Seq[string] {
 	switch {
 	case kind.IsCustomer():
-		return s.customers(kind).table.Names()
+		return s.dir.customers(kind).table.Names()
 	case kind.IsList():
-		return s.list(kind).names
+		return s.lists.Names(kind)
 	}
 	return maps.Keys(s.of(kind))
-}
-
-// customers returns the clients or the accounts.
-func (s *Set) customers(kind EntityKind) *customers {
-	if kind == AccountEntity {
-		return &s.accounts
-	}
-	return &s.clients
 }
 
 // of returns the tiers, the domains or the list of regions.
@@ -219,28 +199,19 @@ func (s *Set) of(kind EntityKind) map[string]entity {
 	case RegionsEntity:
 		return s.regions
 	}
-	return s.tiers
+	return s.tiers.byName
 }
 
 // link completes the Set once it has all its entities.
 func (s *Set) link() {
-	s.defaultTier, s.tiersByHandle = s.tiers[DefaultTier], make(map[unique.Handle[string]]entity, len(s.tiers))
-	s.usesAccounts = s.accounts.table.Len()+s.index.countingByAccount > 0
-	for _, e := range s.tiers {
-		s.tiersByHandle[e.tier] = e
-	}
+	s.tiers.link()
+	s.usesAccounts = s.dir.accounts.table.Len()+s.index.countingByAccount > 0
 	s.hasLists = s.count(BlockedEntity)+s.count(ExemptEntity) > 0
-	s.sharing = s.index.sharedRules > 0 || s.former.any()
-	s.tierNames = slices.Sorted(maps.Keys(s.tiers))
-	s.clients.passed, s.accounts.passed = s.endings.passed, s.endings.passed
+	s.sharing = s.index.sharedRules > 0 || s.former.Any()
+	s.dir.clients.passed, s.dir.accounts.passed = s.endings.passed, s.endings.passed
 	s.endings.next = s.periodAround(s.endings.passed).next
 	s.hasOverrides = s.index.terms.anyRemaining(s.endings.passed)
 	s.termsDigest = s.globalTermsDigest()
-	s.tierList = schema.KnownTiers(slices.Collect(maps.Keys(s.tiers)))
-}
-
-func (s *Set) unknownTier(name string) error {
-	return &limit.InputError{Field: "tier", Problem: fmt.Sprintf("%q is unknown; %s", schema.ClipName(name), cmp.Or(s.tierList, schema.KnownTiers(nil)))}
 }
 
 // entityKinds has all kinds of entities that a Set stores.
@@ -326,7 +297,7 @@ func (s *Set) Warnings() []string {
 		all = append(all, e.warnings...)
 	}
 	all = append(all, s.trapWarnings()...)
-	all = append(all, s.listWarnings()...)
+	all = append(all, s.lists.Warnings(len(s.domains) > 0 && len(s.tiers.byName) == 0)...)
 	return append(all, s.linkWarnings()...)
 }
 
@@ -334,4 +305,4 @@ func (s *Set) Warnings() []string {
 func (s *Set) SyntaxWarnings() []string { return slices.Clone(s.syntaxWarnings) }
 
 // Empty reports whether the Set has no tier, client or domain.
-func (s *Set) Empty() bool { return len(s.tiers)+s.clients.table.Len()+len(s.domains) == 0 }
+func (s *Set) Empty() bool { return len(s.tiers.byName)+s.dir.clients.table.Len()+len(s.domains) == 0 }

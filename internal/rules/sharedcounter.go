@@ -11,12 +11,12 @@ import (
 )
 
 // sharedCounterOf returns nil for a rule whose counters are its own.
-func sharedCounterOf(d *schema.Rule, of EntityName) *counter.Shared {
+func sharedCounterOf(d *schema.Rule, of EntityName, rulePart string) *counter.Shared {
 	isQuota := isCustomersQuota(d, of)
 	if d.Counter == "" && !isQuota {
 		return nil
 	}
-	shared := counter.Shared{Name: cmp.Or(d.Counter, d.Name), IsQuota: d.Counter == "", IsJoined: d.JoinsCounter}
+	shared := counter.Shared{Name: cmp.Or(d.Counter, d.Name), RulePart: rulePart, IsQuota: d.Counter == "", IsJoined: d.JoinsCounter}
 	stemWith := func(suffix string) string {
 		return counter.Stem(counter.SharedTier, rulePartOf(shared.Name, d.Spec.Algorithm, suffix, d.By))
 	}
@@ -69,13 +69,6 @@ func (e entity) partnerOf(r *rule) *rule {
 		}
 	}
 	return nil
-}
-
-// shareCounters completes the limits of a request in a Set that has rules with `counter`, or had them
-// until recently.
-func (s *Set) shareCounters(q *search, hashed []byte) {
-	q.m.chargeOnce()
-	q.addFormerCounters(s, hashed)
 }
 
 // chargeOnce keeps only the lowest of several limits that have the same counter. They come from

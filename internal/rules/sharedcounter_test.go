@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/renames"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -28,7 +30,7 @@ func changedInUse(t *testing.T, s *Set, name EntityName, body []byte) *Set {
 	t.Helper()
 	next := changed(t, s, map[EntityName][]byte{name: body})
 	if list, ok := s.FormerCountersAfter(name, next, time.Unix(0, 0)); ok {
-		return next.WithFormerCounters(map[EntityName][]FormerCounter{name: list})
+		return next.WithFormerCounters(map[EntityName][]renames.Former{name: list})
 	}
 	return next
 }
@@ -71,7 +73,7 @@ func TestCounterIsSharedAndKeepsFormerNames(t *testing.T) {
 	s = changedInUse(t, s, tierName("free"), hourlyBody(10, ""))
 	expectCounters(t, s, free, "free/hourly[a] pro/hourly[a] /c[a] /d[a]")
 
-	s = s.WithFormerCounters(map[EntityName][]FormerCounter{tierName("free"): nil, tierName("pro"): nil, clientName("b"): nil})
+	s = s.WithFormerCounters(map[EntityName][]renames.Former{tierName("free"): nil, tierName("pro"): nil, clientName("b"): nil})
 	expectCounters(t, s, pro, "/c[a]")
 	expectCounters(t, s, own, "/c[b]")
 }
@@ -138,7 +140,7 @@ func TestGlobalRuleOfASharedCounter(t *testing.T) {
 	other := slices.Collect(s.RulesOf(tierName("other")))[0]
 	expectCounters(t, s, limit.Request{Key: "a", Tier: "pro"}, "/c[a] free/hourly[a]")
 	for _, w := range matchAll(t, s, limit.Request{Key: "a", Tier: "pro"}) {
-		if s.GlobalRuleWithID(w.Counter, w.Rule.ID(), nil) != w.Rule || s.GlobalRuleWithID(w.Counter, other.ID(), nil) != nil || s.GlobalRuleOf(w.Counter, nil) != nil {
+		if s.GlobalRules(nil).WithID(w.Counter, w.Rule.ID()) != w.Rule || s.GlobalRules(nil).WithID(w.Counter, other.ID()) != nil || s.GlobalRules(nil).Of(w.Counter) != nil {
 			t.Errorf("%q is taken for another rule's counter", w.Counter)
 		}
 	}
@@ -162,8 +164,8 @@ func TestGlobalRuleOfAFormerCounter(t *testing.T) {
 						t.Fatalf("%s from %q to %q: %d counters", name, from, to, len(winners))
 					}
 					for _, w := range winners {
-						found := s.GlobalRuleWithID(w.Counter, w.Rule.ID(), nil)
-						if found == nil || found.ID() != w.Rule.ID() || s.GlobalRuleWithID(w.Counter, other.ID(), nil) != nil {
+						found := s.GlobalRules(nil).WithID(w.Counter, w.Rule.ID())
+						if found == nil || found.ID() != w.Rule.ID() || s.GlobalRules(nil).WithID(w.Counter, other.ID()) != nil {
 							t.Errorf("%s from %q to %q: %q has no rule, or the wrong rule", name, from, to, w.Counter)
 						}
 					}
@@ -185,7 +187,7 @@ func TestGlobalRuleAfterAForgottenLimitIsTheHighest(t *testing.T) {
 		}
 		for _, w := range winners {
 			var got int64
-			if r := s.GlobalRuleAfter(nil, w.Counter, 0, nil); r != nil {
+			if r := s.GlobalRules(nil).After(nil, w.Counter, 0); r != nil {
 				got = r.Limit
 			}
 			if got != want {
@@ -210,7 +212,7 @@ func TestGlobalRuleAfterFindsAClientsOwnRule(t *testing.T) {
 	s := changed(t, new(Set), map[EntityName][]byte{
 		clientName("a"): monthlyBody(10, global), clientName("b"): monthlyBody(90, shared),
 	})
-	s = s.HashingNames(NewNamer(HashedNames, [16]byte{1}))
+	s = s.HashingNames(customer.NewNamer(HashedNames, [16]byte{1}))
 	s = changedInUse(t, s, clientName("a"), monthlyBody(5, shared))
 	for _, secret := range []bool{false, true} {
 		winners := matchAll(t, s, limit.Request{Key: "a", Secret: secret})
@@ -218,7 +220,7 @@ func TestGlobalRuleAfterFindsAClientsOwnRule(t *testing.T) {
 			t.Fatalf("secret %t: %d counters, want the shared and the former counter", secret, len(winners))
 		}
 		for _, w := range winners {
-			if r := s.GlobalRuleAfter(nil, w.Counter, 0, s.IDsByHash()); r == nil || r.Limit != 5 {
+			if r := s.GlobalRules(s.IDsByHash()).After(nil, w.Counter, 0); r == nil || r.Limit != 5 {
 				t.Errorf("%q: found %v, want the rule with the limit 5", w.Counter, r)
 			}
 		}
@@ -251,11 +253,11 @@ func TestGlobalRuleAfterAChange(t *testing.T) {
 			old := changed(t, changed(t, new(Set), bodies{free: quota(10), pro: quota(50)}), c.before)
 			w := matchAll(t, old, limit.Request{Key: "a", Tier: c.tier})[0]
 			s := changed(t, old, c.after)
-			got := s.GlobalRuleAfter([]*Set{old.AsEarlier()}, w.Counter, w.Rule.ID(), nil)
+			got := s.GlobalRules(nil).After([]*Set{old.AsEarlier()}, w.Counter, w.Rule.ID())
 			if got == nil || got.Limit != c.want {
 				t.Fatalf("found %+v, want the limit %d", got, c.want)
 			}
-			if again := s.GlobalRuleAfter([]*Set{old.AsEarlier()}, w.Counter, got.ID(), nil); again != got {
+			if again := s.GlobalRules(nil).After([]*Set{old.AsEarlier()}, w.Counter, got.ID()); again != got {
 				t.Errorf("the rule that was found leads to %+v", again)
 			}
 		})
@@ -294,7 +296,7 @@ func TestFormerCounterLastsAsLongAsItsUsage(t *testing.T) {
 	}
 	s := changed(t, new(Set), body(10, `"day"`, ""))
 	s = changedInUse(t, s, free, body(10, `"day"`, `,"counter":"c"`)[free])
-	if until := s.former.of(free)[0].Until; until.Before(time.Unix(0, 0).Add(day)) {
+	if until := s.former.Of(free)[0].Until; until.Before(time.Unix(0, 0).Add(day)) {
 		t.Errorf("the former counter of a day is dropped at %v", until)
 	}
 

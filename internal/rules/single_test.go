@@ -20,9 +20,9 @@ func searched(s *Set) *Set {
 		p.single, e.plan = false, &p
 		if name.Kind == ClientEntity {
 			own := &customertable.Profile[entity]{Rules: e, Tier: e.tierName()}
-			customertable.Put(&c.clients.table, c.edit, name.Name, customerEntry{Profile: own})
+			customertable.Put(&c.dir.clients.table, c.edit, name.Name, customerEntry{Profile: own})
 		} else {
-			c.tiers[name.Name] = e
+			c.tiers.byName[name.Name] = e
 		}
 	}
 	c.link()

@@ -4,11 +4,10 @@ import (
 	"cmp"
 	"slices"
 	"sort"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -25,20 +24,8 @@ type terms struct {
 	passed time.Time // the terms ignore the overrides that have ended at this time
 	later  []*terms  // see afterEachEnd
 
-	versionCache
+	versions customer.Versions
 }
-
-// versionCache remembers a customer's versions of rules, so that checks need not compile them again.
-type versionCache struct {
-	mu       sync.Mutex                    // serializes changes of versions
-	versions atomic.Pointer[[]ruleVersion] // the newest first
-}
-
-// ruleVersion is a client's version of a tier's rule. It is the rule itself if the terms do not change it.
-type ruleVersion struct{ base, rule *algorithm.Rule }
-
-// maxVersions bounds the versions that one client's terms remember.
-const maxVersions = 128
 
 // compileTerms returns nil if the entity has none.
 func compileTerms(ed *schema.Entity) *terms {
@@ -64,14 +51,14 @@ func (t *terms) overrideOf(name string) *schema.Override {
 }
 
 // applyTerms replaces the tiers' rules among the winners with the client's versions. The counters stay.
-func (s *Set) applyTerms(t *terms, winners []Winner) {
+func (ts *tiers) applyTerms(t *terms, winners []Winner) {
 	for i := range winners {
 		w := &winners[i]
 		overridden := t.overrideOf(w.Rule.Name) != nil
 		if w.Rule.Tier == "" || w.ofAccount != t.ofAccount || !overridden && w.Rule.Calendar != limit.CalendarMonth {
 			continue
 		}
-		w.Rule = s.versionOf(t, w.Rule)
+		w.Rule = ts.versionOf(t, w.Rule)
 		if overridden {
 			w.byAddress = nil // nobody has made up this key, and the tier's backstop would cap the override
 		}
@@ -79,16 +66,16 @@ func (s *Set) applyTerms(t *terms, winners []Winner) {
 }
 
 // versionOf returns a client's version of a tier's rule. Only the first call for a rule allocates.
-func (s *Set) versionOf(t *terms, base *algorithm.Rule) *algorithm.Rule {
-	if known := t.find(base); known != nil {
+func (ts *tiers) versionOf(t *terms, base *algorithm.Rule) *algorithm.Rule {
+	if known := t.versions.Find(base); known != nil {
 		return known
 	}
 	version := base
-	tier := s.tiers[base.Tier]
+	tier := ts.byName[base.Tier]
 	if r := tier.ruleNamed(base.Name); r != nil && r.takesTerms(t.ofAccount) {
 		version = t.compile(tier, r)
 	}
-	return t.remember(ruleVersion{base, version})
+	return t.versions.Remember(base, version)
 }
 
 // compile applies the terms to a tier's rule. It ignores an override that no longer fits the rule.
@@ -99,45 +86,6 @@ func (t *terms) compile(tier entity, r *rule) *algorithm.Rule {
 		base = cmp.Or(changed, base)
 	}
 	return onBillingDay(base, t.billingDay)
-}
-
-func (c *versionCache) find(base *algorithm.Rule) *algorithm.Rule {
-	versions := c.versions.Load()
-	if versions == nil {
-		return nil
-	}
-	for _, v := range *versions {
-		if v.base == base {
-			return v.rule
-		}
-	}
-	return nil
-}
-
-// remember adds a version unless another goroutine was faster, and returns the version to use. Of the
-// versions for earlier states of the same rule it keeps one, because checks under the previous Set may
-// still be running.
-func (c *versionCache) remember(added ruleVersion) *algorithm.Rule {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if known := c.find(added.base); known != nil {
-		return known
-	}
-	kept, earlier := []ruleVersion{added}, 0
-	if versions := c.versions.Load(); versions != nil {
-		for _, v := range *versions {
-			isInCode := v.base.Tier == limit.CallerTier // it can be in use with several numbers at once
-			sameRule := !isInCode && v.base.Tier == added.base.Tier && v.base.Name == added.base.Name
-			if sameRule {
-				earlier++
-			}
-			if len(kept) < maxVersions && (!sameRule || earlier == 1) {
-				kept = append(kept, v)
-			}
-		}
-	}
-	c.versions.Store(&kept)
-	return added.rule
 }
 
 // ruleNamed returns the entity's rule with this name, or nil.

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -116,13 +118,16 @@ func TestOverridesFollowTheirTier(t *testing.T) {
 	body := func(name string, minutes int) map[EntityName][]byte {
 		return map[EntityName][]byte{tier: fmt.Appendf(nil, `{"rules":[{"name":%q,"algorithm":"token_bucket","limit":5,"window":"%dm"}]}`, name, minutes)}
 	}
+	var bases []*algorithm.Rule
 	for minutes := 1; minutes < 10; minutes++ {
 		set, _ = set.With(body("hourly", minutes))
+		bases = append(bases, &set.get(tier).limits[0])
 		if r := winnersFor(t, set, req)[0].Rule; r.Capacity() != 9 || r.Window != time.Duration(minutes)*time.Minute {
 			t.Fatalf("got %+v", r.Spec)
 		}
 	}
-	if kept := len(*set.clients.get("acme").terms.versions.Load()); kept > 2 {
+	isForgotten := func(base *algorithm.Rule) bool { return set.dir.clients.get("acme").terms.versions.Find(base) == nil }
+	if kept := len(slices.DeleteFunc(bases, isForgotten)); kept > 2 {
 		t.Errorf("%d versions are kept", kept)
 	}
 	renamed, err := set.With(body("renamed", 1))
@@ -191,18 +196,18 @@ tiers:
 clients:
   plain: {billing_day: 5, overrides: {monthly: {limit: 2000}}}
   hidden: {secret: true, billing_day: 6, overrides: {monthly: {limit: 3000}}}
-`).HashingNames(NewNamer(HashedNames, [16]byte{1}))
+`).HashingNames(customer.NewNamer(HashedNames, [16]byte{1}))
 		ip := netip.MustParseAddr("192.0.2.1")
 		other := winnersFor(t, set, limit.Request{Key: "other", IP: ip})[0]
 		for _, req := range []limit.Request{{Key: "plain", IP: ip}, {Key: "plain", IP: ip, Secret: true}, {Key: "hidden", IP: ip, Secret: true}} {
 			w := winnersFor(t, set, req)[0]
-			if w.Rule.Limit == 1000 || w.Rule.BillingDay == 0 || set.GlobalRuleWithID(w.Counter, w.Rule.ID(), set.IDsByHash()) != w.Rule {
+			if w.Rule.Limit == 1000 || w.Rule.BillingDay == 0 || set.GlobalRules(set.IDsByHash()).WithID(w.Counter, w.Rule.ID()) != w.Rule {
 				t.Errorf("%+v: %+v is not found by its ID", req, w.Rule.Spec)
 			}
-			if counter == "" && set.GlobalRuleOf(w.Counter, set.IDsByHash()) != w.Rule {
+			if counter == "" && set.GlobalRules(set.IDsByHash()).Of(w.Counter) != w.Rule {
 				t.Errorf("%+v: the rule is not found by its counter", req)
 			}
-			if set.GlobalRuleWithID(other.Counter, w.Rule.ID(), set.IDsByHash()) != nil {
+			if set.GlobalRules(set.IDsByHash()).WithID(other.Counter, w.Rule.ID()) != nil {
 				t.Errorf("%+v: the override applies to another client", req)
 			}
 		}

@@ -3,7 +3,6 @@ package rules
 import (
 	"encoding/binary"
 	"iter"
-	"slices"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
@@ -124,24 +123,6 @@ func (x *termIndex) around(now time.Time) (period endings) {
 	return period
 }
 
-// tiersFor yields the tiers whose rules may apply to a client of the tier: that tier, the default tier,
-// and then the tiers that only a request can name. The second value is true for the first two.
-func (s *Set) tiersFor(tier string) iter.Seq2[entity, bool] {
-	return func(yield func(entity, bool) bool) {
-		own := slices.Compact([]string{tier, DefaultTier})
-		for _, name := range own {
-			if e := s.tiers[name]; e.exists() && !yield(e, true) {
-				return
-			}
-		}
-		for _, name := range s.tierNames {
-			if !slices.Contains(own, name) && !yield(s.tiers[name], false) {
-				return
-			}
-		}
-	}
-}
-
 // globalTargets maps each kind of terms that changes a global rule to that rule.
 func (s *Set) globalTargets() map[termKind]*algorithm.Rule {
 	if !s.HasGlobalRules() {
@@ -149,7 +130,7 @@ func (s *Set) globalTargets() map[termKind]*algorithm.Rule {
 	}
 	targets := map[termKind]*algorithm.Rule{}
 	for kind := range s.index.terms.remaining(s.endings.passed) {
-		if target := s.globalTarget(kind); target != nil {
+		if target := s.tiers.globalTarget(kind); target != nil {
 			targets[kind] = target
 		}
 	}
@@ -157,8 +138,8 @@ func (s *Set) globalTargets() map[termKind]*algorithm.Rule {
 }
 
 // globalTarget looks only at the first tier that has a rule for the terms.
-func (s *Set) globalTarget(kind termKind) *algorithm.Rule {
-	for e := range s.tiersFor(kind.tier) {
+func (ts *tiers) globalTarget(kind termKind) *algorithm.Rule {
+	for e := range ts.tiersFor(kind.tier) {
 		found := false
 		for i, r := range e.rules {
 			l := &e.limits[i]
@@ -189,24 +170,13 @@ func (s *Set) globalTerms(yield func(GlobalLimit) bool) {
 	if len(targets) == 0 {
 		return
 	}
-	for name, e := range s.allCustomers {
+	for name, e := range s.dir.allCustomers {
 		for t := range termsOf(name, e) {
 			if targets[t.kind] == nil || hasEnded(t.until, s.endings.passed) {
 				continue
 			}
-			t.Rule = s.versionOf(e.terms, targets[t.kind])
+			t.Rule = s.tiers.versionOf(e.terms, targets[t.kind])
 			if !yield(t.GlobalLimit) {
-				return
-			}
-		}
-	}
-}
-
-// allCustomers yields the clients and the accounts, in no particular order.
-func (s *Set) allCustomers(yield func(EntityName, entity) bool) {
-	for _, kind := range customerKinds {
-		for name, e := range s.customers(kind).all {
-			if !yield(EntityName{Kind: kind, Name: name}, e) {
 				return
 			}
 		}

@@ -123,7 +123,7 @@ func TestTierChangesEqualAFullCompile(t *testing.T) {
 func tierRequests(set *Set) map[string]string {
 	current, _ := set.Entity(editedTier)
 	return map[string]string{
-		"add":    routeRule(len(set.defaultTier.rules), 100),
+		"add":    routeRule(len(set.tiers.defaultTier.rules), 100),
 		"rename": strings.Replace(string(current), `"r0"`, `"first"`, 1),
 		"remove": string(schema.JoinTier(schema.SplitTier(current)[1:]...)),
 	}

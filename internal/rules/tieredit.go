@@ -41,9 +41,20 @@ func ruleEdits(from, to []byte) (edits []ruleEdit) {
 // isEditable reports whether a tier exists and has no warnings. Those have positions, which an edit would move.
 func (e entity) isEditable() bool { return e.exists() && len(e.warnings) == 0 }
 
-// editTier is like compileBody for a tier of the Set. It returns false unless body only gives a few rules other limits.
-func (s *Set) editTier(name EntityName, body []byte) (entity, bool) {
-	tier := s.tiers[name.Name]
+// A tierEditor changes one tier, which need not exist.
+type tierEditor struct {
+	name       EntityName
+	tier       entity
+	ignoreCase bool
+}
+
+func (s *Set) editor(name EntityName) tierEditor {
+	return tierEditor{name, s.tiers.byName[name.Name], s.ignoreCase}
+}
+
+// editTier is like compileBody for the tier. It returns false unless body only gives a few rules other limits.
+func (ed tierEditor) editTier(body []byte) (entity, bool) {
+	tier := ed.tier
 	if !tier.isEditable() {
 		return entity{}, false
 	}
@@ -54,7 +65,7 @@ func (s *Set) editTier(name EntityName, body []byte) (entity, bool) {
 	tier.limits = slices.Clone(tier.limits)
 	tier.origin = &origin{template: slices.Clone(body), stems: tier.stems, byAddress: slices.Clone(tier.byAddress)}
 	for _, edit := range edits {
-		alone, ok := s.compileEdit(name, edit)
+		alone, ok := ed.compileEdit(edit)
 		if !ok {
 			return entity{}, false
 		}
@@ -67,9 +78,9 @@ func (s *Set) editTier(name EntityName, body []byte) (entity, bool) {
 }
 
 // compileEdit compiles the edited rule alone. It returns false if the edit can matter to the tier's other rules.
-func (s *Set) compileEdit(name EntityName, edit ruleEdit) (entity, bool) {
-	was, _ := compileBody(name, edit.was, s.ignoreCase)
-	is, _ := compileBody(name, edit.is, s.ignoreCase)
+func (ed tierEditor) compileEdit(edit ruleEdit) (entity, bool) {
+	was, _ := compileBody(ed.name, edit.was, ed.ignoreCase)
+	is, _ := compileBody(ed.name, edit.is, ed.ignoreCase)
 	if !was.exists() || !is.exists() || !bytes.Equal(is.template, edit.is) || len(is.warnings) > 0 {
 		return entity{}, false
 	}
@@ -90,17 +101,17 @@ func (l *addressLimit) withLimitOf(other *addressLimit) *addressLimit {
 }
 
 // editedBody returns the same body as [ParseTierBody], or nil unless the request only gives one rule another limit.
-func (s *Set) editedBody(name EntityName, request, current []byte) []byte {
-	merged := s.mergeRule(name, request, current)
-	if _, ok := s.editTier(name, merged); ok || bytes.Equal(merged, current) {
+func (ed tierEditor) editedBody(request, current []byte) []byte {
+	merged := ed.mergeRule(request, current)
+	if _, ok := ed.editTier(merged); ok || bytes.Equal(merged, current) {
 		return merged
 	}
 	return nil
 }
 
 // mergeRule returns current with a single rule in the place of the one that it replaces, or nil.
-func (s *Set) mergeRule(name EntityName, body, current []byte) []byte {
-	tier := s.tiers[name.Name]
+func (ed tierEditor) mergeRule(body, current []byte) []byte {
+	tier := ed.tier
 	if !tier.isEditable() || !bytes.Equal(tier.template, current) {
 		return nil
 	}
@@ -109,7 +120,7 @@ func (s *Set) mergeRule(name EntityName, body, current []byte) []byte {
 		return nil
 	}
 	all := schema.SplitTier(current)
-	alone, _ := ParseTierBody(name.Name, body, schema.JoinTier(all[at]))
+	alone, _ := ParseTierBody(ed.name.Name, body, schema.JoinTier(all[at]))
 	merged := schema.SplitTier(alone)
 	if len(merged) != 1 {
 		return nil

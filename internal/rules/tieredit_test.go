@@ -62,7 +62,7 @@ func TestChangingARuleEqualsReadingTheWholeTier(t *testing.T) {
 	current, _ := set.Entity(editedTier)
 	withoutTier, _ := set.WithLenient(map[EntityName][]byte{editedTier: nil})
 	compiledParts := func(s *Set) []any {
-		e := s.defaultTier
+		e := s.tiers.defaultTier
 		return []any{e.key(), e.limits, e.origin, s.index.sharedRules}
 	}
 	rapid.Check(t, func(t *rapid.T) {

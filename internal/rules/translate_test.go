@@ -307,7 +307,7 @@ func TestLawOlderNodesReadWhatSpreads(t *testing.T) {
 			return
 		}
 		older := route.NewPatternSet()
-		for _, r := range s.tiers["default"].rules {
+		for _, r := range s.tiers.byName["default"].rules {
 			if _, problem := older.Add(r.pattern, ""); problem != "" {
 				t.Fatalf("of %q there spreads %q, which %s", fields, r.pattern, problem)
 			}

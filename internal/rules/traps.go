@@ -44,9 +44,9 @@ func (s *Set) entityTraps(name EntityName, e entity) []string {
 	switch {
 	case name.Kind == ClientEntity:
 		only := func(yield func(string, entity) bool) { yield(name.Name, e) }
-		describe := s.clientTraps
+		describe := s.tiers.clientTraps
 		if e.tierName() == "" { // its overrides may be for any tier
-			describe = s.hiddenRules
+			describe = s.tiers.hiddenRules
 		}
 		return slices.Concat(groupWarnings(ClientEntity, only, describe), banWarnings(name, e))
 	case name.Kind != TierEntity:
@@ -54,13 +54,13 @@ func (s *Set) entityTraps(name EntityName, e entity) []string {
 	case name.Name == DefaultTier: // its rules concern all tiers and clients
 		return s.trapWarnings()
 	}
-	warnings := slices.Concat(s.tierTraps(name, e), s.counterTraps(name.Name))
-	return append(warnings, s.customerWarnings(func(client entity) []string {
+	warnings := slices.Concat(s.tiers.tierTraps(name, e), s.tiers.counterTraps(name.Name))
+	return append(warnings, s.dir.customerWarnings(func(client entity) []string {
 		switch client.tierName() {
 		case name.Name:
-			return s.clientTraps(client)
+			return s.tiers.clientTraps(client)
 		case "": // its requests may name the tier
-			return s.idleOverrides(client)
+			return s.tiers.idleOverrides(client)
 		}
 		return nil
 	})...)
@@ -69,16 +69,16 @@ func (s *Set) entityTraps(name EntityName, e entity) []string {
 // trapWarnings warns of rules that switch off others, probably by accident.
 func (s *Set) trapWarnings() (warnings []string) {
 	for name, e := range s.entities(TierEntity) {
-		warnings = append(warnings, s.tierTraps(name, e)...)
+		warnings = append(warnings, s.tiers.tierTraps(name, e)...)
 	}
-	warnings = append(warnings, s.counterTraps("")...)
-	warnings = append(warnings, groupWarnings(ClientEntity, s.clients.all, s.skippedAccountRule)...)
-	return append(warnings, s.customerWarnings(s.clientTraps)...)
+	warnings = append(warnings, s.tiers.counterTraps("")...)
+	warnings = append(warnings, groupWarnings(ClientEntity, s.dir.clients.all, s.skippedAccountRule)...)
+	return append(warnings, s.dir.customerWarnings(s.tiers.clientTraps)...)
 }
 
 // tierTraps warns once for each quota that the tier's route rules take a route out of.
-func (s *Set) tierTraps(name EntityName, tier entity) (warnings []string) {
-	for _, owner := range s.withDefault(tier) {
+func (ts *tiers) tierTraps(name EntityName, tier entity) (warnings []string) {
+	for _, owner := range ts.withDefault(tier) {
 		for _, quota := range owner.rules {
 			if owner.origin != tier.origin && tier.replacesEverywhere(quota) {
 				continue
@@ -91,27 +91,16 @@ func (s *Set) tierTraps(name EntityName, tier entity) (warnings []string) {
 	return warnings
 }
 
-// withDefault returns the tier and the default tier, as far as they exist and differ.
-func (s *Set) withDefault(tier entity) (tiers []entity) {
-	if tier.exists() {
-		tiers = append(tiers, tier)
-	}
-	if s.defaultTier.exists() && s.defaultTier.origin != tier.origin {
-		tiers = append(tiers, s.defaultTier)
-	}
-	return tiers
-}
-
-func (s *Set) clientTraps(client entity) []string {
-	return append(s.idleOverrides(client), s.hiddenRules(client)...)
+func (ts *tiers) clientTraps(client entity) []string {
+	return append(ts.idleOverrides(client), ts.hiddenRules(client)...)
 }
 
 // hiddenRules describes the first rule of a tier that the client's own rules hide, if there is one.
-func (s *Set) hiddenRules(client entity) []string {
+func (ts *tiers) hiddenRules(client entity) []string {
 	if len(client.rules) == 0 {
 		return nil
 	}
-	tiers := s.withDefault(s.tiers[client.tierName()])
+	tiers := ts.withDefault(ts.byName[client.tierName()])
 	for i, tier := range tiers {
 		for _, hidden := range tier.rules {
 			if i > 0 && tiers[0].replacesEverywhere(hidden) {
@@ -192,9 +181,9 @@ func (e entity) replacesEverywhere(later *rule) bool {
 }
 
 // customerWarnings is groupWarnings for all clients and accounts.
-func (s *Set) customerWarnings(describe func(entity) []string) (warnings []string) {
+func (d *directory) customerWarnings(describe func(entity) []string) (warnings []string) {
 	for _, kind := range customerKinds {
-		warnings = append(warnings, groupWarnings(kind, s.customers(kind).all, describe)...)
+		warnings = append(warnings, groupWarnings(kind, d.customers(kind).all, describe)...)
 	}
 	return warnings
 }

@@ -25,7 +25,8 @@ func (e *endings) covers(now time.Time) bool { return !now.Before(e.passed) && !
 
 // periodAround returns the period between two ends of overrides or raises that has the given time.
 func (s *Set) periodAround(now time.Time) endings {
-	return s.index.terms.around(now).within(s.raises.around(now))
+	passed, next := s.raises.Ends().Around(now)
+	return s.index.terms.around(now).within(endings{passed: passed, next: next})
 }
 
 // within returns the part of a period that is also in another period.
@@ -114,7 +115,7 @@ func (s *Set) CustomersWithEndedOverrides(now time.Time) iter.Seq[EntityName] {
 		if s.index.terms.around(now).passed.IsZero() {
 			return
 		}
-		for name, e := range s.allCustomers {
+		for name, e := range s.dir.allCustomers {
 			if e.hasTerms && slices.ContainsFunc(e.terms.overrides, isEnded) && !yield(name) {
 				return
 			}

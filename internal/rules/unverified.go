@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -11,33 +12,23 @@ import (
 // stricter than the default tier in one rule and more generous in another. The request therefore has to pass both the limits
 // that it has without the entry and those that it has with it.
 
-// hasUnverifiedKey reports whether the request's key only stands for an unverified IP address.
-func hasUnverifiedKey(req *limit.Request) bool { return req.UnverifiedIP && isAnonymous(req) }
-
-// asVerified returns the request as it would be if its IP address were verified.
-func asVerified(req *limit.Request) limit.Request {
-	verified := *req
-	verified.UnverifiedIP = false
-	return verified
-}
-
 // choosesAddressEntry reports whether the client may have chosen its key to get the entry of an IP address or network.
-func (s *Set) choosesAddressEntry(req *limit.Request) bool {
-	if len(s.networks.lengths) == 0 {
+func (d *directory) choosesAddressEntry(req *limit.Request) bool {
+	if len(d.networks.lengths) == 0 {
 		return false
 	}
 	if req.Claimed && req.Secret {
-		_, isNetwork := s.networks.parse(req.Key)
+		_, isNetwork := d.networks.parse(req.Key)
 		return isNetwork
 	}
-	return hasUnverifiedKey(req)
+	return customer.HasUnverifiedKey(req)
 }
 
 // addUnverifiedEntry adds the limits that the entry of the request's unverified address gives it, if there is such an entry.
 // Its arguments are those of match.
 func (s *Set) addUnverifiedEntry(req *limit.Request, m *Matches, hashed, name []byte) error {
-	verified := asVerified(req)
-	if s.findClient(&verified, hashed, &m.hidden) == nil {
+	verified := customer.AsVerified(req)
+	if found, _ := s.dir.findClient(&verified, hashed, &m.names); found == nil {
 		return nil
 	}
 	if m.withEntry == nil {
@@ -71,7 +62,7 @@ func (m *Matches) addIfStricter(w Winner) {
 
 // explainUnverifiedEntry adds to x the rules that addUnverifiedEntry adds to a match.
 func (s *Set) explainUnverifiedEntry(req *limit.Request, x Explanation) (Explanation, error) {
-	verified := asVerified(req)
+	verified := customer.AsVerified(req)
 	withEntry, err := s.Explain(&verified)
 	if err != nil || withEntry.Client == "" {
 		return x, err

@@ -55,21 +55,21 @@ func TestAnUnverifiedAddressIsBannedButNotExempt(t *testing.T) {
 		"{route: /x}":              false,
 	} {
 		req := unverifiedVisitor()
-		if l := parse(t, file+"blocked: ["+entry+"]").Listing(&req, time.Time{}); l.Kind != BlockedEntity {
+		if l := parse(t, file+"blocked: ["+entry+"]").Lists().Listing(&req, time.Time{}); l.Kind != BlockedEntity {
 			t.Errorf("%s does not ban the request", entry)
 		}
 		s := parse(t, file+"exempt: ["+entry+"]")
-		if exempt := s.Listing(&req, time.Time{}).Kind == ExemptEntity; exempt == needsAddress {
+		if exempt := s.Lists().Listing(&req, time.Time{}).Kind == ExemptEntity; exempt == needsAddress {
 			t.Errorf("%s: exempt is %t", entry, exempt)
 		}
 		req.UnverifiedIP = false
-		if s.Listing(&req, time.Time{}).Kind != ExemptEntity {
+		if s.Lists().Listing(&req, time.Time{}).Kind != ExemptEntity {
 			t.Errorf("%s does not exempt a verified address", entry)
 		}
 	}
 	req := unverifiedVisitor()
 	req.Key = "monitor"
-	if parse(t, file+"exempt: [{client: monitor}]").Listing(&req, time.Time{}).Kind != ExemptEntity {
+	if parse(t, file+"exempt: [{client: monitor}]").Lists().Listing(&req, time.Time{}).Kind != ExemptEntity {
 		t.Error("an exempt key is not exempt at an unverified address")
 	}
 }

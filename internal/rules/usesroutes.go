@@ -11,7 +11,7 @@ import (
 // its costs or by: [route]. A path that is blocked or exempt for everyone counts too.
 func (s *Set) UsesHTTPRoutes() bool {
 	s.routesOnce.Do(func() {
-		s.usesRoutes = s.plans.useHTTPRoutes() || s.blocked.hasPaths() || s.exempt.hasPaths()
+		s.usesRoutes = s.plans.useHTTPRoutes() || slices.ContainsFunc(s.lists.Routes(), selectsPaths)
 	})
 	return s.usesRoutes
 }
@@ -23,10 +23,6 @@ func (t *planTable) useHTTPRoutes() bool {
 		}
 	}
 	return false
-}
-
-func (l *list) hasPaths() bool {
-	return slices.ContainsFunc(l.byRoute, func(e *listEntry) bool { return selectsPaths(e.Route) })
 }
 
 func (r *rule) usesHTTPRoute() bool {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/raises"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -62,7 +63,7 @@ func raiseOf(r *row) *status.RaiseTarget {
 	if r.inactive || r.isOnlyCounted() || r.isLabeled() || r.winner.Rule.Quiet || r.winner.Rule.Scope == limit.ScopeGlobal {
 		return nil
 	}
-	raise, ok := rules.RaiseOfCounter(r.winner.Counter)
+	raise, ok := raises.TargetOf(r.winner.Counter)
 	if !ok {
 		return nil
 	}

@@ -51,7 +51,7 @@ func TestWhatIsTypedReachesTheClientAndNotItsNeighbor(t *testing.T) {
 				t.Errorf("%q by %q: the reset of %v missed", c.counted, c.typed, found.Subject)
 			}
 
-			ban, err := w.set.PlaceListEntry(rules.EntityName{Kind: rules.BlockedEntity, Name: found.BanEntry}, []byte("{}"))
+			ban, err := w.set.Lists().Place(rules.EntityName{Kind: rules.BlockedEntity, Name: found.BanEntry}, []byte("{}"))
 			w.must(err)
 			name, body := ban.Entity(rules.BlockedEntity)
 			w.set, _ = w.set.WithLenient(map[rules.EntityName][]byte{name: body})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -19,13 +20,13 @@ func (v *View) addBans(found *status.Lookup, set *rules.Set, names []limit.Reque
 		if isNetwork && !req.Literal && !v.reader(set).IsOneClient(network) {
 			req.Client = network.String() // a key matches the bans of addresses only if it is a single address
 		}
-		for _, e := range set.BlocksOf(&req, v.cfg.Now()) {
+		for _, e := range set.Lists().BansOf(&req, v.cfg.Now()) {
 			entries = appendNew(entries, e)
 		}
 	}
 	for _, e := range entries {
 		bans := v.bansOf(set, &e)
-		byHand := slices.IndexFunc(bans, func(b rules.Ban) bool { return b.Source == rules.ManualBan })
+		byHand := slices.IndexFunc(bans, func(b lists.Ban) bool { return b.Source == lists.ManualBan })
 		found.Blocks = append(found.Blocks, status.Block{
 			IP: e.IP, Client: e.Client, Account: e.Account, Route: e.Route, Until: e.Until,
 			Entry: e.Name(), Reason: e.Reason, Source: string(bans[max(0, byHand)].Source), ETag: v.tagOf(set, e),
@@ -48,26 +49,26 @@ func (v *View) tagOf(set *rules.Set, e rules.ListEntry) string {
 	}
 	name, _ := e.Entity(rules.BlockedEntity)
 	_, etag, _ := v.cfg.ListEntry(name)
-	was, _ := set.ListEntry(name)
-	if is, _ := v.cfg.Rules().ListEntry(name); is != was {
+	was, _ := set.Lists().Entry(name)
+	if is, _ := v.cfg.Rules().Lists().Entry(name); is != was {
 		return staleTag
 	}
 	return etag
 }
 
 // bansOf returns at least one ban. If the sources of the entry are unknown, that ban has none.
-func (v *View) bansOf(set *rules.Set, e *rules.ListEntry) (bans []rules.Ban) {
-	name, err := set.FindListEntry(rules.EntityName{Kind: rules.BlockedEntity, Name: e.Name()})
+func (v *View) bansOf(set *rules.Set, e *rules.ListEntry) (bans []lists.Ban) {
+	name, err := set.Lists().Find(rules.EntityName{Kind: rules.BlockedEntity, Name: e.Name()})
 	if err == nil && v.cfg.Bans != nil {
 		bans = v.cfg.Bans(name)
 	}
 	if len(bans) == 0 {
-		return []rules.Ban{{Reason: e.Reason, Until: e.Until}}
+		return []lists.Ban{{Reason: e.Reason, Until: e.Until}}
 	}
 	return bans
 }
 
-func banReason(e *rules.ListEntry, ban *rules.Ban) status.Reason {
+func banReason(e *rules.ListEntry, ban *lists.Ban) status.Reason {
 	var parts []string
 	for _, part := range [][2]string{{"the address", e.IP}, {"the key", e.Client}, {"the account", e.Account}, {"the route", e.Route}} {
 		if part[1] != "" {
@@ -77,12 +78,12 @@ func banReason(e *rules.ListEntry, ban *rules.Ban) status.Reason {
 	banned := strings.Join(parts, " with ") + untilText(ban.Until)
 	text := "There is a ban on " + banned + "."
 	switch ban.Source {
-	case rules.ListBan:
+	case lists.ListBan:
 		text = fmt.Sprintf("The published list %q bans %s.", ban.Reason, banned)
-	case rules.RuleFileBan:
+	case lists.RuleFileBan:
 		text = "The rule file bans " + banned + "."
 	}
-	if ban.Reason != "" && ban.Source != rules.ListBan {
+	if ban.Reason != "" && ban.Source != lists.ListBan {
 		text += fmt.Sprintf(" The reason is %q.", ban.Reason)
 	}
 	return status.Reason{Kind: status.ReasonBan, Text: text, Until: ban.Until}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
@@ -19,8 +20,8 @@ func TestEachSourceOfABanIsAReason(t *testing.T) {
 	expect(t, "without sources", reasonTexts(&found), `There is a ban on the key "alice" until 2027-02-01T00:00:00Z. The reason is "spam".`)
 
 	w.changeView(func(cfg *usage.Config) {
-		cfg.Bans = func(rules.EntityName) []rules.Ban {
-			return []rules.Ban{{Source: rules.ListBan, Reason: "drop"}, {Source: rules.RuleFileBan}, {Source: rules.ManualBan, Reason: "fraud"}}
+		cfg.Bans = func(rules.EntityName) []lists.Ban {
+			return []lists.Ban{{Source: lists.ListBan, Reason: "drop"}, {Source: lists.RuleFileBan}, {Source: lists.ManualBan, Reason: "fraud"}}
 		}
 	})
 	found = w.find(key("alice"), limit.Request{})
@@ -28,7 +29,7 @@ func TestEachSourceOfABanIsAReason(t *testing.T) {
 		`The published list "drop" bans the key "alice".`,
 		`The rule file bans the key "alice".`,
 		`There is a ban on the key "alice". The reason is "fraud".`)
-	if len(found.Blocks) != 1 || found.Blocks[0].Source != string(rules.ManualBan) {
+	if len(found.Blocks) != 1 || found.Blocks[0].Source != string(lists.ManualBan) {
 		t.Errorf("the blocks are %+v", found.Blocks)
 	}
 }

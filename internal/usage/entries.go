@@ -8,6 +8,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
@@ -31,7 +32,7 @@ func (v *View) addBanEntry(found *status.Lookup, set *rules.Set) {
 
 func keyBan(found *status.Lookup, set *rules.Set) string {
 	name, _ := rules.ListEntry{Client: found.Subject.Name}.Entity(rules.BlockedEntity)
-	stored, _ := set.FindListEntry(name) // no block has the empty name of an invalid entry
+	stored, _ := set.Lists().Find(name) // no block has the empty name of an invalid entry
 	if slices.ContainsFunc(found.Blocks, func(b status.Block) bool { return b.Entry == stored.Name }) {
 		return stored.Name
 	}
@@ -89,7 +90,7 @@ func banWithin(network netip.Prefix, blocks []status.Block, reader clientname.Re
 	for _, b := range blocks {
 		banned, _ := clientname.Network(b.IP)
 		hasOnlyIP := b.Entry == rules.ListEntry{IP: b.IP}.Name()
-		if hasOnlyIP && b.Source != string(rules.ListBan) && reader.IsOneClient(banned) && network.Contains(banned.Addr()) {
+		if hasOnlyIP && b.Source != string(lists.ListBan) && reader.IsOneClient(banned) && network.Contains(banned.Addr()) {
 			return b.Entry
 		}
 	}

@@ -29,7 +29,8 @@ func (v *View) addDescriptorBans(found *status.Lookup, set *rules.Set, rows []ro
 	found.CanBan = ofClient.CanBan
 	found.BanEntry = ofClient.BanEntry
 	found.BanRefusal = ofClient.BanRefusal
-	isBanned := func(req limit.Request) bool { return set.Listing(&req, v.cfg.Now()).Kind == rules.BlockedEntity }
+	bans := set.Lists()
+	isBanned := func(req limit.Request) bool { return bans.Listing(&req, v.cfg.Now()).Kind == rules.BlockedEntity }
 	isAccountOpen := func(r row) bool { return !slices.ContainsFunc(accountsIn([]row{r}), isBanned) }
 	if isBanned(req) || !slices.ContainsFunc(rows, isAccountOpen) {
 		found.State = status.CustomerDenied

@@ -14,7 +14,7 @@ import (
 func (v *View) applyRaises(set *rules.Set, l *tierLimit, name string) {
 	own := ownValues(set, l)
 	for _, value := range own {
-		l.Rule = set.RaisedDescriptorRule(l.Rule, value)
+		l.Rule = set.Raises().OfDescriptor(l.Rule, value)
 	}
 	customer := name
 	if len(own) == 1 {

@@ -8,6 +8,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -115,9 +116,9 @@ func (m *rowMaker) counter(at *placement, r *row, now time.Time) status.Counter 
 	if at.ofStore && isAddress(at.Client) {
 		client = at.Client
 	}
-	listed := rules.Listing{}
+	listed := lists.Listing{}
 	if m.set.HasLists() && at.Tier != status.EnvoyTier {
-		listed = m.set.MatchLists(&req, now, &m.matches)
+		listed = m.set.Lists().Match(&req, now, m.matches.Buffers())
 	}
 	r.inactive = at.inactive || listed.Kind == rules.ExemptEntity
 	c := status.Counter{

@@ -9,6 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -41,7 +42,7 @@ func withBackstops(names []limit.Request) []limit.Request {
 type clientState struct {
 	req      limit.Request
 	plan     plan
-	listing  rules.Listing
+	listing  lists.Listing
 	exempt   bool // on all routes; there are no rows then
 	hasEntry bool // the hash of its key has an entry under clients
 	rows     []row
@@ -106,7 +107,7 @@ func (v *View) readClient(ctx context.Context, set *rules.Set, req limit.Request
 	if _, err := match(set, &req); err != nil {
 		return nil, err
 	}
-	state := &clientState{req: req, plan: planOf(set, &req), listing: set.Listing(&req, v.cfg.Now())}
+	state := &clientState{req: req, plan: planOf(set, &req), listing: set.Lists().Listing(&req, v.cfg.Now())}
 	state.hasEntry = req.Secret && set.EntryOf(req.Key).Name != req.Key
 	state.exempt = state.listing.Kind != rules.BlockedEntity && v.exemptOnAllRoutes(set, req)
 	if state.exempt {
@@ -201,5 +202,5 @@ func (v *View) matchWith(match func(*limit.Request, *rules.Matches) error, req *
 
 func (v *View) exemptOnAllRoutes(set *rules.Set, req limit.Request) bool {
 	req.Route = ""
-	return set.Listing(&req, v.cfg.Now()).Kind == rules.ExemptEntity
+	return set.Lists().Listing(&req, v.cfg.Now()).Kind == rules.ExemptEntity
 }

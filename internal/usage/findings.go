@@ -279,7 +279,7 @@ func codeLimits(set *rules.Set, counters []foundCounter) (limits []rules.Winner)
 		rule.Tier = limit.CallerTier
 		rule.Name = c.Name
 		rule.Shadow = c.Counter.IsDryRun()
-		rule = set.RaisedRule(c.Counter, rule)
+		rule = set.Raises().OfCounter(c.Counter, rule)
 		limits = append(limits, rules.Winner{Rule: withAlias(rule, &c.alias), Counter: c.Counter})
 	}
 	slices.SortStableFunc(limits, func(a, b rules.Winner) int { return cmp.Compare(a.Rule.Name, b.Rule.Name) })

@@ -72,7 +72,7 @@ func tierEvidence(counters []foundCounter) []foundCounter {
 func (c *foundCounter) fittingTiers(set *rules.Set, req limit.Request, match matchFunc) (fitting []string, isShared bool) {
 	var charging, applied []string
 	var first *algorithm.Rule
-	last := set.RaisedRule(c.Counter, c.last)
+	last := set.Raises().OfCounter(c.Counter, c.last)
 	for _, req.Tier = range allTiers(set) {
 		winners := c.winners(set, req, match)
 		i := slices.IndexFunc(winners, func(w rules.Winner) bool { return bytes.Equal(w.Counter, c.Counter) })

@@ -165,9 +165,9 @@ func expectExport(w *world, asked *status.Lookup) {
 		exported[row] = true
 		undecided[c.Rule] = undecided[c.Rule] || c.PlanUnknown
 		i := slices.IndexFunc(limits, func(l status.ClientLimit) bool { return describe(l) == row })
-		isRetired := c.State == status.LimitInactive || w.set.HasBlocks()
+		isRetired := c.State == status.LimitInactive || w.set.Lists().HasBans()
 		isGuess := c.PlanUnknown // only a lookup knows under which limit a request was denied
-		if i < 0 && !isRetired && !isGuess || i >= 0 && limits[i].State != c.State && !w.set.HasBlocks() {
+		if i < 0 && !isRetired && !isGuess || i >= 0 && limits[i].State != c.State && !w.set.Lists().HasBans() {
 			w.t.Fatalf("the export has %s (%s), but the lookups have %+v", row, c.State, limits)
 		}
 	}
@@ -243,7 +243,7 @@ func expectReset(w, twin *world, req limit.Request) {
 		}
 	}
 	req.Peek = true
-	if v := w.check(req); !v.Allowed && !w.set.HasBlocks() {
+	if v := w.check(req); !v.Allowed && !w.set.Lists().HasBans() {
 		w.t.Fatalf("after the reset, the verdict is %+v", v)
 	}
 }

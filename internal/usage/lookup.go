@@ -54,7 +54,7 @@ func (v *View) lookUp(ctx context.Context, set *rules.Set, req limit.Request, f 
 	if req.Secret && v.cfg.Namer != nil {
 		found.Hash = v.cfg.Namer.Name(&req)
 	}
-	if hidden := set.Hiding().Logged(req.Key); hidden != req.Key {
+	if hidden := set.Keys().Hiding.Logged(req.Key); hidden != req.Key {
 		found.HiddenName = hidden
 	}
 	v.addBans(&found, set, names)

@@ -31,7 +31,7 @@ func (v *View) reportOwnLimit(ctx context.Context, set *rules.Set, req limit.Req
 		return limit.Usage{}, front.NewProblem(http.StatusServiceUnavailable, "",
 			"the usage of the limit "+req.Limit.Name+" is unknown, because the owner of its counter did not answer; try again")
 	}
-	listing := set.Listing(&req, v.cfg.Now())
+	listing := set.Lists().Listing(&req, v.cfg.Now())
 	usage := limit.Usage{Exempt: listing.Kind == rules.ExemptEntity}
 	if listing.Kind == rules.BlockedEntity {
 		usage.Blocked = true

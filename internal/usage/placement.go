@@ -34,12 +34,12 @@ type placement struct {
 
 // hasSeveralNames reports whether a check may charge one limit under several names.
 func (p *placer) hasSeveralNames() bool {
-	return p.set.Names() == rules.BothNames || p.reader.HasFormerNames()
+	return p.set.Names() == rules.BothNames || p.set.Renames().Any()
 }
 
 // isFormerName reports whether any limit has left this name. Another tier may still have it as its only name.
 func (p *placer) isFormerName(counter []byte) bool {
-	for range p.reader.NewNames(counter) {
+	for range p.set.Renames().NewNames(counter) {
 		return true
 	}
 	return false
@@ -66,7 +66,7 @@ func (p *placer) place(c *rules.Counted, stored *algorithm.Rule) placement {
 		req.Tier = c.Rule.Tier
 	}
 	names, ok := p.namesOfLimit(req, c)
-	if req.Tier != "" && p.reader.HasFormerNames() && (len(names) > 1 || len(names) == 1 && p.isFormerName(c.Counter)) {
+	if req.Tier != "" && p.set.Renames().Any() && (len(names) > 1 || len(names) == 1 && p.isFormerName(c.Counter)) {
 		names, at.planUnknown = p.namesInLastTier(req, c, stored)
 	}
 	if len(names) == 0 {
@@ -158,7 +158,7 @@ func (p *placer) namesOutsidePlan(req limit.Request, c *rules.Counted) (names []
 		return names
 	}
 	// No request leads to the counter, for example because the account has another tier.
-	for renamed := range p.reader.NewNames(c.Counter) {
+	for renamed := range p.set.Renames().NewNames(c.Counter) {
 		if current, ok := p.reader.Read(renamed, c.Rule); ok && current.Tier == c.Tier {
 			names = append(names, current.Winner)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -106,7 +107,7 @@ clients: {alice: {tier: pro}}
 
 	w = newWorld(t, rules.BothNames, strings.Replace(file, "alice", fmt.Sprintf("%q", hash), 1))
 	both := w.set
-	w.set = both.HashingNames(rules.NewNamer(rules.HashedNames, hashKey))
+	w.set = both.HashingNames(customer.NewNamer(rules.HashedNames, hashKey))
 	w.check(limit.Request{Key: "alice", Secret: true})
 	w.check(limit.Request{Key: "alice", Secret: true, Tier: "gold"})
 	w.set = both

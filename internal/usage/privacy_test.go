@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/base/keyname"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage"
@@ -72,7 +73,7 @@ func TestAnAddressIsListedEvenIfKeysAreHidden(t *testing.T) {
 }
 
 func TestHowAResetNamesItsClientInTheLog(t *testing.T) {
-	namer := rules.NewNamer(rules.HashedNames, hashKey)
+	namer := customer.NewNamer(rules.HashedNames, hashKey)
 	hash := namer.Hash("alice")
 	for _, c := range []struct {
 		names      rules.Names

@@ -89,7 +89,7 @@ func (v *View) ResetWith(ctx context.Context, asked backend.ResetRequest) (limit
 // isBanned reports whether the list blocked denies the client under any of its names.
 func (v *View) isBanned(set *rules.Set, names []limit.Request) bool {
 	return slices.ContainsFunc(names, func(name limit.Request) bool {
-		return set.Listing(&name, v.cfg.Now()).Kind == rules.BlockedEntity
+		return set.Lists().Listing(&name, v.cfg.Now()).Kind == rules.BlockedEntity
 	})
 }
 

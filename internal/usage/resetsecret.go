@@ -16,7 +16,7 @@ var errPlainCounterUnanswered = front.NewProblem(http.StatusServiceUnavailable, 
 // The owner of a counter stores each reset under the counter's name, so resetting an unused counter would write an
 // API key to disk that the nodes otherwise know only by its hash.
 func (t resetTargets) withoutPlainKey(set *rules.Set, key string) resetTargets {
-	if set.Names() != rules.HashedNames || set.StoredKey(key) == key {
+	if set.Names() != rules.HashedNames || set.Keys().Stored(key) == key {
 		return t
 	}
 	isPlain := func(r row) bool { return r.winner.Counter.Values().Client == key }
@@ -25,7 +25,7 @@ func (t resetTargets) withoutPlainKey(set *rules.Set, key string) resetTargets {
 	}
 	// A client that is counted by its hash sends its key as a secret, so it has no usage under the key itself.
 	isCountedByHash := slices.ContainsFunc(t.active, func(r row) bool {
-		return r.winner.Counter.Values().Client == set.StoredKey(key) && !r.unanswered && r.isUsed()
+		return r.winner.Counter.Values().Client == set.Keys().Stored(key) && !r.unanswered && r.isUsed()
 	})
 	if !isCountedByHash && slices.ContainsFunc(t.active, func(r row) bool { return isPlain(r) && r.unanswered }) {
 		t.missed = cmp.Or(t.missed, error(errPlainCounterUnanswered))

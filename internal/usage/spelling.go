@@ -114,7 +114,7 @@ func (v *View) showHidden(found *status.Lookup, rows []row, f *findings) {
 // listedName returns the name of a stored counter as exports and quota events describe it. It returns false for a
 // counter whose usage another counter has too.
 func (v *View) listedName(name counter.Name, rule *algorithm.Rule) (counter.Name, bool) {
-	return name.Unmarked(), !v.isReplacedSpelling(name) && !v.cfg.Rules().IsOutdated(name)
+	return name.Unmarked(), !v.isReplacedSpelling(name) && !v.cfg.Rules().Renames().IsOutdated(name)
 }
 
 // isReplacedSpelling reports whether a converted cluster spells a stored name differently, whatever the rules are.

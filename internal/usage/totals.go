@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/renames"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -27,7 +28,7 @@ func (v *View) ListTotals(ctx context.Context, list Lister, filter status.Counte
 		return err
 	}
 	b := &billing{
-		export: x, customer: v.selectedCustomer(x.set, &filter), renames: x.set.Renames(),
+		export: x, customer: v.selectedCustomer(x.set, &filter), renames: x.set.Renames().History(),
 		held: map[uint64]*family{}, removed: map[uint64]status.Total{},
 	}
 	b.isRuleUnknown = needsEvidence(x.set, &filter)
@@ -55,7 +56,7 @@ type billing struct {
 	*export
 	customer *selectedCustomer // nil for everybody
 
-	renames *rules.Renames
+	renames *renames.History
 
 	isRuleUnknown bool // nothing has accounted for the filter's rule so far
 
@@ -123,13 +124,13 @@ func (b *billing) placeTotal(entry *owner.Entry, start, now time.Time) (best pla
 		return placementOfRemoved(&renamed), false
 	}
 	if len(later) > 0 { // several rules may share a later name
-		best.Name = cmp.Or(rules.RuleOfName(entry.Name), best.Name)
+		best.Name = cmp.Or(renames.RuleOfName(entry.Name), best.Name)
 	}
 	return best, true
 }
 
 // hold adds a total to its family. The filter's tier and rule must not apply yet, because they may select only a twin.
-func (b *billing) hold(at *placement, kin *rules.Kinship, total *status.Total) {
+func (b *billing) hold(at *placement, kin *renames.Kinship, total *status.Total) {
 	hash := b.hashOfFamily(kin, total)
 	f := b.held[hash]
 	if f == nil {
@@ -183,12 +184,12 @@ func (b *billing) hashOfTotal(t *status.Total) uint64 {
 }
 
 // hashOfFamily identifies a family of names, a customer and a period.
-func (b *billing) hashOfFamily(kin *rules.Kinship, t *status.Total) uint64 {
+func (b *billing) hashOfFamily(kin *renames.Kinship, t *status.Total) uint64 {
 	return maphash.Bytes(b.seed, fmt.Appendf(nil, "%q %q %q %q %d", kin.Family, t.Client, t.Account, t.By, t.End.Unix()))
 }
 
 // hashOfLimit is the same for the totals that one limit has under a key and under its hash.
-func (b *billing) hashOfLimit(at *placement, kin *rules.Kinship, t *status.Total) uint64 {
+func (b *billing) hashOfLimit(at *placement, kin *renames.Kinship, t *status.Total) uint64 {
 	name := at.Counter
 	if name.Key() != "" {
 		name = name.WithKey(t.Client)

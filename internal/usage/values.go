@@ -80,7 +80,7 @@ func (v *View) lookUpValue(ctx context.Context, set *rules.Set, subject status.S
 		return status.Lookup{}, err
 	}
 	found := status.Lookup{Time: reportedTime(v.cfg.Now()), Subject: subject, Key: subject.Name, State: status.CustomerAllowed}
-	if hidden := set.Hiding().Logged(subject.Name); hidden != subject.Name { // the history has a raise under this name
+	if hidden := set.Keys().Hiding.Logged(subject.Name); hidden != subject.Name { // the history has a raise under this name
 		found.HiddenName = hidden
 	}
 	for i := range rows {

@@ -23,6 +23,7 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -64,7 +65,7 @@ type Config struct {
 	// Cluster is nil if one table has all counters.
 	Cluster *Cluster
 	// Bans returns the bans behind an entry of the list blocked. It may be nil.
-	Bans func(rules.EntityName) []rules.Ban
+	Bans func(rules.EntityName) []lists.Ban
 	// ListEntry returns the body and the entity tag of an entry of the list blocked. It may be nil.
 	ListEntry func(rules.EntityName) (body []byte, etag string, ok bool)
 	// Raise returns the raise with a name, unless it has ended. It may be nil.

@@ -9,9 +9,11 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/renames"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
@@ -39,7 +41,7 @@ type world struct {
 	now     time.Time
 	file    string
 	set     *rules.Set
-	former  map[rules.EntityName][]rules.FormerCounter
+	former  map[rules.EntityName][]renames.Former
 	listErr error // of listings and searches
 	denials search.Denials
 	aliases search.Aliases
@@ -51,12 +53,12 @@ type world struct {
 }
 
 func newWorld(t tester, names rules.Names, file string) *world {
-	w := &world{t: t, now: time.Date(2027, 1, 10, 7, 0, 0, 0, time.UTC), former: map[rules.EntityName][]rules.FormerCounter{}}
+	w := &world{t: t, now: time.Date(2027, 1, 10, 7, 0, 0, 0, time.UTC), former: map[rules.EntityName][]renames.Former{}}
 	privacy := usage.Privacy{Names: names}
 	var namerReady func() bool
 	if names != rules.PlainNames {
 		namerReady = func() bool { return true }
-		w.namer = rules.NewNamer(names, hashKey)
+		w.namer = customer.NewNamer(names, hashKey)
 		privacy.Hide = w.namer.Hash
 	}
 	clock := func() int64 { return w.now.UnixNano() }

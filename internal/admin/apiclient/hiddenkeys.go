@@ -30,7 +30,7 @@ func withKeysOf(file, set *rules.Set) *rules.Set {
 
 // saysSecret reports whether a client or a list entry has secret: true.
 func saysSecret(file *rules.Set, name rules.EntityName) bool {
-	entry, _ := file.ListEntry(name)
+	entry, _ := file.Lists().Entry(name)
 	client, _ := rules.CustomerOf(file, name)
 	return entry.Secret || client.Secret
 }

@@ -150,7 +150,7 @@ func (c *Client) UnhashLists(ctx context.Context, set, file *rules.Set) (*rules.
 		if !hasHashedKeys(set, kind) {
 			continue
 		}
-		for e := range rules.ListEntries(file, kind) {
+		for e := range file.Lists().All(kind) {
 			name, _ := e.Entity(kind)
 			if _, exists := set.Entity(name); e.Client == "" || exists && !e.Secret {
 				continue

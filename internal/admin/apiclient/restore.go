@@ -93,8 +93,8 @@ func planRestore(active, file *rules.Set, now time.Time) (names []rules.EntityNa
 
 // isOutdated reports whether the file's list entry has expired, or would shorten an active block.
 func isOutdated(name rules.EntityName, active, file *rules.Set, now time.Time) bool {
-	entry, _ := file.ListEntry(name)
-	current, exists := active.ListEntry(name)
+	entry, _ := file.Lists().Entry(name)
+	current, exists := active.Lists().Entry(name)
 	return entry.Expired(now) || exists && name.Kind == rules.BlockedEntity && current.Outlasts(entry)
 }
 
@@ -130,7 +130,7 @@ func (c *Client) putAll(ctx context.Context, file *rules.Set, names []rules.Enti
 func (c *Client) putEntity(ctx context.Context, file *rules.Set, name rules.EntityName) error {
 	put := Request{Method: http.MethodPut, Path: EntityPath(name), Body: RequestBody(file, name)}
 	if name.Kind == rules.BlockedEntity {
-		entry, _ := file.ListEntry(name)
+		entry, _ := file.Lists().Entry(name)
 		if err := c.protectLongerBlock(ctx, &put, entry); err != nil {
 			return err
 		}

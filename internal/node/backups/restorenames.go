@@ -58,7 +58,7 @@ func (b *Backups) checkHashedEntries(saved map[rules.EntityName][]byte) error {
 				"delete the entries that were added with secret: true, and add them again after the restore", name)
 		}
 	}
-	for name, raise := range b.Book.Rules().Raises() {
+	for name, raise := range b.Book.Rules().Raises().All() {
 		if merging.HasHash([]byte(raise.Client)) && saved[name] == nil && !raise.Expired(time.Now()) {
 			return conflict("%s would stop applying, because the backup hashes keys differently; "+
 				"end that raise, and make it again after the restore", name)

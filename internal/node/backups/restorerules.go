@@ -75,8 +75,8 @@ func newBans(restored []rules.EntityName, before, after *rules.Set) []rules.Enti
 		if name.Kind != rules.BlockedEntity {
 			return true
 		}
-		was, existed := before.ListEntry(name)
-		is, _ := after.ListEntry(name)
+		was, existed := before.Lists().Entry(name)
+		is, _ := after.Lists().Entry(name)
 		return existed && !is.Outlasts(was)
 	})
 	slices.SortFunc(banned, func(a, b rules.EntityName) int { return strings.Compare(a.Name, b.Name) })

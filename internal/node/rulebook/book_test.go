@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
@@ -104,7 +105,7 @@ func withBook(t *testing.T, file string, options Options, test func(*testing.T, 
 }
 
 func hashing() Options {
-	return Options{Namer: rules.NewNamer(rules.HashedNames, [16]byte{1})}
+	return Options{Namer: customer.NewNamer(rules.HashedNames, [16]byte{1})}
 }
 
 // entity has the three methods of a Book for one kind of entity, and a valid body.

@@ -61,7 +61,7 @@ func (b *Book) DeleteClient(id string, p live.Precondition) (Written, error) {
 func (b *Book) writeClient(key string, name rules.EntityName, p live.Precondition, change func(rules.EntityName, live.Precondition) (Written, error)) (Written, error) {
 	written, err := change(name, p)
 	p.IfMatch, p.IfNoneMatch = "", "" // the caller's condition is about the first entry
-	for _, spelling := range append(b.Rules().Aliases(key), key) {
+	for _, spelling := range append(b.Rules().Keys().Aliases(key), key) {
 		other := rules.EntityName{Kind: rules.ClientEntity, Name: spelling}
 		if _, _, exists := b.rules.Entity(other); exists && other != name && err == nil {
 			_, err = change(other, p)

@@ -4,13 +4,14 @@ import (
 	"encoding/json"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
 // ListEntry returns an entry of blocked or exempt, and its entity tag. It returns false if there is no such
 // entry. The name's Kind is [rules.BlockedEntity] or [rules.ExemptEntity]; [rules.ListEntry] describes its Name.
 func (b *Book) ListEntry(name rules.EntityName) (body []byte, etag string, ok bool) {
-	stored, err := b.Rules().FindListEntry(name)
+	stored, err := b.Rules().Lists().Find(name)
 	if err != nil {
 		return nil, "", false
 	}
@@ -19,8 +20,8 @@ func (b *Book) ListEntry(name rules.EntityName) (body []byte, etag string, ok bo
 
 // Bans returns the active bans of an entry of blocked: the one that was made by hand, one for each published list that
 // has the entry, and that of the configured rules. See [Book.ListEntry] for the name.
-func (b *Book) Bans(name rules.EntityName) []rules.Ban {
-	stored, err := b.Rules().FindListEntry(name)
+func (b *Book) Bans(name rules.EntityName) []lists.Ban {
+	stored, err := b.Rules().Lists().Find(name)
 	if err != nil {
 		return nil
 	}
@@ -33,7 +34,7 @@ func (b *Book) BlockedFor(reason string) []json.RawMessage { return b.rules.Stor
 // PutListEntry adds or replaces an entry of blocked or exempt. The body is {} or has the fields until, reason and
 // secret. See [Book.ListEntry] for the name, and [Book.PutLimits] for when the change takes effect.
 func (b *Book) PutListEntry(name rules.EntityName, body []byte, p live.Precondition) (Written, error) {
-	entry, err := b.Rules().PlaceListEntry(name, body)
+	entry, err := b.Rules().Lists().Place(name, body)
 	if err == nil && entry.Expired(b.now()) { // it would silently end an active entry
 		text := "is in the past; give a later time, or delete the entry"
 		err = &rules.Error{Problems: []rules.Problem{{File: string(name.Kind), Line: 1, Column: 1, Field: "until", Text: text}}}
@@ -45,7 +46,7 @@ func (b *Book) PutListEntry(name rules.EntityName, body []byte, p live.Precondit
 		return Written{}, err
 	}
 	return b.write(p, func() (Written, error) {
-		entry, err := b.Rules().PlaceListEntry(name, body) // again, because the cluster may have hidden its keys since
+		entry, err := b.Rules().Lists().Place(name, body) // again, because the cluster may have hidden its keys since
 		if err != nil {
 			return Written{}, err
 		}
@@ -61,7 +62,7 @@ func (b *Book) ignoringEnded(name rules.EntityName, p live.Precondition) live.Pr
 		return p
 	}
 	_, etag, _ := b.rules.Entity(name) // first, so that a later change fails the condition
-	if entry, exists := b.rules.Shared().ListEntry(name); exists && entry.Expired(b.now()) && etag != "" {
+	if entry, exists := b.rules.Shared().Lists().Entry(name); exists && entry.Expired(b.now()) && etag != "" {
 		p.IfMatch, p.IfNoneMatch = etag, ""
 	}
 	return p
@@ -72,11 +73,11 @@ func (b *Book) ignoringEnded(name rules.EntityName, p live.Precondition) live.Pr
 // call then returns [live.ErrNotFound], unless p.IfMatch has the entity tag of the configured entry. The bans of published
 // lists always remain; see [Book.ChangeBlocks].
 func (b *Book) DeleteListEntry(name rules.EntityName, p live.Precondition) (Written, error) {
-	if _, err := b.Rules().FindListEntry(name); err != nil {
+	if _, err := b.Rules().Lists().Find(name); err != nil {
 		return Written{}, err
 	}
 	return b.write(p, func() (Written, error) {
-		stored, _ := b.Rules().FindListEntry(name) // the name is valid
+		stored, _ := b.Rules().Lists().Find(name) // the name is valid
 		return b.deleteHere(entryToDelete(b.rules.Store(), name, stored, p), p)
 	})
 }
@@ -84,7 +85,7 @@ func (b *Book) DeleteListEntry(name rules.EntityName, p live.Precondition) (Writ
 // entryToDelete returns the stored name of a list entry, or its name in plain text.
 func entryToDelete(store *live.Store, name, stored rules.EntityName, p live.Precondition) rules.EntityName {
 	// A command may have listed a key in plain text, and the rule file its hash.
-	plain, _ := new(rules.Set).FindListEntry(name) // the name is valid
+	plain, _ := new(rules.Set).Lists().Find(name) // the name is valid
 	isRetry := !p.NamesVersion() && store.IsCommandDeleted(plain)
 	if (isRetry || store.HasCommand(plain)) && !store.HasCommand(stored) {
 		return plain
@@ -94,12 +95,12 @@ func entryToDelete(store *live.Store, name, stored rules.EntityName, p live.Prec
 
 // ChangedBlocks is the result of [Book.ChangeBlocks].
 type ChangedBlocks struct {
-	Counts rules.BlockCounts
+	Counts lists.BlockCounts
 	Reason string
 
 	DryRun   bool
-	Examples rules.BlockExamples
-	Lockouts []rules.Lockout
+	Examples lists.BlockExamples
+	Lockouts []lists.Lockout
 
 	live.Confirmation
 }
@@ -116,7 +117,7 @@ func (b *Book) ChangeBlocks(author string, body []byte, abandoned <-chan struct{
 	}
 	changed.Reason = change.Reason
 	changed.DryRun = change.DryRun
-	changed.Lockouts = rules.Lockouts(change.Add, rules.ListEntries(b.Rules(), rules.ExemptEntity), now)
+	changed.Lockouts = lists.Lockouts(change.Add, b.Rules().Lists().All(rules.ExemptEntity), now)
 	if change.DryRun {
 		changed.Counts, changed.Examples, err = b.rules.PreviewBlocks(change, now)
 		return changed, err

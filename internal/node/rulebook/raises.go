@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
+	"github.com/ringlimit/ringlimit/internal/rules/raises"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -13,7 +14,7 @@ import (
 // Raise returns the raise with a name such as "client=alice&rule=monthly". It returns false if there is none, or if
 // it has ended.
 func (b *Book) Raise(name string) (status.Raise, bool) {
-	named, err := b.Rules().FindRaise(name)
+	named, err := b.Rules().Raises().Find(name)
 	if err != nil {
 		return status.Raise{}, false
 	}
@@ -24,7 +25,7 @@ func (b *Book) Raise(name string) (status.Raise, bool) {
 // Raises returns the raises that have not ended, sorted by name; see [rules.Raise].
 func (b *Book) Raises() []status.Raise {
 	all := []status.Raise{}
-	for name := range b.Rules().Raises() {
+	for name := range b.Rules().Raises().All() {
 		if raise, isActive := b.storedRaise(name); isActive {
 			all = append(all, raise)
 		}
@@ -50,11 +51,11 @@ func (b *Book) storedRaise(name rules.EntityName) (status.Raise, bool) {
 // may have burst and reason. See [Book.Raise] for the name, and [Book.PutLimits] for when the change takes effect.
 func (b *Book) PutRaise(name string, body []byte, p live.Precondition) (Written, error) {
 	return b.write(p, func() (Written, error) {
-		raise, err := b.Rules().PlaceRaise(name, body)
+		raise, err := b.Rules().Raises().Place(name, body)
 		if err != nil {
 			return Written{}, err
 		}
-		if err := b.checkRaise(b.Rules().WithTypedKey(raise, name)); err != nil {
+		if err := b.checkRaise(b.Rules().Raises().WithTypedKey(raise, name)); err != nil {
 			return Written{}, err
 		}
 		raise.Author = p.Author
@@ -71,8 +72,8 @@ func (b *Book) checkRaise(raise rules.Raise) error {
 	if raise.Expired(b.now()) { // it would silently end an active raise
 		return raiseError("until", "is in the past; give a later time, or delete the raise")
 	}
-	limits, _ := b.Rules().LimitsRaisedBy(raise)
-	isRegional := func(l rules.RaisedLimit) bool { return l.Base.Scope != limit.ScopeGlobal }
+	limits, _ := b.Rules().Raises().LimitsRaisedBy(raise)
+	isRegional := func(l raises.Limit) bool { return l.Base.Scope != limit.ScopeGlobal }
 	if len(limits) > 0 && !slices.ContainsFunc(limits, isRegional) {
 		return raiseError("rule", "has scope: global, so one region cannot raise it; set the same temporary override in every region")
 	}
@@ -86,7 +87,7 @@ func raiseError(field, text string) error {
 // DeleteRaise ends a raise; see [Book.PutRaise]. The customer's usage stays.
 func (b *Book) DeleteRaise(name string, p live.Precondition) (Written, error) {
 	return b.write(p, func() (Written, error) {
-		named, err := b.Rules().FindRaise(name)
+		named, err := b.Rules().Raises().Find(name)
 		if err != nil {
 			return Written{}, err
 		}

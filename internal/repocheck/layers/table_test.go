@@ -52,7 +52,7 @@ var dependencies = map[string]dependency{
 		"a node needs its API only; the server sets up the export"},
 	"github.com/coreos/go-systemd/v22": {[]string{"cmd/ringlimit"},
 		"one process, one supervisor"},
-	"github.com/gaissmai/bart": {[]string{"internal/rules"},
+	"github.com/gaissmai/bart": {[]string{"internal/rules/lists"},
 		"finds the networks of blocked and exempt that contain an address"},
 	"github.com/zeebo/xxh3": {[]string{"internal/plan", "owner"},
 		"the 128-bit hash of counters"},

@@ -26,11 +26,11 @@ type reference struct {
 // checkListEntry looks for a misspelled account in a new entry of blocked or exempt, and for an account that is
 // given as a key.
 func (c *change) checkListEntry(name rules.EntityName) {
-	entry, exists := c.after.ListEntry(name)
+	entry, exists := c.after.Lists().Entry(name)
 	if !exists || entry.Account == "" && entry.Client == "" {
 		return
 	}
-	if _, existed := c.before.ListEntry(name); existed {
+	if _, existed := c.before.Lists().Entry(name); existed {
 		return
 	}
 	about := c.subjectOf(name, entry.Secret)

@@ -87,7 +87,7 @@ func (l limits) without(others limits) limits {
 }
 
 // sharesUsage reports whether a limit continues with the usage of another one. The counter's name usually tells. But a
-// cluster also keeps the usage when only a rule's `counter` changes; see rules.FormerCounter.
+// cluster also keeps the usage when only a rule's `counter` changes; see renames.Former.
 func sharesUsage(a, b rules.Winner) bool {
 	if bytes.Equal(a.Counter, b.Counter) {
 		return true

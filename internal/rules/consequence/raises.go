@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/rules/raises"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -23,7 +24,7 @@ func OfRaise(set *rules.Set, typed string, was, is *rules.Raise, now time.Time, 
 		return ofEndedRaise(set, typed, was)
 	}
 	var r Report
-	limits, isNamed := set.LimitsRaisedBy(set.WithTypedKey(*is, typed))
+	limits, isNamed := set.Raises().LimitsRaisedBy(set.Raises().WithTypedKey(*is, typed))
 	r.say("The limit %s will be at least %s until %s. Usage so far still counts.",
 		limitOf(is), numbersOf(is), is.Until.UTC().Format(time.RFC3339))
 	for _, l := range limits[:min(len(limits), maxLines)] {
@@ -59,7 +60,7 @@ func OfRaise(set *rules.Set, typed string, was, is *rules.Raise, now time.Time, 
 // hideKey replaces the key of a raise in the warnings, because those are logged.
 func (r *Report) hideKey(set *rules.Set, raise *rules.Raise) {
 	hidden := *raise
-	hidden.Client = set.Hiding().Logged(raise.Client)
+	hidden.Client = set.Keys().Hiding.Logged(raise.Client)
 	for i, warning := range r.Warnings {
 		r.Warnings[i] = strings.ReplaceAll(warning, customerOf(raise), customerOf(&hidden))
 	}
@@ -67,7 +68,7 @@ func (r *Report) hideKey(set *rules.Set, raise *rules.Raise) {
 
 func ofEndedRaise(set *rules.Set, typed string, was *rules.Raise) (r Report) {
 	r.say("This ends the raise of the limit %s to %s. Usage so far still counts.", limitOf(was), numbersOf(was))
-	limits, _ := set.LimitsRaisedBy(set.WithTypedKey(*was, typed))
+	limits, _ := set.Raises().LimitsRaisedBy(set.Raises().WithTypedKey(*was, typed))
 	for _, l := range limits[:min(len(limits), maxLines)] {
 		if l.Raised != l.Base {
 			r.say("%s, the limit returns from %s to %s.", placeOf(l.Base), describeNumbers(l.Raised), describeNumbers(l.Base))
@@ -76,13 +77,13 @@ func ofEndedRaise(set *rules.Set, typed string, was *rules.Raise) (r Report) {
 	return r
 }
 
-func isGlobal(l rules.RaisedLimit) bool { return l.Base.Scope == limit.ScopeGlobal }
+func isGlobal(l raises.Limit) bool { return l.Base.Scope == limit.ScopeGlobal }
 
-func (r *Report) checkRaisedLimits(limits []rules.RaisedLimit) {
-	if !slices.ContainsFunc(limits, func(l rules.RaisedLimit) bool { return l.Raised != l.Base }) {
+func (r *Report) checkRaisedLimits(limits []raises.Limit) {
+	if !slices.ContainsFunc(limits, func(l raises.Limit) bool { return l.Raised != l.Base }) {
 		r.warn("The raise has no effect now, because the limit is already at least as high.")
 	}
-	if slices.ContainsFunc(limits, func(l rules.RaisedLimit) bool { return l.Base.Block() != nil }) {
+	if slices.ContainsFunc(limits, func(l raises.Limit) bool { return l.Base.Block() != nil }) {
 		r.say("A block that the rule's block_for has started goes on. A reset ends it.")
 	}
 }

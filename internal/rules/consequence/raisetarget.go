@@ -165,7 +165,7 @@ func (r *Report) checkLists(set *rules.Set, is *rules.Raise, now time.Time) {
 	case is.IP != "":
 		req.IP, _ = address.Parse(is.IP)
 	}
-	switch set.Listing(&req, now).Kind {
+	switch set.Lists().Listing(&req, now).Kind {
 	case rules.BlockedEntity:
 		r.warn("The raise has no effect while %s is banned.", customerOf(is))
 	case rules.ExemptEntity:

@@ -28,7 +28,7 @@ type subject struct {
 
 // subjectOf returns the subject for an entity that may name a key.
 func (c *change) subjectOf(name rules.EntityName, secret bool) subject {
-	name, _ = hiding.Entity(name, nil, c.after.Hiding().Logged)
+	name, _ = hiding.Entity(name, nil, c.after.Keys().Hiding.Logged)
 	return subject{name, secret}
 }
 

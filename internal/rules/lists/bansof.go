@@ -1,4 +1,4 @@
-package rules
+package lists
 
 import (
 	"maps"
@@ -6,37 +6,38 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// BlocksOf returns all entries of blocked that match the request's client on any route, sorted by name. It does not
+// BansOf returns all entries of blocked that match the request's client on any route, sorted by name. It does not
 // visit the bans of other clients.
-func (s *Set) BlocksOf(req *limit.Request, now time.Time) (blocks []ListEntry) {
-	found := map[string]ListEntry{}
-	s.addBlocks(found, req, netip.Prefix{})
+func (s Lists) BansOf(req *limit.Request, now time.Time) (bans []schema.ListEntry) {
+	found := map[string]schema.ListEntry{}
+	s.addBans(found, req, netip.Prefix{})
 	if clientOf(req) != "" {
-		own, from := asClient(req, BlockedEntity)
-		s.addBlocks(found, &own, from)
+		own, from := asClient(req, schema.BlockedEntity)
+		s.addBans(found, &own, from)
 	}
 	for _, name := range slices.Sorted(maps.Keys(found)) {
 		if !found[name].Expired(now) {
-			blocks = append(blocks, found[name])
+			bans = append(bans, found[name])
 		}
 	}
-	return blocks
+	return bans
 }
 
-// addBlocks adds the entries that match a request by its Key, on any route. client is the network that a store has
+// addBans adds the entries that match a request by its Key, on any route. client is the network that a store has
 // named as the request's client, if any.
-func (s *Set) addBlocks(found map[string]ListEntry, req *limit.Request, client netip.Prefix) {
-	q := listSearch{search: search{req: req, m: new(Matches)}, set: s, blocked: true}
+func (s Lists) addBans(found map[string]schema.ListEntry, req *limit.Request, client netip.Prefix) {
+	q := search{Buffers: Buffers{Names: new(customer.KeyNames)}, lists: s, req: *req, blocked: true}
 	networks := s.networksOf(req, client)
 	overlaps := func(listed netip.Prefix) bool { return slices.ContainsFunc(networks, listed.Overlaps) }
-	keys := []string{req.Key, string(q.m.hidden.of(req.Key)), string(q.hashedKey())}
+	keys := []string{req.Key, string(q.Names.Hidden(req.Key)), string(q.hashedKey())}
 	for _, candidate := range s.blocked.candidates(networks, keys, q.findAccount()) {
-		e, exists := s.ListEntry(schema.ListEntryName(BlockedEntity, candidate))
-		inNetwork := e.IP == "" || slices.ContainsFunc(s.networks.listedNetworks(BlockedEntity, e.IP), overlaps)
+		e, exists := s.Entry(schema.ListEntryName(schema.BlockedEntity, candidate))
+		inNetwork := e.IP == "" || slices.ContainsFunc(listedNetworks(s.Prefix, schema.BlockedEntity, e.IP), overlaps)
 		if exists && inNetwork && q.matchesClient(e.Client) && q.matchesAccount(e.Account) {
 			found[e.Name()] = e
 		}
@@ -44,12 +45,12 @@ func (s *Set) addBlocks(found map[string]ListEntry, req *limit.Request, client n
 }
 
 // networksOf returns the addresses, and the visitor's network, by which a request can be banned.
-func (s *Set) networksOf(req *limit.Request, client netip.Prefix) (networks []netip.Prefix) {
-	from := s.networks.sourceAddress(req)
+func (s Lists) networksOf(req *limit.Request, client netip.Prefix) (networks []netip.Prefix) {
+	from := s.Prefix.SourceAddress(req)
 	if from.IsValid() {
 		networks = append(networks, netip.PrefixFrom(from, from.BitLen()))
 	}
-	inKey, hasAddress := s.networks.otherKeyAddress(req)
+	inKey, hasAddress := s.Prefix.OtherKeyAddress(req)
 	if hasAddress {
 		networks = append(networks, netip.PrefixFrom(inKey, inKey.BitLen()))
 	}
@@ -60,14 +61,14 @@ func (s *Set) networksOf(req *limit.Request, client netip.Prefix) (networks []ne
 }
 
 // candidates returns every entry that may match a client, and perhaps some that do not exist.
-func (l *list) candidates(networks []netip.Prefix, keys []string, account string) (all []ListEntry) {
+func (l *list) candidates(networks []netip.Prefix, keys []string, account string) (all []schema.ListEntry) {
 	separate := slices.Concat(l.byRoute, l.byAccount.Get(account))
 	for _, key := range keys {
 		separate = append(separate, l.byClient.Get(key)...)
-		all = append(all, ListEntry{Client: key}) // as a row
+		all = append(all, schema.ListEntry{Client: key}) // as a row
 	}
 	for _, network := range networks {
-		all = append(all, ListEntry{IP: network.Addr().String()}) // an IPv4 address is found by its name
+		all = append(all, schema.ListEntry{IP: network.Addr().String()}) // an IPv4 address is found by its name
 		for _, listed := range overlapping(l.byNetwork.table, network) {
 			separate = append(separate, listed.entries...)
 		}
@@ -80,7 +81,7 @@ func (l *list) candidates(networks []netip.Prefix, keys []string, account string
 }
 
 // rowsNear returns the rows whose networks may overlap a network, except single IPv4 addresses.
-func (t *listTable) rowsNear(network netip.Prefix) (rows []ListEntry) {
+func (t *listTable) rowsNear(network netip.Prefix) (rows []schema.ListEntry) {
 	if t.rows == nil {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package rules
+package lists
 
 import (
 	"net/netip"
@@ -8,14 +8,12 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/keytext"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // The list exempt does not apply to Envoy's calls. Envoy may take any value from a header, even remote_address, and a
 // call does not say whether it has. A visitor who forges a value to match a ban only denies its own request.
-
-// HasBans reports whether blocked has any entry.
-func (s *Set) HasBans() bool { return s.hasLists && s.blocked.len() > 0 }
 
 // A DescriptorBan is an entry of blocked that denies a call of Envoy.
 type DescriptorBan struct {
@@ -23,10 +21,10 @@ type DescriptorBan struct {
 	Client limit.Request // describes the client that the entry matches
 }
 
-// DescriptorBan returns a ban of one of the clients in a call's descriptors, whether or not they match a limit. It uses
-// m as [Set.MatchLists] does.
-func (s *Set) DescriptorBan(call *descriptor.Request, now time.Time, m *Matches) (ban DescriptorBan, banned bool) {
-	q := descriptorSearch{set: s, domain: s.Domain(call.Domain), now: now, m: m, from: sourceOfCall(call)}
+// DescriptorBan returns a ban of one of the clients in a call's descriptors, whether or not they match a limit. The
+// call's domain may be nil.
+func (s Lists) DescriptorBan(domain *descriptor.Domain, call *descriptor.Request, now time.Time, b Buffers) (ban DescriptorBan, banned bool) {
+	q := descriptorSearch{lists: s, domain: domain, now: now, buffers: b, from: sourceOfCall(call)}
 	if !q.bansCall(call) {
 		return DescriptorBan{}, false
 	}
@@ -51,12 +49,12 @@ func sourceOfCall(call *descriptor.Request) netip.Addr {
 
 // descriptorSearch is the state of one search for a call's ban. Its methods set ban when they report true.
 type descriptorSearch struct {
-	set    *Set
-	domain *descriptor.Domain
-	now    time.Time
-	m      *Matches
-	from   netip.Addr
-	ban    DescriptorBan
+	lists   Lists
+	domain  *descriptor.Domain
+	now     time.Time
+	buffers Buffers
+	from    netip.Addr
+	ban     DescriptorBan
 }
 
 func (q *descriptorSearch) bansCall(call *descriptor.Request) bool {
@@ -115,8 +113,8 @@ func (q *descriptorSearch) bansNetwork(value string) bool {
 	if q.domain.IsOneVisitor(value, network) {
 		return q.bans(req)
 	}
-	l := q.set.list(BlockedEntity)
-	around := listSearch{search: search{req: &req, m: q.m}, set: q.set, blocked: true, now: q.now}
+	l := q.lists.list(schema.BlockedEntity)
+	around := search{Buffers: q.buffers, lists: q.lists, req: req, blocked: true, now: q.now}
 	if l.byNetwork.table != nil {
 		for _, listed := range l.byNetwork.table.Supernets(network) {
 			around.try(l, listed.entries)
@@ -131,16 +129,16 @@ func (q *descriptorSearch) bansNetwork(value string) bool {
 }
 
 func (q *descriptorSearch) requestFrom(addr netip.Addr) limit.Request {
-	return limit.Request{IP: q.set.networks.keyPart(addr), FullIP: addr}
+	return limit.Request{IP: q.lists.Prefix.KeyPart(addr), FullIP: addr}
 }
 
 func (q *descriptorSearch) bans(req limit.Request) bool {
-	return q.accept(q.set.searchList(BlockedEntity, &req, q.now, q.m), req)
+	return q.accept(q.lists.searchList(schema.BlockedEntity, &req, q.now, q.buffers), req)
 }
 
-func (q *descriptorSearch) accept(found listMatch, client limit.Request) bool {
+func (q *descriptorSearch) accept(found match, client limit.Request) bool {
 	if found.exists() {
-		q.ban = DescriptorBan{Listing{BlockedEntity, q.set.blocked.entryOf(found)}, client}
+		q.ban = DescriptorBan{Listing{schema.BlockedEntity, q.lists.blocked.entryOf(found)}, client}
 	}
 	return found.exists()
 }

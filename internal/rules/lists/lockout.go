@@ -1,4 +1,4 @@
-package rules
+package lists
 
 import (
 	"fmt"
@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/lockout"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // A Lockout is a network that a published list should not block.
@@ -22,7 +24,7 @@ func (l Lockout) String() string { return l.Network + " " + l.Why }
 
 // Lockouts returns those of the networks that include loopback, private, reserved or exempt addresses, or that are
 // huge. Lists that are made for firewalls have such networks, and blocking them would deny the operator's own traffic.
-func Lockouts(networks []string, exempt iter.Seq[ListEntry], now time.Time) (found []Lockout) {
+func Lockouts(networks []string, exempt iter.Seq[schema.ListEntry], now time.Time) (found []Lockout) {
 	var protected []netip.Prefix
 	for e := range exempt {
 		network, ok := matchedNetwork(e.IP)
@@ -45,7 +47,7 @@ func Lockouts(networks []string, exempt iter.Seq[ListEntry], now time.Time) (fou
 func matchedNetwork(ip string) (netip.Prefix, bool) {
 	network, ok := address.ParsePrefix(ip)
 	if network.Addr().Is6() && !strings.Contains(ip, "/") {
-		network = new(networks).widen(network)
+		network = customer.IPv6Prefix(0).Widen(network)
 	}
 	return network, ok
 }
@@ -54,17 +56,17 @@ func matchedNetwork(ip string) (netip.Prefix, bool) {
 const publishedListSize = 100
 
 // lockoutWarnings warns if a long list blocked has networks that a published list should not block.
-func (s *Set) lockoutWarnings() []string {
+func (e *Entries) lockoutWarnings() []string {
 	var blocked []string
-	for e := range s.blocked.all {
-		if e.IP != "" && e.Client == "" && e.Account == "" && e.Route == "" {
-			blocked = append(blocked, e.IP)
+	for ban := range e.blocked.all {
+		if ban.IP != "" && ban.Client == "" && ban.Account == "" && ban.Route == "" {
+			blocked = append(blocked, ban.IP)
 		}
 	}
 	if len(blocked) < publishedListSize {
 		return nil
 	}
-	found := Lockouts(blocked, s.exempt.all, time.Time{})
+	found := Lockouts(blocked, e.exempt.all, time.Time{})
 	if len(found) == 0 {
 		return nil
 	}

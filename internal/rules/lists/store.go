@@ -1,4 +1,4 @@
-package rules
+package lists
 
 import (
 	"net/netip"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -21,11 +22,11 @@ func clientOf(req *limit.Request) string {
 // asClient returns the request as it would be with its Client as the key. For a ban, a Client that is an address or a
 // network also tells where the request comes from, and is returned as from. A network must contain the request's IP, if
 // there is one. Neither holds for an exemption, because visitors may choose their keys.
-func asClient(req *limit.Request, kind EntityKind) (own limit.Request, from netip.Prefix) {
+func asClient(req *limit.Request, kind schema.EntityKind) (own limit.Request, from netip.Prefix) {
 	own = *req
 	own.Key = clientOf(req)
 	text, _, _ := strings.Cut(own.Key, "/")
-	if kind != BlockedEntity || !address.IsPossible(text) {
+	if kind != schema.BlockedEntity || !address.IsPossible(text) {
 		return own, from
 	}
 	named, _ := address.ParsePrefix(own.Key)
@@ -50,8 +51,8 @@ func isVisitorsNetwork(client netip.Prefix) bool { return client.Addr().Is6() &&
 
 // within returns the entries whose networks lie within the given network. A wide network may contain very many, so
 // the result ends with the first active entry that has only a network.
-func (l *list) within(network netip.Prefix, now time.Time) []listMatch {
-	var found []listMatch
+func (l *list) within(network netip.Prefix, now time.Time) []match {
+	var found []match
 	if t := l.byNetwork.table; t != nil && t.OverlapsPrefix(network) {
 		found = entriesWithin(t, network, now)
 	}
@@ -61,11 +62,11 @@ func (l *list) within(network netip.Prefix, now time.Time) []listMatch {
 	return found
 }
 
-func entriesWithin(t prefixLookup, network netip.Prefix, now time.Time) (found []listMatch) {
-	matchesAll := func(e *listEntry) bool { return e.Client == "" && e.Account == "" && e.Route == "" && !e.Expired(now) }
+func entriesWithin(t prefixLookup, network netip.Prefix, now time.Time) (found []match) {
+	matchesAll := func(e *Entry) bool { return e.Client == "" && e.Account == "" && e.Route == "" && !e.Expired(now) }
 	for _, listed := range t.Subnets(network) {
 		for _, e := range listed.entries {
-			found = append(found, listMatch{entry: e})
+			found = append(found, match{entry: e})
 		}
 		if slices.ContainsFunc(listed.entries, matchesAll) {
 			break
@@ -74,23 +75,23 @@ func entriesWithin(t prefixLookup, network netip.Prefix, now time.Time) (found [
 	return found
 }
 
-func (l *list) firstRowWithin(network netip.Prefix, now time.Time) []listMatch {
+func (l *list) firstRowWithin(network netip.Prefix, now time.Time) []match {
 	for _, listed := range l.table.index().byNetwork.Subnets(network) {
-		match := listMatch{row: listed.row, inTable: true}
-		if !l.entryOf(match).Expired(now) {
-			return []listMatch{match}
+		m := match{row: listed.row, inTable: true}
+		if !l.entryOf(m).Expired(now) {
+			return []match{m}
 		}
 	}
 	return nil
 }
 
 // tryAll tries entries and rows whose networks match the request.
-func (q *listSearch) tryAll(l *list, matches []listMatch) {
-	for _, match := range matches {
-		if match.inTable {
-			q.tryRow(l, match.row)
+func (q *search) tryAll(l *list, matches []match) {
+	for _, m := range matches {
+		if m.inTable {
+			q.tryRow(l, m.row)
 		} else {
-			q.try(l, []*listEntry{match.entry})
+			q.try(l, []*Entry{m.entry})
 		}
 	}
 }

@@ -1,13 +1,12 @@
-package rules
+package lists
 
 import (
 	"net/netip"
-	"slices"
 	"strings"
-	"sync"
 
 	"github.com/gaissmai/bart"
 
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/listtable"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
@@ -30,34 +29,28 @@ type tableIndex struct {
 	hidden    int // how many clients are hidden names
 }
 
-func rowOf(e ListEntry) listtable.Row {
+func rowOf(e schema.ListEntry) listtable.Row {
 	return listtable.Row{Name: schema.ListEntryName("", e).Name, Until: e.Until, Secret: e.Secret}
 }
 
-func entryOfRow(row listtable.Row) ListEntry {
+func entryOfRow(row listtable.Row) schema.ListEntry {
 	if ip, ok := strings.CutPrefix(row.Name, "ip="); ok {
-		return ListEntry{IP: ip, Until: row.Until}
+		return schema.ListEntry{IP: ip, Until: row.Until}
 	}
-	return ListEntry{Client: strings.TrimPrefix(row.Name, "client="), Until: row.Until, Secret: row.Secret}
+	return schema.ListEntry{Client: strings.TrimPrefix(row.Name, "client="), Until: row.Until, Secret: row.Secret}
 }
 
-func (s *Set) setTable(kind EntityKind, rows *listtable.Table) {
-	n := &networks{ipv6Bits: s.networks.ipv6Bits} // the index must not keep the Set alive
-	index := sync.OnceValue(func() *tableIndex { return newTableIndex(kind, rows, n) })
-	s.list(kind).table = listTable{rows, index}
-}
-
-func newTableIndex(kind EntityKind, rows *listtable.Table, n *networks) *tableIndex {
+func newTableIndex(kind schema.EntityKind, rows *listtable.Table, prefix customer.IPv6Prefix) *tableIndex {
 	byNetwork := new(bart.Table[networkValue])
 	index := &tableIndex{byNetwork: byNetwork, outlasted: map[netip.Prefix][]int{}, byIPv4: map[[4]byte]int32{}, byClient: map[string]int{}}
 	for i := range rows.Len() {
 		e := entryOfRow(rows.Row(i))
 		if e.Client != "" {
 			index.byClient[e.Client] = i
-			index.hidden += countHidden(e.Client)
+			index.hidden += customer.CountHidden(e.Client)
 			continue
 		}
-		for _, network := range n.listedNetworks(kind, e.IP) {
+		for _, network := range listedNetworks(prefix, kind, e.IP) {
 			if network.IsSingleIP() && network.Addr().Is4() {
 				index.byIPv4[network.Addr().As4()] = int32(i)
 				continue
@@ -75,81 +68,4 @@ func newTableIndex(kind EntityKind, rows *listtable.Table, n *networks) *tableIn
 		}
 	}
 	return index
-}
-
-// addRows adds the addresses and keys of a rule file to a list.
-func (s *Set) addRows(kind EntityKind, rows []listtable.Row) {
-	table := listtable.New(s.mergeRowsWithReasons(kind, rows))
-	if table.Len() > maxShortList {
-		s.setTable(kind, table)
-		return
-	}
-	for row := range table.All() {
-		s.putListed(EntityName{Kind: kind, Name: row.Name}, &listEntry{ListEntry: entryOfRow(row)})
-	}
-}
-
-// removeRows removes the changed entries from the tables. This copies a table, so it is done once for all changes.
-func (s *Set) removeRows(changes map[EntityName][]byte) {
-	for name := range changes {
-		if !name.Kind.IsList() {
-			continue
-		}
-		table := s.ListTable(name.Kind)
-		if _, found := table.Find(name.Name); !found {
-			continue
-		}
-		kept := slices.DeleteFunc(slices.Collect(table.All()), func(row listtable.Row) bool {
-			_, changed := changes[EntityName{Kind: name.Kind, Name: row.Name}]
-			return changed
-		})
-		s.setTable(name.Kind, listtable.New(kept))
-	}
-}
-
-// rewriteTable is rewriteLists for the table of one list.
-func (s *Set) rewriteTable(kind EntityKind, rewrite func(ListEntry) ListEntry) (changed bool) {
-	table := s.ListTable(kind)
-	var rows []listtable.Row
-	for i := range table.Len() {
-		old := entryOfRow(table.Row(i))
-		e := rewrite(old)
-		if e == old {
-			continue
-		}
-		if rows == nil {
-			rows = slices.AppendSeq(make([]listtable.Row, 0, table.Len()), table.All())
-		}
-		rows[i] = rowOf(e)
-	}
-	if rows != nil {
-		s.setTable(kind, listtable.New(rows))
-	}
-	return rows != nil
-}
-
-// ListTable returns the compact part of a long list, or nil. Nodes replicate it as a whole. Programs do not need
-// it, because all other methods include its entries.
-func (s *Set) ListTable(kind EntityKind) *listtable.Table { return s.list(kind).table.rows }
-
-// WithListTable returns a copy of the Set with another [Set.ListTable]. If the Set also has a separate entry with
-// the name of a row, the one that ends later applies.
-func (s *Set) WithListTable(kind EntityKind, rows *listtable.Table) *Set {
-	next := s.clone()
-	next.setTable(kind, rows)
-	next.list(kind).table.index() // so that no check has to wait for it
-	next.link()
-	return next
-}
-
-// WithListTablesOf returns the Set with the tables of other, which must have the same IPv6 prefix or no tables.
-func (s *Set) WithListTablesOf(other *Set) *Set {
-	if s.blocked.table.rows == other.blocked.table.rows && s.exempt.table.rows == other.exempt.table.rows {
-		return s
-	}
-	next := s.clone()
-	next.blocked.table = other.blocked.table
-	next.exempt.table = other.exempt.table
-	next.link()
-	return next
 }

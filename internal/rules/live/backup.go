@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/hiding"
+	"github.com/ringlimit/ringlimit/internal/rules/renames"
 )
 
 // Backup calls visit with everything that another cluster needs in order to apply the same limits: all entities, and
@@ -175,19 +176,19 @@ func (s *Store) restoredCounterRecords(saved map[rules.EntityName][]byte, now ti
 			continue
 		}
 		own := unexpired(s.entries.Get(name).Body, now)
-		missing := slices.DeleteFunc(unexpired(body, now), func(f rules.FormerCounter) bool { return covers(own, f) })
+		missing := slices.DeleteFunc(unexpired(body, now), func(f renames.Former) bool { return covers(own, f) })
 		if len(missing) == 0 {
 			continue
 		}
-		own = slices.DeleteFunc(own, func(f rules.FormerCounter) bool { return covers(missing, f) })
+		own = slices.DeleteFunc(own, func(f renames.Former) bool { return covers(missing, f) })
 		changes[name] = asJSON(append(own, missing...))
 	}
 	return changes
 }
 
 // covers reports whether the list has the same former counter as f, for at least as long.
-func covers(list []rules.FormerCounter, f rules.FormerCounter) bool {
-	return slices.ContainsFunc(list, func(has rules.FormerCounter) bool {
+func covers(list []renames.Former, f renames.Former) bool {
+	return slices.ContainsFunc(list, func(has renames.Former) bool {
 		return bytes.Equal(has.From, f.From) && bytes.Equal(has.To, f.To) && !has.Until.Before(f.Until) && !has.Since.After(f.Since)
 	})
 }

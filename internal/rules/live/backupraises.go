@@ -11,7 +11,7 @@ import (
 // RaisesForBackup returns the raises that have not ended, sorted by name. To restore them, pass their entities to
 // [Rules.Restore].
 func (r *Rules) RaisesForBackup(now time.Time) (active []rules.Raise) {
-	for _, raise := range r.store.Rules().Raises() {
+	for _, raise := range r.store.Rules().Raises().All() {
 		if !raise.Expired(now) {
 			active = append(active, raise)
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 )
 
 // Commands can ban one address several times: by hand, and through each published list that has it. The command
@@ -140,19 +141,19 @@ func (s *Store) fileEntry(name rules.EntityName, src listSources) (rules.ListEnt
 }
 
 // Bans returns the bans that keep an entry in its list at the given time.
-func (r *Rules) Bans(name rules.EntityName, now time.Time) []rules.Ban {
+func (r *Rules) Bans(name rules.EntityName, now time.Time) []lists.Ban {
 	provisional := r.provisional.Load()
 	if provisional == nil {
 		return r.store.bans(name, now)
 	}
-	e, exists := provisional.ListEntry(name)
+	e, exists := provisional.Lists().Entry(name)
 	if !exists || e.Expired(now) {
 		return nil
 	}
-	return []rules.Ban{{Source: rules.RuleFileBan, Reason: e.Reason, Until: e.Until}}
+	return []lists.Ban{{Source: lists.RuleFileBan, Reason: e.Reason, Until: e.Until}}
 }
 
-func (s *Store) bans(name rules.EntityName, now time.Time) (bans []rules.Ban) {
+func (s *Store) bans(name rules.EntityName, now time.Time) (bans []lists.Ban) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !name.Kind.IsList() {
@@ -161,13 +162,13 @@ func (s *Store) bans(name rules.EntityName, now time.Time) (bans []rules.Ban) {
 	src := s.sourcesOf(name)
 	fromLists, byHand := s.splitBans(name.Kind, src, now)
 	for _, b := range byHand {
-		bans = append(bans, rules.Ban{Source: rules.ManualBan, Reason: b.Reason, Until: b.Until})
+		bans = append(bans, lists.Ban{Source: lists.ManualBan, Reason: b.Reason, Until: b.Until})
 	}
 	for _, b := range fromLists {
-		bans = append(bans, rules.Ban{Source: rules.ListBan, Reason: b.Reason, Until: b.Until})
+		bans = append(bans, lists.Ban{Source: lists.ListBan, Reason: b.Reason, Until: b.Until})
 	}
 	if e, inFile := s.fileEntry(name, src); inFile && !e.Expired(now) {
-		bans = append(bans, rules.Ban{Source: rules.RuleFileBan, Reason: e.Reason, Until: e.Until})
+		bans = append(bans, lists.Ban{Source: lists.RuleFileBan, Reason: e.Reason, Until: e.Until})
 	}
 	return bans
 }

@@ -11,12 +11,13 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 )
 
 const bannedIP = "192.0.2.1"
 
-func changeBlocks(t *testing.T, s *Store, c rules.BlockChange) rules.BlockCounts {
+func changeBlocks(t *testing.T, s *Store, c rules.BlockChange) lists.BlockCounts {
 	t.Helper()
 	counts, err := s.ChangeBlocks(c, time.Now())
 	if err != nil {
@@ -36,7 +37,7 @@ func TestLawEachBanBelongsToItsSource(t *testing.T) {
 		anyEnd := func(rt *rapid.T) time.Time {
 			return rapid.SampledFrom([]time.Time{{}, endingIn("", 1).Until, endingIn("", 2).Until}).Draw(rt, "until")
 		}
-		lists := rapid.SampledFrom([]string{"drop", "feed"})
+		listNames := rapid.SampledFrom([]string{"drop", "feed"})
 		change := func(rt *rapid.T, c rules.BlockChange) {
 			batch, err := b.newBlockBatch(c, time.Now())
 			if err != nil {
@@ -71,12 +72,12 @@ func TestLawEachBanBelongsToItsSource(t *testing.T) {
 				delete(want, "manual")
 			},
 			"a list has it": func(rt *rapid.T) {
-				c := rules.BlockChange{Add: []string{bannedIP}, Reason: lists.Draw(rt, "list"), Until: anyEnd(rt), Replace: true}
+				c := rules.BlockChange{Add: []string{bannedIP}, Reason: listNames.Draw(rt, "list"), Until: anyEnd(rt), Replace: true}
 				change(rt, c)
 				want[c.Reason] = c.Until
 			},
 			"a list drops it": func(rt *rapid.T) {
-				c := rules.BlockChange{Add: []string{"192.0.2.2"}, Reason: lists.Draw(rt, "list"), Replace: true}
+				c := rules.BlockChange{Add: []string{"192.0.2.2"}, Reason: listNames.Draw(rt, "list"), Replace: true}
 				change(rt, c)
 				delete(want, c.Reason)
 			},
@@ -94,12 +95,12 @@ func TestLawEachBanBelongsToItsSource(t *testing.T) {
 				got := map[string]time.Time{}
 				for _, ban := range a.bans(name, time.Now()) {
 					source := string(ban.Source)
-					if ban.Source == rules.ListBan {
+					if ban.Source == lists.ListBan {
 						source = ban.Reason
 					}
 					got[source] = ban.Until
 				}
-				active, isBlocked := b.Rules().ListEntry(name)
+				active, isBlocked := b.Rules().Lists().Entry(name)
 				endsLater := func(end time.Time) bool { return rules.ListEntry{Until: end}.Outlasts(active) }
 				ends := slices.Collect(maps.Values(want))
 				isLongest := slices.ContainsFunc(ends, active.Until.Equal) && !slices.ContainsFunc(ends, endsLater)
@@ -118,7 +119,7 @@ func TestAListAdoptsTheBansWithItsName(t *testing.T) {
 	mergeAll(t, s, []Entry{{Name: name, Version: Version{Count: 1, Node: "old"}, Body: body}})
 	changeBlocks(t, s, rules.BlockChange{Add: []string{bannedIP}, Reason: "feed"})
 	counts := changeBlocks(t, s, rules.BlockChange{Add: []string{"192.0.2.2"}, Reason: "drop", Replace: true})
-	if counts != (rules.BlockCounts{Added: 1, StillBlocked: 1}) {
+	if counts != (lists.BlockCounts{Added: 1, StillBlocked: 1}) {
 		t.Errorf("the counts are %+v", counts)
 	}
 	changeBlocks(t, s, rules.BlockChange{Reason: "feed", Replace: true})

@@ -7,23 +7,24 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 )
 
 // maxExamples is how many addresses a preview names for each of its counts.
 const maxExamples = 10
 
 // ChangeBlocks is the store's, or ErrNoRules.
-func (r *Rules) ChangeBlocks(c rules.BlockChange, now time.Time) (rules.BlockCounts, error) {
+func (r *Rules) ChangeBlocks(c rules.BlockChange, now time.Time) (lists.BlockCounts, error) {
 	if r.provisional.Load() != nil {
-		return rules.BlockCounts{}, ErrNoRules
+		return lists.BlockCounts{}, ErrNoRules
 	}
 	return r.store.ChangeBlocks(c, now)
 }
 
 // PreviewBlocks makes all the checks of [Rules.ChangeBlocks] and says what it would do, but changes nothing.
-func (r *Rules) PreviewBlocks(c rules.BlockChange, now time.Time) (rules.BlockCounts, rules.BlockExamples, error) {
+func (r *Rules) PreviewBlocks(c rules.BlockChange, now time.Time) (lists.BlockCounts, lists.BlockExamples, error) {
 	if r.provisional.Load() != nil {
-		return rules.BlockCounts{}, rules.BlockExamples{}, ErrNoRules
+		return lists.BlockCounts{}, lists.BlockExamples{}, ErrNoRules
 	}
 	s := r.store
 	s.mu.Lock()
@@ -33,14 +34,14 @@ func (r *Rules) PreviewBlocks(c rules.BlockChange, now time.Time) (rules.BlockCo
 		_, _, err = s.prepareWrite(b.changes)
 	}
 	if err != nil {
-		return rules.BlockCounts{}, rules.BlockExamples{}, err
+		return lists.BlockCounts{}, lists.BlockExamples{}, err
 	}
 	return b.counts, b.examples, nil
 }
 
 // ChangeBlocks makes a change from [rules.ParseBlockChange] as one write. It changes only what commands have
 // written, and never lifts an entry of the rule file. After an error, nothing has changed.
-func (s *Store) ChangeBlocks(c rules.BlockChange, now time.Time) (rules.BlockCounts, error) {
+func (s *Store) ChangeBlocks(c rules.BlockChange, now time.Time) (lists.BlockCounts, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	b, err := s.newBlockBatch(c, now)
@@ -48,7 +49,7 @@ func (s *Store) ChangeBlocks(c rules.BlockChange, now time.Time) (rules.BlockCou
 		err = s.write(b.changes)
 	}
 	if err != nil {
-		return rules.BlockCounts{}, err
+		return lists.BlockCounts{}, err
 	}
 	return b.counts, nil
 }
@@ -60,8 +61,8 @@ type blockBatch struct {
 	now      time.Time
 	isLarge  bool // the store will be too large for a record of each command; see maxRecordedEntries
 	changes  map[rules.EntityName][]byte
-	counts   rules.BlockCounts
-	examples rules.BlockExamples
+	counts   lists.BlockCounts
+	examples lists.BlockExamples
 }
 
 // newBlockBatch returns the writes of a change. s.mu is held.

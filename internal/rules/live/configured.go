@@ -24,7 +24,7 @@ type configured struct {
 func newConfigured(set *rules.Set) *configured {
 	set = withStorableTables(set)
 	c := &configured{set: set, file: membership.NoRuleFile, rest: withoutTables(set), tables: tableTexts(set)}
-	c.records = len(c.tables) + c.rest.ListLen(rules.BlockedEntity) + c.rest.ListLen(rules.ExemptEntity)
+	c.records = len(c.tables) + c.rest.Lists().Len(rules.BlockedEntity) + c.rest.Lists().Len(rules.ExemptEntity)
 	all := sha256.New()
 	var text []byte
 	for name, body := range set.WithWideHosts().Entities() { // so that all versions get the same sum

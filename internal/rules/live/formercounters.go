@@ -7,9 +7,10 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/renames"
 )
 
-// A counter record has the name of a tier or client, and lists its [rules.FormerCounter]s. Its kind
+// A counter record has the name of a tier or client, and lists its [renames.Former]s. Its kind
 // is the entity's kind with this prefix. It is written together with the change that renames the
 // counters, so every node has it, including one that restarts or joins weeks later.
 const counterPrefix = "counter"
@@ -50,7 +51,7 @@ func hasCounters(kind rules.EntityKind) bool {
 
 // withCounterRecords returns set with the counter records among the entries. s.mu is held.
 func (s *Store) withCounterRecords(set *rules.Set, entries []Entry, now time.Time) *rules.Set {
-	changes := map[rules.EntityName][]rules.FormerCounter{}
+	changes := map[rules.EntityName][]renames.Former{}
 	for _, e := range entries {
 		kind, isRecord := strings.CutPrefix(string(e.Name.Kind), counterPrefix)
 		if !isRecord || !hasCounters(rules.EntityKind(kind)) {
@@ -71,7 +72,7 @@ func (s *Store) withCounterRecords(set *rules.Set, entries []Entry, now time.Tim
 }
 
 // nextExpiry returns when the first of the former counters ends or can be forgotten. The list is not empty.
-func nextExpiry(list []rules.FormerCounter, now time.Time) time.Time {
+func nextExpiry(list []renames.Former, now time.Time) time.Time {
 	var times []time.Time
 	for _, f := range list {
 		times = append(times, f.KeptUntil())
@@ -84,12 +85,12 @@ func nextExpiry(list []rules.FormerCounter, now time.Time) time.Time {
 
 // unexpired reads the body of a counter record, including the former counters that only billing still needs. A deleted
 // or unreadable record lists nothing.
-func unexpired(body []byte, now time.Time) []rules.FormerCounter {
-	var list []rules.FormerCounter
+func unexpired(body []byte, now time.Time) []renames.Former {
+	var list []renames.Former
 	if json.Unmarshal(body, &list) != nil {
 		return nil
 	}
-	return slices.DeleteFunc(list, func(f rules.FormerCounter) bool {
+	return slices.DeleteFunc(list, func(f renames.Former) bool {
 		return !now.Before(f.KeptUntil()) || len(f.From) == 0 || len(f.To) == 0
 	})
 }

@@ -43,7 +43,7 @@ func TestFormerCountersReachOtherNodesSurviveRestartsAndExpire(t *testing.T) {
 		_ = s.Rules().Match(&limit.Request{Key: "alice", Tier: "free"}, &m)
 		for years, want := range []bool{true, true, true, false} {
 			s.expireFormerCounters(time.Now().AddDate(years, 0, 1))
-			kin := s.Rules().Renames().Kinship(m.Winners[0].Counter, time.Time{}, time.Now())
+			kin := s.Rules().Renames().History().Kinship(m.Winners[0].Counter, time.Time{}, time.Now())
 			_, saved := s.withActiveCounterRecords()
 			if kin.IsRenamed != want || (len(saved) > 0) != want {
 				t.Errorf("%s, after %d years: billing knows %+v, and a backup has %q", when, years, kin, saved)

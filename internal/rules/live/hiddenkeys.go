@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/hiding"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 )
 
 // A store that has the conversion record keeps keys under their hidden names. When it gets the record, it renames its
@@ -320,5 +321,5 @@ func (r *renaming) knownBodies(name rules.EntityName) (known [][]byte) {
 		known = append(known, inFile)
 	}
 	known = slices.DeleteFunc(known, func(body []byte) bool { return len(body) == 0 })
-	return append(known, rules.EndlessBody(name))
+	return append(known, lists.EndlessBody(name))
 }

@@ -89,7 +89,7 @@ func withRaisesShown(s *Store, spell hiding.Func) string {
 		bodies[name] = body
 	}
 	raises := map[string]bool{}
-	for _, raise := range s.Rules().Raises() {
+	for _, raise := range s.Rules().Raises().All() {
 		raises[spell(raise.Client)] = true
 	}
 	set, _ := new(rules.Set).WithLenient(bodies)

@@ -92,7 +92,7 @@ func firstChanges(names []rules.EntityName, from, to *rules.Set) (changes []rule
 // raiseChanges is like [rules.DiffOf], for a raise.
 func raiseChanges(name rules.EntityName, from, to *rules.Set) []rules.Change {
 	bodyIn := func(set *rules.Set) string {
-		raise, exists := set.Raise(name.Name)
+		raise, exists := set.Raises().Get(name.Name)
 		if !exists {
 			return ""
 		}
@@ -148,12 +148,12 @@ func subjectOf(name rules.EntityName, from, to *rules.Set) status.Subject {
 	case name.Kind == rules.AccountEntity:
 		about.Account = name.Name
 	case isRaise(name):
-		added, _ := to.Raise(name.Name)
-		removed, _ := from.Raise(name.Name)
+		added, _ := to.Raises().Get(name.Name)
+		removed, _ := from.Raises().Get(name.Name)
 		about = customerOf(cmp.Or(added, removed))
 	case name.Kind.IsList():
-		added, _ := to.ListEntry(name)
-		removed, _ := from.ListEntry(name)
+		added, _ := to.Lists().Entry(name)
+		removed, _ := from.Lists().Entry(name)
 		about = cmp.Or(added, removed)
 	}
 	return subjectOfEntry(about)

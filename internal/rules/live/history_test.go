@@ -64,7 +64,7 @@ func TestSentencesOfTheHistory(t *testing.T) {
 		case step.body == "":
 			remove(t, s, name)
 		case step.kind.IsList():
-			entry, err := s.Rules().PlaceListEntry(name, []byte(step.body))
+			entry, err := s.Rules().Lists().Place(name, []byte(step.body))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -38,7 +38,7 @@ func (s *Store) convertedLists(c, was *configured) map[rules.EntityKind]bool {
 	converted := map[rules.EntityKind]bool{}
 	for _, kind := range listKinds {
 		changesForm := (s.tables[kind] == nil) != (c.said(tableOf(kind)) == nil)
-		converted[kind] = changesForm && was != nil && was.set.ListTable(kind).Text() != c.set.ListTable(kind).Text()
+		converted[kind] = changesForm && was != nil && was.set.Lists().Table(kind).Text() != c.set.Lists().Table(kind).Text()
 	}
 	return converted
 }
@@ -48,10 +48,10 @@ func (s *Store) convertedLists(c, was *configured) map[rules.EntityKind]bool {
 func (s *Store) keepOtherRows(changes map[rules.EntityName][]byte, from, to *rules.Set) {
 	for kind, stored := range s.tables {
 		record := fileRecord(tableOf(kind))
-		if stored == nil || changes[record] == nil || stored.Text() == from.ListTable(kind).Text() {
+		if stored == nil || changes[record] == nil || stored.Text() == from.Lists().Table(kind).Text() {
 			continue
 		}
-		patched := stored.Patch(from.ListTable(kind), to.ListTable(kind))
+		patched := stored.Patch(from.Lists().Table(kind), to.Lists().Table(kind))
 		if patched.Len() > 0 && patched.Len() <= rules.MaxListEntries && len(patched.Text()) <= MaxBody {
 			changes[record] = []byte(patched.Text())
 		}
@@ -62,7 +62,7 @@ func (s *Store) keepOtherRows(changes map[rules.EntityName][]byte, from, to *rul
 func (s *Store) isActive(c *configured, name rules.EntityName) bool {
 	switch {
 	case isTable(name):
-		for row := range listtable.Changed(s.tables[name.Kind], c.set.ListTable(name.Kind)) {
+		for row := range listtable.Changed(s.tables[name.Kind], c.set.Lists().Table(name.Kind)) {
 			if !s.isActive(c, rules.EntityName{Kind: name.Kind, Name: row}) {
 				return false
 			}

@@ -57,7 +57,7 @@ func (r *Rules) mergeOwn(entries []Entry) {
 func (s *Store) expired(now time.Time) (writes []Entry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for name := range withoutTables(s.Rules()).Expired(now) {
+	for name := range withoutTables(s.Rules()).Lists().Expired(now) {
 		writes = append(writes, s.repairOf(name, now)...)
 	}
 	return slices.Concat(writes, s.endedRaises(now), s.fingerprints.expired(now), s.customerFingerprints.expired(now))

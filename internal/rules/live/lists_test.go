@@ -50,7 +50,7 @@ func exchangeAll(t *testing.T, a, b *Store) {
 
 func wantBlocks(t *testing.T, s *Store, want string) {
 	t.Helper()
-	if got := string(s.Rules().ListJSON(rules.BlockedEntity)); got != `{"blocked":[`+want+`]}` {
+	if got := string(s.Rules().Lists().JSON(rules.BlockedEntity)); got != `{"blocked":[`+want+`]}` {
 		t.Errorf("node %s has %s, want %s", s.node, got, want)
 	}
 }

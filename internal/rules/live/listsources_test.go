@@ -110,7 +110,7 @@ func TestLawListSourcesAreIndependent(t *testing.T) {
 				settle(t, a, b)
 				want := max(command, activeInFile)
 				for _, s := range []*Store{a, b} {
-					if got, ok := s.Rules().ListEntry(name); ok != (want > 0) || ok && got != endingIn("c", want) {
+					if got, ok := s.Rules().Lists().Entry(name); ok != (want > 0) || ok && got != endingIn("c", want) {
 						entries, _ := s.Newer(nil)
 						rt.Fatalf("node %s has %+v, want %d hours\n%s", s.node, got, want, encode(entries))
 					}

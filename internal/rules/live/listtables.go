@@ -27,11 +27,11 @@ func withoutTables(set *rules.Set) *rules.Set { return set.WithListTablesOf(new(
 
 // withSeparateRows returns set with a separate entry for each row of a list's table.
 func withSeparateRows(set *rules.Set, kind rules.EntityKind) *rules.Set {
-	if set.ListTable(kind) == nil {
+	if set.Lists().Table(kind) == nil {
 		return set
 	}
 	bodies := map[rules.EntityName][]byte{}
-	for row := range set.ListTable(kind).All() {
+	for row := range set.Lists().Table(kind).All() {
 		name := rules.EntityName{Kind: kind, Name: row.Name}
 		bodies[name], _ = set.Entity(name)
 	}
@@ -42,7 +42,7 @@ func withSeparateRows(set *rules.Set, kind rules.EntityKind) *rules.Set {
 // withStorableTables returns set with separate entries in place of a table that is too large for one record.
 func withStorableTables(set *rules.Set) *rules.Set {
 	for _, kind := range listKinds {
-		if len(set.ListTable(kind).Text()) > MaxBody {
+		if len(set.Lists().Table(kind).Text()) > MaxBody {
 			set = withSeparateRows(set, kind)
 		}
 	}
@@ -53,7 +53,7 @@ func withStorableTables(set *rules.Set) *rules.Set {
 func tableTexts(set *rules.Set) map[rules.EntityName][]byte {
 	texts := map[rules.EntityName][]byte{}
 	for _, kind := range listKinds {
-		if table := set.ListTable(kind); table != nil {
+		if table := set.Lists().Table(kind); table != nil {
 			texts[tableOf(kind)] = []byte(table.Text())
 		}
 	}
@@ -112,11 +112,11 @@ func tableWarnings(entries []Entry) (warnings []string) {
 // too many together. s.mu is held.
 func (s *Store) checkListSizes(next *rules.Set, changes map[rules.EntityName][]byte) error {
 	for _, kind := range listKinds {
-		rows := s.Rules().ListTable(kind).Len()
+		rows := s.Rules().Lists().Table(kind).Len()
 		if text, changed := changes[fileRecord(tableOf(kind))]; changed {
 			rows = bytes.Count(text, []byte("\n")) + min(len(text), 1)
 		}
-		if n := rows + next.ListLen(kind); n > max(rules.MaxListEntries, s.Rules().ListLen(kind)) {
+		if n := rows + next.Lists().Len(kind); n > max(rules.MaxListEntries, s.Rules().Lists().Len(kind)) {
 			text := fmt.Sprintf("would have %d entries; at most %d are allowed", n, rules.MaxListEntries)
 			return &rules.Error{Problems: []rules.Problem{{File: string(kind), Line: 1, Column: 1, Field: string(kind), Text: text}}}
 		}
@@ -129,7 +129,7 @@ func (s *Store) rowBody(name rules.EntityName) []byte {
 	if !name.Kind.IsList() {
 		return nil
 	}
-	if _, isRow := s.Rules().ListTable(name.Kind).Find(name.Name); !isRow {
+	if _, isRow := s.Rules().Lists().Table(name.Kind).Find(name.Name); !isRow {
 		return nil
 	}
 	body, _ := s.Rules().Entity(name)
@@ -141,11 +141,11 @@ func (s *Store) visibleRow(name rules.EntityName) (body []byte, ok bool) {
 	if !name.Kind.IsList() {
 		return nil, false
 	}
-	row, ok := s.Rules().ListTable(name.Kind).Find(name.Name)
+	row, ok := s.Rules().Lists().Table(name.Kind).Find(name.Name)
 	if !ok {
 		return nil, false
 	}
-	entry, _ := s.Rules().ListEntry(name)
+	entry, _ := s.Rules().Lists().Entry(name)
 	entry.Until = row.Until
 	entry.Reason = ""
 	_, body = entry.Entity(name.Kind)
@@ -170,7 +170,9 @@ const maxReportedRows = 1_000
 
 // changesBetween is like [rules.Diff], but sums up many changes of a long list in one.
 func changesBetween(from, to *rules.Set) []rules.Change {
-	isLong := func(kind rules.EntityKind) bool { return kind.IsList() && from.ListTable(kind) != to.ListTable(kind) }
+	isLong := func(kind rules.EntityKind) bool {
+		return kind.IsList() && from.Lists().Table(kind) != to.Lists().Table(kind)
+	}
 	changes := rules.Diff(withoutTables(from), withoutTables(to))
 	changes = slices.DeleteFunc(changes, func(c rules.Change) bool { return isLong(c.Entity.Kind) })
 	for _, kind := range listKinds {
@@ -197,13 +199,13 @@ func longListChanges(kind rules.EntityKind, from, to *rules.Set) (changes []rule
 	}
 	return []rules.Change{{
 		Entity: rules.EntityName{Kind: kind, Name: "*"},
-		From:   fmt.Sprintf(`{"entries":%d}`, from.ListLen(kind)),
-		To:     fmt.Sprintf(`{"entries":%d,"changes":%d}`, to.ListLen(kind), count),
+		From:   fmt.Sprintf(`{"entries":%d}`, from.Lists().Len(kind)),
+		To:     fmt.Sprintf(`{"entries":%d,"changes":%d}`, to.Lists().Len(kind), count),
 	}}
 }
 
 func sameListEntry(name rules.EntityName, a, b *rules.Set) bool {
-	ofA, inA := a.ListEntry(name)
-	ofB, inB := b.ListEntry(name)
+	ofA, inA := a.Lists().Entry(name)
+	ofB, inB := b.Lists().Entry(name)
 	return inA == inB && ofA.Until.Equal(ofB.Until) && ofA.Reason == ofB.Reason
 }

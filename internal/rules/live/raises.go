@@ -55,13 +55,13 @@ func (r *Rules) Raise(name rules.EntityName, now time.Time) (raise rules.Raise, 
 	if e.Body == nil {
 		return rules.Raise{}, "", false
 	}
-	raise, _ = s.Rules().Raise(name.Name)
+	raise, _ = s.Rules().Raises().Get(name.Name)
 	return raise, e.ETag(), true
 }
 
 // activeRaise returns the entry of a raise that has not ended, or else the zero Entry. s.mu is held.
 func (s *Store) activeRaise(name rules.EntityName, now time.Time) Entry {
-	if raise, exists := s.Rules().Raise(name.Name); !exists || raise.Expired(now) {
+	if raise, exists := s.Rules().Raises().Get(name.Name); !exists || raise.Expired(now) {
 		return Entry{}
 	}
 	return s.entries.Get(name).Entry
@@ -93,7 +93,7 @@ func (s *Store) checkRaises(changes map[rules.EntityName][]byte, now time.Time) 
 	if added == 0 {
 		return nil
 	}
-	if total := s.Rules().ActiveRaises(now) + added; total > rules.MaxRaises {
+	if total := s.Rules().Raises().Ends().Remaining(now).Count + added; total > rules.MaxRaises {
 		text := fmt.Sprintf("there would be %d raises; at most %d are allowed, so end some, or move those customers to a tier", total, rules.MaxRaises)
 		return &rules.Error{Problems: []rules.Problem{{File: string(rules.RaiseEntity), Line: 1, Column: 1, Text: text}}}
 	}
@@ -102,7 +102,7 @@ func (s *Store) checkRaises(changes map[rules.EntityName][]byte, now time.Time) 
 
 // endedRaises returns the writes that delete the raises that have ended. s.mu is held.
 func (s *Store) endedRaises(now time.Time) (writes []Entry) {
-	for name, raise := range s.Rules().Raises() {
+	for name, raise := range s.Rules().Raises().All() {
 		if raise.Expired(now) {
 			writes = append(writes, successor(s.entries.Get(name).Entry, nil, now))
 		}

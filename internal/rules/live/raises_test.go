@@ -27,7 +27,7 @@ func TestAnEndedRaiseIsDeletedAndDoesNotComeBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	copyAll(t, away, a)
-	if writes := a.expired(end.Add(-1)); len(writes) > 0 || !away.Rules().HasRaises() {
+	if writes := a.expired(end.Add(-1)); len(writes) > 0 || !away.Rules().Raises().Any() {
 		t.Fatalf("before its end, the raise has not spread or is deleted by %v", writes)
 	}
 	if _, _, err := a.Merge(a.expired(end)); err != nil {
@@ -36,12 +36,12 @@ func TestAnEndedRaiseIsDeletedAndDoesNotComeBack(t *testing.T) {
 	if err := a.forgetTombstones(end.Add(2 * keepTombstonesFor)); err != nil {
 		t.Fatal(err)
 	}
-	if _, isStored := a.entries.Find(name); isStored || a.Rules().HasRaises() {
+	if _, isStored := a.entries.Find(name); isStored || a.Rules().Raises().Any() {
 		t.Error("the raise or its tombstone is left")
 	}
 	copyAll(t, a, away)
 	copyAll(t, away, a)
-	if a.Rules().HasRaises() || away.Rules().HasRaises() {
+	if a.Rules().Raises().Any() || away.Rules().Raises().Any() {
 		t.Error("the raise has come back")
 	}
 }
@@ -75,8 +75,8 @@ func TestRaisesSurviveTheConfiguredRules(t *testing.T) {
 	_, initErr := s.Initialize(file(t, map[string]int{"default": 5}), Birth{})
 	edited := file(t, map[string]int{"default": 7})
 	_, applyErr := s.applyConfigured(newConfigured(edited), nil)
-	if err := errors.Join(initErr, applyErr); err != nil || !s.Rules().HasRaises() || s.Differs(edited) {
-		t.Errorf("has raises: %v, differs: %v, error %v", s.Rules().HasRaises(), s.Differs(edited), err)
+	if err := errors.Join(initErr, applyErr); err != nil || !s.Rules().Raises().Any() || s.Differs(edited) {
+		t.Errorf("has raises: %v, differs: %v, error %v", s.Rules().Raises().Any(), s.Differs(edited), err)
 	}
 }
 

@@ -89,7 +89,7 @@ type Rules struct {
 func New(cfg Config) *Rules {
 	store := NewStore(cfg.Node)
 	store.peers = cfg.Peers
-	store.hiding = cmp.Or(cfg.Empty.Hiding(), store.hiding)
+	store.hiding = cmp.Or(cfg.Empty.Keys().Hiding, store.hiding)
 	store.hidesFile = cfg.HidesConfigured
 	store.history.log = cmp.Or(cfg.History, store.history.log)
 	store.setRules(cfg.Empty) // what comes later has its options

@@ -57,8 +57,8 @@ func (c comparison) actionOf(change rules.Change) (history.Kind, string) {
 }
 
 func (c comparison) raiseAction(name rules.EntityName) (history.Kind, string) {
-	before, _ := c.from.Raise(name.Name)
-	after, exists := c.to.Raise(name.Name)
+	before, _ := c.from.Raises().Get(name.Name)
+	after, exists := c.to.Raises().Get(name.Name)
 	limitOf := func(raise rules.Raise) string {
 		if raise.Everyone {
 			return fmt.Sprintf("the limit %s for everyone", history.Name(raise.Rule))
@@ -84,11 +84,11 @@ func (c comparison) listAction(name rules.EntityName) (history.Kind, string) {
 	if name.Kind == rules.ExemptEntity {
 		kind, noun, added, lifted = history.Edit, "exemption", "exempted", "ended the exemption of"
 	}
-	before, existed := c.from.ListEntry(name)
-	after, exists := c.to.ListEntry(name)
+	before, existed := c.from.Lists().Entry(name)
+	after, exists := c.to.Lists().Entry(name)
 	switch {
 	case !existed && !exists: // a summary of longListChanges
-		return kind, fmt.Sprintf("changed the list %s from %d to %d entries", name.Kind, c.from.ListLen(name.Kind), c.to.ListLen(name.Kind))
+		return kind, fmt.Sprintf("changed the list %s from %d to %d entries", name.Kind, c.from.Lists().Len(name.Kind), c.to.Lists().Len(name.Kind))
 	case !exists && before.Expired(c.now), c.isCleanUp && !before.Until.IsZero():
 		return history.Expiry, fmt.Sprintf("the %s of %s ended at %s", noun, entryInWords(before), timeInWords(before.Until))
 	case !exists:

@@ -1,19 +1,21 @@
-package rules
+package raises
 
 import (
+	"encoding/json"
+	"iter"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
-	"github.com/ringlimit/ringlimit/internal/base/keyname"
+	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/rules/timeline"
 )
 
-// raiseTable holds the raises of a Set, including those that have ended. It is immutable once a Set has it. A changed
+// Table holds raises, including those that have ended. It is immutable, and nil if there are none. A changed
 // copy shares its memory with the original, so the cost of a change does not depend on how many raises there are.
-type raiseTable struct {
+type Table struct {
 	byName cowmap.Map[string, *raise] // by the Name of their entities
 
 	byClient, byAccount, byIP raiseIndex
@@ -25,8 +27,29 @@ type raiseTable struct {
 // raiseIndex has lists that are sorted by entityName, so that all nodes apply several raises in the same order.
 type raiseIndex = cowmap.Map[string, []*raise]
 
+// With returns a copy with some raises changed. The map has the results of [schema.Raise.Entity]. A body that is nil
+// or cannot be read removes the raise.
+func (t *Table) With(changes map[schema.EntityName][]byte) *Table {
+	var next Table
+	if t != nil {
+		next = *t
+	}
+	edit := new(cowmap.Edit)
+	for name, body := range changes {
+		next.remove(edit, name.Name)
+		var r schema.Raise
+		if json.Unmarshal(body, &r) == nil && !r.Until.IsZero() {
+			next.add(edit, name.Name, newRaise(r))
+		}
+	}
+	if next.byName.Len() == 0 {
+		return nil
+	}
+	return &next
+}
+
 // add adds a new raise under a name that the table does not have.
-func (t *raiseTable) add(edit *cowmap.Edit, name string, r *raise) {
+func (t *Table) add(edit *cowmap.Edit, name string, r *raise) {
 	r.entityName = name
 	cowmap.Put(&t.byName, edit, name, r)
 	index, key := t.placeOf(r)
@@ -38,7 +61,7 @@ func (t *raiseTable) add(edit *cowmap.Edit, name string, r *raise) {
 }
 
 // remove removes a raise if the table has it.
-func (t *raiseTable) remove(edit *cowmap.Edit, name string) {
+func (t *Table) remove(edit *cowmap.Edit, name string) {
 	r := t.named(name)
 	if r == nil {
 		return
@@ -56,7 +79,7 @@ func (t *raiseTable) remove(edit *cowmap.Edit, name string) {
 }
 
 // placeOf returns where requests find a raise.
-func (t *raiseTable) placeOf(r *raise) (index *raiseIndex, key string) {
+func (t *Table) placeOf(r *raise) (index *raiseIndex, key string) {
 	switch {
 	case r.Everyone:
 		return &t.forEveryone, r.Rule
@@ -69,34 +92,51 @@ func (t *raiseTable) placeOf(r *raise) (index *raiseIndex, key string) {
 	return &t.byClient, r.Client
 }
 
-func (t *raiseTable) countSpelling(client string, change int) {
-	if strings.HasPrefix(client, HashedPrefix) {
+func (t *Table) countSpelling(client string, change int) {
+	if strings.HasPrefix(client, customer.HashedPrefix) {
 		t.hashed += change
 	}
-	if keyname.IsHidden(client) {
-		t.hidden += change
-	}
+	t.hidden += change * customer.CountHidden(client)
 }
 
-// named returns the raise whose entity has this name, or nil. The table may be nil.
-func (t *raiseTable) named(name string) *raise {
+// named returns the raise whose entity has this name, or nil.
+func (t *Table) named(name string) *raise {
 	if t == nil {
 		return nil
 	}
 	return t.byName.Get(name)
 }
 
-// all yields the raises and the names of their entities. The table may be nil.
-func (t *raiseTable) all(yield func(string, *raise) bool) {
-	if t != nil {
-		t.byName.All()(yield)
+// Get returns the raise whose entity has this name. The raise may have ended.
+func (t *Table) Get(name string) (schema.Raise, bool) {
+	r := t.named(name)
+	if r == nil {
+		return schema.Raise{}, false
+	}
+	return r.Raise, true
+}
+
+// All yields the raises and the names of their entities, in no particular order. Some may have ended.
+func (t *Table) All() iter.Seq2[schema.EntityName, schema.Raise] {
+	return func(yield func(schema.EntityName, schema.Raise) bool) {
+		if t == nil {
+			return
+		}
+		for name, r := range t.byName.All() {
+			if !yield(schema.EntityName{Kind: schema.RaiseEntity, Name: name}, r.Raise) {
+				return
+			}
+		}
 	}
 }
 
-// around returns the period between two ends of raises that has the given time. The table may be nil.
-func (t *raiseTable) around(now time.Time) (period endings) {
+// Any reports whether there are raises, even if they have ended.
+func (t *Table) Any() bool { return t != nil }
+
+// Ends returns when the raises end.
+func (t *Table) Ends() (ends timeline.Timeline) {
 	if t != nil {
-		period.passed, period.next = t.ends.Around(now)
+		ends = t.ends
 	}
-	return period
+	return ends
 }

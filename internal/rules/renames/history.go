@@ -1,4 +1,4 @@
-package rules
+package renames
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
 	"github.com/ringlimit/ringlimit/internal/counter"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // A counter keeps the total of a period until the next period ends. So the export of the totals has to know
@@ -16,38 +17,39 @@ import (
 const twoLongestPeriods = 2 * 367 * 24 * time.Hour
 
 // KeptUntil returns when the last total that was charged under both names is gone.
-func (f FormerCounter) KeptUntil() time.Time { return f.Until.Add(twoLongestPeriods) }
+func (f Former) KeptUntil() time.Time { return f.Until.Add(twoLongestPeriods) }
 
-func (f FormerCounter) hasNamesOf(other FormerCounter) bool {
+func (f Former) hasNamesOf(other Former) bool {
 	return bytes.Equal(f.From, other.From) && bytes.Equal(f.To, other.To)
 }
 
 // overlaps reports whether a node may have charged both names between two times.
-func (f FormerCounter) overlaps(start, end time.Time) bool {
+func (f Former) overlaps(start, end time.Time) bool {
 	return f.Since.Before(end.Add(spreadTime)) && start.Before(f.Until.Add(spreadTime))
 }
 
-// WithCounterHistory is like [Set.WithFormerCounters] for lists that may also have FormerCounters that have ended by
-// now. Only [Set.Renames] reads those.
-func (s *Set) WithCounterHistory(changes map[EntityName][]FormerCounter, now time.Time) *Set {
-	running := map[EntityName][]FormerCounter{}
+// WithHistory is like [Renames.With] for lists that may also have names that have ended by now. Only
+// [Renames.History] reads those.
+func (s Renames) WithHistory(changes map[schema.EntityName][]Former, now time.Time) Table {
+	running := map[schema.EntityName][]Former{}
 	for name, list := range changes {
-		running[name] = slices.DeleteFunc(slices.Clone(list), func(f FormerCounter) bool { return !now.Before(f.Until) })
+		running[name] = slices.DeleteFunc(slices.Clone(list), func(f Former) bool { return !now.Before(f.Until) })
 	}
-	next := s.WithFormerCounters(running)
+	next := s.With(running)
+	edit := new(cowmap.Edit)
 	for name, list := range changes {
 		if len(list) == 0 {
-			cowmap.Delete(&next.former.history, next.edit, name)
+			cowmap.Delete(&next.history, edit, name)
 		} else {
-			cowmap.Put(&next.former.history, next.edit, name, list)
+			cowmap.Put(&next.history, edit, name, list)
 		}
 	}
 	return next
 }
 
-// withHistory adds those of an entity's earlier FormerCounters that its new list does not continue. They end now, if
+// withHistory adds those of an entity's earlier former names that its new list does not continue. They end now, if
 // they have not ended before.
-func withHistory(list, history []FormerCounter, now time.Time) []FormerCounter {
+func withHistory(list, history []Former, now time.Time) []Former {
 	running := slices.Clip(list)
 	for _, f := range history {
 		if f.Until.After(now) {
@@ -61,16 +63,16 @@ func withHistory(list, history []FormerCounter, now time.Time) []FormerCounter {
 	return list
 }
 
-// Renames says which names of counters have been charged together, and when.
-type Renames struct {
-	byStem map[string][]FormerCounter // each is under its From and under its To
+// History says which names of counters have been charged together, and when.
+type History struct {
+	byStem map[string][]Former // each is under its From and under its To
 }
 
-// Renames returns the Set's FormerCounters, including those that have ended.
-func (s *Set) Renames() *Renames {
-	r := &Renames{byStem: map[string][]FormerCounter{}}
-	for name, list := range s.former.history.All() {
-		if name.Kind != TierEntity {
+// History returns all former names, including those that have ended.
+func (s Renames) History() *History {
+	r := &History{byStem: map[string][]Former{}}
+	for name, list := range s.history.All() {
+		if name.Kind != schema.TierEntity {
 			r.add(list)
 			continue
 		}
@@ -80,7 +82,7 @@ func (s *Set) Renames() *Renames {
 	return r
 }
 
-func (r *Renames) add(list []FormerCounter) {
+func (r *History) add(list []Former) {
 	for _, f := range list {
 		if bytes.Equal(f.From, f.To) { // a quota has joined the `counter` that it once had
 			continue
@@ -91,9 +93,9 @@ func (r *Renames) add(list []FormerCounter) {
 }
 
 // addUnder joins equal renames whose times overlap, because the entries of many clients may have had the same edit.
-func (r *Renames) addUnder(stem string, f FormerCounter) {
+func (r *History) addUnder(stem string, f Former) {
 	list := r.byStem[stem]
-	i := slices.IndexFunc(list, func(other FormerCounter) bool { return f.hasNamesOf(other) && f.overlaps(other.Since, other.Until) })
+	i := slices.IndexFunc(list, func(other Former) bool { return f.hasNamesOf(other) && f.overlaps(other.Since, other.Until) })
 	if i < 0 {
 		r.byStem[stem] = append(list, f)
 		return
@@ -122,20 +124,20 @@ type Kinship struct {
 }
 
 // Kinship returns the Kinship of a counter in the period between two times.
-func (r *Renames) Kinship(name counter.Name, start, end time.Time) Kinship {
+func (r *History) Kinship(name counter.Name, start, end time.Time) Kinship {
 	stem, _, _ := name.Split()
 	isFormer := func(stem []byte) bool {
-		return slices.ContainsFunc(r.byStem[string(stem)], func(f FormerCounter) bool {
+		return slices.ContainsFunc(r.byStem[string(stem)], func(f Former) bool {
 			return bytes.Equal(f.From, stem) && f.overlaps(start, end)
 		})
 	}
-	family := r.connected(stem, func(f FormerCounter) bool { return f.overlaps(start, end) })
-	line := r.connected(stem, func(f FormerCounter) bool { return f.overlaps(start, end) && isFormer(f.To) })
+	family := r.connected(stem, func(f Former) bool { return f.overlaps(start, end) })
+	line := r.connected(stem, func(f Former) bool { return f.overlaps(start, end) && isFormer(f.To) })
 	return Kinship{Stem: stem, Family: slices.Min(family), IsRenamed: len(family) > 1, IsFormer: isFormer([]byte(stem)), Line: slices.Min(line)}
 }
 
 // connected returns a stem and all others that the selected renames connect with it, in either direction.
-func (r *Renames) connected(stem string, selects func(FormerCounter) bool) []string {
+func (r *History) connected(stem string, selects func(Former) bool) []string {
 	stems := []string{stem}
 	for i := 0; i < len(stems); i++ {
 		for _, f := range r.byStem[stems[i]] {
@@ -158,7 +160,7 @@ func RuleOfName(name counter.Name) string {
 
 // LaterNames returns the names that have replaced a counter's name since the given time, and those that have replaced
 // them in turn. The direct successors come first.
-func (r *Renames) LaterNames(name counter.Name, since time.Time) (names [][]byte) {
+func (r *History) LaterNames(name counter.Name, since time.Time) (names [][]byte) {
 	stem, client, values := name.Split()
 	stems := []string{stem}
 	for i := 0; i < len(stems); i++ {

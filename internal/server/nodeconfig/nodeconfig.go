@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -105,7 +106,7 @@ func OpenRules(s *settings.Settings, source rulefile.Source, log *slog.Logger) (
 
 // Names returns the parsed setting names.
 func (in *Inputs) Names() rules.Names {
-	names, _ := rules.ParseNames(in.Settings.Names) // it has been validated
+	names, _ := customer.ParseNames(in.Settings.Names) // it has been validated
 	return names
 }
 

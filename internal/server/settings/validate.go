@@ -9,8 +9,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/node/validate"
-	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 // Validate returns everything that is wrong with the settings, without reading the files that they name. It also
@@ -122,7 +122,7 @@ func (v *validation) clients() {
 	if len(v.AdminNames) > 0 && v.ClientCA == "" {
 		v.addf("admin-names", "needs the CA that signs client certificates (%s)", v.spell("client-ca"))
 	}
-	names, err := rules.ParseNames(v.Names)
+	names, err := customer.ParseNames(v.Names)
 	if err == nil {
 		err = v.check.Names(names, v.HasSecret())
 	}

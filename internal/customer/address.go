@@ -1,0 +1,92 @@
+package customer
+
+import (
+	"cmp"
+	"net/netip"
+	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// DefaultIPv6Prefix is the length of the IPv6 prefix that counts as one client, unless a setting changes it.
+const DefaultIPv6Prefix = 64
+
+// PerAddress is how many clients at their limit may share one IP address, before its backstop denies them.
+const PerAddress = 10
+
+// IPv6Prefix is how many bits of an IPv6 address a key contains. Zero stands for the default.
+type IPv6Prefix int
+
+// Bits returns the length.
+func (n IPv6Prefix) Bits() int { return cmp.Or(int(n), DefaultIPv6Prefix) }
+
+// Widen shortens an IPv6 prefix that is longer than the prefix in a key.
+func (n IPv6Prefix) Widen(p netip.Prefix) netip.Prefix {
+	if p.Addr().Is6() {
+		p, _ = p.Addr().Prefix(min(p.Bits(), n.Bits()))
+	}
+	return p
+}
+
+// KeyAddress returns the address in a request's key. The HTTP and gRPC servers make keys
+// with the prefix "ip:" themselves and accept none from clients. An address without it was
+// chosen by the caller. It counts only if the request comes from that address, or from no
+// known one: otherwise a client could choose the rules of any network.
+func (n IPv6Prefix) KeyAddress(req *limit.Request) (netip.Addr, bool) {
+	text, byDoor := strings.CutPrefix(req.Key, address.KeyPrefix)
+	if !address.IsPossible(text) {
+		return netip.Addr{}, false
+	}
+	addr, ok := address.Parse(text)
+	if ok && !byDoor && (req.Claimed || req.IP.IsValid() && n.KeyPart(req.IP) != n.KeyPart(addr)) {
+		return netip.Addr{}, false
+	}
+	return addr, ok
+}
+
+// KeyPart returns the part of an address that a key contains.
+func (n IPv6Prefix) KeyPart(addr netip.Addr) netip.Addr {
+	addr = address.Normal(addr)
+	if !addr.Is6() {
+		return addr
+	}
+	p, _ := addr.Prefix(n.Bits())
+	return p.Addr()
+}
+
+// SourceAddress returns as much as is known of the address that a request comes from.
+func (n IPv6Prefix) SourceAddress(req *limit.Request) netip.Addr {
+	if req.FullIP.IsValid() && n.KeyPart(req.FullIP) == req.IP {
+		return address.Normal(req.FullIP)
+	}
+	return address.Normal(req.IP)
+}
+
+// OtherKeyAddress returns the address in a request's key, unless that is the prefix of the request's own address.
+func (n IPv6Prefix) OtherKeyAddress(req *limit.Request) (netip.Addr, bool) {
+	addr, ok := n.KeyAddress(req)
+	return addr, ok && addr != n.KeyPart(req.IP)
+}
+
+// IsAnonymous reports whether the request's key only stands for the IP address that the request came from.
+func IsAnonymous(req *limit.Request) bool {
+	if rest, found := strings.CutPrefix(req.Key, address.KeyPrefix); found {
+		return !strings.HasPrefix(rest, address.KeyPrefix) // the middleware doubles the prefix in a program's key
+	}
+	if !address.IsPossible(req.Key) {
+		return false // avoids the cost of a parser's error
+	}
+	addr, err := netip.ParseAddr(req.Key) // from a header such as X-Real-IP
+	return err == nil && (addr == req.IP || addr == req.FullIP)
+}
+
+// HasUnverifiedKey reports whether the request's key only stands for an unverified IP address.
+func HasUnverifiedKey(req *limit.Request) bool { return req.UnverifiedIP && IsAnonymous(req) }
+
+// AsVerified returns the request as it would be if its IP address were verified.
+func AsVerified(req *limit.Request) limit.Request {
+	verified := *req
+	verified.UnverifiedIP = false
+	return verified
+}
