@@ -21,7 +21,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/observe/meter"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -64,7 +64,7 @@ func (n *pooledNode) run(in *nodeconfig.Inputs) error {
 	if err != nil {
 		return fmt.Errorf("rules: %w", err)
 	}
-	rules.LogChanges(in.Log, "a reload of Caddy", n.running.Rules().ForLog(changes))
+	diff.LogChanges(in.Log, "a reload of Caddy", diff.ForLog(n.running.Rules().Keys(), changes))
 	n.stopWatching()
 	n.useCredentials(in)
 	return nil

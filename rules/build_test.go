@@ -8,6 +8,7 @@ import (
 	"time"
 
 	internal "github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -95,7 +96,7 @@ func wantSameAsFile(t *testing.T, built *Set, file string) {
 		t.Fatal(err)
 	}
 	got, want := (*internal.Set)(built), (*internal.Set)(parsed)
-	if changes := internal.Diff(want, got); len(changes) > 0 || string(got.LimitsJSON()) != string(want.LimitsJSON()) {
+	if changes := diff.Sets(want, got); len(changes) > 0 || string(got.LimitsJSON()) != string(want.LimitsJSON()) {
 		t.Errorf("%v\n%s\n%s", changes, got.LimitsJSON(), want.LimitsJSON())
 	}
 }

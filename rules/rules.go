@@ -14,6 +14,7 @@ import (
 	"errors"
 
 	internal "github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
@@ -74,7 +75,7 @@ type Change struct {
 // String returns one line, like "tier/free: charges.limit: 100 -> 200".
 func (c Change) String() string {
 	entity := schema.EntityName{Kind: schema.EntityKind(c.Kind), Name: c.Name}
-	return internal.Change{Entity: entity, Rule: c.Rule, Field: c.Field, From: c.From, To: c.To}.String()
+	return diff.Change{Entity: entity, Rule: c.Rule, Field: c.Field, From: c.From, To: c.To}.String()
 }
 
 // Names selects the name under which a client is counted if its key is a secret; see

@@ -22,6 +22,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -174,7 +175,7 @@ func TestSchemasHaveTheFieldsOfTheirGoTypes(t *testing.T) {
 		"RegionLink":          status.Link{},
 		"RegionStatus":        status.Region{},
 		"RuleActivity":        status.Rule{},
-		"RuleExplanation":     rules.Consideration{},
+		"RuleExplanation":     explain.Consideration{},
 		"Status":              status.Cluster{},
 		"Top":                 status.Top{},
 		"TopClient":           status.Client{},

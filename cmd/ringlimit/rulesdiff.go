@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 )
 
 func (c *command) diffRules() *cobra.Command {
@@ -35,7 +35,7 @@ Exits with 0 if there is no difference, 1 if there is a difference, and 2 on an 
 			if err != nil {
 				return err
 			}
-			changes := append([]rules.Change{}, rules.Diff(from, to)...)
+			changes := append([]diff.Change{}, diff.Sets(from, to)...)
 			err = c.out.print(map[string]any{"changes": changes}, func(w io.Writer) {
 				for _, change := range changes {
 					fmt.Fprintln(w, change)

@@ -17,6 +17,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -72,7 +73,7 @@ uses no quota.`,
 			if file != "" {
 				set = set.WithIPv6Prefix(bits)
 			}
-			x, err := set.ExplainAt(&req, time.Now())
+			x, err := explain.At(set, &req, time.Now())
 			if err != nil {
 				return err
 			}
@@ -109,7 +110,7 @@ func rulesFrom(file string, admin *adminFlags, fetch func(*apiclient.Client) (*r
 	return fetch(node)
 }
 
-func explanationText(w io.Writer, x *rules.Explanation) {
+func explanationText(w io.Writer, x *explain.Explanation) {
 	fmt.Fprintf(w, "tier %s", x.Tier)
 	if x.Client != "" {
 		fmt.Fprintf(w, ", client %q", x.Client)

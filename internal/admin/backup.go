@@ -12,6 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/node/backups"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
@@ -61,7 +62,7 @@ func (a cluster) Restore(ctx context.Context, by adminfront.Author, from io.Read
 		KeepRules:    options.Rules == adminfront.KeepRules,
 	})
 	if !options.DryRun {
-		rules.LogChanges(a.audit, by.String(), n.Rules().ForLog(r.Changes))
+		diff.LogChanges(a.audit, by.String(), diff.ForLog(n.Rules().Keys(), r.Changes))
 		a.logRestore(by, &r, err)
 		err = withReplaced(err, r.Replaced)
 	}

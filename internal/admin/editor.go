@@ -19,6 +19,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/limit"
@@ -183,7 +184,7 @@ func (e *Editor) Apply(set *rules.Set, by string) error {
 	e.lock(nil)
 	defer e.unlock()
 	changes, err := n.ConfigureRules(set)
-	rules.LogChanges(e.audit, by, n.Rules().ForLog(changes))
+	diff.LogChanges(e.audit, by, diff.ForLog(n.Rules().Keys(), changes))
 	if len(changes) > 0 && n.Rules().Empty() {
 		message := "no rules are left: every request is allowed"
 		if n.Rules().Lists().HasBans() {
@@ -344,14 +345,14 @@ func (e *Editor) logWrite(earlier, set *rules.Set, w adminfront.Write, written r
 		logged, _ := hiding.Entity(name, nil, set.Keys().Hiding.Logged)
 		e.audit.Info("rules written without changes", "by", by, "entity", logged.String(), "etag", written.ETag)
 	}
-	rules.LogChanges(e.audit, by, set.ForLog(changes))
+	diff.LogChanges(e.audit, by, diff.ForLog(set.Keys(), changes))
 }
 
 // changesOf compares only the changed entity, because there may be a hundred thousand. If this
 // version cannot read the old body, the result has both bodies. earlier and set are the rules before and after the write.
-func changesOf(earlier, set *rules.Set, name rules.EntityName, written rulebook.Written) []rules.Change {
+func changesOf(earlier, set *rules.Set, name rules.EntityName, written rulebook.Written) []diff.Change {
 	if name.Kind == rules.RaiseEntity {
-		return []rules.Change{{Entity: name, From: string(written.Was), To: string(written.Is)}}
+		return []diff.Change{{Entity: name, From: string(written.Was), To: string(written.Is)}}
 	}
 	if name.Kind != rules.TierEntity { // a large tier is slow to compile again
 		set = new(rules.Set)
@@ -359,9 +360,9 @@ func changesOf(earlier, set *rules.Set, name rules.EntityName, written rulebook.
 	}
 	was, is := withBody(earlier, name, written.Was), withBody(set, name, written.Is)
 	if _, readable := was.Entity(name); !readable && written.Was != nil {
-		return []rules.Change{{Entity: name, From: string(written.Was), To: string(written.Is)}}
+		return []diff.Change{{Entity: name, From: string(written.Was), To: string(written.Is)}}
 	}
-	return rules.DiffOf(name, was, is)
+	return diff.Entity(name, was, is)
 }
 
 // withBody returns set with another body for one entity, or without the entity if body is nil.

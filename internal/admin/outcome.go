@@ -73,7 +73,7 @@ func consequencesOf(earlier, set *rules.Set, name rules.EntityName, written rule
 
 // differsElsewhere reports whether two sets differ in an entity other than the named one.
 func differsElsewhere(a, b *rules.Set, name rules.EntityName) bool {
-	for changed := range rules.Changed(a, b) {
+	for changed := range b.ChangedSince(a) {
 		if changed != name {
 			return true
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -66,7 +67,7 @@ func (e *Engine) explain(set *rules.Set, req *limit.Request) ([]byte, error) {
 		explained.Limit = new(*req.Limit)
 		oversize.Fit(explained.Limit)
 	}
-	explanation, err := set.ExplainAt(&explained, e.now())
+	explanation, err := explain.At(set, &explained, e.now())
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -126,7 +127,7 @@ func TestDomainsTravel(t *testing.T) {
 				t.Fatal(err)
 			}
 			time.Sleep(3 * time.Second)
-			if changes := rules.Diff(set, nodes[1].Rules()); len(changes) > 0 {
+			if changes := diff.Sets(set, nodes[1].Rules()); len(changes) > 0 {
 				t.Error(changes)
 			}
 		}
@@ -145,10 +146,10 @@ func TestDomainsFollowThoseWhoStay(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(3 * time.Second)
-		changed := rules.Diff(set, nodes[0].Rules())
+		changed := diff.Sets(set, nodes[0].Rules())
 		stop(t, nodes[1])
 		time.Sleep(time.Minute)
-		if left := rules.Diff(set, nodes[0].Rules()); len(changed) == 0 || len(left) > 0 {
+		if left := diff.Sets(set, nodes[0].Rules()); len(changed) == 0 || len(left) > 0 {
 			t.Errorf("changed %v, and in the end %v", changed, left)
 		}
 	})

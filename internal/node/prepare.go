@@ -29,7 +29,7 @@ type preparer struct {
 // starts their metrics.
 func (p *preparer) prepare(set *rules.Set) {
 	var old, added, addedByClients []*algorithm.Rule
-	for name := range rules.Changed(p.set, set) {
+	for name := range set.ChangedSince(p.set) {
 		old = slices.AppendSeq(old, p.set.RulesOf(name))
 		if name.Kind == rules.ClientEntity {
 			addedByClients = slices.AppendSeq(addedByClients, set.RulesOf(name))

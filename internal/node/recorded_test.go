@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/node/backups"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -98,7 +99,7 @@ func (r recording) expectEverything(t *testing.T, n *Node) {
 	if n.rules.HidesKeys() {
 		recordedRules = recordedRules.HidingKeys()
 	}
-	if changes := rules.Diff(recordedRules, n.Rules()); len(changes) > 0 {
+	if changes := diff.Sets(recordedRules, n.Rules()); len(changes) > 0 {
 		t.Errorf("the rules differ: %v", changes)
 	}
 	for _, tier := range r.tiers() {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
@@ -329,7 +330,7 @@ func TestExplainedByTheRulesItWasDecidedBy(t *testing.T) {
 		default:
 		}
 		v, text, err := n.CheckExplained(t.Context(), limit.Request{Key: "k"})
-		var all []rules.Consideration
+		var all []explain.Consideration
 		if err == nil {
 			err = json.Unmarshal(text, &all)
 		}
@@ -355,7 +356,7 @@ func TestSeveralAtTheDoors(t *testing.T) {
 			t.Error(got)
 		}
 		text, err := n.ExplainJSON(limit.Request{Key: "k", Tier: "bucket"})
-		var all []rules.Consideration
+		var all []explain.Consideration
 		if err == nil {
 			err = json.Unmarshal(text, &all)
 		}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 )
 
 // Result is what the rules would have done.
@@ -68,8 +68,8 @@ type Client struct {
 
 // Comparison is what the rules in force would have done, and what differs.
 type Comparison struct {
-	Changes []string       `json:"changes"`
-	Diff    []rules.Change `json:"-"` // the same changes
+	Changes []string      `json:"changes"`
+	Diff    []diff.Change `json:"-"` // the same changes
 	Refusals
 	NewlyRefused  int64     `json:"newly_refused"` // requests
 	NewlyAdmitted int64     `json:"newly_admitted"`

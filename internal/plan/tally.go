@@ -15,7 +15,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/duration"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -58,7 +58,7 @@ func newTally(log *accesslog.Summary, q *Question) *tally {
 	}
 	if q.Against != nil {
 		t.Against = &Comparison{Changes: []string{}, Refusals: Refusals{Series: t.series()}}
-		t.Against.Diff = rules.Diff(q.Against.WithoutSecretClients(), q.Rules.WithoutSecretClients())
+		t.Against.Diff = diff.Sets(q.Against.WithoutSecretClients(), q.Rules.WithoutSecretClients())
 		for _, change := range t.Against.Diff {
 			t.Against.Changes = append(t.Against.Changes, change.String())
 		}

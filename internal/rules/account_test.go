@@ -10,6 +10,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
+	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -127,7 +129,7 @@ func TestLawAllKeysHaveTheLimitsOfTheirAccount(t *testing.T) {
 					ofAccount = append(ofAccount, string(w.Counter))
 				}
 			}
-			x, _ := set.Explain(&req)
+			x, _ := explain.Request(set, &req)
 			var explained []string
 			for _, c := range x.Rules {
 				if c.Applies {
@@ -220,7 +222,7 @@ func TestLawOverridesEnd(t *testing.T) {
 				delete(ends, key)
 				set, _ = set.WithLenient(map[EntityName][]byte{{Kind: ClientEntity, Name: key}: nil})
 			case 2:
-				if changes := Diff(set, set.At(at(hour))); len(changes) > 0 {
+				if changes := diff.Sets(set, set.At(at(hour))); len(changes) > 0 {
 					t.Fatalf("the time changes the rules: %v", changes)
 				}
 				set = set.At(at(hour))
@@ -296,7 +298,7 @@ func TestMistakesWithAccounts(t *testing.T) {
 
 func TestAccountsSurviveRenderingAndPacking(t *testing.T) {
 	set := parseAccounts(t, accountsFile+"blocked: [{account: a&b}]")
-	if changes := Diff(set, parseAccounts(t, string(set.LimitsJSON()))); len(changes) > 0 {
+	if changes := diff.Sets(set, parseAccounts(t, string(set.LimitsJSON()))); len(changes) > 0 {
 		t.Errorf("changes: %v", changes)
 	}
 	for name, body := range set.Entities() {
@@ -305,7 +307,7 @@ func TestAccountsSurviveRenderingAndPacking(t *testing.T) {
 		}
 	}
 	changed := parseAccounts(t, strings.NewReplacer("2027-01-01", "2027-02-01", "solo", "duo").Replace(accountsFile))
-	if got := fmt.Sprint(Diff(parseAccounts(t, accountsFile), changed)); !strings.Contains(got, `account: "solo" -> "duo"`) ||
+	if got := fmt.Sprint(diff.Sets(parseAccounts(t, accountsFile), changed)); !strings.Contains(got, `account: "solo" -> "duo"`) ||
 		!strings.Contains(got, "account/acme: overrides.monthly.until") {
 		t.Errorf("changes: %s", got)
 	}

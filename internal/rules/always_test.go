@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -64,7 +65,7 @@ clients:
 		if got := limitsFor(t, set, req); got != c.want {
 			t.Errorf("%v: got %s", c, got)
 		}
-		explanation, _ := set.Explain(&req)
+		explanation, _ := explain.Request(set, &req)
 		for _, r := range explanation.Rules {
 			name := strings.TrimPrefix(r.Of, "tier/") + "/" + r.Name
 			if strings.HasPrefix(r.Of, "tier/") && r.Applies != strings.Contains(c.want, name) {

@@ -2,8 +2,11 @@ package rules
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // put returns the tier free after several PUT requests.
@@ -28,9 +31,9 @@ func bodyOf(s *Set, tier string) []byte {
 // ruleOf returns a rule as GET shows it, or "".
 func ruleOf(s *Set, name string) string {
 	body, _ := s.TierJSON("free")
-	shown := decodeBody(body)
-	if i, ok := shown.at[name]; ok {
-		return string(shown.Rules[i])
+	shown := schema.SplitTier(body)
+	if i := slices.Index(schema.RuleNames(shown), name); i >= 0 {
+		return string(shown[i])
 	}
 	return ""
 }

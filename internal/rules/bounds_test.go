@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -170,7 +171,7 @@ func TestClientsShare(t *testing.T) {
 		if d, err := describeCounter(w[0].Counter); err != nil || d.Of != clientName(id) {
 			t.Errorf("the counter of %s is of %v, %v", id, d.Of, err)
 		}
-		if x, err := s.Explain(&limit.Request{Key: id}); err != nil || x.Client != id || x.Rules[0].Of != "client/"+id {
+		if x, err := explain.Request(s, &limit.Request{Key: id}); err != nil || x.Client != id || x.Rules[0].Of != "client/"+id {
 			t.Errorf("%s is explained as %+v, %v", id, x, err)
 		}
 	}

@@ -174,20 +174,3 @@ func setLength(winners []Winner, length time.Duration) {
 		}
 	}
 }
-
-// explainCaller is Explain for a request that has its own limit.
-func explainCaller(req *limit.Request) (Explanation, error) {
-	compiled, err := CompileCallerLimit(*req.Limit)
-	if err != nil {
-		return Explanation{}, err
-	}
-	c := Consideration{
-		Level: "caller", Of: "caller", Name: req.Limit.Name, By: []string{"client"},
-		Applies: true, Outcome: "applies in place of the rules",
-	}
-	if req.Preflight {
-		concurrency := req.Limit.Algorithm == limit.Concurrency
-		countingOf(compiled.tier.rules[0].by, false, concurrency, customer.IsAnonymous(req)).explain(&c)
-	}
-	return Explanation{Tier: limit.CallerTier, Rules: []Consideration{c}}, nil
-}

@@ -2,10 +2,12 @@ package rules
 
 import (
 	"bytes"
-	"cmp"
+	"iter"
 	"maps"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/rules/customertable"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
@@ -52,7 +54,7 @@ func WithTierChange(s *Set, tier string, request, current []byte) (*Set, error) 
 
 // withChecked applies changes. Only the entities in newOverrides are refused for overrides without an effect.
 func withChecked(s *Set, changes, newOverrides map[EntityName][]byte, compile compiler) (*Set, error) {
-	names := sortedNames(changes)
+	names := schema.SortedNames(maps.Keys(changes))
 	next, problems := s.apply(names, changes, compile)
 	if len(problems) == 0 { // otherwise a tier with problems would also be reported as missing
 		c := change{before: s, after: next, names: names, bodies: changes}
@@ -69,7 +71,7 @@ func withChecked(s *Set, changes, newOverrides map[EntityName][]byte, compile co
 // or client whose body this version cannot read is ignored. The warnings report these cases, and
 // explain how patterns in another gateway's syntax are interpreted.
 func (s *Set) WithLenient(changes map[EntityName][]byte) (next *Set, warnings []string) {
-	names := sortedNames(changes)
+	names := schema.SortedNames(maps.Keys(changes))
 	next, problems := s.apply(names, changes, (*Set).compile)
 	for _, p := range problems {
 		p.Text += "; ignored"
@@ -90,7 +92,7 @@ func (s *Set) WithLenient(changes map[EntityName][]byte) (next *Set, warnings []
 // A compiler compiles the new body of an entity for the Set that is being built.
 type compiler func(next *Set, name EntityName, body []byte) (entity, []Problem)
 
-// apply makes the changes, and leaves out the entities that it cannot read. names are their sortedNames.
+// apply makes the changes, and leaves out the entities that it cannot read. names are their names, sorted.
 func (s *Set) apply(names []EntityName, changes map[EntityName][]byte, compile compiler) (next *Set, problems []Problem) {
 	next = s.clone()
 	next.editLists().RemoveRows(changes)
@@ -136,13 +138,35 @@ func (s *Set) compile(name EntityName, body []byte) (entity, []Problem) {
 	return compileBody(name, body, s.ignoreCase)
 }
 
-func sortedNames(changes map[EntityName][]byte) []EntityName {
-	names := slices.AppendSeq(make([]EntityName, 0, len(changes)), maps.Keys(changes))
-	slices.SortFunc(names, func(a, b EntityName) int {
-		if a.Kind != b.Kind {
-			return cmp.Compare(b.Kind, a.Kind) // tiers first
+// ChangedSince yields the entities that were added, removed or recompiled, in no particular order. If one
+// Set was derived from the other by [Set.With], the cost does not depend on the number of clients.
+func (s *Set) ChangedSince(from *Set) iter.Seq[EntityName] {
+	return func(yield func(EntityName) bool) {
+		for _, kind := range []EntityKind{TierEntity, DomainEntity, RegionsEntity} {
+			for name, e := range from.of(kind) {
+				if s.of(kind)[name].origin != e.origin && !yield(EntityName{Kind: kind, Name: name}) {
+					return
+				}
+			}
+			for name := range s.of(kind) {
+				if !from.of(kind)[name].exists() && !yield(EntityName{Kind: kind, Name: name}) {
+					return
+				}
+			}
 		}
-		return cmp.Compare(a.Name, b.Name)
-	})
-	return names
+		for _, kind := range customerKinds {
+			for id := range customertable.Changed(&from.dir.customers(kind).table, &s.dir.customers(kind).table) {
+				if !yield(EntityName{Kind: kind, Name: id}) {
+					return
+				}
+			}
+		}
+		for _, kind := range lists.Kinds {
+			for name := range s.lists.ChangedSince(&from.lists, kind) {
+				if !yield(EntityName{Kind: kind, Name: name}) {
+					return
+				}
+			}
+		}
+	}
 }

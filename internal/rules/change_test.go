@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -171,7 +172,7 @@ func TestDiff(t *testing.T) {
 	a := parse(t, "tiers: {free: [{name: a, algorithm: token_bucket, limit: 1, window: 1s}, {name: b, algorithm: token_bucket, limit: 1, window: 1s}], gone: []}")
 	b := parse(t, "tiers: {free: [{name: a, algorithm: token_bucket, limit: 1, burst: 1, window: 2s, priority: 3}, {name: c, unlimited: true}]}\nclients: {x: {tier: free}}")
 	var got []string
-	for _, c := range Diff(a, b) {
+	for _, c := range diff.Sets(a, b) {
 		got = append(got, c.String())
 	}
 	want := []string{
@@ -180,7 +181,7 @@ func TestDiff(t *testing.T) {
 		`tier/free: b: removed: {"name":"b","by":["client"],"algorithm":"token_bucket","limit":1,"window":"1s","burst":1,"on_failure":"local","durability":"auto","on_missing":"skip","retry_jitter":"full"}`,
 		`tier/gone: removed: {"rules":[]}`, `client/x: added: {"tier":"free","rules":[]}`,
 	}
-	if !slices.Equal(got, want) || len(Diff(b, b)) != 0 {
+	if !slices.Equal(got, want) || len(diff.Sets(b, b)) != 0 {
 		t.Errorf("changes are\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 }

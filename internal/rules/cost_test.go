@@ -2,12 +2,15 @@ package rules
 
 import (
 	"fmt"
+	"maps"
 	"runtime"
 	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -52,10 +55,10 @@ func TestTheCostOfAChangeIsBounded(t *testing.T) {
 		} {
 			bytes := allocatedBy(func() {
 				next, _ := s.WithLenient(changes)
-				Diff(s, next)
+				diff.Sets(s, next)
 			})
 			if bytes > 10*clients { // any list of all clients takes more
-				t.Errorf("%s: changing %v allocates %d bytes", kind, sortedNames(changes), bytes)
+				t.Errorf("%s: changing %v allocates %d bytes", kind, schema.SortedNames(maps.Keys(changes)), bytes)
 			}
 		}
 	}

@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
@@ -68,15 +67,4 @@ func (t *costTable) weightOf(rt *route.Route) (weight algorithm.Weight) {
 		return t.anyRoute
 	}
 	return weight
-}
-
-// weigh records in c what the route's current reading costs under a rule that applies.
-func (x *explainer) weigh(c *Consideration, r *rule) {
-	if !c.Applies || r.costs == nil {
-		return
-	}
-	if weight := r.costs.weightOf(x.q.parsedRoute()); weight > 1 {
-		c.Cost = int64(weight)
-		c.Outcome += fmt.Sprintf("; the route costs %d", weight)
-	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -56,7 +57,7 @@ func TestRouteCosts(t *testing.T) {
 				t.Errorf("%s on %q costs %d under %s; want %d", c.req.Key, c.req.Route, got, w.Rule.Name, c.want)
 			}
 		}
-		explanation, err := set.Explain(&c.req)
+		explanation, err := explain.Request(set, &c.req)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,6 +10,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
+	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -30,7 +32,7 @@ func describeMatch(s *Set, req limit.Request) string {
 	for _, w := range m.Winners {
 		text += fmt.Sprintf("%s %+v %q\n", w.Rule.FullName(), w.Rule.Spec, w.Counter)
 	}
-	explanation, err := s.Explain(&req)
+	explanation, err := explain.Request(s, &req)
 	return text + fmt.Sprintln(explanation, err)
 }
 
@@ -71,7 +73,7 @@ func TestLawSharedCustomersMatchAsIfAlone(t *testing.T) {
 			account := accountName(alone.AccountOf(&req))
 			alone = changed(t, alone, map[EntityName][]byte{account: bodies[account]})
 			for _, name := range []EntityName{clientName(key), account} {
-				if changes := DiffOf(name, alone, set); len(changes) > 0 {
+				if changes := diff.Entity(name, alone, set); len(changes) > 0 {
 					t.Fatalf("other customers cause %v", changes)
 				}
 			}
@@ -92,7 +94,7 @@ func TestTheAccountOfASharedBodyIsChecked(t *testing.T) {
 		changes := map[EntityName][]byte{clientName("b"): withAccount(account)}
 		got, gotErr := set.With(changes)
 		want, wantErr := new(Set).With(changes)
-		if fmt.Sprint(gotErr) != fmt.Sprint(wantErr) || gotErr == nil && DiffOf(clientName("b"), want, got) != nil {
+		if fmt.Sprint(gotErr) != fmt.Sprint(wantErr) || gotErr == nil && diff.Entity(clientName("b"), want, got) != nil {
 			t.Errorf("%.20q: got %v, want %v", account, gotErr, wantErr)
 		}
 	}

@@ -26,20 +26,3 @@ func (s *Set) ValueHasher() descriptor.Hasher {
 	}
 	return s.dir.keys.Namer
 }
-
-// ForLog prepares changes for logging. It hides the keys that the node hides. If the node hashes names, ForLog also
-// removes the details of changes to domains, because they contain descriptor values.
-func (s *Set) ForLog(changes []Change) []Change {
-	if s.dir.keys.Namer == nil && !s.dir.keys.Hiding.Hides() {
-		return changes
-	}
-	logged := slices.Clone(changes)
-	for i, c := range logged {
-		if c.Entity.Kind == DomainEntity && s.dir.keys.Namer != nil {
-			logged[i] = Change{Entity: c.Entity, Field: c.Field, From: "(hidden)", To: "(hidden)"}
-		} else {
-			logged[i] = c.withHiddenKey(s.dir.keys.Hiding.Logged)
-		}
-	}
-	return logged
-}

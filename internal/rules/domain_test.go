@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	stored "github.com/ringlimit/ringlimit/internal/rules/packed"
 )
 
@@ -112,7 +113,7 @@ func TestDomainInTwoFiles(t *testing.T) {
 	}
 	alone, _ := ParseDomains([]File{a}, true)
 	both, err := ParseDomains([]File{a, b}, true)
-	if got := fmt.Sprint(Diff(alone, both)); err != nil || got != `[domain/web: b: added: {"key":"b"}]` {
+	if got := fmt.Sprint(diff.Sets(alone, both)); err != nil || got != `[domain/web: b: added: {"key":"b"}]` {
 		t.Error(got, err)
 	}
 }

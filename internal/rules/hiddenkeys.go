@@ -77,16 +77,3 @@ func (s *Set) withHiddenKeys(isChosen func(key string, secret bool) bool) *Set {
 	next.link()
 	return next
 }
-
-// withHiddenKey replaces the key of a change's entity, if it has one.
-func (c Change) withHiddenKey(hide hiding.Func) Change {
-	name := c.Entity
-	for _, value := range []*string{&c.From, &c.To} {
-		if *value != "" {
-			hidden, body := hiding.Entity(name, hiding.Domain(name, []byte(*value)), hide)
-			c.Entity = hidden
-			*value = string(body)
-		}
-	}
-	return c
-}

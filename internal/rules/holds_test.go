@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -18,7 +19,7 @@ func TestRulesThatHold(t *testing.T) {
 	}
 	body, _ := file.TierJSON("default")
 	travelled, err := new(Set).With(map[EntityName][]byte{{Kind: TierEntity, Name: "default"}: body})
-	if changes := Diff(travelled, file); err != nil || len(changes) > 0 {
+	if changes := diff.Sets(travelled, file); err != nil || len(changes) > 0 {
 		t.Fatal(err, changes)
 	}
 	var m Matches

@@ -11,6 +11,7 @@ import (
 
 	ipaddress "github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -168,7 +169,7 @@ func TestListsSurviveJSON(t *testing.T) {
 	set := parseLists(t, listFile+"clients: {}\n")
 	long := parseList(t, ExemptEntity, ListEntry{Client: strings.Repeat("&", limit.MaxKeyBytes)})
 	for _, set := range []*Set{set, long} {
-		if changes := Diff(set, parseLists(t, string(set.LimitsJSON()))); len(changes) > 0 {
+		if changes := diff.Sets(set, parseLists(t, string(set.LimitsJSON()))); len(changes) > 0 {
 			t.Errorf("changes: %v", changes)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -42,8 +43,8 @@ func TestLawTableEqualsSeparateEntries(t *testing.T) {
 		"prefix":     func(s *Set) *Set { return s.WithIPv6Prefix(128) },
 	} {
 		a, b := derive(table), derive(separate)
-		if string(a.LimitsJSON()) != string(b.LimitsJSON()) || len(Diff(table, a)) != len(Diff(separate, b)) {
-			t.Errorf("%s: the entries differ: %v", name, Diff(a, b))
+		if string(a.LimitsJSON()) != string(b.LimitsJSON()) || len(diff.Sets(table, a)) != len(diff.Sets(separate, b)) {
+			t.Errorf("%s: the entries differ: %v", name, diff.Sets(a, b))
 		}
 		for range 300 {
 			req := limit.Request{Key: key(), IP: netip.MustParseAddr(ip()), Secret: true}

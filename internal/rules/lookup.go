@@ -3,22 +3,7 @@ package rules
 import (
 	"maps"
 	"slices"
-
-	"github.com/ringlimit/ringlimit/internal/rules/schema"
-	"github.com/ringlimit/ringlimit/limit"
 )
-
-// Lacks returns the first value that the rule counts by and the request does not have, such as "ip". It
-// returns "" if there is none. The request's account must be in its attributes; see [Set.AccountOf].
-func (c *Consideration) Lacks(req *limit.Request) string {
-	counted := &rule{pattern: c.RoutePattern}
-	for _, label := range c.By {
-		p, _ := schema.ParseProperty(label) // no problem: the rule was compiled
-		counted.by = append(counted.by, p)
-	}
-	q := search{req: req, account: accountOf(req, nil)}
-	return q.firstMissing(counted)
-}
 
 // ClientsWithRule returns how many clients have a rule of their own with this name. If there are no
 // more than most, it also returns their sorted ids.

@@ -12,6 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -292,7 +293,7 @@ func matchedNames(t failer, key string, winners []Winner) (names []string) {
 
 func checkExplanation(t failer, s *Set, req limit.Request, winners []Winner) {
 	t.Helper()
-	x, err := s.Explain(&req)
+	x, err := explain.Request(s, &req)
 	if err != nil {
 		t.Fatalf("%v", err)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -70,7 +71,7 @@ func TestRulesForAddresses(t *testing.T) {
 		if got := ruleName(match(t, s, tt.req)); (got == "/c0") != tt.applies {
 			t.Errorf("an entry for %q, a request %+v: rule %q", tt.id, tt.req, got)
 		}
-		if x, _ := s.Explain(&tt.req); (x.Client == tt.id) != tt.applies || len(x.Rules) > 0 != tt.applies {
+		if x, _ := explain.Request(s, &tt.req); (x.Client == tt.id) != tt.applies || len(x.Rules) > 0 != tt.applies {
 			t.Errorf("an entry for %q, a request %+v: explained by %+v", tt.id, tt.req, x)
 		}
 	}

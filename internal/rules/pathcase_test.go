@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -148,7 +149,7 @@ func TestLawNoCaseDodgesALimit(t *testing.T) {
 				t.Fatalf("%s has the limit %s, but %s has %v", path, name, written, meets)
 			}
 		}
-		x, err := s.Explain(&limit.Request{Key: "client", Route: "GET " + written})
+		x, err := explain.Request(s, &limit.Request{Key: "client", Route: "GET " + written})
 		if err != nil {
 			t.Fatal(err)
 		}

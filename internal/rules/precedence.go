@@ -53,16 +53,6 @@ func replacerOf(r *rule, preceding []*rule) int {
 	return -1
 }
 
-// rivalOf returns the first of the preceding rules that competes with r, or nil.
-func rivalOf(r *rule, preceding []*rule) *rule {
-	for _, other := range preceding {
-		if other.competesWith(r) {
-			return other
-		}
-	}
-	return nil
-}
-
 // preceding returns the candidates that precede the one at index i. Its level begins at the index start.
 func (m *Matches) preceding(start, i int) []*rule {
 	end := i

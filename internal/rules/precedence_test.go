@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -71,8 +72,8 @@ func TestExplainSaysWhyARuleIsNotReplaced(t *testing.T) {
 		"GET /search": `applies; "search" is not a quota, so it does not replace one`,
 		"POST /login": `applies; "monthly" has no route, so it does not replace a route rule of default`,
 	} {
-		x, err := s.Explain(&limit.Request{Key: "k", Tier: "free", Route: route})
-		if err != nil || !slices.ContainsFunc(x.Rules, func(c Consideration) bool { return c.Applies && c.Outcome == want }) {
+		x, err := explain.Request(s, &limit.Request{Key: "k", Tier: "free", Route: route})
+		if err != nil || !slices.ContainsFunc(x.Rules, func(c explain.Consideration) bool { return c.Applies && c.Outcome == want }) {
 			t.Errorf("%s: got %+v, %v", route, x.Rules, err)
 		}
 	}

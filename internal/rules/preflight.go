@@ -162,28 +162,6 @@ func (m *Matches) addPreflightBackstop(addressKey string) {
 	m.Winners = append(m.Winners, Winner{Rule: backstop.Rule(), Counter: slices.Clip(m.counterNames[start:])})
 }
 
-// explainPreflight corrects the consideration of a rule that would apply to an ordinary request.
-func (x *explainer) explainPreflight(c *Consideration, e *entity, r *rule) {
-	counting := notCounted
-	if x.q.firstMissing(r) == "" && !r.unlimited {
-		counting = countingOfSpec(e.limits[r.index].Spec, r.by, e.client && r.shared == nil, customer.IsAnonymous(x.q.req))
-	}
-	counting.explain(c)
-}
-
-// explain corrects the consideration of a rule that would apply to an ordinary request.
-func (p preflightCounting) explain(c *Consideration) {
-	switch p {
-	case notCounted:
-		c.Applies = false
-		c.Cost = 0
-		c.Outcome = "skipped: the request is a CORS preflight"
-	case countedSeparately:
-		c.Outcome += "; CORS preflights have a separate counter"
-	case countedAsUsual:
-	}
-}
-
 // PreflightRule returns the rule for the preflights of r. Each region counts preflights on its own, because other regions
 // could not find the rule by the counter's name.
 func PreflightRule(r *algorithm.Rule) *algorithm.Rule {

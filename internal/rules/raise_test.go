@@ -12,6 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/rules/raises"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -132,7 +133,7 @@ func TestWhichLimitsARaiseChanges(t *testing.T) {
 		if got := changedByRaise(t, set, raised.At(raiseEnd), test.req); got != "" {
 			t.Errorf("%s still changes %q at its end", test.entry, got)
 		}
-		if len(Diff(set, raised)) > 0 {
+		if len(diff.Sets(set, raised)) > 0 {
 			t.Errorf("%s counts as a difference", test.entry)
 		}
 	}

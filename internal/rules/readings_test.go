@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
@@ -158,7 +159,7 @@ func TestLawSpellingsAreExplained(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		written := drawSpelling(t)
 		meets := limitsOf(t, s, written)
-		x, err := s.Explain(&limit.Request{Key: "client", Route: "GET " + written})
+		x, err := explain.Request(s, &limit.Request{Key: "client", Route: "GET " + written})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -181,7 +182,7 @@ func TestTangledPathsAreRefused(t *testing.T) {
 		if err := s.Match(req, new(Matches)); !errors.As(err, &input) || input.Field != "route" {
 			t.Errorf("%.40s… is answered with %v", req.Route, err)
 		}
-		if _, err := s.Explain(req); !errors.As(err, &input) {
+		if _, err := explain.Request(s, req); !errors.As(err, &input) {
 			t.Errorf("%.40s… is explained with %v", req.Route, err)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -19,7 +20,7 @@ func TestRegionsInAFile(t *testing.T) {
   eu: {weight: 2, connect: ["[::1]:1", "b:2"]}
   old: {weight: 1, gone: true}
   us: {weight: 1, connect: ["us:7705"]}`)
-	if changes := Diff(file, plain); len(changes) > 0 || len(file.Warnings()) > 0 {
+	if changes := diff.Sets(file, plain); len(changes) > 0 || len(file.Warnings()) > 0 {
 		t.Errorf("%v %v", changes, file.Warnings())
 	}
 	bodies := map[EntityName][]byte{}

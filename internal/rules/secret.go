@@ -2,6 +2,7 @@ package rules
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/customer"
@@ -72,7 +73,7 @@ func (s *Set) WithoutSecretClients() *Set {
 	if len(gone) == 0 {
 		return s
 	}
-	next, _ := s.apply(sortedNames(gone), gone, (*Set).compile)
+	next, _ := s.apply(schema.SortedNames(maps.Keys(gone)), gone, (*Set).compile)
 	return next
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -30,7 +31,7 @@ func TestSecretClients(t *testing.T) {
 			t.Errorf("%s: a limit of %d, want %d", key, w.Rule.Limit, want)
 		}
 	}
-	x, err := s.Explain(&limit.Request{Key: "sk_live_2", Secret: true})
+	x, err := explain.Request(s, &limit.Request{Key: "sk_live_2", Secret: true})
 	if err != nil || x.Tier != "gold" || x.Client != s.dir.keys.Namer.Hash("sk_live_2") {
 		t.Errorf("explained as %+v, %v", x, err)
 	}

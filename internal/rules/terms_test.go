@@ -11,6 +11,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
+	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -90,7 +92,7 @@ func TestMatchAllAndExplainHonorOverrides(t *testing.T) {
 	if !slices.Equal(got, []int64{9000, 100, 3}) || m.Winners[0].Rule.BillingDay != 17 {
 		t.Errorf("MatchAll found the limits %v", got)
 	}
-	explanation, _ := set.Explain(&req)
+	explanation, _ := explain.Request(set, &req)
 	if text := explanation.Rules[1].Outcome; !strings.HasSuffix(text, `overrides {"limit":9000}; months start on day 17`) {
 		t.Errorf("Explain says %q", text)
 	}
@@ -178,12 +180,12 @@ func TestMistakesInTerms(t *testing.T) {
 
 func TestTermsAreWrittenAndCompared(t *testing.T) {
 	set := parsePlans(t, plansFile)
-	if changes := Diff(set, parsePlans(t, string(set.LimitsJSON()))); len(changes) > 0 {
+	if changes := diff.Sets(set, parsePlans(t, string(set.LimitsJSON()))); len(changes) > 0 {
 		t.Errorf("reading the rules again changes %v", changes)
 	}
 	next := withEntity(t, set, ClientEntity, "192.0.2.0/24", `{"billing_day":3,"overrides":{"hourly":{"limit":0}}}`)
 	const want = "[client/192.0.2.0/24: billing_day: added: 3 client/192.0.2.0/24: overrides.hourly.limit: 500 -> 0]"
-	if got := fmt.Sprint(Diff(set, next)); got != want {
+	if got := fmt.Sprint(diff.Sets(set, next)); got != want {
 		t.Errorf("got %s", got)
 	}
 }

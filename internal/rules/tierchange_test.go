@@ -12,6 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -110,8 +111,8 @@ func TestTierChangesEqualAFullCompile(t *testing.T) {
 			if !reflect.DeepEqual(compiledTiers(got), compiledTiers(want)) {
 				t.Fatalf("%s is compiled differently from %s", request, body)
 			}
-			changes := DiffOf(name, set, got)
-			if current != nil && !slices.Equal(changes, diffEntity(name, decodeBody(current), decodeBody(body))) {
+			changes := diff.Entity(name, set, got)
+			if current != nil && !slices.Equal(changes, diff.Bodies(name, current, body)) {
 				t.Fatalf("%s: the changes are %v", request, changes)
 			}
 			set = got
@@ -136,7 +137,7 @@ func TestAChangeReadsTheTierOnce(t *testing.T) {
 	for edit, request := range tierRequests(set) {
 		allocations := testing.AllocsPerRun(1, func() {
 			changed, _ := putRule(set, request)
-			DiffOf(editedTier, set, changed)
+			diff.Entity(editedTier, set, changed)
 		})
 		if allocations > 1.1*once {
 			t.Errorf("%s takes %v allocations, and compiling the tier %v", edit, allocations, once)

@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
@@ -79,8 +80,8 @@ func TestChangingARuleEqualsReadingTheWholeTier(t *testing.T) {
 		if !reflect.DeepEqual(compiledParts(got), compiledParts(want)) {
 			t.Fatalf("the tier is compiled differently: %s", body)
 		}
-		changes := DiffOf(editedTier, set, got)
-		if !slices.Equal(changes, diffEntity(editedTier, decodeBody(current), decodeBody(body))) {
+		changes := diff.Entity(editedTier, set, got)
+		if !slices.Equal(changes, diff.Bodies(editedTier, current, body)) {
 			t.Fatalf("the changes are %v", changes)
 		}
 	})
@@ -91,7 +92,7 @@ func TestChangingALimitReadsNoOtherRule(t *testing.T) {
 		set := tierOfRoutes(t, routes)
 		return testing.AllocsPerRun(1, func() {
 			changed, _ := putRule(set, routeRule(0, 200))
-			DiffOf(editedTier, set, changed)
+			diff.Entity(editedTier, set, changed)
 		})
 	}
 	const few, many = 10, 210

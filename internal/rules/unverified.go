@@ -59,26 +59,3 @@ func (m *Matches) addIfStricter(w Winner) {
 		m.Winners[i] = w
 	}
 }
-
-// explainUnverifiedEntry adds to x the rules that addUnverifiedEntry adds to a match.
-func (s *Set) explainUnverifiedEntry(req *limit.Request, x Explanation) (Explanation, error) {
-	verified := customer.AsVerified(req)
-	withEntry, err := s.Explain(&verified)
-	if err != nil || withEntry.Client == "" {
-		return x, err
-	}
-	var added []Consideration
-	for _, c := range withEntry.Rules {
-		isKnown := slices.ContainsFunc(x.Rules, func(had Consideration) bool { return had.Of == c.Of && had.Name == c.Name })
-		if isKnown {
-			continue
-		}
-		if c.Applies {
-			c.Outcome += "; it replaces no other rule, because the IP address is unverified"
-		}
-		added = append(added, c)
-	}
-	x.Client = withEntry.Client
-	x.Rules = append(added, x.Rules...)
-	return x, nil
-}

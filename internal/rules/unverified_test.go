@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -27,14 +28,14 @@ func TestTheEntryOfAnUnverifiedAddressLiftsNoLimit(t *testing.T) {
 		for _, id := range []string{"ip:192.0.2.1", "192.0.2.0/24"} {
 			s := parse(t, fmt.Sprintf("%sclients: {%q: %s}", tiers, id, entry))
 			req := unverifiedVisitor()
-			x, err := s.Explain(&req)
+			x, err := explain.Request(s, &req)
 			if err != nil {
 				t.Fatal(err)
 			}
 			var got []string
 			for _, w := range matchAll(t, s, req) {
 				got = append(got, fmt.Sprintf("%s=%d", w.Rule.Name, w.Rule.Limit))
-				if !slices.ContainsFunc(x.Rules, func(c Consideration) bool { return c.Name == w.Rule.Name && c.Applies }) {
+				if !slices.ContainsFunc(x.Rules, func(c explain.Consideration) bool { return c.Name == w.Rule.Name && c.Applies }) {
 					t.Errorf("%s: %s: the explanation lacks %s: %+v", id, entry, w.Rule.Name, x)
 				}
 			}

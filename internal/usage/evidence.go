@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -74,9 +75,9 @@ func omittedRules(set *rules.Set, client *clientState, isSearched bool) (all []s
 		tiers = allTiers(set)
 	}
 	for _, req.Tier = range tiers {
-		x, _ := set.Explain(&req) // no error: the request was matched
+		x, _ := explain.Request(set, &req) // no error: the request was matched
 		for _, c := range x.Rules {
-			needs := c.Lacks(&req)
+			needs := rules.Lacks(&c.Rule, &req)
 			if needs != "" && !c.Unlimited && (!isSearched || !searchFinds(&req, c.By)) {
 				all = append(all, status.OmittedRule{Name: c.Name, Needs: needs, Shadow: c.Shadow})
 			}

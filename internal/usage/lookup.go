@@ -13,6 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -42,7 +43,7 @@ func (v *View) lookUp(ctx context.Context, set *rules.Set, req limit.Request, f 
 		return status.Lookup{}, err
 	}
 	req = client.req
-	x, err := set.Explain(&req)
+	x, err := explain.Request(set, &req)
 	if err != nil {
 		return status.Lookup{}, err
 	}
@@ -197,7 +198,7 @@ type routePatterns struct {
 }
 
 func patternsOf(set *rules.Set, req *limit.Request) routePatterns {
-	x, _ := set.Explain(req) // no error: the request was matched in this tier
+	x, _ := explain.Request(set, req) // no error: the request was matched in this tier
 	patterns := routePatterns{client: x.Client, byRule: make(map[[2]string]string, len(x.Rules))}
 	for _, c := range slices.Backward(x.Rules) { // the first rule with a name wins
 		patterns.byRule[[2]string{c.Of, c.Name}] = c.RoutePattern

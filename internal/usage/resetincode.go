@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -23,7 +24,7 @@ func (v *View) mayMeanLimitInCode(set *rules.Set, req limit.Request, rule string
 // ruleNames returns the names of the rules that the client has in any tier, whether or not they apply to req.
 func ruleNames(set *rules.Set, req limit.Request) (names []string) {
 	for _, req.Tier = range append([]string{""}, set.Tiers()...) {
-		x, _ := set.Explain(&req) // the reset refuses an invalid request when it matches it
+		x, _ := explain.Request(set, &req) // the reset refuses an invalid request when it matches it
 		for _, c := range x.Rules {
 			names = appendNew(names, c.Name)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner/listing"
 	"github.com/ringlimit/ringlimit/owner/search"
@@ -74,10 +75,10 @@ func openRules(set *rules.Set, account limit.Request) (names []string) {
 		tiers = append(tiers, set.Tiers()...)
 	}
 	for _, account.Tier = range tiers {
-		x, _ := set.Explain(&account) // the callers refuse an invalid request when they match it
+		x, _ := explain.Request(set, &account) // the callers refuse an invalid request when they match it
 		for _, c := range x.Rules {
 			isAccountRule := slices.Contains(c.By, counter.ByAccount) && !slices.Contains(c.By, counter.ByClient)
-			if isAccountRule && !c.Unlimited && c.Lacks(&account) != "" {
+			if isAccountRule && !c.Unlimited && rules.Lacks(&c.Rule, &account) != "" {
 				names = append(names, c.Name)
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -53,7 +54,7 @@ func TestRulesForNeedsTheWholeListsOnlyWithoutALookup(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			x, err := set.ExplainAt(&c.req, time.Now())
+			x, err := explain.At(set, &c.req, time.Now())
 			if err != nil || len(x.Rules) != 1 || !slices.Equal([]string{x.Tier, x.Rules[0].Name}, c.want) {
 				t.Errorf("%+v: got %+v, %v; want %q", c.req, x, err, c.want)
 			}

@@ -14,6 +14,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -55,7 +56,7 @@ type Roster interface {
 // Naming has the cluster's naming key. The methods are documented at [merging.Cluster].
 type Naming interface {
 	NamingKey() (key [16]byte, ok bool)
-	AdoptNaming(merging.NamingChange) ([]rules.Change, error)
+	AdoptNaming(merging.NamingChange) ([]diff.Change, error)
 }
 
 // Counters reads and writes the counters of the whole cluster.

@@ -10,6 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/backup"
 	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 )
 
 // RestoreOptions change what [Backups.Restore] does. Set at most one of ReplaceRules and KeepRules.
@@ -26,10 +27,10 @@ type RestoreOptions struct {
 
 // Restored is the result of [Backups.Restore].
 type Restored struct {
-	Created  time.Time      // when the backup was taken
-	Changes  []rules.Change // the changes of the rules; empty in a dry run
-	Counters int            // how many counters were merged
-	Expired  int            // how many counters have ended since the backup
+	Created  time.Time     // when the backup was taken
+	Changes  []diff.Change // the changes of the rules; empty in a dry run
+	Counters int           // how many counters were merged
+	Expired  int           // how many counters have ended since the backup
 
 	Partial  string             // why the backup may lack counters; empty if it is complete
 	Repeated bool               // the cluster has restored this backup before

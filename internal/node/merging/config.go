@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -86,7 +86,7 @@ type Records interface {
 // Hasher hashes the keys of clients. The methods are documented at rulebook.Book and [rules.Namer].
 type Hasher interface {
 	LearnNames(live.NamingKey)
-	RehashConfigured(live.NamingKey) ([]rules.Change, error)
+	RehashConfigured(live.NamingKey) ([]diff.Change, error)
 	SetFormerKeys([][16]byte) // is called only with Config.HashesNames
 }
 

@@ -3,7 +3,7 @@ package merging
 import (
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
@@ -79,7 +79,7 @@ type NamingChange struct {
 func (n NamingChange) ReplacesKey() bool { return n.To != nil && n.To.Key != n.From }
 
 // AdoptNaming makes the change on this node, and hashes the secret keys of the rule file anew. It runs within a commit.
-func (c *Cluster) AdoptNaming(change NamingChange) ([]rules.Change, error) {
+func (c *Cluster) AdoptNaming(change NamingChange) ([]diff.Change, error) {
 	if change.To == nil {
 		return nil, nil
 	}

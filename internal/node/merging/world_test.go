@@ -12,7 +12,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
@@ -325,9 +325,9 @@ func (w *world) AdoptNaming(seed uint64, n live.Naming, _ time.Time) error {
 
 func (w *world) LearnNames(key live.NamingKey) { w.step(fmt.Sprint("learn key ", key[0])) }
 
-func (w *world) RehashConfigured(key live.NamingKey) ([]rules.Change, error) {
+func (w *world) RehashConfigured(key live.NamingKey) ([]diff.Change, error) {
 	w.step(fmt.Sprint("rehash with key ", key[0]))
-	return make([]rules.Change, 1), nil
+	return make([]diff.Change, 1), nil
 }
 
 func (w *world) SetFormerKeys(keys [][16]byte) {

@@ -2,6 +2,7 @@ package rulebook
 
 import (
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
@@ -11,7 +12,7 @@ func (b *Book) RulesFile() (state string, waitsFor []string) { return b.rules.Fi
 
 // ConfigureRules takes set in the place of the configured rules, and puts what differs between the two,
 // unless that was applied already. With nil the configured rules cannot be read.
-func (b *Book) ConfigureRules(set *rules.Set) (made []rules.Change, err error) {
+func (b *Book) ConfigureRules(set *rules.Set) (made []diff.Change, err error) {
 	c, err := b.rules.CommitIfChanged(b.unlessStopped(func() (err error) {
 		made, err = b.configureHere(set)
 		return err
@@ -20,7 +21,7 @@ func (b *Book) ConfigureRules(set *rules.Set) (made []rules.Change, err error) {
 	return made, err
 }
 
-func (b *Book) configureHere(set *rules.Set) (made []rules.Change, err error) {
+func (b *Book) configureHere(set *rules.Set) (made []diff.Change, err error) {
 	if set != nil {
 		b.configuring.Lock()
 		defer b.configuring.Unlock()
@@ -62,7 +63,7 @@ func (b *Book) LearnNames(key live.NamingKey) {
 // RehashConfigured is like [Book.LearnNames], but writes the renamed entries of the rule file at once. Otherwise
 // they would not apply for a moment, and would then overwrite the restored entries. The node must hash names, and the
 // call must be part of a commit.
-func (b *Book) RehashConfigured(key live.NamingKey) ([]rules.Change, error) {
+func (b *Book) RehashConfigured(key live.NamingKey) ([]diff.Change, error) {
 	b.configuring.Lock()
 	defer b.configuring.Unlock()
 	b.options.Namer.SetKey(key)

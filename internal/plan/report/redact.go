@@ -13,6 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/plan"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 )
 
 // Names returns the name under which a client is shown.
@@ -83,9 +84,9 @@ func mapped[T any](items []T, convert func(T) T) []T {
 }
 
 // tierChanges spells out the changes of tiers. Every other kind of entry can name clients, and gets one line.
-func tierChanges(diff []rules.Change, hide func(string) string) []string {
+func tierChanges(changes []diff.Change, hide func(string) string) []string {
 	lines := []string{}
-	for _, c := range diff {
+	for _, c := range changes {
 		if c.Entity.Kind != rules.TierEntity {
 			lines = append(lines, "some "+string(c.Entity.Kind)+" entries differ")
 			continue

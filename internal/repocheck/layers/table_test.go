@@ -23,6 +23,8 @@ var bans = []ban{
 		"they keep or carry counters, wherever the ring places them"},
 	{[]string{"internal/rules"}, []string{"internal/rules/live", "internal/rules/replicated", "membership/...", "owner/..."},
 		"rules turn a request into limits without a cluster"},
+	{[]string{"internal/rules"}, []string{"internal/rules/consequence", "internal/rules/diff", "internal/rules/explain"},
+		"explaining, comparing and previewing are off the path of a check"},
 	{[]string{"front/...", "client", "internal/front/..."}, []string{"forward/...", "owner/...", "ring"},
 		"servers and clients ask a node, and know no owners"},
 }

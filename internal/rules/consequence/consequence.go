@@ -28,7 +28,7 @@ func Of(before, after *rules.Set, now time.Time) Report {
 	c := &change{before: before.At(now), after: after.At(now), compared: map[situation]findings{}}
 	c.prober = newProber(before, after)
 	tiers := map[string]bool{}
-	for name := range rules.Changed(before, after) {
+	for name := range after.ChangedSince(before) {
 		switch {
 		case name.Kind == rules.TierEntity:
 			tiers[name.Name] = true

@@ -1,4 +1,5 @@
-package rules
+// Package diff compares two sets of rules, and logs the changes.
+package diff
 
 import (
 	"encoding/json"
@@ -9,19 +10,17 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/rules/customertable"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
-	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
-// Change is one difference between two Sets.
+// Change is one difference between two sets of rules.
 type Change struct {
-	Entity EntityName `json:"entity"`
-	Rule   string     `json:"rule,omitempty"`  // empty: the tier or client itself changed
-	Field  string     `json:"field,omitempty"` // empty: the whole rule, tier or client was added or removed
-	From   string     `json:"from,omitempty"`  // the old value as JSON; empty: added
-	To     string     `json:"to,omitempty"`    // the new value as JSON; empty: removed
+	Entity schema.EntityName `json:"entity"`
+	Rule   string            `json:"rule,omitempty"`  // empty: the tier or client itself changed
+	Field  string            `json:"field,omitempty"` // empty: the whole rule, tier or client was added or removed
+	From   string            `json:"from,omitempty"`  // the old value as JSON; empty: added
+	To     string            `json:"to,omitempty"`    // the new value as JSON; empty: removed
 }
 
 // String returns one line, like "tier/free: charges.limit: 100 -> 200".
@@ -39,71 +38,45 @@ func (c Change) String() string {
 	return fmt.Sprintf("%s: %s -> %s", at, c.From, c.To)
 }
 
-// Diff returns the changes from one Set to another. Tiers come before clients, and both are sorted by
+// Rules is the part of a rules.Set that a comparison reads.
+type Rules[S any] interface {
+	Entity(schema.EntityName) (body []byte, ok bool)
+	Domain(name string) *descriptor.Domain
+	ChangedSince(S) iter.Seq[schema.EntityName]
+}
+
+// Sets returns the changes from one set of rules to another. Tiers come before clients, and both are sorted by
 // name. Rules are in file order, with removed rules last.
-func Diff(from, to *Set) []Change {
-	names := map[EntityName][]byte{}
-	for name := range Changed(from, to) {
-		names[name] = nil
-	}
-	var changes []Change
-	for _, n := range sortedNames(names) {
-		changes = append(changes, DiffOf(n, from, to)...)
+func Sets[S Rules[S]](from, to S) (changes []Change) {
+	for _, n := range slices.Compact(schema.SortedNames(to.ChangedSince(from))) {
+		changes = append(changes, Entity(n, from, to)...)
 	}
 	return changes
 }
 
-// Changed yields the entities that were added, removed or recompiled, in no particular order. If one
-// Set was derived from the other by [Set.With], the cost does not depend on the number of clients.
-func Changed(from, to *Set) iter.Seq[EntityName] {
-	return func(yield func(EntityName) bool) {
-		for _, kind := range []EntityKind{TierEntity, DomainEntity, RegionsEntity} {
-			for name, e := range from.of(kind) {
-				if to.of(kind)[name].origin != e.origin && !yield(EntityName{Kind: kind, Name: name}) {
-					return
-				}
-			}
-			for name := range to.of(kind) {
-				if !from.of(kind)[name].exists() && !yield(EntityName{Kind: kind, Name: name}) {
-					return
-				}
-			}
-		}
-		for _, kind := range customerKinds {
-			for id := range customertable.Changed(&from.dir.customers(kind).table, &to.dir.customers(kind).table) {
-				if !yield(EntityName{Kind: kind, Name: id}) {
-					return
-				}
-			}
-		}
-		for _, kind := range lists.Kinds {
-			for name := range to.lists.ChangedSince(&from.lists, kind) {
-				if !yield(EntityName{Kind: kind, Name: name}) {
-					return
-				}
-			}
-		}
-	}
-}
-
-// DiffOf is like [Diff], for a single entity.
-func DiffOf(n EntityName, from, to *Set) []Change {
+// Entity is like [Sets], for a single entity.
+func Entity[S Rules[S]](n schema.EntityName, from, to S) []Change {
 	a, _ := from.Entity(n)
 	b, _ := to.Entity(n)
 	switch {
 	case string(a) == string(b):
 		return nil
-	case a == nil || b == nil || n.Kind == RegionsEntity || n.Kind.IsList():
+	case a == nil || b == nil || n.Kind == schema.RegionsEntity || n.Kind.IsList():
 		return []Change{{Entity: n, From: string(a), To: string(b)}}
-	case n.Kind == DomainEntity:
+	case n.Kind == schema.DomainEntity:
 		return diffEntity(n, flatten(from.Domain(n.Name)), flatten(to.Domain(n.Name)))
-	case n.Kind == TierEntity:
+	case n.Kind == schema.TierEntity:
 		return diffEntity(n, decodeTier(a), decodeTier(b))
 	}
-	return diffEntity(n, decodeBody(a), decodeBody(b))
+	return Bodies(n, a, b)
 }
 
-func diffEntity(n EntityName, a, b decodedBody) []Change {
+// Bodies compares two canonical bodies of a tier, a client or an account.
+func Bodies(n schema.EntityName, from, to []byte) []Change {
+	return diffEntity(n, decodeBody(from), decodeBody(to))
+}
+
+func diffEntity(n schema.EntityName, a, b decodedBody) []Change {
 	var changes []Change
 	if a.Tier != b.Tier {
 		changes = append(changes, Change{n, "", "tier", quoteTier(a.Tier), quoteTier(b.Tier)})
@@ -134,7 +107,7 @@ func diffEntity(n EntityName, a, b decodedBody) []Change {
 }
 
 // diffTerms compares the billing days and the overrides of a client.
-func diffTerms(n EntityName, a, b decodedBody) (changes []Change) {
+func diffTerms(n schema.EntityName, a, b decodedBody) (changes []Change) {
 	if was, is := string(a.BillingDay), string(b.BillingDay); was != is {
 		changes = append(changes, Change{n, "", "billing_day", was, is})
 	}
@@ -216,7 +189,7 @@ func (s *decodedBody) order(other decodedBody) []string {
 	return common
 }
 
-func diffRule(n EntityName, name string, from, to json.RawMessage) (changes []Change) {
+func diffRule(n schema.EntityName, name string, from, to json.RawMessage) (changes []Change) {
 	if string(from) == string(to) {
 		return nil
 	}

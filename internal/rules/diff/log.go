@@ -1,4 +1,4 @@
-package rules
+package diff
 
 import (
 	"fmt"
@@ -7,6 +7,9 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/base/phrase"
+	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/hiding"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // LogChanges logs each change, with by as its author.
@@ -26,4 +29,34 @@ func shorten(s string) string {
 		return s
 	}
 	return fmt.Sprintf("%s (%d bytes)", phrase.Clip(s, maxLogged), len(s))
+}
+
+// ForLog prepares changes for logging. It hides the keys that the node hides. If the node hashes names, ForLog also
+// removes the details of changes to domains, because they contain descriptor values.
+func ForLog(keys customer.Keys, changes []Change) []Change {
+	if keys.Namer == nil && !keys.Hiding.Hides() {
+		return changes
+	}
+	logged := slices.Clone(changes)
+	for i, c := range logged {
+		if c.Entity.Kind == schema.DomainEntity && keys.Namer != nil {
+			logged[i] = Change{Entity: c.Entity, Field: c.Field, From: "(hidden)", To: "(hidden)"}
+		} else {
+			logged[i] = c.withHiddenKey(keys.Hiding.Logged)
+		}
+	}
+	return logged
+}
+
+// withHiddenKey replaces the key of a change's entity, if it has one.
+func (c Change) withHiddenKey(hide hiding.Func) Change {
+	name := c.Entity
+	for _, value := range []*string{&c.From, &c.To} {
+		if *value != "" {
+			hidden, body := hiding.Entity(name, hiding.Domain(name, []byte(*value)), hide)
+			c.Entity = hidden
+			*value = string(body)
+		}
+	}
+	return c
 }

@@ -1,15 +1,17 @@
-package rules
+package diff
 
 import (
 	"log/slog"
 	"strings"
 	"testing"
+
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 func TestLoggedChangesAreBounded(t *testing.T) {
 	var log strings.Builder
 	LogChanges(slog.New(slog.NewTextHandler(&log, nil)), "me", []Change{
-		{Entity: EntityName{Kind: TierEntity, Name: "free"}, Rule: "all", Field: "limit", From: "1", To: "2"},
+		{Entity: schema.EntityName{Kind: schema.TierEntity, Name: "free"}, Rule: "all", Field: "limit", From: "1", To: "2"},
 		{To: strings.Repeat("é", maxLogged)},
 	})
 	short, long, _ := strings.Cut(log.String(), "\n")

@@ -1,238 +1,192 @@
-package rules
+// Package explain says in words which limits apply to a request, and why.
+package explain
 
 import (
 	"fmt"
 	"slices"
-	"strconv"
+	"time"
 
 	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/internal/rules/trace"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Explanation describes which limits apply to a request, and why. See [Set.Explain].
+// Explanation describes which limits apply to a request, and why.
 type Explanation struct {
-	// Tier is the request's tier. Its rules take precedence over the rules of the default tier.
-	Tier string `json:"tier"`
-	// Client is the key or network of the client's entry, if the client has one.
-	Client string `json:"client,omitempty"`
-	// Account is the request's account, if it has one. AccountTier is the tier of the rules that count by account.
-	Account     string `json:"account,omitempty"`
-	AccountTier string `json:"account_tier,omitempty"`
+	trace.Plan
 	// Rules lists all rules that were considered, by precedence level and then in file order.
 	Rules []Consideration `json:"rules"`
 }
 
 // Consideration describes whether one rule applies, and why.
 type Consideration struct {
-	Level        string   `json:"level"` // "client and route", "client", "tier and route", "tier", "default" or "caller"; see also ExplainAt
-	Of           string   `json:"of"`    // the rule's tier or client, such as tier/free or client/cust_42
-	Name         string   `json:"name"`
-	RoutePattern string   `json:"route_pattern,omitempty"`
-	By           []string `json:"by"`
-	Priority     int32    `json:"priority"`
-	Unlimited    bool     `json:"unlimited,omitempty"`
-	Shadow       bool     `json:"shadow,omitempty"`
-	Cost         int64    `json:"cost,omitempty"` // of the route, if the rule applies and its costs say more than 1
-	Applies      bool     `json:"applies"`
-	Outcome      string   `json:"outcome"` // "applies", or why not
+	trace.Rule
+	Cost    int64  `json:"cost,omitempty"` // of the route, if the rule applies and its costs say more than 1
+	Applies bool   `json:"applies"`
+	Outcome string `json:"outcome"` // "applies", or why not
 }
 
-// Explain reports, for each rule that could apply to the request, whether it applies and, if not, why.
+// Rules is the part of a rules.Set that an explanation reads.
+type Rules[S any] interface {
+	Trace(*limit.Request) (trace.Plan, [][]trace.Finding, error)
+	At(time.Time) S
+	Lists() lists.Lists
+}
+
+// Request reports, for each rule that could apply to the request, whether it applies and, if not, why.
 // A rule applies if it applies under any interpretation of the path. The request must have passed
-// Validate. Explain returns the same errors as [Set.Match].
-func (s *Set) Explain(req *limit.Request) (Explanation, error) {
-	if req.Limit != nil {
-		return explainCaller(req)
-	}
-	hashed := s.dir.keys.Hashed(req, new(customer.KeyNames))
-	client, tier, defaultTier, err := s.lookup(req, hashed, new(Matches))
+// Validate. The errors are those of a check.
+func Request[S Rules[S]](set S, req *limit.Request) (Explanation, error) {
+	plan, readings, err := set.Trace(req)
 	if err != nil {
 		return Explanation{}, err
 	}
-	q := search{req: req, name: hashed, account: accountOf(req, client), m: new(Matches), ignoreCase: s.ignoreCase}
-	entities := new(s.stepsFor(req, q.account, client, tier, defaultTier, q.m))
-	x := s.explain(&q, entities)
-	if q.routeParsed && q.m.route.Ambiguous {
-		return Explanation{}, errAmbiguousPath()
-	}
-	for range q.m.route.OtherReadings {
-		for i, c := range s.explain(&q, entities).Rules {
-			if c.Applies && !x.Rules[i].Applies || c.Cost > x.Rules[i].Cost {
+	x := Explanation{Plan: plan, Rules: make([]Consideration, len(readings[0]))}
+	for k, reading := range readings {
+		for i := range reading {
+			c := consider(&reading[i], &plan)
+			if k == 0 || c.Applies && !x.Rules[i].Applies || c.Cost > x.Rules[i].Cost {
 				x.Rules[i] = c
 			}
 		}
 	}
-	if customer.HasUnverifiedKey(req) {
-		return s.explainUnverifiedEntry(req, x)
+	if req.Limit == nil && customer.HasUnverifiedKey(req) {
+		return addUnverifiedEntry(set, req, x)
 	}
 	return x, nil
 }
 
-// explain explains the request for one reading of the path.
-func (s *Set) explain(q *search, entities *steps) Explanation {
-	x := explainer{q: q, Explanation: Explanation{Tier: DefaultTier, Rules: []Consideration{}}}
-	x.addAccount(s)
-	q.exhaustive = true
-	q.m.candidates = q.m.candidates[:0]
-	for k, e := range entities {
-		switch {
-		case e.entity == nil:
-			continue
-		case e.client:
-			x.Client = s.dir.clientEntry(q.req, q.name)
-			x.terms = e.terms
-		case k != accountTierStep && e.tierName() != DefaultTier:
-			x.Tier = e.tierName()
-		}
-		q.hidden = e.hidden
-		for i := range e.levels {
-			x.level(e.entity, i)
-		}
+// At is like [Request], but also considers the ends of overrides, and the entries of blocked and
+// exempt, at the given time. If an entry matches, it comes first in Rules, and no rule applies.
+func At[S Rules[S]](set S, req *limit.Request, now time.Time) (Explanation, error) {
+	x, err := Request(set.At(now), req)
+	l := set.Lists().Listing(req, now)
+	if err != nil || l.Kind == "" {
+		return x, err
 	}
-	return x.Explanation
+	for i := range x.Rules {
+		x.Rules[i].Applies = false
+		x.Rules[i].Outcome = "skipped: the request is " + string(l.Kind)
+	}
+	x.Rules = append([]Consideration{considerListing(&l)}, x.Rules...)
+	return x, nil
 }
 
-// explainer decides like search, but also looks at the rules that do not apply.
-type explainer struct {
-	Explanation
-	q      *search
-	levels []string // the name of each candidate's level
-
-	terms        *terms // of the client; nil if it has none
-	accountTerms *terms // nil if there are none
+func considerListing(l *lists.Listing) Consideration {
+	outcome := "applies: no limit"
+	if l.Kind == schema.BlockedEntity {
+		outcome = "applies and denies"
+	}
+	if !l.Entry.Until.IsZero() {
+		outcome += " until " + l.Entry.Until.Format(time.RFC3339)
+	}
+	name := schema.ListEntryName(l.Kind, l.Entry)
+	rule := trace.Rule{Level: string(l.Kind), Of: name.String(), Name: name.Name, RoutePattern: l.Entry.Route, By: []string{}, Unlimited: l.Kind == schema.ExemptEntity}
+	return Consideration{Rule: rule, Applies: true, Outcome: outcome}
 }
 
-func (x *explainer) addAccount(s *Set) {
-	if x.q.account == "" {
-		return
+// addUnverifiedEntry adds to x the rules that a check gets from the entry of its unverified address.
+func addUnverifiedEntry[S Rules[S]](set S, req *limit.Request, x Explanation) (Explanation, error) {
+	verified := customer.AsVerified(req)
+	withEntry, err := Request(set, &verified)
+	if err != nil || withEntry.Client == "" {
+		return x, err
 	}
-	x.Account = x.q.account
-	x.AccountTier = DefaultTier
-	if tier := s.tierOfAccount(x.q.req, x.Account, new(entity)); tier != nil {
-		x.AccountTier = tier.tierName()
-	}
-	x.accountTerms = s.dir.accounts.termsOf(x.Account)
-}
-
-func (x *explainer) level(e *entity, i int) {
-	m := x.q.m
-	start := len(m.candidates)
-	x.q.addMatching(&e.levels[i])
-	matching := slices.Clone(m.candidates[start:])
-	m.candidates = m.candidates[:start]
-	x.q.addCandidates(&e.levels[i])
-	for range m.candidates[start:] {
-		x.levels = append(x.levels, e.levelNames()[i])
-	}
-	for _, r := range e.rules {
-		if int(r.level) != i || x.q.hides(r) && !r.ofAccount {
+	var added []Consideration
+	for _, c := range withEntry.Rules {
+		isKnown := slices.ContainsFunc(x.Rules, func(had Consideration) bool { return had.Of == c.Of && had.Name == c.Name })
+		if isKnown {
 			continue
 		}
-		c := x.consideration(e, r)
-		switch {
-		case x.q.hides(r):
-			c.Outcome = "skipped: the account's limits come from the tier " + x.AccountTier
-		case !slices.Contains(matching, r):
-			c.Outcome = "the route does not match"
-		case x.q.skips(r):
-			c.Outcome = "skipped: the request has no " + x.q.firstMissing(r)
-		default:
-			c.Applies, c.Outcome = x.outcome(r, start)
+		if c.Applies {
+			c.Outcome += "; it replaces no other rule, because the IP address is unverified"
 		}
-		t := x.terms
-		if r.ofAccount {
-			t = x.accountTerms
-		}
-		if c.Applies && t != nil {
-			c.Outcome += t.explain(e, r)
-		}
-		x.weigh(&c, r)
-		if c.Applies && x.q.req.Preflight {
-			x.explainPreflight(&c, e, r)
-		}
-		x.Rules = append(x.Rules, c)
+		added = append(added, c)
 	}
+	x.Client = withEntry.Client
+	x.Rules = append(added, x.Rules...)
+	return x, nil
 }
 
-// outcome says whether a candidate applies, and why. Its level begins at the index start of the candidates.
-func (x *explainer) outcome(r *rule, start int) (applies bool, why string) {
-	m := x.q.m
-	preceding := m.preceding(start, start+slices.Index(m.candidates[start:], r))
-	i := replacerOf(r, preceding)
-	switch {
-	case i < 0:
-		return true, x.effectOf(r) + whySpared(r, preceding)
-	case i < start:
-		return false, fmt.Sprintf("the precedence level %q already decided this dimension, with %s", x.levels[i], quoteName(preceding[i]))
-	case preceding[i].priority != r.priority:
-		return false, quoteName(preceding[i]) + " has a higher priority"
+func consider(f *trace.Finding, plan *trace.Plan) Consideration {
+	c := Consideration{Rule: f.Rule, Applies: f.Result <= trace.InCode}
+	if !c.Applies {
+		c.Outcome = whyNot(f, plan)
+		return c
 	}
-	return false, quoteName(preceding[i]) + " has a more specific route_pattern"
+	c.Outcome = effectOf(f) + whySpared(f) + termsOf(f)
+	if f.Cost > 1 {
+		c.Cost = f.Cost
+		c.Outcome += fmt.Sprintf("; the route costs %d", f.Cost)
+	}
+	if f.SeparatePreflights {
+		c.Outcome += "; CORS preflights have a separate counter"
+	}
+	return c
+}
+
+// whyNot says why a rule does not apply.
+func whyNot(f *trace.Finding, plan *trace.Plan) string {
+	switch f.Result {
+	case trace.OtherTier:
+		return "skipped: the account's limits come from the tier " + plan.AccountTier
+	case trace.OtherRoute:
+		return "the route does not match"
+	case trace.Lacking:
+		return "skipped: the request has no " + f.Missing
+	case trace.EarlierLevel:
+		return fmt.Sprintf("the precedence level %q already decided this dimension, with %q", f.RivalLevel, f.Rival)
+	case trace.LowerPriority:
+		return fmt.Sprintf("%q has a higher priority", f.Rival)
+	case trace.LessSpecific:
+		return fmt.Sprintf("%q has a more specific route_pattern", f.Rival)
+	}
+	return "skipped: the request is a CORS preflight"
 }
 
 // effectOf says what a rule that applies does to the request.
-func (x *explainer) effectOf(r *rule) string {
-	missing := x.q.firstMissing(r)
+func effectOf(f *trace.Finding) string {
 	switch {
-	case missing != "":
-		return "applies and denies: the request has no " + missing
-	case r.unlimited:
+	case f.Result == trace.InCode:
+		return "applies in place of the rules"
+	case f.Missing != "":
+		return "applies and denies: the request has no " + f.Missing
+	case f.Unlimited:
 		return "applies: no limit"
-	case r.shadow:
+	case f.Shadow:
 		return "applies in shadow mode: denies nothing"
-	case r.always:
+	case f.Always:
 		return "applies in addition to other rules (always: true)"
 	}
 	return "applies"
 }
 
 // whySpared says why a rule applies although another one precedes it, as the end of its outcome.
-func whySpared(r *rule, preceding []*rule) string {
-	rival := rivalOf(r, preceding)
-	switch {
-	case rival == nil:
-		return ""
-	case rival.sparesQuota(r):
-		return "; " + quoteName(rival) + " is not a quota, so it does not replace one"
+func whySpared(f *trace.Finding) string {
+	switch f.Result {
+	case trace.SparedQuota:
+		return fmt.Sprintf("; %q is not a quota, so it does not replace one", f.Rival)
+	case trace.SparedRoute:
+		return fmt.Sprintf("; %q has no route, so it does not replace a route rule of default", f.Rival)
 	}
-	return "; " + quoteName(rival) + " has no route, so it does not replace a route rule of default"
+	return ""
 }
 
-// explain says how the terms change a rule that applies, as the end of its outcome.
-func (t *terms) explain(e *entity, r *rule) (text string) {
-	l := &e.limits[r.index]
-	who := ClientEntity
-	if t.ofAccount {
-		who = AccountEntity
+// termsOf says how the customer's terms change a rule that applies, as the end of its outcome.
+func termsOf(f *trace.Finding) (text string) {
+	who := schema.ClientEntity
+	if f.OfAccount {
+		who = schema.AccountEntity
 	}
-	if o := t.overrideOf(r.name); o != nil && !e.client {
-		if m := misfitWith(o, *e, r); m != nil {
-			text = "; the " + string(who) + "'s override does not fit it, and is ignored"
-		} else {
-			active := o.OverrideJSON
-			active.Temporary = nil // it has ended
-			text = "; the " + string(who) + " overrides " + string(schema.Encode(active))
-		}
+	if f.OverrideIsIgnored {
+		text = fmt.Sprintf("; the %s's override does not fit it, and is ignored", who)
+	} else if f.Override != nil {
+		text = fmt.Sprintf("; the %s overrides %s", who, f.Override)
 	}
-	if !e.client && r.takesTerms(t.ofAccount) {
-		l = t.compile(*e, r)
-	}
-	if l.BillingDay != 0 {
-		text += fmt.Sprintf("; months start on day %d", l.BillingDay)
+	if f.BillingDay != 0 {
+		text += fmt.Sprintf("; months start on day %d", f.BillingDay)
 	}
 	return text
-}
-
-func quoteName(r *rule) string { return strconv.Quote(r.name) }
-
-func (x *explainer) consideration(e *entity, r *rule) Consideration {
-	of := EntityName{Kind: TierEntity, Name: e.tierName()}
-	if e.client {
-		of = EntityName{Kind: ClientEntity, Name: x.Client}
-	}
-	return Consideration{
-		Level: e.levelNames()[r.level], Of: of.String(), Name: r.name, RoutePattern: r.pattern,
-		Priority: r.priority, Unlimited: r.unlimited, Shadow: r.shadow, By: labelsOf(r.by),
-	}
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/rules/replicated"
 	"github.com/ringlimit/ringlimit/membership"
 )
@@ -61,6 +61,6 @@ func (r *Rules) DropFormerFile() error {
 	s.mu.Lock()
 	made, err := s.change(s.changedBy(c, nil))
 	s.mu.Unlock()
-	rules.LogChanges(r.cfg.Logger, "a start without a rule file", s.Rules().ForLog(made))
+	diff.LogChanges(r.cfg.Logger, "a start without a rule file", diff.ForLog(s.Rules().Keys(), made))
 	return err
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 	"github.com/ringlimit/ringlimit/internal/rules/renames"
 )
@@ -77,7 +78,7 @@ func (r *Rules) CheckRestore(saved map[rules.EntityName][]byte, now time.Time) (
 
 // Restore writes those results of [Rules.Backup] that differ from the active rules, and deletes nothing. It leaves
 // out list entries that have expired, or that would shorten an active block. Call [Rules.CheckRestore] first.
-func (r *Rules) Restore(saved map[rules.EntityName][]byte, now time.Time) ([]rules.Change, error) {
+func (r *Rules) Restore(saved map[rules.EntityName][]byte, now time.Time) ([]diff.Change, error) {
 	s := r.store
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -100,7 +101,7 @@ func (s *Store) prepareRestore(changes map[rules.EntityName][]byte) ([]Entry, *r
 }
 
 // restore writes entities from a backup, and returns what has changed. s.mu is held.
-func (s *Store) restore(changes map[rules.EntityName][]byte) ([]rules.Change, error) {
+func (s *Store) restore(changes map[rules.EntityName][]byte) ([]diff.Change, error) {
 	if len(changes) == 0 {
 		return nil, nil
 	}

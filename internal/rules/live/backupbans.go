@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 )
 
 // BanSources is what a backup needs besides the entities, so that each ban keeps its source. An entry of blocked shows
@@ -37,7 +38,7 @@ func (r *Rules) BanSources() BanSources {
 }
 
 // RestoreWithSources is like [Rules.Restore], but also restores the sources of the bans.
-func (r *Rules) RestoreWithSources(saved map[rules.EntityName][]byte, sources BanSources, now time.Time) ([]rules.Change, error) {
+func (r *Rules) RestoreWithSources(saved map[rules.EntityName][]byte, sources BanSources, now time.Time) ([]diff.Change, error) {
 	// The lists come first, so that a list's ban does not replace one that was made by hand.
 	if err := r.store.restoreLists(sources.Lists); err != nil {
 		return nil, err
@@ -65,7 +66,7 @@ func (s *Store) restoreLists(lists map[string]json.RawMessage) error {
 }
 
 // restoreBans adds the saved bans to those that the store has for the same addresses.
-func (s *Store) restoreBans(saved map[rules.EntityName][]byte, bans map[string][]commandBan, now time.Time) ([]rules.Change, error) {
+func (s *Store) restoreBans(saved map[rules.EntityName][]byte, bans map[string][]commandBan, now time.Time) ([]diff.Change, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	changes := map[rules.EntityName][]byte{}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 )
 
 // RaisesForBackup returns the raises that have not ended, sorted by name. To restore them, pass their entities to
@@ -28,10 +29,10 @@ func (s *Store) wouldRestoreRaise(name rules.EntityName, body []byte, now time.T
 }
 
 // addedRaises describes the raises among the changes of a restore, sorted by name.
-func addedRaises(changes map[rules.EntityName][]byte) (added []rules.Change) {
+func addedRaises(changes map[rules.EntityName][]byte) (added []diff.Change) {
 	for name, body := range changes {
 		if isRaise(name) {
-			added = append(added, rules.Change{Entity: name, To: string(body)})
+			added = append(added, diff.Change{Entity: name, To: string(body)})
 		}
 	}
 	sort.Slice(added, func(i, j int) bool { return added[i].Entity.Name < added[j].Entity.Name })

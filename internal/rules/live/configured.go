@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -167,7 +168,7 @@ func (s *Store) tracks() bool {
 // of was on one node, it is what differs between those two.
 //
 // A tier that is to be deleted and has clients stays until it has none.
-func (s *Store) applyConfigured(c, was *configured) ([]rules.Change, error) {
+func (s *Store) applyConfigured(c, was *configured) ([]diff.Change, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if c.none() && (was == nil || !was.onlyDomains()) {
@@ -282,7 +283,7 @@ func (s *Store) track(c *configured) error {
 
 // change writes changes, and returns those of the rules in force; one of an entity that this
 // version could not read is from its whole body. s.mu is held.
-func (s *Store) change(changes map[rules.EntityName][]byte) ([]rules.Change, error) {
+func (s *Store) change(changes map[rules.EntityName][]byte) ([]diff.Change, error) {
 	if len(changes) == 0 {
 		return nil, nil
 	}

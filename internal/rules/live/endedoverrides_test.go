@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 )
 
 const overridable = `
@@ -52,11 +53,11 @@ func TestTheRulesMatchTheirFileOnceOverridesHaveEnded(t *testing.T) {
 	put(t, s, rules.EntityName{Kind: rules.AccountEntity, Name: "acme"}, fmt.Appendf(nil, `{"overrides":{"team":%s}}`, temporary))
 
 	cleanUpAt(t, s, 2090)
-	if changes := rules.Diff(file, s.Rules()); len(changes) < 4 {
+	if changes := diff.Sets(file, s.Rules()); len(changes) < 4 {
 		t.Errorf("overrides were removed before their end: %v", changes)
 	}
 	cleanUpAt(t, s, 2091)
-	if changes := rules.Diff(file, s.Rules()); len(changes) > 0 {
+	if changes := diff.Sets(file, s.Rules()); len(changes) > 0 {
 		t.Errorf("the rules differ from the file: %v", changes)
 	}
 	if writes := s.endedOverrides(startOfYear(2092)); len(writes) > 0 {

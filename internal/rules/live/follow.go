@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -105,7 +106,7 @@ func (f *follower) setState(is string, objections ...objection) {
 // configure takes rules in the place of those before, and writes what differs between the two,
 // unless that was applied already. nil: they cannot be read. After an error that is not about
 // the rules themselves they can be tried again.
-func (f *follower) configure(set *rules.Set) ([]rules.Change, error) {
+func (f *follower) configure(set *rules.Set) ([]diff.Change, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if set == nil {
@@ -207,7 +208,7 @@ func (f *follower) hear(now time.Time, members []membership.Member) {
 }
 
 // look applies the configured rules if it is time to, and returns what changed.
-func (f *follower) look(now time.Time, self membership.Member) []rules.Change {
+func (f *follower) look(now time.Time, self membership.Member) []diff.Change {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	at := attempt{f.rules.file, f.store.Summary().Digest, f.store.lowestMember().Level}
@@ -276,7 +277,7 @@ func (f *follower) tellWaiting(now time.Time, objections string) {
 }
 
 // applyAgreed applies the rules that all nodes bring. f.mu is held.
-func (f *follower) applyAgreed(at attempt) []rules.Change {
+func (f *follower) applyAgreed(at attempt) []diff.Change {
 	defer f.warnOfChangesSince(f.store.Rules())
 	began := f.store.tracks()
 	made, err := f.store.applyConfigured(f.rules, nil)
@@ -294,7 +295,7 @@ func (f *follower) applyAgreed(at attempt) []rules.Change {
 		}
 		return nil
 	}
-	rules.LogChanges(f.log, "the configured rules, which all nodes have", f.store.Rules().ForLog(made))
+	diff.LogChanges(f.log, "the configured rules, which all nodes have", diff.ForLog(f.store.Rules().Keys(), made))
 	if began {
 		f.setApplied()
 		return made

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 )
 
@@ -75,7 +76,7 @@ func wantRules(t *testing.T, s *Store, file *configured, moreKeys ...string) {
 	for _, key := range moreKeys {
 		want, _ = want.With(map[rules.EntityName][]byte{client(key): []byte(proKey)})
 	}
-	if changes := rules.Diff(want, s.Rules()); len(changes) > 0 {
+	if changes := diff.Sets(want, s.Rules()); len(changes) > 0 {
 		t.Errorf("node %s differs: %v", s.node, changes)
 	}
 }

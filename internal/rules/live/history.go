@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/status/history"
 )
@@ -69,7 +70,7 @@ func (h *historian) note(changed []Entry, from, to *rules.Set) {
 
 // firstChanges returns the changes of the named entities, but at most one more than an item has lines. It begins with
 // tiers, which concern most clients.
-func firstChanges(names []rules.EntityName, from, to *rules.Set) (changes []rules.Change) {
+func firstChanges(names []rules.EntityName, from, to *rules.Set) (changes []diff.Change) {
 	slices.SortFunc(names, tiersFirst)
 	reported := map[rules.EntityKind]bool{} // a table sorts before the other entries of its list
 	for _, name := range names {
@@ -80,17 +81,17 @@ func firstChanges(names []rules.EntityName, from, to *rules.Set) (changes []rule
 		case isRaise(name):
 			changes = append(changes, raiseChanges(name, from, to)...)
 		case !reported[name.Kind]:
-			changes = append(changes, rules.DiffOf(name, from, to)...)
+			changes = append(changes, diff.Entity(name, from, to)...)
 		}
 		if len(changes) > mostLines {
-			return to.ForLog(changes[:mostLines+1])
+			return diff.ForLog(to.Keys(), changes[:mostLines+1])
 		}
 	}
-	return to.ForLog(changes)
+	return diff.ForLog(to.Keys(), changes)
 }
 
 // raiseChanges is like [rules.DiffOf], for a raise.
-func raiseChanges(name rules.EntityName, from, to *rules.Set) []rules.Change {
+func raiseChanges(name rules.EntityName, from, to *rules.Set) []diff.Change {
 	bodyIn := func(set *rules.Set) string {
 		raise, exists := set.Raises().Get(name.Name)
 		if !exists {
@@ -99,11 +100,11 @@ func raiseChanges(name rules.EntityName, from, to *rules.Set) []rules.Change {
 		_, body := raise.Entity()
 		return string(body)
 	}
-	change := rules.Change{Entity: name, From: bodyIn(from), To: bodyIn(to)}
+	change := diff.Change{Entity: name, From: bodyIn(from), To: bodyIn(to)}
 	if change.From == change.To {
 		return nil
 	}
-	return []rules.Change{change}
+	return []diff.Change{change}
 }
 
 // A comparison has the rules before and after a change.
@@ -114,7 +115,7 @@ type comparison struct {
 }
 
 // describe returns the item for a result of firstChanges, without its version and author.
-func (c comparison) describe(changes []rules.Change) history.Item {
+func (c comparison) describe(changes []diff.Change) history.Item {
 	item := history.Item{Change: status.Change{Time: c.now}}
 	item.Kind, item.Action = c.summarize(changes)
 	for i, change := range changes {

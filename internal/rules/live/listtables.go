@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/rules/listtable"
 )
 
@@ -168,13 +169,13 @@ func (s *Store) current(name rules.EntityName) Entry {
 // maxReportedRows is how many changes of a long list are reported one by one.
 const maxReportedRows = 1_000
 
-// changesBetween is like [rules.Diff], but sums up many changes of a long list in one.
-func changesBetween(from, to *rules.Set) []rules.Change {
+// changesBetween is like [diff.Sets], but sums up many changes of a long list in one.
+func changesBetween(from, to *rules.Set) []diff.Change {
 	isLong := func(kind rules.EntityKind) bool {
 		return kind.IsList() && from.Lists().Table(kind) != to.Lists().Table(kind)
 	}
-	changes := rules.Diff(withoutTables(from), withoutTables(to))
-	changes = slices.DeleteFunc(changes, func(c rules.Change) bool { return isLong(c.Entity.Kind) })
+	changes := diff.Sets(withoutTables(from), withoutTables(to))
+	changes = slices.DeleteFunc(changes, func(c diff.Change) bool { return isLong(c.Entity.Kind) })
 	for _, kind := range listKinds {
 		if isLong(kind) {
 			changes = append(changes, longListChanges(kind, from, to)...)
@@ -183,21 +184,21 @@ func changesBetween(from, to *rules.Set) []rules.Change {
 	return changes
 }
 
-func longListChanges(kind rules.EntityKind, from, to *rules.Set) (changes []rules.Change) {
+func longListChanges(kind rules.EntityKind, from, to *rules.Set) (changes []diff.Change) {
 	count := 0
-	for name := range rules.Changed(from, to) {
+	for name := range to.ChangedSince(from) {
 		if name.Kind != kind || sameListEntry(name, from, to) {
 			continue
 		}
 		count++
 		if count <= maxReportedRows {
-			changes = append(changes, rules.DiffOf(name, from, to)...)
+			changes = append(changes, diff.Entity(name, from, to)...)
 		}
 	}
 	if count <= maxReportedRows {
 		return changes
 	}
-	return []rules.Change{{
+	return []diff.Change{{
 		Entity: rules.EntityName{Kind: kind, Name: "*"},
 		From:   fmt.Sprintf(`{"entries":%d}`, from.Lists().Len(kind)),
 		To:     fmt.Sprintf(`{"entries":%d,"changes":%d}`, to.Lists().Len(kind), count),

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 )
 
 // withAccounts returns rules with accounts on one plan that have one key each.
@@ -101,10 +102,10 @@ func TestTheFirstLargeMergeSharesTheConfiguredRules(t *testing.T) {
 	if _, warnings, err := s.Merge(allEntries(giver)); err != nil || len(warnings) > 0 {
 		t.Fatal(warnings, err)
 	}
-	if changes := rules.Diff(giver.Rules(), s.Rules()); len(changes) > 0 {
+	if changes := diff.Sets(giver.Rules(), s.Rules()); len(changes) > 0 {
 		t.Errorf("the rules differ: %v", changes)
 	}
-	if unshared := slices.Collect(rules.Changed(ownFile, s.Rules())); len(unshared) != 5 { // the three changes, a key and its account
+	if unshared := slices.Collect(s.Rules().ChangedSince(ownFile)); len(unshared) != 5 { // the three changes, a key and its account
 		t.Errorf("%d entities are not those of the rule file, want 5", len(unshared))
 	}
 }

@@ -106,7 +106,7 @@ func (s *Store) derivedFrom(configured *rules.Set, entries []Entry) (set *rules.
 }
 
 // namesIn yields the names of all entities. It is much faster than [rules.Set.Entities], because it does not sort.
-func namesIn(set *rules.Set) iter.Seq[rules.EntityName] { return rules.Changed(new(rules.Set), set) }
+func namesIn(set *rules.Set) iter.Seq[rules.EntityName] { return set.ChangedSince(new(rules.Set)) }
 
 // follows says which entry has a count that no writes can have led to. A store
 // without entries cannot know: it takes what its cluster has. s.mu is held.

@@ -16,6 +16,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/files/keptfile"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/status/history"
 	"github.com/ringlimit/ringlimit/membership"
 )
@@ -185,7 +186,7 @@ func (r *Rules) Delete(name rules.EntityName, p Precondition) (was, is Entry, er
 // Configure takes set in the place of Config.Initial, and writes what differs between the two
 // and was not applied yet. nil: this node's rules cannot be read, and it leaves it to the others
 // which are to be applied.
-func (r *Rules) Configure(set *rules.Set) ([]rules.Change, error) {
+func (r *Rules) Configure(set *rules.Set) ([]diff.Change, error) {
 	r.beginning.Lock()
 	defer r.beginning.Unlock()
 	defer wait.Signal(r.store.changed) // the others are told which rules this node has now

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/status/history"
 )
 
@@ -17,12 +18,12 @@ import (
 const longestValue = 120
 
 // summarize returns the kind and the action of an item. The action describes the first change, and counts the others.
-func (c comparison) summarize(changes []rules.Change) (history.Kind, string) {
+func (c comparison) summarize(changes []diff.Change) (history.Kind, string) {
 	if c.isCleanUp { // the fields of an override end together
-		changes = slices.CompactFunc(slices.Clone(changes), func(a, b rules.Change) bool { return a.Entity == b.Entity })
+		changes = slices.CompactFunc(slices.Clone(changes), func(a, b diff.Change) bool { return a.Entity == b.Entity })
 	}
 	kind, action := c.actionOf(changes[0])
-	isOfOtherKind := func(change rules.Change) bool {
+	isOfOtherKind := func(change diff.Change) bool {
 		other, _ := c.actionOf(change)
 		return other != kind
 	}
@@ -44,7 +45,7 @@ func (c comparison) summarize(changes []rules.Change) (history.Kind, string) {
 	return kind, fmt.Sprintf("%s (and %s)", action, more)
 }
 
-func (c comparison) actionOf(change rules.Change) (history.Kind, string) {
+func (c comparison) actionOf(change diff.Change) (history.Kind, string) {
 	switch {
 	case change.Entity.Kind.IsList():
 		return c.listAction(change.Entity)
@@ -144,7 +145,7 @@ func terms(until time.Time, reason, endless string) string {
 func timeInWords(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // editAction describes the change of a tier, a customer, a domain or the regions.
-func editAction(change rules.Change) string {
+func editAction(change diff.Change) string {
 	what := entityInWords(change.Entity)
 	from, to := valueInWords(change.From), valueInWords(change.To)
 	switch {

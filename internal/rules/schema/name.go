@@ -1,7 +1,9 @@
 package schema
 
 import (
+	"cmp"
 	"fmt"
+	"iter"
 	"slices"
 	"strconv"
 	"strings"
@@ -181,4 +183,14 @@ func KnownTiers(names []string) string {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	return text
+}
+
+// SortedNames returns the names with the tiers first, and each kind sorted by name.
+func SortedNames(names iter.Seq[EntityName]) []EntityName {
+	return slices.SortedFunc(names, func(a, b EntityName) int {
+		if a.Kind != b.Kind {
+			return cmp.Compare(b.Kind, a.Kind)
+		}
+		return cmp.Compare(a.Name, b.Name)
+	})
 }
