@@ -11,10 +11,10 @@ func (s *Set) CountedAttributes() map[string]string {
 	s.attributesOnce.Do(func() {
 		s.attributes = map[string]string{}
 		accountsInEntries := false
-		for _, shared := range s.plans.byKey.All() { // far fewer than clients
+		for _, shared := range s.plans.All() { // far fewer than clients
 			accountsInEntries = accountsInEntries || shared.value.hasAccount
 		}
-		for _, shared := range s.plans.byKey.All() {
+		for _, shared := range s.plans.All() {
 			for _, r := range shared.value.rules {
 				r.addAttributes(s.attributes, accountsInEntries)
 			}

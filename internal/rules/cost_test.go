@@ -117,5 +117,5 @@ func indexesOf(s *Set) string {
 		entries = append(entries, s.dir.clientEntry(&limit.Request{Key: key}, nil))
 	}
 	return fmt.Sprint(sample, entries, s.linkWarnings(), s.dir.networks.lengths, s.Clients(""), slices.Sorted(s.ClientsOf("pro")),
-		s.index.global.Len(), sharedProfiles(s), s.plans.byKey.Len())
+		s.index.global.Len(), sharedProfiles(s), s.plans.Len())
 }

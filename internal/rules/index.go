@@ -42,80 +42,40 @@ type globalKey struct {
 	id         algorithm.RuleID
 }
 
-func (x *index) add(edit *cowmap.Edit, name EntityName, e entity) {
-	x.terms.add(edit, name, e)
+// count adds an entity, or removes it if change is -1.
+func (x *index) count(edit *cowmap.Edit, name EntityName, e entity, change int) {
+	x.terms.count(edit, name, e, change)
 	if e.hasAccount {
-		addMember(edit, &x.accountKeys, groupOfAccount(e.account), name.Name)
+		setMember(edit, &x.accountKeys, groupOfAccount(e.account), name.Name, change > 0)
 	}
 	if e.countsByAccount() {
-		x.countingByAccount++
+		x.countingByAccount += change
 	}
 	for shared, r := range e.sharedRules {
-		x.sharedRules++
+		x.sharedRules += change
 		if r.Scope == limit.ScopeGlobal {
-			acquire(&x.global, edit, globalKey{counter.SharedTier, shared.Name, r.ID()}, r)
+			use(&x.global, edit, globalKey{counter.SharedTier, shared.Name, r.ID()}, r, change)
 		}
 	}
 	for r, denyMissing := range e.counting {
 		if r.Scope == limit.ScopeGlobal {
-			acquire(&x.global, edit, globalKey{r.Tier, r.Name, r.ID()}, r)
-			x.globalDigest += newGlobalLimit(name, r).Digest
+			use(&x.global, edit, globalKey{r.Tier, r.Name, r.ID()}, r, change)
+			x.globalDigest += uint64(change) * newGlobalLimit(name, r).Digest // the sum wraps around
 		}
 		if e.client {
 			kind := kindOf(r, denyMissing)
 			rules := x.own.Get(kind)
-			acquire(&rules, edit, r.ID(), r)
-			cowmap.Put(&x.own, edit, kind, rules)
-			addMember(edit, &x.withRule, r.Name, name.Name)
+			use(&rules, edit, r.ID(), r, change)
+			cowmap.PutIf(rules.Len() > 0, &x.own, edit, kind, rules)
+			setMember(edit, &x.withRule, r.Name, name.Name, change > 0)
 		}
 	}
 }
 
-func (x *index) remove(edit *cowmap.Edit, name EntityName, e entity) {
-	x.terms.remove(edit, name, e)
-	if e.hasAccount {
-		removeMember(edit, &x.accountKeys, groupOfAccount(e.account), name.Name)
-	}
-	if e.countsByAccount() {
-		x.countingByAccount--
-	}
-	for shared, r := range e.sharedRules {
-		x.sharedRules--
-		if r.Scope == limit.ScopeGlobal {
-			release(&x.global, edit, globalKey{counter.SharedTier, shared.Name, r.ID()})
-		}
-	}
-	for r, denyMissing := range e.counting {
-		if r.Scope == limit.ScopeGlobal {
-			release(&x.global, edit, globalKey{r.Tier, r.Name, r.ID()})
-			x.globalDigest -= newGlobalLimit(name, r).Digest
-		}
-		if e.client {
-			kind := kindOf(r, denyMissing)
-			rules := x.own.Get(kind)
-			release(&rules, edit, r.ID())
-			cowmap.Put(&x.own, edit, kind, rules)
-			if rules.Len() == 0 {
-				cowmap.Delete(&x.own, edit, kind)
-			}
-			removeMember(edit, &x.withRule, r.Name, name.Name)
-		}
-	}
-}
-
-func addMember[G comparable](edit *cowmap.Edit, groups *cowmap.Map[G, cowmap.Map[string, struct{}]], group G, id string) {
+func setMember[G comparable](edit *cowmap.Edit, groups *cowmap.Map[G, cowmap.Map[string, struct{}]], group G, id string, isMember bool) {
 	members := groups.Get(group)
-	cowmap.Put(&members, edit, id, struct{}{})
-	cowmap.Put(groups, edit, group, members)
-}
-
-func removeMember[G comparable](edit *cowmap.Edit, groups *cowmap.Map[G, cowmap.Map[string, struct{}]], group G, id string) {
-	members := groups.Get(group)
-	cowmap.Delete(&members, edit, id)
-	cowmap.Put(groups, edit, group, members)
-	if members.Len() == 0 {
-		cowmap.Delete(groups, edit, group)
-	}
+	cowmap.PutIf(isMember, &members, edit, id, struct{}{})
+	cowmap.PutIf(members.Len() > 0, groups, edit, group, members)
 }
 
 // Clients returns the number of clients in the tier.
@@ -138,19 +98,8 @@ const (
 // value reports whether the rule has on_missing: deny.
 func (s *Set) SampleRules() iter.Seq2[*algorithm.Rule, bool] {
 	return func(yield func(*algorithm.Rule, bool) bool) {
-		_ = s.rulesOfKind(TierEntity, yield) && s.index.sample(yield) && s.rulesOfKind(DomainEntity, yield)
+		_ = s.eachRule(yield, TierEntity) && s.index.sample(yield) && s.eachRule(yield, DomainEntity)
 	}
-}
-
-func (s *Set) rulesOfKind(kind EntityKind, yield func(*algorithm.Rule, bool) bool) bool {
-	for _, e := range s.entities(kind) {
-		for r, denyMissing := range e.counting {
-			if !yield(r, denyMissing) {
-				return false
-			}
-		}
-	}
-	return true
 }
 
 func (x *index) sample(yield func(*algorithm.Rule, bool) bool) bool {

@@ -14,38 +14,14 @@ type counted[V any] struct {
 	users int
 }
 
-// acquire adds a user, and returns the key's value. The first user brings the value.
-func acquire[K comparable, V any](s *shared[K, V], edit *cowmap.Edit, key K, value V) V {
+// use adds a user of a key, or removes one if change is -1, and returns the key's value. The first user brings the
+// value, and the key goes with the last.
+func use[K comparable, V any](s *shared[K, V], edit *cowmap.Edit, key K, value V, change int) V {
 	c := s.Get(key)
 	if c.users == 0 {
-		c = counted[V]{value: value}
+		c.value = value
 	}
-	c.users++
-	cowmap.Put(&s.Map, edit, key, c)
+	c.users += change
+	cowmap.PutIf(c.users > 0, &s.Map, edit, key, c)
 	return c.value
 }
-
-// release removes a user. The key goes with the last user.
-func release[K comparable, V any](s *shared[K, V], edit *cowmap.Edit, key K) {
-	c := s.Get(key)
-	c.users--
-	if c.users > 0 {
-		cowmap.Put(&s.Map, edit, key, c)
-	} else {
-		cowmap.Delete(&s.Map, edit, key)
-	}
-}
-
-// planTable keeps one copy of equal plans, so that the plans of many clients with limits of their own fit
-// into the CPU's caches.
-type planTable struct {
-	byKey shared[string, *plan]
-}
-
-// acquire returns the shared plan that equals p.
-func (t *planTable) acquire(edit *cowmap.Edit, p *plan) *plan {
-	return acquire(&t.byKey, edit, string(p.key()), p)
-}
-
-// release undoes acquire.
-func (t *planTable) release(edit *cowmap.Edit, p *plan) { release(&t.byKey, edit, string(p.key())) }

@@ -75,8 +75,8 @@ func TestSharedPlansKeepLimitsApart(t *testing.T) {
 		changes[tierName(fmt.Sprint("t", i))], changes[clientName(fmt.Sprint("c", i))] = body, body
 	}
 	s := changed(t, new(Set), changes)
-	if s.plans.byKey.Len() != 2 {
-		t.Fatalf("%d plans of tiers and clients", s.plans.byKey.Len())
+	if s.plans.Len() != 2 {
+		t.Fatalf("%d plans of tiers and clients", s.plans.Len())
 	}
 	for i := range 5 {
 		for of, req := range map[EntityName]limit.Request{
@@ -107,8 +107,8 @@ func TestWhatIsSharedIsForgotten(t *testing.T) {
 		for i := range 20 {
 			s = changed(t, s, map[EntityName][]byte{name("b"): body(i)})
 		}
-		if sharedProfiles(s) > 6 || s.plans.byKey.Len() > 6 {
-			t.Errorf("%d bodies and %d plans of two entities", sharedProfiles(s), s.plans.byKey.Len())
+		if sharedProfiles(s) > 6 || s.plans.Len() > 6 {
+			t.Errorf("%d bodies and %d plans of two entities", sharedProfiles(s), s.plans.Len())
 		}
 		s = changed(t, s, map[EntityName][]byte{name("c"): body(100)})
 		if s.get(name("c")).plan != s.get(name("a")).plan || name("").Kind == ClientEntity && s.get(name("c")).origin != s.get(name("a")).origin {
@@ -139,7 +139,7 @@ func TestWhatIsSharedIsBoundedInBytes(t *testing.T) {
 		for key := range s.dir.clients.table.SharedKeys() {
 			kept += len(key)
 		}
-		for key := range s.plans.byKey.Keys() {
+		for key := range s.plans.Keys() {
 			kept += len(key)
 		}
 		if kept > 5*bytes {

@@ -107,7 +107,7 @@ func (n *networks) add(edit *cowmap.Edit, id string) {
 	e := n.entries.Get(p)
 	if e.winner == "" {
 		cowmap.Put(&n.entries, edit, p, networkEntries{winner: id})
-		acquire(&n.byLength, edit, p.Bits(), struct{}{})
+		use(&n.byLength, edit, p.Bits(), struct{}{}, 1)
 		n.listLengths()
 		return
 	}
@@ -130,7 +130,7 @@ func (n *networks) remove(edit *cowmap.Edit, id string) {
 	e.others = e.rivals()
 	if e.others.Len() == 0 {
 		cowmap.Delete(&n.entries, edit, p)
-		release(&n.byLength, edit, p.Bits())
+		use(&n.byLength, edit, p.Bits(), struct{}{}, -1)
 		n.listLengths()
 		return
 	}

@@ -132,12 +132,6 @@ func (t raiseTargets) Around(r Raise) iter.Seq[*algorithm.Rule] {
 				}
 			}
 		}
-		for _, e := range t.set.entities(TierEntity, DomainEntity) {
-			for rule := range e.counting {
-				if !yield(rule) {
-					return
-				}
-			}
-		}
+		t.set.eachRule(func(r *algorithm.Rule, _ bool) bool { return yield(r) }, TierEntity, DomainEntity)
 	}
 }

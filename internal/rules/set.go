@@ -39,7 +39,7 @@ type Set struct {
 	usesAccounts bool // there are accounts, or rules that count by account
 	hasOverrides bool // see HasOverrides
 	endings      endings
-	plans        planTable
+	plans        shared[string, *plan] // one copy of equal plans, so that those of many clients fit into the CPU's caches
 	index        index
 	termsDigest  uint64       // see globalTermsDigest
 	edit         *cowmap.Edit // for the changes between clone and link
@@ -108,20 +108,21 @@ func (s *Set) put(name EntityName, e entity) {
 		return
 	}
 	old := s.get(name)
-	if old.plan == e.plan { // the key of a large plan is slow to build
-		s.index.remove(s.edit, name, old)
-	} else {
+	if old.exists() {
+		s.index.count(s.edit, name, old, -1)
+	}
+	if old.plan != e.plan { // the key of a large plan is slow to build
 		if old.exists() {
-			s.release(name, old)
+			use(&s.plans, s.edit, string(old.key()), nil, -1)
 		}
-		e.plan = s.plans.acquire(s.edit, e.plan)
+		e.plan = use(&s.plans, s.edit, string(e.key()), e.plan, 1)
 	}
 	if name.Kind.IsCustomer() {
 		e = s.dir.customers(name.Kind).put(s.edit, name.Name, e)
 	} else {
 		s.of(name.Kind)[name.Name] = e
 	}
-	s.index.add(s.edit, name, e)
+	s.index.count(s.edit, name, e, 1)
 	if name.Kind == ClientEntity && !old.exists() {
 		s.dir.networks.add(s.edit, name.Name)
 		s.dir.hiddenClients += customer.CountHidden(name.Name)
@@ -138,7 +139,8 @@ func (s *Set) remove(name EntityName) {
 	if !old.exists() {
 		return
 	}
-	s.release(name, old)
+	use(&s.plans, s.edit, string(old.key()), nil, -1)
+	s.index.count(s.edit, name, old, -1)
 	if !name.Kind.IsCustomer() {
 		delete(s.of(name.Kind), name.Name)
 		return
@@ -148,11 +150,6 @@ func (s *Set) remove(name EntityName) {
 		s.dir.networks.remove(s.edit, name.Name)
 		s.dir.hiddenClients -= customer.CountHidden(name.Name)
 	}
-}
-
-func (s *Set) release(name EntityName, e entity) {
-	s.plans.release(s.edit, e.plan)
-	s.index.remove(s.edit, name, e)
 }
 
 // get returns an entity, or the zero entity.
@@ -266,24 +263,26 @@ func (s *Set) Entity(n EntityName) (body []byte, ok bool) {
 // Entities, and then in file order.
 func (s *Set) Rules() iter.Seq[*algorithm.Rule] {
 	return func(yield func(*algorithm.Rule) bool) {
-		for _, e := range s.entities(TierEntity, ClientEntity, DomainEntity) {
-			for r := range e.counting {
-				if !yield(r) {
-					return
-				}
+		s.eachRule(func(r *algorithm.Rule, _ bool) bool { return yield(r) }, TierEntity, ClientEntity, DomainEntity)
+	}
+}
+
+// eachRule yields what entity.counting does for all entities of some kinds, and reports whether it has reached the end.
+func (s *Set) eachRule(yield func(*algorithm.Rule, bool) bool, kinds ...EntityKind) bool {
+	for _, e := range s.entities(kinds...) {
+		for r, denyMissing := range e.counting {
+			if !yield(r, denyMissing) {
+				return false
 			}
 		}
 	}
+	return true
 }
 
 // RulesOf is like Rules, but yields only the rules of one entity.
 func (s *Set) RulesOf(name EntityName) iter.Seq[*algorithm.Rule] {
 	return func(yield func(*algorithm.Rule) bool) {
-		if name.Kind.IsList() {
-			return
-		}
-		e := s.get(name)
-		if e.exists() {
+		if e := s.get(name); e.exists() {
 			e.counting(func(r *algorithm.Rule, _ bool) bool { return yield(r) })
 		}
 	}

@@ -79,20 +79,14 @@ type termIndex struct {
 	byKind cowmap.Map[termKind, timeline.Timeline]
 }
 
-func (x *termIndex) add(edit *cowmap.Edit, name EntityName, e entity) {
-	for t := range termsOf(name, e) {
-		cowmap.Put(&x.byKind, edit, t.kind, x.byKind.Get(t.kind).Add(t.until, t.Digest))
+func (x *termIndex) count(edit *cowmap.Edit, name EntityName, e entity, change int) {
+	apply := timeline.Timeline.Add
+	if change < 0 {
+		apply = timeline.Timeline.Remove
 	}
-}
-
-func (x *termIndex) remove(edit *cowmap.Edit, name EntityName, e entity) {
 	for t := range termsOf(name, e) {
-		rest := x.byKind.Get(t.kind).Remove(t.until, t.Digest)
-		if rest.Empty() {
-			cowmap.Delete(&x.byKind, edit, t.kind)
-		} else {
-			cowmap.Put(&x.byKind, edit, t.kind, rest)
-		}
+		line := apply(x.byKind.Get(t.kind), t.until, t.Digest)
+		cowmap.PutIf(!line.Empty(), &x.byKind, edit, t.kind, line)
 	}
 }
 

@@ -11,18 +11,12 @@ import (
 // its costs or by: [route]. A path that is blocked or exempt for everyone counts too.
 func (s *Set) UsesHTTPRoutes() bool {
 	s.routesOnce.Do(func() {
-		s.usesRoutes = s.plans.useHTTPRoutes() || slices.ContainsFunc(s.lists.Routes(), selectsPaths)
+		s.usesRoutes = slices.ContainsFunc(s.lists.Routes(), selectsPaths)
+		for _, shared := range s.plans.All() { // far fewer than clients
+			s.usesRoutes = s.usesRoutes || slices.ContainsFunc(shared.value.rules, (*rule).usesHTTPRoute)
+		}
 	})
 	return s.usesRoutes
-}
-
-func (t *planTable) useHTTPRoutes() bool {
-	for _, shared := range t.byKey.All() { // far fewer than clients
-		if slices.ContainsFunc(shared.value.rules, (*rule).usesHTTPRoute) {
-			return true
-		}
-	}
-	return false
 }
 
 func (r *rule) usesHTTPRoute() bool {

@@ -101,6 +101,15 @@ func Delete[K comparable, V any](m *Map[K, V], edit *Edit, key K) {
 	}
 }
 
+// PutIf is [Put] if keep is true, and otherwise [Delete].
+func PutIf[K comparable, V any](keep bool, m *Map[K, V], edit *Edit, key K, value V) {
+	if keep {
+		Put(m, edit, key, value)
+	} else {
+		Delete(m, edit, key)
+	}
+}
+
 // All yields the keys and values in no particular order.
 func (m *Map[K, V]) All() iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) {

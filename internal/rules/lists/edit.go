@@ -20,50 +20,15 @@ type Editor struct {
 // Put adds or replaces an entry of a list. It leaves the table alone.
 func (ed Editor) Put(name schema.EntityName, e *Entry) {
 	ed.Remove(name)
-	l := ed.list(name.Kind)
-	cowmap.Put(&l.entries, ed.Edit, name.Name, e)
-	if !e.Until.IsZero() {
-		cowmap.Put(&l.ending, ed.Edit, name.Name, struct{}{})
-	}
-	if e.route != nil {
-		l.routes++
-	}
-	if e.Client != "" {
-		l.keys++
-	}
-	l.hidden += customer.CountHidden(e.Client)
-	if e.isIPv4Host() {
-		l.hosts++
-		return
-	}
-	ed.changeIndex(name.Kind, e, func(others []*Entry) []*Entry {
-		return append(slices.Clip(others), e)
-	})
+	ed.count(name, e, 1, func(others []*Entry) []*Entry { return append(slices.Clip(others), e) })
 }
 
 // Remove deletes an entry of a list if it exists. It leaves the table alone.
 func (ed Editor) Remove(name schema.EntityName) {
-	l := ed.list(name.Kind)
-	e := l.entries.Get(name.Name)
-	if e == nil {
-		return
+	if e := ed.list(name.Kind).entries.Get(name.Name); e != nil {
+		isRemoved := func(other *Entry) bool { return other == e }
+		ed.count(name, e, -1, func(all []*Entry) []*Entry { return slices.DeleteFunc(slices.Clone(all), isRemoved) })
 	}
-	cowmap.Delete(&l.entries, ed.Edit, name.Name)
-	cowmap.Delete(&l.ending, ed.Edit, name.Name)
-	if e.route != nil {
-		l.routes--
-	}
-	if e.Client != "" {
-		l.keys--
-	}
-	l.hidden -= customer.CountHidden(e.Client)
-	if e.isIPv4Host() {
-		l.hosts--
-		return
-	}
-	ed.changeIndex(name.Kind, e, func(all []*Entry) []*Entry {
-		return slices.DeleteFunc(slices.Clone(all), func(other *Entry) bool { return other == e })
-	})
 }
 
 // Rewrite replaces each entry of blocked and exempt with the result of rewrite, which must keep the route.
@@ -89,28 +54,36 @@ func (ed Editor) Rewrite(rewrite func(schema.ListEntry) schema.ListEntry) (chang
 	return changed
 }
 
-// changeIndex replaces the slices in which a search looks for the entry. change must not modify its argument.
-func (ed Editor) changeIndex(kind schema.EntityKind, e *Entry, change func([]*Entry) []*Entry) {
-	l := ed.list(kind)
+// count adds an entry, or removes it if n is -1. change replaces the slices in which a search looks for the entry, and
+// must not modify its argument.
+func (ed Editor) count(name schema.EntityName, e *Entry, n int, change func([]*Entry) []*Entry) {
+	l := ed.list(name.Kind)
+	cowmap.PutIf(n > 0, &l.entries, ed.Edit, name.Name, e)
+	if !e.Until.IsZero() {
+		cowmap.PutIf(n > 0, &l.ending, ed.Edit, name.Name, struct{}{})
+	}
+	if e.route != nil {
+		l.routes += n
+	}
+	if e.Client != "" {
+		l.keys += n
+	}
+	l.hidden += n * customer.CountHidden(e.Client)
 	switch {
+	case e.isIPv4Host():
+		l.hosts += n
 	case e.IP != "":
-		for _, network := range listedNetworks(ed.Prefix, kind, e.IP) {
+		for _, network := range listedNetworks(ed.Prefix, name.Kind, e.IP) {
 			l.byNetwork.change(ed.Edit, network, change)
 		}
 	case e.Client != "":
-		ed.setEntries(&l.byClient, e.Client, change(l.byClient.Get(e.Client)))
+		entries := change(l.byClient.Get(e.Client))
+		cowmap.PutIf(len(entries) > 0, &l.byClient, ed.Edit, e.Client, entries)
 	case e.Account != "":
-		ed.setEntries(&l.byAccount, e.Account, change(l.byAccount.Get(e.Account)))
+		entries := change(l.byAccount.Get(e.Account))
+		cowmap.PutIf(len(entries) > 0, &l.byAccount, ed.Edit, e.Account, entries)
 	default:
 		l.byRoute = change(l.byRoute)
-	}
-}
-
-func (ed Editor) setEntries(index *cowmap.Map[string, []*Entry], key string, entries []*Entry) {
-	if len(entries) == 0 {
-		cowmap.Delete(index, ed.Edit, key)
-	} else {
-		cowmap.Put(index, ed.Edit, key, entries)
 	}
 }
 

@@ -69,11 +69,7 @@ func (t *Table) remove(edit *cowmap.Edit, name string) {
 	cowmap.Delete(&t.byName, edit, name)
 	index, key := t.placeOf(r)
 	list := slices.DeleteFunc(slices.Clone(index.Get(key)), func(other *raise) bool { return other == r })
-	if len(list) == 0 {
-		cowmap.Delete(index, edit, key)
-	} else {
-		cowmap.Put(index, edit, key, list)
-	}
+	cowmap.PutIf(len(list) > 0, index, edit, key, list)
 	t.ends = t.ends.Remove(r.Until, 0)
 	t.countSpelling(r.Client, -1)
 }

@@ -112,10 +112,8 @@ func (s Renames) With(changes map[schema.EntityName][]Former) Table {
 			f.tiers[name.Name] = s.withSharedQuotas(list)
 		case name.Kind == schema.TierEntity:
 			delete(f.tiers, name.Name)
-		case len(list) > 0:
-			cowmap.Put(&f.clients, edit, name.Name, list)
 		default:
-			cowmap.Delete(&f.clients, edit, name.Name)
+			cowmap.PutIf(len(list) > 0, &f.clients, edit, name.Name, list)
 		}
 	}
 	f.ofTiers = nil

@@ -38,11 +38,7 @@ func (s Renames) WithHistory(changes map[schema.EntityName][]Former, now time.Ti
 	next := s.With(running)
 	edit := new(cowmap.Edit)
 	for name, list := range changes {
-		if len(list) == 0 {
-			cowmap.Delete(&next.history, edit, name)
-		} else {
-			cowmap.Put(&next.history, edit, name, list)
-		}
+		cowmap.PutIf(len(list) > 0, &next.history, edit, name, list)
 	}
 	return next
 }
