@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward/lease"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/internal/testkit/simkit"
 	"github.com/ringlimit/ringlimit/limit"
@@ -237,7 +238,7 @@ func (w *world) harm() {
 		w.move(s, nil)
 	}
 	if w.lists && w.IntN(3000) == 0 {
-		weights := rules.Weights([]rules.Region{{Name: "a", Weight: 1 + w.Int64N(4)}, {Name: "b", Weight: w.Int64N(4)}, {Name: "c", Weight: w.Int64N(4)}})
+		weights := schema.Weights([]rules.Region{{Name: "a", Weight: 1 + w.Int64N(4)}, {Name: "b", Weight: w.Int64N(4)}, {Name: "c", Weight: w.Int64N(4)}})
 		for _, s := range w.regions {
 			w.After(time.Duration(w.Int64N(int64(6*time.Second))), func() { w.list(s, weights) })
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -34,7 +35,7 @@ type part struct {
 func newParts(now int64, region string, set *rules.Set, record []byte) *parts {
 	p := &parts{set: set, record: record}
 	p.kept, _ = parseHistory(record) // one that cannot be read is replaced
-	switch weights := rules.Weights(set.Regions()); {
+	switch weights := schema.Weights(set.Regions()); {
 	case len(weights) == 0:
 		p.history = p.kept
 	case region != "" && (p.kept == nil || p.kept.Region != region && !p.lists(p.kept.Region) && p.lists(region)):

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	stored "github.com/ringlimit/ringlimit/internal/rules/packed"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 const oddDomain = `
@@ -97,14 +98,14 @@ func TestBadDomains(t *testing.T) {
 		rate("unit: day, estimate: 5, overdraft: always"):         "overdraft: does not apply",
 		rate("unlimited: true, estimate: 5"):                      "no effect with unlimited",
 	} {
-		if _, err := ParseDomains([]File{{"f", []byte(text)}}, false); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := ParseDomains([]File{{Name: "f", Data: []byte(text)}}, false); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.80s: %v, want %q", text, err, want)
 		}
 	}
 }
 
 func TestDomainInTwoFiles(t *testing.T) {
-	a, b := File{"a", []byte("{domain: web, descriptors: [{key: a}]}")}, File{"b", []byte("{domain: web, descriptors: [{key: b}]}")}
+	a, b := File{Name: "a", Data: []byte("{domain: web, descriptors: [{key: a}]}")}, File{Name: "b", Data: []byte("{domain: web, descriptors: [{key: b}]}")}
 	if _, err := ParseDomains([]File{a, b}, false); err == nil || !strings.Contains(err.Error(), "is also the domain of a;") {
 		t.Error(err)
 	}
@@ -123,13 +124,13 @@ func FuzzParseDomains(f *testing.F) {
 	f.Add([]byte(oddDomain))
 	f.Add([]byte(`{"domain":"a","descriptors":[{"key":"a*","share_threshold":true,"metadata":{"a":1e999}}]}`))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		set, err := ParseDomains([]File{{"f", data}}, false)
+		set, err := ParseDomains([]File{{Name: "f", Data: data}}, false)
 		if err != nil {
 			_ = err.Error()
 			return
 		}
 		for name, body := range set.Entities() {
-			if again, err := ParseDomainBody(name.Name, stored.RevealDisk(stored.DisguiseDisk(body))); err != nil || !bytes.Equal(again, body) {
+			if again, err := schema.CanonicalBody(name, stored.RevealDisk(stored.DisguiseDisk(body))); err != nil || !bytes.Equal(again, body) {
 				t.Fatalf("%s\nis read as\n%s, %v", body, again, err)
 			}
 		}

@@ -13,18 +13,21 @@ import (
 // says. Sets derived from the result behave the same way. Entries that still have secret: true get hidden names, so
 // call [Set.HashingNames] first.
 func (s *Set) WithHiding(policy *hiding.Policy) *Set {
-	next := s.withHiddenKeys(func(_ string, secret bool) bool { return secret })
-	if next == s {
-		next = s.clone()
-		next.link()
-	}
+	next := s.clone()
 	next.dir.keys.Hiding = policy
+	next.renameKeys(isSecret, hiding.Key)
+	next.link()
 	return next
 }
 
 // HidingKeys returns the Set of a rule file with hidden names in the place of all keys that are not public.
 func (s *Set) HidingKeys() *Set {
-	return s.withHiddenKeys(func(key string, secret bool) bool { return secret || !s.IsPublic(key) })
+	next := s.clone()
+	if !next.renameKeys(func(key string, secret bool) bool { return secret || !s.IsPublic(key) }, hiding.Key) {
+		return s
+	}
+	next.link()
+	return next
 }
 
 // HidingDomainValues returns the Set with hidden names in the place of the credentials in its Envoy domains.
@@ -47,33 +50,30 @@ func (s *Set) HidingDomainValues() *Set {
 // the name of an account.
 func (s *Set) IsPublic(key string) bool { return s.publicKeys[key] || s.dir.accounts.has(key) }
 
-// withHiddenKeys gives the chosen entries hidden names. It returns s if that changes nothing.
-func (s *Set) withHiddenKeys(isChosen func(key string, secret bool) bool) *Set {
-	next := s.clone()
-	changed := false
-	for id, e := range s.dir.clients.all {
+// renameKeys gives the chosen entries of a cloned Set other names of their keys, and reports whether there are any.
+func (s *Set) renameKeys(isChosen func(key string, secret bool) bool, rename hiding.Func) (changed bool) {
+	before := s.dir.clients // the changes leave this copy alone
+	for id, e := range before.all {
 		if !isChosen(id, e.secret) || !e.secret && !hiding.IsReadable(id) {
 			continue
 		}
-		hidden := EntityName{Kind: ClientEntity, Name: hiding.Key(id)}
+		renamed := EntityName{Kind: ClientEntity, Name: rename(id)}
 		if e.secret || len(e.warnings) > 0 { // warnings name their client
 			body, _ := cutSecret(e.body())
-			e, _ = next.compile(hidden, body) // no problems: it was compiled before
+			e, _ = s.compile(renamed, body) // no problems: it was compiled before
 		}
-		next.remove(EntityName{Kind: ClientEntity, Name: id})
-		next.put(hidden, e)
+		s.remove(EntityName{Kind: ClientEntity, Name: id})
+		s.put(renamed, e)
 		changed = true
 	}
-	changedLists := next.editLists().Rewrite(func(e ListEntry) ListEntry {
+	changedLists := s.editLists().Rewrite(func(e ListEntry) ListEntry {
 		if e.Client != "" && isChosen(e.Client, e.Secret) {
-			e.Client = hiding.Key(e.Client)
+			e.Client = rename(e.Client)
 			e.Secret = false
 		}
 		return e
 	})
-	if !changed && !changedLists {
-		return s
-	}
-	next.link()
-	return next
+	return changed || changedLists
 }
+
+func isSecret(_ string, secret bool) bool { return secret }

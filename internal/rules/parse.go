@@ -20,21 +20,14 @@ func Parse(file string, data []byte) (*Set, error) {
 }
 
 // File is the content of a file, with the name to use in error messages.
-type File struct {
-	Name string
-	Data []byte
-}
+type File = schema.DomainFile
 
 // ParseDomains parses and compiles configuration files for Envoy's rate limit service. Each file
 // defines one domain. If merge is true, several files may add top-level entries to the same domain, in
 // the order given. The error is an *[Error].
 func ParseDomains(files []File, merge bool) (*Set, error) {
-	domainFiles := make([]schema.DomainFile, len(files))
-	for i, f := range files {
-		domainFiles[i] = schema.DomainFile(f)
-	}
 	b := newSetBuilder()
-	if err := schema.ReadDomainFiles(domainFiles, merge, b); err != nil {
+	if err := schema.ReadDomainFiles(files, merge, b); err != nil {
 		return nil, err
 	}
 	return b.set, nil
@@ -71,24 +64,6 @@ func ParseAccountBody(name string, body []byte) (canonical []byte, err error) {
 	return schema.CanonicalBody(EntityName{Kind: AccountEntity, Name: name}, body)
 }
 
-// ParseDomainBody reads the body of a PUT request for a domain, {"descriptors":[…]}, and returns it in
-// canonical form. The error is an *[Error].
-func ParseDomainBody(name string, body []byte) (canonical []byte, err error) {
-	return schema.CanonicalBody(EntityName{Kind: DomainEntity, Name: name}, body)
-}
-
-// ParseRegionsBody reads the body of a PUT request for the regions, {"eu":{…},…}, and returns it in canonical
-// form. The error is an *[Error].
-func ParseRegionsBody(body []byte) (canonical []byte, err error) {
-	return schema.CanonicalBody(EntityName{Kind: RegionsEntity, Name: RegionList}, body)
-}
-
-// ParseListBody reads the body of a PUT request for an entry of blocked or exempt, and returns it in
-// canonical form. The error is an *[Error].
-func ParseListBody(name EntityName, body []byte) (canonical []byte, err error) {
-	return schema.CanonicalBody(name, body)
-}
-
 // ParseBlockChange reads the JSON form of a BlockChange that is made at the given time. In the result, the addresses
 // are canonical, sorted and distinct. The error is an *[Error].
 func ParseBlockChange(body []byte, now time.Time) (BlockChange, error) {
@@ -109,18 +84,13 @@ func (s *Set) Check(names ...EntityName) error {
 	var problems []Problem
 	for name, e := range s.entities() {
 		if len(names) == 0 || slices.Contains(names, name) {
-			problems = append(problems, e.problems()...)
+			for _, m := range e.foreignPatterns {
+				problems = append(problems, m.Problem)
+			}
 		}
 	}
 	if problems = append(problems, s.unusedProblems(names)...); len(problems) > 0 {
 		return schema.NewError(problems)
 	}
 	return nil
-}
-
-func (o *origin) problems() (all []Problem) {
-	for _, m := range o.foreignPatterns {
-		all = append(all, m.Problem)
-	}
-	return all
 }

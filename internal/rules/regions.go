@@ -18,16 +18,6 @@ func (s *Set) Regions() []Region {
 	return nil
 }
 
-// CheckRegionName returns an error if name is not a valid region name.
-func CheckRegionName(name string) error {
-	return schema.CheckRegionName(name)
-}
-
-// Weights returns the weights of the regions that have a share, keyed by region name.
-func Weights(regions []Region) map[string]int64 {
-	return schema.Weights(regions)
-}
-
 // PartOf returns a region's share of a global rule, given the weights of all regions.
 func PartOf(rule *algorithm.Rule, region string, weights map[string]int64) limit.Part {
 	var before, total int64
@@ -52,7 +42,7 @@ func (s *Set) scopeWarnings(name EntityName, e entity) (warnings []string) {
 		if rule.Scope != limit.ScopeGlobal || rule.Limit == 0 {
 			continue
 		}
-		weights := Weights(s.Regions())
+		weights := schema.Weights(s.Regions())
 		if len(weights) == 0 {
 			warnings = append(warnings, fmt.Sprintf("%s: %q has scope: global, but no regions are listed; list the regions, or remove the scope", schema.Label(name), rule.Name))
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules/diff"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -32,7 +33,7 @@ func TestRegionsInAFile(t *testing.T) {
 		t.Fatalf("%v: %s", err, file.LimitsJSON())
 	}
 	for rule := range travelled.Rules() {
-		if part := PartOf(rule, "eu", Weights(travelled.Regions())); part != (limit.Part{Limit: 400, Capacity: 400}) || rule.Scope != limit.ScopeGlobal {
+		if part := PartOf(rule, "eu", schema.Weights(travelled.Regions())); part != (limit.Part{Limit: 400, Capacity: 400}) || rule.Scope != limit.ScopeGlobal {
 			t.Errorf("%+v of %s", part, algorithm.EncodeSpec(rule.Spec))
 		}
 	}

@@ -20,22 +20,8 @@ func (s *Set) HashingNames(namer *Namer) *Set {
 	}
 	next := s.clone()
 	next.dir.keys.Namer = namer
-	for id, e := range s.dir.clients.all {
-		if e.secret && namer != nil {
-			hashed := EntityName{Kind: ClientEntity, Name: namer.Hash(id)}
-			body, _ := cutSecret(e.body())
-			again, _ := next.compile(hashed, body) // no problems: it was compiled before
-			next.remove(EntityName{Kind: ClientEntity, Name: id})
-			next.put(hashed, again)
-		}
-	}
 	if namer != nil {
-		next.editLists().Rewrite(func(e ListEntry) ListEntry {
-			if e.Secret {
-				return next.Lists().Hashed(e)
-			}
-			return e
-		})
+		next.renameKeys(isSecret, namer.Hash)
 	}
 	next.link()
 	return next

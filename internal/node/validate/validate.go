@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 )
 
@@ -99,7 +100,7 @@ func (c Checker) Region(name string, listed []string) error {
 	if len(listed) > 0 && !slices.Contains(listed, name) {
 		return fmt.Errorf("%.64q is not one of the regions in the rules: %s", name, strings.Join(listed, ", "))
 	}
-	return rules.CheckRegionName(name)
+	return schema.CheckRegionName(name)
 }
 
 // PortWithoutSecret checks a listen address of a node that has no secret.

@@ -6,13 +6,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
-// Hashed returns an entry with secret: true as a node stores it.
-func (s Lists) Hashed(e schema.ListEntry) schema.ListEntry {
-	e.Client = s.Keys.Secret(e.Client)
-	e.Secret = false
-	return e
-}
-
 // storedEntry returns the entry with another name of its key or its IPv6 client if the list has such an entry, and
 // otherwise e.
 func (s Lists) storedEntry(kind schema.EntityKind, e schema.ListEntry) schema.ListEntry {
@@ -62,7 +55,8 @@ func (s Lists) Place(name schema.EntityName, body []byte) (schema.ListEntry, err
 	default:
 		e = s.storedEntry(name.Kind, e)
 		if e.Secret {
-			e = s.Hashed(e)
+			e.Client = s.Keys.Secret(e.Client)
+			e.Secret = false
 		}
 	}
 	return e, nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/replicated"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // Put writes an entity, and returns what it replaces: the zero Entry or a tombstone
@@ -88,16 +89,10 @@ func (s *Store) writeChecked(name rules.EntityName, changes map[rules.EntityName
 // parse reads the body of an entity that is not a tier.
 func parse(name rules.EntityName, body []byte) ([]byte, error) {
 	switch name.Kind {
-	case rules.ClientEntity:
-		return rules.ParseClientBody(name.Name, body)
-	case rules.AccountEntity:
-		return rules.ParseAccountBody(name.Name, body)
-	case rules.DomainEntity:
-		return rules.ParseDomainBody(name.Name, body)
+	case rules.ClientEntity, rules.AccountEntity, rules.DomainEntity, rules.BlockedEntity, rules.ExemptEntity:
+		return schema.CanonicalBody(name, body)
 	case rules.RegionsEntity:
-		return rules.ParseRegionsBody(body)
-	case rules.BlockedEntity, rules.ExemptEntity:
-		return rules.ParseListBody(name, body)
+		return schema.CanonicalBody(rules.EntityName{Kind: name.Kind, Name: rules.RegionList}, body)
 	}
 	return nil, fmt.Errorf("%s: there is no such kind", name)
 }
