@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/customer"
@@ -129,4 +130,15 @@ func (s *Set) searchWithAccount(q *search, client, tier, defaultTier *entity) er
 		s.tiers.applyTerms(t, q.m.Winners)
 	}
 	return nil
+}
+
+// AccountsOf yields the names of the accounts in the tier, in no particular order. It may visit every account.
+func (s *Set) AccountsOf(tier string) iter.Seq[string] { return s.dir.accounts.inTier(tier) }
+
+// Accounts returns the number of accounts whose entries name the tier.
+func (s *Set) Accounts(tier string) int {
+	if tier == "" {
+		return 0
+	}
+	return s.dir.accounts.table.InTier(tier)
 }

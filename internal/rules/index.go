@@ -2,6 +2,7 @@ package rules
 
 import (
 	"iter"
+	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
@@ -121,4 +122,36 @@ func (x *index) sample(yield func(*algorithm.Rule, bool) bool) bool {
 		}
 	}
 	return true
+}
+
+// ClientsWithRule returns how many clients have a rule of their own with this name. If there are no
+// more than most, it also returns their sorted ids.
+func (s *Set) ClientsWithRule(name string, most int) (ids []string, count int) {
+	clients := s.index.withRule.Get(name)
+	if clients.Len() <= most {
+		ids = slices.Sorted(clients.Keys())
+	}
+	return ids, clients.Len()
+}
+
+// shared holds one value for each key, for as long as the key has users.
+type shared[K comparable, V any] struct {
+	cowmap.Map[K, counted[V]]
+}
+
+type counted[V any] struct {
+	value V
+	users int
+}
+
+// use adds a user of a key, or removes one if change is -1, and returns the key's value. The first user brings the
+// value, and the key goes with the last.
+func use[K comparable, V any](s *shared[K, V], edit *cowmap.Edit, key K, value V, change int) V {
+	c := s.Get(key)
+	if c.users == 0 {
+		c.value = value
+	}
+	c.users += change
+	cowmap.PutIf(c.users > 0, &s.Map, edit, key, c)
+	return c.value
 }

@@ -174,3 +174,13 @@ func banWarnings(name EntityName, e entity) []string {
 	}
 	return nil
 }
+
+// accountWarnings warns of an account whose tier does not exist, which two concurrent changes can cause.
+func (s *Set) accountWarnings(name string) []string {
+	e := s.dir.accounts.get(name)
+	if !e.exists() || e.tierName() == "" || s.tiers.byName[e.tierName()].exists() {
+		return nil
+	}
+	label := schema.Label(EntityName{Kind: AccountEntity, Name: name})
+	return []string{fmt.Sprintf("%s: tier: %q does not exist; the tier %s applies", label, e.tierName(), DefaultTier)}
+}

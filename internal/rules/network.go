@@ -239,3 +239,20 @@ func (s *Set) unusedProblems(names []EntityName) (problems []Problem) {
 	}
 	return problems
 }
+
+// around returns the entry of the smallest network that contains p, and whether that network is p itself.
+func (n *networks) around(p netip.Prefix) (id string, same bool) {
+	for _, bits := range n.lengths {
+		if bits > p.Bits() {
+			continue
+		}
+		winner := n.entries.Get(netip.PrefixFrom(p.Addr(), bits).Masked()).winner
+		if winner != "" {
+			return winner, bits == p.Bits()
+		}
+	}
+	return "", false
+}
+
+// IPv6Prefix returns how many bits of an IPv6 address identify a client; see [Set.WithIPv6Prefix].
+func (s *Set) IPv6Prefix() int { return s.dir.networks.prefix.Bits() }

@@ -80,15 +80,6 @@ func (s *Set) SecretClients() []string {
 // the key itself if no alias has an entry.
 func (s *Set) EntryOf(key string) EntityName { return s.dir.entryOf(key) }
 
-func (d *directory) entryOf(key string) EntityName {
-	for _, alias := range d.keys.Aliases(key) {
-		if d.clients.has(alias) {
-			return EntityName{Kind: ClientEntity, Name: alias}
-		}
-	}
-	return EntityName{Kind: ClientEntity, Name: key}
-}
-
 // PlaceClient returns the name under which to store a client's new body, and the body without secret:
 // true. An existing entry keeps its name. A new entry hides its key as the node's settings say, unless the body has
 // "secret": false. The error is an *[Error] if the client cannot be stored as the body requests. A body

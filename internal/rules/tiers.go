@@ -73,3 +73,6 @@ func (ts *tiers) withDefault(tier entity) (both []entity) {
 	}
 	return both
 }
+
+// Tiers returns the sorted names of the tiers.
+func (s *Set) Tiers() []string { return slices.Sorted(maps.Keys(s.tiers.byName)) }
