@@ -15,6 +15,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
 
@@ -103,7 +104,7 @@ func blockOf(argument string, literal bool) (rules.ListEntry, error) {
 	if literal {
 		return rules.ListEntry{Client: argument}, nil
 	}
-	entry, err := rules.ListEntryFor(argument)
+	entry, err := schema.ListEntryFor(argument)
 	if err != nil {
 		return entry, fmt.Errorf("%w; if it is a client's key, add --literal", err)
 	}

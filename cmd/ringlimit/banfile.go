@@ -16,6 +16,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/blocklist"
 	"github.com/ringlimit/ringlimit/internal/rules/lists"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // readBlockFile returns the clients in a published list or a CSV file. The file "-" is stdin.
@@ -136,7 +137,7 @@ func (c *command) unblockMany(cmd *cobra.Command, admin *adminFlags, args []stri
 		change.Remove = list.Networks
 	case len(args) > 0:
 		change.Remove = args
-		if entry, _ := rules.ListEntryFor(args[0]); entry.IP == "" {
+		if entry, _ := schema.ListEntryFor(args[0]); entry.IP == "" {
 			err = errors.New("--reason: works only with an IP address or network; remove the flag to unban a key")
 		}
 	default:

@@ -15,6 +15,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // target is the tier, client, account, domain or list entry that a command is about.
@@ -41,11 +42,11 @@ func (t *target) take(cmd *cobra.Command, args []string) (rest []string, err err
 		return args, validText(map[string]string{"--client": t.client})
 	}
 	if cmd.Flags().Changed("account") {
-		_, err := rules.ParseEntityName("account/" + t.account)
+		_, err := schema.ParseEntityName("account/" + t.account)
 		return args, err
 	}
 	if cmd.Flags().Changed("domain") {
-		_, err := rules.ParseEntityName("domain/" + t.domain)
+		_, err := schema.ParseEntityName("domain/" + t.domain)
 		return args, err
 	}
 	if cmd.Flags().Changed("blocked") || cmd.Flags().Changed("exempt") {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -81,7 +82,7 @@ func unblockCommands(blocks []status.Block) []status.Command {
 		words := []string{"unban", subject}
 		if entry == (rules.ListEntry{Account: b.Account}) {
 			words = []string{"unban", "--account", b.Account}
-		} else if plain, err := rules.ListEntryFor(subject); err != nil || plain != entry {
+		} else if plain, err := schema.ListEntryFor(subject); err != nil || plain != entry {
 			words = []string{"rules", "delete", "--blocked", entry.Name()}
 		} else if strings.HasPrefix(subject, "-") {
 			words = []string{"unban", "--", subject}

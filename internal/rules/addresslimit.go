@@ -135,8 +135,7 @@ func (m *Matches) addAddressLimits(addr netip.Addr) {
 		if l == nil || beside == nil || len(m.Winners) == limit.MaxLimits {
 			continue
 		}
-		start := len(m.counterNames)
-		m.counterNames = l.appendCounter(m.counterNames, beside, addr)
-		m.Winners = append(m.Winners, Winner{Rule: &l.rule, Counter: slices.Clip(m.counterNames[start:]), Weight: m.Winners[i].Weight})
+		name := m.keep(l.appendCounter(m.counterNames, beside, addr))
+		m.Winners = append(m.Winners, Winner{Rule: &l.rule, Counter: name, Weight: m.Winners[i].Weight})
 	}
 }

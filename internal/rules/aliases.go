@@ -45,9 +45,6 @@ const (
 	DigestPrefix  = schema.DigestPrefix
 )
 
-// ParseEntityName parses a name in the form "tier/free".
-func ParseEntityName(text string) (EntityName, error) { return schema.ParseEntityName(text) }
-
 // The limits that callers check before they pass rules on.
 const (
 	MaxTiers           = schema.MaxTiers

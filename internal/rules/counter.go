@@ -48,7 +48,6 @@ func (q *search) addWinner(e *entity, r *rule) {
 			return
 		}
 	}
-	start := len(q.m.counterNames)
 	name := appendStem(q, q.m.counterNames, e.stemOf(r))
 	if r.onlyByClient {
 		name = q.appendClient(name)
@@ -58,8 +57,7 @@ func (q *search) addWinner(e *entity, r *rule) {
 			name = q.appendValue(name, r, &r.by[i])
 		}
 	}
-	q.m.counterNames = name
-	w.Counter = name[start:len(name):len(name)]
+	w.Counter = q.m.keep(name)
 }
 
 // stemOf returns the stem of a rule's counters; see [counter.Stem].

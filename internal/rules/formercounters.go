@@ -87,10 +87,9 @@ func (q *search) addFormer(n int, list []renames.Former) {
 			if !found {
 				continue
 			}
-			m.counterNames = append(appendStem(q, m.counterNames, list[i].From), values...)
-			counter := slices.Clip(m.counterNames[start:])
-			if indexOfCounter(m.Winners, counter) < 0 {
-				m.Winners = append(m.Winners, Winner{Rule: m.Winners[k].Rule, Counter: counter, Hashed: true, Former: true, Weight: m.Winners[k].Weight, ofAccount: m.Winners[k].ofAccount})
+			name := m.keep(append(appendStem(q, m.counterNames, list[i].From), values...))
+			if indexOfCounter(m.Winners, name) < 0 {
+				m.Winners = append(m.Winners, Winner{Rule: m.Winners[k].Rule, Counter: name, Hashed: true, Former: true, Weight: m.Winners[k].Weight, ofAccount: m.Winners[k].ofAccount})
 			}
 		}
 	}

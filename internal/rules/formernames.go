@@ -2,7 +2,6 @@ package rules
 
 import (
 	"bytes"
-	"slices"
 
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -22,9 +21,7 @@ func (s *Set) matchFormer(req *limit.Request, m *Matches) error {
 			if len(m.Winners) >= limit.MaxLimits || w.Rule.Scope == limit.ScopeGlobal || !bytes.Contains(w.Counter, m.former.hashed) {
 				continue
 			}
-			start := len(m.counterNames)
-			m.counterNames = append(m.counterNames, w.Counter...) // m.former is used for the next key
-			w.Counter = slices.Clip(m.counterNames[start:])
+			w.Counter = m.keep(append(m.counterNames, w.Counter...)) // m.former is used for the next key
 			w.Hashed, w.Former = true, true
 			m.Winners = append(m.Winners, w)
 		}

@@ -175,9 +175,7 @@ func highestGlobal(candidates []*algorithm.Rule) (highest *algorithm.Rule) {
 func (g GlobalRules) clientsShareCounters() bool {
 	inTiers := 0
 	for _, tier := range g.set.tiers.byName {
-		for range tier.sharedRules {
-			inTiers++
-		}
+		inTiers += len(tier.shared)
 	}
 	return inTiers < g.set.index.sharedRules
 }
@@ -220,9 +218,7 @@ func (g GlobalRules) currentSharedName(given counter.Name) string {
 
 // sharesCounter reports whether a counter is named after the `counter` of one of the entity's rules.
 func (e entity) sharesCounter(name counter.Name) bool {
-	return e.exists() && slices.ContainsFunc(e.rules, func(r *rule) bool {
-		return r.shared != nil && strings.HasPrefix(string(name), r.shared.Stem)
-	})
+	return e.exists() && slices.ContainsFunc(e.shared, func(s *counter.Shared) bool { return s.Stem == string(name.Stem()) })
 }
 
 // globalVersionOf returns the version of a global rule that has this ID, for the client whose counter this

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules/listtable"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -41,7 +42,7 @@ func TestLawBlocksOfEqualsAScan(t *testing.T) {
 	}).Filter(func(e ListEntry) bool { return e.Name() != "" })
 	var rows []ListEntry
 	for _, name := range slices.Concat(ips, keys) {
-		e, _ := ListEntryFor(name)
+		e, _ := schema.ListEntryFor(name)
 		rows = append(rows, e)
 	}
 	rapid.Check(t, func(t *rapid.T) {

@@ -3,6 +3,8 @@ package rules
 import (
 	"strings"
 	"testing"
+
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 func TestListLines(t *testing.T) {
@@ -20,7 +22,7 @@ func TestListLines(t *testing.T) {
 		},
 	} {
 		for _, line := range lines {
-			if got, err := ListEntryFor(line); got.Name() != want || (err != nil) != (want == "") {
+			if got, err := schema.ListEntryFor(line); got.Name() != want || (err != nil) != (want == "") {
 				t.Errorf("%q: got %q, %v; want %q", line, got.Name(), err, want)
 			}
 		}
@@ -39,8 +41,8 @@ func TestBrokenAddressAsClientLoadsWithAWarning(t *testing.T) {
 func FuzzListEntryFor(f *testing.F) {
 	f.Add("\ufeff::1/128\t5 ; note")
 	f.Fuzz(func(t *testing.T, line string) {
-		e, _ := ListEntryFor(line)
-		if again, _ := ListEntryFor(e.IP); again.IP != e.IP {
+		e, _ := schema.ListEntryFor(line)
+		if again, _ := schema.ListEntryFor(e.IP); again.IP != e.IP {
 			t.Errorf("%q is %q, and then %q", line, e.IP, again.IP)
 		}
 	})

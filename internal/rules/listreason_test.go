@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 func TestReasonSurvivesADuplicateInTheFile(t *testing.T) {
@@ -27,7 +29,7 @@ func TestInvalidBlockChanges(t *testing.T) {
 
 		`{"reason":"` + strings.Repeat("x", 257) + `"}`: "at most 256 bytes",
 	} {
-		_, err := ParseBlockChange([]byte(body), time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
+		_, err := schema.ReadBlockChange([]byte(body), time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v; want an error with %q", body, err, want)
 		}

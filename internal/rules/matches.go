@@ -99,14 +99,20 @@ func (m *Matches) Forget() {
 	}
 }
 
+// keep takes counterNames with one more name appended, and returns that name.
+func (m *Matches) keep(names []byte) counter.Name {
+	start := len(m.counterNames)
+	m.counterNames = names
+	return slices.Clip(names[start:])
+}
+
 // Spell gives the winners of a request with this key the names that the cluster stores.
 func (m *Matches) Spell(key string, spelling counter.Spelling) {
 	for i := range m.Winners {
 		w := &m.Winners[i]
 		names, hasKey := w.Counter.AppendForKey(m.counterNames, key, spelling, m.hashed)
 		if hasKey {
-			w.Counter = slices.Clip(names[len(m.counterNames):])
-			m.counterNames = names
+			w.Counter = m.keep(names)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package rules
 
 import (
 	"slices"
-	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
@@ -62,19 +61,6 @@ func ParseClientBody(id string, body []byte) (canonical []byte, err error) {
 // check whether the tier exists; [Set.With] does. The error is an *[Error].
 func ParseAccountBody(name string, body []byte) (canonical []byte, err error) {
 	return schema.CanonicalBody(EntityName{Kind: AccountEntity, Name: name}, body)
-}
-
-// ParseBlockChange reads the JSON form of a BlockChange that is made at the given time. In the result, the addresses
-// are canonical, sorted and distinct. The error is an *[Error].
-func ParseBlockChange(body []byte, now time.Time) (BlockChange, error) {
-	return schema.ReadBlockChange(body, now)
-}
-
-// ListEntryFor returns the entry for an IP address or network, or else for a client's key. The argument may be
-// a line of a published list, with a comment after the address. It is an error if the argument was probably not
-// meant as a key, such as a mistyped address or a line that has only a comment.
-func ListEntryFor(addressOrKey string) (ListEntry, error) {
-	return schema.ListEntryFor(addressOrKey)
 }
 
 // Check rejects what Parse accepts only for compatibility with older files: patterns in the syntax of

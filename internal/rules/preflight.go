@@ -143,9 +143,7 @@ func (m *Matches) keepForPreflight(anonymous bool) {
 			continue
 		}
 		if counting == countedSeparately {
-			start := len(m.counterNames)
-			m.counterNames = w.Counter.AppendPreflight(m.counterNames)
-			w.Counter = slices.Clip(m.counterNames[start:])
+			w.Counter = m.keep(w.Counter.AppendPreflight(m.counterNames))
 			w.Rule = PreflightRule(w.Rule)
 		}
 		kept = append(kept, w)
@@ -156,10 +154,8 @@ func (m *Matches) keepForPreflight(anonymous bool) {
 
 func (m *Matches) addPreflightBackstop(addressKey string) {
 	backstop := preflightBackstop()
-	start := len(m.counterNames)
-	m.counterNames = append(m.counterNames, backstop.tier.stems[0]...)
-	m.counterNames = counter.AppendPart(m.counterNames, addressKey)
-	m.Winners = append(m.Winners, Winner{Rule: backstop.Rule(), Counter: slices.Clip(m.counterNames[start:])})
+	name := append(m.counterNames, backstop.tier.stems[0]...)
+	m.Winners = append(m.Winners, Winner{Rule: backstop.Rule(), Counter: m.keep(counter.AppendPart(name, addressKey))})
 }
 
 // PreflightRule returns the rule for the preflights of r. Each region counts preflights on its own, because other regions

@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -112,7 +113,7 @@ func TestEnvoysClientsAreFoundResetAndBanned(t *testing.T) {
 					t.Error("the reset has let the neighbor in")
 				}
 
-				entry, err := rules.ListEntryFor(c.name)
+				entry, err := schema.ListEntryFor(c.name)
 				w.must(err)
 				ban := fmt.Sprintf("blocked: [{client: %q}]", c.name)
 				if entry.IP != "" {

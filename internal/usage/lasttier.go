@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -112,9 +113,5 @@ func (c *foundCounter) winners(set *rules.Set, req limit.Request, match matchFun
 // sameNumbers reports whether two rules limit alike. An owner stores only its region's share of a global rule, and may
 // store another durability.
 func sameNumbers(a, b *algorithm.Rule) bool {
-	return a.Limit == b.Limit && a.Burst == b.Burst && sameWindows(a, b)
-}
-
-func sameWindows(a, b *algorithm.Rule) bool {
-	return a.Window == b.Window && a.Calendar == b.Calendar && a.Timezone == b.Timezone && a.Starts == b.Starts
+	return a.Limit == b.Limit && a.Burst == b.Burst && schema.SameWindows(a, b)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -114,7 +115,7 @@ func (s *limitSet) dropSuperseded() {
 	}
 	s.limits = slices.DeleteFunc(s.limits, func(l tierLimit) bool {
 		rule := own[string(l.Counter)]
-		return l.tier != "" && rule != nil && sameWindows(rule, l.Rule) && (l.Rule.Block() == nil || rule.Block() != nil)
+		return l.tier != "" && rule != nil && schema.SameWindows(rule, l.Rule) && (l.Rule.Block() == nil || rule.Block() != nil)
 	})
 }
 

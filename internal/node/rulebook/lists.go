@@ -6,6 +6,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // ListEntry returns an entry of blocked or exempt, and its entity tag. It returns false if there is no such
@@ -110,7 +111,7 @@ type ChangedBlocks struct {
 // [live.Precondition].Abandoned.
 func (b *Book) ChangeBlocks(author string, body []byte, abandoned <-chan struct{}) (changed ChangedBlocks, err error) {
 	now := b.now()
-	change, err := rules.ParseBlockChange(body, now)
+	change, err := schema.ReadBlockChange(body, now)
 	if err != nil {
 		b.metrics.RuleChange(err)
 		return changed, err

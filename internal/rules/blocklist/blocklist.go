@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/lockout"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // A List is the content of a published list.
@@ -84,7 +85,7 @@ func (r *reader) readLines(text string) error {
 
 // add takes an address or network, which may have a comment after it.
 func (r *reader) add(text string) error {
-	entry, _ := rules.ListEntryFor(text)
+	entry, _ := schema.ListEntryFor(text)
 	switch {
 	case entry.IP == "":
 		return fmt.Errorf("%.64q is not an IP address or network; write one per line, like 192.0.2.1 or 2001:db8::/32", text)

@@ -8,7 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // A column says which clients the first column of a CSV file may have. Any text can be a key, even a title or the error
@@ -75,7 +75,7 @@ func (c column) mismatch(text string) error {
 }
 
 func isAddress(text string) bool {
-	entry, _ := rules.ListEntryFor(text)
+	entry, _ := schema.ListEntryFor(text)
 	return entry.IP != ""
 }
 
@@ -90,7 +90,7 @@ func isLike(a, b string) bool {
 // the ban would succeed without keeping the client out.
 func (r *reader) addClient(row row, width int) error {
 	text := row.cells[0]
-	entry, err := rules.ListEntryFor(text)
+	entry, err := schema.ListEntryFor(text)
 	switch {
 	case err != nil:
 		return err

@@ -39,7 +39,7 @@ func (r *Rules) PreviewBlocks(c rules.BlockChange, now time.Time) (lists.BlockCo
 	return b.counts, b.examples, nil
 }
 
-// ChangeBlocks makes a change from [rules.ParseBlockChange] as one write. It changes only what commands have
+// ChangeBlocks makes a change from [schema.ReadBlockChange] as one write. It changes only what commands have
 // written, and never lifts an entry of the rule file. After an error, nothing has changed.
 func (s *Store) ChangeBlocks(c rules.BlockChange, now time.Time) (lists.BlockCounts, error) {
 	s.mu.Lock()

@@ -178,7 +178,7 @@ func prolong(list []Former, stem string, until time.Time) (changed bool) {
 func afterMoves(earlier, ofTiers, moved []Former) (list []Former) {
 	for _, f := range earlier {
 		left := slices.ContainsFunc(moved, func(m Former) bool { return bytes.Equal(m.From, f.To) })
-		if !left || isSharedStem(f.To) {
+		if to := counter.Name(f.To).Cut(); !left || to.IsShared() {
 			list = append(list, f)
 		}
 	}
@@ -206,12 +206,6 @@ func addOrProlong(list []Former, f Former) []Former {
 		list[i].Until = f.Until
 	}
 	return list
-}
-
-// isSharedStem reports whether the From or To of a Former belongs to a `counter`.
-func isSharedStem(stem counter.Name) bool {
-	p := stem.Cut()
-	return p.IsShared()
 }
 
 // spreadTime allows for nodes that get a change late, and for clocks that differ.
