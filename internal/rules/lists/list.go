@@ -3,10 +3,13 @@ package lists
 import (
 	"iter"
 	"net/netip"
+	"strings"
 
 	"github.com/gaissmai/bart"
 
+	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
@@ -122,4 +125,32 @@ func (t *networkTable) change(edit *cowmap.Edit, network netip.Prefix, change fu
 	}
 	table.Modify(network, modify)
 	t.table = table
+}
+
+// listedNetworks returns the networks under which a search finds an entry with this IP.
+//
+// Some requests have only the prefix of their IPv6 address. A block of a smaller network also matches that
+// prefix, because the blocked client would otherwise get through.
+func listedNetworks(prefix customer.IPv6Prefix, kind schema.EntityKind, ip string) []netip.Prefix {
+	network, ok := address.ParsePrefix(ip)
+	if !ok {
+		return nil
+	}
+	wide := prefix.Widen(network)
+	switch {
+	case !strings.Contains(ip, "/"):
+		return []netip.Prefix{wide}
+	case kind == schema.BlockedEntity && !network.Contains(wide.Addr()):
+		return []netip.Prefix{network, netip.PrefixFrom(wide.Addr(), wide.Addr().BitLen())}
+	}
+	return []netip.Prefix{network}
+}
+
+// NetworkOfBan returns the network that an entry of blocked with this IP denies, or the zero Prefix.
+func (s Lists) NetworkOfBan(ip string) netip.Prefix {
+	networks := listedNetworks(s.Prefix, schema.BlockedEntity, ip)
+	if len(networks) == 0 {
+		return netip.Prefix{}
+	}
+	return networks[0]
 }

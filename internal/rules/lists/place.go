@@ -61,3 +61,21 @@ func (s Lists) Place(name schema.EntityName, body []byte) (schema.ListEntry, err
 	}
 	return e, nil
 }
+
+// storedIP returns the IP under which a list has an entry. Each address of an IPv6 client stands for the client's whole
+// network, so a ban that was made by one of these names must be changed and lifted by the others too.
+func (s Lists) storedIP(kind schema.EntityKind, e schema.ListEntry) string {
+	network := s.NetworkOfBan(e.IP)
+	table := s.list(kind).byNetwork.table
+	if kind != schema.BlockedEntity || table == nil || !network.Addr().Is6() || s.has(kind, e) {
+		return e.IP
+	}
+	_, listed, _ := table.LookupPrefixLPM(network)
+	for _, other := range listed.entries {
+		hasSameFields := other.Client == e.Client && other.Account == e.Account && other.Route == e.Route
+		if hasSameFields && s.NetworkOfBan(other.IP) == network {
+			return other.IP
+		}
+	}
+	return e.IP
+}
