@@ -155,12 +155,3 @@ func (d *directory) readableClients(yield func(string) bool) {
 		}
 	}
 }
-
-func (d *directory) entryOf(key string) EntityName {
-	for _, alias := range d.keys.Aliases(key) {
-		if d.clients.has(alias) {
-			return EntityName{Kind: ClientEntity, Name: alias}
-		}
-	}
-	return EntityName{Kind: ClientEntity, Name: key}
-}

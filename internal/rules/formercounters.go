@@ -16,10 +16,7 @@ func (s *Set) Renames() renames.Renames { return renames.Renames{Table: &s.forme
 // WithCounterHistory returns a copy of the Set with other former names; see [renames.Renames.WithHistory]. Sets that
 // are derived from the result keep them.
 func (s *Set) WithCounterHistory(changes map[EntityName][]renames.Former, now time.Time) *Set {
-	next := s.clone()
-	next.former = s.Renames().WithHistory(changes, now)
-	next.link()
-	return next
+	return s.edited(func(next *Set) { next.former = s.Renames().WithHistory(changes, now) })
 }
 
 // FormerCountersAfter is [renames.Table.After] for a tier or client, once next replaces s.
@@ -35,10 +32,9 @@ func (s *Set) FormerCountersAfter(name EntityName, next *Set, now time.Time) (li
 			edits = append(edits, renames.Edit{From: was.stemOf(was.rules[k]), To: is.stemOf(r), Before: &was.limits[k], After: &is.limits[i]})
 		}
 	}
-	longest := func(e renames.Edit) time.Duration {
+	return s.former.After(name, edits, now, func(e renames.Edit) time.Duration {
 		return max(s.longestLifetime(e.Before), next.longestLifetime(e.After))
-	}
-	return s.former.After(name, edits, longest, now)
+	})
 }
 
 // longestLifetime returns how long a charge or a block can affect the verdicts of a rule, including the

@@ -13,11 +13,10 @@ import (
 // says. Sets derived from the result behave the same way. Entries that still have secret: true get hidden names, so
 // call [Set.HashingNames] first.
 func (s *Set) WithHiding(policy *hiding.Policy) *Set {
-	next := s.clone()
-	next.dir.keys.Hiding = policy
-	next.renameKeys(isSecret, hiding.Key)
-	next.link()
-	return next
+	return s.edited(func(next *Set) {
+		next.dir.keys.Hiding = policy
+		next.renameKeys(isSecret, hiding.Key)
+	})
 }
 
 // HidingKeys returns the Set of a rule file with hidden names in the place of all keys that are not public.

@@ -29,10 +29,7 @@ func listedEntity(e *lists.Entry) entity {
 
 // WithListTable returns a copy of the Set with another [lists.Entries.Table].
 func (s *Set) WithListTable(kind EntityKind, rows *listtable.Table) *Set {
-	next := s.clone()
-	next.editLists().ReplaceTable(kind, rows)
-	next.link()
-	return next
+	return s.edited(func(next *Set) { next.editLists().ReplaceTable(kind, rows) })
 }
 
 // WithListTablesOf returns the Set with the tables of other, which must have the same IPv6 prefix or no tables.
@@ -40,10 +37,7 @@ func (s *Set) WithListTablesOf(other *Set) *Set {
 	if !slices.ContainsFunc(lists.Kinds, func(kind EntityKind) bool { return s.lists.Table(kind) != other.lists.Table(kind) }) {
 		return s
 	}
-	next := s.clone()
-	next.editLists().TakeTables(&other.lists)
-	next.link()
-	return next
+	return s.edited(func(next *Set) { next.editLists().TakeTables(&other.lists) })
 }
 
 // WithWideHosts returns the Set as version 0.3.0 reads it: in blocked and exempt, an IPv6 address with /128

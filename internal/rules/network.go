@@ -65,14 +65,13 @@ func (s *Set) WithIPv6Prefix(bits int) *Set {
 	if bits == s.dir.networks.prefix.Bits() {
 		return s
 	}
-	next := s.clone()
-	next.dir.networks = networks{prefix: customer.IPv6Prefix(bits)}
-	for id := range s.dir.clients.table.Names() {
-		next.dir.networks.add(next.edit, id)
-	}
-	next.editLists().Reindex()
-	next.link()
-	return next
+	return s.edited(func(next *Set) {
+		next.dir.networks = networks{prefix: customer.IPv6Prefix(bits)}
+		for id := range s.dir.clients.table.Names() {
+			next.dir.networks.add(next.edit, id)
+		}
+		next.editLists().Reindex()
+	})
 }
 
 // precedes decides between two entries for one network. The first by name wins, so that all nodes

@@ -32,10 +32,7 @@ func (s *Set) withRaiseTable(t *raises.Table) *Set {
 	if s.raises == t {
 		return s
 	}
-	next := s.clone()
-	next.raises = t
-	next.link()
-	return next
+	return s.edited(func(next *Set) { next.raises = t })
 }
 
 // applyRaises replaces the rules of the winners with the customers' raised versions. The counters stay.

@@ -18,13 +18,12 @@ func (s *Set) HashingNames(namer *Namer) *Set {
 	if namer == s.dir.keys.Namer {
 		return s
 	}
-	next := s.clone()
-	next.dir.keys.Namer = namer
-	if namer != nil {
-		next.renameKeys(isSecret, namer.Hash)
-	}
-	next.link()
-	return next
+	return s.edited(func(next *Set) {
+		next.dir.keys.Namer = namer
+		if namer != nil {
+			next.renameKeys(isSecret, namer.Hash)
+		}
+	})
 }
 
 // Keys returns how the Set names keys; see [Set.HashingNames] and [Set.WithHiding].
@@ -78,7 +77,14 @@ func (s *Set) SecretClients() []string {
 
 // EntryOf returns the name of the entry for the client with this key. It uses an alias of the key, or
 // the key itself if no alias has an entry.
-func (s *Set) EntryOf(key string) EntityName { return s.dir.entryOf(key) }
+func (s *Set) EntryOf(key string) EntityName {
+	for _, alias := range s.dir.keys.Aliases(key) {
+		if s.dir.clients.has(alias) {
+			return EntityName{Kind: ClientEntity, Name: alias}
+		}
+	}
+	return EntityName{Kind: ClientEntity, Name: key}
+}
 
 // PlaceClient returns the name under which to store a client's new body, and the body without secret:
 // true. An existing entry keeps its name. A new entry hides its key as the node's settings say, unless the body has
@@ -87,12 +93,12 @@ func (s *Set) EntryOf(key string) EntityName { return s.dir.entryOf(key) }
 func (s *Set) PlaceClient(key string, body []byte) (EntityName, []byte, error) {
 	canonical, err := ParseClientBody(key, body)
 	if err != nil {
-		return s.dir.placeOf(key, body), body, nil //nolint:nilerr // the write reports what is wrong with the body
+		return s.dir.placeOf(s.EntryOf(key), key, body), body, nil //nolint:nilerr // the write reports what is wrong with the body
 	}
 	canonical, secret := cutSecret(canonical)
 	switch {
 	case !secret, s.EntryOf(key).Name != key:
-		return s.dir.placeOf(key, body), canonical, nil
+		return s.dir.placeOf(s.EntryOf(key), key, body), canonical, nil
 	case s.dir.clients.has(key) && s.dir.keys.Secret(key) != key:
 		const text = "cannot be set because the client already has an entry that is not secret; delete that entry first"
 		return EntityName{}, nil, schema.NewError([]Problem{{File: "clients", Line: 1, Column: 1, Field: "secret", Text: text}})
@@ -100,9 +106,8 @@ func (s *Set) PlaceClient(key string, body []byte) (EntityName, []byte, error) {
 	return EntityName{Kind: ClientEntity, Name: s.dir.keys.Secret(key)}, canonical, nil
 }
 
-// placeOf returns the name of a client's entry, or the name of a new entry with the given body.
-func (d *directory) placeOf(key string, body []byte) EntityName {
-	name := d.entryOf(key)
+// placeOf returns name if the client has that entry, or else the name of a new entry with the given body.
+func (d *directory) placeOf(name EntityName, key string, body []byte) EntityName {
 	_, isMistake := d.networks.unused(key) // the write refuses it, but would not refuse its hash
 	isAccount := d.accounts.has(key)       // its name is no secret, and the caller gets a warning
 	if !d.clients.has(name.Name) && !isMistake && !isAccount {

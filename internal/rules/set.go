@@ -71,6 +71,14 @@ func (s *Set) clone() *Set {
 	return next
 }
 
+// edited returns a copy of the Set with the changes that edit makes.
+func (s *Set) edited(edit func(next *Set)) *Set {
+	next := s.clone()
+	edit(next)
+	next.link()
+	return next
+}
+
 func cloneMap[V any](m map[string]V) map[string]V {
 	if m == nil {
 		return map[string]V{}

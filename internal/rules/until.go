@@ -57,9 +57,7 @@ func (s *Set) At(now time.Time) *Set {
 		if cached != nil && cached.endings.covers(now) {
 			return cached
 		}
-		next := s.clone()
-		next.endings = s.periodAround(now)
-		next.link()
+		next := s.edited(func(next *Set) { next.endings = s.periodAround(now) })
 		isEarlier := cached != nil && now.Before(cached.endings.passed)
 		if isEarlier || s.later.CompareAndSwap(cached, next) {
 			return next

@@ -132,7 +132,7 @@ type Edit struct {
 // After returns the former names that a tier or client must have once its rules are edited at the time now. They
 // include those that have ended. It returns false if they stay as they are. longest returns the greatest [Lifetime] of
 // any customer's version of an edited rule.
-func (f *Table) After(name schema.EntityName, edits []Edit, longest func(Edit) time.Duration, now time.Time) (list []Former, changed bool) {
+func (f *Table) After(name schema.EntityName, edits []Edit, now time.Time, longest func(Edit) time.Duration) (list []Former, changed bool) {
 	earlier := slices.Clone(f.Of(name))
 	ofTiers := slices.Clone(f.ofTiers)
 	var moved []Former
