@@ -10,7 +10,7 @@ from typing import TypeVar, cast
 
 from . import _clock
 from ._connection import new_selector
-from ._dialing import Dialing, TooLateError, check_greeting
+from ._dialing import Dialing
 from ._errors import DeadlineError, Error, LostError, UnavailableError
 from ._exchange import Exchange, read_response
 from ._failover import PROBE_POLL_SECONDS, Failover, is_node_failure
@@ -19,6 +19,7 @@ from ._loop_clock import LoopClock
 from ._loop_end import at_loop_end
 from ._monitor import Monitor
 from ._nodes import GREET_AFTER_SECONDS, MAX_IDLE_SECONDS, Node
+from ._pool import Pool
 from ._shortage import connect_error, main_error
 
 T = TypeVar("T")
@@ -83,18 +84,26 @@ class _Connection(asyncio.Protocol):
             self._response.set_exception(error)
 
 
-async def _connect(node: Node, clock: LoopClock, seconds: float) -> _Connection:
-    loop = asyncio.get_running_loop()
-    timeout = asyncio.timeout(None)
-    alarm = clock.at(clock.now() + seconds, lambda: timeout.reschedule(loop.time()))
-    try:
-        async with timeout:
-            connection = await _connect_to_any_address(node)
-    except OSError as error:
-        raise connect_error(node.host, error) from error
-    finally:
-        clock.cancel(alarm)
-    return connection
+class _Dialer:
+    def __init__(self, node: Node, clock: LoopClock) -> None:
+        self.node = node
+        self._clock = clock
+
+    async def connect(self, seconds: float) -> _Connection:
+        loop = asyncio.get_running_loop()
+        timeout = asyncio.timeout(None)
+        alarm = self._clock.at(self._clock.now() + seconds, lambda: timeout.reschedule(loop.time()))
+        try:
+            async with timeout:
+                connection = await _connect_to_any_address(self.node)
+        except OSError as error:
+            raise connect_error(self.node.host, error) from error
+        finally:
+            self._clock.cancel(alarm)
+        return connection
+
+    async def greet(self, connection: _Connection, seconds: float) -> Response:
+        return await connection.round_trip(self.node.greeting, self._clock, self._clock.now() + seconds)
 
 
 async def _connect_to_any_address(node: Node) -> _Connection:
@@ -123,31 +132,10 @@ async def _resolve(node: Node) -> list[str]:
     return [str(address[0]) for _, _, _, _, address in found]
 
 
-async def _greet(
-    node: Node, clock: LoopClock, dialing: Dialing, idle: _Connection | None
-) -> tuple[_Connection, Response]:
-    """Greet the idle connection, or else a new connection."""
-    seconds = dialing.begin(reuses_connection=idle is not None)
-    connection = idle or await _connect(node, clock, seconds)
-    try:
-        seconds = dialing.begin_greeting()
-        response = await connection.round_trip(node.greeting, clock, clock.now() + seconds)
-        check_greeting(response)
-    except BaseException:
-        connection.close()
-        raise
-    if response.closes:
-        connection.close()
-    return connection, response
-
-
-class AsyncTransport:
-    """A pool of connections."""
-
+class AsyncTransport(Pool[_Connection]):
     def __init__(self, monitor: Monitor) -> None:
-        self.monitor = monitor
+        super().__init__(monitor)
         self.clock = LoopClock(monitor.timeout)
-        self._idle: dict[Node, list[_Connection]] = {node: [] for node in monitor.nodes.order}
         self._closer = at_loop_end(self.close)
 
     def deadline(self) -> float:
@@ -167,64 +155,22 @@ class AsyncTransport:
             except Error as error:
                 if not is_node_failure(error):
                     raise
-                if not error.overloaded and not isinstance(error, TooLateError):
-                    self._close_idle(node)
+                self._note_failure(node, error)
                 failover.failed(node, error)
             finally:
                 self.clock.cancel(overdue)
             while failover.awaits_probe() and self.clock.now() < deadline:
                 await asyncio.sleep(PROBE_POLL_SECONDS)
 
-    def close(self) -> None:
-        for node in self._idle:
-            self._close_idle(node)
-
     async def _round_trip(self, node: Node, request: bytes, connect_timeout: float, deadline: float) -> Response:
         connection = self._take_usable(node)
         if not connection or (connection.needs_greeting() and node.has_time_to_greet(deadline - self.clock.now())):
-            connection = await self._dial(node, connect_timeout, deadline, connection)
+            dialing = Dialing(node, self._idle.keys(), connect_timeout, lambda: deadline - self.clock.now())
+            connection = await self._dial(_Dialer(node, self.clock), dialing, connection)
         try:
             response = await connection.round_trip(request, self.clock, deadline)
         except BaseException:
             connection.close()
             raise
-        self.monitor.note_response(node, response)
-        if response.closes or response.draining:
-            connection.close()
-        else:
-            self._idle[node].append(connection)
-        if response.draining:
-            self.monitor.demote(node)
-            self._close_idle(node)
+        self._put_back(node, connection, response)
         return response
-
-    async def _dial(self, node: Node, seconds: float, deadline: float, idle: _Connection | None) -> _Connection:
-        dialing = Dialing(node, self._idle.keys(), seconds, lambda: deadline - self.clock.now())
-        while True:
-            try:
-                connection, greeting = await _greet(node, self.clock, dialing, idle)
-            except Error as error:
-                dialing.failed(error)
-                continue
-            finally:
-                idle = None
-            if not dialing.accepts(greeting):
-                continue
-            if greeting.closes:  # a stopping node still decides checks, but answers only one request on each connection
-                return await _connect(node, self.clock, dialing.seconds_left())
-            if dialing.is_too_late():
-                self._idle[node].append(connection)
-                raise TooLateError("connecting left too little time for the call") from TimeoutError()
-            return connection
-
-    def _take_usable(self, node: Node) -> _Connection | None:
-        while self._idle[node]:
-            connection = self._idle[node].pop()
-            if connection.is_usable():
-                return connection
-            connection.close()
-        return None
-
-    def _close_idle(self, node: Node) -> None:
-        while self._idle[node]:
-            self._idle[node].pop().close()

@@ -11,6 +11,7 @@ from typing import Self, TypeVar, Unpack
 from ._alarm import ThreadAlarm
 from ._base_client import BaseClient
 from ._batcher import Batcher, Releaser
+from ._blocking import run_blocking
 from ._deadline import Deadline
 from ._errors import DeniedError, Error, InputError, UnavailableError
 from ._exchange import (
@@ -36,7 +37,7 @@ from ._requests import prepare, without_none
 from ._turns import ThreadTurns
 from ._types import Decision, Fields, Json, Limit, Quota, Reset, Usage, parse_reset, parse_usage
 from ._waiter import ACQUIRE, LONGEST_OPEN_SECONDS, Answer, Waiter, waiter_for_check
-from ._waiting import Wait, run_blocking
+from ._waiting import Wait
 
 T = TypeVar("T")
 

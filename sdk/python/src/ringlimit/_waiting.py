@@ -2,8 +2,7 @@
 
 import math
 import random
-from collections.abc import Coroutine
-from typing import Any, Protocol, TypeVar
+from typing import Protocol
 
 from . import _clock
 from ._base_client import BaseClient
@@ -11,8 +10,6 @@ from ._errors import DeniedError, Error, InputError, is_lasting
 from ._queue import Place, Queue, Queues
 from ._types import Decision, Json
 from ._waiter import Answer, Waiter, cost_of, queue_name
-
-T = TypeVar("T")
 
 _FIRST_BACKOFF_SECONDS = 0.1
 _LAST_BACKOFF_SECONDS = 1.0
@@ -33,16 +30,6 @@ class Caller(Protocol):
     async def sleep(self, seconds: float) -> None: ...
 
     async def ask(self, request: Json, *, is_open: bool) -> Answer: ...
-
-
-def run_blocking(coroutine: Coroutine[Any, Any, T]) -> T:
-    """Run a coroutine that never suspends, without an event loop."""
-    try:
-        coroutine.send(None)
-    except StopIteration as end:
-        result: T = end.value
-        return result
-    raise AssertionError("a blocking call has suspended")
 
 
 class Wait:

@@ -9,13 +9,13 @@ from urllib.request import getproxies, proxy_bypass
 
 from ._async_client import AsyncGroup
 from ._attempts import Attempt, Scope, Sender, Settle
+from ._blocking import run_blocking
 from ._client import Group
 from ._holds import WAITING_TTL
 from ._keys import Key
 from ._numbers import Number
 from ._types import Decision
 from ._waiter import Answer, Waiter
-from ._waiting import run_blocking
 
 __all__ = ["AsyncCall", "AsyncTransport", "Call", "Transport"]
 
