@@ -1,16 +1,15 @@
 """The asyncio client."""
 
 import asyncio
-from collections.abc import AsyncIterator, Callable, Coroutine, Sequence
+from collections.abc import AsyncIterator, Callable, Coroutine
 from contextlib import asynccontextmanager, suppress
-from dataclasses import replace
 from typing import Any, Self, TypeVar, Unpack
 
 from ._alarm import TaskAlarm
 from ._async_batcher import AsyncBatcher, Background
 from ._async_transport import AsyncTransport
-from ._base_client import BaseClient
-from ._errors import DeniedError, Error, InputError
+from ._calls import Calls
+from ._errors import Error
 from ._exchange import (
     CHECKS,
     OMITTED,
@@ -23,19 +22,18 @@ from ._exchange import (
     Exchange,
     Omitted,
     encode,
-    key_field,
 )
 from ._group import BaseGroup
-from ._holds import DEFAULT_TTL, WAITING_TTL, BaseHold
+from ._holds import WAITING_TTL, BaseHold
 from ._keys import Key
 from ._monitor import Monitor
 from ._numbers import Number
 from ._queue import Queues
 from ._refunds import Refund
-from ._requests import prepare, without_none
+from ._requests import prepare
 from ._turns import TaskTurns
-from ._types import Decision, Fields, Json, Limit, Quota, Reset, Usage, parse_reset, parse_usage
-from ._waiter import ACQUIRE, LONGEST_OPEN_SECONDS, Answer, Waiter, waiter_for_check
+from ._types import Decision, Fields, Json, Limit, Quota, Reset, Usage
+from ._waiter import ACQUIRE, LONGEST_OPEN_SECONDS, Answer, Waiter
 from ._waiting import Wait
 
 T = TypeVar("T")
@@ -59,7 +57,7 @@ class _LoopState:
         self.queues = Queues()
 
 
-class AsyncClient(BaseClient):
+class AsyncClient(Calls["AsyncHold"]):
     """An asyncio client for a ringlimit cluster. Each event loop has its own connections and waiting lines."""
 
     async def check(self, key: Key, **fields: Unpack[Fields]) -> Decision:
@@ -76,10 +74,7 @@ class AsyncClient(BaseClient):
         The callers of all processes are served in one order. It raises DeniedError as soon as waiting cannot help, or
         would take longer than timeout seconds. For a concurrency limit, use reserve with a timeout.
         """
-        decision = (await self._wait(waiter_for_check({"key": key, **fields}, timeout))).decision
-        if decision.delay:
-            await asyncio.sleep(decision.delay)
-        return replace(decision, delay=0)
+        return await self._pace({"key": key, **fields}, timeout)
 
     def group(self, *limits: Limit) -> "AsyncGroup":
         """Return a group, whose calls wait until they fit into all these limits at once."""
@@ -87,26 +82,25 @@ class AsyncClient(BaseClient):
 
     async def refund(self, key: Key, **fields: Unpack[Fields]) -> Decision:
         """Give the cost of a request back."""
-        return await self._send_in_turn(self._decision_call(b"/v1/refund", {"key": key, **fields}))
+        return await self._refund({"key": key, **fields})
 
     async def reset(self, key: Key | Omitted = OMITTED, *, rule: str | None = None, **fields: Unpack[Fields]) -> Reset:
         """Give a key its whole quota back, for all rules or for the named rule.
 
         To reset an account, pass attributes={"account": name} and no key.
         """
-        request = {**key_field(key), "rule": rule, **fields}
-        return await self._send_in_turn(self._counter_call(b"/v1/reset", request, parse_reset))
+        return await self._reset(key, rule, fields)
 
     async def usage(self, key: Key | Omitted = OMITTED, **fields: Unpack[Fields]) -> Usage:
         """Report how much of each limit a key has used. For an account, pass attributes={"account": name} alone."""
-        return await self._send_in_turn(self._counter_call(b"/v1/usage", {**key_field(key), **fields}, parse_usage))
+        return await self._usage(key, fields)
 
     async def quota(self, key: Key, **fields: Unpack[Fields]) -> Quota:
         """Report how much of the given limit in code a key has used, and count nothing.
 
         It raises an Error if the owner of the counter does not answer, whatever fail_open says.
         """
-        return await self._send_in_turn(self._quota_call({"key": key, **fields}))
+        return await self._quota({"key": key, **fields})
 
     @asynccontextmanager
     async def reserve(
@@ -127,16 +121,7 @@ class AsyncClient(BaseClient):
         The hold is renewed in the background. If the process dies, the hold expires after ttl seconds. The default is
         60, or 15 with a timeout.
         """
-        if ttl is None:
-            ttl = DEFAULT_TTL if isinstance(timeout, Omitted) else WAITING_TTL
-        request = {"key": key, "estimate": estimate, **fields}
-        if isinstance(timeout, Omitted):
-            decision = await self._reserve({**request, "ttl_s": ttl})
-        else:
-            decision = (await self._wait(Waiter([request], timeout, ttl))).decision
-        if not decision.allowed:
-            raise DeniedError(decision) from decision.error
-        hold = await self._begin(decision, ttl)
+        hold = await self._reserve({"key": key, "estimate": estimate, **fields}, ttl, timeout)
         try:
             yield hold
         finally:
@@ -172,56 +157,35 @@ class AsyncClient(BaseClient):
             if loop.is_closed():
                 self._states.pop(loop, None)
 
-    async def _wait(self, waiter: Waiter) -> Answer:
-        return await Wait(self, self._state().queues, _TaskCaller(self), waiter).until_allowed()
-
-    async def _pause(self, checks: Sequence[Json], seconds: float) -> None:
-        await self._send_in_turn(self._pause_call(checks, seconds))
-
-    async def _send_in_turn(self, call: Call[T]) -> T:
-        state = self._state()
-        async with state.turns[call.path].take() as seconds:
-            return await state.transport.send(call, state.transport.clock.now() + seconds + call.open_for)
-
     async def _check(self, request: Json) -> Decision:
         try:
             return await self._state().checks.send(prepare(request, self._name_prefix))
         except Error as error:
             return self._failed(request, error)
 
+    def _new_hold(self, decision: Decision, ttl: int) -> "AsyncHold":
+        return AsyncHold(self, decision, ttl)
+
+    async def _sleep(self, seconds: float) -> None:
+        await asyncio.sleep(seconds)
+
+    async def _wait(self, waiter: Waiter) -> Answer:
+        return await Wait(self, self._state().queues, _TaskCaller(self), waiter).until_allowed()
+
     async def _send(self, exchange: Exchange[T]) -> T:
         transport = self._state().transport
         return await transport.send(exchange, transport.deadline() + exchange.open_for)
 
-    async def _reserve(self, request: Json) -> Decision:
-        try:
-            return await self._state().reserves.send(without_none(prepare(request, self._name_prefix)))
-        except Error as error:
-            return self._failed(request, error)
+    async def _send_in_turn(self, call: Call[T]) -> T:
+        state = self._state()
+        async with state.turns[call.path].take() as seconds:
+            return await state.transport.send(call, state.transport.clock.now() + seconds + call.open_for)
 
-    async def _settle(self, request: Json) -> bool:
-        try:
-            return await self._state().settles.send(request)
-        except InputError:
-            raise
-        except Error as error:
-            self._settle_retries.failed(request, error)
-            return False
+    async def _send_reserve(self, request: Json) -> Decision:
+        return await self._state().reserves.send(request)
 
-    async def _begin(self, decision: Decision, ttl: int) -> "AsyncHold":
-        """Take over the hold of an allowed request, and wait for the request's turn."""
-        hold = AsyncHold(self, decision, ttl)
-        if decision.delay:
-            try:
-                await asyncio.sleep(decision.delay)
-            except asyncio.CancelledError:
-                await hold.settle(0)  # the request has never run
-                raise
-        return hold
-
-    async def _release(self, hold_id: str) -> None:
-        """End a hold whose caller has stopped waiting."""
-        await self._settle({"hold": hold_id, "cost": 0})
+    async def _send_settle(self, request: Json) -> bool:
+        return await self._state().settles.send(request)
 
     async def _send_refund(self, refund: Refund) -> None:
         """No request waits for the refund, so its deadline starts with its turn, even if those ahead have hung."""
@@ -231,21 +195,11 @@ class AsyncClient(BaseClient):
         except Error as error:
             self._report(error)
 
-    async def _try_refund(self, refund: Refund) -> None:
-        if call := refund.call(self._nodes.order, self._name_prefix):
-            try:
-                await self._send(call)
-            except InputError as error:
-                refund.drop_unknown_tier(error)
-                await self._try_refund(refund)
-
 
 class AsyncHold(BaseHold):
     """Quota that is reserved while a request runs."""
 
-    def __init__(self, client: AsyncClient, decision: Decision, ttl: int) -> None:
-        super().__init__(client._renewer, decision, ttl)
-        self._client = client
+    _client: AsyncClient
 
     async def settle(self, cost: Number | None = None) -> bool:
         """End the hold and count the cost, which defaults to the estimate. Report whether this call stored the cost.
@@ -259,6 +213,9 @@ class AsyncHold(BaseHold):
         # Starlette cancels every await of a cancelled request, which would leave the quota reserved.
         return await asyncio.shield(self._client._state().background.start(self._send(request)))
 
+    async def _settle(self, cost: Number | None) -> bool:
+        return await self.settle(cost)
+
     def _undo(self, refund: Refund | None) -> list[asyncio.Task[object]]:
         """End the hold at no cost, and send the refund. Return the tasks that wait for the node."""
         background = self._client._state().background
@@ -268,10 +225,6 @@ class AsyncHold(BaseHold):
         if refund:
             tasks.append(background.start(self._client._send_refund(refund)))
         return tasks
-
-    async def _send(self, request: Json) -> bool:
-        with self._settling():
-            return await self._client._settle(request)
 
 
 class AsyncGroup(BaseGroup[AsyncClient]):
@@ -293,8 +246,8 @@ class AsyncGroup(BaseGroup[AsyncClient]):
         call ahead by 30 seconds. It raises DeniedError as soon as waiting cannot help, or would take longer than
         timeout seconds. If the process dies, the hold expires after ttl seconds.
         """
-        answer = await self._client._wait(Waiter(self._checks(key), timeout, ttl, cost, priority))
-        hold = await self._client._begin(answer.decision, ttl)
+        waiter = Waiter(self._checks(key), timeout, ttl, cost, priority)
+        hold = await self._client._acquire(waiter, ttl)
         try:
             yield hold
         finally:

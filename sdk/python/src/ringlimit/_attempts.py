@@ -3,7 +3,7 @@
 import math
 from abc import ABC, abstractmethod
 from collections import deque
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
 from contextlib import suppress
 from contextvars import ContextVar
 from datetime import UTC
@@ -11,16 +11,14 @@ from email.utils import parsedate_to_datetime
 from typing import Any
 
 from . import _clock
+from ._calls import Calls
 from ._errors import Error
 from ._group import BaseGroup
-from ._holds import WAITING_TTL
+from ._holds import WAITING_TTL, BaseHold
 from ._keys import Key
 from ._numbers import Number, to_cost
 from ._types import Decision
-from ._waiter import Answer, Waiter
-
-Settle = Callable[[Number | None], Awaitable[object]]
-"""Ends a hold. Only the first call has an effect."""
+from ._waiter import Waiter
 
 _LONGEST_PAUSE_SECONDS = 60.0
 _RECENT_CALLS = 20
@@ -49,11 +47,11 @@ class AnswerTimes:
 class Attempt:
     """An allowed request. Its slots end with its body, and its tokens stay held until they are reported."""
 
-    def __init__(self, settle_slots: Settle, settle_tokens: Settle, times: AnswerTimes) -> None:
+    def __init__(self, slots: BaseHold, tokens: BaseHold, times: AnswerTimes) -> None:
         self.status = 0
         self.awaits_report = False
-        self._settle_slots = settle_slots
-        self._settle_tokens = settle_tokens
+        self._slots = slots
+        self._tokens = tokens
         self._times = times
         self._sent_at = _clock.now()
         self._has_ended = False
@@ -66,7 +64,7 @@ class Attempt:
         if self.status < 400:  # a refusal says nothing about the time for an answer
             self._times.note(_clock.now() - self._sent_at, is_complete=is_complete)
         try:
-            await self._settle_slots(None)
+            await self._slots._settle(None)
         finally:
             await self._settle_if_known()
 
@@ -79,7 +77,7 @@ class Attempt:
 
     async def _settle_if_known(self) -> None:
         if self._has_ended and not self.awaits_report:
-            await self._settle_tokens(0 if self.status == 429 else self._cost)
+            await self._tokens._settle(0 if self.status == 429 else self._cost)
 
 
 class Scope:
@@ -111,9 +109,17 @@ class Scope:
 class Sender(ABC):
     """A thread's methods block, so they never suspend a coroutine."""
 
-    def __init__(self, group: BaseGroup[Any], key: Key | Callable[[Any], Key] | None, priority: int) -> None:
+    def __init__(
+        self,
+        group: BaseGroup[Any],
+        key: Key | Callable[[Any], Key] | None,
+        priority: int,
+        base_for: Callable[[Any], Any],
+    ) -> None:
         self.scope: ContextVar[Scope | None] = ContextVar("ringlimit.call", default=None)
         self._group = group
+        self._client: Calls[BaseHold] = group._client
+        self._base_for = base_for  # returns the transport that sends a request
         self._key = key
         self._priority = priority
         self._times = AnswerTimes()
@@ -159,14 +165,14 @@ class Sender(ABC):
             waiter.timeout = max(scope.deadline - _clock.now(), 0)
             waiter.time_needed = self._times.needed
             waiter.splits_hold = True
-        answer = await self._wait(waiter)
-        settle_slots = await self._hold(Decision(allowed=True, hold_id=answer.slots_hold_id))
+        answer = await self._client._wait(waiter)
+        slots = await self._client._begin(Decision(allowed=True, hold_id=answer.slots_hold_id), WAITING_TTL)
         try:
-            settle_tokens = await self._hold(answer.decision)
+            tokens = await self._client._begin(answer.decision, WAITING_TTL)
         except BaseException:
-            await settle_slots(None)
+            await slots._settle(None)
             raise
-        return Attempt(settle_slots, settle_tokens, self._times)
+        return Attempt(slots, tokens, self._times)
 
     async def _obey_retry_after(self, key: Key, response: Any) -> None:
         if response.status_code not in (429, 503):
@@ -175,19 +181,9 @@ class Sender(ABC):
         if not seconds:
             return
         try:
-            await self._pause(key, seconds)
+            await self._client._pause(self._group._checks(key), seconds)
         except Error as error:
-            self._group._client._report(error)
-
-    @abstractmethod
-    async def _wait(self, waiter: Waiter) -> Answer: ...
-
-    @abstractmethod
-    async def _hold(self, decision: Decision) -> Settle:
-        """Take over the decision's hold, and wait for its delay."""
-
-    @abstractmethod
-    async def _pause(self, key: Key, seconds: float) -> None: ...
+            self._client._report(error)
 
     @abstractmethod
     async def _round_trip(self, request: Any) -> Any: ...

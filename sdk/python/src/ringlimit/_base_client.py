@@ -1,4 +1,4 @@
-"""What the blocking and the asyncio client have in common."""
+"""The options of both clients, and how they deal with forks and failures."""
 
 import logging
 import math
@@ -13,25 +13,20 @@ from typing import TypeVar
 from . import _clock
 from ._deadline import Deadline
 from ._errors import OVERLOAD_RETRY_SECONDS, Error, InputError
-from ._exchange import Call, Exchange
+from ._exchange import Exchange
 from ._holds import Renewer
 from ._monitor import Monitor
 from ._namespace import read_prefix
 from ._nodes import Nodes
-from ._numbers import to_cost, to_number
 from ._options import check_function, to_flag, to_list, to_seconds, to_tls, to_token
-from ._requests import prepare
 from ._settle_retries import SettleRetries
 from ._shadow import is_shadow
 from ._transport import Transport
-from ._types import Decision, Json, Quota, parse_decision, parse_paused, parse_quota
+from ._types import Decision, Json
 
 T = TypeVar("T")
 
 _LOG_INTERVAL_SECONDS = 10
-
-# A node waits this long for the owners to confirm a pause.
-_PAUSE_ANSWER_SECONDS = 2.0
 
 _logger = logging.getLogger("ringlimit")
 _clients: "weakref.WeakSet[BaseClient]" = weakref.WeakSet()
@@ -108,27 +103,6 @@ class BaseClient:
             self._nodes.shuffle()
             self._init_connections()
             self._pid = pid
-
-    def _decision_call(self, path: bytes, request: Json) -> Call[Decision]:
-        return Call(path, prepare(request, self._name_prefix), parse_decision)
-
-    def _counter_call(self, path: bytes, request: Json, parse: Callable[[Json], T]) -> Call[T]:
-        """Return a call that reads or resets counters."""
-        return Call(path, prepare(request, self._name_prefix), parse, repeatable=True)
-
-    def _quota_call(self, request: Json) -> Call[Quota]:
-        if not request.get("limit"):
-            raise InputError("limit: is missing; for the limits in the rules, call usage", "limit")
-        return self._counter_call(b"/v1/usage", {**request, "literal": True}, parse_quota)
-
-    def _pause_call(self, checks: Sequence[Json], seconds: float) -> Call[bool]:
-        request = {
-            "checks": [prepare(check, self._name_prefix) for check in checks],
-            "duration_ms": to_cost("seconds", to_number("seconds", seconds) * 1000),
-        }
-        call = Call(b"/v1/pause", request, parse_paused, repeatable=True)
-        call.open_for = _PAUSE_ANSWER_SECONDS
-        return call
 
     def _send_blocking(self, exchange: Exchange[T]) -> T:
         self._notice_fork()

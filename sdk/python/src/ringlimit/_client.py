@@ -2,18 +2,17 @@
 
 import threading
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from dataclasses import replace
 from functools import partial
 from typing import Self, TypeVar, Unpack
 
 from ._alarm import ThreadAlarm
-from ._base_client import BaseClient
 from ._batcher import Batcher, Releaser
 from ._blocking import run_blocking
+from ._calls import Calls
 from ._deadline import Deadline
-from ._errors import DeniedError, Error, InputError, UnavailableError
+from ._errors import Error, UnavailableError
 from ._exchange import (
     CHECKS,
     OMITTED,
@@ -23,26 +22,26 @@ from ._exchange import (
     Batch,
     Call,
     Entry,
+    Exchange,
     Omitted,
     encode,
-    key_field,
 )
 from ._group import BaseGroup
-from ._holds import DEFAULT_TTL, WAITING_TTL, BaseHold
+from ._holds import WAITING_TTL, BaseHold
 from ._keys import Key
 from ._numbers import Number
 from ._queue import Queues
 from ._refunds import Refund
-from ._requests import prepare, without_none
+from ._requests import prepare
 from ._turns import ThreadTurns
-from ._types import Decision, Fields, Json, Limit, Quota, Reset, Usage, parse_reset, parse_usage
-from ._waiter import ACQUIRE, LONGEST_OPEN_SECONDS, Answer, Waiter, waiter_for_check
+from ._types import Decision, Fields, Json, Limit, Quota, Reset, Usage
+from ._waiter import ACQUIRE, LONGEST_OPEN_SECONDS, Answer, Waiter
 from ._waiting import Wait
 
 T = TypeVar("T")
 
 
-class Client(BaseClient):
+class Client(Calls["Hold"]):
     """A client for a ringlimit cluster. Threads can share it, and it keeps working after a fork."""
 
     def check(self, key: Key, **fields: Unpack[Fields]) -> Decision:
@@ -59,10 +58,7 @@ class Client(BaseClient):
         The callers of all processes are served in one order. It raises DeniedError as soon as waiting cannot help, or
         would take longer than timeout seconds. For a concurrency limit, use reserve with a timeout.
         """
-        decision = self._wait(waiter_for_check({"key": key, **fields}, timeout)).decision
-        if decision.delay:
-            time.sleep(decision.delay)
-        return replace(decision, delay=0)
+        return run_blocking(self._pace({"key": key, **fields}, timeout))
 
     def group(self, *limits: Limit) -> "Group":
         """Return a group, whose calls wait until they fit into all these limits at once."""
@@ -70,26 +66,25 @@ class Client(BaseClient):
 
     def refund(self, key: Key, **fields: Unpack[Fields]) -> Decision:
         """Give the cost of a request back."""
-        return self._send_in_turn(self._decision_call(b"/v1/refund", {"key": key, **fields}))
+        return run_blocking(self._refund({"key": key, **fields}))
 
     def reset(self, key: Key | Omitted = OMITTED, *, rule: str | None = None, **fields: Unpack[Fields]) -> Reset:
         """Give a key its whole quota back, for all rules or for the named rule.
 
         To reset an account, pass attributes={"account": name} and no key.
         """
-        request = {**key_field(key), "rule": rule, **fields}
-        return self._send_in_turn(self._counter_call(b"/v1/reset", request, parse_reset))
+        return run_blocking(self._reset(key, rule, fields))
 
     def usage(self, key: Key | Omitted = OMITTED, **fields: Unpack[Fields]) -> Usage:
         """Report how much of each limit a key has used. For an account, pass attributes={"account": name} alone."""
-        return self._send_in_turn(self._counter_call(b"/v1/usage", {**key_field(key), **fields}, parse_usage))
+        return run_blocking(self._usage(key, fields))
 
     def quota(self, key: Key, **fields: Unpack[Fields]) -> Quota:
         """Report how much of the given limit in code a key has used, and count nothing.
 
         It raises an Error if the owner of the counter does not answer, whatever fail_open says.
         """
-        return self._send_in_turn(self._quota_call({"key": key, **fields}))
+        return run_blocking(self._quota({"key": key, **fields}))
 
     @contextmanager
     def reserve(
@@ -110,16 +105,7 @@ class Client(BaseClient):
         The hold is renewed in the background. If the process dies, the hold expires after ttl seconds. The default is
         60, or 15 with a timeout.
         """
-        if ttl is None:
-            ttl = DEFAULT_TTL if isinstance(timeout, Omitted) else WAITING_TTL
-        request = {"key": key, "estimate": estimate, **fields}
-        if isinstance(timeout, Omitted):
-            decision = self._reserve({**request, "ttl_s": ttl})
-        else:
-            decision = self._wait(Waiter([request], timeout, ttl)).decision
-        if not decision.allowed:
-            raise DeniedError(decision) from decision.error
-        hold = self._begin(decision, ttl)
+        hold = run_blocking(self._reserve({"key": key, "estimate": estimate, **fields}, ttl, timeout))
         try:
             yield hold
         finally:
@@ -139,42 +125,13 @@ class Client(BaseClient):
 
     def _init_connections(self) -> None:
         super()._init_connections()
-        self._releaser = Releaser(self._release)
+        self._releaser = Releaser(lambda hold_id: run_blocking(self._release(hold_id)))
         self._checks = Batcher(CHECKS, self._transport, self._releaser)
         self._reserves = Batcher(RESERVES, self._transport, self._releaser)
         self._settles = Batcher(SETTLES, self._transport, self._releaser)
         self._waiters = Batcher(ACQUIRE, self._transport, self._releaser)
         self._turns = {path: ThreadTurns(self._timeout) for path in UNBATCHED_PATHS}
         self._queues = Queues()
-
-    def _wait(self, waiter: Waiter) -> Answer:
-        self._notice_fork()
-        return run_blocking(Wait(self, self._queues, _ThreadCaller(self), waiter).until_allowed())
-
-    def _pause(self, checks: Sequence[Json], seconds: float) -> None:
-        self._send_in_turn(self._pause_call(checks, seconds))
-
-    def _send_in_turn(self, call: Call[T]) -> T:
-        self._notice_fork()
-        with self._turns[call.path].take() as seconds:
-            return self._transport.send(call, Deadline(seconds + call.open_for))
-
-    def _reserve(self, request: Json) -> Decision:
-        self._notice_fork()
-        try:
-            return self._reserves.send(without_none(prepare(request, self._name_prefix)))
-        except Error as error:
-            return self._failed(request, error)
-
-    def _settle(self, request: Json) -> bool:
-        self._notice_fork()
-        try:
-            return self._settles.send(request)
-        except InputError:
-            raise
-        except Error as error:
-            self._settle_retries.failed(request, error)
-            return False
 
     def _check(self, request: Json) -> Decision:
         self._notice_fork()
@@ -183,37 +140,40 @@ class Client(BaseClient):
         except Error as error:
             return self._failed(request, error)
 
-    def _begin(self, decision: Decision, ttl: int) -> "Hold":
-        """Take over the hold of an allowed request, and wait for the request's turn."""
-        hold = Hold(self, decision, ttl)
-        if decision.delay:
-            try:
-                time.sleep(decision.delay)
-            except BaseException:
-                hold.settle(0)  # the request has never run
-                raise
-        return hold
+    def _new_hold(self, decision: Decision, ttl: int) -> "Hold":
+        return Hold(self, decision, ttl)
 
-    def _release(self, hold_id: str) -> None:
-        """End a hold whose caller has stopped waiting."""
-        self._settle({"hold": hold_id, "cost": 0})
+    async def _sleep(self, seconds: float) -> None:
+        time.sleep(seconds)
+
+    async def _wait(self, waiter: Waiter) -> Answer:
+        self._notice_fork()
+        return await Wait(self, self._queues, _ThreadCaller(self), waiter).until_allowed()
+
+    async def _send(self, exchange: Exchange[T]) -> T:
+        return self._send_blocking(exchange)
+
+    async def _send_in_turn(self, call: Call[T]) -> T:
+        self._notice_fork()
+        with self._turns[call.path].take() as seconds:
+            return self._transport.send(call, Deadline(seconds + call.open_for))
+
+    async def _send_reserve(self, request: Json) -> Decision:
+        self._notice_fork()
+        return self._reserves.send(request)
+
+    async def _send_settle(self, request: Json) -> bool:
+        self._notice_fork()
+        return self._settles.send(request)
 
     def _send_refund(self, refund: Refund) -> None:
         """No request waits for the refund, so its deadline starts with its turn, even if those ahead have hung."""
         self._notice_fork()
         try:
             with self._turns[b"/v1/refund"].take():
-                self._try_refund(refund)
+                run_blocking(self._try_refund(refund))
         except Error as error:
             self._report(error)
-
-    def _try_refund(self, refund: Refund) -> None:
-        if call := refund.call(self._nodes.order, self._name_prefix):
-            try:
-                self._send_blocking(call)
-            except InputError as error:
-                refund.drop_unknown_tier(error)
-                self._try_refund(refund)
 
     def _start_threads(self, jobs: list[Callable[[], object]]) -> list[threading.Thread]:
         try:
@@ -226,9 +186,7 @@ class Client(BaseClient):
 class Hold(BaseHold):
     """Quota that is reserved while a request runs."""
 
-    def __init__(self, client: Client, decision: Decision, ttl: int) -> None:
-        super().__init__(client._renewer, decision, ttl)
-        self._client = client
+    _client: Client
 
     def settle(self, cost: Number | None = None) -> bool:
         """End the hold and count the cost, which defaults to the estimate. Report whether this call stored the cost.
@@ -237,7 +195,10 @@ class Hold(BaseHold):
         If no node gives a final answer, the client keeps trying in the background for a minute.
         """
         request = self._end(cost)
-        return self._send(request) if request else False
+        return run_blocking(self._send(request)) if request else False
+
+    async def _settle(self, cost: Number | None) -> bool:
+        return self.settle(cost)
 
     def _settle_in_background(self) -> None:
         self._client._start_threads([self.settle])
@@ -246,14 +207,10 @@ class Hold(BaseHold):
         """End the hold at no cost, and send the refund. Return the threads that wait for the node."""
         jobs: list[Callable[[], object]] = []
         if request := self._end(0):
-            jobs.append(partial(self._send, request))
+            jobs.append(lambda: run_blocking(self._send(request)))
         if refund:
             jobs.append(partial(self._client._send_refund, refund))
         return self._client._start_threads(jobs)
-
-    def _send(self, request: Json) -> bool:
-        with self._settling():
-            return self._client._settle(request)
 
 
 class Group(BaseGroup[Client]):
@@ -275,8 +232,8 @@ class Group(BaseGroup[Client]):
         call ahead by 30 seconds. It raises DeniedError as soon as waiting cannot help, or would take longer than
         timeout seconds. If the process dies, the hold expires after ttl seconds.
         """
-        answer = self._client._wait(Waiter(self._checks(key), timeout, ttl, cost, priority))
-        hold = self._client._begin(answer.decision, ttl)
+        waiter = Waiter(self._checks(key), timeout, ttl, cost, priority)
+        hold = run_blocking(self._client._acquire(waiter, ttl))
         try:
             yield hold
         finally:
@@ -284,7 +241,7 @@ class Group(BaseGroup[Client]):
 
     def pause(self, key: Key, seconds: float) -> None:
         """Keep the waiting calls of all processes from these limits, for up to an hour. A failure raises an Error."""
-        self._client._pause(self._checks(key), seconds)
+        run_blocking(self._client._pause(self._checks(key), seconds))
 
 
 class _ThreadCaller(ThreadAlarm):

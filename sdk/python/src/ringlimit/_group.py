@@ -1,14 +1,14 @@
 """What the groups of the blocking and the asyncio client have in common."""
 
 from collections.abc import Mapping, Sequence
-from typing import Generic, TypeVar
+from typing import Any, Generic, TypeVar
 
-from ._base_client import BaseClient
+from ._calls import Calls
 from ._errors import InputError
 from ._keys import Key
 from ._types import Json, Limit
 
-ClientT = TypeVar("ClientT", bound=BaseClient)
+ClientT = TypeVar("ClientT", bound=Calls[Any])
 
 
 class BaseGroup(Generic[ClientT]):

@@ -3,8 +3,9 @@
 import logging
 import math
 import threading
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from abc import abstractmethod
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any
 from weakref import WeakKeyDictionary
 
 from . import _clock
@@ -12,6 +13,9 @@ from ._errors import Error, InputError, NodeError
 from ._exchange import Call
 from ._numbers import Number, to_cost
 from ._types import Decision, Json, parse_unknown_holds
+
+if TYPE_CHECKING:
+    from ._calls import Calls
 
 DEFAULT_TTL = 60
 # Other workers wait for the slots of a worker that has died, so a hold that was waited for expires sooner.
@@ -24,16 +28,30 @@ _logger = logging.getLogger("ringlimit")
 
 
 class BaseHold:
-    def __init__(self, renewer: "Renewer", decision: Decision, ttl: int) -> None:
+    def __init__(self, client: "Calls[Any]", decision: Decision, ttl: int) -> None:
         self.decision = decision
         self._id = decision.hold_id
         self._ttl = ttl
-        self._renewer = renewer
+        self._client = client
+        self._renewer = client._renewer
         if self._id:
-            renewer.add(self)
+            self._renewer.add(self)
+
+    @abstractmethod
+    async def _settle(self, cost: Number | None) -> bool:
+        """The public method settle, for the logic that threads and tasks share."""
+
+    async def _wait_for_turn(self, delay: float) -> None:
+        try:
+            await self._client._sleep(delay)
+        except GeneratorExit:  # the garbage collector is ending a task, which can await nothing more
+            raise
+        except BaseException:
+            await self._settle(0)  # the request has never run
+            raise
 
     def _end(self, cost: Number | None) -> Json | None:
-        """Return the request that settles the hold, or None if nothing is held. Send it within _settling."""
+        """Return the request that settles the hold, or None if nothing is held. Pass it to _send."""
         if not self._id:
             return None
         request: Json = {"hold": self._id}
@@ -42,11 +60,10 @@ class BaseHold:
         self._id = None
         return request
 
-    @contextmanager
-    def _settling(self) -> Iterator[None]:
+    async def _send(self, request: Json) -> bool:
         """Renew the hold until its settle has been answered, which may have to wait behind many others."""
         try:
-            yield
+            return await self._client._settle(request)
         except InputError:  # the node has refused the cost, and still has the hold
             self._id = self.decision.hold_id
             raise

@@ -8,14 +8,11 @@ from typing import TYPE_CHECKING, Any, Self
 from urllib.request import getproxies, proxy_bypass
 
 from ._async_client import AsyncGroup
-from ._attempts import Attempt, Scope, Sender, Settle
+from ._attempts import Attempt, Scope, Sender
 from ._blocking import run_blocking
 from ._client import Group
-from ._holds import WAITING_TTL
 from ._keys import Key
 from ._numbers import Number
-from ._types import Decision
-from ._waiter import Answer, Waiter
 
 __all__ = ["AsyncCall", "AsyncTransport", "Call", "Transport"]
 
@@ -46,7 +43,7 @@ class Transport(_BaseTransport):  # type: ignore[misc]
         if not isinstance(group, Group):
             raise TypeError("group must come from Client.group; for an AsyncClient, use AsyncTransport")
         self._bases = _Bases(base, "HTTPTransport")
-        self._sender = _ThreadSender(group, key, priority, self._bases)
+        self._sender = _ThreadSender(group, key, priority, self._bases.for_request)
 
     @contextmanager
     def call(self, *, timeout: float | None = None) -> Iterator["Call"]:
@@ -86,7 +83,7 @@ class AsyncTransport(_BaseTransport):  # type: ignore[misc]
         if not isinstance(group, AsyncGroup):
             raise TypeError("group must come from AsyncClient.group; for a Client, use Transport")
         self._bases = _Bases(base, "AsyncHTTPTransport")
-        self._sender = _TaskSender(group, key, priority, self._bases)
+        self._sender = _TaskSender(group, key, priority, self._bases.for_request)
 
     @asynccontextmanager
     async def call(self, *, timeout: float | None = None) -> AsyncIterator["AsyncCall"]:
@@ -173,28 +170,8 @@ class _Bases:
 
 
 class _ThreadSender(Sender):
-    _group: Group
-
-    def __init__(self, group: Group, key: Any, priority: int, bases: _Bases) -> None:
-        super().__init__(group, key, priority)
-        self._bases = bases
-
-    async def _wait(self, waiter: Waiter) -> Answer:
-        return self._group._client._wait(waiter)
-
-    async def _hold(self, decision: Decision) -> Settle:
-        hold = self._group._client._begin(decision, WAITING_TTL)
-
-        async def settle(cost: Number | None) -> None:
-            hold.settle(cost)
-
-        return settle
-
-    async def _pause(self, key: Key, seconds: float) -> None:
-        self._group.pause(key, seconds)
-
     async def _round_trip(self, request: Any) -> Any:
-        return self._bases.for_request(request).handle_request(request)
+        return self._base_for(request).handle_request(request)
 
     def _watch_body(self, request: Any, response: Any, attempt: Attempt) -> None:
         response.stream = _stream_class(_Body, _library_of(request).SyncByteStream)(response.stream, attempt)
@@ -204,24 +181,8 @@ class _ThreadSender(Sender):
 
 
 class _TaskSender(Sender):
-    _group: AsyncGroup
-
-    def __init__(self, group: AsyncGroup, key: Any, priority: int, bases: _Bases) -> None:
-        super().__init__(group, key, priority)
-        self._bases = bases
-
-    async def _wait(self, waiter: Waiter) -> Answer:
-        return await self._group._client._wait(waiter)
-
-    async def _hold(self, decision: Decision) -> Settle:
-        hold = await self._group._client._begin(decision, WAITING_TTL)
-        return hold.settle
-
-    async def _pause(self, key: Key, seconds: float) -> None:
-        await self._group.pause(key, seconds)
-
     async def _round_trip(self, request: Any) -> Any:
-        return await self._bases.for_request(request).handle_async_request(request)
+        return await self._base_for(request).handle_async_request(request)
 
     def _watch_body(self, request: Any, response: Any, attempt: Attempt) -> None:
         response.stream = _stream_class(_AsyncBody, _library_of(request).AsyncByteStream)(response.stream, attempt)

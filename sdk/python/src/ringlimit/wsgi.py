@@ -9,6 +9,7 @@ from wsgiref.types import StartResponse, WSGIApplication, WSGIEnvironment
 
 from . import _clock
 from ._addresses import parse_address
+from ._blocking import run_blocking
 from ._client import Client, Hold
 from ._errors import InputError
 from ._gate import IP_KEY, Denial, Gate, Headers, OwnKey, Refusal, Subject
@@ -109,7 +110,9 @@ class RateLimitMiddleware:
         except Refusal as refusal:
             refusal.subject = self._gate.subject(check, own_key, decision)
             raise
-        hold = self._client._begin(decision, self._gate.hold_ttl)
+        hold = Hold(self._client, decision, self._gate.hold_ttl)
+        if decision.delay:  # Client._begin would make every request pay for a coroutine
+            run_blocking(hold._wait_for_turn(decision.delay))
         return Layer(self._gate.subject(check, own_key, decision), check, hold, headers)
 
     def _decide(self, request: HttpRequest, check: Json) -> Decision:
