@@ -104,7 +104,8 @@ def test_gunicorn_on_a_unix_socket(addresses: list[str], tmp_path: Path, visitor
     (tmp_path / "site_on_socket.py").write_text(UNIX_APPLICATION)
     command = [sys.executable, "-m", "gunicorn", "--bind=unix:app.sock", "--workers=2", "--no-control-socket", *flags]
     environment = {**ENVIRONMENT, "NODES": ",".join(addresses)}
-    transport = httpx.HTTPTransport(uds=str(tmp_path / "app.sock"))
+    # The socket's file exists a moment before gunicorn listens.
+    transport = httpx.HTTPTransport(uds=str(tmp_path / "app.sock"), retries=5)
     with (
         subprocess.Popen([*command, "site_on_socket:app"], cwd=tmp_path, env=environment) as server,
         httpx.Client(transport=transport, headers={"X-Forwarded-For": visitor}, timeout=60) as http,
