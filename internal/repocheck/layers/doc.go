@@ -1,3 +1,3 @@
-// Package layers has no code. Its test has a table of which package may import which, with the
-// reasons, and checks every package against it.
+// Package layers has no code. Its tests check all imports against the diagram in docs/architecture.md, and against short
+// lists of forbidden imports and of who may use which library.
 package layers

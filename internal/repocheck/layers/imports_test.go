@@ -16,11 +16,8 @@ func covers(patterns []string, folder string) bool {
 	})
 }
 
-// badImports returns the imports of s that the table forbids, with the reasons.
+// badImports returns the imports of s that the lists forbid, with the reasons.
 func badImports(s source) []string {
-	if _, known := layers[s.folder]; !known {
-		return []string{fmt.Sprintf("%s: folder %s is not in the table of layers; add it with its reason", s.name, s.folder)}
-	}
 	var bad []string
 	for _, imported := range s.imports {
 		if problem := checkImport(s, imported); problem != "" {
@@ -47,18 +44,18 @@ func folderOf(imported string) string {
 	return path.Join(root, strings.TrimPrefix(strings.TrimPrefix(imported, module), "/"))
 }
 
-// checkOwnImport checks imports of our own packages. Tests must follow the table too: a test
-// that needs a higher layer belongs there. The table has exceptions, and an external test may
-// import the package that it tests.
+// checkOwnImport checks imports of our own packages. A test may import any of them.
 func checkOwnImport(s source, imported string) string {
-	l := layers[s.folder]
-	switch {
-	case s.folder == imported, s.test && (covers(everyTest, imported) || covers(testImports[s.folder].imports, imported)):
+	if s.test {
 		return ""
-	case !covers(l.imports, imported):
-		return fmt.Sprintf("%s is no layer below %s: %s", imported, s.folder, l.why)
-	case !s.test && covers(testOnly, imported):
+	}
+	if covers(testOnly, imported) && !covers(testOnly, s.folder) {
 		return "it is for tests"
+	}
+	for _, b := range bans {
+		if covers(b.folders, s.folder) && covers(b.imports, imported) {
+			return "that is forbidden, because " + b.why
+		}
 	}
 	return ""
 }
@@ -66,15 +63,15 @@ func checkOwnImport(s source, imported string) string {
 // checkModule checks imports of other modules. Tests may import any module in the table,
 // because their code is in no binary.
 func checkModule(s source, imported string) string {
-	dependency := moduleOf(slices.Collect(maps.Keys(dependencies)), imported)
-	d := dependencies[dependency]
+	name := moduleOf(slices.Collect(maps.Keys(dependencies)), imported)
+	d := dependencies[name]
 	switch {
-	case s.test && (dependency != "" || moduleOf(testDependencies, imported) != ""):
+	case s.test && (name != "" || moduleOf(testDependencies, imported) != ""):
 		return ""
-	case dependency == "":
+	case name == "":
 		return "the dependency is not in the table; add it with its reason"
-	case !covers(d.imports, s.folder):
-		return fmt.Sprintf("only %s may: %s", strings.Join(d.imports, ", "), d.why)
+	case !covers(d.folders, s.folder):
+		return fmt.Sprintf("only %s may: %s", strings.Join(d.folders, ", "), d.why)
 	}
 	return ""
 }

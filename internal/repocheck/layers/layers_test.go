@@ -39,22 +39,12 @@ func check(t *testing.T, fsys fs.FS) []string {
 	return bad
 }
 
-// The table must not name packages that no longer exist.
-func TestTableHasNoDeadLines(t *testing.T) {
-	for folder, l := range testImports {
-		for _, imported := range l.imports {
-			if _, ok := layers[folder]; !ok || covers(layers[folder].imports, imported) {
-				t.Errorf("the tests' line of %s, %s says nothing", folder, imported)
-			}
-		}
-	}
-	for folder, l := range layers {
-		if _, err := os.Stat("../../../" + folder); err != nil {
-			t.Errorf("the table names %s: %v", folder, err)
-		}
-		for _, below := range l.imports {
-			if _, ok := layers[strings.TrimSuffix(below, "/...")]; !ok {
-				t.Errorf("%s may import %s, which is not in the table", folder, below)
+// A ban on a folder that has moved would forbid nothing.
+func TestBansNameExistingFolders(t *testing.T) {
+	for _, b := range bans {
+		for _, folder := range slices.Concat(b.folders, b.imports) {
+			if _, err := os.Stat("../../../" + strings.TrimSuffix(folder, "/...")); err != nil {
+				t.Errorf("a ban names %s: %v", folder, err)
 			}
 		}
 	}
@@ -67,17 +57,10 @@ func TestOffenders(t *testing.T) {
 		name, file, text string
 		want             string // a part of the only problem; empty: there is none
 	}{
-		{"upwards", "limit/a.go", us + `/rules"`, "rules is no layer below limit: the types"},
-		{"sideways", "front/httpfront/a.go", us + `/owner"`, "owner is no layer below front/httpfront: the servers"},
-		{"root from below", "forward/a.go", us + `"`, ". is no layer below forward"},
-		{"a test upwards", "ring/a_test.go", us + `/forward"`, "forward is no layer below ring"},
-		{"an external test of its own package", "ring/a_test.go", us + `/ring"`, ""},
+		{"a banned import", "front/httpfront/a.go", us + `/owner"`, "forbidden, because servers and clients"},
+		{"a ring in code", "forward/peerrpc/a.go", us + `/ring"`, "forbidden, because they keep or carry"},
 		{"a ring in a test", "forward/peerrpc/a_test.go", us + `/ring"`, ""},
-		{"a ring in code", "forward/peerrpc/a.go", us + `/ring"`, "ring is no layer below forward/peerrpc: carries"},
-		{"a ring in another test", "owner/a_test.go", us + `/ring"`, "ring is no layer below owner"},
-		{"downwards", "forward/peerrpc/a.go", us + `/owner"`, ""},
-		{"below a pattern", "internal/server/a.go", us + `/front/httpfront"`, ""},
-		{"a folder nobody placed", "misc/a.go", "", "folder misc is not in the table"},
+		{"an import that no ban names", "forward/peerrpc/a.go", us + `/owner"`, ""},
 		{"memberlist elsewhere", "forward/a.go", `import _ "github.com/hashicorp/memberlist"`, "only membership/gossip, membership/gossip/memnet may"},
 		{"a package of grpc", "node.go", `import _ "google.golang.org/grpc/codes"`, "may: policy and HTTP servers stay testable"},
 		{"another module with the same beginning", "forward/peerrpc/a.go", `import _ "google.golang.org/grpcx"`, "not in the table; add it"},
@@ -89,7 +72,7 @@ func TestOffenders(t *testing.T) {
 		{"test package in code", "internal/node/a.go", us + `/membership/gossip/memnet"`, "it is for tests"},
 		{"test package in a test", "internal/node/a_test.go", us + `/membership/gossip/memnet"`, ""},
 		{"a bubble in a test", "limit/a_test.go", us + `/internal/testkit/bubble"`, ""},
-		{"a bubble in code", "limit/a.go", us + `/internal/testkit/bubble"`, "no layer below limit"},
+		{"a bubble in code", "limit/a.go", us + `/internal/testkit/bubble"`, "it is for tests"},
 		{"test library in a test", "limit/a_test.go", `import _ "pgregory.net/rapid"`, ""},
 		{"standard library", "limit/a.go", `import _ "encoding/json"`, ""},
 
