@@ -1,4 +1,4 @@
-// The rules for internal/front/adminfront/dashboard, which uses this package's ESLint and tsc so that CI installs them once.
+// The rules for internal/admin/dashboard, which uses this package's ESLint and tsc so that CI installs them once.
 import typescript from "typescript-eslint";
 
 export default typescript.config(typescript.configs.strictTypeChecked, {

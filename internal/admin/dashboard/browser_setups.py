@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from browser_node import DIRECT, NodeProcess, running_node, send
 from browser_process import copy_with, free_address, port_of, running, wait_until
 
-REPOSITORY = pathlib.Path(__file__).resolve().parents[4]
+REPOSITORY = pathlib.Path(__file__).resolve().parents[3]
 TESTDATA = pathlib.Path(__file__).resolve().parent / "testdata"
 
 QUOTA = 3

@@ -3,7 +3,7 @@
 /* eslint-disable @typescript-eslint/no-unsafe-assignment, @typescript-eslint/no-unsafe-call, @typescript-eslint/no-unsafe-member-access -- the packages of sdk/node are loaded at run time */
 import {createRequire} from "node:module";
 
-const sdk = new URL("../../../../../sdk/node/", import.meta.url);
+const sdk = new URL("../../../../sdk/node/", import.meta.url);
 const load = createRequire(sdk);
 const express = load("express");
 const {rateLimit} = load("express-rate-limit");

@@ -9,7 +9,7 @@ import urllib.parse
 import urllib.request
 from collections.abc import Iterator
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[4] / "sdk/python/src"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "sdk/python/src"))
 
 from ringlimit._node_process import NodeProcess as NodeProcess
 
